@@ -7,27 +7,28 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // blank removes from a node's frame what varies between runs: its ID and ports, offset, state, random gossip and the random IDs in
 // extensions. It changes the frame in place. CLUSTER NODES shows everything that the gossip would.
 func (s *side) blank(b []byte) []byte {
-	own, v := s.id, bus.View(b)
+	own, v := s.ID, bus.View(b)
 	if v.Sender() == own {
-		v.SetSender(nodeID)
+		v.SetSender(busgen.NodeID)
 	}
 	if v.Port() == s.port {
-		v.SetPort(nodePort)
+		v.SetPort(busgen.NodePort)
 	}
 	if v.CPort() == s.cport {
-		v.SetCPort(nodePort + busOffset)
+		v.SetCPort(busgen.NodePort + busgen.BusOffset)
 	}
 	v.SetOffset(0)
 	v.SetState(bus.StateOK)
 	v.ClearMFlags(bus.MFlagPaused) // a timer clears it
 	if v.ReplicaOf() == own {
-		v.SetReplicaOf(nodeID)
+		v.SetReplicaOf(busgen.NodeID)
 	}
 	t := v.Type()
 	if t == bus.TypeFail || t == bus.TypeUpdate {
@@ -36,7 +37,7 @@ func (s *side) blank(b []byte) []byte {
 			at += 8
 		}
 		if len(b) >= at+bus.IDLen && bus.ID(b[at:at+bus.IDLen]) == own {
-			copy(b[at:], nodeID[:])
+			copy(b[at:], busgen.NodeID[:])
 		}
 	}
 	if !t.Gossips() {
@@ -66,12 +67,12 @@ func (s *side) blankExts(b []byte) []byte {
 		payload := b[at+bus.ExtHeaderLen : at+n]
 		switch e := bus.ExtType(be.Uint16(b[at+4:])); {
 		case e == bus.ExtHostname, // a packet with the node's own ID can give it a hostname, which its next tick removes
-			e == bus.ExtForgotten && len(payload) == bus.IDLen+8 && !bytes.HasSuffix(payload[:bus.IDLen], s.mark[:]):
+			e == bus.ExtForgotten && len(payload) == bus.IDLen+8 && !bytes.HasSuffix(payload[:bus.IDLen], s.Mark[:]):
 			b = append(b[:at], b[at+n:]...)
 			bus.View(b).SetExtensions(bus.View(b).Extensions() - 1)
 			continue
 		case (e == bus.ExtShardID || e == bus.ExtSecret) && len(payload) >= bus.IDLen:
-			copy(payload, nodeID[:])
+			copy(payload, busgen.NodeID[:])
 		case e == bus.ExtForgotten && len(payload) == bus.IDLen+8:
 			clear(payload[bus.IDLen:])
 			if first == 0 {
@@ -90,9 +91,9 @@ func (s *side) blankExts(b []byte) []byte {
 }
 
 // compareAnswers compares the frames that both sides have sent on a link since the last call.
-func (ln *lane) compareAnswers(l Link) difference {
+func (ln *lane) compareAnswers(l busgen.Link) difference {
 	o, t := ln.sides[0], ln.sides[1]
-	co, ct := o.links[l.index()], t.links[l.index()]
+	co, ct := o.links[l.Index()], t.links[l.Index()]
 	if co == nil || ct == nil {
 		return difference{}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/internal/base/rounds"
 )
 
@@ -43,7 +44,7 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, n, episodes int) (Speed
 // benchRound is what the second half of a round takes over from the first.
 type benchRound struct {
 	*Engine
-	episodes [][]*Episode // by lane
+	episodes [][]*busgen.Episode // by lane
 	packets  uint64
 }
 
@@ -54,10 +55,10 @@ func (b *benchRound) full(ctx context.Context, seed uint64, episodes int) (float
 	start := time.Now()
 	err := b.onLanes(func(i int, ln *lane) error {
 		for try := uint64(0); len(passed[i]) < episodes && ctx.Err() == nil; try++ {
-			ep := Generate(campaign.EpisodeSeed(seed, try*uint64(len(b.lanes))+uint64(i)), false, b.quirks)
+			ep := busgen.Generate(campaign.EpisodeSeed(seed, try*uint64(len(b.lanes))+uint64(i)), false, b.quirks)
 			ep.Digest() // a campaign computes it too
 			f, err := ln.run(ctx, ep, false)
-			ep.mem.free()
+			ep.Free()
 			if err != nil {
 				return err
 			}
@@ -72,11 +73,11 @@ func (b *benchRound) full(ctx context.Context, seed uint64, episodes int) (float
 		return 0, err
 	}
 	// A campaign frees each episode when it has run, so the timed run does too, and the episodes are generated again here.
-	b.episodes, b.packets = make([][]*Episode, len(b.lanes)), 0
+	b.episodes, b.packets = make([][]*busgen.Episode, len(b.lanes)), 0
 	for i := range passed {
 		for _, seed := range passed[i] {
-			ep := Generate(seed, false, b.quirks)
-			b.episodes[i], b.packets = append(b.episodes[i], ep), b.packets+scriptOf(ep).packets()
+			ep := busgen.Generate(seed, false, b.quirks)
+			b.episodes[i], b.packets = append(b.episodes[i], ep), b.packets+ep.Script().Packets()
 		}
 	}
 	return float64(b.packets) / took.Seconds(), nil
@@ -117,38 +118,38 @@ func (e *Engine) onLanes(f func(i int, ln *lane) error) error {
 }
 
 // bare performs the steps of an episode with the same waits, and ignores everything that comes back.
-func (ln *lane) bare(e *Episode) error {
-	sc := scriptOf(e)
-	for i := range sc.steps {
-		st := &sc.steps[i]
-		if st.do != DoSend {
+func (ln *lane) bare(e *busgen.Episode) error {
+	sc := e.Script()
+	for i := range sc.Steps {
+		st := &sc.Steps[i]
+		if st.Do != busgen.DoSend {
 			ln.flush()
 		}
 		for _, s := range ln.sides {
-			switch st.do {
-			case DoSend:
+			switch st.Do {
+			case busgen.DoSend:
 				s.queue(st)
-			case DoDial:
-				if err := s.dial(st.link); err != nil {
+			case busgen.DoDial:
+				if err := s.dial(st.Link); err != nil {
 					return fmt.Errorf("%s: %w", s.name, err)
 				}
-			case DoClose:
-				s.closeWrite(st.link)
-			case DoAdmin:
-				if _, err := s.execute(st.args); err != nil {
+			case busgen.DoClose:
+				s.closeWrite(st.Link)
+			case busgen.DoAdmin:
+				if _, err := s.execute(st.Args); err != nil {
 					return err
 				}
 			}
 		}
-		if st.do == DoSend && st.waits() {
+		if st.Do == busgen.DoSend && st.Waits() {
 			ln.flush()
 			ln.awaitExpected(st)
 		}
 		for _, s := range ln.sides {
-			if st.do == DoClose {
-				_ = s.await(st.link, 0, true, s.within)
-				s.closeLink(st.link)
-			} else if c := s.links[st.link.index()]; c != nil {
+			if st.Do == busgen.DoClose {
+				_ = s.await(st.Link, 0, true, s.within)
+				s.closeLink(st.Link)
+			} else if c := s.links[st.Link.Index()]; c != nil {
 				c.forget()
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 )
 
 // An interrupted campaign does not wait for a silent node.
@@ -19,7 +21,7 @@ func TestAwaitEndsWithTheCampaign(t *testing.T) {
 		}
 	}
 	s := &side{newLink: make(chan struct{}), quit: quit}
-	if err := s.awaitDial(actorP, 1, dialTime); err != errNoDial {
+	if err := s.awaitDial(busgen.ActorP, 1, dialTime); err != errNoDial {
 		t.Errorf("a dial: %v", err)
 	}
 }

@@ -1,14 +1,8 @@
 // Package packets fuzzes the cluster bus. It generates episodes of packets from seeds, sends the same bytes to Redis and to the target, and
 // reports each difference as a case.
 //
-// An episode starts with a node that knows only itself. The node meets up to three actors; a fourth stays a stranger. Up to 1600 packets
-// follow. Each is based on its actor's header, on a captured packet or on a packet from a case, with up to three mutated fields. Some are
-// truncated, extended, repeated or written in pieces. Between them come CLUSTER commands, links that open or close, and floods: packets on
-// several links whose order does not matter.
-//
-// The bundled node's core runs in process as a model during generation. It predicts how many answers to wait for, so nothing sleeps. It
-// identifies inputs that are undefined in Redis, which are held back, and it records the rules and transitions that were reached. If both
-// sides deviate from the model in the same way, the episode ends and the summary counts it as cut.
+// Package busgen generates the episodes, and its model predicts how many answers to wait for. If both sides deviate from the model in the
+// same way, the episode ends and the summary counts it as cut. Package buscase writes the cases.
 //
 // Packets go out in windows of up to 128 on one link, with one write and one fence. The fence is a PING that repeats the actor's last
 // header; its PONG proves that the window was processed. On a link that the node dialed, the node's packet counter serves as the fence.
@@ -24,10 +18,7 @@
 // then hunts, each on a new server that only has to survive (solo.go). Without an oracle the engine does nothing else. Whatever the target
 // lacks is left out (gaps.go).
 //
-// Episodes are in the dialect of the bus that the probe found (dialect.go).
-//
-// Ports and the node's ID vary between runs, so episodes consist of canonical frames with fixed placeholders, which are replaced on
-// sending. Equal seeds give equal canonical frames.
+// Episodes are in the dialect of the bus that the probe found.
 //
 // A case writes each packet separately, so a bug that needs two packets in one read does not reproduce from a case.
 //

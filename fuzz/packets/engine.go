@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -110,7 +111,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 		compares, e.notes = false, []string{"nothing is compared, and the target only has to survive: " + why}
 	}
 	e.notes = append(e.notes, e.gaps.notes(compares)...)
-	if compares && e.compared().shared {
+	if compares && e.compared().Shared {
 		e.notes = append(e.notes, "the oracle and the target speak different dialects of the bus, so only what both have is compared")
 	}
 	if e.hidden, err = hide(slices.Concat(env.Views, e.gaps.views())); err != nil {
@@ -212,22 +213,22 @@ func forEach[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int))
 }
 
 // compared returns the options of the episodes that run on both sides.
-func (e *Engine) compared() options {
-	o := options{detour: e.steer.detour(), quirks: e.quirks, gaps: &e.gaps, dialect: e.gaps.Dialect}
-	if o.shared = feature.ReferenceDialect(e.env.Oracle.Identity(), e.env.Target.Identity(), o.dialect) != o.dialect; o.shared {
-		o.dialect = bus.Redis
+func (e *Engine) compared() busgen.Options {
+	o := busgen.Options{Detour: e.steer.detour(), Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect}
+	if o.Shared = feature.ReferenceDialect(e.env.Oracle.Identity(), e.env.Target.Identity(), o.Dialect) != o.Dialect; o.Shared {
+		o.Dialect = bus.Redis
 	}
 	return o
 }
 
 // compare runs the episodes of a seed on both sides. It keeps the first, which may join the corpus, and frees the others.
-func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first *Episode) {
+func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first *busgen.Episode) {
 	results = make([]result, subEpisodes)
 	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
-		ep := e.compared().episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
+		ep := e.compared().Episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
 		results[i] = e.compareOn(ctx, ln, ep)
 		e.underway.Add(results[i].Packets)
-		done := ep.mem.free
+		done := ep.Free
 		if i == 0 {
 			first, done = ep, func() {}
 		}
@@ -255,12 +256,12 @@ func (e *Engine) hunt(ctx context.Context, b *batch) (results []result) {
 	}
 	first, n := 0, huntsPerEpisode
 	for {
-		if len(e.lanes) == 0 || len(e.steer.detour().hazards) > 0 {
+		if len(e.lanes) == 0 || len(e.steer.detour().Hazards) > 0 {
 			n = manyHunts
 		}
 		results = append(results, e.runHunts(ctx, b, first, n)...)
 		first += n
-		if len(e.lanes) == 0 || len(e.steer.detour().hazards) == 0 || e.parallel == 1 || b.compared.Load() || ctx.Err() != nil {
+		if len(e.lanes) == 0 || len(e.steer.detour().Hazards) == 0 || e.parallel == 1 || b.compared.Load() || ctx.Err() != nil {
 			return results
 		}
 	}
@@ -271,12 +272,13 @@ func (e *Engine) runHunts(ctx context.Context, b *batch, first, n int) []result 
 	hunts := make([]result, n)
 	forEach(ctx, e.solos[:min(len(e.solos), n)], n, func(ln *solo, i int) {
 		seed := campaign.EpisodeSeed(b.Seed, uint64(subEpisodes+first+i))
-		o := options{
-			hunt: true, bytewise: i%2 == 1, detour: e.steer.detour(), untainted: seed%3 == 0, quirks: e.quirks, gaps: &e.gaps, dialect: e.gaps.Dialect,
+		o := busgen.Options{
+			Hunt: true, Bytewise: i%2 == 1, Detour: e.steer.detour(), Untainted: seed%3 == 0,
+			Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect,
 		}
-		ep := o.episode(seed)
-		hunts[i] = ln.episode(ctx, ep, o.detour.tainting)
-		e.submit(ctx, b, &hunts[i], ep.mem.free)
+		ep := o.Episode(seed)
+		hunts[i] = ln.episode(ctx, ep, o.Detour.Tainting)
+		e.submit(ctx, b, &hunts[i], ep.Free)
 	})
 	return hunts
 }
@@ -317,7 +319,7 @@ type result struct {
 
 // compareOn runs an episode on a lane. A difference is shrunk there, if it comes again, and reported in any case. A crash or hang of the
 // target is left to the inspectors, which need no oracle.
-func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result) {
+func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r result) {
 	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
 	started := ln.started
 	ln.omit, ln.masked = e.omitted(), 0
@@ -332,7 +334,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result
 	}
 	if f != nil {
 		report := func(shrink bool) *triage.Candidate {
-			small, last := ep.upTo(f), f
+			small, last := upTo(ep, f), f
 			if shrink {
 				small, last = ln.shrink(ctx, small, f)
 			}
@@ -348,7 +350,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *Episode) (r result
 		}
 		out := &outcome{kind: f.kind, signature: cmp.Or(f.exit, noAnswer), log: f.log, seed: ep.Seed}
 		if out.fatal() && e.inspectors.all != nil && !e.steer.needsLane(out) {
-			out.trial, out.compared = trial{met: ep.Met, steps: scriptOf(ep.upTo(f)).steps}, report(false)
+			out.trial, out.compared = trial{met: ep.Met, steps: upTo(ep, f).Script().Steps}, report(false)
 			r.failure = out
 		} else {
 			r.candidate = e.seen.candidate(f.signature(), report)
@@ -384,7 +386,7 @@ func (e *Engine) AllTokens() []string {
 	}
 	for t := range bus.Type(bus.TypeCount + 1) {
 		for _, action := range []bus.Action{bus.Accept, bus.Ignore} {
-			all = append(all, "packet:"+typeToken(t)+":"+action.String())
+			all = append(all, "packet:"+busgen.TypeToken(t)+":"+action.String())
 		}
 	}
 	return all

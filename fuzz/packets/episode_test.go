@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/test/longtest"
@@ -96,9 +97,9 @@ func TestEpisodesFindFaults(t *testing.T) {
 		{"starts and does not answer", redis, closesClients, triage.Invariant, "does not answer once it has started"},
 	} {
 		e := openEngine(t, campaign.Env{Oracle: tc.oracle, Target: tc.target}, 1)
-		ep := Generate(3, false, nil)
+		ep := busgen.Generate(3, false, nil)
 		if !longtest.Enabled() { // each halving costs a run, and after a crash two new servers
-			ep.Ops, ep.done = ep.Ops[:30], nil
+			ep = ep.With(ep.Ops[:30], ep.Met)
 		}
 		faults.Go(func() {
 			size := len(ep.Ops)

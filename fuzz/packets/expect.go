@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/client"
 )
 
@@ -12,18 +13,18 @@ const modelTimeout = time.Second
 
 // awaitExpected waits on both sides for what a step predicts, and returns what is missing on each. If both fail in the same way it gives up
 // early: they agree, but the model no longer knows what to wait for.
-func (ln *lane) awaitExpected(st *step) (errs [2]error) {
+func (ln *lane) awaitExpected(st *busgen.Step) (errs [2]error) {
 	await := func(i int, within time.Duration) {
-		if st.received > 0 {
-			errs[i] = ln.sides[i].awaitReceived(st.received, within)
+		if st.Received > 0 {
+			errs[i] = ln.sides[i].awaitReceived(st.Received, within)
 		} else {
-			errs[i] = ln.sides[i].await(st.link, st.await, st.awaitClose, within)
+			errs[i] = ln.sides[i].await(st.Link, st.Await, st.AwaitClose, within)
 		}
 	}
 	for i, s := range ln.sides {
 		await(i, min(modelTimeout, s.within))
 	}
-	if compareWaits(st.link, errs).none() {
+	if compareWaits(st.Link, errs).none() {
 		return errs
 	}
 	for i, s := range ln.sides {
@@ -41,7 +42,7 @@ func (ln *lane) awaitExpected(st *step) (errs [2]error) {
 
 // compareWaits returns how the waits of the two sides differ. If both failed in the same way, the model is wrong and there is no
 // difference.
-func compareWaits(l Link, errs [2]error) difference {
+func compareWaits(l busgen.Link, errs [2]error) difference {
 	if errorText(errs[0]) == errorText(errs[1]) {
 		return difference{}
 	}

@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // The model counts as wrong only if both sides fail in the same way. Anything else is a difference.
 func TestAwaitExpected(t *testing.T) {
-	l := Link{actorP, Out}
-	pong := appendFence(nil, l, nil)
+	l := busgen.Link{Actor: busgen.ActorP, Which: busgen.Out}
+	pong := busgen.AppendFence(nil, l, nil)
 	bus.View(pong).SetType(bus.TypePong)
 	for _, tc := range []struct {
 		what           string
@@ -31,7 +32,7 @@ func TestAwaitExpected(t *testing.T) {
 				here, there := net.Pipe()
 				t.Cleanup(func() { here.Close(); there.Close() })
 				s := &side{within: 50 * time.Millisecond}
-				s.links[l.index()] = &conn{nc: here}
+				s.links[l.Index()] = &conn{nc: here}
 				ln.sides[i] = s
 				switch does {
 				case "answer":
@@ -40,7 +41,7 @@ func TestAwaitExpected(t *testing.T) {
 					there.Close()
 				}
 			}
-			errs := ln.awaitExpected(&step{do: DoSend, link: l, await: 1})
+			errs := ln.awaitExpected(&busgen.Step{Do: busgen.DoSend, Link: l, Await: 1})
 			if alike := compareWaits(l, errs).none(); alike != tc.alike || (errs[0] != nil) != tc.fails[0] ||
 				(errs[1] != nil) != tc.fails[1] {
 				t.Errorf("%v, alike %t", errs, alike)

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -21,7 +22,7 @@ type failure struct {
 // difference describes what only one side did, or what neither should do. The zero value means no difference.
 type difference struct {
 	// answers is the link on which the answers differ, or nil.
-	answers *Link
+	answers *busgen.Link
 	// view names the part of the state that differs, or is empty.
 	view string
 	// about names the subject without the values. Differences with the same subject count as one bug.
@@ -39,12 +40,6 @@ type difference struct {
 }
 
 func (d difference) none() bool { return d.text == "" }
-
-// isAbout reports whether the answers on l differ.
-func (f *failure) isAbout(l Link) bool { return f != nil && f.answers != nil && *f.answers == l }
-
-// shows reports whether that view of the state differs.
-func (f *failure) shows(view string) bool { return f != nil && f.view == view }
 
 // signature is equal for most hits of one bug. It consists of the kind, the text without values, and the fields that differ.
 func (f *failure) signature() string {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
@@ -35,9 +36,9 @@ var surveyed = [][]string{
 	{"CLUSTER", "ADDSLOTSRANGE", "1", "1"},
 	{"CLUSTER", "DELSLOTSRANGE", "1", "1"},
 	{"CLUSTER", "SETSLOT", "1", "STABLE"},
-	{"CLUSTER", "FORGET", string(otherIDs[0][:])},
-	{"CLUSTER", "COUNT-FAILURE-REPORTS", string(otherIDs[0][:])},
-	{"CLUSTER", "REPLICATE", string(otherIDs[0][:])},
+	{"CLUSTER", "FORGET", string(busgen.OtherIDs[0][:])},
+	{"CLUSTER", "COUNT-FAILURE-REPORTS", string(busgen.OtherIDs[0][:])},
+	{"CLUSTER", "REPLICATE", string(busgen.OtherIDs[0][:])},
 	{"CLUSTER", "SET-CONFIG-EPOCH", "1"},
 	{"CLUSTER", "FLUSHSLOTS"},
 	{"CLUSTER", "MEET", "127.0.0.1", "2", "2"},
@@ -90,6 +91,11 @@ func survey(ctx context.Context, d oracle.Driver, probed feature.Server) (g gaps
 func (g *gaps) lacks(args ...string) bool {
 	name := commandName(args)
 	return g.commands[name] || g.Lacks&feature.OfCommand(args[0], strings.TrimPrefix(name, args[0]+" ")) != 0
+}
+
+// forEpisodes returns what the generator must leave out.
+func (g *gaps) forEpisodes() busgen.Gaps {
+	return busgen.Gaps{Command: g.lacks, Uncounted: g.uncounted}
 }
 
 // directives returns those that the target accepts.
@@ -151,7 +157,7 @@ func (g *gaps) incomparable() string {
 
 // emptyConf is the nodes.conf of a node that knows only itself, for a server that takes all slots without one.
 func emptyConf() string {
-	return strings.Repeat("a", len(nodeID)) + " :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n"
+	return strings.Repeat("a", len(busgen.NodeID)) + " :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n"
 }
 
 // notes say what is left out because of the gaps.

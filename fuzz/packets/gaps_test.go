@@ -1,18 +1,16 @@
 package packets
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
-	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
-	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // Redis without the commands that young servers lack is compared with Redis, on the lanes and as a case, and does not differ.
@@ -34,7 +32,7 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 	}
 	var packets uint64
 	for seed := range uint64(3) {
-		ep := options{gaps: &e.gaps}.episode(seed)
+		ep := busgen.Options{Gaps: e.gaps.forEpisodes()}.Episode(seed)
 		r := e.compareOn(t.Context(), e.lanes[0], ep)
 		if r.err != nil || r.candidate != nil {
 			t.Fatalf("seed %d: %v %+v", seed, r.err, r.candidate)
@@ -44,7 +42,7 @@ func TestMissingCommandsAreLeftOut(t *testing.T) {
 	if packets < 500 {
 		t.Errorf("%d packets were compared", packets)
 	}
-	c, err := runner.Validate(caseOf(generate(fromSeed(1), minPackets+1, options{gaps: &e.gaps}), nil, e.hidden, &e.gaps))
+	c, err := runner.Validate(caseOf(busgen.Options{Gaps: e.gaps.forEpisodes()}.Shortest(1), nil, e.hidden, &e.gaps))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +69,7 @@ func differsInLinkState(res *verdict.Result) bool {
 func TestPersistentDifferenceIsReportedOnce(t *testing.T) {
 	t.Parallel()
 	e := openEngine(t, campaign.Env{Oracle: oracletest.Redis(t), Target: oracletest.Server(t, "redis", "7.0")}, 1)
-	ep := Generate(3, false, nil)
+	ep := busgen.Generate(3, false, nil)
 	first := e.compareOn(t.Context(), e.lanes[0], ep)
 	if first.candidate == nil || first.candidate.Case.Header.Omit != "" || e.omitted().IsZero() {
 		t.Fatalf("%v, %+v, then without %q", first.err, first.candidate, e.omitted())
@@ -80,16 +78,5 @@ func TestPersistentDifferenceIsReportedOnce(t *testing.T) {
 	ln.omit, ln.settle = e.omitted(), retrySettleTime
 	if f, err := ln.run(t.Context(), ep, false); err != nil || ln.sent <= first.Packets {
 		t.Errorf("%d packets, and %d without %q: %v, %v", first.Packets, ln.sent, ln.omit, f, err)
-	}
-}
-
-// Redis shows an announced port 0 unchanged, which breaks an invariant on both sides.
-func TestPortZeroIsNotCompared(t *testing.T) {
-	c, l := newScheduler([]int{actorP}), Link{actorP, Out}
-	c.perform(&Op{Do: DoDial, Link: l})
-	frame := appendFence(nil, l, nil)
-	bus.View(frame).SetCPort(0)
-	if eff := c.perform(&Op{Do: DoSend, Link: l, Frame: frame}); !slices.Contains(eff.unsafe, twin.PortZero) {
-		t.Errorf("it breaks %v", eff.unsafe)
 	}
 }

@@ -101,7 +101,7 @@ func (e *Engine) inquire(ctx context.Context, out *outcome) *triage.Candidate {
 func (e *Engine) candidateOf(ctx context.Context, out *outcome, seed uint64) *triage.Candidate {
 	note, _ := lastPacket(e.gaps.Dialect, out.steps)
 	for _, h := range out.lastHazards() {
-		note += "; " + h.rule + " " + h.circumstances
+		note += "; " + h.Rule + " " + h.Circumstances
 	}
 	c := &triage.Candidate{
 		Case: soloCase(out, seed, &e.gaps), Kind: out.kind, Note: "target: " + out.signature + note, Small: true, Log: out.log, Report: out.report,

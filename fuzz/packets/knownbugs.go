@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -51,14 +52,14 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 		return r
 	}
 	r.tokens = map[string]bool{}
-	var reached tokens
+	var reached busgen.Coverage
 	for _, p := range runner.Packets(c) {
 		if slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == p.Step.Line }) {
-			reached.frame(e.gaps.Dialect, p.Frame)
+			reached.Frame(e.gaps.Dialect, p.Frame)
 			r.Packets++
 		}
 	}
-	reached.into(r.tokens)
+	reached.Into(r.tokens)
 	e.underway.Add(r.Packets)
 	if causes != nil {
 		r.candidate = &triage.Candidate{

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -46,7 +47,7 @@ var sideNames = [2]string{"oracle", "target"}
 func newLane(o, t oracle.Driver, g *gaps, p *proven, known *quirks.List) (*lane, error) {
 	ln := &lane{proven: p, quirks: known, gaps: g}
 	for i, d := range []oracle.Driver{o, t} {
-		ln.sides[i] = &side{name: sideNames[i], driver: d, gaps: g, newLink: make(chan struct{}), bindings: bindings{ports: &ln.ports}}
+		ln.sides[i] = &side{name: sideNames[i], driver: d, gaps: g, newLink: make(chan struct{}), Bindings: busgen.Bindings{Ports: &ln.ports}}
 	}
 	if err := ln.open(ln.sides[:]...); err != nil {
 		ln.close()
@@ -59,7 +60,7 @@ func newLane(o, t oracle.Driver, g *gaps, p *proven, known *quirks.List) (*lane,
 var errNoHandshake = errors.New("a node does not complete a handshake")
 
 // run runs an episode. The failure is nil if the sides agree and both survive.
-func (ln *lane) run(ctx context.Context, e *Episode, fresh bool) (*failure, error) {
+func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (*failure, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -70,7 +71,7 @@ func (ln *lane) run(ctx context.Context, e *Episode, fresh bool) (*failure, erro
 	ln.sent, ln.waited, ln.cut = 0, 0, ""
 	for _, s := range ln.sides {
 		s.within, s.quit = replyTimeout, ctx.Done()
-		copy(s.mark[:], fmt.Sprintf("%0*x", len(mark), ln.runs))
+		copy(s.Mark[:], fmt.Sprintf("%0*x", len(busgen.Mark), ln.runs))
 	}
 	if err := ln.meet(e.Met); err != nil {
 		if f := ln.health(0, err.Error()); f != nil {
@@ -81,16 +82,16 @@ func (ln *lane) run(ctx context.Context, e *Episode, fresh bool) (*failure, erro
 		}
 		return ln.run(ctx, e, true)
 	}
-	sc := scriptOf(e)
-	dials := [actorCount]int{}
+	sc := e.Script()
+	dials := [busgen.ActorCount]int{}
 	for _, a := range e.Met {
 		dials[a] = 1
 	}
-	for i := range sc.steps {
+	for i := range sc.Steps {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		f, err := ln.perform(ctx, &sc.steps[i], &dials)
+		f, err := ln.perform(ctx, &sc.Steps[i], &dials)
 		if errors.Is(err, errNoDial) {
 			ln.cut = err.Error() // the model has expected a dial that the oracle does not make
 			return f, nil
@@ -99,11 +100,11 @@ func (ln *lane) run(ctx context.Context, e *Episode, fresh bool) (*failure, erro
 			return f, err
 		}
 		if ln.cut != "" {
-			return ln.judge(ctx, sc.steps[i].op, 0, &dials)
+			return ln.judge(ctx, sc.Steps[i].Op, 0, &dials)
 		}
 	}
 	last := len(e.Ops) - 1
-	if f, err := ln.judge(ctx, last, sc.open, &dials); f != nil || err != nil {
+	if f, err := ln.judge(ctx, last, sc.Open, &dials); f != nil || err != nil {
 		return f, err
 	}
 	return ln.cleanUp(last), nil
@@ -116,75 +117,75 @@ func (ln *lane) flush() {
 }
 
 // perform does one step on both sides and compares what comes of it.
-func (ln *lane) perform(ctx context.Context, st *step, dials *[actorCount]int) (*failure, error) {
+func (ln *lane) perform(ctx context.Context, st *busgen.Step, dials *[busgen.ActorCount]int) (*failure, error) {
 	var d difference
-	if st.do != DoSend {
+	if st.Do != busgen.DoSend {
 		ln.flush()
 	}
-	switch st.do {
-	case DoDial:
+	switch st.Do {
+	case busgen.DoDial:
 		for _, s := range ln.sides {
-			if err := s.dial(st.link); err != nil {
+			if err := s.dial(st.Link); err != nil {
 				d = difference{about: s.name + ": dial", text: fmt.Sprintf("%s: dial: %v", s.name, err)}
 			}
 		}
-	case DoClose:
+	case busgen.DoClose:
 		// A half close lets the node read to the end. Closing a socket with unread answers would reset it and lose unread packets.
 		var errs [2]error
 		for _, s := range ln.sides {
-			s.closeWrite(st.link)
+			s.closeWrite(st.Link)
 		}
 		for i, s := range ln.sides {
-			errs[i] = s.await(st.link, 0, true, s.within)
+			errs[i] = s.await(st.Link, 0, true, s.within)
 		}
-		d = compareWaits(st.link, errs) // answers that are still unwritten may be lost, so they are not compared
+		d = compareWaits(st.Link, errs) // answers that are still unwritten may be lost, so they are not compared
 		for _, s := range ln.sides {
-			s.closeLink(st.link)
+			s.closeLink(st.Link)
 		}
-	case DoAdmin:
-		d = ln.command(st.args)
-	case DoLook:
-		return ln.look(ctx, st.op)
-	case DoSettle:
-		for _, a := range st.dialed {
+	case busgen.DoAdmin:
+		d = ln.command(st.Args)
+	case busgen.DoLook:
+		return ln.look(ctx, st.Op)
+	case busgen.DoSettle:
+		for _, a := range st.Dialed {
 			dials[a]++
 			if err := ln.sides[0].awaitDial(a, dials[a], dialTime); err != nil {
-				return ln.health(st.op, err.Error()), err
+				return ln.health(st.Op, err.Error()), err
 			}
 			if err := ln.sides[1].awaitDial(a, dials[a], replyTimeout); err != nil && ctx.Err() == nil {
-				return ln.failureOf(st.op, difference{about: "dial", text: fmt.Sprintf("target: actor %s: %v", actorNames[a], err)}), nil
+				return ln.failureOf(st.Op, difference{about: "dial", text: fmt.Sprintf("target: actor %s: %v", busgen.ActorNames[a], err)}), nil
 			}
 		}
-	case DoSend:
-		ln.sent += st.packets()
+	case busgen.DoSend:
+		ln.sent += st.Packets()
 		for _, s := range ln.sides {
 			s.queue(st)
 		}
-		if !st.waits() {
+		if !st.Waits() {
 			return nil, nil
 		}
 		ln.flush()
 		ln.waited++
 		errs := ln.awaitExpected(st)
-		d = compareWaits(st.link, errs)
+		d = compareWaits(st.Link, errs)
 		if d.none() && errs[0] != nil {
-			ln.cut = fmt.Sprintf("op %d: %s: %v", st.op, st.link, errs[0])
+			ln.cut = fmt.Sprintf("op %d: %s: %v", st.Op, st.Link, errs[0])
 			return nil, nil //nolint:nilerr // both sides failed alike, which ends the episode without a finding
 		}
-		if st.awaitClose {
+		if st.AwaitClose {
 			// Answers that were unwritten when the node closed the link may be lost.
 			for _, s := range ln.sides {
-				if c := s.links[st.link.index()]; c != nil {
+				if c := s.links[st.Link.Index()]; c != nil {
 					c.forget()
 				}
 			}
 		}
 		// A link that the node dialed is compared at the end, because its timing depends on how the other links are read.
-		if d.none() && st.received == 0 && errs[0] == nil {
-			d = ln.compareAnswers(st.link)
+		if d.none() && st.Received == 0 && errs[0] == nil {
+			d = ln.compareAnswers(st.Link)
 		}
 	}
-	return ln.failureOf(st.op, d), nil
+	return ln.failureOf(st.Op, d), nil
 }
 
 // failureOf returns the crash or hang behind a difference, or else the difference itself. It is nil if there is no difference.
@@ -248,7 +249,7 @@ func (ln *lane) health(op int, note string) *failure {
 const settleTime = 2 * time.Second
 
 // judge does the checks at the end of an episode: states, remaining answers and restarts.
-func (ln *lane) judge(ctx context.Context, op int, open linkSet, dials *[actorCount]int) (*failure, error) {
+func (ln *lane) judge(ctx context.Context, op int, open busgen.LinkSet, dials *[busgen.ActorCount]int) (*failure, error) {
 	if ln.linger > 0 {
 		select {
 		case <-ln.sides[0].node.Done():
@@ -340,24 +341,24 @@ func (ln *lane) compareViews(last bool) (difference, error) {
 }
 
 // drain makes both nodes close every link by sending an invalid prefix, and compares the remaining answers on each.
-func (ln *lane) drain(open linkSet, dials *[actorCount]int) difference {
+func (ln *lane) drain(open busgen.LinkSet, dials *[busgen.ActorCount]int) difference {
 	bye := make([]byte, bus.PrefixLen)
 	binary.BigEndian.PutUint32(bye[4:], 9)
-	for i := range linkCount {
-		if !open.has(linkAt(i)) {
+	for i := range busgen.LinkCount {
+		if !open.Has(busgen.LinkAt(i)) {
 			continue
 		}
 		for _, s := range ln.sides {
 			if c := s.links[i]; c != nil {
 				_ = c.nc.SetWriteDeadline(time.Now().Add(replyTimeout))
 				_, _ = c.nc.Write(bye)
-				s.closeWrite(linkAt(i)) // Valkey does not look at a packet before 14 bytes of it have come
+				s.closeWrite(busgen.LinkAt(i)) // Valkey does not look at a packet before 14 bytes of it have come
 			}
 		}
 	}
-	for i := range linkCount {
-		l := linkAt(i)
-		if !open.has(l) || ln.sides[0].links[i] == nil || ln.sides[1].links[i] == nil {
+	for i := range busgen.LinkCount {
+		l := busgen.LinkAt(i)
+		if !open.Has(l) || ln.sides[0].links[i] == nil || ln.sides[1].links[i] == nil {
 			continue
 		}
 		for _, s := range ln.sides {
@@ -365,7 +366,7 @@ func (ln *lane) drain(open linkSet, dials *[actorCount]int) difference {
 				return difference{about: s.name + ": " + l.String(), text: fmt.Sprintf("%s: %s: %v", s.name, l, err)}
 			}
 		}
-		if l.Which == In && dials[l.Actor] > 1 {
+		if l.Which == busgen.In && dials[l.Actor] > 1 {
 			continue // timing decides which of the links got which packet
 		}
 		if d := ln.compareAnswers(l); !d.none() {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/test/setuptest"
@@ -30,7 +31,7 @@ func TestOracleAgreesWithItself(t *testing.T) {
 	var messages [2]int
 	err := e.onLanes(func(i int, ln *lane) error {
 		for n := range fuzztest.Scale(2, 8) {
-			ep := Generate(campaign.EpisodeSeed(uint64(i), n), false, list)
+			ep := busgen.Generate(campaign.EpisodeSeed(uint64(i), n), false, list)
 			f, err := ln.run(context.Background(), ep, false)
 			if err != nil {
 				return err
@@ -58,7 +59,7 @@ func TestCrashDuringReset(t *testing.T) {
 	d := oracletest.Redis(t)
 	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
 	ln := e.lanes[0]
-	if f, err := ln.run(t.Context(), Generate(1, false, nil), false); f != nil || err != nil {
+	if f, err := ln.run(t.Context(), busgen.Generate(1, false, nil), false); f != nil || err != nil {
 		t.Fatal(f, err)
 	}
 	if err := ln.prepare(t.Context(), false); err != nil {
@@ -69,7 +70,7 @@ func TestCrashDuringReset(t *testing.T) {
 	if f := ln.cleanUp(7); f == nil || f.kind != triage.TargetCrash || f.op != 7 || ln.clean {
 		t.Errorf("%+v, clean %v", f, ln.clean)
 	}
-	if f, err := ln.run(t.Context(), Generate(2, false, nil), false); f != nil || err != nil {
+	if f, err := ln.run(t.Context(), busgen.Generate(2, false, nil), false); f != nil || err != nil {
 		t.Error("after it:", f, err)
 	}
 }

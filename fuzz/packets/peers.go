@@ -8,15 +8,16 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // peers holds the ports of the actors, and gives each link that a node dials to that node's side.
 type peers struct {
-	held   [actorCount]*oracle.Port
-	ports  ports
-	listen [actorCount]net.Listener
+	held   [busgen.ActorCount]*oracle.Port
+	ports  busgen.Ports
+	listen [busgen.ActorCount]net.Listener
 	wg     sync.WaitGroup
 	nodes  []*side
 }
@@ -24,7 +25,7 @@ type peers struct {
 // open listens for every actor. The caller closes p, also after an error.
 func (p *peers) open(sides ...*side) error {
 	p.nodes = sides
-	for a := range actorCount {
+	for a := range busgen.ActorCount {
 		if err := p.hold(a); err != nil {
 			return err
 		}
@@ -98,10 +99,4 @@ func (p *peers) close() {
 // meetCommand makes a node meet an actor. It leaves out the bus port, which is the default one, because some servers do not take it.
 func (p *peers) meetCommand(a int) []string {
 	return []string{"CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(int(p.ports[a]))}
-}
-
-// handshake returns an actor's answer to the node's MEET, and the PING that fences it.
-func handshake(a int) (pong, ping step) {
-	l := Link{a, In}
-	return step{do: DoSend, link: l, frame: headerOnly(a, bus.TypePong)}, step{do: DoSend, link: l, frame: appendFence(nil, l, nil)}
 }

@@ -144,7 +144,7 @@ func (s *side) startsFrom(ctx context.Context, conf []byte) (difference, error) 
 		return difference{}, ctx.Err()
 	case err != nil:
 		return wrong("does not answer once it has started from its nodes.conf: %v\n%s", err, s.fold(string(conf))), nil
-	case id != s.id:
+	case id != s.ID:
 		return wrong("starts from its nodes.conf as another node"), nil
 	}
 	return difference{}, nil

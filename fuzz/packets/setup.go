@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/client"
 )
 
@@ -71,10 +72,10 @@ func (ln *lane) meet(actors []int) error {
 		}
 	}
 	for _, a := range actors {
-		pong, greet := handshake(a)
+		pong, greet := busgen.Handshake(a)
 		for _, s := range ln.sides {
 			if err := s.awaitDial(a, 1, dialTime); err != nil {
-				return fmt.Errorf("%s: actor %s: %w", s.name, actorNames[a], err)
+				return fmt.Errorf("%s: actor %s: %w", s.name, busgen.ActorNames[a], err)
 			}
 			s.queue(&pong)
 			s.queue(&greet)
@@ -83,11 +84,11 @@ func (ln *lane) meet(actors []int) error {
 	}
 	for _, a := range actors {
 		for _, s := range ln.sides {
-			l := Link{a, In}
+			l := busgen.Link{Actor: a, Which: busgen.In}
 			if err := s.await(l, 1, false, s.within); err != nil {
-				return fmt.Errorf("%s: actor %s: %w", s.name, actorNames[a], err)
+				return fmt.Errorf("%s: actor %s: %w", s.name, busgen.ActorNames[a], err)
 			}
-			c := s.links[l.index()]
+			c := s.links[l.Index()]
 			c.got = 0
 			c.forget()
 		}

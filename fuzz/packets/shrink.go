@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/base/shrink"
 )
@@ -20,15 +20,13 @@ const crashTime = 300 * time.Millisecond
 const retrySettleTime = 400 * time.Millisecond
 
 // upTo returns the episode without the ops after a failure.
-func (e *Episode) upTo(f *failure) *Episode {
-	short := *e
-	short.Ops, short.done = slices.Clone(e.Ops[:min(len(e.Ops), f.op+1)]), nil
-	return &short
+func upTo(e *busgen.Episode, f *failure) *busgen.Episode {
+	return e.With(slices.Clone(e.Ops[:min(len(e.Ops), f.op+1)]), e.Met)
 }
 
 // shrink removes the ops that a failure does not need. It runs on the same lane, where an episode costs only a tick. It returns the
 // smallest episode and its failure, or its arguments if the episode does not reproduce it.
-func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *failure) {
+func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (*busgen.Episode, *failure) {
 	deadline := time.Now().Add(shrinkTime)
 	best, last := *e, f
 	ln.settle = retrySettleTime
@@ -38,20 +36,19 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *
 		deadline = deadline.Add(2 * shrinkTime)
 		defer func() { ln.linger = 0 }()
 	}
-	try := func(ops []Op, met []int) bool {
+	try := func(ops []busgen.Op, met []int) bool {
 		if time.Now().After(deadline) || ctx.Err() != nil {
 			return false
 		}
-		c := best
-		c.Ops, c.Met, c.done = ops, met, nil
-		if isUnsafe(&c, ln.quirks) {
+		c := best.With(ops, met)
+		if c.Unsafe(ln.quirks) {
 			return false
 		}
-		got, err := ln.run(ctx, &c, false)
+		got, err := ln.run(ctx, c, false)
 		if err != nil || got == nil || !sameFailure(got, f) {
 			return false
 		}
-		best, last = c, got
+		best, last = *c, got
 		best.Ops = best.Ops[:min(len(best.Ops), got.op+1)]
 		return true
 	}
@@ -82,17 +79,4 @@ func (ln *lane) shrink(ctx context.Context, e *Episode, f *failure) (*Episode, *
 
 func without(actors []int, a int) []int {
 	return slices.DeleteFunc(slices.Clone(actors), func(x int) bool { return x == a })
-}
-
-// isUnsafe reports whether a shrunk episode is unsafe for the oracle or sends what a baseline holds back.
-func isUnsafe(e *Episode, known *quirks.List) bool {
-	c := e.scheduler()
-	c.coverage.muted = true
-	for i := range e.Ops {
-		op := &e.Ops[i]
-		if op.Do == DoSend && c.open(op.Link) && c.held(known, op.Link, c.stream(op)) != "" || len(c.perform(op).unsafe) > 0 {
-			return true
-		}
-	}
-	return len(c.flush().unsafe) > 0
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
@@ -30,8 +31,8 @@ type side struct {
 	node   oracle.Node
 	client *client.Conn
 	sub    subscriber
-	bindings
-	links [linkCount]*conn
+	busgen.Bindings
+	links [busgen.LinkCount]*conn
 	// port and cport are the node's own.
 	port, cport uint16
 	// names replaces the node's ID and ports with references. It is valid while named is the node's ID.
@@ -39,7 +40,7 @@ type side struct {
 	named bus.ID
 	// out is queued for outLink.
 	out     []byte
-	outLink Link
+	outLink busgen.Link
 	// within is the timeout for an answer in this run. quit is closed when the run is canceled.
 	within time.Duration
 	quit   <-chan struct{}
@@ -52,18 +53,18 @@ type side struct {
 	// anyID accepts every dialed link if the node does not report its ID. It is only for a lane with one side.
 	anyID bool
 	// adopted has, for each actor, the sequence number of its current in link.
-	adopted [actorCount]int
+	adopted [busgen.ActorCount]int
 
-	mu      sync.Mutex      // also guards the in links in links
-	inbound [actorCount]int // links that the node dialed in this episode
-	newest  [actorCount]*conn
+	mu      sync.Mutex             // also guards the in links in links
+	inbound [busgen.ActorCount]int // links that the node dialed in this episode
+	newest  [busgen.ActorCount]*conn
 	newLink chan struct{} // closed and replaced when a link arrives
 }
 
 // directives returns the configuration of every fuzzed node.
 func directives() [][2]string {
 	return [][2]string{
-		{"cluster-node-timeout", fmt.Sprint(nodeTimeout)},
+		{"cluster-node-timeout", fmt.Sprint(busgen.NodeTimeout)},
 		// Elections depend on timers, so a replica must stay a replica.
 		{noFailover, "yes"},
 	}
@@ -151,10 +152,10 @@ func (s *side) closeLinks(id bus.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range s.links {
-		s.closeLink(linkAt(i))
+		s.closeLink(busgen.LinkAt(i))
 	}
 	s.out = s.out[:0]
-	s.id = id
+	s.ID = id
 	for a := range s.newest {
 		if c := s.newest[a]; c != nil {
 			c.close()
@@ -176,7 +177,7 @@ func (s *side) awaitReady(ctx context.Context) error {
 	if _, err := s.pipeline([]string{"CLUSTER", "ADDSLOTSRANGE", "0", "0"}); err != nil {
 		return err
 	}
-	look := time.NewTicker(minNodeAge / 100)
+	look := time.NewTicker(busgen.MinNodeAge / 100)
 	defer look.Stop()
 	for deadline := time.Now().Add(replyTimeout); ; {
 		r, err := s.pipeline([]string{"CLUSTER", "INFO"})
@@ -198,7 +199,7 @@ func (s *side) awaitReady(ctx context.Context) error {
 
 // execute sends a command with canonical IDs and ports, then subscribes to the shard channels that the node may have gained.
 func (s *side) execute(args []string) (resp.Value, error) {
-	r, err := s.pipeline(s.localArgs(args))
+	r, err := s.pipeline(s.LocalArgs(args))
 	if err != nil {
 		return resp.Value{}, err
 	}
@@ -284,10 +285,10 @@ func (s *side) reset() error {
 func (s *side) accept(a int, c *conn, id bus.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.id != id && (!s.anyID || s.id != nodeID) {
+	if s.ID != id && (!s.anyID || s.ID != busgen.NodeID) {
 		return false
 	}
-	if old := s.newest[a]; old != nil && old != s.links[Link{a, In}.index()] {
+	if old := s.newest[a]; old != nil && old != s.links[busgen.Link{Actor: a, Which: busgen.In}.Index()] {
 		old.close()
 	}
 	s.newest[a] = c
@@ -313,10 +314,10 @@ func (s *side) awaitDial(a, n int, within time.Duration) error {
 		if have >= n {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if old := s.links[Link{a, In}.index()]; old != nil && old != c {
+			if old := s.links[busgen.Link{Actor: a, Which: busgen.In}.Index()]; old != nil && old != c {
 				old.close()
 			}
-			s.links[Link{a, In}.index()], s.adopted[a] = c, have
+			s.links[busgen.Link{Actor: a, Which: busgen.In}.Index()], s.adopted[a] = c, have
 			return nil
 		}
 		select {
@@ -329,50 +330,50 @@ func (s *side) awaitDial(a, n int, within time.Duration) error {
 	}
 }
 
-func (s *side) dial(l Link) error {
+func (s *side) dial(l busgen.Link) error {
 	s.closeLink(l)
 	dialer := net.Dialer{Timeout: replyTimeout, KeepAlive: -1} // keep-alive costs four system calls for a link that lasts a moment
 	nc, err := dialer.Dial("tcp", s.node.BusAddr().String())
 	if err != nil {
 		return err
 	}
-	s.links[l.index()] = &conn{nc: s.gaps.tls.Client(nc)}
+	s.links[l.Index()] = &conn{nc: s.gaps.tls.Client(nc)}
 	return nil
 }
 
-func (s *side) closeLink(l Link) {
-	if c := s.links[l.index()]; c != nil {
+func (s *side) closeLink(l busgen.Link) {
+	if c := s.links[l.Index()]; c != nil {
 		c.close()
-		s.links[l.index()] = nil
+		s.links[l.Index()] = nil
 	}
 }
 
 // closeWrite half-closes a link.
-func (s *side) closeWrite(l Link) {
-	if c := s.links[l.index()]; c != nil {
+func (s *side) closeWrite(l busgen.Link) {
+	if c := s.links[l.Index()]; c != nil {
 		_ = c.nc.(interface{ CloseWrite() error }).CloseWrite()
 	}
 }
 
 // queue localizes a step's frame and buffers it until the next flush.
-func (s *side) queue(st *step) {
-	if s.links[st.link.index()] == nil {
+func (s *side) queue(st *busgen.Step) {
+	if s.links[st.Link.Index()] == nil {
 		return
 	}
-	if st.link != s.outLink || len(s.out) > segmentBytes {
+	if st.Link != s.outLink || len(s.out) > busgen.SegmentBytes {
 		s.flush()
 	}
-	s.outLink = st.link
-	if st.times > 1 || len(st.cuts) == 0 {
-		for range max(1, st.times) {
-			s.out = localize(s.out, st.frame, &s.bindings)
+	s.outLink = st.Link
+	if st.Times > 1 || len(st.Cuts) == 0 {
+		for range max(1, st.Times) {
+			s.out = busgen.Localize(s.out, st.Frame, &s.Bindings)
 		}
 		return
 	}
 	s.flush()
-	s.out = localize(s.out, st.frame, &s.bindings)
+	s.out = busgen.Localize(s.out, st.Frame, &s.Bindings)
 	frame, from := s.out, 0
-	for _, cut := range st.cuts {
+	for _, cut := range st.Cuts {
 		if cut > from && cut < len(frame) {
 			s.out = frame[from:cut]
 			s.flush()
@@ -384,7 +385,7 @@ func (s *side) queue(st *step) {
 
 // flush writes the queue. The next read reports a closed link.
 func (s *side) flush() {
-	if c := s.links[s.outLink.index()]; c != nil && len(s.out) > 0 {
+	if c := s.links[s.outLink.Index()]; c != nil && len(s.out) > 0 {
 		_ = c.nc.SetWriteDeadline(time.Now().Add(replyTimeout))
 		_, _ = c.nc.Write(s.out)
 	}
@@ -392,8 +393,8 @@ func (s *side) flush() {
 }
 
 // await is [conn.await] on a link.
-func (s *side) await(l Link, n int, untilClosed bool, within time.Duration) error {
-	if c := s.links[l.index()]; c != nil {
+func (s *side) await(l busgen.Link, n int, untilClosed bool, within time.Duration) error {
+	if c := s.links[l.Index()]; c != nil {
 		return c.await(n, untilClosed, within, s.quit)
 	}
 	return fmt.Errorf("there is no link %s", l)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -26,9 +27,9 @@ type solo struct {
 	peers
 	s *side
 	// ended is closed when the node has closed the link of that index.
-	ended [linkCount]chan struct{}
+	ended [busgen.LinkCount]chan struct{}
 	// pending holds each link's partial packet.
-	pending [linkCount][]byte
+	pending [busgen.LinkCount][]byte
 	// dials is set once the node has dialed an actor. silent is set if it failed to dial before that.
 	dials, silent bool
 	// impatient treats one missed PING as a hang. It is set while a hang is shrunk, whose result triage confirms.
@@ -40,7 +41,7 @@ type solo struct {
 // trial is what a solo lane does with one server.
 type trial struct {
 	met   []int
-	steps []step
+	steps []busgen.Step
 	// end also checks the node's state and restarts it.
 	end bool
 	// stepwise checks the node's health after every step, to find the one that it does not survive.
@@ -52,7 +53,7 @@ type outcome struct {
 	// trial has the steps up to the failure, including the links that had to be redialed.
 	trial
 	packets, windows uint64
-	reached          tokens
+	reached          busgen.Coverage
 	// kind is empty if nothing failed. signature is equal for hits of one bug.
 	kind      triage.Kind
 	signature string
@@ -78,8 +79,8 @@ const (
 
 func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) {
 	ln := &solo{sent: sent}
-	ln.s = &side{name: "target", driver: target, gaps: g, anyID: true, newLink: make(chan struct{}), bindings: bindings{ports: &ln.ports}}
-	copy(ln.s.mark[:], mark)
+	ln.s = &side{name: "target", driver: target, gaps: g, anyID: true, newLink: make(chan struct{}), Bindings: busgen.Bindings{Ports: &ln.ports}}
+	copy(ln.s.Mark[:], busgen.Mark)
 	if err := ln.open(ln.s); err != nil {
 		ln.close()
 		return nil, err
@@ -103,7 +104,7 @@ func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
 	defer context.AfterFunc(ctx, func() { _ = node.Kill() })() // it ends every wait; an external server cannot be killed
 	if s.gaps.Lacks.Has(feature.Admin) {
 		for _, a := range t.met {
-			meet := introduction(a)
+			meet := busgen.Introduction(a)
 			if err := ln.send(&meet, &outcome{}); err != nil {
 				return out, err
 			}
@@ -121,8 +122,8 @@ func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
 		}
 		// A server may close the link after a malformed packet, and later packets would be lost.
 		unsynced++
-		if next := i + 1; next == len(t.steps) || t.steps[next].do != DoSend || t.steps[next].link != st.link || st.do != DoSend ||
-			unsynced >= windowPackets || t.stepwise || st.hazards != nil || s.gaps.Dialect.Check(st.frame).Action != bus.Accept {
+		if next := i + 1; next == len(t.steps) || t.steps[next].Do != busgen.DoSend || t.steps[next].Link != st.Link || st.Do != busgen.DoSend ||
+			unsynced >= windowPackets || t.stepwise || st.Hazards != nil || s.gaps.Dialect.Check(st.Frame).Action != bus.Accept {
 			alive, unsynced = ln.alive(ctx, out), 0
 		}
 	}
@@ -138,12 +139,12 @@ func (ln *solo) begin(ctx context.Context) error {
 	if err := s.launch(ctx, "unsafe"); err != nil {
 		return err
 	}
-	id := nodeID
+	id := busgen.NodeID
 	if reply, err := s.client.Do("CLUSTER", "MYID"); err == nil && !reply.IsError() && len(reply.Str) == bus.IDLen {
 		id = bus.ID(reply.Str)
 	}
 	s.closeLinks(id)
-	s.quit, ln.pending, ln.ended = ctx.Done(), [linkCount][]byte{}, [linkCount]chan struct{}{}
+	s.quit, ln.pending, ln.ended = ctx.Done(), [busgen.LinkCount][]byte{}, [busgen.LinkCount]chan struct{}{}
 	if s.gaps.lacks("SUBSCRIBE") {
 		return nil
 	}
@@ -153,11 +154,6 @@ func (ln *solo) begin(ctx context.Context) error {
 	}
 	_, _ = s.sub.conn.Do("SUBSCRIBE", "c") // the next PING detects a failure
 	return nil
-}
-
-// introduction is the MEET with which an actor makes itself known to a server that has no CLUSTER MEET.
-func introduction(a int) step {
-	return step{op: -1, do: DoSend, link: Link{a, Out2}, frame: headerOnly(a, bus.TypeMeet)}
 }
 
 // meet completes the handshakes of the actors, and reports whether the node is still alive.
@@ -174,7 +170,7 @@ func (ln *solo) meet(ctx context.Context, out *outcome) bool {
 			break
 		}
 		ln.dials = true
-		pong, ping := handshake(a)
+		pong, ping := busgen.Handshake(a)
 		s.queue(&pong)
 		s.queue(&ping)
 		s.flush()
@@ -184,21 +180,21 @@ func (ln *solo) meet(ctx context.Context, out *outcome) bool {
 
 // adopt makes the nth link that the node dials to an actor its in link, and reports whether that came in time.
 func (ln *solo) adopt(a, n int, within time.Duration) bool {
-	l := Link{a, In}
-	before := ln.s.links[l.index()]
+	l := busgen.Link{Actor: a, Which: busgen.In}
+	before := ln.s.links[l.Index()]
 	if ln.s.awaitDial(a, n, within) != nil {
 		return false
 	}
-	if ln.s.links[l.index()] != before {
+	if ln.s.links[l.Index()] != before {
 		ln.discard(l)
 	}
 	return true
 }
 
 // discard reads and drops what comes on a link that was just opened, until the link ends.
-func (ln *solo) discard(l Link) {
-	nc, ended := ln.s.links[l.index()].nc, make(chan struct{})
-	ln.ended[l.index()], ln.pending[l.index()] = ended, nil
+func (ln *solo) discard(l busgen.Link) {
+	nc, ended := ln.s.links[l.Index()].nc, make(chan struct{})
+	ln.ended[l.Index()], ln.pending[l.Index()] = ended, nil
 	_ = nc.SetReadDeadline(time.Time{})
 	ln.wg.Go(func() {
 		defer close(ended)
@@ -206,60 +202,60 @@ func (ln *solo) discard(l Link) {
 	})
 }
 
-func (ln *solo) isOpen(l Link) bool {
-	return ln.s.links[l.index()] != nil && !isClosed(ln.ended[l.index()])
+func (ln *solo) isOpen(l busgen.Link) bool {
+	return ln.s.links[l.Index()] != nil && !isClosed(ln.ended[l.Index()])
 }
 
 // perform does a step and adds it to the outcome, unless it has become impossible.
-func (ln *solo) perform(st *step, out *outcome) error {
+func (ln *solo) perform(st *busgen.Step, out *outcome) error {
 	s := ln.s
-	switch st.do {
-	case DoSend:
+	switch st.Do {
+	case busgen.DoSend:
 		return ln.send(st, out)
-	case DoDial:
-		if err := s.dial(st.link); err != nil {
+	case busgen.DoDial:
+		if err := s.dial(st.Link); err != nil {
 			return fmt.Errorf("the bus port of the target: %w", err)
 		}
-		ln.discard(st.link)
-	case DoClose:
-		if s.links[st.link.index()] == nil {
+		ln.discard(st.Link)
+	case busgen.DoClose:
+		if s.links[st.Link.Index()] == nil {
 			return nil
 		}
-		ln.closeGracefully(st.link)
-	case DoAdmin:
-		if _, err := s.client.Do(s.localArgs(st.args)...); err != nil {
+		ln.closeGracefully(st.Link)
+	case busgen.DoAdmin:
+		if _, err := s.client.Do(s.LocalArgs(st.Args)...); err != nil {
 			s.client.Close()
 		}
-	case DoSettle:
-		for _, a := range st.dialed {
-			if !ln.isOpen(Link{a, In}) && !ln.silent {
+	case busgen.DoSettle:
+		for _, a := range st.Dialed {
+			if !ln.isOpen(busgen.Link{Actor: a, Which: busgen.In}) && !ln.silent {
 				ln.adopt(a, s.adopted[a]+1, 2*tick)
 			}
 		}
-	case DoLook:
+	case busgen.DoLook:
 		return nil
 	}
-	out.steps = append(out.steps, step{op: -1, do: st.do, link: st.link, args: st.args, dialed: st.dialed, hazards: st.hazards})
+	out.steps = append(out.steps, busgen.Step{Op: -1, Do: st.Do, Link: st.Link, Args: st.Args, Dialed: st.Dialed, Hazards: st.Hazards})
 	return nil
 }
 
 // send queues the packet of a step, on a new link if the node has closed the old one.
-func (ln *solo) send(st *step, out *outcome) error {
-	if len(st.frame) == 0 || st.link.Which == In && !ln.isOpen(st.link) {
+func (ln *solo) send(st *busgen.Step, out *outcome) error {
+	if len(st.Frame) == 0 || st.Link.Which == busgen.In && !ln.isOpen(st.Link) {
 		return nil
 	}
-	if !ln.isOpen(st.link) {
-		if err := ln.perform(&step{do: DoDial, link: st.link}, out); err != nil {
+	if !ln.isOpen(st.Link) {
+		if err := ln.perform(&busgen.Step{Do: busgen.DoDial, Link: st.Link}, out); err != nil {
 			return err
 		}
 	}
 	// Which bytes make a packet depends on what the link has carried, so the generator's own check is not enough.
-	left, reached := ln.pending[st.link.index()], out.reached
-	for range max(1, st.times) {
+	left, reached := ln.pending[st.Link.Index()], out.reached
+	for range max(1, st.Times) {
 		if len(left) == 0 {
-			left = st.frame
+			left = st.Frame
 		} else {
-			left = append(slices.Clip(left), st.frame...)
+			left = append(slices.Clip(left), st.Frame...)
 		}
 		for len(left) > 0 {
 			frame, after, err := ln.s.gaps.Dialect.CutFrame(left)
@@ -268,28 +264,30 @@ func (ln *solo) send(st *step, out *outcome) error {
 			} else if frame == nil {
 				break
 			}
-			if !dialsNobody(frame) {
+			if !busgen.DialsNobody(frame) {
 				return nil
 			}
-			reached.frame(ln.s.gaps.Dialect, frame)
+			reached.Frame(ln.s.gaps.Dialect, frame)
 			left = after
 		}
 	}
-	ln.pending[st.link.index()], out.reached = left, reached
+	ln.pending[st.Link.Index()], out.reached = left, reached
 	ln.s.queue(st)
-	out.packets += st.packets()
+	out.packets += st.Packets()
 	if ln.sent != nil {
-		ln.sent.Add(st.packets())
+		ln.sent.Add(st.Packets())
 	}
-	out.steps = append(out.steps, step{op: -1, do: DoSend, link: st.link, frame: st.frame, cuts: st.cuts, times: st.times, hazards: st.hazards})
+	out.steps = append(out.steps, busgen.Step{
+		Op: -1, Do: busgen.DoSend, Link: st.Link, Frame: st.Frame, Cuts: st.Cuts, Times: st.Times, Hazards: st.Hazards,
+	})
 	return nil
 }
 
 // closeGracefully closes a link when the node has read it to its end, or after a tick.
-func (ln *solo) closeGracefully(l Link) {
+func (ln *solo) closeGracefully(l busgen.Link) {
 	ln.s.closeWrite(l)
 	select {
-	case <-ln.ended[l.index()]:
+	case <-ln.ended[l.Index()]:
 	case <-time.After(tick):
 	}
 	ln.s.closeLink(l)

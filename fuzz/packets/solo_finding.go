@@ -4,29 +4,27 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/shrink"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // episode runs a hunt. The state is checked at its end unless the hunt breaks a rule that is known to corrupt it.
-func (ln *solo) episode(ctx context.Context, e *Episode, tainting map[string]bool) (r result) {
+func (ln *solo) episode(ctx context.Context, e *busgen.Episode, tainting map[string]bool) (r result) {
 	r = result{Stats: campaign.Stats{Digest: e.Digest(), Held: e.Held}, tokens: map[string]bool{}}
-	t := trial{met: e.Met, steps: scriptOf(e).steps, end: true}
+	t := trial{met: e.Met, steps: e.Script().Steps, end: true}
 	for i := range t.steps {
-		if st := &t.steps[i]; !st.fence && st.op < len(e.Ops) {
-			st.hazards = e.Ops[st.op].hazards
-			t.end = t.end && !slices.ContainsFunc(st.hazards, func(h hazard) bool { return tainting[h.rule] })
+		if st := &t.steps[i]; !st.Fence && st.Op < len(e.Ops) {
+			st.Hazards = e.Ops[st.Op].Hazards
+			t.end = t.end && !slices.ContainsFunc(st.Hazards, func(h busgen.Hazard) bool { return tainting[h.Rule] })
 		}
 	}
 	out, err := ln.run(ctx, t)
 	r.Packets, r.Windows = out.packets, out.windows
-	out.reached.into(r.tokens)
+	out.reached.Into(r.tokens)
 	if out.kind != "" {
 		r.Restarts, r.failure, out.seed = 1, out, e.Seed
 	} else if err != nil {
@@ -40,17 +38,17 @@ func (out *outcome) fatal() bool {
 }
 
 // suspects returns the steps that may have triggered a failure: for a crash or a hang, the last segment and some before it.
-func (out *outcome) suspects() []step {
+func (out *outcome) suspects() []busgen.Step {
 	if out.fatal() {
-		return out.steps[max(0, len(out.steps)-2*segmentPackets):]
+		return out.steps[max(0, len(out.steps)-2*busgen.SegmentPackets):]
 	}
 	return out.steps
 }
 
 // culprit returns the last packet or command of a reduced failure, or nil.
-func (out *outcome) culprit() *step {
+func (out *outcome) culprit() *busgen.Step {
 	for i, st := range slices.Backward(out.steps) {
-		if out.reduced && len(out.steps) <= windowPackets && (len(st.frame) > 0 || st.do == DoAdmin) {
+		if out.reduced && len(out.steps) <= windowPackets && (len(st.Frame) > 0 || st.Do == busgen.DoAdmin) {
 			return &out.steps[i]
 		}
 	}
@@ -59,10 +57,10 @@ func (out *outcome) culprit() *step {
 
 // lastHazards returns the hazards that a failure is blamed on, or nil: the last ones of a reduction, or those of the step after which the
 // server was found dead.
-func (out *outcome) lastHazards() []hazard {
+func (out *outcome) lastHazards() []busgen.Hazard {
 	for _, st := range slices.Backward(out.steps) {
-		if st.hazards != nil && (out.reduced || out.fatal()) {
-			return st.hazards
+		if st.Hazards != nil && (out.reduced || out.fatal()) {
+			return st.Hazards
 		}
 		if !out.reduced {
 			break
@@ -75,18 +73,18 @@ func (out *outcome) lastHazards() []hazard {
 const attributable = 12
 
 // lastPacket describes the last packet of some steps, and returns the rule that applies to it. The text is empty if there is none.
-func lastPacket(d bus.Dialect, steps []step) (text string, rule bus.Rule) {
+func lastPacket(d bus.Dialect, steps []busgen.Step) (text string, rule bus.Rule) {
 	for _, st := range slices.Backward(steps) {
-		if st.do != DoSend {
+		if st.Do != busgen.DoSend {
 			continue
 		}
 		name := "a frame"
-		if v := bus.View(st.frame); d == bus.Valkey && v.Light() {
-			name = "light " + typeToken(v.BaseType())
+		if v := bus.View(st.Frame); d == bus.Valkey && v.Light() {
+			name = "light " + busgen.TypeToken(v.BaseType())
 		} else if v.Whole() {
-			name = typeToken(v.Type())
+			name = busgen.TypeToken(v.Type())
 		}
-		rule = d.Check(st.frame).Rule
+		rule = d.Check(st.Frame).Rule
 		return fmt.Sprintf(" after %s, rule %s", name, rule), rule
 	}
 	return "", bus.RuleNone
@@ -115,12 +113,12 @@ func (ln *solo) shrink(ctx context.Context, out *outcome) *outcome {
 		return true
 	}
 	// The model finds in milliseconds what a hazard needs. Each try on the server costs a start and a tick.
-	var guessed []hazard
+	var guessed []busgen.Hazard
 	for i, st := range slices.Backward(out.steps) {
-		if st.hazards == nil || slices.Contains(guessed, st.hazards[0]) {
+		if st.Hazards == nil || slices.Contains(guessed, st.Hazards[0]) {
 			continue
 		}
-		guessed = append(guessed, st.hazards[0])
+		guessed = append(guessed, st.Hazards[0])
 		if len(guessed) > maxGuesses || try(trial{met: out.met, steps: ln.leadUp(ctx, out.met, out.steps[:i+1])}) {
 			break
 		}
@@ -135,7 +133,7 @@ func (ln *solo) shrink(ctx context.Context, out *outcome) *outcome {
 		}
 	}
 	for lo, hi := range shrink.Spans(ctx, func() int { return len(best.steps) }) {
-		if hi-lo > 1 || best.steps[lo].do != DoDial {
+		if hi-lo > 1 || best.steps[lo].Do != busgen.DoDial {
 			try(trial{met: best.met, steps: slices.Concat(best.steps[:lo], best.steps[hi:])})
 		}
 	}
@@ -146,18 +144,10 @@ func (ln *solo) shrink(ctx context.Context, out *outcome) *outcome {
 }
 
 // leadUp returns the steps without which the model does not meet the hazard of the last one.
-func (ln *solo) leadUp(ctx context.Context, met []int, steps []step) []step {
+func (ln *solo) leadUp(ctx context.Context, met []int, steps []busgen.Step) []busgen.Step {
 	last := steps[len(steps)-1]
-	meets := func(before []step) (found bool) {
-		c := (&Episode{Met: met, Dialect: ln.s.gaps.Dialect}).scheduler()
-		c.coverage.muted = true
-		for _, st := range append(slices.Clip(before), last) {
-			op := &Op{Do: st.do, Link: st.link, Frame: st.frame, Times: st.times, Args: st.args}
-			circumstances := c.circumstances(op)
-			eff := c.perform(op)
-			found = slices.Contains(eff.hazards(circumstances), last.hazards[0])
-		}
-		return found
+	meets := func(before []busgen.Step) bool {
+		return slices.Contains(busgen.HazardsAfter(ln.s.gaps.Dialect, met, append(slices.Clip(before), last)), last.Hazards[0])
 	}
 	before := steps[:len(steps)-1]
 	if !meets(before) {
@@ -169,53 +159,4 @@ func (ln *solo) leadUp(ctx context.Context, met []int, steps []step) []step {
 		}
 	}
 	return append(slices.Clip(before), last)
-}
-
-// soloCase renders an outcome as a case that runs on the target alone.
-func soloCase(out *outcome, seed uint64, g *gaps) *scenario.Case {
-	e := &Episode{Seed: seed, Met: out.met, Dialect: g.Dialect}
-	for _, st := range out.steps {
-		e.Ops = append(e.Ops, Op{Do: st.do, Link: st.link, Frame: st.frame, Args: st.args})
-	}
-	w := newWriter(e, g)
-	w.c.Header.TargetOnly, w.c.Header.ProbeAtEnd = true, true
-	w.c.Header.Deadline = scenario.DefaultDeadline + time.Duration(len(out.steps))*20*time.Millisecond
-	w.start(e)
-	if !g.lacks("SUBSCRIBE") {
-		w.add("a/sub SUBSCRIBE c", nil, nil)
-	}
-	greeting := "MEET"
-	for _, a := range out.met {
-		if !g.Lacks.Has(feature.Admin) {
-			w.meet(a)
-			continue
-		}
-		meet := introduction(a)
-		w.step(&step{do: DoDial, link: meet.link}, false)
-		w.send(&meet)
-		greeting = "PING"
-	}
-	for _, a := range out.met {
-		if !out.unanswered {
-			w.handshake(a, greeting)
-			w.wrote(&step{link: Link{a, In}})
-		}
-	}
-	w.c.Sections = append(w.c.Sections, scenario.Section{Title: "episode"})
-	for i := range out.steps {
-		st := &out.steps[i]
-		if w.fencesBefore(st); st.do == DoSettle {
-			w.hold(2 * tick)
-		} else {
-			w.step(st, false)
-		}
-	}
-	w.fences(Link{}, true)
-	w.hold(2 * tick)
-	return w.c
-}
-
-// hold lets the node run its cron.
-func (w *writer) hold(d time.Duration) {
-	w.add("hold a for="+d.String(), []string{"PING"}, []string{"+PONG"})
 }

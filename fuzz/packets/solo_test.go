@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -189,8 +190,8 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 		t.Errorf("%d candidates, causes %v, held %v", len(found), causes, stats.Held)
 	}
 	for seed := range uint64(4) {
-		for _, op := range (options{hunt: true, detour: e.steer.detour(), gaps: &e.gaps}).episode(seed).Ops {
-			if op.Do == DoSend && bus.Check(op.Frame).Rule == bus.RuleExtLengthWide {
+		for _, op := range (busgen.Options{Hunt: true, Detour: e.steer.detour(), Gaps: e.gaps.forEpisodes()}).Episode(seed).Ops {
+			if op.Do == busgen.DoSend && bus.Check(op.Frame).Rule == bus.RuleExtLengthWide {
 				t.Fatalf("seed %d sends a wide extension again", seed)
 			}
 		}
@@ -242,7 +243,7 @@ func TestSweepReachesEveryRule(t *testing.T) {
 func TestHuntsReachEveryRule(t *testing.T) {
 	reached := map[string]bool{}
 	for seed := range uint64(16) {
-		for token := range (options{hunt: true, bytewise: seed%2 == 1, gaps: &gaps{}}).episode(seed).Tokens {
+		for token := range (busgen.Options{Hunt: true, Bytewise: seed%2 == 1}).Episode(seed).Tokens {
 			reached[token] = true
 		}
 	}

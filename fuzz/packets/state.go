@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/mask"
@@ -128,10 +127,10 @@ func (s *side) canonical(kind string, lines []string) []string {
 }
 
 func (s *side) fold(text string) string {
-	if s.names == nil || s.named != s.id {
-		s.named = s.id
+	if s.names == nil || s.named != s.ID {
+		s.named = s.ID
 		s.names = strings.NewReplacer(
-			string(s.id[:]), "$a.id",
+			string(s.ID[:]), "$a.id",
 			fmt.Sprintf(":%d@%d", s.port, s.cport), ":$a.port@$a.cport",
 			fmt.Sprintf(":%d\n", s.port), ":$a.port\n",
 			// With TLS, nodes.conf has the port apart from the bus port.
@@ -150,10 +149,6 @@ func hideLinkState(lines []string) []string {
 	}
 	return lines
 }
-
-// minNodeAge is the model's age when an episode starts. A master in the fail state does not compute the cluster size during its first two
-// seconds (CLUSTER_WRITABLE_DELAY).
-const minNodeAge = 3 * time.Second
 
 func infoLines(text string) []string {
 	var out []string

@@ -7,28 +7,19 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// detour is what episodes leave out, because the target is known to fail on it. It is not changed once it is in use.
-type detour struct {
-	// rules and hazards are left out of hunts, and traits out of all episodes.
-	rules   map[string]bool
-	hazards map[hazard]bool
-	traits  map[trait]bool
-	// tainting are the rules that corrupt the target's state and let it run. Some hunts break them all the same, to see what follows.
-	tainting map[string]bool
-}
-
 // steering learns from each reduced failure what to leave out, so that a frequent bug hides no others. It is safe for concurrent use.
 type steering struct {
 	mu      sync.Mutex
-	current detour
+	current busgen.Detour
 	// failures are by kind and signature.
 	failures map[string]*knownFailure
 	// blamed counts the traits of the ops that failed, and survived those of the ops before them.
-	blamed, survived map[trait]int
+	blamed, survived map[busgen.Trait]int
 }
 
 // knownFailure is what has been learned about one signature.
@@ -45,8 +36,8 @@ type knownFailure struct {
 
 // lesson is one trigger of a failure: its hazards, or else a trait.
 type lesson struct {
-	hazards []hazard
-	trait   trait
+	hazards []busgen.Hazard
+	trait   busgen.Trait
 	report  *triage.Candidate
 }
 
@@ -57,7 +48,7 @@ const (
 	maxFruitless = 2
 )
 
-func (s *steering) detour() detour {
+func (s *steering) detour() busgen.Detour {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.current
@@ -76,14 +67,14 @@ func with[K comparable](set map[K]bool, keys ...K) map[K]bool {
 func (s *steering) avoid(rules ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.current.rules = with(s.current.rules, rules...)
+	s.current.Rules = with(s.current.Rules, rules...)
 }
 
 // failure returns what is known of an outcome's signature. s.mu is held.
 func (s *steering) failure(out *outcome) *knownFailure {
 	key := string(out.kind) + " " + out.signature
 	if s.failures == nil {
-		s.failures, s.blamed, s.survived = map[string]*knownFailure{}, map[trait]int{}, map[trait]int{}
+		s.failures, s.blamed, s.survived = map[string]*knownFailure{}, map[busgen.Trait]int{}, map[busgen.Trait]int{}
 	}
 	if s.failures[key] == nil {
 		s.failures[key] = &knownFailure{}
@@ -106,7 +97,7 @@ func (s *steering) hit(out *outcome) (first bool) {
 	f.hits++
 	out.hit = f.hits
 	if hazards := out.lastHazards(); hazards != nil {
-		s.current.hazards = with(s.current.hazards, hazards...)
+		s.current.Hazards = with(s.current.Hazards, hazards...)
 	}
 	return f.hits == 1
 }
@@ -118,7 +109,7 @@ func (s *steering) repeated(d bus.Dialect, out *outcome) *triage.Candidate {
 	defer s.mu.Unlock()
 	f := s.failure(out)
 	for _, l := range f.lessons {
-		if slices.ContainsFunc(out.suspects(), func(st step) bool { return l.triggeredBy(d, &st) }) {
+		if slices.ContainsFunc(out.suspects(), func(st busgen.Step) bool { return l.triggeredBy(d, &st) }) {
 			return l.report
 		}
 	}
@@ -128,11 +119,11 @@ func (s *steering) repeated(d bus.Dialect, out *outcome) *triage.Candidate {
 	return nil
 }
 
-func (l *lesson) triggeredBy(d bus.Dialect, st *step) bool {
+func (l *lesson) triggeredBy(d bus.Dialect, st *busgen.Step) bool {
 	if l.hazards != nil {
-		return slices.ContainsFunc(st.hazards, func(h hazard) bool { return slices.Contains(l.hazards, h) })
+		return slices.ContainsFunc(st.Hazards, func(h busgen.Hazard) bool { return slices.Contains(l.hazards, h) })
 	}
-	return slices.Contains(traitsOf(nil, d, st.args, st.frame), l.trait)
+	return slices.Contains(busgen.TraitsOf(nil, d, st.Args, st.Frame), l.trait)
 }
 
 // learn finds the trigger in small, which is a reduction of out or out itself, and leaves it out from now on.
@@ -143,14 +134,14 @@ func (s *steering) learn(d bus.Dialect, out, small *outcome, report *triage.Cand
 	f.last, f.needsLane = report, report != nil && report == out.compared && f.lessons == nil
 	switch culprit := small.culprit(); {
 	case l.hazards != nil && small.fatal():
-		s.current.hazards = with(s.current.hazards, l.hazards...)
+		s.current.Hazards = with(s.current.Hazards, l.hazards...)
 	case l.hazards != nil:
 		for _, h := range l.hazards {
-			s.current.tainting = with(s.current.tainting, h.rule)
+			s.current.Tainting = with(s.current.Tainting, h.Rule)
 		}
-	case culprit != nil && small.fatal() && len(s.current.traits) < maxShunned:
+	case culprit != nil && small.fatal() && len(s.current.Traits) < maxShunned:
 		l.trait = s.blame(d, out.steps, culprit)
-		s.current.traits = with(s.current.traits, l.trait)
+		s.current.Traits = with(s.current.Traits, l.trait)
 	default:
 		f.fruitless++
 		return
@@ -160,26 +151,26 @@ func (s *steering) learn(d bus.Dialect, out, small *outcome, report *triage.Cand
 
 // blame returns the trait of the culprit that has most often come with a failure and least often without. A wrong guess costs one more
 // failure, which corrects the counts. s.mu is held.
-func (s *steering) blame(d bus.Dialect, steps []step, culprit *step) trait {
-	var list []trait
+func (s *steering) blame(d bus.Dialect, steps []busgen.Step, culprit *busgen.Step) busgen.Trait {
+	var list []busgen.Trait
 	for _, st := range steps {
-		if bytes.Equal(st.frame, culprit.frame) && slices.Equal(st.args, culprit.args) {
+		if bytes.Equal(st.Frame, culprit.Frame) && slices.Equal(st.Args, culprit.Args) {
 			break
 		}
-		list = traitsOf(list[:0], d, st.args, st.frame)
+		list = busgen.TraitsOf(list[:0], d, st.Args, st.Frame)
 		for _, t := range list {
 			s.survived[t]++
 		}
 	}
-	list = traitsOf(list[:0], d, culprit.args, culprit.frame)
+	list = busgen.TraitsOf(list[:0], d, culprit.Args, culprit.Frame)
 	for t := range with(nil, list...) {
 		s.blamed[t]++
 	}
-	score := func(t trait) float64 {
-		if s.current.traits[t] {
+	score := func(t busgen.Trait) float64 {
+		if s.current.Traits[t] {
 			return 0
 		}
 		return float64(s.blamed[t]) / float64(1+s.blamed[t]+s.survived[t])
 	}
-	return slices.MaxFunc(list, func(a, b trait) int { return cmp.Compare(score(a), score(b)) })
+	return slices.MaxFunc(list, func(a, b busgen.Trait) int { return cmp.Compare(score(a), score(b)) })
 }

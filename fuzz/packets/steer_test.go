@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -23,14 +24,14 @@ func TestTriggerOfACrashIsLeftOut(t *testing.T) {
 		var s steering
 		var crashes, held, sent uint64
 		for seed := range uint64(14) {
-			e := options{detour: s.detour(), gaps: &gaps{}}.episode(seed)
-			steps := scriptOf(e).steps
-			i := slices.IndexFunc(steps, func(st step) bool {
-				p, err := bus.Parse(st.frame)
+			e := busgen.Options{Detour: s.detour()}.Episode(seed)
+			steps := e.Script().Steps
+			i := slices.IndexFunc(steps, func(st busgen.Step) bool {
+				p, err := bus.Parse(st.Frame)
 				return err == nil && kills(p)
 			})
 			if i < 0 {
-				held, sent = held+e.Held[failedBefore], sent+e.Packets()
+				held, sent = held+e.Held[busgen.FailedBefore], sent+e.Packets()
 				continue
 			}
 			crashes++
@@ -41,20 +42,20 @@ func TestTriggerOfACrashIsLeftOut(t *testing.T) {
 			}
 		}
 		if crashes == 0 || crashes > 10 || held > sent/2 {
-			t.Errorf("%s: %d crashes, then %d packets sent and %d held back: %v", name, crashes, sent, held, s.detour().traits)
+			t.Errorf("%s: %d crashes, then %d packets sent and %d held back: %v", name, crashes, sent, held, s.detour().Traits)
 		}
 	}
 }
 
 // A hazard is left out in the circumstances in which it was fatal, and only in those.
 func TestFatalHazardIsLeftOut(t *testing.T) {
-	fatal := hazard{"replica-of-itself", "PING from a master"}
-	met := func(d detour) (same, related int) {
+	fatal := busgen.Hazard{Rule: "replica-of-itself", Circumstances: "PING from a master"}
+	met := func(d busgen.Detour) (same, related int) {
 		for seed := range uint64(4) {
-			for _, op := range (options{hunt: true, detour: d, gaps: &gaps{}}).episode(seed).Ops {
-				if slices.Contains(op.hazards, fatal) {
+			for _, op := range (busgen.Options{Hunt: true, Detour: d}).Episode(seed).Ops {
+				if slices.Contains(op.Hazards, fatal) {
 					same++
-				} else if slices.ContainsFunc(op.hazards, func(h hazard) bool { return h.rule == fatal.rule }) {
+				} else if slices.ContainsFunc(op.Hazards, func(h busgen.Hazard) bool { return h.Rule == fatal.Rule }) {
 					related++
 				}
 			}
@@ -63,7 +64,7 @@ func TestFatalHazardIsLeftOut(t *testing.T) {
 	}
 	var s steering
 	before, _ := met(s.detour())
-	out := &outcome{trial: trial{steps: []step{{hazards: []hazard{fatal}}}}, kind: triage.TargetHang}
+	out := &outcome{trial: trial{steps: []busgen.Step{{Hazards: []busgen.Hazard{fatal}}}}, kind: triage.TargetHang}
 	s.learn(bus.Redis, out, out, nil)
 	if after, related := met(s.detour()); before == 0 || after > 0 || related == 0 {
 		t.Errorf("%d times before and %d times after, and %d times in other circumstances", before, after, related)
@@ -88,7 +89,7 @@ func TestCrashIsShownAtOnce(t *testing.T) {
 	opts := campaign.Options{Execs: 1, Dir: t.TempDir(), Out: &out, Triage: triage.Options{Target: d, Probed: env.Probed(), Times: 1}}
 	sum, err := campaign.Run(t.Context(), e, opts)
 	shown, found := strings.Index(out.String(), "reducing target-crash"), strings.Index(out.String(), "found target-crash")
-	if learned := e.steer.detour(); err != nil || sum.ExitCode != 1 || shown < 0 || found < shown || len(learned.hazards)+len(learned.traits) == 0 {
+	if learned := e.steer.detour(); err != nil || sum.ExitCode != 1 || shown < 0 || found < shown || len(learned.Hazards)+len(learned.Traits) == 0 {
 		t.Errorf("%v, %+v\n%s", err, learned, &out)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -19,10 +20,6 @@ type subscriber struct {
 	// fold replaces the node's current ID and ports in a message.
 	fold func(text string) string
 }
-
-// shardChannels hash to the initial slots of the node and of actors p and r. Each has its own slot, because Redis unsubscribes the channels
-// of one slot in hash table order.
-var shardChannels = []string{"", "emj", "fuj", "dmk"}
 
 func (e *subscriber) open(ctx context.Context, addr netip.AddrPort) (err error) {
 	e.close()
@@ -45,7 +42,7 @@ func (e *subscriber) close() {
 // sides have processed every packet.
 func (e *subscriber) subscribeShards() error {
 	var b []byte
-	for _, c := range shardChannels {
+	for _, c := range busgen.ShardChannels {
 		if !e.shard[c] {
 			b = resp.AppendCommandStrings(b, "SSUBSCRIBE", c)
 		}

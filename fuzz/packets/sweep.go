@@ -4,29 +4,19 @@ import (
 	"context"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/internal/input/vectors"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 )
 
 // sweep sends the target one packet for each reject rule, so that a campaign reaches every rule with its first packets whatever its seed.
 // Each packet comes from a stranger on a new link. If the target fails, the sweep continues on a new server, and failures has the outcome.
 func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
-	r = result{Stats: campaign.Stats{Held: map[string]uint64{}}, tokens: map[string]bool{}}
-	l, model := Link{actorU, Out}, newScheduler(nil)
-	model.dialect = e.gaps.Dialect
-	model.dial(l)
-	var steps []step
-	for _, frame := range vectors.OnePerRule(e.gaps.Dialect) {
-		if hold := model.held(e.quirks, l, frame); hold != "" {
-			r.Held["quirk:"+hold]++
-			continue
-		}
-		steps = append(steps, step{do: DoDial, link: l}, step{do: DoSend, link: l, frame: frame})
-	}
+	steps, held := busgen.Sweep(e.gaps.Dialect, e.quirks)
+	r = result{Stats: campaign.Stats{Held: held}, tokens: map[string]bool{}}
 	for len(steps) > 0 {
 		out, err := e.solos[0].run(ctx, trial{steps: steps})
 		r.Packets += out.packets
 		r.Windows += out.windows
-		out.reached.into(r.tokens)
+		out.reached.Into(r.tokens)
 		if out.kind == "" {
 			if ctx.Err() == nil {
 				r.err = err
@@ -45,7 +35,7 @@ func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
 // reportSweep submits the failures of a sweep, without those that the case of a known Redis bug has shown already.
 func (e *Engine) reportSweep(ctx context.Context, b *batch, failures []*outcome) (r result) {
 	for _, out := range failures {
-		if _, rule := lastPacket(e.gaps.Dialect, out.steps); !e.steer.detour().rules[rule.String()] {
+		if _, rule := lastPacket(e.gaps.Dialect, out.steps); !e.steer.detour().Rules[rule.String()] {
 			r.Restarts++
 			e.submit(ctx, b, &result{failure: out}, func() {})
 		}

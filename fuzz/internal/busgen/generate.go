@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"math/rand/v2"
@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/internal/input/vectors"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -28,83 +29,74 @@ const lookEvery = 256
 
 // Generate makes the episode of a seed. A hunt also has the inputs that are unsafe for Redis, and is for the target alone.
 func Generate(seed uint64, hunt bool, known *quirks.List) *Episode {
-	return options{hunt: hunt, quirks: known, gaps: &gaps{}}.episode(seed)
+	return Options{Hunt: hunt, Quirks: known}.Episode(seed)
 }
 
 // FromRecipe makes an episode from a recipe with one byte per choice, which `go test -fuzz` can mutate.
 func FromRecipe(recipe []byte) *Episode {
-	return generate(fromRecipe(recipe), recipePackets, options{gaps: &gaps{}})
+	return generate(fromRecipe(recipe), recipePackets, Options{})
 }
 
-// options restrict what an episode may contain.
-type options struct {
-	hunt bool
-	// bytewise makes a hunt change single bytes instead of fields.
-	bytewise bool
-	// detour is what not even a hunt may contain. With untainted, that includes the rules which corrupt the target.
-	detour    detour
-	untainted bool
-	quirks    *quirks.List
-	gaps      *gaps
-	// dialect is that of the nodes. shared is set if the target speaks another than the oracle.
-	dialect bus.Dialect
-	shared  bool
+// Sweep returns two steps for each reject rule: a stranger opens a link and sends a packet to which the rule applies. held counts the
+// packets that a baseline holds back, by reason.
+func Sweep(d bus.Dialect, known *quirks.List) (steps []Step, held map[string]uint64) {
+	held = map[string]uint64{}
+	l, model := Link{ActorU, Out}, newScheduler(nil)
+	model.dialect = d
+	model.dial(l)
+	for _, frame := range vectors.OnePerRule(d) {
+		if hold := model.held(known, l, frame); hold != "" {
+			held["quirk:"+hold]++
+			continue
+		}
+		steps = append(steps, Step{Do: DoDial, Link: l}, Step{Do: DoSend, Link: l, Frame: frame})
+	}
+	return steps, held
 }
 
-func (o options) episode(seed uint64) *Episode {
-	e := generate(fromSeed(seed), MaxPackets, o)
-	e.Seed = seed
-	return e
-}
-
-// bans reports whether no input of the episode may break a rule.
-func (o *options) bans(rule string) bool {
-	return !o.hunt || rule == foreignAddress || o.detour.rules[rule] || o.untainted && o.detour.tainting[rule]
-}
-
-// failedBefore holds back an input on which the target has failed before.
-const failedBefore = "failed-before"
+// FailedBefore holds back an input on which the target has failed before.
+const FailedBefore = "failed-before"
 
 // shuns reports whether an op has a trait that is left out.
 func (g *generator) shuns(op *Op) bool {
-	if len(g.detour.traits) == 0 {
+	if len(g.Detour.Traits) == 0 {
 		return false
 	}
-	g.traits = traitsOf(g.traits[:0], g.dialect, op.Args, op.Frame)
-	return slices.ContainsFunc(g.traits, func(t trait) bool { return g.detour.traits[t] })
+	g.traits = TraitsOf(g.traits[:0], g.Dialect, op.Args, op.Frame)
+	return slices.ContainsFunc(g.traits, func(t Trait) bool { return g.Detour.Traits[t] })
 }
 
 type generator struct {
 	*rng
-	options
+	Options
 	src    *source
 	e      *Episode
 	sched  *scheduler
 	pkt    bus.Packet             // the packet under construction
 	update bus.Update             // the body of pkt, if that is an UPDATE
-	self   [actorCount]bus.Header // each actor's current header
-	exts   [actorCount][]bus.Extension
+	self   [ActorCount]bus.Header // each actor's current header
+	exts   [ActorCount][]bus.Extension
 	// epochs has the epochs that the node knows.
 	epochs    []uint64
-	met       [actorCount]bool // an actor announces its own address in at most one MEET
+	met       [ActorCount]bool // an actor announces its own address in at most one MEET
 	seen      map[plan]int     // how often a plan was used
 	looked    int              // packets since the state was compared
 	rollbacks int
 	saved     []savepoint // the most recent ones
 	settled   int
-	traits    []trait // the buffer of shuns
+	traits    []Trait // the buffer of shuns
 	done      bool
 }
 
-func generate(src *source, most int, o options) *Episode {
+func generate(src *source, most int, o Options) *Episode {
 	g := &generator{
-		rng: &rng{rnd: rand.New(src), safe: !o.hunt, valkey: o.dialect == bus.Valkey}, src: src, seen: map[plan]int{}, options: o,
-		e: &Episode{Hunt: o.hunt, Dialect: o.dialect, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: &arena{}},
+		rng: &rng{rnd: rand.New(src), safe: !o.Hunt, valkey: o.Dialect == bus.Valkey}, src: src, seen: map[plan]int{}, Options: o,
+		e: &Episode{Hunt: o.Hunt, Dialect: o.Dialect, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: &arena{}},
 	}
-	g.e.Met = pick(g.rng, [][]int{{actorP}, {actorP, actorR}, {actorP, actorQ}, {actorP, actorQ, actorR}})
+	g.e.Met = pick(g.rng, [][]int{{ActorP}, {ActorP, actorR}, {ActorP, ActorQ}, {ActorP, ActorQ, actorR}})
 	g.sched = g.e.scheduler()
-	for a := range actorCount {
-		g.self[a] = template(a)
+	for a := range ActorCount {
+		g.self[a] = Template(a)
 	}
 	g.prelude()
 	packets := minPackets + g.Intn(most-minPackets)
@@ -119,7 +111,7 @@ func generate(src *source, most int, o options) *Episode {
 	}
 	for !g.fence() {
 	}
-	g.sched.coverage.into(g.e.Tokens)
+	g.sched.coverage.Into(g.e.Tokens)
 	g.e.done = g.sched.finish()
 	return g.e
 }
@@ -144,15 +136,15 @@ func (g *generator) banned(rules []string) []string {
 
 // try performs an op and keeps it, unless it breaks a banned rule, is held back, or needs something that the target lacks.
 func (g *generator) try(op Op) bool {
-	if op.Do == DoAdmin && g.gaps.lacks(op.Args...) || op.Link.Which == In && g.gaps.uncounted && !g.hunt {
+	if op.Do == DoAdmin && g.Gaps.Lacks(op.Args...) || op.Link.Which == In && g.Gaps.Uncounted && !g.Hunt {
 		return false
 	}
 	if g.shuns(&op) {
-		g.e.Held[failedBefore]++
+		g.e.Held[FailedBefore]++
 		return false
 	}
 	var circumstances string
-	if g.hunt {
+	if g.Hunt {
 		circumstances = g.sched.circumstances(&op)
 	}
 	if op.Do == DoSend {
@@ -167,10 +159,10 @@ func (g *generator) try(op Op) bool {
 		if op.Link.Which == In && g.closesIn(op.Link, op.Frame) && !g.oneIn(24) {
 			return false
 		}
-		if (!g.framed(op.Link, op.Frame) || g.sched.lightFromStranger(g.sched.links[op.Link.index()], op.Frame)) && !g.oneIn(brokenEvery) {
+		if (!g.framed(op.Link, op.Frame) || g.sched.lightFromStranger(g.sched.links[op.Link.Index()], op.Frame)) && !g.oneIn(brokenEvery) {
 			return false
 		}
-		if name := g.sched.held(g.quirks, op.Link, all); name != "" {
+		if name := g.sched.held(g.Quirks, op.Link, all); name != "" {
 			g.e.Held["quirk:"+name]++
 			return false
 		}
@@ -184,10 +176,10 @@ func (g *generator) try(op Op) bool {
 	}
 	g.sched.op = len(g.e.Ops)
 	eff := g.sched.perform(&op)
-	op.hazards = eff.hazards(circumstances)
+	op.Hazards = eff.hazards(circumstances)
 	names := g.banned(eff.unsafe)
-	if slices.ContainsFunc(op.hazards, func(h hazard) bool { return g.detour.hazards[h] }) {
-		names = append(names, failedBefore)
+	if slices.ContainsFunc(op.Hazards, func(h Hazard) bool { return g.Detour.Hazards[h] }) {
+		names = append(names, FailedBefore)
 	}
 	if len(names) > 0 {
 		g.e.Held[names[0]]++
@@ -195,10 +187,10 @@ func (g *generator) try(op Op) bool {
 		return false
 	}
 	g.e.Ops = append(g.e.Ops, op)
-	for a := range actorCount {
+	for a := range ActorCount {
 		// The node redials on its next tick. Which packets come before that depends on timing, so only hunts, which compare nothing, use
 		// the new link.
-		if g.e.Hunt && eff.closed.has(Link{a, In}) {
+		if g.e.Hunt && eff.closed.Has(Link{a, In}) {
 			g.try(Op{Do: DoSettle})
 			g.settled++
 			g.done = g.done || g.settled >= maxSettles
@@ -227,17 +219,17 @@ const maxSettles = 8
 // closesIn reports whether a frame makes the node close a link that it dialed, which costs a tick. That happens if the frame is malformed
 // or has another sender.
 func (g *generator) closesIn(l Link, frame []byte) bool {
-	n, err := g.dialect.FrameLen(frame)
+	n, err := g.Dialect.FrameLen(frame)
 	if err != nil || n < bus.HeaderLen || n > len(frame) {
 		return err != nil
 	}
-	return bus.View(frame).Type().Gossips() && bus.View(frame).Sender() != actorIDs[l.Actor] &&
-		g.dialect.Check(frame[:n]).Action == bus.Accept
+	return bus.View(frame).Type().Gossips() && bus.View(frame).Sender() != ActorIDs[l.Actor] &&
+		g.Dialect.Check(frame[:n]).Action == bus.Accept
 }
 
 // rollBack restores the model to the state after the kept ops.
 func (g *generator) rollBack() {
-	g.sched.coverage.into(g.e.Tokens)
+	g.sched.coverage.Into(g.e.Tokens)
 	for len(g.saved) > 0 && g.saved[len(g.saved)-1].ops > len(g.e.Ops) {
 		g.saved = g.saved[:len(g.saved)-1]
 	}
@@ -271,7 +263,7 @@ func (g *generator) save() {
 func (g *generator) prelude() {
 	if !g.oneIn(8) {
 		args := []string{"CLUSTER", "ADDSLOTSRANGE", "0", "199"}
-		if g.gaps.lacks(args...) {
+		if g.Gaps.Lacks(args...) {
 			args = []string{"CLUSTER", "ADDSLOTS", "0", "1", "50", "99", "100", "199"}
 		}
 		g.try(Op{Do: DoAdmin, Args: args})
@@ -279,29 +271,29 @@ func (g *generator) prelude() {
 	if g.oneIn(3) {
 		g.try(Op{Do: DoAdmin, Args: []string{"CLUSTER", "BUMPEPOCH"}})
 	}
-	for _, a := range append(g.e.Met, actorU) {
+	for _, a := range append(g.e.Met, ActorU) {
 		g.try(Op{Do: DoDial, Link: Link{a, Out}})
 		h := &g.self[a]
 		switch {
 		case g.oneIn(6):
 			continue
-		case a == actorP:
+		case a == ActorP:
 			h.Slots = slots(5000, 5099)
 			h.ConfigEpoch, h.CurrentEpoch = 1+uint64(g.Intn(3)), 3
 		case a == actorR:
 			h.Slots = slots(10000, 10099)
 			h.ConfigEpoch, h.CurrentEpoch = 1+uint64(g.Intn(3)), 3
-		case a == actorQ && g.oneIn(3):
-			h.ReplicaOf, h.Flags = nodeID, bus.FlagReplica|bus.FlagMyself
+		case a == ActorQ && g.oneIn(3):
+			h.ReplicaOf, h.Flags = NodeID, bus.FlagReplica|bus.FlagMyself
 			h.Slots = slots(0, 199)
-		case a == actorQ:
-			h.ReplicaOf, h.Flags = actorIDs[actorP], bus.FlagReplica|bus.FlagMyself
-			h.Slots, h.ConfigEpoch = g.self[actorP].Slots, g.self[actorP].ConfigEpoch
+		case a == ActorQ:
+			h.ReplicaOf, h.Flags = ActorIDs[ActorP], bus.FlagReplica|bus.FlagMyself
+			h.Slots, h.ConfigEpoch = g.self[ActorP].Slots, g.self[ActorP].ConfigEpoch
 		}
 		if g.oneIn(2) {
-			g.exts[a] = []bus.Extension{bus.ShardIDExt(actorIDs[actorP])}
+			g.exts[a] = []bus.Extension{bus.ShardIDExt(ActorIDs[ActorP])}
 		}
-		if a != actorU {
+		if a != ActorU {
 			g.try(g.valid(Link{a, Out}, bus.TypePing))
 		}
 	}
@@ -337,10 +329,10 @@ func (g *generator) round() int {
 		g.try(Op{Do: DoAdmin, Args: g.command()})
 		return 1
 	case n < 7:
-		g.try(Op{Do: DoDial, Link: Link{g.Intn(actorCount), Which(g.Intn(2))}})
+		g.try(Op{Do: DoDial, Link: Link{g.Intn(ActorCount), Which(g.Intn(2))}})
 		return 1
 	case n < 8:
-		g.try(Op{Do: DoClose, Link: Link{g.Intn(actorCount), Which(g.Intn(2))}})
+		g.try(Op{Do: DoClose, Link: Link{g.Intn(ActorCount), Which(g.Intn(2))}})
 		return 1
 	case n < 9 && g.e.Hunt:
 		g.try(Op{Do: DoSettle})
@@ -357,11 +349,11 @@ func (g *generator) round() int {
 			break
 		}
 		sent++
-		if g.hunt && g.oneIn(32) {
+		if g.Hunt && g.oneIn(32) {
 			g.try(g.overrun(l))
 			continue
 		}
-		if g.dialect == bus.Valkey && g.oneIn(lightEvery) && g.takesLight(l) {
+		if g.Dialect == bus.Valkey && g.oneIn(lightEvery) && g.takesLight(l) {
 			g.try(g.light(l))
 			continue
 		}
@@ -370,17 +362,17 @@ func (g *generator) round() int {
 		if other := g.plan(); g.seen[other] < g.seen[p] {
 			p = other
 		}
-		if g.bytewise {
+		if g.Bytewise {
 			p.field, p.disruption = noFields, -1
 		}
 		self, exts := g.self[l.Actor], g.exts[l.Actor]
 		op := g.packet(l, p)
-		if g.bytewise {
+		if g.Bytewise {
 			g.corrupt(&op)
 		}
 		if g.try(op) {
 			g.seen[p]++
-		} else if g.hunt || g.detour.traits != nil { // or the actor would repeat what was held back in all its packets
+		} else if g.Hunt || g.Detour.Traits != nil { // or the actor would repeat what was held back in all its packets
 			g.self[l.Actor], g.exts[l.Actor] = self, exts
 		}
 	}
@@ -391,7 +383,7 @@ var whichLinks = []Which{Out, Out, Out, Out, Out, Out, Out, Out2, Out2, In}
 
 // link picks an open link, and dials one if necessary.
 func (g *generator) link() Link {
-	l := Link{pick(g.rng, append([]int{actorU}, append(g.e.Met, g.e.Met...)...)), pick(g.rng, whichLinks)}
+	l := Link{pick(g.rng, append([]int{ActorU}, append(g.e.Met, g.e.Met...)...)), pick(g.rng, whichLinks)}
 	if g.sched.open(l) && g.sched.pending(l) == 0 {
 		return l
 	}
@@ -444,7 +436,7 @@ func (g *generator) ownedSlots() slot.Set {
 func (g *generator) command() []string {
 	num := strconv.Itoa
 	s := pick(g.rng, []int{0, 1, 50, 199, 5000, 5050, 10000, 12000, 16382})
-	id := pick(g.rng, []string{string(actorIDs[g.Intn(3)][:]), string(otherIDs[0][:]), string(nodeID[:])})
+	id := pick(g.rng, []string{string(ActorIDs[g.Intn(3)][:]), string(OtherIDs[0][:]), string(NodeID[:])})
 	if g.oneIn(8) {
 		if other := g.id(); plain.Match(other[:]) {
 			id = string(other[:])

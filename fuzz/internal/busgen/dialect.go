@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"bytes"
@@ -50,7 +50,7 @@ func (t *model) forCore(frame []byte) []byte {
 	case v.Action == bus.CloseLink:
 		return binary.BigEndian.AppendUint32([]byte(bus.Signature), 0)
 	case bus.View(frame).Light(), v.Rule == bus.RuleTypeOnly:
-		counted := headerOnly(actorU, bus.View(frame).BaseType()) // a packet of no version is counted and dropped
+		counted := headerOnly(ActorU, bus.View(frame).BaseType()) // a packet of no version is counted and dropped
 		bus.View(counted).SetVer(0)
 		return counted
 	case v.Action == bus.Accept:
@@ -68,14 +68,14 @@ func (t *model) lightFromStranger(l *modelLink, frame []byte) bool {
 // drop closes a link as the node does.
 func (t *model) drop(l *modelLink, eff *effect) {
 	l.open = false
-	eff.closed.add(l.name)
+	eff.closed.Add(l.name)
 	t.stepInto(cluster.LinkDown{Link: l.id, Reason: "closed by the node"}, eff)
 }
 
 // takesLight reports whether a light packet may go on a link. Whose a link is depends on more than the model knows of Valkey, so compared
 // episodes use only the links that plainly belong to an actor whom the node has met.
 func (g *generator) takesLight(l Link) bool {
-	return g.hunt || slices.Contains(g.e.Met, l.Actor) && (l.Which == In || g.sched.links[l.index()].bound == actorIDs[l.Actor])
+	return g.Hunt || slices.Contains(g.e.Met, l.Actor) && (l.Which == In || g.sched.links[l.Index()].bound == ActorIDs[l.Actor])
 }
 
 // lightEvery is how many packets of a burst come with one light packet.
@@ -88,7 +88,7 @@ func (g *generator) light(l Link) Op {
 		p.typ = pick(g.rng, []bus.Type{bus.TypePublish, bus.TypePublish, bus.TypePublishShard, bus.TypeModule})
 	}
 	op := g.packet(l, p)
-	if g.hunt && g.oneIn(4) {
+	if g.Hunt && g.oneIn(4) {
 		op = g.overrun(l)
 	}
 	if len(op.Frame) < bus.HeaderLen {

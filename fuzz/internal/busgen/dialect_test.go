@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"slices"
@@ -9,10 +9,10 @@ import (
 )
 
 // framesOf returns what the episodes of some seeds send, with the coverage that they reach.
-func framesOf(o options, seeds uint64) (ops []Op, tokens map[string]bool) {
-	o.gaps, tokens = &gaps{}, map[string]bool{}
+func framesOf(o Options, seeds uint64) (ops []Op, tokens map[string]bool) {
+	tokens = map[string]bool{}
 	for seed := range seeds {
-		e := o.episode(seed)
+		e := o.Episode(seed)
 		ops = append(ops, slices.DeleteFunc(e.Ops, func(op Op) bool { return op.Do != DoSend || len(op.Frame) == 0 })...)
 		for token := range e.Tokens {
 			tokens[token] = true
@@ -22,7 +22,7 @@ func framesOf(o options, seeds uint64) (ops []Op, tokens map[string]bool) {
 }
 
 func TestEpisodesInValkeysDialect(t *testing.T) {
-	ops, tokens := framesOf(options{dialect: bus.Valkey}, 6)
+	ops, tokens := framesOf(Options{Dialect: bus.Valkey}, 6)
 	for _, want := range []string{
 		"light:PUBLISH:accept", "light:PUBLISHSHARD:accept", "light:MODULE:accept", "light:PING:ignore", "rule:length-below-light-header",
 	} {
@@ -31,21 +31,11 @@ func TestEpisodesInValkeysDialect(t *testing.T) {
 		}
 	}
 	exts := map[bus.ExtType]bool{}
-	for i, op := range ops {
+	for _, op := range ops {
 		if p, err := bus.Valkey.Parse(op.Frame); err == nil && !p.Light && p.Type.Gossips() {
 			for _, e := range p.Body.(*bus.Ping).Exts {
 				exts[e.Type] = true
 			}
-		}
-		if i%8 != 0 {
-			continue
-		}
-		words, lines := spell(bus.Valkey, op.Link.Actor, op.Frame)
-		if op.plan.light && len(op.Frame) >= bus.LightHeaderLen && !slices.Contains(words, "header=light") {
-			t.Errorf("a light packet is spelled %v", words)
-		}
-		if slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(l, "ext secret") }) {
-			t.Errorf("a puppet would leave out a line of %q", lines)
 		}
 	}
 	for _, e := range valkeyExts.Exts {
@@ -68,12 +58,12 @@ func TestWhatDialectsShare(t *testing.T) {
 		{"PUBLISH header=light"}:      false,
 		{"PING type=TYPE32768"}:       false,
 	} {
-		frame, err := bus.Build(template(actorP), strings.Fields(text[0]), text[1:])
+		frame, err := bus.Build(Template(ActorP), strings.Fields(text[0]), text[1:])
 		if err != nil || sameInBoth(frame) != want {
 			t.Errorf("%q: %v, want the same in both: %v", text, err, want)
 		}
 	}
-	if e := (options{shared: true, gaps: &gaps{}}).episode(1); e.Held[otherDialect] == 0 {
+	if e := (Options{Shared: true}).Episode(1); e.Held[otherDialect] == 0 {
 		t.Errorf("an episode for both dialects holds back only %v", e.Held)
 	}
 }

@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"fmt"
@@ -39,7 +39,7 @@ func FuzzEpisode(f *testing.F) {
 			eff := c.send(op.Link, op.Frame)
 			if v := bus.Check(op.Frame); whole && v.Action == bus.CloseLink && c.open(op.Link) {
 				t.Errorf("op %d: %s, and the link is open", i, v)
-			} else if whole && v.Action == bus.Ignore && !v.Rule.Unsafe() && eff.answers[op.Link.index()] > 0 {
+			} else if whole && v.Action == bus.Ignore && !v.Rule.Unsafe() && eff.answers[op.Link.Index()] > 0 {
 				if n, _ := bus.FrameLen(op.Frame); n == len(op.Frame) {
 					t.Errorf("op %d: %s, and there is an answer", i, v)
 				}
@@ -53,12 +53,12 @@ func FuzzEpisode(f *testing.F) {
 		if err != nil {
 			t.Fatalf("it cannot read what it saves: %v\n%s", err, text)
 		}
-		set := cluster.DefaultSettings(nodePort)
+		set := cluster.DefaultSettings(NodePort)
 		again, err := cluster.New(cluster.Config{Rand: rand.NewPCG(3, 4), Now: c.now, Saved: saved, Settings: set})
 		if err != nil {
 			t.Fatalf("it does not start from what it saves: %v\n%s", err, text)
 		}
-		if again.ID() != nodeID {
+		if again.ID() != NodeID {
 			t.Fatalf("it starts as %s from\n%s", again.ID(), text)
 		}
 	})

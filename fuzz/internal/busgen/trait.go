@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"math"
@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// trait is a property of an op by which it can be left out: "PING, gossip flag 4".
-type trait struct {
+// Trait is a property of an op by which it can be left out: "PING, gossip flag 4".
+type Trait struct {
 	// typ is the packet's type, or empty for any type.
 	typ, part string
 	value     int
@@ -24,9 +24,9 @@ func idKind(id bus.ID) int {
 	switch {
 	case id.IsZero():
 		return 0
-	case id == nodeID:
+	case id == NodeID:
 		return 1
-	case id == actorIDs[actorU]:
+	case id == ActorIDs[ActorU]:
 		return 2
 	case actorOf(id) >= 0:
 		return 3
@@ -44,19 +44,19 @@ func magnitude(n uint64) int {
 	return 1 + (bits.Len64(n)+7)/8
 }
 
-// traitsOf appends the traits of a command or of a packet, the narrow ones first.
-func traitsOf(list []trait, d bus.Dialect, args []string, frame []byte) []trait {
+// TraitsOf appends the traits of a command or of a packet, the narrow ones first.
+func TraitsOf(list []Trait, d bus.Dialect, args []string, frame []byte) []Trait {
 	if len(args) > 1 {
-		return append(list, trait{anyCommand, args[1], 0})
+		return append(list, Trait{anyCommand, args[1], 0})
 	}
 	if len(frame) == 0 {
 		return list
 	}
 	typ, first := "frame", len(list)
 	if v := bus.View(frame); v.Whole() {
-		typ = typeToken(v.Type())
+		typ = TypeToken(v.Type())
 	}
-	add := func(part string, value int) { list = append(list, trait{typ, part, value}) }
+	add := func(part string, value int) { list = append(list, Trait{typ, part, value}) }
 	if rule := d.Check(frame).Rule; rule != bus.RuleNone {
 		add(rule.String(), 0)
 	}
@@ -65,9 +65,9 @@ func traitsOf(list []trait, d bus.Dialect, args []string, frame []byte) []trait 
 		headerTraits(&p.Header, add)
 	}
 	for _, t := range list[first:] {
-		list = append(list, trait{"", t.part, t.value})
+		list = append(list, Trait{"", t.part, t.value})
 	}
-	return append(list, trait{typ: typ})
+	return append(list, Trait{typ: typ})
 }
 
 func bitTraits(part string, flags uint16, add func(string, int)) {
@@ -120,9 +120,9 @@ func bodyTraits(body bus.Body, add func(string, int)) {
 	}
 }
 
-// hazard is a rule of the model that an op breaks, with the circumstances in which it does. One rule can stand for several bugs.
-type hazard struct {
-	rule, circumstances string
+// Hazard is a rule of the model that an op breaks, with the circumstances in which it does. One rule can stand for several bugs.
+type Hazard struct {
+	Rule, Circumstances string
 }
 
 // circumstances describes an op by its type and by the sender's role in the node's view. For a malformed packet, its counts matter instead.
@@ -149,15 +149,28 @@ func (c *scheduler) circumstances(op *Op) string {
 	default:
 		role = "a master"
 	}
-	return typeToken(typ) + " from " + role
+	return TypeToken(typ) + " from " + role
 }
 
 // hazards returns the rules of an effect that say something about the target, and not only that two sides cannot be compared.
-func (e *effect) hazards(circumstances string) (list []hazard) {
+func (e *effect) hazards(circumstances string) (list []Hazard) {
 	for _, rule := range e.unsafe {
-		if h := (hazard{rule, circumstances}); rule != oneRead && rule != cutShort && rule != byClock && !slices.Contains(list, h) {
+		if h := (Hazard{rule, circumstances}); rule != oneRead && rule != cutShort && rule != byClock && !slices.Contains(list, h) {
 			list = append(list, h)
 		}
 	}
 	return list
+}
+
+// HazardsAfter performs steps on a model that has met some actors, and returns the hazards of the last one.
+func HazardsAfter(d bus.Dialect, met []int, steps []Step) (last []Hazard) {
+	c := (&Episode{Met: met, Dialect: d}).scheduler()
+	c.coverage.muted = true
+	for _, st := range steps {
+		op := &Op{Do: st.Do, Link: st.Link, Frame: st.Frame, Times: st.Times, Args: st.Args}
+		circumstances := c.circumstances(op)
+		eff := c.perform(op)
+		last = eff.hazards(circumstances)
+	}
+	return last
 }

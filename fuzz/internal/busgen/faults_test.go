@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"bytes"
@@ -73,7 +73,7 @@ func differs(e *Episode, fault int) string {
 	}
 	a, b := sound.n.AppendConfig(nil), faulty.n.AppendConfig(nil)
 	if !bytes.Equal(a, b) {
-		return "nodes.conf: " + firstDifference(string(a), string(b)).String()
+		return fmt.Sprintf("nodes.conf: %q, not %q", a, b)
 	}
 	va, vb := sound.n.View(), faulty.n.View()
 	for i := range va.Nodes {
@@ -95,7 +95,7 @@ func TestInjectedFaultsAreFound(t *testing.T) {
 		findFaults(t, faults)
 		return
 	}
-	overlay, err := calibrate.Combine("../..", faults)
+	overlay, err := calibrate.Combine("../../..", faults)
 	if err != nil {
 		t.Fatal(err)
 	}

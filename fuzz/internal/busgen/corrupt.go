@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"encoding/binary"

@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"maps"
@@ -47,7 +47,7 @@ func (t *model) clone() *model {
 	k.rand = new(rand.PCG)
 	*k.rand = *t.rand
 	k.n = t.n.Clone(k.rand)
-	k.coverage = tokens{}
+	k.coverage = Coverage{}
 	k.dials = maps.Clone(t.dials)
 	k.sent = slices.Clone(t.sent)
 	k.byID = map[cluster.LinkID]*modelLink{}

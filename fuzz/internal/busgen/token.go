@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// tokens records the coverage of a core. The common tokens are flags, so that a packet needs no string.
-type tokens struct {
+// Coverage records the coverage of a core. The common tokens are flags, so that a packet needs no string.
+type Coverage struct {
 	rules   [64]bool
 	packets [bus.TypeCount + 1][4]bool
 	sends   [bus.TypeCount + 1]bool
@@ -19,7 +19,7 @@ type tokens struct {
 	muted bool
 }
 
-func (k *tokens) add(token string) {
+func (k *Coverage) add(token string) {
 	if k.muted {
 		return
 	}
@@ -29,34 +29,34 @@ func (k *tokens) add(token string) {
 	k.more[token] = true
 }
 
-func (k *tokens) rule(r bus.Rule)                 { k.rules[r] = true }
-func (k *tokens) packet(t bus.Type, a bus.Action) { k.packets[min(t, bus.TypeCount)][a] = true }
-func (k *tokens) send(t bus.Type)                 { k.sends[min(t, bus.TypeCount)] = true }
-func (k *tokens) log(text string) {
+func (k *Coverage) rule(r bus.Rule)                 { k.rules[r] = true }
+func (k *Coverage) packet(t bus.Type, a bus.Action) { k.packets[min(t, bus.TypeCount)][a] = true }
+func (k *Coverage) send(t bus.Type)                 { k.sends[min(t, bus.TypeCount)] = true }
+func (k *Coverage) log(text string) {
 	if !k.muted {
 		k.add("log:" + logToken(text))
 	}
 }
 
-// frame records the rule and the type of a frame.
-func (k *tokens) frame(d bus.Dialect, b []byte) {
+// Frame records the rule and the type of a frame.
+func (k *Coverage) Frame(d bus.Dialect, b []byte) {
 	v := d.Check(b)
 	k.rule(v.Rule)
 	if d == bus.Valkey && bus.View(b).Light() {
-		k.add("light:" + typeToken(bus.View(b).BaseType()) + ":" + v.Action.String())
+		k.add("light:" + TypeToken(bus.View(b).BaseType()) + ":" + v.Action.String())
 	} else if len(b) >= bus.HeaderLen {
 		k.packet(bus.View(b).Type(), v.Action)
 	}
 }
 
-func (k *tokens) data(op cluster.DataOp) {
+func (k *Coverage) data(op cluster.DataOp) {
 	if !k.muted {
 		k.add(strings.TrimPrefix(fmt.Sprintf("data:%T", op), "cluster."))
 	}
 }
 
-// into adds all to a set of names.
-func (k *tokens) into(set map[string]bool) {
+// Into adds all to a set of names.
+func (k *Coverage) Into(set map[string]bool) {
 	for r, ok := range k.rules {
 		if ok {
 			set["rule:"+bus.Rule(r).String()] = true
@@ -65,11 +65,11 @@ func (k *tokens) into(set map[string]bool) {
 	for t := range k.packets {
 		for a, ok := range k.packets[t] {
 			if ok {
-				set["packet:"+typeToken(bus.Type(t))+":"+bus.Action(a).String()] = true
+				set["packet:"+TypeToken(bus.Type(t))+":"+bus.Action(a).String()] = true
 			}
 		}
 		if k.sends[t] {
-			set["send:"+typeToken(bus.Type(t))] = true
+			set["send:"+TypeToken(bus.Type(t))] = true
 		}
 	}
 	maps.Copy(set, k.more)

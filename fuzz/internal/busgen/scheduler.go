@@ -1,74 +1,75 @@
-package packets
+package busgen
 
 // A segment is what is written before an answer is awaited. These are its limits.
 const (
-	segmentPackets = 128
-	segmentBytes   = 256 << 10
+	SegmentPackets = 128
+	SegmentBytes   = 256 << 10
 )
 
-// step is one action that both sides perform.
-type step struct {
-	op    int // index of the op that it belongs to, or -1
-	do    Do
-	link  Link
-	frame []byte // canonical; empty for a step that only waits
-	cuts  []int
-	times int
-	args  []string
-	fence bool // the scheduler added this step
-	// await is set on the last step of a link's segment. It is the total number of frames that the node has sent on the link once it has
+// Step is one action that both sides perform.
+type Step struct {
+	Op    int // index of the op that it belongs to, or -1
+	Do    Do
+	Link  Link
+	Frame []byte // canonical; empty for a step that only waits
+	Cuts  []int
+	Times int
+	Args  []string
+	Fence bool // the scheduler added this step
+	// Await is set on the last step of a link's segment. It is the total number of frames that the node has sent on the link once it has
 	// processed the segment. Zero means no wait.
-	await int
-	// received replaces await on links that the node dialed, where answers look like unsolicited packets. It is the number of packets that
+	Await int
+	// Received replaces Await on links that the node dialed, where answers look like unsolicited packets. It is the number of packets that
 	// the node has counted since the handshakes. Zero means no wait.
-	received uint64
-	// awaitClose waits until the node has closed the link.
-	awaitClose bool
-	// dialed are the actors whose in links a settle step waits for.
-	dialed []int
-	// hazards are those of its op. Only hunts set them.
-	hazards []hazard
+	Received uint64
+	// AwaitClose waits until the node has closed the link.
+	AwaitClose bool
+	// Dialed are the actors whose in links a settle step waits for.
+	Dialed []int
+	// Hazards are those of its op. Only hunts set them.
+	Hazards []Hazard
 }
 
-// waits reports whether the step ends a segment.
-func (s *step) waits() bool { return s.await > 0 || s.awaitClose || s.received > 0 }
+// Waits reports whether the step ends a segment.
+func (s *Step) Waits() bool { return s.Await > 0 || s.AwaitClose || s.Received > 0 }
 
-// script is an episode as steps. open are the links that are open and have no partial packet at its end.
-type script struct {
-	steps []step
-	open  linkSet
+// Script is an episode as steps. Open are the links that are open and have no partial packet at its end.
+type Script struct {
+	Steps []Step
+	Open  LinkSet
 }
 
-// packets counts the packets for one side, including fences.
-func (s *script) packets() (n uint64) {
-	for i := range s.steps {
-		n += s.steps[i].packets()
+// Packets counts the packets for one side, including fences.
+func (s *Script) Packets() (n uint64) {
+	for i := range s.Steps {
+		n += s.Steps[i].Packets()
 	}
 	return n
 }
 
-func (s *step) packets() uint64 {
-	if s.do != DoSend || len(s.frame) == 0 {
+// Packets counts the packets that the step writes.
+func (s *Step) Packets() uint64 {
+	if s.Do != DoSend || len(s.Frame) == 0 {
 		return 0
 	}
-	return uint64(max(1, s.times))
+	return uint64(max(1, s.Times))
 }
 
 // scheduler turns ops into steps: it feeds the model, adds fences and computes how many answers to wait for. It drops ops that have become
 // impossible, such as a packet on a link that the node closed.
 type scheduler struct {
 	*model
-	steps []step
+	steps []Step
 	// expected counts the frames that the node has sent on each link since it was opened.
-	expected [linkCount]int
+	expected [LinkCount]int
 	// These fields describe the open segment, which has been written but not awaited. Only a flood spans several links.
 	packets  int
 	bytes    int
 	from     int // its first step
-	touched  linkSet
+	touched  LinkSet
 	flood    bool
-	last     [linkCount]int  // the last step that wrote to each link
-	answered [linkCount]bool // whether the link's last packet was answered
+	last     [LinkCount]int  // the last step that wrote to each link
+	answered [LinkCount]bool // whether the link's last packet was answered
 	op       int
 	counted  uint64 // packets that the node counted before the first op
 	scratch  []byte // the buffer of withPending
@@ -78,7 +79,7 @@ func newScheduler(met []int) *scheduler {
 	c := &scheduler{model: newModel()}
 	c.meet(met)
 	c.counted = c.received()
-	c.coverage = tokens{}
+	c.coverage = Coverage{}
 	return c
 }
 
@@ -89,7 +90,8 @@ func (e *Episode) scheduler() *scheduler {
 	return c
 }
 
-func scriptOf(e *Episode) *script {
+// Script returns the steps that perform the episode.
+func (e *Episode) Script() *Script {
 	if e.done != nil {
 		return e.done
 	}
@@ -103,19 +105,19 @@ func scriptOf(e *Episode) *script {
 }
 
 // finish ends the last segment.
-func (c *scheduler) finish() *script {
+func (c *scheduler) finish() *Script {
 	c.flush()
-	s := &script{steps: c.steps}
+	s := &Script{Steps: c.steps}
 	for i, l := range c.links {
 		if l != nil && l.open && len(l.buf) == 0 {
-			s.open.add(linkAt(i))
+			s.Open.Add(LinkAt(i))
 		}
 	}
 	return s
 }
 
-func (c *scheduler) add(s step) *step {
-	s.op = c.op
+func (c *scheduler) add(s Step) *Step {
+	s.Op = c.op
 	c.steps = append(c.steps, s)
 	return &c.steps[len(c.steps)-1]
 }
@@ -139,11 +141,11 @@ func (c *scheduler) perform(op *Op) (eff effect) {
 			return eff
 		}
 		c.note(&eff, c.dial(op.Link))
-		c.expected[op.Link.index()] = 0
-		c.add(step{do: DoDial, link: op.Link})
+		c.expected[op.Link.Index()] = 0
+		c.add(Step{Do: DoDial, Link: op.Link})
 	case DoClose:
 		if c.open(op.Link) && op.Link.Which != In {
-			c.add(step{do: DoClose, link: op.Link})
+			c.add(Step{Do: DoClose, Link: op.Link})
 			c.note(&eff, c.close(op.Link))
 		}
 	case DoAdmin:
@@ -152,11 +154,11 @@ func (c *scheduler) perform(op *Op) (eff effect) {
 			return eff
 		}
 		c.note(&eff, more)
-		c.add(step{do: DoAdmin, args: op.Args})
+		c.add(Step{Do: DoAdmin, Args: op.Args})
 	case DoSettle:
 		c.performSettle(&eff)
 	case DoLook:
-		c.add(step{do: DoLook})
+		c.add(Step{Do: DoLook})
 	case DoSend:
 		c.performSend(op, &eff)
 	}
@@ -165,24 +167,24 @@ func (c *scheduler) perform(op *Op) (eff effect) {
 
 // endsSegment reports whether the open segment must end before op.
 func (c *scheduler) endsSegment(op *Op) bool {
-	return c.packets > 0 && (op.Do != DoSend || c.touched != only(op.Link) && !(c.flood && op.Flood) ||
-		c.packets >= segmentPackets || c.bytes > segmentBytes)
+	return c.packets > 0 && (op.Do != DoSend || c.touched != Only(op.Link) && !(c.flood && op.Flood) ||
+		c.packets >= SegmentPackets || c.bytes > SegmentBytes)
 }
 
 // performSettle waits for the links that the node dials again.
 func (c *scheduler) performSettle(eff *effect) {
 	before := c.links
 	more := c.settle()
-	s := step{do: DoSettle}
-	for a := range actorCount {
-		l := Link{a, In}.index()
+	s := Step{Do: DoSettle}
+	for a := range ActorCount {
+		l := Link{a, In}.Index()
 		if c.links[l] != before[l] {
-			s.dialed = append(s.dialed, a)
+			s.Dialed = append(s.Dialed, a)
 			c.expected[l] = 0
 		}
 	}
 	c.note(eff, more)
-	if s.dialed != nil {
+	if s.Dialed != nil {
 		c.add(s)
 	}
 }
@@ -191,12 +193,12 @@ func (c *scheduler) performSend(op *Op, eff *effect) {
 	if !c.open(op.Link) {
 		return
 	}
-	at := op.Link.index()
+	at := op.Link.Index()
 	if c.packets == 0 {
 		c.touched, c.flood, c.from = 0, op.Flood, len(c.steps)
 	}
 	c.flood = c.flood && op.Flood
-	c.touched.add(op.Link)
+	c.touched.Add(op.Link)
 	times := max(1, op.Times)
 	closed, resized := false, false
 	for range times {
@@ -205,16 +207,16 @@ func (c *scheduler) performSend(op *Op, eff *effect) {
 			one.unsafe = append(one.unsafe, oneRead)
 		}
 		resized = resized || one.resized
-		if one.closed&c.touched&^only(op.Link) != 0 {
+		if one.closed&c.touched&^Only(op.Link) != 0 {
 			one.unsafe = append(one.unsafe, cutShort)
 		}
 		c.answered[at] = one.answers[at] > 0
-		closed = closed || one.closed.has(op.Link)
+		closed = closed || one.closed.Has(op.Link)
 		c.note(eff, one)
 	}
 	c.packets += times
 	c.bytes += times * len(op.Frame)
-	c.add(step{do: DoSend, link: op.Link, frame: op.Frame, cuts: op.Cuts, times: times})
+	c.add(Step{Do: DoSend, Link: op.Link, Frame: op.Frame, Cuts: op.Cuts, Times: times})
 	c.last[at] = len(c.steps) - 1
 	if !c.open(op.Link) || closed || resized {
 		c.note(eff, c.flush())
@@ -236,12 +238,12 @@ func (c *scheduler) flush() (eff effect) {
 	c.packets, c.bytes, c.touched = 0, 0, 0
 	// A known node's fence can change the state, and a stranger's PONG shows that state, so the stranger's links come first.
 	rest := touched
-	for i := range linkCount {
-		l := linkAt((i + actorU*linkKinds) % linkCount)
-		if !touched.has(l) {
+	for i := range LinkCount {
+		l := LinkAt((i + ActorU*linkKinds) % LinkCount)
+		if !touched.Has(l) {
 			continue
 		}
-		rest &^= only(l)
+		rest &^= Only(l)
 		one := c.flushLink(l)
 		if one.closed&rest != 0 {
 			one.unsafe = append(one.unsafe, cutShort)
@@ -252,23 +254,23 @@ func (c *scheduler) flush() (eff effect) {
 }
 
 func (c *scheduler) flushLink(l Link) (eff effect) {
-	at := l.index()
+	at := l.Index()
 	last := &c.steps[c.last[at]]
 	latest := c.last[at] == len(c.steps)-1
 	switch {
 	case !c.open(l) && latest:
-		last.awaitClose = true
+		last.AwaitClose = true
 		return eff
 	case !c.open(l):
 		// The packet that closes the link may come later, on another link.
-		c.add(step{do: DoSend, link: l, fence: true, awaitClose: true})
+		c.add(Step{Do: DoSend, Link: l, Fence: true, AwaitClose: true})
 		return eff
 	case c.pending(l) > 0:
 		if l.Which == In {
-			last.received = c.received() - c.counted
+			last.Received = c.received() - c.counted
 			return eff // a fence would become part of the partial packet
 		}
-		c.add(step{do: DoClose, link: l, fence: true})
+		c.add(Step{Do: DoClose, Link: l, Fence: true})
 		return c.close(l)
 	case l.Which == In || c.answered[at] && latest:
 		c.wait(last, eff)
@@ -276,23 +278,23 @@ func (c *scheduler) flushLink(l Link) (eff effect) {
 	}
 	frame := c.fence(l)
 	eff = c.send(l, frame)
-	s := c.add(step{do: DoSend, link: l, frame: frame, times: 1, fence: true})
+	s := c.add(Step{Do: DoSend, Link: l, Frame: frame, Times: 1, Fence: true})
 	if c.open(l) {
 		c.wait(s, eff)
 	} else {
-		s.awaitClose = true
+		s.AwaitClose = true
 	}
 	return eff
 }
 
 // wait makes a step wait for everything written to its link. eff must not have been noted yet.
-func (c *scheduler) wait(s *step, eff effect) {
-	if s.link.Which == In {
-		s.received = c.received() - c.counted
+func (c *scheduler) wait(s *Step, eff effect) {
+	if s.Link.Which == In {
+		s.Received = c.received() - c.counted
 		return
 	}
-	at := s.link.index()
-	s.await = c.expected[at] + int(eff.answers[at])
+	at := s.Link.Index()
+	s.Await = c.expected[at] + int(eff.answers[at])
 }
 
 // replay performs ops again after a rollback, without recording coverage.
@@ -302,5 +304,5 @@ func (c *scheduler) replay(ops []Op) {
 		c.perform(&ops[i])
 		c.op++
 	}
-	c.coverage = tokens{}
+	c.coverage = Coverage{}
 }

@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"bytes"
@@ -37,26 +37,32 @@ const (
 	In                // "in": dialed by the node
 )
 
-// linkKinds is the number of links per actor, and linkCount the total.
+// linkKinds is the number of links per actor, and LinkCount the total.
 const (
 	linkKinds = int(In) + 1
-	linkCount = actorCount * linkKinds
+	LinkCount = ActorCount * linkKinds
 )
 
-// index numbers the links of all actors from 0; linkAt is its inverse.
-func (l Link) index() int { return l.Actor*linkKinds + int(l.Which) }
+// Index numbers the links of all actors from 0.
+func (l Link) Index() int { return l.Actor*linkKinds + int(l.Which) }
 
-func linkAt(i int) Link { return Link{i / linkKinds, Which(i % linkKinds)} }
+// LinkAt returns the link with an index.
+func LinkAt(i int) Link { return Link{i / linkKinds, Which(i % linkKinds)} }
 
-// linkSet is a set of links by index.
-type linkSet uint16
+// LinkSet is a set of links by index.
+type LinkSet uint16
 
-func (s linkSet) has(l Link) bool { return s&(1<<l.index()) != 0 }
-func (s *linkSet) add(l Link)     { *s |= only(l) }
-func only(l Link) linkSet         { return 1 << l.index() }
+// Has reports whether l is in the set.
+func (s LinkSet) Has(l Link) bool { return s&(1<<l.Index()) != 0 }
+
+// Add puts l into the set.
+func (s *LinkSet) Add(l Link) { *s |= Only(l) }
+
+// Only returns the set of l alone.
+func Only(l Link) LinkSet { return 1 << l.Index() }
 
 // String returns the actor and the link's name, as in "p/out".
-func (l Link) String() string { return actorNames[l.Actor] + "/" + l.Which.String() }
+func (l Link) String() string { return ActorNames[l.Actor] + "/" + l.Which.String() }
 
 // String returns the link's name in a case.
 func (w Which) String() string { return [...]string{"out", "out2", "in"}[w] }
@@ -76,8 +82,8 @@ type Op struct {
 	// Flood is set if the order relative to other links does not matter, so no fence is needed in between.
 	Flood bool
 	plan  plan // how the packet was generated
-	// hazards are the rules of the model that the op of a hunt breaks.
-	hazards []hazard
+	// Hazards are the rules of the model that the op of a hunt breaks.
+	Hazards []Hazard
 }
 
 // Tag says where a packet comes from, for reports: "packet:PING+slots", "seed:ping_full".
@@ -97,10 +103,20 @@ type Episode struct {
 	Held map[string]uint64
 	// Tokens is the coverage that the model reached during generation.
 	Tokens map[string]bool
-	// done caches the script of Ops. Code that changes Ops must set it to nil.
-	done *script
+	// done caches the script of Ops. Code that changes Ops must use [Episode.With].
+	done *Script
 	mem  *arena
 }
+
+// With returns a copy of the episode with other ops and actors.
+func (e *Episode) With(ops []Op, met []int) *Episode {
+	out := *e
+	out.Ops, out.Met, out.done = ops, met, nil
+	return &out
+}
+
+// Free releases the memory of a generated episode. None of its frames may be used afterwards.
+func (e *Episode) Free() { e.mem.free() }
 
 // Packets counts the packets of an episode's ops.
 func (e *Episode) Packets() (n uint64) {
@@ -118,36 +134,36 @@ func (e *Episode) Digest() (sum [sha256.Size]byte) {
 	fmt.Fprintf(h, "met=%v hunt=%v\n", e.Met, e.Hunt)
 	for i := range e.Ops {
 		op := &e.Ops[i]
-		fmt.Fprintf(h, "%d %d %d %v %d %q\n", op.Do, op.Link.index(), len(op.Frame), op.Cuts, op.Times, op.Args)
+		fmt.Fprintf(h, "%d %d %d %v %d %q\n", op.Do, op.Link.Index(), len(op.Frame), op.Cuts, op.Times, op.Args)
 		h.Write(op.Frame)
 	}
 	h.Sum(sum[:0])
 	return sum
 }
 
-// ports are the real client ports of the actors.
-type ports [actorCount]uint16
+// Ports are the real client ports of the actors.
+type Ports [ActorCount]uint16
 
 // real maps a canonical client or bus port to the real one. It returns other ports unchanged.
-func (p *ports) real(port uint16) uint16 {
+func (p *Ports) real(port uint16) uint16 {
 	switch {
-	case port >= actorPort0 && port < actorPort0+actorCount:
+	case port >= actorPort0 && port < actorPort0+ActorCount:
 		return p[port-actorPort0]
-	case port >= actorPort0+busOffset && port < actorPort0+busOffset+actorCount:
-		return p[port-actorPort0-busOffset] + busOffset
+	case port >= actorPort0+BusOffset && port < actorPort0+BusOffset+ActorCount:
+		return p[port-actorPort0-BusOffset] + BusOffset
 	}
 	return port
 }
 
-// bindings are the real values of the canonical ports and IDs, for one side and one run.
-type bindings struct {
-	ports *ports
-	id    bus.ID // of the node
-	mark  [len(mark)]byte
+// Bindings are the real values of the canonical ports and IDs, for one side and one run.
+type Bindings struct {
+	Ports *Ports
+	ID    bus.ID // of the node
+	Mark  [len(Mark)]byte
 }
 
-// localize appends a canonical frame to dst with real ports and IDs. In bytes after the first packet it replaces only IDs.
-func localize(dst, frame []byte, t *bindings) []byte {
+// Localize appends a canonical frame to dst with real ports and IDs. In bytes after the first packet it replaces only IDs.
+func Localize(dst, frame []byte, t *Bindings) []byte {
 	start := len(dst)
 	dst = append(dst, frame...)
 	b := dst[start:]
@@ -156,42 +172,42 @@ func localize(dst, frame []byte, t *bindings) []byte {
 		v = make(bus.View, bus.HeaderLen)
 		copy(v, b)
 	}
-	v.SetPort(t.ports.real(v.Port()))
-	v.SetCPort(t.ports.real(v.CPort()))
+	v.SetPort(t.Ports.real(v.Port()))
+	v.SetCPort(t.Ports.real(v.CPort()))
 	if len(b) < len(v) {
 		copy(b, v)
 	} else if v.Type().Gossips() {
 		for i := range v.Entries() {
 			e := v.Entry(i)
-			e.SetPort(t.ports.real(e.Port()))
-			e.SetCPort(t.ports.real(e.CPort()))
+			e.SetPort(t.Ports.real(e.Port()))
+			e.SetCPort(t.Ports.real(e.CPort()))
 		}
 	}
 	t.replaceIDs(b)
 	return dst
 }
 
-var markBytes = []byte(mark)
+var markBytes = []byte(Mark)
 
 // replaceIDs replaces canonical IDs with real ones.
-func (t *bindings) replaceIDs(b []byte) {
-	const head = bus.IDLen - len(mark)
-	for at := 0; ; at += len(mark) {
+func (t *Bindings) replaceIDs(b []byte) {
+	const head = bus.IDLen - len(Mark)
+	for at := 0; ; at += len(Mark) {
 		i := bytes.Index(b[at:], markBytes)
 		if i < 0 {
 			return
 		}
 		at += i
-		if at >= head && bytes.Equal(b[at-head:at], nodeID[:head]) {
-			copy(b[at-head:], t.id[:])
+		if at >= head && bytes.Equal(b[at-head:at], NodeID[:head]) {
+			copy(b[at-head:], t.ID[:])
 			continue
 		}
-		copy(b[at:], t.mark[:])
+		copy(b[at:], t.Mark[:])
 	}
 }
 
-// localArgs returns a command with real IDs.
-func (t *bindings) localArgs(args []string) (local []string) {
+// LocalArgs returns a command with real IDs.
+func (t *Bindings) LocalArgs(args []string) (local []string) {
 	for _, arg := range args {
 		b := []byte(arg)
 		t.replaceIDs(b)

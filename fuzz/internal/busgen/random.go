@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"math/rand/v2"
@@ -57,13 +57,13 @@ func pick[T any](c *rng, from []T) T { return from[c.Intn(len(from))] }
 func (c *rng) id() bus.ID {
 	switch n := c.Intn(20); {
 	case n < 8:
-		return actorIDs[c.Intn(3)]
+		return ActorIDs[c.Intn(3)]
 	case n < 10:
-		return actorIDs[actorU]
+		return ActorIDs[ActorU]
 	case n < 12:
-		return nodeID
+		return NodeID
 	case n < 17:
-		return pick(c, otherIDs)
+		return pick(c, OtherIDs)
 	case n < 18 && !c.safe:
 		return pick(c, oddIDs)
 	case n < 18:
@@ -71,7 +71,7 @@ func (c *rng) id() bus.ID {
 	case n < 19:
 		return bus.ID{}
 	}
-	id := actorIDs[c.Intn(actorCount)]
+	id := ActorIDs[c.Intn(ActorCount)]
 	replacements := []byte("0fgA \n\x00\xff")
 	if c.safe { // 'g' is valid in gossip, although no node has it
 		replacements = []byte("0fA \n\x00\xff")
@@ -108,7 +108,7 @@ func (c *rng) address(id bus.ID) (port, cport uint16) {
 	switch n := c.Intn(8); {
 	case n < 4:
 		if a := actorOf(id); a >= 0 {
-			return actorPort(a), actorPort(a) + busOffset
+			return ActorPort(a), ActorPort(a) + BusOffset
 		}
 		return deadPort, deadPort
 	case n < 7:
@@ -226,7 +226,7 @@ func (c *rng) extension() bus.Extension {
 		if id := c.id(); !c.safe || id.Valid() {
 			return bus.ShardIDExt(id)
 		}
-		return bus.ShardIDExt(actorIDs[actorP])
+		return bus.ShardIDExt(ActorIDs[ActorP])
 	case 6:
 		if c.valkey {
 			return c.valkeyExtension()

@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"fmt"
@@ -31,7 +31,7 @@ func (s *seed) fill(p *bus.Packet, a int, self *bus.Header) {
 	inherit(&p.CurrentEpoch, &s.other.CurrentEpoch, &self.CurrentEpoch)
 	inherit(&p.ConfigEpoch, &s.other.ConfigEpoch, &self.ConfigEpoch)
 	inherit(&p.Offset, &s.other.Offset, &self.Offset)
-	inherit(&p.Sender, &s.other.Sender, &actorIDs[a])
+	inherit(&p.Sender, &s.other.Sender, &ActorIDs[a])
 	inherit(&p.Slots, &s.other.Slots, &self.Slots)
 	inherit(&p.ReplicaOf, &s.other.ReplicaOf, &self.ReplicaOf)
 	inherit(&p.Reserved, &s.other.Reserved, &self.Reserved)
@@ -78,16 +78,16 @@ var seeds = sync.OnceValue(func() (all []*seed) {
 		s.other.Sender = bus.ID{}
 		if b, ok := s.packet.Body.(*bus.Ping); ok {
 			for i := range b.Gossip {
-				b.Gossip[i].ID = otherIDs[i%len(otherIDs)]
+				b.Gossip[i].ID = OtherIDs[i%len(OtherIDs)]
 			}
 		}
 	}
 	loaded, err := scenario.Load(cases.FS)
 	if err != nil {
-		panic("fuzz/packets: " + err.Error())
+		panic("busgen: " + err.Error())
 	}
 	// It differs from the template of actor p in every field that fill inherits.
-	other := bus.Header{CurrentEpoch: 1, ConfigEpoch: 1, Offset: 1, Slots: slots(0, 0), ReplicaOf: nodeID, State: bus.StateFail}
+	other := bus.Header{CurrentEpoch: 1, ConfigEpoch: 1, Offset: 1, Slots: slots(0, 0), ReplicaOf: NodeID, State: bus.StateFail}
 	other.Reserved[0] = 1
 	known := map[string]bool{}
 	for _, c := range loaded {
@@ -98,7 +98,7 @@ var seeds = sync.OnceValue(func() (all []*seed) {
 				continue
 			}
 			known[key] = true
-			frame, err := bus.Build(template(actorP), words, lines)
+			frame, err := bus.Build(Template(ActorP), words, lines)
 			if otherFrame, otherErr := bus.Build(other, words, lines); err == nil && otherErr == nil {
 				all = append(all, newSeed(c.Name(), frame, otherFrame))
 			}
@@ -121,7 +121,7 @@ func packetOf(st *scenario.Step) (words, lines []string) {
 		return nil, nil
 	}
 	for _, w := range st.Words[first:] {
-		text, err := w.Expand(canonicalRef)
+		text, err := w.Expand(CanonicalRef)
 		if err != nil {
 			return nil, nil
 		}
@@ -130,7 +130,7 @@ func packetOf(st *scenario.Step) (words, lines []string) {
 		}
 	}
 	for _, line := range st.Input {
-		text, err := scenario.ExpandText(line, canonicalRef)
+		text, err := scenario.ExpandText(line, CanonicalRef)
 		if err != nil {
 			return nil, nil
 		}
@@ -139,15 +139,15 @@ func packetOf(st *scenario.Step) (words, lines []string) {
 	return words, lines
 }
 
-// canonicalRef returns the canonical value of a reference. Cases also call the node a and the puppets p, q and r.
-func canonicalRef(ref scenario.Ref) (string, error) {
-	id, port := nodeID, uint16(nodePort)
+// CanonicalRef returns the canonical value of a reference. Cases also call the node a and the puppets p, q and r.
+func CanonicalRef(ref scenario.Ref) (string, error) {
+	id, port := NodeID, uint16(NodePort)
 	if ref.Name != "a" {
-		a := slices.Index(actorNames[:], ref.Name)
+		a := slices.Index(ActorNames[:], ref.Name)
 		if a < 0 {
-			a = actorU
+			a = ActorU
 		}
-		id, port = actorIDs[a], actorPort(a)
+		id, port = ActorIDs[a], ActorPort(a)
 	}
 	switch ref.Field {
 	case "id":
@@ -157,7 +157,7 @@ func canonicalRef(ref scenario.Ref) (string, error) {
 	case "port":
 		return fmt.Sprint(port), nil
 	case "cport":
-		return fmt.Sprint(port + busOffset), nil
+		return fmt.Sprint(port + BusOffset), nil
 	case "addr":
 		return fmt.Sprintf("127.0.0.1:%d", port), nil
 	}

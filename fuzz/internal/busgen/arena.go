@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 // arenaChunk is the unit in which memory for frames is allocated.
 const arenaChunk = 512 << 10

@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"slices"
@@ -25,7 +25,7 @@ func (g *generator) plan() plan {
 		p.typ = g.packetType()
 	}
 	n := len(fields)
-	if !g.hunt {
+	if !g.Hunt {
 		n -= huntFields
 	}
 	for i := range pick(g.rng, fieldCounts) {
@@ -43,7 +43,7 @@ func (g *generator) plan() plan {
 
 // String names a plan, for reports.
 func (p plan) String() string {
-	s := "packet:" + typeToken(p.typ)
+	s := "packet:" + TypeToken(p.typ)
 	if p.seed >= 0 {
 		s = "seed:" + seeds()[p.seed].name
 	}
@@ -65,7 +65,7 @@ func (g *generator) packet(l Link, pl plan) Op {
 	p := &g.pkt
 	if pl.seed >= 0 {
 		seeds()[pl.seed].fill(p, a, &g.self[a])
-		if ping, ok := p.Body.(*bus.Ping); ok && (g.shared || g.dialect != bus.Redis) {
+		if ping, ok := p.Body.(*bus.Ping); ok && (g.Shared || g.Dialect != bus.Redis) {
 			ping.Exts = slices.DeleteFunc(ping.Exts, isValkeyExt) // the seeds are Redis's, with its secret
 		}
 	} else {
@@ -112,8 +112,8 @@ func (g *generator) packet(l Link, pl plan) Op {
 // persist makes a packet's header and extensions the actor's own from now on.
 func (g *generator) persist(a int, p *bus.Packet) {
 	h := p.Header
-	h.Sender, h.Count, h.Extensions, h.TotLen, h.Type = actorIDs[a], 0, 0, 0, 0
-	h.Port, h.CPort = actorPort(a), actorPort(a)+busOffset
+	h.Sender, h.Count, h.Extensions, h.TotLen, h.Type = ActorIDs[a], 0, 0, 0, 0
+	h.Port, h.CPort = ActorPort(a), ActorPort(a)+BusOffset
 	h.MFlags, h.IP, h.PPort = bus.MFlags{}, bus.IP{}, 0
 	g.self[a] = h
 	if body, ok := p.Body.(*bus.Ping); ok {
@@ -150,18 +150,18 @@ func (g *generator) body(p *bus.Packet, a int) {
 		texts := [][]byte{[]byte("c"), {}, []byte("m\x00\r\n"), make([]byte, 300)}
 		channel := pick(g.rng, texts)
 		if g.oneIn(2) {
-			channel = []byte(pick(g.rng, shardChannels))
+			channel = []byte(pick(g.rng, ShardChannels))
 		}
 		p.Body = &bus.Publish{Channel: channel, Message: pick(g.rng, texts)}
 	case bus.TypeUpdate:
 		g.update = bus.Update{ConfigEpoch: g.nearEpoch(), Node: g.id(), Slots: g.slots()}
-		if g.hunt && g.oneIn(4) {
+		if g.Hunt && g.oneIn(4) {
 			g.update.Node, g.update.Slots = g.knownNode().ID, g.ownedSlots()
 		}
 		p.Body = &g.update
 	case bus.TypeModule:
 		module := &bus.Module{Payload: make([]byte, g.Intn(20)), Type: byte(g.Intn(256))}
-		if g.hunt {
+		if g.Hunt {
 			module.Type = byte(g.boundary(8))
 		}
 		p.Body = module
@@ -239,7 +239,7 @@ var fields = []field{
 		if b, ok := p.Body.(*bus.Ping); ok && len(b.Exts) > 0 {
 			e := &b.Exts[g.Intn(len(b.Exts))]
 			e.Length = pick(g.rng, []uint32{0, 4, 7, 8, e.Length - 8, e.Length + 8, e.Length + 1, e.Length | 1<<16, 65528, 65535})
-			if g.hunt && g.oneIn(4) { // its low half stays plausible
+			if g.Hunt && g.oneIn(4) { // its low half stays plausible
 				e.Length = e.Length&0xffff | uint32(g.boundary(16))<<16
 			}
 		}
@@ -283,7 +283,7 @@ var fields = []field{
 const huntFields = 3
 
 func nudge16(g *generator, v uint16) uint16 {
-	if g.hunt && g.oneIn(4) {
+	if g.Hunt && g.oneIn(4) {
 		return uint16(g.boundary(16))
 	}
 	return pick(g.rng, []uint16{v + 1, v - 1, 0, 1, v + 2, 255})

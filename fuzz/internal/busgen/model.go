@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/netip"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/node/cluster"
@@ -13,21 +14,21 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// nodeTimeout, in milliseconds, is so long that no protocol timer fires.
-const nodeTimeout = 3_600_000
+// NodeTimeout, in milliseconds, is so long that no protocol timer fires.
+const NodeTimeout = 3_600_000
 
 // model predicts what a node does with an episode, using the bundled node's core.
 type model struct {
 	n     *cluster.Node
 	rand  *rand.PCG // of n
 	now   cluster.Time
-	links [linkCount]*modelLink
+	links [LinkCount]*modelLink
 	byID  map[cluster.LinkID]*modelLink
 	next  uint64                  // inbound links so far
 	dials map[Link]cluster.LinkID // dialed but not yet connected
 	// failed are the dials of the current step that nobody answers.
 	failed   []cluster.LinkID
-	coverage tokens
+	coverage Coverage
 	dialect  bus.Dialect
 	// sent collects digests of the outgoing frames, in order, unless it is nil.
 	sent []uint64
@@ -50,8 +51,8 @@ type modelLink struct {
 // effect is the model's reaction to an input.
 type effect struct {
 	// answers counts the frames that go out on each link.
-	answers [linkCount]uint16
-	closed  linkSet
+	answers [LinkCount]uint16
+	closed  LinkSet
 	// unsafe names the reasons why the input is undefined in Redis.
 	unsafe []string
 	// resized is set if the number of masters with slots has changed. Redis recomputes it between reads, so packets in the same read still
@@ -64,26 +65,26 @@ var digestSeed = maphash.MakeSeed()
 var localhost = netip.MustParseAddr("127.0.0.1")
 
 func newModel() *model {
-	text := fmt.Sprintf("%s :%d@%d myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n", nodeID, nodePort,
-		nodePort+busOffset)
+	text := fmt.Sprintf("%s :%d@%d myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n", NodeID, NodePort,
+		NodePort+BusOffset)
 	saved, err := nodesconf.Parse([]byte(text))
 	if err != nil {
-		panic("fuzz/packets: " + err.Error())
+		panic("busgen: " + err.Error())
 	}
-	set := cluster.DefaultSettings(nodePort)
-	set.NodeTimeout = nodeTimeout
+	set := cluster.DefaultSettings(NodePort)
+	set.NodeTimeout = NodeTimeout
 	set.ReplicaNoFailover = true
 	const start = 1_795_000_000_000
 	random := rand.NewPCG(1, 2)
 	n, err := cluster.New(cluster.Config{Rand: random, Now: start, Saved: saved, Settings: set})
 	if err != nil {
-		panic("fuzz/packets: " + err.Error())
+		panic("busgen: " + err.Error())
 	}
 	t := &model{
 		n: n, rand: random, now: start, byID: map[cluster.LinkID]*modelLink{}, dials: map[Link]cluster.LinkID{},
 	}
 	t.step(cluster.Tick{})
-	t.now += minNodeAge.Milliseconds() // like the nodes of a lane
+	t.now += MinNodeAge.Milliseconds() // like the nodes of a lane
 	t.step(cluster.Tick{})
 	return t
 }
@@ -91,13 +92,13 @@ func newModel() *model {
 // meet starts every episode: the node meets the actors, which answer once and then stay silent.
 func (t *model) meet(actors []int) {
 	for _, a := range actors {
-		t.step(cluster.Admin{Request: cluster.Meet{IP: "127.0.0.1", Port: int64(actorPort(a)), CPort: int64(actorPort(a) + busOffset)}})
+		t.step(cluster.Admin{Request: cluster.Meet{IP: "127.0.0.1", Port: int64(ActorPort(a)), CPort: int64(ActorPort(a) + BusOffset)}})
 	}
 	t.settle()
 	for _, a := range actors {
-		pong, ping := handshake(a)
-		t.send(pong.link, pong.frame)
-		t.send(ping.link, ping.frame)
+		pong, ping := Handshake(a)
+		t.send(pong.Link, pong.Frame)
+		t.send(ping.Link, ping.Frame)
 	}
 }
 
@@ -106,7 +107,7 @@ func (t *model) settle() effect {
 	var all effect
 	t.now += 100
 	all.add(t.step(cluster.Tick{}))
-	for a := range actorCount {
+	for a := range ActorCount {
 		name := Link{a, In}
 		id, ok := t.dials[name]
 		if !ok {
@@ -114,7 +115,7 @@ func (t *model) settle() effect {
 		}
 		delete(t.dials, name)
 		l := &modelLink{id: id, name: name, open: true}
-		t.links[name.index()], t.byID[id] = l, l
+		t.links[name.Index()], t.byID[id] = l, l
 		all.add(t.step(cluster.LinkUp{Link: id, Local: localhost, Peer: localhost}))
 	}
 	return all
@@ -134,7 +135,7 @@ func (t *model) dial(name Link) effect {
 	eff := t.close(name)
 	t.next++
 	l := &modelLink{id: cluster.Inbound(t.next), name: name, open: true}
-	t.links[name.index()], t.byID[l.id] = l, l
+	t.links[name.Index()], t.byID[l.id] = l, l
 	eff.add(t.step(cluster.LinkUp{Link: l.id, Local: localhost, Peer: localhost}))
 	return eff
 }
@@ -144,20 +145,20 @@ func (t *model) close(name Link) (eff effect) {
 	if !t.open(name) {
 		return eff
 	}
-	l := t.links[name.index()]
+	l := t.links[name.Index()]
 	l.open = false
 	return t.step(cluster.LinkDown{Link: l.id, Reason: "EOF"})
 }
 
 // open reports whether a link exists and the node has not closed it.
 func (t *model) open(name Link) bool {
-	l := t.links[name.index()]
+	l := t.links[name.Index()]
 	return l != nil && l.open
 }
 
 // pending returns the size of the link's partial packet.
 func (t *model) pending(name Link) int {
-	if l := t.links[name.index()]; l != nil && l.open {
+	if l := t.links[name.Index()]; l != nil && l.open {
 		return len(l.buf)
 	}
 	return 0
@@ -168,7 +169,7 @@ func (t *model) send(name Link, b []byte) (eff effect) {
 	if !t.open(name) {
 		return eff
 	}
-	l, rest := t.links[name.index()], b
+	l, rest := t.links[name.Index()], b
 	if len(l.buf) > 0 {
 		l.buf = append(l.buf, b...)
 		rest = l.buf
@@ -188,7 +189,7 @@ func (t *model) send(name Link, b []byte) (eff effect) {
 }
 
 func (t *model) recv(l *modelLink, frame []byte, eff *effect) {
-	if !dialsNobody(frame) {
+	if !DialsNobody(frame) {
 		eff.unsafe = append(eff.unsafe, foreignAddress)
 		return
 	}
@@ -202,7 +203,7 @@ func (t *model) recv(l *modelLink, frame []byte, eff *effect) {
 			defer t.drop(l, eff)
 		}
 		if bus.View(frame).Light() || len(frame) < bus.HeaderLen {
-			t.coverage.frame(t.dialect, frame)
+			t.coverage.Frame(t.dialect, frame)
 			t.stepInto(cluster.Recv{Link: l.id, Frame: t.forCore(frame)}, eff)
 			return
 		}
@@ -267,7 +268,7 @@ func (l *modelLink) record(frame []byte) {
 		return
 	}
 	if len(l.lastPing) == 0 {
-		l.lastPing = appendFence(l.lastPing, l.name, nil)
+		l.lastPing = AppendFence(l.lastPing, l.name, nil)
 	}
 	var before [bus.HeaderLen]byte
 	copy(before[:], l.lastPing)
@@ -275,7 +276,8 @@ func (l *modelLink) record(frame []byte) {
 	bus.View(l.lastPing).CopyAddress(before[:])
 }
 
-func typeToken(t bus.Type) string {
+// TypeToken names a packet type in coverage tokens and reports. All unknown types have one name.
+func TypeToken(t bus.Type) string {
 	if !t.Known() {
 		return "unknown"
 	}
@@ -290,7 +292,7 @@ func (t *model) step(ev cluster.Event) (eff effect) {
 
 func (t *model) stepInto(ev cluster.Event, eff *effect) {
 	if err := t.n.Step(t.now, ev); err != nil {
-		panic("fuzz/packets: " + err.Error())
+		panic("busgen: " + err.Error())
 	}
 	rd := t.n.Ready()
 	for i := range rd.Marks {
@@ -307,7 +309,7 @@ func (t *model) stepInto(ev cluster.Event, eff *effect) {
 	for _, id := range rd.Close {
 		if l := t.byID[id]; l != nil && l.open {
 			l.open = false
-			eff.closed.add(l.name)
+			eff.closed.Add(l.name)
 		}
 		maps.DeleteFunc(t.dials, func(_ Link, pending cluster.LinkID) bool { return pending == id })
 	}
@@ -322,7 +324,7 @@ func (t *model) stepInto(ev cluster.Event, eff *effect) {
 		}
 		t.coverage.send(bus.View(s.Frame).Type())
 		if l := t.byID[s.Link]; l != nil && l.open && isAnswer(l.name, s.Frame) {
-			eff.answers[l.name.index()]++
+			eff.answers[l.name.Index()]++
 		}
 	}
 	for _, id := range failed { // rd is invalid from here on
@@ -333,10 +335,10 @@ func (t *model) stepInto(ev cluster.Event, eff *effect) {
 // dialed records a dial to an actor. Any other dial fails, because nothing listens.
 func (t *model) dialed(d cluster.Dial) {
 	ip, err := netip.ParseAddr(d.Host)
-	a := d.Port - actorPort0 - busOffset
-	if err == nil && ip == localhost && a >= 0 && a < actorCount {
+	a := d.Port - actorPort0 - BusOffset
+	if err == nil && ip == localhost && a >= 0 && a < ActorCount {
 		name := Link{a, In}
-		if old := t.links[name.index()]; old != nil && old.open {
+		if old := t.links[name.Index()]; old != nil && old.open {
 			old.open = false // the new link takes over the name, and the old one is no longer used
 		}
 		if older, ok := t.dials[name]; ok {
@@ -371,10 +373,10 @@ func (t *model) admin(args []string) (effect, bool) {
 	return t.step(cluster.Admin{Request: req}), true
 }
 
-// appendFence appends a PING that repeats the header of the packet last, so that its only effect is a PONG. If last is empty it uses the
+// AppendFence appends a PING that repeats the header of the packet last, so that its only effect is a PONG. If last is empty it uses the
 // actor's template.
-func appendFence(dst []byte, l Link, last []byte) []byte {
-	p := &bus.Packet{Header: template(l.Actor)}
+func AppendFence(dst []byte, l Link, last []byte) []byte {
+	p := &bus.Packet{Header: Template(l.Actor)}
 	if q, err := bus.Parse(last); err == nil {
 		p.Header = q.Header
 		if ping, ok := q.Body.(*bus.Ping); ok {
@@ -392,10 +394,14 @@ func appendFence(dst []byte, l Link, last []byte) []byte {
 
 // fence returns the current fence of an open link.
 func (t *model) fence(l Link) []byte {
-	tl := t.links[l.index()]
+	tl := t.links[l.Index()]
 	if len(tl.cachedFence) == 0 {
 		// Earlier steps still refer to the old fence, so this allocates a new one.
-		tl.cachedFence = appendFence(nil, l, tl.lastPing)
+		tl.cachedFence = AppendFence(nil, l, tl.lastPing)
 	}
 	return tl.cachedFence
 }
+
+// MinNodeAge is the model's age when an episode starts. A master in the fail state does not compute the cluster size during its first two
+// seconds (CLUSTER_WRITABLE_DELAY).
+const MinNodeAge = 3 * time.Second

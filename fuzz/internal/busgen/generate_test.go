@@ -1,13 +1,13 @@
-package packets
+package busgen
 
 import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
+	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -28,8 +28,8 @@ func TestEqualSeedsGiveEqualBytes(t *testing.T) {
 
 // A fence that makes the node close another link of the flood is held back, because that link may or may not have been read.
 func TestFenceThatEndsALinkOfTheFlood(t *testing.T) {
-	out, out2 := Link{actorQ, Out}, Link{actorQ, Out2}
-	old := (&bus.Packet{Header: template(actorQ)}).Seal()
+	out, out2 := Link{ActorQ, Out}, Link{ActorQ, Out2}
+	old := (&bus.Packet{Header: Template(ActorQ)}).Seal()
 	old.Ver = 2 // such packets are counted and do nothing
 	flood := func(l Link) *Op { return &Op{Link: l, Flood: true, Frame: old.Append(nil)} }
 	for _, tc := range []struct {
@@ -41,10 +41,10 @@ func TestFenceThatEndsALinkOfTheFlood(t *testing.T) {
 		{[]Link{out2, out}, out, false}, // out2 is fenced behind out, and closes nothing that is still to be read
 		{[]Link{out2}, out2, false},
 	} {
-		c := newScheduler([]int{actorP, actorQ})
+		c := newScheduler([]int{ActorP, ActorQ})
 		c.perform(&Op{Do: DoDial, Link: out})
 		c.perform(&Op{Do: DoDial, Link: out2})
-		c.perform(&Op{Link: tc.bound, Frame: appendFence(nil, tc.bound, nil)})
+		c.perform(&Op{Link: tc.bound, Frame: AppendFence(nil, tc.bound, nil)})
 		c.fenced()
 		for _, l := range tc.links {
 			c.perform(flood(l))
@@ -62,17 +62,17 @@ func TestSavepointsChangeNothing(t *testing.T) {
 		e := Generate(seed, seed%2 == 0, nil)
 		again := *e
 		again.done = nil
-		got, want := scriptOf(e).steps, scriptOf(&again).steps
+		got, want := e.Script().Steps, again.Script().Steps
 		if len(got) != len(want) {
 			t.Fatalf("seed %d: the script has %d steps, that of its ops %d", seed, len(got), len(want))
 		}
 		for i := range got {
-			got[i].op, want[i].op = 0, 0 // a fence may belong to the op before or after it
+			got[i].Op, want[i].Op = 0, 0 // a fence may belong to the op before or after it
 			if !reflect.DeepEqual(got[i], want[i]) {
 				t.Fatalf("seed %d, step %d: %+v, not %+v", seed, i, got[i], want[i])
 			}
 		}
-		if got, want := scriptOf(e).open, scriptOf(&again).open; got != want {
+		if got, want := e.Script().Open, again.Script().Open; got != want {
 			t.Errorf("seed %d: open links are %v, not %v", seed, got, want)
 		}
 		for _, n := range e.Held {
@@ -96,9 +96,11 @@ func TestGenerateReachesMuch(t *testing.T) {
 		}
 	}
 	t.Logf("%d packets, %d tokens, held %v", packets, len(tokens), held)
-	for _, k := range (&Engine{}).AllTokens() {
-		if strings.HasPrefix(k, "packet:") && !tokens[k] {
-			t.Errorf("not reached: %s", k)
+	for typ := range bus.Type(bus.TypeCount + 1) {
+		for _, action := range []bus.Action{bus.Accept, bus.Ignore} {
+			if k := "packet:" + TypeToken(typ) + ":" + action.String(); !tokens[k] {
+				t.Errorf("not reached: %s", k)
+			}
 		}
 	}
 	if packets < 250*seeds || uint64(len(tokens)) < fuzztest.Scale(300, 400) || len(held) < 10 {
@@ -114,4 +116,15 @@ func BenchmarkGenerate(b *testing.B) {
 		seed++
 	}
 	b.ReportMetric(float64(packets)/b.Elapsed().Seconds(), "packets/s")
+}
+
+// Redis shows an announced port 0 unchanged, which breaks an invariant on both sides.
+func TestPortZeroIsNotCompared(t *testing.T) {
+	c, l := newScheduler([]int{ActorP}), Link{ActorP, Out}
+	c.perform(&Op{Do: DoDial, Link: l})
+	frame := AppendFence(nil, l, nil)
+	bus.View(frame).SetCPort(0)
+	if eff := c.perform(&Op{Do: DoSend, Link: l, Frame: frame}); !slices.Contains(eff.unsafe, twin.PortZero) {
+		t.Errorf("it breaks %v", eff.unsafe)
+	}
 }

@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import "github.com/slotdiff/slotdiff/wire/bus"
 
@@ -6,7 +6,7 @@ import "github.com/slotdiff/slotdiff/wire/bus"
 // except MEET, and packets with a wrong version.
 func (g *generator) flood() int {
 	var links []Link
-	for a := range actorCount {
+	for a := range ActorCount {
 		for w := range In {
 			l := Link{a, w}
 			if !g.sched.open(l) && g.oneIn(2) {
@@ -24,11 +24,11 @@ func (g *generator) flood() int {
 	for range 2 + g.Intn(10) {
 		l := pick(g.rng, links)
 		op := g.valid(l, pick(g.rng, []bus.Type{bus.TypePing, bus.TypePing, bus.TypePong, bus.TypePublish, bus.TypeModule, bus.TypeUpdate}))
-		if l.Actor != actorU {
+		if l.Actor != ActorU {
 			v := bus.View(op.Frame)
 			v.SetVer(v.Ver() ^ uint16(1+g.Intn(255)))
-		} else if bus.View(op.Frame).Sender() != actorIDs[actorU] || g.sched.n.Knows(actorIDs[actorU]) ||
-			!g.sched.links[l.index()].bound.IsZero() {
+		} else if bus.View(op.Frame).Sender() != ActorIDs[ActorU] || g.sched.n.Knows(ActorIDs[ActorU]) ||
+			!g.sched.links[l.Index()].bound.IsZero() {
 			continue
 		}
 		op.Flood, op.Times = true, 1+g.Intn(6)

@@ -1,4 +1,4 @@
-package packets
+package busgen
 
 import (
 	"bytes"
@@ -12,7 +12,7 @@ import (
 
 // held names the hold of a baseline that selects one of the packets which a frame completes on its link. It is empty if none does.
 func (c *scheduler) held(known *quirks.List, l Link, frame []byte) string {
-	tl := c.links[l.index()]
+	tl := c.links[l.Index()]
 	if tl == nil || !known.Holds() {
 		return ""
 	}
@@ -38,7 +38,7 @@ func (c *scheduler) completed(l Link, b []byte) iter.Seq[[]byte] {
 // stream returns the bytes that an op writes. One copy of a complete packet stands for all, but repeated partial packets combine into new
 // ones.
 func (c *scheduler) stream(op *Op) []byte {
-	if op.Times < 2 || c.pending(op.Link) == 0 && len(remainder(c.dialect, op.Frame)) == 0 {
+	if op.Times < 2 || c.pending(op.Link) == 0 && len(Remainder(c.dialect, op.Frame)) == 0 {
 		return op.Frame
 	}
 	return bytes.Repeat(op.Frame, op.Times)
@@ -46,7 +46,7 @@ func (c *scheduler) stream(op *Op) []byte {
 
 // withPending returns frame after the link's partial packet. The result is valid until the next call.
 func (c *scheduler) withPending(l Link, frame []byte) []byte {
-	tl := c.links[l.index()]
+	tl := c.links[l.Index()]
 	if tl == nil || len(tl.buf) == 0 {
 		return frame
 	}
@@ -57,21 +57,21 @@ func (c *scheduler) withPending(l Link, frame []byte) []byte {
 // bannedRule names a banned rule that bytes on an open link would break, as far as that is known without sending them, or returns "".
 // It saves a rollback.
 func (g *generator) bannedRule(l Link, b []byte, circumstances string) string {
-	tl := g.sched.links[l.index()]
-	if g.shared && !sameInBoth(g.sched.withPending(l, b)) {
+	tl := g.sched.links[l.Index()]
+	if g.Shared && !sameInBoth(g.sched.withPending(l, b)) {
 		return otherDialect
 	}
 	for frame := range g.sched.completed(l, b) {
-		if !dialsNobody(frame) {
+		if !DialsNobody(frame) {
 			return foreignAddress
 		}
-		if len(frame) >= bus.HeaderLen && bytes.Contains(bus.View(frame).SlotBytes(), nodeID[:bus.IDLen-len(mark)]) {
+		if len(frame) >= bus.HeaderLen && bytes.Contains(bus.View(frame).SlotBytes(), NodeID[:bus.IDLen-len(Mark)]) {
 			return idAsSlots
 		}
-		if g.hunt && len(g.detour.rules)+len(g.detour.hazards)+len(g.detour.tainting) == 0 {
+		if g.Hunt && len(g.Detour.Rules)+len(g.Detour.Hazards)+len(g.Detour.Tainting) == 0 {
 			continue
 		}
-		if rule := g.dialect.Check(frame).Rule; g.dialect != bus.Redis && rule.Unsafe() && g.bans(rule.String()) {
+		if rule := g.Dialect.Check(frame).Rule; g.Dialect != bus.Redis && rule.Unsafe() && g.bans(rule.String()) {
 			return rule.String()
 		}
 		frame = g.sched.forCore(frame)
@@ -83,8 +83,8 @@ func (g *generator) bannedRule(l Link, b []byte, circumstances string) string {
 			if g.bans(name) {
 				return name
 			}
-			if g.detour.hazards[hazard{name, circumstances}] {
-				return failedBefore
+			if g.Detour.Hazards[Hazard{name, circumstances}] {
+				return FailedBefore
 			}
 		}
 	}
@@ -98,9 +98,9 @@ const idAsSlots = "id-as-slots"
 // foreignAddress holds back a packet that would make a node dial anything but an actor.
 const foreignAddress = loopback.Held
 
-// dialsNobody reports whether every address in a packet is an actor's, or a loopback port without a listener. A name would be resolved, so
+// DialsNobody reports whether every address in a packet is an actor's, or a loopback port without a listener. A name would be resolved, so
 // only names that glibc rejects at once are allowed.
-func dialsNobody(b []byte) bool {
+func DialsNobody(b []byte) bool {
 	v := bus.View(b)
 	if !v.Whole() {
 		return true
@@ -124,16 +124,43 @@ func gossiped(id bus.ID) int {
 	if a := actorOf(id); a >= 0 {
 		return a
 	}
-	return actorCount
+	return ActorCount
 }
 
 // harmlessPorts reports whether the ports have no listener or belong to actor a. A negative a stands for any actor.
 func harmlessPorts(port, cport uint16, a int) bool {
 	live := int(port) - actorPort0
-	if live >= 0 && live < actorCount && (a < 0 || a == live) && (cport == port+busOffset || dead(cport)) {
+	if live >= 0 && live < ActorCount && (a < 0 || a == live) && (cport == port+BusOffset || dead(cport)) {
 		return true
 	}
-	return dead(port) && (dead(cport) || a >= 0 && a < actorCount && cport == actorPort(a)+busOffset)
+	return dead(port) && (dead(cport) || a >= 0 && a < ActorCount && cport == ActorPort(a)+BusOffset)
 }
 
 func dead(p uint16) bool { return p <= deadPort+1 || p == 65535 }
+
+// Remainder returns the bytes after the last complete packet.
+func Remainder(d bus.Dialect, b []byte) []byte {
+	for {
+		frame, after, err := d.CutFrame(b)
+		if err != nil {
+			return nil // the node closes the link
+		}
+		if frame == nil {
+			return b
+		}
+		b = after
+	}
+}
+
+// Unsafe reports whether a shrunk episode is unsafe for the oracle or sends what a baseline holds back.
+func (e *Episode) Unsafe(known *quirks.List) bool {
+	c := e.scheduler()
+	c.coverage.muted = true
+	for i := range e.Ops {
+		op := &e.Ops[i]
+		if op.Do == DoSend && c.open(op.Link) && c.held(known, op.Link, c.stream(op)) != "" || len(c.perform(op).unsafe) > 0 {
+			return true
+		}
+	}
+	return len(c.flush().unsafe) > 0
+}

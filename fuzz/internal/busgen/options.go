@@ -1,0 +1,57 @@
+package busgen
+
+import (
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Options restrict what an episode may contain.
+type Options struct {
+	Hunt bool
+	// Bytewise makes a hunt change single bytes instead of fields.
+	Bytewise bool
+	// Detour is what not even a hunt may contain. With Untainted, that includes the rules which corrupt the target.
+	Detour    Detour
+	Untainted bool
+	Quirks    *quirks.List
+	Gaps      Gaps
+	// Dialect is that of the nodes. Shared is set if the target speaks another than the oracle.
+	Dialect bus.Dialect
+	Shared  bool
+}
+
+// Gaps are the parts of an episode that the target lacks. The zero value is a server that has everything.
+type Gaps struct {
+	// Command reports whether a command must be left out. If it is nil, none is.
+	Command func(args ...string) bool
+	// Uncounted is set if CLUSTER INFO does not count received packets. Then nothing can fence a link that the node dialed.
+	Uncounted bool
+}
+
+// Lacks reports whether a command must be left out.
+func (g Gaps) Lacks(args ...string) bool { return g.Command != nil && g.Command(args...) }
+
+// Detour is what episodes leave out, because the target is known to fail on it. It is not changed once it is in use.
+type Detour struct {
+	// Rules and Hazards are left out of hunts, and Traits out of all episodes.
+	Rules   map[string]bool
+	Hazards map[Hazard]bool
+	Traits  map[Trait]bool
+	// Tainting are the rules that corrupt the target's state and let it run. Some hunts break them all the same, to see what follows.
+	Tainting map[string]bool
+}
+
+// Episode makes the episode of a seed.
+func (o Options) Episode(seed uint64) *Episode {
+	e := generate(fromSeed(seed), MaxPackets, o)
+	e.Seed = seed
+	return e
+}
+
+// Shortest makes an episode of the minimum length.
+func (o Options) Shortest(seed uint64) *Episode { return generate(fromSeed(seed), minPackets+1, o) }
+
+// bans reports whether no input of the episode may break a rule.
+func (o *Options) bans(rule string) bool {
+	return !o.Hunt || rule == foreignAddress || o.Detour.Rules[rule] || o.Untainted && o.Detour.Tainting[rule]
+}

@@ -1,0 +1,34 @@
+package packets
+
+import (
+	"github.com/slotdiff/slotdiff/fuzz/internal/buscase"
+	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+)
+
+// caseOf renders the case for a failure, which may be nil.
+func caseOf(e *busgen.Episode, f *failure, h hidden, g *gaps) *scenario.Case {
+	focus := buscase.Focus{Hidden: h}
+	if h[confAddress] { // a snapshot cannot leave out a part of the file
+		focus.Hidden = with(h, "conf")
+	}
+	if f != nil {
+		focus.Note, focus.View, focus.Answers = f.text, f.view, f.answers
+	}
+	return buscase.Compared(e, g.forCases(), focus)
+}
+
+// soloCase renders an outcome as a case that runs on the target alone.
+func soloCase(out *outcome, seed uint64, g *gaps) *scenario.Case {
+	return buscase.Solo(buscase.Trial{Seed: seed, Dialect: g.Dialect, Met: out.met, Unanswered: out.unanswered, Steps: out.steps}, g.forCases())
+}
+
+// forCases returns what a case must take into account.
+func (g *gaps) forCases() buscase.Target {
+	t := buscase.Target{Gaps: g.forEpisodes(), Directives: g.sharedDirectives(), NoMeet: g.Lacks.Has(feature.Admin)}
+	if g.StartsFull && !g.Lacks.Has(feature.NodesConf) {
+		t.Conf = textLines(emptyConf())
+	}
+	return t
+}
