@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/base/rounds"
 )
 
@@ -61,8 +62,8 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, n int) (Speed, error) {
 // benchEpisode returns the first episode from a seed on, in steps, whose node is a master that serves whatever the others do.
 func (e *Engine) benchEpisode(seed, step uint64) *episode {
 	for ; ; seed += step {
-		if ep := e.newEpisode(seed); !ep.topo.replica && !ep.topo.fullCoverage {
-			ep.topo.config = nil
+		if ep := e.newEpisode(seed); !ep.topo.Replica && !ep.topo.FullCoverage {
+			ep.topo.Config = nil
 			return ep
 		}
 	}
@@ -76,7 +77,7 @@ func (p *session) resend(ctx context.Context) (time.Duration, error) {
 		if ctx.Err() != nil {
 			return 0, ctx.Err()
 		}
-		if w.mode != modeCount || w.len() == 0 {
+		if w.Mode != cmdgen.ModeCount || w.Len() == 0 {
 			mute.send(w)
 			if _, err := mute.receive(ctx); err != nil {
 				return 0, err
@@ -90,16 +91,16 @@ func (p *session) resend(ctx context.Context) (time.Duration, error) {
 	return time.Since(start), nil
 }
 
-// raw exchanges a window of modeCount.
-func (p *session) raw(w *window) error {
-	if w.waits {
+// raw exchanges a window of cmdgen.ModeCount.
+func (p *session) raw(w *cmdgen.Window) error {
+	if w.Waits {
 		defer p.bed.keepAwake()()
 	}
 	if !p.lockstep {
-		return p.exchange(w.conn, w.buf, w.len())
+		return p.exchange(w.Conn, w.Buf, w.Len())
 	}
-	for i := range w.len() {
-		if err := p.exchange(w.conn, w.bytes(i), 1); err != nil {
+	for i := range w.Len() {
+		if err := p.exchange(w.Conn, w.Bytes(i), 1); err != nil {
 			return err
 		}
 	}

@@ -6,12 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // await reads the reply to a command that may have blocked. A client that is still blocked, although everything sent since has been
 // executed, is disconnected.
-func (p *session) await(ctx context.Context, w *window) (*difference, error) {
+func (p *session) await(ctx context.Context, w *cmdgen.Window) (*difference, error) {
 	waits, errs := p.settle()
 	switch {
 	case errs != [2]error{}:
@@ -24,13 +25,13 @@ func (p *session) await(ctx context.Context, w *window) (*difference, error) {
 		d.answers[i] = "waits"
 		if !waits[i] {
 			var v resp.Value
-			if v, errs[i] = s.conns[connBlock].Read(replyTimeout); errs[i] != nil {
+			if v, errs[i] = s.conns[cmdgen.ConnBlock].Read(replyTimeout); errs[i] != nil {
 				return p.explainErrors(ctx, w, 0, errs)
 			}
 			d.answers[i] = p.answer(d.id, v, s.fold)
 		}
-		s.conns[connBlock].Close()
-		s.conns[connBlock] = nil
+		s.conns[cmdgen.ConnBlock].Close()
+		s.conns[cmdgen.ConnBlock] = nil
 	}
 	if waits[oracleSide] == waits[targetSide] {
 		return nil, nil
@@ -38,7 +39,7 @@ func (p *session) await(ctx context.Context, w *window) (*difference, error) {
 	return d, nil
 }
 
-// settle waits until each side has either answered the command on connBlock or blocked its client.
+// settle waits until each side has either answered the command on cmdgen.ConnBlock or blocked its client.
 func (p *session) settle() (blocked [2]bool, errs [2]error) {
 	for i, s := range p.bed.sides {
 		blocked[i], errs[i] = s.settle()
@@ -47,7 +48,7 @@ func (p *session) settle() (blocked [2]bool, errs [2]error) {
 }
 
 func (s *side) settle() (blocked bool, err error) {
-	c := s.conns[connBlock]
+	c := s.conns[cmdgen.ConnBlock]
 	for deadline := time.Now().Add(replyTimeout); !c.Waiting() && !c.Closed(); {
 		v, err := s.probe.Do("INFO", "clients")
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -25,7 +26,7 @@ func inChannelOrder(raw []byte, ends []int) (sorted []byte, sortedEnds []int) {
 		run = run[:0]
 	}
 	for i := range ends {
-		frame := frameAt(raw, ends, i)
+		frame := cmdgen.FrameAt(raw, ends, i)
 		if v, ok := channelMessage(frame); ok {
 			if len(run) > 0 && !sameRun(run[0], v) {
 				flush()

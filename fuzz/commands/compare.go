@@ -3,18 +3,19 @@ package commands
 import (
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // sameReplies reports whether two replies whose bytes differ are equal under the masks. For EXEC, queue holds the commands that it ran.
-func sameReplies(c *command, oracle, target []byte, fold [2]folder, queue []*command) bool {
+func sameReplies(c *cmdgen.Command, oracle, target []byte, fold [2]folder, queue []*cmdgen.Command) bool {
 	o, _, errO := resp.Parse(oracle)
 	t, _, errT := resp.Parse(target)
 	return errO == nil && errT == nil && sameValues(c, o, t, fold, queue)
 }
 
-func sameValues(c *command, o, t resp.Value, fold [2]folder, queue []*command) bool {
+func sameValues(c *cmdgen.Command, o, t resp.Value, fold [2]folder, queue []*cmdgen.Command) bool {
 	if c == nil {
 		return o.Equal(t)
 	}
@@ -26,7 +27,7 @@ func sameValues(c *command, o, t resp.Value, fold [2]folder, queue []*command) b
 		}
 		return true
 	}
-	kind := c.kind()
+	kind := c.MaskName()
 	return mask.SameInFuzzing(kind, canonical(kind, o, fold[oracleSide]), canonical(kind, t, fold[targetSide]))
 }
 

@@ -1,6 +1,10 @@
 package commands
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+)
 
 // The two servers' clocks may be 20 s apart, whatever the unit of the reply.
 func TestTimesMayDifferByTwentySeconds(t *testing.T) {
@@ -15,9 +19,9 @@ func TestTimesMayDifferByTwentySeconds(t *testing.T) {
 		{"exec", "*1\r\n:100", "*1\r\n:101", true},
 		{"exec", "*1\r\n:100", "*1\r\n:18100", false},
 	} {
-		byName := loadCatalog().byName
+		byName := cmdgen.LoadCatalog().ByName
 		oracle, target := []byte(tc.oracle+"\r\n"), []byte(tc.target+"\r\n")
-		if got := sameReplies(byName[tc.command], oracle, target, [2]folder{}, []*command{byName["ttl"]}); got != tc.same {
+		if got := sameReplies(byName[tc.command], oracle, target, [2]folder{}, []*cmdgen.Command{byName["ttl"]}); got != tc.same {
 			t.Errorf("%+v: %t", tc, got)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/slot"
@@ -25,7 +26,7 @@ const (
 // corpusCase returns a case of the commands that reached tokens which are new to the engine, each after the last commands on its slot. It
 // returns nil if there are none.
 func (e *Engine) corpusCase(ep *episode) func() *scenario.Case {
-	var ops []op
+	var ops []cmdgen.Op
 	n := 0
 	for _, s := range ep.p.discoveries {
 		token := ep.p.coverage.name(s.pair)
@@ -53,28 +54,28 @@ func (e *Engine) corpusCase(ep *episode) func() *scenario.Case {
 }
 
 // leadingOps returns the command of a discovery, after the last commands on the same slot.
-func (ep *episode) leadingOps(s discovery) []op {
+func (ep *episode) leadingOps(s discovery) []cmdgen.Op {
 	w := ep.p.sent[s.window]
-	last := op{conn: w.conn, argv: w.argv(s.command)}
-	out := []op{last}
-	if len(last.argv) < 2 {
+	last := cmdgen.Op{Conn: w.Conn, Argv: w.Argv(s.command)}
+	out := []cmdgen.Op{last}
+	if len(last.Argv) < 2 {
 		return out
 	}
-	about := slot.Of(last.argv[1])
+	about := slot.Of(last.Argv[1])
 	left := keepLookback
 	at := s.command
 	for i := s.window; i >= 0 && left > 0 && len(out) <= keepBefore; i-- {
 		w := ep.p.sent[i]
 		if i < s.window {
-			at = w.len()
+			at = w.Len()
 		}
 		for at--; at >= 0 && left > 0 && len(out) <= keepBefore; at-- {
 			left--
-			if w.mode != modeCount {
+			if w.Mode != cmdgen.ModeCount {
 				continue
 			}
-			if argv := w.argv(at); len(argv) > 1 && slot.Of(argv[1]) == about {
-				out = append(out, op{conn: w.conn, argv: argv})
+			if argv := w.Argv(at); len(argv) > 1 && slot.Of(argv[1]) == about {
+				out = append(out, cmdgen.Op{Conn: w.Conn, Argv: argv})
 			}
 		}
 	}

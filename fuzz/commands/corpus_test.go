@@ -1,10 +1,13 @@
 package commands
 
 import (
+	"bytes"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
@@ -13,13 +16,13 @@ func TestCorpusCase(t *testing.T) {
 	e := New(Options{})
 	ep := e.newEpisode(5)
 	for range 40 {
-		w := &window{}
-		ep.gen.next(w)
+		w := &cmdgen.Window{}
+		ep.gen.Next(w)
 		ep.p.sent = append(ep.p.sent, w)
-		if w.mode != modeCount {
+		if w.Mode != cmdgen.ModeCount {
 			continue
 		}
-		for i, id := range w.ids {
+		for i, id := range w.IDs {
 			ep.p.record(w, i, id, []byte("-ERR some text\xff, and more\r\n"))
 		}
 	}
@@ -43,7 +46,31 @@ func TestCorpusCase(t *testing.T) {
 	if err != nil || len(back) != 1 || !slices.Equal(back[0].Tokens, entry.Tokens) {
 		t.Fatalf("%v %v", back, err)
 	}
-	if list := snippets([]*scenario.Case{back[0].Case}); len(list) == 0 {
+	if list := cmdgen.Snippets([]*scenario.Case{back[0].Case}); len(list) == 0 {
 		t.Error("an entry of a corpus is no seed")
+	}
+}
+
+// A stream becomes a case that reads back as itself.
+func TestCaseOfStream(t *testing.T) {
+	for seed := range uint64(10) {
+		topo := topologyOf(seed)
+		g := cmdgen.NewGenerator(seed, topo, nodeIDs(), nil, 64)
+		w := &cmdgen.Window{}
+		var ops []cmdgen.Op
+		for range 20 {
+			g.Next(w)
+			ops = append(ops, w.Ops()...)
+		}
+		c := caseOf(topo, ops, "note", seed)
+		c.Header = scenario.Generate(rand.New(rand.NewPCG(seed, 1))).Header
+		text := scenario.Format(c)
+		back, err := scenario.Parse(c.Path, text)
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		if again := scenario.Format(back); !bytes.Equal(text, again) {
+			t.Fatalf("seed %d: the case does not read back as itself", seed)
+		}
 	}
 }

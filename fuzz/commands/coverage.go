@@ -5,18 +5,20 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 )
 
 // coverage holds the pairs of command and reply class that an episode has reached.
 type coverage struct {
-	cat   *catalog
+	cat   *cmdgen.Catalog
 	kinds *classes
 	seen  map[uint32]bool
-	queue [conns][]*command // what each connection has queued in its transaction
+	queue [cmdgen.Conns][]*cmdgen.Command // what each connection has queued in its transaction
 }
 
 func newCoverage() *coverage {
-	return &coverage{cat: loadCatalog(), kinds: newClasses(), seen: map[uint32]bool{}}
+	return &coverage{cat: cmdgen.LoadCatalog(), kinds: newClasses(), seen: map[uint32]bool{}}
 }
 
 // record adds a reply and reports whether its pair is new.
@@ -40,8 +42,8 @@ func (t *coverage) name(pair uint32) string {
 
 // command names the command of a pair.
 func (t *coverage) command(pair uint32) string {
-	if c := t.cat.byID(uint16(pair >> 16)); c != nil {
-		return c.name()
+	if c := t.cat.ByID(uint16(pair >> 16)); c != nil {
+		return c.LowerName()
 	}
 	return "unknown"
 }
@@ -78,7 +80,7 @@ func (t *coverage) tokens() []string {
 func (t *coverage) queued(conn int, id uint16, frame []byte) {
 	switch {
 	case len(frame) == 9 && string(frame) == "+QUEUED\r\n":
-		t.queue[conn] = append(t.queue[conn], t.cat.byID(id))
+		t.queue[conn] = append(t.queue[conn], t.cat.ByID(id))
 	case len(t.queue[conn]) > 0 && (frame[0] != '-' || bytes.HasPrefix(frame, []byte("-EXECABORT"))):
 		// Inside a transaction, any other reply that is not an error ends it.
 		t.queue[conn] = t.queue[conn][:0]
@@ -88,8 +90,8 @@ func (t *coverage) queued(conn int, id uint16, frame []byte) {
 // AllTokens implements [campaign.Total]. It lists every command, every kind of redirect, and every Redis bug that is checked for.
 func (e *Engine) AllTokens() []string {
 	var out []string
-	for i := range loadCatalog().all {
-		out = append(out, "command:"+loadCatalog().all[i].name())
+	for i := range cmdgen.LoadCatalog().All {
+		out = append(out, "command:"+cmdgen.LoadCatalog().All[i].LowerName())
 	}
 	for _, r := range routes {
 		out = append(out, r[1])

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/cause"
 )
 
@@ -19,8 +20,8 @@ type difference struct {
 	// argv is the command whose replies differ. It is nil if that is not known.
 	argv    [][]byte
 	what    string
-	answers [2]string // the canonical text of each side's reply
-	after   []op      // the state queries that show it after the stream
+	answers [2]string   // the canonical text of each side's reply
+	after   []cmdgen.Op // the state queries that show it after the stream
 	// harmless is set if both sides still have the same data and connections.
 	harmless bool
 	// log, report and late describe a failure, as in a [triage.Candidate].

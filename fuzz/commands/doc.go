@@ -3,13 +3,10 @@
 //
 // An episode is one stream of commands, generated from one seed and sent to both sides. A campaign runs many episodes.
 //
-// Each side is one node and two puppets. The episode's seed determines which slots are owned, foreign, migrating, importing or unassigned,
-// whether the node is a replica, and its configuration (config.go). For a target without Redis's bus the peers are real nodes, or there are
-// none (testbed.go).
+// Package cmdgen generates the topology, the configuration and the commands of an episode. A probe before the first episode decides what
+// they leave out for the target (probe.go).
 //
-// Commands are generated from the argument trees of the recorded command table, so the routing, arity and keys of every Redis command are
-// compared. Streams also have transactions, scripts, RESP3, blocked clients, subscribers, CLUSTER SETSLOT and snippets of recorded cases. A
-// probe before the first episode decides what they leave out for the target (probe.go).
+// Each side is one node and two puppets. For a target without Redis's bus the peers are real nodes, or there are none (testbed.go).
 //
 // Replies are compared as raw bytes, a window of up to 512 commands at a time. Only a window whose bytes differ is parsed: unordered
 // replies are sorted, times may differ slightly, and masks apply. The number of keys in each slot is compared after each window; key

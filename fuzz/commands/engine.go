@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -55,12 +56,12 @@ type Engine struct {
 	opts Options
 	bed  *testbed
 	// target is nil until the target has been probed, and does not change afterward.
-	target *support
+	target *cmdgen.Support
 	// missing holds the commands that the oracle has and the target lacks.
 	missing  []missingCommand
-	windows  []*window         // reused by every episode
+	windows  []*cmdgen.Window  // reused by every episode
 	notes    map[string]string // of the first hit, by cause
-	snippets []snippet
+	snippets []cmdgen.Snippet
 	reached  map[string]bool // coverage tokens of all episodes
 	// queued holds the candidates that the current episode will return.
 	queued []triage.Candidate
@@ -69,7 +70,7 @@ type Engine struct {
 	// bugHits counts those that a bug of the oracle excuses, by its name.
 	bugHits map[string]uint64
 	// lastSent returns what the nodes received last. It is nil if there is nothing that a failure could be blamed on.
-	lastSent func() (*topology, []op)
+	lastSent func() (*cmdgen.Topology, []cmdgen.Op)
 	// underway counts the commands that the current episode has compared.
 	underway atomic.Uint64
 }
@@ -84,7 +85,7 @@ func New(opts Options) *Engine {
 	}
 	return &Engine{
 		opts: opts, bed: newTestbed(opts),
-		snippets: snippets(opts.Corpus), reached: map[string]bool{}, notes: map[string]string{}, acceptedHits: map[string]uint64{},
+		snippets: cmdgen.Snippets(opts.Corpus), reached: map[string]bool{}, notes: map[string]string{}, acceptedHits: map[string]uint64{},
 	}
 }
 
@@ -128,10 +129,12 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	if err := e.setUp(ctx, func() error { return e.bed.build(ctx, ep.topo) }); err != nil {
 		return campaign.Stats{}, err
 	}
-	e.lastSent = func() (*topology, []op) { return ep.topo, ep.ops(&difference{window: -1, sent: len(ep.p.sent)}) }
+	e.lastSent = func() (*cmdgen.Topology, []cmdgen.Op) {
+		return ep.topo, ep.ops(&difference{window: -1, sent: len(ep.p.sent)})
+	}
 	d, err := ep.run(ctx)
 	stats := campaign.Stats{
-		Commands: ep.p.compared(), Windows: ep.p.windows, Tokens: ep.p.coverage.tokens(), Digest: ep.sum, Held: ep.gen.held,
+		Commands: ep.p.compared(), Windows: ep.p.windows, Tokens: ep.p.coverage.tokens(), Digest: ep.sum, Held: ep.gen.Held,
 		Masked: ep.p.masked, Case: e.corpusCase(ep),
 	}
 	switch {
@@ -143,7 +146,7 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 		if d.sent = len(ep.p.sent); !e.accepted(d) {
 			ep.seen = slices.Insert(ep.seen, 0, d)
 		}
-	case seed%quirkCheckEvery == 0 && e.bed.layout == layoutPuppets && !ep.p.tainted && !ep.topo.replica && ep.topo.state() == "ok":
+	case seed%quirkCheckEvery == 0 && e.bed.layout == cmdgen.LayoutPuppets && !ep.p.tainted && !ep.topo.Replica && ep.topo.State() == "ok":
 		var tokens []string
 		tokens, err = e.quirkCheck(ctx, ep)
 		stats.Tokens = append(stats.Tokens, tokens...)
@@ -188,7 +191,7 @@ func (e *Engine) judge(d *difference) (key string, accepted bool) {
 	if d.fault != faultDiffers || d.argv == nil {
 		return "", false
 	}
-	step := scenario.Step{Line: 1, Actor: nodeName}
+	step := scenario.Step{Line: 1, Actor: cmdgen.NodeName}
 	for _, a := range d.argv {
 		step.Words = append(step.Words, scenario.Lit(string(a)))
 	}
@@ -198,7 +201,7 @@ func (e *Engine) judge(d *difference) (key string, accepted bool) {
 }
 
 // queue makes a candidate of the commands that show a difference. small says that they need little further reduction.
-func (e *Engine) queue(t *topology, ops []op, d *difference, seed uint64, small bool) {
+func (e *Engine) queue(t *cmdgen.Topology, ops []cmdgen.Op, d *difference, seed uint64, small bool) {
 	first, again := e.notes[d.cause()]
 	note := cmp.Or(first, d.note())
 	e.notes[d.cause()] = note
@@ -214,11 +217,11 @@ func (e *Engine) queue(t *topology, ops []op, d *difference, seed uint64, small 
 }
 
 // queueShrunk shrinks a stream on the live nodes and queues it. A case with thousands of steps would take minutes to run.
-func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *topology, ops []op, d *difference) error {
+func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) error {
 	e.opts.Progress(fmt.Sprintf("seed %d: %s: shrinking %d commands", seed, d.note(), len(ops)))
 	s := e.shrink(ctx, t, ops, d)
 	// Redis reads ahead, so where a batch ends can undo the generator's reset of errno. The replay has shown that the sides agree otherwise.
-	if bug := e.bed.support.reference.Shown(d.answers[oracleSide]); bug != "" && s.agreed && !strings.HasPrefix(d.answers[targetSide], "-") {
+	if bug := e.bed.support.Reference.Shown(d.answers[oracleSide]); bug != "" && s.agreed && !strings.HasPrefix(d.answers[targetSide], "-") {
 		e.bugHits[bug]++
 	} else {
 		e.queue(s.topo, s.ops, cmp.Or(s.last, d), seed, s.minimal)

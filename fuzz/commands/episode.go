@@ -4,14 +4,16 @@ import (
 	"context"
 	"crypto/sha256"
 	"math/rand/v2"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 )
 
 // episode is the stream of one seed.
 type episode struct {
 	e    *Engine
 	seed uint64
-	topo *topology
-	gen  *generator
+	topo *cmdgen.Topology
+	gen  *cmdgen.Generator
 	p    *session
 	// sum is the digest of the stream. It is zero if the stream ended early.
 	sum [sha256.Size]byte
@@ -30,11 +32,11 @@ const (
 
 // newEpisode prepares the stream of a seed. It sends nothing.
 func (e *Engine) newEpisode(seed uint64) *episode {
-	ep := &episode{e: e, seed: seed, topo: newTopology(rand.New(rand.NewPCG(seed, 1)), e.bed.layout), causes: map[string]bool{}}
-	ep.topo.config = drawConfig(seed, e.bed.support.directives)
-	ep.gen = newGenerator(seed, ep.topo, nodeIDs(), e.target, e.opts.Window)
-	ep.gen.snippets = e.snippets
-	ep.gen.only(e.opts.Only)
+	ep := &episode{e: e, seed: seed, topo: cmdgen.NewTopology(rand.New(rand.NewPCG(seed, 1)), e.bed.layout), causes: map[string]bool{}}
+	ep.topo.Config = cmdgen.DrawConfig(seed, e.bed.support.Directives)
+	ep.gen = cmdgen.NewGenerator(seed, ep.topo, nodeIDs(), e.target, e.opts.Window)
+	ep.gen.Snippets = e.snippets
+	ep.gen.Only(e.opts.Only)
 	ep.p = &session{bed: e.bed, coverage: newCoverage(), gen: ep.gen, lockstep: e.opts.Lockstep, pass: ep.pass}
 	return ep
 }
@@ -56,9 +58,9 @@ func (ep *episode) pass(d *difference) bool {
 }
 
 // window returns the buffer for the n-th window of an episode.
-func (e *Engine) window(n int) *window {
+func (e *Engine) window(n int) *cmdgen.Window {
 	for len(e.windows) <= n {
-		e.windows = append(e.windows, &window{})
+		e.windows = append(e.windows, &cmdgen.Window{})
 	}
 	return e.windows[n]
 }
@@ -66,16 +68,16 @@ func (e *Engine) window(n int) *window {
 // run sends the stream and returns the difference that ended it, if any. The next window is generated while the servers work.
 func (ep *episode) run(ctx context.Context) (*difference, error) {
 	sum := sha256.New()
-	for _, d := range ep.topo.config {
+	for _, d := range ep.topo.Config {
 		sum.Write([]byte(d[0] + " " + d[1] + "\n"))
 	}
 	w := ep.e.window(0)
-	ep.gen.next(w)
+	ep.gen.Next(w)
 	for n := 1; ep.p.pairs < uint64(ep.e.opts.Commands); n++ {
 		ep.p.send(w)
-		sum.Write(w.buf)
+		sum.Write(w.Buf)
 		w = ep.e.window(n)
-		ep.gen.next(w)
+		ep.gen.Next(w)
 		d, err := ep.p.receive(ctx)
 		if d == nil && err == nil && !ep.p.tainted {
 			d, err = ep.afterWindow(ctx, n)
@@ -103,7 +105,7 @@ func (ep *episode) passReports() {
 
 // afterWindow compares the state after the n-th window.
 func (ep *episode) afterWindow(ctx context.Context, n int) (*difference, error) {
-	if w := ep.p.sent[len(ep.p.sent)-1]; ep.e.opts.Lockstep && w.len() < 8 {
+	if w := ep.p.sent[len(ep.p.sent)-1]; ep.e.opts.Lockstep && w.Len() < 8 {
 		return nil, nil
 	}
 	d, err := ep.p.counts(ctx)
@@ -130,23 +132,23 @@ func (ep *episode) final(ctx context.Context) (*difference, error) {
 
 // ops returns the stream up to a difference, and the queries that show it. After a crash it includes the entire last window: a server
 // writes many replies at once, so it may have executed a command that it has not answered.
-func (ep *episode) ops(d *difference) []op { return ep.opsFrom(0, d) }
+func (ep *episode) ops(d *difference) []cmdgen.Op { return ep.opsFrom(0, d) }
 
 // tail is [tail] of ops, without decoding the windows before it.
-func (ep *episode) tail(d *difference) []op {
+func (ep *episode) tail(d *difference) []cmdgen.Op {
 	first := max(0, d.sent-1)
-	for n := 0; first > 0 && n < maxTail+DefaultWindow; n += ep.p.sent[first].len() {
+	for n := 0; first > 0 && n < maxTail+DefaultWindow; n += ep.p.sent[first].Len() {
 		first--
 	}
 	return tail(ep.opsFrom(first, d), d)
 }
 
-func (ep *episode) opsFrom(first int, d *difference) []op {
-	var out []op
+func (ep *episode) opsFrom(first int, d *difference) []cmdgen.Op {
+	var out []cmdgen.Op
 	for i := first; i < d.sent; i++ {
 		w := ep.p.sent[i]
-		ops := w.ops()
-		if i == d.window && w.mode == modeCount && d.fault == faultDiffers && d.command >= 0 && d.command < len(ops) {
+		ops := w.Ops()
+		if i == d.window && w.Mode == cmdgen.ModeCount && d.fault == faultDiffers && d.command >= 0 && d.command < len(ops) {
 			ops = ops[:d.command+1]
 		}
 		out = append(out, ops...)

@@ -3,39 +3,40 @@ package commands
 import (
 	"fmt"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
 // caseOf returns a self-contained case that sends ops.
-func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
+func caseOf(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64) *scenario.Case {
 	c := &scenario.Case{
 		Path:     fmt.Sprintf("fuzz/commands-%d.case", seed),
 		Comments: []string{"Found by slotdiff fuzz commands, episode seed " + fmt.Sprint(seed) + ".", note},
 	}
-	if t.layout != layoutPuppets {
+	if t.Layout != cmdgen.LayoutPuppets {
 		c.Header.Scenario = contract.Full("E003") // the runner replaces puppets only in a scenario that is visible to clients
 	}
-	c.Sections = append(c.Sections, scenario.Section{Steps: t.steps()})
+	c.Sections = append(c.Sections, scenario.Section{Steps: setupSteps(t)})
 	sec := scenario.Section{Title: "the stream"}
 	words := map[string]scenario.Word{}
-	for _, n := range append(puppetNames[:], nodeName) {
+	for _, n := range append(cmdgen.PuppetNames[:], cmdgen.NodeName) {
 		words[nodeID(n)] = refWord("$" + n + ".id")
 	}
 	for i, o := range ops {
-		s := scenario.Step{Actor: actorOf(o.conn)}
-		if o.mode == modeAwait {
-			if !replyPending(ops[:i], o.conn) {
+		s := scenario.Step{Actor: actorOf(o.Conn)}
+		if o.Mode == cmdgen.ModeAwait {
+			if !replyPending(ops[:i], o.Conn) {
 				continue // the command that it waits for was dropped
 			}
 			s.Words = scenario.Words("recv", "within=500ms")
 			sec.Steps = append(sec.Steps, s)
 			continue
 		}
-		if o.mode == modeSend {
+		if o.Mode == cmdgen.ModeSend {
 			s.Words = scenario.Words("send")
 		}
-		for _, a := range o.argv {
+		for _, a := range o.Argv {
 			w, ok := words[string(a)]
 			if !ok {
 				w = scenario.Lit(string(a))
@@ -43,9 +44,9 @@ func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
 			s.Words = append(s.Words, w)
 		}
 		sec.Steps = append(sec.Steps, s)
-		if o.blocked {
+		if o.Blocked {
 			sec.Steps = append(sec.Steps, scenario.Step{
-				Actor: "wait", Words: scenario.Words(nodeName, "within=3s"),
+				Actor: "wait", Words: scenario.Words(cmdgen.NodeName, "within=3s"),
 				Input: []string{"INFO clients | blocked_clients"}, Expect: []string{"blocked_clients:1"},
 			})
 		}
@@ -55,13 +56,13 @@ func caseOf(t *topology, ops []op, note string, seed uint64) *scenario.Case {
 }
 
 // replyPending reports whether some reply on a connection has not been awaited yet.
-func replyPending(ops []op, conn int) bool {
+func replyPending(ops []cmdgen.Op, conn int) bool {
 	open := 0
 	for _, o := range ops {
-		if o.conn == conn && o.mode == modeSend {
+		if o.Conn == conn && o.Mode == cmdgen.ModeSend {
 			open++
 		}
-		if o.conn == conn && o.mode == modeAwait {
+		if o.Conn == conn && o.Mode == cmdgen.ModeAwait {
 			open--
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/target/crash"
@@ -44,7 +45,7 @@ func (e *Engine) setUp(ctx context.Context, build func() error) error {
 }
 
 // reuse is setUp for a short list of commands; see [testbed.reuse].
-func (e *Engine) reuse(ctx context.Context, t *topology, ops []op) error {
+func (e *Engine) reuse(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op) error {
 	return e.setUp(ctx, func() error { return e.bed.reuse(ctx, t, ops) })
 }
 

@@ -79,7 +79,7 @@ func TestLoggedReport(t *testing.T) {
 	target := fuzztest.Wrapping(d, func(n oracle.Node) oracle.Node { return &reportingNode{Node: n} })
 	e := unprobedEngine(t, Options{Oracle: d, Target: target, Commands: 5000, ShrinkBudget: -1})
 	seed := uint64(1)
-	for testTopology(seed).replica || testTopology(seed).state() != "ok" { // they refuse WATCH
+	for topologyOf(seed).Replica || topologyOf(seed).State() != "ok" { // they refuse WATCH
 		seed++
 	}
 	stats, found, err := e.Episode(t.Context(), seed)

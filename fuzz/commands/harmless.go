@@ -3,12 +3,13 @@ package commands
 import (
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // harmless reports whether both sides still have the same data and connections after two replies that differ. c may be nil. For EXEC, queue
 // holds the commands that it ran.
-func harmless(c *command, o, t resp.Value, queue []*command) bool {
+func harmless(c *cmdgen.Command, o, t resp.Value, queue []*cmdgen.Command) bool {
 	if o.Kind == resp.Push || t.Kind == resp.Push {
 		return false
 	}
@@ -31,7 +32,7 @@ func harmless(c *command, o, t resp.Value, queue []*command) bool {
 	case c.Name == "hello":
 		return o.Kind == t.Kind
 	}
-	return !c.write && (!c.handling.scene || slices.Contains(readOnlyScenes, c.Name))
+	return !c.Write && (!c.Handling.Scene || slices.Contains(readOnlyScenes, c.Name))
 }
 
 func isQueued(v resp.Value) bool { return v.Kind == resp.SimpleString && string(v.Str) == "QUEUED" }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/measure/inprocess"
 	node "github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/slot"
@@ -18,23 +19,27 @@ import (
 type inProcess struct {
 	*inprocess.Node
 	t       testing.TB
-	clients [conns]*node.Client
+	clients [cmdgen.Conns]*node.Client
 }
 
-func newInProcess(t testing.TB, topo *topology) *inProcess {
+func newInProcess(t testing.TB, topo *cmdgen.Topology) *inProcess {
 	t.Helper()
 	var conf string
-	if topo.replica {
-		conf = nodeID(nodeName) + " 127.0.0.1:7000@17000 myself,slave " + nodeID("p") + " 0 0 0 connected\n"
+	if topo.Replica {
+		conf = nodeID(cmdgen.NodeName) + " 127.0.0.1:7000@17000 myself,slave " + nodeID("p") + " 0 0 0 connected\n"
 	} else {
-		conf = nodeID(nodeName) + " 127.0.0.1:7000@17000 myself,master - 0 0 3 connected " + topo.mine.String() +
-			topo.openSlots(nodeID("p")) + "\n"
+		conf = nodeID(cmdgen.NodeName) + " 127.0.0.1:7000@17000 myself,master - 0 0 3 connected " + topo.Mine.String() +
+			openSlots(topo, nodeID("p")) + "\n"
 	}
-	conf += nodeID("p") + " 127.0.0.1:7001@17001 master - 0 0 1 connected " + spaced(topo.ofP) + "\n" +
-		nodeID("q") + " 127.0.0.1:7002@17002 master - 0 0 2 connected " + topo.ofQ.String() + "\n" +
+	conf += nodeID("p") + " 127.0.0.1:7001@17001 master - 0 0 1 connected " + spaced(topo.OfP) + "\n" +
+		nodeID("q") + " 127.0.0.1:7002@17002 master - 0 0 2 connected " + topo.OfQ.String() + "\n" +
 		"vars currentEpoch 3 lastVoteEpoch 0\n"
-	directives := "cluster-node-timeout 60000\ncluster-require-full-coverage " + yesNo(topo.fullCoverage) +
-		"\ncluster-allow-reads-when-down " + yesNo(topo.readsWhenDown) + "\n"
+	directives := "cluster-node-timeout 60000\n"
+	for _, d := range topo.Directives() {
+		if d[0] != "cluster-node-timeout" {
+			directives += d[0] + " " + d[1] + "\n"
+		}
+	}
 	n, err := inprocess.New(inprocess.Options{Conf: conf, Directives: directives, Rand: rand.NewPCG(1, 2)})
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, conf)
@@ -72,15 +77,15 @@ func FuzzStream(f *testing.F) {
 		var b [8]byte
 		copy(b[:], recipe)
 		seed := binary.BigEndian.Uint64(b[:])
-		topo := testTopology(seed)
-		g := newGenerator(seed, topo, testNodes, nil, 48)
+		topo := topologyOf(seed)
+		g := cmdgen.NewGenerator(seed, topo, nodeIDs(), nil, 48)
 		n := newInProcess(t, topo)
-		w := &window{}
+		w := &cmdgen.Window{}
 		for range 1 + windows%8 {
-			g.next(w)
-			for i := range w.len() {
-				argv := w.argv(i)
-				n.check(topo, argv, n.do(w.conn, argv))
+			g.Next(w)
+			for i := range w.Len() {
+				argv := w.Argv(i)
+				n.check(topo, argv, n.do(w.Conn, argv))
 			}
 			n.checkIndex()
 		}
@@ -88,7 +93,7 @@ func FuzzStream(f *testing.F) {
 }
 
 // check verifies the output of one command.
-func (n *inProcess) check(topo *topology, argv [][]byte, out []byte) {
+func (n *inProcess) check(topo *cmdgen.Topology, argv [][]byte, out []byte) {
 	n.t.Helper()
 	for rest := out; len(rest) > 0; {
 		_, size, err := resp.Parse(rest)
@@ -103,18 +108,18 @@ func (n *inProcess) check(topo *topology, argv [][]byte, out []byte) {
 	s := slot.Of(argv[1])
 	moved := "-MOVED " + itoa16(s) + " "
 	switch {
-	case topo.groupIs(placeForeign, s) && topo.ofQ.Has(s) && topo.state() == "ok":
+	case hasGroup(topo, cmdgen.PlaceForeign, s) && topo.OfQ.Has(s) && topo.State() == "ok":
 		const subscribed = "-ERR Can't execute"
 		if text := string(out); text != "+QUEUED\r\n" && !strings.HasPrefix(text, moved) && !strings.HasPrefix(text, subscribed) {
 			n.t.Fatalf("%q of another node: %q, want %q", argv, out, moved)
 		}
-	case topo.groupIs(placeOwned, s) && !topo.replica && topo.state() == "ok" && bytes.HasPrefix(out, []byte("-MOVED")):
+	case hasGroup(topo, cmdgen.PlaceOwned, s) && !topo.Replica && topo.State() == "ok" && bytes.HasPrefix(out, []byte("-MOVED")):
 		n.t.Fatalf("%q of this node: %q", argv, out)
 	}
 }
 
-func (t *topology) groupIs(p place, s uint16) bool {
-	return slices.ContainsFunc(t.groups[p], func(g group) bool { return g.slot == s })
+func hasGroup(t *cmdgen.Topology, p cmdgen.Place, s uint16) bool {
+	return slices.ContainsFunc(t.Groups[p], func(g cmdgen.Group) bool { return g.Slot == s })
 }
 
 // checkIndex compares the key list of each slot with the keyspace.
@@ -124,7 +129,7 @@ func (n *inProcess) checkIndex() {
 	defer n.Engine.Disconnect(c)
 	ask := func(words ...string) resp.Value {
 		c.Out = nil
-		n.Engine.Execute(c, texts(words...))
+		n.Engine.Execute(c, cmdgen.Texts(words...))
 		v, _, err := resp.Parse(c.Out)
 		if err != nil {
 			n.t.Fatalf("%q: %v in %q", words, err, c.Out)
@@ -150,4 +155,8 @@ func (n *inProcess) checkIndex() {
 	if size := ask("DBSIZE"); size.Int < sum {
 		n.t.Fatalf("DBSIZE is %d, KEYS lists %d", size.Int, sum)
 	}
+}
+
+func topologyOf(seed uint64) *cmdgen.Topology {
+	return cmdgen.NewTopology(rand.New(rand.NewPCG(seed, 1)), cmdgen.LayoutPuppets)
 }

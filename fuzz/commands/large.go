@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -25,13 +26,13 @@ const largeDeadline = 3 * time.Minute
 func (e *Engine) isLarge(seed uint64) bool {
 	o := &e.opts
 	return o.Large > 0 && (seed+1)%uint64(o.Large) == 0 && len(o.Only) == 0 &&
-		e.bed.can(oracle.CapMany|oracle.CapConf) && e.bed.layout <= layoutOpenSlots && !e.bed.server.Lacks.Has(feature.Admin)
+		e.bed.can(oracle.CapMany|oracle.CapConf) && e.bed.layout <= cmdgen.LayoutOpenSlots && !e.bed.server.Lacks.Has(feature.Admin)
 }
 
 // targetRuns reports whether the target has a command and runs it as the oracle does.
 func (e *Engine) targetRuns(name string) bool {
-	c := loadCatalog().byName[strings.ToLower(name)]
-	return !e.target.absent[c.id] && (!e.target.skipped[c.id] || c.handling.reason != "") // streams skip those for any target
+	c := cmdgen.LoadCatalog().ByName[strings.ToLower(name)]
+	return !e.target.Absent[c.ID] && (!e.target.Skipped[c.ID] || c.Handling.Reason != "") // streams skip those for any target
 }
 
 // largeEpisode writes one large value, moves it to another node and reads it. It is a case from the start, because it needs real peers and

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -145,7 +146,7 @@ var largePowers = []int{16, 20}
 
 func planLarge(seed uint64) largePlan {
 	r := rand.New(rand.NewPCG(seed, 3))
-	p := largePlan{shape: pick(r, largeShapes), route: pick(r, largeRoutes), power: pick(r, largePowers)}
+	p := largePlan{shape: draw(r, largeShapes), route: draw(r, largeRoutes), power: draw(r, largePowers)}
 	if p.shape.slow && r.IntN(2) == 0 {
 		p.power = largePowers[0]
 	}
@@ -232,12 +233,12 @@ func (b *largeBuilder) wait(node, question string, want ...string) {
 }
 
 func (b *largeBuilder) start(node string) {
-	b.step("node", node+" cluster-node-timeout="+settledTimeout+" repl-diskless-sync-delay=0")
+	b.step("node", node+" cluster-node-timeout="+cmdgen.SettledTimeout+" repl-diskless-sync-delay=0")
 }
 
 // send adds a command in one of the ways that the target has. script runs it, if that is the way.
 func (b *largeBuilder) send(node string, argv []string, script string) {
-	way := pick(b.r, []string{sentDirectly, sentInTransaction, sentInScript})
+	way := draw(b.r, []string{sentDirectly, sentInTransaction, sentInScript})
 	switch {
 	case way == sentInTransaction && b.has("multi"):
 		b.do(node, "MULTI")
@@ -262,7 +263,7 @@ func (b *largeBuilder) write() {
 
 func (b *largeBuilder) read(node string) {
 	b.do(node, "DBSIZE")
-	b.send(node, pick(b.r, b.data.reads), scriptCall)
+	b.send(node, draw(b.r, b.data.reads), scriptCall)
 }
 
 // join adds b to the cluster, as a master without slots.
@@ -326,3 +327,5 @@ func (b *largeBuilder) readImported() {
 	b.wait("a", "DBSIZE", ":0")
 	b.read("b")
 }
+
+func draw[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -37,27 +38,27 @@ func TestOracleAgreesWithItself(t *testing.T) {
 	d := oracletest.Redis(t)
 	e := newEngine(t, Options{Oracle: d, Target: d, Commands: 2000, ShrinkBudget: -1})
 	drawn := map[string]bool{}
-	for seed := uint64(1); len(drawn) < len(directives) && seed < 100; seed++ {
-		if !slices.ContainsFunc(drawConfig(seed, directives), func(d [2]string) bool { return !drawn[d[0]] }) {
+	for seed := uint64(1); len(drawn) < len(cmdgen.Directives) && seed < 100; seed++ {
+		if !slices.ContainsFunc(cmdgen.DrawConfig(seed, cmdgen.Directives), func(d [2]string) bool { return !drawn[d[0]] }) {
 			continue
 		}
 		for _, c := range episodes(t, e, seed) {
 			t.Errorf("seed %d: %s", seed, c.Note)
 		}
-		for _, d := range directives {
-			want, changed := e.bed.topo.setting(d.name)
-			got, err := e.bed.sides[targetSide].probe.Do("CONFIG", "GET", d.name)
+		for _, d := range cmdgen.Directives {
+			want, changed := e.bed.topo.Setting(d.Name)
+			got, err := e.bed.sides[targetSide].probe.Do("CONFIG", "GET", d.Name)
 			if changed {
-				drawn[d.name] = true
+				drawn[d.Name] = true
 			} else {
-				want = e.target.directives[slices.IndexFunc(directives, func(o directive) bool { return o.name == d.name })].defaults[targetSide]
+				want = e.target.Directives[slices.IndexFunc(cmdgen.Directives, func(o cmdgen.Directive) bool { return o.Name == d.Name })].Defaults[targetSide]
 			}
-			if err != nil || string(got.Elems[1].Str) != want && !(changed && d.name == notifyDirective) { // Redis reorders the classes
-				t.Errorf("seed %d: %s is %v, want %q: %v", seed, d.name, got, want, err)
+			if err != nil || string(got.Elems[1].Str) != want && !(changed && d.Name == cmdgen.NotifyDirective) { // Redis reorders the classes
+				t.Errorf("seed %d: %s is %v, want %q: %v", seed, d.Name, got, want, err)
 			}
 		}
 	}
-	if len(drawn) != len(directives) {
+	if len(drawn) != len(cmdgen.Directives) {
 		t.Errorf("only %v were drawn", drawn)
 	}
 }
@@ -67,7 +68,7 @@ func TestQuirkChecks(t *testing.T) {
 	t.Parallel()
 	e := newEngine(t, Options{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t)})
 	var ep *episode
-	for seed := uint64(0); ep == nil || ep.topo.replica || ep.topo.state() != "ok"; seed++ {
+	for seed := uint64(0); ep == nil || ep.topo.Replica || ep.topo.State() != "ok"; seed++ {
 		ep = e.newEpisode(seed)
 	}
 	e.bed.bind(t.Context())

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	cluster "github.com/slotdiff/slotdiff/internal/target/topology"
@@ -15,7 +16,7 @@ import (
 )
 
 // buildWithPeers builds a topology without puppets. No slot ever changes its owner in these layouts, so a cluster serves many episodes.
-func (bed *testbed) buildWithPeers(ctx context.Context, t *topology) error {
+func (bed *testbed) buildWithPeers(ctx context.Context, t *cmdgen.Topology) error {
 	for _, s := range bed.sides {
 		if s.node != nil && (s.reconnect() != nil || !s.flush()) {
 			if s.failure(ctx, "FLUSHALL") != nil {
@@ -27,7 +28,7 @@ func (bed *testbed) buildWithPeers(ctx context.Context, t *topology) error {
 			if err := bed.startCluster(ctx, s, t); err != nil {
 				return fmt.Errorf("%s: %w", s.name, err)
 			}
-		} else if bed.layout != layoutOpenSlots {
+		} else if bed.layout != cmdgen.LayoutOpenSlots {
 			continue
 		}
 		if err := s.applyTopology(ctx, t); err != nil {
@@ -36,7 +37,7 @@ func (bed *testbed) buildWithPeers(ctx context.Context, t *topology) error {
 	}
 	serves := func(v resp.Value) bool { return !strings.HasPrefix(string(v.Str), "CLUSTERDOWN") }
 	for _, s := range bed.sides {
-		if err := s.await(ctx, "the cluster to be up", serves, "GET", t.groups[placeOwned][0].tag); err != nil {
+		if err := s.await(ctx, "the cluster to be up", serves, "GET", t.Groups[cmdgen.PlaceOwned][0].Tag); err != nil {
 			return err
 		}
 	}
@@ -44,7 +45,7 @@ func (bed *testbed) buildWithPeers(ctx context.Context, t *topology) error {
 }
 
 // startCluster starts the node and its peers, and chooses how they get their topology.
-func (bed *testbed) startCluster(ctx context.Context, s *side, t *topology) error {
+func (bed *testbed) startCluster(ctx context.Context, s *side, t *cmdgen.Topology) error {
 	var server feature.Server
 	if s.index == targetSide {
 		server = bed.server
@@ -52,10 +53,10 @@ func (bed *testbed) startCluster(ctx context.Context, s *side, t *topology) erro
 	spec := oracle.NodeSpec{}
 	const timeout = "cluster-node-timeout"
 	if s.driver.Capabilities().Has(oracle.CapConf) && !server.Lacks.Has(feature.RedisConf) && !slices.Contains(server.Refused, timeout) {
-		spec.Directives = [][2]string{{timeout, settledTimeout}}
+		spec.Directives = [][2]string{{timeout, cmdgen.SettledTimeout}}
 	}
 	s.fold = folder{}
-	for _, spec.Name = range append([]string{nodeName}, t.peers()...) {
+	for _, spec.Name = range append([]string{cmdgen.NodeName}, t.Peers()...) {
 		n, err := s.driver.Start(ctx, spec)
 		if err != nil {
 			return err
@@ -101,18 +102,18 @@ func (s *side) idOf(ctx context.Context, n oracle.Node) (string, error) {
 }
 
 // applyTopology gives the running nodes their slots and opens those of the node under test.
-func (s *side) applyTopology(ctx context.Context, t *topology) error {
+func (s *side) applyTopology(ctx context.Context, t *cmdgen.Topology) error {
 	if s.builder == nil {
 		return nil // the server owns every slot from its start
 	}
 	var members cluster.Topology
 	for i, n := range append([]oracle.Node{s.node}, s.peers...) {
-		m := cluster.Node{Name: nodeName, Slots: t.mine, Epoch: uint64(i + 1), Addr: n.Addr(), Bus: n.BusAddr()}
+		m := cluster.Node{Name: cmdgen.NodeName, Slots: t.Mine, Epoch: uint64(i + 1), Addr: n.Addr(), Bus: n.BusAddr()}
 		if i == 0 {
-			m.Migrating, m.Importing = openTo("p", t.migrating), openTo("p", t.importing)
+			m.Migrating, m.Importing = openTo("p", t.Migrating), openTo("p", t.Importing)
 		} else {
-			m.Name = puppetNames[i-1]
-			m.Slots = *t.slotsOf(m.Name)
+			m.Name = cmdgen.PuppetNames[i-1]
+			m.Slots = *t.SlotsOf(m.Name)
 		}
 		m.ID = s.fold.word("$" + m.Name + ".id")
 		members = append(members, m)

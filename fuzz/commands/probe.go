@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -24,16 +25,16 @@ func (e *Engine) prepare(ctx context.Context) error {
 	if e.target != nil {
 		return nil
 	}
-	sup := newSupport()
-	sup.reference = bugs.Detect(e.opts.Oracle.Identity())
+	sup := cmdgen.NewSupport()
+	sup.Reference = bugs.Detect(e.opts.Oracle.Identity())
 	e.bed.support, e.missing = sup, nil
 	t, err := e.chooseLayout(ctx)
 	if err != nil {
 		return err
 	}
-	sup.lacks, sup.activeExpiry = e.bed.server.Lacks&feature.Commands, !e.bed.stopsActiveExpiry()
-	if e.bed.layout != layoutPuppets {
-		sup.lacks |= feature.Admin
+	sup.Lacks, sup.ActiveExpiry = e.bed.server.Lacks&feature.Commands, !e.bed.stopsActiveExpiry()
+	if e.bed.layout != cmdgen.LayoutPuppets {
+		sup.Lacks |= feature.Admin
 	}
 	if err := e.probeCommands(ctx, t); err != nil {
 		return err
@@ -59,13 +60,13 @@ func (e *Engine) prepare(ctx context.Context) error {
 }
 
 // chooseLayout builds the first layout that the target accepts, and returns the topology for the rest of the probe.
-func (e *Engine) chooseLayout(ctx context.Context) (*topology, error) {
+func (e *Engine) chooseLayout(ctx context.Context) (*cmdgen.Topology, error) {
 	layouts := e.bed.layouts()
 	for i, l := range layouts {
 		e.bed.layout = l
-		t := newTopology(rand.New(rand.NewPCG(0, 1)), l)
-		for seed := uint64(1); t.replica || t.state() != "ok"; seed++ {
-			t = newTopology(rand.New(rand.NewPCG(seed, 1)), l)
+		t := cmdgen.NewTopology(rand.New(rand.NewPCG(0, 1)), l)
+		for seed := uint64(1); t.Replica || t.State() != "ok"; seed++ {
+			t = cmdgen.NewTopology(rand.New(rand.NewPCG(seed, 1)), l)
 		}
 		err := e.reuse(ctx, t, nil)
 		if err == nil || !declined(err) || i == len(layouts)-1 {
@@ -81,22 +82,22 @@ var needPuppets = []string{"cluster|nodes", "cluster|info", "cluster|slots", "cl
 
 // probeCommands finds the commands that either side lacks. If the target has no command table, or its table omits a
 // command, a harmless call decides, where there is one.
-func (e *Engine) probeCommands(ctx context.Context, t *topology) error {
-	sup, cat := e.bed.support, loadCatalog()
+func (e *Engine) probeCommands(ctx context.Context, t *cmdgen.Topology) error {
+	sup, cat := e.bed.support, cmdgen.LoadCatalog()
 	tables, err := e.commandTables(ctx, t)
 	if err != nil {
 		return err
 	}
-	for i := range cat.all {
-		c := &cat.all[i]
-		lacking, args := featureOf(c.words)&sup.lacks, harmlessCall(c)
-		if lacking != 0 || e.bed.layout != layoutPuppets && slices.Contains(needPuppets, c.Name) {
-			sup.omit(c)
+	for i := range cat.All {
+		c := &cat.All[i]
+		lacking, args := cmdgen.FeatureOf(c.Words)&sup.Lacks, harmlessCall(c)
+		if lacking != 0 || e.bed.layout != cmdgen.LayoutPuppets && slices.Contains(needPuppets, c.Name) {
+			sup.Omit(c)
 		}
 		unlisted := func(table []resp.Value) bool { return table != nil && (table[i].Nil || table[i].Kind == resp.Null) }
 		switch {
 		case unlisted(tables[oracleSide]), unlisted(tables[targetSide]) && args == nil:
-			sup.omit(c)
+			sup.Omit(c)
 		case args != nil && lacking&Features == 0 && (tables[targetSide] == nil || unlisted(tables[targetSide])):
 			if err := e.probeCommand(ctx, t, c, args); err != nil {
 				return err
@@ -104,17 +105,17 @@ func (e *Engine) probeCommands(ctx context.Context, t *topology) error {
 		}
 	}
 	info, _, err := e.tryOnTarget(ctx, t, []string{"INFO", "clients"})
-	sup.hidesBlocked = !bytes.Contains(info.Str, []byte("blocked_clients:"))
+	sup.HidesBlocked = !bytes.Contains(info.Str, []byte("blocked_clients:"))
 	return err
 }
 
 // commandTables returns what COMMAND INFO says on each side about every command of the catalog. A table is nil if the reply has
 // another shape.
-func (e *Engine) commandTables(ctx context.Context, t *topology) (tables [2][]resp.Value, err error) {
-	cat := loadCatalog()
+func (e *Engine) commandTables(ctx context.Context, t *cmdgen.Topology) (tables [2][]resp.Value, err error) {
+	cat := cmdgen.LoadCatalog()
 	query := []string{"COMMAND", "INFO"}
-	for i := range cat.all {
-		query = append(query, cat.all[i].name())
+	for i := range cat.All {
+		query = append(query, cat.All[i].LowerName())
 	}
 	var replies [2]resp.Value
 	if replies[oracleSide], err = e.bed.sides[oracleSide].probe.Do(query...); err != nil {
@@ -122,7 +123,7 @@ func (e *Engine) commandTables(ctx context.Context, t *topology) (tables [2][]re
 	}
 	replies[targetSide], _, err = e.tryOnTarget(ctx, t, query)
 	for i, r := range replies {
-		if len(r.Elems) == len(cat.all) {
+		if len(r.Elems) == len(cat.All) {
 			tables[i] = r.Elems
 		}
 	}
@@ -130,12 +131,12 @@ func (e *Engine) commandTables(ctx context.Context, t *topology) (tables [2][]re
 }
 
 // probeCommand leaves a command out if the target does not know it, or fails at a harmless call.
-func (e *Engine) probeCommand(ctx context.Context, t *topology, c *command, args []string) error {
+func (e *Engine) probeCommand(ctx context.Context, t *cmdgen.Topology, c *cmdgen.Command, args []string) error {
 	got, ok, err := e.tryOnTarget(ctx, t, args)
 	if err != nil || ok && !isUnknown(got) {
 		return err
 	}
-	if e.bed.support.omit(c); !ok {
+	if e.bed.support.Omit(c); !ok {
 		return nil
 	}
 	s := e.bed.sides[oracleSide]
@@ -144,7 +145,7 @@ func (e *Engine) probeCommand(ctx context.Context, t *topology, c *command, args
 		err = s.reconnect() // the command may have changed the state of the connection
 	}
 	if err != nil {
-		return fmt.Errorf("oracle: %s: %w", c.kind(), err)
+		return fmt.Errorf("oracle: %s: %w", c.MaskName(), err)
 	}
 	m := newMissingCommand(args, want, got)
 	if !isUnknown(want) && !slices.Contains(e.missing, m) { // the subcommands of a missing command may share a cause
@@ -154,22 +155,21 @@ func (e *Engine) probeCommand(ctx context.Context, t *topology, c *command, args
 }
 
 // probeExecution finds the commands that the target lists and routes, but does not execute. They are missing commands too.
-func (e *Engine) probeExecution(ctx context.Context, t *topology) error {
-	sup, g := e.bed.support, newGenerator(0, t, nodeIDs(), nil, 1)
-	g.f.optionalPercent = 0
-	for i := range g.cat.all {
-		c := &g.cat.all[i]
-		sup.skipped[i] = sup.skipped[i] || c.handling.reason != ""
-		if sup.skipped[i] || !c.keyed || c.blocks || c.handling.scene {
+func (e *Engine) probeExecution(ctx context.Context, t *cmdgen.Topology) error {
+	sup, g := e.bed.support, cmdgen.NewGenerator(0, t, nodeIDs(), nil, 1)
+	cat := cmdgen.LoadCatalog()
+	for i := range cat.All {
+		c := &cat.All[i]
+		sup.Skipped[i] = sup.Skipped[i] || c.Handling.Reason != ""
+		if sup.Skipped[i] || !c.Keyed || c.Blocks || c.Handling.Scene {
 			continue
 		}
-		g.f.at(placeOwned)
-		w := &window{target: sup}
-		if g.put(w, c, g.f.command(c)); w.len() != 1 {
+		w := &cmdgen.Window{Target: sup}
+		if g.Put(w, c, g.Plain(c)); w.Len() != 1 {
 			continue
 		}
 		var args []string
-		for _, a := range w.argv(0) {
+		for _, a := range w.Argv(0) {
 			args = append(args, string(a))
 		}
 		got, _, err := e.tryOnTarget(ctx, t, args)
@@ -181,10 +181,10 @@ func (e *Engine) probeExecution(ctx context.Context, t *topology) error {
 		}
 		want, err := e.bed.sides[oracleSide].probe.Do(args...)
 		if err != nil {
-			return fmt.Errorf("oracle: %s: %w", c.kind(), err)
+			return fmt.Errorf("oracle: %s: %w", c.MaskName(), err)
 		}
 		if !isUnknown(want) {
-			sup.skipped[i], e.missing = true, append(e.missing, newMissingCommand(args, want, got))
+			sup.Skipped[i], e.missing = true, append(e.missing, newMissingCommand(args, want, got))
 		}
 	}
 	return nil
@@ -192,15 +192,15 @@ func (e *Engine) probeExecution(ctx context.Context, t *topology) error {
 
 // harmlessCall returns a call that shows whether a server has a command, or nil if there is none. It has a wrong number of arguments,
 // or it is the bare name of a command that streams execute anyway.
-func harmlessCall(c *command) []string {
-	args := strings.Fields(c.kind())
+func harmlessCall(c *cmdgen.Command) []string {
+	args := strings.Fields(c.MaskName())
 	switch {
 	case c.Arity == len(args):
 		args = append(args, "127.0.0.1") // a server that does not count arguments may dial it
-	case c.arityOK(len(args)) && c.handling.reason != "":
+	case c.ArityOK(len(args)) && c.Handling.Reason != "":
 		return nil
 	}
-	if !staysLocal(texts(args...)) {
+	if !cmdgen.StaysLocal(cmdgen.Texts(args...)) {
 		return nil
 	}
 	return args
@@ -208,9 +208,9 @@ func harmlessCall(c *command) []string {
 
 // tryOnTarget sends one command to the target. If no reply comes, ok is false, the command is queued as a candidate, and the testbed
 // is ready again.
-func (e *Engine) tryOnTarget(ctx context.Context, t *topology, args []string) (reply resp.Value, ok bool, err error) {
-	s, ops := e.bed.sides[targetSide], []op{{argv: texts(args...)}}
-	e.lastSent = func() (*topology, []op) { return t, ops }
+func (e *Engine) tryOnTarget(ctx context.Context, t *cmdgen.Topology, args []string) (reply resp.Value, ok bool, err error) {
+	s, ops := e.bed.sides[targetSide], []cmdgen.Op{{Argv: cmdgen.Texts(args...)}}
+	e.lastSent = func() (*cmdgen.Topology, []cmdgen.Op) { return t, ops }
 	c, err := s.conn(0)
 	if err == nil {
 		reply, err = c.Do(args...)
@@ -233,14 +233,14 @@ func (e *Engine) tryOnTarget(ctx context.Context, t *topology, args []string) (r
 }
 
 // queueReports blames ops for the crash reports that running servers have logged.
-func (e *Engine) queueReports(t *topology, ops []op) {
+func (e *Engine) queueReports(t *cmdgen.Topology, ops []cmdgen.Op) {
 	for _, d := range e.bed.loggedReports() {
 		e.queue(t, tail(ops, d), d, 0, false)
 	}
 }
 
 func newMissingCommand(args []string, want, got resp.Value) missingCommand {
-	name := runner.Describe(&scenario.Case{}, &scenario.Step{Actor: nodeName, Words: scenario.Words(args...)})
+	name := runner.Describe(&scenario.Case{}, &scenario.Step{Actor: cmdgen.NodeName, Words: scenario.Words(args...)})
 	class := cause.Difference(canonical("", want, nil), canonical("", got, nil))
 	key := cause.Stable(fmt.Sprintf("%s %s: %s", cause.Divergence, name, class))
 	return missingCommand{name, verdict.Cause{Key: key, General: key, Kind: string(cause.Divergence), Title: "the target lacks " + name}}

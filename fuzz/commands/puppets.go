@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
@@ -17,7 +18,7 @@ import (
 
 // buildWithPuppets builds the topology that [topology.puppetSteps] describes. Epochs outlive an episode, so they differ once one side
 // has been restarted. Both sides are restarted then.
-func (bed *testbed) buildWithPuppets(ctx context.Context, t *topology) error {
+func (bed *testbed) buildWithPuppets(ctx context.Context, t *cmdgen.Topology) error {
 	if err := bed.formCluster(ctx, t); err != nil || bed.sameEpochs() {
 		return err
 	}
@@ -41,7 +42,7 @@ func (bed *testbed) sameEpochs() bool {
 	return epochs[oracleSide] == epochs[targetSide]
 }
 
-func (bed *testbed) formCluster(ctx context.Context, t *topology) error {
+func (bed *testbed) formCluster(ctx context.Context, t *cmdgen.Topology) error {
 	bed.closePuppets()
 	for _, s := range bed.sides {
 		if err := s.start(ctx); err != nil {
@@ -51,8 +52,8 @@ func (bed *testbed) formCluster(ctx context.Context, t *topology) error {
 			return err
 		}
 	}
-	for i, name := range t.peers() {
-		p, err := bed.newPuppet(ctx, name, t.puppetFields(i)...)
+	for i, name := range t.Peers() {
+		p, err := bed.newPuppet(ctx, name, t.PuppetFields(i)...)
 		if err != nil {
 			return err
 		}
@@ -72,7 +73,7 @@ func (bed *testbed) formCluster(ctx context.Context, t *topology) error {
 		}
 	}
 	for _, p := range bed.puppets {
-		if err := p.Set("slots=" + t.claimedBy(p.Name()).String()); err != nil {
+		if err := p.Set("slots=" + t.ClaimedBy(p.Name()).String()); err != nil {
 			return err
 		}
 	}
@@ -86,7 +87,7 @@ func (bed *testbed) formCluster(ctx context.Context, t *topology) error {
 
 // stopsActiveExpiry reports whether both sides are sent noActiveExpiry. A case with a DEBUG step cannot have real peers.
 func (bed *testbed) stopsActiveExpiry() bool {
-	return bed.layout == layoutPuppets && bed.can(oracle.CapDebug) && !bed.server.Lacks.Has(feature.Debug)
+	return bed.layout == cmdgen.LayoutPuppets && bed.can(oracle.CapDebug) && !bed.server.Lacks.Has(feature.Debug)
 }
 
 // start starts the node unless it is running.
@@ -94,10 +95,10 @@ func (s *side) start(ctx context.Context) (err error) {
 	if s.node != nil {
 		return nil
 	}
-	spec := oracle.NodeSpec{Name: nodeName, Directives: [][2]string{{"cluster-node-timeout", settledTimeout}}}
+	spec := oracle.NodeSpec{Name: cmdgen.NodeName, Directives: [][2]string{{"cluster-node-timeout", cmdgen.SettledTimeout}}}
 	if s.driver.Capabilities().Has(oracle.CapFiles) {
 		// Both sides get the same id, so that replies that show it have equal bytes.
-		conf := nodeID(nodeName) + " :0@0 myself,master - 0 0 0 connected 0-16383\nvars currentEpoch 0 lastVoteEpoch 0\n"
+		conf := nodeID(cmdgen.NodeName) + " :0@0 myself,master - 0 0 0 connected 0-16383\nvars currentEpoch 0 lastVoteEpoch 0\n"
 		spec.Files = map[string][]byte{"nodes.conf": []byte(conf)}
 	}
 	if s.node, err = s.driver.Start(ctx, spec); err != nil {
@@ -107,25 +108,25 @@ func (s *side) start(ctx context.Context) (err error) {
 }
 
 // reset makes the node forget everything but its id and its epochs, and gives it its slots.
-func (s *side) reset(t *topology, stopActiveExpiry bool) error {
+func (s *side) reset(t *cmdgen.Topology, stopActiveExpiry bool) error {
 	if err := s.reconnect(); err != nil {
 		return err
 	}
 	required := [][]string{{"CLUSTER", "MYID"}, {"CLUSTER", "RESET", "SOFT"}}
-	for _, d := range t.directives() {
+	for _, d := range t.Directives() {
 		if d[0] == "cluster-node-timeout" {
-			d[1] = settledTimeout
+			d[1] = cmdgen.SettledTimeout
 		}
 		required = append(required, []string{"CONFIG", "SET", d[0], d[1]})
 	}
-	if mine := t.addMine(); mine != nil {
+	if mine := t.AddMine(); mine != nil {
 		// A node that runs its cron without slots finds itself in a minority, and is then down for seconds. So the slots follow in the
 		// same pipeline, and FLUSHALL, which lets the cron run, comes before the reset.
 		required = append(required, mine)
 	}
 	commands := slices.Clone(flushCommands)
 	if stopActiveExpiry {
-		commands = append(commands, noActiveExpiry)
+		commands = append(commands, cmdgen.NoActiveExpiry)
 	}
 	replies, err := s.probe.Pipeline(append(commands, required...)...)
 	if err != nil {
@@ -136,7 +137,7 @@ func (s *side) reset(t *topology, stopActiveExpiry bool) error {
 		err = cmp.Or(err, s.refusal(required[i], replies[i]))
 	}
 	s.fold = folder{}
-	s.nameNode(nodeName, string(replies[0].Str), s.node)
+	s.nameNode(cmdgen.NodeName, string(replies[0].Str), s.node)
 	return err
 }
 
@@ -169,7 +170,7 @@ func (bed *testbed) closePuppets() {
 }
 
 // claimSlots waits until the node knows the puppets, and has them claim their slots.
-func (bed *testbed) claimSlots(ctx context.Context, s *side, t *topology) error {
+func (bed *testbed) claimSlots(ctx context.Context, s *side, t *cmdgen.Topology) error {
 	for _, p := range bed.puppets {
 		id, known := p.ID(), func(v resp.Value) bool { return v.Kind == resp.Integer }
 		if err := s.await(ctx, "the handshake", known, "CLUSTER", "COUNT-FAILURE-REPORTS", id.String()); err != nil {
@@ -186,19 +187,19 @@ func (bed *testbed) claimSlots(ctx context.Context, s *side, t *topology) error 
 			return err
 		}
 	}
-	return s.awaitInfo(ctx, fmt.Sprintf("cluster_slots_assigned:%d", t.covered()))
+	return s.awaitInfo(ctx, fmt.Sprintf("cluster_slots_assigned:%d", t.Covered()))
 }
 
 // finishSetUp opens the node's slots or makes it a replica, and waits for its state.
-func (s *side) finishSetUp(ctx context.Context, t *topology) error {
-	for _, c := range t.commands(nodeID("p")) {
+func (s *side) finishSetUp(ctx context.Context, t *cmdgen.Topology) error {
+	for _, c := range t.Commands(nodeID("p")) {
 		if err := s.do(c...); err != nil {
 			return err
 		}
 	}
 	// A node that has just started and is down counts its masters late.
 	return s.awaitInfo(ctx,
-		"cluster_state:"+t.state(), fmt.Sprintf("cluster_slots_assigned:%d", t.covered()), fmt.Sprintf("cluster_size:%d", t.size()))
+		"cluster_state:"+t.State(), fmt.Sprintf("cluster_slots_assigned:%d", t.Covered()), fmt.Sprintf("cluster_size:%d", t.Size()))
 }
 
 // awaitInfo waits until CLUSTER INFO has all of the lines.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/reference/bugs"
@@ -47,11 +48,11 @@ var quirkChecks = []quirkCheck{
 // quirkCheck runs every check on both sides. It returns a token for each bug that the oracle still has, and queues a candidate for each
 // that the target has, if that is another product. The sides cannot be compared afterward, so both are stopped.
 func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, err error) {
-	owned := ep.topo.groups[placeOwned]
+	owned := ep.topo.Groups[cmdgen.PlaceOwned]
 	own := e.opts.Oracle.Identity().Product != e.opts.Target.Identity().Product
 	for _, s := range e.bed.sides {
 		for _, g := range owned[:2] { // the stream may have taken slots away
-			k := "{" + g.tag + "}quirk"
+			k := "{" + g.Tag + "}quirk"
 			if v, err := s.probe.Pipeline([]string{"FLUSHALL"}, []string{"SET", k, "v"}, []string{"DEL", k}); err != nil || v[1].IsError() {
 				return nil, ctx.Err() // the next set-up finds a server that has failed
 			}
@@ -63,7 +64,7 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 		}
 	}()
 	for i, h := range quirkChecks {
-		k, l := "{"+owned[0].tag+"}quirk"+itoa16(uint16(i)), "{"+owned[1].tag+"}quirk"
+		k, l := "{"+owned[0].Tag+"}quirk"+itoa16(uint16(i)), "{"+owned[1].Tag+"}quirk"
 		commands := h.commands(k, l)
 		for side, s := range e.bed.sides {
 			if s.node == nil || client.Ended(s.node) != nil {
@@ -77,12 +78,12 @@ func (e *Engine) quirkCheck(ctx context.Context, ep *episode) (tokens []string, 
 			case wrong && side == oracleSide:
 				tokens = append(tokens, "quirk:"+h.name)
 			case wrong && own && !slices.ContainsFunc(replies, isNotExecuted):
-				var ops []op
+				var ops []cmdgen.Op
 				for _, c := range commands {
-					ops = append(ops, op{argv: texts(c...)})
+					ops = append(ops, cmdgen.Op{Argv: cmdgen.Texts(c...)})
 				}
 				note := "target: has the Redis bug " + h.name
-				c := caseOf(ownsAll().withConfig(ep.topo.config), ops, note, ep.seed)
+				c := caseOf(cmdgen.OwnsAll().WithConfig(ep.topo.Config), ops, note, ep.seed)
 				e.queued = append(e.queued, triage.Candidate{Case: c, Kind: triage.Invariant, Note: note, Small: true})
 			}
 		}
@@ -117,7 +118,7 @@ func (s *side) repliesTo(commands [][]string) ([]resp.Value, error) {
 	}
 	var out []resp.Value
 	for i := range len(ends) - 1 {
-		v, _, err := resp.Parse(frameAt(raw, ends, i))
+		v, _, err := resp.Parse(cmdgen.FrameAt(raw, ends, i))
 		if err != nil {
 			return nil, err
 		}

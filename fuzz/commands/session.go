@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -15,13 +16,13 @@ type session struct {
 	bed      *testbed
 	coverage *coverage
 	// gen is notified of new coverage. It may be nil.
-	gen *generator
+	gen *cmdgen.Generator
 	// pass reports whether to continue after a difference. Nothing is compared after one that is not harmless. If pass is nil, every
 	// difference ends the stream.
 	pass     func(d *difference) bool
 	lockstep bool
 
-	sent        []*window
+	sent        []*cmdgen.Window
 	discoveries []discovery
 	ends        [2][]int // where each side's replies to the last window end
 	dialErrs    [2]error // why the last window could not be sent
@@ -38,24 +39,24 @@ type session struct {
 func (p *session) compared() uint64 { return p.pairs - uint64(max(0, p.unread)) }
 
 // send writes a window to both sides. receive reports what went wrong.
-func (p *session) send(w *window) {
+func (p *session) send(w *cmdgen.Window) {
 	p.sent = append(p.sent, w)
 	p.windows++
-	p.pairs += uint64(w.len())
-	p.unread = w.len()
-	out := w.buf
-	if w.mode == modeMark {
+	p.pairs += uint64(w.Len())
+	p.unread = w.Len()
+	out := w.Buf
+	if w.Mode == cmdgen.ModeMark {
 		out = resp.AppendCommandStrings(slices.Clip(out), "PING", string(p.markText()))
 	}
-	if p.lockstep && w.mode == modeCount && w.len() > 0 {
-		out = w.bytes(0)
+	if p.lockstep && w.Mode == cmdgen.ModeCount && w.Len() > 0 {
+		out = w.Bytes(0)
 	}
 	for i, s := range p.bed.sides {
-		c, err := s.conn(w.conn)
+		c, err := s.conn(w.Conn)
 		if p.dialErrs[i] = err; err != nil {
 			continue
 		}
-		if w.mode != modeAwait {
+		if w.Mode != cmdgen.ModeAwait {
 			c.Begin()
 		}
 		if len(out) > 0 {
@@ -75,18 +76,18 @@ func (p *session) receive(ctx context.Context) (*difference, error) {
 	switch {
 	case p.dialErrs != [2]error{}:
 		return p.explainErrors(ctx, w, 0, p.dialErrs)
-	case w.mode == modeSend:
+	case w.Mode == cmdgen.ModeSend:
 		waits, errs := p.settle()
-		w.blocked = waits == [2]bool{true, true}
+		w.Blocked = waits == [2]bool{true, true}
 		return p.explainErrors(ctx, w, 0, errs)
-	case w.mode == modeCount && w.len() == 0:
+	case w.Mode == cmdgen.ModeCount && w.Len() == 0:
 		return nil, nil
-	case p.lockstep && w.mode == modeCount:
-		for i := range w.ends {
+	case p.lockstep && w.Mode == cmdgen.ModeCount:
+		for i := range w.Ends {
 			if i > 0 {
 				for _, s := range p.bed.sides {
-					s.conns[w.conn].Begin()
-					_ = s.conns[w.conn].Write(w.bytes(i)) // the read fails too
+					s.conns[w.Conn].Begin()
+					_ = s.conns[w.Conn].Write(w.Bytes(i)) // the read fails too
 				}
 			}
 			if d, err := p.compare(ctx, w, i, 1, nil); d != nil || err != nil {
@@ -94,18 +95,18 @@ func (p *session) receive(ctx context.Context) (*difference, error) {
 			}
 		}
 		return nil, nil
-	case w.mode == modeMark:
+	case w.Mode == cmdgen.ModeMark:
 		return p.compare(ctx, w, 0, 0, append(p.markText(), '\r', '\n'))
-	case w.mode == modeAwait:
+	case w.Mode == cmdgen.ModeAwait:
 		return p.await(ctx, w)
 	}
-	return p.compare(ctx, w, 0, w.len(), nil)
+	return p.compare(ctx, w, 0, w.Len(), nil)
 }
 
 // compare reads and compares n replies to the commands of w from first on, or all replies up to the mark.
-func (p *session) compare(ctx context.Context, w *window, first, n int, mark []byte) (*difference, error) {
-	oc, tc := p.bed.sides[oracleSide].conns[w.conn], p.bed.sides[targetSide].conns[w.conn]
-	if w.waits && (n != 1 || p.coverage.cat.blocks(p.idOf(w, first))) {
+func (p *session) compare(ctx context.Context, w *cmdgen.Window, first, n int, mark []byte) (*difference, error) {
+	oc, tc := p.bed.sides[oracleSide].conns[w.Conn], p.bed.sides[targetSide].conns[w.Conn]
+	if w.Waits && (n != 1 || p.coverage.cat.Blocks(p.idOf(w, first))) {
 		defer p.bed.keepAwake()()
 	}
 	var raw [2][]byte
@@ -123,40 +124,40 @@ func (p *session) compare(ctx context.Context, w *window, first, n int, mark []b
 }
 
 // idOf returns the command that reply i of a window answers.
-func (p *session) idOf(w *window, i int) uint16 {
-	if w.mode == modeAwait {
+func (p *session) idOf(w *cmdgen.Window, i int) uint16 {
+	if w.Mode == cmdgen.ModeAwait {
 		for k := len(p.sent) - 2; k >= 0; k-- {
-			if p.sent[k].mode == modeSend {
-				return p.sent[k].ids[0]
+			if p.sent[k].Mode == cmdgen.ModeSend {
+				return p.sent[k].IDs[0]
 			}
 		}
 	}
-	if i < len(w.ids) {
-		return w.ids[i]
+	if i < len(w.IDs) {
+		return w.IDs[i]
 	}
-	return noCommand
+	return cmdgen.NoCommand
 }
 
 // markedID returns the command whose masks apply to a reply in a marked window. Replies cannot be matched with commands there, but only
 // that of HELLO needs masks.
 func (p *session) markedID(frame []byte) uint16 {
 	if bytes.Contains(frame, []byte("\r\nserver\r\n")) {
-		return p.coverage.cat.byName["hello"].id
+		return p.coverage.cat.ByName["hello"].ID
 	}
-	return p.coverage.cat.byName["ping"].id
+	return p.coverage.cat.ByName["ping"].ID
 }
 
 // recordAll adds replies that are equal to the coverage.
-func (p *session) recordAll(w *window, first int, raw []byte, ends []int) {
+func (p *session) recordAll(w *cmdgen.Window, first int, raw []byte, ends []int) {
 	i := first
 	for k := range ends {
-		frame := frameAt(raw, ends, k)
+		frame := cmdgen.FrameAt(raw, ends, k)
 		if frame[0] == byte(resp.Push) {
 			continue
 		}
 		id := p.idOf(w, i)
-		if w.mode == modeMark {
-			id = noCommand
+		if w.Mode == cmdgen.ModeMark {
+			id = cmdgen.NoCommand
 		}
 		p.record(w, i, id, frame)
 		i++
@@ -164,23 +165,23 @@ func (p *session) recordAll(w *window, first int, raw []byte, ends []int) {
 }
 
 // record adds the reply to command i of the last window to the coverage.
-func (p *session) record(w *window, i int, id uint16, frame []byte) {
+func (p *session) record(w *cmdgen.Window, i int, id uint16, frame []byte) {
 	p.unread--
-	p.coverage.queued(w.conn, id, frame)
+	p.coverage.queued(w.Conn, id, frame)
 	if !p.coverage.record(id, frame) || p.gen == nil {
 		return
 	}
-	p.gen.reached(id)
-	if w.mode == modeCount && i < w.len() {
+	p.gen.Reached(id)
+	if w.Mode == cmdgen.ModeCount && i < w.Len() {
 		p.discoveries = append(p.discoveries, discovery{len(p.sent) - 1, i, p.coverage.pair(id, frame)})
 	}
 }
 
 // compareFrames compares a window whose bytes differ, reply by reply.
-func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [2][]byte, errs [2]error) (*difference, error) {
+func (p *session) compareFrames(ctx context.Context, w *cmdgen.Window, first int, raw [2][]byte, errs [2]error) (*difference, error) {
 	fold := p.bed.folders()
 	i := first
-	if w.mode == modeMark {
+	if w.Mode == cmdgen.ModeMark {
 		for s := range raw {
 			raw[s], p.ends[s] = inChannelOrder(raw[s], p.ends[s])
 		}
@@ -193,19 +194,19 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 			}
 			return p.differs(w, i, nil, frame), nil
 		}
-		if w.conn == connEvents && !bytes.Equal(frame[oracleSide], frame[targetSide]) && errs == [2]error{} {
+		if w.Conn == cmdgen.ConnEvents && !bytes.Equal(frame[oracleSide], frame[targetSide]) && errs == [2]error{} {
 			if d := p.eventDiffers(w, frame); p.pass == nil || !p.pass(d) {
 				return d, nil
 			}
 			return nil, nil // the events that follow are out of step
 		}
 		id := p.idOf(w, i)
-		if w.mode == modeMark {
+		if w.Mode == cmdgen.ModeMark {
 			id = p.markedID(frame[oracleSide])
 		}
 		if !bytes.Equal(frame[oracleSide], frame[targetSide]) {
-			c := p.coverage.cat.byID(id)
-			if sameReplies(c, frame[oracleSide], frame[targetSide], fold, p.coverage.queue[w.conn]) {
+			c := p.coverage.cat.ByID(id)
+			if sameReplies(c, frame[oracleSide], frame[targetSide], fold, p.coverage.queue[w.Conn]) {
 				p.masked++
 			} else if d := p.differs(w, i, c, frame); p.pass == nil || !p.pass(d) {
 				return d, nil
@@ -223,17 +224,17 @@ func (p *session) compareFrames(ctx context.Context, w *window, first int, raw [
 
 // frames returns the k-th reply of each side, or nil for a side that has sent fewer.
 func (p *session) frames(raw [2][]byte, k int) [2][]byte {
-	return [2][]byte{frameAt(raw[0], p.ends[0], k), frameAt(raw[1], p.ends[1], k)}
+	return [2][]byte{cmdgen.FrameAt(raw[0], p.ends[0], k), cmdgen.FrameAt(raw[1], p.ends[1], k)}
 }
 
 // differs returns the difference between two replies to c, which is nil for an unknown command.
-func (p *session) differs(w *window, i int, c *command, frame [2][]byte) *difference {
+func (p *session) differs(w *cmdgen.Window, i int, c *cmdgen.Command, frame [2][]byte) *difference {
 	d := p.differenceAt(w, i)
-	if w.mode == modeCount && i < w.len() {
-		d.argv = w.argv(i)
+	if w.Mode == cmdgen.ModeCount && i < w.Len() {
+		d.argv = w.Argv(i)
 	}
 	values, complete := p.setAnswers(d, frame)
-	d.harmless = complete && harmless(c, values[oracleSide], values[targetSide], p.coverage.queue[w.conn])
+	d.harmless = complete && harmless(c, values[oracleSide], values[targetSide], p.coverage.queue[w.Conn])
 	p.blameQueued(d, w, values)
 	return d
 }
@@ -255,7 +256,7 @@ func (p *session) setAnswers(d *difference, frame [2][]byte) (values [2]resp.Val
 }
 
 // eventDiffers returns the difference between two keyspace notifications, one of which may be the mark. It is named after the event.
-func (p *session) eventDiffers(w *window, frame [2][]byte) *difference {
+func (p *session) eventDiffers(w *cmdgen.Window, frame [2][]byte) *difference {
 	d := p.differs(w, 0, nil, frame)
 	d.harmless = true
 	for _, f := range frame {
@@ -273,8 +274,8 @@ func (p *session) eventDiffers(w *window, frame [2][]byte) *difference {
 
 // blameQueued renames a difference in EXEC after the queued command whose reply differs, as package cause does. The stream can then shrink
 // to that command alone.
-func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value) {
-	queue, fold := p.coverage.queue[w.conn], p.bed.folders()
+func (p *session) blameQueued(d *difference, w *cmdgen.Window, values [2]resp.Value) {
+	queue, fold := p.coverage.queue[w.Conn], p.bed.folders()
 	o, t := values[oracleSide].Elems, values[targetSide].Elems
 	if d.what != "exec" || len(o) != len(queue) || len(t) != len(queue) {
 		return
@@ -283,8 +284,8 @@ func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value) {
 		if c == nil || o[i].Equal(t[i]) || sameValues(c, o[i], t[i], fold, nil) {
 			continue
 		}
-		d.what, d.id, d.argv = c.name(), c.id, c.words
-		d.answers = [2]string{p.answer(c.id, o[i], fold[oracleSide]), p.answer(c.id, t[i], fold[targetSide])}
+		d.what, d.id, d.argv = c.LowerName(), c.ID, c.Words
+		d.answers = [2]string{p.answer(c.ID, o[i], fold[oracleSide]), p.answer(c.ID, t[i], fold[targetSide])}
 		return
 	}
 }
@@ -292,25 +293,25 @@ func (p *session) blameQueued(d *difference, w *window, values [2]resp.Value) {
 // answer returns the canonical text of a reply.
 func (p *session) answer(id uint16, v resp.Value, fold folder) string {
 	kind := ""
-	if id != noCommand {
-		kind = p.coverage.cat.all[id].kind()
+	if id != cmdgen.NoCommand {
+		kind = p.coverage.cat.All[id].MaskName()
 	}
 	return strings.Join(canonical(kind, v, fold), "\n")
 }
 
 // differenceAt returns a difference, without answers, in reply i of the last window.
-func (p *session) differenceAt(w *window, i int) *difference {
+func (p *session) differenceAt(w *cmdgen.Window, i int) *difference {
 	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: "mark"}
-	if c := p.coverage.cat.byID(d.id); c != nil {
-		d.what = c.name()
-	} else if i < w.len() {
+	if c := p.coverage.cat.ByID(d.id); c != nil {
+		d.what = c.LowerName()
+	} else if i < w.Len() {
 		d.what = "unknown command"
 	}
 	return d
 }
 
 // explainErrors returns the difference that errors in reading reply i of a window stand for. It is nil if there are none.
-func (p *session) explainErrors(ctx context.Context, w *window, i int, errs [2]error) (*difference, error) {
+func (p *session) explainErrors(ctx context.Context, w *cmdgen.Window, i int, errs [2]error) (*difference, error) {
 	if errs == [2]error{} {
 		return nil, nil
 	}

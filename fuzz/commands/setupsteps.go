@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -20,97 +21,99 @@ func (l *stepList) add(expect, actor string, words ...string) *scenario.Step {
 	return &(*l)[len(*l)-1]
 }
 
-func (l *stepList) command(words ...string) *scenario.Step { return l.add("+OK", nodeName, words...) }
-
-func (l *stepList) wait(query, expect string) {
-	l.add(expect, "wait", nodeName, "within=10s").Input = []string{query}
+func (l *stepList) command(words ...string) *scenario.Step {
+	return l.add("+OK", cmdgen.NodeName, words...)
 }
 
-// steps returns the set-up as the first section of a case.
-func (t *topology) steps() []scenario.Step {
+func (l *stepList) wait(query, expect string) {
+	l.add(expect, "wait", cmdgen.NodeName, "within=10s").Input = []string{query}
+}
+
+// setupSteps returns the set-up of a topology as the first section of a case.
+func setupSteps(t *cmdgen.Topology) []scenario.Step {
 	var l stepList
-	if t.layout == layoutPuppets {
-		t.puppetSteps(&l)
+	if t.Layout == cmdgen.LayoutPuppets {
+		l.puppetSteps(t)
 	} else {
-		t.portableSteps(&l)
+		l.portableSteps(t)
 	}
-	for _, d := range t.config {
+	for _, d := range t.Config {
 		l.command("CONFIG", "SET", d[0], d[1])
 	}
-	if t.notifies() {
-		for _, c := range subscribeCommands {
-			l = append(l, scenario.Step{Actor: actorOf(connEvents), Words: scenario.Words(c...)})
+	if t.Notifies() {
+		for _, c := range cmdgen.SubscribeCommands {
+			l = append(l, scenario.Step{Actor: actorOf(cmdgen.ConnEvents), Words: scenario.Words(c...)})
 		}
 	}
 	return l
 }
 
 // puppetSteps does what [testbed.buildWithPuppets] does.
-func (t *topology) puppetSteps(l *stepList) {
-	node := []string{nodeName}
-	if !t.alone { // otherwise the defaults will do
-		for _, d := range t.directives() {
+func (l *stepList) puppetSteps(t *cmdgen.Topology) {
+	node := []string{cmdgen.NodeName}
+	if !t.Alone { // otherwise the defaults will do
+		for _, d := range t.Directives() {
 			node = append(node, d[0]+"="+d[1])
 		}
 	}
 	l.add("ok", "node", node...)
-	l.command(noActiveExpiry...).Conds = []scenario.Cond{{Name: "debug"}}
-	if mine := t.addMine(); mine != nil {
+	l.command(cmdgen.NoActiveExpiry...).Conds = []scenario.Cond{{Name: "debug"}}
+	if mine := t.AddMine(); mine != nil {
 		l.command(mine...)
 	}
-	if t.alone {
-		l.wait("CLUSTER INFO | cluster_state", "cluster_state:"+t.state())
+	if t.Alone {
+		l.wait("CLUSTER INFO | cluster_state", "cluster_state:"+t.State())
 		return
 	}
-	for i, p := range puppetNames {
-		l.add("ok", "puppet", append([]string{p}, t.puppetFields(i)...)...)
+	for i, p := range cmdgen.PuppetNames {
+		l.add("ok", "puppet", append([]string{p}, t.PuppetFields(i)...)...)
 	}
-	for _, p := range puppetNames {
+	for _, p := range cmdgen.PuppetNames {
 		l.command("CLUSTER", "MEET", "$"+p+".ip", "$"+p+".port", "$"+p+".cport")
 	}
-	for _, p := range puppetNames {
+	for _, p := range cmdgen.PuppetNames {
 		l.wait("CLUSTER COUNT-FAILURE-REPORTS $"+p+".id", ":0")
 	}
-	for _, p := range puppetNames {
-		l.add("ok", p, "dial", nodeName)
+	for _, p := range cmdgen.PuppetNames {
+		l.add("ok", p, "dial", cmdgen.NodeName)
 		l.add("ok", p, "send", "PING")
 	}
-	assigned := fmt.Sprintf("cluster_slots_assigned:%d", t.covered())
+	assigned := fmt.Sprintf("cluster_slots_assigned:%d", t.Covered())
 	l.wait("CLUSTER INFO | cluster_slots_assigned", assigned)
-	for _, p := range puppetNames {
-		l.add("ok", p, "set", "slots="+t.claimedBy(p).String())
+	for _, p := range cmdgen.PuppetNames {
+		l.add("ok", p, "set", "slots="+t.ClaimedBy(p).String())
 	}
-	for _, c := range t.commands("$p.id") {
+	for _, c := range t.Commands("$p.id") {
 		l.command(c...)
 	}
-	l.wait("CLUSTER INFO | cluster_state cluster_slots_assigned", "cluster_state:"+t.state()+"\n"+assigned)
-	l.command("CONFIG", "SET", "cluster-node-timeout", settledTimeout)
+	l.wait("CLUSTER INFO | cluster_state cluster_slots_assigned", "cluster_state:"+t.State()+"\n"+assigned)
+	l.command("CONFIG", "SET", "cluster-node-timeout", cmdgen.SettledTimeout)
 }
 
 // portableSteps declare the topology in a form that the runner can build on the target in the way that [testbed.buildWithPeers] does:
 // with real nodes, and with CLUSTER commands or the hook.
-func (t *topology) portableSteps(l *stepList) {
-	if t.alone {
-		l.add("ok", "node", nodeName)
-		l.command(t.addMine()...)
+func (l *stepList) portableSteps(t *cmdgen.Topology) {
+	if t.Alone {
+		l.add("ok", "node", cmdgen.NodeName)
+		l.command(t.AddMine()...)
 	} else {
 		ranges := func(s *slot.Set) string { return string(s.AppendRanges(nil, ' ')) }
-		conf := []string{nodeID(nodeName) + " 127.0.0.1:0@0 myself,master - 0 0 3 connected " + ranges(&t.mine) + t.openSlots("$p.id")}
-		for i, p := range puppetNames {
-			l.add("ok", "puppet", append([]string{p}, t.puppetFields(i)...)...)
-			conf = append(conf, fmt.Sprintf("$%[1]s.id $%[1]s.addr@$%[1]s.cport master - 0 0 %d connected %s", p, i+1, ranges(t.slotsOf(p))))
+		conf := []string{nodeID(cmdgen.NodeName) + " 127.0.0.1:0@0 myself,master - 0 0 3 connected " + ranges(&t.Mine) + openSlots(t, "$p.id")}
+		for i, p := range cmdgen.PuppetNames {
+			l.add("ok", "puppet", append([]string{p}, t.PuppetFields(i)...)...)
+			conf = append(conf, fmt.Sprintf("$%[1]s.id $%[1]s.addr@$%[1]s.cport master - 0 0 %d connected %s", p, i+1, ranges(t.SlotsOf(p))))
 		}
-		l.add("ok", "node", nodeName, "cluster-node-timeout="+settledTimeout).Input = append(conf, "vars currentEpoch 3 lastVoteEpoch 0")
+		l.add("ok", "node", cmdgen.NodeName, "cluster-node-timeout="+cmdgen.SettledTimeout).Input = append(conf, "vars currentEpoch 3 lastVoteEpoch 0")
 	}
 	l.wait("CLUSTER INFO | cluster_state", "cluster_state:ok")
 }
 
 // openSlots returns the migrating and importing slots as they end the node's line in nodes.conf.
-func (t *topology) openSlots(pID string) (text string) {
-	for _, s := range t.migrating {
+func openSlots(t *cmdgen.Topology, pID string) (text string) {
+	for _, s := range t.Migrating {
 		text += fmt.Sprintf(" [%d->-%s]", s, pID)
 	}
-	for _, s := range t.importing {
+	for _, s := range t.Importing {
 		text += fmt.Sprintf(" [%d-<-%s]", s, pID)
 	}
 	return text
@@ -118,7 +121,7 @@ func (t *topology) openSlots(pID string) (text string) {
 
 // refWord returns a word that is either a literal or one reference, such as $p.id.
 func refWord(s string) scenario.Word {
-	for _, n := range append(puppetNames[:], nodeName) {
+	for _, n := range append(cmdgen.PuppetNames[:], cmdgen.NodeName) {
 		for _, f := range []string{"id", "ip", "port", "cport", "addr"} {
 			if s == "$"+n+"."+f {
 				return scenario.Word{Parts: []scenario.Part{{Ref: scenario.Ref{Name: n, Field: f}}}}
@@ -129,4 +132,4 @@ func refWord(s string) scenario.Word {
 }
 
 // actorOf returns the actor of a case that stands for a connection of the stream.
-func actorOf(conn int) string { return fmt.Sprintf("%s/c%d", nodeName, conn) }
+func actorOf(conn int) string { return fmt.Sprintf("%s/c%d", cmdgen.NodeName, conn) }

@@ -1,12 +1,12 @@
 package commands
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/base/shrink"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -15,7 +15,7 @@ import (
 const maxTail = 200
 
 // tail returns the end of a stream. A failure may be due to any command of the last windows, so more is kept for one.
-func tail(ops []op, d *difference) []op {
+func tail(ops []cmdgen.Op, d *difference) []cmdgen.Op {
 	n := maxTail
 	if d.fault != faultDiffers {
 		n += DefaultWindow
@@ -30,8 +30,8 @@ type shrinker struct {
 	ctx      context.Context
 	deadline time.Time
 	want     *difference
-	topo     *topology
-	ops      []op
+	topo     *cmdgen.Topology
+	ops      []cmdgen.Op
 	// last is the difference that ops show. It is nil if the stream did not reproduce it.
 	last *difference
 	// agreed is set if the stream was replayed and did not show the difference.
@@ -43,7 +43,7 @@ type shrinker struct {
 
 // shrink drops commands for as long as the stream shows the same difference: first those unrelated to the last command's slots, then
 // shorter and shorter runs (ddmin). Then it tries a simpler topology, and drops settings and arguments.
-func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *difference) *shrinker {
+func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) *shrinker {
 	s := &shrinker{e: e, ctx: ctx, deadline: time.Now().Add(e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
 	if d.fault == faultReport {
 		e.bed.sides[d.side].stop() // a process reports once
@@ -55,8 +55,8 @@ func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *differenc
 	}
 	s.ends()
 	s.runs()
-	if e.bed.layout == layoutPuppets {
-		s.try(ownsAll().withConfig(t.config), s.ops)
+	if e.bed.layout == cmdgen.LayoutPuppets {
+		s.try(cmdgen.OwnsAll().WithConfig(t.Config), s.ops)
 	}
 	s.settings()
 	s.arguments()
@@ -65,7 +65,7 @@ func (e *Engine) shrink(ctx context.Context, t *topology, ops []op, d *differenc
 }
 
 // try runs ops, and keeps them if they show the difference.
-func (s *shrinker) try(t *topology, ops []op) bool {
+func (s *shrinker) try(t *cmdgen.Topology, ops []cmdgen.Op) bool {
 	if s.err != nil || s.ctx.Err() != nil || time.Now().After(s.deadline) {
 		return false
 	}
@@ -79,11 +79,11 @@ func (s *shrinker) try(t *topology, ops []op) bool {
 
 // settings drops the drawn directives that the difference does not need.
 func (s *shrinker) settings() {
-	if len(s.topo.config) == 0 || s.try(s.topo.withConfig(nil), s.ops) {
+	if len(s.topo.Config) == 0 || s.try(s.topo.WithConfig(nil), s.ops) {
 		return
 	}
-	for i := len(s.topo.config) - 1; i >= 0; i-- {
-		s.try(s.topo.withConfig(slices.Delete(slices.Clone(s.topo.config), i, i+1)), s.ops)
+	for i := len(s.topo.Config) - 1; i >= 0; i-- {
+		s.try(s.topo.WithConfig(slices.Delete(slices.Clone(s.topo.Config), i, i+1)), s.ops)
 	}
 }
 
@@ -109,12 +109,12 @@ func (s *shrinker) runs() {
 // arguments drops arguments, the last first.
 func (s *shrinker) arguments() {
 	for i := len(s.ops) - 1; i >= 0; i-- {
-		if s.ops[i].mode != modeCount {
+		if s.ops[i].Mode != cmdgen.ModeCount {
 			continue
 		}
-		for at := len(s.ops[i].argv) - 1; at > 0; at-- {
+		for at := len(s.ops[i].Argv) - 1; at > 0; at-- {
 			less := slices.Clone(s.ops)
-			less[i].argv = slices.Delete(slices.Clone(less[i].argv), at, at+1)
+			less[i].Argv = slices.Delete(slices.Clone(less[i].Argv), at, at+1)
 			if s.try(s.topo, less); i >= len(s.ops) {
 				return // the difference came earlier, and the stream was cut there
 			}
@@ -123,7 +123,7 @@ func (s *shrinker) arguments() {
 }
 
 // cutAt ends a stream at the command whose replies differ.
-func cutAt(ops []op, d *difference) []op {
+func cutAt(ops []cmdgen.Op, d *difference) []cmdgen.Op {
 	if d.window < 0 || d.fault != faultDiffers || d.command < 0 || d.command+1 > len(ops) {
 		return ops
 	}
@@ -133,39 +133,34 @@ func cutAt(ops []op, d *difference) []op {
 // stateful are the commands that change the state of a connection.
 var stateful = []string{"MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH", "ASKING", "READONLY", "READWRITE", "HELLO", "RESET"}
 
-// is reports whether an op is the command with this name.
-func (o *op) is(name string) bool {
-	return len(o.argv) > 0 && bytes.EqualFold(o.argv[0], []byte(name))
-}
-
 // related keeps the commands that share a slot with the last one, by any argument, or that change the state of its connection.
-func related(ops []op) []op {
+func related(ops []cmdgen.Op) []cmdgen.Op {
 	last := ops[len(ops)-1]
 	slots := map[uint16]bool{}
 	for i := len(ops) - 1; i >= 0; i-- { // back to the MULTI, if the last one ends a transaction
-		if ops[i].conn != last.conn {
+		if ops[i].Conn != last.Conn {
 			continue
 		}
-		for j, a := range ops[i].argv {
+		for j, a := range ops[i].Argv {
 			if j > 0 {
 				slots[slot.Of(a)] = true
 			}
 		}
-		if !last.is("EXEC") || ops[i].is("MULTI") {
+		if !last.Is("EXEC") || ops[i].Is("MULTI") {
 			break
 		}
 	}
-	var out []op
+	var out []cmdgen.Op
 	for i, o := range ops {
-		keep := i == len(ops)-1 || o.mode != modeCount
-		for j, a := range o.argv {
+		keep := i == len(ops)-1 || o.Mode != cmdgen.ModeCount
+		for j, a := range o.Argv {
 			keep = keep || j > 0 && slots[slot.Of(a)]
 		}
 		switch {
-		case o.changesTable(), o.is("FLUSHALL"), o.is("FLUSHDB"):
+		case o.ChangesTable(), o.Is("FLUSHALL"), o.Is("FLUSHDB"):
 			keep = true
-		case o.conn == last.conn:
-			keep = keep || slices.ContainsFunc(stateful, o.is)
+		case o.Conn == last.Conn:
+			keep = keep || slices.ContainsFunc(stateful, o.Is)
 		}
 		if keep {
 			out = append(out, o)
@@ -175,7 +170,7 @@ func related(ops []op) []op {
 }
 
 // replay runs ops on empty nodes and returns the difference that they show. Its command is an index into ops.
-func (e *Engine) replay(ctx context.Context, t *topology, ops []op, want *difference) (*difference, error) {
+func (e *Engine) replay(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, want *difference) (*difference, error) {
 	p := &session{bed: e.bed, coverage: newCoverage()}
 	if want.what != "" {
 		p.pass = func(d *difference) bool { // other differences must not hide the wanted one
@@ -204,29 +199,29 @@ func (e *Engine) replay(ctx context.Context, t *topology, ops []op, want *differ
 }
 
 // execute runs ops in a session, on empty nodes with the topology t.
-func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op) (*difference, error) {
+func (e *Engine) execute(ctx context.Context, p *session, t *cmdgen.Topology, ops []cmdgen.Op) (*difference, error) {
 	if err := e.reuse(ctx, t, ops); err != nil {
 		return nil, err
 	}
-	e.lastSent = func() (*topology, []op) { return t, ops }
+	e.lastSent = func() (*cmdgen.Topology, []cmdgen.Op) { return t, ops }
 	done := 0
 	for done < len(ops) {
-		if ops[done].mode == modeAwait && !replyPending(ops[:done], ops[done].conn) {
+		if ops[done].Mode == cmdgen.ModeAwait && !replyPending(ops[:done], ops[done].Conn) {
 			done++ // the command that it waits for was dropped
 			continue
 		}
-		w := &window{}
+		w := &cmdgen.Window{}
 		n := 0
 		for n < len(ops)-done && joins(ops, done, n) {
 			o := ops[done+n]
 			if n == 0 {
-				w.reset(o.conn, o.mode)
-				if subscribes(o.conn) && o.mode == modeCount {
-					w.mode = modeMark
+				w.Reset(o.Conn, o.Mode)
+				if cmdgen.Subscribes(o.Conn) && o.Mode == cmdgen.ModeCount {
+					w.Mode = cmdgen.ModeMark
 				}
 			}
-			if o.mode != modeAwait {
-				w.add(p.coverage.cat.idOf(o.argv), o.argv...)
+			if o.Mode != cmdgen.ModeAwait {
+				w.Add(p.coverage.cat.IDOf(o.Argv), o.Argv...)
 			}
 			n++
 		}
@@ -239,8 +234,8 @@ func (e *Engine) execute(ctx context.Context, p *session, t *topology, ops []op)
 		if err != nil || p.tainted {
 			return nil, err
 		}
-		if w.mode == modeSend {
-			ops[done].blocked = w.blocked
+		if w.Mode == cmdgen.ModeSend {
+			ops[done].Blocked = w.Blocked
 		}
 		if d != nil {
 			d.command += done
@@ -262,11 +257,11 @@ func (d *difference) adoptName(want *difference) {
 }
 
 // joins reports whether ops[done+n] may be in the window that begins at done.
-func joins(ops []op, done, n int) bool {
+func joins(ops []cmdgen.Op, done, n int) bool {
 	if n == 0 {
 		return true
 	}
 	first, before, o := ops[done], ops[done+n-1], ops[done+n]
-	return n < 1024 && !before.last && o.conn == first.conn && o.mode == modeCount && first.mode == modeCount &&
-		!before.changesTable() && !subscribes(o.conn)
+	return n < 1024 && !before.Last && o.Conn == first.Conn && o.Mode == cmdgen.ModeCount && first.Mode == cmdgen.ModeCount &&
+		!before.ChangesTable() && !cmdgen.Subscribes(o.Conn)
 }

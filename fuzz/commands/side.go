@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	cluster "github.com/slotdiff/slotdiff/internal/target/topology"
@@ -38,7 +39,7 @@ type side struct {
 	settings map[string]string
 	fold     folder
 
-	conns [conns]*client.Conn
+	conns [cmdgen.Conns]*client.Conn
 	probe *client.Conn // for set-up and state queries
 	waker *client.Conn // see [testbed.keepAwake]
 }
@@ -100,7 +101,7 @@ const nodeSeed = 1
 func nodeID(name string) string { id := puppet.ID(nodeSeed, name); return id.String() }
 
 // nodeIDs returns the ids of a, p and q.
-func nodeIDs() [][]byte { return texts(nodeID(nodeName), nodeID("p"), nodeID("q")) }
+func nodeIDs() [][]byte { return cmdgen.Texts(nodeID(cmdgen.NodeName), nodeID("p"), nodeID("q")) }
 
 // ended returns how the node or one of its peers has exited, or nil if none has.
 func (s *side) ended() error {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -14,7 +15,7 @@ import (
 func (p *session) supported(queries ...[]string) (out [][]string) {
 	sup := p.bed.support
 	for _, q := range queries {
-		if id := p.coverage.cat.lookup(texts(q[:min(2, len(q))]...)).id; !sup.absent[id] && !sup.unread[id] {
+		if id := p.coverage.cat.Lookup(cmdgen.Texts(q[:min(2, len(q))]...)).ID; !sup.Absent[id] && !sup.Unread[id] {
 			out = append(out, q)
 		}
 	}
@@ -25,9 +26,9 @@ func (p *session) supported(queries ...[]string) (out [][]string) {
 func (p *session) counts(ctx context.Context) (*difference, error) {
 	queries := p.supported([]string{"DBSIZE"})
 	if p.supported([]string{"CLUSTER", "COUNTKEYSINSLOT"}) != nil {
-		for _, groups := range p.bed.topo.groups {
+		for _, groups := range p.bed.topo.Groups {
 			for i := range groups {
-				queries = append(queries, []string{"CLUSTER", "COUNTKEYSINSLOT", strconv.Itoa(int(groups[i].slot))})
+				queries = append(queries, []string{"CLUSTER", "COUNTKEYSINSLOT", strconv.Itoa(int(groups[i].Slot))})
 			}
 		}
 	}
@@ -46,7 +47,7 @@ func (p *session) keys(ctx context.Context, step, offset int) (*difference, erro
 	}
 	var names []string
 	if r == nil {
-		names = p.bed.topo.keyNames()
+		names = p.bed.topo.KeyNames()
 	} else {
 		for _, e := range r[0].Elems {
 			names = append(names, string(e.Str))
@@ -128,7 +129,7 @@ func (p *session) ask(ctx context.Context, queries [][]string) (*difference, []r
 			continue
 		}
 		d := p.stateDifference(queries, i)
-		if sameReplies(&p.coverage.cat.all[d.id], frames[oracleSide], frames[targetSide], fold, nil) {
+		if sameReplies(&p.coverage.cat.All[d.id], frames[oracleSide], frames[targetSide], fold, nil) {
 			p.masked++
 			continue
 		}
@@ -147,13 +148,13 @@ func (p *session) ask(ctx context.Context, queries [][]string) (*difference, []r
 
 // stateDifference returns a difference, without answers, in query i. It keeps an ASKING that comes before the query.
 func (p *session) stateDifference(queries [][]string, i int) *difference {
-	argv := texts(queries[i]...)
-	c := p.coverage.cat.lookup(argv)
-	d := &difference{window: -1, command: i, id: c.id, argv: argv, what: "state: " + c.name()}
+	argv := cmdgen.Texts(queries[i]...)
+	c := p.coverage.cat.Lookup(argv)
+	d := &difference{window: -1, command: i, id: c.ID, argv: argv, what: "state: " + c.LowerName()}
 	if i > 0 && queries[i-1][0] == "ASKING" {
-		d.after = append(d.after, op{conn: 2, argv: texts("ASKING")})
+		d.after = append(d.after, cmdgen.Op{Conn: 2, Argv: cmdgen.Texts("ASKING")})
 	}
-	d.after = append(d.after, op{conn: 2, argv: argv})
+	d.after = append(d.after, cmdgen.Op{Conn: 2, Argv: argv})
 	return d
 }
 
@@ -166,7 +167,7 @@ func (p *session) invariants(ctx context.Context) (*difference, error) {
 			return &difference{window: -1, fault: faultInvariant, side: i, what: s.name + ": " + broken.What}, nil
 		}
 		if errs[i] != nil {
-			return p.bed.explain(ctx, &difference{window: -1, id: noCommand, what: "invariants"}, errs)
+			return p.bed.explain(ctx, &difference{window: -1, id: cmdgen.NoCommand, what: "invariants"}, errs)
 		}
 	}
 	return nil, nil

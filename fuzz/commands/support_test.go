@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -69,19 +70,19 @@ func TestCasesFitTheirLayout(t *testing.T) {
 	for _, tc := range []struct {
 		server feature.Server
 		hook   string
-		want   layout
+		want   cmdgen.Layout
 	}{
-		{feature.Server{Lacks: feature.Debug}, "", layoutPuppets},
-		{feature.Server{Lacks: fixed &^ feature.Admin}, "", layoutOpenSlots},
-		{feature.Server{Lacks: fixed}, "./hook", layoutOpenSlots},
-		{feature.Server{Lacks: fixed, StartsFull: true}, "", layoutSingle},
+		{feature.Server{Lacks: feature.Debug}, "", cmdgen.LayoutPuppets},
+		{feature.Server{Lacks: fixed &^ feature.Admin}, "", cmdgen.LayoutOpenSlots},
+		{feature.Server{Lacks: fixed}, "./hook", cmdgen.LayoutOpenSlots},
+		{feature.Server{Lacks: fixed, StartsFull: true}, "", cmdgen.LayoutSingle},
 	} {
 		e := New(Options{Oracle: redis, Target: redis, Probed: &runner.Probed{Server: tc.server, Hook: tc.hook}})
 		if e.bed.layout = e.bed.layouts()[0]; e.bed.layout != tc.want {
 			t.Errorf("%+v: layout %d", tc, e.bed.layout)
 		}
-		topo := e.newEpisode(1).topo.withConfig([][2]string{{"appendonly", "yes"}})
-		c := caseOf(topo, []op{{argv: texts("GET", "k")}}, "note", 1)
+		topo := e.newEpisode(1).topo.WithConfig([][2]string{{"appendonly", "yes"}})
+		c := caseOf(topo, []cmdgen.Op{{Argv: cmdgen.Texts("GET", "k")}}, "note", 1)
 		text := string(scenario.Format(c))
 		lacks := runner.DemandOf(c).Blocking(tc.server, tc.hook != "", redis)
 		if lacks != 0 || !strings.Contains(text, "CONFIG SET appendonly yes") {

@@ -5,34 +5,25 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// layout is the way in which the cluster around the node under test is made. The first one that the target allows is used.
-type layout uint8
-
-const (
-	layoutPuppets   layout = iota // two puppets own the other slots; it needs Redis's bus and CLUSTER commands
-	layoutOpenSlots               // two real nodes own them, and some slots are migrating or importing
-	layoutPeers                   // the same without open slots
-	layoutSingle                  // the node owns every slot
-)
-
 // testbed is the two sides and their clusters.
 type testbed struct {
 	sides  [2]*side
-	layout layout
+	layout cmdgen.Layout
 	// server and hook are what the feature probe found out about the target, and the user's topology hook.
 	server feature.Server
 	hook   string
 	// support is complete once the target has been probed.
-	support *support
+	support *cmdgen.Support
 	// puppets are shared by both sides, so that their ports and ids are equal in replies.
 	puppets []*puppet.Puppet
 	// topo is the topology that was built last. intact is set while no command can have changed its slot table.
-	topo   *topology
+	topo   *cmdgen.Topology
 	intact bool
 	// restarts counts the failures after which a side had to be started again.
 	restarts uint64
@@ -44,7 +35,7 @@ const (
 )
 
 func newTestbed(opts Options) *testbed {
-	bed := &testbed{support: newSupport(), sides: [2]*side{
+	bed := &testbed{support: cmdgen.NewSupport(), sides: [2]*side{
 		{name: "oracle", index: oracleSide, driver: opts.Oracle, settings: map[string]string{}},
 		{name: "target", index: targetSide, driver: opts.Target, settings: map[string]string{}},
 	}}
@@ -81,27 +72,27 @@ func (bed *testbed) can(caps oracle.Capabilities) bool {
 }
 
 // layouts returns the layouts that the target's features allow, best first.
-func (bed *testbed) layouts() (out []layout) {
+func (bed *testbed) layouts() (out []cmdgen.Layout) {
 	const puppetsNeed = feature.Bus | feature.Admin | feature.NodesConf | feature.RedisConf | feature.Config
 	if bed.server.Lacks&puppetsNeed == 0 {
-		out = append(out, layoutPuppets)
+		out = append(out, cmdgen.LayoutPuppets)
 	}
 	canBuild := bed.hook != "" || !bed.server.Lacks.Has(feature.Admin)
 	limited := slices.ContainsFunc(bed.sides[:], func(s *side) bool { _, ok := s.driver.(oracle.Limited); return ok })
 	if canBuild && !limited && bed.can(oracle.CapMany) {
-		out = append(out, layoutOpenSlots, layoutPeers)
+		out = append(out, cmdgen.LayoutOpenSlots, cmdgen.LayoutPeers)
 	}
 	if canBuild || bed.server.StartsFull {
-		out = append(out, layoutSingle)
+		out = append(out, cmdgen.LayoutSingle)
 	}
 	return out
 }
 
 // build gives both sides a topology and no data, whatever the last episode has left.
-func (bed *testbed) build(ctx context.Context, t *topology) error {
+func (bed *testbed) build(ctx context.Context, t *cmdgen.Topology) error {
 	bed.topo, bed.intact = t, false
 	build := bed.buildWithPeers
-	if bed.layout == layoutPuppets {
+	if bed.layout == cmdgen.LayoutPuppets {
 		build = bed.buildWithPuppets
 	}
 	if err := build(ctx, t); err != nil {
@@ -111,12 +102,12 @@ func (bed *testbed) build(ctx context.Context, t *topology) error {
 }
 
 // reuse is build for a short list of commands. If the topology is still intact, it only drops data and connections.
-func (bed *testbed) reuse(ctx context.Context, t *topology, ops []op) (err error) {
-	if bed.intact && bed.topo.sameCluster(t) && bed.sides[oracleSide].flush() && bed.sides[targetSide].flush() {
+func (bed *testbed) reuse(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op) (err error) {
+	if bed.intact && bed.topo.SameCluster(t) && bed.sides[oracleSide].flush() && bed.sides[targetSide].flush() {
 		bed.topo, err = t, bed.configure(t)
 	} else {
 		err = bed.build(ctx, t)
 	}
-	bed.intact = err == nil && !slices.ContainsFunc(ops, func(o op) bool { return o.changesTable() })
+	bed.intact = err == nil && !slices.ContainsFunc(ops, func(o cmdgen.Op) bool { return o.ChangesTable() })
 	return err
 }

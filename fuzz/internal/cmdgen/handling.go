@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import (
 	"slices"
@@ -7,11 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 )
 
-// handling says whether streams execute a command. The routing, arity and keys of every command are compared regardless.
-type handling struct {
-	run    bool   // it is executed with arguments from its tree
-	scene  bool   // only scenes execute it, because it changes the state of a connection or the slot table
-	reason string // why it is never executed; empty if run or scene is set
+// Handling says whether streams execute a command. The routing, arity and keys of every command are compared regardless.
+type Handling struct {
+	Run    bool   // it is executed with arguments from its tree
+	Scene  bool   // only scenes execute it, because it changes the state of a connection or the slot table
+	Reason string // why it is never executed; empty if run or scene is set
 }
 
 // scenes are the commands that change the connection, the transaction or the slot table. The generator decides where each may appear.
@@ -34,45 +34,31 @@ var comparableCommands = []string{
 }
 
 // handlingOf decides by name first (package fuzz/varies has the reasons), then by the command's flags and tips.
-func handlingOf(c *command) (w handling) {
-	if w.reason = varies.NotSent(varies.Streams, strings.ToLower(c.Name)); w.reason != "" {
+func handlingOf(c *Command) (w Handling) {
+	if w.Reason = varies.NotSent(varies.Streams, strings.ToLower(c.Name)); w.Reason != "" {
 		return w
 	}
 	if slices.Contains(scenes, c.Name) {
-		w.scene = true
+		w.Scene = true
 		return w
 	}
 	if slices.Contains(comparableCommands, c.Name) {
-		w.run = true
+		w.Run = true
 		return w
 	}
 	switch {
 	case slices.Contains(c.Tips, "nondeterministic_output"):
-		w.reason = "the table says nondeterministic_output"
+		w.Reason = "the table says nondeterministic_output"
 	case slices.Contains(c.Flags, "admin"):
-		w.reason = "it is an admin command, about the server and not the cluster"
+		w.Reason = "it is an admin command, about the server and not the cluster"
 	case slices.Contains(c.Flags, "pubsub") && !slices.Contains([]string{"publish", "spublish"}, c.Name):
-		w.reason = "it lists subscribers in no particular order"
+		w.Reason = "it lists subscribers in no particular order"
 	case strings.HasSuffix(c.Name, "|help"):
-		w.reason = "its text never changes, and fixtures/commands has it"
-	case slices.Contains(c.Categories, "@dangerous") && !c.keyed:
-		w.reason = "the table says dangerous, and it has no keys"
+		w.Reason = "its text never changes, and fixtures/commands has it"
+	case slices.Contains(c.Categories, "@dangerous") && !c.Keyed:
+		w.Reason = "the table says dangerous, and it has no keys"
 	default:
-		w.run = true
+		w.Run = true
 	}
 	return w
-}
-
-// Refusal is a command that streams never execute.
-type Refusal struct{ Command, Reason string }
-
-// Refusals lists the commands that are never executed, in the order of the table.
-func Refusals() []Refusal {
-	var out []Refusal
-	for _, c := range loadCatalog().all {
-		if c.handling.reason != "" {
-			out = append(out, Refusal{c.Name, c.handling.reason})
-		}
-	}
-	return out
 }

@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import (
 	"math"
@@ -30,13 +30,13 @@ var edges = []int64{
 }
 
 // durations are invalid, end at once, or last longer than any episode.
-var durations = texts("10000000", "200000000", strconv.Itoa(shortestTTL), "0", "-1", "9223372036854775807", "x", "-9223372036854775808")
+var durations = Texts("10000000", "200000000", strconv.Itoa(shortestTTL), "0", "-1", "9223372036854775807", "x", "-9223372036854775808")
 
 // hashes are all well-formed. Redis 8.6 replies twice to SET with GET and a malformed one (docs/findings.md), which would end a stream.
-var hashes = texts("0123456789abcdef", "b6acb9d84a38ff74", "FFFFFFFFFFFFFFFF")
+var hashes = Texts("0123456789abcdef", "b6acb9d84a38ff74", "FFFFFFFFFFFFFFFF")
 
 // newValues draws the values of a seed.
-func newValues(seed uint64, t *topology, nodes [][]byte) *values {
+func newValues(seed uint64, t *Topology, nodes [][]byte) *values {
 	f := fuzz.NewWithSeed(int64(seed)).NilChance(0).Funcs(
 		func(w *word, c fuzz.Continue) {
 			switch c.Intn(8) {
@@ -78,27 +78,27 @@ func newValues(seed uint64, t *topology, nodes [][]byte) *values {
 	var d drawn
 	f.Fuzz(&d)
 	v := &values{
-		useWord:     texts("a", "b", "c", "1", "2", "3", "10", "-1", "", "abc", "1.5", "f1", "f2", "f3"),
-		useBig:      texts("1", "1", "2", "-1", "10", "x", "9223372036854775807", "1.5", " 1", "01"),
-		useIndex:    texts("0", "1", "2", "-1", "-2", "3", "5", "-100", "100", "x", "9223372036854775807"),
+		useWord:     Texts("a", "b", "c", "1", "2", "3", "10", "-1", "", "abc", "1.5", "f1", "f2", "f3"),
+		useBig:      Texts("1", "1", "2", "-1", "10", "x", "9223372036854775807", "1.5", " 1", "01"),
+		useIndex:    Texts("0", "1", "2", "-1", "-2", "3", "5", "-100", "100", "x", "9223372036854775807"),
 		useDuration: durations,
-		useUnixTime: texts("4102444800000", "4102444800", "1", "0", "-1", "9223372036854775807", "x"),
-		useScore:    texts("0", "1", "-1", "2.5", "3", "inf", "-inf", "nan", "1e308", "0.1", "x", "+inf", "-0"),
-		useBound:    texts("0", "-1", "1", "(1", "-inf", "+inf", "[a", "(b", "-", "+", "5", "2", "(2.5", "x", "["),
-		useBits:     texts("0", "1", "7", "8", "9", "100", "-1", "x", "511", "4294967296", "#1"),
-		usePattern:  texts("*", "a*", "?1", "[a-c]*", "\\*", "", "nosuch*", "{*", "#", "k*->f1"),
-		useCursor:   texts("0", "0", "0", "x", "-1"),
-		useTimeout:  texts("0.001", "0.002", "0.003", "-1", "x", "inf", "1e400"),
-		useEncoding: texts("u8", "i8", "u1", "i64", "u63", "u64", "i16", "x8", "u0"),
-		useProtocol: texts("2", "3", "3", "4", "x"),
-		useDB:       texts("0", "0", "1", "-1", "x", "16"),
-		useCount:    texts("0", "-1", "1000", "x", "2147483648", "99999999999999999999", "01"),
-		useSlot:     texts("0", "16383", "16384", "-1", "x", "1", "5000"),
-		useCommand:  texts("GET", "set", "xread", "EVAL", "cluster|nodes", "config", "nosuch", "config|nosuch", "object|help"),
-		useNode:     append(texts("0000000000000000000000000000000000000000", "x", ""), nodes...),
+		useUnixTime: Texts("4102444800000", "4102444800", "1", "0", "-1", "9223372036854775807", "x"),
+		useScore:    Texts("0", "1", "-1", "2.5", "3", "inf", "-inf", "nan", "1e308", "0.1", "x", "+inf", "-0"),
+		useBound:    Texts("0", "-1", "1", "(1", "-inf", "+inf", "[a", "(b", "-", "+", "5", "2", "(2.5", "x", "["),
+		useBits:     Texts("0", "1", "7", "8", "9", "100", "-1", "x", "511", "4294967296", "#1"),
+		usePattern:  Texts("*", "a*", "?1", "[a-c]*", "\\*", "", "nosuch*", "{*", "#", "k*->f1"),
+		useCursor:   Texts("0", "0", "0", "x", "-1"),
+		useTimeout:  Texts("0.001", "0.002", "0.003", "-1", "x", "inf", "1e400"),
+		useEncoding: Texts("u8", "i8", "u1", "i64", "u63", "u64", "i16", "x8", "u0"),
+		useProtocol: Texts("2", "3", "3", "4", "x"),
+		useDB:       Texts("0", "0", "1", "-1", "x", "16"),
+		useCount:    Texts("0", "-1", "1000", "x", "2147483648", "99999999999999999999", "01"),
+		useSlot:     Texts("0", "16383", "16384", "-1", "x", "1", "5000"),
+		useCommand:  Texts("GET", "set", "xread", "EVAL", "cluster|nodes", "config", "nosuch", "config|nosuch", "object|help"),
+		useNode:     append(Texts("0000000000000000000000000000000000000000", "x", ""), nodes...),
 		useScript:   scripts,
-		useFunction: texts("f", "g", "nosuch", ""),
-		useBit:      texts("0", "1"),
+		useFunction: Texts("f", "g", "nosuch", ""),
+		useBit:      Texts("0", "1"),
 		useHash:     hashes,
 		useStreamID: streamIDs,
 		useMember:   members,
@@ -114,19 +114,20 @@ func newValues(seed uint64, t *topology, nodes [][]byte) *values {
 	for _, n := range d.Floats {
 		v[useScore] = append(v[useScore], strconv.AppendFloat(nil, float64(n), 'g', -1, 64))
 	}
-	for p := range t.groups {
-		for _, g := range t.groups[p] {
-			v[useSlot] = append(v[useSlot], strconv.AppendInt(nil, int64(g.slot), 10))
+	for p := range t.Groups {
+		for _, g := range t.Groups[p] {
+			v[useSlot] = append(v[useSlot], strconv.AppendInt(nil, int64(g.Slot), 10))
 		}
 	}
 	for _, s := range scripts {
 		v[useDigest] = append(v[useDigest], digestOf(s))
 	}
-	v[useDigest] = append(v[useDigest], texts("0000000000000000000000000000000000000000", "x")...)
+	v[useDigest] = append(v[useDigest], Texts("0000000000000000000000000000000000000000", "x")...)
 	return v
 }
 
-func texts(ss ...string) [][]byte {
+// Texts converts words to the arguments of a command.
+func Texts(ss ...string) [][]byte {
 	out := make([][]byte, len(ss))
 	for i, s := range ss {
 		out[i] = []byte(s)

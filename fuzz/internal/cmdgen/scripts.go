@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import (
 	"crypto/sha1"
@@ -7,7 +7,7 @@ import (
 
 // scripts are the bodies for EVAL. They use declared and undeclared keys and various flags, and some fail. No result depends on hash table
 // order or on time.
-var scripts = texts(
+var scripts = Texts(
 	"return redis.call('GET',KEYS[1])",
 	"return redis.call('SET',KEYS[1],ARGV[1])",
 	"return {KEYS[1],ARGV[1]}",

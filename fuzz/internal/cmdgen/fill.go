@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import (
 	"bytes"
@@ -9,14 +9,14 @@ import (
 // filler generates the arguments of commands. Each command overwrites the slice of the previous one.
 type filler struct {
 	r    *rand.Rand
-	topo *topology
+	topo *Topology
 	vals *values
 
-	target          *support
+	target          *Support
 	argv            [][]byte
-	main            *group // the slot of the command's keys
+	main            *Group // the slot of the command's keys
 	mix             bool   // some keys may be in other slots
-	fam             family
+	fam             Family
 	announced       int      // the count that the last numkeys argument gave, or -1
 	without         []string // the options that are forbidden for the current command
 	blocks          bool     // the command may block
@@ -26,14 +26,14 @@ type filler struct {
 }
 
 // placeWeights is the percentage of commands whose keys are in each place.
-var placeWeights = [places]int{placeOwned: 55, placeForeign: 8, placeMigrating: 13, placeImporting: 10, placeUncovered: 4, placeFree: 10}
+var placeWeights = [places]int{PlaceOwned: 55, PlaceForeign: 8, placeMigrating: 13, placeImporting: 10, placeUncovered: 4, placeFree: 10}
 
 func pick[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }
 
 // chooseSlot chooses the slot of the next command's keys.
 func (f *filler) chooseSlot() {
 	n := f.r.IntN(100)
-	p := placeOwned
+	p := PlaceOwned
 	for n >= placeWeights[p] {
 		n -= placeWeights[p]
 		p++
@@ -42,8 +42,8 @@ func (f *filler) chooseSlot() {
 	f.mix = f.r.IntN(8) == 0
 }
 
-func (f *filler) at(p place) {
-	groups := f.topo.groups[p]
+func (f *filler) at(p Place) {
+	groups := f.topo.Groups[p]
 	f.main = &groups[f.r.IntN(len(groups))]
 	f.mix = false
 }
@@ -52,23 +52,23 @@ func (f *filler) at(p place) {
 func (f *filler) key() []byte {
 	g := f.main
 	if f.mix && f.r.IntN(3) == 0 {
-		groups := f.topo.groups[f.r.IntN(int(places))]
+		groups := f.topo.Groups[f.r.IntN(int(places))]
 		g = &groups[f.r.IntN(len(groups))]
 	}
 	fam := f.fam
 	if n := f.r.IntN(16); n == 0 {
-		fam = famAny
-	} else if n == 1 || fam == famAny {
-		fam = family(f.r.IntN(int(families) + 1))
+		fam = FamAny
+	} else if n == 1 || fam == FamAny {
+		fam = Family(f.r.IntN(int(families) + 1))
 	}
-	return pick(f.r, g.keys[fam])
+	return pick(f.r, g.Keys[fam])
 }
 
 // command returns a complete call of c.
-func (f *filler) command(c *command) [][]byte {
-	f.argv = append(f.argv[:0], c.words...)
-	f.fam, f.announced, f.time, f.blocks = c.family, -1, false, c.blocks
-	f.without = f.target.forbidden[c.id]
+func (f *filler) command(c *Command) [][]byte {
+	f.argv = append(f.argv[:0], c.Words...)
+	f.fam, f.announced, f.time, f.blocks = c.family, -1, false, c.Blocks
+	f.without = f.target.Forbidden[c.ID]
 	f.fill(c.args)
 	return f.argv
 }
@@ -177,7 +177,7 @@ func isOption(a []byte, word string) bool {
 	return bytes.EqualFold(a, []byte(word))
 }
 
-var small = texts("0", "1", "2", "3", "4")
+var small = Texts("0", "1", "2", "3", "4")
 
 func (f *filler) value(u use) []byte {
 	switch u {
@@ -198,8 +198,8 @@ func (f *filler) value(u use) []byte {
 		}
 	case useCommand:
 		if f.r.IntN(2) == 0 {
-			all := loadCatalog().all
-			return all[f.r.IntN(len(all))].words[0]
+			all := LoadCatalog().All
+			return all[f.r.IntN(len(all))].Words[0]
 		}
 	}
 	return pick(f.r, f.vals[u])

@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import (
 	"bytes"
@@ -10,12 +10,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// snippet is a run of commands from one section of a case. It still has the keys of the case.
-type snippet []seed
+// Snippet is a run of commands from one section of a case. It still has the keys of the case.
+type Snippet []seed
 
 // seed is one command of a snippet.
 type seed struct {
-	c    *command
+	c    *Command
 	argv [][]byte
 	keys []int // the indexes of keys in argv, as far as [keysOf] finds them
 }
@@ -23,15 +23,15 @@ type seed struct {
 // maxSnippet is the maximum number of commands in a snippet.
 const maxSnippet = 8
 
-// snippets extracts from cases the commands that are sent to a node and that a stream may execute.
-func snippets(cases []*scenario.Case) []snippet {
-	cat := loadCatalog()
+// Snippets extracts from cases the commands that are sent to a node and that a stream may execute.
+func Snippets(cases []*scenario.Case) []Snippet {
+	cat := LoadCatalog()
 	seen := map[string]bool{}
-	var out []snippet
+	var out []Snippet
 	for _, c := range cases {
 		puppets := runner.Puppets(c)
 		for _, sec := range c.Sections {
-			var s snippet
+			var s Snippet
 			flush := func() {
 				if text := s.text(); len(s) > 0 && !seen[text] {
 					seen[text] = true
@@ -58,7 +58,7 @@ func snippets(cases []*scenario.Case) []snippet {
 }
 
 // text identifies a snippet.
-func (s snippet) text() string {
+func (s Snippet) text() string {
 	var b strings.Builder
 	for _, sd := range s {
 		b.Write(bytes.Join(sd.argv, []byte{0}))
@@ -75,7 +75,7 @@ var plainScenes = []string{
 }
 
 // seedOf returns the seed for a step's words, if a stream may send them.
-func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
+func seedOf(cat *Catalog, words []scenario.Word) (seed, bool) {
 	before, fields := scenario.SplitPipe(words)
 	if len(fields) > 0 {
 		words = before
@@ -88,9 +88,9 @@ func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
 		}
 		argv = append(argv, []byte(text))
 	}
-	c := cat.lookup(argv)
-	if c == nil || !c.handling.run && !slices.Contains(plainScenes, c.Name) || c.blocks || timed(c.args) || risky(argv) ||
-		nondeterministic(argv) || !staysLocal(argv) {
+	c := cat.Lookup(argv)
+	if c == nil || !c.Handling.Run && !slices.Contains(plainScenes, c.Name) || c.Blocks || timed(c.args) || risky(argv) ||
+		nondeterministic(argv) || !StaysLocal(argv) {
 		return seed{}, false
 	}
 	return seed{c: c, argv: argv, keys: keysOf(c, argv)}, true
@@ -100,7 +100,7 @@ func seedOf(cat *catalog, words []scenario.Word) (seed, bool) {
 func nondeterministic(argv [][]byte) bool {
 	for _, a := range argv {
 		lower := bytes.ToLower(a)
-		for _, w := range texts("time", "random", "publish", "while", "for ", "blpop", "sleep", "string.rep", "xadd",
+		for _, w := range Texts("time", "random", "publish", "while", "for ", "blpop", "sleep", "string.rep", "xadd",
 			"'nodes'", "'links'", "'info'") {
 			if len(a) > 20 && bytes.Contains(lower, w) {
 				return true
@@ -111,7 +111,7 @@ func nondeterministic(argv [][]byte) bool {
 }
 
 // large reports whether a command could create a string of many megabytes, whose replies take seconds. Redis refuses even greater offsets.
-func large(c *command, argv [][]byte) bool {
+func large(c *Command, argv [][]byte) bool {
 	var offsets [][]byte
 	switch c.Name {
 	case "setrange", "setbit":
@@ -130,7 +130,7 @@ func large(c *command, argv [][]byte) bool {
 }
 
 // keysOf returns the indexes of keys in argv by the first key specification, if that is a range.
-func keysOf(c *command, argv [][]byte) (out []int) {
+func keysOf(c *Command, argv [][]byte) (out []int) {
 	if len(c.KeySpecs) == 0 {
 		return nil
 	}
@@ -149,18 +149,18 @@ func keysOf(c *command, argv [][]byte) (out []int) {
 }
 
 // fromSnippet adds a snippet, usually with keys of the topology, and sometimes mutates a command.
-func (g *generator) fromSnippet(w *window) {
-	if len(g.snippets) == 0 {
+func (g *Generator) fromSnippet(w *Window) {
+	if len(g.Snippets) == 0 {
 		g.plain(w)
 		return
 	}
-	s := pick(g.r, g.snippets)
+	s := pick(g.r, g.Snippets)
 	from := g.r.IntN(len(s))
 	g.f.chooseSlot()
 	names := map[string][]byte{}
 	replaceKeys := g.r.IntN(4) > 0
 	for _, sd := range s[from:] {
-		if !g.runs(sd.c.id) && !sd.c.handling.scene {
+		if !g.runs(sd.c.ID) && !sd.c.Handling.Scene {
 			continue
 		}
 		g.f.fam = sd.c.family
@@ -176,18 +176,18 @@ func (g *generator) fromSnippet(w *window) {
 			argv[i] = names[name]
 		}
 		c := sd.c
-		if g.r.IntN(4) == 0 && !c.handling.scene {
+		if g.r.IntN(4) == 0 && !c.Handling.Scene {
 			argv = g.mutate(argv)
-			if c = g.cat.lookup(argv); c == nil || !g.mayRun(c, argv) || timed(c.args) || c.blocks {
+			if c = g.cat.Lookup(argv); c == nil || !g.mayRun(c, argv) || timed(c.args) || c.Blocks {
 				continue
 			}
 		}
 		switch c.Name {
 		case "multi":
-			g.inMulti[w.conn] = true
+			g.inMulti[w.Conn] = true
 		case "exec", "discard":
-			g.inMulti[w.conn] = false
+			g.inMulti[w.Conn] = false
 		}
-		g.put(w, c, argv)
+		g.Put(w, c, argv)
 	}
 }

@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import (
 	"slices"
@@ -11,7 +11,7 @@ import (
 // The commands of the suite are seeds: each snippet comes up, with keys of the topology.
 func TestSuiteIsSeed(t *testing.T) {
 	all := casetest.Load(t, cases.FS)
-	list := snippets(all)
+	list := Snippets(all)
 	names := map[string]bool{}
 	for _, s := range list {
 		for _, sd := range s {
@@ -22,15 +22,15 @@ func TestSuiteIsSeed(t *testing.T) {
 		t.Fatalf("%d snippets with %d commands of %d cases", len(list), len(names), len(all))
 	}
 	t.Logf("%d snippets with %d commands of %d cases", len(list), len(names), len(all))
-	g := newGenerator(3, testTopology(3), testNodes, nil, 512)
-	g.snippets = list
-	w := &window{}
-	for w.len() < 5000 {
+	g := NewGenerator(3, testTopology(3), testNodes, nil, 512)
+	g.Snippets = list
+	w := &Window{}
+	for w.Len() < 5000 {
 		g.fromSnippet(w)
 	}
-	owned, keys := 0, g.topo.keyNames()
-	for i := range w.len() {
-		if argv := w.argv(i); len(argv) > 1 && slices.Contains(keys, string(argv[1])) {
+	owned, keys := 0, g.topo.KeyNames()
+	for i := range w.Len() {
+		if argv := w.Argv(i); len(argv) > 1 && slices.Contains(keys, string(argv[1])) {
 			owned++
 		}
 	}

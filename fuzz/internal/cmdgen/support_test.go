@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import (
 	"bytes"
@@ -8,7 +8,7 @@ import (
 
 // An option is left out only if it is to blame. If none is, the command is skipped.
 func TestLearn(t *testing.T) {
-	set := loadCatalog().byName["set"]
+	set := LoadCatalog().ByName["set"]
 	for _, tt := range []struct {
 		name      string
 		wrong, ok []string
@@ -27,14 +27,14 @@ func TestLearn(t *testing.T) {
 		{name: "the command itself", wrong: []string{"SET k v", "SET k v GET", "SET k v NX"}, skipped: true},
 		{name: "a value", wrong: []string{"SET k v GET", "SET k v"}, ok: []string{"SET k w GET", "SET k w GET NX", "SET k w"}, skipped: true},
 	} {
-		var calls []call
+		var calls []Call
 		for i, text := range slices.Concat(tt.wrong, tt.ok) {
-			calls = append(calls, call{bytes.Fields([]byte(text)), i < len(tt.wrong)})
+			calls = append(calls, Call{bytes.Fields([]byte(text)), i < len(tt.wrong)})
 		}
-		k := newSupport()
-		k.learn(set, calls)
-		if !slices.Equal(k.forbidden[set.id], tt.forbidden) || k.skipped[set.id] != tt.skipped {
-			t.Errorf("%s: without %q, refused %v; want %q, %v", tt.name, k.forbidden[set.id], k.skipped[set.id], tt.forbidden, tt.skipped)
+		k := NewSupport()
+		k.Learn(set, calls)
+		if !slices.Equal(k.Forbidden[set.ID], tt.forbidden) || k.Skipped[set.ID] != tt.skipped {
+			t.Errorf("%s: without %q, refused %v; want %q, %v", tt.name, k.Forbidden[set.ID], k.Skipped[set.ID], tt.forbidden, tt.skipped)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import (
 	"bytes"
@@ -11,26 +11,26 @@ import (
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 )
 
-// generator makes the stream of one episode. Its windows depend on the seed, on what the target supports, and on the replies so far (see
+// Generator makes the stream of one episode. Its windows depend on the seed, on what the target supports, and on the replies so far (see
 // reached).
-type generator struct {
+type Generator struct {
 	f    filler
 	r    *rand.Rand
 	lua  *rand.Rand // for generated programs, so that a change to their grammar does not change the rest of a stream
-	cat  *catalog
-	topo *topology
+	cat  *Catalog
+	topo *Topology
 	vals *values
 
-	target   *support
+	target   *Support
 	run      []uint16 // the commands that this episode executes
 	keyed    []uint16 // every command with keys
 	all      []uint16
-	snippets []snippet
-	unserved []*group // the slots that the node never serves, whatever the stream does
+	Snippets []Snippet
+	unserved []*Group // the slots that the node never serves, whatever the stream does
 	hot      []uint16 // the commands that recently reached new coverage, oldest first
 
-	held    map[string]uint64 // counts the inputs that were left out or made harmless, by quirk
-	inMulti [conns]bool
+	Held    map[string]uint64 // counts the inputs that were left out or made harmless, by quirk
+	inMulti [Conns]bool
 	maxLen  int // the maximum number of commands in a window
 	pending []scene
 
@@ -38,44 +38,44 @@ type generator struct {
 }
 
 // scene fills a window that must follow the previous one.
-type scene func(g *generator, w *window)
+type scene func(g *Generator, w *Window)
 
 // hotLen is the capacity of generator.hot.
 const hotLen = 16
 
-// newGenerator returns the generator of a seed. nodes are the ids of a, p and q. A nil target supports everything.
-func newGenerator(seed uint64, t *topology, nodes [][]byte, target *support, maxLen int) *generator {
+// NewGenerator returns the generator of a seed. nodes are the ids of a, p and q. A nil target supports everything.
+func NewGenerator(seed uint64, t *Topology, nodes [][]byte, target *Support, maxLen int) *Generator {
 	if target == nil {
-		target = newSupport()
+		target = NewSupport()
 	}
-	g := &generator{
-		r: rand.New(rand.NewPCG(seed, 2)), cat: loadCatalog(), topo: t, target: target, maxLen: maxLen,
-		vals: newValues(seed, t, nodes), held: map[string]uint64{}, lua: rand.New(rand.NewPCG(seed, 51)),
+	g := &Generator{
+		r: rand.New(rand.NewPCG(seed, 2)), cat: LoadCatalog(), topo: t, target: target, maxLen: maxLen,
+		vals: newValues(seed, t, nodes), Held: map[string]uint64{}, lua: rand.New(rand.NewPCG(seed, 51)),
 	}
 	g.f = filler{r: g.r, topo: t, vals: g.vals, target: target, optionalPercent: 10 + g.r.IntN(40)}
 	// Each episode executes only some of the commands, so that they interact more often.
 	share := 20 + g.r.IntN(81)
-	for i := range g.cat.all {
-		c := &g.cat.all[i]
-		if target.absent[c.id] {
+	for i := range g.cat.All {
+		c := &g.cat.All[i]
+		if target.Absent[c.ID] {
 			continue
 		}
-		g.all = append(g.all, c.id)
-		if c.keyed {
-			g.keyed = append(g.keyed, c.id)
+		g.all = append(g.all, c.ID)
+		if c.Keyed {
+			g.keyed = append(g.keyed, c.ID)
 		}
-		if c.handling.run && g.runs(c.id) && (g.r.IntN(100) < share || bytes.Equal(c.words[0], []byte("SET"))) {
-			if g.run = append(g.run, c.id); c.family != famAny || c.keyed {
-				g.run = append(g.run, c.id, c.id, c.id) // commands on data are four times as frequent
+		if c.Handling.Run && g.runs(c.ID) && (g.r.IntN(100) < share || bytes.Equal(c.Words[0], []byte("SET"))) {
+			if g.run = append(g.run, c.ID); c.family != FamAny || c.Keyed {
+				g.run = append(g.run, c.ID, c.ID, c.ID) // commands on data are four times as frequent
 			}
 		}
 	}
 	if len(g.run) == 0 {
 		g.run = []uint16{g.id("ping")}
 	}
-	for _, p := range []place{placeForeign, placeUncovered} {
-		for i := range t.groups[p] {
-			if gr := &t.groups[p][i]; !t.mine.Has(gr.slot) && (!t.replica || !t.ofP.Has(gr.slot)) {
+	for _, p := range []Place{PlaceForeign, placeUncovered} {
+		for i := range t.Groups[p] {
+			if gr := &t.Groups[p][i]; !t.Mine.Has(gr.Slot) && (!t.Replica || !t.OfP.Has(gr.Slot)) {
 				g.unserved = append(g.unserved, gr)
 			}
 		}
@@ -83,29 +83,29 @@ func newGenerator(seed uint64, t *topology, nodes [][]byte, target *support, max
 	return g
 }
 
-// only restricts the stream to SET and the commands with these names or of these groups.
-func (g *generator) only(names []string) {
+// Only restricts the stream to SET and the commands with these names or of these groups.
+func (g *Generator) Only(names []string) {
 	if len(names) == 0 {
 		return
 	}
-	wanted := func(c *command) bool {
+	wanted := func(c *Command) bool {
 		return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, c.Name) || strings.EqualFold(n, c.group) })
 	}
 	g.run = []uint16{g.id("set")}
-	for i := range g.cat.all {
-		if c := &g.cat.all[i]; c.handling.run && g.runs(c.id) && wanted(c) {
-			g.run = append(g.run, c.id)
+	for i := range g.cat.All {
+		if c := &g.cat.All[i]; c.Handling.Run && g.runs(c.ID) && wanted(c) {
+			g.run = append(g.run, c.ID)
 		}
 	}
-	g.hot, g.snippets = nil, nil
+	g.hot, g.Snippets = nil, nil
 }
 
-func (g *generator) runs(id uint16) bool { return !g.target.skipped[id] }
+func (g *Generator) runs(id uint16) bool { return !g.target.Skipped[id] }
 
-// reached notifies the generator that a command got a class of reply that is new in this episode. The command then comes up more often for
+// Reached notifies the generator that a command got a class of reply that is new in this episode. The command then comes up more often for
 // a while.
-func (g *generator) reached(id uint16) {
-	if id == noCommand || !g.cat.all[id].handling.run || !g.runs(id) {
+func (g *Generator) Reached(id uint16) {
+	if id == NoCommand || !g.cat.All[id].Handling.Run || !g.runs(id) {
 		return
 	}
 	if len(g.hot) == hotLen {
@@ -114,9 +114,9 @@ func (g *generator) reached(id uint16) {
 	g.hot = append(g.hot, id)
 }
 
-// next fills w with the next window.
-func (g *generator) next(w *window) {
-	w.target = g.target
+// Next fills w with the next window.
+func (g *Generator) Next(w *Window) {
+	w.Target = g.target
 	if len(g.pending) > 0 {
 		s := g.pending[0]
 		g.pending = g.pending[1:]
@@ -124,11 +124,11 @@ func (g *generator) next(w *window) {
 		return
 	}
 	switch n := g.r.IntN(64); {
-	case n == 0 && !g.target.lacks.Has(feature.PubSub):
+	case n == 0 && !g.target.Lacks.Has(feature.PubSub):
 		g.pubsub(w)
-	case n == 1 && !g.target.hidesBlocked:
+	case n == 1 && !g.target.HidesBlocked:
 		g.blocking(w)
-	case n < 6 && !g.topo.replica && !g.target.lacks.Has(feature.Admin):
+	case n < 6 && !g.topo.Replica && !g.target.Lacks.Has(feature.Admin):
 		g.admin(w)
 	default:
 		g.common(w)
@@ -136,28 +136,28 @@ func (g *generator) next(w *window) {
 }
 
 // common fills a window with assorted commands for a general connection.
-func (g *generator) common(w *window) {
-	w.reset(g.r.IntN(general), modeCount)
+func (g *Generator) common(w *Window) {
+	w.Reset(g.r.IntN(general), ModeCount)
 	n := 1 + g.maxLen/8 + g.r.IntN(max(1, g.maxLen*7/8))
-	for w.len() < n {
+	for w.Len() < n {
 		g.item(w)
 	}
 	if w.nonLoopback > 0 {
-		g.held[loopback.Held] += w.nonLoopback
+		g.Held[loopback.Held] += w.nonLoopback
 	}
-	if g.inMulti[w.conn] && g.r.IntN(20) > 0 {
+	if g.inMulti[w.Conn] && g.r.IntN(20) > 0 {
 		g.endTransaction(w)
 	}
-	if g.topo.notifies() {
-		g.pending = append(g.pending, func(g *generator, w *window) {
-			w.reset(connEvents, modeMark)
+	if g.topo.Notifies() {
+		g.pending = append(g.pending, func(g *Generator, w *Window) {
+			w.Reset(ConnEvents, ModeMark)
 			g.add(w, "PING") // in a case, this step shows the events
 		})
 	}
 }
 
 // item adds one command, or a few that belong together.
-func (g *generator) item(w *window) {
+func (g *Generator) item(w *Window) {
 	switch n := g.r.IntN(1000); {
 	case n < 525:
 		g.plain(w)
@@ -176,7 +176,7 @@ func (g *generator) item(w *window) {
 	case n < 885:
 		g.transaction(w)
 	case n < 893:
-		g.f.fam = famAny
+		g.f.fam = FamAny
 		g.f.chooseSlot()
 		g.add(w, "WATCH", g.f.key(), g.f.key())
 	case n < 895:
@@ -195,64 +195,64 @@ func (g *generator) item(w *window) {
 		g.keysInSlot(w)
 	case n < 998:
 		g.f.chooseSlot()
-		g.f.fam = famAny
+		g.f.fam = FamAny
 		g.add(w, "DEL", g.f.key(), g.f.key(), g.f.key())
 	default:
 		g.add(w, pick(g.r, []string{"FLUSHALL", "FLUSHDB", "FLUSHALL SYNC"}))
 	}
 }
 
-func (g *generator) id(name string) uint16 { return g.cat.byName[name].id }
+func (g *Generator) id(name string) uint16 { return g.cat.ByName[name].ID }
 
 // add adds a command that begins with the words of text.
-func (g *generator) add(w *window, text string, args ...[]byte) {
+func (g *Generator) add(w *Window, text string, args ...[]byte) {
 	argv := append(bytes.Fields([]byte(text)), args...)
-	w.add(g.cat.idOf(argv), argv...)
+	w.Add(g.cat.IDOf(argv), argv...)
 }
 
 // endTransaction adds an EXEC if the connection of a window has a transaction open.
-func (g *generator) endTransaction(w *window) {
-	if g.inMulti[w.conn] {
+func (g *Generator) endTransaction(w *Window) {
+	if g.inMulti[w.Conn] {
 		g.add(w, "EXEC")
-		g.inMulti[w.conn] = false
+		g.inMulti[w.Conn] = false
 	}
 }
 
-func (g *generator) pickRun() *command { return &g.cat.all[pick(g.r, g.run)] }
+func (g *Generator) pickRun() *Command { return &g.cat.All[pick(g.r, g.run)] }
 
-func (g *generator) plain(w *window) {
+func (g *Generator) plain(w *Window) {
 	g.f.chooseSlot()
 	c := g.pickRun()
-	if c.family == famStream && g.r.IntN(8) == 0 {
+	if c.family == FamStream && g.r.IntN(8) == 0 {
 		g.prime(w)
 	}
 	g.runOne(w, c)
 }
 
 // runHot runs a command that recently reached new coverage.
-func (g *generator) runHot(w *window) {
+func (g *Generator) runHot(w *Window) {
 	g.f.chooseSlot()
 	if len(g.hot) == 0 {
 		g.runOne(w, g.pickRun())
 		return
 	}
-	g.runOne(w, &g.cat.all[pick(g.r, g.hot)])
+	g.runOne(w, &g.cat.All[pick(g.r, g.hot)])
 }
 
 // runOne runs a command on the chosen slot. A blocking command has a timeout of a few milliseconds, and is rare outside a transaction.
-func (g *generator) runOne(w *window, c *command) {
-	g.f.noBlock = c.blocks && g.r.IntN(40) > 0 && !g.inMulti[w.conn]
-	if g.f.noBlock && c.family != famStream {
-		c = &g.cat.all[g.run[0]]
+func (g *Generator) runOne(w *Window, c *Command) {
+	g.f.noBlock = c.Blocks && g.r.IntN(40) > 0 && !g.inMulti[w.Conn]
+	if g.f.noBlock && c.family != FamStream {
+		c = &g.cat.All[g.run[0]]
 	}
 	defer func() { g.f.noBlock = false }()
-	g.put(w, c, g.f.command(c))
+	g.Put(w, c, g.f.command(c))
 }
 
-// put adds a command to execute, unless it would trigger a known bug of the oracle or have an unspecified reply.
-func (g *generator) put(w *window, c *command, argv [][]byte) {
-	if bug := g.target.reference.Command(argv); bug != "" {
-		g.held[bug]++
+// Put adds a command to execute, unless it would trigger a known bug of the oracle or have an unspecified reply.
+func (g *Generator) Put(w *Window, c *Command, argv [][]byte) {
+	if bug := g.target.Reference.Command(argv); bug != "" {
+		g.Held[bug]++
 		return
 	}
 	switch c.Name {
@@ -269,14 +269,14 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 		if by := sortPattern(argv); by != nil && !bytes.Contains(by, []byte("*")) {
 			return // the result would be in hash table order
 		}
-		if !g.target.reference.Has(bugs.SortStaleErrno) {
+		if !g.target.Reference.Has(bugs.SortStaleErrno) {
 			break
 		}
-		if !g.target.has("xrange") {
+		if !g.target.Has("xrange") {
 			return
 		}
 		// Parsing this invalid ID resets errno. XRANGE is served wherever SORT_RO is.
-		g.held[bugs.SortStaleErrno]++
+		g.Held[bugs.SortStaleErrno]++
 		g.first(w, "XRANGE", argv[1], []byte("x"), []byte("+"))
 	}
 	if key := lexKey(c, argv); key != nil {
@@ -288,13 +288,13 @@ func (g *generator) put(w *window, c *command, argv [][]byte) {
 	if comparesTTLs(c, argv) || expiresSoon(argv) || large(c, argv) {
 		return
 	}
-	w.waits = w.waits || c.blocks
-	w.add(c.id, argv...)
+	w.Waits = w.Waits || c.Blocks
+	w.Add(c.ID, argv...)
 }
 
 // first adds a command that prepares the next one. It repeats an ASKING that it uses up.
-func (g *generator) first(w *window, name string, args ...[]byte) {
-	asked := w.len() > 0 && w.ids[w.len()-1] == g.id("asking")
+func (g *Generator) first(w *Window, name string, args ...[]byte) {
+	asked := w.Len() > 0 && w.IDs[w.Len()-1] == g.id("asking")
 	g.add(w, name, args...)
 	if asked {
 		g.add(w, "ASKING")
@@ -303,7 +303,7 @@ func (g *generator) first(w *window, name string, args ...[]byte) {
 
 // lexKey returns the key of which a command takes a lexicographic range, or nil. Such a range is unspecified if scores differ: where Redis
 // starts depends on the random heights of its skip list nodes (t_zset.c:zslDeleteRangeByLex). So all scores are made equal first.
-func lexKey(c *command, argv [][]byte) []byte {
+func lexKey(c *Command, argv [][]byte) []byte {
 	at := 1
 	switch c.Name {
 	case "zrangebylex", "zrevrangebylex", "zlexcount", "zremrangebylex":
@@ -335,11 +335,11 @@ func sortPattern(argv [][]byte) []byte {
 
 // unservedCommand adds any command with keys that the node does not serve. The reply is a redirect, even if the target cannot execute the
 // command.
-func (g *generator) unservedCommand(w *window) {
-	c := &g.cat.all[pick(g.r, g.keyed)]
-	if g.runs(c.id) && c.handling.run && g.r.IntN(3) > 0 {
-		g.f.at(pick(g.r, []place{placeForeign, placeUncovered}))
-		g.put(w, c, g.f.command(c))
+func (g *Generator) unservedCommand(w *Window) {
+	c := &g.cat.All[pick(g.r, g.keyed)]
+	if g.runs(c.ID) && c.Handling.Run && g.r.IntN(3) > 0 {
+		g.f.at(pick(g.r, []Place{PlaceForeign, placeUncovered}))
+		g.Put(w, c, g.f.command(c))
 		return
 	}
 	g.route(w, c)
@@ -347,33 +347,33 @@ func (g *generator) unservedCommand(w *window) {
 
 // route adds a command whose keys are all in unserved slots, so that it is redirected or refused before it runs. If that cannot be
 // guaranteed, it asks COMMAND GETKEYS about the command instead.
-func (g *generator) route(w *window, c *command) {
-	if !c.keyed || c.blocks || !g.firstArgIsKey(c) || g.unserved == nil {
+func (g *Generator) route(w *Window, c *Command) {
+	if !c.Keyed || c.Blocks || !g.firstArgIsKey(c) || g.unserved == nil {
 		g.wrapInGetKeys(w, c)
 		return
 	}
 	g.f.main, g.f.mix = pick(g.r, g.unserved), false
-	g.put(w, c, g.f.command(c))
+	g.Put(w, c, g.f.command(c))
 }
 
 // firstArgIsKey reports whether the first argument is a key, whatever the others are.
-func (g *generator) firstArgIsKey(c *command) bool {
+func (g *Generator) firstArgIsKey(c *Command) bool {
 	s := c.KeySpecs[0]
-	return s.BeginSearch == "index" && s.FindKeys == "range" && !c.handling.scene &&
-		len(c.args) > 0 && c.args[0].kind == kindKey && !c.args[0].optional && s.Index == len(c.words) &&
+	return s.BeginSearch == "index" && s.FindKeys == "range" && !c.Handling.Scene &&
+		len(c.args) > 0 && c.args[0].kind == kindKey && !c.args[0].optional && s.Index == len(c.Words) &&
 		len(s.Flags) > 0 && !slices.Contains(s.Flags, "not_key") && !slices.Contains(s.Flags, "incomplete") && len(c.KeySpecs) == 1
 }
 
 // getKeys asks for the keys of any command with any arguments.
-func (g *generator) getKeys(w *window) {
-	c := &g.cat.all[pick(g.r, g.keyed)]
+func (g *Generator) getKeys(w *Window) {
+	c := &g.cat.All[pick(g.r, g.keyed)]
 	if g.r.IntN(10) == 0 {
-		c = &g.cat.all[pick(g.r, g.all)]
+		c = &g.cat.All[pick(g.r, g.all)]
 	}
 	g.wrapInGetKeys(w, c)
 }
 
-func (g *generator) wrapInGetKeys(w *window, c *command) {
+func (g *Generator) wrapInGetKeys(w *Window, c *Command) {
 	g.f.chooseSlot()
 	g.f.mix = true
 	argv := g.f.command(c)
@@ -384,9 +384,9 @@ func (g *generator) wrapInGetKeys(w *window, c *command) {
 }
 
 // arity calls a command with too few or too many arguments, which a server checks first.
-func (g *generator) arity(w *window) {
-	c := &g.cat.all[pick(g.r, g.all)]
-	argv := slices.Clone(c.words)
+func (g *Generator) arity(w *Window) {
+	c := &g.cat.All[pick(g.r, g.all)]
+	argv := slices.Clone(c.Words)
 	n := c.Arity
 	switch {
 	case n > 0 && g.r.IntN(2) == 0:
@@ -399,46 +399,46 @@ func (g *generator) arity(w *window) {
 	for len(argv) < n {
 		argv = append(argv, pick(g.r, g.vals[useWord]))
 	}
-	for i := len(c.words); i < len(argv) && loopback.MayDial(argv[0]) && !staysLocal(argv); i++ {
+	for i := len(c.Words); i < len(argv) && loopback.MayDial(argv[0]) && !StaysLocal(argv); i++ {
 		argv[i] = []byte("127.0.0.1") // a server that does not count arguments may dial
 	}
-	if len(argv) != max(n, 0) || c.arityOK(len(argv)) {
+	if len(argv) != max(n, 0) || c.ArityOK(len(argv)) {
 		return // no number of arguments is too small
 	}
-	w.add(c.id, argv...)
+	w.Add(c.ID, argv...)
 }
 
 // mutated adds a command with one argument dropped, repeated, swapped or replaced. Commands with times are not mutated, because a key could
 // then expire during the episode.
-func (g *generator) mutated(w *window) {
+func (g *Generator) mutated(w *Window) {
 	g.f.chooseSlot()
 	c := g.pickRun()
 	argv := g.f.command(c)
-	if g.f.time || c.blocks {
-		g.put(w, c, argv)
+	if g.f.time || c.Blocks {
+		g.Put(w, c, argv)
 		return
 	}
 	argv = g.mutate(argv)
-	c = g.cat.lookup(argv)
+	c = g.cat.Lookup(argv)
 	switch {
-	case c == nil && g.target.reference.Command(argv) != "":
-		g.held[g.target.reference.Command(argv)]++
+	case c == nil && g.target.Reference.Command(argv) != "":
+		g.Held[g.target.Reference.Command(argv)]++
 	case c == nil:
-		w.add(noCommand, argv...)
-	case !c.arityOK(len(argv)):
-		w.add(c.id, argv...)
+		w.Add(NoCommand, argv...)
+	case !c.ArityOK(len(argv)):
+		w.Add(c.ID, argv...)
 	case g.mayRun(c, argv):
-		g.put(w, c, argv)
+		g.Put(w, c, argv)
 	}
 }
 
 // mayRun reports whether a mutated call may be executed.
-func (g *generator) mayRun(c *command, argv [][]byte) bool {
-	return c.handling.run && g.runs(c.id) && !risky(argv) && !hasOption(argv, g.target.forbidden[c.id]...)
+func (g *Generator) mayRun(c *Command, argv [][]byte) bool {
+	return c.Handling.Run && g.runs(c.ID) && !risky(argv) && !hasOption(argv, g.target.Forbidden[c.ID]...)
 }
 
 // mutate changes argv after its first word.
-func (g *generator) mutate(argv [][]byte) [][]byte {
+func (g *Generator) mutate(argv [][]byte) [][]byte {
 	if len(argv) < 2 {
 		return append(argv, pick(g.r, g.vals[useWord]))
 	}

@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import (
 	"slices"
@@ -9,12 +9,12 @@ import (
 )
 
 // transaction adds MULTI, some commands, and usually an end. One that is left open ends with this window or a later one of its connection.
-func (g *generator) transaction(w *window) {
+func (g *Generator) transaction(w *Window) {
 	g.add(w, "MULTI")
-	g.inMulti[w.conn] = true
-	p := placeOwned
+	g.inMulti[w.Conn] = true
+	p := PlaceOwned
 	if g.r.IntN(3) == 0 {
-		p = place(g.r.IntN(int(places)))
+		p = Place(g.r.IntN(int(places)))
 	}
 	for range g.r.IntN(7) {
 		switch g.r.IntN(12) {
@@ -50,25 +50,25 @@ func (g *generator) transaction(w *window) {
 	default:
 		g.add(w, "EXEC")
 	}
-	g.inMulti[w.conn] = false
+	g.inMulti[w.Conn] = false
 }
 
 // modes changes the state of the connection.
-func (g *generator) modes(w *window) {
+func (g *Generator) modes(w *Window) {
 	text := pick(g.r, []string{
 		"READONLY", "READONLY", "READWRITE", "HELLO 3", "HELLO 2", "HELLO", "HELLO 3 SETNAME n", "HELLO 4", "HELLO 2 NOSUCH",
 		"RESET", "ASKING", "EXEC", "DISCARD", "MULTI x", "SELECT 0", "SELECT 1",
 	})
 	g.add(w, text)
 	if text == "RESET" || text == "EXEC" || text == "DISCARD" {
-		g.inMulti[w.conn] = false
+		g.inMulti[w.Conn] = false
 	}
 }
 
 // script runs a script or a function with declared keys.
-func (g *generator) script(w *window) {
+func (g *Generator) script(w *Window) {
 	g.f.chooseSlot()
-	g.f.fam = famString
+	g.f.fam = FamString
 	name := pick(g.r, []string{
 		"EVAL", "EVAL", "EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "SCRIPT", "EXISTS",
 		"FCALL", "FCALL_RO", "FUNCTION",
@@ -89,7 +89,7 @@ func (g *generator) script(w *window) {
 	id := g.id(strings.ToLower(name))
 	body := pick(g.r, scripts)
 	if name != "EVAL" {
-		body = pick(g.r, g.vals[g.cat.all[id].args[0].use]) // a script, a digest or a function
+		body = pick(g.r, g.vals[g.cat.All[id].args[0].use]) // a script, a digest or a function
 	}
 	argv := [][]byte{[]byte(name), body}
 	if !g.runs(id) {
@@ -110,11 +110,11 @@ func (g *generator) script(w *window) {
 	if name == "EVAL" && g.lua.IntN(4) == 0 {
 		argv[1] = luagen.Program(g.lua)
 	}
-	w.add(id, argv...)
+	w.Add(id, argv...)
 }
 
 // view asks for the node's view of the cluster.
-func (g *generator) view(w *window) {
+func (g *Generator) view(w *Window) {
 	if g.r.IntN(6) == 0 {
 		g.migration(w)
 		return
@@ -127,47 +127,47 @@ func (g *generator) view(w *window) {
 
 // migration sends CLUSTER MIGRATION. Every import names one of the node's own slots and is refused, because a migration would continue on
 // its own.
-func (g *generator) migration(w *window) {
-	own := g.topo.groups[placeOwned]
+func (g *Generator) migration(w *Window) {
+	own := g.topo.Groups[PlaceOwned]
 	if len(own) == 0 || g.r.IntN(3) == 0 {
 		g.add(w, "CLUSTER MIGRATION "+pick(g.r, []string{
 			"STATUS ALL", "STATUS ID x", "STATUS ID", "STATUS all x", "CANCEL ALL", "CANCEL ID x", "CANCEL x", "import 1", "NOSUCH x",
 		}))
 		return
 	}
-	s := strconv.Itoa(int(pick(g.r, own).slot))
-	argv := texts("CLUSTER", "MIGRATION", "IMPORT", s, s)
+	s := strconv.Itoa(int(pick(g.r, own).Slot))
+	argv := Texts("CLUSTER", "MIGRATION", "IMPORT", s, s)
 	for range g.r.IntN(3) {
 		argv = append(argv, pick(g.r, g.vals[useSlot]), pick(g.r, g.vals[useSlot]))
 	}
 	if g.r.IntN(8) == 0 {
 		argv = append(argv, []byte(s))
 	}
-	w.add(g.id("cluster|migration"), argv...)
+	w.Add(g.id("cluster|migration"), argv...)
 }
 
 // keysInSlot counts or lists the keys of a slot. It lists all or none, because a subset would be arbitrary.
-func (g *generator) keysInSlot(w *window) {
+func (g *Generator) keysInSlot(w *Window) {
 	s := pick(g.r, g.vals[useSlot])
 	if g.r.IntN(2) == 0 {
 		g.add(w, "CLUSTER COUNTKEYSINSLOT", s)
 		return
 	}
-	g.add(w, "CLUSTER GETKEYSINSLOT", s, pick(g.r, texts("1000", "1000", "1000", "0", "-1", "x")))
+	g.add(w, "CLUSTER GETKEYSINSLOT", s, pick(g.r, Texts("1000", "1000", "1000", "0", "-1", "x")))
 }
 
 // admin changes the slot table. It touches only the free slots and the state of the open ones, which no peer claims. The change is the last
 // command of its window, because Redis updates the cluster state only after the commands that it has read.
-func (g *generator) admin(w *window) {
-	w.reset(g.r.IntN(general), modeCount)
+func (g *Generator) admin(w *Window) {
+	w.Reset(g.r.IntN(general), ModeCount)
 	g.endTransaction(w)
 	if g.flushedSlots {
 		g.flushedSlots = false
-		g.add(w, "CLUSTER ADDSLOTSRANGE", texts(g.topo.mineAsRanges()...)...)
+		g.add(w, "CLUSTER ADDSLOTSRANGE", Texts(g.topo.mineAsRanges()...)...)
 		return
 	}
-	free := itoa16(pick(g.r, g.topo.groups[placeFree]).slot)
-	importing, migrating := itoa16(pick(g.r, g.topo.importing)), itoa16(pick(g.r, g.topo.migrating))
+	free := slotWord(pick(g.r, g.topo.Groups[placeFree]).Slot)
+	importing, migrating := slotWord(pick(g.r, g.topo.Importing)), slotWord(pick(g.r, g.topo.Migrating))
 	nodes := g.vals[useNode]
 	a, p, q, other := nodes[len(nodes)-3], nodes[len(nodes)-2], nodes[len(nodes)-1], pick(g.r, nodes)
 	oneOf := func(ids ...[]byte) []byte { return pick(g.r, ids) }
@@ -212,9 +212,9 @@ func (g *generator) admin(w *window) {
 }
 
 // pubsub fills a window for the subscribing connection, and schedules one that publishes and one that reads the messages.
-func (g *generator) pubsub(w *window) {
-	w.reset(connPubSub, modeMark)
-	g.f.fam = famAny
+func (g *Generator) pubsub(w *Window) {
+	w.Reset(connPubSub, ModeMark)
+	g.f.fam = FamAny
 	for range 1 + g.r.IntN(6) {
 		g.f.chooseSlot()
 		name := pick(g.r, []string{
@@ -225,30 +225,30 @@ func (g *generator) pubsub(w *window) {
 		case "PING", "RESET":
 			g.add(w, name)
 		case "HELLO":
-			g.add(w, name, pick(g.r, texts("2", "3")))
+			g.add(w, name, pick(g.r, Texts("2", "3")))
 		default:
 			g.add(w, name, g.f.key())
 		}
 	}
-	g.pending = append(g.pending, func(g *generator, w *window) {
-		w.reset(0, modeCount)
+	g.pending = append(g.pending, func(g *Generator, w *Window) {
+		w.Reset(0, ModeCount)
 		g.endTransaction(w)
 		for range 2 + g.r.IntN(6) {
 			g.f.chooseSlot()
-			g.f.fam = famAny
+			g.f.fam = FamAny
 			g.add(w, pick(g.r, []string{"PUBLISH", "SPUBLISH"}), g.f.key(), []byte("message"))
 		}
-	}, func(_ *generator, w *window) {
-		w.reset(connPubSub, modeMark) // the messages are read
+	}, func(_ *Generator, w *Window) {
+		w.Reset(connPubSub, ModeMark) // the messages are read
 	})
 }
 
 // blocking makes a client wait for a key, and schedules a window that serves it and one that reads its reply.
-func (g *generator) blocking(w *window) {
-	var can []*command
-	for i := range g.cat.all {
-		c := &g.cat.all[i]
-		if c.blocks && c.handling.run && g.runs(c.id) {
+func (g *Generator) blocking(w *Window) {
+	var can []*Command
+	for i := range g.cat.All {
+		c := &g.cat.All[i]
+		if c.Blocks && c.Handling.Run && g.runs(c.ID) {
 			can = append(can, c)
 		}
 	}
@@ -257,7 +257,7 @@ func (g *generator) blocking(w *window) {
 		return
 	}
 	c := pick(g.r, can)
-	w.reset(connBlock, modeSend)
+	w.Reset(ConnBlock, ModeSend)
 	g.f.chooseSlot()
 	argv := slices.Clone(g.f.command(c))
 	last, mix := g.f.main, g.f.mix
@@ -266,32 +266,32 @@ func (g *generator) blocking(w *window) {
 		if a.use == useTimeout && i == len(c.args)-1 {
 			argv[len(argv)-1] = []byte("0")
 		} else if a.use == useTimeout && i == 0 {
-			argv[len(c.words)] = []byte("0")
+			argv[len(c.Words)] = []byte("0")
 		}
 	}
-	w.add(c.id, argv...)
-	g.pending = append(g.pending, func(g *generator, w *window) {
-		w.reset(1, modeCount)
+	w.Add(c.ID, argv...)
+	g.pending = append(g.pending, func(g *Generator, w *Window) {
+		w.Reset(1, ModeCount)
 		g.endTransaction(w)
 		g.f.main, g.f.mix = last, mix
-		for _, key := range last.keys[c.family] {
-			if last.slot == 0 || g.r.IntN(8) == 0 {
+		for _, key := range last.Keys[c.family] {
+			if last.Slot == 0 || g.r.IntN(8) == 0 {
 				continue
 			}
-			if g.f.topo.replica {
+			if g.f.topo.Replica {
 				break
 			}
 			switch c.family {
-			case famStream:
+			case FamStream:
 				g.add(w, "XADD", key, []byte("10-*"), []byte("f"), []byte("v"))
-			case famZset:
+			case FamZset:
 				g.add(w, "ZADD", key, []byte("1"), []byte("m"), []byte("2"), []byte("n"))
 			default:
 				g.add(w, "RPUSH", key, []byte("x"), []byte("y"))
 			}
 		}
-		if w.len() == 0 {
+		if w.Len() == 0 {
 			g.add(w, "PING")
 		}
-	}, func(_ *generator, w *window) { w.reset(connBlock, modeAwait) })
+	}, func(_ *Generator, w *Window) { w.Reset(ConnBlock, ModeAwait) })
 }

@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import "strconv"
 
@@ -35,7 +35,7 @@ func expiredAlready(argv [][]byte) bool {
 
 // comparesTTLs reports whether a command sets a relative TTL with GT or LT. Two equal TTLs may be set in the same millisecond on one side
 // only.
-func comparesTTLs(c *command, argv [][]byte) bool {
+func comparesTTLs(c *Command, argv [][]byte) bool {
 	switch c.Name {
 	case "expire", "pexpire", "hexpire", "hpexpire":
 		return hasOption(argv, "GT", "LT")

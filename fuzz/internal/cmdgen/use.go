@@ -1,4 +1,4 @@
-package commands
+package cmdgen
 
 import "strings"
 
@@ -83,34 +83,35 @@ func useOf(k kind, name, group string) use {
 	return useWord
 }
 
-// family is the type of value that a key usually holds, so that most commands get keys of their own type.
-type family uint8
+// Family is the type of value that a key usually holds, so that most commands get keys of their own type.
+type Family uint8
 
+// The families of keys.
 const (
-	famString family = iota
-	famHash
-	famList
-	famSet
-	famZset
-	famStream
-	famAny
-	families = famAny
+	FamString Family = iota
+	FamHash
+	FamList
+	FamSet
+	FamZset
+	FamStream
+	FamAny
+	families = FamAny
 )
 
-func (f family) String() string { return [...]string{"s", "h", "l", "e", "z", "x", "a"}[f] }
+func (f Family) String() string { return [...]string{"s", "h", "l", "e", "z", "x", "a"}[f] }
 
 // groupFamilies maps the groups of COMMAND DOCS to the type of key that their commands work on.
-var groupFamilies = map[string]family{
-	"string": famString, "bitmap": famString, "hyperloglog": famString, "hash": famHash, "list": famList, "set": famSet,
-	"sorted-set": famZset, "geo": famZset, "stream": famStream,
+var groupFamilies = map[string]Family{
+	"string": FamString, "bitmap": FamString, "hyperloglog": FamString, "hash": FamHash, "list": FamList, "set": FamSet,
+	"sorted-set": FamZset, "geo": FamZset, "stream": FamStream,
 }
 
-func familyOf(name, group string) family {
+func familyOf(name, group string) Family {
 	if f, ok := groupFamilies[group]; ok {
 		return f
 	}
 	if strings.HasPrefix(name, "sort") {
-		return famList
+		return FamList
 	}
-	return famAny
+	return FamAny
 }

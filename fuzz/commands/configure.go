@@ -1,0 +1,87 @@
+package commands
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// configure gives both sides the settings of t, and their defaults for the rest.
+func (bed *testbed) configure(t *cmdgen.Topology) error {
+	for _, s := range bed.sides {
+		for _, d := range bed.support.Directives {
+			want, drawn := t.Setting(d.Name)
+			if have, changed := s.settings[d.Name]; have == want && changed == drawn {
+				continue
+			}
+			if delete(s.settings, d.Name); !drawn {
+				want = d.Defaults[s.index]
+			} else {
+				s.settings[d.Name] = want
+			}
+			if err := s.do("CONFIG", "SET", d.Name, want); err != nil {
+				return err
+			}
+		}
+		if t.Notifies() {
+			c, err := s.conn(cmdgen.ConnEvents)
+			if err == nil {
+				_, err = c.Pipeline(cmdgen.SubscribeCommands...)
+			}
+			if err != nil {
+				return fmt.Errorf("%s: subscribing to keyspace events: %w", s.name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// probeDirectives keeps the values that both sides accept. It leaves alone servers that slotdiff has not started.
+func (bed *testbed) probeDirectives() error {
+	sup := bed.support
+	if !bed.can(oracle.CapFresh) || sup.Lacks.Has(feature.Config) {
+		return nil
+	}
+	for _, d := range cmdgen.Directives {
+		if d.Name == cmdgen.NotifyDirective && (sup.Lacks&(feature.PubSub|feature.RESP3) != 0 || !sup.Has("psubscribe") || !sup.Has("hello")) {
+			continue
+		}
+		for _, s := range bed.sides {
+			var err error
+			if d.Defaults[s.index], d.Values, err = s.acceptedValues(d.Name, d.Values); err != nil {
+				return fmt.Errorf("%s: CONFIG SET %s: %w", s.name, d.Name, err)
+			}
+		}
+		if len(d.Values) > 0 {
+			sup.Directives = append(sup.Directives, d)
+		}
+	}
+	return nil
+}
+
+// acceptedValues tries values for a directive and restores the present one, which it returns too.
+func (s *side) acceptedValues(name string, values []string) (present string, accepted []string, err error) {
+	reply, err := s.probe.Do("CONFIG", "GET", name)
+	if err != nil || len(reply.Elems) != 2 {
+		return "", nil, err
+	}
+	present = string(reply.Elems[1].Str)
+	var commands [][]string
+	for _, v := range append(slices.Clip(values), present) {
+		commands = append(commands, []string{"CONFIG", "SET", name, v})
+	}
+	replies, err := s.probe.Pipeline(commands...)
+	if err != nil || replies[len(values)].IsError() {
+		return "", nil, err
+	}
+	for i, v := range values {
+		if replies[i].Kind == resp.SimpleString {
+			accepted = append(accepted, v)
+		}
+	}
+	return present, accepted, nil
+}
