@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/input/importer"
+	sessions "github.com/slotdiff/slotdiff/internal/input/session"
 )
 
 func importCommand() *cobra.Command {
@@ -96,7 +97,7 @@ of these lines at its place. A NODE is a port or HOST:PORT.
 }
 
 // readTopology reads the value of --topology, or the file that it names. It returns nil for an empty value.
-func readTopology(value string) (*importer.Topology, error) {
+func readTopology(value string) (*sessions.Topology, error) {
 	if value == "" {
 		return nil, nil //nolint:nilnil // the flag is optional
 	}
@@ -107,12 +108,12 @@ func readTopology(value string) (*importer.Topology, error) {
 		}
 		value = string(text)
 	}
-	return importer.ParseTopology(value)
+	return sessions.ParseTopology(value)
 }
 
 func openImport(cmd *cobra.Command, name string) (input, error) {
 	if info, err := os.Stat(name); name != "-" && err == nil && (info.IsDir() || strings.HasSuffix(name, ".manifest")) {
-		data, err := importer.ReadMultiPart(name, maxInput)
+		data, err := sessions.ReadMultiPart(name, maxInput)
 		return inMemory(data), err
 	}
 	return openInput(name, cmd.InOrStdin())

@@ -9,39 +9,40 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/internal/input/traffic"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // importCapture converts a capture, raw packets or a hex dump.
-func (s *session) importCapture(in *io.SectionReader, opt Options) (*Result, error) {
+func importCapture(s *session.Session, in *io.SectionReader, opt Options) (*Result, error) {
 	t, readErr := traffic.Read(in)
 	if err := t.Readable(); err != nil {
 		return nil, cmp.Or(readErr, err)
 	}
-	s.format = "a capture"
+	s.Format = "a capture"
 	if readErr != nil {
-		s.note("", "the rest of the capture cannot be read: %v", readErr)
+		s.Note("", "the rest of the capture cannot be read: %v", readErr)
 	}
 	if !opt.NoBus && t.HasPackets() {
 		if opt.Topology != nil {
 			return nil, errors.New("--topology: the bus packets of the capture give the cluster; add --no-bus to ignore them")
 		}
-		return s.buildWithPuppets(t, opt.Node)
+		return buildWithPuppets(s, t, opt.Node)
 	}
 	if opt.Node != "" {
 		return nil, errors.New("--node is for captures of the cluster bus, and only client traffic is imported")
 	}
 	for _, n := range t.Nodes {
 		if n.Addr.IsValid() {
-			s.ids[n.ID.String()] = n.Addr.String()
+			s.IDs[n.ID.String()] = n.Addr.String()
 		}
 	}
 	clients := newClientReader(s)
 	for e := range events(t) {
 		clients.read(e)
 	}
-	return s.build()
+	return buildCase(s)
 }
 
 // events leaves out the target's run, which a capture that was saved with a finding holds after the oracle's.
@@ -59,55 +60,55 @@ func eventPlace(e *traffic.Event) string { return cmp.Or(e.Clock(), "a packet") 
 
 // clientReader adds the commands of a capture to a session.
 type clientReader struct {
-	*session
+	*session.Session
 	unanswered map[*traffic.Event]int // the index of the command's action
 	// internal holds the connections of replication and migration. Running the clients' commands creates them again.
 	internal map[netip.AddrPort]bool
-	listings listingReader
+	listings session.ListingReader
 }
 
-func newClientReader(s *session) *clientReader {
-	return &clientReader{session: s, unanswered: map[*traffic.Event]int{}, internal: map[netip.AddrPort]bool{}}
+func newClientReader(s *session.Session) *clientReader {
+	return &clientReader{Session: s, unanswered: map[*traffic.Event]int{}, internal: map[netip.AddrPort]bool{}}
 }
 
 // read returns the action that it added for an event, or nil.
-func (r *clientReader) read(e *traffic.Event) *action {
+func (r *clientReader) read(e *traffic.Event) *session.Action {
 	switch i, known := r.unanswered[e.Request]; {
 	case e.Bus, r.internal[e.From]:
 	case e.Command != nil:
 		return r.command(e)
 	case known:
 		delete(r.unanswered, e.Request)
-		a := r.actions[i]
-		a.reply = replyLines(*e.Reply)
-		if a.mayBlock() {
-			a.took = e.At.Sub(e.Request.At)
+		a := r.Actions[i]
+		a.Reply = replyLines(*e.Reply)
+		if a.MayBlock() {
+			a.Took = e.At.Sub(e.Request.At)
 		}
-		if a.is("INFO", "CLUSTER INFO", "CLUSTER NODES") && !e.Reply.IsError() {
-			a.reply = strings.FieldsFunc(string(e.Reply.Str), func(r rune) bool { return r == '\r' || r == '\n' })
+		if a.Is("INFO", "CLUSTER INFO", "CLUSTER NODES") && !e.Reply.IsError() {
+			a.Reply = strings.FieldsFunc(string(e.Reply.Str), func(r rune) bool { return r == '\r' || r == '\n' })
 		}
-		if a.is("CLUSTER NODES") {
-			for _, text := range a.reply {
-				r.listings.read(r.session, a.where, text, a)
+		if a.Is("CLUSTER NODES") {
+			for _, text := range a.Reply {
+				r.listings.Read(r.Session, a.Where, text, a)
 			}
 		}
 	case e.Err != nil:
-		r.note(eventPlace(e), "client traffic is missing or unreadable here; capture with tcpdump -s 0")
+		r.Note(eventPlace(e), "client traffic is missing or unreadable here; capture with tcpdump -s 0")
 	}
 	return nil
 }
 
-func (r *clientReader) command(e *traffic.Event) *action {
-	a := &action{args: e.Command, blocked: true}
-	if a.is("PSYNC", "SYNC", "REPLCONF", "RESTORE-ASKING", "CLUSTER SYNCSLOTS") {
+func (r *clientReader) command(e *traffic.Event) *session.Action {
+	a := &session.Action{Args: e.Command, Blocked: true}
+	if a.Is("PSYNC", "SYNC", "REPLCONF", "RESTORE-ASKING", "CLUSTER SYNCSLOTS") {
 		r.internal[e.From] = true
 		return nil
 	}
-	a.where, a.addr, a.conn = eventPlace(e), e.To.String(), e.From.String()
-	if !r.add(a) {
+	a.Where, a.Addr, a.Conn = eventPlace(e), e.To.String(), e.From.String()
+	if !r.Add(a) {
 		return nil
 	}
-	r.unanswered[e] = len(r.actions) - 1
+	r.unanswered[e] = len(r.Actions) - 1
 	return a
 }
 

@@ -7,29 +7,30 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
 // happen writes the steps of an event.
-func (b *builder) happen(a *action) {
-	h, e := b.at(a.addr), a.event
+func (b *builder) happen(a *session.Action) {
+	h, e := b.at(a.Addr), a.Event
 	switch {
-	case e.kind == start:
+	case e.Kind == session.EventStart:
 		if h.down {
 			b.restart(h)
 		}
 	case h.down:
-		b.note(a.where, "skipped: node %s is stopped", h.name)
-	case e.kind == stop:
+		b.Note(a.Where, "skipped: node %s is stopped", h.name)
+	case e.Kind == session.EventStop:
 		b.stop(h)
-	case e.kind == failOver && h.master != nil:
+	case e.Kind == session.EventFailOver && h.master != nil:
 		b.failOver("", h)
-	case e.kind == failOver, h.master != nil:
-		b.note(a.where, "skipped: node %s has the wrong role for that; give the cluster with --topology", h.name)
-	case e.kind == move:
-		b.move(e.slots.Minus(&h.slots), h)
+	case e.Kind == session.EventFailOver, h.master != nil:
+		b.Note(a.Where, "skipped: node %s has the wrong role for that; give the cluster with --topology", h.name)
+	case e.Kind == session.EventMove:
+		b.move(e.Slots.Minus(&h.slots), h)
 	default:
-		for s := range e.slots.All() {
+		for s := range e.Slots.All() {
 			if from := b.owner(s); from != nil && from != h {
 				b.open(s, from, h)
 			}
@@ -42,7 +43,7 @@ func (b *builder) stop(h *host) {
 	b.replicate(h)
 	b.step("kill", h.name)
 	h.down, h.noticed = true, false
-	b.done |= stops
+	b.done |= session.HintStop
 }
 
 func (b *builder) restart(h *host) {
@@ -56,8 +57,8 @@ func (b *builder) restart(h *host) {
 func (b *builder) failOver(where string, h *host) {
 	old := h.master
 	if where != "" {
-		b.note(where, "the report does not show how node %s took over from node %s; the case fails over here", h.name, old.name)
-		if !old.down && b.hints&stops != 0 && !b.isUsedLater(old) && b.hints&starts == 0 {
+		b.Note(where, "the report does not show how node %s took over from node %s; the case fails over here", h.name, old.name)
+		if !old.down && b.Hints&session.HintStop != 0 && !b.isUsedLater(old) && b.Hints&session.HintStart == 0 {
 			b.stop(old)
 		}
 	}
@@ -86,7 +87,7 @@ func (b *builder) promoted(h *host) {
 		}
 	}
 	delete(b.unreplicated, old)
-	b.done |= failsOver
+	b.done |= session.HintFailOver
 }
 
 // hasMajority reports whether most masters are up.
@@ -155,7 +156,7 @@ func (b *builder) setSlot(h *host, s uint16, state string, peer *host) {
 		b.settle()
 		b.step(h.name, "CLUSTER", "SETSLOT", strconv.Itoa(int(s)), state, peer.ref("id"))
 		open[s] = peer
-		b.done |= moves
+		b.done |= session.HintMove
 	}
 }
 
@@ -208,7 +209,7 @@ func (b *builder) move(slots slot.Set, to *host) {
 	}
 	b.demoteEmptied(before, to)
 	b.unsettled[to] = true
-	b.done |= moves
+	b.done |= session.HintMove
 	b.settle()
 }
 
@@ -229,29 +230,29 @@ func rangeWords(slots slot.Set) (words []scenario.Word) {
 }
 
 // track applies a command that changes the topology to the hosts.
-func (b *builder) track(a *action, h *host) {
+func (b *builder) track(a *session.Action, h *host) {
 	var named *host
-	if at := a.idArgument(); at > 0 {
-		named = b.withID(a.args[at])
+	if at := a.IDArgument(); at > 0 {
+		named = b.withID(a.Args[at])
 	}
-	switch a.name() {
+	switch a.Name() {
 	case "CLUSTER MEET":
-		if a.dialed() != "" {
-			for _, other := range b.group(b.at(a.dialed())) {
+		if a.Dialed() != "" {
+			for _, other := range b.group(b.at(a.Dialed())) {
 				other.group = h.group
 			}
 			b.unsettled[h] = true
 		}
 	case "CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE", "CLUSTER MIGRATION":
-		if slots := a.slotArguments(); !slots.Empty() {
+		if slots := a.SlotArguments(); !slots.Empty() {
 			b.assign(slots, h)
 			b.unsettled[h] = true
-			b.done |= moves
+			b.done |= session.HintMove
 		}
 	case "CLUSTER MIGRATESLOTS":
 		b.trackExports(a, h)
 	case "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE":
-		if slots := a.slotArguments(); !slots.Empty() {
+		if slots := a.SlotArguments(); !slots.Empty() {
 			b.assign(slots, nil)
 			h.awaited, b.diverged = 0, true
 		}
@@ -265,14 +266,14 @@ func (b *builder) track(a *action, h *host) {
 			b.unsettled[h] = true
 		}
 	case "REPLICAOF", "SLAVEOF":
-		if b.standalone {
+		if b.Standalone {
 			h.master = nil
-			if to := a.dialed(); to != "" && b.at(to) != h {
+			if to := a.Dialed(); to != "" && b.at(to) != h {
 				h.master, b.unsettled[h] = b.at(to), true
 			}
 		}
 	case "CLUSTER FAILOVER":
-		if h.master != nil && (a.arg(2) == "TAKEOVER" || b.hasMajority() && (!h.master.down || a.arg(2) == "FORCE")) {
+		if h.master != nil && (a.Arg(2) == "TAKEOVER" || b.hasMajority() && (!h.master.down || a.Arg(2) == "FORCE")) {
 			b.promoted(h)
 		}
 	case "CLUSTER SETSLOT":
@@ -280,20 +281,20 @@ func (b *builder) track(a *action, h *host) {
 	}
 }
 
-func (b *builder) trackSlot(a *action, h, named *host) {
-	slots := a.slotArguments()
+func (b *builder) trackSlot(a *session.Action, h, named *host) {
+	slots := a.SlotArguments()
 	h.handled = h.handled.Union(&slots)
-	b.done |= moves
+	b.done |= session.HintMove
 	for s := range slots.All() {
 		delete(h.migrating, s)
 		delete(h.importing, s)
 		switch {
 		case named == nil:
-		case a.arg(3) == "MIGRATING":
+		case a.Arg(3) == "MIGRATING":
 			h.migrating[s] = named
-		case a.arg(3) == "IMPORTING":
+		case a.Arg(3) == "IMPORTING":
 			h.importing[s] = named
-		case a.arg(3) == "NODE" && named == h: // only the new owner's claim spreads
+		case a.Arg(3) == "NODE" && named == h: // only the new owner's claim spreads
 			b.assign(slots, h)
 			b.unsettled[h] = true
 		}

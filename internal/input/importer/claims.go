@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/input/reported"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 )
 
 // claim is what one reply says about the cluster at that time.
@@ -44,19 +45,19 @@ func newWitness(d *directory) *witness {
 var beforeRouting = regexp.MustCompile(`^(NOAUTH|NOPERM|CROSSSLOT|LOADING|MASTERDOWN|ERR (unknown|wrong number|Can't execute))`)
 
 // claim returns what an action says. Its kind is zero if that is nothing.
-func (w *witness) claim(a *action) claim {
-	if a.event != nil {
+func (w *witness) claim(a *session.Action) claim {
+	if a.Event != nil {
 		return claim{}
 	}
-	h := w.at(a.addr)
-	conn := source{h, a.conn}
+	h := w.at(a.Addr)
+	conn := source{h, a.Conn}
 	asking := w.asking[conn]
-	if !a.is("MULTI") && (len(a.reply) == 0 || a.reply[0] != "QUEUED") {
+	if !a.Is("MULTI") && (len(a.Reply) == 0 || a.Reply[0] != "QUEUED") {
 		delete(w.asking, conn)
 	}
-	s, hasKeys := a.slot()
-	failure := a.failure()
-	switch kind, named, to := a.redirect(); {
+	s, hasKeys := a.Slot()
+	failure := a.Failure()
+	switch kind, named, to := a.Redirect(); {
 	case kind != "":
 		c := claim{kind: owns, host: w.target(to), slot: named}
 		if hasKeys { // a report may have changed the key's name
@@ -70,25 +71,25 @@ func (w *witness) claim(a *action) claim {
 		return c
 	case strings.Contains(failure, "Hash slot not served"):
 		return claim{kind: unassigned, host: h, slot: s}
-	case strings.HasPrefix(failure, "CLUSTERDOWN"), a.is("CLUSTER INFO") && reported.Fields(a.reply)["cluster_state"] == "fail":
+	case strings.HasPrefix(failure, "CLUSTERDOWN"), a.Is("CLUSTER INFO") && reported.Fields(a.Reply)["cluster_state"] == "fail":
 		return claim{kind: isDown, host: h}
 	case strings.HasPrefix(failure, "READONLY"):
 		return claim{kind: replicates, host: h}
-	case a.is("READONLY", "READWRITE", "RESET"):
-		w.readOnly[conn] = a.is("READONLY")
-	case a.is("ASKING"):
+	case a.Is("READONLY", "READWRITE", "RESET"):
+		w.readOnly[conn] = a.Is("READONLY")
+	case a.Is("ASKING"):
 		w.asking[conn] = true
-	case a.is("INFO", "ROLE"):
+	case a.Is("INFO", "ROLE"):
 		return w.role(a, h)
-	case !hasKeys, a.follows, a.redirected, beforeRouting.MatchString(failure), a.lostConnection():
+	case !hasKeys, a.Follows, a.Redirected, beforeRouting.MatchString(failure), connectionWasLost(a):
 	case strings.HasPrefix(failure, "TRYAGAIN") && !asking:
 		return claim{kind: migrates, host: h, slot: s}
-	case len(a.reply) == 0 && (asking || w.readOnly[conn]):
+	case len(a.Reply) == 0 && (asking || w.readOnly[conn]):
 	case asking:
 		return claim{kind: imports, host: h, slot: s}
-	case len(a.reply) == 0, a.is("MIGRATE", "SSUBSCRIBE", "SUNSUBSCRIBE", "SPUBLISH"):
+	case len(a.Reply) == 0, a.Is("MIGRATE", "SSUBSCRIBE", "SUNSUBSCRIBE", "SPUBLISH"):
 		return claim{kind: mayOwn, host: h, slot: s}
-	case w.readOnly[conn] && (!a.writes() || a.callsScript()):
+	case w.readOnly[conn] && (!a.Writes() || a.CallsScript()):
 		return claim{kind: reads, host: h, slot: s}
 	default:
 		return claim{kind: owns, host: h, slot: s}
@@ -104,8 +105,8 @@ func (w *witness) target(addr string) *host {
 	return w.at(addr)
 }
 
-func (w *witness) role(a *action, h *host) claim {
-	role, master := a.role()
+func (w *witness) role(a *session.Action, h *host) claim {
+	role, master := shownRole(a)
 	switch role {
 	case "master":
 		return claim{kind: leads, host: h}
@@ -115,14 +116,14 @@ func (w *witness) role(a *action, h *host) claim {
 	return claim{}
 }
 
-// role returns the role that a reply to INFO or ROLE shows, and the address of the master. Either may be empty.
-func (a *action) role() (role, master string) {
+// shownRole returns the role that a reply to INFO or ROLE shows, and the address of the master. Either may be empty.
+func shownRole(a *session.Action) (role, master string) {
 	var ip, port string
-	if a.is("INFO") {
-		fields := reported.Fields(a.reply)
+	if a.Is("INFO") {
+		fields := reported.Fields(a.Reply)
 		role, ip, port = fields["role"], fields["master_host"], fields["master_port"]
-	} else if a.is("ROLE") {
-		values := append(reported.Scalars(a.tokens()), make([]reported.Token, 3)...)
+	} else if a.Is("ROLE") {
+		values := append(reported.Scalars(a.Tokens()), make([]reported.Token, 3)...)
 		role, ip, port = values[0].Text, values[1].Text, values[2].Text
 	}
 	if role == "slave" && ip != "" && port != "" {
@@ -131,37 +132,37 @@ func (a *action) role() (role, master string) {
 	return role, master
 }
 
-func (a *action) lostConnection() bool {
-	return len(a.reply) > 0 && lostConnection.MatchString(a.reply[0])
+func connectionWasLost(a *session.Action) bool {
+	return len(a.Reply) > 0 && session.LostConnection.MatchString(a.Reply[0])
 }
 
 // clusterError matches the errors that only a node in cluster mode gives.
 var clusterError = regexp.MustCompile(`^(ERR )?(MOVED|ASK|CROSSSLOT|CLUSTERDOWN|TRYAGAIN)\b|in cluster mode`)
 
 // detectStandalone sets standalone if an action could not have happened in a cluster, and nothing else speaks for one.
-func (s *session) detectStandalone() {
-	isCluster := s.aboutCluster || len(s.listings) > 0
-	var first *action
-	servedBy := map[uint16]address{}
-	for _, a := range s.actions {
-		failure, fields := a.failure(), reported.Fields(a.reply)
+func detectStandalone(s *session.Session) {
+	isCluster := s.AboutCluster || len(s.Listings) > 0
+	var first *session.Action
+	servedBy := map[uint16]session.Address{}
+	for _, a := range s.Actions {
+		failure, fields := a.Failure(), reported.Fields(a.Reply)
 		disabled := strings.Contains(failure, "cluster support disabled") || fields["cluster_enabled"] == "0" ||
 			fields["redis_mode"] == "standalone"
 		isCluster = isCluster || clusterError.MatchString(failure) || fields["cluster_enabled"] == "1" || fields["redis_mode"] == "cluster" ||
-			!disabled && (strings.HasPrefix(a.name(), "CLUSTER ") || a.is("READONLY", "ASKING")) || a.event != nil && a.event.kind > stop
-		keySlot, oneSlot := a.slot()
+			!disabled && (strings.HasPrefix(a.Name(), "CLUSTER ") || a.Is("READONLY", "ASKING")) || a.Event != nil && a.Event.Kind > session.EventStop
+		keySlot, oneSlot := a.Slot()
 		addr, served := servedBy[keySlot]
-		if oneSlot && a.succeeded() && !served {
-			servedBy[keySlot] = parseAddress(a.addr)
+		if oneSlot && a.Succeeded() && !served {
+			servedBy[keySlot] = session.ParseAddress(a.Addr)
 		}
-		if first == nil && (disabled || a.db != 0 || strings.HasPrefix(failure, "READONLY") || a.succeeded() && (!oneSlot && len(a.keys()) > 1 ||
-			oneSlot && served && addr.port != parseAddress(a.addr).port && s.hinted[failsOver]+s.hinted[moves] == "" ||
-			a.is("SELECT") && a.arg(1) != "0" || a.is("REPLICAOF", "SLAVEOF", "FAILOVER", "SWAPDB", "MOVE"))) {
+		if first == nil && (disabled || a.DB != 0 || strings.HasPrefix(failure, "READONLY") || a.Succeeded() && (!oneSlot && len(a.Keys()) > 1 ||
+			oneSlot && served && addr.Port != session.ParseAddress(a.Addr).Port && s.Hinted[session.HintFailOver]+s.Hinted[session.HintMove] == "" ||
+			a.Is("SELECT") && a.Arg(1) != "0" || a.Is("REPLICAOF", "SLAVEOF", "FAILOVER", "SWAPDB", "MOVE"))) {
 			first = a
 		}
 	}
-	if first != nil && !isCluster && !s.standalone {
-		s.standalone = true
-		s.note(first.where, "a cluster would not answer so, and nothing shows one, so the nodes are not in cluster mode")
+	if first != nil && !isCluster && !s.Standalone {
+		s.Standalone = true
+		s.Note(first.Where, "a cluster would not answer so, and nothing shows one, so the nodes are not in cluster mode")
 	}
 }

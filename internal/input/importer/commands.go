@@ -10,8 +10,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/node/command/glob"
-	"github.com/slotdiff/slotdiff/node/command/table"
 )
 
 // connection is a client connection of the case.
@@ -20,48 +20,39 @@ type connection struct {
 	actor string // "a" or "a/c1"
 
 	inMulti       bool
-	blocking      *action // the command that it waits for
+	blocking      *session.Action // the command that it waits for
 	db            uint16
 	subscriptions [][2]string // the command and its argument
 	messages      []string    // the comments of the messages that the report shows for it, and that the case has not read yet
 }
 
-// mayBlock reports whether the command waits if there is no data.
-func (a *action) mayBlock() bool {
-	c, _ := a.command()
-	if c == nil || !c.Has(table.Blocking) || a.is("WAIT", "WAITAOF") {
-		return false
-	}
-	return !a.is("XREAD", "XREADGROUP") || slices.ContainsFunc(a.args, func(arg string) bool { return strings.EqualFold(arg, "BLOCK") })
-}
-
 // hasState reports whether the command changes or occupies its connection.
-func (a *action) hasState() bool {
-	return a.mayBlock() || strings.HasPrefix(a.name(), "CLIENT ") || a.db != 0 ||
-		a.is("SELECT", "MULTI", "WATCH", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "READONLY", "ASKING", "HELLO", "AUTH", "RESET", "QUIT")
+func hasState(a *session.Action) bool {
+	return a.MayBlock() || strings.HasPrefix(a.Name(), "CLIENT ") || a.DB != 0 ||
+		a.Is("SELECT", "MULTI", "WATCH", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "READONLY", "ASKING", "HELLO", "AUTH", "RESET", "QUIT")
 }
 
 // planConnections gives each connection of the input one of the case. Those without any state share a node's default connection.
 func (b *builder) planConnections() {
 	b.bySource = map[source]*connection{}
-	b.setsPassword = slices.ContainsFunc(b.actions, func(a *action) bool {
-		return a.is("ACL SETUSER") || a.is("CONFIG SET") && a.arg(2) == "REQUIREPASS"
+	b.setsPassword = slices.ContainsFunc(b.Actions, func(a *session.Action) bool {
+		return a.Is("ACL SETUSER") || a.Is("CONFIG SET") && a.Arg(2) == "REQUIREPASS"
 	})
 	var all []*connection
 	stateful, count, busy := map[*connection]bool{}, map[*host]int{}, map[*host]bool{}
-	for _, a := range b.actions {
-		if a.event != nil || a.isAutomatic() {
+	for _, a := range b.Actions {
+		if a.Event != nil || isAutomatic(a) {
 			continue
 		}
-		h := b.at(a.addr)
-		c := b.bySource[source{h, a.conn}]
+		h := b.at(a.Addr)
+		c := b.bySource[source{h, a.Conn}]
 		if c == nil {
 			c = &connection{host: h, actor: h.name}
-			b.bySource[source{h, a.conn}], all = c, append(all, c)
+			b.bySource[source{h, a.Conn}], all = c, append(all, c)
 			count[h]++
 		}
-		stateful[c] = stateful[c] || a.hasState() && (b.setsPassword || !a.is("AUTH")) && (!b.showKeys || !a.is("SELECT"))
-		busy[h] = busy[h] || a.blocked && a.mayBlock() || a.failure() == "" && strings.HasSuffix(a.name(), "SUBSCRIBE") || a.is("QUIT")
+		stateful[c] = stateful[c] || hasState(a) && (b.setsPassword || !a.Is("AUTH")) && (!b.ShowKeys || !a.Is("SELECT"))
+		busy[h] = busy[h] || a.Blocked && a.MayBlock() || a.Failure() == "" && strings.HasSuffix(a.Name(), "SUBSCRIBE") || a.Is("QUIT")
 	}
 	named := map[*host]int{}
 	for _, c := range all {
@@ -82,11 +73,11 @@ type source struct {
 }
 
 // connection returns the connection for an action. A redirect may lead to a node for which none was planned.
-func (b *builder) connection(a *action, h *host) *connection {
-	c := b.bySource[source{h, a.conn}]
+func (b *builder) connection(a *session.Action, h *host) *connection {
+	c := b.bySource[source{h, a.Conn}]
 	if c == nil {
 		c = &connection{host: h, actor: h.name}
-		if b.bySource[source{h, a.conn}] = c; a.hasState() {
+		if b.bySource[source{h, a.Conn}] = c; hasState(a) {
 			c.actor += "/r" + strconv.Itoa(len(b.connections)+1)
 			b.connections = append(b.connections, c)
 		}
@@ -95,42 +86,42 @@ func (b *builder) connection(a *action, h *host) *connection {
 }
 
 // perform writes the steps of an action.
-func (b *builder) perform(a *action) {
-	h := b.at(a.addr)
+func (b *builder) perform(a *session.Action) {
+	h := b.at(a.Addr)
 	switch {
-	case a.event != nil:
+	case a.Event != nil:
 		b.happen(a)
 		return
 	case b.leftOut(a):
 		return
-	case a.lostConnection() && strings.HasPrefix(a.reply[0], "Could not") && !a.stopsNode():
-		b.note(a.where, "skipped: redis-cli could not connect")
-		if !h.down && b.hints&stops != 0 {
+	case connectionWasLost(a) && strings.HasPrefix(a.Reply[0], "Could not") && !a.StopsNode():
+		b.Note(a.Where, "skipped: redis-cli could not connect")
+		if !h.down && b.Hints&session.HintStop != 0 {
 			b.stop(h)
 		}
 		return
-	case !a.changesTopology() || a.is("CLUSTER REPLICATE", "CLUSTER FAILOVER", "CLUSTER FORGET", "CLUSTER RESET", "CLUSTER MIGRATION",
+	case !a.ChangesTopology() || a.Is("CLUSTER REPLICATE", "CLUSTER FAILOVER", "CLUSTER FORGET", "CLUSTER RESET", "CLUSTER MIGRATION",
 		"CLUSTER MIGRATESLOTS"):
 		b.settle()
 	}
 	if h.down {
-		b.note(a.where, "the node was down, so it is restarted for this command")
+		b.Note(a.Where, "the node was down, so it is restarted for this command")
 		b.restart(h)
 		b.settle()
 	}
-	if a.stopsNode() {
-		b.note(a.where, "%s became kill, which saves nothing", a.name())
+	if a.StopsNode() {
+		b.Note(a.Where, "%s became kill, which saves nothing", a.Name())
 		b.stop(h)
 		b.commands++
 		return
 	}
 	b.sleep(a, h)
-	s, hasKeys := a.slot()
-	if a.redirected && hasKeys && slices.ContainsFunc(b.hosts, func(o *host) bool { return o.migrating[s] == h }) {
+	s, hasKeys := a.Slot()
+	if a.Redirected && hasKeys && slices.ContainsFunc(b.hosts, func(o *host) bool { return o.migrating[s] == h }) {
 		b.step(b.connection(a, h).actor, "ASKING") // redis-cli prints ASK like MOVED
 	}
 	owner := b.owner(s)
-	if _, _, to := a.redirect(); !a.follows || !hasKeys || owner == nil || owner == h || owner.down || to != "" {
+	if _, _, to := a.Redirect(); !a.Follows || !hasKeys || owner == nil || owner == h || owner.down || to != "" {
 		b.send(a, h)
 		return
 	}
@@ -147,20 +138,20 @@ var expiring = regexp.MustCompile(`(?i)^(h?p?expire|p?setex|ex|px)$`)
 const maxPause = 10 * time.Second
 
 // sleep lets the time pass that the shell slept, if a key could expire in it. For changes of the cluster, the case waits anyway.
-func (b *builder) sleep(a *action, h *host) {
-	if a.pause > maxPause && b.expires {
-		b.note(a.where, "the sleep before this command was shortened to %v", maxPause)
+func (b *builder) sleep(a *session.Action, h *host) {
+	if a.Pause > maxPause && b.expires {
+		b.Note(a.Where, "the sleep before this command was shortened to %v", maxPause)
 	}
-	if a.pause > 0 && b.expires {
-		b.step("hold", h.name+"/sleep", "for="+min(a.pause, maxPause).String()).Input = []string{"PING"}
-		b.slowSteps += 1 + int(min(a.pause, maxPause)/(3*time.Second))
+	if a.Pause > 0 && b.expires {
+		b.step("hold", h.name+"/sleep", "for="+min(a.Pause, maxPause).String()).Input = []string{"PING"}
+		b.slowSteps += 1 + int(min(a.Pause, maxPause)/(3*time.Second))
 	}
-	b.expires = b.expires || slices.ContainsFunc(a.args, func(arg string) bool { return len(arg) < 9 && expiring.MatchString(arg) })
+	b.expires = b.expires || slices.ContainsFunc(a.Args, func(arg string) bool { return len(arg) < 9 && expiring.MatchString(arg) })
 }
 
 // isAutomatic reports whether a command of a log or a capture is one that clients send by themselves when they connect.
-func (a *action) isAutomatic() bool {
-	return !a.typed && (a.is("COMMAND", "CLIENT SETINFO", "CLIENT MAINT_NOTIFICATIONS") || a.is("COMMAND DOCS") && len(a.args) == 2)
+func isAutomatic(a *session.Action) bool {
+	return !a.Typed && (a.Is("COMMAND", "CLIENT SETINFO", "CLIENT MAINT_NOTIFICATIONS") || a.Is("COMMAND DOCS") && len(a.Args) == 2)
 }
 
 // machineDirective matches the directives that would let a stranger's report write files or listen anywhere.
@@ -170,45 +161,45 @@ var machineDirective = regexp.MustCompile(
 const noteDatabase = "a cluster has only database 0, which is used instead"
 
 // leftOut reports whether a command cannot be part of a case, and says why.
-func (b *builder) leftOut(a *action) bool {
+func (b *builder) leftOut(a *session.Action) bool {
 	why := ""
 	switch {
-	case a.is("MONITOR"), a.is("SELECT") && a.arg(1) == "0" && b.showKeys && !b.standalone:
+	case a.Is("MONITOR"), a.Is("SELECT") && a.Arg(1) == "0" && b.ShowKeys && !b.Standalone:
 		return true
-	case a.isAutomatic():
+	case isAutomatic(a):
 		why = "clients send it by themselves"
-	case a.is("SELECT") && len(a.reply) == 0 && a.arg(1) != "0" && !b.standalone:
+	case a.Is("SELECT") && len(a.Reply) == 0 && a.Arg(1) != "0" && !b.Standalone:
 		why = noteDatabase
-	case a.is("SYNC", "PSYNC", "REPLCONF", "CLIENT REPLY"):
+	case a.Is("SYNC", "PSYNC", "REPLCONF", "CLIENT REPLY"):
 		why = "it changes how the connection is answered"
-	case a.is("MODULE LOAD", "MODULE LOADEX", "DEBUG RESTART", "DEBUG CRASH-AND-RECOVER", "DEBUG OOM", "DEBUG ASSERT"):
+	case a.Is("MODULE LOAD", "MODULE LOADEX", "DEBUG RESTART", "DEBUG CRASH-AND-RECOVER", "DEBUG OOM", "DEBUG ASSERT"):
 		why = "it would load code or crash the server"
-	case a.is("AUTH") && !b.setsPassword:
+	case a.Is("AUTH") && !b.setsPassword:
 		why = "the nodes of the case have no password"
-	case a.is("CONFIG SET"):
-		for i := 2; i < len(a.args); i += 2 {
-			if name, _, _ := strings.Cut(a.args[i], "\x00"); machineDirective.MatchString(name) {
+	case a.Is("CONFIG SET"):
+		for i := 2; i < len(a.Args); i += 2 {
+			if name, _, _ := strings.Cut(a.Args[i], "\x00"); machineDirective.MatchString(name) {
 				why = "it would change the files or ports of the server"
 			}
 		}
 	}
 	if why != "" {
-		b.note(a.where, "%s was left out: %s", a.name(), why)
+		b.Note(a.Where, "%s was left out: %s", a.Name(), why)
 	}
 	return why != ""
 }
 
 // send writes one command, and the steps that read what it causes on other connections.
-func (b *builder) send(a *action, h *host) {
+func (b *builder) send(a *session.Action, h *host) {
 	words, ok := b.words(a, h)
 	if !ok {
 		return
 	}
 	c := b.connection(a, h)
 	b.prepare(a, c)
-	c.messages = append(c.messages, a.cutMessages()...)
+	c.messages = append(c.messages, cutMessages(a)...)
 	b.commands++
-	if a.blocked && a.mayBlock() && !c.inMulti {
+	if a.Blocked && a.MayBlock() && !c.inMulti {
 		c.blocking = a
 		b.step(c.actor, "send", words)
 		b.wait(h, "INFO clients | blocked_clients")
@@ -219,23 +210,23 @@ func (b *builder) send(a *action, h *host) {
 }
 
 // prepare puts a connection and its node into the state in which the report sent a command.
-func (b *builder) prepare(a *action, c *connection) {
+func (b *builder) prepare(a *session.Action, c *connection) {
 	b.collect(c)
 	b.replicate(c.host.master)
-	if a.is("CLIENT UNBLOCK") || a.is("CLIENT KILL") && a.arg(2) == "ID" || a.is("CLIENT TRACKING") && a.arg(3) == "REDIRECT" {
-		b.note(a.where, "%s names a client by its id, which will be another one in the case", a.name())
+	if a.Is("CLIENT UNBLOCK") || a.Is("CLIENT KILL") && a.Arg(2) == "ID" || a.Is("CLIENT TRACKING") && a.Arg(3) == "REDIRECT" {
+		b.Note(a.Where, "%s names a client by its id, which will be another one in the case", a.Name())
 	}
-	b.scripts.learn(a)
-	if b.scripts.lacks(a) && a.failure() == "" {
-		b.note(a.where, "the input lacks the script of %s; add the command that loads it", a.name())
+	b.scripts.Learn(a)
+	if b.scripts.Lacks(a) && a.Failure() == "" {
+		b.Note(a.Where, "the input lacks the script of %s; add the command that loads it", a.Name())
 	}
 	switch {
-	case a.db == c.db, a.is("SELECT"), a.db == 0 && !a.showsDB:
-	case !b.standalone:
-		b.note(a.where, noteDatabase)
+	case a.DB == c.db, a.Is("SELECT"), a.DB == 0 && !a.ShowsDB:
+	case !b.Standalone:
+		b.Note(a.Where, noteDatabase)
 	default:
-		b.step(c.actor, "SELECT", strconv.Itoa(int(a.db)))
-		c.db = a.db
+		b.step(c.actor, "SELECT", strconv.Itoa(int(a.DB)))
+		c.db = a.DB
 	}
 }
 
@@ -248,30 +239,30 @@ func (b *builder) replicate(master *host) {
 }
 
 // follow applies a command to what the builder knows of its connection, its keys and the cluster.
-func (b *builder) follow(a *action, c *connection) {
-	if a.is("CLIENT PAUSE", "CLIENT KILL", "CLIENT LIST", "CONFIG RESETSTAT") || a.is("INFO") && strings.HasSuffix(a.arg(1), "STATS") {
+func (b *builder) follow(a *session.Action, c *connection) {
+	if a.Is("CLIENT PAUSE", "CLIENT KILL", "CLIENT LIST", "CONFIG RESETSTAT") || a.Is("INFO") && strings.HasSuffix(a.Arg(1), "STATS") {
 		b.probeAtEnd = true
 	}
-	c.inMulti = a.is("MULTI") || c.inMulti && !a.is("EXEC", "DISCARD", "RESET")
-	if cmd, _ := a.command(); a.failure() != "" || cmd == nil && !a.is("CLUSTER MIGRATESLOTS") {
+	c.inMulti = a.Is("MULTI") || c.inMulti && !a.Is("EXEC", "DISCARD", "RESET")
+	if cmd, _ := a.Command(); a.Failure() != "" || cmd == nil && !a.Is("CLUSTER MIGRATESLOTS") {
 		return
 	}
-	if a.writes() && len(b.hosts) > 1 {
+	if a.Writes() && len(b.hosts) > 1 {
 		holder := c.host
-		if a.is("MIGRATE") && a.dialed() != "" {
-			holder = b.at(a.dialed())
+		if a.Is("MIGRATE") && a.Dialed() != "" {
+			holder = b.at(a.Dialed())
 		}
-		for _, key := range a.keys() {
+		for _, key := range a.Keys() {
 			b.wrote(key, holder)
 		}
 	}
 	if c.inMulti {
 		return
 	}
-	if db, err := strconv.ParseUint(a.arg(1), 10, 16); err == nil && a.is("SELECT") && b.standalone {
+	if db, err := strconv.ParseUint(a.Arg(1), 10, 16); err == nil && a.Is("SELECT") && b.Standalone {
 		c.db = uint16(db)
 	}
-	if a.writes() && b.replicas(c.host) > 0 {
+	if a.Writes() && b.replicas(c.host) > 0 {
 		b.unreplicated[c.host] = c.actor
 	}
 	b.deliver(a)
@@ -297,7 +288,7 @@ func (b *builder) replicas(master *host) (n int) {
 // collect reads the reply that a connection is waiting for.
 func (b *builder) collect(c *connection) {
 	if a := c.blocking; a != nil {
-		within := min(a.took.Truncate(time.Second), 3*maxPause) + 3*time.Second
+		within := min(a.Took.Truncate(time.Second), 3*maxPause) + 3*time.Second
 		b.step(c.actor, "recv", "within="+within.String()).Comment = b.reportedAnswer(a)
 		c.blocking = nil
 		b.slowSteps += int(within / (3 * time.Second))
@@ -305,30 +296,30 @@ func (b *builder) collect(c *connection) {
 }
 
 // subscribe follows the subscriptions of a connection.
-func (c *connection) subscribe(a *action) {
-	switch name := a.name(); name {
+func (c *connection) subscribe(a *session.Action) {
+	switch name := a.Name(); name {
 	case "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE":
-		for _, channel := range a.args[1:] {
+		for _, channel := range a.Args[1:] {
 			if s := [2]string{name, channel}; !slices.Contains(c.subscriptions, s) {
 				c.subscriptions = append(c.subscriptions, s)
 			}
 		}
 	case "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE":
 		c.subscriptions = slices.DeleteFunc(c.subscriptions, func(s [2]string) bool {
-			return s[0] == strings.Replace(name, "UN", "", 1) && (len(a.args) == 1 || slices.Contains(a.args[1:], s[1]))
+			return s[0] == strings.Replace(name, "UN", "", 1) && (len(a.Args) == 1 || slices.Contains(a.Args[1:], s[1]))
 		})
 	}
 }
 
 // deliver reads a published message on every connection that should get it.
-func (b *builder) deliver(a *action) {
-	if !a.is("PUBLISH", "SPUBLISH") {
+func (b *builder) deliver(a *session.Action) {
+	if !a.Is("PUBLISH", "SPUBLISH") {
 		return
 	}
 	for _, c := range b.connections {
 		for _, s := range c.subscriptions {
-			matches := s[1] == a.args[1] || s[0] == "PSUBSCRIBE" && glob.Match(s[1], a.args[1], false)
-			if matches && (s[0] == "SSUBSCRIBE") == a.is("SPUBLISH") && !c.host.down {
+			matches := s[1] == a.Args[1] || s[0] == "PSUBSCRIBE" && glob.Match(s[1], a.Args[1], false)
+			if matches && (s[0] == "SSUBSCRIBE") == a.Is("SPUBLISH") && !c.host.down {
 				b.receive(c)
 			}
 		}
@@ -355,7 +346,7 @@ func (b *builder) end() {
 			b.slowSteps++
 		}
 	}
-	if b.showKeys && !b.standalone {
+	if b.ShowKeys && !b.Standalone {
 		b.section("the keys")
 		b.step("snapshot", b.hosts[0].name, "keys")
 	}
@@ -367,41 +358,41 @@ func (b *builder) foldText(text string) string {
 }
 
 // words returns a command with names for ids and addresses. ok is false if it could still make a server dial another machine.
-func (b *builder) words(a *action, h *host) (words []scenario.Word, ok bool) {
-	cmd, _ := a.command()
+func (b *builder) words(a *session.Action, h *host) (words []scenario.Word, ok bool) {
+	cmd, _ := a.Command()
 	// a name would change a key's slot
-	data := cmd != nil && cmd.HasKeys() || a.is("PUBLISH", "SUBSCRIBE", "SPUBLISH", "SSUBSCRIBE", "CLUSTER KEYSLOT")
-	for i, arg := range a.args {
+	data := cmd != nil && cmd.HasKeys() || a.Is("PUBLISH", "SUBSCRIBE", "SPUBLISH", "SSUBSCRIBE", "CLUSTER KEYSLOT")
+	for i, arg := range a.Args {
 		switch {
 		case i == 0, data:
 			words = append(words, scenario.Lit(arg))
-		case i == a.idArgument() && b.withID(arg) != nil:
+		case i == a.IDArgument() && b.withID(arg) != nil:
 			words = append(words, b.withID(arg).ref("id"))
 		default:
 			words = append(words, b.fold(arg))
 		}
 	}
-	if !knownCommand(a.args[0]) {
-		words[0] = scenario.Lit(a.arg(0)) // verbs are in lower case
+	if !session.KnownCommand(a.Args[0]) {
+		words[0] = scenario.Lit(a.Arg(0)) // verbs are in lower case
 	}
 	var guard loopback.Guard
-	if at := a.hostArgument(); at > 0 && a.dialed() != "" {
-		to := b.at(a.dialed())
+	if at := a.HostArgument(); at > 0 && a.Dialed() != "" {
+		to := b.at(a.Dialed())
 		words[at], words[at+1] = to.ref("ip"), to.ref("port")
-		if a.is("CLUSTER MEET") {
+		if a.Is("CLUSTER MEET") {
 			words = slices.Concat(words[:4], []scenario.Word{to.ref("cport")}, words[min(5, len(words)):])
 		}
-	} else if at > 0 && !guard.Host([]byte(a.args[at])) {
+	} else if at > 0 && !guard.Host([]byte(a.Args[at])) {
 		words[at] = h.ref("ip")
-		if _, err := netip.ParseAddr(a.args[at]); err != nil {
+		if _, err := netip.ParseAddr(a.Args[at]); err != nil {
 			words[at] = scenario.Lit("localhost")
 		}
 	}
-	for i := 2; a.is("CONFIG SET") && i+1 < len(a.args); i += 2 {
-		switch name := strings.ToLower(a.args[i]); {
-		case guard.Directive(name, a.args[i+1]) != nil:
+	for i := 2; a.Is("CONFIG SET") && i+1 < len(a.Args); i += 2 {
+		switch name := strings.ToLower(a.Args[i]); {
+		case guard.Directive(name, a.Args[i+1]) != nil:
 			words[i+1] = h.ref("ip")
-		case a.args[i+1] == "0":
+		case a.Args[i+1] == "0":
 		case name == "cluster-announce-bus-port": // other nodes would dial whatever listens there
 			words[i+1] = h.ref("cport")
 		case name == "cluster-announce-port":
@@ -411,22 +402,22 @@ func (b *builder) words(a *action, h *host) (words []scenario.Word, ok bool) {
 	words = b.withoutPassword(a, words)
 	args := make([]string, len(words))
 	for i, w := range words {
-		args[i], _ = w.Expand(func(scenario.Ref) (string, error) { return loopbackIP, nil })
+		args[i], _ = w.Expand(func(scenario.Ref) (string, error) { return session.LoopbackIP, nil })
 	}
 	if guard.Command(args...) != nil {
-		b.note(a.where, "%.40s was left out: it could make a server connect to another machine", a.name())
+		b.Note(a.Where, "%.40s was left out: it could make a server connect to another machine", a.Name())
 		return nil, false
 	}
 	return words, true
 }
 
 // withoutPassword removes the AUTH option of HELLO and MIGRATE.
-func (b *builder) withoutPassword(a *action, words []scenario.Word) []scenario.Word {
-	first := map[string]int{"HELLO": 2, "MIGRATE": 6}[a.name()]
-	for i := first; first > 0 && i < len(a.args) && a.arg(i) != "KEYS"; i++ {
-		n := map[string]int{"HELLO AUTH": 3, "MIGRATE AUTH": 2, "MIGRATE AUTH2": 3}[a.name()+" "+a.arg(i)]
+func (b *builder) withoutPassword(a *session.Action, words []scenario.Word) []scenario.Word {
+	first := map[string]int{"HELLO": 2, "MIGRATE": 6}[a.Name()]
+	for i := first; first > 0 && i < len(a.Args) && a.Arg(i) != "KEYS"; i++ {
+		n := map[string]int{"HELLO AUTH": 3, "MIGRATE AUTH": 2, "MIGRATE AUTH2": 3}[a.Name()+" "+a.Arg(i)]
 		if n > 0 && !b.setsPassword {
-			b.note(a.where, "the password was left out: the nodes of the case have none")
+			b.Note(a.Where, "the password was left out: the nodes of the case have none")
 			return slices.Delete(words, i, min(i+n, len(words)))
 		}
 	}

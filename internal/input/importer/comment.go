@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/input/reported"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -18,20 +19,20 @@ var comparableField = regexp.MustCompile(`^(cluster_slots_p?fail|connected_slave
 const maxFiltered = 3
 
 // reportedAnswer returns the comment that holds an action's reply, or "" if the input shows none.
-func (b *builder) reportedAnswer(a *action) string {
+func (b *builder) reportedAnswer(a *session.Action) string {
 	text := ""
 	switch {
-	case a.listing != nil && !b.hasPuppets():
-		text = b.describe(a.listing)
-	case len(a.reply) == 0, a.reply[0] == reported.More, a.listing != nil:
-	case a.lostConnection():
+	case a.Listing != nil && !b.hasPuppets():
+		text = b.describe(a.Listing)
+	case len(a.Reply) == 0, a.Reply[0] == reported.More, a.Listing != nil:
+	case connectionWasLost(a):
 		text = "closed"
-	case a.is("INFO", "CLUSTER INFO") && a.failure() == "":
-		text = comparableFields(reported.Fields(a.reply))
-	case len(a.keys()) > 0 && a.failure() == "": // a value stays as it is, like the argument that it came from
-		text = replyText(a.reply)
+	case a.Is("INFO", "CLUSTER INFO") && a.Failure() == "":
+		text = comparableFields(reported.Fields(a.Reply))
+	case len(a.Keys()) > 0 && a.Failure() == "": // a value stays as it is, like the argument that it came from
+		text = session.ReplyText(a.Reply)
 	default:
-		text = b.foldText(replyText(a.reply))
+		text = b.foldText(session.ReplyText(a.Reply))
 	}
 	if text == "" {
 		return ""
@@ -52,7 +53,7 @@ func comparableFields(fields map[string]string) string {
 	return strings.Join(words, " ")
 }
 
-func (b *builder) describe(l *listing) string {
+func (b *builder) describe(l *session.Listing) string {
 	name := func(id string) string {
 		if h := b.withID(id); h != nil && h.name != "" {
 			return h.name
@@ -60,7 +61,7 @@ func (b *builder) describe(l *listing) string {
 		return "?"
 	}
 	var members []string
-	for _, m := range l.members {
+	for _, m := range l.Members {
 		members = append(members, m.Describe(name))
 	}
 	slices.Sort(members)
@@ -68,12 +69,12 @@ func (b *builder) describe(l *listing) string {
 }
 
 // cutMessages removes the messages from what redis-cli printed after a subscription, and returns their comments.
-func (a *action) cutMessages() (comments []string) {
-	if !strings.HasSuffix(a.name(), "SUBSCRIBE") || len(a.reply) == 0 || a.failure() != "" {
+func cutMessages(a *session.Action) (comments []string) {
+	if !strings.HasSuffix(a.Name(), "SUBSCRIBE") || len(a.Reply) == 0 || a.Failure() != "" {
 		return nil
 	}
-	values := reported.Scalars(a.tokens())
-	a.reply = nil
+	values := reported.Scalars(a.Tokens())
+	a.Reply = nil
 	for len(values) >= 3 {
 		kind, n := values[0].Text, 3
 		if kind == "pmessage" {
@@ -84,9 +85,9 @@ func (a *action) cutMessages() (comments []string) {
 			lines = append(lines, strconv.Itoa(i+1)+") "+tokenText(t))
 		}
 		if strings.HasSuffix(kind, "message") {
-			comments = append(comments, commentText(reported.Prefix+replyText(lines)))
-		} else if len(a.reply) < 3*max(1, len(a.args)-1) {
-			a.reply = append(a.reply, lines...)
+			comments = append(comments, commentText(reported.Prefix+session.ReplyText(lines)))
+		} else if len(a.Reply) < 3*max(1, len(a.Args)-1) {
+			a.Reply = append(a.Reply, lines...)
 		}
 		values = values[n:]
 	}

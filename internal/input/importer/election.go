@@ -3,6 +3,7 @@ package importer
 import (
 	"slices"
 
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/internal/input/traffic"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -73,8 +74,8 @@ func (r *replayer) elect(e *traffic.Event) {
 			r.replay(vote)
 		}
 		r.voting = false
-	case r.asked[epoch] || !slices.ContainsFunc(r.actions, func(a *action) bool { return a.is("CLUSTER FAILOVER") && a.arg(2) == "TAKEOVER" }):
-		r.note(eventPlace(e), "the capture lacks the votes that promote the node, so the case uses CLUSTER FAILOVER TAKEOVER")
+	case r.asked[epoch] || !slices.ContainsFunc(r.Actions, func(a *session.Action) bool { return a.Is("CLUSTER FAILOVER") && a.Arg(2) == "TAKEOVER" }):
+		r.Note(eventPlace(e), "the capture lacks the votes that promote the node, so the case uses CLUSTER FAILOVER TAKEOVER")
 		r.step(r.node.name, "CLUSTER", "FAILOVER", "TAKEOVER")
 	}
 	r.wait(r.node, "INFO replication | role", "role:master")

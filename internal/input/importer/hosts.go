@@ -2,28 +2,26 @@ package importer
 
 import (
 	"maps"
-	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/slot"
 )
-
-const loopbackIP = "127.0.0.1"
 
 // host is a node of the input, and a node or puppet of the case. The builder keeps its fields up to date as it writes steps.
 type host struct {
 	name   string
-	addr   address
+	addr   session.Address
 	hasID  bool
 	puppet bool
 	// listed is set if a listing shows it, and aliased once an address that the listing does not have is taken for it.
 	listed, aliased bool
-	failsLater      bool    // a listing shows it as failed
-	stopped         *action // the first that stops it, or nil
+	failsLater      bool            // a listing shows it as failed
+	stopped         *session.Action // the first that stops it, or nil
 
 	slots                slot.Set
 	master               *host // nil for a master
@@ -48,35 +46,10 @@ func (h *host) directive(name string) string {
 	return ""
 }
 
-// address is a client address as the input spells it. Neither part has to be valid.
-type address struct{ ip, port string }
-
-func parseAddress(text string) address {
-	a := address{ip: text}
-	if i := strings.LastIndexByte(text, ':'); i >= 0 {
-		a = address{strings.Trim(text[:i], "[]"), text[i+1:]}
-	}
-	if slices.Contains([]string{"", "localhost", "::1", "0.0.0.0"}, a.ip) {
-		a.ip = loopbackIP
-	}
-	return a
-}
-
-func (a address) String() string { return strings.TrimSuffix(a.ip+":"+a.port, ":") }
-
-// mayBe reports whether two addresses can be of one machine: one is loopback or a host name.
-func (a address) mayBe(other address) bool {
-	vague := func(a address) bool {
-		ip, err := netip.ParseAddr(a.ip)
-		return err != nil && a.ip != "" || ip == netip.MustParseAddr(loopbackIP)
-	}
-	return vague(a) != vague(other) || a.ip == loopbackIP || other.ip == loopbackIP
-}
-
 // directory finds the host behind an address or an id.
 type directory struct {
 	hosts  []*host
-	byAddr map[address]*host
+	byAddr map[session.Address]*host
 	byID   map[string]*host
 	// myself is the host that a listing marks as such, until a prompt is found to be it.
 	myself *host
@@ -85,13 +58,13 @@ type directory struct {
 }
 
 func newDirectory() directory {
-	return directory{byAddr: map[address]*host{}, byID: map[string]*host{}}
+	return directory{byAddr: map[session.Address]*host{}, byID: map[string]*host{}}
 }
 
-func (d *directory) newHost(a address) *host {
+func (d *directory) newHost(a session.Address) *host {
 	h := &host{addr: a, migrating: map[uint16]*host{}, importing: map[uint16]*host{}}
 	d.hosts = append(d.hosts, h)
-	if a != (address{}) && d.byAddr[a] == nil {
+	if a != (session.Address{}) && d.byAddr[a] == nil {
 		d.byAddr[a] = h
 	}
 	return h
@@ -99,22 +72,22 @@ func (d *directory) newHost(a address) *host {
 
 // at returns the host with an address, and adds it if there is none. The empty address is the node that the input was taken from.
 func (d *directory) at(text string) *host {
-	var a address
+	var a session.Address
 	if text != "" {
-		a = parseAddress(text)
+		a = session.ParseAddress(text)
 	}
 	if h := d.byAddr[a]; h != nil {
 		return h
 	}
-	samePort := slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.addr.port != a.port || !h.addr.mayBe(a) })
+	samePort := slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.addr.Port != a.Port || !h.addr.MayBe(a) })
 	unaliased := slices.IndexFunc(samePort, func(h *host) bool { return h.listed && !h.aliased })
 	var h *host
 	switch {
-	case d.myself != nil && (a.port == "" || slices.Contains(samePort, d.myself)):
+	case d.myself != nil && (a.Port == "" || slices.Contains(samePort, d.myself)):
 		h, d.myself = d.myself, nil
 	case text == "" && len(d.hosts) > 0:
 		h = d.hosts[0]
-	case d.portsDiffer && len(samePort) == 1 && a.port != "":
+	case d.portsDiffer && len(samePort) == 1 && a.Port != "":
 		h = samePort[0]
 	case unaliased >= 0:
 		h = samePort[unaliased]
@@ -173,7 +146,7 @@ func (d *directory) fold(text string) (w scenario.Word) {
 	for _, m := range idOrAddress.FindAllStringIndex(text, -1) {
 		h, field := d.byID[text[m[0]:m[1]]], "id"
 		if h == nil && text[m[0]] != ':' {
-			h, field = d.byAddr[parseAddress(text[m[0]:m[1]])], "addr"
+			h, field = d.byAddr[session.ParseAddress(text[m[0]:m[1]])], "addr"
 		}
 		if h != nil && h.name != "" {
 			w.Parts = slices.Concat(w.Parts, scenario.Lit(text[from:m[0]]).Parts, h.ref(field).Parts)

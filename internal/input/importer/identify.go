@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/input/session"
 )
 
 const idLength = 40
@@ -14,71 +16,71 @@ var (
 	nodeID      = regexp.MustCompile(`^"?(\w{40})"?$`)
 )
 
-// addresses returns those that an action is sent to, dials or shows in its reply. The first may be empty.
-func (a *action) addresses() []string {
-	_, _, to := a.redirect()
-	_, master := a.role()
-	others := slices.DeleteFunc([]string{to, a.dialed(), master}, func(addr string) bool { return addr == "" })
-	return append([]string{a.addr}, others...)
+// addressesIn returns those that an action is sent to, dials or shows in its reply. The first may be empty.
+func addressesIn(a *session.Action) []string {
+	_, _, to := a.Redirect()
+	_, master := shownRole(a)
+	others := slices.DeleteFunc([]string{to, a.Dialed(), master}, func(addr string) bool { return addr == "" })
+	return append([]string{a.Addr}, others...)
 }
 
 // findHosts finds the nodes of the session, with their addresses and ids.
 func (b *builder) findHosts() {
 	ports := map[string]bool{}
-	for _, a := range b.actions {
-		for _, addr := range a.addresses() {
-			ports[parseAddress(addr).port] = true
+	for _, a := range b.Actions {
+		for _, addr := range addressesIn(a) {
+			ports[session.ParseAddress(addr).Port] = true
 		}
 	}
 	delete(ports, "")
-	for _, l := range b.listings {
-		for _, m := range l.members {
-			ports[parseAddress(m.Addr).port] = true
+	for _, l := range b.Listings {
+		for _, m := range l.Members {
+			ports[session.ParseAddress(m.Addr).Port] = true
 		}
 	}
 	b.portsDiffer = len(ports) > 1
-	for _, l := range b.listings {
+	for _, l := range b.Listings {
 		b.listHosts(l)
 	}
-	for _, a := range b.actions {
+	for _, a := range b.Actions {
 		b.addHosts(a)
 	}
-	for _, id := range slices.Sorted(maps.Keys(b.ids)) {
-		b.setID(b.at(b.ids[id]), id)
+	for _, id := range slices.Sorted(maps.Keys(b.IDs)) {
+		b.setID(b.at(b.IDs[id]), id)
 	}
-	for _, a := range b.actions {
-		if at := a.idArgument(); at > 0 && b.withID(a.args[at]) == nil && !unknownNode.MatchString(a.failure()) {
-			b.guessID(a, a.args[at])
+	for _, a := range b.Actions {
+		if at := a.IDArgument(); at > 0 && b.withID(a.Args[at]) == nil && !unknownNode.MatchString(a.Failure()) {
+			b.guessID(a, a.Args[at])
 		}
 	}
 }
 
-func (b *builder) addHosts(a *action) {
-	for i, addr := range a.addresses() {
-		_, known := b.byAddr[parseAddress(addr)]
-		if h := b.at(addr); i > 0 && !known && h == b.at(a.addr) { // another machine has the same port
-			b.byAddr[parseAddress(addr)] = b.newHost(parseAddress(addr))
+func (b *builder) addHosts(a *session.Action) {
+	for i, addr := range addressesIn(a) {
+		_, known := b.byAddr[session.ParseAddress(addr)]
+		if h := b.at(addr); i > 0 && !known && h == b.at(a.Addr) { // another machine has the same port
+			b.byAddr[session.ParseAddress(addr)] = b.newHost(session.ParseAddress(addr))
 		}
 	}
-	if h := b.at(a.addr); h.stopped == nil && (a.stopsNode() || a.event != nil && a.event.kind == stop) {
+	if h := b.at(a.Addr); h.stopped == nil && (a.StopsNode() || a.Event != nil && a.Event.Kind == session.EventStop) {
 		h.stopped = a
 	}
-	if a.is("CLUSTER MYID") && len(a.reply) > 0 && nodeID.MatchString(a.reply[0]) {
-		b.setID(b.at(a.addr), strings.Trim(a.reply[0], `"`))
+	if a.Is("CLUSTER MYID") && len(a.Reply) > 0 && nodeID.MatchString(a.Reply[0]) {
+		b.setID(b.at(a.Addr), strings.Trim(a.Reply[0], `"`))
 	}
 }
 
-func (b *builder) listHosts(l *listing) {
+func (b *builder) listHosts(l *session.Listing) {
 	var seen []*host
-	for _, m := range l.members {
+	for _, m := range l.Members {
 		h := b.withID(m.Name)
-		if h == nil && m.Myself && l.asked != nil && b.byAddr[parseAddress(m.Addr)] == nil {
-			h = b.byAddr[parseAddress(l.asked.addr)]
+		if h == nil && m.Myself && l.Asked != nil && b.byAddr[session.ParseAddress(m.Addr)] == nil {
+			h = b.byAddr[session.ParseAddress(l.Asked.Addr)]
 		}
 		if h == nil {
-			addr := parseAddress(m.Addr)
-			if m.Myself && l.asked != nil && strings.HasPrefix(m.Addr, ":") { // it has not learned its address yet
-				addr.ip = parseAddress(l.asked.addr).ip
+			addr := session.ParseAddress(m.Addr)
+			if m.Myself && l.Asked != nil && strings.HasPrefix(m.Addr, ":") { // it has not learned its address yet
+				addr.IP = session.ParseAddress(l.Asked.Addr).IP
 			}
 			h = b.at(addr.String())
 			if slices.Contains(seen, h) || h.hasID && m.Name != m.Addr { // an old node at the same address
@@ -88,42 +90,42 @@ func (b *builder) listHosts(l *listing) {
 		b.byID[m.Name], h.hasID, h.aliased = h, h.hasID || m.Name != m.Addr, true
 		seen = append(seen, h)
 	}
-	for i, m := range l.members {
-		if m.Myself && l.asked != nil {
-			b.byAddr[parseAddress(l.asked.addr)] = seen[i]
+	for i, m := range l.Members {
+		if m.Myself && l.Asked != nil {
+			b.byAddr[session.ParseAddress(l.Asked.Addr)] = seen[i]
 		} else if m.Myself && b.myself == nil {
 			b.myself = seen[i]
 		}
-		seen[i].listed, seen[i].aliased = true, m.Myself && l.asked != nil
+		seen[i].listed, seen[i].aliased = true, m.Myself && l.Asked != nil
 	}
-	if l.asked == nil || !l.asked.is("CLUSTER SLOTS", "CLUSTER SHARDS") {
+	if l.Asked == nil || !l.Asked.Is("CLUSTER SLOTS", "CLUSTER SHARDS") {
 		return
 	}
 	// The node that lists the cluster is one of its members, also if it is reached through a forwarded port.
-	asked := parseAddress(l.asked.addr)
-	if b.byAddr[asked] == nil && !slices.ContainsFunc(seen, func(h *host) bool { return h.addr.port == asked.port || !h.addr.mayBe(asked) }) {
+	asked := session.ParseAddress(l.Asked.Addr)
+	if b.byAddr[asked] == nil && !slices.ContainsFunc(seen, func(h *host) bool { return h.addr.Port == asked.Port || !h.addr.MayBe(asked) }) {
 		b.byAddr[asked] = seen[0]
 	}
 }
 
 // guessID gives an id that the input does not explain to a node without one. A node does not name itself, except in SETSLOT NODE.
-func (b *builder) guessID(a *action, id string) {
+func (b *builder) guessID(a *session.Action, id string) {
 	var naming []*host
-	for _, other := range b.actions {
-		if at := other.idArgument(); at > 0 && other.args[at] == id && other.arg(3) != "NODE" && !other.is("CLUSTER REPLICAS", "CLUSTER SLAVES") {
-			naming = append(naming, b.at(other.addr))
+	for _, other := range b.Actions {
+		if at := other.IDArgument(); at > 0 && other.Args[at] == id && other.Arg(3) != "NODE" && !other.Is("CLUSTER REPLICAS", "CLUSTER SLAVES") {
+			naming = append(naming, b.at(other.Addr))
 		}
 	}
 	candidates := slices.DeleteFunc(slices.Clone(b.hosts), func(h *host) bool { return h.hasID || slices.Contains(naming, h) })
 	if len(candidates) == 0 {
-		candidates = []*host{b.newHost(address{})}
+		candidates = []*host{b.newHost(session.Address{})}
 	}
 	// "<id-of-7001>" names its node.
 	h := candidates[max(0, slices.IndexFunc(candidates, func(h *host) bool {
-		return len(id) != idLength && h.addr.port != "" && strings.Contains(id, h.addr.port)
+		return len(id) != idLength && h.addr.Port != "" && strings.Contains(id, h.addr.Port)
 	}))]
 	b.setID(h, id)
-	b.guesses = append(b.guesses, guess{a.where, id, h})
+	b.guesses = append(b.guesses, guess{a.Where, id, h})
 }
 
 // guess is an id that was given to a host without evidence.
@@ -135,14 +137,14 @@ type guess struct {
 // separate keeps the nodes that the session introduces with CLUSTER MEET out of the cluster that it starts with.
 func (b *builder) separate(initial []*host) {
 	stay := slices.Clone(initial)
-	for i, a := range b.actions {
-		if !a.is("CLUSTER MEET") || a.dialed() == "" {
+	for i, a := range b.Actions {
+		if !a.Is("CLUSTER MEET") || a.Dialed() == "" {
 			continue
 		}
 		if len(stay) == 0 {
-			stay = append(stay, b.at(a.addr))
+			stay = append(stay, b.at(a.Addr))
 		}
-		for j, h := range []*host{b.at(a.addr), b.at(a.dialed())} {
+		for j, h := range []*host{b.at(a.Addr), b.at(a.Dialed())} {
 			if h.group == 0 && !slices.Contains(stay, h) {
 				h.group = 2*i + j + 1
 			}
@@ -160,23 +162,23 @@ func (b *builder) separate(initial []*host) {
 const maxNodes, maxListed = 6, 24
 
 func (b *builder) shrink() {
-	lists := slices.ContainsFunc(b.actions, func(a *action) bool {
-		return a.is("CLUSTER NODES", "CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER INFO", "CLUSTER LINKS")
+	lists := slices.ContainsFunc(b.Actions, func(a *session.Action) bool {
+		return a.Is("CLUSTER NODES", "CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER INFO", "CLUSTER LINKS")
 	})
-	if len(b.hosts) <= maxNodes || len(b.hosts) <= maxListed && (lists || len(b.listings) > 0 && b.listings[0].source == stated) {
+	if len(b.hosts) <= maxNodes || len(b.hosts) <= maxListed && (lists || len(b.Listings) > 0 && b.Listings[0].Source == session.Stated) {
 		return
 	}
 	keep := map[*host]bool{}
-	for _, a := range b.actions {
-		for _, addr := range a.addresses() {
+	for _, a := range b.Actions {
+		for _, addr := range addressesIn(a) {
 			keep[b.at(addr)] = true
 		}
-		if at := a.idArgument(); at > 0 {
-			keep[b.withID(a.args[at])] = true
+		if at := a.IDArgument(); at > 0 {
+			keep[b.withID(a.Args[at])] = true
 		}
 	}
-	for _, l := range b.listings {
-		for _, m := range l.members {
+	for _, l := range b.Listings {
+		for _, m := range l.Members {
 			for _, id := range slices.Concat(slices.Collect(maps.Values(m.Migrating)), slices.Collect(maps.Values(m.Importing))) {
 				keep[b.byID[m.Name]], keep[b.withID(id)] = true, true
 			}
@@ -199,6 +201,6 @@ func (b *builder) shrink() {
 	})
 	if len(b.hosts) < all {
 		b.shrunk = true
-		b.note("", "%d of %d nodes were left out, because no command is sent to them or names them", all-len(b.hosts), all)
+		b.Note("", "%d of %d nodes were left out, because no command is sent to them or names them", all-len(b.hosts), all)
 	}
 }

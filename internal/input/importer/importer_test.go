@@ -17,6 +17,7 @@ import (
 
 	fixture "github.com/slotdiff/slotdiff/fixtures/bus"
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -198,7 +199,7 @@ func TestStatedTopology(t *testing.T) {
 		"nodes.txt":         `"nodes.txt" is not a port`,
 	} {
 		var res *Result
-		stated, err := ParseTopology(topology)
+		stated, err := session.ParseTopology(topology)
 		if err == nil {
 			res, err = Import(section([]byte("h:7000> ping")), Options{Topology: stated})
 		}

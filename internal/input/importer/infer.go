@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/internal/input/reported"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -27,19 +28,19 @@ type inference struct {
 // evidence is an action with its claim, which may be empty.
 type evidence struct {
 	claim
-	*action
-	hints hint // of all prose before it
+	*session.Action
+	hints session.Hint // of all prose before it
 }
 
 func (b *builder) infer() {
-	b.collectListings()
-	b.detectStandalone()
+	b.CollectListings()
+	detectStandalone(b.Session)
 	b.findHosts()
 	in := &inference{builder: b, decided: map[*host]bool{}, owners: map[uint16]*host{}}
 	in.gather()
 	in.adoptListings()
 	in.inferRoles()
-	if b.standalone {
+	if b.Standalone {
 		return
 	}
 	in.inferOwners()
@@ -53,18 +54,18 @@ func (b *builder) infer() {
 // gather keeps the actions that say something new about the cluster, or change it.
 func (in *inference) gather() {
 	w, seen := newWitness(&in.directory), map[claim]bool{}
-	var hints hint
-	listings := in.listings
-	for i, a := range in.actions {
-		for ; len(listings) > 0 && listings[0].after <= i; listings = listings[1:] {
-			hints |= listings[0].hints
+	var hints session.Hint
+	listings := in.Listings
+	for i, a := range in.Actions {
+		for ; len(listings) > 0 && listings[0].After <= i; listings = listings[1:] {
+			hints |= listings[0].Hints
 		}
-		hints |= a.hints
-		c, isChange := w.claim(a), a.event != nil || a.changesTopology() || a.is("CLUSTER SETSLOT")
-		if isChange || a.hints != 0 {
+		hints |= a.Hints
+		c, isChange := w.claim(a), a.Event != nil || a.ChangesTopology() || a.Is("CLUSTER SETSLOT")
+		if isChange || a.Hints != 0 {
 			clear(seen)
 		}
-		if isChange || a.is("REPLICAOF", "SLAVEOF") || c.kind != 0 && !seen[c] {
+		if isChange || a.Is("REPLICAOF", "SLAVEOF") || c.kind != 0 && !seen[c] {
 			seen[c], in.evidence = true, append(in.evidence, evidence{c, a, hints})
 		}
 	}
@@ -73,17 +74,17 @@ func (in *inference) gather() {
 // adoptListings lays the listings over each other, the most reliable last: those after a change, the layout that redis-cli usually
 // creates, those before any change, and the user's.
 func (in *inference) adoptListings() {
-	firstChange := slices.IndexFunc(in.actions, func(a *action) bool {
-		return a.changesTopology() || a.hints != 0 || a.stopsNode() || a.event != nil && a.event.kind != start
+	firstChange := slices.IndexFunc(in.Actions, func(a *session.Action) bool {
+		return a.ChangesTopology() || a.Hints != 0 || a.StopsNode() || a.Event != nil && a.Event.Kind != session.EventStart
 	})
-	var later, usual, initial []*listing
+	var later, usual, initial []*session.Listing
 	hinted := false
-	for _, l := range in.listings {
-		hinted = hinted || l.hints != 0 || l.asked != nil && l.asked.hints != 0
+	for _, l := range in.Listings {
+		hinted = hinted || l.Hints != 0 || l.Asked != nil && l.Asked.Hints != 0
 		switch {
-		case l.source == assumed:
+		case l.Source == session.Assumed:
 			usual = append(usual, l)
-		case hinted || firstChange >= 0 && l.after > firstChange:
+		case hinted || firstChange >= 0 && l.After > firstChange:
 			later = append(later, l)
 		default:
 			initial = append(initial, l)
@@ -93,7 +94,7 @@ func (in *inference) adoptListings() {
 		in.adopt(l)
 	}
 	for _, l := range initial {
-		for _, m := range l.members {
+		for _, m := range l.Members {
 			h := in.byID[m.Name]
 			in.decided[h], in.settled = true, in.settled.Union(&m.Slots)
 			if l == initial[0] {
@@ -102,7 +103,7 @@ func (in *inference) adoptListings() {
 		}
 	}
 	for _, l := range usual {
-		for _, m := range l.members {
+		for _, m := range l.Members {
 			in.initial = append(in.initial, in.byID[m.Name])
 		}
 		if len(later) > 0 {
@@ -117,8 +118,8 @@ func (in *inference) adoptListings() {
 }
 
 // adopt gives the hosts the roles and slots of a listing.
-func (in *inference) adopt(l *listing) {
-	for _, m := range l.members {
+func (in *inference) adopt(l *session.Listing) {
+	for _, m := range l.Members {
 		h := in.byID[m.Name]
 		h.master, h.slots, h.failsLater = nil, slot.Set{}, h.failsLater || m.Failed
 		if m.Master == "" {
@@ -139,15 +140,15 @@ func (in *inference) masterOf(replica *host) *host {
 	if i := slices.IndexFunc(in.hosts, func(h *host) bool { return h != replica && !h.listed && !h.hasID }); i >= 0 {
 		return in.hosts[i]
 	}
-	return in.newHost(address{})
+	return in.newHost(session.Address{})
 }
 
 // pairReplicas takes from a later listing which master each replica follows. redis-cli picks them at random.
-func (in *inference) pairReplicas(l *listing) {
-	for _, m := range l.members {
+func (in *inference) pairReplicas(l *session.Listing) {
+	for _, m := range l.Members {
 		slots := m.Slots
-		if at := slices.IndexFunc(l.members, func(o *reported.Member) bool { return o.Name == m.Master }); at >= 0 {
-			slots = l.members[at].Slots
+		if at := slices.IndexFunc(l.Members, func(o *reported.Member) bool { return o.Name == m.Master }); at >= 0 {
+			slots = l.Members[at].Slots
 		}
 		if h := in.byID[m.Name]; h.master != nil && !in.decided[h] && !slots.Empty() && in.owner(firstSlot(slots)) != nil {
 			h.master = in.owner(firstSlot(slots))
@@ -161,14 +162,14 @@ func firstSlot(slots slot.Set) uint16 { return uint16(slots.Next(0)) }
 func (in *inference) inferRoles() {
 	owner := map[uint16]*host{} // the latest that a reply has shown
 	for i, e := range in.evidence {
-		h := in.at(e.addr)
+		h := in.at(e.Addr)
 		switch before := owner[e.claim.slot]; {
-		case e.is("CLUSTER REPLICATE", "REPLICAOF", "SLAVEOF") && e.failure() == "" && e.arg(1) != "NO":
+		case e.Is("CLUSTER REPLICATE", "REPLICAOF", "SLAVEOF") && e.Failure() == "" && e.Arg(1) != "NO":
 			if !in.decided[h] {
 				h.master, in.slotless = nil, append(in.slotless, h)
 			}
 			in.decided[h] = true
-		case e.is("CLUSTER FAILOVER") && e.failure() == "", e.event != nil && e.event.kind == failOver:
+		case e.Is("CLUSTER FAILOVER") && e.Failure() == "", e.Event != nil && e.Event.Kind == session.EventFailOver:
 			in.makeReplica(h, nil)
 		case e.kind == replicates:
 			in.makeReplica(h, e.peer)
@@ -176,8 +177,8 @@ func (in *inference) inferRoles() {
 			in.decided[h] = in.decided[h] || h.master == nil
 		case e.kind == reads:
 			in.inferReader(e, before, in.evidence[i:])
-		case e.kind == owns && !in.standalone:
-			tookOver := e.hints&(failsOver|stops) != 0 && e.hints&moves == 0 || in.stopsBefore(before, i)
+		case e.kind == owns && !in.Standalone:
+			tookOver := e.hints&(session.HintFailOver|session.HintStop) != 0 && e.hints&session.HintMove == 0 || in.stopsBefore(before, i)
 			if before != nil && before != e.host && tookOver && !slices.Contains(slices.Collect(maps.Values(owner)), e.host) {
 				in.makeReplica(e.host, before)
 			}
@@ -191,7 +192,7 @@ func (in *inference) stopsBefore(h *host, index int) bool {
 	if h == nil || h.stopped == nil {
 		return false
 	}
-	return slices.Index(in.actions, h.stopped) < slices.Index(in.actions, in.evidence[index].action)
+	return slices.Index(in.Actions, h.stopped) < slices.Index(in.Actions, in.evidence[index].Action)
 }
 
 // inferReader finds the master of a node that served a slot after READONLY.
@@ -207,7 +208,7 @@ func (in *inference) inferReader(e evidence, owner *host, later []evidence) {
 		owner = in.owner(e.claim.slot)
 	}
 	ownsAny := slices.ContainsFunc(in.evidence, func(o evidence) bool { return o.kind == owns && o.host == e.host })
-	if owner != e.host && (owner != nil || in.aboutReplica && !ownsAny) {
+	if owner != e.host && (owner != nil || in.AboutReplica && !ownsAny) {
 		in.makeReplica(e.host, owner)
 	}
 }
@@ -243,10 +244,10 @@ func (in *inference) likelyMaster(h *host) *host {
 	// It redirects to its master before it owns a slot, and it later owns a slot that its master had.
 	isRelated := func(o *host) bool {
 		for _, e := range in.evidence {
-			if in.at(e.addr) == h && (e.event != nil || e.is("CLUSTER FAILOVER")) {
+			if in.at(e.Addr) == h && (e.Event != nil || e.Is("CLUSTER FAILOVER")) {
 				break
 			}
-			if e.kind == owns && e.host == o && (in.at(e.addr) == h || slices.ContainsFunc(in.evidence, func(later evidence) bool {
+			if e.kind == owns && e.host == o && (in.at(e.Addr) == h || slices.ContainsFunc(in.evidence, func(later evidence) bool {
 				return later.claim == claim{kind: owns, host: h, slot: e.claim.slot}
 			})) {
 				return true
@@ -266,7 +267,7 @@ func (in *inference) likelyMaster(h *host) *host {
 	}
 	master := in.otherMaster(h)
 	if len(in.hosts) > 2 {
-		in.note("", "the report does not say whose replica %s is; it was taken for one of %s", h.addr, master.addr)
+		in.Note("", "the report does not say whose replica %s is; it was taken for one of %s", h.addr, master.addr)
 	}
 	return master
 }
@@ -286,7 +287,7 @@ func (in *inference) see(slots slot.Set, h *host) {
 // inferOwners finds the first owner of each slot that a reply or a command concerns.
 func (in *inference) inferOwners() {
 	for _, e := range in.evidence {
-		h, s := in.at(e.addr), single(e.claim.slot)
+		h, s := in.at(e.Addr), single(e.claim.slot)
 		switch {
 		case e.kind == owns && !slices.Contains(in.slotless, e.host), e.kind == migrates:
 			in.undoFailover(e.claim)
@@ -294,23 +295,23 @@ func (in *inference) inferOwners() {
 		case e.kind == unassigned:
 			in.fromScratch = in.fromScratch || len(in.owners) == 0 && len(in.initial) == 0
 			in.see(s, nil)
-		case e.failure() != "":
-		case e.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"):
-			slots := e.slotArguments()
+		case e.Failure() != "":
+		case e.Is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"):
+			slots := e.SlotArguments()
 			in.fromScratch = in.fromScratch || len(in.owners) == 0 && in.settled.Empty() && !slots.Empty()
 			in.see(slots, nil)
-		case e.is("CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"), e.is("CLUSTER SETSLOT") && e.arg(3) == "MIGRATING":
-			in.see(e.slotArguments(), h)
-		case e.is("CLUSTER SETSLOT") && e.arg(3) == "IMPORTING" && e.idArgument() > 0:
-			in.see(e.slotArguments(), in.withID(e.args[4]))
-		case e.is("CLUSTER MIGRATION") && e.arg(2) == "IMPORT":
-			in.seeElsewhere(e.slotArguments(), h)
-		case e.is("CLUSTER MIGRATESLOTS"):
-			for _, export := range e.exports() {
+		case e.Is("CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE"), e.Is("CLUSTER SETSLOT") && e.Arg(3) == "MIGRATING":
+			in.see(e.SlotArguments(), h)
+		case e.Is("CLUSTER SETSLOT") && e.Arg(3) == "IMPORTING" && e.IDArgument() > 0:
+			in.see(e.SlotArguments(), in.withID(e.Args[4]))
+		case e.Is("CLUSTER MIGRATION") && e.Arg(2) == "IMPORT":
+			in.seeElsewhere(e.SlotArguments(), h)
+		case e.Is("CLUSTER MIGRATESLOTS"):
+			for _, export := range exportsOf(e.Action) {
 				in.see(export.slots, h)
 			}
-		case e.event != nil && e.event.kind >= startMoving:
-			in.seeElsewhere(e.event.slots, h)
+		case e.Event != nil && e.Event.Kind >= session.EventStartMoving:
+			in.seeElsewhere(e.Event.Slots, h)
 		}
 	}
 	for _, e := range in.evidence { // these count only where nothing else does
@@ -352,7 +353,7 @@ func (in *inference) otherMaster(h *host) *host {
 	if i := slices.IndexFunc(in.hosts, func(o *host) bool { return o != h && o.master == nil && !slices.Contains(in.slotless, o) }); i >= 0 {
 		return in.hosts[i]
 	}
-	return in.newHost(address{})
+	return in.newHost(session.Address{})
 }
 
 // distribute assigns the slots. One of which nothing is known goes with the nearest known one, where no listing says otherwise.
@@ -372,7 +373,7 @@ func (in *inference) distribute() {
 		if i := slices.IndexFunc(in.hosts, func(h *host) bool { return !h.listed && h.master == nil }); i >= 0 {
 			rest = in.hosts[i]
 		} else if !assigned.Empty() {
-			rest = in.newHost(address{})
+			rest = in.newHost(session.Address{})
 		}
 		in.assign(free, rest)
 	default:
@@ -397,7 +398,7 @@ func (in *inference) distribute() {
 // isCovered reports whether the cluster works, so that a listing without some slots shows only a part of it.
 func (in *inference) isCovered(info map[string]string) bool {
 	if slices.ContainsFunc(in.evidence, func(e evidence) bool {
-		return e.kind == unassigned || e.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE")
+		return e.kind == unassigned || e.Is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE")
 	}) {
 		return false
 	}
@@ -409,12 +410,12 @@ func (in *inference) isCovered(info map[string]string) bool {
 
 // firstInfo returns the first reply to CLUSTER INFO, unless nodes or slots have come or gone before it.
 func (in *inference) firstInfo() (fields map[string]string, ok bool) {
-	for _, a := range in.actions {
-		if a.changesTopology() && !a.is("CLUSTER FAILOVER", "CLUSTER SETSLOT", "CLUSTER MIGRATION", "CLUSTER MIGRATESLOTS") {
+	for _, a := range in.Actions {
+		if a.ChangesTopology() && !a.Is("CLUSTER FAILOVER", "CLUSTER SETSLOT", "CLUSTER MIGRATION", "CLUSTER MIGRATESLOTS") {
 			break
 		}
-		if a.is("CLUSTER INFO") && a.succeeded() {
-			return reported.Fields(a.reply), true
+		if a.Is("CLUSTER INFO") && a.Succeeded() {
+			return reported.Fields(a.Reply), true
 		}
 	}
 	return nil, false
@@ -429,7 +430,7 @@ func (in *inference) followInfo() {
 	}
 	var added []*host
 	for len(in.hosts) < count("known_nodes") && count("known_nodes") <= maxListed {
-		added = append(added, in.newHost(address{}))
+		added = append(added, in.newHost(session.Address{}))
 	}
 	fixed := in.settled
 	for s := range in.owners {
@@ -457,7 +458,7 @@ func (in *inference) followInfo() {
 		}
 	}
 	if len(added) > 0 {
-		in.note("", "CLUSTER INFO counts more nodes than the report shows; the roles and slots of the others are a guess")
+		in.Note("", "CLUSTER INFO counts more nodes than the report shows; the roles and slots of the others are a guess")
 	}
 }
 
@@ -471,13 +472,13 @@ func upperHalf(slots slot.Set) (half slot.Set) {
 // servesPartially reports whether a key was served although the session never assigns all slots.
 func (b *builder) servesPartially() bool {
 	assigned, served := b.assigned(), false
-	for _, a := range b.actions {
-		if a.is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE") {
-			added := a.slotArguments()
+	for _, a := range b.Actions {
+		if a.Is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE") {
+			added := a.SlotArguments()
 			assigned = assigned.Union(&added)
 		}
-		kind, _, _ := a.redirect()
-		served = served || (a.succeeded() || kind != "") && len(a.keys()) > 0
+		kind, _, _ := a.Redirect()
+		served = served || (a.Succeeded() || kind != "") && len(a.Keys()) > 0
 	}
 	return served && assigned.Len() < slot.Count
 }

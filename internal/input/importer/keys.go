@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/input/reported"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -21,30 +22,30 @@ func (b *builder) wrote(key string, h *host) {
 // seed writes the keys that the report reads without having written them, with the values that it shows.
 func (b *builder) seed() {
 	mentioned := map[string]bool{}
-	for _, a := range b.actions {
-		if a.is("FLUSHALL", "FLUSHDB") {
+	for _, a := range b.Actions {
+		if a.Is("FLUSHALL", "FLUSHDB") {
 			return
 		}
-		if a.writes() && a.failure() == "" {
-			for _, arg := range a.args[1:] {
+		if a.Writes() && a.Failure() == "" {
+			for _, arg := range a.Args[1:] {
 				mentioned[arg] = true
 			}
 			continue
 		}
-		for _, write := range a.impliedWrites() {
-			key, h := write[1], cmp.Or(b.at(a.addr).master, b.at(a.addr))
-			if !b.standalone {
+		for _, write := range impliedWrites(a) {
+			key, h := write[1], cmp.Or(b.at(a.Addr).master, b.at(a.Addr))
+			if !b.Standalone {
 				h = b.owner(slot.Of([]byte(key)))
 			}
 			id := key
-			if a.is("HGET") {
+			if a.Is("HGET") {
 				id += "\x00" + write[2]
 			}
-			if mentioned[key] || mentioned[id] || h == nil || a.db != 0 {
+			if mentioned[key] || mentioned[id] || h == nil || a.DB != 0 {
 				continue
 			}
 			mentioned[id] = true
-			b.note(a.where, "the report reads a key that it has not written, so the set-up writes the value that it shows")
+			b.Note(a.Where, "the report reads a key that it has not written, so the set-up writes the value that it shows")
 			b.step(h.name, scenario.Words(write...))
 			b.wrote(key, h)
 			if b.replicas(h) > 0 {
@@ -55,31 +56,31 @@ func (b *builder) seed() {
 }
 
 // impliedWrites returns the commands that create what a reply shows.
-func (a *action) impliedWrites() (writes [][]string) {
-	if !a.is("GET", "MGET", "HGET", "HGETALL", "SMEMBERS", "LRANGE") || !a.succeeded() || a.lostConnection() || len(a.keys()) == 0 {
+func impliedWrites(a *session.Action) (writes [][]string) {
+	if !a.Is("GET", "MGET", "HGET", "HGETALL", "SMEMBERS", "LRANGE") || !a.Succeeded() || connectionWasLost(a) || len(a.Keys()) == 0 {
 		return nil
 	}
-	tokens := reported.Scalars(a.tokens())
+	tokens := reported.Scalars(a.Tokens())
 	var values []string
 	for i, t := range tokens {
 		if t.Kind != reported.String && (t.Kind != reported.Bare || t.Text == "QUEUED") {
 			continue
 		}
 		values = append(values, t.Text)
-		if a.is("GET", "MGET") && len(tokens) == len(a.args)-1 {
-			writes = append(writes, []string{"SET", a.args[i+1], t.Text})
+		if a.Is("GET", "MGET") && len(tokens) == len(a.Args)-1 {
+			writes = append(writes, []string{"SET", a.Args[i+1], t.Text})
 		}
 	}
 	switch {
 	case len(values) == 0:
-	case a.is("HGET") && len(values) == 1:
-		return [][]string{{"HSET", a.args[1], a.args[2], values[0]}}
-	case a.is("HGETALL") && len(values)%2 == 0:
-		return [][]string{slices.Concat([]string{"HSET", a.args[1]}, values)}
-	case a.is("SMEMBERS"):
-		return [][]string{slices.Concat([]string{"SADD", a.args[1]}, values)}
-	case a.is("LRANGE") && a.args[2] == "0":
-		return [][]string{slices.Concat([]string{"RPUSH", a.args[1]}, values)}
+	case a.Is("HGET") && len(values) == 1:
+		return [][]string{{"HSET", a.Args[1], a.Args[2], values[0]}}
+	case a.Is("HGETALL") && len(values)%2 == 0:
+		return [][]string{slices.Concat([]string{"HSET", a.Args[1]}, values)}
+	case a.Is("SMEMBERS"):
+		return [][]string{slices.Concat([]string{"SADD", a.Args[1]}, values)}
+	case a.Is("LRANGE") && a.Args[2] == "0":
+		return [][]string{slices.Concat([]string{"RPUSH", a.Args[1]}, values)}
 	}
 	return writes
 }

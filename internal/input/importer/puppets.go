@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/internal/input/traffic"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -24,27 +25,27 @@ type replayer struct {
 	dialed  map[*host]bool
 	silent  map[*host]bool
 	// planned holds the commands to the node and its first MEET to each peer, by their position among the events. A MEET has no action.
-	planned map[int]*action
+	planned map[int]*session.Action
 	elections
 }
 
 const failing = bus.FlagPFail | bus.FlagFail
 
-func (s *session) buildWithPuppets(t *traffic.Traffic, selected string) (*Result, error) {
+func buildWithPuppets(s *session.Session, t *traffic.Traffic, selected string) (*Result, error) {
 	r := &replayer{
 		builder: newBuilder(s), first: map[*host]*bus.Packet{}, fields: map[*host][]string{},
 		reports: map[[2]*host]bus.NodeFlags{}, known: map[*host]bool{}, dialed: map[*host]bool{}, silent: map[*host]bool{},
-		planned: map[int]*action{},
+		planned: map[int]*session.Action{},
 	}
 	var err error
 	if r.id, err = chooseNode(t, selected); err != nil {
 		return nil, err
 	}
-	r.node = r.newHost(address{})
+	r.node = r.newHost(session.Address{})
 	r.byID[r.id.String()] = r.node
 	for _, n := range t.Nodes {
 		if h := r.peer(n.ID); n.Addr.IsValid() {
-			h.addr = parseAddress(n.Addr.String())
+			h.addr = session.ParseAddress(n.Addr.String())
 			r.byAddr[h.addr] = h
 		}
 	}
@@ -62,11 +63,11 @@ func (s *session) buildWithPuppets(t *traffic.Traffic, selected string) (*Result
 		i++
 		switch {
 		case !planned && !r.concerns(e):
-		case s.limit > 0 && r.commands+r.packets >= s.limit:
-			s.dropped++
+		case s.Limit > 0 && r.commands+r.packets >= s.Limit:
+			s.Dropped++
 		case a != nil:
 			r.perform(a)
-			if to := a.dialed(); to != "" && a.is("CLUSTER MEET") {
+			if to := a.Dialed(); to != "" && a.Is("CLUSTER MEET") {
 				r.known[r.at(to)] = true
 				r.wait(r.node, "snapshot nodes")
 			}
@@ -124,7 +125,7 @@ func chooseNode(t *traffic.Traffic, selected string) (id bus.ID, err error) {
 func (r *replayer) peer(id bus.ID) *host {
 	h := r.byID[id.String()]
 	if h == nil {
-		h = r.newHost(address{})
+		h = r.newHost(session.Address{})
 		h.puppet = true
 		r.setID(h, id.String())
 	}
@@ -134,18 +135,18 @@ func (r *replayer) peer(id bus.ID) *host {
 // study finds all hosts, what the node knows at the start, its commands and its elections.
 func (r *replayer) study(t *traffic.Traffic) {
 	met := map[*host]bool{} // the node and this peer have been in touch
-	clients, i := newClientReader(r.session), -1
+	clients, i := newClientReader(r.Session), -1
 	for e := range events(t) {
 		i++
 		if e.Command != nil && e.Receiver != r.id {
-			r.note(eventPlace(e), "a command to another node was left out; select that node with --node, or use --no-bus")
+			r.Note(eventPlace(e), "a command to another node was left out; select that node with --node, or use --no-bus")
 			continue
 		}
 		if a := clients.read(e); a != nil {
-			r.byAddr[parseAddress(a.addr)], r.planned[i] = r.node, a
-			if to := a.dialed(); to != "" {
+			r.byAddr[session.ParseAddress(a.Addr)], r.planned[i] = r.node, a
+			if to := a.Dialed(); to != "" {
 				if h := r.at(to); h != r.node {
-					h.puppet, met[h] = true, met[h] || a.is("CLUSTER MEET")
+					h.puppet, met[h] = true, met[h] || a.Is("CLUSTER MEET")
 				}
 			}
 		}
@@ -153,7 +154,7 @@ func (r *replayer) study(t *traffic.Traffic) {
 			continue
 		}
 		if e.Packet == nil || e.IsCut() {
-			r.note(eventPlace(e), "a packet was left out, because it is cut or malformed; slotdiff decode shows it")
+			r.Note(eventPlace(e), "a packet was left out, because it is cut or malformed; slotdiff decode shows it")
 			continue
 		}
 		if e.Packet.Light { // it says nothing of its sender
@@ -276,7 +277,7 @@ func (r *replayer) nodesConf(state map[*host]*bus.Packet) (lines []string, cover
 		if h != r.node && !r.known[h] {
 			continue
 		}
-		id, addr, flags := ownID, loopbackIP+":0@0", "myself,"
+		id, addr, flags := ownID, session.LoopbackIP+":0@0", "myself,"
 		if h != r.node {
 			id, addr, flags = h.ref("id").String(), fmt.Sprintf("%s@%s", h.ref("addr"), h.ref("cport")), ""
 		}
@@ -369,7 +370,7 @@ func (r *replayer) replay(e *traffic.Event) {
 func (r *replayer) deliverPacket(p *bus.Packet) {
 	if body, ok := p.Body.(*bus.Publish); ok {
 		name := map[bus.Type]string{bus.TypePublish: "PUBLISH", bus.TypePublishShard: "SPUBLISH"}[p.Type]
-		r.deliver(&action{args: []string{name, string(body.Channel)}})
+		r.deliver(&session.Action{Args: []string{name, string(body.Channel)}})
 	}
 }
 

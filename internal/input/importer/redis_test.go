@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/capture"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/input/reported"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -102,9 +103,11 @@ func election(t *testing.T, voters ...int) []byte {
 		}
 		n := strconv.Itoa(from)
 		frame, err := bus.Build(bus.Header{}, strings.Fields(words+role+" port=700"+n+" cport=1700"+n+" sender="+id(from)+
-			" slots="+evenShare(min(from, 2), 3).String()), nil)
+			" slots="+session.EvenShare(min(from, 2), 3).String()), nil)
 		at = at.Add(time.Millisecond)
-		port := func(p int) netip.AddrPort { return netip.AddrPortFrom(netip.MustParseAddr(loopbackIP), uint16(p)) }
+		port := func(p int) netip.AddrPort {
+			return netip.AddrPortFrom(netip.MustParseAddr(session.LoopbackIP), uint16(p))
+		}
 		if err == nil {
 			err = w.Write(capture.Event{Kind: capture.Data, At: at, Side: "lo", From: port(40000 + 10*from + to), To: port(17000 + to), Bytes: frame})
 		}

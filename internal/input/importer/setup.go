@@ -6,12 +6,13 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
 // builder writes the case of a session.
 type builder struct {
-	*session
+	*session.Session
 	directory
 	guesses []guess
 	partial bool // the nodes serve keys without full coverage
@@ -19,12 +20,12 @@ type builder struct {
 
 	witness *witness
 	// remaining holds the current action and those after it, and next the one after it, or nil.
-	remaining []*action
-	next      *action
-	done      hint // the kinds of change that the case has made
+	remaining []*session.Action
+	next      *session.Action
+	done      session.Hint // the kinds of change that the case has made
 	// written holds the keys that the case may have written, by slot, with the host that has each.
 	written map[uint16]map[string]*host
-	scripts scripts
+	scripts session.Scripts
 
 	sections          []scenario.Section
 	commands, packets int
@@ -43,51 +44,51 @@ type builder struct {
 	unreplicated map[*host]string
 }
 
-func newBuilder(s *session) *builder {
+func newBuilder(s *session.Session) *builder {
 	b := &builder{
-		session: s, directory: newDirectory(), unsettled: map[*host]bool{}, unreplicated: map[*host]string{},
+		Session: s, directory: newDirectory(), unsettled: map[*host]bool{}, unreplicated: map[*host]string{},
 		written: map[uint16]map[string]*host{},
 	}
 	b.witness = newWitness(&b.directory)
 	return b
 }
 
-// build writes the case of a session in which every node is real.
-func (s *session) build() (*Result, error) {
-	if s.size > scenario.MaxSize {
+// buildCase writes the case of a session in which every node is real.
+func buildCase(s *session.Session) (*Result, error) {
+	if s.Size > scenario.MaxSize {
 		return nil, errTooLarge
 	}
-	if !slices.ContainsFunc(s.actions, func(a *action) bool { return a.event == nil }) {
-		return nil, s.nothingFound()
+	if !slices.ContainsFunc(s.Actions, func(a *session.Action) bool { return a.Event == nil }) {
+		return nil, s.NothingFound()
 	}
 	b := newBuilder(s)
 	b.infer()
 	b.nameHosts()
 	b.planConnections()
 	for _, g := range b.guesses {
-		b.note(g.where, "the input does not say whose id %.44s is; it was taken for that of node %s", g.id, g.host.name)
+		b.Note(g.where, "the input does not say whose id %.44s is; it was taken for that of node %s", g.id, g.host.name)
 	}
 	b.setUp()
 	b.seed()
 	b.section("the commands")
-	b.hints = 0 // prose after the last command explains nothing
-	listings := b.listings
-	for i, a := range b.actions {
-		b.remaining, b.next = b.actions[i:], nil
-		if i+1 < len(b.actions) {
-			b.next = b.actions[i+1]
+	b.Hints = 0 // prose after the last command explains nothing
+	listings := b.Listings
+	for i, a := range b.Actions {
+		b.remaining, b.next = b.Actions[i:], nil
+		if i+1 < len(b.Actions) {
+			b.next = b.Actions[i+1]
 		}
-		for ; len(listings) > 0 && listings[0].after <= i; listings = listings[1:] {
-			if listings[0].asked == nil {
+		for ; len(listings) > 0 && listings[0].After <= i; listings = listings[1:] {
+			if listings[0].Asked == nil {
 				b.reconcileListing(listings[0])
 			}
 		}
 		b.reconcile(a)
 		b.perform(a)
-		b.actions[i] = nil // a long input would be in memory twice
+		b.Actions[i] = nil // a long input would be in memory twice
 	}
-	if i := slices.IndexFunc(listings, func(l *listing) bool { return l.source == shown }); i >= 0 {
-		b.note(listings[i].where, "this listing answers no command, so record cannot check it; put \"HOST:PORT> cluster nodes\" before it")
+	if i := slices.IndexFunc(listings, func(l *session.Listing) bool { return l.Source == session.Shown }); i >= 0 {
+		b.Note(listings[i].Where, "this listing answers no command, so record cannot check it; put \"HOST:PORT> cluster nodes\" before it")
 	}
 	b.unusedHints()
 	b.end()
@@ -135,15 +136,15 @@ var given = regexp.MustCompile(
 	`^(port|bind|dir|save|daemonize|logfile|loglevel|pidfile|protected-mode|cluster-(enabled|config-file)|enable-.*)$`)
 
 func (b *builder) startNode(h *host, replicates bool) {
-	for _, a := range b.actions {
-		if a.event == nil || a.event.kind != start || b.at(a.addr) != h {
+	for _, a := range b.Actions {
+		if a.Event == nil || a.Event.Kind != session.EventStart || b.at(a.Addr) != h {
 			continue
 		}
-		for _, d := range a.event.directives {
+		for _, d := range a.Event.Directives {
 			if behavior.MatchString(d[0]) {
 				h.directives = append(h.directives, d)
 			} else if !given.MatchString(d[0]) {
-				b.note(a.where, "the directive %.40s was left out", d[0])
+				b.Note(a.Where, "the directive %.40s was left out", d[0])
 			}
 		}
 		break
@@ -153,7 +154,7 @@ func (b *builder) startNode(h *host, replicates bool) {
 			h.directives = append(h.directives, [2]string{name, value})
 		}
 	}
-	add(b.standalone, "cluster-enabled", "no")
+	add(b.Standalone, "cluster-enabled", "no")
 	add(replicates, "repl-diskless-sync-delay", "0")
 	add(b.partial, "cluster-require-full-coverage", "no")
 	s := b.step("node", h.name)
@@ -167,20 +168,20 @@ func (b *builder) startNode(h *host, replicates bool) {
 func (b *builder) setUp() {
 	b.section("set-up")
 	uses := func(names ...string) bool {
-		return slices.ContainsFunc(b.actions, func(a *action) bool { return a.is(names...) })
+		return slices.ContainsFunc(b.Actions, func(a *session.Action) bool { return a.Is(names...) })
 	}
 	replicates := uses("CLUSTER REPLICATE", "REPLICAOF", "SLAVEOF") || slices.ContainsFunc(b.hosts, func(h *host) bool { return h.master != nil })
 	for _, h := range b.hosts {
 		b.startNode(h, replicates)
 	}
-	if !b.standalone {
+	if !b.Standalone {
 		b.meet(!uses("CLUSTER SET-CONFIG-EPOCH"))
 	}
 	for _, h := range b.hosts {
 		switch {
 		case h.master == nil:
 			continue
-		case b.standalone:
+		case b.Standalone:
 			b.step(h.name, "REPLICAOF", h.master.ref("ip"), h.master.ref("port"))
 		default:
 			b.step(h.name, "CLUSTER", "REPLICATE", h.master.ref("id"))
@@ -256,7 +257,7 @@ func (b *builder) settleGroup(group []*host) {
 			b.wait(h, "INFO replication | master_link_status", "master_link_status:up")
 		}
 	}
-	if agree && len(running) > 1 && !b.standalone {
+	if agree && len(running) > 1 && !b.Standalone {
 		b.awaitFailure() // or what they agree on would change during the wait
 		b.step("agree", append(names, "within=15s")...).Input = []string{"snapshot members"}
 		b.slowSteps++

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/input/session"
 	"github.com/slotdiff/slotdiff/internal/input/traffic"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/slot"
@@ -27,30 +28,30 @@ type export struct {
 	to    string // the id of the destination
 }
 
-// exports returns the migrations of a CLUSTER MIGRATESLOTS, up to the first that is malformed.
-func (a *action) exports() (list []export) {
-	for start, end := 2, 3; end+1 < len(a.args) && a.arg(start) == "SLOTSRANGE"; end++ {
-		if a.arg(end) != "NODE" {
+// exportsOf returns the migrations of a CLUSTER MIGRATESLOTS, up to the first that is malformed.
+func exportsOf(a *session.Action) (list []export) {
+	for start, end := 2, 3; end+1 < len(a.Args) && a.Arg(start) == "SLOTSRANGE"; end++ {
+		if a.Arg(end) != "NODE" {
 			continue
 		}
-		ranges := action{args: slices.Concat([]string{"CLUSTER", "ADDSLOTSRANGE"}, a.args[start+1:end])}
-		slots := ranges.slotArguments()
+		ranges := session.Action{Args: slices.Concat([]string{"CLUSTER", "ADDSLOTSRANGE"}, a.Args[start+1:end])}
+		slots := ranges.SlotArguments()
 		if slots.Empty() {
 			break
 		}
-		list = append(list, export{slots, a.args[end+1]})
+		list = append(list, export{slots, a.Args[end+1]})
 		start, end = end+2, end+2
 	}
 	return list
 }
 
 // trackExports gives the slots of a CLUSTER MIGRATESLOTS to their destinations.
-func (b *builder) trackExports(a *action, h *host) {
-	for _, e := range a.exports() {
+func (b *builder) trackExports(a *session.Action, h *host) {
+	for _, e := range exportsOf(a) {
 		if to := b.withID(e.to); to != nil && to != h && to.master == nil {
 			b.assign(e.slots, to)
 			b.unsettled[to] = true
-			b.done |= moves
+			b.done |= session.HintMove
 		}
 	}
 }
@@ -58,7 +59,7 @@ func (b *builder) trackExports(a *action, h *host) {
 // replayLight writes the steps of a light packet. It names no sender, so a new link first carries a PING.
 func (r *replayer) replayLight(e *traffic.Event) {
 	if e.Sender.IsZero() {
-		r.note(eventPlace(e), "a light packet was left out, because no other packet of its link names the sender")
+		r.Note(eventPlace(e), "a light packet was left out, because no other packet of its link names the sender")
 		return
 	}
 	p, from := e.Packet, r.peer(e.Sender)

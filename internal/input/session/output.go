@@ -1,4 +1,4 @@
-package importer
+package session
 
 import (
 	"regexp"
@@ -19,8 +19,8 @@ var (
 	// status matches what redis-cli prints without a mark at a prompt.
 	status   = regexp.MustCompile(`^([\pL\d_.:+-]*[\pL\d]|Background .*(started|scheduled)|OK .*)$`)
 	infoLine = regexp.MustCompile(`^(# [A-Z][A-Za-z]*|[a-z][\w|.-]*:\S.*|[a-z]\w*_\w+:)$`)
-	// lostConnection matches what redis-cli prints in place of a reply.
-	lostConnection = regexp.MustCompile(`^(Error: (Server closed|Connection reset)|Could not connect to )`)
+	// LostConnection matches what redis-cli prints in place of a reply.
+	LostConnection = regexp.MustCompile(`^(Error: (Server closed|Connection reset)|Could not connect to )`)
 	ellipsis       = regexp.MustCompile(`^[(\[<]?(\.{3,}|…)[)\]>]?$`)
 	// afterReply matches what people write after a reply.
 	afterReply = regexp.MustCompile(`\s+(<-+|<=+|←|//|#\s|--\s|-+>)[^"]*$|\s\s+#\s.*$`)
@@ -33,11 +33,11 @@ var (
 func isReply(text string) bool { return marked.MatchString(text) || reported.ErrorText(text) != "" }
 
 // awaitsReply reports whether the action is a command for which the input has shown nothing.
-func (a *action) awaitsReply() bool { return a.event == nil && a.listing == nil && len(a.reply) == 0 }
+func (a *Action) awaitsReply() bool { return a.Event == nil && a.Listing == nil && len(a.Reply) == 0 }
 
 // output collects what follows a typed line, as long as that can be the replies to its commands.
 type output struct {
-	actions []*action
+	actions []*Action
 	lines   []string
 	raw     bool // redis-cli may print values without marks
 	oneShot bool // it has no prompt
@@ -48,7 +48,7 @@ type output struct {
 
 // expects reports whether a line that looks like a command is rather a reply, as "set" is to TYPE.
 func (o *output) expects(text string) bool {
-	return len(o.actions) == 1 && len(o.lines) == 0 && (o.actions[0].is("TYPE") && text == "set" || o.actions[0].is("RESET") && text == "RESET")
+	return len(o.actions) == 1 && len(o.lines) == 0 && (o.actions[0].Is("TYPE") && text == "set" || o.actions[0].Is("RESET") && text == "RESET")
 }
 
 // take adds a line to the replies, and reports whether it belongs to them.
@@ -73,7 +73,7 @@ func (o *output) take(text string) bool {
 		return true
 	case ellipsis.MatchString(text):
 		text = reported.More
-	case lostConnection.MatchString(text), a.is("INFO", "CLUSTER INFO") && infoLine.MatchString(text):
+	case LostConnection.MatchString(text), a.Is("INFO", "CLUSTER INFO") && infoLine.MatchString(text):
 	case len(o.lines) > 0 && len(o.actions) == 1 && isReply(o.lines[0]) && !o.isRaw():
 		if !member.MatchString(text) || !member.MatchString(o.lines[0]) {
 			return false
@@ -82,7 +82,7 @@ func (o *output) take(text string) bool {
 	case gap, len(o.lines) > 0 && !o.raw:
 		return false
 	case o.raw:
-		if len(strings.Fields(text)) > 3 && !a.is("GET", "HGET") || isProse(text) || strings.ContainsAny(text[:1], "#$") ||
+		if len(strings.Fields(text)) > 3 && !a.Is("GET", "HGET") || isProse(text) || strings.ContainsAny(text[:1], "#$") ||
 			strings.HasSuffix(text, ":") {
 			return false
 		}
@@ -102,8 +102,8 @@ func (o *output) isRaw() bool {
 // resume lets the lines after a terminal's label answer the command that waits in that terminal.
 func (r *textReader) resume() {
 	if open := r.current.open; len(open) > 0 {
-		if a := open[len(open)-1].last; a != nil && a.mayBlock() && a.awaitsReply() {
-			r.output = output{actions: []*action{a}, gap: true, resumed: true}
+		if a := open[len(open)-1].last; a != nil && a.MayBlock() && a.awaitsReply() {
+			r.output = output{actions: []*Action{a}, gap: true, resumed: true}
 		}
 	}
 }
@@ -118,17 +118,17 @@ func (r *textReader) closeOutput() {
 	replies := [][]string{o.lines}
 	if len(o.actions) > 1 {
 		replies = splitReplies(o.lines)
-		o.actions = slices.DeleteFunc(o.actions, func(a *action) bool { return a.filtered })
+		o.actions = slices.DeleteFunc(o.actions, func(a *Action) bool { return a.filtered })
 	}
 	if len(replies) != len(o.actions) {
 		if len(o.actions) > 0 {
-			r.note(o.actions[0].where, "the output does not have one answer for each command of the line, so record cannot check them")
+			r.Note(o.actions[0].Where, "the output does not have one answer for each command of the line, so record cannot check them")
 		}
 		return
 	}
 	for i, a := range o.actions {
-		if !a.filtered || a.is("INFO", "CLUSTER INFO") {
-			a.reply, a.took, a.blocked = replies[i], o.took, o.took > 0 || o.resumed
+		if !a.filtered || a.Is("INFO", "CLUSTER INFO") {
+			a.Reply, a.Took, a.Blocked = replies[i], o.took, o.took > 0 || o.resumed
 		}
 	}
 }
@@ -145,8 +145,8 @@ func splitReplies(lines []string) (replies [][]string) {
 	return replies
 }
 
-// replyText joins the lines of a reply, up to an omission. Lines without marks become the members of an array.
-func replyText(lines []string) string {
+// ReplyText joins the lines of a reply, up to an omission. Lines without marks become the members of an array.
+func ReplyText(lines []string) string {
 	var b strings.Builder
 	for i, text := range lines {
 		if text == reported.More {

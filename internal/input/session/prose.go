@@ -1,4 +1,4 @@
-package importer
+package session
 
 import (
 	"fmt"
@@ -8,24 +8,25 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// hint is a set of changes to a cluster that prose speaks of. Prose alone never adds a step. It only explains why two answers differ.
-type hint uint8
+// Hint is a set of changes to a cluster that prose speaks of. Prose alone never adds a step. It only explains why two answers differ.
+type Hint uint8
 
+// The changes that prose can speak of.
 const (
-	failsOver hint = 1 << iota
-	stops
-	starts
-	moves
+	HintFailOver Hint = 1 << iota
+	HintStop
+	HintStart
+	HintMove
 )
 
 var hintWords = []struct {
-	hint
+	Hint
 	*regexp.Regexp
 }{
-	{failsOver, regexp.MustCompile(`(?i)fail(s|ed|ing)?[ -]?over|promot|t(akes?|ook) over|\belect|bec[ao]mes? (the |a )?(new )?(master|primary)`)},
-	{stops, regexp.MustCompile(`(?i)\b(kill|shut(s|ting)? ?down|stop|(go|goes|went|is|was|brought|take|took|bring)( \w+){0,3} down\b)`)},
-	{starts, regexp.MustCompile(`(?i)restart|start.* again|c[ao]mes? back|br(ing|ought).* (up|back)\b|rejoin`)},
-	{moves, regexp.MustCompile(`(?i:migrat|reshard|rebalanc)|[Mm]ov(e|es|ed|ing) .*slot|[Ss]lot.* mov`)},
+	{HintFailOver, regexp.MustCompile(`(?i)fail(s|ed|ing)?[ -]?over|promot|t(akes?|ook) over|\belect|bec[ao]mes? (the |a )?(new )?(master|primary)`)},
+	{HintStop, regexp.MustCompile(`(?i)\b(kill|shut(s|ting)? ?down|stop|(go|goes|went|is|was|brought|take|took|bring)( \w+){0,3} down\b)`)},
+	{HintStart, regexp.MustCompile(`(?i)restart|start.* again|c[ao]mes? back|br(ing|ought).* (up|back)\b|rejoin`)},
+	{HintMove, regexp.MustCompile(`(?i:migrat|reshard|rebalanc)|[Mm]ov(e|es|ed|ing) .*slot|[Ss]lot.* mov`)},
 }
 
 var aboutReplica = regexp.MustCompile(`(?i)\b(replica|slave)s?\b`)
@@ -33,24 +34,24 @@ var aboutReplica = regexp.MustCompile(`(?i)\b(replica|slave)s?\b`)
 // prose reads a line that is neither a command nor a reply. plain says that it could have been a command without a prompt, and follows that it
 // stands where a reply would.
 func (r *textReader) prose(l line, plain, follows bool) {
-	r.aboutReplica = r.aboutReplica || aboutReplica.MatchString(l.text)
+	r.AboutReplica = r.AboutReplica || aboutReplica.MatchString(l.text)
 	for _, w := range hintWords {
 		if w.MatchString(l.text) {
-			r.hint(w.hint)
+			r.hint(w.Hint)
 		}
 	}
 	switch {
 	case r.label(l.text):
 		r.resume()
 	case certainReply.MatchString(l.text):
-		r.note(r.where(), "this answer follows no command, so record cannot check it")
+		r.Note(r.where(), "this answer follows no command, so record cannot check it")
 	case plain && r.inlineCommands(l.text):
 	case plain && !strings.HasPrefix(l.text, "#") && !strings.HasPrefix(l.text, "//"):
-		r.note(r.where(), "skipped: not a command of Redis")
+		r.Note(r.where(), "skipped: not a command of Redis")
 	case isCommand(l.text) && l.block > 0:
-		r.note(r.where(), "skipped: it looks like a command, but has no prompt")
+		r.Note(r.where(), "skipped: it looks like a command, but has no prompt")
 	case follows && !strings.HasPrefix(l.text, "#"):
-		r.note(r.where(), "this was not taken for the answer to the command before it")
+		r.Note(r.where(), "this was not taken for the answer to the command before it")
 	}
 }
 
@@ -60,8 +61,8 @@ var codeSpan = regexp.MustCompile("`([^`]+)`")
 func (r *textReader) inlineCommands(text string) (found bool) {
 	for _, m := range codeSpan.FindAllStringSubmatch(text, -1) {
 		args, _ := splitArgs(m[1])
-		if c, _ := (&action{args: args}).command(); c != nil && len(args) > 1 {
-			r.note(r.where(), "a command was taken from within a sentence")
+		if c, _ := (&Action{Args: args}).Command(); c != nil && len(args) > 1 {
+			r.Note(r.where(), "a command was taken from within a sentence")
 			r.closeOutput()
 			r.send(args, promptInfo{})
 			found = true
@@ -71,13 +72,13 @@ func (r *textReader) inlineCommands(text string) (found bool) {
 }
 
 // hint takes note of a change. Before the first command or listing, prose describes the bug rather than a step.
-func (r *textReader) hint(h hint) {
-	if len(r.actions)+len(r.listings) == 0 {
+func (r *textReader) hint(h Hint) {
+	if len(r.Actions)+len(r.Listings) == 0 {
 		return
 	}
-	r.hints |= h
-	if r.hinted[h] == "" {
-		r.hinted[h] = r.where()
+	r.Hints |= h
+	if r.Hinted[h] == "" {
+		r.Hinted[h] = r.where()
 	}
 }
 
@@ -89,36 +90,38 @@ var (
 // isWish reports whether a line is in a section that shows what should have happened, after the report has shown what did.
 func (r *textReader) isWish(l line) bool {
 	if l.block == 0 && (heading.MatchString(l.text) || wish.MatchString(l.text)) {
-		r.wished = wish.MatchString(l.text) && len(r.actions) > 0
+		r.wished = wish.MatchString(l.text) && len(r.Actions) > 0
 		if r.wished {
 			r.closeOutput()
 		}
 	}
 	if _, rest, ok := cutPrompt(l); r.wished && (ok && rest != "" || hasCLICommand(l.text)) {
-		r.note(r.where(), "skipped: the command is in a section on the expected behavior")
+		r.Note(r.where(), "skipped: the command is in a section on the expected behavior")
 	}
-	return r.wished && !strings.HasPrefix(l.text, instructionPrefix)
+	return r.wished && !strings.HasPrefix(l.text, InstructionPrefix)
 }
 
-// event is something that happens to a node without a command of the input.
-type event struct {
-	kind       eventKind
-	directives [][2]string // of a start
-	slots      slot.Set    // of a move
+// Event is something that happens to a node without a command of the input.
+type Event struct {
+	Kind       EventKind
+	Directives [][2]string // of a start
+	Slots      slot.Set    // of a move
 }
 
-type eventKind uint8
+// EventKind says what happens to a node.
+type EventKind uint8
 
+// The kinds of events.
 const (
-	start eventKind = iota
-	stop
-	failOver
-	startMoving
-	move
+	EventStart EventKind = iota
+	EventStop
+	EventFailOver
+	EventStartMoving
+	EventMove
 )
 
-// instructionPrefix starts a line that the user adds to a report, for a step that the report gives only in prose.
-const instructionPrefix = "slotdiff:"
+// InstructionPrefix starts a line that the user adds to a report, for a step that the report gives only in prose.
+const InstructionPrefix = "slotdiff:"
 
 // instructionText captures the verb, its slots and the node.
 var instructionText = regexp.MustCompile(`^(?:(start|stop)|(fail over) to|(move|start moving) slots? (\S+) to) (\S+)$`)
@@ -128,17 +131,19 @@ func (r *textReader) instruction(text string) error {
 	m := instructionText.FindStringSubmatch(strings.Join(strings.Fields(text), " "))
 	if m == nil {
 		return fmt.Errorf("after %q, want one of: move slot N to NODE, start moving slot N to NODE, fail over to NODE, stop NODE, start NODE",
-			instructionPrefix)
+			InstructionPrefix)
 	}
-	kinds := map[string]eventKind{"start": start, "stop": stop, "fail over": failOver, "start moving": startMoving, "move": move}
-	e := &event{kind: kinds[m[1]+m[2]+m[3]]}
+	kinds := map[string]EventKind{
+		"start": EventStart, "stop": EventStop, "fail over": EventFailOver, "start moving": EventStartMoving, "move": EventMove,
+	}
+	e := &Event{Kind: kinds[m[1]+m[2]+m[3]]}
 	addr, err := statedAddress(m[5])
 	if err == nil && m[4] != "" {
-		e.slots, err = slot.Parse(m[4])
+		e.Slots, err = slot.Parse(m[4])
 	}
 	if err != nil {
 		return err
 	}
-	r.add(&action{where: r.where(), addr: addr, event: e})
+	r.Add(&Action{Where: r.where(), Addr: addr, Event: e})
 	return nil
 }

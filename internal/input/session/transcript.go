@@ -1,4 +1,4 @@
-package importer
+package session
 
 import (
 	"cmp"
@@ -29,20 +29,21 @@ var (
 
 // textReader reads a transcript, a file of commands or a MONITOR log.
 type textReader struct {
-	*session
+	*Session
 	lines []line
 	at    int
 
 	terminals
 	output  output // of the line that was typed last
 	shell   shell.Shell
-	listing listingReader
+	listing ListingReader
 	monitor monitorReader
 	pause   time.Duration // how long the shell has slept since the last command
 	wished  bool          // the text is in a section that says what should have happened
 }
 
-func (s *session) readText(data []byte) error {
+// ReadText reads a transcript, a file of commands or a MONITOR log.
+func (s *Session) ReadText(data []byte) error {
 	decoded, _, err := textfile.Decode(data)
 	if err != nil {
 		return err
@@ -51,8 +52,8 @@ func (s *session) readText(data []byte) error {
 	if strings.ContainsRune(text, 0) {
 		return fmt.Errorf("byte %d is zero: this is neither text, an append-only file nor a capture", strings.IndexByte(text, 0))
 	}
-	r := &textReader{session: s, lines: cleanLines(text), terminals: newTerminals()}
-	r.shell = shell.Shell{Substitute: r.substitute, Note: func(text string) { r.note(r.where(), "%s", text) }}
+	r := &textReader{Session: s, lines: cleanLines(text), terminals: newTerminals()}
+	r.shell = shell.Shell{Substitute: r.substitute, Note: func(text string) { r.Note(r.where(), "%s", text) }}
 	r.showsMulti = strings.Contains(text, "(TX)")
 	typed := slices.ContainsFunc(r.lines, func(l line) bool {
 		_, rest, ok := cutPrompt(l)
@@ -61,11 +62,11 @@ func (s *session) readText(data []byte) error {
 	monitored := !typed && slices.ContainsFunc(r.lines, func(l line) bool { return monitorLine.MatchString(l.text) })
 	// A report without prompts has its commands in code blocks, if it has any there.
 	inBlocks := slices.ContainsFunc(r.lines, func(l line) bool { return l.block > 0 && isCommand(l.text) })
-	switch s.format = "a file of commands"; {
+	switch s.Format = "a file of commands"; {
 	case typed:
-		s.format = "a redis-cli transcript"
+		s.Format = "a redis-cli transcript"
 	case monitored:
-		s.format = "a MONITOR log"
+		s.Format = "a MONITOR log"
 	}
 	for ; r.at < len(r.lines); r.at++ {
 		l := r.lines[r.at]
@@ -90,7 +91,7 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 	if r.isWish(l) || r.listed(l.text) {
 		return nil
 	}
-	if text, ok := strings.CutPrefix(l.text, instructionPrefix); ok {
+	if text, ok := strings.CutPrefix(l.text, InstructionPrefix); ok {
 		return r.instruction(text)
 	}
 	if p, rest, ok := cutPrompt(l); ok {
@@ -111,10 +112,10 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 	case (plain || r.current.bare) && isCommand(l.text) && !r.output.expects(l.text):
 		return r.command(l.text, promptInfo{})
 	case r.output.take(l.text):
-	case reported.ErrorText(l.text) != "" && len(r.actions) > 0 && r.actions[len(r.actions)-1].awaitsReply():
+	case reported.ErrorText(l.text) != "" && len(r.Actions) > 0 && r.Actions[len(r.Actions)-1].awaitsReply():
 		r.closeOutput()
-		a := r.actions[len(r.actions)-1] // a report's form has a section of its own for the result
-		a.reply, a.blocked = []string{l.text}, false
+		a := r.Actions[len(r.Actions)-1] // a report's form has a section of its own for the result
+		a.Reply, a.Blocked = []string{l.text}, false
 	default:
 		follows := len(r.output.actions) > 0 && len(r.output.lines) == 0 && !wasGap && l.block > 0
 		r.closeOutput()
@@ -125,11 +126,11 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 
 // listed reads a line of a listing, and reports whether it was one.
 func (r *textReader) listed(text string) bool {
-	var asked *action
+	var asked *Action
 	if n := len(r.output.actions); n > 0 {
 		asked = r.output.actions[n-1]
 	}
-	return r.listing.read(r.session, r.where(), text, asked)
+	return r.listing.Read(r.Session, r.where(), text, asked)
 }
 
 // redirected repeats the last command where redis-cli -c did, on a new connection.
@@ -139,23 +140,23 @@ func (r *textReader) redirected(slot, addr string) {
 	}
 	last := r.output.actions[0]
 	next := *last
-	last.reply, last.blocked, last.follows = []string{"(error) MOVED " + slot + " " + addr}, false, false
-	next.addr, next.redirected, next.follows, next.hints, next.pause = addr, true, false, 0, 0
+	last.Reply, last.Blocked, last.Follows = []string{"(error) MOVED " + slot + " " + addr}, false, false
+	next.Addr, next.Redirected, next.Follows, next.Hints, next.Pause = addr, true, false, 0, 0
 	if !r.output.oneShot {
 		r.current.quit()
 		r.current.addr = addr
 		c := r.connect(r.current)
-		next.conn, c.last = c.id, &next
+		next.Conn, c.last = c.id, &next
 	}
-	r.add(&next)
-	r.aboutCluster, r.machines[&next] = true, r.machines[last]
-	r.output = output{actions: []*action{&next}, raw: r.output.raw, oneShot: r.output.oneShot}
+	r.Add(&next)
+	r.AboutCluster, r.machines[&next] = true, r.machines[last]
+	r.output = output{actions: []*Action{&next}, raw: r.output.raw, oneShot: r.output.oneShot}
 }
 
 // isCommand reports whether text starts with a command of Redis and is no sentence, such as "Set up three nodes".
 func isCommand(text string) bool {
 	fields := strings.Fields(text)
-	if len(fields) == 0 || !knownCommand(strings.Trim(fields[0], `"`)) || isProse(text) {
+	if len(fields) == 0 || !KnownCommand(strings.Trim(fields[0], `"`)) || isProse(text) {
 		return false
 	}
 	if c := table.LookupName(strings.ToLower(fields[0])); c != nil && c.Container() && len(fields) > 1 {
@@ -164,7 +165,8 @@ func isCommand(text string) bool {
 	return true
 }
 
-func knownCommand(word string) bool {
+// KnownCommand reports whether a word is the name of a Redis command.
+func KnownCommand(word string) bool {
 	return !strings.Contains(word, "|") && table.LookupName(strings.ToLower(word)) != nil
 }
 
@@ -223,7 +225,7 @@ func (r *textReader) command(text string, p promptInfo) error {
 	r.closeOutput()
 	if m := remark.FindStringIndex(text); m != nil && !strings.HasPrefix(strings.ToUpper(text), "SORT") {
 		if _, ok := splitArgs(text[:m[0]]); ok {
-			r.note(r.where(), "the end of the line was taken for a remark, not for arguments")
+			r.Note(r.where(), "the end of the line was taken for a remark, not for arguments")
 			text = text[:m[0]]
 		}
 	}
@@ -232,7 +234,7 @@ func (r *textReader) command(text string, p promptInfo) error {
 	for !ok && end+1 < min(len(r.lines), r.at+maxCommandLines) {
 		next := r.lines[end+1]
 		if end == r.at && strings.HasPrefix(next.text, "Invalid argument(s)") {
-			r.note(r.where(), "skipped: redis-cli did not send it")
+			r.Note(r.where(), "skipped: redis-cli did not send it")
 			return nil
 		}
 		if _, _, isPrompt := cutPrompt(next); isPrompt || next.text == endOfBlock || isCommand(next.text) &&
@@ -268,34 +270,34 @@ func (r *textReader) send(args []string, p promptInfo) {
 	case "clear", "help", "?":
 		return
 	case "...":
-		r.note(r.where(), "the report leaves out commands here")
+		r.Note(r.where(), "the report leaves out commands here")
 		return
 	}
-	if slices.ContainsFunc(t.open, func(c *client) bool { return c.update() && c.last.awaitsReply() && slices.Equal(c.last.args, args) }) {
-		r.note(r.where(), "the same command is still waiting; if this line only shows its answer, delete the command here")
+	if slices.ContainsFunc(t.open, func(c *client) bool { return c.update() && c.last.awaitsReply() && slices.Equal(c.last.Args, args) }) {
+		r.Note(r.where(), "the same command is still waiting; if this line only shows its answer, delete the command here")
 	}
 	c := r.clientAt(p, args)
 	r.output.raw = t.raw
-	c.last = r.repeat(action{addr: t.addr, conn: c.id, args: args, follows: t.follows, db: p.db, showsDB: p.addr != ""}, times, t.machine)
+	c.last = r.repeat(Action{Addr: t.addr, Conn: c.id, Args: args, Follows: t.follows, DB: p.db, ShowsDB: p.addr != ""}, times, t.machine)
 }
 
 // maxRepeats limits the repetitions of one command.
 const maxRepeats = 100
 
 // repeat adds a command that was typed on the current line, and returns its last repetition.
-func (r *textReader) repeat(a action, times int, machine string) (last *action) {
-	a.where, a.blocked, a.typed = r.where(), true, true
-	if !knownCommand(a.args[0]) {
-		r.note(a.where, "Redis has no command %.40q; the case will record its error", a.args[0])
+func (r *textReader) repeat(a Action, times int, machine string) (last *Action) {
+	a.Where, a.Blocked, a.Typed = r.where(), true, true
+	if !KnownCommand(a.Args[0]) {
+		r.Note(a.Where, "Redis has no command %.40q; the case will record its error", a.Args[0])
 	}
 	if times > maxRepeats || times < 1 {
-		r.note(a.where, "the command is repeated only %d times", maxRepeats)
+		r.Note(a.Where, "the command is repeated only %d times", maxRepeats)
 		times = maxRepeats
 	}
 	for range times {
 		last = new(a)
-		last.pause, r.pause = r.pause, 0
-		if r.add(last) && machine != "" {
+		last.Pause, r.pause = r.pause, 0
+		if r.Add(last) && machine != "" {
 			r.machines[last] = machine
 		}
 		r.output.actions = append(r.output.actions, last)

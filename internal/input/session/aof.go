@@ -1,4 +1,4 @@
-package importer
+package session
 
 import (
 	"bytes"
@@ -23,7 +23,8 @@ var (
 	bareLineEnd = regexp.MustCompile(`^\*\d+\n`)
 )
 
-func isAOF(data []byte) bool {
+// IsAOF reports whether data begins like an append-only file or an RDB file.
+func IsAOF(data []byte) bool {
 	head := data[:min(len(data), 4096)]
 	return rdbStart.Match(head) || aofStart.Match(head)
 }
@@ -57,9 +58,9 @@ func ReadMultiPart(path string, limit int64) ([]byte, error) {
 	return data, nil
 }
 
-// readAOF reads commands in RESP, after an RDB preamble if there is one.
-func (s *session) readAOF(data []byte) error {
-	s.format, s.showKeys = "an append-only file", true
+// ReadAOF reads commands in RESP, after an RDB preamble if there is one.
+func (s *Session) ReadAOF(data []byte) error {
+	s.Format, s.ShowKeys = "an append-only file", true
 	start := 0
 	if rdbStart.Match(data) {
 		var err error
@@ -74,29 +75,29 @@ func (s *session) readAOF(data []byte) error {
 	r := resp.NewCommandReader(bytes.NewReader(commands), resp.CommandLimits{})
 	for {
 		at := r.Offset()
-		a := &action{where: fmt.Sprintf("offset %d", int64(start)+at), logged: true}
+		a := &Action{Where: fmt.Sprintf("offset %d", int64(start)+at), logged: true}
 		argv, err := r.ReadCommand()
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, io.ErrUnexpectedEOF):
 			if bareLineEnd.Match(commands[min(at, int64(len(commands))):]) {
-				return fmt.Errorf("%s: the line ends change from CRLF to LF; restore the file as the server wrote it", a.where)
+				return fmt.Errorf("%s: the line ends change from CRLF to LF; restore the file as the server wrote it", a.Where)
 			}
-			s.note(a.where, "skipped: the file ends within this command")
+			s.Note(a.Where, "skipped: the file ends within this command")
 			return nil
 		case err != nil:
-			return fmt.Errorf("%s: %w", a.where, err)
+			return fmt.Errorf("%s: %w", a.Where, err)
 		case r.Inline() && bytes.HasPrefix(argv[0], []byte("#")): // an annotation
 			continue
 		case r.Inline():
-			return fmt.Errorf("%s: not a command in RESP; redis-check-aof --fix cuts off what is damaged", a.where)
+			return fmt.Errorf("%s: not a command in RESP; redis-check-aof --fix cuts off what is damaged", a.Where)
 		}
 		for _, arg := range argv {
-			a.args = append(a.args, string(arg))
+			a.Args = append(a.Args, string(arg))
 		}
 		s.postponeExpiry(a)
-		s.add(a)
+		s.Add(a)
 	}
 }
 
@@ -114,25 +115,25 @@ func withCRLF(rest []byte) (out []byte) {
 }
 
 // readRDB turns the keys and functions of an RDB file into commands, and returns its length.
-func (s *session) readRDB(data []byte) (int, error) {
+func (s *Session) readRDB(data []byte) (int, error) {
 	encoder := rdb.NewEncoder()
 	head, err := rdb.Read(bytes.NewReader(data), true, func(k rdb.Key) error {
 		if k.Value == nil {
 			return nil
 		}
-		a := &action{where: "RDB", args: []string{
+		a := &Action{Where: "RDB", Args: []string{
 			"RESTORE", string(k.Name), strconv.FormatInt(k.Expire, 10),
 			string(encoder.AppendDump(nil, k.Value)),
 		}}
 		if k.Expire != 0 {
-			a.args = append(a.args, "ABSTTL")
+			a.Args = append(a.Args, "ABSTTL")
 		}
 		s.postponeExpiry(a)
-		s.add(a)
+		s.Add(a)
 		return nil
 	})
 	for _, library := range head.Functions {
-		s.add(&action{where: "RDB", args: []string{"FUNCTION", "LOAD", string(library)}})
+		s.Add(&Action{Where: "RDB", Args: []string{"FUNCTION", "LOAD", string(library)}})
 	}
 	return int(head.Size), err
 }
@@ -142,18 +143,18 @@ const century = 36525 * 24 * 3600 * 1000
 
 // postponeExpiry moves the absolute expiry time of a logged command. Otherwise the answers would depend on the day of the run, while the
 // log has a DEL for every key that did expire.
-func (s *session) postponeExpiry(a *action) {
+func (s *Session) postponeExpiry(a *Action) {
 	at := 0
 	switch {
-	case a.is("PEXPIREAT", "HPEXPIREAT"), a.is("RESTORE") && a.arg(len(a.args)-1) == "ABSTTL":
+	case a.Is("PEXPIREAT", "HPEXPIREAT"), a.Is("RESTORE") && a.Arg(len(a.Args)-1) == "ABSTTL":
 		at = 2
-	case a.is("SET") && a.arg(3) == "PXAT":
+	case a.Is("SET") && a.Arg(3) == "PXAT":
 		at = 4
-	case a.is("HSETEX") && a.arg(2) == "PXAT":
+	case a.Is("HSETEX") && a.Arg(2) == "PXAT":
 		at = 3
 	}
-	if ms, err := strconv.ParseInt(a.arg(at), 10, 64); at > 0 && err == nil && ms > 0 && ms < century {
-		a.args[at] = strconv.FormatInt(ms+century, 10)
-		s.note(a.where, "the expiry time was moved by 100 years, so that the key is there whenever the case runs")
+	if ms, err := strconv.ParseInt(a.Arg(at), 10, 64); at > 0 && err == nil && ms > 0 && ms < century {
+		a.Args[at] = strconv.FormatInt(ms+century, 10)
+		s.Note(a.Where, "the expiry time was moved by 100 years, so that the key is there whenever the case runs")
 	}
 }

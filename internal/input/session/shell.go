@@ -1,4 +1,4 @@
-package importer
+package session
 
 import (
 	"cmp"
@@ -67,7 +67,7 @@ func hasCLICommand(text string) bool {
 		return false
 	}
 	args := parseInvocation(strings.Fields(m[1])).args
-	return len(args) > 0 && knownCommand(strings.Trim(args[0], "\"'`")) && !strings.EqualFold(args[0], "monitor")
+	return len(args) > 0 && KnownCommand(strings.Trim(args[0], "\"'`")) && !strings.EqualFold(args[0], "monitor")
 }
 
 // typographicDash matches an option whose hyphens a word processor has replaced.
@@ -108,7 +108,7 @@ func (r *textReader) shellLine() (bool, error) {
 
 // isAboutProgram reports whether a run is really a sentence, such as "redis-cli hangs after that".
 func isAboutProgram(run shell.Run) bool {
-	return len(run.Args) > 0 && !strings.HasPrefix(run.Args[0], "-") && !knownCommand(run.Args[0]) && !strings.Contains(run.Args[0], ".") &&
+	return len(run.Args) > 0 && !strings.HasPrefix(run.Args[0], "-") && !KnownCommand(run.Args[0]) && !strings.Contains(run.Args[0], ".") &&
 		run.Args[0] != "create" && strings.Contains(run.Program, "-")
 }
 
@@ -117,7 +117,7 @@ func (r *textReader) otherShellLine(text string) bool {
 	prompt := shellPrompt.FindString(text)
 	if prompt == "" {
 		if hasCLICommand(text) {
-			r.note(r.where(), "skipped: redis-cli within other text; put it on a line of its own")
+			r.Note(r.where(), "skipped: redis-cli within other text; put it on a line of its own")
 		}
 		return false
 	}
@@ -131,12 +131,12 @@ func (r *textReader) otherShellLine(text string) bool {
 
 func (r *textReader) skipProgram(command string) {
 	if stopper.MatchString(command) {
-		r.hint(stops)
+		r.hint(HintStop)
 	}
 	if starter.MatchString(command) {
-		r.hint(starts)
+		r.hint(HintStart)
 	}
-	r.note(r.where(), "skipped: a shell command other than redis-cli or redis-server")
+	r.Note(r.where(), "skipped: a shell command other than redis-cli or redis-server")
 }
 
 // run follows one program.
@@ -171,50 +171,50 @@ var askedPort = regexp.MustCompile(`\|.*?\b(\d{4,5})\b`)
 func (r *textReader) substitute(source string, runs []shell.Run) (output string, ok bool) {
 	if len(runs) > 0 && strings.HasSuffix(runs[0].Program, "-cli") {
 		in := parseInvocation(runs[0].Args)
-		addr, asked := in.addr(), &action{args: in.args}
-		id := fmt.Sprintf("<id-%d>", len(r.ids)+1)
-		if m := askedPort.FindStringSubmatch(source); m != nil && asked.is("CLUSTER NODES") {
-			r.ids[id] = parseAddress(addr).ip + ":" + m[1]
+		addr, asked := in.addr(), &Action{Args: in.args}
+		id := fmt.Sprintf("<id-%d>", len(r.IDs)+1)
+		if m := askedPort.FindStringSubmatch(source); m != nil && asked.Is("CLUSTER NODES") {
+			r.IDs[id] = ParseAddress(addr).IP + ":" + m[1]
 			return id, true
 		}
-		if asked.is("CLUSTER MYID") || asked.is("CLUSTER NODES") && strings.Contains(source, "myself") {
-			r.ids[id] = addr
+		if asked.Is("CLUSTER MYID") || asked.Is("CLUSTER NODES") && strings.Contains(source, "myself") {
+			r.IDs[id] = addr
 			return id, true
 		}
 	}
-	r.note(r.where(), "the output of %.60s is unknown, so <output> stands for it", source)
+	r.Note(r.where(), "the output of %.60s is unknown, so <output> stands for it", source)
 	return "<output>", false
 }
 
 func (r *textReader) startServer(run shell.Run) {
 	first := slices.IndexFunc(run.Args, func(w string) bool { return strings.HasPrefix(w, "--") })
 	if first != 0 && len(run.Args) > 0 {
-		r.hint(starts)
-		r.note(r.where(), "the server's configuration file is unknown; add the directives that matter to its node step")
+		r.hint(HintStart)
+		r.Note(r.where(), "the server's configuration file is unknown; add the directives that matter to its node step")
 	}
 	if first < 0 || run.Args[first] == "--version" {
 		return
 	}
-	e, in := &event{kind: start}, invocation{}
+	e, in := &Event{Kind: EventStart}, invocation{}
 	for _, w := range run.Args[first:] {
 		if name, isName := strings.CutPrefix(w, "--"); isName {
 			name, value, _ := strings.Cut(name, " ")
-			e.directives = append(e.directives, [2]string{strings.ToLower(name), value})
+			e.Directives = append(e.Directives, [2]string{strings.ToLower(name), value})
 			continue
 		}
-		d := &e.directives[len(e.directives)-1]
+		d := &e.Directives[len(e.Directives)-1]
 		d[1] = strings.TrimSpace(d[1] + " " + w)
 		if d[0] == "port" {
 			in.port = w
 		}
 	}
-	r.aboutCluster = r.aboutCluster || slices.Contains(e.directives, [2]string{"cluster-enabled", "yes"})
-	r.add(&action{where: r.where(), addr: in.addr(), event: e})
+	r.AboutCluster = r.AboutCluster || slices.Contains(e.Directives, [2]string{"cluster-enabled", "yes"})
+	r.Add(&Action{Where: r.where(), Addr: in.addr(), Event: e})
 }
 
 // manage follows redis-cli --cluster.
 func (r *textReader) manage(words []string) {
-	r.aboutCluster = true
+	r.AboutCluster = true
 	var addrs []string
 	options := map[string]string{}
 	for i, w := range words {
@@ -224,7 +224,7 @@ func (r *textReader) manage(words []string) {
 			addrs = append(addrs, w)
 		}
 	}
-	send := func(addr string, args ...string) { r.add(&action{where: r.where(), addr: addr, args: args}) }
+	send := func(addr string, args ...string) { r.Add(&Action{Where: r.where(), Addr: addr, Args: args}) }
 	_, isReplica := options["slave"]
 	switch {
 	case len(words) == 0 || words[0] == "check" || words[0] == "info":
@@ -232,15 +232,15 @@ func (r *textReader) manage(words []string) {
 		replicas, _ := strconv.Atoi(options["replicas"])
 		r.addListing(created(addrs, max(0, replicas)), r.where())
 	case words[0] == "add-node" && len(addrs) == 2 && (!isReplica || options["master-id"] != ""):
-		to := parseAddress(addrs[1])
-		send(addrs[0], "CLUSTER", "MEET", to.ip, to.port)
+		to := ParseAddress(addrs[1])
+		send(addrs[0], "CLUSTER", "MEET", to.IP, to.Port)
 		if isReplica {
 			send(addrs[0], "CLUSTER", "REPLICATE", options["master-id"])
 		}
 	default:
 		if words[0] == "reshard" || words[0] == "rebalance" || words[0] == "fix" {
-			r.hint(moves)
+			r.hint(HintMove)
 		}
-		r.note(r.where(), "skipped: redis-cli --cluster %.20s; write the commands that it sends", words[0])
+		r.Note(r.where(), "skipped: redis-cli --cluster %.20s; write the commands that it sends", words[0])
 	}
 }

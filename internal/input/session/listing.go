@@ -1,4 +1,4 @@
-package importer
+package session
 
 import (
 	"errors"
@@ -13,32 +13,34 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// listing is a description of the cluster, or of a part of it: CLUSTER NODES, SLOTS or SHARDS, nodes.conf, or what redis-cli --cluster
+// Listing is a description of the cluster, or of a part of it: CLUSTER NODES, SLOTS or SHARDS, nodes.conf, or what redis-cli --cluster
 // creates or checks.
-type listing struct {
-	where   string
-	after   int     // the number of actions that ran before it
-	asked   *action // the command that it answers, or nil
-	hints   hint    // what the prose since the previous action or listing speaks of
-	source  listingSource
-	members []*reported.Member
+type Listing struct {
+	Where   string
+	After   int     // the number of actions that ran before it
+	Asked   *Action // the command that it answers, or nil
+	Hints   Hint    // what the prose since the previous action or listing speaks of
+	Source  ListingSource
+	Members []*reported.Member
 }
 
-type listingSource uint8
+// ListingSource says where a listing comes from.
+type ListingSource uint8
 
+// The sources of a listing.
 const (
-	shown   listingSource = iota // by a server
-	assumed                      // it is how redis-cli usually lays out a cluster
-	stated                       // by the user
+	Shown   ListingSource = iota // by a server
+	Assumed                      // it is how redis-cli usually lays out a cluster
+	Stated                       // by the user
 )
 
-func (s *session) addListing(l *listing, where string) {
-	l.where, l.after, l.hints, s.hints = where, len(s.actions), s.hints, 0
-	s.listings = append(s.listings, l)
+func (s *Session) addListing(l *Listing, where string) {
+	l.Where, l.After, l.Hints, s.Hints = where, len(s.Actions), s.Hints, 0
+	s.Listings = append(s.Listings, l)
 }
 
-// evenShare returns the slots that redis-cli gives to the i-th of n masters.
-func evenShare(i, n int) (slots slot.Set) {
+// EvenShare returns the slots that redis-cli gives to the i-th of n masters.
+func EvenShare(i, n int) (slots slot.Set) {
 	bound := func(i int) int { return int(math.Round(float64(i) * slot.Count / float64(n))) }
 	if bound(i) < bound(i+1) {
 		slots.AddRange(uint16(bound(i)), uint16(bound(i+1)-1))
@@ -47,18 +49,18 @@ func evenShare(i, n int) (slots slot.Set) {
 }
 
 // created is the cluster that redis-cli --cluster create makes.
-func created(addrs []string, replicas int) *listing {
-	l := &listing{source: assumed}
+func created(addrs []string, replicas int) *Listing {
+	l := &Listing{Source: Assumed}
 	masters := max(1, len(addrs)/(min(replicas, len(addrs))+1))
 	for i, addr := range addrs {
 		m := &reported.Member{Addr: addr}
 		m.Name = addr
 		if i < masters {
-			m.Slots = evenShare(i, masters)
+			m.Slots = EvenShare(i, masters)
 		} else {
 			m.Master = addrs[i%masters]
 		}
-		l.members = append(l.members, m)
+		l.Members = append(l.Members, m)
 	}
 	return l
 }
@@ -73,13 +75,13 @@ var (
 	shortened = regexp.MustCompile(`^(?:(\S+) +)?(\S*:\d+\S*) +((?:myself,)?(?:master|slave)\S*)(?: +(\w{6,}\.*|-))?.*?connected(.*)$`)
 )
 
-// listingReader collects the lines of listings, wherever a text has them.
-type listingReader struct {
-	current *listing
+// ListingReader collects the lines of listings, wherever a text has them.
+type ListingReader struct {
+	current *Listing
 }
 
-// read reports whether a line belongs to a listing. asked is the command before it, or nil.
-func (r *listingReader) read(s *session, where, text string, asked *action) bool {
+// Read reports whether a line belongs to a listing. asked is the command before it, or nil.
+func (r *ListingReader) Read(s *Session, where, text string, asked *Action) bool {
 	if !strings.Contains(text, "connected") && !checkedNode.MatchString(text) {
 		return r.current != nil && r.readChecked(text)
 	}
@@ -90,7 +92,7 @@ func (r *listingReader) read(s *session, where, text string, asked *action) bool
 		switch {
 		case m == nil:
 		case !usable:
-			s.note(where, "a node in handshake or without an address was left out")
+			s.Note(where, "a node in handshake or without an address was left out")
 		default:
 			r.add(s, where, m, asked)
 		}
@@ -120,27 +122,27 @@ func nodesLine(text string) (m *reported.Member, usable bool) {
 	return reported.NodesLine(strings.Join(c[1:5], " ") + " 0 0 0 connected" + c[5])
 }
 
-func (r *listingReader) add(s *session, where string, m *reported.Member, asked *action) {
-	if asked != nil && !asked.is("CLUSTER NODES", "CLUSTER REPLICAS", "CLUSTER SLAVES") {
+func (r *ListingReader) add(s *Session, where string, m *reported.Member, asked *Action) {
+	if asked != nil && !asked.Is("CLUSTER NODES", "CLUSTER REPLICAS", "CLUSTER SLAVES") {
 		asked = nil
 	}
 	l := r.current
-	if l == nil || l.asked != asked || asked == nil && (l.after != len(s.actions) || s.hints != 0) ||
-		slices.ContainsFunc(l.members, func(o *reported.Member) bool { return o.Name == m.Name }) {
-		l = &listing{where: where}
+	if l == nil || l.Asked != asked || asked == nil && (l.After != len(s.Actions) || s.Hints != 0) ||
+		slices.ContainsFunc(l.Members, func(o *reported.Member) bool { return o.Name == m.Name }) {
+		l = &Listing{Where: where}
 		r.current = l
-		if asked != nil && asked.listing == nil {
-			l.asked, asked.listing = asked, l
+		if asked != nil && asked.Listing == nil {
+			l.Asked, asked.Listing = asked, l
 		} else {
 			s.addListing(l, where)
 		}
 	}
-	l.members = append(l.members, m)
+	l.Members = append(l.Members, m)
 }
 
 // readChecked reads a further line about a node from redis-cli --cluster.
-func (r *listingReader) readChecked(text string) bool {
-	last := r.current.members[len(r.current.members)-1]
+func (r *ListingReader) readChecked(text string) bool {
+	last := r.current.Members[len(r.current.Members)-1]
 	if c := checkedSlots.FindStringSubmatch(text); c != nil {
 		last.Slots, _ = slot.Parse(strings.NewReplacer("[", "", "]", "").Replace(c[1]))
 		return true
@@ -152,20 +154,20 @@ func (r *listingReader) readChecked(text string) bool {
 	return false
 }
 
-// collectListings adds the replies that list the cluster to the session's listings, in the order of the input.
-func (s *session) collectListings() {
-	for i, a := range s.actions {
-		if a.is("CLUSTER SLOTS", "CLUSTER SHARDS") {
-			if members := reported.Members(a.tokens()); members != nil {
-				a.listing = &listing{where: a.where, asked: a, members: members}
+// CollectListings adds the replies that list the cluster to the session's listings, in the order of the input.
+func (s *Session) CollectListings() {
+	for i, a := range s.Actions {
+		if a.Is("CLUSTER SLOTS", "CLUSTER SHARDS") {
+			if members := reported.Members(a.Tokens()); members != nil {
+				a.Listing = &Listing{Where: a.Where, Asked: a, Members: members}
 			}
 		}
-		if a.listing != nil {
-			a.listing.after = i
-			s.listings = append(s.listings, a.listing)
+		if a.Listing != nil {
+			a.Listing.After = i
+			s.Listings = append(s.Listings, a.Listing)
 		}
 	}
-	slices.SortStableFunc(s.listings, func(a, b *listing) int { return a.after - b.after })
+	slices.SortStableFunc(s.Listings, func(a, b *Listing) int { return a.After - b.After })
 }
 
 // Topology is a cluster that the user states.
@@ -180,12 +182,12 @@ func ParseTopology(text string) (*Topology, error) {
 	if strings.TrimSpace(text) == "standalone" {
 		return &Topology{standalone: true}, nil
 	}
-	s, reader := newSession(Options{}), listingReader{}
+	s, reader := New(0, nil), ListingReader{}
 	for _, l := range cleanLines(text) {
-		reader.read(s, "", l.text, nil)
+		reader.Read(s, "", l.text, nil)
 	}
-	if len(s.listings) > 0 {
-		return &Topology{members: s.listings[0].members}, nil
+	if len(s.Listings) > 0 {
+		return &Topology{members: s.Listings[0].Members}, nil
 	}
 	t := &Topology{}
 	var sharing []*reported.Member
@@ -205,7 +207,7 @@ func ParseTopology(text string) (*Topology, error) {
 		t.members, taken = append(t.members, m), taken.Union(&m.Slots)
 	}
 	for i, m := range sharing {
-		share := evenShare(i, len(sharing))
+		share := EvenShare(i, len(sharing))
 		m.Slots = share.Minus(&taken)
 	}
 	for _, m := range t.members {
@@ -246,9 +248,9 @@ func statedAddress(text string) (string, error) {
 	if !strings.Contains(text, ":") {
 		text = ":" + text
 	}
-	a := parseAddress(text)
-	if _, err := strconv.ParseUint(a.port, 10, 16); err != nil {
-		return "", fmt.Errorf("%.40q is not a port; name a node by its port or HOST:PORT", a.port)
+	a := ParseAddress(text)
+	if _, err := strconv.ParseUint(a.Port, 10, 16); err != nil {
+		return "", fmt.Errorf("%.40q is not a port; name a node by its port or HOST:PORT", a.Port)
 	}
 	return a.String(), nil
 }

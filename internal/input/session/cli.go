@@ -1,4 +1,4 @@
-package importer
+package session
 
 import (
 	"cmp"
@@ -85,43 +85,43 @@ func parseInvocation(words []string) (in invocation) {
 }
 
 func (in invocation) addr() string {
-	return net.JoinHostPort(cmp.Or(in.host, loopbackIP), cmp.Or(in.port, "6379"))
+	return net.JoinHostPort(cmp.Or(in.host, LoopbackIP), cmp.Or(in.port, "6379"))
 }
 
 // startCLI follows one start of redis-cli. With a command or an input, it has a connection of its own and leaves the terminal's alone.
 func (r *textReader) startCLI(run shell.Run) {
 	in := parseInvocation(run.Args)
-	r.aboutCluster = r.aboutCluster || in.follows
+	r.AboutCluster = r.AboutCluster || in.follows
 	switch {
 	case in.cluster != nil:
 		r.manage(in.cluster)
 		return
 	case in.unread != "":
-		r.note(r.where(), "skipped: redis-cli %s", in.unread)
+		r.Note(r.where(), "skipped: redis-cli %s", in.unread)
 		return
 	case (len(in.args) == 0 || in.readsLast) && run.Stdin.Unknown, in.readsLast && !run.Stdin.Redirected:
-		r.note(r.where(), "skipped: the input of redis-cli is not in the report")
+		r.Note(r.where(), "skipped: the input of redis-cli is not in the report")
 		return
 	case in.readsLast:
 		in.args = append(in.args, run.Stdin.Text)
 	}
-	a := action{addr: in.addr(), conn: r.newID(), follows: in.follows, db: in.db, filtered: run.Filtered || in.reformats}
+	a := Action{Addr: in.addr(), Conn: r.newID(), Follows: in.follows, DB: in.db, filtered: run.Filtered || in.reformats}
 	isPrompt := len(in.args) == 0 && !run.Stdin.Redirected
 	if t := r.current; isPrompt {
 		if r.named {
 			t.open = nil
 		}
-		t.addr, t.machine, t.follows, t.bare, t.raw = a.addr, run.Machine, in.follows, true, slices.Contains(run.Args, "--raw")
-		a.conn = r.connect(t).id
+		t.addr, t.machine, t.follows, t.bare, t.raw = a.Addr, run.Machine, in.follows, true, slices.Contains(run.Args, "--raw")
+		a.Conn = r.connect(t).id
 	}
 	if in.resp3 {
-		r.add(&action{where: r.where(), addr: a.addr, conn: a.conn, args: []string{"HELLO", "3"}})
+		r.Add(&Action{Where: r.where(), Addr: a.Addr, Conn: a.Conn, Args: []string{"HELLO", "3"}})
 	}
 	r.output.raw, r.output.oneShot = true, true
 	if len(in.args) > 0 {
-		a.args = in.args
-		if name := r.shell.Unset(strings.Join(a.args, " ")); name != "" {
-			r.note(r.where(), "the report does not set %s, so its name stands for its value", name)
+		a.Args = in.args
+		if name := r.shell.Unset(strings.Join(a.Args, " ")); name != "" {
+			r.Note(r.where(), "the report does not set %s, so its name stands for its value", name)
 		}
 		r.repeat(a, in.times, run.Machine)
 		return
@@ -129,11 +129,11 @@ func (r *textReader) startCLI(run shell.Run) {
 	for text := range strings.Lines(run.Stdin.Text) {
 		args, ok := splitArgs(text)
 		if !ok || strings.HasPrefix(text, "*") {
-			r.note(r.where(), "skipped: the input of redis-cli from %.40q on", text)
+			r.Note(r.where(), "skipped: the input of redis-cli from %.40q on", text)
 			return
 		}
 		if len(args) > 0 {
-			a.args = args
+			a.Args = args
 			r.repeat(a, 1, run.Machine)
 		}
 	}

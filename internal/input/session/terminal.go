@@ -1,4 +1,4 @@
-package importer
+package session
 
 import (
 	"regexp"
@@ -20,8 +20,8 @@ type terminal struct {
 // client is a redis-cli that waits at a prompt, with its connection.
 type client struct {
 	id, machine string
-	addr        address
-	last        *action // its latest command; the fields below do not include it yet
+	addr        Address
+	last        *Action // its latest command; the fields below do not include it yet
 
 	inMulti, subscribed bool
 }
@@ -35,12 +35,12 @@ type terminals struct {
 	// showsMulti is set if the text's redis-cli marks the prompt of a transaction, as it does since Redis 6.2.
 	showsMulti bool
 	// machines holds the machine on which a command was typed, where the text says it.
-	machines map[*action]string
+	machines map[*Action]string
 }
 
 func newTerminals() terminals {
 	first := &terminal{}
-	return terminals{current: first, byName: map[string]*terminal{"1": first}, machines: map[*action]string{}}
+	return terminals{current: first, byName: map[string]*terminal{"1": first}, machines: map[*Action]string{}}
 }
 
 const terminalWord = `(?:client|terminal|session|connection|window|shell|console|tab|redis-cli|cli)`
@@ -100,7 +100,7 @@ func (ts *terminals) newID() string {
 
 // connect opens a connection to the node at a terminal's prompt.
 func (ts *terminals) connect(t *terminal) *client {
-	c := &client{id: ts.newID(), machine: t.machine, addr: parseAddress(t.addr)}
+	c := &client{id: ts.newID(), machine: t.machine, addr: ParseAddress(t.addr)}
 	t.open = append(t.open, c)
 	return c
 }
@@ -110,12 +110,12 @@ func (t *terminal) quit() { t.open = t.open[:max(0, len(t.open)-1)] }
 
 // clientAt returns the client that shows a prompt: the one that the terminal used last, of those that can.
 func (ts *terminals) clientAt(p promptInfo, args []string) *client {
-	t, addr := ts.current, parseAddress(ts.current.addr)
+	t, addr := ts.current, ParseAddress(ts.current.addr)
 	subscribes := strings.HasSuffix(strings.ToUpper(args[0]), "SUBSCRIBE")
 	for i, c := range slices.Backward(t.open) {
 		waits := c.update()
 		switch {
-		case c.addr != addr, c.machine != t.machine && addr.ip == loopbackIP:
+		case c.addr != addr, c.machine != t.machine && addr.IP == LoopbackIP:
 		case waits && !ts.named: // it cannot type, so this is another window
 		case ts.showsMulti && c.inMulti != p.inMulti, c.subscribed != p.subscribed && !subscribes:
 		default:
@@ -130,24 +130,24 @@ func (ts *terminals) clientAt(p promptInfo, args []string) *client {
 func (c *client) update() (waits bool) {
 	switch a := c.last; {
 	case a == nil:
-	case a.is("EXEC", "DISCARD", "RESET"):
-		c.inMulti, c.subscribed = false, c.subscribed && !a.is("RESET")
-	case a.failure() != "":
-	case a.is("MULTI"):
+	case a.Is("EXEC", "DISCARD", "RESET"):
+		c.inMulti, c.subscribed = false, c.subscribed && !a.Is("RESET")
+	case a.Failure() != "":
+	case a.Is("MULTI"):
 		c.inMulti = true
-	case strings.HasSuffix(a.name(), "SUBSCRIBE"):
-		c.subscribed = !strings.Contains(a.name(), "UN") || c.subscribed && len(a.args) > 1
+	case strings.HasSuffix(a.Name(), "SUBSCRIBE"):
+		c.subscribed = !strings.Contains(a.Name(), "UN") || c.subscribed && len(a.Args) > 1
 	default:
-		return a.blocked && a.mayBlock() && !c.inMulti && len(a.reply) == 0 || a.mayBlock() && a.took > 0 && a.reply[0] != "(nil)"
+		return a.Blocked && a.MayBlock() && !c.inMulti && len(a.Reply) == 0 || a.MayBlock() && a.Took > 0 && a.Reply[0] != "(nil)"
 	}
 	return false
 }
 
 // separateMachines replaces loopback with the name of the machine, where several machines use one port.
 func (r *textReader) separateMachines() {
-	first, shared := map[address]string{}, map[address]bool{}
-	for _, a := range r.actions {
-		if addr, machine := parseAddress(a.addr), r.machines[a]; machine != "" && addr.ip == loopbackIP {
+	first, shared := map[Address]string{}, map[Address]bool{}
+	for _, a := range r.Actions {
+		if addr, machine := ParseAddress(a.Addr), r.machines[a]; machine != "" && addr.IP == LoopbackIP {
 			if first[addr] == "" {
 				first[addr] = machine
 			}
@@ -155,8 +155,8 @@ func (r *textReader) separateMachines() {
 		}
 	}
 	for a, machine := range r.machines {
-		if addr := parseAddress(a.addr); machine != "" && shared[addr] {
-			a.addr = machine + ":" + addr.port
+		if addr := ParseAddress(a.Addr); machine != "" && shared[addr] {
+			a.Addr = machine + ":" + addr.Port
 		}
 	}
 }

@@ -1,0 +1,36 @@
+package session
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// LoopbackIP replaces every other name of the local machine.
+const LoopbackIP = "127.0.0.1"
+
+// Address is a client address as the input spells it. Neither part has to be valid.
+type Address struct{ IP, Port string }
+
+// ParseAddress splits HOST:PORT. Either part may be missing.
+func ParseAddress(text string) Address {
+	a := Address{IP: text}
+	if i := strings.LastIndexByte(text, ':'); i >= 0 {
+		a = Address{strings.Trim(text[:i], "[]"), text[i+1:]}
+	}
+	if slices.Contains([]string{"", "localhost", "::1", "0.0.0.0"}, a.IP) {
+		a.IP = LoopbackIP
+	}
+	return a
+}
+
+func (a Address) String() string { return strings.TrimSuffix(a.IP+":"+a.Port, ":") }
+
+// MayBe reports whether two addresses can be of one machine: one is loopback or a host name.
+func (a Address) MayBe(other Address) bool {
+	vague := func(a Address) bool {
+		ip, err := netip.ParseAddr(a.IP)
+		return err != nil && a.IP != "" || ip == netip.MustParseAddr(LoopbackIP)
+	}
+	return vague(a) != vague(other) || a.IP == LoopbackIP || other.IP == LoopbackIP
+}

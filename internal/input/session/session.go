@@ -1,0 +1,110 @@
+package session
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// Session is what an input says happened.
+type Session struct {
+	Format   string // with its article: "a MONITOR log"
+	Actions  []*Action
+	Listings []*Listing
+	IDs      map[string]string // the address of the node that an id belongs to
+	Limit    int
+	Dropped  int  // actions beyond the limit
+	ShowKeys bool // the input has only writes, so the case ends with a look at the keys
+	Size     int  // a lower bound of the size of the case
+	notes    []*note
+	noted    map[string]*note // by text
+
+	// Hints are what the prose since the last action or listing speaks of, and Hinted where it first did so.
+	Hints  Hint
+	Hinted map[Hint]string
+	// AboutReplica is set if the prose speaks of a replica, and AboutCluster if a program was started for a cluster.
+	AboutReplica, AboutCluster bool
+	// Standalone is set if the nodes are not in cluster mode.
+	Standalone bool
+}
+
+// New returns an empty session that takes up to limit actions, or any number if that is zero. t may be nil.
+func New(limit int, t *Topology) *Session {
+	s := &Session{Limit: limit, IDs: map[string]string{}, noted: map[string]*note{}, Hinted: map[Hint]string{}}
+	if t != nil {
+		s.Standalone = t.standalone
+		if !t.standalone {
+			s.Listings = []*Listing{{Where: "--topology", Members: t.members, Source: Stated}}
+		}
+	}
+	return s
+}
+
+// Add reports whether the action is within the limit, and within what a case can hold.
+func (s *Session) Add(a *Action) bool {
+	if s.Limit > 0 && len(s.Actions) >= s.Limit || s.Size > scenario.MaxSize {
+		s.Dropped++
+		return false
+	}
+	s.Size += len("a\n----\n\n")
+	for _, words := range [][]string{a.Args, a.Reply} {
+		for _, w := range words {
+			s.Size += len(w) + 1
+		}
+	}
+	a.Hints, s.Hints = a.Hints|s.Hints, 0
+	s.Actions = append(s.Actions, a)
+	return true
+}
+
+// note is a message about one or more places of the input.
+type note struct {
+	text  string
+	first string
+	count int
+}
+
+// Note adds a message for the user about a place of the input. Equal messages are counted, not repeated.
+func (s *Session) Note(where, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	n := s.noted[text]
+	if n == nil {
+		n = &note{text: text, first: where}
+		s.noted[text], s.notes = n, append(s.notes, n)
+	}
+	n.count++
+}
+
+// maxNotes is how many different notes are shown.
+const maxNotes = 50
+
+// NoteLines returns the notes as they are shown.
+func (s *Session) NoteLines() (lines []string) {
+	for _, n := range s.notes[:min(maxNotes, len(s.notes))] {
+		switch {
+		case n.first == "":
+			lines = append(lines, n.text)
+		case n.count == 1:
+			lines = append(lines, n.first+": "+n.text)
+		default:
+			lines = append(lines, fmt.Sprintf("%s and %d more: %s", n.first, n.count-1, n.text))
+		}
+	}
+	if more := len(s.notes) - maxNotes; more > 0 {
+		lines = append(lines, fmt.Sprintf("%d more notes are not shown", more))
+	}
+	if s.Dropped > 0 {
+		lines = append(lines, fmt.Sprintf("only the first %d commands and packets were imported, and %d left out; raise --limit",
+			s.Limit, s.Dropped))
+	}
+	return lines
+}
+
+// NothingFound is the error for an input without a command.
+func (s *Session) NothingFound() error {
+	const text = "found no command to import; want a redis-cli transcript, one command per line, a MONITOR log, an append-only file or " +
+		"a capture"
+	return errors.New(strings.Join(append([]string{text}, s.NoteLines()...), "\n  "))
+}
