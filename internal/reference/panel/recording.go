@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -47,7 +48,16 @@ func (e End) Covers(step int) bool { return e.Step == 0 || step < e.Step }
 
 // MayBeNoise reports whether a busy machine could have ended a recording in this way.
 func (e End) MayBeNoise() bool {
-	return e.Kind == Varies || e.Kind == Fails && strings.HasPrefix(e.Reason, "hang ")
+	return e.Kind == Varies || e.fault() == verdict.FaultHang
+}
+
+// fault returns how the server failed, or "" if it did not. Recordings store that as the first word of the reason.
+func (e End) fault() verdict.FaultKind {
+	if e.Kind != Fails {
+		return ""
+	}
+	kind, _, _ := strings.Cut(e.Reason, " ")
+	return verdict.FaultKind(kind)
 }
 
 // Answer returns the server's answer to a step whose expected block is given. ok is false from the end on.

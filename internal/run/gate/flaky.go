@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/run/judge"
 )
@@ -19,18 +21,18 @@ func (g *Gate) Decisive(r *verdict.Result) *verdict.Result {
 }
 
 // exitCode returns the exit code of a run once its flaky cases are counted. code is the exit code without them.
-func (g *Gate) exitCode(code int, results []*verdict.Result) int {
+func (g *Gate) exitCode(code int, out Outcome) int {
 	if code == verdict.ExitDivergence || code == verdict.ExitUsage {
 		return code
 	}
 	counts := map[verdict.Verdict]int{}
-	for _, r := range results {
+	for _, r := range out.Results {
 		if first := g.Decisive(r); first != r {
 			if first.FailsAsNotRun() {
 				return verdict.ExitDivergence
 			}
 			counts[first.Verdict]++
-		} else if unstable(r) {
+		} else if out.unstable(r) {
 			counts[verdict.Unknown]++
 		}
 	}
@@ -42,7 +44,7 @@ func (g *Gate) exitCode(code int, results []*verdict.Result) int {
 
 // unstable reports whether it was the target that changed its answer in a flaky case. The reference was right in the same run, or is known
 // to be stable there, so only a busy machine could excuse the target.
-func unstable(r *verdict.Result) bool {
+func (out Outcome) unstable(r *verdict.Result) bool {
 	if r.Flaky() == "" {
 		return false
 	}
@@ -52,25 +54,37 @@ func unstable(r *verdict.Result) bool {
 		return false
 	}
 	st := &steps[at]
-	if !timed(st) {
+	if !timed(out.cases[r.Case], st) {
 		return true
 	}
 	return st.Oracle != nil && judge.Slow(st.Target.Duration, st.Oracle.Duration)
 }
 
-// timed reports whether the outcome of a step depends on a time limit.
-func timed(st *verdict.Step) bool {
-	verb, _, _ := strings.Cut(st.Text, " ")
-	silent := func(lines []string) bool {
-		return slices.Contains(lines, "nothing") || slices.Contains(lines, "running")
-	}
-	return verb == "wait" || verb == "agree" || verb == "hold" || st.Faulty() || silent(st.Want) || silent(st.Target.Given())
+// expired are the answers that verbs give when their time limit has passed: nothing has arrived, or the node has not exited.
+var expired = []string{"nothing", "running"}
+
+// timed reports whether the outcome of a step of c depends on a time limit.
+func timed(c *scenario.Case, st *verdict.Step) bool {
+	isExpired := func(line string) bool { return slices.Contains(expired, line) }
+	return polls(c, st.Line) || st.Faulty() || slices.ContainsFunc(st.Want, isExpired) || slices.ContainsFunc(st.Target.Given(), isExpired)
+}
+
+// polls reports whether the step on a line of c repeats a query for some time.
+func polls(c *scenario.Case, line int) bool {
+	return slices.ContainsFunc(runner.Read(c), func(st *runner.Reading) bool {
+		switch st.Op.(type) {
+		case *runner.Wait, *runner.Agree:
+			return st.Step.Line == line
+		}
+		return false
+	})
 }
 
 // judged returns the notes on what was excused, and on the cases in which the target was unstable.
-func judged(results []*verdict.Result) []string {
-	var masked, accepted, bugs, changed int
-	for _, r := range results {
+func judged(out Outcome) []string {
+	var masked, accepted, changed int
+	bugs := len(out.referenceBugs)
+	for _, r := range out.Results {
 		for _, st := range r.Steps {
 			if st.Target != nil && len(st.Target.Masks) > 0 {
 				masked++
@@ -79,10 +93,7 @@ func judged(results []*verdict.Result) []string {
 				accepted++
 			}
 		}
-		if r.Verdict == verdict.Skip && strings.HasPrefix(r.Cause, knownFault) {
-			bugs++
-		}
-		if unstable(r) {
+		if out.unstable(r) {
 			changed++
 		}
 	}

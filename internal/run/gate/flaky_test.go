@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
@@ -12,6 +13,7 @@ func TestExitCodeOfAFlakyCase(t *testing.T) {
 		return &verdict.Answer{Lines: []string{line}, Duration: time.Duration(seconds) * time.Second}
 	}
 	const wait, down, up = "wait a within=20s\nCLUSTER INFO | cluster_state", "cluster_state:fail", "cluster_state:ok"
+	const setUp = "node a\n----\n\nnode b\n----\n\npuppet p\n----\n\n"
 	for _, tc := range []struct {
 		what, step        string
 		reference, target *verdict.Answer
@@ -22,14 +24,21 @@ func TestExitCodeOfAFlakyCase(t *testing.T) {
 		{"a wrong packet", "p recv a within=1s", answer("PING", 0), answer("FAIL", 0), 2},
 		{"a target that is far behind", wait, answer(up, 2), answer(down, 20), 2},
 		{"both sides are slow", wait, answer(up, 12), answer(down, 20), 0},
+		{"a hold on a busy machine", "hold a for=1s\nCLUSTER INFO | cluster_state", answer(up, 1), answer(down, 1), 0},
+		{"an agreement on a busy machine", "agree within=2s\nCLUSTER INFO | cluster_state", answer(up, 1), answer(down, 2), 0},
 		{"no live reference", wait, nil, answer(down, 20), 0},
 		{"a packet that is a moment late", "p recv a within=1s", answer("PING", 0), answer("nothing", 1), 0},
 		{"a packet that never comes", "p recv a within=10s", answer("PING", 0), answer("nothing", 10), 2},
 	} {
-		step := verdict.Step{Text: tc.step, Verdict: verdict.Fail, Oracle: tc.reference, Target: tc.target}
+		c, err := scenario.Parse("flaky.case", []byte(setUp+tc.step+"\n----\n\n"+wait+"\n----\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		step := verdict.Step{Line: c.StepList()[3].Line, Verdict: verdict.Fail, Oracle: tc.reference, Target: tc.target}
 		first := &verdict.Result{Verdict: verdict.Fail, Steps: []verdict.Step{step}}
 		flaky := &verdict.Result{Verdict: verdict.Pass, Again: &verdict.Retries{Plays: 3, First: first}}
-		if got := new(Gate).exitCode(0, []*verdict.Result{flaky}); got != tc.want {
+		out := Outcome{Results: []*verdict.Result{flaky}, cases: map[string]*scenario.Case{flaky.Case: c}}
+		if got := new(Gate).exitCode(0, out); got != tc.want {
 			t.Errorf("%s: exit code %d, want %d", tc.what, got, tc.want)
 		}
 	}

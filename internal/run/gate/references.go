@@ -33,24 +33,21 @@ func (s *Suite) SpeaksValkey() bool {
 	return feature.DialectOf(s.reference()) == bus.Valkey || s.Probed != nil && s.Probed.Dialect == bus.Valkey
 }
 
-// knownFault begins the reason for skipping a case in which the reference fails.
-const knownFault = "the reference fails here: "
-
-// beyondReference returns why the reference cannot judge a case, or "".
-func (s *Suite) beyondReference(c *scenario.Case) string {
+// beyondReference returns why the reference cannot judge a case, or "". If the reference is known to fail in it, bug names the bug.
+func (s *Suite) beyondReference(c *scenario.Case) (why, bug string) {
 	if c.Header.OwnAnswers || c.Header.TargetOnly {
-		return ""
+		return "", ""
 	}
 	reference := s.reference()
 	if !runner.HasBehaviorOf(c, reference) && !s.Probed.HasBehaviorOf(c, s.Target.Identity()) {
-		return "needs " + strings.Replace(c.Header.Reference, "-", " ", 1) + " as the reference"
+		return "needs " + strings.Replace(c.Header.Reference, "-", " ", 1) + " as the reference", ""
 	}
 	for _, b := range bugs.InCase(c.Name()) {
 		if release := b.ReleaseOf(reference); release != "" && b.Effect != bugs.Wrong && s.Any == nil {
-			return knownFault + release.Title() + " has bug " + b.Name
+			return "the reference fails here: " + release.Title() + " has bug " + b.Name, b.Name
 		}
 	}
-	return ""
+	return "", ""
 }
 
 // recordedLacks returns the features whose commands a recorded reference does not have. Under recorded:any, one such server is enough.
@@ -68,22 +65,14 @@ func recordedLacks(s *sides.Sides) (lacks feature.Set) {
 	return lacks
 }
 
-// knownFaultsNote sums up the cases that were skipped because the reference fails in them. It is empty if there are none.
-func knownFaultsNote(reference oracle.Identity, results []*verdict.Result) string {
-	var names []string
-	cases := 0
-	for _, r := range results {
-		if r.Verdict == verdict.Skip && strings.HasPrefix(r.Cause, knownFault) {
-			cases++
-			names = append(names, r.Cause[strings.LastIndexByte(r.Cause, ' ')+1:])
-		}
-	}
-	if cases == 0 {
+// knownFaultsNote sums up the cases that were skipped because the reference fails in them. names has the bug of each. The note is empty if
+// there are none.
+func knownFaultsNote(reference oracle.Identity, names []string) string {
+	if len(names) == 0 {
 		return ""
 	}
-	slices.Sort(names)
 	return fmt.Sprintf("cases skipped because %s fails in them: %d (known bugs: %s)",
-		reference.Short(), cases, strings.Join(slices.Compact(names), ", "))
+		reference.Short(), len(names), strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", "))
 }
 
 // ownFaultsNote sums up the cases in which the target fails as its own release is known to. It is empty if there are none.

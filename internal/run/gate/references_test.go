@@ -2,6 +2,7 @@ package gate_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -148,6 +149,33 @@ func TestValkeyCasesAreRecorded(t *testing.T) {
 		unrecorded := slices.ContainsFunc(c.StepList(), func(s *scenario.Step) bool { return s.Expect == nil })
 		if err := runner.Check(c); err != nil || unrecorded || c.Header.Reference != "valkey-9" || c.Header.Recorded != "valkey 9.1.2" {
 			t.Errorf("%s: %v; reference %q, recorded from %q", c.Name(), err, c.Header.Reference, c.Header.Recorded)
+		}
+	}
+}
+
+// A case counts as excused by a bug of the reference only if that is why it was skipped, whatever another reason says.
+func TestNotesCountBugsOfTheReference(t *testing.T) {
+	t.Parallel()
+	cases, _, err := catalog.Select([]string{"regress/spublish_without_shard_ids", "keys/mixed_slots_when_down"}, scenario.MixesListed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	g, err := gate.New(gate.Options{NoProbe: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := g.Open(t.Context(), sides.Options{Oracle: "recorded:valkey-9.1", Target: "bundled"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.Close() })
+	out := s.Run(t.Context(), cases, gate.Run{Seed: 1, Skip: func(*scenario.Case) string { return "the reference fails here: or so" }})
+	notes := strings.Join(s.Notes(out, false), "\n")
+	for _, want := range []string{
+		"fails in them: 1 (known bugs: " + bugs.InCase("regress/spublish_without_shard_ids")[0].Name + ")", "1 cases by bugs of the reference",
+	} {
+		if !strings.Contains(notes, want) {
+			t.Errorf("the notes lack %q:\n%s", want, notes)
 		}
 	}
 }

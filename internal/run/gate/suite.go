@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -124,6 +125,11 @@ type Outcome struct {
 	NotRun []string
 	// StoppedBy is the flag that left them unfinished. It is empty if there are none, or if the run was interrupted.
 	StoppedBy string
+
+	// cases has the case of each result, by name.
+	cases map[string]*scenario.Case
+	// referenceBugs names the bug for each result that was skipped because the reference is known to fail in it.
+	referenceBugs []string
 }
 
 var errMaxTime = errors.New("--max-time")
@@ -137,7 +143,9 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 	}
 	ctx = slowdown.With(ctx, s.Slowdown())
 	cases = s.Lay(cases)
-	cfg, parallel := s.config(r), cmp.Or(r.Parallel, suite.DefaultParallel(s.Oracle))
+	out.cases = map[string]*scenario.Case{}
+	var skippedFor sync.Map // the bug of the reference, by case, in the current mode
+	cfg, parallel := s.config(r, &skippedFor), cmp.Or(r.Parallel, suite.DefaultParallel(s.Oracle))
 	if o := s.Oracle; o != nil && o.Capabilities().Has(oracle.CapFresh) && len(cases)*len(s.Modes()) > parallel {
 		cfg.Reused = external.NewPool(o)
 		defer cfg.Reused.Close()
@@ -147,6 +155,7 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		events.Started = func(c *scenario.Case) { r.Started(c.Name(), cfg.Mode) }
 	}
 	for _, cfg.Mode = range s.Modes() {
+		skippedFor.Clear()
 		results := make([]*verdict.Result, len(cases))
 		if out.NotRun == nil { // otherwise the first mode was stopped
 			if s.Baseline.Mode() != cfg.Mode {
@@ -160,8 +169,11 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		for i, result := range results {
 			if result == nil {
 				out.NotRun = append(out.NotRun, cases[i].Name())
-			} else {
-				out.Results = append(out.Results, result)
+				continue
+			}
+			out.Results, out.cases[result.Case] = append(out.Results, result), cases[i]
+			if bug, ok := skippedFor.Load(result.Case); ok {
+				out.referenceBugs = append(out.referenceBugs, bug.(string))
 			}
 		}
 	}
@@ -182,15 +194,21 @@ func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) 
 	return func(_ *scenario.Case, r *verdict.Result) { f(r) }
 }
 
-// config leaves the mode to its caller.
-func (s *Suite) config(r Run) runner.Config {
+// config leaves the mode to its caller. skippedFor receives the bug of the reference for which a case is skipped, by the case's name.
+func (s *Suite) config(r Run, skippedFor *sync.Map) runner.Config {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true,
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(),
 		Skip: func(c *scenario.Case) string {
-			why := cmp.Or(s.Baseline.Skip(c.Name()), s.beyondReference(c))
+			if why := s.Baseline.Skip(c.Name()); why != "" {
+				return why
+			}
+			why, bug := s.beyondReference(c)
+			if bug != "" {
+				skippedFor.Store(c.Name(), bug)
+			}
 			if why == "" && r.Skip != nil {
 				why = r.Skip(c)
 			}

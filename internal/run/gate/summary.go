@@ -43,7 +43,7 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 			sum.IdleMasks = unusedMasks(out.Results)
 		}
 	}
-	sum.ExitCode = s.exitCode(sum.ExitCode, out.Results)
+	sum.ExitCode = s.exitCode(sum.ExitCode, out)
 	return errors.Join(append(errs, s.checkBaseline(sum, fullRun))...)
 }
 
@@ -71,14 +71,14 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 				early, len(out.Results)+len(out.NotRun)))
 	}
 	for _, note := range []string{
-		knownFaultsNote(s.reference(), out.Results), ownFaultsNote(s.Target.Identity(), out.Results), closestNote(out.Results),
+		knownFaultsNote(s.reference(), out.referenceBugs), ownFaultsNote(s.Target.Identity(), out.Results), closestNote(out.Results),
 		s.notRetried(out.Results),
 	} {
 		if note != "" {
 			notes = append(notes, note)
 		}
 	}
-	return append(notes, judged(out.Results)...)
+	return append(notes, judged(out)...)
 }
 
 // CheckMerged applies the baselines to the summary of merged shards, and returns notes on their stale entries. An entry that names no case
