@@ -131,13 +131,20 @@ func (g *Gate) notRetried(results []*verdict.Result) string {
 	}
 	var parts []string
 	if same > 0 {
-		parts = append(parts, fmt.Sprintf("%d whose cause was confirmed in another case", same))
+		parts = append(parts, countCases(same)+" whose cause was confirmed in another case")
 	}
 	if late := len(left) - same; late > 0 {
-		parts = append(parts, fmt.Sprintf("%d for lack of time", late))
+		parts = append(parts, countCases(late)+" for lack of time")
 	}
 	if parts == nil {
 		return ""
 	}
 	return "not retried: " + strings.Join(parts, ", ")
+}
+
+func countCases(n int) string {
+	if n == 1 {
+		return "1 case"
+	}
+	return fmt.Sprintf("%d cases", n)
 }
