@@ -13,18 +13,18 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// inspectors are the lanes on which failures of the target are reduced while the fuzzing goes on. Crashes and hangs have their own, so that
-// they wait for nothing else. Both are nil if the target cannot run further servers.
+// inspectors are the lanes on which failures of the target are reduced while the fuzzing goes on. Each kind of failure has its own, so that
+// a crash does not wait for a hang, which takes seconds to show. There are none if the target cannot run further servers.
 type inspectors struct {
-	fatal, other chan *solo
-	all          []*solo
+	pools map[triage.Kind]chan *solo
+	all   []*solo
 }
 
-const fatalInspectors = 3
-
 func (in *inspectors) open(target oracle.Driver, g *gaps) error {
-	in.fatal, in.other = make(chan *solo, fatalInspectors), make(chan *solo, 1)
-	for _, pool := range []chan *solo{in.fatal, in.other} {
+	in.pools = map[triage.Kind]chan *solo{
+		triage.TargetCrash: make(chan *solo, 3), triage.TargetHang: make(chan *solo, 3), triage.Invariant: make(chan *solo, 1),
+	}
+	for _, pool := range in.pools {
 		for range cap(pool) {
 			ln, err := newSolo(target, g, nil)
 			if err != nil {
@@ -71,10 +71,7 @@ func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 
 // inquire reduces a failure, learns its trigger and returns it as a case. When ctx ends, it returns what it has.
 func (e *Engine) inquire(ctx context.Context, out *outcome) *triage.Candidate {
-	pool, small, d := e.inspectors.other, out, e.gaps.Dialect
-	if out.fatal() {
-		pool = e.inspectors.fatal
-	}
+	pool, small, d := e.inspectors.pools[out.kind], out, e.gaps.Dialect
 	var ln *solo
 	if pool != nil && e.steer.repeated(d, out) == nil {
 		ln = <-pool

@@ -190,8 +190,14 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 		t.Errorf("%d candidates, causes %v, held %v", len(found), causes, stats.Held)
 	}
 	for seed := range uint64(4) {
+		partial := map[busgen.Link][]byte{} // bytes that continue a partial packet are no packet of their own
 		for _, op := range (busgen.Options{Hunt: true, Detour: e.steer.detour(), Gaps: e.gaps.forEpisodes()}).Episode(seed).Ops {
-			if op.Do == busgen.DoSend && bus.Check(op.Frame).Rule == bus.RuleExtLengthWide {
+			if op.Do == busgen.DoDial {
+				delete(partial, op.Link)
+			}
+			before := partial[op.Link]
+			partial[op.Link] = busgen.Remainder(bus.Redis, slices.Concat(before, op.Frame))
+			if op.Do == busgen.DoSend && len(before) == 0 && bus.Check(op.Frame).Rule == bus.RuleExtLengthWide {
 				t.Fatalf("seed %d sends a wide extension again", seed)
 			}
 		}

@@ -133,6 +133,9 @@ func (s *steering) learn(d bus.Dialect, out, small *outcome, report *triage.Cand
 	f, l := s.failure(out), lesson{hazards: small.lastHazards(), report: report}
 	f.last, f.needsLane = report, report != nil && report == out.compared && f.lessons == nil
 	switch culprit := small.culprit(); {
+	case len(l.hazards) == 1 && small.fatal() && culprit != nil && out.lastHazards() == nil:
+		// The server died some time after the hazard, as it does of corrupted memory. Each such crash looks new and is slow to reduce.
+		s.current.Rules = with(s.current.Rules, l.hazards[0].Rule)
 	case l.hazards != nil && small.fatal():
 		s.current.Hazards = with(s.current.Hazards, l.hazards...)
 	case l.hazards != nil:

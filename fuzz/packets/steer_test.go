@@ -71,6 +71,19 @@ func TestFatalHazardIsLeftOut(t *testing.T) {
 	}
 }
 
+// A hazard that kills the server only later is left out in all circumstances.
+func TestDelayedCrashBansTheRule(t *testing.T) {
+	trigger := busgen.Step{Frame: []byte("packet"), Hazards: []busgen.Hazard{{Rule: "forgets-itself", Circumstances: "PING from a master"}}}
+	small := &outcome{trial: trial{steps: []busgen.Step{trigger}}, kind: triage.TargetCrash, reduced: true}
+	for _, later := range [][]busgen.Step{nil, {{Frame: []byte("harmless")}}} {
+		var s steering
+		s.learn(bus.Redis, &outcome{trial: trial{steps: append([]busgen.Step{trigger}, later...)}, kind: triage.TargetCrash}, small, nil)
+		if banned := s.detour().Rules["forgets-itself"]; banned != (later != nil) {
+			t.Errorf("a crash %d steps after the hazard: the rule is banned: %v", len(later), banned)
+		}
+	}
+}
+
 // A crash is shown before it is confirmed, and stops coming.
 func TestCrashIsShownAtOnce(t *testing.T) {
 	t.Parallel()

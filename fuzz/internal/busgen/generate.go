@@ -86,6 +86,8 @@ type generator struct {
 	settled   int
 	traits    []Trait // the buffer of shuns
 	done      bool
+	// bursts has the lengths from which the bound of each burst is drawn.
+	bursts []int
 }
 
 func generate(src *source, most int, o Options) *Episode {
@@ -100,6 +102,10 @@ func generate(src *source, most int, o Options) *Episode {
 	}
 	g.prelude()
 	packets := minPackets + g.Intn(most-minPackets)
+	g.bursts = []int{4, 64, 128, 256}
+	if g.Hunt && g.oneIn(2) { // commands and senders then take turns often, which reaches deeper states
+		g.bursts, packets = []int{2, 8}, minPackets+packets/2
+	}
 	g.e.Ops, g.sched.steps = slices.Grow(g.e.Ops, packets+packets/8), slices.Grow(g.sched.steps, packets+packets/4)
 	for n := 0; n < packets && !src.exhausted() && !g.done; {
 		did := g.round()
@@ -259,14 +265,12 @@ func (g *generator) save() {
 	g.saved = append(g.saved, g.sched.save())
 }
 
-// prelude sets up the cluster that most episodes start from.
+// prelude sets up the cluster that most episodes start from. In a third of the hunts, the node becomes a replica before it is given slots,
+// if it gets any.
 func (g *generator) prelude() {
-	if !g.oneIn(8) {
-		args := []string{"CLUSTER", "ADDSLOTSRANGE", "0", "199"}
-		if g.Gaps.Lacks(args...) {
-			args = []string{"CLUSTER", "ADDSLOTS", "0", "1", "50", "99", "100", "199"}
-		}
-		g.try(Op{Do: DoAdmin, Args: args})
+	replica := g.Hunt && g.oneIn(3)
+	if !replica && !g.oneIn(8) {
+		g.addSlots()
 	}
 	if g.oneIn(3) {
 		g.try(Op{Do: DoAdmin, Args: []string{"CLUSTER", "BUMPEPOCH"}})
@@ -297,6 +301,20 @@ func (g *generator) prelude() {
 			g.try(g.valid(Link{a, Out}, bus.TypePing))
 		}
 	}
+	if replica {
+		g.try(Op{Do: DoAdmin, Args: []string{"CLUSTER", "REPLICATE", string(ActorIDs[ActorP][:])}})
+	}
+	if replica && g.oneIn(2) {
+		g.addSlots()
+	}
+}
+
+func (g *generator) addSlots() {
+	args := []string{"CLUSTER", "ADDSLOTSRANGE", "0", "199"}
+	if g.Gaps.Lacks(args...) {
+		args = []string{"CLUSTER", "ADDSLOTS", "0", "1", "50", "99", "100", "199"}
+	}
+	g.try(Op{Do: DoAdmin, Args: args})
 }
 
 func slots(lo, hi uint16) (s slot.Set) {
@@ -344,7 +362,7 @@ func (g *generator) round() int {
 	l := g.link()
 	g.learnEpochs()
 	sent := 0
-	for range 1 + g.Intn(pick(g.rng, []int{4, 64, 128, 256})) {
+	for range 1 + g.Intn(pick(g.rng, g.bursts)) {
 		if !g.sched.open(l) || g.src.exhausted() || g.done || g.sched.pending(l) > 0 && (l.Which == In || !g.oneIn(4)) {
 			break
 		}

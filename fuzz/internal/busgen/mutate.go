@@ -273,6 +273,7 @@ var fields = []field{
 		p.ReplicaOf, p.ConfigEpoch = g.knownNode().ID, g.nearEpoch()
 		p.Flags = p.Flags&^bus.FlagMaster | bus.FlagReplica
 	}},
+	{name: "one-id", set: (*generator).oneID},
 	{name: "counts", afterSeal: true, set: func(g *generator, p *bus.Packet) {
 		p.Count, p.Extensions = nudge16(g, p.Count), nudge16(g, p.Extensions)
 		p.MFlags[0] |= bus.MFlagExtData
@@ -280,7 +281,27 @@ var fields = []field{
 }
 
 // huntFields is the number of those.
-const huntFields = 3
+const huntFields = 4
+
+// oneID names one known node in several fields of a packet, where a server expects different nodes.
+func (g *generator) oneID(p *bus.Packet) {
+	id := g.knownNode().ID
+	p.Sender = id
+	if g.oneIn(2) {
+		p.ReplicaOf, p.Flags = id, p.Flags&^bus.FlagMaster|bus.FlagReplica
+	}
+	switch b := p.Body.(type) {
+	case *bus.Ping:
+		if len(b.Gossip) > 0 {
+			b.Gossip[0].ID = id
+		}
+	case *bus.Fail: // these two bodies may belong to a seed
+		p.Body = &bus.Fail{About: id}
+	case *bus.Update:
+		g.update = *b
+		g.update.Node, p.Body = id, &g.update
+	}
+}
 
 func nudge16(g *generator, v uint16) uint16 {
 	if g.Hunt && g.oneIn(4) {
