@@ -310,7 +310,7 @@ func TestEveryQuirk(t *testing.T) {
 			}
 			in.Orphaned = strings.Contains(condition, "a replica of nobody")
 			if strings.Contains(condition, "whose replica $a is") || strings.HasSuffix(condition, "$a is a replica of $p)") {
-				in.Master = actors["p"]
+				in.Master, in.Peers[actors["p"]] = actors["p"], quirks.Peer{} // the packet is not stale
 			}
 			if got := list.Match(q.Version, in); got == nil || got.Name != q.Name {
 				t.Errorf("%s matches %v", q.Pattern, got)
@@ -458,3 +458,12 @@ func TestParseErrors(t *testing.T) {
 }
 
 func nameOf(q *quirks.Quirk) string { return cmp.Or(q, &quirks.Quirk{}).Name }
+
+// A stale packet in which the receiver's master follows the receiver closes a circle too. Redis 8.6.3 hangs on it.
+func TestCircleThroughTheReceiver(t *testing.T) {
+	in := world(packet(t, "p", "PING replicaof=$a.id flags=slave,myself configEpoch=0"))
+	followsP(in)
+	if got := fuzztest.Quirks(t).Match("8.6.3", in); got == nil || got.Name != "replica-circle" {
+		t.Errorf("it matches %v", got)
+	}
+}

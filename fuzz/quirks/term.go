@@ -284,11 +284,15 @@ func (s *subject) claims() bool {
 	return s.Master.IsZero() || owner != s.Master && epoch > s.Peers[s.Master].ConfigEpoch
 }
 
-// follows reports whether the chain of masters from id leads to the node to. The walk is bounded by the number of nodes.
+// follows reports whether the chain of masters from id, which may pass through the receiver, leads to the node to. The walk is bounded by
+// the number of nodes.
 func (s *subject) follows(id, to bus.ID) bool {
-	for range s.Peers {
-		p, ok := s.Peers[id]
-		if !ok || !p.Replica {
+	for range len(s.Peers) + 1 {
+		p := s.Peers[id]
+		if id == s.Receiver {
+			p = Peer{Replica: !s.Master.IsZero(), Master: s.Master}
+		}
+		if !p.Replica {
 			return false
 		}
 		if id = p.Master; id == to {
