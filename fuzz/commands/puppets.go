@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// buildWithPuppets builds the topology that [topology.puppetSteps] describes. Epochs outlive an episode, so they differ once one side
+// buildWithPuppets builds the topology that [stepList.puppetSteps] describes. Epochs outlive an episode, so they differ once one side
 // has been restarted. Both sides are restarted then.
 func (bed *testbed) buildWithPuppets(ctx context.Context, t *cmdgen.Topology) error {
 	if err := bed.formCluster(ctx, t); err != nil || bed.sameEpochs() {
@@ -85,7 +85,7 @@ func (bed *testbed) formCluster(ctx context.Context, t *cmdgen.Topology) error {
 	return nil
 }
 
-// stopsActiveExpiry reports whether both sides are sent noActiveExpiry. A case with a DEBUG step cannot have real peers.
+// stopsActiveExpiry reports whether both sides are sent [cmdgen.NoActiveExpiry]. A case with a DEBUG step cannot have real peers.
 func (bed *testbed) stopsActiveExpiry() bool {
 	return bed.layout == cmdgen.LayoutPuppets && bed.can(oracle.CapDebug) && !bed.server.Lacks.Has(feature.Debug)
 }

@@ -119,7 +119,7 @@ func (s *side) restart(ctx context.Context, name string) error {
 	}
 }
 
-// sortsLikeNodeID reports whether id has the same position as nodeID among the IDs of episodes.
+// sortsLikeNodeID reports whether id has the same position as [busgen.NodeID] among the IDs of episodes.
 func sortsLikeNodeID(id []byte) bool { return '4' <= id[0] && id[0] <= 'e' }
 
 // background returns a context for connections to the node that no cancellation ends.
@@ -225,8 +225,8 @@ var restoreSettings = func() (cmds [][]string) {
 	return cmds
 }()
 
-// renew resets the node until its new ID sorts like nodeID among the IDs of the actors and the corpus (1111..., 3333..., ffff...). That
-// order decides which node bumps its epoch after a collision.
+// renew resets the node until its new ID sorts like [busgen.NodeID] among the IDs of the actors and the corpus (1111..., 3333...,
+// ffff...). That order decides which node bumps its epoch after a collision.
 func (s *side) renew() error {
 	for {
 		r, err := s.pipeline([]string{"CLUSTER", "RESET", "HARD"}, []string{"CLUSTER", "MYID"})

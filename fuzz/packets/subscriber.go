@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// subscriber is a client that is subscribed to every channel, and to the shardChannels that the node serves.
+// subscriber is a client that is subscribed to every channel, and to the shard channels that the node serves.
 type subscriber struct {
 	conn     *client.Conn
 	messages []string        // the messages of this run, including subscription changes

@@ -71,7 +71,7 @@ func (g *generator) corrupt(op *Op) {
 		case where == 2 && len(b) > bus.HeaderLen:
 			at = bus.HeaderLen + g.Intn(min(len(b)-bus.HeaderLen, 2*bus.GossipLen))
 		}
-		if at < bus.HeaderLen && bus.IsAddress(at) { // in the body, dialsNobody decides
+		if at < bus.HeaderLen && bus.IsAddress(at) { // in the body, DialsNobody decides
 			continue
 		}
 		if b[at] = byte(g.Intn(256)); g.oneIn(2) {

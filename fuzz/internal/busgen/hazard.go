@@ -119,7 +119,7 @@ func DialsNobody(b []byte) bool {
 	return true
 }
 
-// gossiped returns the actor that a gossip entry is about, or actorCount for any other node.
+// gossiped returns the actor that a gossip entry is about, or ActorCount for any other node.
 func gossiped(id bus.ID) int {
 	if a := actorOf(id); a >= 0 {
 		return a

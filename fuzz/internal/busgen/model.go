@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// NodeTimeout, in milliseconds, is so long that no protocol timer fires.
+// NodeTimeout is in milliseconds. It is so long that no protocol timer fires.
 const NodeTimeout = 3_600_000
 
 // model predicts what a node does with an episode, using the bundled node's core.
