@@ -5,8 +5,9 @@ package repl
 // A promoted replica keeps its offset and takes a new ID. It remembers the old ID, so that replicas of the former master can resume from
 // any offset up to the promotion.
 type Backlog struct {
-	ID, OldID string // 40 hex digits
-	// Offset is the total length of the stream, in bytes.
+	// ID and OldID have 40 hex digits. A stream that began with SYNC has an empty ID, and cannot be resumed.
+	ID, OldID string
+	// Offset is the total length of the stream, in bytes. After SYNC it starts at -1.
 	Offset int64
 	// OldUntil is the last offset that is valid under OldID. It is -1 if there is no old ID.
 	OldUntil int64
@@ -81,7 +82,7 @@ func (h *Backlog) last(n int) []byte {
 // Since returns the bytes after offset in the stream with the given ID, which a replica needs for a partial resync. ok is false if the ID
 // is unknown or the bytes are no longer retained. Mirrors masterTryPartialResynchronization.
 func (h *Backlog) Since(id string, offset int64) (missing []byte, ok bool) {
-	if id != h.ID && (id != h.OldID || offset > h.OldUntil) {
+	if id == "" || id != h.ID && (id != h.OldID || offset > h.OldUntil) {
 		return nil, false
 	}
 	n := h.Offset - offset

@@ -76,12 +76,13 @@ type Replica struct {
 	lastAck      int64  // when the last ACK or keepalive was sent
 	disconnected bool   // the connection ended while the snapshot was being loaded
 	rdbChannel   bool   // the full sync uses the RDB channel
+	legacy       bool   // the master has not given its offset, so it gets no periodic ACK
 
 	pendingReplies int    // REPLCONF replies still expected
 	clientID       string // the master's id for the main connection, from +RDBCHANNELSYNC
 
 	// The remaining fields describe the full sync in progress.
-	replID    string // from +FULLRESYNC
+	replID    string // from +FULLRESYNC; empty after SYNC
 	offset    int64
 	remaining int64  // snapshot bytes still to come; -1 if an EOF mark ends the snapshot
 	mark      []byte // the EOF mark, 40 bytes
@@ -195,7 +196,7 @@ func (r *Replica) Tick(now int64, set Settings) {
 		}
 	case now-r.Heard > set.Timeout && r.step != loading:
 		r.Lost(now, "timeout: no data from the master within repl-timeout")
-	case r.state == Connected && now-r.lastAck >= retryInterval:
+	case r.state == Connected && !r.legacy && now-r.lastAck >= retryInterval:
 		r.Ack(now)
 	case r.step == loading && now-r.lastAck >= retryInterval:
 		r.lastAck = now
@@ -329,7 +330,7 @@ func (r *Replica) reply(now int64, line string) {
 			switch {
 			case r.Promotion == PromotionWanted:
 				r.send("PSYNC", r.backlog.ID, strconv.FormatInt(r.backlog.Offset+1, 10), "FAILOVER")
-			case r.backlog.Active() && !r.rdbChannel:
+			case r.backlog.Active() && r.backlog.ID != "" && !r.rdbChannel:
 				r.send("PSYNC", r.backlog.ID, strconv.FormatInt(r.backlog.Offset+1, 10))
 			default:
 				r.send("PSYNC", "?", "-1")
@@ -376,35 +377,67 @@ func (r *Replica) authenticate() {
 
 // psync processes the reply to PSYNC. Mirrors slaveTryPartialResynchronization.
 func (r *Replica) psync(now int64, line string) {
+	word, rest, hasRest := strings.Cut(line, " ")
+	full, resumed := strings.HasPrefix(word, "+FULLRESYNC"), strings.HasPrefix(word, "+CONTINUE")
+	overChannel := strings.HasPrefix(word, "+RDBCHANNELSYNC") && hasRest
+	id, offset := position(rest)
 	if r.Promotion == PromotionWanted {
-		if r.Promotion = NoPromotion; line[0] != '+' {
+		r.Promotion = NoPromotion
+		if !full && !resumed && !overChannel {
 			r.Promotion = PromotionRefused
-		}
-	}
-	words := strings.Split(line, " ")
-	switch {
-	case words[0] == "+FULLRESYNC" && len(words) == 3 && len(words[1]) == len(noID):
-		offset, err := strconv.ParseInt(words[2], 10, 64)
-		if err != nil {
-			r.Lost(now, fmt.Sprintf("unexpected reply to PSYNC from master: %q", line))
+			r.Lost(now, fmt.Sprintf("the target of the failover rejected PSYNC: %q", line))
 			return
 		}
-		r.replID, r.offset, r.state, r.step = words[1], offset, Sync, snapshotHeader
-		r.logf(false, "Full resync from master: %s:%d", r.replID, offset)
-	case words[0] == "+RDBCHANNELSYNC" && len(words) == 2 && !r.rdbChannel:
-		r.clientID, r.state, r.rdbChannel, r.ready.DialBeside = words[1], Sync, true, true
+	}
+	switch {
+	case full && id != "":
+		r.logf(false, "Full resync from master: %s:%d", id, offset)
+		r.awaitSnapshot(id, offset)
+	case r.rdbChannel:
+		r.Lost(now, fmt.Sprintf("unexpected reply to PSYNC from master: %q", line))
+	case full:
+		r.logf(true, "Master replied with wrong +FULLRESYNC syntax.")
+		r.awaitSnapshot("", noOffset)
+	case overChannel:
+		r.clientID, r.state, r.rdbChannel, r.ready.DialBeside = rest, Sync, true, true
 		r.logf(false, "PSYNC is not possible, initialize RDB channel.")
-	case words[0] == "+CONTINUE" && !r.rdbChannel:
-		if len(words) > 1 && len(words[1]) == len(noID) && words[1] != r.backlog.ID {
-			r.backlog.ShiftID(words[1])
+	case resumed:
+		if len(rest) == len(noID) && rest != r.backlog.ID {
+			r.backlog.ShiftID(rest)
 			r.ready.Renamed = true
 		}
 		r.logf(false, "Successful partial resynchronization with master.")
 		r.logf(false, "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.")
+		r.legacy = false
 		r.online(now)
+		r.Ack(now)
+	case strings.HasPrefix(line, "-NOMASTERLINK"), strings.HasPrefix(line, "-LOADING"):
+		r.Lost(now, fmt.Sprintf("the master cannot serve PSYNC yet: %q", line))
 	default:
-		r.Lost(now, fmt.Sprintf("unexpected reply to PSYNC from master: %q", line))
+		r.logf(false, "The master does not support PSYNC: %q. Retrying with SYNC...", line)
+		r.ready.Send = append(r.ready.Send, "SYNC\r\n"...)
+		r.awaitSnapshot("", noOffset)
 	}
+}
+
+// noOffset is the offset of a snapshot whose master has not said where in its stream it was taken.
+const noOffset = -1
+
+// position parses the arguments of +FULLRESYNC. The ID is empty if they are malformed. An offset that is not a number counts as zero.
+func position(args string) (id string, offset int64) {
+	id, number, ok := strings.Cut(args, " ")
+	if !ok || len(id) != len(noID) {
+		return "", noOffset
+	}
+	number, _, _ = strings.Cut(number, " ")
+	offset, _ = strconv.ParseInt(number, 10, 64)
+	return id, offset
+}
+
+// awaitSnapshot begins a full sync, after which the stream continues at the given ID and offset.
+func (r *Replica) awaitSnapshot(id string, offset int64) {
+	r.replID, r.offset, r.legacy = id, offset, offset == noOffset
+	r.state, r.step = Sync, snapshotHeader
 }
 
 // header processes the line that precedes a snapshot: its length or its EOF mark.
@@ -464,6 +497,9 @@ func (r *Replica) Loaded(now int64) {
 	r.backlog.Adopt(r.replID, r.offset)
 	r.logf(false, "MASTER <-> REPLICA sync: Finished with success")
 	r.online(now)
+	if !r.legacy || r.remaining < 0 { // after an EOF mark, every master waits for an ACK
+		r.Ack(now)
+	}
 	r.ready.Stream = append(r.ready.Stream, r.buffered...)
 	r.buffered = nil
 	if r.disconnected {
@@ -478,5 +514,4 @@ func (r *Replica) online(now int64) {
 	}
 	r.UpSince = now
 	r.state, r.step, r.DownSince, r.Heard, r.rdbChannel = Connected, pong, 0, now, false
-	r.Ack(now)
 }

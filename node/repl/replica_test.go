@@ -83,6 +83,43 @@ func TestFullSync(t *testing.T) {
 	}
 }
 
+// A master that names no position in its stream gets an ACK only for an EOF mark, and is never asked to resume.
+func TestSyncWithoutPosition(t *testing.T) {
+	const hello = "+PONG\r\n+OK\r\n+OK\r\n"
+	for name, tc := range map[string]struct{ text, sent string }{
+		"length":    {"-ERR unknown command\r\n$4\r\ndata", "SYNC "},
+		"mark":      {"+OK\r\n$EOF:" + mark + "\r\ndata" + mark, "SYNC *3 $8 REPLCONF $3 ACK $2 -1 "},
+		"malformed": {"+FULLRESYNC short 7\r\n$4\r\ndata", ""},
+	} {
+		p, set := newRig(t), Settings{Timeout: 60_000}
+		p.h.Resize(100)
+		p.f.Follow(p.now, "127.0.0.1", 7000, set)
+		p.f.Dialed(p.now)
+		p.f.Recv(p.now, []byte(hello))
+		p.take(true)
+		p.got.sent = ""
+		p.f.Recv(p.now, []byte(tc.text))
+		p.take(true)
+		p.f.Recv(p.now, []byte("stream"))
+		p.f.Tick(p.now+5000, set)
+		p.take(true)
+		if p.f.State() != Connected || p.got.sent != tc.sent || p.got.snapshot != "data" || p.h.Offset != 5 {
+			t.Errorf("%s: %s at %d, %+v", name, p.f.State(), p.h.Offset, p.got)
+		}
+		if _, ok := p.h.Since(p.h.ID, 2); ok {
+			t.Errorf("%s: a replica can resume the stream", name)
+		}
+		p.f.Lost(p.now, "gone")
+		p.f.Tick(p.now, set)
+		p.f.Dialed(p.now)
+		p.f.Recv(p.now, []byte(hello))
+		p.take(true)
+		if !strings.HasSuffix(p.got.sent, "PSYNC $1 ? $2 -1 ") {
+			t.Errorf("%s: sent %q", name, p.got.sent)
+		}
+	}
+}
+
 // A reconnecting replica resumes at its offset, under its master's new ID.
 func TestPartialSync(t *testing.T) {
 	p := newRig(t)
@@ -127,12 +164,12 @@ func TestRefusals(t *testing.T) {
 	for _, text := range []string{
 		"-LOADING Redis is loading the dataset in memory\r\n",
 		hello + "-NOMASTERLINK Can't SYNC while not connected with my master\r\n",
-		hello + "+FULLRESYNC short 7\r\n",
-		hello + "+FULLRESYNC " + theirs + " x\r\n",
+		hello + "-LOADING Redis is loading the dataset in memory\r\n",
+		hello + "-ERR unknown command\r\n-ERR unknown command\r\n",
 		hello + "+FULLRESYNC " + theirs + " 7\r\n-ERR no\r\n",
 		hello + "+FULLRESYNC " + theirs + " 7\r\n$-5\r\n",
 		strings.Repeat("x", 2000),
-		hello + " \r\n",
+		hello + " \r\n \r\n",
 	} {
 		p := newRig(t)
 		p.f.Follow(p.now, "127.0.0.1", 7000, Settings{Timeout: 60_000})

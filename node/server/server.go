@@ -404,7 +404,7 @@ func (s *server) step(ev cluster.Event) {
 
 // report sends the replication state and the lengths of the send queues to the core, if they have changed.
 func (s *server) report() {
-	r := cluster.Report{ReplOffset: s.engine.ReplOffset(), MasterLinkUp: s.engine.MasterLinkUp(), MasterSeen: s.engine.MasterSeen()}
+	r := cluster.Report{ReplOffset: max(s.engine.ReplOffset(), 0), MasterLinkUp: s.engine.MasterLinkUp(), MasterSeen: s.engine.MasterSeen()}
 	if s.engine.Resyncing() {
 		r.ReplOffset = 0
 	}

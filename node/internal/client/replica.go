@@ -15,7 +15,7 @@ type Replica struct {
 	RDBChannel bool  // it can take the snapshot over a second connection
 	Main       *Conn // set on the RDB channel: the replica's main connection
 	RDBOnly    bool  // it wants a snapshot and no stream
-	Legacy     bool  // it sent SYNC, so it never acknowledges
+	Legacy     bool  // it sent SYNC, so it does not acknowledge the stream
 
 	State    ReplicaState
 	Pending  []byte // the stream that waits until the snapshot is sent

@@ -132,7 +132,7 @@ func (d *Downstream) SnapshotSent(c *client.Conn) {
 		}
 		r.Main = nil
 		d.Clients.Close(c)
-	case !r.Want.EOF || r.Legacy:
+	case !r.Want.EOF:
 		d.putOnline(c)
 	}
 }
