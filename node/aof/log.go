@@ -31,7 +31,7 @@ type Log struct {
 	size  int64    // the length of file
 	fresh int64    // the sequence number of the first incremental file that a running rewrite does not cover; zero without a rewrite
 	aside *part    // set while file joins the log only once the rewrite has finished; see BeginAnew
-	// rewritten is the size of the log, in bytes, when it was started or last rewritten.
+	// rewritten is the size of the log, in bytes, when it was last rewritten. After loading it is that of the base file.
 	rewritten int64
 	unsynced  bool
 
@@ -180,9 +180,12 @@ func (l *Log) Dir() string { return l.dir }
 // Start opens the last incremental file for appending. It creates any missing files, including an empty base if nothing was loaded. Mirrors
 // aof.c:aofOpenIfNeededOnServerStart.
 func (l *Log) Start() error {
-	defer func() { l.rewritten = l.Size() }()
 	if len(l.parts.live()) == 0 {
+		defer func() { l.rewritten = l.Size() }()
 		return l.Renew(l.EmptyBase)
+	}
+	if base := l.parts.base(); base != nil {
+		l.rewritten = l.sizeOf(*base)
 	}
 	if err := l.DropHistory(); err != nil {
 		return err

@@ -93,7 +93,7 @@ func (l *Log) Size() int64 {
 	return n
 }
 
-// BaseSize returns the size that the log had when it was last rewritten or loaded.
+// BaseSize returns the size that the log had when it was last rewritten, or that of the base file that was loaded.
 func (l *Log) BaseSize() int64 { return l.rewritten }
 
 // Grown reports whether the log has at least min bytes and has grown by percent since it was last rewritten or loaded.

@@ -51,7 +51,6 @@ func (e *Engine) applySource(ch asm.Channel, b []byte) {
 			var argv [][]byte
 			if argv, more, err = in.Next(); err == nil && more {
 				err = e.applySlotCommand(argv)
-				e.propagation.Commit()
 			}
 			if ch == asm.Main && err == nil {
 				e.migration.Applied(int(in.Offset() - at))
@@ -92,6 +91,7 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 		switch sub := table.Option(argv[2]); {
 		case sub == "conf":
 			e.reserveSlot(argv[3:])
+			e.downstream.Forward(argv)
 		case len(argv) != 3: // Redis treats a marker with arguments as a syntax error, and the import continues
 		case sub == "snapshot-eof":
 			known = e.migration.SnapshotEnded(e.clock.Mono.Ms())
@@ -103,7 +103,15 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 		}
 		return nil
 	case word == "select", word == "ping":
+		e.downstream.Forward(argv)
 		return nil
 	}
-	return e.applyCommand(argv)
+	e.downstream.Importing = true
+	err := e.applyCommand(argv)
+	e.propagation.Commit()
+	e.downstream.Importing = false
+	if err == nil {
+		e.downstream.Forward(argv)
+	}
+	return err
 }

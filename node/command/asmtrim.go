@@ -51,7 +51,9 @@ func (e *Engine) propagateTrim(slots *slot.Set) {
 		bounds = append(bounds, cstr.FormatInt(int64(lo)), cstr.FormatInt(int64(hi)))
 	}
 	e.propagation.Also("TRIMSLOTS", append([][]byte{[]byte("RANGES"), cstr.FormatInt(int64(len(bounds) / 2))}, bounds...)...)
+	e.propagation.NoSelect = true
 	e.propagation.CommitIfIdle()
+	e.propagation.NoSelect = false
 }
 
 // Active trimming deletes a batch of keys every trimPeriod ms (databasesCron; asmActiveTrimCycle checks the clock every 32 keys).

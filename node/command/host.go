@@ -47,7 +47,7 @@ type DataHost interface {
 // LogState describes the append-only file for INFO. Sizes are in bytes.
 type LogState struct {
 	Size      int64
-	BaseSize  int64 // the size after the last rewrite, or at startup
+	BaseSize  int64 // the size after the last rewrite, or that of the base file at startup
 	Unwritten int
 	Syncing   bool
 	Initial   bool // the first base is not on disk yet

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"cmp"
 	"errors"
 )
@@ -90,9 +91,9 @@ func (s *server) setAppendOnly(on bool) error {
 	return nil
 }
 
-// closeAOF closes the append-only file. It records the final replication offset unless writes are missing.
+// closeAOF closes the append-only file. It records the final replication offset unless writes are missing or the node was killed.
 func (s *server) closeAOF() error {
-	if s.aofWriteErr != nil || s.fatal != nil {
+	if s.aofWriteErr != nil || s.fatal != nil || errors.Is(context.Cause(s.ctx), errKilled) {
 		return s.aof.Close()
 	}
 	return s.aof.Finish()

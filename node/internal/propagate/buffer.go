@@ -44,6 +44,8 @@ type Buffer struct {
 	SkipAOF, SkipReplicas bool
 	// NoTransaction keeps the current unit from being wrapped in MULTI and EXEC.
 	NoTransaction bool
+	// NoSelect is set while a unit that belongs to no database is committed. It needs no SELECT.
+	NoSelect bool
 
 	unit     []byte
 	commands int64 // how many are in unit
@@ -230,7 +232,7 @@ func (b *Buffer) Commit() {
 	if len(b.replicasOnly)+len(b.aofOnly) > 0 {
 		unit = b.takeLogged()
 	}
-	if b.AOF && !b.selected && len(unit) > 0 {
+	if b.AOF && !b.selected && !b.NoSelect && len(unit) > 0 {
 		unit, b.selected = WithSelect(unit), true
 	}
 	if b.AOF && b.Settings.AOFTimestampEnabled && b.Clock.Now.Seconds() > b.lastTimestamp {

@@ -48,6 +48,8 @@ type Downstream struct {
 	Replicas []*client.Conn
 	// CanSnapshot is false if the host cannot send snapshots, so that no replica is accepted.
 	CanSnapshot bool
+	// Importing is set while a command from the source of a slot migration runs.
+	Importing bool
 	// Selected is set once the stream has had its SELECT.
 	Selected bool
 
@@ -82,18 +84,29 @@ func (d *Downstream) Propagate(unit []byte, commands int64, size int) {
 	switch {
 	case d.upstream.Following() != nil: // a replica's offset is that of its master's stream
 	case d.upstream.Master != nil: // so is that of a node whose promotion is pending
+	case d.Importing: // the command itself is forwarded
 	case d.Backlog.Active():
 		if c := d.Clients.Current; c != nil && c.Slot != client.NoSlot && d.Settings.SlotStats.Net {
 			if u := d.stats.Slots.Of(c.Slot); u != nil {
 				u.Out += int64(size * len(d.Replicas))
 			}
 		}
-		if !d.Selected {
+		if !d.Selected && !d.propagation.NoSelect {
 			d.Selected, unit = true, propagate.WithSelect(unit)
 		}
 		d.Feed(unit)
 	default:
 		d.Backlog.Offset += commands
+	}
+}
+
+// Forward adds a command from the source of a slot migration to the stream, whether or not it has changed anything. Mirrors
+// replication.c:replicationFeedStreamFromMasterStream.
+func (d *Downstream) Forward(argv [][]byte) {
+	if d.Backlog.Active() {
+		d.Feed(resp.AppendCommand(nil, argv...))
+	} else if d.propagation.AOF {
+		d.Backlog.Offset++
 	}
 }
 
