@@ -1,6 +1,7 @@
 package runner_test
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"strings"
@@ -73,6 +74,56 @@ type named struct {
 func (d *named) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
 	spec.Directives = append(slices.Clip(spec.Directives), [2]string{"cluster-announce-hostname", d.name()})
 	return d.Driver.Start(ctx, spec)
+}
+
+// forgetful starts Redis, and shows an older epoch in the nodes.conf of some nodes.
+type forgetful struct {
+	oracle.Driver
+	forgets func() bool
+}
+
+func (d *forgetful) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	n, err := d.Driver.Start(ctx, spec)
+	if err != nil || !d.forgets() {
+		return n, err
+	}
+	return outdatedNode{n}, nil
+}
+
+type outdatedNode struct{ oracle.Node }
+
+func (n outdatedNode) ReadFile(name string) ([]byte, error) {
+	text, err := n.Node.ReadFile(name)
+	return bytes.ReplaceAll(text, []byte("currentEpoch 4"), []byte("currentEpoch 3")), err
+}
+
+func TestSavedFacts(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	never := &forgetful{redis, func() bool { return true }}
+	var started atomic.Bool
+	once := &forgetful{redis, func() bool { return started.Swap(true) }}
+	for name, tc := range map[string]struct {
+		oracle, target oracle.Driver
+		want           verdict.Verdict
+	}{
+		"the target does not save":      {redis, never, verdict.Fail},
+		"the target saves sooner":       {never, redis, verdict.Pass},
+		"the reference saves by chance": {once, never, verdict.Pass},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cfg := runner.Config{Oracle: tc.oracle, Target: tc.target, Snapshot: true, Mode: runner.Strict, SkipEnd: true}
+			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), cfg)
+			if res.Verdict != tc.want || res.Flaky() != "" {
+				t.Fatalf("%s: %s; flaky: %q", res.Verdict, res.Cause, res.Flaky())
+			}
+			got := res.Steps[len(res.Steps)-1].Target.Lines
+			if tc.want == verdict.Fail && !slices.Equal(got, []string{"a saved current-epoch: 3 (outdated)"}) {
+				t.Errorf("the step shows %q", got)
+			}
+		})
+	}
 }
 
 func TestFinalSnapshot(t *testing.T) {

@@ -22,6 +22,9 @@ func (f Fact) Key() string { return strings.TrimSuffix(f.Node+" "+f.Kind+" "+f.A
 
 func (f Fact) String() string { return f.Key() + ": " + f.Value }
 
+// binding reports whether a fact of the reference must hold for the target too.
+func (f Fact) binding() bool { return !strings.HasSuffix(f.Value, outdated) }
+
 // Parse reads a line of a snapshot. ok is false for any other line.
 func Parse(line string) (f Fact, ok bool) {
 	key, value, found := strings.Cut(line, ": ")
@@ -42,7 +45,7 @@ func Differences(want, got []string) (out []Difference) {
 	have := byKey(got)
 	for _, line := range want {
 		w, ok := Parse(line)
-		if g, both := have[w.Key()]; ok && both && g != w {
+		if g, both := have[w.Key()]; ok && both && g != w && w.binding() {
 			out = append(out, Difference{w, g})
 		}
 	}
@@ -90,7 +93,7 @@ func (c *Comparison) Add(want, got []string) bool {
 		for key, f := range c.latest[side] {
 			line := f.String()
 			c.shown[side][line] = true
-			if c.shown[1-side][line] {
+			if c.shown[1-side][line] || side == 0 && !f.binding() {
 				c.agreed[key] = f
 			}
 		}

@@ -36,8 +36,6 @@ type Side struct {
 	Real func(id string) bool
 	// ShardsBug is set if the nodes may have the bug shards-without-shard-ids, as Valkey and Redis 8.0 do.
 	ShardsBug bool
-	// Reference is set if the side decides what is right.
-	Reference bool
 	// Several is set if the side has more than one real node, running or not.
 	Several bool
 	// Polled is set if a command on keys was repeated until it gave an answer, so that the traffic of a slot depends on timing.

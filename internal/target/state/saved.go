@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -8,10 +9,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 )
 
+// outdated ends a saved value that differs from the one that the node shows.
+const outdated = " (outdated)"
+
 // saved adds what the node would remember after a crash: the values in its nodes.conf.
 //
-// Servers leave some changes for a later save, and one that saves sooner is not wrong. So a reference lists only the values that are up to
-// date, and only those are compared.
+// Servers leave some changes for a later save, and one that saves sooner is not wrong. So a value that is not up to date is marked, and is
+// not compared if it is the reference's. A timer may cause that later save, and the mark lets the judge see the reference vary.
 func (v *view) saved() {
 	if v.NodesConf == nil {
 		return
@@ -21,9 +25,10 @@ func (v *view) saved() {
 		return
 	}
 	add := func(about, shown, saved string) {
-		if saved == shown || !v.side.Reference {
-			v.add("saved", about, saved)
+		if saved != shown {
+			saved = cmp.Or(saved, "-") + outdated
 		}
+		v.add("saved", about, saved)
 	}
 	lines, epoch := map[string]client.NodeLine{}, ""
 	for line := range strings.Lines(string(text)) {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/mask"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -17,7 +16,6 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 	s, id := c.side, c.side.driver.Identity()
 	side := state.Side{
 		Fold: s.names.Fold, Real: s.isReal, Several: len(s.order) > 1, Polled: s.traits.PollsKeys, Restarted: s.traits.Restarts,
-		Reference: s.role == verdict.Oracle,
 		ShardsBug: !id.SameRelease(oracle.RecordedRelease()) && !IsBundled(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
 	}
 	var fault error
