@@ -64,7 +64,7 @@ func (m *mutation) continueHistory() {
 		h.read(st)
 	}
 	if h.meeting {
-		h.add(idle(h.subject, "700ms"))
+		h.add(idle(h.subject, settleTime))
 	}
 	events := []func() bool{
 		h.promote, h.promote, h.follow, h.follow, h.fail, h.fail, h.repeat, h.repeat, h.deliverLate, h.deliverLate, h.move, h.reconfigure,
@@ -207,7 +207,7 @@ func (h *history) announce(m *member, fields string) {
 }
 
 // silence ends the automatic PONGs of a puppet that takes part in the history. Each would repeat its claims whenever a timer fires, before
-// or after the next event.
+// or after the next event. Its replicas are silenced too, because a PONG moves a replica to the shard that its master is in by then.
 func (h *history) silence(m *member) {
 	if m.silent {
 		return
@@ -216,6 +216,11 @@ func (h *history) silence(m *member) {
 	h.add(step("%s set auto=off", m.name))
 	if m.joined && len(h.nodes) == 1 { // one may be in flight
 		h.add(step("%s fence %s link=in within=2s", m.name, h.subject))
+	}
+	for _, replica := range h.members {
+		if replica.puppet && h.masterOf(replica) == m {
+			h.silence(replica)
+		}
 	}
 }
 
@@ -236,7 +241,7 @@ func (h *history) join(fields string) *member {
 	m := h.introduce(name, start.Words[1:])
 	m.joined = true
 	if len(h.nodes) > 1 { // a node that has learned of it by gossip may still be in a handshake
-		h.add(idle(h.subject, "700ms"))
+		h.add(idle(h.subject, settleTime))
 	}
 	h.silence(m)
 	h.broadcast(m, "PING")

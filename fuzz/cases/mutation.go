@@ -25,8 +25,8 @@ type pool struct {
 	fields   []string        // key=value of packets
 }
 
-// readsPastMasks matches a script that returns what masks hide, such as an offset or a time. Only its own case makes that exact.
-var readsPastMasks = regexp.MustCompile(`(?i)redis\.p?call\('(info|time|cluster', ?'(nodes|info|links))'`)
+// readsPastMasks matches a script that returns what masks hide, such as a time or an amount of memory. Only its own case makes that exact.
+var readsPastMasks = regexp.MustCompile(`(?i)redis\.p?call\('(info', ?'(memory|stats)|time|cluster', ?'(nodes|info|links))'`)
 
 // newPool collects the steps of cases, without those that need a missing feature.
 func newPool(cases []*scenario.Case, lacks feature.Set) *pool {
@@ -102,6 +102,9 @@ func stripped(c *scenario.Case) *scenario.Case {
 const maxChanges = 6
 
 func (m *mutation) apply() {
+	if m.keep == 0 {
+		defer m.settle(successions(m.steps()))
+	}
 	for range 1 + m.IntN(maxChanges) {
 		steps := m.steps()
 		switch m.IntN(10) {

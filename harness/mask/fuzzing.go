@@ -56,6 +56,12 @@ var fuzzingMasks = []Mask{
 		apply: func(lines []string) []string {
 			for _, key := range []string{"state", "last_error", "retries", "start_time", "end_time"} {
 				lines = eachMember(key, Any, anyValue)(lines)
+				lines = eachLine(func(line string) string { // a field that a pipe has selected
+					if strings.HasPrefix(line, key+":") {
+						return key + ":" + Any
+					}
+					return line
+				})(lines)
 			}
 			return lines
 		},
@@ -83,6 +89,12 @@ var fuzzingMasks = []Mask{
 		apply: func(lines []string) []string {
 			return slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, "cluster_stats_messages_") })
 		},
+	},
+	{
+		Name: "saved-link-state", Field: "whether a node is connected, in nodes.conf",
+		Reason: "The file has the state at the moment of the last save, and a timer opens the links. Loading ignores it.",
+		Kinds:  []string{"snapshot conf"},
+		apply:  eachLine(strings.NewReplacer(" disconnected", " connected").Replace),
 	},
 	{
 		Name: "role-link-state", Field: "whether a replica is connecting or in its handshake",
