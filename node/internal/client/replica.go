@@ -16,6 +16,7 @@ type Replica struct {
 	Main       *Conn // set on the RDB channel: the replica's main connection
 	RDBOnly    bool  // it wants a snapshot and no stream
 	Legacy     bool  // it sent SYNC, so it does not acknowledge the stream
+	HasAcked   bool  // it has sent an ACK
 
 	State    ReplicaState
 	Pending  []byte // the stream that waits until the snapshot is sent

@@ -282,6 +282,7 @@ func (d *Downstream) acknowledged(c *client.Conn, offset, logged int64) {
 		return
 	}
 	r.Acked, r.AckedAOF, r.LastAck = max(r.Acked, offset), max(r.AckedAOF, logged), d.Clock.Mono
+	r.HasAcked = true
 	if r.State == client.WaitAck && !r.RDBOnly || r.State == client.SendSnapshotAndStream {
 		d.putOnline(c)
 	}

@@ -132,7 +132,7 @@ func (d *Downstream) SnapshotSent(c *client.Conn) {
 		}
 		r.Main = nil
 		d.Clients.Close(c)
-	case !r.Want.EOF:
+	case !r.Want.EOF, r.Legacy && r.HasAcked: // the only ACK after SYNC may overtake this event
 		d.putOnline(c)
 	}
 }
