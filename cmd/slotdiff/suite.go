@@ -146,7 +146,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 
 // begin prints the head of the report.
 func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario.Case) report.Printer {
-	headline := labelSides(suite.Sides, s.oracle)
+	headline := suite.Headline(s.oracle)
 	if allTargetOnly(list) {
 		headline = suite.Target.Identity().Short() + " alone: it must survive, keep answering and restart"
 	} else if needNoOracle(list) {
@@ -172,28 +172,6 @@ func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario
 		out.Note(line)
 	}
 	return out
-}
-
-// labelSides says which server is the oracle and which the target, and why if the recording replaces the oracle that was wanted.
-func labelSides(s *sides.Sides, wanted string) string {
-	if s.Oracle == s.Target {
-		return s.Headline(wanted)
-	}
-	describe := func(id oracle.Identity) string {
-		if id.How == oracle.Bundled {
-			return id.Short()
-		}
-		return fmt.Sprintf("%s (%s)", id.Short(), id.How)
-	}
-	reference := describe(s.Reference)
-	if s.Any != nil {
-		reference = s.Recorded() + " (recorded)"
-	}
-	line := fmt.Sprintf("oracle: %s, target: %s", reference, describe(s.Target.Identity()))
-	if s.Fallback(wanted) != "" {
-		line += "\nthe recorded answers stand in, because no Redis can run here:\n  " + strings.Join(s.Why[1:], "\n  ")
-	}
-	return line
 }
 
 // announceRetries returns a callback that prints one line for each of the first few causes. The end of the run lists them all.

@@ -126,16 +126,18 @@ func (s *Sides) Headline(wanted string) string {
 		}
 		return fmt.Sprintf("%s (%s)", id.Short(), id.How)
 	}
-	switch {
-	case s.Oracle == nil && wanted == DefaultOracle:
-		return fmt.Sprintf("the recorded answers of %s and %s, because no Redis can run here:\n  %s",
-			s.Reference.Short(), how(s.Target.Identity()), strings.Join(s.Why[1:], "\n  "))
-	case s.Any != nil:
-		return fmt.Sprintf("%s (recorded) and %s", anyServer, how(s.Target.Identity()))
-	case s.Oracle == s.Target:
+	if s.Oracle == s.Target {
 		return "two instances of " + how(s.Reference)
 	}
-	return fmt.Sprintf("%s and %s", how(s.Reference), how(s.Target.Identity()))
+	reference := how(s.Reference)
+	if s.Any != nil {
+		reference = anyServer + " (recorded)"
+	}
+	line := fmt.Sprintf("oracle: %s, target: %s", reference, how(s.Target.Identity()))
+	if s.Fallback(wanted) != "" {
+		line += "\nthe recorded answers stand in, because no Redis can run here:\n  " + strings.Join(s.Why[1:], "\n  ")
+	}
+	return line
 }
 
 // Fallback returns a warning if the recording stands in although a server was wanted, and otherwise "".

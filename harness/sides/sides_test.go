@@ -35,10 +35,10 @@ func TestHeadline(t *testing.T) {
 		wanted string
 		want   string
 	}{
-		{Sides{Oracle: redis, Target: other, Reference: redis.Identity()}, "auto", "redis 8.6.3 (process) and valkey 8.6.3 (process)"},
+		{Sides{Oracle: redis, Target: other, Reference: redis.Identity()}, "auto", "oracle: redis 8.6.3 (process), target: valkey 8.6.3 (process)"},
 		{Sides{Oracle: redis, Target: redis, Reference: redis.Identity()}, "auto", "two instances of redis 8.6.3 (process)"},
-		{Sides{Target: other, Reference: recorded}, "recorded", "redis 8.6 (recorded) and valkey 8.6.3 (process)"},
-		{Sides{Target: other, Reference: recorded, Why: []string{"auto", "no docker"}}, "auto", "the recorded answers of redis 8.6 and valkey 8.6.3 (process), because no Redis can run here:\n  no docker"},
+		{Sides{Target: other, Reference: recorded}, "recorded", "oracle: redis 8.6 (recorded), target: valkey 8.6.3 (process)"},
+		{Sides{Target: other, Reference: recorded, Why: []string{"auto", "no docker"}}, "auto", "oracle: redis 8.6 (recorded), target: valkey 8.6.3 (process)\nthe recorded answers stand in, because no Redis can run here:\n  no docker"},
 	} {
 		if got := tc.sides.Headline(tc.wanted); got != tc.want {
 			t.Errorf("got %q, want %q", got, tc.want)
