@@ -167,6 +167,9 @@ func clientKill(e *Engine, c *client.Conn) {
 	}
 	killed, self := 0, false
 	for _, x := range e.clients.All {
+		if x.Flags&client.CloseNow != 0 { // it was killed earlier in this turn
+			continue
+		}
 		if x == c && skipMe || slices.ContainsFunc(match, func(m func(*client.Conn) bool) bool { return !m(x) }) {
 			continue
 		}
