@@ -4,6 +4,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/twin"
@@ -24,6 +25,8 @@ func hazard(c *scenario.Case, reference bugs.Detectors) string {
 		return endlessSample
 	case slices.ContainsFunc(c.StepList(), func(st *scenario.Step) bool { return setsDirectory.MatchString(st.Text()) }):
 		return movesDirectory
+	case sendsUnderTinyLimit(c):
+		return linkClosedByTimer
 	}
 	if name := reference.Case(c); name != "" {
 		return name
@@ -40,6 +43,27 @@ var hugeSample = regexp.MustCompile(`(?i)\b(SRANDMEMBER|HRANDFIELD|ZRANDMEMBER) 
 const movesDirectory = "moves-directory"
 
 var setsDirectory = regexp.MustCompile(`(?i)\bCONFIG SET\b.* dir `)
+
+// linkClosedByTimer holds back a packet for a node whose cluster-link-sendbuf-limit even an empty queue exceeds. Each tick of its timer
+// closes every link, before or after the packet.
+const linkClosedByTimer = "link-closed-by-timer"
+
+var setsLinkLimit = regexp.MustCompile(`(?i)\bcluster-link-sendbuf-limit[ =](\S+)`)
+
+func sendsUnderTinyLimit(c *scenario.Case) bool {
+	const emptyQueue = 48 // bytes
+	tiny := false
+	for _, st := range runner.Read(c) {
+		if _, sends := st.Op.(*runner.SendPacket); sends && tiny {
+			return true
+		}
+		if m := setsLinkLimit.FindStringSubmatch(st.Step.Text()); m != nil {
+			limit, _ := strconv.Atoi(m[1])
+			tiny = limit > 0 && limit < emptyQueue
+		}
+	}
+	return false
+}
 
 // maskedElsewhere holds back a mutant in which a reply that needs a mask arrives as the reply to another command: inside EXEC, or after an
 // unread reply.

@@ -26,12 +26,42 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 	}
 	defer c.side.clock.accelerate(blockThreshold)()
 	out, err := c.node.command(ctx, c.Conn, args, op.Fields)
+	if err == nil && out.replyPending && len(out.Lines) == 1 && c.outlasts(ctx) {
+		out, err = c.node.answer(ctx, c.node.conns[c.Conn], args, op.Fields)
+	}
 	c.node.followPort(ctx, args, out)
 	if conn := c.node.conns[c.Conn]; err == nil && !conn.Closed() && !out.replyPending {
 		// A stray reply mostly comes in one segment with the one before it. Looking for a later one takes time, so it needs a reason.
 		out.surplus = conn.Surplus(c.side.role == verdict.Target && !slices.Equal(c.side.canonical(out).Lines, c.Step.Expect))
 	}
 	return out, err
+}
+
+// outlasts waits for the end of a script whose reply is overdue, and reports whether the reply has arrived. It waits only if the other side
+// has answered and the reference was slow, which shows that the machine is busy.
+func (c *call) outlasts(ctx context.Context) bool {
+	more := c.side.waiter.grant(ctx)
+	if more == 0 || c.side.role != verdict.Oracle && !c.side.waiter.wasSlow() || !c.node.reachable() {
+		return false
+	}
+	for end := time.Now().Add(more); time.Now().Before(end); {
+		probe, err := c.node.prober(ctx)
+		if err != nil {
+			return false
+		}
+		reply, err := probe.Do("PING")
+		if err != nil {
+			probe.Close()
+			return false
+		}
+		if !strings.HasPrefix(string(reply.Str), "BUSY") {
+			return c.node.conns[c.Conn].Surplus(true)
+		}
+		if pause(ctx, waitMax, nil) != nil {
+			break
+		}
+	}
+	return false
 }
 
 // command sends args on a connection and returns the reply in text form.

@@ -21,6 +21,7 @@ type rendezvous struct {
 	mu      sync.Mutex
 	running int           // sides that have neither answered nor timed out
 	met     bool          // some side got what it waited for
+	slow    bool          // some side took at least [client.Pulse]
 	changed chan struct{} // closed at the next change
 }
 
@@ -58,7 +59,17 @@ func (w *waiter) answer(a *verdict.Answer) {
 	if w.want != nil {
 		met = a.Fault == nil && slices.Equal(a.Lines, w.want)
 	}
+	w.mu.Lock()
+	w.slow = w.slow || a.Duration >= client.Pulse
+	w.mu.Unlock()
 	w.note(met)
+}
+
+// wasSlow reports whether a side that has answered was slow.
+func (w *waiter) wasSlow() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.slow
 }
 
 func (w *waiter) note(met bool) {
