@@ -3,6 +3,7 @@ package live
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
 	"github.com/slotdiff/slotdiff/internal/target/crash"
 	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/internal/test/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -64,13 +66,70 @@ func scripted(ctx context.Context, t *testing.T, node string, answers map[string
 		if log := answers["log"]; name == node && log != "" {
 			n = watched{n, crash.All(log)[0]}
 		}
-		m := &member{index: i, name: name, id: name, node: n, server: server, addr: n.Addr(), announced: n.Addr(), idle: make(chan connection, 1)}
-		m.shard = i % 2
+		m := &member{index: i, name: name, id: name, node: n, addr: n.Addr(), announced: n.Addr(), idle: make(chan connection, 1)}
+		m.shard, m.server = i%2, &Server{Driver: d}
 		c.members = append(c.members, m)
 	}
 	c.masters = slices.Clone(c.members[:2])
 	c.everMasters[c.masters[0]], c.everMasters[c.masters[1]] = true, true
 	return ctx, c
+}
+
+// script returns the answers of a scripted server. They may be changed while it has no command to answer.
+func script(m *member) map[string]string { return m.server.Driver.(*faketest.Driver).Answers }
+
+// atEachPause calls f wherever the cluster would pause, so that servers can change between two polls.
+func atEachPause(c *cluster, f func()) {
+	c.sleep = func(ctx context.Context, _ time.Duration) bool {
+		f()
+		return ctx.Err() == nil
+	}
+}
+
+// migrateEndlessly moves slot 0 from a to b. Both follow the protocol, but a has a new key after each batch.
+func migrateEndlessly(ctx context.Context, c *cluster) error {
+	a, b := c.members[0], c.members[1]
+	const exists = "EXISTS {3560}0 {3560}ABSENT"
+	maps.Copy(script(a), map[string]string{
+		"CLUSTER SETSLOT 0 MIGRATING B": "+OK\r\n", "GET {3560}ABSENT": fmt.Sprintf("-ASK 0 %s\r\n", b.addr), exists: "-TRYAGAIN\r\n",
+	})
+	maps.Copy(script(b), map[string]string{
+		"CLUSTER SETSLOT 0 IMPORTING A": "+OK\r\n", "GET {3560}ABSENT": fmt.Sprintf("-MOVED 0 %s\r\n", a.addr), exists: "-TRYAGAIN\r\n",
+	})
+	keys := 0
+	refill := func() {
+		key := fmt.Sprint("{3560}", keys)
+		keys++
+		script(a)["CLUSTER GETKEYSINSLOT 0 3"] = "*1\r\n" + bulk(key)
+		script(a)[strings.Join(migrateCommand(b.addr, 3*time.Second, []resp.Value{{Str: []byte(key)}}), " ")] = "+OK\r\n"
+	}
+	refill()
+	atEachPause(c, refill)
+	defer c.migration.Wait()
+	return c.migrate(ctx, 0, 0, b, byKey)
+}
+
+// importSlot starts an atomic migration of slot 100 from b to a, which both accept.
+func importSlot(ctx context.Context, c *cluster) error {
+	script(c.members[0])["CLUSTER MIGRATION IMPORT 100 100"] = "+OK\r\n"
+	script(c.members[1])["FUNCTION LOAD REPLACE #!LUA NAME=OF_B\nREDIS.REGISTER_FUNCTION('OF_B', FUNCTION() RETURN 1 END)"] = bulk("of_b")
+	defer c.migration.Wait()
+	return c.migrate(ctx, 100, 100, c.members[0], atomically)
+}
+
+// serve runs the check of the service with clients of slot 0. Without allRun, it does not publish.
+func serve(allRun bool) func(context.Context, *cluster) error {
+	return func(ctx context.Context, c *cluster) error {
+		cfg := workload.Config{Slots: []uint16{0}, Now: c.now}
+		for _, m := range c.members {
+			cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.addr, Announced: m.announced})
+		}
+		c.load = workload.New(cfg)
+		defer c.load.Close()
+		c.load.Start(ctx)
+		c.load.Stop()
+		return c.awaitService(ctx, allRun)
+	}
 }
 
 func TestChecksFailOnBrokenServers(t *testing.T) {
@@ -141,12 +200,30 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		return map[string]string{"INFO REPLICATION": bulk("master_repl_offset:9000\r\nslave_repl_offset:1\r\nmaster_link_status:" + status + "\r\n")}
 	}
 	foreignKey := map[string]string{"KEYS *": "*1\r\n" + bulk("foo")}
-	for _, test := range []struct {
+	shutDown := func(ctx context.Context, c *cluster) error { return c.shutDown(ctx, c.members[0]) }
+	switchOver := func(ctx context.Context, c *cluster) error {
+		_, err := c.switchOver(ctx, func(all views) *memberView { return all.claimant(0) })
+		return err
+	}
+	switchOverAgain := func(ctx context.Context, c *cluster) error {
+		c.members[0].replaced = time.Now() // after an earlier election, the first attempt may time out
+		return switchOver(ctx, c)
+	}
+	slotArrives := func(ctx context.Context, c *cluster) error {
+		atEachPause(c, func() {
+			maps.Copy(script(c.members[0]), nodes("@2 ", "@2 myself,", "0-99", "0-100", "100-16383", "101-16383"))
+		})
+		return importSlot(ctx, c)
+	}
+	const listLibrary, write = "FUNCTION LIST LIBRARYNAME OF_B", "INCR {3560}COUNTER1"
+	acceptsFailover := map[string]string{"CLUSTER FAILOVER": "+OK\r\n"}
+	type row struct {
 		want    string
 		run     func(context.Context, *cluster) error
 		node    string
 		answers map[string]string
-	}{
+	}
+	tests := []row{
 		{"", start, "", nil},
 		{"", converge, "", nil},
 		{"", read, "", nil},
@@ -155,6 +232,8 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		{"hang: a node does not answer", start, "a", map[string]string{"CLUSTER NODES": "close"}},
 		{"hang: a node stops answering", monitor, "a", map[string]string{"CLUSTER NODES": "close"}},
 		{"hang: a background save", idle, "a", map[string]string{"INFO PERSISTENCE": bulk("rdb_bgsave_in_progress:1\r\n")}},
+		{"", shutDown, "a", map[string]string{"SHUTDOWN SAVE": "die"}},
+		{"hang: a node does not exit", shutDown, "a", map[string]string{"SHUTDOWN SAVE": "close"}},
 		{"converges: a node does not answer", answer, "a", map[string]string{"CLUSTER NODES": "close"}},
 		{"converges: a node does not answer", withViews((*cluster).checkPlacement), "a", map[string]string{"KEYS *": "close"}},
 		{"converges: a node does not answer", withViews((*cluster).checkRoutes), "a", map[string]string{"READWRITE": "close"}},
@@ -163,6 +242,14 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		{"restarts: a node does not start", exits, "", nil},
 		{"forms: ", func(ctx context.Context, c *cluster) error { return c.build(ctx) }, "", nil},
 		{"operates: CLUSTER SETSLOT is refused", migrate, "", nil},
+		{"operates: a manual failover does not succeed", switchOverAgain, "c", acceptsFailover},
+		{"operates: a migrating slot never becomes empty", migrateEndlessly, "", nil},
+		{"operates: an atomic migration does not finish", importSlot, "", nil},
+		{"", slotArrives, "a", map[string]string{listLibrary: "*1\r\n" + bulk("of_b")}},
+		{"operates: an atomic migration leaves the source's functions", slotArrives, "a", map[string]string{listLibrary: "*0\r\n"}},
+		{"", serve(false), "every", map[string]string{write: ":1\r\n"}},
+		{"serves: a slot takes no writes", serve(false), "every", map[string]string{write: "-CLUSTERDOWN\r\n"}},
+		{"serves: published messages", serve(true), "every", map[string]string{write: ":1\r\n"}},
 		{"placement: ", converge, "c", foreignKey},
 		{"placement: ", monitor, "a", foreignKey},
 		{"placement: ", converge, "a", map[string]string{"INFO KEYSPACE": bulk("db0:keys=1,expires=0\r\n")}},
@@ -182,7 +269,14 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		{"restarts: data changes", restored(false), "", nil},
 		{"restarts: a master that was once reset", restored(true), "", nil},
 		{"restarts: a node has another id", start, "a", map[string]string{"CLUSTER NODES": bulk("z :1@2 myself,master - 0 0 1 connected\n")}},
-	} {
+	}
+	if longtest.Enabled() { // an attempt to fail over has six seconds of real time
+		tests = append(tests, row{"operates: a manual failover times out", func(ctx context.Context, c *cluster) error {
+			c.sleep = workload.Sleep
+			return switchOver(ctx, c)
+		}, "c", acceptsFailover})
+	}
+	for _, test := range tests {
 		ctx, c := scripted(t.Context(), t, test.node, test.answers)
 		c.fail(ctx, test.run(ctx, c))
 		if err := errors.Join(c.close(), c.err); err != nil {
