@@ -23,7 +23,10 @@ func fuzzGarbageCommand() *cobra.Command {
 		short: "Send mutated packets to one server, without a reference",
 		long: `Sends mutated cluster-bus packets to the target alone, and compares nothing. The target
 must survive, keep answering and restart from its own state. It needs only a bus port and
-an answer to PING, and is restarted as often as necessary.`,
+an answer to PING, and is restarted as often as necessary.
+
+With --socket, or with no flags but --seed and --execs, it runs slotdiff fuzz leaks instead,
+as scripts for earlier releases expect. Name a server with --target to send it garbage.`,
 		example:    `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m`,
 		targetOnly: true,
 	}

@@ -33,7 +33,7 @@ func fuzzScheduleCommand() *cobra.Command {
 	return campaignCommand(campaignUse{
 		name:  "schedule",
 		short: "Inject faults into simulated clusters of the bundled node",
-		long: `Simulates whole clusters of the bundled node's core on a virtual clock and an
+		long: `Simulates entire clusters of the bundled node's core on a virtual clock and an
 in-memory network. Injects partitions, crashes, clock skew and operator
 commands, and checks the protocol's invariants after every step. Each episode is
 one cluster and one fault schedule; their seeds count up from --seed.
@@ -47,13 +47,15 @@ the violation. No baseline accepts a panic.`,
 		flags: func(fl *pflag.FlagSet) {
 			fl.IntVar(&f.Nodes, "nodes", schedule.DefaultNodes, "nodes per cluster")
 			fl.StringVar(&f.replay, "replay", "", "run only the schedule in this `file`")
-			fl.StringVar(&f.fault, "plant", "", "inject the fault with this `name` into the simulated node; see docs/dev/simulation.md")
+			fl.StringVar(&f.fault, "fault", "", "inject the fault with this `name` into the simulated node; see docs/dev/simulation.md")
+			alias(fl, "plant", "fault")
 			fl.StringVar(&f.trace, "trace", "", "with --replay: write every step to this `file`")
 		},
 		engine: func(context.Context, campaign.Env) (campaign.Engine, error) {
 			return f, prefixed("fuzz schedule", f.open())
 		},
 		adjust: func(_ campaign.Env, opts *campaign.Options) {
+			// --resume compares this text with what an earlier release has saved, so it keeps the flag's old name.
 			opts.Serial, opts.Corpus = true, fmt.Sprintf("%d nodes, plant=%s", f.Nodes, f.fault)
 			if f.Only != nil {
 				opts.Execs, opts.Duration = 1, 0
@@ -67,7 +69,7 @@ func (f *scheduleFuzz) open() (err error) {
 	f.Options.Plant = sim.Fault(f.fault)
 	switch {
 	case f.fault != "" && !slices.ContainsFunc(sim.Faults(), func(p sim.FaultInfo) bool { return p.Name == f.Options.Plant }):
-		return fmt.Errorf("--plant %s: no such fault; docs/dev/simulation.md lists them", f.fault)
+		return fmt.Errorf("--fault %s: no such fault; docs/dev/simulation.md lists them", f.fault)
 	case f.Nodes < 2 || f.Nodes > 1000:
 		return fmt.Errorf("--nodes %d: want 2 to 1000", f.Nodes)
 	case f.replay == "":
@@ -111,7 +113,7 @@ func replaySimulated(from *cobra.Command, args []string) (done bool, err error) 
 	}
 	words := []string{"--replay", file}
 	if fault := schedule.FaultOf(text); fault != "" {
-		words = append(words, "--plant", string(fault))
+		words = append(words, "--fault", string(fault))
 	}
 	return true, replayWith(fuzzScheduleCommand(), from, words, "baseline", "out", "format")
 }
