@@ -19,7 +19,7 @@ import (
 var byHand = []string{
 	"baseline.md", "cluster.md", "fuzzing.md", "import.md", "library.md", "limits.md", "modes.md", "node.md", "porting.md", "references.md",
 	"snapshots.md", "starting.md", "tls.md", "tutorial.md", "valkey.md",
-	"calibrate.md", "contract.md", "figures.md", "simulation.md",
+	"calibrate.md", "contract.md", "figures.md", "fuzzers.md", "simulation.md",
 }
 
 // The pages of docs are what their generator writes today: a registry that
