@@ -18,7 +18,7 @@ func fuzzBusCommand() *cobra.Command {
 		short: "Send mutated cluster-bus packets to both sides",
 		long: `Sends the same cluster-bus packets to Redis and to the target, with structure-aware
 mutations of every header field, gossip entry and extension. Packets come from every kind
-of sender, and are sent whole, split, concatenated or repeated. Compares which links stay
+of sender, and are sent intact, split, concatenated or repeated. Compares which links stay
 open, the packets sent back, the cluster state, and whether each node can restart from its
 own nodes.conf.
 

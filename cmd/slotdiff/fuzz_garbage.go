@@ -64,7 +64,7 @@ the first tenth of the run.`,
 		example:   "slotdiff fuzz leaks --socket --execs 1000000",
 		inProcess: func() bool { return true },
 		flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&leaks.Socket, "socket", false, "run the whole node, and send over loopback")
+			f.BoolVar(&leaks.Socket, "socket", false, "run the complete node, and send over loopback")
 			f.Lookup("execs").Usage = fmt.Sprintf("packets to send (default %d)", leakPackets)
 		},
 		adjust: func(_ campaign.Env, opts *campaign.Options) { opts.Execs = 1 },

@@ -42,7 +42,7 @@ Each DIR is a run directory or a directory that contains run directories, such a
 CI artifacts. The newest result of each case wins, so you can rerun a shard. If a shard is
 missing, the exit code is nonzero.
 
-A single shard cannot tell whether a baseline entry is still needed. Pass the same
+A single shard cannot know whether a baseline entry is still needed. Pass the same
 --baseline to merge to list the entries that no shard used.`,
 		Example: "slotdiff merge shards/*",
 		Args:    cobra.MinimumNArgs(1),
