@@ -51,7 +51,6 @@ const (
 type info struct {
 	name  string // in flags and in the needs of a case
 	title string // after "lacks"; baselines store it, so it must not change
-	doc   string
 	// commands are those whose use makes a case need the feature.
 	commands []string
 	// probe is a command that succeeds on any server with the feature. It is nil where [Probe] has a test of its own.
@@ -62,63 +61,63 @@ type info struct {
 var table = []info{
 	{
 		name: "admin", title: "CLUSTER administration",
-		doc: "CLUSTER ADDSLOTS, MEET, SETSLOT, REPLICATE and the other subcommands for operators", commands: []string{
+		commands: []string{
 			"CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE", "CLUSTER DELSLOTS", "CLUSTER DELSLOTSRANGE", "CLUSTER FLUSHSLOTS", "CLUSTER SETSLOT",
 			"CLUSTER MEET", "CLUSTER FORGET", "CLUSTER REPLICATE", "CLUSTER RESET", "CLUSTER BUMPEPOCH", "CLUSTER SET-CONFIG-EPOCH",
 			"CLUSTER SAVECONFIG", "CLUSTER COUNT-FAILURE-REPORTS", "CLUSTER REPLICAS", "CLUSTER SLAVES", "CLUSTER LINKS", "CLUSTER MYSHARDID",
 		},
 	},
-	{name: "bus", title: "Redis's cluster bus", doc: "Redis's binary protocol between nodes, on the bus port"},
-	{name: "nodes-conf", title: "nodes.conf", doc: "loads and saves its cluster state in Redis's nodes.conf format"},
-	{name: "redis-conf", title: "redis.conf", doc: "is started with a configuration file of Redis's directives"},
+	{name: "bus", title: "Redis's cluster bus"},
+	{name: "nodes-conf", title: "nodes.conf"},
+	{name: "redis-conf", title: "redis.conf"},
 	{
-		name: "replication", title: "replication", doc: "Redis's replication protocol",
+		name: "replication", title: "replication",
 		commands: []string{"PSYNC", "SYNC", "REPLCONF", "WAIT", "WAITAOF"}, probe: []string{"REPLCONF", "capa", "psync2"},
 	},
-	{name: "failover", title: "failover", doc: "CLUSTER FAILOVER and elections", commands: []string{"CLUSTER FAILOVER"}},
+	{name: "failover", title: "failover", commands: []string{"CLUSTER FAILOVER"}},
 	{
-		name: "atomic-migration", title: "atomic slot migration", doc: "CLUSTER MIGRATION and SYNCSLOTS",
+		name: "atomic-migration", title: "atomic slot migration",
 		commands: []string{"CLUSTER MIGRATION", "CLUSTER SYNCSLOTS"}, probe: []string{"CLUSTER", "MIGRATION", "STATUS", "ALL"},
 	},
 	{
-		name: "slot-keys", title: "keys by slot", doc: "CLUSTER COUNTKEYSINSLOT, GETKEYSINSLOT and SLOT-STATS",
+		name: "slot-keys", title: "keys by slot",
 		commands: []string{"CLUSTER COUNTKEYSINSLOT", "CLUSTER GETKEYSINSLOT", "CLUSTER SLOT-STATS"},
 		probe:    []string{"CLUSTER", "COUNTKEYSINSLOT", "0"},
 	},
 	{
-		name: "dump", title: "DUMP and RESTORE", doc: "DUMP, RESTORE and MIGRATE",
+		name: "dump", title: "DUMP and RESTORE",
 		commands: []string{"DUMP", "RESTORE", "RESTORE-ASKING", "MIGRATE"}, probe: []string{"DUMP", "slotdiff:probe"},
 	},
 	{
-		name: "transactions", title: "transactions", doc: "MULTI, EXEC and WATCH",
+		name: "transactions", title: "transactions",
 		commands: []string{"MULTI", "EXEC", "DISCARD", "WATCH"}, probe: []string{"MULTI"},
 	},
 	{
-		name: "scripts", title: "scripts", doc: "EVAL and SCRIPT",
+		name: "scripts", title: "scripts",
 		commands: []string{"EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "SCRIPT"}, probe: []string{"EVAL", "return 1", "0"},
 	},
 	{
-		name: "functions", title: "functions", doc: "FUNCTION and FCALL",
+		name: "functions", title: "functions",
 		commands: []string{"FUNCTION", "FCALL", "FCALL_RO"}, probe: []string{"FUNCTION", "LIST"},
 	},
 	{
-		name: "pubsub", title: "pub/sub", doc: "channels, patterns and shard channels",
+		name: "pubsub", title: "pub/sub",
 		commands: []string{"SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "PUBLISH", "SPUBLISH", "PUBSUB"},
 		probe:    []string{"PUBLISH", "slotdiff:probe", ""},
 	},
-	{name: "resp3", title: "RESP3", doc: "HELLO 3", commands: []string{"HELLO 3"}, probe: []string{"HELLO", "3"}},
-	{name: "acl", title: "ACL", doc: "users and permissions", commands: []string{"ACL"}, probe: []string{"ACL", "WHOAMI"}},
+	{name: "resp3", title: "RESP3", commands: []string{"HELLO 3"}, probe: []string{"HELLO", "3"}},
+	{name: "acl", title: "ACL", commands: []string{"ACL"}, probe: []string{"ACL", "WHOAMI"}},
 	{
-		name: "config", title: "CONFIG", doc: "CONFIG GET and SET", commands: []string{"CONFIG"},
+		name: "config", title: "CONFIG", commands: []string{"CONFIG"},
 		probe: []string{"CONFIG", "GET", "maxmemory"},
 	},
-	{name: "debug", title: "DEBUG", doc: "the DEBUG command", commands: []string{"DEBUG"}, probe: []string{"DEBUG", "SLEEP", "0"}},
-	{name: "meet", title: "CLUSTER MEET", doc: "two nodes that know each other after CLUSTER MEET"},
+	{name: "debug", title: "DEBUG", commands: []string{"DEBUG"}, probe: []string{"DEBUG", "SLEEP", "0"}},
+	{name: "meet", title: "CLUSTER MEET"},
 	{
-		name: "data", title: "data commands", doc: "GET, SET and the other commands on keys",
+		name: "data", title: "data commands",
 		commands: strings.Fields("GET SET DEL EXISTS MGET MSET INCR APPEND EXPIRE HSET LPUSH RPUSH SADD ZADD XADD BLPOP"),
 	},
-	{name: "tls", title: "TLS", doc: "TLS on the client port, the bus and replication, set up by Redis's directives"},
+	{name: "tls", title: "TLS"},
 }
 
 // Has reports whether s contains every feature of other.
@@ -151,9 +150,6 @@ func (s Set) String() string { return s.join(",", func(i *info) string { return 
 
 // Title lists the features in users' words.
 func (s Set) Title() string { return s.join(", ", func(i *info) string { return i.title }) }
-
-// Doc says what the features consist of.
-func (s Set) Doc() string { return s.join("; ", func(i *info) string { return i.doc }) }
 
 // Parse returns the features with these names.
 func Parse(names ...string) (Set, error) {

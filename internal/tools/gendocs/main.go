@@ -20,7 +20,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -107,11 +106,8 @@ func verbs(b *bytes.Buffer) error {
 		"Or it is something of the host, without which the case is skipped too: `x86` for the last digits of floating-point results, `ipv6` for "+
 		"the address ::1, and `loopback-range` for addresses such as 127.0.0.2. `plaintext` skips a case under `--tls`. These four "+
 		"cannot be conditions.\n\n"+
-		"Or it is a [feature](porting.md#features) of the server, without which the case is not run:\n\n| feature | meaning |\n|---|---|\n",
+		"Or it is a [feature](porting.md#features) of the server, without which the case is not run.\n",
 		strings.Join(oracle.CapabilityNames(), ", "))
-	for f := range (feature.All | feature.TLS).Each() {
-		fmt.Fprintf(b, "| `%s` | %s |\n", f, cell(f.Doc()))
-	}
 	return nil
 }
 
