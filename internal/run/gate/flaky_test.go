@@ -23,6 +23,7 @@ func TestExitCodeOfAFlakyCase(t *testing.T) {
 		{"a wrong state", "snapshot", answer("a keys: 1", 0), answer("a keys: 0", 0), 2},
 		{"a wrong packet", "p recv a within=1s", answer("PING", 0), answer("FAIL", 0), 2},
 		{"a target that is far behind", wait, answer(up, 2), answer(down, 20), 2},
+		{"a target that alone misses a short limit", wait, answer(up, 0), answer(down, 3), 2},
 		{"both sides are slow", wait, answer(up, 12), answer(down, 20), 0},
 		{"a hold on a busy machine", "hold a for=1s\nCLUSTER INFO | cluster_state", answer(up, 1), answer(down, 1), 0},
 		{"an agreement on a busy machine", "agree within=2s\nCLUSTER INFO | cluster_state", answer(up, 1), answer(down, 2), 0},

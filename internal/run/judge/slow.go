@@ -4,7 +4,7 @@ import "time"
 
 // A busy machine can hold up one process for a moment, and it slows both sides alike.
 const (
-	longestStall = 5 * time.Second
+	longestStall = 2 * time.Second
 	slowFactor   = 3
 )
 
