@@ -198,6 +198,9 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	if target.Starved {
 		stats.Abandoned = 1
 	}
+	if target.Undecided > 0 {
+		stats.Remarks = append(stats.Remarks, "the search for a linearizable order of a key's operations ran out of time")
+	}
 	var found []triage.Candidate
 	for _, v := range reference.Violations {
 		if v.Check == record.Crash {

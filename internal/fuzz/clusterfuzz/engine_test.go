@@ -140,9 +140,9 @@ func TestLostKindOfFaultIsALack(t *testing.T) {
 	}
 }
 
-// A measurement counts against the target only if it is bad as a rule.
+// A measurement that is bad once is an outlier. One that is bad now and then is inconclusive.
 func TestSlowRecovery(t *testing.T) {
-	for slowRuns, want := range map[int32]verdict.Verdict{1: verdict.Known, 2: verdict.Known, 1000: verdict.Fail} {
+	for slowRuns, want := range map[int32]verdict.Verdict{1: verdict.Known, 2: verdict.Unknown, 1000: verdict.Fail} {
 		e := fakeEngine(0)
 		var runs atomic.Int32
 		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {

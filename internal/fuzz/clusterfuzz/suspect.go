@@ -140,8 +140,8 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *tria
 		if p, err = s.prove(ctx, s.reached(), times); err != nil {
 			return nil, err
 		}
-		// A measurement that is bad only now and then is chance, and a policy that the oracle has broken meanwhile is no check.
-		if s.waivers.Has(s.violation) || s.compares() && p.Hits < p.Runs && p.Rule(s.class()) == judge.Unconfirmed {
+		// A measurement that is never bad again is an outlier, and a policy that the oracle has broken meanwhile is no check.
+		if s.waivers.Has(s.violation) || s.compares() && p.Hits == 0 && p.Runs > 0 {
 			p.Noise, p.OutOfTime = max(1, p.Noise), false
 		}
 		if p.Hits > 0 && p.Rule(s.class()) == judge.Confirmed && s.opts.Schedule == nil && reducing.Err() == nil {

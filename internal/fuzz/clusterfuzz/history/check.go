@@ -14,8 +14,8 @@ type Result struct {
 	Violations []*record.Violation
 	// Lost are the times of the acknowledged writes that are gone, whether or not that is allowed.
 	Lost []time.Duration
-	// Linearized counts the keys that were proved linearizable. One for which the search ran out of time does not count.
-	Linearized int
+	// Linearized counts the keys that were proved linearizable, and Undecided those for which the search ran out of time.
+	Linearized, Undecided int
 }
 
 func (r *Result) add(v *record.Violation) {

@@ -80,6 +80,8 @@ func (r *Result) linearize(k *Key, ops []*Op) *record.Violation {
 	switch result {
 	case porcupine.Ok:
 		r.Linearized++
+	case porcupine.Unknown:
+		r.Undecided++
 	case porcupine.Illegal:
 		const cause = "the operations on a key fit no single order"
 		if o := stuckAt(list, info); o != nil {

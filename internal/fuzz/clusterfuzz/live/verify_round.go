@@ -104,6 +104,7 @@ func (c *cluster) endRound(ctx context.Context, patience time.Duration, last boo
 	if result.Linearized > 0 {
 		c.tokens["promise:linearizable"] = true
 	}
+	c.run.Undecided += result.Undecided
 	c.round.Lost, c.round.Bounded, c.round.Elections = len(result.Lost), c.lossIsBounded(), all.currentEpoch()-c.epoch
 	c.round.Course += fmt.Sprint(c.exposure.shards)
 	c.run.Rounds, c.run.Lost, c.run.Complete = append(c.run.Rounds, c.round), append(c.run.Lost, result.Lost...), last

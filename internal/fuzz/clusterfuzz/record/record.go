@@ -166,6 +166,8 @@ type Run struct {
 	Operations, Packets uint64
 	// Errors are the times of operations that failed or timed out, and Lost those of acknowledged writes that are gone.
 	Errors, Lost []time.Duration
+	// Undecided counts the keys whose history could not be checked for linearizability in time.
+	Undecided int
 	// Tokens name what the run exercised, for the campaign's coverage.
 	Tokens []string
 	// History has one line for each operation.
