@@ -79,7 +79,7 @@ var fuzzers = []fuzzer{
 		},
 	},
 	{
-		name: "bus", execs: 1,
+		name: "bus", execs: 1, quick: []kind{wrongRare},
 		faulty: &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return packets.Open(ctx, env, 2)
