@@ -57,7 +57,7 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 		run.Cases = append(run.Cases, evidence.CaseEntry{
 			Case: fmt.Sprintf("fuzz %s, shard %s", s.Engine, p.Shard), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
 			Verdict: outcome, Cause: p.incomplete(), DurationMS: p.TookMS, ReplayCmd: p.Command, Artifacts: timeline,
-			Phases: []evidence.Phase{},
+			Masked: int(p.Totals.Masked), Accepted: total(p.Totals.Accepted), ReferenceBugs: total(p.Totals.Bugs), Phases: []evidence.Phase{},
 		})
 	}
 	for _, g := range s.Findings {
@@ -67,6 +67,11 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 			Reason: l.ReasonCode, Cause: g.Title,
 			DurationMS: l.DurationMS, InputDigest: l.InputDigest, OutputDigest: l.OutputDigest, ReplayCmd: g.Replay,
 			Artifacts: l.ArtifactRefs, Phases: []evidence.Phase{},
+		}
+		if g.Bug != "" {
+			c.ReferenceBugs = g.Count
+		} else if g.Known != "" {
+			c.Accepted = g.Count
 		}
 		if g.Reproducible() && g.Noise == 0 { // an unconfirmed finding has no cause
 			c.Causes = []string{g.Cause}
@@ -96,4 +101,11 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 		run.Counts[run.Cases[i].Verdict]++
 	}
 	return run
+}
+
+func total(byName map[string]uint64) (sum int) {
+	for _, n := range byName {
+		sum += int(n)
+	}
+	return sum
 }

@@ -115,6 +115,11 @@ type CaseEntry struct {
 	Differences []Difference `json:"differences,omitempty"`
 	// Agreeing names the real servers that answer the case as the target does, under --oracle recorded:any.
 	Agreeing []string `json:"agreeing,omitempty"`
+	// Masked, Accepted and ReferenceBugs count the answers that a mask, a baseline and a known bug of the reference have excused. A case
+	// that is skipped for such a bug counts as one.
+	Masked        int `json:"masked,omitempty"`
+	Accepted      int `json:"accepted,omitempty"`
+	ReferenceBugs int `json:"reference_bugs,omitempty"`
 	// EndedEarly says why the case ended before its last step although all its differences are accepted.
 	EndedEarly   string `json:"ended_early,omitempty"`
 	DurationMS   int64  `json:"duration_ms"`
@@ -252,11 +257,21 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 	if res.Again != nil {
 		again = res.Again.String()
 	}
+	var masked, accepted int
+	for i := range res.Steps {
+		st := &res.Steps[i]
+		if st.Target != nil && len(st.Target.Masks) > 0 {
+			masked++
+		}
+		if st.Verdict == verdict.Known {
+			accepted++
+		}
+	}
 	return CaseEntry{
 		Case: res.Case, About: about(res.CaseText), Scenario: res.Scenario, Contract: res.Contract, Mode: res.Mode, Seed: res.Seed,
 		Verdict: res.Verdict, Reason: res.Reason, Cause: safetext.Cut(res.Cause, 2*maxLineBytes), EndedEarly: res.EndedEarly,
-		Agreeing: res.Agreeing,
-		Again:    again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
+		Agreeing: res.Agreeing, Masked: masked, Accepted: accepted,
+		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
 		FailsAsNotRun: res.FailsAsNotRun(), InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: nonNil(artifacts), Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
 	}

@@ -26,6 +26,7 @@ const (
 func Markdown(s *evidence.Summary) ([]byte, error) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## slotdiff %s: %s\n\n%s\n\n%s\n", s.Command, summaryTitle(s), prose(s.Meaning), ansi.Strip(Tally(s)))
+	fmt.Fprintf(&b, "\nExcused: %s.\n", excused(s))
 	b.WriteString(scoreMarkdown(s))
 	if s.Shard != "" {
 		fmt.Fprintf(&b, "\nShard %s.\n", s.Shard)

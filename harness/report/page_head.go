@@ -85,7 +85,7 @@ func (p *pageData) Unfinished() string {
 
 // facts are the details of the run: when it ran, how, and against what.
 func facts(s *evidence.Summary) []fact {
-	out := []fact{{"compares", s.Meaning}, {"run", s.RunID}, {"started", s.StartedUTC}}
+	out := []fact{{"compares", s.Meaning}, {"excused", excused(s)}, {"run", s.RunID}, {"started", s.StartedUTC}}
 	if s.Target != nil {
 		out = append(out, fact{"target", s.Target.String()})
 	}

@@ -80,31 +80,18 @@ func polls(c *scenario.Case, line int) bool {
 	})
 }
 
-// judged returns the notes on what was excused, and on the cases in which the target was unstable.
-func judged(out Outcome) []string {
-	var masked, accepted, changed int
-	bugs := len(out.referenceBugs)
+// unstableNote counts the cases in which the target was unstable. It is empty if there are none.
+func unstableNote(out Outcome) string {
+	changed := 0
 	for _, r := range out.Results {
-		for _, st := range r.Steps {
-			if st.Target != nil && len(st.Target.Masks) > 0 {
-				masked++
-			}
-			if st.Verdict == verdict.Known {
-				accepted++
-			}
-		}
 		if out.unstable(r) {
 			changed++
 		}
 	}
-	var notes []string
-	if masked+accepted+bugs > 0 {
-		notes = append(notes, fmt.Sprintf("excused: %d answers by masks, %d by the baseline, %d cases by bugs of the reference", masked, accepted, bugs))
+	if changed == 0 {
+		return ""
 	}
-	if changed > 0 {
-		notes = append(notes, fmt.Sprintf("inconclusive: in %d flaky cases the target was wrong or slow once, and right when retried", changed))
-	}
-	return notes
+	return "inconclusive: in " + countCases(changed) + " the target was wrong or slow once, and right when retried"
 }
 
 // notRetried says how many cases did not pass and were not retried, and why. It is empty if there are none.

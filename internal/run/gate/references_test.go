@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
@@ -170,12 +171,12 @@ func TestNotesCountBugsOfTheReference(t *testing.T) {
 	}
 	t.Cleanup(func() { s.Close() })
 	out := s.Run(t.Context(), cases, gate.Run{Seed: 1, Skip: func(*scenario.Case) string { return "the reference fails here: or so" }})
-	notes := strings.Join(s.Notes(out, false), "\n")
-	for _, want := range []string{
-		"fails in them: 1 (known bugs: " + bugs.InCase("regress/spublish_without_shard_ids")[0].Name + ")", "1 cases by bugs of the reference",
-	} {
-		if !strings.Contains(notes, want) {
-			t.Errorf("the notes lack %q:\n%s", want, notes)
-		}
+	bug := bugs.InCase("regress/spublish_without_shard_ids")[0].Name
+	if notes := strings.Join(s.Notes(out, false), "\n"); !strings.Contains(notes, "fails in them: 1 (known bugs: "+bug+")") {
+		t.Errorf("the notes do not name the bug once:\n%s", notes)
+	}
+	sum := &evidence.Summary{Cases: []evidence.CaseEntry{{Case: "regress/spublish_without_shard_ids"}, {Case: "keys/mixed_slots_when_down"}}}
+	if err := s.Summarize(sum, out, false); err != nil || sum.Cases[0].ReferenceBugs != 1 || sum.Cases[1].ReferenceBugs != 0 {
+		t.Errorf("the summary counts %d and %d bugs: %v", sum.Cases[0].ReferenceBugs, sum.Cases[1].ReferenceBugs, err)
 	}
 }

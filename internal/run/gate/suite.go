@@ -128,8 +128,8 @@ type Outcome struct {
 
 	// cases has the case of each result, by name.
 	cases map[string]*scenario.Case
-	// referenceBugs names the bug for each result that was skipped because the reference is known to fail in it.
-	referenceBugs []string
+	// referenceBugs names the bug for each case that was skipped because the reference is known to fail in it.
+	referenceBugs map[string]string
 }
 
 var errMaxTime = errors.New("--max-time")
@@ -143,8 +143,8 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 	}
 	ctx = slowdown.With(ctx, s.Slowdown())
 	cases = s.Lay(cases)
-	out.cases = map[string]*scenario.Case{}
-	var skippedFor sync.Map // the bug of the reference, by case, in the current mode
+	out.cases, out.referenceBugs = map[string]*scenario.Case{}, map[string]string{}
+	var skippedFor sync.Map // the bug of the reference, by case
 	cfg, parallel := s.config(r, &skippedFor), cmp.Or(r.Parallel, suite.DefaultParallel(s.Oracle))
 	if o := s.Oracle; o != nil && o.Capabilities().Has(oracle.CapFresh) && len(cases)*len(s.Modes()) > parallel {
 		cfg.Reused = external.NewPool(o)
@@ -155,7 +155,6 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		events.Started = func(c *scenario.Case) { r.Started(c.Name(), cfg.Mode) }
 	}
 	for _, cfg.Mode = range s.Modes() {
-		skippedFor.Clear()
 		results := make([]*verdict.Result, len(cases))
 		if out.NotRun == nil { // otherwise the first mode was stopped
 			if s.Baseline.Mode() != cfg.Mode {
@@ -173,7 +172,7 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 			}
 			out.Results, out.cases[result.Case] = append(out.Results, result), cases[i]
 			if bug, ok := skippedFor.Load(result.Case); ok {
-				out.referenceBugs = append(out.referenceBugs, bug.(string))
+				out.referenceBugs[result.Case] = bug.(string)
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -24,6 +25,11 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 	}
 	if servers, _ := byAgreement(out.Results); servers != nil {
 		sum.Closest = servers[0]
+	}
+	for i := range sum.Cases {
+		if c := &sum.Cases[i]; out.referenceBugs[c.Case] != "" {
+			c.ReferenceBugs = 1
+		}
 	}
 	sum.Hurried = map[string]string{}
 	for _, r := range out.Results {
@@ -71,14 +77,23 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 				early, len(out.Results)+len(out.NotRun)))
 	}
 	for _, note := range []string{
-		knownFaultsNote(s.reference(), out.referenceBugs), ownFaultsNote(s.Target.Identity(), out.Results), closestNote(out.Results),
-		s.notRetried(out.Results),
+		knownFaultsNote(s.reference(), slices.Collect(maps.Values(out.referenceBugs))), ownFaultsNote(s.Target.Identity(), out.Results),
+		closestNote(out.Results), s.notRetried(out.Results), s.noSnapshotsNote(), unstableNote(out),
 	} {
 		if note != "" {
 			notes = append(notes, note)
 		}
 	}
-	return append(notes, judged(out)...)
+	return notes
+}
+
+// noSnapshotsNote says that the baselines have turned the final snapshots off. It is empty if they have not.
+func (s *Suite) noSnapshotsNote() string {
+	if s.Oracle == nil || s.Baseline.CoversSnapshots() {
+		return ""
+	}
+	return "the state at the end of each case was not compared, because a baseline is built in or has no format line; " +
+		"a baseline that --update-baseline writes covers it"
 }
 
 // CheckMerged applies the baselines to the summary of merged shards, and returns notes on their stale entries. An entry that names no case
