@@ -75,6 +75,29 @@ func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 	}
 }
 
+// Every case ends with a snapshot, so an update accepts each kind of fact that differs in all cases, and no other kind.
+func TestUpdateAcceptsKindsOfFacts(t *testing.T) {
+	name := file(t, "")
+	b, sum := load(t, true, name), &evidence.Summary{}
+	keys := []string{"divergence snapshot: shard", "divergence snapshot: flags"}
+	for _, key := range keys {
+		hit{"x/a", key, "aaaaaa", "11111111"}.accepted(b)
+		sum.Causes = append(sum.Causes, evidence.CauseEntry{Cause: key})
+		sum.Cases = append(sum.Cases, evidence.CaseEntry{
+			Case: "x/a", Mode: runner.Strict, Differences: []evidence.Difference{{Cause: key, Step: "aaaaaa", Value: "11111111"}},
+		})
+	}
+	if _, err := b.Write(sum); err != nil {
+		t.Fatal(err)
+	}
+	b = load(t, false, name)
+	for key, want := range map[string]bool{keys[0]: true, keys[1]: true, "divergence snapshot: slots": false} {
+		if got := (hit{"x/other", key, "bbbbbb", "22222222"}).accepted(b); got != want {
+			t.Errorf("%s in another case: accepted is %v", key, got)
+		}
+	}
+}
+
 // A crash is not written as accepted. Its case gets a skip line, which has no effect until the user enables it.
 func TestCrashIsOnlyOfferedAsSkip(t *testing.T) {
 	const crash = "target-crash signal 11"

@@ -55,7 +55,7 @@ func GroupOf(text string) (g Group, ok bool) {
 		return Group{AnyWording, code}, true
 	}
 	g.Member, _, _ = strings.Cut(k.Command(), " of ")
-	if k.Kind != Divergence || k.Anywhere() || g.Member == "" || strings.Contains(g.Member, ",") {
+	if k.Kind != Divergence || k.Anywhere() || k.Subject == Snapshot || g.Member == "" || strings.Contains(g.Member, ",") {
 		return Group{}, false
 	}
 	got, want := k.classes()
