@@ -58,6 +58,10 @@ func (e *Engine) applySource(ch asm.Channel, b []byte) {
 			if err == nil && !e.migration.Accepts() {
 				return // this command ended the import
 			}
+			if err == nil && more && ch == asm.Snapshot && table.IsOption(argv[0], "cluster") &&
+				e.migration.Tasks()[0].State != asm.AccumulateBuffer {
+				return // this command ended the snapshot, and its channel is being closed
+			}
 		}
 		if errors.Is(err, errStrayMarker) {
 			e.migration.Lost(e.clock.Mono.Ms(), ch, "Success")
