@@ -111,10 +111,6 @@ func replicaOf(e *Engine, c *client.Conn) {
 // setMaster changes the master of a standalone node; nil promotes the node.
 func (e *Engine) setMaster(m *replication.Addr) {
 	e.propagation.Commit() // earlier writes of a transaction belong to the old role
-	downSince := e.upstream.Link.DownSince
-	if e.upstream.LinkUp() {
-		downSince = e.clock.Mono.Ms()
-	}
 	if m == nil {
 		e.unfollow()
 		e.Config.Force("replicaof", "")
@@ -122,7 +118,6 @@ func (e *Engine) setMaster(m *replication.Addr) {
 		e.follow(m.Host, m.Port)
 		e.Config.Force("replicaof", m.Host+" "+strconv.Itoa(m.Port))
 	}
-	e.upstream.Link.DownSince = downSince
 }
 
 // FollowConfigured applies the replicaof directive. The driver calls it before it loads the data.

@@ -131,11 +131,18 @@ func (r *Replica) logf(warning bool, format string, args ...any) {
 	r.ready.Log = append(r.ready.Log, Line{warning, fmt.Sprintf(format, args...)})
 }
 
-// Follow sets the master and connects to it immediately. Mirrors replicationSetMaster.
+// Follow sets the master and connects to it immediately. The age of the data, which decides whether the replica may start an election,
+// still counts from the last contact with the former master. Mirrors replicationSetMaster.
 func (r *Replica) Follow(now int64, host string, port int, set Settings) {
+	switch r.state {
+	case None:
+		r.DownSince = 0
+	case Connected:
+		r.DownSince = now
+	}
 	r.Unfollow()
 	r.Host, r.Port, r.settings = host, port, set
-	r.state, r.nextAttempt, r.DownSince, r.Attempts, r.AllAttempts = Connect, now, 0, 0, 0
+	r.state, r.nextAttempt, r.Attempts, r.AllAttempts = Connect, now, 0, 0
 	r.Tick(now, set)
 }
 
