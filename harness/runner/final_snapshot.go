@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
@@ -47,11 +46,11 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 			r.res.Verdict = verdict.Unknown
 			return
 		}
-		step.Want, step.Target.Lines = state.Select(step.Want, differences), state.Select(step.Target.Lines, differences)
-		step.Oracle.Lines = step.Want
+		narrow(step, differences)
 		if !r.cfg.Proven.differsEverywhere(step) {
-			var failed *verdict.Result
-			if tally, failed = r.trySnapshot(ctx, step, differences); failed != nil { // a crash counts whenever it is seen
+			trial := r.newSnapshotTrial()
+			tally, differences = trial.confirm(ctx, step, differences)
+			if failed := trial.failed.Load(); failed != nil { // a crash counts whenever it is seen
 				r.res.Steps, r.res.Sides = failed.Steps[:len(failed.Steps)-1], failed.Sides
 				step = &failed.Steps[len(failed.Steps)-1]
 			} else {
@@ -76,36 +75,10 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 	r.res.Steps = append(r.res.Steps, *step)
 }
 
-// trySnapshot runs the case again, on both sides and on the oracle alone, and returns what the judge makes of the facts that differed. It
-// also returns a run in which the target failed, if there was one.
-func (r *run) trySnapshot(ctx context.Context, step *verdict.Step, differences []state.Difference) (judge.Tally, *verdict.Result) {
-	c := r.c.Clone()
-	last := &c.Sections[len(c.Sections)-1]
-	last.Steps = append(last.Steps, FullSnapshotStep())
-	c.Header.Deadline = c.Deadline() * foreignSlowdown
-	alone := Config{Oracle: r.cfg.Oracle, Seed: r.cfg.Seed, Mode: Strict, Omit: r.cfg.Omit, SkipEnd: true, starts: r.cfg.starts}
-	both := alone
-	both.Target, both.Probed, both.Lie = r.cfg.Target, r.cfg.Probed, r.cfg.Lie
-	var failed atomic.Pointer[verdict.Result]
-	rerun := func(ctx context.Context, cfg Config) (out judge.Run) {
-		res := Run(ctx, c, cfg)
-		if ctx.Err() == nil && res.TargetFailed() {
-			failed.Store(res)
-		}
-		if steps := res.Steps; len(steps) > 0 && IsFullSnapshot(&steps[len(steps)-1]) {
-			end := steps[len(steps)-1]
-			out.Reference, out.Target = state.Select(end.Oracle.Given(), differences), state.Select(end.Target.Given(), differences)
-			out.Hit = state.Differences(out.Reference, out.Target) != nil
-		}
-		return out
-	}
-	trial := judge.Trial{
-		Seen: judge.Run{Hit: true, Reference: step.Want, Target: step.Target.Lines}, Runs: sampleRuns, Parallel: sampleRuns,
-		Rerun:   func(ctx context.Context) judge.Run { return rerun(ctx, both) },
-		Control: func(ctx context.Context, _ int, _ bool) judge.Run { return rerun(ctx, alone) },
-	}
-	tally := trial.Confirm(ctx)
-	return tally, failed.Load()
+// narrow leaves only the facts of some differences in a snapshot.
+func narrow(step *verdict.Step, differences []state.Difference) {
+	step.Want, step.Target.Lines = state.Select(step.Want, differences), state.Select(step.Target.Lines, differences)
+	step.Oracle.Lines = step.Want
 }
 
 // differingKinds counts, for each kind of fact, the cases whose final snapshot differs in it.

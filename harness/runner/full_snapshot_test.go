@@ -2,6 +2,7 @@ package runner_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -158,6 +159,32 @@ func TestFinalSnapshot(t *testing.T) {
 			}
 			if tc.want == verdict.Fail && !slices.Equal(last.Target.Lines, []string{"a address $a.id: $a.addr@$a.cport,two"}) {
 				t.Errorf("the step shows %q", last.Target.Lines)
+			}
+		})
+	}
+}
+
+// A fact that always differs does not bring one with it that varies on the reference, unless the target's value is none of the reference's.
+func TestSteadyFactBesideAVaryingOne(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	const epoch = "a saved current-epoch: 3 (outdated)"
+	for hostname, want := range map[string][]string{
+		"two": {epoch},
+		"":    {"a address $a.id: $a.addr@$a.cport", epoch},
+	} {
+		t.Run("hostname="+hostname, func(t *testing.T) {
+			t.Parallel()
+			var starts atomic.Int32
+			cfg := runner.Config{
+				Oracle:   &named{redis, func() string { return []string{"two", "one"}[starts.Add(1)%2] }},
+				Target:   &forgetful{&named{redis, func() string { return cmp.Or(hostname, `""`) }}, func() bool { return true }},
+				Snapshot: true, Mode: runner.Strict, SkipEnd: true,
+			}
+			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), cfg)
+			got := res.Steps[len(res.Steps)-1].Target
+			if res.Verdict != verdict.Fail || !slices.Equal(got.Lines, want) || slices.Contains(got.Masks, mask.SnapshotVaries) != (len(want) == 1) {
+				t.Errorf("%s with the facts %q and the masks %q", res.Verdict, got.Lines, got.Masks)
 			}
 		})
 	}
