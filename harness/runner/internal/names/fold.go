@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -34,10 +35,11 @@ func (n *Table) FoldLines(lines []string) []string {
 		}
 		out[i] = idRun.ReplaceAllStringFunc(l, f.foldIDs)
 	}
+	data := sync.OnceValue(func() bool { return fullOfNumbers(lines) })
 	for i, l := range out {
 		if m := scalar.FindStringSubmatchIndex(l); m != nil {
 			port := l[m[4]:m[5]]
-			if name, ok := f.ports[port]; ok && (isNodePort(out, i) || !strings.HasSuffix(l[:m[4]], ":") && above16383(port)) {
+			if name, ok := f.ports[port]; ok && (isNodePort(out, i) || !strings.HasSuffix(l[:m[4]], ":") && above16383(port) && !data()) {
 				out[i] = l[:m[4]] + name + l[m[5]:]
 			}
 			continue
@@ -76,12 +78,25 @@ func above16383(port string) bool {
 	return err == nil && n >= slot.Count
 }
 
-// PortLike returns the numbers in a case that would be folded if an actor had them as its port. It returns at most 256, so that a case full
-// of numbers does not exhaust the ports.
+// mostPortLike is how many numbers of a case the actors avoid as ports. More would exhaust the ports.
+const mostPortLike = 256
+
+// fullOfNumbers reports whether an answer has so many numbers that one of them may equal a port by chance. The sides have different ports,
+// so folding it would make equal answers differ.
+func fullOfNumbers(lines []string) bool {
+	n := 0
+	for _, l := range lines {
+		if m := scalar.FindStringSubmatch(l); m != nil && above16383(m[2]) {
+			n++
+		}
+	}
+	return n > mostPortLike
+}
+
+// PortLike returns the first numbers in a case that would be folded if an actor had them as its port.
 func PortLike(text []byte) (numbers []int) {
-	const most = 256
 	for digits := range strings.FieldsFuncSeq(string(text), func(r rune) bool { return r < '0' || r > '9' }) {
-		if n, err := strconv.ParseUint(digits, 10, 15); err == nil && n >= slot.Count && len(numbers) < most &&
+		if n, err := strconv.ParseUint(digits, 10, 15); err == nil && n >= slot.Count && len(numbers) < mostPortLike &&
 			!slices.Contains(numbers, int(n)) {
 			numbers = append(numbers, int(n))
 		}

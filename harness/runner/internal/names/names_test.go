@@ -1,7 +1,9 @@
 package names
 
 import (
+	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,6 +40,18 @@ func TestFold(t *testing.T) {
 		if got := someNames().Fold(in); got != want {
 			t.Errorf("fold(%q) = %q, want %q", in, got, want)
 		}
+	}
+}
+
+// A long list of numbers is data, even where one of them equals a port. A port next to its host is still folded.
+func TestFoldLeavesListsOfNumbers(t *testing.T) {
+	var list []string
+	for n := 16900; n < 17200; n++ {
+		list = append(list, fmt.Sprintf(`  "%d"`, n))
+	}
+	got := someNames().FoldLines(append(slices.Clone(list), `  "127.0.0.1"`, `  "17000"`))
+	if want := append(list, `  "127.0.0.1"`, `  "$a.port"`); !slices.Equal(got, want) {
+		t.Errorf("got %q", slices.DeleteFunc(got, func(l string) bool { return slices.Contains(list, l) }))
 	}
 }
 
