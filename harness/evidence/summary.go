@@ -192,6 +192,8 @@ type AnswerEntry struct {
 	Lines []string `json:"lines"`
 	Masks []string `json:"masks,omitempty"`
 	Fault string   `json:"fault,omitempty"` // "crash of a: ..."
+	// AnsweredLater is set if the fault is a hang that was over when the server was asked once more.
+	AnsweredLater bool `json:"answered_later,omitempty"`
 }
 
 // Sides returns the expected and actual texts that decide the step, with their names. If the oracle disagrees with its recording, they are
@@ -319,6 +321,7 @@ func answer(a *verdict.Answer, at focus, file string) *AnswerEntry {
 	e := &AnswerEntry{Lines: at.excerpt(a.Lines, file), Masks: a.Masks}
 	if f := a.Fault; f != nil {
 		e.Fault = fmt.Sprintf("%s: %s", f.Subject(), safetext.Cut(f.Detail, maxDetailBytes))
+		e.AnsweredLater = f.AnsweredLater
 	}
 	return e
 }

@@ -94,6 +94,12 @@ func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 	return f.first.FirstBad()
 }
 
+// answeredLater reports whether the finding is a hang of the target that ended by itself.
+func (f *finding) answeredLater() bool {
+	_, step := f.step()
+	return step != nil && step.Target != nil && step.Target.AnsweredLater
+}
+
 // place says where the finding first occurred, and in how many cases.
 func (f *finding) place() string {
 	line := f.line
@@ -133,7 +139,7 @@ func advice(s *evidence.Summary, list []finding) string {
 	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.fatal }) {
 		b.WriteString("To accept differences, run again with --baseline FILE --update-baseline, then review the new entries in FILE.\n")
 	}
-	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal && strings.HasSuffix(f.title, verdict.AnsweredLater) }) {
+	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal && f.answeredLater() }) {
 		b.WriteString("The server answered after it seemed to hang. If it is only slow, wait longer for it, as with --slowdown 5.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal }) {

@@ -24,6 +24,16 @@ func TestHint(t *testing.T) {
 	}
 }
 
+func TestOnlyAHangThatEndedSuggestsASlowdown(t *testing.T) {
+	for _, later := range []bool{true, false} {
+		step := evidence.StepEntry{Verdict: verdict.Fail, Target: &evidence.AnswerEntry{Fault: "hang of a", AnsweredLater: later}}
+		hang := finding{fatal: true, first: &evidence.CaseEntry{Phases: []evidence.Phase{{Bad: []evidence.StepEntry{step}}}}}
+		if text := advice(&evidence.Summary{Command: "run"}, []finding{hang}); strings.Contains(text, "--slowdown") != later {
+			t.Errorf("answered later: %v, got %q", later, text)
+		}
+	}
+}
+
 func TestPageKeepsTheOrderOfCauses(t *testing.T) {
 	p := newPage(&evidence.Summary{Causes: []evidence.CauseEntry{
 		{Cause: "suspected", Kind: "divergence", Count: 1}, {Cause: "frequent", Kind: "divergence", Count: 9},

@@ -54,10 +54,9 @@ type Fault struct {
 	Detail string // one paragraph, folded
 	Report string // the key of a crash report that the server logged and survived, or empty
 	Timing bool   // it is only a timeout, which a busy machine may have caused
+	// AnsweredLater is set for a hang that was over when the server was asked once more.
+	AnsweredLater bool
 }
-
-// AnsweredLater ends the detail of a hang that was over when the server was asked once more.
-const AnsweredLater = "; it answered later"
 
 // Subject says what failed: "crash of a", or "the harness".
 func (f *Fault) Subject() string {

@@ -37,7 +37,7 @@ func TestHangThatEnds(t *testing.T) {
 	live := oracletest.Start(t, faketest.New(nil), oracle.NodeSpec{Name: "a"})
 	n := &node{name: "a", retryPing: true, live: late{live, addr}}
 	var fault *faultError
-	if err := n.ping(t.Context()); !errors.As(err, &fault) || fault.Kind != verdict.FaultHang || !fault.Timing {
+	if err := n.ping(t.Context()); !errors.As(err, &fault) || fault.Kind != verdict.FaultHang || !fault.Timing || !fault.AnsweredLater {
 		t.Errorf("%+v", err)
 	}
 	first := func(f *faultError) *verdict.Result {

@@ -123,8 +123,8 @@ func (n *node) ping(ctx context.Context) error {
 	}
 	hang := verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: err.Error()}
 	if n.retryPing && client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, lateAnswer)) == nil {
-		hang.Timing = true
-		hang.Detail += verdict.AnsweredLater
+		hang.Timing, hang.AnsweredLater = true, true
+		hang.Detail += "; it answered later"
 	}
 	return &faultError{hang}
 }
