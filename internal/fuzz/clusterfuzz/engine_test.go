@@ -128,6 +128,18 @@ func TestViolationOfACutOffEpisodeIsReported(t *testing.T) {
 	}
 }
 
+func TestUndecidedHistoryIsMentioned(t *testing.T) {
+	for undecided := range 2 {
+		e := fakeEngine(0)
+		e.run = func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error) {
+			return &record.Run{Complete: true, Undecided: undecided}, nil
+		}
+		if stats, _, err := e.Episode(t.Context(), 1); err != nil || len(stats.Remarks) != undecided {
+			t.Errorf("%d keys undecided: remarks %q, %v", undecided, stats.Remarks, err)
+		}
+	}
+}
+
 func TestLostKindOfFaultIsALack(t *testing.T) {
 	d := faketest.New(nil)
 	d.Caps &^= oracle.CapPause
