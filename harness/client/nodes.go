@@ -18,6 +18,8 @@ type NodeColumns struct {
 	Flags   []string
 	// ReplicaOf is the id of the node that this one replicates, or "-".
 	ReplicaOf string
+	// PongTime is when the node last answered a PING, or "0".
+	PongTime string
 	// Link is "connected" or "disconnected".
 	Link string
 	// Ranges are the slots and the open slots, as they are printed.
@@ -33,7 +35,7 @@ func columnsOf(f []string) (c NodeColumns, ok bool) {
 	if len(f) < len(nodeColumns) {
 		return NodeColumns{}, false
 	}
-	return NodeColumns{ID: f[0], Address: f[1], Flags: strings.Split(f[2], ","), ReplicaOf: f[3], Link: f[7], Ranges: f[8:]}, true
+	return NodeColumns{ID: f[0], Address: f[1], Flags: strings.Split(f[2], ","), ReplicaOf: f[3], PongTime: f[5], Link: f[7], Ranges: f[8:]}, true
 }
 
 // SplitNodeLine cuts a line at every space, so that a damaged line keeps its empty columns. ok is false if it has too few.

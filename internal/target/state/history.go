@@ -2,8 +2,10 @@ package state
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -13,12 +15,29 @@ type Origin struct {
 	info  map[string]string
 }
 
-// ReadOrigin asks a node that has just started. What it does not answer stays unknown.
-func ReadOrigin(c Conn) (o Origin) {
-	if replies, err := c.Pipeline(queries[shardIDQuery], queries[clusterInfoQuery], queries[replicationQuery]); err == nil {
-		o.shard, o.info = shardID(replies[0]), infoFields(replies[1:]...)
+// ReadOrigin asks a node that has just started. What it does not answer stays unknown. pongs reports whether the peer with an id answers
+// PING without a step.
+func ReadOrigin(c Conn, pongs func(id string) bool) (o Origin) {
+	replies, err := c.Pipeline(queries[shardIDQuery], queries[nodesQuery], queries[clusterInfoQuery], queries[replicationQuery])
+	if err != nil {
+		return o
+	}
+	o.info = infoFields(replies[2:]...)
+	// A replica may take the shard id of its master from the first PONG. While that is on its way, timing decides which id it shows.
+	if master := unheardMaster(client.NodeLines(string(replies[1].Str))); master == "" || !pongs(master) {
+		o.shard = shardID(replies[0])
 	}
 	return o
+}
+
+// unheardMaster returns the id of a replica's master if no PONG has come from it, and otherwise "".
+func unheardMaster(nodes []client.NodeLine) string {
+	for _, n := range nodes {
+		if n.Has("myself") && slices.ContainsFunc(nodes, func(m client.NodeLine) bool { return m.ID == n.Master && m.PongTime == "0" }) {
+			return n.Master
+		}
+	}
+	return ""
 }
 
 // counted returns by how much a counter has grown. It may not have started at zero, because servers are reused.

@@ -56,3 +56,13 @@ func (s *side) isReal(id string) bool {
 	name, _, _ := strings.Cut(strings.TrimPrefix(s.names.Fold(id), "$"), ".")
 	return s.nodes[name] != nil
 }
+
+// pongs reports whether an id is that of a puppet with auto=pong.
+func (s *side) pongs(id string) bool {
+	for _, p := range s.puppets {
+		if p.ID().String() == id && p.Template().AutoPong {
+			return true
+		}
+	}
+	return false
+}

@@ -165,7 +165,7 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 	s.names.Set(n.name, n.identity(id))
 	s.awaitHandshakes(ctx)
 	if s.snapshots && s.server.Lacks&plan.SnapshotNeeds == 0 {
-		n.origin = state.ReadOrigin(c)
+		n.origin = state.ReadOrigin(c, s.pongs)
 	}
 	if s.traits.Relayed[n.name] {
 		s.relays.Know(n.name, bus.IDFrom(id))

@@ -1,0 +1,33 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// newReplica answers as a replica whose master has a pong time.
+type newReplica struct{ pongTime string }
+
+func (r newReplica) Pipeline(cmds ...[]string) (replies []resp.Value, _ error) {
+	answers := map[string]string{
+		"MYSHARDID": "first",
+		"NODES":     "a :1@2 myself,slave p 0 0 1 connected\np :3@4 master - 0 " + r.pongTime + " 1 connected 0-16383\n",
+	}
+	for _, cmd := range cmds {
+		replies = append(replies, resp.Value{Kind: resp.Bulk, Str: []byte(answers[cmd[1]])})
+	}
+	return replies, nil
+}
+
+func TestFirstShardIDIsUnknownOnlyWhileAPongIsOnItsWay(t *testing.T) {
+	for _, tc := range []struct {
+		pongTime string
+		pongs    bool
+		want     string
+	}{{"0", true, ""}, {"0", false, "first"}, {"1798348847775", true, "first"}} {
+		if got := ReadOrigin(newReplica{tc.pongTime}, func(id string) bool { return id == "p" && tc.pongs }).shard; got != tc.want {
+			t.Errorf("%+v: got %q", tc, got)
+		}
+	}
+}
