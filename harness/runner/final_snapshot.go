@@ -23,6 +23,9 @@ func (r *run) finalSnapshot(ctx context.Context) *verdict.Step {
 	if r.builder != nil && (r.builder.Builds() || r.cfg.Probed.Lacks&plan.SnapshotNeeds != 0) {
 		return nil
 	}
+	if p := r.cfg.Probed; p != nil && r.plan.NoFailover && !p.Takes(plan.NoFailover) {
+		return nil
+	}
 	ctx, cancel := r.sides.Within(ctx, endAllowance)
 	defer cancel()
 	st := FullSnapshotStep()

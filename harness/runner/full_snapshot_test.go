@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -187,5 +188,29 @@ func TestSteadyFactBesideAVaryingOne(t *testing.T) {
 				t.Errorf("%s with the facts %q and the masks %q", res.Verdict, got.Lines, got.Masks)
 			}
 		})
+	}
+}
+
+// A target that cannot be given a directive is not blamed for the flag that the oracle has from it.
+func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	other := &named{redis, func() string { return "other" }} // a snapshot would show it
+	noConf, refuses := feature.Server{Lacks: feature.RedisConf}, feature.Server{Refused: []string{"cluster-replica-no-failover"}}
+	for _, tc := range []struct {
+		directive string
+		server    feature.Server
+		snapshot  bool
+	}{
+		{"cluster-replica-no-failover=yes", noConf, false},
+		{"cluster-replica-no-failover=yes", refuses, false},
+		{"cluster-replica-no-failover=yes", feature.Server{}, true},
+		{"cluster-node-timeout=60000", noConf, true},
+	} {
+		cfg := runner.Config{Oracle: redis, Target: other, Probed: &runner.Probed{Server: tc.server}, Snapshot: true, Mode: runner.Strict, SkipEnd: true}
+		res := runner.Run(t.Context(), casetest.Parse(t, "x.case", "node a "+tc.directive+"\n----\nok\n\na PING\n----\n+PONG\n"), cfg)
+		if res.Verdict != map[bool]verdict.Verdict{true: verdict.Fail, false: verdict.Pass}[tc.snapshot] {
+			t.Errorf("%+v: %s after %d steps: %s", tc, res.Verdict, len(res.Steps), res.Cause)
+		}
 	}
 }

@@ -60,6 +60,11 @@ var Tuning = [][2]string{
 	{"save", ""},
 }
 
+// Takes reports whether the server can be started with a directive of [Tuning].
+func (s *Server) Takes(directive string) bool {
+	return !s.Lacks.Has(RedisConf) && !slices.Contains(s.Refused, directive)
+}
+
 // Without treats features as missing, whatever the probe found. why becomes their evidence.
 func (s *Server) Without(features Set, why string) {
 	for f := range (features &^ s.Lacks).Each() {

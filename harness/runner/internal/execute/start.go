@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/target/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -136,9 +135,7 @@ func (s *side) accepted(directives [][2]string) [][2]string {
 	if s.builder != nil {
 		directives = append(s.builder.Directives(), directives...)
 	}
-	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool {
-		return plan.IsTuning(d[0], d[1]) && (s.server.Lacks.Has(feature.RedisConf) || slices.Contains(s.server.Refused, d[0]))
-	})
+	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool { return plan.IsTuning(d[0], d[1]) && !s.server.Takes(d[0]) })
 }
 
 // crashAtStart returns a crash fault if err says that the server crashed, and otherwise err.

@@ -80,6 +80,22 @@ func IsTuning(name, value string) bool {
 	return slices.ContainsFunc(feature.Tuning, func(d [2]string) bool { return d[0] == name })
 }
 
+// NoFailover is the one tuning directive that a node shows in its state, as the flag nofailover.
+const NoFailover = "cluster-replica-no-failover"
+
+// startsWithNoFailover reports whether a step starts a node with [NoFailover].
+func startsWithNoFailover(st *verb.Reading) bool {
+	op, ok := st.Op.(*verb.StartNode)
+	return ok && slices.ContainsFunc(op.Directives, func(d verb.Directive) bool { return d.Key == NoFailover && d.Value.String() == "yes" })
+}
+
+// showsNoFailover reports whether the answer to a step has a node's own flags with nofailover, or may have them.
+func showsNoFailover(st *verb.Reading) bool {
+	return verb.Has[*verb.FullSnapshot](st) || slices.ContainsFunc(st.Step.Expect, func(line string) bool {
+		return strings.Contains(line, "myself") && strings.Contains(line, "nofailover")
+	})
+}
+
 // ForValkey reports whether the header of a case names Valkey as its reference.
 func ForValkey(c *scenario.Case) bool {
 	product, _, _ := strings.Cut(c.Header.Reference, "-")

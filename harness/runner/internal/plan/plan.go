@@ -34,7 +34,9 @@ type Plan struct {
 	seesEmptyNode bool
 	// AnyTopology is set if the case has one node, never gives it a topology, and does not look at it.
 	AnyTopology bool
-	peers       bool
+	// NoFailover is set if the case starts a node with the directive [NoFailover].
+	NoFailover bool
+	peers      bool
 	// several is set if the topology ever has more than one member.
 	several bool
 
@@ -108,6 +110,9 @@ func New(c *verb.Case) *Plan {
 		if asWritten.Has(feature.Admin) && step.Role != RoleAdmin {
 			m.adminOnly = true
 		}
+	}
+	if p.NoFailover = slices.ContainsFunc(steps, startsWithNoFailover); p.NoFailover && slices.ContainsFunc(steps, showsNoFailover) {
+		p.Needs |= feature.RedisConf
 	}
 	if ForValkey(c.Case) {
 		p.Needs &^= feature.AtomicMigration // its SYNCSLOTS belongs to MIGRATESLOTS

@@ -49,6 +49,9 @@ func TestChoose(t *testing.T) {
 		{"redirect/moved_after_claim", feature.Server{Lacks: ownBus}, true, AsWritten, feature.Bus},
 		{"redirect/importing_slot_ignores_claims", feature.Server{Lacks: ownBus}, true, AsWritten, feature.Bus},
 		{"topology/slots_of_a_node_without_address", feature.Server{Lacks: ownBus}, true, AsWritten, feature.NodesConf},
+		// A tuning directive may be left out unless an answer shows it.
+		{"mode/acl_user_keeps_modes", feature.Server{Lacks: feature.RedisConf}, false, AsWritten, 0},
+		{"state/replica_has_no_writable_delay", feature.Server{Lacks: feature.RedisConf}, false, AsWritten, feature.RedisConf},
 		// A hook must not replace the command that a case tests.
 		{"cluster/addslotsrange", feature.Server{Lacks: fixed}, true, AsWritten, feature.Admin},
 		// A server with one fixed topology.
