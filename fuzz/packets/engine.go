@@ -236,6 +236,8 @@ func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first
 	})
 	if _, limited := e.env.Target.(oracle.Limited); limited && len(e.lanes) > 0 {
 		e.lanes[0].sides[1].stop() // the hunts and triage need the server
+	} else if len(e.lanes) > 0 {
+		e.lanes[0].renew()
 	}
 	return results, first
 }

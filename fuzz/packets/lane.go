@@ -24,6 +24,8 @@ type lane struct {
 	peers
 	started int
 	runs    uint32
+	// renewAt is when the servers have been used long enough to be worth another start.
+	renewAt time.Time
 	// sent and waited count the packets and windows of the last run. cut says why it ended early, or is empty.
 	sent, waited uint64
 	cut          string

@@ -3,6 +3,7 @@ package packets
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -25,6 +26,7 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 	if !fresh {
 		return nil
 	}
+	began := time.Now()
 	for i, s := range ln.sides {
 		ln.started++
 		if err := s.start(ctx, fmt.Sprintf("bus%c%d", s.name[0], i)); err != nil {
@@ -39,7 +41,18 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 			return err
 		}
 	}
+	ln.renewAt = time.Now().Add(lifetime * time.Since(began))
 	return nil
+}
+
+// lifetime is how many times longer the first lane uses its servers than they took to start. The other lanes keep theirs.
+const lifetime = 20
+
+// renew has the next episode start new servers if these are old enough, because a fault may come with only some starts.
+func (ln *lane) renew() {
+	if time.Now().After(ln.renewAt) {
+		ln.sides[1].stop()
+	}
 }
 
 // cleanUp resets both nodes after a run. A crash during the reset, or when the links close, is a failure of that run.

@@ -46,6 +46,8 @@ type fuzzer struct {
 	open   func(ctx context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error)
 	execs  uint64
 	faulty *faulty
+	// startExecs replaces execs for a server that is wrong in some starts, if the engine does not compare the answers of every start.
+	startExecs uint64
 	// quick are the faults that a plain go test tries.
 	quick []kind
 }
@@ -79,7 +81,7 @@ var fuzzers = []fuzzer{
 		},
 	},
 	{
-		name: "bus", execs: 1, quick: []kind{wrongRare},
+		name: "bus", execs: 1, startExecs: 30, quick: []kind{wrongRare},
 		faulty: &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return packets.Open(ctx, env, 2)
@@ -146,7 +148,11 @@ func TestCalibration(t *testing.T) {
 				}
 				t.Parallel()
 				target, hasOccurred := start(t, fz.faulty, k)
-				sum, text := run(t, fz, triage.Watch(target))
+				execs := fz.execs
+				if k == wrongStart {
+					execs = max(execs, fz.startExecs)
+				}
+				sum, text := run(t, fz, execs, triage.Watch(target))
 				want := []int{verdict.ExitDivergence, verdict.ExitUnknown}
 				switch k {
 				case healthy:
@@ -163,7 +169,7 @@ func TestCalibration(t *testing.T) {
 	}
 }
 
-func run(t *testing.T, fz fuzzer, target oracle.Driver) (*campaign.Summary, string) {
+func run(t *testing.T, fz fuzzer, execs uint64, target oracle.Driver) (*campaign.Summary, string) {
 	list, err := quirks.Load()
 	if err == nil {
 		list, err = list.With([]string{"bug=all"}) // their cases would take most of the time
@@ -184,7 +190,7 @@ func run(t *testing.T, fz fuzzer, target oracle.Driver) (*campaign.Summary, stri
 	}
 	var out bytes.Buffer
 	sum, err := campaign.Run(t.Context(), engine, campaign.Options{
-		Seed: 1, Execs: fz.execs, UntilFinding: true, Dir: t.TempDir(), Out: &out, Every: time.Hour,
+		Seed: 1, Execs: execs, UntilFinding: true, Dir: t.TempDir(), Out: &out, Every: time.Hour,
 		Triage: triage.Options{Oracle: env.Oracle, Target: target, Times: 1, ReduceBudget: time.Nanosecond},
 	})
 	if sum == nil {
