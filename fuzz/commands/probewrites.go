@@ -120,6 +120,8 @@ func (e *Engine) trial(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op)
 		if d != nil && d.slow() {
 			e.stopFailed(d)
 		}
+	} else if d != nil && d.fault == faultDiffers && d.slow() {
+		e.stopFailed(d) // a server that stays slow would make every later trial wait
 	}
 	e.queueReports(t, ops)
 	return d, err

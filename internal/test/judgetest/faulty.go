@@ -46,6 +46,8 @@ type faulty struct {
 	Every    int64
 	// Start says which of five starts is wrong, after those that open the driver. Zero is the fifth.
 	Start int64
+	// AllSlow makes every server slow down, and not only the first to get there.
+	AllSlow bool
 
 	requests atomic.Int64
 	wrong    bool // in this start
@@ -151,7 +153,7 @@ func (f *faulty) request(b []byte) []byte {
 			panic("the heap is corrupt")
 		case f.Kind == hang && n == 3 && f.count(occurred) == 1:
 			f.frozen.Lock()
-		case f.Kind == slow && n == 3 && f.count(occurred) == 1:
+		case f.Kind == slow && n == 3 && (f.count(occurred) == 1 || f.AllSlow):
 			f.slow.Store(true)
 		}
 	}

@@ -46,8 +46,8 @@ type fuzzer struct {
 	open   func(ctx context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error)
 	execs  uint64
 	faulty *faulty
-	// startExecs replaces execs for a server that is wrong in some starts, if the engine does not compare the answers of every start.
-	startExecs uint64
+	// forWrongStart, if not nil, changes the campaign against the server that is wrong in some starts.
+	forWrongStart func(*campaign.Options)
 	// quick are the faults that a plain go test tries.
 	quick []kind
 }
@@ -58,7 +58,8 @@ const slotBits = 2000
 var fuzzers = []fuzzer{
 	{
 		name: "commands", execs: 5, quick: []kind{crashLate},
-		faulty: &faulty{Trigger: "\r\nHSET\r\n", Late: 120, From: "-MOVED ", To: "-MOVEE ", Every: 100, Start: 1},
+		forWrongStart: func(o *campaign.Options) { o.Duration = time.Minute }, // every command would be a cause to confirm
+		faulty:        &faulty{Trigger: "\r\nHSET\r\n", Late: 120, From: "-MOVED ", To: "-MOVEE ", Every: 100, Start: 1},
 		open: func(_ context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return commands.New(commands.Options{Oracle: env.Oracle, Target: env.Target, Commands: 3000, ShrinkBudget: time.Millisecond}), nil
 		},
@@ -73,7 +74,8 @@ var fuzzers = []fuzzer{
 	},
 	{
 		name: "sweep", execs: 1,
-		faulty: &faulty{Trigger: "ECHO", Late: 14, From: "-ERR wrong", To: "-ERR wrung", Every: 100},
+		// Some variants run on the target alone, where a missing reply passes. A single slow server might get one of those.
+		faulty: &faulty{Trigger: "ECHO", Late: 14, From: "-ERR wrong", To: "-ERR wrung", Every: 100, AllSlow: true},
 		open: func(ctx context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error) {
 			env.Corpus = []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n"+strings.Repeat("\na ECHO x\n----\n\na ECHO\n----\n", 8))}
 			e, _, err := cases.NewSweep(ctx, env)
@@ -81,8 +83,9 @@ var fuzzers = []fuzzer{
 		},
 	},
 	{
-		name: "bus", execs: 1, startExecs: 30, quick: []kind{wrongRare},
-		faulty: &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
+		name: "bus", execs: 1, quick: []kind{wrongRare},
+		forWrongStart: func(o *campaign.Options) { o.Execs = 30 }, // hunts compare nothing, and an episode renews at most one lane
+		faulty:        &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return packets.Open(ctx, env, 2)
 		},
@@ -116,7 +119,7 @@ func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) 
 	dir := t.TempDir()
 	text, err := json.Marshal(&faulty{
 		Kind: k, Dir: dir, Trigger: settings.Trigger, Late: settings.Late,
-		From: settings.From, To: settings.To, Offset: settings.Offset, Every: settings.Every, Start: settings.Start,
+		From: settings.From, To: settings.To, Offset: settings.Offset, Every: settings.Every, Start: settings.Start, AllSlow: settings.AllSlow,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -148,11 +151,7 @@ func TestCalibration(t *testing.T) {
 				}
 				t.Parallel()
 				target, hasOccurred := start(t, fz.faulty, k)
-				execs := fz.execs
-				if k == wrongStart {
-					execs = max(execs, fz.startExecs)
-				}
-				sum, text := run(t, fz, execs, triage.Watch(target))
+				sum, text := run(t, fz, k, triage.Watch(target))
 				want := []int{verdict.ExitDivergence, verdict.ExitUnknown}
 				switch k {
 				case healthy:
@@ -169,7 +168,7 @@ func TestCalibration(t *testing.T) {
 	}
 }
 
-func run(t *testing.T, fz fuzzer, execs uint64, target oracle.Driver) (*campaign.Summary, string) {
+func run(t *testing.T, fz fuzzer, k kind, target oracle.Driver) (*campaign.Summary, string) {
 	list, err := quirks.Load()
 	if err == nil {
 		list, err = list.With([]string{"bug=all"}) // their cases would take most of the time
@@ -189,10 +188,14 @@ func run(t *testing.T, fz fuzzer, execs uint64, target oracle.Driver) (*campaign
 		defer c.Close()
 	}
 	var out bytes.Buffer
-	sum, err := campaign.Run(t.Context(), engine, campaign.Options{
-		Seed: 1, Execs: execs, UntilFinding: true, Dir: t.TempDir(), Out: &out, Every: time.Hour,
+	opts := campaign.Options{
+		Seed: 1, Execs: fz.execs, UntilFinding: true, Dir: t.TempDir(), Out: &out, Every: time.Hour,
 		Triage: triage.Options{Oracle: env.Oracle, Target: target, Times: 1, ReduceBudget: time.Nanosecond},
-	})
+	}
+	if k == wrongStart && fz.forWrongStart != nil {
+		fz.forWrongStart(&opts)
+	}
+	sum, err := campaign.Run(t.Context(), engine, opts)
 	if sum == nil {
 		t.Fatal(err)
 	}
