@@ -146,6 +146,16 @@ func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.S
 	return found
 }
 
+// ListsAll reports whether the files accept every difference of a step. What an update is about to add does not count.
+func (b *Baseline) ListsAll(c *scenario.Case, res *verdict.Result, step *verdict.Step) bool {
+	found := cause.Parts(c, res, step)
+	return len(found) > 0 && !slices.ContainsFunc(found, func(v verdict.Cause) bool {
+		v.Key = cause.Stable(v.Key)
+		reason, _ := b.AcceptHit(known.HitOf(v, c.Name()))
+		return reason == ""
+	})
+}
+
 // PredatesProbe reports whether all the user's baselines say that they come from a release which did not probe for features.
 func (b *Baseline) PredatesProbe() bool {
 	return len(b.own) > 0 && !slices.ContainsFunc(b.own, func(d *known.Differences) bool { return !d.BeforeProbe })

@@ -36,6 +36,8 @@ type Config struct {
 	// Causes names the differences of a step that did not pass, each with the reason why it is accepted, if it is. The case continues after
 	// a step whose differences are all accepted. If Causes is nil, nothing is named and any failure ends the case.
 	Causes func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause
+	// Listed reports whether a baseline already accepts every difference of a step. Unlike Causes, it never adds one. It may be nil.
+	Listed func(c *scenario.Case, res *verdict.Result, step *verdict.Step) bool
 	// Skip returns the reason to skip a case, or "" to run it. If Skip is nil, all cases run.
 	Skip func(c *scenario.Case) string
 	// Any returns the recordings of a case from all real servers. If it is set, the target may answer the case as any one of them did,

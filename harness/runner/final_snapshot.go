@@ -39,49 +39,63 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 	if step == nil || r.res.Verdict != verdict.Pass {
 		return
 	}
-	ruling, tally := judge.Confirmed, judge.Tally{}
 	if !step.Faulty() {
-		differences := state.Differences(step.Want, step.Target.Lines)
-		if differences == nil {
+		all := state.Differences(step.Want, step.Target.Lines)
+		if all == nil {
 			return
 		}
 		if r.cfg.Oracle == r.cfg.Reused { // an earlier case may have left that state, so [runReusing] starts over
 			r.res.Verdict = verdict.Unknown
 			return
 		}
-		narrow(step, differences)
-		if !r.cfg.Proven.differsEverywhere(step) {
-			trial := r.newSnapshotTrial()
-			tally, differences = trial.confirm(ctx, step, differences)
-			if failed := trial.failed.Load(); failed != nil { // a crash counts whenever it is seen
-				r.res.Steps, r.res.Sides = failed.Steps[:len(failed.Steps)-1], failed.Sides
-				step = &failed.Steps[len(failed.Steps)-1]
-			} else {
-				ruling = tally.Rule(judge.Difference)
-			}
+		if step = r.confirmSnapshot(ctx, step, all); step == nil {
+			return
 		}
-		if ruling == judge.Confirmed {
-			r.cfg.Proven.noteDifferences(differences)
-		}
-	}
-	switch {
-	case ruling == judge.Noise:
-		step.Target.Lines, step.Target.Masks = step.Want, append(step.Target.Masks, mask.SnapshotVaries)
-	case ruling == judge.Unconfirmed && !tally.OutOfTime:
-		first := *r.res
-		step.Verdict = verdict.Fail
-		first.Verdict, first.Cause, first.Steps = verdict.Fail, compare.Explain(step), append(slices.Clip(first.Steps), *step)
-		r.res.Again = &verdict.Retries{Plays: tally.Runs, Came: tally.Hits, First: &first}
-		return
 	}
 	r.judge.Check(step)
 	r.res.Steps = append(r.res.Steps, *step)
 }
 
-// narrow leaves only the facts of some differences in a snapshot.
-func narrow(step *verdict.Step, differences []state.Difference) {
-	step.Want, step.Target.Lines = state.Select(step.Want, differences), state.Select(step.Target.Lines, differences)
-	step.Oracle.Lines = step.Want
+// confirmSnapshot returns the step with the differences that count. It returns nil if it has marked the case as flaky instead. What the
+// baseline accepts needs no proof.
+func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []state.Difference) *verdict.Step {
+	open := slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool {
+		return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, narrow(step, d))
+	})
+	var noise []state.Difference
+	if len(open) > 0 && !r.cfg.Proven.differsEverywhere(narrow(step, open...)) {
+		trial := r.newSnapshotTrial()
+		var tally judge.Tally
+		tally, noise = trial.confirm(ctx, step, open)
+		if failed := trial.failed.Load(); failed != nil { // a crash counts whenever it is seen
+			r.res.Steps, r.res.Sides = failed.Steps[:len(failed.Steps)-1], failed.Sides
+			return &failed.Steps[len(failed.Steps)-1]
+		}
+		if tally.Rule(judge.Difference) == judge.Unconfirmed && !tally.OutOfTime {
+			first, step := *r.res, narrow(step, without(open, noise)...)
+			first.Verdict, first.Cause, first.Steps = verdict.Fail, compare.Explain(step), append(slices.Clip(first.Steps), *step)
+			r.res.Again = &verdict.Retries{Plays: tally.Runs, Came: tally.Hits, First: &first}
+			return nil
+		}
+	}
+	all = without(all, noise)
+	r.cfg.Proven.noteDifferences(all)
+	if step = narrow(step, all...); noise != nil {
+		step.Target.Masks = append(step.Target.Masks, mask.SnapshotVaries)
+	}
+	return step
+}
+
+func without(all, some []state.Difference) []state.Difference {
+	return slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool { return slices.Contains(some, d) })
+}
+
+// narrow returns a copy of a snapshot that has failed for only some of its differences.
+func narrow(step *verdict.Step, differences ...state.Difference) *verdict.Step {
+	out, reference, target := *step, *step.Oracle, *step.Target
+	reference.Lines, target.Lines = state.Select(step.Want, differences), state.Select(target.Lines, differences)
+	out.Verdict, out.Want, out.Oracle, out.Target = verdict.Fail, reference.Lines, &reference, &target
+	return &out
 }
 
 // differingKinds counts, for each kind of fact, the cases whose final snapshot differs in it.

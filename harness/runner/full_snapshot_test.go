@@ -4,16 +4,19 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/target/feature"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -211,6 +214,33 @@ func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
 		res := runner.Run(t.Context(), casetest.Parse(t, "x.case", "node a "+tc.directive+"\n----\nok\n\na PING\n----\n+PONG\n"), cfg)
 		if res.Verdict != map[bool]verdict.Verdict{true: verdict.Fail, false: verdict.Pass}[tc.snapshot] {
 			t.Errorf("%+v: %s after %d steps: %s", tc, res.Verdict, len(res.Steps), res.Cause)
+		}
+	}
+}
+
+// A difference that the baseline accepts does not make a case flaky if it comes only once. Another one beside it still does.
+func TestAcceptedFactNeedsNoProof(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	once := func() func() bool {
+		var started atomic.Bool
+		return func() bool { return !started.Swap(true) }
+	}
+	for _, forgets := range []bool{false, true} {
+		const accepted = "format 2\nok | divergence snapshot: address | we announce a name\n"
+		b, err := baseline.Load([]string{setuptest.Write(t, filepath.Join(t.TempDir(), "baseline.txt"), accepted)}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.Bind(redis.Identity(), runner.Strict)
+		renamed, outdated := once(), once()
+		target := &named{redis, func() string { return map[bool]string{true: "two", false: "one"}[renamed()] }}
+		res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), runner.Config{
+			Oracle: &named{redis, func() string { return "one" }}, Target: &forgetful{target, func() bool { return forgets && outdated() }},
+			Snapshot: true, Mode: runner.Strict, SkipEnd: true, Causes: b.Causes, Listed: b.ListsAll,
+		})
+		if flaky := res.Flaky(); forgets && !strings.Contains(flaky, "saved current-epoch") || !forgets && (flaky != "" || res.Verdict != verdict.Known) {
+			t.Errorf("forgets: %t; %s: %s; flaky: %q", forgets, res.Verdict, res.Cause, flaky)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/run/judge"
@@ -41,19 +40,18 @@ func (r *run) newSnapshotTrial() *snapshotTrial {
 	return t
 }
 
-// confirm returns the judge's tally, and the differences that it is about. A fact that always differs must not bring others with it that
-// chance decides, such as the winner of an election. So those are judged on their own, and masked in the step if they are noise.
-func (t *snapshotTrial) confirm(ctx context.Context, step *verdict.Step, all []state.Difference) (judge.Tally, []state.Difference) {
+// confirm returns the judge's tally, and the differences that are noise. A fact that always differs must not bring others with it that
+// chance decides, such as the winner of an election, so those are also judged on their own.
+func (t *snapshotTrial) confirm(ctx context.Context, step *verdict.Step, all []state.Difference) (_ judge.Tally, noise []state.Difference) {
 	tally := t.try(ctx, step, all)
-	others := slices.DeleteFunc(slices.Clone(all), t.steady)
-	if tally.Rule(judge.Difference) == judge.Noise || len(others) == 0 || len(others) == len(all) ||
-		t.try(ctx, step, others).Rule(judge.Difference) != judge.Noise {
+	if tally.Rule(judge.Difference) == judge.Noise {
 		return tally, all
 	}
-	steady := slices.DeleteFunc(all, func(d state.Difference) bool { return slices.Contains(others, d) })
-	narrow(step, steady)
-	step.Target.Masks = append(step.Target.Masks, mask.SnapshotVaries)
-	return tally, steady
+	others := slices.DeleteFunc(slices.Clone(all), t.steady)
+	if len(others) > 0 && len(others) < len(all) && t.try(ctx, step, others).Rule(judge.Difference) == judge.Noise {
+		return tally, others
+	}
+	return tally, nil
 }
 
 // steady reports whether the oracle has shown the same value for a fact in every run, and the target never that value.

@@ -199,7 +199,7 @@ func (s *Suite) config(r Run, skippedFor *sync.Map) runner.Config {
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true,
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
-		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(),
+		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,
 		Skip: func(c *scenario.Case) string {
 			if why := s.Baseline.Skip(c.Name()); why != "" {
 				return why
