@@ -59,7 +59,11 @@ func (t *Triage) describe(f *finding) Group {
 	if g.Known == "" && (g.Kind.OfOracle() || t.opts.Oracle == t.opts.Target && f.cause.fault != nil) {
 		id := t.opts.Oracle.Identity()
 		g.Bug = bugs.Detect(id).Shown(g.Cause)
-		if q := t.opts.Quirks.MatchCase(id.Version, f.reduced); q != nil {
+		c := f.reduced
+		if answered, err := record(c, f.result, t.opts.Oracle); err == nil { // the answers show which commands were refused
+			c = answered
+		}
+		if q := t.opts.Quirks.MatchCase(id.Version, c); q != nil {
 			g.Bug = q.Name
 		}
 	}

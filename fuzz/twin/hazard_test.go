@@ -56,6 +56,11 @@ func TestHazards(t *testing.T) {
 		{"MEET of a stranger", alone + "p send MEET ip=127.\n----\n", NoAddress},
 		{"MEET of a known node", knows + "p send MEET ip=127.\n----\n", ""},
 		{"MEET of a node that was forgotten", knows + reset + "p send MEET ip=127.\n----\n", NoAddress},
+		{"after a reset", knows + reset + "p send PING port=0\n----\n", ""},
+		{
+			"after a reset that was refused", knows + "a CLUSTER RESET\n----\n-ERR CLUSTER RESET can't be called with master nodes containing keys\n\n" +
+				"p send PING port=0\n----\n", PortZero,
+		},
 		{"the receiver's own name", knows + "q send PING sender=$a.id cport=0\n----\n", PortZero},
 		{"on the node's link", knows + "p send PING cport=0 link=in\n----\n", ""},
 		{"as the end of a handshake, which was at an address", meets + "p reply MEET PONG cport=0 within=1s\n----\n", ""},

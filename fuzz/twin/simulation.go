@@ -161,7 +161,9 @@ func (s *simulation) perform(st *runner.Reading) {
 			s.receive(l, s.frame(a, &op.Packet))
 		}
 	case *runner.Command:
-		s.command(a, s.expand(op.Words))
+		if !slices.ContainsFunc(st.Step.Expect, refusesForKeys) {
+			s.command(a, s.expand(op.Words))
+		}
 	case *runner.Send:
 		for _, words := range op.Commands {
 			s.command(a, s.expand(words))
@@ -176,6 +178,11 @@ func (s *simulation) perform(st *runner.Reading) {
 		s.kill(s.actors[op.Node])
 		s.restart(s.actors[op.Node])
 	}
+}
+
+// refusesForKeys reports whether a recorded answer refuses a command because the node has keys, of which the simulation knows nothing.
+func refusesForKeys(answer string) bool {
+	return strings.HasPrefix(answer, "-ERR") && (strings.Contains(answer, " keys") || strings.Contains(answer, "must be empty"))
 }
 
 // maxRepeats caps the repeats of a packet, because more copies reach nothing new.
