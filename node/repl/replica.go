@@ -3,6 +3,7 @@ package repl
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -311,12 +312,15 @@ func (r *Replica) sync(now int64, b []byte) {
 	}
 }
 
+// pongs begin the replies to PING after which the handshake goes on. The errors ask for a password.
+var pongs = []string{"+", "-NOAUTH", "-NOPERM", "-ERR operation not permitted"}
+
 // reply processes one reply line of the handshake.
 func (r *Replica) reply(now int64, line string) {
 	refused := strings.HasPrefix(line, "-")
 	switch r.step {
 	case pong:
-		if refused && !strings.HasPrefix(line, "-NOAUTH") && !strings.HasPrefix(line, "-NOPERM") {
+		if !slices.ContainsFunc(pongs, func(start string) bool { return strings.HasPrefix(line, start) }) {
 			r.Lost(now, fmt.Sprintf("Error reply to PING from master: '%s'", line))
 			return
 		}
