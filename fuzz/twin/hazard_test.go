@@ -78,6 +78,7 @@ func TestHazards(t *testing.T) {
 		// The second packet completes the first, whose bus port lies among its slots.
 		{"a packet that is cut", knows + cut, ""},
 		{"and completed", knows + cut + whole, PortZero},
+		{"by a fence", knows + cut + "p fence a within=1s\n----\n", PortZero},
 		{"on the same link by name", knows + cut + "p send PING link=out\n----\n", PortZero},
 		{"by itself", knows + "p send PING truncate=1000 times=3\n----\n", PortZero},
 		{"on another link", knows + "p dial a link=out2\n----\n\n" + cut + "p send PING link=out2\n----\n", ""},

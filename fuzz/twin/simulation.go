@@ -154,6 +154,12 @@ func (s *simulation) perform(st *runner.Reading) {
 				s.receive(l, frame)
 			}
 		}
+	case *runner.Fence: // a node ignores its packet, unless the bytes complete one that was cut
+		if l := a.link(s.text(op.Link)); l != nil && len(l.buf) > 0 {
+			if frame, err := a.Build(runner.FencePacket(), nil); err == nil {
+				s.receive(l, frame)
+			}
+		}
 	case *runner.RecvPacket:
 		s.await(a, &op.Awaited)
 	case *runner.Reply:

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
@@ -128,3 +129,6 @@ func Packets(c *scenario.Case) []Sent { return verb.Packets(c) }
 
 // NeedsTLS reports whether a case is written for TLS.
 func NeedsTLS(c *scenario.Case) bool { return verb.NeedsTLS(c) }
+
+// FencePacket returns the words that describe the packet of a [Fence].
+func FencePacket() []string { return execute.FencePacket() }

@@ -33,6 +33,9 @@ func (c *call) fenceLink(ctx context.Context, op *verb.Fence) (Output, error) {
 	return c.fence(ctx, link, op.Within)
 }
 
+// FencePacket returns the words that describe the packet of a fence.
+func FencePacket() []string { return []string{fenceType.String(), "ver=" + fenceVersion} }
+
 // fence sends fence packets and waits until the node has counted them. Earlier packets of the same type, on any link, may still be
 // uncounted, so it sends one more than there are of those.
 func (c *call) fence(ctx context.Context, link string, within time.Duration) (Output, error) {
@@ -43,7 +46,7 @@ func (c *call) fence(ctx context.Context, link string, within time.Duration) (Ou
 			count += sent
 		}
 	}
-	frame, err := a.Build([]string{fenceType.String(), "ver=" + fenceVersion}, nil)
+	frame, err := a.Build(FencePacket(), nil)
 	if err != nil {
 		return Output{}, err
 	}
