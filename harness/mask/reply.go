@@ -110,6 +110,7 @@ var replyMasks = []Mask{
 	debugObjectMask("address", "at:0x7f1741507020", "at:<pointer>", "It is a memory address."),
 	debugObjectMask("lru", "lru:295964", "lru:<s>", ofTime),
 	debugObjectMask("idle", "lru_seconds_idle:75", "lru_seconds_idle:<s>", ofTime),
+	debugObjectMask("lfu-time", "lfu_access_time_minutes:12288", "lfu_access_time_minutes:<minutes>", ofTime+" Only Valkey 8.1 shows it."),
 }
 
 // isInteger reports whether head is an integer that is not negative.
