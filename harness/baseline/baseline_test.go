@@ -134,3 +134,26 @@ func TestBuiltInListOfAnotherServer(t *testing.T) {
 		t.Errorf("for its own server: %q", notes)
 	}
 }
+
+// An update must not accept a difference of a snapshot before the judge has confirmed it, or it would write noise into the file.
+func TestListsAllIgnoresWhatAnUpdateAdds(t *testing.T) {
+	b := load(t, true, file(t, "format 2\nok | divergence snapshot: role | we promote sooner\n"))
+	c, res := &scenario.Case{Path: "x" + scenario.Ext}, &verdict.Result{}
+	differing := func(facts ...string) *verdict.Step {
+		step := &verdict.Step{Text: "snapshot", Verdict: verdict.Fail, Target: &verdict.Answer{}}
+		for _, fact := range facts {
+			step.Want, step.Target.Lines = append(step.Want, fact+": 1"), append(step.Target.Lines, fact+": 2")
+		}
+		step.Oracle = &verdict.Answer{Lines: step.Want}
+		return step
+	}
+	if added := b.Causes(c, res, differing("a keys")); len(added) != 1 || added[0].Known == "" {
+		t.Fatalf("the update has added %+v", added)
+	}
+	if !b.ListsAll(c, res, differing("a role")) {
+		t.Error("a difference in the file is not listed")
+	}
+	if b.ListsAll(c, res, differing("a keys")) || b.ListsAll(c, res, differing("a role", "a keys")) {
+		t.Error("a difference that only the update accepts is listed")
+	}
+}
