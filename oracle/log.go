@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/internal/target/crash"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
 )
 
 // LogBuffer keeps a server's log in memory. Beyond 2 MiB its middle is dropped.

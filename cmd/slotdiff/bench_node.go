@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/harness/load"
+	"github.com/slotdiff/slotdiff/internal/app/nodebench"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/measure/nodebench"
 )
 
 func benchNodeCommand() *cobra.Command {

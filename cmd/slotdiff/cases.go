@@ -10,8 +10,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/run/catalog"
-	"github.com/slotdiff/slotdiff/internal/run/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

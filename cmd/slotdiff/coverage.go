@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/measure/calibrate"
+	"github.com/slotdiff/slotdiff/internal/app/calibrate"
 )
 
 func coverageCommand() *cobra.Command {

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/measure/gcov"
+	"github.com/slotdiff/slotdiff/internal/app/gcov"
 )
 
 // redisCoverage holds the flags of coverage redis.

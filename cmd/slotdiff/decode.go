@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/internal/app/traffic"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/input/traffic"
 )
 
 func decodeCommand() *cobra.Command {

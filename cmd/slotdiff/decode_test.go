@@ -12,7 +12,7 @@ import (
 	fixture "github.com/slotdiff/slotdiff/fixtures/bus"
 	"github.com/slotdiff/slotdiff/harness/capture"
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/input/traffic"
+	"github.com/slotdiff/slotdiff/internal/app/traffic"
 )
 
 func decoded(t *testing.T, input []byte) string {

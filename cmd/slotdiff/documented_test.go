@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // checkoutDir is the root of the repository, relative to this package.

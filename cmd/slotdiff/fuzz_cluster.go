@@ -14,11 +14,11 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
-	"github.com/slotdiff/slotdiff/internal/run/replay"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
 // clusterFuzz are the flags of fuzz cluster, and what it has opened.

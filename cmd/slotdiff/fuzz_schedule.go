@@ -16,9 +16,9 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/simfuzz"
-	"github.com/slotdiff/slotdiff/internal/run/replay"
 )
 
 // scheduleFuzz holds the flags of fuzz schedule.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/internal/run/gate"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
 // gateFlags are the rules of a run: what it accepts, what it retries, and how it treats a target that lacks parts of Redis. Each command

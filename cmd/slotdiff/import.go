@@ -12,8 +12,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/input/importer"
-	sessions "github.com/slotdiff/slotdiff/internal/input/session"
+	"github.com/slotdiff/slotdiff/internal/app/importer"
+	sessions "github.com/slotdiff/slotdiff/internal/app/session"
 )
 
 func importCommand() *cobra.Command {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/pack"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/lever"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
-	"github.com/slotdiff/slotdiff/internal/measure/lever"
-	"github.com/slotdiff/slotdiff/internal/measure/lever/basis"
+	"github.com/slotdiff/slotdiff/internal/harness/basis"
 	"github.com/slotdiff/slotdiff/node/server"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/run/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
 // merging holds the flags of merge.

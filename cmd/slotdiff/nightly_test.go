@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // The nightly workflow runs for two nights, with one short episode of the bundled node against itself in each.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/run/gate"
-	"github.com/slotdiff/slotdiff/internal/run/replay"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
 // run replays the cases. It confirms a finding first, and groups the inputs of a folder by cause.

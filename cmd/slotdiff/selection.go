@@ -9,7 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/run/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 )
 
 // selection holds the flags that limit a run to a shard, or stop it early.

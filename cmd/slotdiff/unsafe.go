@@ -8,10 +8,10 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/reference/bugs"
-	"github.com/slotdiff/slotdiff/internal/run/catalog"
-	"github.com/slotdiff/slotdiff/internal/run/gate"
-	"github.com/slotdiff/slotdiff/internal/target/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // unsafeProfile returns the cases of the unsafe profile. They are selected only by --profile unsafe or by a pattern below unsafe/.

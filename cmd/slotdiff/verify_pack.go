@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/pack"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/packreplay"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
-	"github.com/slotdiff/slotdiff/internal/measure/packreplay"
 )
 
 func verifyPackCommand() *cobra.Command {

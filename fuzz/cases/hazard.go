@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 )
 
 // hazard names why a mutant must not run, or returns "".

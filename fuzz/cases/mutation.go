@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/reference/bugs"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
 // pool holds the parts that mutations splice in from other cases.

@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
-	"github.com/slotdiff/slotdiff/internal/run/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // sweep draws the episodes of `slotdiff fuzz sweep`: the cases as they are written, under other settings.

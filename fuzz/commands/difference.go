@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 )
 
 // difference is a pair of replies that differ, or a failure of one side.

@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"math/rand/v2"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 )
 
 // episode is the stream of one seed.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/target/crash"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )

@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 )
 
 // probeWrites runs every write command on both sides, with a key of each type to work on. Nothing can be compared after a command that

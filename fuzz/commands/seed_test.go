@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
-	"github.com/slotdiff/slotdiff/internal/test/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 

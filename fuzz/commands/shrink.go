@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/base/shrink"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 	"github.com/slotdiff/slotdiff/slot"
 )
 

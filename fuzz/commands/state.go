@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 func entry(t *testing.T, command string, tokens ...string) *corpus.Entry {

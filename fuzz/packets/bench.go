@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/internal/base/rounds"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 )
 
 // Speed is in packets a second. Packets is the rate of the complete fuzzer on both sides. Ceiling is the rate of the same episodes,

@@ -1,10 +1,10 @@
 package packets
 
 import (
-	"github.com/slotdiff/slotdiff/fuzz/internal/buscase"
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/fuzz/buscase"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
 // caseOf renders the case for a failure, which may be nil.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 )
 
 // An interrupted campaign does not wait for a silent node.

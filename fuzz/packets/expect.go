@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 )
 
 // modelTimeout is how long both sides may miss a prediction in the same way before the model counts as wrong.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 )
 
 func TestSignatureNamesTheWordsThatDiffer(t *testing.T) {

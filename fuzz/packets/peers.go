@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )

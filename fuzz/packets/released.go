@@ -3,10 +3,10 @@ package packets
 import (
 	"crypto/sha256"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/buscase"
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/buscase"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

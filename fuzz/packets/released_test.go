@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 )
 
 // The released types lose nothing of an episode.

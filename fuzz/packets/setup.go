@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 )
 
 // prepare gives both sides a node that knows only itself. If one must be restarted, both are, so that their resets leave the same state.

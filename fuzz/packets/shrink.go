@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/internal/base/shrink"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 )
 
 // shrinkTime limits the shrinking of an episode. Triage then reduces the case more slowly and more thoroughly.

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/internal/base/shrink"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

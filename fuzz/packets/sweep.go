@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 )
 
 // sweep sends the target one packet for each reject rule, so that a campaign reaches every rule with its first packets whatever its seed.

@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fixtures"
-	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/target/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // Bug returns the quirk as a case header names it.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/shrink"
+	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 )
 
 type reducer struct {

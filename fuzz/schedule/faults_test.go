@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 var update = flag.Bool("update", false, "write the table of injected faults into docs/dev/simulation.md")

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/base/shrink"
+	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 )
 
 // Reduce shrinks a schedule while fails returns true, in at most so many tries. It drops shorter and shorter runs of events, then

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/test/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 var (

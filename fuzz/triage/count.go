@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/internal/run/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // seen tracks the hits of a folded note, or of a cause before reduction.

@@ -3,8 +3,8 @@ package triage_test
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/fuzztest"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )

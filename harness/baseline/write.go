@@ -11,9 +11,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // baselineHead begins a file that does not exist yet.

@@ -2,7 +2,7 @@
 // realistic bug, written as a patch of the node's source.
 //
 // The faults are based on the contract and on bugs of other servers, not on the cases: that would prove nothing. This package runs no
-// case; internal/measure/calibrate does.
+// case; internal/app/calibrate does.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package calibrate

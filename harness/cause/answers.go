@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // difference is the first line in which two answers differ.

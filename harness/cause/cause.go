@@ -1,6 +1,6 @@
 // Package cause names what a result shows, with a key that is the same for every occurrence of one bug: the command or verb, the class of
 // both answers, the packet and its rule, the invariant, or the crashed function and its assertion. Numbers, keys and names are removed.
-// internal/base/causekey has the grammar of keys.
+// internal/harness/causekey has the grammar of keys.
 //
 // It decides no verdict: that is the runner's job.
 //
@@ -12,7 +12,7 @@ import (
 	"encoding/hex"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // Kind says what sort of finding it is.

@@ -1,6 +1,6 @@
 package cause
 
-import "github.com/slotdiff/slotdiff/internal/target/crash"
+import "github.com/slotdiff/slotdiff/internal/base/crash"
 
 // Crash names a crash by the report in the server's log: what went wrong, and the two innermost functions of the server's own code.
 // It is empty if the log has no report.

@@ -1,6 +1,6 @@
 package cause
 
-import "github.com/slotdiff/slotdiff/internal/base/causekey"
+import "github.com/slotdiff/slotdiff/internal/harness/causekey"
 
 // Severity ranks a cause by its effect on a client. A lower value is more severe. Its String is one word, and its Title a heading.
 type Severity = causekey.Severity

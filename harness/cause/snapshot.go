@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
-	"github.com/slotdiff/slotdiff/internal/target/state"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // ofSnapshot returns a cause for each kind of fact in which a full snapshot differs. It is not empty.

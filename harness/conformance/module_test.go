@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 // wrong is a case whose recorded answer no server gives.

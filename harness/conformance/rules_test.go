@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/conformance"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 const optionsVar = "SLOTDIFF_TEST_OPTIONS"

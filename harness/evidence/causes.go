@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // Rank orders causes by how much attention they need. A lower rank is listed first.

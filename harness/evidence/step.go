@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/diff"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/target/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // stepDuration is how long the slower side took.

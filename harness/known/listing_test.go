@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 const listed = `ok cases=below | divergence any redirect: port | ours

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // Hit is an occurrence of a cause.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // A file has a section for each severity, and one for the listings. Headings are comments, so they mean nothing to [Read], and the user

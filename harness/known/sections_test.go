@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 const (

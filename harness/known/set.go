@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

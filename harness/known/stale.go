@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // fix is what a run did not need of an entry.

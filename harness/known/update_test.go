@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // What a person wrote stays: comments, order, reasons, line ends and the link that the file is.

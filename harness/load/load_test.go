@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

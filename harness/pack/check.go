@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/measure/lever/basis"
+	"github.com/slotdiff/slotdiff/internal/harness/basis"
 )
 
 //go:embed pack.schema.json

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/internal/measure/lever/basis"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/basis"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 // checkout copies what a pack is made of.

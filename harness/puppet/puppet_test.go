@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/relay"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/target/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // Options say what the terminal can do.

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/target/state"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // IsFullSnapshot reports whether a step is a snapshot of every node.

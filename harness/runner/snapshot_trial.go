@@ -8,8 +8,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/run/judge"
-	"github.com/slotdiff/slotdiff/internal/target/state"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // snapshotTrial repeats a case whose final snapshot differs, on both sides and on the oracle alone.

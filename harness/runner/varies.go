@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/run/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // sampleRuns is how many runs of the oracle a round of the judge has.

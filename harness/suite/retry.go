@@ -11,7 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/run/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // Again is the former name of [Retry].

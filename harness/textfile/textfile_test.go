@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 func TestDecode(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/reference/panel"
+	"github.com/slotdiff/slotdiff/internal/harness/panel"
 )
 
 // A file begins with the server. Each case has its name and digest, the reason if it has no answers, and its steps by number. The lines of

@@ -1,7 +1,7 @@
 package contracttest
 
 import (
-	"github.com/slotdiff/slotdiff/internal/measure/inprocess"
+	"github.com/slotdiff/slotdiff/internal/app/inprocess"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/wire/bus"

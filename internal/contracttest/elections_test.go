@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/measure/inprocess"
+	"github.com/slotdiff/slotdiff/internal/app/inprocess"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 	"github.com/slotdiff/slotdiff/wire/bus"

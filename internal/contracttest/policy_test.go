@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/internal/measure/inprocess"
+	"github.com/slotdiff/slotdiff/internal/app/inprocess"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/policy"
 	"github.com/slotdiff/slotdiff/wire/bus"

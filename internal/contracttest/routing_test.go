@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
-	"github.com/slotdiff/slotdiff/internal/measure/inprocess"
+	"github.com/slotdiff/slotdiff/internal/app/inprocess"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/slot"

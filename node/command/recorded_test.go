@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/measure/inprocess"
+	"github.com/slotdiff/slotdiff/internal/app/inprocess"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/wire/resp"

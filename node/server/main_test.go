@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/target/crash"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

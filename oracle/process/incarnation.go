@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/target/crash"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"

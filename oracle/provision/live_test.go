@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/process"
 	"github.com/slotdiff/slotdiff/oracle/provision"

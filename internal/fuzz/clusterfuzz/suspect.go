@@ -21,7 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/timeline"
-	"github.com/slotdiff/slotdiff/internal/run/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // suspect is a violation that one side showed. It is a [triage.Subject].

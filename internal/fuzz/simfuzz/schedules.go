@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/run/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // Schedules is a [campaign.Engine] that simulates one cluster in each episode.

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/mod/module"
 	modzip "golang.org/x/mod/zip"
 
-	"github.com/slotdiff/slotdiff/internal/test/longtest"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // root is the root of the repository, relative to this package.

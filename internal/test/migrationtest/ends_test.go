@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )

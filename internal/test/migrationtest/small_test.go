@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/rounds"
-	"github.com/slotdiff/slotdiff/internal/test/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"

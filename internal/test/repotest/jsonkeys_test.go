@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 var freeze = flag.Bool("freeze", false, "add the current JSON keys to testdata/json-keys.txt, before a release")
@@ -46,7 +46,7 @@ func TestReleasedJSONKeys(t *testing.T) {
 func jsonStructs(t *testing.T) map[string][]string {
 	structs := map[string][]string{}
 	for _, f := range goFiles(t) {
-		if f.isTest() || f.in("internal/tools/gendocs", "internal/tools/capturerdb", "internal/measure/gcov", "oracle/provision") {
+		if f.isTest() || f.in("internal/tools/gendocs", "internal/tools/capturerdb", "internal/app/gcov", "oracle/provision") {
 			continue
 		}
 		ast.Inspect(f.ast, func(n ast.Node) bool {

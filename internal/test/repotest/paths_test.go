@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // machinePath matches folders that only exist on somebody's machine.

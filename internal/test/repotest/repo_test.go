@@ -18,7 +18,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // module is the path that import paths of ours begin with.

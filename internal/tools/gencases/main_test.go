@@ -10,8 +10,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
 )
 
 const root = "../../.."

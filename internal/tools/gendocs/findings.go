@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

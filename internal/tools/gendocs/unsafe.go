@@ -7,7 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 )
 
 // unsafePackets writes fixtures/bugs.yaml as tables, one for each effect, the worst first.

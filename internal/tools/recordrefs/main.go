@@ -18,9 +18,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/app/recording"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
-	"github.com/slotdiff/slotdiff/internal/run/catalog"
-	"github.com/slotdiff/slotdiff/internal/run/recording"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 )
 
 func main() {

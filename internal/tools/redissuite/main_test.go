@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 func TestExpand(t *testing.T) {

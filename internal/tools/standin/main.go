@@ -23,7 +23,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle/provision"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )

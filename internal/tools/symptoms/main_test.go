@@ -8,7 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/diagnose"
-	"github.com/slotdiff/slotdiff/internal/test/setuptest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 func TestDictionaryFollowsTheRegistry(t *testing.T) {

@@ -1,7 +1,7 @@
 // Package compare judges the answers to each step of a case: the target's against the oracle's, the expected block and the recordings of
 // other servers. A [Judge] keeps the verdict of the case, and says whether it can go on.
 //
-// It runs nothing, and sees only answers. Its caller names the causes of a difference, and internal/run/judge decides whether one that may
+// It runs nothing, and sees only answers. Its caller names the causes of a difference, and internal/harness/judge decides whether one that may
 // be noise counts.
 package compare
 
@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )

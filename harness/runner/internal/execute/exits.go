@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
-	"github.com/slotdiff/slotdiff/internal/target/crash"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/target/crash"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
 )
 
 // checkInvariants checks every running node of the side for what must always be true of a cluster node, whatever the case is about. A

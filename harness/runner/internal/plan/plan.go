@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
-	"github.com/slotdiff/slotdiff/internal/target/topology"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/topology"
 )
 
 // Plan is what the steps of a case say about the server that they need, and about the topology that they declare.

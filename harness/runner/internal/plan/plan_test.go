@@ -7,8 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
-	"github.com/slotdiff/slotdiff/internal/target/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 

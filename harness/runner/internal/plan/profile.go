@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
-	"github.com/slotdiff/slotdiff/internal/target/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // Profile returns the one profile that the case belongs to.

@@ -1,8 +1,8 @@
 package plan
 
 import (
-	"github.com/slotdiff/slotdiff/internal/target/feature"
-	"github.com/slotdiff/slotdiff/internal/target/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // topic is what a case declares about itself by naming a scenario in its header.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
-	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/slot"
 )
 

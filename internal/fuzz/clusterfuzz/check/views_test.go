@@ -7,7 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
-	"github.com/slotdiff/slotdiff/internal/reference/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 )
 
 func wantCause(t *testing.T, got *record.Violation, want string) {

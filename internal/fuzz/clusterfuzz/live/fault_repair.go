@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/slot"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
 // subscribers are one subscription on each node.

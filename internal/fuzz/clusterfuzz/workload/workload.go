@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
-	"github.com/slotdiff/slotdiff/internal/target/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/slot"
 )
 

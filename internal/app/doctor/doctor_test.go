@@ -1,0 +1,55 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
+)
+
+// examine returns what doctor says of a scripted server, for two cases that it can set up and two that wait for its cluster to be up.
+func examine(t *testing.T, answers map[string]string) string {
+	t.Helper()
+	const (
+		start = "node a\n----\nok\n\n"
+		form  = "a CLUSTER ADDSLOTSRANGE 0 16383\n----\n+OK\n\nwait a within=10s\nCLUSTER INFO | cluster_state\n----\ncluster_state:ok\n\n"
+		ask   = "a CLUSTER KEYSLOT k\n----\n:7629\n"
+	)
+	var cases []*scenario.Case
+	for _, text := range []string{start + ask, start + ask, start + form + ask, start + form + ask} {
+		cases = append(cases, casetest.Parse(t, "x.case", text))
+	}
+	target := faketest.New(answers)
+	server, err := feature.Probe(t.Context(), target, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server.StartsFull = false // the scripted server serves keys whatever its slots
+	var out strings.Builder
+	run := func(flags ...string) string { return "run " + strings.Join(flags, " ") }
+	if err := Write(t.Context(), &out, runner.Config{Target: target, Probed: &runner.Probed{Server: *server}}, cases, run); err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(strings.Fields(out.String()), " ")
+}
+
+func TestPromisesOnlyWhatItHasSetUp(t *testing.T) {
+	got := examine(t, map[string]string{"CLUSTER ADDSLOTS 0": "+OK\r\n", "CLUSTER ADDSLOTSRANGE 0 16383": "-ERR not yet\r\n"})
+	for _, want := range []string{`2 a CLUSTER ADDSLOTSRANGE 0 16383 says "-ERR not yet", not "+OK"`, "routing 4 2"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %s in: %s", want, got)
+		}
+	}
+}
+
+func TestClusterModeIsOff(t *testing.T) {
+	const off = "-ERR This instance has cluster support disabled\r\n"
+	got := examine(t, map[string]string{"CLUSTER NODES": off, "CLUSTER MYID": off})
+	if !strings.Contains(got, "Cluster mode is off") || strings.Contains(got, "topology hook") {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,130 @@
+package importer
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/app/reported"
+	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// comparableField matches the fields of INFO and CLUSTER INFO that the commands of a report decide, rather than its machine or its history.
+var comparableField = regexp.MustCompile(`^(cluster_slots_p?fail|connected_slaves|db\d+)$`)
+
+// maxFiltered is the number of fields up to which a reply counts as the result of a search, so that all of them matter.
+const maxFiltered = 3
+
+// reportedAnswer returns the comment that holds an action's reply, or "" if the input shows none.
+func (b *builder) reportedAnswer(a *session.Action) string {
+	text := ""
+	switch {
+	case a.Listing != nil && !b.hasPuppets():
+		text = b.describe(a.Listing)
+	case len(a.Reply) == 0, a.Reply[0] == reported.More, a.Listing != nil:
+	case connectionWasLost(a):
+		text = "closed"
+	case a.Is("INFO", "CLUSTER INFO") && a.Failure() == "":
+		text = comparableFields(reported.Fields(a.Reply))
+	case len(a.Keys()) > 0 && a.Failure() == "": // a value stays as it is, like the argument that it came from
+		text = session.ReplyText(a.Reply)
+	default:
+		text = b.foldText(session.ReplyText(a.Reply))
+	}
+	if text == "" {
+		return ""
+	}
+	return commentText(reported.Prefix + text)
+}
+
+func comparableFields(fields map[string]string) string {
+	var words []string
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if len(fields) <= maxFiltered || reported.ClusterField.MatchString(name) || comparableField.MatchString(name) {
+			words = append(words, name+":"+fields[name])
+		}
+	}
+	if len(words) > 0 && len(words) < len(fields) {
+		words = append(words, reported.More)
+	}
+	return strings.Join(words, " ")
+}
+
+func (b *builder) describe(l *session.Listing) string {
+	name := func(id string) string {
+		if h := b.withID(id); h != nil && h.name != "" {
+			return h.name
+		}
+		return "?"
+	}
+	var members []string
+	for _, m := range l.Members {
+		members = append(members, m.Describe(name))
+	}
+	slices.Sort(members)
+	return strings.Join(members, reported.MemberSeparator)
+}
+
+// cutMessages removes the messages from what redis-cli printed after a subscription, and returns their comments.
+func cutMessages(a *session.Action) (comments []string) {
+	if !strings.HasSuffix(a.Name(), "SUBSCRIBE") || len(a.Reply) == 0 || a.Failure() != "" {
+		return nil
+	}
+	values := reported.Scalars(a.Tokens())
+	a.Reply = nil
+	for len(values) >= 3 {
+		kind, n := values[0].Text, 3
+		if kind == "pmessage" {
+			n = min(4, len(values))
+		}
+		var lines []string
+		for i, t := range values[:n] {
+			lines = append(lines, strconv.Itoa(i+1)+") "+tokenText(t))
+		}
+		if strings.HasSuffix(kind, "message") {
+			comments = append(comments, commentText(reported.Prefix+session.ReplyText(lines)))
+		} else if len(a.Reply) < 3*max(1, len(a.Args)-1) {
+			a.Reply = append(a.Reply, lines...)
+		}
+		values = values[n:]
+	}
+	return comments
+}
+
+func tokenText(t reported.Token) string {
+	switch t.Kind {
+	case reported.String:
+		return resp.Quote([]byte(t.Text))
+	case reported.Integer:
+		return "(integer) " + t.Text
+	case reported.Nil:
+		return "(nil)"
+	}
+	return t.Text
+}
+
+// maxComment is the length of the longest comment, in characters.
+const maxComment = 1000
+
+// commentText makes a text fit for the end of a step's line.
+func commentText(text string) string {
+	runes := []rune(strings.Map(func(r rune) rune {
+		if strconv.IsPrint(r) {
+			return r
+		}
+		return '?'
+	}, text))
+	if len(runes) <= maxComment {
+		return strings.TrimSpace(string(runes))
+	}
+	text = string(runes[:maxComment])
+	if end := strings.LastIndex(text, `" `); end > maxComment/2 { // after a complete member
+		text = text[:end+2]
+	} else if end := strings.LastIndexByte(text, '\\'); end > len(text)-len(`\x00`) {
+		text = text[:end]
+	}
+	return text + reported.More
+}

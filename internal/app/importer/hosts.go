@@ -1,0 +1,202 @@
+package importer
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// host is a node of the input, and a node or puppet of the case. The builder keeps its fields up to date as it writes steps.
+type host struct {
+	name   string
+	addr   session.Address
+	hasID  bool
+	puppet bool
+	// listed is set if a listing shows it, and aliased once an address that the listing does not have is taken for it.
+	listed, aliased bool
+	failsLater      bool            // a listing shows it as failed
+	stopped         *session.Action // the first that stops it, or nil
+
+	slots                slot.Set
+	master               *host // nil for a master
+	migrating, importing map[uint16]*host
+	group                int // hosts that have met are in one group
+	directives           [][2]string
+	down, noticed        bool     // noticed is set once the case has waited for the others to find it down
+	handled              slot.Set // the session itself has sent it CLUSTER SETSLOT for these
+	// awaited is the size of its group when the case last waited for it to be ready, or 0.
+	awaited int
+}
+
+func (h *host) ref(field string) scenario.Word {
+	return scenario.Word{Parts: []scenario.Part{{Ref: scenario.Ref{Name: h.name, Field: field}}}}
+}
+
+// directive returns the value that the host is started with, or "".
+func (h *host) directive(name string) string {
+	if i := slices.IndexFunc(h.directives, func(d [2]string) bool { return d[0] == name }); i >= 0 {
+		return h.directives[i][1]
+	}
+	return ""
+}
+
+// directory finds the host behind an address or an id.
+type directory struct {
+	hosts  []*host
+	byAddr map[session.Address]*host
+	byID   map[string]*host
+	// myself is the host that a listing marks as such, until a prompt is found to be it.
+	myself *host
+	// portsDiffer is set if the input has several ports. A port then identifies a node whose machine has several names.
+	portsDiffer bool
+}
+
+func newDirectory() directory {
+	return directory{byAddr: map[session.Address]*host{}, byID: map[string]*host{}}
+}
+
+func (d *directory) newHost(a session.Address) *host {
+	h := &host{addr: a, migrating: map[uint16]*host{}, importing: map[uint16]*host{}}
+	d.hosts = append(d.hosts, h)
+	if a != (session.Address{}) && d.byAddr[a] == nil {
+		d.byAddr[a] = h
+	}
+	return h
+}
+
+// at returns the host with an address, and adds it if there is none. The empty address is the node that the input was taken from.
+func (d *directory) at(text string) *host {
+	var a session.Address
+	if text != "" {
+		a = session.ParseAddress(text)
+	}
+	if h := d.byAddr[a]; h != nil {
+		return h
+	}
+	samePort := slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.addr.Port != a.Port || !h.addr.MayBe(a) })
+	unaliased := slices.IndexFunc(samePort, func(h *host) bool { return h.listed && !h.aliased })
+	var h *host
+	switch {
+	case d.myself != nil && (a.Port == "" || slices.Contains(samePort, d.myself)):
+		h, d.myself = d.myself, nil
+	case text == "" && len(d.hosts) > 0:
+		h = d.hosts[0]
+	case d.portsDiffer && len(samePort) == 1 && a.Port != "":
+		h = samePort[0]
+	case unaliased >= 0:
+		h = samePort[unaliased]
+		h.aliased = true
+	default:
+		h = d.newHost(a)
+	}
+	d.byAddr[a] = h
+	return h
+}
+
+func (d *directory) setID(h *host, id string) { d.byID[id], h.hasID = h, true }
+
+// minIDPrefix is the length from which the start of an id identifies a node.
+const minIDPrefix = 6
+
+// withID returns the host with an id, or nil. People shorten ids, as in "07c37d...".
+func (d *directory) withID(id string) *host {
+	if h := d.byID[id]; h != nil {
+		return h
+	}
+	for _, known := range slices.Sorted(maps.Keys(d.byID)) {
+		short, long := strings.TrimRight(id, ".…"), strings.TrimRight(known, ".…")
+		if len(short) > len(long) {
+			short, long = long, short
+		}
+		if len(short) >= minIDPrefix && len(long) == idLength && strings.HasPrefix(long, short) {
+			return d.byID[known]
+		}
+	}
+	return nil
+}
+
+// nameHosts calls the nodes a, b, c and the puppets p, q, r.
+func (d *directory) nameHosts() {
+	count := map[bool]int{}
+	for _, h := range d.hosts {
+		letters := "abcdefghijklmno"
+		if h.puppet {
+			letters = "pqrstuvwxyz"
+		}
+		n := count[h.puppet]
+		if h.name = string(letters[n%len(letters)]); n >= len(letters) {
+			h.name += strconv.Itoa(n/len(letters) + 1)
+		}
+		count[h.puppet]++
+	}
+}
+
+// idOrAddress matches what may be a node's id or address within a text.
+var idOrAddress = regexp.MustCompile(`\b[0-9a-f]{40}\b|[\w.-]*:\d{1,5}\b`)
+
+// fold replaces the ids and addresses of hosts in a text with references.
+func (d *directory) fold(text string) (w scenario.Word) {
+	from := 0
+	for _, m := range idOrAddress.FindAllStringIndex(text, -1) {
+		h, field := d.byID[text[m[0]:m[1]]], "id"
+		if h == nil && text[m[0]] != ':' {
+			h, field = d.byAddr[session.ParseAddress(text[m[0]:m[1]])], "addr"
+		}
+		if h != nil && h.name != "" {
+			w.Parts = slices.Concat(w.Parts, scenario.Lit(text[from:m[0]]).Parts, h.ref(field).Parts)
+			from = m[1]
+		}
+	}
+	w.Parts = append(w.Parts, scenario.Lit(text[from:]).Parts...)
+	return w
+}
+
+func (d *directory) group(of *host) []*host {
+	return slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.group != of.group })
+}
+
+// owner returns the host that has a slot, or nil.
+func (d *directory) owner(s uint16) *host {
+	if i := slices.IndexFunc(d.hosts, func(h *host) bool { return h.slots.Has(s) }); i >= 0 {
+		return d.hosts[i]
+	}
+	return nil
+}
+
+func (d *directory) assigned() (slots slot.Set) {
+	for _, h := range d.hosts {
+		slots = slots.Union(&h.slots)
+	}
+	return slots
+}
+
+func (d *directory) mastersWithSlots() []*host {
+	return slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.slots.Empty() })
+}
+
+func (d *directory) assign(slots slot.Set, owner *host) {
+	for _, h := range d.hosts {
+		h.slots = h.slots.Minus(&slots)
+	}
+	if owner != nil {
+		owner.slots = owner.slots.Union(&slots)
+	}
+}
+
+// promote swaps a replica with its master.
+func (d *directory) promote(h *host) {
+	old := h.master
+	for _, other := range d.hosts {
+		if other == old || other.master == old {
+			other.master = h
+		}
+	}
+	h.master = nil
+	d.assign(old.slots, h)
+}

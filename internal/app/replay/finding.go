@@ -1,0 +1,90 @@
+package replay
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+)
+
+// Finding is what a fuzzer saw when it saved a case.
+type Finding struct {
+	Kind  string `json:"kind"`
+	Cause string `json:"cause"`
+}
+
+// FindingOf returns the finding whose case is in a file. It returns nil if no finding.json with a cause is next to it.
+func FindingOf(file string) *Finding {
+	if filepath.Base(file) != reproFile {
+		return nil
+	}
+	var f Finding
+	text, err := readText(filepath.Join(filepath.Dir(file), findingFile))
+	if err != nil || json.Unmarshal(text, &f) != nil || f.Cause == "" {
+		return nil
+	}
+	return &f
+}
+
+// is reports whether a cause is the finding's. The key of a crash names functions, which differ between builds, so its kind decides.
+func (f *Finding) is(c verdict.Cause) bool {
+	return c.Key == cause.Stable(f.Cause) || c.General == f.Cause || causekey.Fatal(f.Kind) && c.Kind == f.Kind
+}
+
+// ShownBy reports whether a result has the finding's cause, accepted or not.
+func (f *Finding) ShownBy(r *verdict.Result) bool { return slices.ContainsFunc(r.Causes, f.is) }
+
+// Confirmation is the result of looking for a finding.
+type Confirmation struct {
+	*Finding
+	// Shown is set if the finding reproduced. Otherwise Reached says whether the case ran to its end, so that the finding is gone.
+	Shown, Reached bool
+	// Line is that of the step that shows it, and Earlier the number of other differences before that step.
+	Line, Earlier int
+}
+
+// Confirm runs the case of a finding until it shows the finding, at most this many times. A run goes on after any other difference, because
+// the campaign's baseline may have accepted that, or another server may have it.
+func (f *Finding) Confirm(ctx context.Context, s *gate.Suite, c *scenario.Case, seed uint64, times int) Confirmation {
+	cfg := runner.Config{
+		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, Seed: seed, Mode: s.Modes()[0], Omit: s.Baseline.Omit(),
+		Causes: func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
+			causes := cause.Parts(c, res, step)
+			for i := range causes {
+				if !f.is(causes[i]) && causes[i].Kind == causekey.Divergence {
+					causes[i].Known = "not the finding"
+				}
+			}
+			return causes
+		},
+	}
+	out := Confirmation{Finding: f, Reached: true}
+	for range max(1, times) {
+		res := runner.Run(ctx, s.Lay([]*scenario.Case{c})[0], cfg)
+		if i := slices.IndexFunc(res.Causes, f.is); i >= 0 {
+			return Confirmation{Finding: f, Shown: true, Line: res.Causes[i].Line, Earlier: i}
+		}
+		out.Reached = out.Reached && (res.Verdict == verdict.Pass || res.Verdict == verdict.Known && res.EndedEarly == "")
+	}
+	return out
+}
+
+func (c Confirmation) String() string {
+	switch {
+	case c.Shown && c.Earlier > 0:
+		return fmt.Sprintf("the finding reproduces at line %d, after other differences that the run below may stop at: %s", c.Line, c.Cause)
+	case c.Shown:
+		return "the finding reproduces: " + c.Cause
+	case c.Reached:
+		return "the finding does not reproduce: " + c.Cause
+	}
+	return "the finding could not be tested, because its case ends early: " + c.Cause
+}

@@ -1,0 +1,91 @@
+// Package gate opens the two sides and runs cases on them, under the rules that decide whether a server passes: baselines, modes and
+// retries. The commands of slotdiff and harness/conformance all go through it, so they cannot disagree. It prints nothing.
+package gate
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+)
+
+// DefaultRetries is how often a case that did not pass is retried, unless the user says otherwise.
+const DefaultRetries = 3
+
+// Both is the mode that runs every case in strict mode, then in hardened mode.
+const Both = "both"
+
+// Options are the user's rules.
+type Options struct {
+	// Baselines are files, or names of built-in lists.
+	Baselines []string
+	// Update accepts new differences, so that they can be written to the last of Baselines.
+	Update bool
+	// Prune removes from Baselines what the run shows to be fixed.
+	Prune bool
+	// Mode is runner.Strict, runner.Hardened or Both. Empty means strict.
+	Mode string
+	// Retries is how often a case that did not pass is retried at most. Zero disables retries.
+	Retries int
+	// FailFlaky makes a flaky case count as its first result.
+	FailFlaky bool
+	// TopologyHook is the shell command that builds topologies for a target without Redis's CLUSTER commands. It may be empty.
+	TopologyHook string
+	// Without are features that count as missing, whatever the probe finds.
+	Without feature.Set
+	// Slowdown is how many times longer than usual to wait for the servers. Zero leaves it to the probe.
+	Slowdown int
+	// NoProbe makes Open take the target to have every feature.
+	NoProbe bool
+	// ProbeTLS makes Open find out whether the sides have TLS, for cases that need it.
+	ProbeTLS bool
+	// FailStale fails a run if an entry of Baselines is unused or has expired.
+	FailStale bool
+}
+
+// Gate applies one set of rules to one kind of target.
+type Gate struct {
+	Baseline *baseline.Baseline
+	opts     Options
+	bound    sync.Once // binds Baseline to the first target
+}
+
+// New reads the baselines. It starts nothing, so an error in them is reported at once.
+func New(o Options) (*Gate, error) {
+	b, err := baseline.Load(o.Baselines, o.Update)
+	if err != nil {
+		return nil, err
+	}
+	return &Gate{Baseline: b, opts: o}, nil
+}
+
+// CheckMode reports an error unless the target, in the syntax of --target, can run in the mode.
+func CheckMode(mode, target string) error {
+	switch mode {
+	case runner.Strict:
+		return nil
+	case runner.Hardened, Both:
+	default:
+		return fmt.Errorf("want %s, %s or %s", runner.Strict, runner.Hardened, Both)
+	}
+	if target != sides.DefaultTarget && !strings.HasPrefix(target, "cmd:") {
+		return errors.New("not a mode of Redis; use the bundled node, or a cmd: target that accepts the directive `mode hardened`")
+	}
+	return nil
+}
+
+// Modes lists the modes in the order in which they run.
+func (g *Gate) Modes() []string {
+	switch g.opts.Mode {
+	case "":
+		return []string{runner.Strict}
+	case Both:
+		return []string{runner.Strict, runner.Hardened}
+	}
+	return []string{g.opts.Mode}
+}

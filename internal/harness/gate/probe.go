@@ -1,0 +1,77 @@
+package gate
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/topology"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// Probe finds out what the target lacks, for [runner.Config.Probed]. reference is nil if a recording stands in for it.
+func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*runner.Probed, error) {
+	server, err := feature.Probe(ctx, target, g.firstTopology(ctx))
+	if err != nil {
+		return nil, fmt.Errorf("probing the target: %w", err)
+	}
+	if g.Baseline.Set != nil {
+		for f := range (feature.All &^ (server.Lacks | server.Untried | g.opts.Without)).Each() {
+			g.Baseline.Disprove(verdict.Lacks + " " + f.Title())
+		}
+	}
+	if server.Lacks != 0 && reference != nil {
+		// Where both lack a command, the cases compare how they refuse it.
+		theirs, err := feature.Probe(ctx, reference, nil)
+		if err != nil {
+			return nil, fmt.Errorf("probing the oracle: %w", err)
+		}
+		server.Lacks &^= theirs.Lacks & feature.Commands
+	}
+	server.Without(g.opts.Without, "left out with --without")
+	gating := len(g.opts.Baselines) > 0 && !g.opts.Update && g.opts.Without == 0
+	return &runner.Probed{
+		Server: *server, Hook: g.opts.TopologyHook, Accept: g.Baseline.AcceptCause,
+		TryAnyway: gating, SkipDebug: gating && g.Baseline.PredatesProbe(),
+	}, nil
+}
+
+// probeTLS notes whether the target has TLS. An oracle without it is an error.
+func (s *Suite) probeTLS(ctx context.Context) error {
+	if s.Oracle != nil {
+		if why := feature.ProbeTLS(ctx, s.Oracle); why != "" {
+			err := fmt.Errorf("%s cannot serve the TLS that the cases need: %s; name a build with TLS, or use --oracle recorded",
+				s.Oracle.Identity().Short(), why)
+			return &sides.FlagError{Flag: "--oracle", Err: err}
+		}
+	}
+	if s.Probed == nil {
+		return nil
+	}
+	if why := feature.ProbeTLS(ctx, s.Target); why != "" {
+		s.Probed.Without(feature.TLS, why)
+	} else if s.Baseline.Set != nil && !s.opts.Without.Has(feature.TLS) {
+		s.Baseline.Disprove(verdict.Lacks + " " + feature.TLS.Title())
+	}
+	return nil
+}
+
+// firstTopology returns what gives the probed node every slot through the hook, or nil if there is no hook. A hook that cannot do that much
+// is an error of the run, so that the user sees it at once.
+func (g *Gate) firstTopology(ctx context.Context) func(n oracle.Node, id string) error {
+	if g.opts.TopologyHook == "" {
+		return nil
+	}
+	return func(n oracle.Node, id string) error {
+		if id == "" {
+			id = puppet.ID(0, n.Name()).String()
+		}
+		hook := topology.Hook{Command: g.opts.TopologyHook}
+		return hook.Build(ctx, topology.Topology{{Name: n.Name(), ID: id, Addr: n.Addr(), Bus: n.BusAddr(), Slots: slot.Full()}})
+	}
+}

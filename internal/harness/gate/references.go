@@ -1,0 +1,122 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// reference returns the server whose answers count. Under recorded:any that is the target's own release, as far as one is needed.
+func (s *Suite) reference() oracle.Identity {
+	switch {
+	case s.Any != nil:
+		return s.Target.Identity()
+	case s.Oracle == nil && s.Set == nil:
+		return oracle.RecordedRelease()
+	}
+	return s.Reference
+}
+
+// SpeaksValkey reports whether the reference or the target speaks Valkey's dialect of the bus, so that Valkey's own cases apply.
+func (s *Suite) SpeaksValkey() bool {
+	return feature.DialectOf(s.reference()) == bus.Valkey || s.Probed != nil && s.Probed.Dialect == bus.Valkey
+}
+
+// beyondReference returns why the reference cannot judge a case, or "". If the reference is known to fail in it, bug names the bug.
+func (s *Suite) beyondReference(c *scenario.Case) (why, bug string) {
+	if c.Header.OwnAnswers || c.Header.TargetOnly {
+		return "", ""
+	}
+	reference := s.reference()
+	if !runner.HasBehaviorOf(c, reference) && !s.Probed.HasBehaviorOf(c, s.Target.Identity()) {
+		return "needs " + strings.Replace(c.Header.Reference, "-", " ", 1) + " as the reference", ""
+	}
+	for _, b := range bugs.InCase(c.Name()) {
+		if release := b.ReleaseOf(reference); release != "" && b.Effect != bugs.Wrong && s.Any == nil {
+			return "the reference fails here: " + release.Title() + " has bug " + b.Name, b.Name
+		}
+	}
+	return "", ""
+}
+
+// recordedLacks returns the features whose commands a recorded reference does not have. Under recorded:any, one such server is enough.
+func recordedLacks(s *sides.Sides) (lacks feature.Set) {
+	sets := s.Any
+	if s.Set != nil {
+		sets = witness.References{s.Set}
+	}
+	for _, set := range sets {
+		for name := range strings.SplitSeq(set.Lacks, ",") {
+			f, _ := feature.Parse(name) // a later release may know more features
+			lacks |= f
+		}
+	}
+	return lacks
+}
+
+// knownFaultsNote sums up the cases that were skipped because the reference fails in them. names has the bug of each. The note is empty if
+// there are none.
+func knownFaultsNote(reference oracle.Identity, names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("cases skipped because %s fails in them: %d (known bugs: %s)",
+		reference.Short(), len(names), strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", "))
+}
+
+// ownFaultsNote sums up the cases in which the target fails as its own release is known to. It is empty if there are none.
+func ownFaultsNote(target oracle.Identity, results []*verdict.Result) string {
+	var release bugs.Release
+	cases := 0
+	for _, r := range results {
+		for _, c := range r.Causes {
+			if b := bugs.Named(c.Bug); b != nil && c.Known == "" && b.Effect != bugs.Wrong && b.Affects(target) && r.Profile != profile.Fixes {
+				cases, release = cases+1, b.ReleaseOf(target)
+				break
+			}
+		}
+	}
+	if cases == 0 {
+		return ""
+	}
+	return fmt.Sprintf("cases that fail for known bugs of %s: %d; the baseline line \"skip | bugs=%s | REASON\" puts them aside",
+		release.Title(), cases, release.Series())
+}
+
+// byAgreement counts the cases in which each real server answers as the target does, and lists the servers from the closest on.
+func byAgreement(results []*verdict.Result) (servers []string, counts map[string]int) {
+	counts = map[string]int{}
+	for _, r := range results {
+		for _, server := range r.Agreeing {
+			if counts[server]++; counts[server] == 1 {
+				servers = append(servers, server)
+			}
+		}
+	}
+	slices.SortStableFunc(servers, func(a, b string) int { return counts[b] - counts[a] })
+	return servers, counts
+}
+
+// closestNote names the real server that the target resembles most. It is empty unless the run compared with all of them.
+func closestNote(results []*verdict.Result) string {
+	servers, counts := byAgreement(results)
+	if len(servers) == 0 {
+		return ""
+	}
+	var ranking []string
+	for _, server := range servers {
+		ranking = append(ranking, fmt.Sprintf("%s %d", server, counts[server]))
+	}
+	return fmt.Sprintf("closest reference: %s (cases answered alike: %s)", servers[0], strings.Join(ranking, ", "))
+}

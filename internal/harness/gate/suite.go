@@ -1,0 +1,238 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/liar"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/external"
+)
+
+// Recorded names the answers in the cases as the oracle.
+const Recorded = string(oracle.SpecRecorded)
+
+// Suite is a gate with its two sides.
+type Suite struct {
+	*Gate
+	*sides.Sides
+	// Probed is what the target lacks. It is nil if the target was not probed.
+	Probed *runner.Probed
+	// referenceLacks is what the reference is recorded to lack. Under recorded:any, it is what the target lacks as a real server does.
+	referenceLacks feature.Set
+}
+
+// Open starts the sides, and probes the target unless it is a second oracle. The caller must close the suite.
+func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
+	ctx = slowdown.With(ctx, g.opts.Slowdown)
+	opened, err := sides.Open(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	s := g.bind(opened)
+	s.referenceLacks = recordedLacks(opened)
+	if !o.Control && !g.opts.NoProbe {
+		if s.Probed, err = g.Probe(ctx, s.Oracle, s.Target); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+		if s.Any != nil {
+			s.referenceLacks &= s.Probed.Lacks
+		}
+		s.Probed.Lacks &^= s.referenceLacks &^ g.opts.Without
+	}
+	if g.opts.ProbeTLS {
+		if err := s.probeTLS(ctx); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+	}
+	return s, nil
+}
+
+// On returns a suite that compares a target of the caller's with the recording, on a fast clock and without probing it. The suites of one
+// gate may run concurrently if it has one mode and does not update a baseline.
+func (g *Gate) On(target oracle.Driver) *Suite {
+	return g.bind(&sides.Sides{Target: target, Pace: sides.DefaultPace})
+}
+
+func (g *Gate) bind(s *sides.Sides) *Suite {
+	suite := &Suite{Gate: g, Sides: s}
+	g.bound.Do(func() {
+		g.Baseline.Bind(s.Target.Identity(), g.Modes()[0])
+		if s.Any == nil {
+			g.Baseline.Against(suite.reference())
+		} else {
+			g.Baseline.Against(oracle.Identity{}) // no bug is demanded
+		}
+	})
+	return suite
+}
+
+// Slowdown is how many times longer than usual the suite waits for its servers.
+func (s *Suite) Slowdown() int {
+	if s.Probed != nil {
+		return s.Probed.Slowdown
+	}
+	return max(1, s.opts.Slowdown)
+}
+
+// Run holds the settings of one call of [Suite.Run].
+type Run struct {
+	Seed uint64
+	// Parallel is how many cases run at once. Zero picks a number for the machine.
+	Parallel int
+	// Lag delays steps and packets at random, by at most this much.
+	Lag time.Duration
+	// Relay injects a fault into the target's traffic. It may be nil.
+	Relay *liar.Fault
+	// FailFast stops the run at the first confirmed failure.
+	FailFast bool
+	// MaxTime stops the run after this time. Zero is no limit.
+	MaxTime time.Duration
+	// SkipSlow skips the cases that would wait very long for a live oracle.
+	SkipSlow bool
+	// Skip returns why a case is skipped, or "". It applies after the baselines, and may be nil.
+	Skip func(*scenario.Case) string
+
+	// The callbacks below are called one at a time. Any may be nil.
+
+	// Started is called when a case begins, and again when it is retried.
+	Started func(name, mode string)
+	// Pending receives a result that did not pass and does not count until its cause is confirmed.
+	Pending func(*verdict.Result)
+	// Finished receives the result that counts, once for each case and mode.
+	Finished func(*verdict.Result)
+	// Note receives a line for the user.
+	Note func(line string)
+}
+
+// Outcome is what a run returns.
+type Outcome struct {
+	// Results are those of the cases that finished, mode after mode and in the order of the cases.
+	Results []*verdict.Result
+	// NotRun names the other cases.
+	NotRun []string
+	// StoppedBy is the flag that left them unfinished. It is empty if there are none, or if the run was interrupted.
+	StoppedBy string
+
+	// cases has the case of each result, by name.
+	cases map[string]*scenario.Case
+	// referenceBugs names the bug for each case that was skipped because the reference is known to fail in it.
+	referenceBugs map[string]string
+}
+
+var errMaxTime = errors.New("--max-time")
+
+// Run runs the cases in each mode of the gate.
+func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Outcome) {
+	if r.MaxTime > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, r.MaxTime, errMaxTime)
+		defer cancel()
+	}
+	ctx = slowdown.With(ctx, s.Slowdown())
+	cases = s.Lay(cases)
+	out.cases, out.referenceBugs = map[string]*scenario.Case{}, map[string]string{}
+	var skippedFor sync.Map // the bug of the reference, by case
+	cfg, parallel := s.config(r, &skippedFor), cmp.Or(r.Parallel, suite.DefaultParallel(s.Oracle))
+	if o := s.Oracle; o != nil && o.Capabilities().Has(oracle.CapFresh) && len(cases)*len(s.Modes()) > parallel {
+		cfg.Reused = external.NewPool(o)
+		defer cfg.Reused.Close()
+	}
+	events := runner.Events{Doubted: withoutCase(r.Pending), Finished: withoutCase(r.Finished)}
+	if r.Started != nil {
+		events.Started = func(c *scenario.Case) { r.Started(c.Name(), cfg.Mode) }
+	}
+	for _, cfg.Mode = range s.Modes() {
+		results := make([]*verdict.Result, len(cases))
+		if out.NotRun == nil { // otherwise the first mode was stopped
+			if s.Baseline.Mode() != cfg.Mode {
+				s.Baseline.SetMode(cfg.Mode)
+			}
+			results = runner.RunAll(ctx, cases, cfg, parallel, events)
+			if note := s.Baseline.Confirm(ctx, cases, cfg, parallel); note != "" && r.Note != nil {
+				r.Note(note)
+			}
+		}
+		for i, result := range results {
+			if result == nil {
+				out.NotRun = append(out.NotRun, cases[i].Name())
+				continue
+			}
+			out.Results, out.cases[result.Case] = append(out.Results, result), cases[i]
+			if bug, ok := skippedFor.Load(result.Case); ok {
+				out.referenceBugs[result.Case] = bug.(string)
+			}
+		}
+	}
+	switch {
+	case out.NotRun == nil:
+	case context.Cause(ctx) == errMaxTime:
+		out.StoppedBy = fmt.Sprint(errMaxTime, " ", r.MaxTime)
+	case ctx.Err() == nil:
+		out.StoppedBy = "--fail-fast"
+	}
+	return out
+}
+
+func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) {
+	if f == nil {
+		return nil
+	}
+	return func(_ *scenario.Case, r *verdict.Result) { f(r) }
+}
+
+// config leaves the mode to its caller. skippedFor receives the bug of the reference for which a case is skipped, by the case's name.
+func (s *Suite) config(r Run, skippedFor *sync.Map) runner.Config {
+	cfg := runner.Config{
+		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true,
+		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
+		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
+		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,
+		Skip: func(c *scenario.Case) string {
+			if why := s.Baseline.Skip(c.Name()); why != "" {
+				return why
+			}
+			why, bug := s.beyondReference(c)
+			if bug != "" {
+				skippedFor.Store(c.Name(), bug)
+			}
+			if why == "" && r.Skip != nil {
+				why = r.Skip(c)
+			}
+			if why == "" && r.SkipSlow {
+				why = s.tooSlow(c)
+			}
+			return why
+		},
+	}
+	if s.Any != nil {
+		cfg.Any = s.Any.WithRedis
+	}
+	if s.opts.Retries > 0 {
+		cfg.Again = &suite.Retry{Plays: s.opts.Retries, Cause: func(_ *scenario.Case, r *verdict.Result) string { return cause.Shown(r) }}
+	}
+	return cfg
+}
+
+// maxWait is how long a case may wait for the clock of a live server under SkipSlow. A minute would double the time of a full run.
+const maxWait = 30 * time.Second
+
+// tooSlow returns why SkipSlow skips a case, or "".
+func (s *Suite) tooSlow(c *scenario.Case) string {
+	if s.Oracle == nil || suite.Waits(c) <= maxWait {
+		return ""
+	}
+	return fmt.Sprintf("more than %s on a live server: name the case to run it, or use --oracle recorded", maxWait)
+}

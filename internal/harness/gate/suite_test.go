@@ -1,0 +1,53 @@
+package gate
+
+import (
+	"sync"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// A case that waits for a minute of a live server's clock is skipped only under SkipSlow.
+func TestSkipSlow(t *testing.T) {
+	const slow = "timing/forget_lasts_a_minute"
+	list, _, err := catalog.Select([]string{slow, "redirect/moved_after_claim"}, scenario.MixesListed)
+	if err != nil || len(list) != 2 {
+		t.Fatal(len(list), err)
+	}
+	g, err := New(Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.Baseline.Bind(oracle.Identity{}, runner.Strict)
+	live, recorded := &Suite{Gate: g, Sides: &sides.Sides{Oracle: struct{ oracle.Driver }{}}}, &Suite{Gate: g, Sides: &sides.Sides{}}
+	for _, c := range list {
+		if skipped := live.config(Run{SkipSlow: true}, new(sync.Map)).Skip(c) != ""; skipped != (c.Name() == slow) {
+			t.Errorf("%s under SkipSlow: skipped is %v", c.Name(), skipped)
+		}
+		if why := live.config(Run{}, new(sync.Map)).Skip(c); why != "" {
+			t.Errorf("%s without SkipSlow: %s", c.Name(), why)
+		}
+		if why := recorded.config(Run{SkipSlow: true}, new(sync.Map)).Skip(c); why != "" {
+			t.Errorf("%s against the recording: %s", c.Name(), why)
+		}
+	}
+}
+
+// A run says so if its baseline keeps the final snapshots from being compared.
+func TestNoSnapshotsNote(t *testing.T) {
+	for _, baselines := range [][]string{nil, {"valkey-9.1"}} {
+		g, err := New(Options{Baselines: baselines})
+		if err != nil {
+			t.Fatal(err)
+		}
+		g.Baseline.Bind(oracle.Identity{}, runner.Strict)
+		live := &Suite{Gate: g, Sides: &sides.Sides{Oracle: struct{ oracle.Driver }{}}}
+		if note := live.noSnapshotsNote(); (note != "") != (baselines != nil) {
+			t.Errorf("with the baselines %q: %q", baselines, note)
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package judge_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+)
+
+// Each side gives its answers in turn, and repeats the last. The first pair is the observation. Commas separate the lines of an answer.
+func TestRulings(t *testing.T) {
+	for _, tc := range []struct {
+		what, reference, target string
+		class                   judge.Class
+		exact, shifted          bool
+		want                    judge.Ruling
+	}{
+		{what: "always", reference: ":1", target: ":2", want: judge.Confirmed},
+		{what: "once", reference: ":1", target: ":2 :1", want: judge.Unconfirmed},
+		{what: "four of nine", reference: ":1", target: ":2 :1 :2 :2 :2 :2 :1", want: judge.Unconfirmed},
+		{what: "five of nine", reference: ":1", target: ":2 :1 :2 :1 :2 :1 :2 :2 :1 :2", want: judge.Confirmed},
+		{what: "an invariant twice", reference: ":1", target: ":2 :1 :1 :1 :1 :2 :1", class: judge.Broken, want: judge.Confirmed},
+		{what: "an invariant once", reference: ":1", target: ":2 :1", class: judge.Broken, want: judge.Unconfirmed},
+		{what: "a crash once", reference: ":1", target: ":2 :1", class: judge.Fatal, want: judge.Confirmed},
+		{what: "the reference changes", reference: ":2 :1", target: ":1", want: judge.Noise},
+		{what: "only a control shows it", reference: ":1 :1 :1 :1 :1 :2", target: ":2", want: judge.Noise},
+		{what: "a random number", reference: ":1 :5 :7", target: ":2", want: judge.Noise},
+		{what: "beyond a mask's bound", reference: ":1 :5 :7", target: ":2000", exact: true, want: judge.Confirmed},
+		{what: "another number when delayed", reference: ":1 :1 :1 :1 :7", target: ":2", shifted: true, want: judge.Confirmed},
+		{what: "that number when delayed", reference: ":1 :1 :1 :1 :2", target: ":2", shifted: true, want: judge.Noise},
+		{what: "a random order", reference: "*3,a,b,c *3,a,c,b", target: "*3,c,b,a", want: judge.Noise},
+		{what: "a rare one of several", reference: "+a-1 +a-2 +a-1 +a-2 +a-1 +a-2 +a-1 +a-2 +b", target: "+b", want: judge.Noise},
+		{what: "other members", reference: "*3,a,b,c *3,a,c,b", target: "*3,a,b,d", want: judge.Confirmed},
+		{what: "another error", reference: "+OK -CLUSTERDOWN", target: "-NOPERM", want: judge.Confirmed},
+	} {
+		next := func(answers string) func() []string {
+			left := strings.Fields(answers)
+			return func() []string {
+				first := left[0]
+				left = left[min(1, len(left)-1):]
+				return strings.Split(first, ",")
+			}
+		}
+		reference, target := next(tc.reference), next(tc.target)
+		rerun := func(context.Context) judge.Run {
+			r := judge.Run{Reference: reference(), Target: target()}
+			r.Hit = judge.Varies([][]string{r.Reference, r.Target})
+			return r
+		}
+		trial := judge.Trial{
+			Class: tc.class, Exact: tc.exact, Runs: 3, Seen: rerun(t.Context()), Rerun: rerun,
+			Control: func(context.Context, int, bool) judge.Run {
+				return judge.Run{Reference: reference(), Shifted: tc.shifted}
+			},
+		}
+		if tally := trial.Confirm(t.Context()); tally.Rule(tc.class) != tc.want {
+			t.Errorf("%s: %+v, want ruling %d", tc.what, tally, tc.want)
+		}
+	}
+}
+
+func TestInterruptedRunProvesNothing(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	trial := judge.Trial{Runs: 3, Rerun: func(context.Context) judge.Run {
+		cancel()
+		return judge.Run{Hit: true}
+	}}
+	if got := trial.Confirm(ctx); got != (judge.Tally{OutOfTime: true}) || got.Rule(judge.Difference) != judge.Unconfirmed {
+		t.Errorf("%+v", got)
+	}
+}

@@ -1,0 +1,48 @@
+package state_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/harness/state"
+)
+
+func TestComparison(t *testing.T) {
+	const ok, fail = "a state: ok", "a state: fail"
+	for name, tc := range map[string]struct {
+		looks     [][2]string
+		want, got string
+	}{
+		"equal":                     {[][2]string{{ok, ok}}, ok, ok},
+		"different":                 {[][2]string{{ok, fail}, {ok, fail}}, ok, fail},
+		"the target catches up":     {[][2]string{{ok, fail}, {ok, ok}}, ok, ok},
+		"both pass through a value": {[][2]string{{"a keys: 1", "a keys: 0"}, {"a keys: 2", "a keys: 1"}}, "a keys: 1", "a keys: 1"},
+		"both move and never meet":  {[][2]string{{"a keys: 1", "a keys: 3"}, {"a keys: 2", "a keys: 4"}}, "a keys: 2", "a keys: 4"},
+		"one side refuses a query":  {[][2]string{{ok + "\na links $p.id: to", ok}}, ok, ok},
+		"one fact does not excuse another": {
+			[][2]string{{"a flags $p.id: master\n" + ok, "a flags $p.id: slave\n" + ok}}, "a flags $p.id: master\n" + ok, "a flags $p.id: slave\n" + ok,
+		},
+	} {
+		var c state.Comparison
+		var agreed bool
+		for _, look := range tc.looks {
+			agreed = c.Add(strings.Split(look[0], "\n"), strings.Split(look[1], "\n"))
+		}
+		want, got := c.Result()
+		if strings.Join(want, "\n") != tc.want || strings.Join(got, "\n") != tc.got || agreed != (tc.want == tc.got) {
+			t.Errorf("%s: %q and %q, agreed: %t", name, want, got, agreed)
+		}
+	}
+}
+
+func TestSelect(t *testing.T) {
+	want := []string{"a keys: 1", "a address $p.id: ::1:7000@17000", "a state: ok"}
+	differences := state.Differences(want, []string{"a address $p.id: :0@0", "a keys: 1", "a state: ok"})
+	if got := state.Select(want, differences); !slices.Equal(got, want[1:2]) {
+		t.Errorf("selected %q", got)
+	}
+	if got := state.Select(want[:1], differences); got != nil {
+		t.Errorf("a snapshot without the fact gives %q", got)
+	}
+}
