@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -80,11 +83,16 @@ func TestExamplesOfPages(t *testing.T) {
 				if strings.Contains(ex.cmd, "--oracle process") {
 					oracletest.Redis(t) // or the test is skipped
 				}
-				cmd := exec.CommandContext(t.Context(), "sh", "-c", ex.cmd)
+				line, tmp := ex.cmd, t.TempDir()+"/"
+				if strings.HasPrefix(line, "slotdiff run ") { // or it would write into the checkout
+					line += " --out " + shellquote.Join(tmp+evidence.DefaultDir)
+				}
+				cmd := exec.CommandContext(t.Context(), "sh", "-c", line)
 				cmd.Dir = checkoutDir
 				cmd.Env = append(os.Environ(), "NO_COLOR=1", "TERM=dumb")
 				out, _ := cmd.CombinedOutput() // the page shows failures too
-				got := strings.Split(strings.Trim(provisioning.ReplaceAllString(string(out), ""), "\n"), "\n")
+				text := strings.ReplaceAll(provisioning.ReplaceAllString(string(out), ""), tmp, "")
+				got := strings.Split(strings.Trim(text, "\n"), "\n")
 				want := strings.Split(strings.Trim(strings.Join(ex.output, "\n"), "\n"), "\n")
 				if !shows(want, got) {
 					t.Errorf("%s:%d: the output is\n%s", page, ex.line, out)

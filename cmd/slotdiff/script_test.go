@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"flag"
 	"os"
@@ -11,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
-
-	"github.com/slotdiff/slotdiff/node/server"
 )
 
 // The scripts run the tool itself: the test executable under its name, which is
@@ -25,18 +22,13 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))); err != nil {
 		panic(err)
 	}
-	testscript.Main(m, map[string]func(){
-		"slotdiff": main,
-		"mock":     mockMain,
-		"slotnode": func() { os.Exit(server.Main(context.Background(), os.Args[1:], os.Stdout, os.Stderr)) },
-	})
+	testscript.Main(m, map[string]func(){"slotdiff": main})
 }
 
 func TestScripts(t *testing.T) {
 	t.Parallel()
-	// The real slotnode starts in a third of the time of this executable, and the scripts start it hundreds of times.
 	bin := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "../slotnode").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "-ldflags=-s", "../slotnode", "../../internal/test/mock").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	testscript.Run(t, testscript.Params{

@@ -20,6 +20,7 @@ func suite(t *testing.T) []*scenario.Case {
 
 // The suite is the corpus, and an empty corpus is an error.
 func TestSeeds(t *testing.T) {
+	t.Parallel()
 	e, err := cases.New(campaign.Env{Corpus: suite(t)}, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -41,6 +42,7 @@ func TestSeeds(t *testing.T) {
 
 // Mutants are valid cases, differ from each other and from their seeds, and never stop a server.
 func TestMutants(t *testing.T) {
+	t.Parallel()
 	e, err := cases.New(campaign.Env{Corpus: suite(t)}, 8)
 	if err != nil {
 		t.Fatal(err)

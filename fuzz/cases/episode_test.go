@@ -92,6 +92,7 @@ func TestBugOfTheReferenceIsHeldBack(t *testing.T) {
 
 // An episode mutates the cases that the campaign has kept, not only the seeds.
 func TestKeptCasesAreMutated(t *testing.T) {
+	t.Parallel()
 	kept := casetest.Parse(t, "kept.case", strings.ReplaceAll(gets, "GET foo", "ECHO kept"))
 	e := engine(t, gets, 48, campaign.Env{Oracle: faketest.New(nil), Target: faketest.New(nil)})
 	for _, corpus := range [][]*scenario.Case{nil, {kept}} {

@@ -40,6 +40,7 @@ func TestMutantWaitsLessThanTheHarness(t *testing.T) {
 }
 
 func TestHistoriesTakeTheSecondStep(t *testing.T) {
+	t.Parallel()
 	var all []string
 	for seed := range uint64(300) {
 		m := mutation{Rand: rand.New(rand.NewPCG(seed, 0)), c: stripped(casetest.Parse(t, "x.case", suspicion))}

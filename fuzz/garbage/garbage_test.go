@@ -7,11 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // A core and a complete node survive garbage without leaking.
 func TestFlat(t *testing.T) {
+	longtest.Slow(t)
 	for _, c := range []struct {
 		name   string
 		run    func(context.Context, Options) ([]Sample, error)

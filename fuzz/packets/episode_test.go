@@ -53,6 +53,7 @@ func (n deaf) Addr() netip.AddrPort { return n.at }
 
 // Each kind of injected fault is found, reproduced and reported as a case that is smaller than the episode.
 func TestEpisodesFindFaults(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	hangsUp := setuptest.Serve(t, func(net.Conn) {})

@@ -20,6 +20,7 @@ func TestSignatureNamesTheWordsThatDiffer(t *testing.T) {
 
 // A case ends with the view that differs, and reads a link's answers only if they differ.
 func TestCaseShowsWhatDiffers(t *testing.T) {
+	t.Parallel()
 	e := busgen.Generate(1, false, nil)
 	sent := slices.IndexFunc(e.Ops, func(op busgen.Op) bool { return op.Do == busgen.DoSend && op.Link.Which == busgen.Out })
 	link := e.Ops[sent].Link

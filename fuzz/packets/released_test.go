@@ -10,6 +10,7 @@ import (
 
 // The released types lose nothing of an episode.
 func TestReleasedEpisode(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(3) {
 		got, want := Generate(seed, seed == 0, nil), busgen.Generate(seed, seed == 0, nil)
 		if got.Digest() != want.Digest() || got.Packets() != want.Packets() {

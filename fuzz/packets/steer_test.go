@@ -14,6 +14,7 @@ import (
 
 // A target that dies of a common sort of packet gets through whole episodes after a few crashes, and little else is left out.
 func TestTriggerOfACrashIsLeftOut(t *testing.T) {
+	t.Parallel()
 	for name, kills := range map[string]func(*bus.Packet) bool{
 		"a flag": func(p *bus.Packet) bool { return p.Flags.Has(bus.FlagNoFailover) },
 		"gossip": func(p *bus.Packet) bool {
@@ -49,6 +50,7 @@ func TestTriggerOfACrashIsLeftOut(t *testing.T) {
 
 // A hazard is left out in the circumstances in which it was fatal, and only in those.
 func TestFatalHazardIsLeftOut(t *testing.T) {
+	t.Parallel()
 	fatal := busgen.Hazard{Rule: "replica-of-itself", Circumstances: "PING from a master"}
 	met := func(d busgen.Detour) (same, related int) {
 		for seed := range uint64(4) {

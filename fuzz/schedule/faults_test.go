@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -23,6 +24,7 @@ const (
 
 // Each injected fault is detected within a few seeds, by an invariant that is listed for it, and docs/dev/simulation.md says so.
 func TestFaultsAreDetected(t *testing.T) {
+	longtest.Slow(t)
 	const most = 60
 	var rows strings.Builder
 	rows.WriteString("| fault | what goes wrong | detected by | seeds |\n|---|---|---|---|\n")

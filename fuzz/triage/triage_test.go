@@ -62,6 +62,7 @@ var moved = map[string]string{"GET FOO": "-MOVED 12182 127.0.0.1:7000\r\n"}
 
 // A candidate becomes a reduced case with the oracle's answers, a directory and a replay command. A replay gives the same digest.
 func TestFinding(t *testing.T) {
+	t.Parallel()
 	var reported []triage.Group
 	tri := newTriage(t, nil, moved, func(o *triage.Options) {
 		o.TargetFlag = "debian:redis@7.0"
@@ -110,6 +111,7 @@ func TestFinding(t *testing.T) {
 
 // A finding's case can be copied into the suite: it has a complete header and runs.
 func TestPromotion(t *testing.T) {
+	t.Parallel()
 	tri := newTriage(t, nil, moved, nil)
 	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Note: "GET"})
 	text := setuptest.Read(t, g.Path)
@@ -140,6 +142,7 @@ func TestPromotion(t *testing.T) {
 
 // A thousand hits of one bug make one group, and few of them are run.
 func TestThousandHits(t *testing.T) {
+	t.Parallel()
 	tri := newTriage(t, nil, moved, nil)
 	for i := range 1000 {
 		add(t, tri, triage.Candidate{
@@ -156,6 +159,7 @@ func TestThousandHits(t *testing.T) {
 
 // Candidates without notes are grouped by their causes, not by their input.
 func TestTwoFaults(t *testing.T) {
+	t.Parallel()
 	tri := newTriage(t, nil, map[string]string{"GET FOO": ":1\r\n", "GET BAR": ":2\r\n", "TIME": ":1\r\n"}, nil)
 	first := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo")})
 	second := add(t, tri, triage.Candidate{Case: steps("node a", "a TIME")})
@@ -167,6 +171,7 @@ func TestTwoFaults(t *testing.T) {
 
 // A failure of the oracle has its own kind, and the target must survive the same case.
 func TestOracleFaults(t *testing.T) {
+	t.Parallel()
 	crash, corrupt := map[string]string{"GET FOO": "die"}, map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}
 	for _, tc := range []struct {
 		what           string
@@ -199,6 +204,7 @@ func TestOracleFaults(t *testing.T) {
 
 // A difference does not hide a later failure of the oracle, because the oracle is run alone first.
 func TestOracleFaultBehindADifference(t *testing.T) {
+	t.Parallel()
 	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"GET BAR": "$1\r\nx\r\n"}, nil)
 	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET bar", "a GET foo"), Kind: triage.OracleCrash, Note: "oracle: crash"})
 	if g.Kind != triage.OracleCrash || g.Confirmed != 3 || g.Steps != 2 || g.Survival != "lives" {
@@ -220,6 +226,7 @@ func TestOracleFaultBehindADifference(t *testing.T) {
 
 // A case in which the oracle differs from itself says nothing of the target: it is marked as noise.
 func TestNoise(t *testing.T) {
+	t.Parallel()
 	five := map[string]string{"GET FOO": ":5\r\n"}
 	tri := newTriage(t, nil, five, func(o *triage.Options) {
 		alternating := []oracle.Driver{faketest.New(five), faketest.New(nil)}
@@ -237,6 +244,7 @@ func TestNoise(t *testing.T) {
 
 // A candidate that does not reproduce is kept unreduced and marked as unconfirmed.
 func TestUnconfirmed(t *testing.T) {
+	t.Parallel()
 	tri := newTriage(t, nil, nil, nil)
 	c := triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs", Late: true}
 	g := add(t, tri, c)
@@ -250,6 +258,7 @@ func TestUnconfirmed(t *testing.T) {
 
 // A known difference is marked, and an invalid case is an error.
 func TestKnownAndMalformed(t *testing.T) {
+	t.Parallel()
 	tri := newTriage(t, nil, moved, func(o *triage.Options) {
 		o.Known = func(c cause.Cause, id oracle.Identity) (string, bool) {
 			return "by design of " + id.Short(), c.Key() == "divergence GET: -MOVED, not nil"
@@ -265,6 +274,7 @@ func TestKnownAndMalformed(t *testing.T) {
 
 // Restored groups keep counting.
 func TestRestore(t *testing.T) {
+	t.Parallel()
 	first := newTriage(t, nil, moved, nil)
 	c := triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.Divergence, Note: "GET: MOVED"}
 	add(t, first, c)
@@ -277,6 +287,7 @@ func TestRestore(t *testing.T) {
 
 // Hits that arrive while the first is being triaged are counted once each, whatever their notes.
 func TestConcurrentHits(t *testing.T) {
+	t.Parallel()
 	tri := newTriage(t, nil, moved, nil)
 	var wg sync.WaitGroup
 	const hits = 40
@@ -296,6 +307,7 @@ func TestConcurrentHits(t *testing.T) {
 
 // A difference counts only if it always reproduces. A crash counts even once.
 func TestReproducible(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		kind      triage.Kind
 		confirmed int
@@ -316,6 +328,7 @@ func TestReproducible(t *testing.T) {
 
 // However early the time ends, the candidate is saved with what is known of it by then, and no run outlasts the end.
 func TestStop(t *testing.T) {
+	t.Parallel()
 	const shown, confirmed = 1, 1 + triage.DefaultTimes // starts of the target
 	for _, tc := range []struct {
 		what               string
@@ -357,6 +370,7 @@ func TestStop(t *testing.T) {
 
 // An engine's result replaces the first run, although the saved case has other line numbers.
 func TestResultOfTheEngine(t *testing.T) {
+	t.Parallel()
 	c, err := runner.Validate(steps("node a", "a PING", "a GET foo", "a DBSIZE"))
 	if err != nil {
 		t.Fatal(err)
@@ -399,6 +413,7 @@ func TestWhichSideChanged(t *testing.T) {
 }
 
 func TestNoiseAbsorbsNoLaterHit(t *testing.T) {
+	t.Parallel()
 	broken := false
 	target := switching(func(int) map[string]string { return map[bool]map[string]string{true: moved}[broken] })
 	reference := switching(func(int) map[string]string { return map[bool]map[string]string{false: moved}[broken] })
@@ -414,6 +429,7 @@ func TestNoiseAbsorbsNoLaterHit(t *testing.T) {
 
 // A crash counts whenever it was seen, and its log is kept.
 func TestCrashCountsOnce(t *testing.T) {
+	t.Parallel()
 	die := map[string]string{"GET FOO": "die"}
 	for what, see := range map[string]func(*triage.Triage, oracle.Driver){
 		"in an episode": func(tri *triage.Triage, _ oracle.Driver) {
@@ -444,6 +460,7 @@ func TestCrashCountsOnce(t *testing.T) {
 }
 
 func TestReportOfAStoppedServerCounts(t *testing.T) {
+	t.Parallel()
 	d := faketest.New(nil)
 	d.Log = "t_list.c:12:3: runtime error: signed integer overflow\n"
 	target := triage.Watch(d)
@@ -456,6 +473,7 @@ func TestReportOfAStoppedServerCounts(t *testing.T) {
 
 // A hang that does not come again is a finding, unless the oracle was slow at the same step.
 func TestMachineIsBlamedOnlyIfTheOracleWasSlow(t *testing.T) {
+	t.Parallel()
 	for took, want := range map[time.Duration]verdict.Verdict{time.Millisecond: verdict.Fail, 2 * time.Second: verdict.Known} {
 		c := seenOnce(t, nil, moved)
 		step := &c.Result.Steps[1]
@@ -468,6 +486,7 @@ func TestMachineIsBlamedOnlyIfTheOracleWasSlow(t *testing.T) {
 
 // An accepted difference early in a case does not excuse what the engine saw after it.
 func TestExcuseCoversOneAnswer(t *testing.T) {
+	t.Parallel()
 	file := setuptest.Write(t, filepath.Join(t.TempDir(), "b.txt"), "ok case=fuzz | divergence GET: -MOVED, not nil | by design\n")
 	b, err := baseline.Load([]string{file}, false)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
@@ -39,6 +40,7 @@ func TestWrong(t *testing.T) {
 
 // The programs of docs/library.md work in another module, against its own server.
 func TestOtherModule(t *testing.T) {
+	longtest.Slow(t)
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

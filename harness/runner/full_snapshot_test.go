@@ -210,11 +210,14 @@ func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
 		{"cluster-replica-no-failover=yes", feature.Server{}, true},
 		{"cluster-node-timeout=60000", noConf, true},
 	} {
-		cfg := runner.Config{Oracle: redis, Target: other, Probed: &runner.Probed{Server: tc.server}, Snapshot: true, Mode: runner.Strict, SkipEnd: true}
-		res := runner.Run(t.Context(), casetest.Parse(t, "x.case", "node a "+tc.directive+"\n----\nok\n\na PING\n----\n+PONG\n"), cfg)
-		if res.Verdict != map[bool]verdict.Verdict{true: verdict.Fail, false: verdict.Pass}[tc.snapshot] {
-			t.Errorf("%+v: %s after %d steps: %s", tc, res.Verdict, len(res.Steps), res.Cause)
-		}
+		t.Run(tc.directive, func(t *testing.T) {
+			t.Parallel()
+			cfg := runner.Config{Oracle: redis, Target: other, Probed: &runner.Probed{Server: tc.server}, Snapshot: true, Mode: runner.Strict, SkipEnd: true}
+			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", "node a "+tc.directive+"\n----\nok\n\na PING\n----\n+PONG\n"), cfg)
+			if res.Verdict != map[bool]verdict.Verdict{true: verdict.Fail, false: verdict.Pass}[tc.snapshot] {
+				t.Errorf("%+v: %s after %d steps: %s", tc, res.Verdict, len(res.Steps), res.Cause)
+			}
+		})
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 
 // The node has no unit tests for what a case records, so the cases outside the contract's rows run here too.
 func TestCasesBeyondTheContract(t *testing.T) {
+	t.Parallel()
 	list := slices.DeleteFunc(scenario.MixesListed.Of(casetest.Load(t, cases.FS)), func(c *scenario.Case) bool {
 		ofRow := func(r contract.Row) bool { return r.Scenario == contract.Short(c.Header.Scenario) }
 		return c.Mix != nil || slices.ContainsFunc(contract.Rows(), ofRow)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/node/policy"
 	"github.com/slotdiff/slotdiff/node/server"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -35,8 +36,16 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-func TestFR_P2C_007_STRICT(t *testing.T)   { level(t, strict) }
-func TestFR_P2C_007_HARDENED(t *testing.T) { level(t, hardened) }
+func TestFR_P2C_007_STRICT(t *testing.T) {
+	t.Parallel()
+	level(t, strict)
+}
+
+func TestFR_P2C_007_HARDENED(t *testing.T) {
+	longtest.Slow(t) // it runs the same cases again
+	t.Parallel()
+	level(t, hardened)
+}
 
 // level runs every unit test and every scenario of the contract's rows.
 func level(t *testing.T, m mode) {

@@ -128,7 +128,7 @@ func TestAppendOnlyFileBothWays(t *testing.T) {
 		}
 	}
 	files := []string{"appendonly.aof.manifest", "appendonly.aof.1.base.aof", "appendonly.aof.1.incr.aof"}
-	ready := func(n oracle.Node) *redis.Client {
+	ready := func(t *testing.T, n oracle.Node) *redis.Client {
 		c := probe.Client(n.Addr())
 		t.Cleanup(func() { c.Close() })
 		poll := time.NewTicker(20 * time.Millisecond)
@@ -144,35 +144,38 @@ func TestAppendOnlyFileBothWays(t *testing.T) {
 		}
 	}
 	for name, tc := range map[string]struct{ writer, reader oracle.Driver }{"ours": {ours, real}, "redis": {real, ours}} {
-		w := oracletest.Start(t, tc.writer, spec(name+"w", map[string][]byte{"nodes.conf": conf}))
-		c := ready(w)
-		for _, line := range []string{
-			"SET s 1", "APPEND s x", "INCRBY n 5", "RPUSH l a b c", "LPOP l", "SADD set x y", "SREM set x", "HSET h f 1 g 2", "HDEL h g",
-			"ZADD z 1.5 a -inf b", "SET gone 1", "DEL gone", "SET t 1", "PEXPIREAT t 4102444800000",
-		} {
-			var args []any
-			for w := range strings.FieldsSeq(line) {
-				args = append(args, w)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := oracletest.Start(t, tc.writer, spec(name+"w", map[string][]byte{"nodes.conf": conf}))
+			c := ready(t, w)
+			for _, line := range []string{
+				"SET s 1", "APPEND s x", "INCRBY n 5", "RPUSH l a b c", "LPOP l", "SADD set x y", "SREM set x", "HSET h f 1 g 2", "HDEL h g",
+				"ZADD z 1.5 a -inf b", "SET gone 1", "DEL gone", "SET t 1", "PEXPIREAT t 4102444800000",
+			} {
+				var args []any
+				for w := range strings.FieldsSeq(line) {
+					args = append(args, w)
+				}
+				if err := c.Do(t.Context(), args...).Err(); err != nil && err != redis.Nil {
+					t.Fatalf("%s: %s: %v", name, line, err)
+				}
 			}
-			if err := c.Do(t.Context(), args...).Err(); err != nil && err != redis.Nil {
-				t.Fatalf("%s: %s: %v", name, line, err)
+			want := content(t, c)
+			if err := w.Kill(); err != nil {
+				t.Fatal(err)
 			}
-		}
-		want := content(t, c)
-		if err := w.Kill(); err != nil {
-			t.Fatal(err)
-		}
-		left := map[string][]byte{"nodes.conf": conf}
-		for _, f := range files {
-			b, err := w.ReadFile(f)
-			if err != nil {
-				t.Fatalf("%s: %v", name, err)
+			left := map[string][]byte{"nodes.conf": conf}
+			for _, f := range files {
+				b, err := w.ReadFile(f)
+				if err != nil {
+					t.Fatalf("%s: %v", name, err)
+				}
+				left[f] = b
 			}
-			left[f] = b
-		}
-		got := content(t, ready(oracletest.Start(t, tc.reader, spec(name+"r", left))))
-		if !maps.Equal(got, want) || len(want) < 6 {
-			t.Errorf("%s: read %q, want %q", name, got, want)
-		}
+			got := content(t, ready(t, oracletest.Start(t, tc.reader, spec(name+"r", left))))
+			if !maps.Equal(got, want) || len(want) < 6 {
+				t.Errorf("%s: read %q, want %q", name, got, want)
+			}
+		})
 	}
 }

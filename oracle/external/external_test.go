@@ -153,6 +153,7 @@ func TestAddressOfASmallServer(t *testing.T) {
 }
 
 func TestAddressesRefused(t *testing.T) {
+	t.Parallel()
 	real := oracletest.Redis(t)
 	n := oracletest.Start(t, real, oracle.NodeSpec{Name: "a"})
 	other := netip.MustParseAddrPort("10.1.2.3:7000")

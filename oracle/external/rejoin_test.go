@@ -14,6 +14,7 @@ import (
 
 // A reused server serves its slots as soon as a new one would, and gets its node timeout back. If the cluster relapses, it is not sped up.
 func TestRejoin(t *testing.T) {
+	t.Parallel()
 	real := oracletest.Redis(t)
 	var addrs []netip.AddrPort
 	up := func(a netip.AddrPort) bool {

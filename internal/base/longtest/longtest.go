@@ -1,7 +1,9 @@
-// Package longtest keeps long campaigns out of a plain go test. It does not decide which tests are long.
+// Package longtest keeps slow and long tests out of a plain go test. Slow tests run for every change, in .ci/run; long ones run every
+// night. The package does not decide which tests those are.
 package longtest
 
 import (
+	"flag"
 	"os"
 	"testing"
 )
@@ -15,5 +17,13 @@ func Skip(t testing.TB) {
 	t.Helper()
 	if !Enabled() {
 		t.Skip("a long test: run it with SLOTDIFF_LONG=1, or just test-long")
+	}
+}
+
+// Slow skips a test that is slow by nature, unless the build tag "slow" is set, -run has selected it, or the long tests are enabled.
+func Slow(t testing.TB) {
+	t.Helper()
+	if !slowTag && !Enabled() && flag.Lookup("test.run").Value.String() == "" {
+		t.Skip("a slow test: select it with -run, or run all with -tags slow")
 	}
 }

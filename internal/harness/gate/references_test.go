@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -33,6 +34,7 @@ func runOn(t *testing.T, reference, target string, o gate.Options, cases []*scen
 
 // Each case of the fixes profile fails on the servers that the table lists for its bug, and passes on those that have the fix.
 func TestFixesProfile(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	cases, err := bugs.FixCases()
 	if err != nil {

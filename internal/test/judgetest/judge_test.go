@@ -143,6 +143,7 @@ func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) 
 // No campaign passes if a fault has occurred, and a crash or a hang is a finding even once. The healthy server shows that it is the fault
 // which fails them.
 func TestCalibration(t *testing.T) {
+	longtest.Slow(t)
 	for _, fz := range fuzzers {
 		for _, k := range []kind{healthy, crashOnce, crashLate, hang, slow, wrongStart, wrongRare} {
 			t.Run(fz.name+"/"+string(k), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/slot"
@@ -16,6 +17,7 @@ import (
 
 // redis-cli --cluster makes and changes clusters of the bundled node, of Redis and of both, and every key is where it says afterwards.
 func TestRedisCLI(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	cli := newCLI(t)
 	ours, redis := oracletest.Bundled, oracletest.Redis

@@ -1,6 +1,6 @@
 // Package migrationtest moves data between real Redis and the bundled node by slot migration, replication and redis-cli. Meanwhile
 // clients write, masters are killed, disks fill up and replicas stall. Then every key is compared with the acknowledged writes.
-// The package has only tests. The longer ones need SLOTDIFF_LONG=1, and flags scale them up:
+// The package has only tests. Most need -run or -tags slow, the longest SLOTDIFF_LONG=1, and flags scale them up:
 //
 //	go test ./internal/test/migrationtest -run SmallKeys -v -timeout 30m -args -keys 1000000
 //	go test ./internal/test/migrationtest -run Ends -v -timeout 30m -args -ends 0

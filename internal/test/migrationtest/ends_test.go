@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
@@ -19,6 +20,7 @@ var ends = flag.Int("ends", 1, "at how many points of a migration TestEnds kills
 
 // Either side of a migration may be killed at any time. After its restart the slots have one owner, which has every acknowledged write.
 func TestEnds(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	ours, redis := oracletest.Bundled(t), oracletest.Redis(t)
 	for i, test := range []struct {

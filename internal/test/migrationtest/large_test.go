@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -18,6 +19,7 @@ var large = flag.Int("large", defaultLarge, "size of the value of TestLargeValue
 
 // A large value reaches a replica in the stream, and another one in a snapshot.
 func TestLargeValue(t *testing.T) {
+	longtest.Slow(t)
 	size := *large << 20
 	if *large > defaultLarge { // the test then runs alone
 		before := waitLimit

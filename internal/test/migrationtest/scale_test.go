@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -20,6 +21,7 @@ var elements = flag.Int("elements", 200_000, "how many elements each value of Be
 
 // TestScale compares replies and data for values that have outgrown their compact encodings. The fuzzers rarely build those.
 func TestScale(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	runScale(t, 3000, func(string, float64) {})
 }

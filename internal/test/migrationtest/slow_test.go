@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -12,6 +13,7 @@ import (
 // A replica that reads nothing is dropped before it costs the master more than client-output-buffer-limit allows, and has everything
 // when it goes on.
 func TestSlowReplica(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, test := range []struct {
 		name            string

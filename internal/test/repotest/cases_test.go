@@ -37,6 +37,7 @@ var caseName = regexp.MustCompile(`^[a-z][a-z0-9]*(_[a-z][a-z0-9]*)*$`)
 var recordedFrom = regexp.MustCompile(`^redis 8\.6(\.\d+)?$`)
 
 func TestCases(t *testing.T) {
+	t.Parallel()
 	texts := map[string]string{} // steps -> first case that has them
 	for _, c := range allCases(t) {
 		t.Run(c.Name(), func(t *testing.T) {

@@ -72,6 +72,7 @@ const orderFree = "order-free:"
 // The order of a map is random. In the core a range over one must not reach an
 // effect; one that does not says why.
 func TestCoreRangesOverNoMap(t *testing.T) {
+	t.Parallel()
 	var patterns []string
 	for _, p := range pure {
 		patterns = append(patterns, "./"+p+"/...")

@@ -25,6 +25,7 @@ var publicHosts = []string{"github.com", "localhost"}
 // mirror that only this one can reach. Which mirrors those are is read from the
 // machine's own configuration, so that they are named nowhere, not even here.
 func TestNoMachinePaths(t *testing.T) {
+	t.Parallel()
 	hosts := mirrorHosts(t)
 	own := ownFolders(t)
 	for _, name := range allFiles(t) {

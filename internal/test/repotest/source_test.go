@@ -129,6 +129,7 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 }
 
 func TestGofmt(t *testing.T) {
+	t.Parallel()
 	for _, f := range goFiles(t) {
 		out, err := format.Source([]byte(f.src))
 		if err != nil {
@@ -145,6 +146,7 @@ var unfinished = regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|XX` + `X|HA` + `CK)
 
 // Unfinished work belongs in the bug tracker, not in comments.
 func TestNothingUnfinished(t *testing.T) {
+	t.Parallel()
 	for _, name := range allFiles(t) {
 		if !isText(name) || below(name, "fixtures", "internal/test/repotest") || strings.Contains("/"+name, "/testdata/") || name == "go.sum" {
 			continue

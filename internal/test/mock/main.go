@@ -1,3 +1,7 @@
+// Command mock is a server for the scripts of cmd/slotdiff: the bundled node on 127.0.0.2 behind a proxy on 127.0.0.1, which misbehaves
+// when a command has the word "trigger". It is a program of its own because the scripts start it hundreds of times.
+//
+//	mock MODE [ARG...] CONF
 package main
 
 import (
@@ -18,9 +22,7 @@ import (
 // hostile is text that a terminal or a CI runner would obey.
 const hostile = "\x1b[2J\x1b]0;title\a ##[error]old ##vso[task.complete] | x\r::error title=CR::injected"
 
-// mockMain is the program "mock MODE [ARG...] CONF" of the scripts: the bundled node on 127.0.0.2 behind a proxy on 127.0.0.1, which
-// misbehaves when a command has the word "trigger".
-func mockMain() {
+func main() {
 	mode, args, conf := os.Args[1], os.Args[2:len(os.Args)-1], os.Args[len(os.Args)-1]
 	if mode == "hostile-log" {
 		fmt.Printf("::error title=LOG::injected\n%s\n  ::stop-commands::x\n", hostile)

@@ -1,0 +1,5 @@
+//go:build !slow
+
+package longtest
+
+const slowTag = false
