@@ -54,7 +54,7 @@ func (out Outcome) unstable(r *verdict.Result) bool {
 		return false
 	}
 	st := &steps[at]
-	if !timed(out.cases[r.Case], st) {
+	if !late(out.cases[r.Case], st) {
 		return true
 	}
 	return st.Oracle != nil && judge.Slow(st.Target.Duration, st.Oracle.Duration)
@@ -63,17 +63,23 @@ func (out Outcome) unstable(r *verdict.Result) bool {
 // expired are the answers that verbs give when their time limit has passed: nothing has arrived, or the node has not exited.
 var expired = []string{"nothing", "running"}
 
-// timed reports whether the outcome of a step of c depends on a time limit.
-func timed(c *scenario.Case, st *verdict.Step) bool {
-	isExpired := func(line string) bool { return slices.Contains(expired, line) }
-	return polls(c, st.Line) || st.Faulty() || slices.ContainsFunc(st.Want, isExpired) || slices.ContainsFunc(st.Target.Given(), isExpired)
+// late reports whether the target failed a step of c only in that something had not happened yet. Something that happened although the
+// step forbids it is a wrong answer, however busy the machine was.
+func late(c *scenario.Case, st *verdict.Step) bool {
+	if got := st.Target.Given(); len(got) > 0 && slices.Contains(expired, got[len(got)-1]) {
+		arrived := got[:len(got)-1]
+		return len(arrived) <= len(st.Want) && slices.Equal(arrived, st.Want[:len(arrived)])
+	}
+	return st.Faulty() || awaits(c, st.Line)
 }
 
-// polls reports whether the step on a line of c repeats a query for some time.
-func polls(c *scenario.Case, line int) bool {
+// awaits reports whether the step on a line of c repeats a query until it gets the expected answer.
+func awaits(c *scenario.Case, line int) bool {
 	return slices.ContainsFunc(runner.Read(c), func(st *runner.Reading) bool {
-		switch st.Op.(type) {
-		case *runner.Wait, *runner.Agree:
+		switch op := st.Op.(type) {
+		case *runner.Wait:
+			return st.Step.Line == line && !op.Always
+		case *runner.Agree:
 			return st.Step.Line == line
 		}
 		return false

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -10,7 +11,7 @@ import (
 
 func TestExitCodeOfAFlakyCase(t *testing.T) {
 	answer := func(line string, seconds int) *verdict.Answer {
-		return &verdict.Answer{Lines: []string{line}, Duration: time.Duration(seconds) * time.Second}
+		return &verdict.Answer{Lines: strings.Split(line, "\n"), Duration: time.Duration(seconds) * time.Second}
 	}
 	const wait, down, up = "wait a within=20s\nCLUSTER INFO | cluster_state", "cluster_state:fail", "cluster_state:ok"
 	const setUp = "node a\n----\n\nnode b\n----\n\npuppet p\n----\n\n"
@@ -25,7 +26,13 @@ func TestExitCodeOfAFlakyCase(t *testing.T) {
 		{"a target that is far behind", wait, answer(up, 2), answer(down, 20), 2},
 		{"a target that alone misses a short limit", wait, answer(up, 0), answer(down, 3), 2},
 		{"both sides are slow", wait, answer(up, 12), answer(down, 20), 0},
-		{"a hold on a busy machine", "hold a for=1s\nCLUSTER INFO | cluster_state", answer(up, 1), answer(down, 1), 0},
+		{"a state that must not change", "hold a for=1s\nCLUSTER INFO | cluster_state", answer(up, 1), answer(down, 1), 2},
+		{"a late reply in a hold", "hold a for=1s\nCLUSTER INFO | cluster_state", answer(up, 1), answer("nothing", 1), 0},
+		{"a packet that must not come", "p recv a within=2s", answer("nothing", 2), answer("FAILOVER_AUTH_REQUEST", 1), 2},
+		{"a node that must not exit", "a exits within=1s", answer("running", 1), answer("exited", 0), 2},
+		{"a late second reply", "a recv count=2 within=1s", answer(":1\n:2", 0), answer(":1\nnothing", 1), 0},
+		{"a wrong reply before a late one", "a recv count=2 within=1s", answer(":1\n:2", 0), answer(":3\nnothing", 1), 2},
+		{"a reply too many", "a recv count=3 within=1s", answer(":1\nnothing", 1), answer(":1\n:2\nnothing", 1), 2},
 		{"an agreement on a busy machine", "agree within=2s\nCLUSTER INFO | cluster_state", answer(up, 1), answer(down, 2), 0},
 		{"no live reference", wait, nil, answer(down, 20), 0},
 		{"a packet that is a moment late", "p recv a within=1s", answer("PING", 0), answer("nothing", 1), 0},
@@ -35,7 +42,7 @@ func TestExitCodeOfAFlakyCase(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		step := verdict.Step{Line: c.StepList()[3].Line, Verdict: verdict.Fail, Oracle: tc.reference, Target: tc.target}
+		step := verdict.Step{Line: c.StepList()[3].Line, Verdict: verdict.Fail, Want: tc.reference.Given(), Oracle: tc.reference, Target: tc.target}
 		first := &verdict.Result{Verdict: verdict.Fail, Steps: []verdict.Step{step}}
 		flaky := &verdict.Result{Verdict: verdict.Pass, Again: &verdict.Retries{Plays: 3, First: first}}
 		out := Outcome{Results: []*verdict.Result{flaky}, cases: map[string]*scenario.Case{flaky.Case: c}}
