@@ -17,6 +17,9 @@ type Fact struct {
 	Value string
 }
 
+// transfer is the kind of fact that says that a node is copying data from another, or has lost the link to its master.
+const transfer = "transfer"
+
 // Key identifies the fact within a snapshot.
 func (f Fact) Key() string { return strings.TrimSuffix(f.Node+" "+f.Kind+" "+f.About, " ") }
 
@@ -95,6 +98,15 @@ func (c *Comparison) Add(want, got []string) bool {
 			c.shown[side][line] = true
 			if c.shown[1-side][line] || side == 0 && !f.binding() {
 				c.agreed[key] = f
+			}
+		}
+	}
+	// A side that is copying data shows no other fact. Only the reference may cut the comparison short in that way.
+	inTransfer := func(f Fact) bool { return f.Kind == transfer }
+	if reference := slices.Collect(maps.Values(c.latest[0])); len(reference) > 0 && !slices.ContainsFunc(reference, inTransfer) {
+		for key, f := range c.latest[1] {
+			if inTransfer(f) {
+				c.latest[0][key] = Fact{Node: f.Node, Kind: transfer, Value: "none"}
 			}
 		}
 	}

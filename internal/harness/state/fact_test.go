@@ -9,7 +9,7 @@ import (
 )
 
 func TestComparison(t *testing.T) {
-	const ok, fail = "a state: ok", "a state: fail"
+	const ok, fail, copying = "a state: ok", "a state: fail", "b transfer: in progress"
 	for name, tc := range map[string]struct {
 		looks     [][2]string
 		want, got string
@@ -20,6 +20,11 @@ func TestComparison(t *testing.T) {
 		"both pass through a value": {[][2]string{{"a keys: 1", "a keys: 0"}, {"a keys: 2", "a keys: 1"}}, "a keys: 1", "a keys: 1"},
 		"both move and never meet":  {[][2]string{{"a keys: 1", "a keys: 3"}, {"a keys: 2", "a keys: 4"}}, "a keys: 2", "a keys: 4"},
 		"one side refuses a query":  {[][2]string{{ok + "\na links $p.id: to", ok}}, ok, ok},
+		"only the target transfers": {[][2]string{{ok, copying}, {ok, copying}}, "b transfer: none", copying},
+		"its transfer ends wrongly": {[][2]string{{ok, copying}, {ok, fail}}, ok, fail},
+		"its transfer ends":         {[][2]string{{ok, copying}, {ok, ok}}, ok, ok},
+		"the reference transfers":   {[][2]string{{copying, fail}}, "", ""},
+		"both transfer":             {[][2]string{{copying, copying}}, copying, copying},
 		"one fact does not excuse another": {
 			[][2]string{{"a flags $p.id: master\n" + ok, "a flags $p.id: slave\n" + ok}}, "a flags $p.id: master\n" + ok, "a flags $p.id: slave\n" + ok,
 		},
