@@ -162,11 +162,15 @@ func (b *Baseline) PredatesProbe() bool {
 }
 
 // CoversSnapshots reports whether the lists can accept a difference in the final snapshot of a case. A built-in list is made of recorded
-// answers, which have none, and a file without a format line is of a release that took none.
+// answers, which have none.
 func (b *Baseline) CoversSnapshots() bool {
 	builtIn := len(b.lists) > len(b.own)+1 // one is that of the bundled node
-	return !builtIn && (b.file != "" || !slices.ContainsFunc(b.own, func(d *known.Differences) bool { return d.Format == 0 }))
+	return !builtIn && (b.file != "" || !slices.ContainsFunc(b.own, predatesSnapshots))
 }
+
+// predatesSnapshots reports whether a file may be of a release that took no snapshots: it has no format line, and no line about bugs, which
+// those releases could not read.
+func predatesSnapshots(d *known.Differences) bool { return d.Format == 0 && !d.NamesBugs() }
 
 // AcceptCause returns a cause of a case with the reason why it is accepted, if it is. A run that updates a baseline accepts what is new.
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {

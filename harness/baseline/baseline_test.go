@@ -157,3 +157,25 @@ func TestListsAllIgnoresWhatAnUpdateAdds(t *testing.T) {
 		t.Error("a difference that only the update accepts is listed")
 	}
 }
+
+// Only a file that a release without snapshots could have read turns them off, and any update turns them on.
+func TestCoversSnapshots(t *testing.T) {
+	const entry = "ok | " + wrongType + " | a test\n"
+	for text, want := range map[string]bool{
+		entry:                                  false,
+		"format 2\n" + entry:                   true,
+		"ok | fixes=all | we have the fixes\n": true,
+		"skip | bugs=valkey-9.1 | inherited\n": true,
+	} {
+		name := file(t, text)
+		if got := load(t, false, name).CoversSnapshots(); got != want {
+			t.Errorf("%q covers snapshots: %t, want %t", text, got, want)
+		}
+		if _, err := load(t, true, name).Write(&evidence.Summary{}); err != nil {
+			t.Fatal(err)
+		}
+		if !load(t, false, name).CoversSnapshots() {
+			t.Errorf("%q does not cover snapshots after an update that found nothing new", text)
+		}
+	}
+}

@@ -3,7 +3,6 @@ package baseline
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -183,8 +182,8 @@ func (b *Baseline) listing(cause string, hits []newHit) *known.Listing {
 
 // write adds entries to the user's file, or creates it. fresh is how many of them are new causes.
 func (b *Baseline) write(sections []known.Section, fresh int) (note string, err error) {
-	_, missing := os.Stat(b.file)
-	if missing != nil || slices.ContainsFunc(sections, func(s known.Section) bool { return len(s.Entries) > 0 }) {
+	// A file that is missing or has no format line gets one even if nothing is new, so that later runs compare all that this one did.
+	if b.own[len(b.own)-1].Format == 0 || slices.ContainsFunc(sections, func(s known.Section) bool { return len(s.Entries) > 0 }) {
 		if err := known.Add(b.file, baselineHead, sections, time.Now()); err != nil {
 			return "", fmt.Errorf("--update-baseline: %w", err)
 		}

@@ -60,6 +60,11 @@ func (e *Difference) aboutBugs() bool {
 	return strings.HasPrefix(e.Cause, fixesKey) || e.Skips && strings.HasPrefix(e.Case, bugsKey)
 }
 
+// NamesBugs reports whether the list has an entry that names bugs.
+func (d *Differences) NamesBugs() bool {
+	return slices.ContainsFunc(d.Entries, func(e Difference) bool { return e.aboutBugs() })
+}
+
 // AcceptFix returns why the lists accept the fix of a bug, or "".
 func (s *Set) AcceptFix(b *bugs.Bug) string {
 	return s.forBug(func(e *Difference) bool { return namesBug(e.Cause, fixesKey, b) })
