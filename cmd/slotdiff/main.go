@@ -50,7 +50,7 @@ func main() {
 			fmt.Fprintln(os.Stderr, "slotdiff: interrupted, and did not finish in time; the results are incomplete")
 		})
 	})
-	err := root().ExecuteContext(ctx)
+	err := abortBisect(os.Args, root().ExecuteContext(ctx))
 	if err != nil {
 		printError(os.Stderr, err)
 	}

@@ -73,12 +73,6 @@ run, except with --bisect:
 			return err
 		},
 	}
-	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if slices.Contains(os.Args, "--bisect") {
-			return &exitError{bisectAbort, flagError(cmd, err)}
-		}
-		return flagError(cmd, err)
-	})
 	cmd.Flags().BoolVar(&bisect, "bisect", false, "exit as git bisect run expects: 0 good, 1 bad, 125 could not test")
 	opt.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
@@ -96,7 +90,6 @@ type replayer struct {
 	servers []string                // the recorded flags that name a server, as "--target"
 	inputs  map[string]replay.Input // by the file name of the case that sends each
 
-	started      bool                 // the arguments were accepted
 	confirmation *replay.Confirmation // nil unless the case is a finding
 	results      []*verdict.Result
 }

@@ -11,9 +11,11 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // run replays the cases. It confirms a finding first, and groups the inputs of a folder by cause.
@@ -35,7 +37,6 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 		}
 		return nil
 	}
-	r.started = true
 	err := r.explain(s.run(ctx, cases))
 	passed := !slices.ContainsFunc(r.results, func(r *verdict.Result) bool { return r.Verdict != verdict.Pass })
 	if c := r.confirmation; err == nil && passed && c != nil && c.Shown && !s.control {
@@ -51,7 +52,7 @@ const bisectBad, bisectSkip, bisectAbort = 1, 125, 255
 func (r *replayer) forBisect(ctx context.Context, err error) error {
 	code, c := bisectSkip, r.confirmation
 	switch {
-	case !r.started || ctx.Err() != nil: // the arguments are wrong for every commit
+	case ctx.Err() != nil, r.results == nil && !r.targetUnusable(err): // it would be the same for every commit
 		code = bisectAbort
 	case c != nil && (c.Shown || slices.ContainsFunc(r.results, c.ShownBy)):
 		code = bisectBad
@@ -64,6 +65,25 @@ func (r *replayer) forBisect(ctx context.Context, err error) error {
 		err = e.err
 	}
 	return &exitError{code, err}
+}
+
+// targetUnusable reports whether an error says that a target, which was named correctly, does not start or fails the probe.
+func (r *replayer) targetUnusable(err error) bool {
+	if e, ok := errors.AsType[*sides.FlagError](err); ok {
+		spec, err := oracle.ParseSpec(r.opt.target)
+		return e.Flag == "--target" && err == nil && spec.Kind != oracle.SpecRecorded
+	}
+	_, failsProbe := errors.AsType[gate.ProbeError](err)
+	return failsProbe
+}
+
+// abortBisect makes git bisect stop at an error that came before a replay with --bisect could start, such as a wrong argument.
+func abortBisect(args []string, err error) error {
+	bisects := slices.ContainsFunc(args, func(arg string) bool { return arg == "--bisect" || arg == "--bisect=true" })
+	if _, judged := errors.AsType[*exitError](err); bisects && err != nil && !judged {
+		return &exitError{bisectAbort, err}
+	}
+	return err
 }
 
 // ofFolder writes the cases of the crashing inputs in a folder, and returns them. Of inputs with the same bytes, the first counts.

@@ -41,6 +41,11 @@ func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*run
 	}, nil
 }
 
+// ProbeError is the error of [Gate.Open] if both sides could be opened, but the probe of the target failed.
+type ProbeError struct{ error }
+
+func (e ProbeError) Unwrap() error { return e.error }
+
 // probeTLS notes whether the target has TLS. An oracle without it is an error.
 func (s *Suite) probeTLS(ctx context.Context) error {
 	if s.Oracle != nil {

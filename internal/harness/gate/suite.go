@@ -45,7 +45,7 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 	s.referenceLacks = recordedLacks(opened)
 	if !o.Control && !g.opts.NoProbe {
 		if s.Probed, err = g.Probe(ctx, s.Oracle, s.Target); err != nil {
-			return nil, errors.Join(err, s.Close())
+			return nil, errors.Join(ProbeError{err}, s.Close())
 		}
 		if s.Any != nil {
 			s.referenceLacks &= s.Probed.Lacks
