@@ -105,6 +105,20 @@ func TestExamplesOfPages(t *testing.T) {
 	}
 }
 
+// The tutorial's report gives the result that the page shows.
+func TestTutorialReport(t *testing.T) {
+	t.Parallel()
+	oracletest.Binary(t) // or the test is skipped
+	blocks := fencedCode.FindAllStringSubmatch(string(setuptest.Read(t, checkoutDir+"/docs/tutorial.md")), 3)
+	report, result := blocks[0][1], blocks[2][1]
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", "slotdiff import report.md -o sort.case; slotdiff record sort.case --oracle process --times 2")
+	cmd.Dir = t.TempDir()
+	setuptest.Write(t, filepath.Join(cmd.Dir, "report.md"), report)
+	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), result) {
+		t.Errorf("%v, want %q\n%s", err, result, out)
+	}
+}
+
 func TestShows(t *testing.T) {
 	got := []string{"pass  x  1.2s", "", "1 pass in 3s", "evidence: artifacts/runs/20261218T013247Z-run"}
 	for _, tc := range []struct {

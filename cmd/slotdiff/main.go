@@ -141,10 +141,10 @@ commands and cluster-bus packets. It compares every reply, every packet sent bac
 observable state.
 
 Exit codes:
-  0  something was compared, and nothing differs but what is accepted; a flaky
-     case counts as passed, unless --fail-flaky is set
+  0  something was compared, and nothing differs but what is accepted
   1  the target differs, crashes, hangs or lacks a feature
-  2  inconclusive: Redis differs from its own recording, crashes or hangs
+  2  inconclusive: the target gave a wrong answer that did not repeat, or the
+     oracle differs from its own recording, crashes or hangs
   3  usage or internal error, an incomplete run, or nothing was compared`,
 		Example:       "slotdiff run 'redirect/*'",
 		SilenceUsage:  true,
