@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -19,16 +20,8 @@ func spec(t *testing.T, s string) oracle.Spec {
 	return sp
 }
 
-// bare sets up a machine on which no server is available.
-func bare(t *testing.T) {
-	t.Helper()
-	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "dead.sock"))
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	t.Setenv("PATH", t.TempDir())
-}
-
 func TestAutoOnABareMachine(t *testing.T) {
-	bare(t)
+	setuptest.BareMachine(t)
 	c, err := choose.Open(t.Context(), oracle.Spec{Kind: oracle.SpecAuto}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -67,6 +60,7 @@ func TestAutoOnABareMachine(t *testing.T) {
 }
 
 func TestNamed(t *testing.T) {
+	oracletest.Release(t, "redis", "8.6")
 	bin := oracletest.Binary(t)
 	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "dead.sock"))
 	for _, s := range []string{"auto", "process", "debian:redis@8.6", "cmd:" + strings.Join(bin.Argv, " ")} {

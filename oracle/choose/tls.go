@@ -1,12 +1,14 @@
 package choose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
 // openTLS opens a driver whose server has shown that it serves TLS.
@@ -35,6 +37,7 @@ func openTLS(ctx context.Context, spec oracle.Spec, progress func(string)) (orac
 	if plainErr != nil {
 		return nil, err
 	}
-	const hint = "it needs a build with TLS (for Redis: make BUILD_TLS=yes), and either {conf} or {cert}, {key} and {ca} in its command line"
+	hint := cmp.Or(provision.WhyNoTLS(plain.Identity()),
+		"it needs a build with TLS (for Redis: make BUILD_TLS=yes), and either {conf} or {cert}, {key} and {ca} in its command line")
 	return nil, errors.Join(fmt.Errorf("it starts without TLS, but not with --tls: %s\n%w", hint, err), plain.Close())
 }

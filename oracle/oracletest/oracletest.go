@@ -1,6 +1,7 @@
 // Package oracletest provides real servers for tests. Concurrent tests share a driver, which is closed when the last of them ends.
 //
-// If no server is available, a test is skipped with the reason. With SLOTDIFF_REQUIRE_ORACLE=1 it fails instead.
+// If no server is available, a test is skipped with the reason. With SLOTDIFF_REQUIRE_ORACLE=1 it fails instead, unless the
+// reason is that Debian no longer ships the release: no commit could repair that. internal/tools/pinned reports such releases.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package oracletest
@@ -9,6 +10,7 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -22,25 +24,27 @@ import (
 // RequireEnv is the environment variable that turns skips into failures.
 const RequireEnv = "SLOTDIFF_REQUIRE_ORACLE"
 
-// Unavailable skips the test, or fails it if an oracle is required.
+// Unavailable skips the test, or fails it if an oracle is required and is still shipped.
 func Unavailable(t testing.TB, err error) {
 	t.Helper()
-	if os.Getenv(RequireEnv) == "1" {
+	// The error may be the output of another process, so its text counts.
+	if os.Getenv(RequireEnv) == "1" && !strings.Contains(err.Error(), provision.ErrNotShipped.Error()) {
 		t.Fatalf("%s=1, but no server is available: %v", RequireEnv, err)
 	}
 	t.Skipf("no server is available: %v", err)
 }
 
-// Redis returns a process driver for the baseline, Redis 8.6. It is closed after the test.
+// Redis returns a process driver for the release of Redis that the cases were recorded from. It is closed after the test.
 func Redis(t testing.TB) oracle.Driver {
 	t.Helper()
 	return Server(t, oracle.BaselineProduct, oracle.BaselineVersion)
 }
 
-// Server returns a process driver for another product or version, such as "redis" "7.0" or "valkey" "9".
+// Server returns a process driver for another product or version, such as "redis" "7.0" or "valkey" "9". A series stands for its
+// pinned release, as in --oracle valkey@9.
 func Server(t testing.TB, product, version string) oracle.Driver {
 	t.Helper()
-	w := provision.Want{Product: product, Version: version}
+	w := pin(t, product, version)
 	return share(t, w.String(), func(ctx context.Context) (oracle.Driver, error) {
 		srv, err := provision.Find(ctx, w, func(line string) { t.Log(line) })
 		if err != nil {
@@ -52,6 +56,26 @@ func Server(t testing.TB, product, version string) oracle.Driver {
 			Version: srv.Version,
 		})
 	})
+}
+
+// Release makes sure that the pinned release of a series is in the cache, for tests that name it as PRODUCT@VERSION. Such a name ignores
+// the PATH.
+func Release(t testing.TB, product, version string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
+	defer cancel()
+	if _, err := provision.Get(ctx, pin(t, product, version), func(line string) { t.Log(line) }); err != nil {
+		Unavailable(t, err)
+	}
+}
+
+func pin(t testing.TB, product, version string) provision.Want {
+	t.Helper()
+	w, err := provision.Pin(provision.Want{Product: product, Version: version})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return w
 }
 
 // Binary returns the baseline's executable, for tests that start it themselves.
@@ -92,8 +116,8 @@ func Start(t testing.TB, d oracle.Driver, spec oracle.NodeSpec) oracle.Node {
 	return n
 }
 
-// startTimeout leaves time for a download.
-const startTimeout = 2 * time.Minute
+// startTimeout leaves time to download a server, or to build one.
+const startTimeout = 8 * time.Minute
 
 // shared is a driver in use by some tests.
 type shared struct {

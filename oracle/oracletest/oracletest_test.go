@@ -3,10 +3,13 @@ package oracletest
 import (
 	"context"
 	"errors"
+	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -19,10 +22,16 @@ type double struct {
 
 type over struct{}
 
-func (d *double) Helper()                      {}
-func (d *double) Cleanup(f func())             { d.cleanup = append(d.cleanup, f) }
-func (d *double) Fatalf(f string, args ...any) { d.said = "fail: " + f; panic(over{}) }
-func (d *double) Skipf(f string, args ...any)  { d.said = "skip: " + f; panic(over{}) }
+func (d *double) Helper()          {}
+func (d *double) Cleanup(f func()) { d.cleanup = append(d.cleanup, f) }
+func (d *double) Fatalf(f string, args ...any) {
+	d.said = "fail: " + fmt.Sprintf(f, args...)
+	panic(over{})
+}
+func (d *double) Skipf(f string, args ...any) {
+	d.said = "skip: " + fmt.Sprintf(f, args...)
+	panic(over{})
+}
 
 // run runs f as a test does, with its cleanups.
 func (d *double) run(f func()) {
@@ -44,6 +53,21 @@ func TestUnavailable(t *testing.T) {
 		d.run(func() { Unavailable(d, errors.New("x")) })
 		if !strings.HasPrefix(d.said, want) {
 			t.Errorf("%s=%q: %s", RequireEnv, env, d.said)
+		}
+	}
+}
+
+// The next patch release, on the mirror or on the PATH, is not taken for the pinned one. The test is skipped, even if servers are required.
+func TestDebianMovesOn(t *testing.T) {
+	setuptest.WriteProgram(t, filepath.Join(DebianMovedOn(t), "valkey-server"), "#!/bin/sh\necho Valkey server v=9.1.99\n")
+	t.Setenv(RequireEnv, "1")
+	for name, need := range map[string]func(testing.TB){
+		"Server":  func(t testing.TB) { Server(t, "valkey", "9.1") },
+		"Release": func(t testing.TB) { Release(t, "valkey", "9.1") },
+	} {
+		d := &double{TB: t}
+		if d.run(func() { need(d) }); !strings.HasPrefix(d.said, "skip") || !strings.Contains(d.said, "valkey 9.1.2: not shipped by Debian") {
+			t.Errorf("%s: %s", name, d.said)
 		}
 	}
 }

@@ -65,6 +65,9 @@ Acquire::Retries "2";
 Acquire::http::Timeout "20";
 Acquire::https::Timeout "20";
 `) + network
+	if m.dated {
+		conf += "Acquire::Check-Valid-Until \"false\";\n"
+	}
 	return &apt{dir: dir, mirror: m}, errors.Join(
 		os.WriteFile(filepath.Join(dir, "apt.conf"), []byte(conf), 0o644),
 		os.WriteFile(filepath.Join(dir, "state/status"), nil, 0o644),
@@ -132,7 +135,11 @@ func (a *apt) fetchLists(ctx context.Context, kind string, suites ...string) err
 	if err := os.WriteFile(filepath.Join(a.dir, "sources.list"), list, 0o644); err != nil {
 		return err
 	}
-	return a.run(ctx, a.dir, "-q", "update")
+	err := a.run(ctx, a.dir, "-q", "update")
+	if err != nil && strings.Contains(err.Error(), "does not have a Release file") {
+		return fmt.Errorf("%w: %w", errNoSuite, err)
+	}
+	return err
 }
 
 // update fetches the lists of the suites and reads them.

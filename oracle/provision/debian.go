@@ -42,13 +42,16 @@ func Known() []Want {
 	return out
 }
 
+// had reports whether the suite was last seen with the wanted version.
+func (s suite) had(w Want) bool {
+	has := s.holds[w.Product]
+	return has != "" && (oracle.MatchVersion(has, w.Version) || oracle.MatchVersion(w.Version, has))
+}
+
 // tryOrder returns the suites, starting with those known to have the wanted version.
 func tryOrder(w Want) []suite {
-	likely := func(s suite) bool {
-		has := s.holds[w.Product]
-		return has != "" && (oracle.MatchVersion(has, w.Version) || oracle.MatchVersion(w.Version, has))
-	}
-	unlikely := func(s suite) bool { return !likely(s) }
+	likely := func(s suite) bool { return s.had(w) }
+	unlikely := func(s suite) bool { return !s.had(w) }
 	return append(slices.DeleteFunc(slices.Clone(suites), unlikely), slices.DeleteFunc(slices.Clone(suites), likely)...)
 }
 
@@ -99,12 +102,11 @@ type archive interface {
 	extract(ctx context.Context, pkgs []*pkg, root string) error
 }
 
-// fetch tries each suite in turn. tmp is the directory of withLock.
-func fetch(ctx context.Context, tmp string, w Want, p Progress) (*Server, error) {
-	m, err := chooseMirror()
-	if err != nil {
-		return nil, err
-	}
+// errNoSuite is in the error if a mirror answers that it does not have a suite.
+var errNoSuite = errors.New("no such suite")
+
+// fetchFrom tries each suite in turn. tmp is the directory of withLock.
+func fetchFrom(ctx context.Context, m mirror, order []suite, tmp string, w Want, p Progress) (_ *Server, err error) {
 	var a archive = &direct{tmp, m}
 	if !m.direct {
 		if a, err = newApt(ctx, tmp, m); err != nil {
@@ -112,12 +114,14 @@ func fetch(ctx context.Context, tmp string, w Want, p Progress) (*Server, error)
 		}
 	}
 	var tried []string
-	for _, s := range tryOrder(w) {
+	read, broken := false, false // whether a suite's lists were read, and whether some failed although the suite may exist
+	for _, s := range order {
 		p.say("reading the package lists of Debian %s", s.name)
 		x, err := a.update(ctx, s.lists)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
+		read, broken = read || err == nil, broken || err != nil && !errors.Is(err, errNoSuite)
 		if err != nil {
 			tried = append(tried, fmt.Sprintf("%s: %v", s.name, err))
 			continue
@@ -135,7 +139,10 @@ func fetch(ctx context.Context, tmp string, w Want, p Progress) (*Server, error)
 		p.say("downloading %s %s and %d packages it needs", root.Name, root.Version, len(pkgs)-1)
 		return install(ctx, a, tmp, w, root, pkgs)
 	}
-	return nil, fmt.Errorf("the mirror in %s does not have it\n  %s", m.from, strings.Join(tried, "\n  "))
+	if broken || !read {
+		return nil, fmt.Errorf("cannot read the mirror in %s\n  %s", m.from, strings.Join(tried, "\n  "))
+	}
+	return nil, fmt.Errorf("%w: the mirror in %s does not have it\n  %s", ErrNotShipped, m.from, strings.Join(tried, "\n  "))
 }
 
 func holdings(x *index, product string) string {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/netip"
 	"net/url"
 	"os"
@@ -58,6 +59,9 @@ func (d *direct) update(ctx context.Context, suites []string) (*index, error) {
 			}
 			return x.read(text, s)
 		})
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("%w: %w", errNoSuite, err)
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/url"
 	"os"
@@ -81,6 +82,9 @@ func openURL(ctx context.Context, from string) (io.ReadCloser, error) {
 	res, err := client.Do(req)
 	if err != nil {
 		return nil, err
+	}
+	if res.StatusCode == http.StatusNotFound {
+		return nil, errors.Join(fmt.Errorf("%s: %w", res.Status, fs.ErrNotExist), res.Body.Close())
 	}
 	if res.StatusCode != http.StatusOK {
 		return nil, errors.Join(errors.New(res.Status), res.Body.Close())

@@ -21,6 +21,7 @@ type mirror struct {
 	uri    string
 	from   string // the file or variable that names it
 	direct bool   // it is read without apt
+	dated  bool   // its lists are those of a past day, and have expired
 }
 
 // chooseMirror returns the mirror that the user has named, else that of the host's apt.
@@ -29,12 +30,7 @@ func chooseMirror() (mirror, error) {
 		return mirror{}, errors.New("the packages run only on Linux")
 	}
 	if uri := os.Getenv(mirrorVariable); uri != "" {
-		m := mirror{uri: strings.TrimRight(uri, "/"), from: mirrorVariable}
-		if exists(archiveKeyring) && haveTools() == nil {
-			return m, nil
-		}
-		m.direct = true
-		return m, checkDirect(m)
+		return namedMirror(uri, mirrorVariable)
 	}
 	m, err := mirror{}, haveTools()
 	if err == nil {
@@ -44,6 +40,16 @@ func chooseMirror() (mirror, error) {
 		return m, fmt.Errorf("%w; set %s to the URL of a Debian mirror", err, mirrorVariable)
 	}
 	return m, nil
+}
+
+// namedMirror returns the mirror at uri, which is read with apt if apt can verify its signatures.
+func namedMirror(uri, from string) (mirror, error) {
+	m := mirror{uri: strings.TrimRight(uri, "/"), from: from}
+	if exists(archiveKeyring) && haveTools() == nil {
+		return m, nil
+	}
+	m.direct = true
+	return m, checkDirect(m)
 }
 
 // aptSource is one repository in apt's sources.

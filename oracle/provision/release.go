@@ -3,6 +3,7 @@ package provision
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -37,23 +38,31 @@ func (r release) is(w Want) bool {
 // that was tried.
 func Get(ctx context.Context, w Want, p Progress) (*Server, error) {
 	if s, err := Ready(w); err == nil {
-		return s, nil
+		return withTLS(ctx, s, p), nil
 	}
 	s, err := Debian(ctx, w, p)
-	if err != nil && w.Product == "redis" && ctx.Err() == nil {
-		debianErr := err
-		var r release
-		if r, err = archiveOf(ctx, w); err == nil {
-			s, err = r.build(ctx, p)
-		}
-		if err != nil {
-			err = fmt.Errorf("%w\nrelease archive of %s: %w", debianErr, w, err)
-		}
+	if err != nil {
+		s, err = orRelease(ctx, w, err, func(r release) (*Server, error) { return r.build(ctx, p) })
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\ninstall %s yourself and name it with process:PATH, or use a container or the recording", err, w)
 	}
 	return s, nil
+}
+
+// orRelease calls use with the release archive of a Redis that Debian has not supplied, for the reason debianErr.
+func orRelease[T any](ctx context.Context, w Want, debianErr error, use func(release) (T, error)) (result T, err error) {
+	if w.Product != "redis" || ctx.Err() != nil {
+		return result, debianErr
+	}
+	r, err := archiveOf(ctx, w)
+	if err == nil {
+		result, err = use(r)
+	}
+	if err != nil {
+		err = fmt.Errorf("%w\nrelease archive of %s: %w", debianErr, w, err)
+	}
+	return result, err
 }
 
 // Ready returns the server that Get would take from the cache.
@@ -89,6 +98,7 @@ func (r release) dir() (string, error) {
 const (
 	builtName  = "redis-server"
 	digestName = "digest"
+	tlsName    = "tls" // holds hasTLS, noHeaders or tlsFailed
 )
 
 // cached returns the built server if it is unchanged.
@@ -105,9 +115,9 @@ func (r release) cached() (*Server, error) {
 	if want, err := os.ReadFile(filepath.Join(dir, digestName)); err != nil || string(want) != digest {
 		return nil, fmt.Errorf("%s has changed since it was built", path)
 	}
-	return &Server{
-		Product: "redis", Version: r.version, Argv: []string{path}, Source: "built from redis-" + r.version + ".tar.gz", Digest: digest,
-	}, nil
+	outcome, _ := os.ReadFile(filepath.Join(dir, tlsName)) // an earlier release of slotdiff wrote none, and never asked for TLS
+	source := "built from redis-" + r.version + ".tar.gz" + cmp.Or(string(outcome), noHeaders)
+	return &Server{Product: "redis", Version: r.version, Argv: []string{path}, Source: source, Digest: digest}, nil
 }
 
 // build downloads, checks and builds the archive into the cache. Concurrent callers wait for one another.
@@ -120,23 +130,38 @@ func (r release) build(ctx context.Context, p Progress) (*Server, error) {
 		return nil, err
 	}
 	err = withLock(ctx, dir, p, "building Redis", func(tmp string) error {
-		if _, err := r.cached(); err == nil {
+		if s, err := r.cached(); err == nil && !couldHaveTLS(ctx, s) {
 			return nil
 		}
-		p.say("downloading the source of redis %s", r.version)
-		archive := filepath.Join(tmp, "archive.tar.gz")
-		if err := download(ctx, cmp.Or(os.Getenv(archiveVariable), r.url), archive, r.sha256); err != nil {
-			return fmt.Errorf("%w; set %s to the URL or path of a copy", err, archiveVariable)
+		archive, err := r.download(ctx, tmp, p)
+		if err != nil {
+			return err
 		}
 		p.say("building redis %s into the cache; this takes a few minutes, once", r.version)
-		built, err := r.compile(ctx, archive)
+		var built *Server
+		outcome := noHeaders
+		if haveOpenSSL(ctx) {
+			outcome = hasTLS
+			if built, err = r.compile(ctx, archive, "yes"); err != nil && ctx.Err() == nil {
+				outcome = tlsFailed
+				p.say("the build with TLS failed, so it is repeated without: %v", err)
+			}
+		} else {
+			p.say("it will have no TLS: %s", installHeaders)
+		}
+		if outcome != hasTLS {
+			built, err = r.compile(ctx, archive, "no")
+		}
 		if err != nil {
 			return err
 		}
 		if err := os.Rename(built.Argv[0], filepath.Join(dir, builtName)); err != nil {
 			return err
 		}
-		return os.WriteFile(filepath.Join(dir, digestName), []byte(built.Digest), 0o644)
+		return errors.Join(
+			os.WriteFile(filepath.Join(dir, tlsName), []byte(outcome), 0o644),
+			os.WriteFile(filepath.Join(dir, digestName), []byte(built.Digest), 0o644),
+		)
 	})
 	if err != nil {
 		return nil, err
@@ -144,17 +169,26 @@ func (r release) build(ctx context.Context, p Progress) (*Server, error) {
 	return r.cached()
 }
 
-// compile unpacks and builds the archive in its directory.
-func (r release) compile(ctx context.Context, archive string) (*Server, error) {
-	dir := filepath.Dir(archive)
-	for _, argv := range [][]string{
-		{"tar", "-xzf", archive, "--strip-components=1", "--no-same-owner"},
-		// The C library's allocator and no link-time optimization make the build several times as fast.
-		{"make", "-C", "src", "-j" + strconv.Itoa(runtime.NumCPU()), "MALLOC=libc", "OPTIMIZATION=-O2", builtName},
-	} {
-		if err := buildStep(ctx, dir, argv...); err != nil {
-			return nil, err
-		}
+// download fetches the archive into dir, and checks it.
+func (r release) download(ctx context.Context, dir string, p Progress) (archive string, err error) {
+	p.say("downloading the source of redis %s", r.version)
+	archive = filepath.Join(dir, "archive.tar.gz")
+	if err := download(ctx, cmp.Or(os.Getenv(archiveVariable), r.url), archive, r.sha256); err != nil {
+		return "", fmt.Errorf("%w; set %s to the URL or path of a copy", err, archiveVariable)
+	}
+	return archive, nil
+}
+
+// compile unpacks the archive next to itself, and builds it. tls is the value of BUILD_TLS.
+func (r release) compile(ctx context.Context, archive, tls string) (*Server, error) {
+	dir := filepath.Join(filepath.Dir(archive), "tls-"+tls)
+	if err := untar(ctx, archive, dir); err != nil {
+		return nil, err
+	}
+	// The C library's allocator and no link-time optimization make the build several times as fast.
+	argv := []string{"make", "-C", "src", "-j" + strconv.Itoa(runtime.NumCPU()), "MALLOC=libc", "OPTIMIZATION=-O2", "BUILD_TLS=" + tls, builtName}
+	if err := buildStep(ctx, dir, argv...); err != nil {
+		return nil, err
 	}
 	s, err := At(ctx, filepath.Join(dir, "src", builtName))
 	if err == nil && s.Version != r.version {

@@ -12,7 +12,7 @@ import (
 )
 
 // Source returns the directory of a server's unpacked upstream source, including its tests: from the cache, else from Debian's source
-// packages. The version must be complete, as in a [Server].
+// packages, else from Redis's release archive. The version must be complete, as in a [Server].
 func Source(ctx context.Context, w Want, p Progress) (string, error) {
 	cache, err := CacheDir()
 	if err != nil {
@@ -26,44 +26,52 @@ func Source(ctx context.Context, w Want, p Progress) (string, error) {
 		if exists(dir) {
 			return nil
 		}
-		if err := fetchSource(ctx, tmp, w, p); err != nil {
+		tarball, err := debianSource(ctx, tmp, w, p)
+		if err != nil {
+			tarball, err = orRelease(ctx, w, err, func(r release) (string, error) { return r.download(ctx, tmp, p) })
+		}
+		if err != nil {
 			return fmt.Errorf("source of %s: %w", w, err)
 		}
-		return os.Rename(filepath.Join(tmp, "source"), dir)
+		source := filepath.Join(tmp, "source")
+		if err := untar(ctx, tarball, source); err != nil {
+			return err
+		}
+		return os.Rename(source, dir)
 	})
 }
 
-// fetchSource leaves the source in dir/source.
-func fetchSource(ctx context.Context, dir string, w Want, p Progress) error {
-	m, err := chooseMirror()
-	if err != nil {
+// untar unpacks the one directory of a tarball as dir.
+func untar(ctx context.Context, tarball, dir string) error {
+	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
+	return buildStep(ctx, dir, "tar", "-xf", tarball, "--strip-components=1", "--no-same-owner")
+}
+
+// debianSource downloads the upstream tarball into dir.
+func debianSource(ctx context.Context, dir string, w Want, p Progress) (tarball string, err error) {
+	m, err := chooseMirror()
+	if err != nil {
+		return "", err
+	}
 	if m.direct {
-		return errors.New("source packages need apt and debian-archive-keyring")
+		return "", errors.New("source packages need apt and debian-archive-keyring")
 	}
 	a, err := newApt(ctx, dir, m)
 	if err != nil {
-		return err
+		return "", err
 	}
 	var tried []error
 	for _, s := range tryOrder(w) {
 		p.say("looking for the source of %s in Debian %s", w, s.name)
 		tarball, err := a.source(ctx, s.lists[0], w)
-		if ctx.Err() != nil {
-			return ctx.Err()
+		if err == nil || ctx.Err() != nil {
+			return tarball, ctx.Err()
 		}
-		if err != nil {
-			tried = append(tried, fmt.Errorf("%s: %w", s.name, err))
-			continue
-		}
-		to := filepath.Join(dir, "source")
-		if err := os.Mkdir(to, 0o755); err != nil {
-			return err
-		}
-		return buildStep(ctx, to, "tar", "-xf", tarball, "--strip-components=1")
+		tried = append(tried, fmt.Errorf("%s: %w", s.name, err))
 	}
-	return errors.Join(tried...)
+	return "", errors.Join(tried...)
 }
 
 // source downloads the upstream tarball from one suite; apt checks its sum against the signed lists.

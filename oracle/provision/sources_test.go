@@ -5,8 +5,10 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -16,8 +18,12 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/ulikunitz/xz"
+
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // serve serves files on loopback and counts the requests.
@@ -30,34 +36,6 @@ func serve(t *testing.T, files fstest.MapFS) (url string, requests *atomic.Int32
 	}))
 	t.Cleanup(srv.Close)
 	return srv.URL, requests
-}
-
-// unavailable is oracletest.Unavailable, which this package cannot import.
-func unavailable(t *testing.T, err error) {
-	t.Helper()
-	if os.Getenv("SLOTDIFF_REQUIRE_ORACLE") == "1" {
-		t.Fatal(err)
-	}
-	t.Skip(err)
-}
-
-// onlyTools makes this a machine with an empty cache and only these programs.
-func onlyTools(t *testing.T, tools ...string) {
-	t.Helper()
-	dir := t.TempDir()
-	for _, tool := range tools {
-		path, err := exec.LookPath(tool)
-		if err != nil {
-			unavailable(t, err)
-		}
-		if err := os.Symlink(path, filepath.Join(dir, tool)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Setenv("PATH", dir)
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	t.Setenv("HOME", t.TempDir())
-	t.Setenv(mirrorVariable, "")
 }
 
 func pack(t *testing.T, add func(*tar.Writer) error) []byte {
@@ -86,17 +64,42 @@ func deb(member string, data []byte) []byte {
 	return fmt.Appendf(nil, "!<arch>\n%-48s%-10d`\n2.0\n%-48s%-10d`\n%s", "debian-binary", 3, member, len(data), data)
 }
 
-// Without apt and without a mirror, the release archive is checked, built once, and built again if the result is damaged.
-func TestReleaseArchive(t *testing.T) {
-	onlyTools(t, "make", "cc", "c++", "tar", "gzip", "cp")
-	archive := compress(".gz", pack(t, func(w *tar.Writer) error {
+// stubRelease is a release archive whose server says how it was built. If the PATH has a file no-tls, a build with TLS fails.
+func stubRelease(t *testing.T) []byte {
+	t.Helper()
+	const makefile = "redis-server:\n\ttest $(BUILD_TLS) = no || ! test -e $$PATH/no-tls\n\tcp server.sh $@\n\techo echo tls=$(BUILD_TLS) >>$@\n"
+	return compress(".gz", pack(t, func(w *tar.Writer) error {
 		return w.AddFS(fstest.MapFS{
-			"redis-8.6.3/src/Makefile":  {Mode: 0o644, Data: []byte("redis-server:\n\tcp server.sh $@\n")},
+			"redis-8.6.3/src/Makefile":  {Mode: 0o644, Data: []byte(makefile)},
 			"redis-8.6.3/src/server.sh": {Mode: 0o755, Data: []byte("#!/bin/sh\necho Redis server v=8.6.3\n")},
 			"redis-8.6.3":               {Mode: os.ModeDir | 0o755},
 			"redis-8.6.3/src":           {Mode: os.ModeDir | 0o755},
 		})
 	}))
+}
+
+// buildMachine imitates a machine that can only build [stubRelease], and returns its PATH.
+func buildMachine(t *testing.T) (bin string) {
+	t.Helper()
+	bin = setuptest.BareMachine(t, "make", "tar", "gzip", "cp", "test")
+	setuptest.WriteProgram(t, filepath.Join(bin, "cc"), "#!/bin/sh\ntest -e $PATH/headers\n")
+	setuptest.WriteProgram(t, filepath.Join(bin, "c++"), "")
+	return bin
+}
+
+// pinArchive makes archive the pinned release until the test ends.
+func pinArchive(t *testing.T, archive []byte) {
+	t.Helper()
+	before := pinned
+	t.Cleanup(func() { pinned = before })
+	pinned.sha256 = fmt.Sprintf("%x", sha256.Sum256(archive))
+	t.Setenv(archiveVariable, setuptest.Write(t, filepath.Join(t.TempDir(), "redis.tar.gz"), archive))
+}
+
+// Without apt and without a mirror, the release archive is checked, built once, and built again if the result is damaged.
+func TestReleaseArchive(t *testing.T) {
+	buildMachine(t)
+	archive := stubRelease(t)
 	url, requests := serve(t, fstest.MapFS{"redis.tar.gz": {Data: archive}})
 	for path, want := range map[string]string{"/absent": "404 Not Found", "/redis.tar.gz": "want " + pinned.sha256} {
 		t.Setenv(archiveVariable, url+path)
@@ -105,8 +108,7 @@ func TestReleaseArchive(t *testing.T) {
 		}
 	}
 
-	defer func(r release) { pinned = r }(pinned)
-	pinned.sha256 = fmt.Sprintf("%x", sha256.Sum256(archive))
+	pinArchive(t, archive)
 	t.Setenv(archiveVariable, url+"/redis.tar.gz")
 	requests.Store(0)
 	for i, downloads := range []int32{1, 1, 2} {
@@ -124,15 +126,100 @@ func TestReleaseArchive(t *testing.T) {
 	if _, err := Find(t.Context(), Want{"redis", "7.0"}, nil); err == nil {
 		t.Error("the archive was taken for another version")
 	}
+	if dir, err := Source(t.Context(), Baseline, nil); err != nil || !exists(filepath.Join(dir, "src", "Makefile")) {
+		t.Errorf("the source is not in %q: %v", dir, err)
+	}
 }
 
-// A machine without apt gets a working Redis from the mirror that the user names.
+// A build has TLS as soon as the machine has OpenSSL's headers, and one without TLS says why.
+func TestReleaseArchiveWithTLS(t *testing.T) {
+	bin := buildMachine(t)
+	pinArchive(t, stubRelease(t))
+	archive := os.Getenv(archiveVariable)
+	dir, _ := pinned.dir()
+	for _, step := range []struct {
+		what      string
+		change    func()
+		tls, why  string
+		downloads int
+	}{
+		{"no headers", func() {}, "no", "libssl-dev", 1},
+		{"still none", func() {}, "no", "libssl-dev", 0},
+		{"headers, but no archive", func() {
+			setuptest.Write(t, filepath.Join(bin, "headers"), "")
+			t.Setenv(archiveVariable, archive+".absent")
+		}, "no", "libssl-dev", 1},
+		{"headers", func() { t.Setenv(archiveVariable, archive) }, "yes", "", 1},
+		{"built with them", func() {}, "yes", "", 0},
+		{"built by an earlier slotdiff, and TLS does not compile", func() {
+			os.Remove(filepath.Join(dir, tlsName))
+			setuptest.Write(t, filepath.Join(bin, "no-tls"), "")
+		}, "no", "did not compile", 1},
+		{"that is not tried again", func() {}, "no", "remove " + dir, 0},
+	} {
+		step.change()
+		said := ""
+		s, err := Get(t.Context(), Baseline, func(line string) { said += line + "\n" })
+		if err != nil {
+			t.Fatalf("%s: %v", step.what, err)
+		}
+		out, _ := exec.Command(s.Argv[0]).Output()
+		why := WhyNoTLS(oracle.Identity{Version: s.Version, Source: s.Source})
+		if !strings.Contains(string(out), "tls="+step.tls) || (why == "") != (step.why == "") || !strings.Contains(why, step.why) ||
+			strings.Count(said, "downloading the source") != step.downloads {
+			t.Errorf("%s: the server says %q, and lacks TLS because %q, after:\n%s", step.what, out, why, said)
+		}
+	}
+}
+
+// lists returns the files of a mirror that has these lists of packages, by suite.
+func lists(suites map[string][]byte) fstest.MapFS {
+	files := fstest.MapFS{}
+	for suite, text := range suites {
+		files["dists/"+suite+"/main/binary-"+debianArch()+"/Packages.xz"] = &fstest.MapFile{Data: compress(".xz", text)}
+	}
+	return files
+}
+
+// A release counts as not shipped only if the mirror works. That is remembered for a while.
+func TestNotShipped(t *testing.T) {
+	setuptest.BareMachine(t)
+	snapshot, snapshotRequests := serve(t, nil)
+	t.Setenv(snapshotVariable, snapshot)
+	valkey, next := Want{"valkey", "9.1.2"}, map[string][]byte{"sid": []byte("Package: valkey-server\nVersion: 9.1.3-1\n")}
+	damaged := lists(next)
+	damaged["dists/trixie/main/binary-"+debianArch()+"/Packages.xz"] = &fstest.MapFile{Data: []byte("damaged")}
+	for what, files := range map[string]fstest.MapFS{"an empty mirror": nil, "a damaged suite": damaged} {
+		url, _ := serve(t, files)
+		t.Setenv(mirrorVariable, url)
+		if _, err := Debian(t.Context(), valkey, nil); err == nil || errors.Is(err, ErrNotShipped) || snapshotRequests.Load() > 0 {
+			t.Errorf("%s: %v, after %d requests for the snapshot", what, err, snapshotRequests.Load())
+		}
+	}
+	url, requests := serve(t, lists(next))
+	t.Setenv(mirrorVariable, url)
+	for i, want := range []string{"only valkey 9.1.3-1", "to look again now", "snapshot archive " + snapshot} {
+		requests.Store(0)
+		_, err := Debian(t.Context(), valkey, nil)
+		if remembered := i == 1; !errors.Is(err, ErrNotShipped) || !strings.Contains(err.Error(), want) || (requests.Load() == 0) != remembered {
+			t.Fatalf("call %d: want %q, got %v, after %d requests", i, want, err, requests.Load())
+		}
+		if _, file, ok := strings.Cut(err.Error(), "remove "); ok {
+			os.Chtimes(file, time.Time{}, time.Now().Add(-absenceLasts))
+		}
+	}
+}
+
+// A machine without apt gets a working Redis from the mirror that the user names, or from the snapshot archive once that has dropped it.
 func TestNamedMirrorWithoutApt(t *testing.T) {
 	host, err := Debian(t.Context(), Baseline, nil)
 	if err != nil {
-		unavailable(t, err)
+		if os.Getenv("SLOTDIFF_REQUIRE_ORACLE") == "1" && !errors.Is(err, ErrNotShipped) { // as oracletest, which imports this package
+			t.Fatal(err)
+		}
+		t.Skip(err)
 	}
-	onlyTools(t)
+	setuptest.BareMachine(t)
 	content := t.TempDir()
 	if err := os.CopyFS(filepath.Join(content, "usr"), os.DirFS(filepath.Join(host.Root.Dir, "usr"))); err != nil {
 		t.Fatal(err)
@@ -149,9 +236,7 @@ func TestNamedMirrorWithoutApt(t *testing.T) {
 		files["pool/"+name+".deb"] = &fstest.MapFile{Data: data}
 		list = fmt.Appendf(list, "Package: %s\nVersion: %s\nDepends: redis-tools\nFilename: pool/%[1]s.deb\nSHA256: %[3]x\n\n", name, host.Root.PackageVersion, sha256.Sum256(data))
 	}
-	for suite, text := range map[string][]byte{"experimental": list, "sid": nil} {
-		files["dists/"+suite+"/main/binary-"+debianArch()+"/Packages.xz"] = &fstest.MapFile{Data: compress(".xz", text)}
-	}
+	maps.Copy(files, lists(map[string][]byte{"experimental": list, "sid": nil}))
 	url, _ := serve(t, files)
 	t.Setenv(mirrorVariable, url+"/")
 
@@ -160,6 +245,9 @@ func TestNamedMirrorWithoutApt(t *testing.T) {
 		t.Errorf("with a changed package: %v", err)
 	}
 	debs["redis-server"][0]--
+	movedOn, _ := serve(t, lists(map[string][]byte{"sid": []byte("Package: redis-server\nVersion: 5:8.6.4-1\n")}))
+	t.Setenv(mirrorVariable, movedOn)
+	t.Setenv(snapshotVariable, url)
 	got, err := Debian(t.Context(), Baseline, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -276,8 +276,10 @@ func TestOnPath(t *testing.T) {
 }
 
 func TestNoApt(t *testing.T) {
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	t.Setenv("PATH", t.TempDir())
+	for _, name := range []string{mirrorVariable, snapshotVariable, archiveVariable, hashesVariable} {
+		t.Setenv(name, "file:"+t.TempDir()) // as a user may have
+	}
+	setuptest.BareMachine(t)
 	_, err := Find(t.Context(), Baseline, nil)
 	for _, want := range []string{"no redis-server", "apt-get is not installed", mirrorVariable, "needs make", "process:PATH"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -297,18 +299,11 @@ func TestNoApt(t *testing.T) {
 }
 
 func TestAptFails(t *testing.T) {
-	for _, tool := range []string{"apt-config", "dpkg"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skip(err)
-		}
-	}
+	bin := setuptest.BareMachine(t, "apt-config", "dpkg")
 	if _, err := findMirror("/etc/apt"); err != nil {
 		t.Skip(err)
 	}
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	path := os.Getenv("PATH")
-	dir := filepath.Dir(fakeTool(t, "apt-get", "echo \"E: Failed to fetch the list, no network\" >&2; exit 100\n"))
-	t.Setenv("PATH", dir+":"+path)
+	setuptest.WriteProgram(t, filepath.Join(bin, "apt-get"), "#!/bin/sh\necho 'E: Failed to fetch the list, no network' >&2; exit 100\n")
 	var said []string
 	_, err := Debian(t.Context(), Want{"redis", "8.6"}, func(s string) { said = append(said, s) })
 	for _, s := range suites {
@@ -316,7 +311,7 @@ func TestAptFails(t *testing.T) {
 			t.Errorf("suite %s is not in: %v", s.name, err)
 		}
 	}
-	if !strings.Contains(err.Error(), "no network") || len(said) != len(suites) {
+	if !strings.Contains(err.Error(), "no network") || len(said) != len(suites) || errors.Is(err, ErrNotShipped) {
 		t.Errorf("said %q, error %v", said, err)
 	}
 }

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/provision"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -50,8 +52,9 @@ func (e ProbeError) Unwrap() error { return e.error }
 func (s *Suite) probeTLS(ctx context.Context) error {
 	if s.Oracle != nil {
 		if why := feature.ProbeTLS(ctx, s.Oracle); why != "" {
-			err := fmt.Errorf("%s cannot serve the TLS that the cases need: %s; name a build with TLS, or use --oracle recorded",
-				s.Oracle.Identity().Short(), why)
+			id := s.Oracle.Identity()
+			err := fmt.Errorf("%s cannot serve the TLS that the cases need: %s; %s, or use --oracle recorded",
+				id.Short(), why, cmp.Or(provision.WhyNoTLS(id), "name a build with TLS"))
 			return &sides.FlagError{Flag: "--oracle", Err: err}
 		}
 	}

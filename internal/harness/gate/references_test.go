@@ -63,7 +63,7 @@ func TestFixesProfile(t *testing.T) {
 // plain difference, and a feature that it lacks although no command of the case is refused.
 func TestValkeyAgainstItsAnswers(t *testing.T) {
 	t.Parallel()
-	oracletest.Server(t, "valkey", "9.1")
+	oracletest.Release(t, "valkey", "9.1")
 	names := []string{
 		"asm/import_ranges_that_touch", "regress/spublish_without_shard_ids", "keys/mset_without_last_value", "cron/lost_link_of_a_handshake",
 		"admin/setslot_has_no_timeout_option", "asm/replica_misses_a_failed_import",
@@ -100,7 +100,8 @@ func TestValkeyAgainstItsAnswers(t *testing.T) {
 // puppet leaves out the secret.
 func TestDialectsDecideWhatRuns(t *testing.T) {
 	t.Parallel()
-	oracletest.Server(t, "valkey", "9.1")
+	oracletest.Release(t, "valkey", "9.1")
+	oracletest.Binary(t)
 	own, err := catalog.Valkey()
 	if err != nil {
 		t.Fatal(err)

@@ -23,11 +23,11 @@ type server struct {
 
 var servers = []server{
 	{"slotnode", "bundled", ""},
-	{"redis-7.0", "debian:redis@7.0", "redis-7.0"},
-	{"redict-7.3", "debian:redict@7.3", "redict-7.3"},
-	{"redis-8.0", "debian:redis@8.0", "redis-8.0"},
-	{"valkey-8.1", "debian:valkey@8.1", "valkey-8.1"},
-	{"valkey-9.1", "debian:valkey@9.1", "valkey-9.1"},
+	{"redis-7.0", "redis@7.0", "redis-7.0"},
+	{"redict-7.3", "redict@7.3", "redict-7.3"},
+	{"redis-8.0", "redis@8.0", "redis-8.0"},
+	{"valkey-8.1", "valkey@8.1", "valkey-8.1"},
+	{"valkey-9.1", "valkey@9.1", "valkey-9.1"},
 	{"miniredis", "cmd:miniredis 127.0.0.1:{port}", ""},
 }
 

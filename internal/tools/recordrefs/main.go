@@ -49,7 +49,7 @@ func record(times int, only string, patterns []string) error {
 	defer stop()
 	progress := func(line string) { fmt.Fprintln(os.Stderr, line) }
 	for _, name := range names {
-		server, err := sides.OpenSpec(ctx, name, "debian:"+strings.Replace(name, "-", "@", 1), progress)
+		server, err := sides.OpenSpec(ctx, name, strings.Replace(name, "-", "@", 1), progress)
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,49 @@
+package setuptest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// ofTests are the prefixes of the variables that control the tests themselves.
+var ofTests = []string{"SLOTDIFF_TEST_", "SLOTDIFF_REQUIRE_", "SLOTDIFF_LONG"}
+
+// ofCI are the variables of CI systems that slotdiff reads.
+var ofCI = []string{"GITHUB_RUN_ID", "GITHUB_STEP_SUMMARY", "GITHUB_WORKSPACE", "CI_PIPELINE_ID"}
+
+// ClearSettings removes from the environment every variable by which a user or a CI system configures slotdiff, until the test ends.
+func ClearSettings(t testing.TB) {
+	t.Helper()
+	for _, pair := range os.Environ() {
+		name, _, _ := strings.Cut(pair, "=")
+		starts := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+		if starts("SLOTDIFF_") && !slices.ContainsFunc(ofTests, starts) || slices.Contains(ofCI, name) {
+			t.Setenv(name, "")
+			check(t, os.Unsetenv(name))
+		}
+	}
+}
+
+// BareMachine imitates a machine without settings, cache or container engine, whose PATH has only the given programs. It returns that
+// directory, and skips the test if a program is not installed.
+func BareMachine(t testing.TB, programs ...string) (bin string) {
+	t.Helper()
+	bin = t.TempDir()
+	for _, name := range programs {
+		path, err := exec.LookPath(name)
+		if err != nil {
+			t.Skip(err)
+		}
+		check(t, os.Symlink(path, filepath.Join(bin, name)))
+	}
+	ClearSettings(t)
+	t.Setenv("PATH", bin)
+	t.Setenv("HOME", t.TempDir())
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "dead.sock"))
+	return bin
+}
