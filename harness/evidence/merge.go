@@ -285,6 +285,7 @@ func sumUp(s *Summary, shards []*shard) {
 		causes = append(causes, sh.causes()...)
 		s.Unsteady = sh.add(s.Unsteady, sh.Summary.Unsteady)
 		s.Hurried = sh.add(s.Hurried, sh.Summary.Hurried)
+		s.Changed = sh.add(s.Changed, sh.Summary.Changed)
 		parts = append(parts, sh.Shard)
 		left := slices.DeleteFunc(slices.Clone(sh.NotRun), func(name string) bool { return finished[name] })
 		if sh.Interrupted && (len(sh.NotRun) == 0 || len(left) > 0) {

@@ -62,6 +62,8 @@ type Summary struct {
 	IdleMasks []string `json:"idle_masks,omitempty"`
 	// Hurried maps the cases that were rerun in real time to their result with the accelerated clock.
 	Hurried map[string]string `json:"hurried,omitempty"`
+	// Changed maps the cases in which a substitute for Redis 8.6.3 did not count to the reason; see [verdict.Result].
+	Changed map[string]string `json:"changed_in_redis,omitempty"`
 	// Unsteady maps the flaky cases, which failed and then passed every retry, to their first result and the number of retries. Their last
 	// result counts.
 	Unsteady map[string]string `json:"unsteady,omitempty"`

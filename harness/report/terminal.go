@@ -265,7 +265,11 @@ func excused(s *evidence.Summary) string {
 		c := &s.Cases[i]
 		masked, accepted, bugs = masked+c.Masked, accepted+c.Accepted, bugs+c.ReferenceBugs
 	}
-	return fmt.Sprintf("%s by masks, %d by the baseline, %d by bugs of the reference", plural(masked, "answer"), accepted, bugs)
+	text := fmt.Sprintf("%s by masks, %d by the baseline, %d by bugs of the reference", plural(masked, "answer"), accepted, bugs)
+	if n := len(s.Changed); n > 0 {
+		text += fmt.Sprintf(", %d by changes in Redis", n)
+	}
+	return text
 }
 
 // Tally is one line of counts: "12 pass, 1 fail, 3 skip in 4.2s".

@@ -59,6 +59,9 @@ type Config struct {
 	// its last nodes.conf and most polls of a hold. Its answers are still compared. It does not apply to loose files, which may be
 	// findings of exactly these faults.
 	TrustRecording bool
+	// Substitute is set if Oracle is another patch release of Redis, which runs only because 8.6.3 cannot be had. The target may then
+	// answer a case as that release does, or as recorded.
+	Substitute bool
 	// Reused, if set, has servers of the oracle's kind that earlier cases may have used. Where TrustRecording applies, it replaces Oracle
 	// in simple cases. If it does not answer as recorded, the case is rerun with Oracle. The target is always fresh.
 	Reused oracle.Driver

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // finalSnapshot compares the sides after the last step. It returns nil if the case has not shown that they should be in one state.
@@ -46,6 +47,12 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 		}
 		if r.cfg.Oracle == r.cfg.Reused { // an earlier case may have left that state, so [runReusing] starts over
 			r.res.Verdict = verdict.Unknown
+			return
+		}
+		// Only a live Redis can judge the state, so any other target must equal even a substitute. The bundled node imitates 8.6.3.
+		if r.substituted() && r.cfg.Target.Identity().How == oracle.Bundled {
+			r.cfg.Proven.noteDifferences(all)
+			r.res.Changed = "not judged, because it has no recording: " + compare.Explain(narrow(step, all...))
 			return
 		}
 		if step = r.confirmSnapshot(ctx, step, all); step == nil {

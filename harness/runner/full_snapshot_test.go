@@ -247,3 +247,31 @@ func TestAcceptedFactNeedsNoProof(t *testing.T) {
 		}
 	}
 }
+
+// relabeled is a driver that claims another identity.
+type relabeled struct {
+	oracle.Driver
+	id oracle.Identity
+}
+
+func (d *relabeled) Identity() oracle.Identity { return d.id }
+
+// Nothing says whether Redis has changed the final state. That excuses only the bundled node, and the result shows the difference.
+func TestSnapshotOfASubstitute(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	later := &relabeled{&named{redis, func() string { return "later" }}, oracle.Identity{Product: "redis", Version: "8.6.99"}}
+	for how, want := range map[oracle.How]verdict.Verdict{oracle.Bundled: verdict.Pass, oracle.Command: verdict.Fail} {
+		t.Run(string(how), func(t *testing.T) {
+			t.Parallel()
+			target := &relabeled{redis, oracle.Identity{Product: "slotnode", How: how}}
+			cfg := runner.Config{
+				Oracle: later, Target: target, Substitute: true, Snapshot: true, Mode: runner.Strict, SkipEnd: true, Proven: runner.Differing("address"),
+			}
+			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", "recorded: redis 8.6.3\n\nnode a\n----\nok\n"), cfg)
+			if res.Verdict != want || strings.Contains(res.Changed, "later") != (want == verdict.Pass) {
+				t.Errorf("%s (%s), changed %q", res.Verdict, res.Cause, res.Changed)
+			}
+		})
+	}
+}

@@ -53,7 +53,9 @@ func (r *run) execution() execute.Config {
 
 func (r *run) comparison() compare.Config {
 	cfg := r.cfg
-	out := compare.Config{Foreign: r.foreign, Explore: cfg.Explore, FailFast: cfg.FailFast, Omit: cfg.Omit, Causes: cfg.Causes}
+	out := compare.Config{
+		Foreign: r.foreign, Substitute: r.substituted(), Explore: cfg.Explore, FailFast: cfg.FailFast, Omit: cfg.Omit, Causes: cfg.Causes,
+	}
 	if cfg.Oracle != nil {
 		out.Oracle = new(cfg.Oracle.Identity())
 	}

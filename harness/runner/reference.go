@@ -1,6 +1,8 @@
 package runner
 
 import (
+	"context"
+
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -11,6 +13,22 @@ import (
 // Cases are recorded from Redis 8.6.3. If that is the oracle, the recording is compared too. Any other oracle is a foreign reference, and the
 // target is compared with it alone. The recording then only lets a wait end early; if the reference never gives the recorded answer, the
 // target must reach the reference's last answer.
+
+// A substitute is a foreign reference that the user has not chosen, so what it has changed must not fail the target. At the first step in
+// which it departs from the recording and the target does not follow it, the run is void, and the case runs against the recording.
+
+// substituted reports whether the oracle is a substitute for the server that the case was recorded from.
+func (r *run) substituted() bool {
+	return r.cfg.Substitute && r.foreign && r.c.Header.Recorded == oracle.RecordedRelease().Short()
+}
+
+// runRecorded runs a case without the oracle, which is a substitute that has changed an answer.
+func runRecorded(ctx context.Context, p prepared, cfg Config, changed string) *verdict.Result {
+	cfg.Oracle, cfg.Reused = nil, nil
+	res := runOnce(ctx, p, cfg)
+	res.Changed = changed
+	return res
+}
 
 // isForeign reports whether a driver is a foreign reference for a case.
 func isForeign(c *scenario.Case, d oracle.Driver) bool {

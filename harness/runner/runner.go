@@ -90,6 +90,9 @@ func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 		return res
 	}
 	res := runOnce(ctx, p, cfg)
+	if res.Changed != "" && res.Verdict == verdict.Unknown && ctx.Err() == nil {
+		return runRecorded(ctx, p, cfg, res.Changed)
+	}
 	if cfg.Pace <= 1 || ctx.Err() != nil || !mayBeTiming(res) {
 		return res
 	}

@@ -40,6 +40,8 @@ type Sides struct {
 	Set       *witness.Set // the oracle's answers if it is not the server that the cases were recorded from; otherwise nil
 	// Any has the answers of the other real servers, if the target may answer as any of them. Otherwise it is nil.
 	Any witness.References
+	// Substitute is set if the flag asked for Redis 8.6.3, and the oracle is another patch release because that one cannot be had.
+	Substitute bool
 }
 
 // FlagError says why the server that a flag names cannot be used.
@@ -81,7 +83,7 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 		out.Target = out.Oracle
 		return out, nil
 	}
-	out.Pace = 1
+	out.Pace, out.Substitute = 1, chosen.Substitute()
 	switch {
 	case o.Pace == 0 && out.Oracle == nil && o.Target == DefaultTarget:
 		out.Pace = DefaultPace
@@ -134,14 +136,18 @@ func (s *Sides) Headline(wanted string) string {
 		reference = anyServer + " (recorded)"
 	}
 	line := fmt.Sprintf("oracle: %s, target: %s", reference, how(s.Target.Identity()))
-	if s.Fallback(wanted) != "" {
+	if s.Oracle == nil && s.Fallback(wanted) != "" {
 		line += "\nthe recorded answers stand in, because no Redis can run here:\n  " + strings.Join(s.Why[1:], "\n  ")
 	}
 	return line
 }
 
-// Fallback returns a warning if the recording stands in although a server was wanted, and otherwise "".
+// Fallback returns a warning if the recording or another release stands in for the server that was wanted, and otherwise "".
 func (s *Sides) Fallback(wanted string) string {
+	if s.Substitute {
+		return fmt.Sprintf("Redis %[1]s could not be had, so %[2]s was used; `slotdiff oracle get redis@%[1]s` says why, "+
+			"and --oracle redis@%[1]s makes this an error", oracle.RecordedVersion, s.Reference.Version)
+	}
 	if s.Oracle != nil || wanted != DefaultOracle {
 		return ""
 	}

@@ -112,6 +112,8 @@ type Result struct {
 	Agreeing []string
 	// Hurried is the discarded result of a run with an accelerated clock. It is empty unless the case was rerun in real time.
 	Hurried string
+	// Changed says where a substitute for Redis 8.6.3 did not count, because it may have changed its answer. It is usually empty.
+	Changed string
 	// Again counts the retries of a case that did not pass. It is nil if there were none.
 	Again *Retries
 	// Steps lists every step reached, in order.

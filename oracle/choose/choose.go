@@ -33,6 +33,12 @@ type Choice struct {
 // Recorded reports that no server runs.
 func (c *Choice) Recorded() bool { return c.Driver == nil }
 
+// Substitute reports whether another patch release runs in place of the recorded one, although the spec names no server.
+func (c *Choice) Substitute() bool {
+	unnamed := c.Spec.Kind == oracle.SpecAuto || c.Spec.Kind == oracle.SpecProcess && c.Spec.Path == ""
+	return unnamed && !c.Recorded() && !c.Identity.SameRelease(oracle.RecordedRelease())
+}
+
 // Open opens the driver that spec selects. progress, which may be nil, receives status lines during slow steps. The caller closes
 // Choice.Driver.
 func Open(ctx context.Context, spec oracle.Spec, progress func(string)) (*Choice, error) {
@@ -148,7 +154,7 @@ func find(ctx context.Context, spec oracle.Spec, progress func(string)) (*provis
 	if err == nil || ctx.Err() != nil {
 		return srv, err
 	}
-	// Another patch release is a reference of its own, and better than none.
+	// Another patch release is better than none; see [Choice.Substitute].
 	if other, otherErr := provision.Find(ctx, provision.Want{Product: oracle.BaselineProduct, Version: oracle.BaselineVersion}, progress); otherErr == nil {
 		return other, nil
 	}

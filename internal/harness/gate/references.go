@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
@@ -73,6 +74,22 @@ func knownFaultsNote(reference oracle.Identity, names []string) string {
 	}
 	return fmt.Sprintf("cases skipped because %s fails in them: %d (known bugs: %s)",
 		reference.Short(), len(names), strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", "))
+}
+
+// changedNotes counts the cases in which a substitute for the recorded release did not count, and gives the reason for the first few.
+func changedNotes(substitute oracle.Identity, results []*verdict.Result) (notes []string) {
+	const shown = 10
+	for _, r := range results {
+		if r.Changed != "" {
+			notes = append(notes, "  "+r.Case+": "+safetext.Ellipsis(safetext.Line(r.Changed), 200))
+		}
+	}
+	if notes == nil {
+		return nil
+	}
+	head := fmt.Sprintf("%s may have changed its answer in %s, so there only the recording counts; see changed_in_redis in summary.json",
+		substitute.Short(), countCases(len(notes)))
+	return append([]string{head}, notes[:min(shown, len(notes))]...)
 }
 
 // ownFaultsNote sums up the cases in which the target fails as its own release is known to. It is empty if there are none.

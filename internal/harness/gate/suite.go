@@ -196,7 +196,7 @@ func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) 
 // config leaves the mode to its caller. skippedFor receives the bug of the reference for which a case is skipped, by the case's name.
 func (s *Suite) config(r Run, skippedFor *sync.Map) runner.Config {
 	cfg := runner.Config{
-		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true,
+		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true, Substitute: s.Substitute,
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,

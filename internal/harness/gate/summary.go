@@ -31,10 +31,13 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 			c.ReferenceBugs = 1
 		}
 	}
-	sum.Hurried = map[string]string{}
+	sum.Hurried, sum.Changed = map[string]string{}, map[string]string{}
 	for _, r := range out.Results {
 		if r.Hurried != "" {
 			sum.Hurried[r.Case] = r.Hurried
+		}
+		if r.Changed != "" {
+			sum.Changed[r.Case] = r.Changed
 		}
 	}
 	if out.NotRun != nil {
@@ -84,7 +87,7 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 			notes = append(notes, note)
 		}
 	}
-	return notes
+	return append(notes, changedNotes(s.Reference, out.Results)...)
 }
 
 // noSnapshotsNote says that the baselines have turned the final snapshots off. It is empty if they have not.

@@ -23,6 +23,9 @@ type Config struct {
 	Oracle *oracle.Identity
 	// Foreign is set if the case was not recorded from that oracle, which then decides alone.
 	Foreign bool
+	// Substitute is set if that oracle only stands in for the recorded server. If it departs from the recording where the target differs
+	// from it, the case ends as inconclusive, with [verdict.Result].Changed set.
+	Substitute bool
 	// Explore compares the target with the oracle alone. Expected blocks serve only as the conditions of wait and hold.
 	Explore bool
 	// FailFast ends a case at its first failure.
@@ -59,8 +62,9 @@ type Judge struct {
 	missingCommand missingCommand
 	recordings     recordings
 	outOfStep      outOfStep
-	over           bool // a step has ended the case
-	unsent         int  // the line of the first packet that a target-only case could not send, or 0
+	departure      string // how a substitute departs from the recording in the current step, or ""
+	over           bool   // a step has ended the case
+	unsent         int    // the line of the first packet that a target-only case could not send, or 0
 }
 
 // New returns a judge that writes steps, causes and the verdict into res, whose verdict must be pass.
@@ -97,6 +101,7 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 	}
 	j.applyOmit(st, step)
 	switch {
+	case j.voidedBySubstitute(step):
 	case noVote:
 		step.Verdict = verdict.Pass
 	case j.c.Header.TargetOnly:

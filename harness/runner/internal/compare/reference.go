@@ -32,6 +32,9 @@ func (j *Judge) unrecorded(number int) string {
 // SetWant sets the answer that a step wants, once both sides have answered, and notes what a foreign reference lacks for it.
 func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 	st := op.Step
+	if j.cfg.Substitute {
+		j.departure = departure(op, step)
+	}
 	if j.cfg.Foreign {
 		noteRefusedStart(op, step, *j.cfg.Oracle)
 		noteMissingReply(op, step.Oracle, *j.cfg.Oracle)
@@ -40,6 +43,31 @@ func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 	if step.Oracle != nil && step.Oracle.Lacks == "" && (j.cfg.Foreign || j.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {
 		step.Want = step.Oracle.Lines
 	}
+}
+
+// departure says how the oracle departs from the recorded answer to a step, or returns "".
+func departure(op *verb.Reading, step *verdict.Step) string {
+	switch o := step.Oracle; {
+	case op.Step.Expect == nil || verb.Has[*verb.FullSnapshot](op):
+	case o.Fault != nil:
+		return Explain(step)
+	case !slices.Equal(o.Lines, step.Want):
+		return fmt.Sprintf("line %d: the oracle %s", step.Line, FirstDifference(step.Want, o.Lines))
+	}
+	return ""
+}
+
+// voidedBySubstitute ends the case if the sides differ in a step that the substitute has changed, and reports whether it did. A crash, a
+// hang or a broken invariant of the target counts all the same.
+func (j *Judge) voidedBySubstitute(step *verdict.Step) bool {
+	o, t := step.Oracle, step.Target
+	if j.departure == "" || j.res.Verdict == verdict.Fail || t.Fault != nil && t.Fault.Kind != verdict.FaultHarness ||
+		!step.Faulty() && slices.Equal(o.Lines, t.Lines) {
+		return false
+	}
+	step.Verdict, j.over = verdict.Unknown, true
+	j.res.Verdict, j.res.Cause, j.res.Changed = verdict.Unknown, j.departure, j.departure
+	return true
 }
 
 // noteRefusedStart notes that the reference refused to start a node that the case needs. The expected block may be that very refusal, if
