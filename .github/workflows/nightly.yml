@@ -5,15 +5,28 @@ on:
     - cron: "41 1 * * *"
   workflow_dispatch:
 
+permissions:
+  contents: read
+
 jobs:
   nightly:
-    runs-on: ubuntu-latest
-    container: golang:1.26-bookworm
-    timeout-minutes: 150
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, registry 1/4, registry 2/4, registry 3/4, registry 4/4]
-    steps:
-      - uses: actions/checkout@v5
-      - run: git config --global --add safe.directory "$PWD" && .ci/nightly ${{ matrix.part }}
+        part:
+          - tests
+          - faults
+          - tls
+          - reference redis-8.6
+          - reference redis-8.0
+          - reference redis-7.0
+          - reference valkey-9.1
+          - reference valkey-8.1
+          - reference redict-7.3
+          - registry 1/4
+          - registry 2/4
+          - registry 3/4
+          - registry 4/4
+    uses: ./.github/workflows/script.yml
+    with:
+      command: .ci/nightly ${{ matrix.part }}

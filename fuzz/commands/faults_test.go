@@ -22,7 +22,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/process"
 )
 
-// faultsEnv selects the injected faults to look for: "all", which takes minutes, or names separated by commas. The default is a few.
+// faultsEnv selects the injected faults to look for: "all", which takes minutes, or names separated by commas. The default is a few, and
+// .ci/nightly asks for all.
 const faultsEnv = "SLOTDIFF_PLANTS"
 
 // faultNames are faults of harness/calibrate that commands can show. The first few are quick to find, and each is of another kind.

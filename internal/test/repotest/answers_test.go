@@ -40,6 +40,10 @@ func TestEveryCaseHasAnswers(t *testing.T) {
 		if err != nil || release != provision.Baseline && !slices.ContainsFunc(refs, func(s *witness.Set) bool { return s.Server == release.String() }) {
 			t.Errorf("%s has no recorded answers (%v)", w, err)
 		}
+		series := strings.Join(strings.Split(release.Version, ".")[:2], ".")
+		if part := "- reference " + w.Product + "-" + series + "\n"; !strings.Contains(read(t, ".github/workflows/nightly.yml"), part) {
+			t.Errorf("the nightly workflow does not check the answers of %s: it has no part %q", release, part)
+		}
 	}
 	for _, set := range refs {
 		for _, c := range all {

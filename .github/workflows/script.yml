@@ -1,0 +1,38 @@
+# Runs a script of .ci for the other workflows.
+name: script
+
+on:
+  workflow_call:
+    inputs:
+      command:
+        type: string
+        required: true
+
+jobs:
+  script:
+    # There is no job container: the tests need a Docker engine that shares their network and their files, and network namespaces.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    env:
+      COMMAND: ${{ inputs.command }}
+      SLOTDIFF_DEBIAN_MIRROR: https://ftp.debian.org/debian # Ubuntu's apt names none
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # .ci/api compares with the released commits
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      # Only root may install packages and make network namespaces. sudo would replace the PATH, which has Go.
+      - name: ${{ inputs.command }}
+        run: sudo --preserve-env env "PATH=$PATH" bash -c "$COMMAND"
+      - name: Pack the evidence
+        if: ${{ failure() }}
+        run: if [ -d artifacts/runs ]; then sudo tar -czf runs.tar.gz artifacts/runs; fi
+      - uses: actions/upload-artifact@v6
+        if: ${{ failure() }}
+        with:
+          name: runs-${{ job.check_run_id }}
+          path: runs.tar.gz
+          if-no-files-found: ignore
