@@ -16,6 +16,7 @@ jobs:
     env:
       COMMAND: ${{ inputs.command }}
       SLOTDIFF_DEBIAN_MIRROR: https://ftp.debian.org/debian # Ubuntu's apt names none
+      SLOTDIFF_DEBIAN_SNAPSHOT: ${{ vars.DEBIAN_SNAPSHOT }} # optional; see docs/starting.md
     steps:
       - uses: actions/checkout@v5
         with:

@@ -103,9 +103,7 @@ func (d builtAs) Identity() oracle.Identity {
 }
 
 func TestMergeRefusesDifferentBuilds(t *testing.T) {
-	for _, name := range []string{evidence.PipelineVariable, "GITHUB_RUN_ID", "CI_PIPELINE_ID"} {
-		t.Setenv(name, "")
-	}
+	setuptest.ClearSettings(t)
 	var dirs []string
 	for i, digest := range []string{"sha256:1", "sha256:2"} {
 		o := options(t, quiet())

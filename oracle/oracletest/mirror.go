@@ -13,8 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
-// DebianMovedOn imitates a bare machine whose mirror has none of the pinned releases, and which cannot reach the snapshot archive. It
-// returns the directory that is its PATH.
+// DebianMovedOn imitates a bare machine whose mirror has none of the pinned releases. It returns the directory that is its PATH.
 func DebianMovedOn(t testing.TB) (bin string) {
 	t.Helper()
 	if runtime.GOOS != "linux" {
@@ -33,6 +32,5 @@ func DebianMovedOn(t testing.TB) (bin string) {
 	mirror := t.TempDir()
 	setuptest.Write(t, filepath.Join(mirror, "dists/sid/main/binary-"+runtime.GOARCH, "Packages.xz"), list.Bytes())
 	t.Setenv("SLOTDIFF_DEBIAN_MIRROR", "file:"+mirror)
-	t.Setenv("SLOTDIFF_DEBIAN_SNAPSHOT", "file:"+t.TempDir())
 	return bin
 }

@@ -28,6 +28,7 @@ func (d *double) Fatalf(f string, args ...any) {
 	d.said = "fail: " + fmt.Sprintf(f, args...)
 	panic(over{})
 }
+
 func (d *double) Skipf(f string, args ...any) {
 	d.said = "skip: " + fmt.Sprintf(f, args...)
 	panic(over{})
@@ -66,7 +67,8 @@ func TestDebianMovesOn(t *testing.T) {
 		"Release": func(t testing.TB) { Release(t, "valkey", "9.1") },
 	} {
 		d := &double{TB: t}
-		if d.run(func() { need(d) }); !strings.HasPrefix(d.said, "skip") || !strings.Contains(d.said, "valkey 9.1.2: not shipped by Debian") {
+		if d.run(func() { need(d) }); !strings.HasPrefix(d.said, "skip") || !strings.Contains(d.said, "valkey 9.1.2: not shipped by Debian") ||
+			!strings.Contains(d.said, "set SLOTDIFF_DEBIAN_SNAPSHOT") {
 			t.Errorf("%s: %s", name, d.said)
 		}
 	}
