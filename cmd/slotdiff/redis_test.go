@@ -8,54 +8,45 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// passOnRedis runs a command line that must exit with 0, in dir, and decodes the summary that it prints.
-func passOnRedis(t *testing.T, dir, line string, summary any) {
+// passOnRedis runs a command against live Redis. It must exit with 0, and its summary.json is decoded.
+func passOnRedis(t *testing.T, line string, summary any) {
 	t.Helper()
 	oracletest.Binary(t) // or the test is skipped
-	var stderr strings.Builder
-	cmd := exec.CommandContext(t.Context(), "slotdiff", append(strings.Fields(line), "--format", "json")...)
-	cmd.Dir, cmd.Stderr = dir, &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("slotdiff %s: %v\n%s%s", line, err, &stderr, out)
+	cmd := exec.CommandContext(t.Context(), "slotdiff", strings.Fields(line+" --oracle process --out out")...)
+	cmd.Dir = t.TempDir()
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("slotdiff %s: %v\n%s", line, err, out)
 	}
-	setuptest.Decode(t, out, summary)
+	setuptest.Decode(t, setuptest.Read(t, filepath.Join(cmd.Dir, "out", "latest", "summary.json")), summary)
 }
 
 // A sample of the cases passes against live Redis. .ci/run runs all of them.
 func TestCasesOnRedis(t *testing.T) {
 	t.Parallel()
 	var sum evidence.Summary
-	passOnRedis(t, t.TempDir(), "run --oracle process redirect/moved* gossip/smaller* publish/between*", &sum)
-	if len(sum.Cases) < 10 {
-		t.Errorf("only %d cases ran", len(sum.Cases))
+	passOnRedis(t, "run redirect/moved* gossip/smaller_secret_wins", &sum)
+	passed := 0
+	for _, c := range sum.Cases {
+		if c.Verdict == verdict.Pass {
+			passed++
+		}
+	}
+	if passed < 10 {
+		t.Errorf("only %d of %d cases passed", passed, len(sum.Cases))
 	}
 }
 
-// Each fuzzer completes a small episode with live Redis, and finds nothing.
-func TestFuzzersOnRedis(t *testing.T) {
+// fuzz cluster completes a short episode on a cluster of Redis. The other fuzzers meet Redis in the tests of their packages.
+func TestFuzzClusterOnRedis(t *testing.T) {
 	t.Parallel()
-	for engine, flags := range map[string]string{
-		"commands": "--oracle process --execs 1 --batch 500 --large 0",
-		"bus":      "--oracle process --execs 1 --parallel 1 --generated-only",
-		"garbage":  "--target process --execs 1 --parallel 1 --generated-only",
-		"cases":    "--oracle process --execs 1 --batch 4",
-		"sweep":    "--oracle process --execs 1",
-		"cluster":  "--oracle process --replay schedule",
-	} {
-		t.Run(engine, func(t *testing.T) {
-			t.Parallel()
-			dir := t.TempDir()
-			setuptest.Write(t, filepath.Join(dir, "schedule"), "cluster seed=1 nodes=3 masters=3 timeout=5000 barrier=1 meet=true\n+500 wait\n")
-			var sum campaign.Summary
-			passOnRedis(t, dir, "fuzz "+engine+" "+flags, &sum)
-			if sum.Totals.Episodes != 1 || sum.Totals.Commands+sum.Totals.Packets == 0 || !strings.Contains(sum.Oracle+sum.Target, "redis 8.6") {
-				t.Errorf("%s against %s: %+v", sum.Target, sum.Oracle, sum.Totals)
-			}
-		})
+	var sum campaign.Summary
+	passOnRedis(t, "fuzz cluster --faults none --replicas 0 --execs 1", &sum)
+	if sum.Totals.Episodes == 0 || sum.Totals.Commands == 0 {
+		t.Errorf("%s against %s: %+v", sum.Target, sum.Oracle, sum.Totals)
 	}
 }

@@ -1,15 +1,20 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strconv"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/node/server"
 )
 
 // The scripts run the tool itself: the test executable under its name, which is
@@ -19,18 +24,24 @@ func TestMain(m *testing.M) {
 		os.Unsetenv(name)
 	}
 	// The tests mostly wait for servers. A -parallel on the command line still wins, because it is parsed later.
-	if err := flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))); err != nil {
+	if err := flag.Set("test.parallel", strconv.Itoa(max(8, 2*runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
 	}
-	testscript.Main(m, map[string]func(){"slotdiff": main})
+	testscript.Main(m, map[string]func(){
+		"slotdiff": main,
+		"slotnode": func() { os.Exit(server.Main(context.Background(), os.Args[1:], os.Stdout, os.Stderr)) },
+	})
 }
 
 func TestScripts(t *testing.T) {
 	t.Parallel()
+	// The scripts start servers hundreds of times, and these small programs start much faster than this executable.
 	bin := t.TempDir()
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "-ldflags=-s", "../slotnode", "../../internal/test/mock").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	// Outside a checkout the bundled node cannot be built, and go would take a while to say so.
+	setuptest.WriteProgram(t, filepath.Join(bin, "go"), "#!/bin/sh\nexit 1\n")
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Setup: func(env *testscript.Env) error {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/process"
@@ -17,6 +18,7 @@ import (
 // Provisioning from nothing, by several at once; then again from a damaged cache;
 // then without a network.
 func TestDebian(t *testing.T) {
+	longtest.Slow(t)
 	if testing.Short() {
 		t.Skip("downloads a server twice")
 	}

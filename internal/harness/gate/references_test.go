@@ -80,12 +80,17 @@ func TestValkeyAgainstItsAnswers(t *testing.T) {
 	}{
 		{"valkey@9.1", nil, []verdict.Verdict{skip, skip, pass, pass, pass, skip}},
 		{"recorded:valkey-9.1", nil, []verdict.Verdict{skip, skip, pass, pass, pass, skip}},
+		{"recorded:any", nil, []verdict.Verdict{skip, fail, fail, pass, pass}},
 		{"recorded:any", nil, []verdict.Verdict{skip, fail, fail, pass, pass, skip}},
 		{"recorded", []string{"valkey-9.1"}, []verdict.Verdict{skip, fail, known, known, known, skip}},
 	} {
 		t.Run(tc.reference, func(t *testing.T) {
+			if tc.reference == "recorded:any" && len(tc.want) == len(names) {
+				longtest.Slow(t) // Valkey runs the last case as written, and three of its waits expire
+			}
 			t.Parallel()
-			results := runOn(t, tc.reference, "valkey@9.1", gate.Options{Baselines: tc.baselines}, cases)
+			selected := slices.DeleteFunc(slices.Clone(cases), func(c *scenario.Case) bool { return slices.Index(names, c.Name()) >= len(tc.want) })
+			results := runOn(t, tc.reference, "valkey@9.1", gate.Options{Baselines: tc.baselines}, selected)
 			for _, r := range results {
 				want := tc.want[slices.Index(names, r.Case)]
 				if r.Verdict != want || r.FailsAsNotRun() || want == fail && r.Causes[len(r.Causes)-1].Bug == "" {

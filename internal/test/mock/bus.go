@@ -9,8 +9,8 @@ import (
 	"strconv"
 )
 
-// proxyBus is the mode "bus-panic" of the mock. It forwards the bus port, and panics with the text after "panic:" in a packet.
-func proxyBus(conf []byte, clientPort string) {
+// proxyBus forwards the bus port. If panics is set, the program panics with the text after "panic:" in a packet.
+func proxyBus(conf []byte, clientPort string, panics bool) {
 	n, _ := strconv.Atoi(clientPort) // it has only digits
 	port := strconv.Itoa(n + 10000)
 	if m := regexp.MustCompile(`(?m)^cluster-port "?([1-9]\d*)`).FindSubmatch(conf); m != nil {
@@ -22,14 +22,14 @@ func proxyBus(conf []byte, clientPort string) {
 	}
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			go forwardBus(c, "127.0.0.2:"+port)
+			go forwardBus(c, "127.0.0.2:"+port, panics)
 		}
 	}()
 }
 
 var panicText = regexp.MustCompile(`panic:[a-z ]+`)
 
-func forwardBus(c net.Conn, backend string) {
+func forwardBus(c net.Conn, backend string, panics bool) {
 	defer c.Close()
 	s, err := net.Dial("tcp", backend)
 	if err != nil {
@@ -41,7 +41,7 @@ func forwardBus(c net.Conn, backend string) {
 		_, _ = io.Copy(c, s) // the link is closed either way
 	}()
 	relay(c, func(b []byte) {
-		if text := panicText.Find(b); text != nil {
+		if text := panicText.Find(b); text != nil && panics {
 			fmt.Printf("%s\n\ngoroutine 1 [running]:\nmain.parse()\n\t/src/parse.go:1 +0x1\n", text)
 			os.Exit(2)
 		}

@@ -47,8 +47,8 @@ func main() {
 	if err != nil {
 		panic(err)
 	}
-	if mode == "bus-panic" {
-		proxyBus(text, port)
+	if mode != "no-bus" { // without a bus, the probe of every run waits for four seconds
+		proxyBus(text, port, mode == "bus-panic")
 	}
 	fmt.Println("Ready to accept connections")
 	for {

@@ -4,7 +4,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"golang.org/x/mod/zip"
@@ -23,7 +22,7 @@ func (f moduleFile) onDisk() string               { return filepath.Join(root, f
 func TestModuleZipTakesEveryFile(t *testing.T) {
 	var list []zip.File
 	for _, name := range allFiles(t) {
-		if !strings.HasPrefix(name, "internal/tools/clientload/") && !strings.HasPrefix(name, "internal/tools/standin/miniredis/") { // modules of their own
+		if !below(name, "internal/tools/apicheck", "internal/tools/clientload", "internal/tools/standin/miniredis") { // modules of their own
 			list = append(list, moduleFile(name))
 		}
 	}
