@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/app/reported"
 	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -39,6 +40,7 @@ func recorded(t *testing.T, redis oracle.Driver, input []byte, opt Options) (not
 }
 
 func TestReportsOnRedis(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	outcomes := map[string]reported.Outcome{
