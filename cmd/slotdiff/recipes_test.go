@@ -17,6 +17,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
@@ -228,6 +229,7 @@ func TestGitHubWorkflow(t *testing.T) {
 }
 
 func TestGitLabJobs(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	type job struct {
 		Parallel  int
@@ -257,6 +259,7 @@ func TestGitLabJobs(t *testing.T) {
 }
 
 func TestKubernetesJob(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	type job struct {
 		Kind string

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/node/server"
 )
@@ -42,7 +43,7 @@ func TestScripts(t *testing.T) {
 	}
 	// Outside a checkout the bundled node cannot be built, and go would take a while to say so.
 	setuptest.WriteProgram(t, filepath.Join(bin, "go"), "#!/bin/sh\nexit 1\n")
-	testscript.Run(t, testscript.Params{
+	params := testscript.Params{
 		Dir: "testdata/script",
 		Setup: func(env *testscript.Env) error {
 			root, err := os.Getwd()
@@ -53,6 +54,14 @@ func TestScripts(t *testing.T) {
 			return err
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits},
+	}
+	testscript.Run(t, params)
+	// These wait for time limits, or have doctor build a hundred clusters.
+	t.Run("slow", func(t *testing.T) {
+		longtest.Slow(t)
+		t.Parallel()
+		params.Dir = "testdata/slow"
+		testscript.Run(t, params)
 	})
 }
 

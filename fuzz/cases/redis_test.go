@@ -1,6 +1,7 @@
 package cases_test
 
 import (
+	"regexp"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -17,10 +18,17 @@ func TestMutantsOnRedis(t *testing.T) {
 	}
 }
 
-// Neither do the settings of a sweep, and both servers take all of them.
+// A sweep finds only that the node has no vector sets, and both servers take all its settings.
 func TestSweepOnRedis(t *testing.T) {
 	t.Parallel()
-	if found, refused := sweep(t, oracletest.Redis(t), oracletest.Bundled(t)); len(found)+len(refused) > 0 {
-		t.Errorf("found %+v; left out %q", found, refused)
+	found, refused := sweep(t, oracletest.Redis(t), oracletest.Bundled(t))
+	if len(found) == 0 || len(refused) > 0 {
+		t.Errorf("%d candidates; left out %q", len(found), refused)
+	}
+	vectorSets := regexp.MustCompile(`^divergence V[A-Z]+: -ERR unknown command$`)
+	for _, c := range found {
+		if !vectorSets.MatchString(c.Key) {
+			t.Errorf("%s in %q", c.Key, c.Case.Comments)
+		}
 	}
 }

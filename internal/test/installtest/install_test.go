@@ -116,7 +116,7 @@ func goEnv(t *testing.T, bin string, proxies ...string) []string {
 	return []string{
 		"GOBIN=" + bin, "GOMODCACHE=" + t.TempDir(), "GOPROXY=" + strings.Join(proxies, ","), "GOSUMDB=off",
 		"GOFLAGS=-modcacherw -trimpath", // -trimpath: else every folder has builds of its own in the cache
-		"GOWORK=off", "CGO_ENABLED=0",   // as in a release, so that both tests share the build cache
+		"GOWORK=off", "CGO_ENABLED=0",   // as in a release
 	}
 }
 
@@ -133,7 +133,8 @@ func TestInstallFromProxy(t *testing.T) {
 	} {
 		write(t, filepath.Join(versions, name), text, 0o644)
 	}
-	run(t, empty, goEnv(t, bin, fileURL(proxy)), "go", "install", installed.Path+"/cmd/slotdiff@"+installed.Version)
+	// Another module cache means that everything is compiled again, which is much quicker without optimization.
+	run(t, empty, goEnv(t, bin, fileURL(proxy)), "go", "install", "-gcflags=all=-N -l -dwarf=false", installed.Path+"/cmd/slotdiff@"+installed.Version)
 
 	slotdiff := filepath.Join(bin, "slotdiff")
 	want := "slotdiff " + installed.Version + " " + runtime.Version() + " " + runtime.GOOS + "/" + runtime.GOARCH + "\n"

@@ -1,12 +1,14 @@
 // Command apicheck prints the incompatible changes of a module's exported API since some earlier versions. .ci/api decides which of them
 // are accepted.
 //
-//	apicheck DIR OLD-DIR...
+//	apicheck DIR [OLD-DIR...]
 //
-// It does what the apidiff command does, but reads the types from source. That command compiles each version, which takes a minute.
+// It fails if a version does not compile for GOOS and GOARCH. It does what the apidiff command does, but reads the types from source.
+// That command compiles each version, which takes a minute.
 package main
 
 import (
+	"errors"
 	"fmt"
 	"go/token"
 	"os"
@@ -24,8 +26,8 @@ func main() {
 }
 
 func run(dirs []string) error {
-	if len(dirs) < 2 {
-		return fmt.Errorf("%d directories; usage: apicheck DIR OLD-DIR [OLD-DIR...]", len(dirs))
+	if len(dirs) == 0 {
+		return errors.New("no directory; usage: apicheck DIR [OLD-DIR...]")
 	}
 	now, err := load(dirs[0])
 	if err != nil {
