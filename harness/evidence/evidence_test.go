@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -15,7 +16,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
@@ -122,11 +123,12 @@ func finished(t *testing.T, opts Options) (string, *Summary) {
 
 // validate checks a JSON document against a schema.
 func validate(schema, doc []byte) error {
-	c := jsonschema.NewCompiler()
-	if err := c.AddResource("urn:test", must(jsonschema.UnmarshalJSON(bytes.NewReader(schema)))); err != nil {
+	var s jsonschema.Schema
+	var value any
+	if err := errors.Join(json.Unmarshal(schema, &s), json.Unmarshal(doc, &value)); err != nil {
 		panic(err)
 	}
-	return c.MustCompile("urn:test").Validate(must(jsonschema.UnmarshalJSON(bytes.NewReader(doc))))
+	return must(s.Resolve(nil)).Validate(value)
 }
 
 // checkRun validates the summary and the log of a run directory, and returns the log. Every artifact that it names must exist.

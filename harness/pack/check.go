@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -141,19 +141,16 @@ func validate(name string, text []byte) error {
 	if !strings.HasSuffix(name, ".json") && name != "repro.lock" {
 		return nil
 	}
-	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
-	if err != nil {
+	var doc any
+	if err := json.Unmarshal(text, &doc); err != nil {
 		return err
 	}
-	all, err := jsonschema.UnmarshalJSON(bytes.NewReader(schema))
-	if err != nil {
+	var all jsonschema.Schema
+	if err := json.Unmarshal(schema, &all); err != nil {
 		return err
 	}
-	c := jsonschema.NewCompiler()
-	if err := c.AddResource("urn:pack", all); err != nil {
-		return err
-	}
-	s, err := c.Compile("urn:pack#/$defs/" + name)
+	all.Ref = "#/$defs/" + name
+	s, err := all.Resolve(nil)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package contracttest
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"flag"
 	"os"
@@ -11,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -30,16 +31,12 @@ type logged struct {
 
 var kept logged
 
-var schema = sync.OnceValues(func() (*jsonschema.Schema, error) {
-	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(evidence.LogSchema()))
-	if err != nil {
+var schema = sync.OnceValues(func() (*jsonschema.Resolved, error) {
+	var s jsonschema.Schema
+	if err := json.Unmarshal(evidence.LogSchema(), &s); err != nil {
 		return nil, err
 	}
-	c := jsonschema.NewCompiler()
-	if err := c.AddResource("urn:log", doc); err != nil {
-		return nil, err
-	}
-	return c.Compile("urn:log")
+	return s.Resolve(nil)
 })
 
 // add logs a line, also to the test. A line that does not conform to the contract fails the test.
@@ -57,7 +54,8 @@ func (k *logged) add(t *testing.T, l evidence.Line, start time.Time, took time.D
 	if err != nil {
 		t.Fatal(err)
 	}
-	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
+	var doc any
+	err = json.Unmarshal(text, &doc)
 	if err == nil {
 		err = s.Validate(doc)
 	}
