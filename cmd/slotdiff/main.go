@@ -16,10 +16,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/cmd/slotdiff/internal/asnode"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/suggest"
-	"github.com/slotdiff/slotdiff/node/server"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
@@ -27,10 +27,7 @@ import (
 const shutdownLimit = 4500 * time.Millisecond
 
 func main() {
-	// The bundled node is this executable, started again.
-	bundled.Main(func(args []string) int {
-		return server.Main(context.Background(), args, os.Stdout, os.Stderr)
-	})
+	bundled.Main(asnode.Run) // the bundled node may be this executable, started again
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400) // a run allocates much and retains little
 	}
