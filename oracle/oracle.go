@@ -159,7 +159,7 @@ type NodeSpec struct {
 	// Pace is the rate of the node's clock. Only a Paced driver supports anything but real time.
 	Pace Pace
 
-	// Shared promises that the node will not be paused, so that a driver may run it in one process with others.
+	// Shared promises that the node will not be paused, so that a driver may run it in one process or container with others.
 	Shared bool
 
 	// Relapses declares that the cluster goes down again after it was up. The time that it needs to recover depends on the server's

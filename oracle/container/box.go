@@ -7,10 +7,13 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
+	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
 	"github.com/redis/go-redis/v9"
@@ -30,13 +33,17 @@ const (
 // readyLine is what Redis and its forks log once they accept connections.
 const readyLine = "Ready to accept connections"
 
-// box is a container and the directory that it shares with the host. Its server is stopped, a node, or idle. An idle server is a former
-// node that has no peers and no keys, accepts no new clients, and keeps its bus port until it becomes the next node.
+// box is the place of one server: a container, or a share of one, and a directory that it has in common with this machine. Its server is
+// stopped, a node, or idle. An idle server is a former node that has no peers and no keys, accepts no new clients, and keeps its bus port
+// until it becomes the next node.
 type box struct {
-	d    *Driver
-	c    testcontainers.Container
-	dir  string // on the host
-	conf string // a file name unique on this machine, which identifies the box that a server runs in
+	d      *Driver
+	c      testcontainers.Container
+	guest  bool      // the container is the host; see guest.go
+	dir    string    // on this machine
+	inside string    // the same directory, as the server sees it
+	conf   string    // a file name unique on this machine, which identifies the box that a server runs in
+	out    logWriter // the output of a guest
 
 	mu      sync.Mutex
 	running bool
@@ -44,22 +51,31 @@ type box struct {
 	status  string        // its exit status
 	client  *redis.Client // the only connection to an idle server; a former node no longer listens
 	leave   func()        // releases its ports
+	exec    string        // the engine's id for a guest's process
+	outMark int           // where the output of the current node's server begins
 }
 
-// start starts or restarts the container's server.
+// confPath is the configuration file, as the server sees it.
+func (b *box) confPath() string { return b.inside + "/" + b.conf }
+
+// start starts or restarts the server.
 func (b *box) start(ctx context.Context) error {
 	b.mu.Lock()
 	b.running = true
 	b.done = make(chan struct{})
 	b.mu.Unlock()
-	if err := b.c.Start(ctx); err != nil {
+	start := b.c.Start
+	if b.guest {
+		start = b.startGuest
+	}
+	if err := start(ctx); err != nil {
 		b.ended("it could not be started")
 		return err
 	}
 	return nil
 }
 
-// ended records the engine's event that the server has exited.
+// ended records that the server has exited.
 func (b *box) ended(status string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -88,11 +104,33 @@ func (b *box) doneChan() <-chan struct{} {
 	return b.done
 }
 
-// remove kills the server and removes the container and its directory.
-func (b *box) remove() error {
+// kill ends the server as SIGKILL does, and waits until it is gone.
+func (b *box) kill(ctx context.Context) (err error) {
+	if b.guest {
+		err = b.signalGuest(ctx, syscall.SIGKILL)
+	} else {
+		_, err = b.d.eng.api.ContainerKill(ctx, b.c.GetContainerID(), client.ContainerKillOptions{Signal: "KILL"})
+	}
+	if err != nil && !errdefs.IsConflict(err) && !errdefs.IsNotFound(err) {
+		return err
+	}
+	select {
+	case <-b.doneChan():
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("the engine did not report the server's exit: %w", ctx.Err())
+	}
+}
+
+// remove kills the server, and removes its directory and a container that is its own.
+func (b *box) remove() (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	err := b.d.eng.remove(ctx, b.c.GetContainerID())
+	if !b.guest {
+		err = b.d.eng.remove(ctx, b.c.GetContainerID())
+	} else if b.alive() {
+		err = b.kill(ctx)
+	}
 	b.ended("removed")
 	b.d.forget(b)
 	return errors.Join(err, b.left(), b.d.run.Remove(b.dir))
@@ -103,6 +141,10 @@ func (b *box) remove() error {
 func (b *box) freeze(ctx context.Context, stop bool) (err error) {
 	api, id := b.d.eng.api, b.c.GetContainerID()
 	switch {
+	case b.guest && stop:
+		err = b.signalGuest(ctx, syscall.SIGSTOP)
+	case b.guest:
+		err = b.signalGuest(ctx, syscall.SIGCONT)
 	case !b.d.custom():
 		signal := "SIGCONT"
 		if stop {
@@ -119,6 +161,27 @@ func (b *box) freeze(ctx context.Context, stop bool) (err error) {
 		_, err = api.ContainerUnpause(ctx, id, client.ContainerUnpauseOptions{})
 	}
 	return err
+}
+
+// pid returns the container's first process, if it is visible from here.
+func (b *box) pid(ctx context.Context) (int, error) {
+	res, err := b.d.eng.api.ContainerInspect(ctx, b.c.GetContainerID(), client.ContainerInspectOptions{})
+	switch {
+	case err != nil:
+		return 0, err
+	case res.Container.State == nil || !res.Container.State.Running:
+		return 0, errors.New("the server is not running")
+	case !b.contains(res.Container.State.Pid):
+		return 0, fmt.Errorf("%w: the container's process is not visible from here", errors.ErrUnsupported)
+	}
+	return res.Container.State.Pid, nil
+}
+
+// contains reports whether a process is in the container. The engine's pids are valid here only if it runs on this kernel, in our pid
+// namespace.
+func (b *box) contains(pid int) bool {
+	cgroup, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup")
+	return strings.Contains(string(cgroup), b.c.GetContainerID())
 }
 
 // clear empties the directory.
@@ -152,6 +215,9 @@ func (b *box) log() string {
 // output returns the given number of last lines, or "all", of the server's standard output and error. Redis reports configuration errors
 // there.
 func (b *box) output(ctx context.Context, lines string) string {
+	if b.guest {
+		return b.guestOutput()()
+	}
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
 	res, err := b.d.eng.api.ContainerLogs(ctx, b.c.GetContainerID(),
@@ -237,6 +303,9 @@ func (b *box) leaveIdle(ctx context.Context, prepare func() error) error {
 	if err := prepare(); err != nil {
 		return err
 	}
+	b.mu.Lock()
+	b.outMark = b.out.Mark()
+	b.mu.Unlock()
 	if err := b.reexec(ctx, b.client); err != nil {
 		return err
 	}

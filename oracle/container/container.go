@@ -1,11 +1,11 @@
 // Package container runs servers in containers of a local engine, through testcontainers-go. A container uses host networking and loopback
 // addresses, runs as the current user, carries slotdiff's labels, and has a host directory as its working directory.
 //
-// A run starts hundreds of nodes, so containers are reused. On two cores with Docker 20.10, creating and removing a container takes 120 ms
-// of both cores, and reusing one takes 12 ms. A stopped node is reset, so that it has no peers, and keeps its ports until the server
-// re-executes itself (DEBUG CRASH-AND-RECOVER) as the next node. The kernel then replaces the process image and the directory is emptied,
-// so nothing of the earlier node remains. A server that cannot re-execute, because it died, is frozen or has the command disabled, is
-// removed with its container.
+// A run starts more than a thousand nodes, and a container costs ten times as much as the Redis in it. Nodes with oracle.NodeSpec.Shared
+// therefore run in one container; see guest.go. Processes are reused as well. A stopped node is reset, so that it has no peers, and keeps
+// its ports until the server re-executes itself (DEBUG CRASH-AND-RECOVER) as the next node. The kernel then replaces the process image and
+// the directory is emptied, so nothing of the earlier node remains. A server that cannot re-execute, because it died, is frozen or has the
+// command disabled, is removed.
 //
 // Servers other than Redis and Valkey get a new container for each node; see custom.go.
 //
@@ -70,9 +70,10 @@ type Driver struct {
 	watching   context.Context // canceled when Close has removed everything
 	stopEvents context.CancelFunc
 	events     sync.WaitGroup
+	host       func() *box // starts the container of the guests once; nil if there can be none
 
 	mu    sync.Mutex
-	boxes map[string]*box // all existing containers, by id
+	boxes map[*box]bool // all that exist
 	idle  []*box
 	made  int
 }
@@ -104,7 +105,8 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 	if err != nil {
 		return nil, fmt.Errorf("container: %w", err)
 	}
-	d := &Driver{opt: opt, eng: eng, run: run, boxes: map[string]*box{}, nodes: launch.NewGroup()}
+	d := &Driver{opt: opt, eng: eng, run: run, boxes: map[*box]bool{}, nodes: launch.NewGroup()}
+	d.host = sync.OnceValue(d.startHost)
 	d.watching, d.stopEvents = context.WithCancel(context.Background())
 	if err := d.open(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("container: %w", err), d.Close())
@@ -149,7 +151,7 @@ func (d *Driver) Close() error {
 	stopErr := d.nodes.Close()
 
 	d.mu.Lock()
-	left := slices.Collect(maps.Values(d.boxes))
+	left := slices.Collect(maps.Keys(d.boxes))
 	d.idle = nil
 	d.mu.Unlock()
 	removeErr := launch.EndAll(left, (*box).remove)
@@ -174,15 +176,16 @@ func (d *Driver) watch() error {
 			select {
 			case m := <-res.Messages:
 				d.mu.Lock()
-				b := d.boxes[m.Actor.ID]
-				d.mu.Unlock()
-				if b != nil {
-					b.ended(exitStatus(m.Actor.Attributes["exitCode"]))
+				for b := range d.boxes {
+					if !b.guest && b.c.GetContainerID() == m.Actor.ID {
+						b.ended(exitStatus(m.Actor.Attributes["exitCode"]))
+					}
 				}
+				d.mu.Unlock()
 			case err := <-res.Err:
 				// The engine is gone or the driver is closing, so no more events will come.
 				d.mu.Lock()
-				for _, b := range d.boxes {
+				for b := range d.boxes {
 					b.ended(fmt.Sprintf("the container engine went away: %v", err))
 				}
 				d.mu.Unlock()
@@ -193,19 +196,20 @@ func (d *Driver) watch() error {
 	return nil
 }
 
-// takeIdle returns a container with an idle server, or nil.
-func (d *Driver) takeIdle() *box {
+// takeIdle returns a box with an idle server, or nil. It is a guest only if shared is set.
+func (d *Driver) takeIdle(shared bool) *box {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(d.idle) == 0 {
-		return nil
+	for i, b := range slices.Backward(d.idle) {
+		if shared || !b.guest {
+			d.idle = slices.Delete(d.idle, i, i+1)
+			return b
+		}
 	}
-	b := d.idle[len(d.idle)-1]
-	d.idle = d.idle[:len(d.idle)-1]
-	return b
+	return nil
 }
 
-// giveBack keeps an idle container for the next node.
+// giveBack keeps an idle server for the next node.
 func (d *Driver) giveBack(b *box) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -214,14 +218,8 @@ func (d *Driver) giveBack(b *box) {
 	}
 }
 
-// create creates a container without starting it. It cannot be canceled, because an interrupted request could leave a container that nobody
-// tracks. cmd is the command of a custom server, and nil for Redis.
-func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
-	if ctx.Err() != nil {
-		return nil, ctx.Err()
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), d.opt.StartTimeout)
-	defer cancel()
+// newBox returns a box that has only its directory.
+func (d *Driver) newBox() (*box, error) {
 	d.mu.Lock()
 	d.made++
 	serial := d.made
@@ -230,22 +228,41 @@ func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &box{d: d, dir: dir, conf: fmt.Sprintf("redis-%s-%d.conf", d.run.ID(), serial)}
+	return &box{d: d, dir: dir, inside: mount, conf: fmt.Sprintf("redis-%s-%d.conf", d.run.ID(), serial)}, nil
+}
+
+// create creates a container without starting it. It cannot be canceled, because an interrupted request could leave a container that nobody
+// tracks. cmd is the command of a custom server, and nil for Redis. A host sees the directories of all boxes.
+func (d *Driver) create(ctx context.Context, cmd []string, host bool) (*box, error) {
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), d.opt.StartTimeout)
+	defer cancel()
+	b, err := d.newBox()
+	if err != nil {
+		return nil, err
+	}
 	req := testcontainers.ContainerRequest{
 		Image:  d.image.name,
 		Labels: maps.Clone(d.labels),
-		Cmd:    []string{mount + "/" + b.conf},
+		Cmd:    []string{b.confPath()},
 		ConfigModifier: func(c *container.Config) {
 			c.User = ownUser()
 			c.Env = append(c.Env, crash.Env(d.image.env)...)
+			c.OpenStdin = host
 			if cmd == nil || d.image.workDir == "" {
 				c.WorkingDir = mount
 			}
 		},
 		HostConfigModifier: func(h *container.HostConfig) {
 			h.NetworkMode = "host"
-			h.Binds = []string{dir + ":" + mount}
+			h.Binds = []string{b.dir + ":" + mount}
 			h.LogConfig = container.LogConfig{Type: "json-file"}
+			if host {
+				h.Binds = []string{d.run.Path() + ":" + mount}
+				h.PidsLimit = new(int64(-1)) // an engine's default is meant for one server
+			}
 		},
 	}
 	if cmd == nil {
@@ -253,23 +270,31 @@ func (d *Driver) create(ctx context.Context, cmd []string) (*box, error) {
 	} else {
 		b.conf, req.Cmd = launch.ConfName, cmd
 	}
+	if host {
+		req.Cmd = hostCmd
+	}
 	b.c, err = d.eng.provider.CreateContainer(ctx, req)
 	if err != nil {
-		return nil, errors.Join(err, d.run.Remove(dir))
+		return nil, errors.Join(err, d.run.Remove(b.dir))
 	}
-	d.mu.Lock()
-	d.boxes[b.c.GetContainerID()] = b
-	d.mu.Unlock()
-	if d.nodes.Closing.Err() != nil {
-		return nil, errors.Join(launch.ErrClosed, b.remove())
-	}
-	return b, nil
+	return b, d.track(b)
 }
 
-// forget stops tracking a container that has been removed.
+// track makes Close remove a new box. If it is too late for that, it removes the box and fails.
+func (d *Driver) track(b *box) error {
+	d.mu.Lock()
+	d.boxes[b] = true
+	d.mu.Unlock()
+	if d.nodes.Closing.Err() != nil {
+		return errors.Join(launch.ErrClosed, b.remove())
+	}
+	return nil
+}
+
+// forget stops tracking a box that has been removed.
 func (d *Driver) forget(b *box) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	delete(d.boxes, b.c.GetContainerID())
+	delete(d.boxes, b)
 	d.idle = slices.DeleteFunc(d.idle, func(idle *box) bool { return idle == b })
 }

@@ -4,11 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"strconv"
-	"strings"
-
-	"github.com/moby/moby/client"
 
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -24,18 +19,12 @@ func (n *node) LimitFiles(size int64) error {
 	defer n.Ops.Unlock()
 	ctx, cancel := context.WithTimeout(n.d.nodes.Closing, answerTime)
 	defer cancel()
-	id := n.box.c.GetContainerID()
-	res, err := n.d.eng.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	if n.box.guest {
+		return fmt.Errorf("%w: the node shares its container with others", errors.ErrUnsupported)
+	}
+	pid, err := n.box.pid(ctx)
 	if err != nil {
 		return err
-	}
-	if res.Container.State == nil || !res.Container.State.Running {
-		return errors.New("the server is not running")
-	}
-	// The engine's pids are valid here only if it runs on this kernel, in our pid namespace.
-	pid := res.Container.State.Pid
-	if cgroup, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup"); !strings.Contains(string(cgroup), id) {
-		return fmt.Errorf("%w: the container's process is not visible from here", errors.ErrUnsupported)
 	}
 	processes := proc.Tree(pid)
 	if n.d.custom() && len(processes) > 1 {

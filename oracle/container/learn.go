@@ -93,7 +93,7 @@ func (d *Driver) learnWith(ctx context.Context) (info probe.Info, err error) {
 	if err != nil {
 		return info, err
 	}
-	b, err := d.create(ctx, nil)
+	b, err := d.create(ctx, nil, false)
 	if err != nil {
 		port.Release()
 		return info, err

@@ -8,9 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/containerd/errdefs"
-	"github.com/moby/moby/client"
-
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
@@ -71,16 +68,16 @@ func (n *node) prepare(spec oracle.NodeSpec) error {
 	if err := n.box.clear(); err != nil {
 		return err
 	}
-	logfile := mount + "/" + logName
+	logfile := n.box.inside + "/" + logName
 	if n.d.custom() {
 		logfile = ""
 	}
-	return n.Populate(n.box.dir, spec, n.box.conf, n.d.defaults.Conf(n.Port, mount, logfile, n.Own(mount)), logName)
+	return n.Populate(n.box.dir, spec, n.box.conf, n.d.defaults.Conf(n.Port, n.box.inside, logfile, n.Own(n.box.inside)), logName)
 }
 
-// occupy runs the node in an idle container if one still works, and otherwise in a new one.
+// occupy runs the node in an idle server's box if one still works, and otherwise in a new one.
 func (n *node) occupy(ctx context.Context, spec oracle.NodeSpec) error {
-	for b := n.d.takeIdle(); b != nil; b = n.d.takeIdle() {
+	for b := n.d.takeIdle(spec.Shared); b != nil; b = n.d.takeIdle(spec.Shared) {
 		n.box = b
 		if err := b.leaveIdle(ctx, func() error { return n.prepare(spec) }); err == nil {
 			return nil
@@ -93,11 +90,16 @@ func (n *node) occupy(ctx context.Context, spec oracle.NodeSpec) error {
 			return ctx.Err()
 		}
 	}
-	var cmd []string
-	if n.d.custom() {
-		cmd = n.Place(mount).Expand(n.d.cmd)
+	var b *box
+	var err error
+	switch {
+	case n.d.custom():
+		b, err = n.d.create(ctx, n.Place(mount).Expand(n.d.cmd), false)
+	case spec.Shared && n.d.host() != nil:
+		b, err = n.d.newGuest(n.d.host())
+	default:
+		b, err = n.d.create(ctx, nil, false)
 	}
-	b, err := n.d.create(ctx, cmd)
 	if err != nil {
 		return err
 	}
@@ -150,7 +152,7 @@ func (n *node) verify(ctx context.Context) error {
 	if err != nil {
 		return fail("check identity", err)
 	}
-	if want := "config_file:" + mount + "/" + n.box.conf + "\r\n"; !strings.Contains(text, want) {
+	if want := "config_file:" + n.box.confPath() + "\r\n"; !strings.Contains(text, want) {
 		return fail("check identity", fmt.Errorf("%w: the server on port %d is not the started one", launch.ErrPortTaken, n.Port.Client()))
 	}
 	return nil
@@ -205,17 +207,11 @@ func (n *node) kill() error {
 	n.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	_, err := n.d.eng.api.ContainerKill(ctx, n.box.c.GetContainerID(), client.ContainerKillOptions{Signal: "KILL"})
-	if err != nil && !errdefs.IsConflict(err) && !errdefs.IsNotFound(err) {
+	if err := n.box.kill(ctx); err != nil {
 		return fmt.Errorf("node %s: kill: %w", n.Name(), err)
 	}
-	select {
-	case <-n.box.doneChan():
-		n.paused = false
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("node %s: kill: the engine did not report the server's exit: %w", n.Name(), ctx.Err())
-	}
+	n.paused = false
+	return nil
 }
 
 func (n *node) Restart(ctx context.Context) error {

@@ -22,6 +22,9 @@ func (n *node) NextReport() *crash.Report {
 // tail returns a function that returns the container's standard output and error since the given time, and on each later call only what is
 // new. Sanitizers and runtimes report there even if the server has a log file.
 func (b *box) tail(since time.Time) func() string {
+	if b.guest {
+		return b.guestOutput()
+	}
 	return func() string {
 		ctx, cancel := context.WithTimeout(context.Background(), answerTime)
 		defer cancel()
