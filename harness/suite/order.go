@@ -2,6 +2,7 @@ package suite
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -20,6 +21,51 @@ func LongestFirst(cases []*scenario.Case) []int {
 	return order
 }
 
+// fewCases is how many cases are over too soon for their progress to matter.
+const fewCases = 100
+
+// turnover is about how long it takes for as many cases to end as may run at once.
+const turnover = 4 * time.Second
+
+// evenly returns the indexes of the cases in the order in which they begin, parallel at a time. Long and short ones are mixed, so that the
+// suite advances at a steady rate and those that wait leave the processors to those that do not. A long case still begins early enough to
+// end with the others.
+func evenly(cases []*scenario.Case, parallel int) []int {
+	order := LongestFirst(cases)
+	if len(cases) <= fewCases {
+		return order
+	}
+	places := make([]float64, len(cases))
+	for rank, i := range order {
+		overtaken := float64(parallel) * float64(length(cases[i])) / float64(turnover) // by the cases that begin while it runs
+		_, share := math.Modf(float64(rank) * math.Phi)                                // any run of ranks is spread evenly over [0, 1)
+		places[i] = share * max(0, float64(len(cases))-overtaken)
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(places[a], places[b]) })
+	return order
+}
+
+// length guesses how long a case takes at worst. The limits of its steps are generous, and hardly any case exceeds 25 s.
+func length(c *scenario.Case) time.Duration {
+	d := Waits(c)
+	for _, st := range c.Steps() {
+		d += limit(st) / 4
+	}
+	return min(d, 25*time.Second)
+}
+
+// limit returns the time that a step names with for= or within=.
+func limit(st *scenario.Step) (d time.Duration) {
+	for _, w := range st.Words {
+		if key, value, ok := w.KeyValue(); ok && (key == "for" || key == "within") {
+			if long, err := time.ParseDuration(value.String()); err == nil {
+				d += long
+			}
+		}
+	}
+	return d
+}
+
 // writableDelay is how long a master stays down after it starts (CLUSTER_WRITABLE_DELAY in cluster_legacy.c).
 const writableDelay = 2 * time.Second
 
@@ -29,13 +75,7 @@ func Waits(c *scenario.Case) (d time.Duration) {
 	for _, st := range c.Steps() {
 		switch {
 		case st.Actor == "hold", slices.Contains(st.Expect, "nothing"):
-			for _, w := range st.Words {
-				if key, value, ok := w.KeyValue(); ok && (key == "for" || key == "within") {
-					if long, err := time.ParseDuration(value.String()); err == nil {
-						d += long
-					}
-				}
-			}
+			d += limit(st)
 		case slices.Contains(st.Expect, "cluster_state:ok"):
 			up = writableDelay
 		}

@@ -86,7 +86,7 @@ func (s *suite) notify(event func(*scenario.Case, *verdict.Result), i int) {
 func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Result {
 	begun := time.Now()
 	s := &suite{Config: cfg, cases: cases, results: make([]*verdict.Result, len(cases)), admission: NewAdmission(cfg.Drivers)}
-	for todo := LongestFirst(cases); len(todo) > 0; {
+	for todo := evenly(cases, cfg.Parallel); len(todo) > 0; {
 		s.retryAll(ctx, time.Since(begun), s.runOnce(ctx, todo))
 		if ctx.Err() != nil || !cfg.FailFast || slices.ContainsFunc(s.results, failed) {
 			break
