@@ -154,11 +154,11 @@ func TestLiveProgress(t *testing.T) {
 	if want := "2/10 done, 1 running, 2s, 1/s, 1 failed  bus/x [strict]"; plain != want {
 		t.Errorf("progress %q, want %q", plain, want)
 	}
-	now = now.Add(6 * time.Second) // by now the remaining time can be estimated
+	now = now.Add(6 * time.Second) // by now the remaining time can be estimated, from one case in these 6 s
 	term.mu.Lock()
 	got = term.progress()
 	term.mu.Unlock()
-	if want := "8s, 0.25/s, 32s left"; !strings.Contains(got, want) {
+	if want := "8s, 0.25/s, 48s left"; !strings.Contains(got, want) {
 		t.Errorf("progress %q, want %q", got, want)
 	}
 	if err := term.End(s, ""); err != nil {

@@ -78,6 +78,7 @@ type terminal struct {
 	begun    time.Time
 	total    int
 	done     int
+	pace     pace
 	bad      int
 	known    int
 	notRun   int
@@ -152,7 +153,7 @@ func (t *terminal) Done(e evidence.CaseEntry) {
 		t.pending[key]--
 		t.waiting--
 	} else {
-		t.done++
+		t.advance(1)
 	}
 	if e.Verdict == verdict.Known {
 		t.known++
@@ -195,7 +196,7 @@ func (t *terminal) hold(key string) {
 	t.stopped(key)
 	t.pending[key]++
 	t.waiting++
-	t.done++
+	t.advance(1)
 	t.draw()
 }
 
@@ -219,7 +220,14 @@ func (t *terminal) reported(e *evidence.CaseEntry) bool {
 func (t *terminal) Count(n int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.done += n
+	t.advance(n)
+}
+
+// advance counts n more cases as done.
+func (t *terminal) advance(n int) {
+	if t.done += n; t.total > 0 {
+		t.pace.note(t.opts.Now().Sub(t.begun), t.done)
+	}
 }
 
 func (t *terminal) Note(line string) {
@@ -340,12 +348,6 @@ func (t *terminal) draw() {
 	t.drawn = true
 }
 
-// canEstimate reports whether the remaining time can be estimated. Cases with long waits start first and finish late, so the first seconds
-// are misleading, and so are a few cases.
-func (t *terminal) canEstimate(elapsed time.Duration) bool {
-	return elapsed >= 5*time.Second && t.done*5 >= t.total
-}
-
 // progress is "37/120 done, 2 running, 12/s, 7s left, 3 failed (2 to confirm)  redirect/x ...".
 func (t *terminal) progress() string {
 	elapsed := t.opts.Now().Sub(t.begun)
@@ -359,8 +361,8 @@ func (t *terminal) progress() string {
 	}
 	if rate := float64(t.done) / elapsed.Seconds(); elapsed > 0 && t.done > 0 {
 		parts = append(parts, fmt.Sprintf("%.3g/s", rate))
-		if t.total > t.done && t.canEstimate(elapsed) {
-			parts = append(parts, duration(time.Duration(float64(t.total-t.done)/rate*float64(time.Second)).Round(time.Second))+" left")
+		if left, ok := t.pace.left(elapsed, t.done, t.total); ok {
+			parts = append(parts, duration(left.Round(time.Second))+" left")
 		}
 	}
 	if left := t.opts.Deadline.Sub(t.opts.Now()); !t.opts.Deadline.IsZero() && left > 0 {
