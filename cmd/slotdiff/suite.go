@@ -109,6 +109,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 				out.Note(err.Error())
 			}
 			out.Done(entry)
+			if r.Verdict == verdict.Pass {
+				r.Sides = nil // nothing shows the traffic and logs of a case that passed, and they would fill the heap
+			}
 		},
 	})
 	fullRun := s.allCases && outcome.NotRun == nil

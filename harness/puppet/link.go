@@ -129,7 +129,7 @@ func readFrame(r *bufio.Reader) ([]byte, error) {
 		return bytes.Clone(prefix), err
 	}
 	var b bytes.Buffer
-	b.Grow(min(n, 1<<20))
+	b.Grow(min(n, 1<<20) + bytes.MinRead) // with less to spare, the copy would double the buffer
 	_, err = io.CopyN(&b, r, int64(n))
 	if err == io.EOF {
 		err = io.ErrUnexpectedEOF

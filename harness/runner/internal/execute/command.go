@@ -156,16 +156,17 @@ func keepFields(v resp.Value, fields []string) (resp.Value, error) {
 	if v.Kind != resp.Bulk && v.Kind != resp.Verbatim {
 		return v, fmt.Errorf("the reply is a %s, and %w", v.Kind, errNoFields)
 	}
-	have := map[string]string{}
+	kept := make([]string, len(fields))
 	for line := range strings.Lines(string(v.Str)) {
-		line = strings.TrimRight(line, "\r\n")
-		if key, _, ok := strings.Cut(line, ":"); ok {
-			have[key] = line
+		key, _, ok := strings.Cut(line, ":")
+		for i, f := range fields {
+			if ok && key == f {
+				kept[i] = strings.TrimRight(line, "\r\n")
+			}
 		}
 	}
-	kept := make([]string, len(fields))
 	for i, f := range fields {
-		kept[i] = cmp.Or(have[f], f+" is missing")
+		kept[i] = cmp.Or(kept[i], f+" is missing")
 	}
 	v.Str = []byte(strings.Join(kept, "\n"))
 	return v, nil

@@ -120,7 +120,7 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 		over := make(chan struct{})
 		s.turn, before = turn{before, sync.OnceFunc(func() { close(over) }), &inGate}, over
 		s.waiter, s.reference = together.waiter(), reference
-		wg.Go(func() {
+		perform := func() {
 			defer s.turn.end()
 			a, own := s.perform(ctx, st)
 			if s == l.last() {
@@ -129,7 +129,12 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 			s.setAnswer(step, a)
 			s.waiter.answer(a)
 			reference.publish(s.role, a)
-		})
+		}
+		if s == l.last() {
+			perform() // a new goroutine would have to grow its stack in every step
+		} else {
+			wg.Go(perform)
+		}
 	}
 	wg.Wait()
 	if inGate {

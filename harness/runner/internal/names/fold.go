@@ -1,6 +1,7 @@
 package names
 
 import (
+	"iter"
 	"maps"
 	"regexp"
 	"slices"
@@ -33,10 +34,13 @@ func (n *Table) FoldLines(lines []string) []string {
 		for _, h := range f.hosts {
 			l = replaceHost(l, h)
 		}
-		out[i] = idRun.ReplaceAllStringFunc(l, f.foldIDs)
+		out[i] = f.foldIDs(l)
 	}
 	data := sync.OnceValue(func() bool { return fullOfNumbers(lines) })
 	for i, l := range out {
+		if !f.hasPort(l) {
+			continue
+		}
 		if m := scalar.FindStringSubmatchIndex(l); m != nil {
 			port := l[m[4]:m[5]]
 			if name, ok := f.ports[port]; ok && (isNodePort(out, i) || !strings.HasSuffix(l[:m[4]], ":") && above16383(port) && !data()) {
@@ -50,8 +54,6 @@ func (n *Table) FoldLines(lines []string) []string {
 }
 
 var (
-	idRun  = regexp.MustCompile(`[0-9a-z]{40,}`)
-	number = regexp.MustCompile(`\d+`)
 	// scalar matches a line that is only a number: a reply, an element of one, or a line of a text.
 	scalar = regexp.MustCompile(`^ *(:|\+|"|\| )?(\d{1,5})"?$`)
 	// atPort matches the text that precedes a port.
@@ -104,27 +106,65 @@ func PortLike(text []byte) (numbers []int) {
 	return numbers
 }
 
-// foldIDs replaces the ids in a run of id characters. The run can be longer than an id, because an escape sequence may precede it.
-func (f *folds) foldIDs(run string) string {
-	for i := 0; i+40 <= len(run); i++ {
-		if name, ok := f.ids[run[i:i+40]]; ok {
-			return run[:i] + name + f.foldIDs(run[i+40:])
+// runs yields the start and end of each longest sequence of bytes for which in is true.
+func runs(s string, in func(byte) bool) iter.Seq2[int, int] {
+	return func(yield func(start, end int) bool) {
+		for i := 0; i < len(s); i++ {
+			start := i
+			for i < len(s) && in(s[i]) {
+				i++
+			}
+			if i > start && !yield(start, i) {
+				return
+			}
 		}
 	}
-	return run
+}
+
+func isDigit(c byte) bool  { return c >= '0' && c <= '9' }
+func isIDByte(c byte) bool { return isDigit(c) || c >= 'a' && c <= 'z' }
+
+// foldIDs replaces the ids in a text. A run of id characters can be longer than an id, because an escape sequence may precede it.
+func (f *folds) foldIDs(s string) string {
+	var b strings.Builder
+	last := 0
+	for start, end := range runs(s, isIDByte) {
+		for i := start; i+40 <= end; i++ {
+			if name, ok := f.ids[s[i:i+40]]; ok {
+				b.WriteString(s[last:i])
+				b.WriteString(name)
+				last = i + 40
+				i = last - 1
+			}
+		}
+	}
+	if last == 0 {
+		return s
+	}
+	return b.String() + s[last:]
+}
+
+// hasPort reports whether a number in a text equals a port. Few lines have one, and this is much quicker than a look at the context.
+func (f *folds) hasPort(s string) bool {
+	for start, end := range runs(s, isDigit) {
+		if _, ok := f.ports[s[start:end]]; ok {
+			return true
+		}
+	}
+	return false
 }
 
 // foldPorts folds the ports inside a text.
 func (f *folds) foldPorts(s string) string {
 	var b strings.Builder
 	last := 0
-	for _, m := range number.FindAllStringIndex(s, -1) {
-		name, ok := f.ports[s[m[0]:m[1]]]
-		if !ok || wordByte(s, m[0]-1) || wordByte(s, m[1]) {
+	for start, end := range runs(s, isDigit) {
+		name, ok := f.ports[s[start:end]]
+		if !ok || wordByte(s, start-1) || wordByte(s, end) {
 			continue
 		}
-		before := s[last:m[0]]
-		if !atPort.MatchString(s[:m[0]]) && !(strings.HasSuffix(before, ":") && strings.HasPrefix(s[m[1]:], "@")) {
+		before := s[last:start]
+		if !atPort.MatchString(s[:start]) && !(strings.HasSuffix(before, ":") && strings.HasPrefix(s[end:], "@")) {
 			continue
 		}
 		if actor, isClient := strings.CutSuffix(name, ".port"); isClient && strings.HasSuffix(before, RecordedHost+":") {
@@ -132,7 +172,7 @@ func (f *folds) foldPorts(s string) string {
 		}
 		b.WriteString(before)
 		b.WriteString(name)
-		last = m[1]
+		last = end
 	}
 	b.WriteString(s[last:])
 	return b.String()

@@ -61,6 +61,8 @@ func Read(c *scenario.Case) []*Reading {
 // ReadStep parses a step that addresses no puppet.
 func ReadStep(st *scenario.Step) *Reading { return readStep(st, nil) }
 
+var keywords = scenario.Keywords()
+
 func readStep(st *scenario.Step, puppets map[string]bool) *Reading {
 	out := &Reading{Step: st}
 	out.Actor, out.Conn = st.Conn()
@@ -70,7 +72,7 @@ func readStep(st *scenario.Step, puppets map[string]bool) *Reading {
 	}
 	r := &reader{step: st, words: st.Words}
 	switch {
-	case slices.Contains(scenario.Keywords(), st.Actor):
+	case slices.Contains(keywords, st.Actor):
 		if out.Verb = findVerb(OnLine, st.Actor); out.Verb == nil {
 			out.Err = fmt.Errorf("%s: this verb cannot be used with real nodes; want one of: %s", st.Actor, verbNames(OnLine))
 			return out
