@@ -1,6 +1,5 @@
 // Package bundled runs slotdiff's own node through the process driver. Inside a checkout it builds cmd/slotnode; elsewhere it re-executes
-// the running program as a node. slotnode is preferred because it starts in a third of the time: a run starts hundreds of nodes, and
-// slotdiff links much that a node never uses.
+// the running program as a node. slotnode is preferred because it starts faster: slotdiff links much that a node never uses.
 //
 // The package does not import the node. A program that can act as one declares that by calling Main.
 //
