@@ -15,6 +15,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/container"
@@ -266,6 +267,7 @@ func TestReuse(t *testing.T) {
 
 // Nodes that cannot become idle are removed with their containers.
 func TestStubborn(t *testing.T) {
+	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -307,6 +309,7 @@ func TestBadDirective(t *testing.T) {
 }
 
 func TestTwentyCyclesOfSix(t *testing.T) {
+	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
@@ -89,6 +90,7 @@ func checkLife(t *testing.T, d oracle.Driver) oracle.Node {
 }
 
 func TestCustomServer(t *testing.T) {
+	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -104,6 +106,7 @@ func TestCustomServer(t *testing.T) {
 }
 
 func TestCustomServerWithConf(t *testing.T) {
+	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -128,6 +131,7 @@ func TestCustomServerWithConf(t *testing.T) {
 
 // The container of a cmd: that calls docker run is treated as the server, and none is left.
 func TestDockerRun(t *testing.T) {
+	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
