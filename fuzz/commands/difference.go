@@ -45,6 +45,10 @@ func (d *difference) cause() string {
 	switch d.fault {
 	case faultInvariant, faultReport:
 		return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))
+	case faultCrash: // without a place, what quotes the log, whose times and process ids are new in every crash
+		if cause.Crash(d.log) == "" {
+			return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))
+		}
 	case faultHang: // the first command without a reply need not be the one that hangs
 		return fmt.Sprintf("%d %d", d.fault, d.side)
 	}

@@ -35,6 +35,17 @@ func TestDeathAfterStream(t *testing.T) {
 	}
 }
 
+// A crash whose log names no place has the same cause when it happens again. Otherwise its stream could not be shrunk.
+func TestCrashWithoutAPlace(t *testing.T) {
+	causeOf := func(log string) string {
+		return (&difference{fault: faultCrash, what: failureReason(errors.New("exit status 1\n" + log)), log: log}).cause()
+	}
+	first, again := causeOf("3610:M 27 Dec 2026 12:37:24.453 # out of luck"), causeOf("14066:M 27 Dec 2026 12:39:01.186 # out of luck")
+	if other := causeOf("3610:M 27 Dec 2026 12:37:24.453 # out of disk"); first != again || first == other {
+		t.Errorf("the causes are %q and %q, and %q for another crash", first, again, other)
+	}
+}
+
 // The time runs out before a hang can be confirmed. The episode must still return it.
 func TestHangAtTheDeadline(t *testing.T) {
 	t.Parallel()
