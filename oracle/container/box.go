@@ -344,7 +344,7 @@ func (b *box) reexec(ctx context.Context, c *redis.Client) error {
 func (b *box) awaitReady(ctx context.Context, mark int) error {
 	path := filepath.Join(b.dir, logName)
 	done := b.doneChan()
-	tick := time.NewTicker(time.Millisecond)
+	tick := time.NewTicker(4 * time.Millisecond) // a tenth of a start
 	defer tick.Stop()
 	for {
 		if text, err := os.ReadFile(path); err == nil && len(text) > mark && strings.Contains(string(text[mark:]), readyLine) {
