@@ -15,7 +15,6 @@ jobs:
     timeout-minutes: 150
     env:
       COMMAND: ${{ inputs.command }}
-      SLOTDIFF_DEBIAN_MIRROR: https://ftp.debian.org/debian # Ubuntu's apt names none
       SLOTDIFF_DEBIAN_SNAPSHOT: ${{ vars.DEBIAN_SNAPSHOT }} # optional; see docs/starting.md
     steps:
       - uses: actions/checkout@v5
@@ -25,6 +24,11 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
+      # Ubuntu's apt names no Debian mirror, so the one of Debian's own image is used.
+      - name: Find a Debian mirror
+        run: |
+          mirror=$(docker run --rm debian:stable-slim sed -n 's/^URIs: http:/https:/p' /etc/apt/sources.list.d/debian.sources | head -n 1)
+          echo "SLOTDIFF_DEBIAN_MIRROR=${mirror:?}" >>"$GITHUB_ENV"
       # Only root may install packages and make network namespaces. sudo would replace the PATH, which has Go.
       - name: ${{ inputs.command }}
         run: sudo --preserve-env env "PATH=$PATH" bash -c "$COMMAND"
