@@ -21,7 +21,8 @@ import (
 // The scripts run the tool itself: the test executable under its name, which is
 // also the bundled node that the tool starts.
 func TestMain(m *testing.M) {
-	for _, name := range []string{"GITHUB_RUN_ID", "CI_PIPELINE_ID"} { // the tests make up their own pipelines
+	// The tests make up their own pipelines.
+	for _, name := range []string{"GITHUB_RUN_ID", "CI_PIPELINE_ID", "SLOTDIFF_PIPELINE", "GITHUB_STEP_SUMMARY"} {
 		os.Unsetenv(name)
 	}
 	// The tests mostly wait for servers. A -parallel on the command line still wins, because it is parsed later.

@@ -1,10 +1,14 @@
 package cases_test
 
 import (
-	"regexp"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -18,17 +22,20 @@ func TestMutantsOnRedis(t *testing.T) {
 	}
 }
 
-// A sweep finds only that the node has no vector sets, and both servers take all its settings.
+// Neither do the variants of a sweep, and both servers take all its settings.
 func TestSweepOnRedis(t *testing.T) {
 	t.Parallel()
-	found, refused := sweep(t, oracletest.Redis(t), oracletest.Bundled(t))
-	if len(found) == 0 || len(refused) > 0 {
-		t.Errorf("%d candidates; left out %q", len(found), refused)
+	e, refused, err := cases.NewSweep(t.Context(), campaign.Env{
+		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Quirks: fuzztest.Quirks(t),
+		Corpus: []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n\na GET foo\n----\n")},
+	})
+	if err != nil || len(refused) > 0 {
+		t.Fatalf("left out %q: %v", refused, err)
 	}
-	vectorSets := regexp.MustCompile(`^divergence V[A-Z]+: -ERR unknown command$`)
-	for _, c := range found {
-		if !vectorSets.MatchString(c.Key) {
-			t.Errorf("%s in %q", c.Key, c.Case.Comments)
-		}
+	// The first episodes also try every command, which takes longer.
+	report := func(c triage.Candidate) { t.Errorf("%s in %q", c.Key, c.Case.Comments) }
+	stats, err := e.Begin(t.Context(), campaign.Episode{Index: 1000, Seed: 1, Report: report})()
+	if err != nil || stats.Cases == 0 || stats.Commands == 0 {
+		t.Errorf("%d cases, %d commands: %v", stats.Cases, stats.Commands, err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -16,6 +17,7 @@ import (
 
 // The node has no unit tests for what a case records, so the cases outside the contract's rows run here too.
 func TestCasesBeyondTheContract(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	list := slices.DeleteFunc(scenario.MixesListed.Of(casetest.Load(t, cases.FS)), func(c *scenario.Case) bool {
 		ofRow := func(r contract.Row) bool { return r.Scenario == contract.Short(c.Header.Scenario) }

@@ -352,6 +352,7 @@ func TestTwentyCyclesOfSix(t *testing.T) {
 
 // Neither an interrupted start nor closing the driver during one leaves anything behind.
 func TestInterrupted(t *testing.T) {
+	longtest.Slow(t)
 	d := open(t)
 	for delay := range 8 {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -387,6 +388,7 @@ func TestInterrupted(t *testing.T) {
 }
 
 func TestSweepAfterSIGKILL(t *testing.T) {
+	longtest.Slow(t)
 	begin(t)
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), toolEnv+"=1")

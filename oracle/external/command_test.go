@@ -117,7 +117,6 @@ func TestCommandEnvironment(t *testing.T) {
 }
 
 func TestRefusedDirectivesAreLeftOut(t *testing.T) {
-	t.Parallel()
 	project(t, nil)
 	for line, want := range map[string][]string{
 		"./toy -refuses logfile,set-proc-title":              {"logfile", "set-proc-title"},
@@ -135,7 +134,6 @@ func TestRefusedDirectivesAreLeftOut(t *testing.T) {
 }
 
 func TestFailedStartNamesItsCause(t *testing.T) {
-	t.Parallel()
 	project(t, map[string]string{
 		"plain": "#!/bin/sh\n", "bare.sh": "exit 0\n", "odd.sh": "#!/absent/sh\n",
 		"dies.sh": "#!/bin/sh\necho \"cannot use $1 on $(grep ^port \"$1\")\"; exit 7\n",
@@ -181,7 +179,6 @@ func TestServerThatNeverGetsReady(t *testing.T) {
 
 // Kill, Pause and Restart reach the server however it was started, and its detached child ends with it.
 func TestServerBehindAWrapper(t *testing.T) {
-	t.Parallel()
 	project(t, nil)
 	for _, line := range []string{
 		"./toy -helper",

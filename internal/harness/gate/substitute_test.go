@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -20,6 +21,7 @@ import (
 
 // The only Redis on the machine is a copy that calls itself 8.6.9 and has another error text.
 func TestLaterRedisStandsIn(t *testing.T) {
+	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}

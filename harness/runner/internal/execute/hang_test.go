@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -26,6 +27,7 @@ func (l late) Addr() netip.AddrPort { return l.addr }
 
 // A temporary hang is distinguished from a permanent one, which fails the case whatever a retry shows.
 func TestHangThatEnds(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	var conns atomic.Int32
 	addr := setuptest.Serve(t, func(c net.Conn) {
@@ -52,6 +54,7 @@ func TestHangThatEnds(t *testing.T) {
 }
 
 func TestHang(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	n := &node{name: "a", live: oracletest.Start(t, faketest.New(map[string]string{"PING": "hang"}), oracle.NodeSpec{Name: "a"})}
 	if err := n.ping(t.Context()); err == nil || !strings.Contains(err.Error(), "hang") {
