@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -370,6 +371,7 @@ exec %[2]s "$1"
 }
 
 func TestOtherServers(t *testing.T) {
+	longtest.Slow(t)
 	for _, v := range [][2]string{{"redis", "7.0"}, {"redis", "8.0"}, {"valkey", "9"}} {
 		t.Run(v[0]+v[1], func(t *testing.T) {
 			if testing.Short() {
