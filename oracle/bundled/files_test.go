@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -112,6 +113,7 @@ func content(t *testing.T, c *redis.Client) map[string]string {
 
 // Each loads the append-only file that the other left when it was killed.
 func TestAppendOnlyFileBothWays(t *testing.T) {
+	longtest.Slow(t)
 	real, ours := oracletest.Redis(t), oracletest.Bundled(t)
 	conf := []byte("1111111111111111111111111111111111111111 :0@0,,tls-port=0,shard-id=2222222222222222222222222222222222222222 myself,master - 0 0 7 connected 0-16383\nvars currentEpoch 7 lastVoteEpoch 0\n")
 	spec := func(name string, files map[string][]byte) oracle.NodeSpec {

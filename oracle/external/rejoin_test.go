@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -14,6 +15,7 @@ import (
 
 // A reused server serves its slots as soon as a new one would, and gets its node timeout back. If the cluster relapses, it is not sped up.
 func TestRejoin(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	real := oracletest.Redis(t)
 	var addrs []netip.AddrPort

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/slot"
@@ -24,6 +25,7 @@ func slots(t *testing.T, text string) slot.Set {
 // Each topology is built on top of the one before it, and every node of real Redis must then say exactly that.
 // A master loses all its slots in one transaction, or without one if the server refuses that.
 func TestCommands(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for rule, transactions := range map[string]int{"+@all": 1, "-multi": 0, "-exec": 0} {
 		t.Run(rule, func(t *testing.T) {
