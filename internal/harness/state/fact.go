@@ -17,9 +17,6 @@ type Fact struct {
 	Value string
 }
 
-// transfer is the kind of fact that says that a node is copying data from another, or has lost the link to its master.
-const transfer = "transfer"
-
 // Key identifies the fact within a snapshot.
 func (f Fact) Key() string { return strings.TrimSuffix(f.Node+" "+f.Kind+" "+f.About, " ") }
 
@@ -101,27 +98,7 @@ func (c *Comparison) Add(want, got []string) bool {
 			}
 		}
 	}
-	// A side that is copying data shows no other fact. Only the reference may cut the comparison short in that way.
-	if len(c.latest[0]) > 0 && !copying(c.latest[0]) {
-		for key, f := range c.latest[1] {
-			if f.Kind == transfer {
-				c.latest[0][key] = Fact{Node: f.Node, Kind: transfer, Value: "none"}
-			}
-		}
-	}
 	return slices.Equal(c.Result())
-}
-
-// copying reports whether the facts of a side show a transfer. A replica that is loading its master's data refuses CLUSTER NODES, so it
-// shows only that its link is down.
-func copying(facts map[string]Fact) bool {
-	for _, f := range facts {
-		_, listsNodes := facts[Fact{Node: f.Node, Kind: "nodes"}.Key()]
-		if f.Kind == transfer || f.Kind == "master-link" && f.Value == "down" && !listsNodes {
-			return true
-		}
-	}
-	return false
 }
 
 // Result returns the facts that both sides have, in order: the value on which they agreed, or else the last of each.

@@ -9,24 +9,17 @@ import (
 )
 
 func TestComparison(t *testing.T) {
-	const ok, fail, copying = "a state: ok", "a state: fail", "b transfer: in progress"
+	const ok, fail = "a state: ok", "a state: fail"
 	for name, tc := range map[string]struct {
 		looks     [][2]string
 		want, got string
 	}{
-		"equal":                          {[][2]string{{ok, ok}}, ok, ok},
-		"different":                      {[][2]string{{ok, fail}, {ok, fail}}, ok, fail},
-		"the target catches up":          {[][2]string{{ok, fail}, {ok, ok}}, ok, ok},
-		"both pass through a value":      {[][2]string{{"a keys: 1", "a keys: 0"}, {"a keys: 2", "a keys: 1"}}, "a keys: 1", "a keys: 1"},
-		"both move and never meet":       {[][2]string{{"a keys: 1", "a keys: 3"}, {"a keys: 2", "a keys: 4"}}, "a keys: 2", "a keys: 4"},
-		"one side refuses a query":       {[][2]string{{ok + "\na links $p.id: to", ok}}, ok, ok},
-		"only the target transfers":      {[][2]string{{ok, copying}, {ok, copying}}, "b transfer: none", copying},
-		"its transfer ends wrongly":      {[][2]string{{ok, copying}, {ok, fail}}, ok, fail},
-		"its transfer ends":              {[][2]string{{ok, copying}, {ok, ok}}, ok, ok},
-		"the reference transfers":        {[][2]string{{copying, fail}}, "", ""},
-		"the reference loads":            {[][2]string{{"b master-link: down", copying}}, "", ""},
-		"the reference follows a puppet": {[][2]string{{"b master-link: down\nb nodes: $b.id $p.id", copying}}, "b transfer: none", copying},
-		"both transfer":                  {[][2]string{{copying, copying}}, copying, copying},
+		"equal":                     {[][2]string{{ok, ok}}, ok, ok},
+		"different":                 {[][2]string{{ok, fail}, {ok, fail}}, ok, fail},
+		"the target catches up":     {[][2]string{{ok, fail}, {ok, ok}}, ok, ok},
+		"both pass through a value": {[][2]string{{"a keys: 1", "a keys: 0"}, {"a keys: 2", "a keys: 1"}}, "a keys: 1", "a keys: 1"},
+		"both move and never meet":  {[][2]string{{"a keys: 1", "a keys: 3"}, {"a keys: 2", "a keys: 4"}}, "a keys: 2", "a keys: 4"},
+		"one side refuses a query":  {[][2]string{{ok + "\na links $p.id: to", ok}}, ok, ok},
 		"one fact does not excuse another": {
 			[][2]string{{"a flags $p.id: master\n" + ok, "a flags $p.id: slave\n" + ok}}, "a flags $p.id: master\n" + ok, "a flags $p.id: slave\n" + ok,
 		},

@@ -80,7 +80,7 @@ func (v *view) history(all []*view) {
 	}
 	migrates := v.side.Several && cmp.Or(v.info["cluster_slot_migration_active_tasks"], "0") != "0"
 	if migrates || master != nil && v.info["master_link_status"] == "down" {
-		v.add(transfer, "", "in progress")
+		v.add("transfer", "", "in progress")
 	}
 }
 
