@@ -123,8 +123,8 @@ func misbehave(c net.Conn, mode string, args []string) bool {
 		first = append([]byte("*100000\r\n"), bytes.Repeat([]byte(":1\r\n"), 100000)...)
 	case "endless":
 		first, forever = []byte("*1000000\r\n"), bulk(strings.Repeat("x", 1<<20))
-	case "pushes":
-		forever = bytes.Repeat([]byte(">2\r\n$7\r\nmessage\r\n$1\r\nx\r\n"), 1000)
+	case "pushes": // long ones, so that even a busy machine reaches the size limit before the time limit
+		forever = append([]byte(">2\r\n$7\r\nmessage\r\n"), bulk(strings.Repeat("x", 1000))...)
 	case "slow-pushes", "silent":
 		if len(args) > 0 { // tells the script that the command has arrived
 			_ = os.WriteFile(args[0], nil, 0o644) // the script notices
