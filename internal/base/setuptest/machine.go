@@ -29,15 +29,16 @@ func ClearSettings(t testing.TB) {
 }
 
 // BareMachine imitates a machine without settings, cache or container engine, whose PATH has only the given programs. It returns that
-// directory, and skips the test if a program is not installed.
+// directory, and skips the test if a program is not installed. With SLOTDIFF_REQUIRE_ORACLE=1, as in CI, it fails instead.
 func BareMachine(t testing.TB, programs ...string) (bin string) {
 	t.Helper()
 	bin = t.TempDir()
 	for _, name := range programs {
 		path, err := exec.LookPath(name)
-		if err != nil {
+		if err != nil && os.Getenv("SLOTDIFF_REQUIRE_ORACLE") != "1" {
 			t.Skip(err)
 		}
+		check(t, err)
 		check(t, os.Symlink(path, filepath.Join(bin, name)))
 	}
 	ClearSettings(t)

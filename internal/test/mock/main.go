@@ -126,7 +126,7 @@ func misbehave(c net.Conn, mode string, args []string) bool {
 	case "pushes": // long ones, so that even a busy machine reaches the size limit before the time limit
 		forever = append([]byte(">2\r\n$7\r\nmessage\r\n"), bulk(strings.Repeat("x", 1000))...)
 	case "slow-pushes", "silent":
-		if len(args) > 0 { // tells the script that the command has arrived
+		if len(args) > 0 { // notifies the script that the command has arrived
 			_ = os.WriteFile(args[0], nil, 0o644) // the script notices
 		}
 		for range time.Tick(100 * time.Millisecond) {
