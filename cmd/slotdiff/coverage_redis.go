@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/app/gcov"
+	"github.com/slotdiff/slotdiff/internal/app/rediscov"
 )
 
 // redisCoverage holds the flags of coverage redis.
@@ -28,12 +28,12 @@ func coverageRedisCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "redis [PATTERN...]",
 		Short: "Measure how much of Redis's cluster code the cases run",
-		Long: `Builds Debian's source package of ` + gcov.Redis.String() + ` with gcov, runs the matching cases
+		Long: `Builds Debian's source package of ` + rediscov.Redis.String() + ` with gcov, runs the matching cases
 with it as the oracle, and prints the lines, branches and functions that ran, by file and
 by anchor. The build is cached. It needs Linux, apt, gcc, g++ and make.
 
-The instrumented server stays in --dir, and counts whenever it runs. To measure a fuzzer,
-give it --oracle process:DIR/redis-server, then use --report-only.
+The instrumented server stays in --dir, and counts whenever slotdiff runs it. To measure
+a fuzzer, give it --oracle process:DIR/redis-server, then use --report-only.
 
 The exit code is that of the run.
 
@@ -57,7 +57,7 @@ The exit code is that of the run.
 }
 
 func (c *redisCoverage) run(cmd *cobra.Command, patterns []string) error {
-	dir := gcov.Dir(c.dir)
+	dir := rediscov.Dir(c.dir)
 	if c.reportOnly && len(patterns) > 0 {
 		return errors.New("--report-only runs no cases, so it takes no pattern")
 	}
@@ -80,7 +80,7 @@ func (c *redisCoverage) run(cmd *cobra.Command, patterns []string) error {
 }
 
 // runCases prints the run on standard error, which leaves standard output to the report.
-func (c *redisCoverage) runCases(cmd *cobra.Command, dir gcov.Dir, patterns []string) error {
+func (c *redisCoverage) runCases(cmd *cobra.Command, dir rediscov.Dir, patterns []string) error {
 	cases, err := selectCases(patterns)
 	if err != nil {
 		return err
@@ -90,7 +90,7 @@ func (c *redisCoverage) runCases(cmd *cobra.Command, dir gcov.Dir, patterns []st
 		return err
 	}
 	if !c.add {
-		build, err := gcov.Build(cmd.Context(), lineWriter(cmd.ErrOrStderr()))
+		build, err := rediscov.Build(cmd.Context(), lineWriter(cmd.ErrOrStderr()))
 		if err != nil {
 			return err
 		}
@@ -103,7 +103,7 @@ func (c *redisCoverage) runCases(cmd *cobra.Command, dir gcov.Dir, patterns []st
 	return s.run(cmd.Context(), c.suite.ofShard(cases))
 }
 
-func (c *redisCoverage) report(ctx context.Context, w io.Writer, dir gcov.Dir) error {
+func (c *redisCoverage) report(ctx context.Context, w io.Writer, dir rediscov.Dir) error {
 	r, err := dir.Report(ctx)
 	if err != nil {
 		return err

@@ -71,25 +71,30 @@ func shows(want, got []string) bool {
 // provisioning matches the lines that only the first use of a server on a machine prints.
 var provisioning = regexp.MustCompile(`(?m)^(reading the package lists|downloading|waiting for another) .*\n`)
 
-// Every command that a page shows with its output prints that output.
+// Every command that a page shows with its output prints that output. Those of a guide build on each other, in an empty folder.
 func TestExamplesOfPages(t *testing.T) {
 	t.Parallel()
 	count := 0
 	for _, page := range pages(t) {
-		text := setuptest.Read(t, page)
-		for _, ex := range examplesOf(string(text)) {
-			count++
-			t.Run(filepath.Base(page)+"/"+ex.cmd, func(t *testing.T) {
-				if strings.Contains(ex.cmd, "--oracle process") {
+		examples := examplesOf(string(setuptest.Read(t, page)))
+		if count += len(examples); examples == nil {
+			continue
+		}
+		t.Run(filepath.Base(page), func(t *testing.T) {
+			t.Parallel()
+			isGuide, tmp := filepath.Base(filepath.Dir(page)) == "guides", t.TempDir()+"/"
+			for _, ex := range examples {
+				if strings.Contains(ex.cmd, " process") {
 					oracletest.Redis(t) // or the test is skipped
 				}
-				line, tmp := ex.cmd, t.TempDir()+"/"
-				if strings.HasPrefix(line, "slotdiff run ") { // or it would write into the checkout
+				line, dir := ex.cmd, checkoutDir
+				if isGuide {
+					dir = tmp
+				} else if strings.HasPrefix(line, "slotdiff run ") { // or it would write into the checkout
 					line += " --out " + shellquote.Join(tmp+evidence.DefaultDir)
 				}
 				cmd := exec.CommandContext(t.Context(), "sh", "-c", line)
-				cmd.Dir = checkoutDir
-				cmd.Env = append(os.Environ(), "NO_COLOR=1", "TERM=dumb")
+				cmd.Dir, cmd.Env = dir, append(os.Environ(), "NO_COLOR=1", "TERM=dumb")
 				out, _ := cmd.CombinedOutput() // the page shows failures too
 				text := strings.ReplaceAll(provisioning.ReplaceAllString(string(out), ""), tmp, "")
 				got := strings.Split(strings.Trim(text, "\n"), "\n")
@@ -97,8 +102,8 @@ func TestExamplesOfPages(t *testing.T) {
 				if !shows(want, got) {
 					t.Errorf("%s:%d: the output is\n%s", page, ex.line, out)
 				}
-			})
-		}
+			}
+		})
 	}
 	if count < 3 {
 		t.Errorf("%d examples: the pages show more, or the test does not find them", count)

@@ -32,6 +32,10 @@ probed. Like run, it resets a server that is given as addr:, and deletes its dat
 			if err := flags.check(); err != nil {
 				return err
 			}
+			say := lineWriter(cmd.ErrOrStderr())
+			progress := doctor.NewProgress(say)
+			defer progress.Stop()
+			progress.Stage("starting and probing the target")
 			cases, _, err := validCases(nil, scenario.MixesListed)
 			if err != nil {
 				return err
@@ -40,7 +44,7 @@ probed. Like run, it resets a server that is given as addr:, and deletes its dat
 			if err != nil {
 				return err
 			}
-			s, err := rules.Open(cmd.Context(), sides.Options{Oracle: gate.Recorded, Target: target, Progress: lineWriter(cmd.ErrOrStderr())})
+			s, err := rules.Open(cmd.Context(), sides.Options{Oracle: gate.Recorded, Target: target, Progress: say})
 			if err != nil {
 				return err
 			}
@@ -50,7 +54,7 @@ probed. Like run, it resets a server that is given as addr:, and deletes its dat
 				return evidence.CommandLine(slices.Concat(words, transport.Flags(cmd.Context()), more)...)
 			}
 			cfg := runner.Config{Target: s.Target, Probed: s.Probed, Pace: s.Pace}
-			return doctor.Write(cmd.Context(), safetext.Writer{W: cmd.OutOrStdout()}, cfg, cases, run)
+			return doctor.Write(cmd.Context(), safetext.Writer{W: cmd.OutOrStdout()}, cfg, cases, run, progress)
 		},
 	}
 	cmd.Flags().StringVar(&target, "target", defaultTarget, "the server under test")

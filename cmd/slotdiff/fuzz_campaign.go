@@ -86,6 +86,10 @@ confirmed on fresh servers, reduced, grouped by cause and saved with a replay co
 first, and what it lacks is left out. The command ends within ten seconds of --max-time,
 or half of it later if its exit code depends on a confirmation or on the first episode.
 
+A failure of the target is tried on the oracle too. With --new, what both have (inherited)
+or only the oracle has (fixed) is listed and does not fail; finding that out may take two
+minutes beyond --max-time.
+
 Exit codes:
   0  no findings, or only what a mask, a known bug of Redis or the baseline excuses
   1  a finding against the target, or a missing feature that is not accepted
@@ -132,6 +136,7 @@ func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 	if !use.targetOnly {
 		fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 		fl.BoolVar(&f.control, "control", false, "use a second instance of the oracle as the target, which must find nothing")
+		f.gate.newFlag(fl)
 		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
 		hide(fl, "learn") // it is for maintainers; users have --update-baseline
 	}
@@ -159,6 +164,8 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 		return shard, errors.New("--max-time and --max-reduce-time: want a positive time")
 	case f.control && f.target != defaultTarget:
 		return shard, errors.New("--control uses the oracle as the target; remove --target")
+	case f.control && f.gate.New:
+		return shard, errors.New("--control must find nothing, new or not; remove --new")
 	case f.control && f.learn:
 		return shard, errors.New("--control has no differences to learn; remove --learn")
 	case f.control && (f.gate.Baselines != nil || f.gate.Update || f.gate.Without != 0):
@@ -313,7 +320,8 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	if f.control {
 		return env, seeds, nil
 	}
-	env.Target, env.Baseline = triage.Watch(sides.Target), rules.Baseline
+	env.Oracle, env.Target, env.Baseline = triage.Watch(sides.Oracle), triage.Watch(sides.Target), rules.Baseline
+	env.OnlyNew, env.Unrecorded = f.gate.New, !sides.IsRecordedBuild()
 	id := sides.Target.Identity()
 	if id.BuildID == bundled.Product { // a command that starts the bundled node has its missing commands too
 		id.Product = bundled.Product
@@ -335,7 +343,7 @@ func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json",
 		Triage: triage.Options{
 			Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), Baseline: env.Baseline, Quirks: env.Quirks,
-			ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords(),
+			ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords(), OnlyNew: env.OnlyNew, Unrecorded: env.Unrecorded,
 		},
 	}
 	if file, isFile := s.stdout.(*os.File); isFile {

@@ -21,6 +21,10 @@ func (g *gateFlags) baselineFlag(f *pflag.FlagSet) {
 		"accept the differences in this `file`, or in a built-in list such as valkey-9.1 (repeatable)")
 }
 
+func (g *gateFlags) newFlag(f *pflag.FlagSet) {
+	f.BoolVar(&g.New, "new", false, "fail only for what is new in the target; list what the oracle has too, or alone")
+}
+
 func (g *gateFlags) updateFlag(f *pflag.FlagSet) {
 	f.BoolVar(&g.Update, "update-baseline", false, "add new differences to the last --baseline file for review")
 }

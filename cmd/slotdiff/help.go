@@ -7,11 +7,14 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/term"
 	mango "github.com/muesli/mango-cobra"
 	"github.com/muesli/roff"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // The help is helpWidth columns wide in a file or pipe, and at most helpMaxWidth in a terminal.
@@ -153,4 +156,12 @@ func columns() int {
 		return min(w, helpMaxWidth)
 	}
 	return helpWidth
+}
+
+func exitCodesHelp() string {
+	lines := []string{"Exit codes:"}
+	for code, meaning := range outcome.ExitMeanings {
+		lines = append(lines, fmt.Sprintf("  %d  %s", code, strings.ReplaceAll(ansi.Wordwrap(meaning, 74, ""), "\n", "\n     ")))
+	}
+	return strings.Join(lines, "\n")
 }

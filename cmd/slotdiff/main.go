@@ -137,12 +137,7 @@ func root() *cobra.Command {
 commands and cluster-bus packets. It compares every reply, every packet sent back and the
 observable state.
 
-Exit codes:
-  0  something was compared, and nothing differs but what is accepted
-  1  the target differs, crashes, hangs or lacks a feature
-  2  inconclusive: the target gave a wrong answer that did not repeat, or the
-     oracle differs from its own recording, crashes or hangs
-  3  usage or internal error, an incomplete run, or nothing was compared`,
+` + exitCodesHelp(),
 		Example:       "slotdiff run 'redirect/*'",
 		SilenceUsage:  true,
 		SilenceErrors: true,

@@ -43,7 +43,8 @@ CI artifacts. The newest result of each case wins, so you can rerun a shard. If 
 missing, the exit code is nonzero.
 
 A single shard cannot know whether a baseline entry is still needed. Pass the same
---baseline to merge to list the entries that no shard used.`,
+--baseline to merge to list the entries that no shard used. If the shards ran with
+--update-baseline, merge --update-baseline adds what all of them found to one file.`,
 		Example: "slotdiff merge shards/*",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -58,6 +59,8 @@ A single shard cannot know whether a baseline entry is still needed. Pass the sa
 	fl.StringVar(&m.format, "format", "text", "output format: text, json or github")
 	fl.StringArrayVar(&m.gate.Baselines, "baseline", nil, "list the unused entries of this `file` (repeatable)")
 	m.gate.staleFlag(fl)
+	m.gate.newFlag(fl)
+	m.gate.updateFlag(fl)
 	return completeFlags(cmd)
 }
 
@@ -81,6 +84,9 @@ func (m *merging) merge(args []string) error {
 	if campaigns > 0 && campaigns < len(dirs) {
 		return errors.New("merge: the directories hold both runs and fuzz campaigns; merge them separately")
 	}
+	if campaigns > 0 && m.gate.Update {
+		return errors.New("--update-baseline: merge updates a baseline from runs; give the flag to the fuzzer instead")
+	}
 	mergeDirs, defaultOut := m.runs, evidence.DefaultDir
 	if campaigns > 0 {
 		mergeDirs, defaultOut = m.campaigns, campaign.DefaultDir
@@ -98,15 +104,15 @@ func (m *merging) merge(args []string) error {
 func (m *merging) runs(dirs []string) error {
 	var notes []string
 	var stale error
-	dir, sum, err := evidence.MergeWith(dirs, evidence.Options{Dir: m.out, Args: os.Args[1:], Render: report.HTML, Markdown: report.Markdown},
-		func(sum *evidence.Summary) { notes, stale = m.stale(sum) })
+	opts := evidence.Options{Dir: m.out, Args: os.Args[1:], Policy: m.gate.Policy(), Render: report.HTML, Markdown: report.Markdown}
+	dir, sum, err := evidence.MergeWith(dirs, opts, func(sum *evidence.Summary) { notes, stale = m.stale(sum) })
 	if sum == nil {
 		return err
 	}
 	return m.end(sum, errors.Join(err, stale, m.print(sum, dir, notes...)))
 }
 
-// stale reports the entries of the baselines that no shard used.
+// stale reports the entries of the baselines that no shard used, and adds the new ones.
 func (m *merging) stale(sum *evidence.Summary) ([]string, error) {
 	if len(m.gate.Baselines) == 0 || sum.Target == nil {
 		return nil, nil
@@ -119,7 +125,7 @@ func (m *merging) stale(sum *evidence.Summary) ([]string, error) {
 }
 
 func (m *merging) campaigns(dirs []string) error {
-	sum, run, err := campaign.Merge(dirs, m.out, time.Now())
+	sum, run, err := campaign.MergeWith(dirs, m.out, time.Now(), m.gate.Policy())
 	if err != nil {
 		return err
 	}
@@ -141,7 +147,7 @@ func (m *merging) campaigns(dirs []string) error {
 // print shows a merged run as run does at its end.
 func (m *merging) print(sum *evidence.Summary, dir string, notes ...string) error {
 	out := newPrinter(m.stdout, m.format, false)
-	for _, note := range notes {
+	for _, note := range append(report.Untested(sum), notes...) {
 		out.Note(note)
 	}
 	return out.End(sum, dir)

@@ -23,22 +23,22 @@ import (
 )
 
 // The recipes of docs/ci run as in their CI systems: each job in a directory of its own, shards as processes at once, and what
-// is handed from one to the other as the system does it. The tool is there only once a step has installed it. It runs a few cases against
-// the recording; one of them fails.
+// is handed from one to the other as the system does it. The tool is there only once a step has installed it. It runs a few cases with the
+// bundled node as the oracle. The target is the same node without ECHO, so one of them fails.
 
 // selected are the cases that the recipes run here. broken.case lies in the user's repository.
 var selected = []string{
 	"redirect/moved_after_claim", "redirect/moved_slot_numbers", "redirect/moved_to_failed_owner", "cluster/myid", "broken.case",
 }
 
-const brokenCase = "# A wrong expectation.\n\n" + casetest.RedirectHeader + `
+const brokenCase = "# What the target refuses.\n\n" + casetest.RedirectHeader + `
 node a
 ----
 ok
 
-a PING
+a ECHO hello
 ----
-+NOPE
+"hello"
 `
 
 // workspace is the directory of one job, a checkout of the user's repository.
@@ -58,17 +58,19 @@ func newWorkspace(t *testing.T, env ...string) *workspace {
 	w.env = append(append(os.Environ(), "PATH="+bin+":/usr/bin:/bin", "HOME="+w.dir, "NO_COLOR=1", "GITHUB_WORKSPACE="+w.dir), env...)
 	w.write(t, "broken.case", brokenCase)
 	w.write(t, "Makefile", "my-server:\n\tcp server.sh my-server && chmod +x my-server\n")
-	w.write(t, "server.sh", "#!/bin/sh\nSLOTDIFF_AS_NODE=1 exec "+tool+" \"$@\"\n")
+	node := "SLOTDIFF_AS_NODE=1 exec " + tool + " \"$@\"\n"
+	w.write(t, "last-release", "#!/bin/sh\n"+node)
+	w.write(t, "server.sh", "#!/bin/sh\ngrep -q ^user \"$1\" || echo 'user default on nopass ~* &* +@all -echo' >>\"$1\"\n"+node)
 	// What go install would bring: the tool, which here adds the cases to a run.
 	w.write(t, ".bin/go", fmt.Sprintf(`#!/bin/sh
-test "$*" = "install github.com/slotdiff/slotdiff/cmd/slotdiff@latest" || { echo "go $*"; exit 9; }
+test "$*" = "install github.com/slotdiff/slotdiff/cmd/slotdiff@%[4]s" || { echo "go $*"; exit 9; }
 cat >%[1]s/slotdiff <<'END'
 #!/bin/sh
-if test "$1" = run; then set -- "$@" --oracle recorded %[2]s; fi
+if test "$1" = run; then set -- "$@" --oracle cmd:./last-release %[2]s; fi
 exec %[3]s "$@"
 END
 chmod +x %[1]s/slotdiff
-`, bin, strings.Join(selected, " "), tool))
+`, bin, strings.Join(selected, " "), tool, pinnedRelease(t)))
 	return w
 }
 
@@ -144,7 +146,7 @@ func shards(t *testing.T, n int, run func(i int) (int, string)) {
 		wg.Go(func() {
 			code, out := run(i)
 			codes[i] = code
-			if code != 0 && !strings.Contains(out, "slotdiff replay broken.case --mode strict --seed 1 --oracle recorded --target ") {
+			if code != 0 && !strings.Contains(out, "slotdiff replay broken.case --mode strict --seed 1 --oracle cmd:./last-release --target ") {
 				t.Errorf("shard %d: exit code %d\n%s", i+1, code, out)
 			}
 		})
@@ -291,7 +293,7 @@ func TestKubernetesJob(t *testing.T) {
 		c := j.Spec.Template.Spec.Containers[0]
 		w := newWorkspace(t, env...)
 		if code, out := w.run(t, "sh",
-			"make my-server; go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest"); code != 0 { // what the image holds
+			"make my-server; go install github.com/slotdiff/slotdiff/cmd/slotdiff@"+pinnedRelease(t)); code != 0 { // what the image holds
 			t.Errorf("image: %s", out)
 		}
 		inside := strings.NewReplacer(c.VolumeMounts[0].MountPath, volume, "/usr/local/bin", w.dir)

@@ -18,6 +18,7 @@ func runCommand() *cobra.Command {
 	var list bool
 	var mixes, restOf string
 	var profiles []string
+	var notTested untested
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
 		Short: "Run the cases on Redis and on the target, and compare",
@@ -34,14 +35,19 @@ To gate a server that differs from Redis on purpose, run once with --baseline FI
 --update-baseline and review the new entries in FILE. Later runs with --baseline FILE exit
 with 1 only for new differences. Crashes and hangs are never accepted.
 
-Compare a fork with its own last release, or with --oracle recorded:valkey-9.1 and the
-like. --oracle recorded:any accepts the answers of any real server.
+Compare a fork with its own last release, and add --new: a fault that the oracle has too,
+or alone, is then listed as inherited or fixed, and does not fail. --oracle
+recorded:valkey-9.1 and the like need no second server, and --oracle recorded:any accepts
+the answers of any real server.
 
 --profile unsafe sends the packets that break Redis to the target alone, which must
 survive, keep answering and restart. --profile fixes demands that known bugs of Redis are
 fixed. A default run leaves both out. --profile valkey has what only Valkey does; a default
 run includes it if the reference or the target speaks Valkey's dialect of the bus.
 --profile tls is about what TLS changes, and --tls runs any case over TLS.
+
+--changed-since REVISION lists the changed lines that no case ran. Build the target with
+gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 
 ` + patternHelp + selectionHelp,
 		Example: `slotdiff run 'redirect/*' --oracle process --target debian:redis@7.0
@@ -88,6 +94,8 @@ run includes it if the reference or the target speaks Valkey's dialect of the bu
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
 			s.everyProfile = everyProfile
+			s.untested = notTested
+			s.untested.names = everyProfile
 			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
 			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
 		},
@@ -96,11 +104,13 @@ run includes it if the reference or the target speaks Valkey's dialect of the bu
 	opt.gate.retryFlags(cmd.Flags())
 	opt.selection.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
+	opt.gate.newFlag(cmd.Flags())
 	opt.gate.baselineFlag(cmd.Flags())
 	opt.gate.staleFlag(cmd.Flags())
 	opt.gate.updateFlag(cmd.Flags())
 	opt.gate.pruneFlag(cmd.Flags())
 	opt.gate.featureFlags(cmd.Flags())
+	notTested.flags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
 	cmd.Flags().StringVar(&restOf, "rest-of", "", "run only the selected cases that the run in this `directory` did not get to")
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")

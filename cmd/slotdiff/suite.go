@@ -37,6 +37,7 @@ type session struct {
 	unnamed      bool // the cases were selected without a name or pattern
 	everyProfile bool // neither a pattern nor a profile narrows the selection
 	incomplete   bool // some selected files were left out because they have errors
+	untested     untested
 	stdout       io.Writer
 	stderr       io.Writer
 	// before runs once the sides are open, and after once the cases have run. Both return notes, and either may be nil.
@@ -66,20 +67,29 @@ func (s *session) openLive(ctx context.Context) (*sides.Sides, error) {
 
 // run runs the cases and returns an exitError with the run's code, or nil.
 func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
-	if needNoOracle(list) && !s.control {
+	if needNoOracle(list) && !s.control && !s.gate.New {
 		s.oracle = gate.Recorded // Redis is neither fetched nor started
 	}
 	ctx = isolate(ctx, list, s.stderr, s.oracle, s.target)
 	s.gate.ProbeTLS = slices.ContainsFunc(list, runner.NeedsTLS)
+	s.gate.Complete = s.everyProfile && !s.incomplete
 	rules, err := gate.New(s.gate.Options)
 	if err != nil {
 		return err
 	}
-	suite, err := rules.Open(ctx, s.sides())
+	measured, end, err := s.untested.begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, end()) }()
+	suite, err := rules.Open(measured, s.sides())
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, suite.Close()) }()
+	if err := s.untested.check(ctx, suite.Target); err != nil {
+		return err
+	}
 	held, err := skipHeld(rules.Baseline.Set)
 	if err != nil {
 		return err
@@ -101,7 +111,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	var writeErr error // is the first error in writing the run directory
 	outcome := suite.Run(ctx, list, gate.Run{
 		Seed: s.seed, Parallel: s.parallel, Lag: s.lag, FailFast: s.failFast, MaxTime: s.maxTime, SkipSlow: s.unnamed, Skip: held,
-		Note: out.Note, Started: out.Running, Pending: announceRetries(out),
+		Started: out.Running, Pending: announceRetries(out),
 		Finished: func(r *verdict.Result) {
 			entry, err := dir.Add(r)
 			if err != nil && writeErr == nil {
@@ -115,13 +125,14 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		},
 	})
 	fullRun := s.allCases && outcome.NotRun == nil
-	var problems error
+	notTested, problems := s.untested.find(ctx, suite, list, dir)
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		if sum.Shard = s.shard; len(list) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
-		problems = suite.Summarize(sum, outcome, fullRun)
+		sum.Untested = notTested
+		problems = errors.Join(problems, suite.Summarize(sum, outcome, fullRun))
 		var unsaved error
 		notes, unsaved = suite.Save(sum, fullRun)
 		problems = errors.Join(problems, unsaved)
@@ -139,7 +150,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if outcome.NotRun != nil && s.command == "run" {
 		notes = append(notes, "to run only the rest, repeat the command with --rest-of "+path)
 	}
-	for _, note := range notes {
+	for _, note := range append(report.Untested(sum), notes...) {
 		out.Note(note)
 	}
 	err = errors.Join(problems, writeErr, prefixed("print", out.End(sum, path)))
@@ -221,7 +232,8 @@ func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evid
 	opt := evidence.Options{
 		Dir: s.out, Command: s.command, Args: os.Args[1:], Seed: s.seed, BuiltIn: !checkout.Here(), Recorded: opened.Recorded(),
 		Target: &target, TargetFlags: append(s.gate.featureWords(), transport.Flags(ctx)...),
-		AllowNet: loopback.In(ctx).Nets(), Baseline: s.gate.Baselines, Render: report.HTML, Markdown: report.Markdown,
+		AllowNet: loopback.In(ctx).Nets(), Baseline: s.gate.Baselines, Policy: s.gate.Policy(),
+		Render: report.HTML, Markdown: report.Markdown,
 	}
 	if opened.Oracle != nil {
 		opt.Oracle = new(opened.Oracle.Identity())

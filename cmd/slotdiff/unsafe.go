@@ -20,7 +20,12 @@ func unsafeProfile() ([]*scenario.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	return list.Cases()
+	packets, err := list.Cases()
+	if err != nil {
+		return nil, err
+	}
+	commands, err := bugs.CommandCases()
+	return append(packets, commands...), err
 }
 
 // optInCases returns the cases of the profiles that a default run leaves out, if a pattern names them.
@@ -65,7 +70,7 @@ func unsafeNote() string {
 	if err != nil {
 		return err.Error()
 	}
-	return fmt.Sprintf("left out: %d cases with packets that break Redis; --profile unsafe sends them to the target alone", len(cases))
+	return fmt.Sprintf("left out: %d cases with packets and commands that break Redis; --profile unsafe sends them to the target alone", len(cases))
 }
 
 // needNoOracle reports whether every case runs on the target alone or against its own expected blocks.

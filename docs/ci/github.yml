@@ -6,6 +6,7 @@ on: [push, pull_request]
 
 env:
   TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
+  ORACLE: auto # Redis; a fork names its last release, such as "cmd:./last-release"
 
 jobs:
   cases:
@@ -23,9 +24,9 @@ jobs:
       - name: Build the server
         run: make my-server # your own build
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@bf6070a87f3f
       - name: Run a quarter of the cases
-        run: slotdiff run --target "$TARGET" --shard ${{ matrix.shard }}/4 --max-time 20m --out results
+        run: slotdiff run --new --oracle "$ORACLE" --target "$TARGET" --shard ${{ matrix.shard }}/4 --max-time 20m --out results
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}
         with:
@@ -42,13 +43,13 @@ jobs:
         with:
           go-version: stable
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@bf6070a87f3f
       - uses: actions/download-artifact@v7
         with:
           pattern: shard-*
           path: shards
       - name: Merge the shards
-        run: slotdiff merge shards --format github --junit junit.xml --out result
+        run: slotdiff merge --new shards --format github --junit junit.xml --out result
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}
         with:

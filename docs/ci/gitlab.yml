@@ -4,6 +4,7 @@ stages: [test, report]
 
 variables:
   TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
+  ORACLE: auto # Redis; a fork names its last release, such as "cmd:./last-release"
 
 cases:
   stage: test
@@ -12,8 +13,8 @@ cases:
   timeout: 30m
   script:
     - make my-server # your own build
-    - go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest
-    - slotdiff run --target "$TARGET" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --max-time 20m --out "shards/$CI_NODE_INDEX"
+    - go install github.com/slotdiff/slotdiff/cmd/slotdiff@bf6070a87f3f
+    - slotdiff run --new --oracle "$ORACLE" --target "$TARGET" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --max-time 20m --out "shards/$CI_NODE_INDEX"
   artifacts:
     when: always
     paths: [shards/]
@@ -23,8 +24,8 @@ result:
   image: golang:latest
   when: always
   script:
-    - go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest
-    - slotdiff merge shards --junit junit.xml --out result
+    - go install github.com/slotdiff/slotdiff/cmd/slotdiff@bf6070a87f3f
+    - slotdiff merge --new shards --junit junit.xml --out result
   artifacts:
     when: always
     paths: [result/]

@@ -14,7 +14,7 @@ spec:
           image: my-server-ci # as in kubernetes.yaml
           command: [sh, -c]
           args:
-            - slotdiff merge /results/[0-9]* --junit /results/junit.xml --out /results/merged
+            - slotdiff merge --new /results/[0-9]* --junit /results/junit.xml --out /results/merged
           env:
             - name: SLOTDIFF_PIPELINE
               value: "PIPELINE_ID" # kubernetes.sh fills it in

@@ -28,12 +28,14 @@ spec:
           image: my-server-ci # yours
           command: [sh, -c]
           args:
-            - slotdiff run --target "$TARGET" --shard "$((JOB_COMPLETION_INDEX + 1))/$SHARDS" --max-time 20m --out "/results/$JOB_COMPLETION_INDEX"
+            - slotdiff run --new --oracle "$ORACLE" --target "$TARGET" --shard "$((JOB_COMPLETION_INDEX + 1))/$SHARDS" --max-time 20m --out "/results/$JOB_COMPLETION_INDEX"
           env:
             - name: SLOTDIFF_PIPELINE
               value: "PIPELINE_ID" # kubernetes.sh fills it in
             - name: TARGET
               value: "cmd:/usr/local/bin/my-server" # the server under test
+            - name: ORACLE
+              value: auto # Redis; a fork names its last release
             - name: SHARDS
               value: "4" # must equal completions
           resources:

@@ -9,6 +9,7 @@ on:
 
 env:
   TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
+  ORACLE: auto # Redis; a fork names its last release, such as "cmd:./last-release"
   DURATION: 30m
 
 jobs:
@@ -27,7 +28,7 @@ jobs:
       - name: Build the server
         run: make my-server # your own build
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@latest
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@bf6070a87f3f
       - uses: actions/cache/restore@v4
         with:
           path: corpus
@@ -37,7 +38,7 @@ jobs:
         # The id of the run is new each night, and stays the same when a job is run again.
         run: |
           if [ -d corpus ]; then set -- --corpus corpus; fi
-          slotdiff fuzz ${{ matrix.engine }} --target "$TARGET" --seed "$GITHUB_RUN_ID" --max-time "$DURATION" --out results "$@"
+          slotdiff fuzz ${{ matrix.engine }} --new --oracle "$ORACLE" --target "$TARGET" --seed "$GITHUB_RUN_ID" --max-time "$DURATION" --out results "$@"
       - name: Keep what reached something new
         if: ${{ !cancelled() }}
         run: |

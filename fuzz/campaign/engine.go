@@ -10,6 +10,7 @@ package campaign
 import (
 	"context"
 	"crypto/sha256"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -61,6 +62,31 @@ func (ep Episode) Notify(what string) {
 	}
 }
 
+// The context of an episode has when the campaign's time is up, and the context in which findings are confirmed.
+type (
+	timeUpKey   struct{}
+	overtimeKey struct{}
+)
+
+// Overtime returns the context in which to ask the reference about a failure. It outlasts ctx, which is the episode's, for as long as the
+// campaign still confirms findings.
+func Overtime(ctx context.Context) context.Context {
+	if overtime, ok := ctx.Value(overtimeKey{}).(context.Context); ok {
+		return overtime
+	}
+	return ctx
+}
+
+// ShrinkUntil returns when an engine has to stop shrinking: after its budget, or when the campaign's time is up. An episode may go on for
+// longer than that. ctx is the episode's.
+func ShrinkUntil(ctx context.Context, budget time.Duration) time.Time {
+	end := time.Now().Add(budget)
+	if timeUp, ok := ctx.Value(timeUpKey{}).(time.Time); ok && timeUp.Before(end) {
+		return timeUp
+	}
+	return end
+}
+
 // Offer is a case for the corpus. It is kept if one of its tokens is new to the campaign.
 type Offer struct {
 	Case   *scenario.Case
@@ -82,6 +108,7 @@ type Stats struct {
 	// Abandoned is 1 for an episode that has no result because the machine was too busy, as the oracle has shown.
 	Abandoned uint64
 	Cut       uint64 // streams that ended early because both sides deviated from the engine's model
+	Undecided uint64 // checks that ran out of time
 	// Held counts the inputs that were not sent because they are unsafe for the oracle, by reason.
 	Held map[string]uint64
 	// Bugs counts the answers that a bug of the reference excuses, by its name.
@@ -115,6 +142,7 @@ func (s *Stats) Add(part *Stats) {
 	s.Flaky += part.Flaky
 	s.Unconfirmed += part.Unconfirmed
 	s.Abandoned += part.Abandoned
+	s.Undecided += part.Undecided
 	s.Cut += part.Cut
 	addCounts(&s.Held, part.Held)
 	addCounts(&s.Bugs, part.Bugs)
@@ -155,6 +183,8 @@ func EpisodeSeed(seed, index uint64) uint64 {
 type Env struct {
 	// Oracle and Target start nodes. Under --control both are the same driver. Oracle is nil for an engine that needs none.
 	Oracle, Target oracle.Driver
+	// OnlyNew and Unrecorded are those of [triage.Options].
+	OnlyNew, Unrecorded bool
 	// Server is what the feature probe found out about the target. An engine leaves out what it lacks.
 	Server feature.Server
 	// Hook is the shell command that gives the target a topology. It may be empty.

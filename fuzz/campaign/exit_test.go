@@ -24,7 +24,7 @@ func TestNoFindingsIsNotAlwaysAPass(t *testing.T) {
 		if err := tc.sum.WriteText(&text); err != nil {
 			t.Fatal(err)
 		}
-		if code := exitCode(&tc.sum); code != tc.want || strings.Contains(text.String(), "nothing was found") != (code == verdict.ExitOK) {
+		if code := tc.sum.count().ExitCode(tc.sum.Policy); code != tc.want || strings.Contains(text.String(), "nothing was found") != (code == verdict.ExitOK) {
 			t.Errorf("%s: exit code %d, want %d\n%s", name, code, tc.want, &text)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // part is a campaign that is merged with others.
@@ -39,6 +40,11 @@ func IsCampaign(dir string) bool {
 // cause, and joins the corpora. If a shard ran twice, the newest counts. It also returns the campaign as a run, for reports. Only the
 // shards can be resumed, not the result.
 func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summary, error) {
+	return MergeWith(dirs, root, now, outcome.Policy{})
+}
+
+// MergeWith is [Merge] under a policy. Only what is new counts if the policy says so, or that of every shard.
+func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy) (*Summary, *evidence.Summary, error) {
 	parts, err := readParts(dirs)
 	if err != nil {
 		return nil, nil, fmt.Errorf("merge: %w", err)
@@ -46,7 +52,7 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	first := parts[0]
 	s := &Summary{
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Command: first.Command, Engine: first.Engine, Seed: first.Seed,
-		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Build: first.Build, Pipeline: first.Pipeline,
+		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Build: first.Build, Pipeline: first.Pipeline, Control: first.Control,
 		Merged: len(parts), Shard: Shard{Count: 1},
 		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}, Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
 	}
@@ -55,9 +61,9 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	}
 	var names []string
 	var shards []*Summary
-	var codes []int
 	for _, p := range parts {
-		names, shards, codes = append(names, p.Shard.String()), append(shards, p.Summary), append(codes, p.ExitCode)
+		names, shards = append(names, p.Shard.String()), append(shards, p.Summary)
+		s.Outcomes.Merge(p.count())
 		for _, l := range p.Lacks {
 			if !slices.ContainsFunc(s.Lacks, func(old Lack) bool { return old.Cause == l.Cause && (old.Known == "" || l.Known != "") }) {
 				s.Lacks = append(s.Lacks, l)
@@ -78,7 +84,9 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	if err := s.joinFindings(parts); err != nil {
 		return nil, nil, fmt.Errorf("merge: %w", err)
 	}
-	s.ExitCode = evidence.WorstCode(append(codes, exitCode(s)))
+	s.Outcomes.Steps.Add(outcome.Unfinished, len(s.Missing))
+	s.Policy.OnlyNew = policy.OnlyNew || !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.OnlyNew })
+	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
 	run, err := s.write(shards...)
 	return s, run, err
 }
@@ -169,19 +177,20 @@ func joinCorpora(dir string, parts []*part) (kept int, err error) {
 // joinFindings joins the findings of each cause, keeps the worst of them, and writes log.jsonl.
 func (s *Summary) joinFindings(parts []*part) error {
 	best := map[string]*triage.Group{}
-	from := map[string]*part{}
+	from := map[*triage.Group]*part{}
 	for _, p := range parts {
 		for _, g := range p.Findings {
-			old := best[g.Cause]
+			key := fmt.Sprint(g.Ruling.IsInherited(), g.Cause) // a new failure may have the cause of an inherited one
+			old := best[key]
 			if old == nil {
 				own := *g
-				best[g.Cause], from[g.Cause] = &own, p
+				best[key], from[&own] = &own, p
 				s.Findings = append(s.Findings, &own)
 				continue
 			}
 			count := old.Count + g.Count
 			if rank(g) < rank(old) {
-				*old, from[g.Cause] = *g, p
+				*old, from[old] = *g, p
 			}
 			old.Count = count
 		}
@@ -190,7 +199,7 @@ func (s *Summary) joinFindings(parts []*part) error {
 	var log []byte
 	for _, g := range s.Findings {
 		s.ByKind[g.Kind]++
-		line, err := s.adopt(g, from[g.Cause])
+		line, err := s.adopt(g, from[g])
 		if err != nil {
 			return err
 		}

@@ -114,7 +114,7 @@ func (r *runner) status() (Status, Totals) {
 	}
 	s.Episodes, s.Commands, s.Packets, s.Tokens = t.Episodes, t.Commands, t.Packets, len(t.Tokens)
 	for _, g := range groups {
-		if g.Verdict() != verdict.Known {
+		if verdictOf(g, r.policy()) != verdict.Known {
 			s.Findings[g.Kind]++
 			s.Hits += g.Count
 		}
@@ -188,9 +188,11 @@ func (p *progress) found(g *triage.Group) {
 		}{"finding", g})
 		return
 	}
-	if g.Verdict() == verdict.Fail && g.Inherited != "" {
+	switch {
+	case g.Verdict() != verdict.Fail || g.Ruling.IsInherited():
+	case g.Inherited != "":
 		p.line("found, as in Redis,", g.Cause)
-	} else if g.Verdict() == verdict.Fail {
+	default:
 		p.line("found", g.Cause)
 	}
 }

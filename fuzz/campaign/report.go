@@ -40,7 +40,7 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 		Meaning: fmt.Sprintf("%s against %s: %d episodes, %d commands and %d packets of seed %d.", s.Target, s.Oracle, t.Episodes,
 			t.Commands, t.Packets, s.Seed),
 		DurationMS: s.TookMS, Interrupted: s.Interrupted || len(s.Missing) > 0, Live: true, Witness: s.Oracle,
-		Counts: map[verdict.Verdict]int{}, ExitCode: s.ExitCode,
+		Counts: map[verdict.Verdict]int{}, ExitCode: s.ExitCode, Outcomes: s.Outcomes, Policy: s.Policy,
 	}
 	if len(s.Missing) > 0 {
 		run.Stopped = "missing shards: " + strings.Join(s.Missing, ", ")
@@ -63,7 +63,7 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 	for _, g := range s.Findings {
 		l := lines[filepath.Base(g.Dir)]
 		c := evidence.CaseEntry{
-			Case: l.Case, Scenario: l.TestOrScenarioID, Mode: cmp.Or(l.Mode, "strict"), Seed: l.Seed, Verdict: g.Verdict(),
+			Case: l.Case, Scenario: l.TestOrScenarioID, Mode: cmp.Or(l.Mode, "strict"), Seed: l.Seed, Verdict: verdictOf(g, s.Policy),
 			Reason: l.ReasonCode, Cause: g.Title,
 			DurationMS: l.DurationMS, InputDigest: l.InputDigest, OutputDigest: l.OutputDigest, ReplayCmd: g.Replay,
 			Artifacts: l.ArtifactRefs, Phases: []evidence.Phase{},
@@ -73,10 +73,14 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 		} else if g.Known != "" {
 			c.Accepted = g.Count
 		}
+		known := g.Known
+		if known == "" && c.Verdict == verdict.Known {
+			known = string(g.Outcome())
+		}
 		if g.Reproducible() && g.Noise == 0 { // an unconfirmed finding has no cause
 			c.Causes = []string{g.Cause}
 			run.Causes = append(run.Causes, evidence.CauseEntry{
-				Cause: g.Cause, Kind: string(g.Kind), Title: g.Title, Count: g.Count, Case: l.Case, Reason: l.ReasonCode, Known: g.Known,
+				Cause: g.Cause, Kind: string(g.Kind), Title: g.Title, Count: g.Count, Case: l.Case, Reason: l.ReasonCode, Known: known,
 				ReplayCmd: g.Replay,
 			})
 		}

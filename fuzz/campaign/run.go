@@ -17,12 +17,15 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // overtime is how long findings are still confirmed after the campaign's time is up. Reduction ends with the time. While the exit code
-// depends on a confirmation, or on the end of the first episode, those get half of the duration, up to maxOvertime.
+// depends on a confirmation, or on the end of the first episode, those get half of the duration, up to maxOvertime. To find out
+// whether a failure is new, they get at least askTime, in which a cluster can run a schedule a few times.
 const (
+	askTime     = 2 * time.Minute
 	overtime    = 5 * time.Second
 	maxOvertime = 5 * time.Minute
 )
@@ -77,26 +80,34 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	r.stop = stop
 	defer r.decide()
 	defer r.complete()
+	filing, stopFiling := context.WithCancel(ctx)
+	defer stopFiling()
+	defer context.AfterFunc(filing, r.tri.Stop)()
 	if d := r.opts.Duration; d > 0 {
 		more := min(d/2, maxOvertime)
+		if r.policy().OnlyNew {
+			more = max(more, askTime)
+		}
 		var release context.CancelFunc
-		running, release = context.WithTimeout(running, d+more)
+		running, release = context.WithTimeout(context.WithValue(running, timeUpKey{}, time.Now().Add(d)), d+more)
 		defer release()
 		defer time.AfterFunc(d, func() {
 			r.tri.StopReducing()
 			context.AfterFunc(r.completed, stop)
 			context.AfterFunc(r.decided, stop)
 		}).Stop()
-		defer time.AfterFunc(d+max(0, overtime-r.opts.SetUp), func() { context.AfterFunc(r.decided, r.tri.Stop) }).Stop()
-		defer time.AfterFunc(d+max(0, max(overtime, more)-r.opts.SetUp), r.tri.Stop).Stop()
+		if !r.policy().OnlyNew { // otherwise what is left has to be asked about, or it would be listed with what is new
+			defer time.AfterFunc(d+max(0, overtime-r.opts.SetUp), func() { context.AfterFunc(r.decided, stopFiling) }).Stop()
+		}
+		defer time.AfterFunc(d+max(0, max(overtime, more)-r.opts.SetUp), stopFiling).Stop()
 	}
 
 	var workers sync.WaitGroup
 	for range r.opts.Workers {
-		workers.Go(func() { r.queue.work(func(c triage.Candidate, behind int) { r.file(ctx, c, behind) }) })
+		workers.Go(func() { r.queue.work(func(c triage.Candidate, behind int) { r.file(filing, c, behind) }) })
 	}
 	shown := r.progress.start(r)
-	r.runEpisodes(running, ctx)
+	r.runEpisodes(context.WithValue(running, overtimeKey{}, filing), filing)
 	r.queue.close()
 	workers.Wait()
 	if err := r.tri.Close(); err != nil {
@@ -207,7 +218,7 @@ func (r *runner) fail(err error) {
 // found writes the log line of a new group and shows it.
 func (r *runner) found(g triage.Group, res *verdict.Result) {
 	own := *res
-	own.Case, own.Verdict = filepath.ToSlash(g.Path), g.Verdict()
+	own.Case, own.Verdict = filepath.ToSlash(g.Path), verdictOf(&g, r.policy())
 	if !g.Reproducible() || g.Noise > 0 || g.Kind.OfOracle() {
 		own.Reason = ""
 	}
@@ -222,13 +233,18 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 		r.fail(fmt.Errorf("campaign: log.jsonl: %w", err))
 	}
 	r.progress.found(&g)
-	if g.Verdict() == verdict.Fail {
+	if own.Verdict != verdict.Fail {
+		return
+	}
+	if !g.Ruling.IsInherited() {
 		r.decide()
-		if r.opts.UntilFinding {
-			r.stop()
-		}
+	}
+	if r.opts.UntilFinding {
+		r.stop()
 	}
 }
+
+func (r *runner) policy() outcome.Policy { return outcome.Policy{OnlyNew: r.opts.Triage.OnlyNew} }
 
 // stateEvery is the least time between two writes of the state.
 const stateEvery = 5 * time.Second

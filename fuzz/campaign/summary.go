@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Summary is the result of a campaign, and the content of summary.json.
@@ -32,6 +33,8 @@ type Summary struct {
 	Corpus        string   `json:"corpus_digest"`
 	Oracle        string   `json:"oracle"`
 	Target        string   `json:"target"`
+	// Control is set if the oracle was run against itself, and must find nothing.
+	Control bool `json:"control,omitempty"`
 	// Build identifies the target's executable. Summaries of earlier releases have none.
 	Build       string          `json:"target_build,omitempty"`
 	Pipeline    string          `json:"pipeline,omitempty"` // see evidence.Pipeline
@@ -47,8 +50,11 @@ type Summary struct {
 	Findings    []*triage.Group `json:"findings"`
 	Lacks       []Lack          `json:"lacks,omitempty"`
 	// ByKind counts groups, not hits.
-	ByKind   map[cause.Kind]int `json:"groups_by_kind"`
-	ExitCode int                `json:"exit_code"`
+	ByKind map[cause.Kind]int `json:"groups_by_kind"`
+	// Outcomes has one for each input. ExitCode follows from them and from Policy alone.
+	Outcomes outcome.Counts `json:"outcomes"`
+	Policy   outcome.Policy `json:"policy"`
+	ExitCode int            `json:"exit_code"`
 }
 
 // Partial is the work of episodes that the end of the campaign cut off.
@@ -81,6 +87,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 		s.Lacks = slices.Concat(s.Lacks, eng.Lacks())
 	}
 	s.Pipeline = evidence.Pipeline()
+	s.Control = r.opts.Triage.Oracle != nil && r.opts.Triage.Oracle == r.opts.Triage.Target
 	if r.failed != nil {
 		s.Error = r.failed.Error()
 	}
@@ -88,34 +95,21 @@ func (r *runner) summary(interrupted bool) *Summary {
 	for _, g := range s.Findings {
 		s.ByKind[g.Kind]++
 	}
-	s.ExitCode = exitCode(s)
+	s.Outcomes, s.Policy = s.count(), r.policy()
+	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
 	return s
 }
 
-// bySeverity orders findings against the target first, then unconfirmed ones, failures of the oracle and what is excused. Within each, the
-// most severe come first, and then the most frequent.
+// bySeverity orders findings against the target first, then unconfirmed ones, failures of the oracle and what is excused. What is
+// inherited or fixed comes after all that is not. Within each, the most severe come first, and then the most frequent.
 func bySeverity(a, b *triage.Group) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(min(len(a.Inherited), 1), min(len(b.Inherited), 1)),
 		cmp.Compare(a.Severity(), b.Severity()), cmp.Compare(b.Count, a.Count))
 }
 
 func rank(g *triage.Group) int {
-	return slices.Index([]verdict.Verdict{verdict.Fail, verdict.Unknown, verdict.OracleFault, verdict.Known}, g.Verdict())
-}
-
-// exitCode is that of a run with a case for each finding. A campaign without findings passes only if it is complete.
-func exitCode(s *Summary) int {
-	counts := map[verdict.Verdict]int{verdict.Pass: 1, verdict.Unknown: int(s.Totals.Unconfirmed)}
-	for _, g := range s.Findings {
-		counts[g.Verdict()]++
-	}
-	if s.lacksUnaccepted() {
-		counts[verdict.Fail]++
-	}
-	if code := verdict.ExitCode(counts); code != verdict.ExitOK || s.incomplete() == "" {
-		return code
-	}
-	return verdict.ExitUsage
+	order := []verdict.Verdict{verdict.Fail, verdict.Unknown, verdict.OracleFault, verdict.Known}
+	return len(order)*slices.Index(order, verdictOf(g, outcome.Policy{OnlyNew: true})) + slices.Index(order, g.Verdict())
 }
 
 func (s *Summary) lacksUnaccepted() bool {
@@ -161,8 +155,10 @@ func RecordFailure(root, engine string, shard Shard, failure error) error {
 	}
 	s := &Summary{
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Dir: dir, Engine: engine, Shard: shard,
-		Pipeline: evidence.Pipeline(), Error: failure.Error(), ExitCode: verdict.ExitUsage,
+		Pipeline: evidence.Pipeline(), Error: failure.Error(),
 	}
+	s.Outcomes = s.count()
+	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
 	return errors.Join(os.WriteFile(filepath.Join(dir, "log.jsonl"), nil, 0o644), writeJSON(filepath.Join(dir, "summary.json"), s))
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // missingShown is how many missing tokens are printed per class. summary.json has all.
@@ -79,7 +80,11 @@ func (s *Summary) WriteText(w io.Writer) error {
 	if s.lacksUnaccepted() {
 		b.WriteString("a missing feature fails the campaign until a baseline accepts it: use --baseline FILE --update-baseline\n")
 	}
-	open := slices.DeleteFunc(slices.Clone(s.Findings), func(g *triage.Group) bool { return g.Verdict() == verdict.Known })
+	open := slices.DeleteFunc(slices.Clone(s.Findings), func(g *triage.Group) bool { return verdictOf(g, s.Policy) == verdict.Known })
+	s.writeRulings(&b, open[:min(len(open), findingsShown)])
+	if s.Outcomes.Steps != nil { // summaries of earlier releases have none
+		fmt.Fprintf(&b, "inputs: %s\n", s.Outcomes.Steps)
+	}
 	switch why := s.incomplete(); {
 	case why != "":
 		b.WriteString("inconclusive: " + why + "\n")
@@ -95,6 +100,9 @@ func (s *Summary) WriteText(w io.Writer) error {
 	}
 	if more := len(open) - findingsShown; more > 0 {
 		fmt.Fprintf(&b, "\n%d more causes are less severe or not confirmed; the report has them\n", more)
+	}
+	if advice := s.Outcomes.Advice(s.Policy); advice != "" && !s.Control {
+		b.WriteString("\n" + advice + "\n")
 	}
 	_, err := io.WriteString(w, safetext.Lines(b.String()))
 	return err
@@ -113,7 +121,7 @@ func (s *Summary) writeExcuses(b *strings.Builder) {
 	maps.Copy(accepted, s.Totals.Accepted)
 	for _, g := range s.Findings {
 		switch n := uint64(g.Count); {
-		case g.Bug != "":
+		case g.Bug != "" && g.Known != "":
 			bugs[g.Bug] += n
 		case g.Known != "":
 			accepted[g.Cause] += n
@@ -163,10 +171,16 @@ func writeGroup(b *strings.Builder, g *triage.Group) {
 	fmt.Fprintf(b, "%s, %d times: %s\n", strings.ToUpper(string(g.Kind)), g.Count, safetext.Cut(g.Title, maxShown))
 	proof := fmt.Sprintf("reproduced %d of %d", g.Confirmed, g.Times)
 	switch {
+	case g.Ruling.IsInherited():
+		proof = "inherited: both sides fail in this way"
+	case g.Outcome() == outcome.Unasked:
+		proof += "; the time ran out before the reference got the same input"
 	case g.OutOfTime:
 		proof = "not confirmed in time: replay it, or resume the campaign"
 	case g.Verdict() == verdict.Unknown && !g.Kind.OfOracle():
 		proof += ": the target is unstable, and the reference did not explain it"
+	case g.Reference != "":
+		proof += "; the reference alone: " + g.Reference
 	case g.Survival != "":
 		proof += "; the target alone: " + g.Survival
 	}

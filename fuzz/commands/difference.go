@@ -24,6 +24,8 @@ type difference struct {
 	after   []cmdgen.Op // the state queries that show it after the stream
 	// harmless is set if both sides still have the same data and connections.
 	harmless bool
+	// shared is set for a failure of the target that the oracle has had too, in the same way and on the same commands.
+	shared bool
 	// log, report and late describe a failure, as in a [triage.Candidate].
 	log, report string
 	late        bool
@@ -42,6 +44,9 @@ const (
 
 // cause returns a key that is equal for all hits of one bug, like the keys of package cause.
 func (d *difference) cause() string {
+	if d.shared {
+		return "inherited " + d.what
+	}
 	switch d.fault {
 	case faultInvariant, faultReport:
 		return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))

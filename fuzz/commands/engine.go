@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -32,6 +34,8 @@ type Options struct {
 	Probed *runner.Probed
 	// Baseline accepts differences and missing commands. It may be nil.
 	Baseline *baseline.Baseline
+	// OnlyNew says that failures of the oracle do not count, so that they are not shrunk.
+	OnlyNew bool
 	// Window is the maximum number of commands in a window. Zero means DefaultWindow.
 	Window int
 	// Commands is the number of commands in an episode. Zero means DefaultCommands.
@@ -62,6 +66,7 @@ type Engine struct {
 	windows  []*cmdgen.Window  // reused by every episode
 	notes    map[string]string // of the first hit, by cause
 	snippets []cmdgen.Snippet
+	steer    steering
 	reached  map[string]bool // coverage tokens of all episodes
 	// queued holds the candidates that the current episode will return.
 	queued []triage.Candidate
@@ -114,6 +119,10 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 	default:
 		stats, err = e.streamEpisode(ctx, seed)
 	}
+	if errors.Is(err, errBothSilent) && e.target != nil {
+		e.bed.close()
+		stats.Cut, e.lastSent, err = 1, nil, nil
+	}
 	if err != nil && ctx.Err() != nil {
 		e.queueInterrupted()
 		err = ctx.Err()
@@ -138,10 +147,16 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 		Masked: ep.p.masked, Case: e.corpusCase(ep),
 	}
 	switch {
+	case errors.Is(err, errBothSilent): // the connections are out of step, and a server may be in any state
+		e.bed.close()
+		stats.Cut, e.lastSent, err = 1, nil, nil
 	case err != nil:
 	case d != nil:
 		if d.fault != faultDiffers {
 			e.stopFailed(d)
+		}
+		if d.fault == faultCrash && (e.inherited(d) || d.side == oracleSide && e.opts.OnlyNew) {
+			e.steer.crashed(d.cause(), ep.support, ep.p.sent)
 		}
 		if d.sent = len(ep.p.sent); !e.accepted(d) {
 			ep.seen = slices.Insert(ep.seen, 0, d)
@@ -154,7 +169,7 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	}
 	shrunk := 0
 	for _, d := range ep.seen {
-		if e.notes[d.cause()] == "" && shrunk < maxShrunk && err == nil && ctx.Err() == nil && e.opts.ShrinkBudget > 0 {
+		if e.worthShrinking(d) && shrunk < maxShrunk && err == nil && ctx.Err() == nil && e.opts.ShrinkBudget > 0 {
 			shrunk++
 			err = e.queueShrunk(ctx, seed, ep.topo, ep.ops(d), d)
 		} else {
@@ -165,6 +180,15 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 		return stats, fmt.Errorf("seed %d: %w", seed, err)
 	}
 	return stats, nil
+}
+
+// inherited reports whether both sides have failed in the same way. In a control run, that is a finding like any other.
+func (e *Engine) inherited(d *difference) bool { return d.shared && e.opts.Oracle != e.opts.Target }
+
+// worthShrinking reports whether a difference has not been seen before, and may count.
+func (e *Engine) worthShrinking(d *difference) bool {
+	ofOracle := d.fault != faultDiffers && d.side == oracleSide
+	return e.notes[d.cause()] == "" && !e.inherited(d) && !(ofOracle && e.opts.OnlyNew)
 }
 
 // faultKinds maps a fault and the side that has it to the kind of finding.
@@ -208,6 +232,9 @@ func (e *Engine) queue(t *cmdgen.Topology, ops []cmdgen.Op, d *difference, seed 
 	c := triage.Candidate{
 		Case: caseOf(t, ops, d.note(), seed), Kind: faultKinds[d.fault][d.side], Note: note, Small: small, Again: again,
 		Log: d.log, Report: d.report, Late: d.late,
+	}
+	if e.inherited(d) {
+		c.Asked = &inquiry.Answer{Inherited: true}
 	}
 	if d.fault == faultDiffers {
 		c.Key, _ = e.judge(d)

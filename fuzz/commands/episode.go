@@ -15,6 +15,8 @@ type episode struct {
 	topo *cmdgen.Topology
 	gen  *cmdgen.Generator
 	p    *session
+	// support is the target's, without the commands that the stream steers away from.
+	support *cmdgen.Support
 	// sum is the digest of the stream. It is zero if the stream ended early.
 	sum [sha256.Size]byte
 	// causes holds the causes of the differences after which the stream continued.
@@ -34,7 +36,8 @@ const (
 func (e *Engine) newEpisode(seed uint64) *episode {
 	ep := &episode{e: e, seed: seed, topo: cmdgen.NewTopology(rand.New(rand.NewPCG(seed, 1)), e.bed.layout), causes: map[string]bool{}}
 	ep.topo.Config = cmdgen.DrawConfig(seed, e.bed.support.Directives)
-	ep.gen = cmdgen.NewGenerator(seed, ep.topo, nodeIDs(), e.target, e.opts.Window)
+	ep.support = e.steer.support(e.target, seed)
+	ep.gen = cmdgen.NewGenerator(seed, ep.topo, nodeIDs(), ep.support, e.opts.Window)
 	ep.gen.Snippets = e.snippets
 	ep.gen.Only(e.opts.Only)
 	ep.p = &session{bed: e.bed, coverage: newCoverage(), gen: ep.gen, lockstep: e.opts.Lockstep, pass: ep.pass}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -26,7 +28,7 @@ func (e *Engine) setUp(ctx context.Context, build func() error) error {
 		var failed *difference
 		for _, s := range e.bed.sides {
 			if d := s.failure(ctx, "set-up"); d != nil {
-				failed, err = d, fmt.Errorf("%w; %s", err, d.note())
+				failed, err = markShared(failed, d), fmt.Errorf("%w; %s", err, d.note())
 			}
 		}
 		if ctx.Err() != nil {
@@ -59,16 +61,36 @@ func (e *Engine) queueLastSent(d *difference) {
 // queueInterrupted looks for a server that had died or stalled when the time ran out. It takes longer to confirm a hang than a
 // campaign may have left, and without this candidate such a campaign would pass.
 func (e *Engine) queueInterrupted() {
-	for _, s := range e.bed.sides {
-		switch ended := s.ended(); {
+	for _, s := range slices.Backward(e.bed.sides[:]) {
+		switch crashed := s.crash(); {
 		case e.lastSent == nil:
-		case ended != nil:
-			e.queueLastSent(&difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(ended), log: s.node.Log()})
+		case crashed != nil:
+			e.queueLastSent(markShared(e.bed.sides[oracleSide].crash(), crashed))
 		case s.stalled.Load():
 			what := fmt.Sprintf("%s: no reply for %v when the time ran out", s.name, stallTime)
 			e.queueLastSent(&difference{window: -1, fault: faultHang, side: s.index, what: what, log: s.node.Log(), late: true})
 		}
 	}
+}
+
+// crash returns the end of a server that has ended, or nil.
+func (s *side) crash() *difference {
+	ended := s.ended()
+	if ended == nil {
+		return nil
+	}
+	return &difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(ended), log: s.node.Log()}
+}
+
+// markShared returns the target's failure, marked if the oracle's is the same. That may be nil. A busy machine can make both sides hang, so
+// triage asks about a hang.
+func markShared(oracle, target *difference) *difference {
+	if oracle != nil && oracle.side != target.side && oracle.fault == target.fault && target.fault != faultHang {
+		_, theirs, _ := strings.Cut(oracle.what, ": ")
+		_, ours, _ := strings.Cut(target.what, ": ")
+		target.shared = cause.Fold(theirs) == cause.Fold(ours)
+	}
+	return target
 }
 
 // stopFailed stops the side that has a fault. It also stops the other one if that has failed too, as it does under --control.
@@ -105,7 +127,9 @@ func failureReason(err error) string {
 	if at := cause.Crash(err.Error()); at != "" {
 		return at
 	}
-	return oneLine(err.Error())
+	// The log is folded before it is cut, or the cut would move with the length of a process id.
+	first, log, _ := strings.Cut(err.Error(), "\n")
+	return oneLine(strings.TrimSpace(first + " " + cause.Fold(strings.ReplaceAll(log, "\n", " "))))
 }
 
 // errBothSilent means that both servers are alive and fail to answer in the same way.
@@ -119,7 +143,7 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 		}
 		if ctx.Err() == nil {
 			if failed := bed.sides[i].failure(ctx, d.what); failed != nil {
-				return failed, nil
+				return bed.withOtherSide(ctx, failed), nil
 			}
 		}
 		if ctx.Err() != nil {
@@ -144,14 +168,34 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 	return d, nil
 }
 
+// withOtherSide returns the crash of the target if both sides have crashed, and otherwise the failure that it is given.
+func (bed *testbed) withOtherSide(ctx context.Context, d *difference) *difference {
+	if d.fault != faultCrash {
+		return d
+	}
+	switch other := bed.sides[1-d.side].failure(ctx, "the same commands"); {
+	case other == nil || other.fault != faultCrash:
+		return d
+	case d.side == targetSide:
+		return markShared(other, d)
+	default:
+		return markShared(d, other)
+	}
+}
+
 // loggedReports returns the new crash reports of servers that keep running, such as those of UBSan or of a panicked thread.
 // A process yields each report once.
 func (bed *testbed) loggedReports() (found []*difference) {
 	for _, s := range bed.sides {
 		for r := crash.Survived(s.node); r != nil; r = crash.Survived(s.node) {
-			found = append(found, &difference{
+			d := &difference{
 				window: -1, fault: faultReport, side: s.index, what: s.name + ": logged " + r.Key(), harmless: true, report: r.Key(), log: s.node.Log(),
-			})
+			}
+			if at := slices.IndexFunc(found, func(o *difference) bool { return o.report == d.report && o.side != d.side }); at >= 0 {
+				found[at] = markShared(found[at], d)
+			} else {
+				found = append(found, d)
+			}
 		}
 	}
 	return found

@@ -44,6 +44,10 @@ func TestCrashWithoutAPlace(t *testing.T) {
 	if other := causeOf("3610:M 27 Dec 2026 12:37:24.453 # out of disk"); first != again || first == other {
 		t.Errorf("the causes are %q and %q, and %q for another crash", first, again, other)
 	}
+	long := ":M 27 Dec 2026 12:37:24.453 # " + strings.Repeat("out of luck ", 20)
+	if first, again := causeOf("742"+long), causeOf("26951"+long); first != again {
+		t.Errorf("with a log that is cut, the causes are %q and %q", first, again)
+	}
 }
 
 // The time runs out before a hang can be confirmed. The episode must still return it.

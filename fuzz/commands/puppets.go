@@ -73,7 +73,7 @@ func (bed *testbed) formCluster(ctx context.Context, t *cmdgen.Topology) error {
 		}
 	}
 	for _, p := range bed.puppets {
-		if err := p.Set("slots=" + t.ClaimedBy(p.Name()).String()); err != nil {
+		if err := p.Set("slots="+t.ClaimedBy(p.Name()).String(), cmdgen.Silent); err != nil {
 			return err
 		}
 	}

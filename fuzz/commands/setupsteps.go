@@ -81,7 +81,7 @@ func (l *stepList) puppetSteps(t *cmdgen.Topology) {
 	assigned := fmt.Sprintf("cluster_slots_assigned:%d", t.Covered())
 	l.wait("CLUSTER INFO | cluster_slots_assigned", assigned)
 	for _, p := range cmdgen.PuppetNames {
-		l.add("ok", p, "set", "slots="+t.ClaimedBy(p).String())
+		l.add("ok", p, "set", "slots="+t.ClaimedBy(p).String(), cmdgen.Silent)
 	}
 	for _, c := range t.Commands("$p.id") {
 		l.command(c...)

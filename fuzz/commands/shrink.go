@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 	"github.com/slotdiff/slotdiff/slot"
@@ -44,13 +45,13 @@ type shrinker struct {
 // shrink drops commands for as long as the stream shows the same difference: first those unrelated to the last command's slots, then
 // shorter and shorter runs (ddmin). Then it tries a simpler topology, and drops settings and arguments.
 func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) *shrinker {
-	s := &shrinker{e: e, ctx: ctx, deadline: time.Now().Add(e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
+	s := &shrinker{e: e, ctx: ctx, deadline: campaign.ShrinkUntil(ctx, e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
 	if d.fault == faultReport {
 		e.bed.sides[d.side].stop() // a process reports once
 	}
 	// One try at a hang takes most of the budget. A case finds the command at once, because it sends one at a time.
-	if d.fault == faultHang || !s.try(t, ops) {
-		s.ops, s.agreed = tail(ops, d), d.fault == faultDiffers && s.err == nil && ctx.Err() == nil
+	if d.fault == faultHang || !s.findCrash() && !s.try(t, ops) {
+		s.ops, s.agreed = tail(ops, d), d.fault == faultDiffers && s.err == nil && ctx.Err() == nil && time.Now().Before(s.deadline)
 		return s
 	}
 	s.ends()
@@ -74,6 +75,24 @@ func (s *shrinker) try(t *cmdgen.Topology, ops []cmdgen.Op) bool {
 		return false
 	}
 	s.topo, s.last, s.ops = t, got, cutAt(ops, got)
+	return true
+}
+
+// findCrash sends the last window one command at a time, and ends the stream with the one that the server does not survive. Every try that
+// crashes costs a restart, so a search by halves would use up the budget.
+func (s *shrinker) findCrash() bool {
+	if s.want.fault != faultCrash {
+		return false
+	}
+	single := slices.Clone(s.ops)
+	for i := max(0, len(single)-s.e.opts.Window-1); i < len(single); i++ {
+		single[i].Last = true
+	}
+	if !s.try(s.topo, single) {
+		return false
+	}
+	s.ops = single[:min(len(single), max(s.last.command+1, len(single)-s.e.opts.Window))]
+	s.try(s.topo, s.ops[len(s.ops)-1:])
 	return true
 }
 

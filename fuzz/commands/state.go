@@ -164,13 +164,27 @@ func (p *session) invariants(ctx context.Context) (*difference, error) {
 		var errs [2]error
 		errs[i] = s.invariants()
 		if broken, ok := errors.AsType[*client.Broken](errs[i]); ok {
-			return &difference{window: -1, fault: faultInvariant, side: i, what: s.name + ": " + broken.What}, nil
+			return p.withTarget(s.broke(broken)), nil
 		}
 		if errs[i] != nil {
 			return p.bed.explain(ctx, &difference{window: -1, id: cmdgen.NoCommand, what: "invariants"}, errs)
 		}
 	}
 	return nil, nil
+}
+
+func (s *side) broke(b *client.Broken) *difference {
+	return &difference{window: -1, fault: faultInvariant, side: s.index, what: s.name + ": " + b.What}
+}
+
+// withTarget returns the invariant that the target breaks if the oracle has broken one too, and otherwise the one that it is given.
+func (p *session) withTarget(d *difference) *difference {
+	if target := p.bed.sides[targetSide]; d.side == oracleSide {
+		if broken, ok := errors.AsType[*client.Broken](target.invariants()); ok {
+			return markShared(d, target.broke(broken))
+		}
+	}
+	return d
 }
 
 // invariants checks that the node is consistent, and that it serves a new client.

@@ -106,10 +106,14 @@ func (ln *lane) compareAnswers(l busgen.Link) difference {
 		ln.masked++ // every packet has its sender's own ID
 		bo := o.blank(ln.omit.Apply(co.frame(i)))
 		bt := t.blank(ln.omit.Apply(ct.frame(i)))
+		if ln.witnessed != nil {
+			ln.witnessed[answerPlace(l, co, i)] = string(bo)
+		}
 		if !bytes.Equal(bo, bt) {
 			lines := firstDifference(bus.FrameText(bo), bus.FrameText(bt))
 			d := other("answers", lines.String())
 			d.lines, d.persistent = lines, persistentDifference(bo, bt)
+			d.place, d.whole = answerPlace(l, co, i), [2]string{string(bo), string(bt)}
 			return d
 		}
 	}
@@ -120,6 +124,11 @@ func (ln *lane) compareAnswers(l busgen.Link) difference {
 		return other("is", fmt.Sprintf("%s, not %s", linkStatus(co), linkStatus(ct)))
 	}
 	return difference{}
+}
+
+// answerPlace names the ith waiting answer of a link by its number among all that the link has carried.
+func answerPlace(l busgen.Link, c *conn, i int) string {
+	return fmt.Sprint(l, " ", c.got-len(c.waiting)+i)
 }
 
 // persistentDifference returns the differences that would recur in every packet of the two senders: capability flags, extension types and

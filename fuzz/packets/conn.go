@@ -114,7 +114,7 @@ func (c *conn) await(n int, untilClosed bool, within time.Duration, quit <-chan 
 			if untilClosed {
 				return nil
 			}
-			return fmt.Errorf("closed after %d answers", c.got)
+			return fmt.Errorf("%w after %d answers", errClosed, c.got)
 		}
 		err := c.fill()
 		if err == nil {

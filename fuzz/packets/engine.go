@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -51,7 +52,11 @@ type Engine struct {
 	parallel int
 	// inspectors reduce the failures of the target, and steer learns from them.
 	inspectors inspectors
-	steer      steering
+	// references get the steps on which the target has failed. It is nil if the oracle cannot be asked.
+	references chan *solo
+	// locating is held while the trigger of an inherited failure is looked for.
+	locating sync.Mutex
+	steer    steering
 	// restarted is shared by the cases that run on the target alone.
 	restarted runner.Proven
 	// swept is set once the sweep and the known bugs of Redis have been tried.
@@ -136,6 +141,11 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	}
 	if _, limited := env.Target.(oracle.Limited); limited || hunters == 0 {
 		return nil
+	}
+	if triage.CanAsk(env.Oracle, env.Target) {
+		if e.references, err = e.inspectors.pool(env.Oracle, &e.gaps, referenceLanes); err != nil {
+			return err
+		}
 	}
 	return e.inspectors.open(env.Target, &e.gaps)
 }
@@ -345,16 +355,30 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			if last != f { // it has come again
 				e.leaveOut(last.persistent)
 			}
+			var asked *inquiry.Answer
+			if shrink && last == f && ln.varies(campaign.Overtime(ctx), small, f) {
+				asked = &inquiry.Answer{Varies: true}
+			}
 			return &triage.Candidate{
-				Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report,
+				Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report, Asked: asked,
 				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
 			}
 		}
 		out := &outcome{kind: f.kind, signature: cmp.Or(f.exit, noAnswer), log: f.log, seed: ep.Seed}
-		if out.fatal() && e.inspectors.all != nil && !e.steer.needsLane(out) {
+		inherited := f.shared && e.env.Oracle != e.env.Target
+		switch {
+		case out.fatal() && e.inspectors.all != nil && (inherited || !e.steer.needsLane(out)):
 			out.trial, out.compared = trial{met: ep.Met, steps: upTo(ep, f).Script().Steps}, report(false)
+			if inherited {
+				out.asked = &inquiry.Answer{Inherited: true}
+			}
 			r.failure = out
-		} else {
+		case inherited:
+			r.candidate = report(false)
+			r.candidate.Asked, r.candidate.Key = &inquiry.Answer{Inherited: true}, f.how()
+		case f.kind.OfOracle() && e.env.OnlyNew:
+			r.candidate = report(false)
+		default:
 			r.candidate = e.seen.candidate(f.signature(), report)
 		}
 	}

@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -40,10 +41,13 @@ func (ln *lane) awaitExpected(st *busgen.Step) (errs [2]error) {
 	return errs
 }
 
+// errClosed means that a node has closed a link on which more answers were expected.
+var errClosed = errors.New("closed")
+
 // compareWaits returns how the waits of the two sides differ. If both failed in the same way, the model is wrong and there is no
-// difference.
+// difference. A node that closes a link drops the answers that it has not written yet, so their number is not compared.
 func compareWaits(l busgen.Link, errs [2]error) difference {
-	if errorText(errs[0]) == errorText(errs[1]) {
+	if errorText(errs[0]) == errorText(errs[1]) || errors.Is(errs[0], errClosed) && errors.Is(errs[1], errClosed) {
 		return difference{}
 	}
 	return difference{

@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -31,15 +33,39 @@ type difference struct {
 	persistent bus.Omit
 	// lines is where the two sides differ. It is zero unless both gave a text.
 	lines contrast
+	// place names the view or the packet that differs, and whole is all of it on each side. They are empty for other differences.
+	place string
+	whole [2]string
 	// text is the description for the user.
 	text string
 	// log and report describe the failure of a server, as in a [triage.Candidate].
 	log, report string
 	// exit names a crash as [crashSignature] does.
 	exit string
+	// shared is set for a failure of the target that the oracle has had too, in the same way and in the same run.
+	shared bool
 }
 
 func (d difference) none() bool { return d.text == "" }
+
+// ofBoth returns the failure to report, given those of the oracle and of the target in one run. Either may be nil. The target's comes
+// first, so that the oracle's hides nothing. A busy machine can make both sides hang, so triage asks about that.
+func ofBoth(f [2]*failure) *failure {
+	oracle, target := f[0], f[1]
+	if oracle == nil || target == nil || oracle.kind == triage.OracleHang && target.kind == triage.TargetHang {
+		return cmp.Or(oracle, target)
+	}
+	target.shared = inquiry.Of(oracle.kind, oracle.how()) == inquiry.Of(target.kind, target.how())
+	return target
+}
+
+// how describes the failure of a server without its side and its values.
+func (f *failure) how() string {
+	first, _, _ := strings.Cut(f.text, "\n")
+	_, text, _ := strings.Cut(first, " ")
+	text, _, _ = strings.Cut(cause.Fold(text), ` "`) // a quotation that Fold has left is not closed
+	return cmp.Or(f.exit, text)
+}
 
 // signature is equal for most hits of one bug. It consists of the kind, the text without values, and the fields that differ.
 func (f *failure) signature() string {
@@ -86,6 +112,9 @@ var linkName = regexp.MustCompile(`\b[pqru]/(out2?|in)\b`)
 
 // sameFailure reports whether two failures probably have the same cause.
 func sameFailure(a, b *failure) bool {
+	if a.shared != b.shared {
+		return false
+	}
 	if a.kind == triage.OracleCrash || a.kind == triage.TargetCrash {
 		return a.kind == b.kind // the text contains addresses and other random values
 	}

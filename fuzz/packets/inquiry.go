@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -20,21 +21,28 @@ type inspectors struct {
 	all   []*solo
 }
 
-func (in *inspectors) open(target oracle.Driver, g *gaps) error {
-	in.pools = map[triage.Kind]chan *solo{
-		triage.TargetCrash: make(chan *solo, 3), triage.TargetHang: make(chan *solo, 3), triage.Invariant: make(chan *solo, 1),
-	}
-	for _, pool := range in.pools {
-		for range cap(pool) {
-			ln, err := newSolo(target, g, nil)
-			if err != nil {
-				return err
-			}
-			in.all = append(in.all, ln)
-			pool <- ln
+func (in *inspectors) open(target oracle.Driver, g *gaps) (err error) {
+	in.pools = map[triage.Kind]chan *solo{}
+	for kind, lanes := range map[triage.Kind]int{triage.TargetCrash: 3, triage.TargetHang: 3, triage.Invariant: 1} {
+		if in.pools[kind], err = in.pool(target, g, lanes); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// pool returns a number of new lanes for a server.
+func (in *inspectors) pool(d oracle.Driver, g *gaps, lanes int) (chan *solo, error) {
+	pool := make(chan *solo, lanes)
+	for range lanes {
+		ln, err := newSolo(d, g, nil)
+		if err != nil {
+			return nil, err
+		}
+		in.all = append(in.all, ln)
+		pool <- ln
+	}
+	return pool, nil
 }
 
 // batch is a campaign episode in progress.
@@ -45,7 +53,7 @@ type batch struct {
 	compared atomic.Bool
 }
 
-// submit reports what a result has found. A failure of the target is shown at once, and reduced in the background. done is called when the
+// submit reports what a result has found. A failure of the target is looked into in the background. done is called when the
 // result's frames are no longer needed.
 func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 	out := r.failure
@@ -57,21 +65,37 @@ func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 		done()
 		return
 	}
-	if e.steer.hit(out) && out.fatal() {
-		b.Notify(string(out.kind) + " " + out.signature)
+	e.steer.hit(out)
+	if e.references == nil {
+		e.announce(b, out)
 	}
 	b.inquiries.Go(func() {
 		defer done()
-		b.Report(*e.inquire(ctx, out))
+		b.Report(*e.inquire(ctx, b, out))
 	})
 	if e.inspectors.all == nil {
 		b.inquiries.Wait()
 	}
 }
 
-// inquire reduces a failure, learns its trigger and returns it as a case. When ctx ends, it returns what it has.
-func (e *Engine) inquire(ctx context.Context, out *outcome) *triage.Candidate {
+// announce shows the first crash or hang with a signature, before it is reduced.
+func (e *Engine) announce(b *batch, out *outcome) {
+	if out.fatal() && e.steer.announces(out) {
+		b.Notify(string(out.kind) + " " + out.signature)
+	}
+}
+
+// inquire asks the reference about a failure, reduces it if it is new, learns its trigger and returns it as a case. When ctx ends, it
+// returns what it has.
+func (e *Engine) inquire(ctx context.Context, b *batch, out *outcome) *triage.Candidate {
 	pool, small, d := e.inspectors.pools[out.kind], out, e.gaps.Dialect
+	if e.references != nil && out.asked == nil && out.compared == nil && e.steer.repeated(d, out) == nil {
+		out.asked = e.ask(campaign.Overtime(ctx), out)
+	}
+	if out.asked != nil && out.asked.Inherited {
+		return e.inherit(ctx, out)
+	}
+	e.announce(b, out)
 	var ln *solo
 	if pool != nil && e.steer.repeated(d, out) == nil {
 		ln = <-pool
@@ -79,17 +103,26 @@ func (e *Engine) inquire(ctx context.Context, out *outcome) *triage.Candidate {
 	}
 	if earlier := e.steer.repeated(d, out); earlier != nil { // perhaps since this one began to wait
 		again := *earlier
+		if again.Asked == nil && e.references != nil { // triage may find the earlier one inherited, which says nothing about this one
+			again = *cmp.Or(out.compared, e.candidateOf(ctx, out, out.seed))
+			again.Note, again.Asked = earlier.Note, out.asked
+		}
 		again.Again = true
 		return &again
 	}
 	if ln != nil {
 		ln.silent = out.unanswered
-		small = ln.shrink(ctx, out)
+		small = ln.shrink(ctx, out, false)
+	}
+	// The reduction may have slipped from a new crash to an old one in the same function.
+	if small != out && out.asked != nil && onLane(campaign.Overtime(ctx), e.references, small) == small.failure() {
+		small = out
 	}
 	c := e.candidateOf(ctx, small, out.seed)
 	if small == out && out.compared != nil {
 		c = out.compared
 	}
+	c.Asked = out.asked
 	e.steer.learn(d, out, small, c)
 	return c
 }

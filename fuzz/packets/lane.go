@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // lane runs episodes one after another on one node of each side. The sides share the actors' IDs and ports, so both get the same bytes.
@@ -37,11 +38,13 @@ type lane struct {
 	linger time.Duration
 	// settle is how long the states may take to converge. Zero means settleTime.
 	settle time.Duration
-	proven *proven
-	quirks *quirks.List
-	omit   bus.Omit // left out of packet comparisons
-	hidden hidden
-	gaps   *gaps
+	// witnessed, if not nil, gets what the oracle last showed in each place; see [difference].
+	witnessed map[string]string
+	proven    *proven
+	quirks    *quirks.List
+	omit      bus.Omit // left out of packet comparisons
+	hidden    hidden
+	gaps      *gaps
 }
 
 var sideNames = [2]string{"oracle", "target"}
@@ -224,9 +227,10 @@ func (ln *lane) command(args []string) difference {
 func (ln *lane) health(op int, note string) *failure {
 	crashed := [2]triage.Kind{triage.OracleCrash, triage.TargetCrash}
 	hang := [2]triage.Kind{triage.OracleHang, triage.TargetHang}
+	var failed [2]*failure
 	for i, s := range ln.sides {
 		if isClosed(s.quit) {
-			return nil // the wait was interrupted
+			break // the wait was interrupted
 		}
 		err := client.Health(s.background(), s.node) // triage checks again with a longer timeout
 		if err == nil {
@@ -240,11 +244,10 @@ func (ln *lane) health(op int, note string) *failure {
 			}
 			f = &failure{crashed[i], difference{about: "crash", text: fmt.Sprintf("%s: crash: %s", s.name, detail), exit: crashSignature(s.node.Err())}, op}
 		}
-		f.log = s.node.Log()
+		f.log, failed[i] = s.node.Log(), f
 		s.stop()
-		return f
 	}
-	return nil
+	return ofBoth(failed)
 }
 
 // settleTime is how long two states may take to converge.
@@ -263,16 +266,19 @@ func (ln *lane) judge(ctx context.Context, op int, open busgen.LinkSet, dials *[
 	if f, err := ln.explain(op, d.text, err); f != nil || err != nil {
 		return f, err
 	}
+	var failed [2]*failure
 	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
 		s := ln.sides[i]
 		if report := crash.Survived(s.node); report != nil {
 			d := difference{about: report.Key(), text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log()}
 			s.stop() // a process reports each place once
-			return &failure{kind, d, op}, nil
+			failed[i] = &failure{kind, d, op}
+		} else if s.broken != nil {
+			failed[i] = &failure{kind, difference{about: "invariant", text: s.name + ": " + s.fold(s.broken.Error())}, op}
 		}
-		if s.broken != nil {
-			return &failure{kind, difference{about: "invariant", text: s.name + ": " + s.fold(s.broken.Error())}, op}, nil //nolint:nilerr // it is what was looked for
-		}
+	}
+	if f := ofBoth(failed); f != nil {
+		return f, nil
 	}
 	if !d.none() {
 		return &failure{triage.Divergence, d, op}, nil
@@ -323,11 +329,32 @@ func (ln *lane) explain(op int, note string, err error) (*failure, error) {
 		ln.sides[1].stop() // its connection is out of step
 		return &failure{triage.Divergence, difference{about: "state", text: "the target does not show its state: " + note}, op}, nil
 	}
+	if garbled, ok := errors.AsType[*unreadable](err); ok {
+		var failed [2]*failure
+		for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
+			if s := ln.sides[i]; i == 0 || garbled.both {
+				s.stop() // its connection is out of step
+				failed[i] = &failure{kind, difference{about: "state", text: s.name + ": a reply about its state is not RESP"}, op}
+			}
+		}
+		return ofBoth(failed), nil
+	}
 	return nil, err
 }
 
 // unanswered is the target's failure to answer a query that the oracle has answered.
 type unanswered struct{ error }
+
+// unreadable is a malformed reply of the oracle to a query, as when a packet has corrupted its memory. both is set if the target's is too.
+type unreadable struct {
+	error
+	both bool
+}
+
+func malformed(err error) bool {
+	_, is := errors.AsType[*resp.FormatError](err)
+	return is
+}
 
 func (ln *lane) compareViews(last bool) (difference, error) {
 	var v [2][]view
@@ -335,11 +362,25 @@ func (ln *lane) compareViews(last bool) (difference, error) {
 		var err error
 		if v[i], err = s.views(last); err != nil && i == 1 {
 			return difference{}, &unanswered{err}
+		} else if malformed(err) {
+			_, targetErr := ln.sides[1].views(last)
+			return difference{}, &unreadable{err, malformed(targetErr)}
 		} else if err != nil {
 			return difference{}, err
 		}
 	}
-	return firstView(ln.hidden.apply(v[0]), ln.hidden.apply(v[1])), nil
+	v[0], v[1] = ln.hidden.apply(v[0]), ln.hidden.apply(v[1])
+	d := firstView(v[0], v[1])
+	for i := range v[0] {
+		whole := func(side int) string { return strings.Join(v[side][i].masked(), "\n") }
+		if name := v[0][i].name; name == d.view {
+			d.place, d.whole = name, [2]string{whole(0), whole(1)}
+		}
+		if ln.witnessed != nil {
+			ln.witnessed[v[0][i].name] = whole(0)
+		}
+	}
+	return d, nil
 }
 
 // drain makes both nodes close every link by sending an invalid prefix, and compares the remaining answers on each.

@@ -88,7 +88,10 @@ func plainShape(s string) string {
 
 // restarts starts a server from the nodes.conf of either side, unless its shape has been proven.
 func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
-	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
+	var failed [2]*failure
+	var confs [2][]byte
+	kinds := [2]triage.Kind{triage.OracleCorrupt, triage.Invariant}
+	for i, kind := range kinds {
 		s := ln.sides[i]
 		if !s.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) || !ln.gaps.savesConf() {
 			continue
@@ -97,24 +100,36 @@ func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 		if err != nil {
 			return nil, fmt.Errorf("fuzz bus: %s: %w", s.name, err)
 		}
+		confs[i] = conf
 		fresh := ln.proven.unproven(s.name, string(conf))
 		if len(fresh) == 0 {
 			continue
 		}
-		d, err := s.startsFrom(ctx, conf)
+		d, err := s.startsFrom(ctx, conf, s.ID)
 		if err != nil {
 			return nil, err
 		}
-		if !d.none() {
-			return &failure{kind, d, op}, nil
+		if d.none() {
+			ln.proven.add(s.name, fresh)
+		} else {
+			failed[i] = &failure{kind, d, op}
 		}
-		ln.proven.add(s.name, fresh)
 	}
-	return nil, nil
+	// Whether a file loads can depend on the order of its lines, which is random. The files have just been found equal otherwise, so the
+	// side that has not failed gets the very same one.
+	for i, f := range failed {
+		if other := 1 - i; f != nil && failed[other] == nil && confs[other] != nil && len(ln.hidden) == 0 {
+			d, err := ln.sides[other].startsFrom(ctx, confs[i], ln.sides[i].ID)
+			if same := (&failure{kinds[other], d, op}); err == nil && same.how() == f.how() {
+				failed[other] = same
+			}
+		}
+	}
+	return ofBoth(failed), nil
 }
 
-// startsFrom starts another server from a node's nodes.conf. It returns a difference unless that comes up as the same node.
-func (s *side) startsFrom(ctx context.Context, conf []byte) (difference, error) {
+// startsFrom starts another server from a node's nodes.conf. It returns a difference unless that comes up as the node that wrote it.
+func (s *side) startsFrom(ctx context.Context, conf []byte, writer bus.ID) (difference, error) {
 	wrong := func(format string, args ...any) difference {
 		return difference{about: "start from nodes.conf", text: s.name + " " + fmt.Sprintf(format, args...)}
 	}
@@ -144,7 +159,7 @@ func (s *side) startsFrom(ctx context.Context, conf []byte) (difference, error) 
 		return difference{}, ctx.Err()
 	case err != nil:
 		return wrong("does not answer once it has started from its nodes.conf: %v\n%s", err, s.fold(string(conf))), nil
-	case id != s.ID:
+	case id != writer:
 		return wrong("starts from its nodes.conf as another node"), nil
 	}
 	return difference{}, nil

@@ -28,9 +28,12 @@ func (r *repeats) candidate(signature string, report func(shrink bool) *triage.C
 	defer f.mu.Unlock()
 	f.hits++
 	c := report(powerOfFour(f.hits))
-	if powerOfFour(f.hits) {
+	switch {
+	case c.Asked != nil: // what is excused stands for no later hit
+		f.hits--
+	case powerOfFour(f.hits):
 		f.kind, f.note = c.Kind, c.Note
-	} else {
+	default:
 		c.Kind, c.Note, c.Again = f.kind, f.note, true
 	}
 	return c

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
@@ -27,13 +28,13 @@ func upTo(e *busgen.Episode, f *failure) *busgen.Episode {
 // shrink removes the ops that a failure does not need. It runs on the same lane, where an episode costs only a tick. It returns the
 // smallest episode and its failure, or its arguments if the episode does not reproduce it.
 func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (*busgen.Episode, *failure) {
-	deadline := time.Now().Add(shrinkTime)
+	deadline := campaign.ShrinkUntil(ctx, shrinkTime)
 	best, last := *e, f
 	ln.settle = retrySettleTime
 	defer func() { ln.settle = 0 }()
 	if f.kind == triage.OracleCrash || f.kind == triage.TargetCrash {
 		ln.linger = crashTime
-		deadline = deadline.Add(2 * shrinkTime)
+		deadline = campaign.ShrinkUntil(ctx, 3*shrinkTime)
 		defer func() { ln.linger = 0 }()
 	}
 	try := func(ops []busgen.Op, met []int) bool {

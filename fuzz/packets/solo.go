@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -68,6 +69,8 @@ type outcome struct {
 	hit  uint
 	// compared, if not nil, is the failure as a case for both sides. It is reported if the target alone does not show it.
 	compared *triage.Candidate
+	// asked is what the reference does with the same steps. It is nil if that is not known.
+	asked *inquiry.Answer
 }
 
 const (
@@ -322,8 +325,8 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 			return true
 		}
 	}
-	switch {
-	case ctx.Err() != nil:
+	switch exit, _ := errors.AsType[*oracle.ExitError](s.node.Err()); {
+	case ctx.Err() != nil && (exit == nil || exit.Cause == ""): // the end of ctx kills the server, which leaves no report
 	case client.Ended(s.node) != nil:
 		out.kind, out.signature = triage.TargetCrash, crashSignature(s.node.Err())
 	default:

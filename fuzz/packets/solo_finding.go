@@ -93,13 +93,18 @@ func lastPacket(d bus.Dialect, steps []busgen.Step) (text string, rule bus.Rule)
 // maxGuesses is how many hazards of a failure are tried by themselves.
 const maxGuesses = 12
 
-// shrink removes the steps that a failure does not need. It returns the smallest outcome, or out if the failure does not come again.
-func (ln *solo) shrink(ctx context.Context, out *outcome) *outcome {
-	ctx, cancel := context.WithTimeout(ctx, shrinkTime)
+// shrink removes the steps that a failure does not need. It returns the smallest outcome, or out if the failure does not come again. With
+// triggerOnly it stops as soon as it knows the step that the server does not survive.
+func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *outcome {
+	ctx, cancel := context.WithDeadline(ctx, campaign.ShrinkUntil(ctx, shrinkTime))
 	defer cancel()
 	ln.impatient = out.kind == triage.TargetHang
+	defer func() { ln.impatient = false }()
 	best := out
 	try := func(t trial) bool {
+		if ctx.Err() != nil {
+			return false
+		}
 		t.end = out.end
 		got, err := ln.run(ctx, t)
 		smaller := len(got.steps) < len(best.steps) || len(got.met) < len(best.met) // a dial that was dropped comes back
@@ -125,6 +130,10 @@ func (ln *solo) shrink(ctx context.Context, out *outcome) *outcome {
 	}
 	if best == out && !try(trial{met: out.met, steps: out.steps, stepwise: true}) && !try(trial{met: out.met, steps: out.steps}) {
 		return out
+	}
+	if triggerOnly {
+		best.steps = best.steps[max(0, len(best.steps)-windowPackets):]
+		return best
 	}
 	// Most parser bugs need only the last packet.
 	for _, n := range []int{1, 2, windowPackets} {

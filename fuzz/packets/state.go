@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -60,7 +61,7 @@ func (s *side) views(last bool) ([]view, error) {
 	if !last {
 		return out, nil
 	}
-	shards := textLines(resp.Text(r[5]))
+	shards := textLines(hideHandshakes(resp.Text(r[5]), string(r[0].Str)))
 	if !s.driver.Capabilities().Has(oracle.CapFiles) || !s.gaps.savesConf() {
 		return append(out, view{name: "shards", lines: s.canonical("CLUSTER SHARDS", shards)}), nil
 	}
@@ -95,6 +96,17 @@ func splitShard(conf string) bool {
 // replicaInHandshake reports whether CLUSTER NODES has a replica in handshake. Such a node is not saved, so its shard is unknown.
 func replicaInHandshake(nodes string) bool {
 	return slices.ContainsFunc(client.NodeLines(nodes), func(l client.NodeLine) bool { return l.Has("handshake") && l.Master != "" })
+}
+
+// hideHandshakes replaces the IDs that CLUSTER NODES shows for nodes in handshake, which are random. Valkey 8.1 lists such a node in
+// CLUSTER SHARDS once its MEET has named a shard.
+func hideHandshakes(shards, nodes string) string {
+	for _, l := range client.NodeLines(nodes) {
+		if l.Has("handshake") && len(l.ID) == bus.IDLen {
+			shards = strings.ReplaceAll(shards, l.ID, "<handshake>")
+		}
+	}
+	return shards
 }
 
 // withoutSlots removes the slots from the lines of CLUSTER SHARDS.

@@ -25,6 +25,8 @@ type steering struct {
 // knownFailure is what has been learned about one signature.
 type knownFailure struct {
 	hits uint
+	// announced is set once it has been shown.
+	announced bool
 	// fruitless counts the reductions from which nothing was learned.
 	fruitless int
 	// needsLane is set if it came in a comparison and not again on the target alone, as a crash in a query of the state does.
@@ -89,8 +91,8 @@ func (s *steering) needsLane(out *outcome) bool {
 	return s.failure(out).needsLane
 }
 
-// hit counts a failure, and reports whether it is the first with its signature. A hazard that the server did not survive is left out at once.
-func (s *steering) hit(out *outcome) (first bool) {
+// hit counts a failure. A hazard that the server did not survive is left out at once.
+func (s *steering) hit(out *outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.failure(out)
@@ -99,7 +101,35 @@ func (s *steering) hit(out *outcome) (first bool) {
 	if hazards := out.lastHazards(); hazards != nil {
 		s.current.Hazards = with(s.current.Hazards, hazards...)
 	}
-	return f.hits == 1
+}
+
+// announces reports whether a failure is the first with its signature to be shown.
+func (s *steering) announces(out *outcome) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f := s.failure(out)
+	first := !f.announced
+	f.announced = true
+	return first
+}
+
+// worthLocating reports whether to look for the trigger of an inherited failure. That is given up if it keeps coming regardless.
+func (s *steering) worthLocating(out *outcome) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.failure(out).fruitless < maxFruitless || powerOfFour(out.hit)
+}
+
+// shun leaves out the trigger of an inherited failure, which small shows if it is a reduction of out. It leaves no lesson, because another
+// failure with the same signature may be new.
+func (s *steering) shun(d bus.Dialect, out, small *outcome) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l, found := s.detourAround(d, out, small); !found {
+		s.failure(out).fruitless++
+	} else if !small.fatal() { // a corrupt state would hide a new one
+		s.current.Hazards = with(s.current.Hazards, l.hazards...)
+	}
 }
 
 // repeated returns an earlier report that stands for a failure, or nil if it is worth a reduction. Episodes that were generated before a
@@ -130,8 +160,20 @@ func (l *lesson) triggeredBy(d bus.Dialect, st *busgen.Step) bool {
 func (s *steering) learn(d bus.Dialect, out, small *outcome, report *triage.Candidate) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f, l := s.failure(out), lesson{hazards: small.lastHazards(), report: report}
+	f := s.failure(out)
 	f.last, f.needsLane = report, report != nil && report == out.compared && f.lessons == nil
+	l, found := s.detourAround(d, out, small)
+	if !found {
+		f.fruitless++
+		return
+	}
+	l.report = report
+	f.lessons = append(f.lessons, l)
+}
+
+// detourAround adds the trigger in small to the detour, if it finds one. s.mu is held.
+func (s *steering) detourAround(d bus.Dialect, out, small *outcome) (l lesson, found bool) {
+	l.hazards = small.lastHazards()
 	switch culprit := small.culprit(); {
 	case len(l.hazards) == 1 && small.fatal() && culprit != nil && out.lastHazards() == nil:
 		// The server died some time after the hazard, as it does of corrupted memory. Each such crash looks new and is slow to reduce.
@@ -146,10 +188,9 @@ func (s *steering) learn(d bus.Dialect, out, small *outcome, report *triage.Cand
 		l.trait = s.blame(d, out.steps, culprit)
 		s.current.Traits = with(s.current.Traits, l.trait)
 	default:
-		f.fruitless++
-		return
+		return l, false
 	}
-	f.lessons = append(f.lessons, l)
+	return l, true
 }
 
 // blame returns the trait of the culprit that has most often come with a failure and least often without. A wrong guess costs one more

@@ -16,12 +16,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // class returns how much proof a finding needs.
 func (f *finding) class() judge.Class {
 	switch {
+	case f.once || f.ruled.IsInherited():
+		return judge.Fatal
 	case f.cause.fault == nil || f.cause.fault.Timing || f.cause.busy:
 		return judge.Difference
 	case f.cause.Kind == TargetCrash || f.cause.Kind == TargetHang || f.cause.Kind == Invariant && f.cause.fault.Report != "":
@@ -30,28 +33,44 @@ func (f *finding) class() judge.Class {
 	return judge.Broken
 }
 
-func (f *finding) ruling() judge.Ruling { return f.tally.Rule(f.class()) }
+func (f *finding) ruling() judge.Ruling {
+	switch {
+	case f.ruled.IsInherited():
+		return judge.Inherited
+	case f.ruled == outcome.Busy:
+		return judge.Noise
+	}
+	return f.tally.Rule(f.class())
+}
 
 // confirm lets the judge try a finding's case. It returns the finding with the tally, and with the result of a run that reproduced it.
-// A difference must be in the last step. seen says that f.result is of this very case.
+// A difference must be in the last step. seen says that f.result is of this very case; the reference is then asked about a failure.
 func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding {
 	var mu sync.Mutex
 	out, last := f, lastStep(f.reduced)
 	relevant := f.relevant()
+	asks := seen && t.asksReference(&f)
+	var others []*finding // the target's other failures in the reruns
 	trial := judge.Trial{
 		Class: f.class(), Runs: t.opts.Times, Parallel: cmp.Or(t.opts.Parallel, reduce.DefaultParallel),
 		Exact: mask.Slack(runner.Describe(f.reduced, last)) > 0,
 		Rerun: func(ctx context.Context) judge.Run {
-			res, causes := t.run(ctx, f.reduced, f.runOptions(end))
+			opts := f.runOptions(end)
+			opts.onTrial = asks
+			res, causes := t.run(ctx, f.reduced, opts)
 			i := f.shownBy(causes)
 			// The same cause at an earlier step is another observation. It is what a race looks like.
 			hit := i >= 0 && (f.cause.Kind != Divergence || deciding(res).Line == last.Line)
+			mu.Lock()
+			defer mu.Unlock()
 			if hit {
-				mu.Lock()
-				defer mu.Unlock()
 				out.result, out.cause = res, causes[i]
+			} else if other := incident(f.reduced, res, causes, opts.seed); asks && other != nil {
+				others = append(others, other)
 			}
-			return relevant(answersAt(res, last, hit))
+			r := relevant(answersAt(res, last, hit))
+			r.Shared = asks && f.sharedInRun(causes)
+			return r
 		},
 	}
 	if seen {
@@ -62,9 +81,28 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 			return relevant(t.control(ctx, &f, n, unstable))
 		}
 	}
-	out.tally = trial.Confirm(ctx)
+	switch {
+	case asks && f.cause.busy: // both sides were slow, so there is nothing to ask about unless it comes again
+		if out.tally = trial.Confirm(ctx); out.tally.Hits > 0 {
+			trial.Rerun = nil
+			_, out.ruled = t.askReference(ctx, &f, trial)
+		}
+	case asks:
+		trial.Seen.Shared = f.sharedInRun(f.runCauses)
+		out.tally, out.ruled = t.askReference(ctx, &f, trial)
+	default:
+		out.tally = trial.Confirm(ctx)
+	}
+	out.survival = f.survival
+	for _, other := range others {
+		if out.ruled.IsInherited() {
+			t.explain(other.cause.failure())
+		} else {
+			t.noteIncident(other)
+		}
+	}
 	if f.cause.busy && (f.cause.Kind.OfOracle() || out.tally.Runs > 0 && out.tally.Hits == 0) {
-		out.tally.Noise = 1
+		out.ruled = outcome.Busy
 	}
 	return out
 }
@@ -147,13 +185,7 @@ func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) 
 
 // withPause returns a case that pauses before its last step.
 func withPause(c *scenario.Case, d time.Duration) *scenario.Case {
-	steps := c.StepList()
-	node := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Actor == "node" })
-	if node < 0 {
-		return c
-	}
-	words := scenario.Words(steps[node].Words[0].String()+"/pause", "for="+d.String())
-	return withStep(c, len(steps)-1, scenario.Step{Actor: "hold", Words: words, Input: []string{"PING"}})
+	return withPauseAt(c, len(c.StepList())-1, d)
 }
 
 func isHold(st *scenario.Step) bool { return st.Actor == "hold" }

@@ -59,6 +59,7 @@ func (t *Triage) count(s *seen, c Candidate) bool {
 
 // Count is [Triage.Add] if that takes no time, because the candidate is only another hit of a finding. It reports whether it was.
 func (t *Triage) Count(c Candidate) bool {
+	t.noteAnswer(c)
 	entry, _ := t.byText.Load(c.Text())
 	s, ok := entry.(*seen)
 	if !ok || !s.turn.TryLock() {
@@ -68,14 +69,17 @@ func (t *Triage) Count(c Candidate) bool {
 	return t.count(s, c)
 }
 
-// worthTrying reports whether the nth hit of a group is tried. Noise never absorbs a hit. What was not confirmed gets another try whenever
-// its hits have doubled. A finding is reduced again at every power of four, because two bugs may look alike until they are reduced.
+// worthTrying reports whether the nth hit of a group is tried. What does not count never absorbs a hit: another crash in the same function
+// may be new. What was not confirmed gets another try whenever its hits have doubled. A finding is reduced again at every power of four,
+// because two bugs may look alike until they are reduced.
 func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	doubled := bits.OnesCount(uint(n)) == 1
-	switch g.ruling() {
-	case judge.Noise:
+	switch ruling := g.ruling(); {
+	case c.settled():
+		return false
+	case ruling == judge.Noise || ruling == judge.Inherited || g.Ruling.IsFixed() && t.opts.OnlyNew:
 		return true
-	case judge.Unconfirmed:
+	case ruling == judge.Unconfirmed:
 		return doubled && t.running.Err() == nil
 	}
 	return doubled && bits.TrailingZeros(uint(n))%2 == 0 && !c.Again && c.Subject == nil && t.reducing.Err() == nil

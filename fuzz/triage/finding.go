@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // finding is a candidate that is being triaged.
@@ -21,10 +22,19 @@ type finding struct {
 	report    reduce.Report
 	tally     judge.Tally
 	alone     bool // the cause was seen on the oracle alone
+	// runCauses are all causes of the run that first showed this one.
+	runCauses []named
+	// ruled is [Group.Ruling], and survival says how the other side handled the case.
+	ruled    outcome.Outcome
+	survival string
+	// once is set if the cause needs no confirmation, because it cannot fail the campaign.
+	once bool
+	// whoever is set if it is to be reduced even if the reference has it too.
+	whoever bool
 }
 
 func (f *finding) runOptions(end bool) runOptions {
-	return runOptions{f.candidate.runSeed(), end, f.alone}
+	return runOptions{seed: f.candidate.runSeed(), end: end, alone: f.alone}
 }
 
 // shownBy returns the index of the finding's cause among causes, or -1.
@@ -37,8 +47,11 @@ func (f *finding) shownBy(causes []named) int {
 func (t *Triage) reduce(ctx context.Context, f *finding) {
 	var end bool
 	f.reduced, end = cut(f.original, f.result)
+	complete := end
+	end = end || t.asksReference(f) // without the final checks, a crash at the last step is noticed only now and then
 	*f = t.confirm(ctx, *f, end, true)
-	if f.tally.Hits == 0 && f.cause.Kind != Divergence && !end && ctx.Err() == nil { // a server may fail a while after its input
+	// A server may fail a while after its input.
+	if f.tally.Hits == 0 && f.cause.Kind != Divergence && !f.ruled.IsInherited() && !complete && ctx.Err() == nil {
 		f.reduced, end = f.original, true
 		*f = t.confirm(ctx, *f, end, true)
 	}
@@ -80,10 +93,14 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 			small.reduced, _ = cut(small.reduced, res) // the budget may have left steps after the difference
 		}
 		t.together(ctx, &small, end)
-		if small = t.confirm(ctx, small, end, false); small.ruling() == judge.Confirmed && small.tally.Hits > 0 {
-			*f = small
-			return
+		if small = t.confirm(ctx, small, end, false); small.ruling() != judge.Confirmed || small.tally.Hits == 0 {
+			continue
 		}
+		// The reduction may have slipped from a new crash to an old one in the same function.
+		if !t.asksReference(&small) || t.onReference(ctx, &small, 0) != small.cause.failure() {
+			*f = small
+		}
+		return
 	}
 }
 

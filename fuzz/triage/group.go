@@ -1,12 +1,14 @@
 package triage
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Group is one bug with all its hits.
@@ -36,8 +38,13 @@ type Group struct {
 	// Survival is set for a failure of the oracle. It says how the target alone handled the case: "lives", "shows the same", or its own
 	// cause.
 	Survival string `json:"survival,omitempty"`
+	// Reference is set for a new failure of the target. It says how the oracle handled the same input: "lives", or its own failure.
+	Reference string `json:"reference,omitempty"`
 	// Noise is how often the oracle changed its own answer, if that explains the target's. The group then says nothing about the target.
 	Noise int `json:"noise"`
+	// Ruling is what the other side has shown on the same input, such as "inherited". It is empty if the failure is the target's own, and for
+	// most differences. See [Group.Outcome].
+	Ruling outcome.Outcome `json:"ruling,omitempty"`
 	// Known is the reason why the difference is accepted, if it is.
 	Known string `json:"known,omitempty"`
 	// Bug names the bug of the reference that excuses the group, if one does. Known is then set too.
@@ -62,6 +69,33 @@ func Ruled(t judge.Tally, class judge.Class) Group {
 	return Group{Confirmed: t.Hits, Times: t.Runs, Noise: t.Noise, OutOfTime: t.OutOfTime, Flaky: unconfirmed && t.Hits > 0}
 }
 
+// Rule sets the ruling of a group. One that says nothing against either side is noise to the readers of earlier releases.
+func (g *Group) Rule(o outcome.Outcome) {
+	g.Ruling = o
+	if o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier {
+		g.Noise, g.OutOfTime = max(1, g.Noise), false
+	}
+}
+
+// Outcome returns what each hit of the group counts as.
+func (g *Group) Outcome() outcome.Outcome {
+	switch ruling := g.ruling(); {
+	case g.Known != "" && g.Bug != "":
+		return outcome.ReferenceBug
+	case g.Known != "":
+		return outcome.Accepted
+	case g.Ruling != "" && g.Ruling != outcome.Unasked:
+		return g.Ruling
+	case ruling == judge.Noise:
+		return outcome.Varies
+	case g.Kind.OfOracle():
+		return outcome.ReferenceFails
+	case ruling == judge.Unconfirmed:
+		return outcome.Unconfirmed
+	}
+	return cmp.Or(g.Ruling, outcome.Different)
+}
+
 // Reproducible reports whether the bug reproduced as often as the judge demands of its kind.
 func (g *Group) Reproducible() bool {
 	class := judge.Broken
@@ -76,13 +110,15 @@ func (g *Group) ruling() judge.Ruling {
 	switch {
 	case g.Noise > 0 || g.Bug != "" && !g.Kind.OfOracle():
 		return judge.Noise
+	case g.Ruling.IsInherited():
+		return judge.Inherited
 	case g.Reproducible():
 		return judge.Confirmed
 	}
 	return judge.Unconfirmed
 }
 
-// Verdict returns what the group means for the exit code.
+// Verdict returns how a report shows the group, unless only what is new counts.
 func (g *Group) Verdict() verdict.Verdict {
 	switch {
 	case g.Known != "" || g.ruling() == judge.Noise:
@@ -116,6 +152,14 @@ func (g *Group) named(c cause.Cause) cause.Cause {
 
 // key identifies a group. It has the ruling, because earlier releases did not mark every cause.
 func (g *Group) key() string { return fmt.Sprint(g.ruling(), g.Cause) }
+
+// folder names the directory of a group with a cause. A new failure may have the same cause as an inherited one.
+func (g *Group) folder(c cause.Cause) string {
+	if g.Ruling.IsInherited() {
+		return "inherited-" + c.Slug()
+	}
+	return c.Slug()
+}
 
 // Learnable reports whether a baseline can accept the group: it is a confirmed difference of the target, and no crash or hang.
 func (g *Group) Learnable() bool {

@@ -99,7 +99,7 @@ func (t *Triage) rejudge(g *Group) {
 		return
 	}
 	v := verdict.Cause{Key: cause.Stable(strings.Replace(g.Cause, unconfirmedWord, "", 1)), General: g.General, Title: g.Title}
-	if g.Learnable() {
+	if t.learns(g) {
 		b.AddFinding(v)
 	}
 	g.Known = b.AcceptFinding(v)

@@ -23,6 +23,10 @@ type runOptions struct {
 	end bool
 	// alone runs only the oracle. With both sides, a difference could end the run before the oracle fails.
 	alone bool
+	// asTarget, with alone, puts the oracle in the place of the target, which the harness treats a little differently.
+	asTarget bool
+	// onTrial leaves the target's failures to the caller. Otherwise they are noted for [Triage.Close].
+	onTrial bool
 }
 
 // run runs a case on both sides without its recording, or on the oracle alone.
@@ -33,7 +37,13 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 	cfg := runner.Config{
 		Oracle: t.opts.Oracle, Target: t.opts.Target, Probed: t.opts.Probed, Seed: h.seed, Mode: mode, Explore: true, SkipEnd: !h.end,
 	}
-	if h.alone {
+	switch {
+	case h.asTarget:
+		cfg.Oracle, cfg.Target, cfg.Probed = nil, cfg.Oracle, nil
+		if p := t.opts.Probed; p != nil && t.opts.Oracle.Identity().Product == t.opts.Target.Identity().Product {
+			cfg.Probed = &runner.Probed{Server: p.Server}
+		}
+	case h.alone:
 		cfg.Target, cfg.Probed = nil, nil
 	}
 	res := runner.Run(ctx, c, cfg)
@@ -41,13 +51,27 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 		return res, nil // an interrupted run proves nothing
 	}
 	causes := name(t.opts.Baseline, c, res)
-	if len(causes) == 1 && res.TargetFailed() && causes[0].Kind != Invariant && !causes[0].busy {
-		f := &finding{cause: causes[0], candidate: Candidate{Seed: h.seed, Episode: noEpisode}, original: c, reduced: c, result: res}
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		t.incidents[f.cause.Kind] = cmp.Or(t.incidents[f.cause.Kind], f)
+	if f := incident(c, res, causes, h.seed); f != nil && !h.onTrial {
+		t.noteIncident(f)
 	}
 	return res, causes
+}
+
+// incident returns the crash or the hang that the target alone had in a run, or nil.
+func incident(c *scenario.Case, res *verdict.Result, causes []named, seed uint64) *finding {
+	if len(causes) != 1 || !res.TargetFailed() || causes[0].Kind == Invariant || causes[0].busy {
+		return nil
+	}
+	return &finding{cause: causes[0], candidate: Candidate{Seed: seed, Episode: noEpisode}, original: c, reduced: c, result: res}
+}
+
+// noteIncident keeps the first incident of each sort.
+func (t *Triage) noteIncident(f *finding) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !slices.ContainsFunc(t.incidents, func(old *finding) bool { return old.cause.failure() == f.cause.failure() }) {
+		t.incidents = append(t.incidents, f)
+	}
 }
 
 // prepare completes the header of a candidate's case, removes the expected answers other than conditions, and reparses it to get line

@@ -18,21 +18,16 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // save adds a finding that was tried to the group of its cause, which it creates if necessary.
-func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
+func (t *Triage) save(f *finding) (*Group, error) {
 	full := t.describe(f)
 	g, old := t.reserve(full)
 	if old {
 		return g, nil
-	}
-	if full.Kind.OfOracle() && full.Reproducible() {
-		if err := t.judgeSurvival(ctx, &full, f); err != nil {
-			return nil, err
-		}
 	}
 	return g, t.publish(g, full, f)
 }
@@ -40,6 +35,15 @@ func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
 // describe returns the group of a finding, without its count and its files.
 func (t *Triage) describe(f *finding) Group {
 	g := Ruled(f.tally, f.class())
+	g.Rule(f.ruled)
+	switch asked := f.candidate.Asked; {
+	case f.cause.Kind.OfOracle():
+		g.Survival = f.survival
+	case asked != nil && f.ruled == "" && f.survival == "":
+		g.Reference = asked.Reference.String()
+	default:
+		g.Reference = f.survival
+	}
 	g.Kind, g.Cause, g.Title, g.Digest = f.cause.Kind, g.named(f.cause.Cause).Key(), f.cause.Title, f.result.OutputDigest
 	g.Note, g.Seed, g.Episode = f.candidate.Note, f.candidate.Seed, f.candidate.Episode
 	g.Inherited = f.candidate.Inherited()
@@ -49,7 +53,7 @@ func (t *Triage) describe(f *finding) Group {
 	if general := f.cause.general; general.Kind != "" && general.Key() != f.cause.Key() {
 		g.General = general.Key()
 	}
-	if g.Learnable() {
+	if t.learns(&g) {
 		f.cause.addTo(t.opts.Baseline)
 	}
 	g.Known = f.cause.accepted(t.opts.Baseline)
@@ -67,40 +71,24 @@ func (t *Triage) describe(f *finding) Group {
 			g.Bug = q.Name
 		}
 	}
-	if g.Bug != "" {
+	t.excuseBug(&g)
+	return g
+}
+
+// learns reports whether a baseline that is being updated gets an entry for a group.
+func (t *Triage) learns(g *Group) bool {
+	return g.Learnable() && !(t.opts.OnlyNew && g.Ruling.IsInherited())
+}
+
+// excuseBug lets the bug that a group shows excuse it. For a build that was not recorded, the target must have been asked.
+func (t *Triage) excuseBug(g *Group) {
+	if g.Bug != "" && !(t.opts.Unrecorded && g.Ruling == outcome.ReferenceFails) {
 		g.Known = knownBug + g.Bug
 	}
-	return g
 }
 
 // knownBug begins the reason of a group that a bug of the reference excuses.
 const knownBug = "a known bug of the reference: "
-
-// judgeSurvival runs a case that breaks the oracle on the target alone. A failure of the target is a separate finding, unless it is the
-// same corruption that the oracle shows.
-func (t *Triage) judgeSurvival(ctx context.Context, g *Group, f *finding) error {
-	c := f.reduced.Clone()
-	c.Header.TargetOnly = true
-	c, err := reparse(c)
-	if err != nil {
-		return err
-	}
-	res, causes := t.run(ctx, c, runOptions{seed: f.candidate.runSeed(), end: true})
-	switch {
-	case causes == nil && ctx.Err() != nil:
-		g.Survival = "not tried: the time ran out"
-	case causes == nil:
-		g.Survival = "lives"
-	case f.cause.Kind == OracleCorrupt && causes[0].Core == f.cause.Core:
-		g.Survival = "shows the same" // strict mode imitates Redis, so this is not a finding
-	default:
-		g.Survival = causes[0].Key()
-		own := *f
-		own.cause, own.reduced, own.result, own.tally = causes[0], c, res, judge.Tally{Runs: 1, Hits: 1}
-		_, err = t.save(ctx, &own)
-	}
-	return err
-}
 
 // saveOnce files what an engine saw and no run of its case has shown.
 func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
@@ -128,7 +116,7 @@ func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 		f.cause.fault = &verdict.Fault{Timing: c.Late, Report: c.Report}
 	}
 	switch failed, ok := cause.HarnessFailed(f.result); {
-	case f.tally.OutOfTime:
+	case f.tally.OutOfTime || c.settled():
 	case ok:
 		f.cause.Title += " (the case cannot be run: " + failed + ")"
 	case f.result.Verdict == verdict.Skip:
@@ -136,7 +124,10 @@ func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 	default:
 		f.cause.Title += " (it did not reproduce)"
 	}
-	return t.save(ctx, f)
+	if err := t.askOnce(ctx, f); err != nil {
+		return nil, err
+	}
+	return t.save(f)
 }
 
 // partsOf returns a cause as the baseline lists it, or nil if there is no baseline.
@@ -192,7 +183,7 @@ func comments(g *Group, f *finding) []string {
 
 // write creates a finding's directory atomically.
 func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
-	g.Dir = filepath.Join(t.opts.Dir, g.named(f.cause.Cause).Slug())
+	g.Dir = filepath.Join(t.opts.Dir, g.folder(g.named(f.cause.Cause)))
 	g.Path = filepath.Join(g.Dir, "repro"+scenario.Ext)
 	g.Replay = t.replay(g, f)
 

@@ -27,7 +27,7 @@ type Subject interface {
 
 // Investigation is the result of [Subject.Investigate].
 type Investigation struct {
-	// Group is what [Ruled] returns, with Steps, Reduction and Bug.
+	// Group is what [Ruled] returns, with Steps, Reduction, Bug and what [Group.Rule] sets.
 	Group Group
 	// Result is for the log.
 	Result *verdict.Result
@@ -66,16 +66,14 @@ func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) 
 	full.Kind = ca.Kind
 	ca = full.named(ca)
 	full.Cause, full.Title, full.Digest, full.Seed, full.Episode = ca.Key(), ca.Title, found.Result.OutputDigest, c.Seed, c.Episode
-	if full.Bug != "" {
-		full.Known = knownBug + full.Bug
-	}
+	t.excuseBug(&full)
 	t.rejudge(&full)
 	g, old := t.reserve(full)
 	if old {
 		return g, nil
 	}
 	if t.opts.Dir != "" {
-		full.Dir = filepath.Join(t.opts.Dir, ca.Slug())
+		full.Dir = filepath.Join(t.opts.Dir, full.folder(ca))
 		full.Path = filepath.Join(full.Dir, found.Files[0].Name)
 		full.Replay, full.Count = found.Replay(evidence.Absolute(full.Path)), 1
 		if err := t.writeFolder(&full, found.Files); err != nil {

@@ -24,7 +24,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -73,6 +75,8 @@ type Candidate struct {
 	Report string
 	// Late is set for a hang that is only an overdue reply so far, and has to come again.
 	Late bool
+	// Asked is set if the engine has given the reference the input on which the target failed. It is then not asked again.
+	Asked *inquiry.Answer
 	// Subject, if not nil, is a candidate that is not a case. Then only Seed and Episode are used besides it.
 	Subject Subject
 }
@@ -86,6 +90,10 @@ type Options struct {
 	Oracle, Target oracle.Driver
 	// Probed is what the target lacks. It is nil if it lacks nothing.
 	Probed *runner.Probed
+	// OnlyNew says that failures of the oracle do not count, so that no time is spent on confirming and reducing them.
+	OnlyNew bool
+	// Unrecorded is set if the oracle is not one of the builds that were recorded. The table of bugs then only names its failures.
+	Unrecorded bool
 	// Dir gets one directory per group. If it is empty, nothing is saved.
 	Dir string
 	// ReduceBudget limits the reduction of one finding. Zero means [reduce.DefaultBudget].
@@ -125,12 +133,13 @@ type Triage struct {
 
 	announcing sync.Mutex // orders the calls of OnGroup
 	byText     sync.Map   // *seen by the text of a note or a cause
+	explained  sync.Map   // by inquiry.Failure; see explain
 
 	mu     sync.Mutex
 	groups []*Group
 	byKey  map[string]*Group
-	// incidents has the first crash and the first hang of the target in any run of a case.
-	incidents map[Kind]*finding
+	// incidents has the first of each crash and hang of the target in any run of a case.
+	incidents []*finding
 	hits      map[*Group]map[int]int // since the start or Restore, by episode
 	saved     map[*Group]Group       // as finding.json has it
 	runs      int
@@ -142,7 +151,7 @@ func New(opts Options) *Triage {
 	opts.Times = cmp.Or(opts.Times, DefaultTimes)
 	t := &Triage{
 		opts: opts, budget: opts.ReduceBudget,
-		byKey: map[string]*Group{}, incidents: map[Kind]*finding{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
+		byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
 	}
 	t.running, t.stop = context.WithCancel(context.Background())
 	t.reducing, t.stopReducing = context.WithCancel(t.running)
@@ -189,11 +198,19 @@ func (c *Candidate) Text() string {
 	switch {
 	case c.Subject != nil:
 		return "subject " + c.Subject.Cause().Key()
+	case c.settled():
+		return "settled " + noteKey(c.Kind, cmp.Or(c.Key, c.Note))
 	case c.Note != "":
 		return noteKey(c.Kind, c.Note)
 	}
 	return ""
 }
+
+// shared reports whether the engine has seen the reference fail in the same way.
+func (c *Candidate) shared() bool { return c.Asked != nil && c.Asked.Inherited }
+
+// settled reports whether the engine has found out that the target is not to blame, so that the case need not be run.
+func (c *Candidate) settled() bool { return c.Asked != nil && (c.Asked.Inherited || c.Asked.Varies) }
 
 // Inherited names the known bug of Redis that the candidate's input triggers. It is empty if there is none.
 func (c *Candidate) Inherited() string {
@@ -224,6 +241,7 @@ func (c *Candidate) Severity() cause.Severity {
 func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 	ctx, cancel := until(ctx, t.running)
 	defer cancel()
+	t.noteAnswer(c)
 	try := func() (*Group, error) {
 		if c.Subject != nil {
 			return t.addSubject(ctx, c)
@@ -236,6 +254,13 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 		g, err = try()
 	}
 	return t.copy(g), err
+}
+
+// noteAnswer takes note of what an engine has seen while it asked the reference.
+func (t *Triage) noteAnswer(c Candidate) {
+	if c.shared() {
+		t.explain(c.Asked.Also...)
+	}
 }
 
 // Reduce confirms and reduces one candidate without filing it. The returned case has the oracle's answers. It is an error if the case does
@@ -258,7 +283,7 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 		}
 		return nil, nil, fmt.Errorf("reduce: %s shows no fault: %s", c.Case.Path, why)
 	}
-	f := finding{cause: causes[0], candidate: c, original: original, result: res, alone: alone}
+	f := finding{cause: causes[0], candidate: c, original: original, result: res, alone: alone, whoever: true}
 	t.reduce(ctx, &f)
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
@@ -278,6 +303,9 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	if err != nil {
 		return nil, err
 	}
+	if c.settled() && c.Result == nil {
+		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
+	}
 	res, causes, alone := t.reproduce(ctx, original, c)
 	if !slices.ContainsFunc(causes, func(n named) bool { return t.standsFor(n, c) }) {
 		once := finding{candidate: c, original: original, reduced: original, result: res, tally: judge.Tally{OutOfTime: ctx.Err() != nil}}
@@ -289,7 +317,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 		}
 	}
 	for _, ca := range causes {
-		f := &finding{cause: ca, candidate: c, original: original, result: res, alone: alone}
+		f := &finding{cause: ca, candidate: c, original: original, result: res, alone: alone, runCauses: causes}
 		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode}, func() (*Group, error) { return t.file(ctx, f) })
 		if err != nil {
 			return nil, err
@@ -303,6 +331,8 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 // for a crash, and one that the baseline accepts not for another one.
 func (t *Triage) standsFor(n named, c Candidate) bool {
 	switch {
+	case c.Asked != nil && n.Kind != c.Kind: // that may be inherited
+		return false
 	case c.Result != nil || n.fault != nil:
 		return true
 	case c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != "":
@@ -329,7 +359,7 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 			if ctx.Err() != nil {
 				return nil, nil, false
 			}
-			if res, causes = t.run(ctx, original, runOptions{c.runSeed(), true, alone}); causes != nil {
+			if res, causes = t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone, onTrial: true}); causes != nil {
 				return res, causes, alone
 			}
 		}
@@ -340,13 +370,21 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 	return res, nil, false
 }
 
-// file confirms and reduces a finding, and returns its group.
+// file rules on a finding, reduces it if it may count, and returns its group.
 func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
-	if f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" { // reduction could change only the trigger
+	if f.cause.Kind.OfOracle() {
+		if err := t.askTarget(ctx, f); err != nil {
+			return nil, err
+		}
+	} else if f.candidate.shared() {
+		f.ruled = outcome.InheritedUnsafe
+	}
+	accepted := f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" // reduction could change only the trigger
+	if accepted || f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew {
 		f.reduced, _ = cut(f.original, f.result)
-		f.tally = judge.Tally{Runs: 1, Hits: 1}
+		f.once = true
 	} else {
 		t.reduce(ctx, f)
 	}
-	return t.save(ctx, f)
+	return t.save(f)
 }

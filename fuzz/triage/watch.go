@@ -15,13 +15,15 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Watch returns a driver for the target that notes every crash and sanitizer report of its servers, whoever started them and whatever
-// became of that run. [Triage.Close] files them. A driver of servers that slotdiff does not own is returned as it is.
+// Watch returns a driver that notes every crash and sanitizer report of its servers, whoever started them and whatever became of that
+// run. [Triage.Close] files those of the target. A driver of servers that slotdiff does not own is returned as it is, and so is nil.
 func Watch(d oracle.Driver) oracle.Driver {
-	if _, limited := d.(oracle.Limited); limited {
+	if _, limited := d.(oracle.Limited); limited || d == nil {
 		return d
 	}
 	return &watched{Driver: d, running: map[oracle.Node]bool{}, failures: map[string]failure{}}
@@ -94,6 +96,22 @@ func (w *watched) all() []failure {
 	return slices.SortedFunc(maps.Values(w.failures), func(a, b failure) int { return cmp.Compare(a.Key(), b.Key()) })
 }
 
+// HasFailed reports whether a server that a driver from [Watch] started has ended with a failure.
+func HasFailed(d oracle.Driver, want inquiry.Failure) bool {
+	w, ok := d.(*watched)
+	if !ok {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, f := range w.failures {
+		if f.report != "" && inquiry.Of(f.Kind, f.Core) == want {
+			return true
+		}
+	}
+	return false
+}
+
 // Paced implements [oracle.Paced].
 func (w *watched) Paced() bool {
 	p, ok := w.Driver.(oracle.Paced)
@@ -121,22 +139,35 @@ const logged = "logged "
 // up while something else was confirmed or reduced. No call of Add may be running.
 func (t *Triage) Close() error {
 	var errs []error
-	for _, kind := range []Kind{TargetCrash, TargetHang} {
-		if f := t.incidents[kind]; f != nil && !t.shows(kind, "") {
-			_, err := t.save(context.Background(), f)
-			errs = append(errs, err)
+	for _, f := range slices.Clone(t.incidents) {
+		if t.showsNew(f.cause.Kind) {
+			continue
 		}
+		if t.asksReference(f) {
+			t.StopReducing()
+			t.reduce(t.running, f)
+		}
+		_, err := t.save(f)
+		errs = append(errs, err)
+	}
+	if reference, ok := t.opts.Oracle.(*watched); ok {
+		reference.all() // its running servers may have logged a report
 	}
 	w, ok := t.opts.Target.(*watched)
 	if !ok {
 		return errors.Join(errs...)
 	}
 	for _, f := range w.all() {
-		if t.shows(f.Kind, f.report) {
+		failure := inquiry.Of(f.Kind, f.Core)
+		if _, explained := t.explained.Load(failure); explained || t.shows(f.Kind, f.report) {
 			continue
 		}
+		g := Group{Confirmed: 1, Times: 1}
+		if HasFailed(t.opts.Oracle, failure) { // there is no input to ask with
+			g.Rule(outcome.InheritedUnsafe)
+		}
 		_, err := t.saveSubject(Candidate{Episode: noEpisode}, f.Cause, &Investigation{
-			Group: Group{Confirmed: 1, Times: 1}, Result: &verdict.Result{Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: time.Now()},
+			Group: g, Result: &verdict.Result{Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: time.Now()},
 			Files: []evidence.File{{Name: "target.log", Data: []byte(f.log)}}, Replay: func(string) string { return "" },
 		})
 		errs = append(errs, err)
@@ -152,4 +183,9 @@ func (t *Triage) shows(kind Kind, report string) bool {
 	return slices.ContainsFunc(t.Groups(), func(g *Group) bool {
 		return g.Kind == kind && g.Reproducible() && strings.Contains(g.Cause, report)
 	})
+}
+
+// showsNew reports whether there is a confirmed finding of a kind that is not inherited.
+func (t *Triage) showsNew(kind Kind) bool {
+	return slices.ContainsFunc(t.Groups(), func(g *Group) bool { return g.Kind == kind && g.Reproducible() && !g.Ruling.IsInherited() })
 }

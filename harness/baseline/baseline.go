@@ -6,6 +6,7 @@ package baseline
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -19,10 +20,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -34,15 +37,15 @@ type Baseline struct {
 	ofNode  *known.Differences   // for the bundled node
 	file    string               // receives new entries; empty unless the run updates a baseline
 	pruned  bool                 // what is fixed has been removed from the user's files
+	onlyNew bool                 // see [Baseline.OnlyNew]
+	migrate bool                 // see [Baseline.Migrate]
 	*known.Set
 
 	recorded          witness.References // of the built-in lists in use
 	target, reference oracle.Identity
 
-	mu    sync.Mutex           // guards what follows
-	fresh map[string]*newCause // by exact key
-	added []known.Difference   // the findings of a fuzz campaign
-	rerun bool                 // [Baseline.Confirm] is running
+	mu    sync.Mutex         // guards what follows
+	added []known.Difference // the findings of a fuzz campaign
 }
 
 // bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.
@@ -53,7 +56,7 @@ const divergencesFile = "fixtures/divergences.txt"
 
 // Load reads the files and built-in lists that --baseline names. With update, [Baseline.Write] adds to the last file.
 func Load(names []string, update bool) (*Baseline, error) {
-	b := &Baseline{reference: oracle.RecordedRelease(), fresh: map[string]*newCause{}}
+	b := &Baseline{reference: oracle.RecordedRelease()}
 	builtIn, err := BuiltIn()
 	if err != nil {
 		return nil, err
@@ -142,6 +145,9 @@ func (b *Baseline) Causes(c *scenario.Case, res *verdict.Result, step *verdict.S
 		if kind := cause.Kind(v.Kind); kind == cause.Divergence || kind == cause.Invariant {
 			found[i] = b.AcceptCause(c, v)
 		}
+		if v := &found[i]; b.onlyNew && v.Outcome == outcome.FixedAnswer {
+			v.Known = "fixed: " + v.Bug
+		}
 	}
 	return found
 }
@@ -168,6 +174,34 @@ func (b *Baseline) CoversSnapshots() bool {
 	return !builtIn && (b.file != "" || !slices.ContainsFunc(b.own, predatesSnapshots))
 }
 
+// Migrate says that an update runs every case, so that it can bring the file to the latest format.
+func (b *Baseline) Migrate() { b.migrate = b.file != "" }
+
+// OnlyNew says that the fix of a known bug needs no entry.
+func (b *Baseline) OnlyNew() { b.onlyNew = true }
+
+// Format returns the format whose checks and set-ups a run uses, and which an update writes. Entries keep their meaning only with those
+// that they were made with. The last file decides. A built-in list alone keeps the meaning that it had when it was released.
+func (b *Baseline) Format() int {
+	if len(b.lists) > 1 && len(b.own) == 0 {
+		return known.Format
+	}
+	if len(b.own) == 0 || b.migrate {
+		return known.LatestFormat
+	}
+	if last := b.own[len(b.own)-1]; last.Format == known.LatestFormat || last.Format == 0 && (b.file != "" || last.NamesBugs()) {
+		return known.LatestFormat
+	}
+	return known.Format
+}
+
+// Confirm does nothing, and returns "".
+//
+// Deprecated: [runner.RunAll] confirms new differences.
+func (b *Baseline) Confirm(context.Context, []*scenario.Case, runner.Config, int) (note string) {
+	return ""
+}
+
 // predatesSnapshots reports whether a file may be of a release that took no snapshots: it has no format line, and no line about bugs, which
 // those releases could not read.
 func predatesSnapshots(d *known.Differences) bool { return d.Format == 0 && !d.NamesBugs() }
@@ -178,9 +212,10 @@ func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause 
 	recorded := v
 	v.Known, v.Ends = b.AcceptHit(known.HitOf(v, c.Name()))
 	v.Known, v.Ends = cmp.Or(v.Known, recorded.Known), v.Ends || recorded.Ends
-	if v.Known == "" && b.file != "" {
-		b.note(v, c.Name())
-		v.Known = "new for " + b.file // [Baseline.Write] says what became of it
+	if v.Known != "" {
+		v.Outcome = ""
+	} else if b.file != "" && (v.Outcome == "" || !b.onlyNew) {
+		v.Known, v.New, v.Outcome = "new for "+b.file, true, "" // [Baseline.Write] says what became of it
 	}
 	return v
 }
@@ -197,9 +232,7 @@ func (b *Baseline) Account(sum *evidence.Summary) {
 		}
 		b.Skip(c.Case)
 		for _, d := range c.Differences {
-			b.AcceptHit(known.Hit{
-				Cause: d.Cause, Case: c.Case, General: d.General, Exact: d.Exact, Follows: d.Follows, Step: d.Step, Value: d.Value,
-			})
+			b.AcceptHit(hitOf(c, d))
 		}
 		if len(c.Differences) == 0 { // older summaries have only the keys
 			for _, key := range c.Causes {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -55,10 +56,10 @@ func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 			t.Errorf("an update does not accept %v", h)
 		}
 		sum.Cases = append(sum.Cases, evidence.CaseEntry{
-			Case: h.name, Mode: runner.Strict, Differences: []evidence.Difference{{Cause: h.key, Step: h.step, Value: h.value}},
+			Case: h.name, Mode: runner.Strict, Differences: []evidence.Difference{{Cause: h.key, Step: h.step, Value: h.value, New: true}},
 		})
 	}
-	if notes, err := b.Write(sum); err != nil || len(notes) != 2 || !strings.HasPrefix(notes[0], "2 new entries in ") {
+	if notes, err := b.Write(sum); err != nil || len(notes) != 1 || !strings.HasPrefix(notes[0], "2 new entries in ") {
 		t.Fatalf("%q, %v", notes, err)
 	}
 	b = load(t, false, name)
@@ -67,7 +68,7 @@ func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 		{"x/a", wrongSlot, "aaaaaa", "22222222"}:     false,
 		{"x/a", wrongSlot, "bbbbbb", "11111111"}:     false,
 		{"x/other", wrongSlot, "aaaaaa", "11111111"}: false,
-		hits[0]: true, // the run has ended before it could be confirmed
+		hits[0]: true,
 	} {
 		if h.accepted(b) != want {
 			t.Errorf("%v: want accepted to be %v", h, want)
@@ -75,26 +76,44 @@ func TestUpdateAcceptsOnlyWhatWasSeen(t *testing.T) {
 	}
 }
 
-// Every case ends with a snapshot, so an update accepts each kind of fact that differs in all cases, and no other kind.
-func TestUpdateAcceptsKindsOfFacts(t *testing.T) {
+// An entry for a snapshot accepts the values that were seen. One of an earlier release accepts any, and is reported as wide.
+func TestSnapshotEntries(t *testing.T) {
+	const key = "divergence snapshot: address"
 	name := file(t, "")
-	b, sum := load(t, true, name), &evidence.Summary{}
-	keys := []string{"divergence snapshot: shard", "divergence snapshot: flags"}
-	for _, key := range keys {
-		hit{"x/a", key, "aaaaaa", "11111111"}.accepted(b)
-		sum.Causes = append(sum.Causes, evidence.CauseEntry{Cause: key})
-		sum.Cases = append(sum.Cases, evidence.CaseEntry{
-			Case: "x/a", Mode: runner.Strict, Differences: []evidence.Difference{{Cause: key, Step: "aaaaaa", Value: "11111111"}},
-		})
-	}
-	if _, err := b.Write(sum); err != nil {
+	_, err := load(t, true, name).Write(&evidence.Summary{Causes: []evidence.CauseEntry{{Cause: key}}, Cases: []evidence.CaseEntry{{
+		Case: "x/a", Mode: runner.Strict, Differences: []evidence.Difference{{Cause: key, Step: "aaaaaa", Value: "11111111", New: true}},
+	}}})
+	if err != nil {
 		t.Fatal(err)
 	}
-	b = load(t, false, name)
-	for key, want := range map[string]bool{keys[0]: true, keys[1]: true, "divergence snapshot: slots": false} {
-		if got := (hit{"x/other", key, "bbbbbb", "22222222"}).accepted(b); got != want {
-			t.Errorf("%s in another case: accepted is %v", key, got)
+	b, other := load(t, false, name), hit{"x/a", key, "aaaaaa", "22222222"}
+	if !(hit{"x/a", key, "aaaaaa", "11111111"}).accepted(b) || other.accepted(b) {
+		t.Error("the entry does not accept exactly the value that was seen")
+	}
+	if old := load(t, false, file(t, "format 2\nok | "+key+" | a host name\n")); !other.accepted(old) ||
+		!strings.Contains(strings.Join(old.Notes(false), ""), "1 wide entry") {
+		t.Errorf("an old entry: %q", old.Notes(false))
+	}
+}
+
+// A file keeps the checks that it was made with, until an update runs every case.
+func TestMigration(t *testing.T) {
+	name := file(t, "format 2\nok | "+wrongSlot+" | kept\n")
+	for _, complete := range []bool{false, true} {
+		b, want := load(t, true, name), known.Format
+		if complete {
+			b.Migrate()
+			want = known.LatestFormat
 		}
+		if _, err := b.Write(&evidence.Summary{BaselineFormat: b.Format()}); err != nil {
+			t.Fatal(err)
+		}
+		if b = load(t, false, name); b.Format() != want || !(hit{name: "x/a", key: wrongSlot}).accepted(b) {
+			t.Errorf("complete: %t: format %d, want %d with the old entry", complete, b.Format(), want)
+		}
+	}
+	if got := load(t, false, file(t, "ok | fixes=all | advised\n")).Format(); got != known.LatestFormat {
+		t.Errorf("a file with the advised line alone has format %d", got)
 	}
 }
 

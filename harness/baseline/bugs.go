@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -23,7 +24,7 @@ func (b *Baseline) nameBugs(c *scenario.Case, step *verdict.Step, found []verdic
 	if step.Verdict != verdict.Fail {
 		return
 	}
-	for _, bug := range bugs.InCase(c.Name()) {
+	for _, bug := range bugs.Met(c) {
 		remark, advice, fixed := b.remarkOn(bug, c, step)
 		if remark == "" {
 			continue
@@ -32,7 +33,7 @@ func (b *Baseline) nameBugs(c *scenario.Case, step *verdict.Step, found []verdic
 			v := &found[i]
 			v.Title, v.Bug, v.Remark = v.Title+"; "+remark, bug.Name, remark+advice
 			if fixed && v.Known == "" {
-				v.Known = b.AcceptFix(bug)
+				v.Known, v.Outcome = b.AcceptFix(bug), outcome.FixedAnswer
 			}
 			if key := causekey.Parse(v.Key); c.Header.OwnAnswers { // bugs whose symptoms look alike stay apart
 				key.After = bug.Name

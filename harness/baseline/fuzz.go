@@ -102,5 +102,9 @@ func (b *Baseline) WriteFindings() (note string, err error) {
 	for _, e := range b.added {
 		sections = append(sections, known.Section{Severity: causekey.SeverityOf(e.Cause), Entries: []known.Difference{e}})
 	}
-	return b.write(sections, len(b.added))
+	format := known.Format
+	if last := b.own[len(b.own)-1]; last.Format == 0 && len(last.Entries) == 0 {
+		format = known.LatestFormat
+	}
+	return b.write(sections, len(b.added), format)
 }

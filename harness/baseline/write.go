@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -13,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // baselineHead begins a file that does not exist yet.
@@ -27,44 +29,41 @@ const baselineHead = `# Accepted differences of the server under test, for "slot
 // maxReason is how much of a title a new entry has as its reason.
 const maxReason = 160
 
-// newHit is a new difference in one step, which an entry is to accept.
-type newHit struct {
-	place
-	sighting
-	exact string
-}
-
 // Write adds the new causes of a run to the user's file, by severity and in the order of the summary, where it notes what became of each.
 // Crashes and hangs cannot be accepted: their cases get a skip line that is commented out.
 func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 	if b.file == "" {
 		return nil, nil
 	}
-	hits, dropped, unconfirmed := b.newHits(sum)
+	written := map[string]bool{}
 	faults := b.faulty(sum)
 	sections, fresh := []known.Section{{Severity: causekey.Crash, Entries: faults}}, 0
-	for _, keys := range groups(sum, hits) {
-		s := known.Section{Severity: causekey.SeverityOf(keys[0]), Entries: b.entries(keys, hits)}
+	for _, entry := range sum.Entries(func(h evidence.Hit) bool { return h.New }) {
+		s := known.Section{Severity: causekey.SeverityOf(entry[0].Cause), Entries: b.entries(entry)}
 		sections, fresh = append(sections, s), fresh+len(s.Entries)
+		for _, key := range entry.Keys() {
+			written[key] = true
+		}
 	}
-	note, err := b.write(sections, fresh)
+	note, err := b.write(sections, fresh, cmp.Or(sum.BaselineFormat, known.Format))
 	for i := range sum.Causes {
 		switch c := &sum.Causes[i]; {
-		case hits[c.Cause] != nil && err == nil:
+		case written[c.Cause] && err == nil:
 			c.Known, c.WrittenTo = b.newReason(), b.file
-		case hits[c.Cause] != nil:
+		case written[c.Cause]:
 			c.Known = "new, but " + b.file + " could not be written"
-		case dropped[c.Cause]:
-			c.Known = "new, but it did not reproduce and is not in " + b.file
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	notes = append(notes, note)
-	if unconfirmed > 0 {
-		notes = append(notes, fmt.Sprintf("the run ended before it could confirm %d of the new differences; where a value was seen only once, "+
-			"the entry accepts any value in that step", unconfirmed))
+	if sum.Interrupted && fresh > 0 {
+		notes = append(notes, "the run ended early; where a value was seen only once, the entry accepts any value in that step")
+	}
+	if names := unstable(sum); names != nil {
+		notes = append(notes, fmt.Sprintf("the gate will not stay green: in %s the target differs only now and then, which no entry accepts: %s",
+			count(len(names), "case", "cases"), strings.Join(firstFew(names, ""), ", ")))
 	}
 	if n := len(faults); n > 0 {
 		notes = append(notes, fmt.Sprintf("%s ended in a crash or a hang, which cannot be accepted; to skip a case, uncomment its line in %s",
@@ -73,50 +72,33 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 	return notes, nil
 }
 
-// newHits returns the hits to write by their causes, the causes with hits that did not reproduce, and how many differences were not run
-// again. Only the results that count are used: one that was discarded may have shown more.
-func (b *Baseline) newHits(sum *evidence.Summary) (hits map[string][]newHit, dropped map[string]bool, unconfirmed int) {
-	hits, dropped = map[string][]newHit{}, map[string]bool{}
-	counted := map[*newCause]bool{}
+// unstable names the cases in which the target was wrong too rarely to confirm it.
+func unstable(sum *evidence.Summary) (names []string) {
 	for i := range sum.Cases {
-		c := &sum.Cases[i]
-		for _, d := range c.Differences {
-			h := newHit{place: place{c.Case, c.Mode, d.Step}, exact: cmp.Or(d.Exact, d.Cause)}
-			n := b.fresh[h.exact]
-			if n == nil {
-				continue
-			}
-			seen, isNew := n.places[h.place]
-			if !isNew || !n.written() {
-				dropped[d.Cause] = dropped[d.Cause] || isNew
-				continue
-			}
-			h.sighting, h.value = seen, n.pinned(h.exact, seen.value)
-			hits[d.Cause] = append(hits[d.Cause], h)
-			if !n.confirmed && !counted[n] {
-				counted[n] = true
-				unconfirmed++
-			}
+		if c := &sum.Cases[i]; c.Outcomes.Has(outcome.Unconfirmed) {
+			names = append(names, c.Case)
 		}
 	}
-	return hits, dropped, unconfirmed
+	return slices.Compact(names)
 }
 
-// groups returns the keys of the causes with hits, those of one entry together.
-func groups(sum *evidence.Summary, hits map[string][]newHit) (out [][]string) {
-	index := map[string]int{}
-	for i := range sum.Causes {
-		key := sum.Causes[i].Cause
-		if hits[key] == nil {
-			continue
+// Unlisted clears the mark of the new differences in merged shards that the files accept by now, because a shard has written to them.
+func (b *Baseline) Unlisted(sum *evidence.Summary) {
+	for i := range sum.Cases {
+		c := &sum.Cases[i]
+		if c.Mode != b.Mode() {
+			b.SetMode(c.Mode)
 		}
-		id := causekey.GroupID(key)
-		if _, seen := index[id]; !seen {
-			index[id], out = len(out), append(out, nil)
+		for j := range c.Differences {
+			if reason, _ := b.AcceptHit(hitOf(c, c.Differences[j])); reason != "" {
+				c.Differences[j].New = false
+			}
 		}
-		out[index[id]] = append(out[index[id]], key)
 	}
-	return out
+}
+
+func hitOf(c *evidence.CaseEntry, d evidence.Difference) known.Hit {
+	return known.Hit{Cause: d.Cause, Case: c.Case, General: d.General, Exact: d.Exact, Follows: d.Follows, Step: d.Step, Value: d.Value}
 }
 
 // causeOf is the text of the entry for a group of keys.
@@ -134,25 +116,25 @@ func causeOf(keys []string) string {
 	return causekey.List(first.Theme, slices.Compact(members))
 }
 
-// entries returns the entry for a group of keys, and a second one for what only hardened mode shows.
-func (b *Baseline) entries(keys []string, byKey map[string][]newHit) (out []known.Difference) {
-	var hits []newHit
-	for _, key := range keys {
-		hits = append(hits, byKey[key]...)
-	}
+// entries returns the lines of an entry: one, and a second for what only hardened mode shows.
+func (b *Baseline) entries(hits evidence.Hits) (out []known.Difference) {
 	for _, mode := range []string{runner.Strict, runner.Hardened} {
-		own := slices.DeleteFunc(slices.Clone(hits), func(h newHit) bool {
-			return h.mode != mode || mode == runner.Hardened && slices.ContainsFunc(hits, func(s newHit) bool {
-				return s.place == place{h.name, runner.Strict, h.step} && s.exact == h.exact && (s.value == "" || s.value == h.value)
+		own := slices.DeleteFunc(slices.Clone(hits), func(h evidence.Hit) bool {
+			return h.In.Mode != mode || mode == runner.Hardened && slices.ContainsFunc(hits, func(s evidence.Hit) bool {
+				return s.In.Mode == runner.Strict && s.In.Case == h.In.Case && s.Step == h.Step && exact(s) == exact(h) && (s.Varies || value(s) == value(h))
 			})
 		})
 		if len(own) == 0 {
 			continue
 		}
-		e := known.Difference{Cause: causeOf(keys), Reason: fmt.Sprintf("%s (%s)", safetext.Ellipsis(own[0].title, maxReason),
-			placeOf(own[0].name, own[0].line))}
+		e := known.Difference{Cause: causeOf(hits.Keys()), Reason: describe(own[0])}
 		if known.OfServer(e.Cause) {
 			return []known.Difference{e}
+		}
+		for _, h := range own.Others() {
+			if g, _ := causekey.GroupOf(h.Cause); g.Theme != causekey.MissingCommands { // the cause lists those
+				e.Also += describe(h) + "\n"
+			}
 		}
 		if mode == runner.Hardened {
 			e.Mode = mode
@@ -163,17 +145,31 @@ func (b *Baseline) entries(keys []string, byKey map[string][]newHit) (out []know
 	return out
 }
 
-func (b *Baseline) listing(cause string, hits []newHit) *known.Listing {
-	slices.SortFunc(hits, func(a, b newHit) int {
-		return cmp.Or(cmp.Compare(a.name, b.name), a.line-b.line, cmp.Compare(a.step, b.step), cmp.Compare(a.exact, b.exact))
+func describe(h evidence.Hit) string {
+	return fmt.Sprintf("%s (%s)", safetext.Ellipsis(safetext.Line(h.Title), maxReason), placeOf(h.In.Case, h.Line))
+}
+
+func exact(h evidence.Hit) string { return cmp.Or(h.Exact, h.Cause) }
+
+// value is empty if later runs may show another.
+func value(h evidence.Hit) string {
+	if h.Varies {
+		return ""
+	}
+	return h.Value
+}
+
+func (b *Baseline) listing(cause string, hits evidence.Hits) *known.Listing {
+	slices.SortFunc(hits, func(a, b evidence.Hit) int {
+		return cmp.Or(cmp.Compare(a.In.Case, b.In.Case), a.Line-b.Line, cmp.Compare(a.Step, b.Step), cmp.Compare(exact(a), exact(b)))
 	})
 	var cases []known.Listed
 	for i, h := range hits {
-		if i == 0 || hits[i-1].name != h.name {
-			cases = append(cases, known.Listed{Case: known.NameIn(b.file, h.name)})
+		if i == 0 || hits[i-1].In.Case != h.In.Case {
+			cases = append(cases, known.Listed{Case: known.NameIn(b.file, h.In.Case)})
 		}
-		step := known.Step{ID: known.StepID(cause, h.exact, h.step), Value: h.value}
-		if last := &cases[len(cases)-1]; h.step != "" && !slices.Contains(last.Steps, step) {
+		step := known.Step{ID: known.StepID(cause, exact(h), h.Step), Value: value(h)}
+		if last := &cases[len(cases)-1]; h.Step != "" && !slices.Contains(last.Steps, step) {
 			last.Steps = append(last.Steps, step)
 		}
 	}
@@ -181,10 +177,10 @@ func (b *Baseline) listing(cause string, hits []newHit) *known.Listing {
 }
 
 // write adds entries to the user's file, or creates it. fresh is how many of them are new causes.
-func (b *Baseline) write(sections []known.Section, fresh int) (note string, err error) {
-	// A file that is missing or has no format line gets one even if nothing is new, so that later runs compare all that this one did.
-	if b.own[len(b.own)-1].Format == 0 || slices.ContainsFunc(sections, func(s known.Section) bool { return len(s.Entries) > 0 }) {
-		if err := known.Add(b.file, baselineHead, sections, time.Now()); err != nil {
+func (b *Baseline) write(sections []known.Section, fresh, format int) (note string, err error) {
+	// A file that is missing or has an older format gets the format line even if nothing is new, so that later runs compare all that this one did.
+	if b.own[len(b.own)-1].Format < format || slices.ContainsFunc(sections, func(s known.Section) bool { return len(s.Entries) > 0 }) {
+		if err := known.AddInFormat(b.file, baselineHead, sections, time.Now(), format); err != nil {
 			return "", fmt.Errorf("--update-baseline: %w", err)
 		}
 	}

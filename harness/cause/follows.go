@@ -17,7 +17,8 @@ import (
 // This file finds the differences that only follow from an earlier step. That changes their name and nothing else: they still fail a run,
 // and a baseline still lists each of them.
 
-// blameEarlier gives the causes of a step the key of the stray reply, the malformed reply or the missing command that they follow from.
+// blameEarlier gives the causes of a step the key of the stray reply, the malformed reply, the missing command or the refused
+// payload that they follow from.
 func blameEarlier(c *scenario.Case, res *verdict.Result, step *verdict.Step, causes []verdict.Cause) {
 	st := find(c, step)
 	if st == nil {
@@ -90,15 +91,15 @@ func stepsBefore(res *verdict.Result, step *verdict.Step) (out []*verdict.Step) 
 	return out
 }
 
-// missingBefore returns the missing command that a difference in a step depends on, if there is one.
+// missingBefore returns the missing command or the refused payload that a difference in a step depends on, if there is one.
 func missingBefore(c *scenario.Case, res *verdict.Result, st *scenario.Step, key string) (origin verdict.Cause, found bool) {
-	if g, _ := causekey.GroupOf(key); g.Theme == causekey.MissingCommands || g.Theme == causekey.AnyWording {
+	if g, _ := causekey.GroupOf(key); g.Theme == causekey.MissingCommands || g.Theme == causekey.AnyWording || g.Theme == causekey.RDBVersion {
 		return origin, false
 	}
-	misrouted := strings.Contains(key, "MOVED") || strings.Contains(key, "CROSSSLOT") || strings.Contains(key, "any redirect")
+	misrouted := causekey.Parse(key).IsMisrouted()
 	for _, v := range slices.Backward(res.Causes) {
 		i := slices.IndexFunc(res.Steps, func(s verdict.Step) bool { return s.Line == v.Line })
-		if g, _ := causekey.GroupOf(v.Key); g.Theme != causekey.MissingCommands || i < 0 || v.Line >= st.Line {
+		if g, _ := causekey.GroupOf(v.Key); g.Theme != causekey.MissingCommands && g != causekey.RDBVersionRead || i < 0 || v.Line >= st.Line {
 			continue
 		}
 		if affects(c, &res.Steps[i], st, misrouted) {
@@ -123,6 +124,9 @@ func affects(c *scenario.Case, skipped *verdict.Step, later *scenario.Step, misr
 	st, want := find(c, skipped), skipped.Want
 	if skipped.Oracle != nil {
 		want = skipped.Oracle.Lines
+	}
+	if len(want) > 0 && strings.Contains(want[0], refusedVersion) { // it is the reference that did not execute it
+		want = skipped.Target.Lines
 	}
 	if st == nil || len(want) == 0 || strings.HasPrefix(want[0], "-") { // the reference did not execute it either
 		return false

@@ -34,10 +34,13 @@ func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []ver
 	for _, found := range OfStep(c, res, step) {
 		general := verdict.Cause{Key: found.Key(), Kind: string(found.Kind), Title: found.Title, Line: step.Line, General: found.Key()}
 		switch {
+		case found.Kind == Invariant: // what came before it is chance: the check runs after every step
+			general.Key, general.Exact = causekey.Key{Kind: string(Invariant), Subject: found.Core}.String(), general.Key
+			out = append(out, general)
 		case found.Kind != Divergence:
 			out = append(out, general)
 		case runner.IsFullSnapshot(step):
-			out = append(out, partsOfSnapshot(step)...)
+			out = append(out, partsOfSnapshot(c, step)...)
 		default:
 			out = append(out, partsOfAnswers(c, res, step, general)...)
 		}
@@ -86,10 +89,16 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 			v.Key, v.Exact = key.String(), key.String()
 			if name := a.missing(step); name != "" {
 				v.Key = causekey.MissingCommand(name)
+			} else if joined := cmp.Or(p.joined, versionRefused(a.name, step.Text, p)); joined.Kind != "" {
+				v.Key = joined.String()
 			} else if p.reworded != "" {
 				v.Key = causekey.Reworded(p.reworded)
 			}
-			v.Title = fmt.Sprintf("%s: %s, not %s", a.name, safetext.Cut(p.got, maxValue), safetext.Cut(p.want, maxValue))
+			v.Subject, v.Want, v.Got = a.name, safetext.Cut(p.want, maxValue), safetext.Cut(p.got, maxValue)
+			v.Title = fmt.Sprintf("%s: %s, not %s", v.Subject, v.Got, v.Want)
+			if name := step.Target.Unexecuted; name != "" {
+				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+unknown, true
+			}
 			v.Value = fingerprint(fmt.Sprint(a.index), p.value)
 			out = addPart(out, v)
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
@@ -24,10 +25,22 @@ func ofSnapshot(step *verdict.Step) (out []Cause) {
 	return out
 }
 
-// partsOfSnapshot is [Parts] for a full snapshot. Its causes have no fingerprints: a baseline accepts a kind of fact in every case.
-func partsOfSnapshot(step *verdict.Step) (out []verdict.Cause) {
-	for _, c := range ofSnapshot(step) {
-		out = append(out, verdict.Cause{Key: c.Key(), Kind: string(Divergence), Title: c.Title, Line: step.Line, General: c.Key()})
+// partsOfSnapshot is [Parts] for a full snapshot. The value of a cause covers every fact of its kind that differs.
+func partsOfSnapshot(c *scenario.Case, step *verdict.Step) (out []verdict.Cause) {
+	values, first := map[string][]string{}, map[string]state.Difference{}
+	for _, d := range state.Differences(step.Want, step.Target.Lines) {
+		core := causekey.Snapshot + ": " + d.Want.Kind
+		if values[core] == nil {
+			first[core] = d
+		}
+		values[core] = append(values[core], d.Got.String())
+	}
+	for _, found := range ofSnapshot(step) {
+		out = append(out, verdict.Cause{
+			Key: found.Key(), Kind: string(Divergence), Title: found.Title, Line: step.Line, General: found.Key(),
+			Step: stepID(c, step), Value: fingerprint(values[found.Core]...),
+			Subject: causekey.Snapshot, Want: first[found.Core].Want.Value, Got: first[found.Core].Got.Value,
+		})
 	}
 	return out
 }

@@ -18,6 +18,8 @@ type piece struct {
 	subject string
 	// reworded is the class of the reference's error if only its sentence differs, and otherwise empty.
 	reworded string
+	// joined, if not zero, is the cause of which this piece is one occurrence. The other fields still give its exact key.
+	joined causekey.Key
 }
 
 // item is a line of an answer with the lines that belong to it: the members of an aggregate, or the lines of a text.
@@ -125,6 +127,8 @@ func (s *splitter) rest(want, got []string, path []int, name string) {
 	case !slices.Equal(path, []int{0}):
 		p.class = s.inside + d.class
 	}
+	versionOfEmpty(&p)
+	s.otherMembers(&p, want, got, path)
 	s.add(path, p)
 }
 
@@ -145,7 +149,7 @@ func (s *splitter) nameOf(path []int, siblings []item, parent string) string {
 	case slots && len(path) == 3 && i < 2:
 		return []string{"first slot", "last slot"}[i]
 	case slots && len(path) == 4 && i < 4:
-		return []string{"host", "port", "node id", "metadata"}[i]
+		return slotsNode[i]
 	case i%2 == 1 && len(path) > 1 && (slots && len(path) == 5 || slices.Contains(namedFields, s.command)):
 		if name := key(strings.Trim(siblings[i-1][0], ` "+`) + "="); name != "" {
 			return "field " + name
@@ -197,9 +201,9 @@ func (s *splitter) fields(path []int, subject string, lacks, extra []string) {
 			continue
 		}
 		all := strings.Join(names, ",")
-		p := piece{subject: subject, class: "lacks fields ", want: all, got: "no such fields", value: all}
+		p := piece{subject: subject, class: causekey.LacksFields, want: all, got: noSuchFields, value: all}
 		if i == 1 {
-			p.class, p.want, p.got = "extra fields ", p.got, p.want
+			p.class, p.want, p.got = causekey.ExtraFields, p.got, p.want
 		}
 		if p.class += strings.Join(names[:min(shown, len(names))], ","); len(names) > shown {
 			p.class += ",..."

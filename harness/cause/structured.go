@@ -2,17 +2,13 @@ package cause
 
 import (
 	"cmp"
-	"encoding/binary"
 	"fmt"
-	"hash/crc64"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// This file names the parts of single lines: redirects, DUMP payloads and lines of words.
+// This file names the parts of single lines: redirects and lines of words.
 
 var (
 	redirectLine = regexp.MustCompile(`^( *-(?:.* )?(?:MOVED|ASK)) (\S+) (\S+)(.*)$`)
@@ -55,52 +51,6 @@ func endpoint(addr string) (host, port string) {
 		return addr[:i], addr[i+1:]
 	}
 	return addr, ""
-}
-
-// dump is what DUMP returns: a value, the RDB version and a checksum of both.
-type dump struct {
-	body    string
-	version uint16
-	intact  bool
-}
-
-var jones = crc64.MakeTable(0x95ac9329ac4bc9b5)
-
-func parseDump(quoted string) (d dump, ok bool) {
-	const versionLen, sumLen = 2, 8
-	b, err := resp.Unquote(strings.TrimSpace(quoted))
-	if err != nil || len(b) <= versionLen+sumLen {
-		return d, false
-	}
-	end := len(b) - sumLen
-	sum := ^crc64.Update(^uint64(0), jones, b[:end]) // Redis inverts neither the start value nor the result
-	version := binary.LittleEndian.Uint16(b[end-versionLen:])
-	return dump{string(b[:end-versionLen]), version, version != 0 && sum == binary.LittleEndian.Uint64(b[end:])}, true
-}
-
-// payload compares two DUMP payloads, and reports whether that is what the strings are.
-func (s *splitter) payload(want, got string, path []int) bool {
-	w, _ := parseDump(want)
-	if !w.intact {
-		return false
-	}
-	g, ok := parseDump(got)
-	if !ok || !g.intact && g.body != w.body || w == g {
-		return false
-	}
-	if w.body != g.body {
-		want, got := resp.Quote([]byte(w.body)), resp.Quote([]byte(g.body))
-		s.add(path, piece{class: "payload" + another, want: want, got: got, value: fingerprint(w.body, g.body)})
-	}
-	if w.version != g.version {
-		text := fmt.Sprintf("RDB version %d", g.version)
-		class := fmt.Sprintf("%s, not %d", text, w.version)
-		s.add(nil, piece{subject: "any payload", class: class, want: fmt.Sprint(w.version), got: text, value: text})
-	}
-	if !g.intact {
-		s.add(path, piece{subject: "any payload", class: "checksum", want: "a valid one", got: "a wrong checksum", value: got})
-	}
-	return true
 }
 
 // nodeColumns name the words of a line of CLUSTER NODES.

@@ -34,6 +34,10 @@ type Conn struct {
 	Timeout time.Duration
 	// Serial makes Pipeline wait for each reply before it sends the next command, for a server that mixes up the replies to a pipeline.
 	Serial bool
+	// Strict makes it a broken invariant that the server refuses a query of Check for no reason that its state gives.
+	Strict bool
+	// Restricted says that the user may have been denied commands. Check then leaves out the invariants whose queries get NOPERM.
+	Restricted bool
 
 	nc     net.Conn
 	scan   resp.Scanner
@@ -369,4 +373,13 @@ func (c *Conn) Surplus(wait bool) bool {
 	}
 	_, err := (&resp.Scanner{Limits: replyLimits}).Scan(c.buf[c.start:])
 	return err == nil && c.buf[c.start] != byte(resp.Push)
+}
+
+// UnreadError returns the next reply if it has arrived and is an error, without consuming it. Otherwise it returns "".
+func (c *Conn) UnreadError() string {
+	if !c.Surplus(true) || c.buf[c.start] != '-' {
+		return ""
+	}
+	line, _, _ := bytes.Cut(c.buf[c.start:], []byte("\r\n"))
+	return string(line)
 }

@@ -1,8 +1,10 @@
 package client
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,8 +29,13 @@ func (c *Conn) Check(missing Missing) (id string, locked bool, err error) {
 		}
 		return command
 	}
-	r, err := c.Pipeline([]string{"PING"}, unless(NoClusterNodes, "CLUSTER", "NODES"), unless(NoRole, "ROLE"),
+	r, err := c.query([]string{"PING"}, unless(NoClusterNodes, "CLUSTER", "NODES"), unless(NoRole, "ROLE"),
 		unless(NoInfoReplication, "INFO", "replication"), unless(NoDBSize, "DBSIZE"))
+	for i, m := range []Missing{NoClusterNodes, NoRole, NoInfoReplication} {
+		if err == nil && c.denies(r[i+1]) {
+			missing |= m
+		}
+	}
 	if err != nil || r[0].IsError() || missing&NoClusterNodes != 0 {
 		return "", err == nil && r[0].IsError(), err
 	}
@@ -43,6 +50,27 @@ func (c *Conn) Check(missing Missing) (id string, locked bool, err error) {
 		err = c.checkKeys(self.Whole)
 	}
 	return self.ID, false, err
+}
+
+func (c *Conn) denies(reply resp.Value) bool {
+	return c.Restricted && reply.IsError() && bytes.HasPrefix(reply.Str, []byte("NOPERM "))
+}
+
+// excusable matches the generic errors that a case can bring about: by renaming a command, or by limiting clients. Other states, such as
+// loading or a password, have error codes of their own.
+var excusable = regexp.MustCompile(`(?i)unknown|max number of clients`)
+
+var errRefused = errors.New("the server has refused a query")
+
+// query is [Conn.Pipeline] for the queries of the invariants. A server must not escape a check by refusing its query.
+func (c *Conn) query(cmds ...[]string) ([]resp.Value, error) {
+	replies, err := c.Pipeline(cmds...)
+	for i, r := range replies {
+		if c.Strict && err == nil && r.IsError() && bytes.HasPrefix(r.Str, []byte("ERR ")) && !excusable.Match(r.Str) {
+			return nil, errors.Join(broken("%s is refused: -%s", strings.Join(cmds[i][:min(2, len(cmds[i]))], " "), r.Str), errRefused)
+		}
+	}
+	return replies, err
 }
 
 // checkRole compares the role in CLUSTER NODES with the replies to ROLE and INFO replication.
@@ -86,12 +114,12 @@ type Key struct {
 
 // Keys returns every key, sorted by slot and name, because the order of KEYS is unspecified.
 func (c *Conn) Keys() ([]Key, error) {
-	v, err := c.Do("KEYS", "*")
+	r, err := c.query([]string{"KEYS", "*"})
 	if err != nil {
 		return nil, err
 	}
-	out := make([]Key, len(v.Elems))
-	for i, e := range v.Elems {
+	out := make([]Key, len(r[0].Elems))
+	for i, e := range r[0].Elems {
 		out[i] = Key{slot.Of(e.Str), string(e.Str)}
 	}
 	slices.SortFunc(out, func(a, b Key) int { return cmp.Or(cmp.Compare(a.Slot, b.Slot), strings.Compare(a.Name, b.Name)) })
@@ -105,7 +133,7 @@ func (c *Conn) Keys() ([]Key, error) {
 // A replica can receive keys between two queries, so only a mismatch that persists is a fault.
 func (c *Conn) checkKeys(allSlots bool) error {
 	err := c.compareKeys(allSlots)
-	for try := 1; try < 4 && errors.As(err, new(*Broken)); try++ {
+	for try := 1; try < 4 && errors.As(err, new(*Broken)) && !errors.Is(err, errRefused); try++ {
 		err = c.compareKeys(allSlots)
 	}
 	return err
@@ -126,8 +154,11 @@ func (c *Conn) compareKeys(allSlots bool) error {
 		arg := strconv.Itoa(int(s))
 		cmds = append(cmds, []string{"CLUSTER", "COUNTKEYSINSLOT", arg}, []string{"CLUSTER", "GETKEYSINSLOT", arg, "1000000"})
 	}
-	r, err := c.Pipeline(cmds...)
-	if err != nil {
+	if c.Restricted && len(keys) == 0 { // KEYS may have been denied
+		cmds = append(cmds, []string{"KEYS", CheckKey})
+	}
+	r, err := c.query(cmds...)
+	if err != nil || slices.ContainsFunc(r, c.denies) {
 		return err
 	}
 	sum := int64(0)

@@ -77,7 +77,8 @@ type caseKey struct {
 
 // Merge combines runs against one server: shards of one selection, or runs of different cases. If several have a case, the newest result
 // counts, so a retried shard replaces its earlier attempt. A missing shard is reported in the summary and makes the exit code nonzero.
-// Results of another pipeline or build never count. Only the renderers, the directory and the clock of opts are used.
+// Results of another pipeline or build never count. Only the renderers, the directory, the clock and the policy of opts
+// are used. What a shard's policy sets holds for all.
 func Merge(dirs []string, opts Options) (dir string, s *Summary, err error) {
 	return MergeWith(dirs, opts, func(*Summary) {})
 }
@@ -92,6 +93,8 @@ func MergeWith(dirs []string, opts Options, extra func(*Summary)) (dir string, s
 	opts.Command, opts.Seed = newest.Command, 0
 	opts.Target, opts.Recorded = newest.Target, strings.TrimPrefix(newest.Witness, "recorded ")
 	for _, sh := range shards {
+		opts.Policy.OnlyNew = opts.Policy.OnlyNew || sh.Policy.OnlyNew
+		opts.Policy.FailFlaky = opts.Policy.FailFlaky || sh.Policy.FailFlaky
 		if opts.Oracle == nil {
 			opts.Oracle = sh.Oracle
 		}
@@ -107,6 +110,7 @@ func MergeWith(dirs []string, opts Options, extra func(*Summary)) (dir string, s
 	}
 	return r.Finish(func(s *Summary) {
 		sumUp(s, shards)
+		s.Untested = r.mergeUntested(shards)
 		extra(s)
 	})
 }
@@ -188,7 +192,9 @@ func keyOf(c *CaseEntry) caseKey { return caseKey{c.Case, c.Mode, c.Seed} }
 func (r *Run) take(sh *shard, n int) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, c := range sh.counted {
+	for i := range sh.counted {
+		sh.counted[i].forgive(r.opts.Policy)
+		c := sh.counted[i]
 		c.Artifacts = r.adopt(sh, c.Artifacts)
 		r.summary.Cases = append(r.summary.Cases, c)
 	}
@@ -274,13 +280,15 @@ func sumUp(s *Summary, shards []*shard) {
 		finished[s.Cases[i].Case] = true
 	}
 	s.DurationMS, s.Live, s.Pipeline = 0, true, shards[0].Pipeline
+	s.BaselineFormat = shards[0].BaselineFormat
 	var stopped, parts []string
+	stoppedSteps := 0
 	var causes []CauseEntry
 	codes := []int{s.ExitCode}
 	for _, sh := range shards {
 		s.StartedUTC = min(s.StartedUTC, sh.StartedUTC)
 		s.DurationMS = max(s.DurationMS, sh.DurationMS) // shards run in parallel
-		s.Pace = max(s.Pace, sh.Pace)
+		s.Pace, s.BaselineFormat = max(s.Pace, sh.Pace), min(s.BaselineFormat, sh.BaselineFormat)
 		s.Live = s.Live && sh.Live
 		causes = append(causes, sh.causes()...)
 		s.Unsteady = sh.add(s.Unsteady, sh.Summary.Unsteady)
@@ -290,9 +298,9 @@ func sumUp(s *Summary, shards []*shard) {
 		left := slices.DeleteFunc(slices.Clone(sh.NotRun), func(name string) bool { return finished[name] })
 		if sh.Interrupted && (len(sh.NotRun) == 0 || len(left) > 0) {
 			s.Interrupted, s.NotRun = true, append(s.NotRun, left...)
-			stopped = append(stopped, sh.Stopped)
+			stopped, stoppedSteps = append(stopped, sh.Stopped), stoppedSteps+sh.NotRunSteps
 		}
-		if !sh.Interrupted && sh.ExitCode != sh.exitCode() { // it failed for a reason other than its verdicts
+		if !sh.Interrupted && sh.ExitCode != sh.outcomes().ExitCode(sh.Policy) { // it failed for a reason other than its outcomes
 			codes = append(codes, sh.ExitCode)
 		}
 	}
@@ -305,6 +313,7 @@ func sumUp(s *Summary, shards []*shard) {
 	}
 	slices.Sort(s.NotRun)
 	s.NotRun = slices.Compact(s.NotRun)
+	s.CountStopped(stoppedSteps)
 	slices.Sort(stopped)
 	s.Stopped = strings.Join(slices.DeleteFunc(slices.Compact(stopped), func(why string) bool { return why == "" }), ", ")
 	s.Causes = Suspect(s.Cases).Rank(causes)

@@ -26,6 +26,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -53,6 +54,8 @@ type Options struct {
 	TargetFlags        []string
 	AllowNet, Baseline []string // also repeated in replay commands
 	Seed               uint64
+	// Policy says what fails the run.
+	Policy outcome.Policy
 	// BuiltIn is set if the cases are embedded in the tool, so messages must not name their files.
 	BuiltIn bool
 	// Render makes report.html from the summary. If it is nil, there is no report.
@@ -104,7 +107,7 @@ func Create(opts Options) (*Run, error) {
 		SchemaVersion: SchemaVersion, PacketID: contract.Packet, SuiteID: contract.SuiteE2E,
 		RunID: id, Command: opts.Command, Meaning: meaning(opts), StartedUTC: started.Format(timeFormat),
 		Live: opts.Oracle != nil, Witness: referenceName(opts),
-		Oracle: opts.Oracle, Target: opts.Target, Cases: []CaseEntry{}, Pipeline: Pipeline(),
+		Oracle: opts.Oracle, Target: opts.Target, Cases: []CaseEntry{}, Pipeline: Pipeline(), Policy: opts.Policy,
 	}
 	if r.log, err = r.create("log.jsonl"); err != nil {
 		return nil, r.explain("log.jsonl", err)
@@ -166,7 +169,12 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := r.failed
-	entry.Causes = r.causes.add(res, entry.ReplayCmd)
+	logged := *res
+	if entry.forgive(r.opts.Policy) {
+		logged.Verdict, logged.NotRun = entry.Verdict, false
+	} else {
+		entry.Causes = r.causes.add(res, entry.ReplayCmd)
+	}
 	if why := res.Flaky(); why != "" {
 		if r.summary.Unsteady == nil {
 			r.summary.Unsteady = map[string]string{}
@@ -177,7 +185,7 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	} else if res.Verdict != verdict.Pass && res.Verdict != verdict.Skip || res.SetupFailed() {
 		entry.Artifacts = r.writeCase(res, &entry)
 	}
-	l := NewLine(res, r.summary.Witness, entry.ReplayCmd, entry.Artifacts)
+	l := NewLine(&logged, r.summary.Witness, entry.ReplayCmd, entry.Artifacts)
 	if _, err := r.log.Write(l.Append(nil)); err != nil {
 		r.fail("log.jsonl", err)
 	}

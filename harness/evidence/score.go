@@ -89,11 +89,3 @@ func (s *Summary) CountNotRun() (all, failing int) {
 	}
 	return all, failing
 }
-
-// exitCode is the exit code that the cases of the run give.
-func (s *Summary) exitCode() int {
-	if _, failing := s.CountNotRun(); failing > 0 {
-		return verdict.ExitDivergence
-	}
-	return verdict.ExitCode(s.Counts)
-}

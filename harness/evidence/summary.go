@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -52,6 +53,13 @@ type Summary struct {
 	Target   *oracle.Identity        `json:"target"`
 	Counts   map[verdict.Verdict]int `json:"counts"`
 	ExitCode int                     `json:"exit_code"`
+	// Outcomes is the sum of those of the cases, and of the cases in NotRun. ExitCode follows from it under Policy.
+	Outcomes outcome.Counts `json:"outcomes,omitzero"`
+	Policy   outcome.Policy `json:"policy,omitzero"`
+	// NotRunSteps counts the steps of the cases in NotRun.
+	NotRunSteps int `json:"not_run_steps,omitempty"`
+	// BaselineFormat is the format whose checks and set-ups the run has used.
+	BaselineFormat int `json:"baseline_format,omitempty"`
 	// Profiles is the score of each profile that has cases in the run.
 	Profiles []Score     `json:"profiles,omitempty"`
 	Cases    []CaseEntry `json:"cases"`
@@ -71,6 +79,8 @@ type Summary struct {
 	Closest string `json:"closest_reference,omitempty"`
 	// OtherServers has one warning for each baseline that was written for a server other than the target.
 	OtherServers []string `json:"other_servers,omitempty"`
+	// Untested is what the run says nothing about.
+	Untested *Untested `json:"untested,omitempty"`
 }
 
 // CauseEntry is one cause with all cases that show it.
@@ -105,6 +115,10 @@ type CaseEntry struct {
 	Seed     uint64          `json:"seed"`
 	Verdict  verdict.Verdict `json:"verdict"`
 	Profile  string          `json:"profile,omitempty"`
+	// Outcomes counts what became of each step, of the final state and of its facts. Earlier releases did not write it.
+	Outcomes outcome.Counts `json:"outcomes,omitzero"`
+	// Ruling is the outcome by which the case is inherited or fixed, if it is. Under --new its verdict is then known.
+	Ruling outcome.Outcome `json:"ruling,omitempty"`
 	// NotRun marks a skip caused by the target: it lacks a feature that the case needs, or the set-up failed. FailsAsNotRun is set if
 	// no baseline accepts that.
 	NotRun        bool   `json:"not_run,omitempty"`
@@ -148,13 +162,24 @@ type Difference struct {
 	// Bug is the known bug of a real server that the target has here, or has fixed, and Remark says which of the two.
 	Bug    string `json:"bug,omitempty"`
 	Remark string `json:"remark,omitempty"`
+	// Known is set if it is accepted or excused, and New if that is by an update. Varies is set only then.
+	Known  bool `json:"known,omitempty"`
+	New    bool `json:"new,omitempty"`
+	Varies bool `json:"varies,omitempty"`
+	// Earlier releases did not write the rest.
+	Title   string `json:"title,omitempty"`
+	Line    int    `json:"line,omitempty"`
+	Subject string `json:"subject,omitempty"`
+	Want    string `json:"want,omitempty"`
+	Got     string `json:"got,omitempty"`
 }
 
 func differences(causes []verdict.Cause) (out []Difference) {
 	seen := map[Difference]bool{}
 	for _, c := range causes {
 		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value}
-		d.Bug, d.Remark = c.Bug, c.Remark
+		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
+		d.Title, d.Line, d.Subject, d.Want, d.Got = c.Title, c.Line, c.Subject, c.Want, c.Got
 		if c.General != c.Key {
 			d.General = c.General
 		}
@@ -271,14 +296,18 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 			accepted++
 		}
 	}
-	return CaseEntry{
+	entry := CaseEntry{
 		Case: res.Case, About: about(res.CaseText), Scenario: res.Scenario, Contract: res.Contract, Mode: res.Mode, Seed: res.Seed,
 		Verdict: res.Verdict, Reason: res.Reason, Cause: safetext.Cut(res.Cause, 2*maxLineBytes), EndedEarly: res.EndedEarly,
-		Agreeing: res.Agreeing, Masked: masked, Accepted: accepted,
+		Agreeing: res.Agreeing, Masked: masked, Accepted: accepted, Outcomes: res.Counts(), Ruling: res.Ruling(),
 		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
 		FailsAsNotRun: res.FailsAsNotRun(), InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: nonNil(artifacts), Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
 	}
+	if entry.Outcomes.Has(outcome.ReferenceBug) {
+		entry.ReferenceBugs = 1
+	}
+	return entry
 }
 
 // phases groups consecutive steps with the same title.
@@ -342,7 +371,8 @@ func (s *Summary) count() {
 	for i := range s.Cases {
 		s.Counts[s.Cases[i].Verdict]++
 	}
-	s.ExitCode, s.Profiles = s.exitCode(), scores(s.Cases)
+	s.Outcomes = s.outcomes()
+	s.ExitCode, s.Profiles = s.Outcomes.ExitCode(s.Policy), scores(s.Cases)
 }
 
 // sort orders the cases by name and mode, independently of when they finished.

@@ -23,6 +23,8 @@ type Difference struct {
 	Reviewed bool
 	Cause    string // the key, "divergence GET: -MOVED, not bulk", or a group of keys, "missing commands: COPY, LCS"
 	Reason   string
+	// Also has a line for each further difference that a new entry accepts. They are written as comments, and not read back.
+	Also string
 	// Ends stops the case, because its later differences would only follow from this one.
 	Ends bool
 	// Skips skips the cases that match Case. Cause is then empty.

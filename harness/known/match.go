@@ -33,15 +33,23 @@ func HitOf(v verdict.Cause, name string) Hit {
 // exact is the key of the difference alone.
 func (h *Hit) exact() string { return cmp.Or(h.Exact, h.Cause) }
 
+// groups are those of a hit's cause and of its exact key, under which earlier releases may have written it.
+type groups [2]causekey.Group
+
+func (h *Hit) groups() (g groups) {
+	g[0], _ = causekey.GroupOf(h.Cause)
+	g[1], _ = causekey.GroupOf(h.Exact)
+	return g
+}
+
+// In reports whether the text of an entry names one of them.
+func (g groups) In(text string) bool { return g[0].In(text) || g[1].In(text) }
+
 // Fuzzing is the case name of a fuzzer's findings, so an entry with case=fuzz applies to no case.
 const Fuzzing = "fuzz"
 
-// OfServer reports whether a cause is about the server as a whole, so that limiting it to cases has no meaning: a missing feature, or a
-// kind of fact in the snapshot with which every case ends.
-func OfServer(cause string) bool {
-	key := causekey.Parse(cause)
-	return key.Kind == verdict.Lacks || key.Subject == causekey.Snapshot
-}
+// OfServer reports whether a cause is about the server as a whole, so that limiting it to cases has no meaning: a missing feature.
+func OfServer(cause string) bool { return causekey.Parse(cause).Kind == verdict.Lacks }
 
 // anything is the wildcard, for a whole cause or for one of its fields.
 const anything = "*"
@@ -99,7 +107,7 @@ func (d *Differences) find(h *Hit) use {
 	if fatal(h.Cause) {
 		return use{}
 	}
-	group, _ := causekey.GroupOf(h.Cause)
+	group := h.groups()
 	if u := d.listed(h, group); u.entry != nil {
 		return u
 	}
@@ -121,7 +129,7 @@ func (d *Differences) find(h *Hit) use {
 }
 
 // listed finds an entry whose listing has the hit.
-func (d *Differences) listed(h *Hit, group causekey.Group) use {
+func (d *Differences) listed(h *Hit, group groups) use {
 	id := caseID(".", h.Case)
 	for i := range d.Entries {
 		e := &d.Entries[i]

@@ -15,6 +15,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // Read reads a list. An entry is one line,
@@ -53,12 +54,18 @@ func Read(file string, text []byte) (*Differences, error) {
 		}
 	}
 	d.BeforeProbe = d.Format == 0 && (d.firstFormat || bytes.Contains(text, []byte(headBeforeProbe))) &&
-		!slices.ContainsFunc(d.Entries, func(e Difference) bool { return e.Listing != nil || OfServer(e.Cause) })
+		!slices.ContainsFunc(d.Entries, func(e Difference) bool {
+			return e.Listing != nil || OfServer(e.Cause) || causekey.Parse(e.Cause).Subject == causekey.Snapshot
+		})
 	return d.Differences, errors.Join(errs...)
 }
 
-// Format is the number that new files state on a line of their own. Format 2 has groups of causes, and listings at the end of the file.
+// Format is the least number that a changed file states on a line of its own. It has groups of causes, and listings at the end.
 const Format = 2
+
+// LatestFormat has the syntax of [Format]. It says that the entries were made with the checks and set-ups of this release, so only a run
+// may state it.
+const LatestFormat = 3
 
 const formatWord = "format"
 
@@ -159,8 +166,8 @@ func (d *reader) readFormat(words []string) (err error) {
 	if d.Format, err = strconv.Atoi(strings.Join(words, " ")); err != nil || d.Format < 1 {
 		return fmt.Errorf("want %s %d", formatWord, Format)
 	}
-	if d.Format > Format {
-		return fmt.Errorf("the file has format %d, and this slotdiff reads formats up to %d; use a later release", d.Format, Format)
+	if d.Format > LatestFormat {
+		return fmt.Errorf("the file has format %d, and this slotdiff reads formats up to %d; use a later release", d.Format, LatestFormat)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -20,6 +21,7 @@ type Section struct {
 
 const (
 	headingMark = "## "
+	alsoMark    = "#   also "
 	blocksTitle = "Fingerprints: the cases, steps and values that each entry accepts. Nothing below needs a review."
 )
 
@@ -32,6 +34,11 @@ var hints = map[string]string{
 // Add is [Update] for a file with sections. It puts each entry at the end of its section and each listing at the end of the file, which
 // then states its format.
 func Add(file, head string, sections []Section, now time.Time) error {
+	return AddInFormat(file, head, sections, now, Format)
+}
+
+// AddInFormat is [Add] for a file that is to state at least that format.
+func AddInFormat(file, head string, sections []Section, now time.Time, format int) error {
 	return edit(file, head, func(d *Differences, t *layout) {
 		sections = slices.Clone(sections)
 		for i := range sections {
@@ -44,10 +51,13 @@ func Add(file, head string, sections []Section, now time.Time) error {
 					t.add(blocksTitle, "\n"+e.Listing.block())
 				}
 				t.add(s.Severity.Title(), e.String())
+				for line := range strings.Lines(e.Also) {
+					t.add(s.Severity.Title(), alsoMark+safetext.Line(strings.TrimSpace(line)))
+				}
 			}
 		}
-		if d.Format < Format {
-			t.stateFormat()
+		if d.Format < format {
+			t.stateFormat(format)
 		}
 	})
 }
@@ -131,8 +141,8 @@ func (t *layout) add(title, text string) {
 }
 
 // stateFormat replaces the format line, or adds one below the first comment.
-func (t *layout) stateFormat() {
-	line := fmt.Sprint(formatWord, " ", Format)
+func (t *layout) stateFormat(format int) {
+	line := fmt.Sprint(formatWord, " ", format)
 	if i := slices.IndexFunc(t.lines, func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), formatWord) }); i >= 0 {
 		t.lines[i] = line
 		return

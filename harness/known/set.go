@@ -67,18 +67,20 @@ func (s *Set) AcceptHit(h Hit) (reason string, ends bool) {
 	h.Product, h.Version, h.Mode, h.At, h.onceRedis = s.product, s.version, s.mode, s.now, s.onceRedis
 	for _, d := range s.lists {
 		if u := d.find(&h); u.entry != nil {
-			s.noteMember(u.entry, h.Cause)
+			s.noteMembers(u.entry, h.groups())
 			return s.use(d, u), u.entry.Ends
 		}
 	}
 	return "", false
 }
 
-func (s *Set) noteMember(e *Difference, cause string) {
+func (s *Set) noteMembers(e *Difference, groups groups) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if g, ok := causekey.GroupOf(cause); ok && !slices.Contains(s.members[e], g.Member) {
-		s.members[e] = append(s.members[e], g.Member)
+	for _, g := range groups {
+		if g.In(e.Cause) && !slices.Contains(s.members[e], g.Member) {
+			s.members[e] = append(s.members[e], g.Member)
+		}
 	}
 }
 

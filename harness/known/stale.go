@@ -204,7 +204,7 @@ func (t *layout) apply(changes map[int]string) {
 	for i, line := range t.lines {
 		text, changed := changes[i+1]
 		switch {
-		case changed && text == "":
+		case changed && text == "", deleted && strings.HasPrefix(line, alsoMark):
 			deleted = true
 			continue
 		case changed:

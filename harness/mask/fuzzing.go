@@ -1,6 +1,7 @@
 package mask
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -83,11 +84,11 @@ var fuzzingMasks = []Mask{
 		}),
 	},
 	{
-		Name: "info-traffic", Field: "the counters of bus packets",
+		Name: "info-traffic", Field: "the counters of bus packets, and Valkey's of their bytes",
 		Reason: "A type is listed only after its first packet, and pings are sent on timers.",
 		Kinds:  []string{"CLUSTER INFO"},
 		apply: func(lines []string) []string {
-			return slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, "cluster_stats_messages_") })
+			return slices.DeleteFunc(lines, func(line string) bool { return busCounter.MatchString(line) })
 		},
 	},
 	{
@@ -164,3 +165,6 @@ func hideStreamTimes(b *block) {
 		}
 	}
 }
+
+// busCounter matches the lines of CLUSTER INFO that count packets, and those in which Valkey counts their bytes.
+var busCounter = regexp.MustCompile(`cluster_stats_(messages|(\w+_)?bytes)_`)

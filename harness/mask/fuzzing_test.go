@@ -24,6 +24,8 @@ func TestSameInFuzzing(t *testing.T) {
 		{"VINFO", "*4,  +size,  :1,  +max-level,  :0", "*4,  +size,  :1,  +max-level,  :1", true},
 		{"VINFO", "*4,  +size,  :1,  +max-level,  :0", "*4,  +size,  :2,  +max-level,  :0", false},
 		{"STRLEN", ":1", ":2", false},
+		{"CLUSTER INFO", "cluster_size:1,cluster_stats_bytes_sent:2256", "cluster_size:1,cluster_stats_bytes_sent:4512", true},
+		{"CLUSTER INFO", "cluster_size:1,cluster_stats_bytes_sent:2256", "cluster_size:2,cluster_stats_bytes_sent:2256", false},
 		{"SMEMBERS", `*2,  "a",  "b"`, `*2,  "b",  "a"`, true},
 		{"FUNCTION LIST", `*1,  *2,    "functions",    *2,      "f",      "g"`, `*1,  *2,    "functions",    *2,      "g",      "f"`, true},
 		{"FUNCTION LIST", `*1,  *2,    "functions",    *2,      "f",      "g"`, `*1,  *2,    "functions",    *2,      "h",      "f"`, false},

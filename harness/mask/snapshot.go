@@ -16,7 +16,7 @@ const SnapshotVaries = "snapshot-varies"
 
 var snapshotMasks = []Mask{
 	{
-		Name: "snapshot-transfer", Field: "every fact, while one real node copies data from another",
+		Name: "snapshot-transfer", Field: "every fact, while one real node of the reference copies data from another",
 		Reason: "A full synchronization or a slot migration takes as long as the server's timers and its fork do, and changes both nodes.",
 		Kinds:  []string{ClusterSnapshot},
 		Before: "a keys: 2\nb transfer: in progress", After: "b transfer: in progress", Leaves: "a keys: 2\nb master-link: up",

@@ -10,38 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// join merges the findings of one group of causes into the first of them; see [causekey.Group].
-func join(list []finding, s *evidence.Summary) []finding {
-	first := map[string]int{}
-	var out []finding
-	for _, f := range list {
-		id := causekey.GroupID(f.causes[0])
-		if f.notRun {
-			id = f.causes[0]
-		}
-		i, seen := first[id]
-		if !seen {
-			first[id] = len(out)
-			out = append(out, f)
-			continue
-		}
-		g := &out[i]
-		g.causes = append(g.causes, f.causes...)
-		switch name := f.member(); {
-		case name != g.member() && !slices.Contains(g.also, name):
-			g.also = append(g.also, name)
-		case name == g.member() && !f.sameStep(g):
-			g.variants++
-		}
-	}
-	for i := range out {
-		if f := &out[i]; len(f.causes) > 1 {
-			f.count = casesWith(s, f.causes)
-		}
-	}
-	return out
-}
-
 // sameStep reports whether two findings first show in the same step, whose diff then shows both.
 func (f *finding) sameStep(g *finding) bool {
 	return f.first == g.first && f.line == g.line && f.line != 0 && f.label == g.label
@@ -60,11 +28,11 @@ func casesWith(s *evidence.Summary, causes []string) (n int) {
 // keyword matches an option of a command.
 var keyword = regexp.MustCompile(`^[A-Z]{2,}$`)
 
-// member names what shows the finding's own cause: the command, with its first option if that follows an argument, as in "SORT STORE".
-func (f *finding) member() string {
-	g, _ := causekey.GroupOf(f.causes[0])
-	_, step := f.step()
-	if step == nil || f.severity != causekey.Routing {
+// member names what shows a hit: the command, with its first option if that follows an argument, as in "SORT STORE".
+func member(h evidence.Hit) string {
+	g, _ := causekey.GroupOf(h.Cause)
+	_, step := badStep(h.In, h.Line)
+	if step == nil || causekey.SeverityOf(h.Cause) != causekey.Routing {
 		return g.Member
 	}
 	_, sent, _ := strings.Cut(firstLine(step.Text), " ")
@@ -76,16 +44,31 @@ func (f *finding) member() string {
 	return g.Member
 }
 
-// maxAlso limits the commands that alike names.
+// members names the commands that show the finding, its own first.
+func (f *finding) members() (names []string) {
+	seen := map[string]bool{}
+	for _, h := range f.hits {
+		if !seen[h.Cause] && !slices.Contains(names, member(h)) {
+			names = append(names, member(h))
+		}
+		seen[h.Cause] = true
+	}
+	return names
+}
+
+// maxAlso limits the further commands and differences that a finding names.
 const maxAlso = 8
 
-// alike names the other commands that show the finding. It is empty if there are none.
+// alike names the other commands that show the finding, or else counts its other differences. It is empty if there are none.
 func (f *finding) alike() string {
-	if more := len(f.also) - maxAlso; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(f.also[:maxAlso], ", "), more)
+	names := f.members()
+	switch more, others := len(names)-1-maxAlso, len(f.hits.Others()); {
+	case more > 0:
+		return fmt.Sprintf("%s and %d more", strings.Join(names[1:1+maxAlso], ", "), more)
+	case len(names) > 1:
+		return strings.Join(names[1:], ", ")
+	case others > 0:
+		return plural(others, "other difference") + " of this kind"
 	}
-	if f.also == nil && f.variants > 0 {
-		return plural(f.variants, "other difference") + " of " + f.member()
-	}
-	return strings.Join(f.also, ", ")
+	return ""
 }

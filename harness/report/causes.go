@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// finding is one block at the end of a run: a cause with all its cases, or a case that did not pass and has no cause.
+// finding is one block at the end of a run: an entry with all its cases, or a case that did not pass and has no cause.
 type finding struct {
 	label string
 	class verdict.Verdict // fail, oracle-fault or unknown
@@ -27,30 +27,23 @@ type finding struct {
 	severity causekey.Severity // zero if it has no cause
 	written  string            // the baseline to which this run has added it, if it has
 
-	causes   []string // the keys of the causes grouped into this finding
-	also     []string // other commands that show it
-	variants int      // other causes of the same command
+	hits   evidence.Hits // nil for a case without a cause
+	causes []string      // their keys
+	change bool          // it is a change between two releases
 }
 
-// firstCase returns the result in which a cause was seen first, nil if there is none. A case has several results if it ran in both modes.
-func firstCase(s *evidence.Summary, e *evidence.CauseEntry) (first *evidence.CaseEntry) {
-	for i := range s.Cases {
-		if c := &s.Cases[i]; c.Case == e.Case {
-			if first = c; c.ReplayCmd == e.ReplayCmd && slices.Contains(c.Causes, e.Cause) {
-				break
-			}
+// ofEntries returns a finding for each entry.
+func ofEntries(s *evidence.Summary, entries []evidence.Hits) (out []finding) {
+	change := s.BetweenReleases()
+	for _, hits := range entries {
+		h, e := hits[0], *hits[0].Of
+		e.Title, e.Line, e.Count = h.Title, h.Line, len(hits.Cases())
+		if s.Outcomes.Steps == nil { // an earlier release, whose merges may count cases that they do not hold
+			e.Count = max(e.Count, h.Of.Count)
 		}
-	}
-	return first
-}
-
-// ofCauses returns a finding for each cause that is accepted, or for each that is not.
-func ofCauses(s *evidence.Summary, accepted bool) (out []finding) {
-	for i := range s.Causes {
-		e := &s.Causes[i]
 		f := finding{
-			label: "FAIL", class: verdict.Fail, title: e.Title, count: e.Count, first: firstCase(s, e), line: e.Line,
-			causes: []string{e.Cause}, severity: causekey.SeverityOf(e.Cause), written: e.WrittenTo,
+			label: "FAIL", class: verdict.Fail, title: e.Title, count: e.Count, first: h.In, line: e.Line,
+			hits: hits, causes: hits.Keys(), change: change, severity: causekey.SeverityOf(e.Cause), written: e.WrittenTo,
 		}
 		switch e.Rank() {
 		case evidence.KnownCause:
@@ -60,17 +53,17 @@ func ofCauses(s *evidence.Summary, accepted bool) (out []finding) {
 		case evidence.OfOracle:
 			f.label, f.class = "ORACLE-FAULT", verdict.OracleFault
 		}
-		if f.first != nil && accepted == (f.class == verdict.Known) {
-			f.markNotRun(e)
-			out = append(out, f)
-		}
+		f.markNotRun(&e)
+		out = append(out, f)
 	}
 	return out
 }
 
 // findings lists what needs attention, the most severe first. Accepted causes are omitted.
 func findings(s *evidence.Summary) []finding {
-	out := join(ofCauses(s, false), s)
+	out := ofEntries(s, s.Entries(func(h evidence.Hit) bool {
+		return h.Of.Rank() != evidence.KnownCause && (!h.Known || h.Of.Known != "")
+	}))
 	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown} {
 		for i := range s.Cases {
 			if c := &s.Cases[i]; c.Verdict == v && len(c.Causes) == 0 {
@@ -82,16 +75,19 @@ func findings(s *evidence.Summary) []finding {
 }
 
 // step returns the step that shows the finding, and its phase. They are nil if the case did not run.
-func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
-	for i := range f.first.Phases {
-		p := &f.first.Phases[i]
+func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) { return badStep(f.first, f.line) }
+
+// badStep returns the step on a line if it did not pass, and otherwise the step that decided the case.
+func badStep(c *evidence.CaseEntry, line int) (*evidence.Phase, *evidence.StepEntry) {
+	for i := range c.Phases {
+		p := &c.Phases[i]
 		for j := range p.Bad {
-			if f.line > 0 && p.Bad[j].Line == f.line {
+			if line > 0 && p.Bad[j].Line == line {
 				return p, &p.Bad[j]
 			}
 		}
 	}
-	return f.first.FirstBad()
+	return c.FirstBad()
 }
 
 // answeredLater reports whether the finding is a hang of the target that ended by itself.
@@ -143,7 +139,7 @@ func advice(s *evidence.Summary, list []finding) string {
 		b.WriteString("The server answered after it seemed to hang. If it is only slow, wait longer for it, as with --slowdown 5.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal }) {
-		b.WriteString("A baseline cannot accept a crash or a hang. To leave a case out, add the line \"skip | CASE | REASON\".\n")
+		b.WriteString("A baseline cannot accept a crash or a hang. --update-baseline proposes a line that leaves the case out.\n")
 	}
 	return b.String()
 }
@@ -151,6 +147,10 @@ func advice(s *evidence.Summary, list []finding) string {
 // conclusion sums up a run that did not pass: what was found, and in how many cases.
 func conclusion(s *evidence.Summary, list []finding) string {
 	var parts []string
+	difference := "new difference"
+	if s.BetweenReleases() {
+		difference = "change"
+	}
 	for _, k := range []struct {
 		one, more string
 		is        func(f *finding) bool
@@ -158,7 +158,7 @@ func conclusion(s *evidence.Summary, list []finding) string {
 		{"crash or hang of the target", "crashes and hangs of the target", func(f *finding) bool { return f.fatal }},
 		{"missing feature", "missing features", func(f *finding) bool { return f.evidence != "" }},
 		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" }},
-		{"new difference", "new differences", func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && !f.notRun }},
+		{difference, difference + "s", func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && !f.notRun }},
 		{"fault of the oracle", "faults of the oracle", func(f *finding) bool { return f.class == verdict.OracleFault }},
 		{"inconclusive case", "inconclusive cases", func(f *finding) bool { return f.class == verdict.Unknown }},
 	} {

@@ -41,6 +41,9 @@ func (f *finding) full() string {
 		}
 		text += strings.Join(lines, "")
 	}
+	if len(f.hits) > 0 && f.hits[0].Follows {
+		text += labeled("follows", visible(f.title))
+	}
 	text += optional("effect", f.effect()) + optional("why", visible(cause(c))) + optional("reason", c.Reason)
 	if step != nil {
 		text += difference(step) + opinions(step)
@@ -60,7 +63,14 @@ func (f *finding) effect() string {
 	if f.severity <= causekey.Crash || f.class != verdict.Fail {
 		return ""
 	}
-	return strings.ToLower(f.severity.Title())
+	return strings.ToLower(f.severityTitle())
+}
+
+func (f *finding) severityTitle() string {
+	if f.change {
+		return f.severity.ChangeTitle()
+	}
+	return f.severity.Title()
 }
 
 // labeled is one line of a block. optional leaves it out if it has no value.

@@ -3,18 +3,29 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 )
 
 // accepted lists the accepted causes, each with its reason.
-func accepted(s *evidence.Summary) []finding { return ofCauses(s, true) }
+func accepted(s *evidence.Summary) []finding {
+	var byCause []evidence.Hits
+	for _, e := range s.Entries(func(h evidence.Hit) bool { return h.Of.Rank() == evidence.KnownCause }) {
+		for len(e) > 0 { // the causes of one entry may be accepted for different reasons
+			n := 1
+			for n < len(e) && e[n].Of.Known == e[0].Of.Known {
+				n++
+			}
+			byCause, e = append(byCause, e[:n]), e[n:]
+		}
+	}
+	return ofEntries(s, byCause)
+}
 
-// written lists the causes that this run has added to a baseline.
+// written lists the entries that this run has added to a baseline.
 func written(s *evidence.Summary) []finding {
-	return join(slices.DeleteFunc(accepted(s), func(f finding) bool { return f.written == "" }), s)
+	return ofEntries(s, s.Entries(func(h evidence.Hit) bool { return h.Of.WrittenTo != "" && (h.New || s.Outcomes.Steps == nil) }))
 }
 
 // headline is "CRASH in 7 cases: signal 11 ...".

@@ -206,7 +206,7 @@ func TestHeadline(t *testing.T) {
 				s.Cases = append(s.Cases, evidence.CaseEntry{Verdict: v})
 			}
 		}
-		if got, color := headline(s), outcome(s); got != c.want || color != c.color {
+		if got, color := headline(s), worst(s); got != c.want || color != c.color {
 			t.Errorf("%v: %s (%s), want %s (%s)", c.counts, got, color, c.want, c.color)
 		}
 	}

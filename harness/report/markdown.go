@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"html"
 	"maps"
 	"slices"
 	"strings"
@@ -16,43 +15,99 @@ import (
 
 // These limit the Markdown summary. GitHub rejects a summary of more than a megabyte.
 const (
-	maxListed  = 50  // causes per list
+	maxListed  = 50  // entries per section
 	maxCode    = 300 // characters of a line
-	maxChanged = 10  // lines of a difference
+	maxChanged = 24  // lines of a difference
 )
 
-// Markdown renders a run as a CI job summary: the result, then each cause with its count, first case, diff and replay command. Accepted
-// causes are collapsed.
+// Markdown renders a run for a pull request or a CI job summary: the result, and then what is new, fixed, inherited and not compared.
+// Accepted causes are collapsed.
 func Markdown(s *evidence.Summary) ([]byte, error) {
-	var b strings.Builder
-	fmt.Fprintf(&b, "## slotdiff %s: %s\n\n%s\n\n%s\n", s.Command, summaryTitle(s), prose(s.Meaning), ansi.Strip(Tally(s)))
-	fmt.Fprintf(&b, "\nExcused: %s.\n", excused(s))
-	b.WriteString(scoreMarkdown(s))
+	m := &markdown{Summary: s}
+	fmt.Fprintf(m, "## slotdiff %s: %s\n\n%s\n\n%s\n", s.Command, summaryTitle(s), prose(s.Meaning), ansi.Strip(Tally(s)))
+	m.WriteString(scoreMarkdown(s))
 	if s.Shard != "" {
-		fmt.Fprintf(&b, "\nShard %s.\n", s.Shard)
+		fmt.Fprintf(m, "\nShard %s.\n", s.Shard)
 	}
-	if left := unfinished(s); left != "" {
-		fmt.Fprintf(&b, "\n**%s**\n", prose(left))
-	}
-	for _, line := range s.OtherServers {
-		fmt.Fprintf(&b, "\n**%s**\n", prose(line))
-	}
-	if hint := hint(s); hint != "" {
-		fmt.Fprintf(&b, "\n%s\n", prose(hint))
-	}
-	list(&b, findings(s))
-	if len(s.Unsteady) > 0 {
-		fmt.Fprintf(&b, "\n%d flaky, which passed only when retried:\n\n", len(s.Unsteady))
-		for _, name := range slices.Sorted(maps.Keys(s.Unsteady)) {
-			fmt.Fprintf(&b, "- %s: %s\n", code(name), code(s.Unsteady[name]))
+	for _, line := range append([]string{unfinished(s), switchAdvice(s)}, s.OtherServers...) {
+		if line != "" {
+			fmt.Fprintf(m, "\n**%s**\n", prose(line))
 		}
 	}
-	if known := accepted(s); len(known) > 0 {
-		fmt.Fprintf(&b, "\n<details><summary>%s known</summary>\n", plural(len(known), "cause"))
-		list(&b, known)
-		b.WriteString("\n</details>\n")
+	if hint := hint(s); hint != "" {
+		fmt.Fprintf(m, "\n%s\n", prose(hint))
 	}
-	return []byte(b.String()), nil
+	var fresh, open []finding
+	for _, f := range findings(s) {
+		switch {
+		case f.isRuled():
+		case f.class == verdict.Fail && !f.notRun:
+			fresh = append(fresh, f)
+		default:
+			open = append(open, f)
+		}
+	}
+	if fresh != nil {
+		fmt.Fprintf(m, "\n### New\n\n%s\n", notation)
+		m.list(fresh, true)
+	}
+	m.ruled("Fixed", "Only the reference fails here.", true)
+	m.ruled("Inherited", "Both servers fail here in the same way.", false)
+	m.notCompared(open)
+	if known := accepted(s); len(known) > 0 {
+		fmt.Fprintf(m, "\n<details><summary>%s known</summary>\n", plural(len(known), "cause"))
+		m.list(known, false)
+		m.WriteString("\n</details>\n")
+	}
+	m.WriteString(untestedMarkdown(s))
+	return []byte(m.String()), nil
+}
+
+// notation explains the transcripts to a reader who has never seen a case.
+const notation = "In the steps, `a`, `b` and `c` are nodes, `a/x` is a further connection, and `p`, `q` and `r` are scripted peers on the " +
+	"cluster bus. Answers are in RESP: `:1` is an integer, `$-1` is nil, `*3` begins an array, and `-` an error. `$p.id` stands for the id of `p`."
+
+// markdown is a summary that is being written.
+type markdown struct {
+	strings.Builder
+	*evidence.Summary
+}
+
+// ruled lists the fixed faults, or the inherited ones.
+func (m *markdown) ruled(title, meaning string, fixed bool) {
+	list := slices.DeleteFunc(m.Ruled(), func(r evidence.Ruled) bool { return r.Fixed != fixed })
+	if len(list) > 0 {
+		fmt.Fprintf(m, "\n### %s\n\n%s\n\n", title, meaning)
+	}
+	for i, r := range list {
+		if i == maxListed {
+			fmt.Fprintf(m, "- %d more are in report.html.\n", len(list)-i)
+			break
+		}
+		c := r.Cases[0]
+		fmt.Fprintf(m, "- %s, in %s. %s", code(r.Title), plural(len(r.Cases), "case"), prose(c.About))
+		if _, step := c.FirstBad(); step != nil && step.Line > 0 {
+			fmt.Fprintf(m, " At %s.", code(step.Text))
+		}
+		m.WriteString("\n")
+		block(&m.Builder, "  ", "sh", []string{c.ReplayCmd})
+	}
+}
+
+// notCompared lists the findings that have kept cases from a verdict, the flaky cases, and the counts with their reasons.
+func (m *markdown) notCompared(open []finding) {
+	if open == nil && len(m.Unsteady) == 0 && m.Outcomes.Steps == nil {
+		return
+	}
+	m.WriteString("\n### Not compared\n")
+	m.list(open, false)
+	if len(m.Unsteady) > 0 {
+		fmt.Fprintf(m, "\n%d flaky, which passed only when retried:\n\n", len(m.Unsteady))
+		for _, name := range slices.Sorted(maps.Keys(m.Unsteady)) {
+			fmt.Fprintf(m, "- %s: %s\n", code(name), code(m.Unsteady[name]))
+		}
+	}
+	m.WriteString(outcomesMarkdown(m.Summary))
 }
 
 // summaryTitle is the verdict of a run in a few words.
@@ -68,55 +123,6 @@ func summaryTitle(s *evidence.Summary) string {
 	default:
 		return fmt.Sprintf("not passed, exit code %d", s.ExitCode)
 	}
-}
-
-// list writes causes as a numbered list, with a heading for each severity of those that fail the run.
-func list(b *strings.Builder, all []finding) {
-	for i, f := range all {
-		if f.class == verdict.Fail && f.severity != 0 && i < maxListed && (i == 0 || all[i-1].severity != f.severity) {
-			fmt.Fprintf(b, "\n### %s\n", f.severity.Title())
-		}
-		if i == maxListed {
-			fmt.Fprintf(b, "\n%d more are in report.html.\n", len(all)-maxListed)
-			break
-		}
-		number := fmt.Sprintf("%d. ", i+1)
-		indent := strings.Repeat(" ", len(number))
-		fmt.Fprintf(b, "\n%s**%s** in %s: %s\n\n%sFirst in %s.", number, f.label, plural(f.count, "case"), code(f.title), indent,
-			code(f.at()))
-		if a := f.alike(); a != "" {
-			fmt.Fprintf(b, " The same in %s.", prose(a))
-		}
-		if f.known != "" {
-			fmt.Fprintf(b, " Known: %s", prose(f.known))
-		}
-		b.WriteString("\n")
-		if _, step := f.step(); step != nil && f.known == "" {
-			block(b, indent, "diff", changed(step))
-		}
-		block(b, indent, "sh", []string{f.first.ReplayCmd})
-	}
-}
-
-// changed returns the lines in which the sides of a step differ, as a diff.
-func changed(step *evidence.StepEntry) []string {
-	wantName, gotName, want, got := step.Sides()
-	out := []string{"--- " + wantName, "+++ " + gotName}
-	for _, r := range Align(want, got) {
-		if r.Kind == Same {
-			continue
-		}
-		if len(out) >= 2+maxChanged {
-			return append(out, " …")
-		}
-		if r.WantLine > 0 {
-			out = append(out, "-"+text(shorten(r.Want)))
-		}
-		if r.GotLine > 0 {
-			out = append(out, "+"+text(shorten(r.Got)))
-		}
-	}
-	return out
 }
 
 // block writes a fenced code block inside a list item.
@@ -151,6 +157,7 @@ func longestRun(s string) (longest int) {
 
 // prose escapes free text so that none of it is markup.
 func prose(s string) string {
-	s = html.EscapeString(visible(strings.Join(strings.Fields(s), " ")))
-	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "_", `\_`, "`", "\\`", "[", `\[`, "]", `\]`, "|", `\|`).Replace(s)
+	s = visible(strings.Join(strings.Fields(s), " "))
+	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;",
+		`\`, `\\`, "*", `\*`, "_", `\_`, "`", "\\`", "[", `\[`, "]", `\]`, "|", `\|`).Replace(s)
 }

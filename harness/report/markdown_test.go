@@ -26,7 +26,7 @@ func TestMarkdownOfManyCauses(t *testing.T) {
 		s.Causes = append(s.Causes, evidence.CauseEntry{Cause: strconv.Itoa(i), Kind: "divergence", Title: long, Count: 1, Case: "redirect/fail", Line: 53, ReplayCmd: "slotdiff replay " + long})
 	}
 	got := must(Markdown(s))
-	if len(got) > 1<<20 || !strings.Contains(string(got), "954 more are in report.html") {
+	if len(got) > 1<<20 || !strings.Contains(string(got), "952 more are in report.html") {
 		t.Errorf("%d bytes", len(got))
 	}
 }

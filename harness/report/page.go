@@ -78,7 +78,7 @@ func (a areaView) Open() bool {
 const maxCauses = maxLines
 
 func newPage(s *evidence.Summary) *pageData {
-	p := &pageData{Summary: s, Headline: headline(s), Hint: hint(s), Took: took(s.DurationMS), Outcome: outcome(s), Facts: facts(s)}
+	p := &pageData{Summary: s, Headline: headline(s), Hint: hint(s), Took: took(s.DurationMS), Outcome: worst(s), Facts: facts(s)}
 	p.Target, p.Against = sides(s)
 	for _, v := range verdict.All() {
 		if s.Counts[v] > 0 {

@@ -30,6 +30,8 @@ type stepView struct {
 	Place   string
 	Text    string
 	Delta   delta
+	// References is what each real server answers, under --oracle recorded:any.
+	References []fact
 }
 
 func newCase(c *evidence.CaseEntry, ids anchors, who map[string]string) *caseView {
@@ -48,11 +50,18 @@ func newCase(c *evidence.CaseEntry, ids anchors, who map[string]string) *caseVie
 		ph := &c.Phases[i]
 		for j := range ph.Bad {
 			b := &ph.Bad[j]
-			v.Steps = append(v.Steps, stepView{b.Verdict, b.Line, c.Place(b.Line, ph.Title), safetext.Escape(b.Text), newDelta(b, who)})
+			v.Steps = append(v.Steps, stepView{b.Verdict, b.Line, c.Place(b.Line, ph.Title), safetext.Escape(b.Text), newDelta(b, who), references(b)})
 		}
 	}
 	v.Sequence = newSequence(c)
 	return v
+}
+
+func references(step *evidence.StepEntry) (out []fact) {
+	for _, o := range step.References {
+		out = append(out, fact{strings.Join(o.Servers, ", "), safetext.Escape(strings.Join(o.Lines, "\n"))})
+	}
+	return out
 }
 
 // artifact is a file of the run directory.

@@ -21,7 +21,14 @@ type causeView struct {
 	Key    string // its key in a baseline; empty if it cannot be accepted
 	First  *caseView
 	Cases  []*caseView
+	Also   []otherView
 	Open   bool // it starts expanded
+}
+
+// otherView is a further difference that an entry stands for.
+type otherView struct {
+	Title string
+	In    *caseView
 }
 
 // kindMarks labels the kinds of cause that are worse than a difference.
@@ -30,8 +37,8 @@ var kindMarks = map[string]string{
 	"oracle-crash": "oracle crash", "oracle-hang": "oracle hang", "oracle-corrupt": "oracle broken state",
 }
 
-// causes returns the causes of the run, the most severe first, each with its cases. Failed cases without a cause, as in older summaries,
-// are grouped by their output.
+// causes returns the entries of the run, the most severe first, each with its cases. In the summary of an earlier release, failed cases
+// without a cause are grouped by their output.
 func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	var out []*causeView
 	byKey := map[string]*causeView{}
@@ -54,33 +61,50 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		out = append(out, c)
 		return c
 	}
-	for _, e := range s.Causes {
+	views := map[*evidence.CaseEntry]*caseView{}
+	for _, c := range cases {
+		views[c.CaseEntry] = c
+	}
+	show := func(v *causeView, c *caseView) {
+		v.Cases, c.Shows, v.First = append(v.Cases, c), append(c.Shows, v), cmp.Or(v.First, c)
+	}
+	for _, f := range append(findings(s), accepted(s)...) {
+		if f.hits == nil {
+			continue
+		}
+		e := *f.hits[0].Of
+		e.Title, e.Count, e.Case, e.Line, e.ReplayCmd = f.hits[0].Title, f.count, f.first.Case, f.line, f.first.ReplayCmd
 		if e.Kind == verdict.Lacks {
 			e.Title = e.Cause + ": " + e.Title
 		}
-		if c := add(e.Cause, e); c.Mark == "" {
-			c.Key = e.Cause
+		v := add(e.Cause, e)
+		if v.Mark == "" {
+			v.Key = e.Cause
+		}
+		for _, h := range f.hits.Others() {
+			v.Also = append(v.Also, otherView{visible(h.Title), views[h.In]})
+		}
+		for _, c := range f.hits.Cases() {
+			show(v, views[c])
+		}
+		for _, key := range f.causes {
+			byKey[key] = v
+		}
+	}
+	for _, e := range s.Causes {
+		if byKey[e.Cause] == nil { // the summary does not hold its cases
+			add(e.Cause, e).Key = e.Cause
 		}
 	}
 	for _, c := range cases {
-		keys := c.Causes
-		if len(keys) == 0 && c.Bad() {
-			e := derivedCause(c)
-			keys = []string{e.Cause}
-			if byKey[e.Cause] == nil {
-				add(e.Cause, e)
-			}
+		if len(c.Causes) > 0 || !c.Bad() {
+			continue
 		}
-		for _, key := range keys {
-			v := byKey[key]
-			if v == nil {
-				continue // the summary was edited by hand
-			}
-			v.Cases, c.Shows = append(v.Cases, c), append(c.Shows, v)
-			if v.First == nil || c.Case == v.Case && v.First.Case != v.Case {
-				v.First = c
-			}
+		e := derivedCause(c)
+		if byKey[e.Cause] == nil || s.Outcomes.Steps != nil {
+			add(e.Cause, e)
 		}
+		show(byKey[e.Cause], c)
 	}
 	for _, c := range out {
 		c.Count = max(c.Count, len(c.Cases))

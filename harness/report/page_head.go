@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -25,8 +26,8 @@ func sides(s *evidence.Summary) (target, against string) {
 	return target, against
 }
 
-// outcome is the most severe verdict of the run.
-func outcome(s *evidence.Summary) verdict.Verdict {
+// worst is the most severe verdict of the run.
+func worst(s *evidence.Summary) verdict.Verdict {
 	if _, failing := s.CountNotRun(); failing > 0 {
 		return verdict.Fail
 	}
@@ -85,7 +86,7 @@ func (p *pageData) Unfinished() string {
 
 // facts are the details of the run: when it ran, how, and against what.
 func facts(s *evidence.Summary) []fact {
-	out := []fact{{"compares", s.Meaning}, {"excused", excused(s)}, {"run", s.RunID}, {"started", s.StartedUTC}}
+	out := slices.Concat([]fact{{"compares", s.Meaning}}, counted(s), ruled(s), []fact{{"run", s.RunID}, {"started", s.StartedUTC}})
 	if s.Target != nil {
 		out = append(out, fact{"target", s.Target.String()})
 	}

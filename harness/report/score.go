@@ -17,9 +17,17 @@ const notRunLabel = "NOT RUN"
 // scored reports whether a run is shown with the score of its profiles. One case has no score worth a table.
 func scored(s *evidence.Summary) bool { return len(s.Profiles) > 0 && len(s.Cases) > 1 }
 
-// next says what to implement next in a profile. It is empty if all of its cases pass.
-func next(s evidence.Score) string {
-	if s.Next == "" {
+// nextHeading heads the column of [next].
+func nextHeading(sum *evidence.Summary) string {
+	if sum.BetweenReleases() {
+		return ""
+	}
+	return "implement next"
+}
+
+// next says what to implement next in a profile. It is empty if all of its cases pass, and between two releases.
+func next(sum *evidence.Summary, s evidence.Score) string {
+	if s.Next == "" || sum.BetweenReleases() {
 		return ""
 	}
 	key := causekey.Parse(visible(s.Next))
@@ -37,22 +45,22 @@ func scoreText(s *evidence.Summary) string {
 	}
 	const row = "%-9s  %6v  %6v  %5v  %7v  %s"
 	var b strings.Builder
-	b.WriteString(faint.Render(fmt.Sprintf(row, "profile", "passed", "failed", "known", "not run", "implement next")) + "\n")
+	b.WriteString(faint.Render(strings.TrimSpace(fmt.Sprintf(row, "profile", "passed", "failed", "known", "not run", nextHeading(s)))) + "\n")
 	for _, p := range s.Profiles {
-		b.WriteString(strings.TrimRight(fmt.Sprintf(row, p.Profile, p.Passed, p.Failed, p.Known, p.NotRun, next(p)), " ") + "\n")
+		b.WriteString(strings.TrimRight(fmt.Sprintf(row, p.Profile, p.Passed, p.Failed, p.Known, p.NotRun, next(s, p)), " ") + "\n")
 	}
 	return b.String() + "\n"
 }
 
 // scoreMarkdown is the score as a Markdown table.
 func scoreMarkdown(s *evidence.Summary) string {
-	if !scored(s) {
+	if !scored(s) || s.BetweenReleases() {
 		return ""
 	}
 	var b strings.Builder
 	b.WriteString("\n| profile | passed | failed | known | not run | implement next |\n|---|--:|--:|--:|--:|---|\n")
 	for _, p := range s.Profiles {
-		fmt.Fprintf(&b, "| %s | %d | %d | %d | %d | %s |\n", prose(p.Profile), p.Passed, p.Failed, p.Known, p.NotRun, prose(next(p)))
+		fmt.Fprintf(&b, "| %s | %d | %d | %d | %d | %s |\n", prose(p.Profile), p.Passed, p.Failed, p.Known, p.NotRun, prose(next(s, p)))
 	}
 	return b.String()
 }
@@ -66,7 +74,7 @@ type scoreView struct {
 // Scores are the rows of the score on the page.
 func (p *pageData) Scores() (rows []scoreView) {
 	for _, s := range p.Profiles {
-		rows = append(rows, scoreView{s, next(s)})
+		rows = append(rows, scoreView{s, next(p.Summary, s)})
 	}
 	return rows
 }

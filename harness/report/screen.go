@@ -116,8 +116,8 @@ func (f *finding) summary() string {
 		return at
 	case f.notRun || !grouped:
 		return firstLine(f.title)
-	case len(f.also) > 0 || g.Theme == causekey.MissingCommands:
-		return causekey.List(g.Theme, append([]string{f.member()}, f.also...))
+	case len(f.members()) > 1 || g.Theme == causekey.MissingCommands:
+		return causekey.List(g.Theme, f.members())
 	}
 	return firstLine(f.title)
 }

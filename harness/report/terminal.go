@@ -255,7 +255,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	if len(list) > 0 {
 		b.WriteString(advice(s, list))
 	}
-	b.WriteString(scoreText(s) + faint.Render("excused: "+excused(s)) + "\n" + Tally(s) + "\n")
+	b.WriteString(scoreText(s) + outcomesText(s) + Tally(s) + "\n")
 	if len(list) > 0 {
 		b.WriteString(conclusion(s, list) + "\n")
 	}
@@ -264,20 +264,6 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	}
 	_, err := io.WriteString(t.w, styledOnly(b.String()))
 	return err
-}
-
-// excused counts what each of the three excuses has covered.
-func excused(s *evidence.Summary) string {
-	var masked, accepted, bugs int
-	for i := range s.Cases {
-		c := &s.Cases[i]
-		masked, accepted, bugs = masked+c.Masked, accepted+c.Accepted, bugs+c.ReferenceBugs
-	}
-	text := fmt.Sprintf("%s by masks, %d by the baseline, %d by bugs of the reference", plural(masked, "answer"), accepted, bugs)
-	if n := len(s.Changed); n > 0 {
-		text += fmt.Sprintf(", %d by changes in Redis", n)
-	}
-	return text
 }
 
 // Tally is one line of counts: "12 pass, 1 fail, 3 skip in 4.2s".

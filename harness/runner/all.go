@@ -27,12 +27,11 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 			own.Proven = new(Proven) // the first attempt may have cached the very check that failed
 			own.Reused, own.retry = nil, true
 		}
-		res := Run(ctx, c, own)
-		excuseVarying(ctx, c, own, res)
-		return res
+		return Run(ctx, c, own)
 	}
 	return suite.Run(ctx, cases, suite.Config{
-		Play: attempt, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again, FailFast: cfg.FailFast, Events: suite.Events(ev),
+		Play: attempt, Equip: cfg.equip, OnlyNew: cfg.OnlyNew, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
+		FailFast: cfg.FailFast, Events: suite.Events(ev),
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -40,6 +41,8 @@ type Config struct {
 	Listed func(c *scenario.Case, res *verdict.Result, step *verdict.Step) bool
 	// Skip returns the reason to skip a case, or "" to run it. If Skip is nil, all cases run.
 	Skip func(c *scenario.Case) string
+	// Beyond returns why the reference cannot judge a case, or "" if it can. It applies after Skip, and may be nil.
+	Beyond func(c *scenario.Case) (why string, reason outcome.Outcome)
 	// Any returns the recordings of a case from all real servers. If it is set, the target may answer the case as any one of them did,
 	// and Oracle must be nil.
 	Any func(c *scenario.Case) []*panel.Recording
@@ -78,6 +81,11 @@ type Config struct {
 	Lie *liar.Fault
 	// Snapshot compares the facts of all nodes after the last step. It needs a live oracle.
 	Snapshot bool
+	// OldChecks leaves out what baselines of formats 1 and 2 know nothing of: facts that only the oracle shows, directives and queries
+	// that only the target refuses, and missing replies in target-only cases.
+	OldChecks bool
+	// OnlyNew says that an inherited failure does not stop RunAll.
+	OnlyNew bool
 	// SkipEnd skips the end-of-case invariants, which restart every node.
 	SkipEnd bool
 	// Again configures how RunAll retries the cases that did not pass. If it is nil, there are no retries.
@@ -93,6 +101,7 @@ type Config struct {
 	tls            *transport.TLS // the transport of the case's context
 	retry          bool           // this is a retry, so no wait is cut short because of other cases
 	setUpUntil     int            // if not zero, only the steps up to this line run, and of those only the ones that build the topology
+	survivesOnly   bool           // the case is target-only for this run, and its steps may go unanswered
 	despiteMissing bool           // see [Probed.TryAnyway]
 }
 

@@ -10,28 +10,50 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // finalSnapshot compares the sides after the last step. It returns nil if the case has not shown that they should be in one state.
 func (r *run) finalSnapshot(ctx context.Context) *verdict.Step {
-	if !r.cfg.Snapshot || len(r.setUp) < 2 || r.res.Verdict != verdict.Pass || r.judge.Over() || r.cfg.Mode == Hardened ||
-		r.judge.MissesCommand() {
+	if r.res.Verdict != verdict.Pass || r.judge.Over() {
 		return nil
 	}
-	if r.builder != nil && (r.builder.Builds() || r.cfg.Probed.Lacks&plan.SnapshotNeeds != 0) {
-		return nil
-	}
-	if p := r.cfg.Probed; p != nil && r.plan.NoFailover && !p.Takes(plan.NoFailover) {
+	if r.res.End = r.withoutSnapshot(); r.res.End != "" {
 		return nil
 	}
 	ctx, cancel := r.sides.Within(ctx, endAllowance)
 	defer cancel()
 	st := FullSnapshotStep()
 	step, _ := r.fullSnapshot(ctx, "state at the end", verb.ReadStep(&st))
+	if r.res.End = outcome.Equal; r.facts != nil {
+		if r.res.Facts = r.facts.Tally(); r.facts.Masked() {
+			r.res.End = outcome.Masked
+		}
+	}
 	return step
+}
+
+// withoutSnapshot returns the outcome of the final state if no snapshot is taken of it, and otherwise "".
+func (r *run) withoutSnapshot() outcome.Outcome {
+	switch p := r.cfg.Probed; {
+	case r.c.Header.TargetOnly: // the invariants are all that it promises
+		return outcome.Equal
+	case len(r.setUp) < 2:
+		return outcome.NoLiveReference
+	case !r.cfg.Snapshot:
+		return outcome.OldBaseline
+	case r.judge.MissesCommand():
+		return outcome.ReferenceLacks
+	case r.cfg.Mode == Hardened,
+		r.builder != nil && (r.builder.Builds() || p.Lacks&plan.SnapshotNeeds != 0),
+		p != nil && r.plan.NoFailover && !p.Takes(plan.NoFailover):
+		return outcome.OtherSetUp
+	}
+	return ""
 }
 
 // judgeSnapshot judges the final snapshot once the servers have stopped. Nothing was recorded for it, so timing could explain a difference.
@@ -46,12 +68,14 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 			return
 		}
 		if r.cfg.Oracle == r.cfg.Reused { // an earlier case may have left that state, so [runReusing] starts over
-			r.res.Verdict = verdict.Unknown
+			r.res.Verdict, r.res.End = verdict.Unknown, outcome.Harness
 			return
 		}
 		// Only a live Redis can judge the state, so any other target must equal even a substitute. The bundled node imitates 8.6.3.
 		if r.substituted() && r.cfg.Target.Identity().How == oracle.Bundled {
 			r.cfg.Proven.noteDifferences(all)
+			r.res.End = outcome.NoLiveReference
+			r.res.Facts.Add(r.res.End, len(all))
 			r.res.Changed = "not judged, because it has no recording: " + compare.Explain(narrow(step, all...))
 			return
 		}
@@ -61,13 +85,24 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 	}
 	r.judge.Check(step)
 	r.res.Steps = append(r.res.Steps, *step)
+	for _, d := range state.Differences(step.Want, step.Target.Given()) {
+		accepted := slices.ContainsFunc(r.res.Causes, func(c verdict.Cause) bool {
+			return c.Line == 0 && c.Known != "" && causekey.Parse(c.Key).Got == d.Want.Kind
+		})
+		if accepted {
+			r.res.Facts.Add(outcome.Accepted, 1)
+		} else {
+			r.res.Facts.Add(outcome.Different, 1)
+		}
+	}
 }
 
 // confirmSnapshot returns the step with the differences that count. It returns nil if it has marked the case as flaky instead. What the
 // baseline accepts needs no proof.
 func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []state.Difference) *verdict.Step {
 	open := slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool {
-		return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, narrow(step, d))
+		kind := slices.DeleteFunc(slices.Clone(all), func(e state.Difference) bool { return e.Want.Kind != d.Want.Kind })
+		return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, narrow(step, kind...))
 	})
 	var noise []state.Difference
 	if len(open) > 0 && !r.cfg.Proven.differsEverywhere(narrow(step, open...)) {
@@ -82,10 +117,13 @@ func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []sta
 			first, step := *r.res, narrow(step, without(open, noise)...)
 			first.Verdict, first.Cause, first.Steps = verdict.Fail, compare.Explain(step), append(slices.Clip(first.Steps), *step)
 			r.res.Again = &verdict.Retries{Plays: tally.Runs, Came: tally.Hits, First: &first}
+			r.res.End = outcome.Unconfirmed
+			r.res.Facts.Add(r.res.End, len(all))
 			return nil
 		}
 	}
 	all = without(all, noise)
+	r.res.Facts.Add(outcome.Varies, len(noise))
 	r.cfg.Proven.noteDifferences(all)
 	if step = narrow(step, all...); noise != nil {
 		step.Target.Masks = append(step.Target.Masks, mask.SnapshotVaries)

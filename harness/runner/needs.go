@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -16,37 +17,37 @@ import (
 func Needs(c *scenario.Case) (oracle.Capabilities, error) { return plan.Capabilities(verb.Parse(c)) }
 
 // unmetNeed describes what the case needs and a side lacks, or returns "". Needs that a verb implies (kill needs a process that we own) do
-// not have to be in the header. inconsistent is set if the need is a reference whose nodes agree.
-func (r *run) unmetNeed() (need string, inconsistent bool) {
+// not have to be in the header.
+func (r *run) unmetNeed() (need string, reason outcome.Outcome) {
 	c := r.c
 	needs, err := plan.Capabilities(c)
 	if err != nil {
-		return err.Error(), false
+		return err.Error(), outcome.Unavailable
 	}
 	if r.cfg.tls != nil && c.Declared.Plaintext {
-		return "a run without --tls", false
+		return "a run without --tls", outcome.Unavailable
 	}
 	if many := r.cfg.drivers().TooMany(c.Case); many != "" {
-		return many, false
+		return many, outcome.Unavailable
 	}
 	if r.cfg.Oracle == nil && r.traits.Mixed {
-		return "a live oracle, because the case mixes Redis and the target in one cluster", false
+		return "a live oracle, because the case mixes Redis and the target in one cluster", outcome.Unavailable
 	}
 	if r.cfg.Oracle == nil && c.Unrecorded != "" && c.UnrecordedFrom == 0 {
-		return "recorded answers: " + c.Unrecorded, c.Inconsistent
+		return "recorded answers: " + c.Unrecorded, compare.Unrecorded(c)
 	}
 	if missing := plan.MissingAddress(c); missing != "" {
-		return missing, false
+		return missing, outcome.Unavailable
 	}
 	if r.foreign && c.UnrecordedFrom == 0 && c.Inconsistent {
-		return compare.StableAnswers(r.cfg.Oracle.Identity()), true
+		return compare.StableAnswers(r.cfg.Oracle.Identity()), outcome.Unstable
 	}
 	for _, s := range r.setUp {
 		if missing := s.Driver.Capabilities().Missing(needs); missing != 0 {
-			return fmt.Sprintf("%s, which %s (%s) does not have", missing, s.Driver.Identity().Short(), s.Driver.Identity().How), false
+			return fmt.Sprintf("%s, which %s (%s) does not have", missing, s.Driver.Identity().Short(), s.Driver.Identity().How), outcome.Unavailable
 		}
 	}
-	return "", false
+	return "", ""
 }
 
 // holds reports whether every condition of a step is true of every side. A

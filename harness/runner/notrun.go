@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -50,7 +51,7 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 		return nil
 	}
 	if p.SkipDebug && r.missing.Has(feature.Debug) {
-		return r.skip("needs DEBUG, which the target lacks; --update-baseline records that")
+		return r.skip("needs DEBUG, which the target lacks; --update-baseline records that", outcome.AcceptedLack)
 	}
 	var causes []verdict.Cause
 	for f := range r.missing.Each() {
@@ -70,5 +71,5 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 		}
 	}
 	r.res.NotRun, r.res.Causes = true, causes
-	return r.skip(why)
+	return r.skip(why, outcome.TargetLacks)
 }

@@ -40,7 +40,7 @@ func (r *run) execution() execute.Config {
 	cfg := r.cfg
 	out := execute.Config{
 		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, RetryPing: cfg.Again != nil,
-		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts,
+		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil && !cfg.OldChecks,
 	}
 	if cfg.Explore {
 		out.Patience = cfg.Patience
@@ -55,6 +55,7 @@ func (r *run) comparison() compare.Config {
 	cfg := r.cfg
 	out := compare.Config{
 		Foreign: r.foreign, Substitute: r.substituted(), Explore: cfg.Explore, FailFast: cfg.FailFast, Omit: cfg.Omit, Causes: cfg.Causes,
+		OldChecks: cfg.OldChecks || cfg.survivesOnly,
 	}
 	if cfg.Oracle != nil {
 		out.Oracle = new(cfg.Oracle.Identity())

@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -103,15 +103,15 @@ func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Dr
 
 // RecordUpTo runs cases on two instances of cfg.Oracle, which is not the server that they were recorded from. For each case it calls done
 // with the case's index, the answers by line, and where they end: the server may fail, lack what the rest needs, or disagree with itself.
-// It rejects the bundled node.
+// A mark of an earlier recording that the server varies is tried again, and ends no case by itself. It rejects the bundled node.
 func RecordUpTo(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int,
 	done func(i int, answers map[int][]string, end panel.End),
 ) error {
 	if id := cfg.Oracle.Identity(); id.How == oracle.Recorded || execute.IsBundled(id) {
 		return fmt.Errorf("cannot record answers from %s; use a live server other than the bundled node", id)
 	}
-	cfg.Target, cfg.Mode, cfg.Again = cfg.Oracle, Strict, &suite.Retry{Plays: 2}
-	results := RunAll(ctx, cases, cfg, parallel, Events{})
+	cfg.Target, cfg.Mode, cfg.Again = cfg.Oracle, Strict, nil
+	results := RunForRecording(ctx, cases, cfg, parallel)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -158,14 +158,12 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 		}
 	}
 	switch {
-	case r.Verdict != verdict.Skip:
+	case r.Verdict != verdict.Skip, r.Unreached == outcome.Unstable && !r.Inconsistent:
 		first := slices.IndexFunc(r.Steps, func(st verdict.Step) bool { return st.Verdict != verdict.Pass })
 		if at := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Line == r.Steps[first].Line }); at >= 0 {
 			number = at + 1
 		}
 		return panel.End{Step: number, Kind: panel.Varies, Reason: panel.Inconsistent}
-	case r.Inconsistent: // found by an earlier recording; one run that happens to agree does not refute it
-		return panel.End{Step: number + 1, Kind: panel.Varies, Reason: panel.Inconsistent}
 	case last.Verdict == verdict.Skip && last.Oracle != nil && !slices.Equal(last.Oracle.Lines, last.Target.Lines):
 		return panel.End{Step: number, Kind: panel.Varies, Reason: "it " + r.Cause}
 	case number == len(steps) && last.Verdict == verdict.Pass:

@@ -66,7 +66,7 @@ func TestAnyReference(t *testing.T) {
 	}
 }
 
-// Steps before the end of a recording are compared, and recording the case again does not forget that the server varies.
+// Steps before the end of a recording are compared, and recording the case again drops a mark that the server does not confirm.
 func TestPartialRecording(t *testing.T) {
 	t.Parallel()
 	c := parseCase(t, twoCommands)
@@ -81,8 +81,8 @@ func TestPartialRecording(t *testing.T) {
 	var answers map[int][]string
 	var end panel.End
 	err := RecordUpTo(t.Context(), []*scenario.Case{c}, Config{Oracle: valkey}, 1, func(_ int, a map[int][]string, e panel.End) { answers, end = a, e })
-	if want := (panel.End{Step: 3, Kind: panel.Varies, Reason: panel.Inconsistent}); err != nil || end != want || len(answers) != 2 {
-		t.Errorf("answers %v end with %v, %v; want two that end with %v", answers, end, err, want)
+	if err != nil || end != (panel.End{}) || len(answers) != 3 {
+		t.Errorf("answers %v end with %v, %v; want all three", answers, end, err)
 	}
 }
 

@@ -31,6 +31,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -60,6 +62,7 @@ type run struct {
 	setUp   []execute.SideConfig // the oracle first, if there is one
 	sides   *execute.Lockstep    // nil until the case is known to run
 	judge   *compare.Judge
+	facts   *state.Comparison // of the last full snapshot
 	res     *verdict.Result
 }
 
@@ -99,6 +102,9 @@ func Run(ctx context.Context, c *scenario.Case, cfg Config) *verdict.Result {
 	cfg.Pace = 1
 	rerun := runOnce(ctx, p, cfg)
 	rerun.Hurried = string(res.Verdict) + ": " + res.Cause
+	if n := len(res.Steps); n > 0 && n <= len(rerun.Steps) && rerun.Steps[n-1].Verdict == verdict.Pass {
+		rerun.Steps[n-1].Outcome = outcome.FastClock
+	}
 	return rerun
 }
 
@@ -117,7 +123,7 @@ func newRun(p prepared, cfg Config) *run {
 	r := &run{prepared: p, cfg: cfg, foreign: !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle), res: &verdict.Result{
 		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
 		Mode: cfg.Mode, Seed: cfg.Seed, Verdict: verdict.Pass, Started: time.Now(), CaseText: scenario.Format(c),
-		Sides: map[verdict.Source]*verdict.Side{},
+		Sides: map[verdict.Source]*verdict.Side{}, Planned: len(p.c.Steps),
 	}}
 	r.res.InputDigest = r.inputDigest()
 	r.judge = compare.New(p.c, r.res, r.comparison())
@@ -134,12 +140,17 @@ func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	}
 	if cfg.Skip != nil {
 		if why := cfg.Skip(r.c.Case); why != "" {
-			return r.skip(why)
+			return r.skip(why, outcome.Skipped)
 		}
 	}
-	if need, inconsistent := r.unmetNeed(); need != "" {
-		r.res.Inconsistent = inconsistent
-		return r.skip("needs " + need)
+	if cfg.Beyond != nil {
+		if why, reason := cfg.Beyond(r.c.Case); why != "" {
+			return r.skip(why, reason)
+		}
+	}
+	if need, reason := r.unmetNeed(); need != "" {
+		r.res.Inconsistent = reason == outcome.Unstable
+		return r.skip("needs "+need, reason)
 	}
 	if res := r.lacking(ctx); res != nil {
 		return res
@@ -175,6 +186,7 @@ func (r *run) runSteps(ctx context.Context) {
 			return
 		}
 		if !r.holds(st.Step.Conds) || r.cfg.setUpUntil != 0 && r.plan.Of(st).Role == plan.RoleNone {
+			r.res.Inapplicable++
 			continue
 		}
 		if !r.judge.Reaches(number) {
@@ -229,8 +241,8 @@ func (r *run) close(ctx context.Context, healthy bool) {
 	}
 }
 
-func (r *run) skip(why string) *verdict.Result {
-	r.res.Verdict, r.res.Cause = verdict.Skip, why
+func (r *run) skip(why string, reason outcome.Outcome) *verdict.Result {
+	r.res.Verdict, r.res.Cause, r.res.Unreached = verdict.Skip, why, reason
 	return r.finish()
 }
 

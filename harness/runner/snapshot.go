@@ -21,6 +21,10 @@ func FullSnapshotStep() scenario.Step { return scenario.Step{Actor: verb.Snapsho
 // settleTime is how long the sides get to show the same facts. It covers the delay of an election and the start-up delay of a master.
 const settleTime = 3 * time.Second
 
+// transferTime is how long the target gets to end a transfer that the reference does not show. A master delays a diskless synchronization by
+// five seconds, and a replica connects once a second.
+const transferTime = 12 * time.Second
+
 // The interval between two snapshots starts at firstPoll and doubles, up to slowestPoll.
 const (
 	firstPoll   = 20 * time.Millisecond
@@ -30,7 +34,8 @@ const (
 // fullSnapshot takes snapshots of both sides until they agree, for at most settleTime. Without a live oracle, the expected block stands for
 // it.
 func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*verdict.Step, compare.Observed) {
-	var facts state.Comparison
+	facts := &state.Comparison{Lenient: r.cfg.OldChecks}
+	r.facts = nil
 	begun := time.Now()
 	for interval := firstPoll; ; interval = min(2*interval, slowestPoll) {
 		step, seen := r.lockstep(ctx, phase, op)
@@ -40,12 +45,16 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*ver
 		if step.Oracle != nil {
 			step.Want = step.Oracle.Lines
 		}
+		r.facts = facts
 		agreed := facts.Add(step.Want, step.Target.Lines)
 		step.Want, step.Target.Lines = facts.Result()
 		if step.Oracle != nil {
 			step.Oracle.Lines = step.Want
 		}
 		limit := slowdown.Limit(ctx, settleTime)
+		if facts.TargetTransfers() {
+			limit = slowdown.Limit(ctx, transferTime)
+		}
 		if r.cfg.Oracle == r.cfg.Reused && step.Oracle != nil || r.cfg.Proven.differsEverywhere(step) {
 			limit /= 10
 		}

@@ -34,7 +34,7 @@ func (r *run) newSnapshotTrial() *snapshotTrial {
 	last := &t.c.Sections[len(t.c.Sections)-1]
 	last.Steps = append(last.Steps, FullSnapshotStep())
 	t.c.Header.Deadline = t.c.Deadline() * foreignSlowdown
-	t.alone.cfg = Config{Oracle: r.cfg.Oracle, Seed: r.cfg.Seed, Mode: Strict, Omit: r.cfg.Omit, SkipEnd: true, starts: r.cfg.starts}
+	t.alone.cfg = Config{Oracle: r.cfg.Oracle, Seed: r.cfg.Seed, Mode: Strict, Omit: r.cfg.Omit, SkipEnd: true, OldChecks: r.cfg.OldChecks, starts: r.cfg.starts}
 	t.both.cfg = t.alone.cfg
 	t.both.cfg.Target, t.both.cfg.Probed, t.both.cfg.Lie = r.cfg.Target, r.cfg.Probed, r.cfg.Lie
 	return t

@@ -43,7 +43,9 @@ type Case struct {
 	UnrecordedFrom int
 	// Inconsistent is set if the answers were not recorded because two nodes of the server gave different ones.
 	Inconsistent bool
-	file         *Case // for a variant, the case it was made from
+	// Overrides has the reason for each step, by its number from 1, whose answer is not compared. It is not part of the text.
+	Overrides map[int]string
+	file      *Case // for a variant, the case it was made from
 	// Sections are in file order. Only the first may have an empty title: it holds the steps before the first title.
 	Sections []Section
 }
@@ -71,6 +73,11 @@ type Header struct {
 	// Omit lists what is removed from the packets that puppets receive: "flags=0x1800 mflags=ext ext=shardid". It is for fields that one
 	// version sends in nearly every packet and another never does, so that a case can check the rest.
 	Omit string
+	// NativeConf ("conf: native") adds shard ids to each nodes.conf of the case that has none, for a server that writes them itself.
+	// Without it every server gets the files as they are written.
+	NativeConf bool
+	// Since is the first format of baselines that knows the case. A run with an older baseline leaves the case out. Zero means every format.
+	Since int
 	// ProbeAtEnd ("probe: end") keeps the harness from sending commands of its own between steps. It is for cases that stall a
 	// node on purpose, or that would see those commands.
 	ProbeAtEnd bool

@@ -16,6 +16,16 @@ func (c *Case) Clone() *Case {
 	return &out
 }
 
+// AsWritten returns the case without "conf: native". That is c itself, unless it has that key.
+func (c *Case) AsWritten() *Case {
+	if !c.Header.NativeConf {
+		return c
+	}
+	out := c.Clone()
+	out.Header.NativeConf = false
+	return out
+}
+
 // Clone returns a copy that can be edited without changing s.
 func (s Step) Clone() Step {
 	s.Words, s.Input, s.Expect = slices.Clone(s.Words), slices.Clone(s.Input), slices.Clone(s.Expect)

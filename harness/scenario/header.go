@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,10 +31,12 @@ var headerKeys = []headerKey{
 	listKey("rule", func(h *Header) *[]string { return &h.Rules }),
 	{"mixes", setMixes, func(h *Header) string { return formatMixes(h.Mixes) }},
 	textKey("omit", func(h *Header) *string { return &h.Omit }),
+	flagKey("conf", "native", func(h *Header) *bool { return &h.NativeConf }),
 	flagKey("probe", "end", func(h *Header) *bool { return &h.ProbeAtEnd }),
 	{"compare", setCompare, formatCompare},
 	{"reference", setReference, func(h *Header) string { return h.Reference }},
 	{"redis-bug", setRedisBug, func(h *Header) string { return h.RedisBug.String() }},
+	{"since", setSince, func(h *Header) string { return strings.TrimPrefix(strconv.Itoa(h.Since), "0") }},
 	textKey("recorded", func(h *Header) *string { return &h.Recorded }),
 	{"deadline", setDeadline, func(h *Header) string {
 		if h.Deadline == 0 {
@@ -41,6 +44,13 @@ var headerKeys = []headerKey{
 		}
 		return formatDuration(h.Deadline)
 	}},
+}
+
+func setSince(p *parser, h *Header, v string, col int) {
+	var err error
+	if h.Since, err = strconv.Atoi(v); err != nil || h.Since < 1 {
+		p.fail(col, "write the number in the format line of a baseline, as in since: 3", "bad since %q", v)
+	}
 }
 
 // textKey is a key whose value is free text.

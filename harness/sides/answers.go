@@ -1,6 +1,8 @@
 package sides
 
 import (
+	"strings"
+
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -33,8 +35,20 @@ func (s *Sides) Lay(list []*scenario.Case) []*scenario.Case {
 	out := make([]*scenario.Case, len(list))
 	for i, c := range list {
 		out[i] = s.Set.Lay(c)
+		if !s.IsRecordedBuild() { // any other build is asked
+			out[i].Inconsistent, out[i].Overrides = false, nil
+		}
 	}
 	return out
+}
+
+// IsRecordedBuild reports whether the oracle is a recording, or Debian's build of the very release that one was made from.
+func (s *Sides) IsRecordedBuild() bool {
+	if s.Oracle == nil {
+		return true
+	}
+	id := s.Oracle.Identity()
+	return id.Short() == s.Recorded() && (strings.HasPrefix(id.Source, "debian ") || strings.Contains(id.Source, " of debian "))
 }
 
 // Recorded names the server whose answers are used if there is no live oracle.

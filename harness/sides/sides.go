@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/counters"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 )
@@ -59,7 +60,7 @@ func (e *FlagError) Unwrap() error { return e.Err }
 
 // Open opens both sides. In a control run they share one driver, which starts separate nodes for each.
 func Open(ctx context.Context, o Options) (*Sides, error) {
-	chosen, err := OpenSpec(ctx, "--oracle", o.Oracle, o.Progress)
+	chosen, err := OpenSpec(counters.With(ctx, nil), "--oracle", o.Oracle, o.Progress) // only the target's coverage is measured
 	if err != nil {
 		return nil, err
 	}

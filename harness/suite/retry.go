@@ -19,8 +19,8 @@ import (
 // Deprecated: Use [Retry].
 type Again = Retry
 
-// Retry says how a suite retries the cases that did not pass: on fresh servers, when all others have ended. A case that passes every
-// retry is flaky, and its last result counts. If the target crashed, hung for good or broke an invariant, that result stands.
+// Retry says how a suite retries the cases that did not pass: on fresh servers, when all others have ended. The judge says what the
+// retries mean.
 //
 // Retries are per cause: the cases that show one cause are retried, the quickest first, until one of them fails again. The others
 // then stand as they are, so a fault that hundreds of cases show costs one more run.
@@ -32,6 +32,8 @@ type Retry struct {
 	Plays int
 	// Cause names what a result shows. If it is nil, each case is a cause of its own.
 	Cause func(c *scenario.Case, r *verdict.Result) string
+	// All lifts the time limit of the retries until a failure has reproduced.
+	All bool
 }
 
 // Retries may begin for as long as the first pass took, and at least for minRetryTime. Once a failure has reproduced they only sort out
@@ -41,12 +43,9 @@ const minRetryTime = time.Minute
 // enoughFlaky is how many flaky cases show that their cause is flaky. Each of its other cases then needs only one retry that passes.
 const enoughFlaky = 3
 
-// applies reports whether a result must be retried before it counts.
-func (a *Retry) applies(r *verdict.Result) bool { return a != nil && a.Plays > 0 && notPassed(r) }
-
-func notPassed(r *verdict.Result) bool {
-	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault ||
-		r.SetupFailed() && r.FailsAsNotRun()
+// applies reports whether the ruling on a result waits until all other cases have ended.
+func (a *Retry) applies(r *verdict.Result) bool {
+	return a != nil && a.Plays > 0 && judge.NotPassed(r) && !judge.Urgent(r)
 }
 
 // retries is the state of the retries of one pass.
@@ -82,7 +81,7 @@ func (r *retries) inTime() bool {
 	if r.failed.Load() {
 		return time.Since(r.begun) < r.budget/2
 	}
-	return time.Since(r.begun) < r.budget
+	return r.Again.All || time.Since(r.begun) < r.budget
 }
 
 // confirm retries the cases of one cause until one fails again. If ctx ends, a case that was only too slow gets no result: a busy
@@ -97,8 +96,8 @@ func (r *retries) confirm(ctx context.Context, group []int) {
 			}
 			res := r.retry(ctx, i, limit)
 			r.results[i] = res
-			confirmed = res.Again != nil && res.Again.Came > 0
-			if confirmed && failed(res) {
+			confirmed = res.Again != nil && res.Again.Came > 0 && res.Flaky() == "" && res.Ruling() == ""
+			if confirmed && r.fails(res) {
 				r.failed.Store(true)
 			}
 			if res.Flaky() != "" {
@@ -136,38 +135,22 @@ func (a *Retry) byCause(pending []int, cases []*scenario.Case, results []*verdic
 	return groups
 }
 
-// retry runs one case again, at most limit times, and returns the result that counts.
+// retry has one case ruled on, with at most limit retries, and returns the result that counts.
 func (r *retries) retry(ctx context.Context, i, limit int) *verdict.Result {
 	defer r.room.take(ctx, r.cases[i])()
 	r.notifyStart(i)
-	first := r.results[i]
-	again := &verdict.Retries{}
-	var last *verdict.Result
-	for again.Plays < limit && again.Came == 0 {
-		last = r.Play(ctx, r.cases[i], r.admission.Starts(), true)
-		if ctx.Err() != nil || last.Verdict == verdict.Skip && !last.NotRun {
-			break // inconclusive
-		}
-		again.Plays++
-		if notPassed(last) {
-			again.Came++
-		}
+	return r.decide(ctx, r.cases[i], r.results[i], limit)
+}
+
+// decide has the judge rule on the first result of a case.
+func (s *suite) decide(ctx context.Context, c *scenario.Case, first *verdict.Result, retries int) *verdict.Result {
+	starts := s.admission.Starts()
+	trial := &judge.Case{Retries: retries, Parallel: 3, Rerun: func(ctx context.Context) *verdict.Result { return s.Play(ctx, c, starts, true) }}
+	if len(s.Drivers.limited()) > 0 {
+		trial.Parallel = 1
 	}
-	if again.Plays == 0 {
-		return first
+	if s.Equip != nil {
+		s.Equip(trial, c, starts)
 	}
-	if again.Came > 0 && failed(first) && !first.TargetFailed() && (last.Verdict == verdict.Unknown || last.Verdict == verdict.OracleFault) {
-		last.Again = again // the retry was inconclusive, so it confirms nothing against the target
-		return last
-	}
-	class := judge.Broken // the suite's cases are known to be stable, so one more failure is proof
-	if first.TargetFailed() {
-		class = judge.Fatal
-	}
-	if again.Plays < limit || (judge.Tally{Runs: again.Plays, Hits: again.Came}).Rule(class) == judge.Confirmed {
-		first.Again = again
-		return first
-	}
-	again.First, last.Again = first, again
-	return last
+	return trial.Decide(ctx, first)
 }

@@ -5,6 +5,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"slices"
@@ -13,6 +14,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -42,6 +45,10 @@ func DefaultParallel(o oracle.Driver) int {
 type Config struct {
 	// Play runs one case, whose servers start through the gate. If retry is set, it must not rely on anything cached about a server.
 	Play func(ctx context.Context, c *scenario.Case, starts Gate, retry bool) *verdict.Result
+	// Equip, if set, gives the judge the means to run a case on one side alone.
+	Equip func(trial *judge.Case, c *scenario.Case, starts Gate)
+	// OnlyNew is set if an inherited failure does not fail the suite.
+	OnlyNew bool
 	// Drivers start the servers.
 	Drivers Drivers
 	// Parallel is how many cases run at once, at most.
@@ -88,7 +95,7 @@ func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Res
 	s := &suite{Config: cfg, cases: cases, results: make([]*verdict.Result, len(cases)), admission: NewAdmission(cfg.Drivers)}
 	for todo := evenly(cases, cfg.Parallel); len(todo) > 0; {
 		s.retryAll(ctx, time.Since(begun), s.runOnce(ctx, todo))
-		if ctx.Err() != nil || !cfg.FailFast || slices.ContainsFunc(s.results, failed) {
+		if ctx.Err() != nil || !cfg.FailFast || slices.ContainsFunc(s.results, s.fails) {
 			break
 		}
 		todo = slices.DeleteFunc(todo, func(i int) bool { return s.results[i] != nil }) // a flaky failure has stopped these
@@ -96,8 +103,9 @@ func Run(ctx context.Context, cases []*scenario.Case, cfg Config) []*verdict.Res
 	return s.results
 }
 
-func failed(r *verdict.Result) bool {
-	return r != nil && (r.Verdict == verdict.Fail || r.FailsAsNotRun())
+// fails reports whether a result makes the suite fail.
+func (s *suite) fails(r *verdict.Result) bool {
+	return r != nil && r.Counts().ExitCode(outcome.Policy{OnlyNew: s.OnlyNew}) == outcome.ExitDifferent
 }
 
 // runOnce runs the cases with these indexes, and returns the indexes to retry. With FailFast it stops at the first failure.
@@ -106,7 +114,7 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 	defer end()
 	go s.admission.Watch(ctx)
 	var wg sync.WaitGroup
-	slots := make(Gate, max(1, s.Parallel))
+	slots, doubted := make(Gate, max(1, s.Parallel)), make([]bool, len(s.cases))
 	for _, i := range todo {
 		if slots.Enter(ctx) != nil || ctx.Err() != nil {
 			break
@@ -116,22 +124,26 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 			leave := s.admission.Enter(ctx, s.cases[i])
 			s.notifyStart(i)
 			res := s.Play(ctx, s.cases[i], s.admission.Starts(), false)
-			leave()
 			if ctx.Err() != nil && cutShort(res) {
+				leave()
 				return
 			}
-			if s.results[i] = res; s.Again.applies(res) {
+			if doubted[i] = s.Again.applies(res); !doubted[i] {
+				res = s.decide(ctx, s.cases[i], res, cmp.Or(s.Again, new(Retry)).Plays)
+			}
+			leave()
+			if s.results[i] = res; doubted[i] {
 				s.notify(s.Events.Doubted, i)
 			} else {
 				s.notify(s.Events.Finished, i)
 			}
-			if s.FailFast && failed(res) {
+			if s.FailFast && s.fails(res) {
 				end()
 			}
 		})
 	}
 	wg.Wait()
-	return slices.DeleteFunc(slices.Clone(todo), func(i int) bool { return s.results[i] == nil || !s.Again.applies(s.results[i]) })
+	return slices.DeleteFunc(slices.Clone(todo), func(i int) bool { return !doubted[i] })
 }
 
 // cutShort reports whether a result may be an effect of stopping the suite. An interrupted case can look like anything but a wrong answer.

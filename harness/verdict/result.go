@@ -1,6 +1,10 @@
 package verdict
 
-import "time"
+import (
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
 
 // Source says where an answer comes from.
 type Source string
@@ -30,6 +34,8 @@ type Answer struct {
 	Lacks string
 	// NoCommand is set if Lines is the error that this server gives for any command or subcommand that it does not have.
 	NoCommand bool
+	// Unexecuted names the command that a wait was for, if the server does not have it. Its refusal is still unread.
+	Unexecuted string
 	// Surplus is set if the connection held a further reply, although only one command had been sent.
 	Surplus bool
 	// Duration is how long the side took for the step.
@@ -73,6 +79,8 @@ type Step struct {
 	Phase   string // title of the section
 	Text    string // first line and input lines, as written
 	Verdict Verdict
+	// Outcome is set if the verdict and the causes do not say what became of the step; see [Result.OutcomeOf].
+	Outcome outcome.Outcome
 	Want    []string // recorded lines
 	Oracle  *Answer
 	Target  *Answer
@@ -116,6 +124,13 @@ type Result struct {
 	Changed string
 	// Again counts the retries of a case that did not pass. It is nil if there were none.
 	Again *Retries
+	// Planned counts the steps of the case, and Inapplicable those that a condition has left out.
+	Planned, Inapplicable int
+	// Unreached is why the case was skipped or ended early, if its verdict does not say.
+	Unreached outcome.Outcome
+	// End is what became of the final state, if the case got there and no step says. Facts counts the facts of the final snapshot.
+	End   outcome.Outcome
+	Facts outcome.Tally
 	// Steps lists every step reached, in order.
 	Steps    []Step
 	Started  time.Time
@@ -139,6 +154,8 @@ type Cause struct {
 	// Bug names the known bug of a real server that the target has here, or has fixed. It may be empty. Remark says which, and
 	// what the user can do.
 	Bug, Remark string
+	// Subject is the command or verb, and Want and Got are the parts of its answers that differ. They are empty unless two answers differ.
+	Subject, Want, Got string
 	// Input is what was sent: the step, and for one that reads earlier replies, the steps before it.
 	Input string
 	// General is the key of the step as a whole, which names only its first difference. An entry for it accepts all causes of the step.
@@ -152,6 +169,10 @@ type Cause struct {
 	Replaced bool
 	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.
 	Step, Value string
+	// Outcome is set if something other than a baseline excuses the difference, or if it was not confirmed.
+	Outcome outcome.Outcome
+	// New is set if it is accepted only because the run updates a baseline. Varies then says that Value is not the same in every run.
+	New, Varies bool
 }
 
 // Side is the evidence of one side: a transcript, the bus traffic and the files of its nodes.

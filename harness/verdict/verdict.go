@@ -4,6 +4,8 @@
 // This package is an implementation detail of slotdiff and is not meant for import.
 package verdict
 
+import "github.com/slotdiff/slotdiff/internal/harness/outcome"
+
 // Verdict is the outcome of one case.
 type Verdict string
 
@@ -34,21 +36,12 @@ const (
 	ExitUsage      = 3 // usage or internal error, or a run that skipped everything
 )
 
-// ExitCode maps the verdicts of a run to the tool's exit code. A run with no cases, or only skipped ones, proves nothing and gives
-// ExitUsage.
+// ExitCode returns the exit code for cases of which only the verdicts are known. A run with no cases, or only skipped ones, proves nothing
+// and gives ExitUsage.
 func ExitCode(counts map[Verdict]int) int {
-	total := 0
+	var c outcome.Counts
 	for _, v := range All() {
-		total += counts[v]
+		c.Ends.Add(v.Outcome(), counts[v])
 	}
-	switch {
-	case counts[Fail] > 0:
-		return ExitDivergence
-	case counts[Unknown]+counts[OracleFault] > 0:
-		return ExitUnknown
-	case total == counts[Skip]:
-		return ExitUsage
-	default:
-		return ExitOK
-	}
+	return c.ExitCode(outcome.Policy{})
 }

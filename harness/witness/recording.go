@@ -11,12 +11,15 @@ import (
 
 // Recording returns the set's answers to a case, or nil if it has none for this version of it. A mixed cluster gets those of its file.
 func (s *Set) Recording(c *scenario.Case) *panel.Recording {
-	c = scenario.Files([]*scenario.Case{c})[0]
-	e := s.cases[key(c)]
+	native := c.Header.NativeConf
+	if c = scenario.Files([]*scenario.Case{c})[0]; !native {
+		c = c.AsWritten()
+	}
+	e, _ := s.find(c)
 	if e == nil || e.digest != digest(c) {
 		return nil
 	}
-	r := &panel.Recording{Server: oracle.ParseShort(s.Server), Answers: map[int][]string{}, End: e.end}
+	r := &panel.Recording{Server: oracle.ParseShort(s.Server), Answers: map[int][]string{}, End: e.end, Overrides: s.OverridesOf(c)}
 	if e.without != "" {
 		r.End = panel.End{Step: 1, Kind: panel.Varies, Reason: e.without}
 	}

@@ -27,6 +27,8 @@ import (
 //		  flags=master,myself,0x1800
 //	end 9 varies two of its nodes do not agree
 //	case bus/pong 0123456789ab without crash of a
+//
+// After its first line, a case has "conf native" if it was recorded with that header, and "conf both" if it gave the same answers without.
 
 const (
 	headWord    = "recorded: "
@@ -35,41 +37,64 @@ const (
 	caseWord    = "case "
 	stepWord    = "step "
 	withoutWord = " without "
+	nativeLine  = "conf native"
+	bothLine    = "conf both"
 )
 
 // format returns the text of each file of the set, by area.
 func (s *Set) format() map[string]string {
+	var names []string
+	for k := range s.cases {
+		names = append(names, k.name)
+	}
+	slices.Sort(names)
 	files := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(s.cases)) {
-		e, area := s.cases[name], path.Base(path.Dir(name))
+	for _, name := range slices.Compact(names) {
+		area := path.Base(path.Dir(name))
 		if area == "." {
 			area = "cases" // of the working directory
 		}
-		var b strings.Builder
 		if files[area] == "" {
-			b.WriteString(headWord + s.Server + "\n")
+			files[area] = headWord + s.Server + "\n"
 			if s.Lacks != "" {
-				b.WriteString(lacksWord + s.Lacks + "\n")
+				files[area] += lacksWord + s.Lacks + "\n"
 			}
-			b.WriteString("\n")
+			files[area] += "\n"
 		}
-		b.WriteString(caseWord + name + " " + e.digest)
-		if e.without != "" {
-			b.WriteString(withoutWord + e.without)
+		written, native := s.cases[setUp{name, false}], s.cases[setUp{name, true}]
+		if text := native.format(name, bothLine); text == written.format(name, bothLine) {
+			files[area] += text
+		} else {
+			files[area] += written.format(name, "") + native.format(name, nativeLine)
 		}
-		b.WriteString("\n")
-		for _, n := range slices.Sorted(maps.Keys(e.answers)) {
-			b.WriteString(stepWord + strconv.Itoa(n) + "\n")
-			for _, l := range e.answers[n] {
-				b.WriteString(l + "\n")
-			}
-		}
-		if e.end.Step != 0 {
-			fmt.Fprintf(&b, "%s%d %s %s\n", endWord, e.end.Step, e.end.Kind, e.end.Reason)
-		}
-		files[area] += b.String()
 	}
 	return files
+}
+
+// format returns the text of an entry, which may be nil. conf is the line that names its set-up, if it needs one.
+func (e *entry) format(name, conf string) string {
+	if e == nil {
+		return ""
+	}
+	var b strings.Builder
+	b.WriteString(caseWord + name + " " + e.digest)
+	if e.without != "" {
+		b.WriteString(withoutWord + e.without)
+	}
+	b.WriteString("\n")
+	if conf != "" {
+		b.WriteString(conf + "\n")
+	}
+	for _, n := range slices.Sorted(maps.Keys(e.answers)) {
+		b.WriteString(stepWord + strconv.Itoa(n) + "\n")
+		for _, l := range e.answers[n] {
+			b.WriteString(l + "\n")
+		}
+	}
+	if e.end.Step != 0 {
+		fmt.Fprintf(&b, "%s%d %s %s\n", endWord, e.end.Step, e.end.Kind, e.end.Reason)
+	}
+	return b.String()
 }
 
 var errEmpty = errors.New("there are no " + Ext + " files")
@@ -84,6 +109,9 @@ func read(fsys fs.FS, name string) (*Set, error) {
 		return nil, fmt.Errorf("answers %s: %w", name, errEmpty)
 	}
 	s := New("")
+	if s.Overrides, err = readOverrides(fsys, name); err != nil {
+		return nil, err
+	}
 	for _, file := range files {
 		src, err := fs.ReadFile(fsys, file)
 		if err == nil {
@@ -104,7 +132,19 @@ func (s *Set) parse(src string) error {
 	var (
 		e    *entry
 		step int
+		// name and conf are those of e, which is stored once it is complete.
+		name, conf string
 	)
+	store := func() {
+		if e != nil && conf != nativeLine {
+			s.cases[setUp{name, false}] = e
+		}
+		if e != nil && conf != "" {
+			native := *e
+			native.answers = maps.Clone(e.answers)
+			s.cases[setUp{name, true}] = &native
+		}
+	}
 	for i, line := range strings.Split(src, "\n") {
 		fail := func(what string) error { return fmt.Errorf("%d: %s: %q", i+1, what, line) }
 		switch {
@@ -133,8 +173,11 @@ func (s *Set) parse(src string) error {
 			if space < 0 {
 				return fail("want a case and its digest")
 			}
+			store()
 			e, step = &entry{digest: head[space+1:], without: without, answers: map[int][]string{}}, 0
-			s.cases[head[:space]] = e
+			name, conf = head[:space], ""
+		case e != nil && slices.Contains([]string{nativeLine, bothLine}, strings.TrimRight(line, " \t")):
+			conf = strings.TrimSpace(line)
 		case strings.HasPrefix(line, stepWord) && e != nil:
 			n, err := strconv.Atoi(strings.TrimSpace(line[len(stepWord):]))
 			if err != nil || n < 1 {
@@ -148,6 +191,7 @@ func (s *Set) parse(src string) error {
 			return fail("want a case, a step or a line of an answer after a tab")
 		}
 	}
+	store()
 	return nil
 }
 

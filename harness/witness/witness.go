@@ -4,6 +4,9 @@
 // A set is a directory with one file for each directory of cases. It has only the answers that differ from the recorded ones, and a digest
 // of each case, so that a case that has changed counts as not recorded. The package runs no case.
 //
+// A case with "conf: native" has two set-ups, with that key and without, and a set may have the answers of either or both. The case runs
+// with a set-up whose answers there are.
+//
 // This package is an implementation detail of slotdiff and is not meant for import.
 package witness
 
@@ -34,7 +37,15 @@ type Set struct {
 	Server string // "valkey 9.1.2"
 	// Lacks lists the features whose commands the server does not have, as flags take them. Older sets do not say.
 	Lacks string
-	cases map[string]*entry
+	// Overrides are read with the set, and never saved.
+	Overrides []Override
+	cases     map[setUp]*entry
+}
+
+// setUp is a case, and the form of its nodes.conf files.
+type setUp struct {
+	name   string
+	native bool
 }
 
 // entry is one case in a set.
@@ -46,7 +57,7 @@ type entry struct {
 }
 
 // New returns an empty set of a server's answers.
-func New(server string) *Set { return &Set{Server: server, cases: map[string]*entry{}} }
+func New(server string) *Set { return &Set{Server: server, cases: map[setUp]*entry{}} }
 
 // BuiltIn returns the names of the built-in sets.
 func BuiltIn() []string {
@@ -99,6 +110,10 @@ func (s *Set) Put(c *scenario.Case, answers map[int][]string, without string) (d
 		}
 	}
 	s.cases[key(c)] = e
+	other := setUp{key(c).name, !c.Header.NativeConf}
+	if old := s.cases[other]; old != nil && old.digest != e.digest {
+		delete(s.cases, other)
+	}
 	return len(e.answers)
 }
 
@@ -119,6 +134,7 @@ func (s *Set) Truncate(c *scenario.Case, end panel.End) {
 // MarkVarying returns a copy of the case that says where the server is known to vary, and has its own expected blocks.
 func (s *Set) MarkVarying(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
+	out.Overrides = s.OverridesOf(c)
 	if r := s.Recording(c); r != nil && r.End.Kind == panel.Varies {
 		out.Unrecorded, out.UnrecordedFrom = r.End.Reason, r.End.Step
 		out.Inconsistent = inconsistent(r.End.Reason)
@@ -131,11 +147,13 @@ func (s *Set) MarkVarying(c *scenario.Case) *scenario.Case {
 func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
 	recorded, server := oracle.ParseShort(c.Header.Recorded), oracle.ParseShort(s.Server)
-	ownAnswers := recorded.SameSeries(server) && (s.cases[key(c)] == nil || recorded.SameRelease(server)) // a repro.case, say
+	e, native := s.find(c)
+	ownAnswers := recorded.SameSeries(server) && (e == nil || recorded.SameRelease(server)) // a repro.case, say
 	if ownAnswers || c.Header.OwnAnswers || c.Header.TargetOnly || c.Header.Reference != "" {
 		return out
 	}
-	switch e := s.cases[key(c)]; {
+	out.Header.NativeConf = native
+	switch {
 	case e == nil:
 		out.Unrecorded = "it was not recorded from " + s.Server
 	case e.digest != digest(c):
@@ -144,7 +162,7 @@ func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 		out.Unrecorded = s.Server + " gave none: " + e.without
 		out.Inconsistent = inconsistent(e.without)
 	default:
-		out.Header.Recorded = s.Server
+		out.Header.Recorded, out.Overrides = s.Server, s.OverridesOf(c)
 		if e.end.Step != 0 {
 			out.Unrecorded, out.UnrecordedFrom = s.Server+" gave none from this step on: "+e.end.Reason, e.end.Step
 			out.Inconsistent = inconsistent(e.end.Reason)
@@ -199,8 +217,31 @@ func (s *Set) Save(dir string) error {
 	return nil
 }
 
-// key is the name by which a set knows a case, whatever its mix.
-func key(c *scenario.Case) string { return strings.TrimSuffix(c.Path, scenario.Ext) }
+// key is what a set knows a case by, whatever its mix.
+func key(c *scenario.Case) setUp {
+	return setUp{strings.TrimSuffix(c.Path, scenario.Ext), c.Header.NativeConf}
+}
+
+// find returns the entry of a case, or nil, and the set-up that it is about. That is the case's own, unless only the other has answers
+// to this version of the case.
+func (s *Set) find(c *scenario.Case) (e *entry, native bool) {
+	own := key(c)
+	e = s.cases[own]
+	other := s.cases[setUp{own.name, !own.native}]
+	switch {
+	case other == nil, e != nil && e.digest == digest(c):
+		return e, own.native
+	case other.digest == digest(c):
+		return other, !own.native
+	}
+	return other, own.native // it only shows that the case has changed
+}
+
+// Has reports whether the set has answers to this version of a case, with the set-up that its header names.
+func (s *Set) Has(c *scenario.Case) bool {
+	e := s.cases[key(c)]
+	return e != nil && e.digest == digest(c)
+}
 
 // digest covers what is sent and what is recorded.
 func digest(c *scenario.Case) string {

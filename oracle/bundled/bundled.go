@@ -17,6 +17,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/counters"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/process"
@@ -129,10 +130,14 @@ func (d *Driver) build(ctx context.Context) (exe string, err error) {
 	}
 	// The name is per checkout, so that another checkout's build cannot replace the file before it is linked.
 	kept := filepath.Join(cache, "slotdiff", "bin", fmt.Sprintf("slotnode-%08x", crc32.ChecksumIEEE([]byte(here))))
+	args := []string{"build"}
+	if counters.In(ctx) != nil {
+		args, kept = append(args, "-cover"), kept+"-cover"
+	}
 	if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
 		return "", err
 	}
-	out, err := exec.CommandContext(ctx, "go", "build", "-o", kept, pkg).CombinedOutput()
+	out, err := exec.CommandContext(ctx, "go", append(args, "-o", kept, pkg)...).CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("go build %s: %w\n%s", pkg, err, strings.TrimSpace(string(out)))
 	}

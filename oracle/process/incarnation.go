@@ -29,6 +29,8 @@ type incarnation struct {
 
 	reports *crash.Watcher
 	ended   sync.Once
+	status  string // how it ended; valid once done is closed
+	counted bool   // saveCounters has run; guarded by the node's Ops
 
 	// The next fields are set only for a hosted server; see host.go.
 	host *host
@@ -166,6 +168,7 @@ func (inc *incarnation) finish(status string) {
 			inc.err = oracle.NewExitError(inc.node.Name(), status, strings.ReplaceAll(inc.log(), inc.node.Dir(), "{dir}"))
 		}
 		inc.mu.Unlock()
+		inc.status = status
 		close(inc.done)
 	})
 }

@@ -88,6 +88,7 @@ func (n *node) kill() error {
 	if inc == nil {
 		return nil
 	}
+	inc.saveCounters()
 	if err := inc.kill(); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name(), err)
 	}

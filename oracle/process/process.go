@@ -19,6 +19,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/counters"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
@@ -69,6 +70,9 @@ type Driver struct {
 
 	nodes *launch.Group
 
+	counters     *counters.Store // nil unless the servers' coverage is measured
+	ownsCounters bool            // Close flushes the store
+
 	hosting        sync.Mutex     // held while choosing or starting a host; acquired before a host's own lock
 	hosts          []*host        // the running hosts
 	hostGoroutines sync.WaitGroup // one goroutine per host
@@ -95,9 +99,10 @@ func Open(ctx context.Context, opt Options) (*Driver, error) {
 	}
 	ignoreFileLimitSignal()
 	d := &Driver{opt: opt, nodes: launch.NewGroup()}
+	d.keepCounters(ctx)
 	var err error
 	if opt.How == oracle.Command {
-		if d.cmd, err = newCommand(opt.Binary.Argv, opt.Binary.Env); err != nil {
+		if d.cmd, err = newCommand(opt.Binary.Argv, d.opt.Binary.Env); err != nil {
 			return nil, err
 		}
 	} else if _, err := exec.LookPath(opt.Binary.Argv[0]); err != nil {
@@ -162,7 +167,7 @@ func (d *Driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, 
 
 // Close implements oracle.Driver.
 func (d *Driver) Close() error {
-	err := d.nodes.Close()
+	err := errors.Join(d.nodes.Close(), d.flushCounters())
 	if d.scripts != nil {
 		// An engine may have made a container after its client was killed.
 		_, sweepErr := family.Sweep(d.run.Path())

@@ -111,6 +111,9 @@ const (
 // Has reports whether all bits of x are set in byte 0.
 func (m MFlags) Has(x byte) bool { return m[0]&x == x }
 
+// Names lists the flags of byte 0, as in "paused,ext". It is "-" if none is set.
+func (m MFlags) Names() string { return string(mflagNames.appendBits(nil, uint64(m[0]))) }
+
 // ExtType is the type of an extension.
 type ExtType uint16
 

@@ -34,7 +34,7 @@ type census struct {
 	failing map[string]int
 }
 
-func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case) census {
+func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case, progress *Progress) census {
 	target, probed := cfg.Target, cfg.Probed
 	var setUps [][]runner.SetUp // of the cases that need no missing feature
 	var profiles []string       // of the same cases
@@ -66,7 +66,7 @@ func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case) censu
 		}
 	}
 	var failed map[string]string
-	n.kinds, failed = try(ctx, cfg, slices.Concat(setUps...))
+	n.kinds, failed = try(ctx, cfg, slices.Concat(setUps...), progress)
 	n.failing = map[string]int{}
 	for i, own := range setUps {
 		if at := slices.IndexFunc(own, func(s runner.SetUp) bool { return failed[s.Kind] != "" }); at >= 0 {
@@ -129,13 +129,13 @@ func writeSetUps(w io.Writer, n *census) {
 }
 
 // Write tries the set-ups on cfg.Target, and prints the findings. run returns the command line of slotdiff run for it, with more flags.
-func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenario.Case, run func(flags ...string) string) error {
+func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenario.Case, run func(...string) string, p *Progress) error {
 	target, probed := cfg.Target, cfg.Probed
 	fmt.Fprintf(w, "%s starts and answers PING.\n", target.Identity().Short())
 	for _, line := range Problems(probed) {
 		fmt.Fprintln(w, line)
 	}
-	n := count(ctx, cfg, cases)
+	n := count(ctx, cfg, cases, p)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -157,6 +157,7 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 	for _, note := range notes(target, probed, &n) {
 		fmt.Fprintln(tw, note)
 	}
+	p.Stage("trying TLS")
 	writeTLS(ctx, tw, target)
 	writeSetUps(tw, &n)
 	fmt.Fprint(tw, "\nprofile\tcases\tcan run\n")
@@ -165,13 +166,14 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 			fmt.Fprintf(tw, "%s\t%d\t%d\n", name, n.all[name], n.runnable[name])
 		}
 	}
-	if advice := recommendReference(target.Identity(), probed.Lacks); advice != "" {
+	advice, reference := recommendReference(target.Identity(), probed.Lacks)
+	if advice != "" {
 		fmt.Fprintf(tw, "\n%s\n", advice)
 	}
 	if probed.ClusterOff {
-		fmt.Fprintf(tw, "\nNext: turn cluster mode on, and run doctor again. Until then: %s\n", run("--profile", profile.Server))
+		fmt.Fprintf(tw, "\nNext: turn cluster mode on, and run doctor again. Until then: %s\n", run(append(reference, "--profile", profile.Server)...))
 	} else {
-		fmt.Fprintf(tw, "\nNext: %s\n", run(nextFlags(probed, &n)...))
+		fmt.Fprintf(tw, "\nNext: %s\n", run(append(reference, nextFlags(probed, &n)...)...))
 	}
 	return tw.Flush()
 }

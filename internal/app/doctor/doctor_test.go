@@ -31,7 +31,9 @@ func examine(t *testing.T, answers map[string]string) string {
 	server.StartsFull = false // the scripted server serves keys whatever its slots
 	var out strings.Builder
 	run := func(flags ...string) string { return "run " + strings.Join(flags, " ") }
-	if err := Write(t.Context(), &out, runner.Config{Target: target, Probed: &runner.Probed{Server: *server}}, cases, run); err != nil {
+	progress := NewProgress(func(string) {})
+	defer progress.Stop()
+	if err := Write(t.Context(), &out, runner.Config{Target: target, Probed: &runner.Probed{Server: *server}}, cases, run, progress); err != nil {
 		t.Fatal(err)
 	}
 	return strings.Join(strings.Fields(out.String()), " ")

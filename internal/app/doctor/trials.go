@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"runtime"
 	"slices"
@@ -14,7 +15,7 @@ import (
 )
 
 // try builds one set-up of each kind, the simplest, and returns how many kinds there are and why those that failed did so.
-func try(ctx context.Context, cfg runner.Config, all []runner.SetUp) (kinds int, failed map[string]string) {
+func try(ctx context.Context, cfg runner.Config, all []runner.SetUp, progress *Progress) (kinds int, failed map[string]string) {
 	simplest := map[string]runner.SetUp{}
 	for _, s := range all {
 		if old, seen := simplest[s.Kind]; !seen || s.Cost < old.Cost {
@@ -23,12 +24,14 @@ func try(ctx context.Context, cfg runner.Config, all []runner.SetUp) (kinds int,
 	}
 	ctx, failed = slowdown.With(ctx, cfg.Probed.Slowdown), map[string]string{}
 	places := make(chan struct{}, parallel(cfg.Target))
+	progress.Stage(fmt.Sprintf("trying %d kinds of set-up", len(simplest)))
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, s := range slices.SortedFunc(maps.Values(simplest), func(a, b runner.SetUp) int { return cmp.Compare(b.Kind, a.Kind) }) {
 		places <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-places }()
+			defer progress.step()
 			if why := s.Try(ctx, cfg); why != "" {
 				mu.Lock()
 				defer mu.Unlock()

@@ -116,22 +116,6 @@ func (w *witness) role(a *session.Action, h *host) claim {
 	return claim{}
 }
 
-// shownRole returns the role that a reply to INFO or ROLE shows, and the address of the master. Either may be empty.
-func shownRole(a *session.Action) (role, master string) {
-	var ip, port string
-	if a.Is("INFO") {
-		fields := reported.Fields(a.Reply)
-		role, ip, port = fields["role"], fields["master_host"], fields["master_port"]
-	} else if a.Is("ROLE") {
-		values := append(reported.Scalars(a.Tokens()), make([]reported.Token, 3)...)
-		role, ip, port = values[0].Text, values[1].Text, values[2].Text
-	}
-	if role == "slave" && ip != "" && port != "" {
-		master = ip + ":" + port
-	}
-	return role, master
-}
-
 func connectionWasLost(a *session.Action) bool {
 	return len(a.Reply) > 0 && session.LostConnection.MatchString(a.Reply[0])
 }
@@ -157,7 +141,7 @@ func detectStandalone(s *session.Session) {
 		}
 		if first == nil && (disabled || a.DB != 0 || strings.HasPrefix(failure, "READONLY") || a.Succeeded() && (!oneSlot && len(a.Keys()) > 1 ||
 			oneSlot && served && addr.Port != session.ParseAddress(a.Addr).Port && s.Hinted[session.HintFailOver]+s.Hinted[session.HintMove] == "" ||
-			a.Is("SELECT") && a.Arg(1) != "0" || a.Is("REPLICAOF", "SLAVEOF", "FAILOVER", "SWAPDB", "MOVE"))) {
+			a.Is("SELECT") && a.Arg(1) != "0" || a.Is("REPLICAOF", "SLAVEOF", "FAILOVER", "SWAPDB", "MOVE") || showsChain(a))) {
 			first = a
 		}
 	}

@@ -205,6 +205,9 @@ func (b *builder) send(a *session.Action, h *host) {
 		b.wait(h, "INFO clients | blocked_clients")
 		return
 	}
+	if !c.inMulti {
+		words = append(words, b.stableFields(a, h)...)
+	}
 	b.step(c.actor, words).Comment = b.reportedAnswer(a)
 	b.follow(a, c)
 }
@@ -247,6 +250,7 @@ func (b *builder) follow(a *session.Action, c *connection) {
 	if cmd, _ := a.Command(); a.Failure() != "" || cmd == nil && !a.Is("CLUSTER MIGRATESLOTS") {
 		return
 	}
+	b.hasWritten = b.hasWritten || a.Writes()
 	if a.Writes() && len(b.hosts) > 1 {
 		holder := c.host
 		if a.Is("MIGRATE") && a.Dialed() != "" {
@@ -366,7 +370,7 @@ func (b *builder) words(a *session.Action, h *host) (words []scenario.Word, ok b
 		switch {
 		case i == 0, data:
 			words = append(words, scenario.Lit(arg))
-		case i == a.IDArgument() && b.withID(arg) != nil:
+		case i == a.IDArgument() && b.withID(arg) != nil && !(strings.Contains(arg, ":") && unknownNode.MatchString(a.Failure())):
 			words = append(words, b.withID(arg).ref("id"))
 		default:
 			words = append(words, b.fold(arg))

@@ -28,9 +28,11 @@ func (b *builder) reportedAnswer(a *session.Action) string {
 	case connectionWasLost(a):
 		text = "closed"
 	case a.Is("INFO", "CLUSTER INFO") && a.Failure() == "":
-		text = comparableFields(reported.Fields(a.Reply))
+		text = b.comparableFields(b.foldFields(a))
 	case len(a.Keys()) > 0 && a.Failure() == "": // a value stays as it is, like the argument that it came from
 		text = session.ReplyText(a.Reply)
+	case a.Is("ROLE") && a.Failure() == "":
+		text = b.foldRole(a)
 	default:
 		text = b.foldText(session.ReplyText(a.Reply))
 	}
@@ -40,12 +42,18 @@ func (b *builder) reportedAnswer(a *session.Action) string {
 	return commentText(reported.Prefix + text)
 }
 
-func comparableFields(fields map[string]string) string {
+// comparableNames returns the fields that the case should reproduce. Keys that a server had before the report's first write are unknown.
+func (b *builder) comparableNames(fields map[string]string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(fields)), func(name string) bool {
+		decided := reported.ClusterField.MatchString(name) || comparableField.MatchString(name) && (b.hasWritten || !strings.HasPrefix(name, "db"))
+		return replicaField.MatchString(name) || len(fields) > maxFiltered && !decided
+	})
+}
+
+func (b *builder) comparableFields(fields map[string]string) string {
 	var words []string
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if len(fields) <= maxFiltered || reported.ClusterField.MatchString(name) || comparableField.MatchString(name) {
-			words = append(words, name+":"+fields[name])
-		}
+	for _, name := range b.comparableNames(fields) {
+		words = append(words, name+":"+fields[name])
 	}
 	if len(words) > 0 && len(words) < len(fields) {
 		words = append(words, reported.More)

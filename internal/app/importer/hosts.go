@@ -144,9 +144,13 @@ var idOrAddress = regexp.MustCompile(`\b[0-9a-f]{40}\b|[\w.-]*:\d{1,5}\b`)
 func (d *directory) fold(text string) (w scenario.Word) {
 	from := 0
 	for _, m := range idOrAddress.FindAllStringIndex(text, -1) {
-		h, field := d.byID[text[m[0]:m[1]]], "id"
-		if h == nil && text[m[0]] != ':' {
-			h, field = d.byAddr[session.ParseAddress(text[m[0]:m[1]])], "addr"
+		found := text[m[0]:m[1]]
+		h, field := d.byID[found], "id"
+		if strings.Contains(found, ":") { // byID also has addresses, from listings without ids
+			field = "addr"
+		}
+		if h == nil && field == "addr" && found[0] != ':' {
+			h = d.byAddr[session.ParseAddress(found)]
 		}
 		if h != nil && h.name != "" {
 			w.Parts = slices.Concat(w.Parts, scenario.Lit(text[from:m[0]]).Parts, h.ref(field).Parts)

@@ -21,7 +21,8 @@ func addressesIn(a *session.Action) []string {
 	_, _, to := a.Redirect()
 	_, master := shownRole(a)
 	others := slices.DeleteFunc([]string{to, a.Dialed(), master}, func(addr string) bool { return addr == "" })
-	return append([]string{a.Addr}, others...)
+	replicas, _ := shownReplicas(a)
+	return slices.Concat([]string{a.Addr}, others, replicas)
 }
 
 // findHosts finds the nodes of the session, with their addresses and ids.

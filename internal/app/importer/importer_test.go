@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -66,27 +67,32 @@ func TestInputsBecomeSteps(t *testing.T) {
 		return b
 	}
 	for input, want := range map[string]string{
-		"CLUSTER MEET 192.0.2.1 7000 17000":                                                  "a CLUSTER MEET $b.ip $b.port $b.cport\n",
-		"$ redis-cli -p 1 set {a,b} '$x' \"$y\" ~root # why":                                 "a set a b $x $y ~root\n",
-		"u@h:~$ redis-cli cluster addslots {1..3}":                                           "a cluster addslots 1 2 3\n",
-		"f() { redis-cli set \"$@\"; }\nf k $'a\\tb'":                                        "a set k \"a\\tb\"\n",
-		"echo v | redis-cli -x set k":                                                        "a set k \"v\\n\"\n",
-		"C:\\redis>.\\redis-cli.exe get k":                                                   "a get k\n",
-		"redis-cli ping; redis-cli < file":                                                   "the input of redis-cli is not in the report",
-		"redis-cli ping || redis-cli get k":                                                  "1 node, 1 command",
-		"redis-cli set k v ex 1; sleep 2; redis-cli get k":                                   "hold a/sleep for=2s\n",
-		"h:1> get k\nThen the slot moves.\nh:1> get k":                                       "line 2: the text speaks of a slot that moves",
-		"client1> multi\nclient2> get k\nclient1> exec":                                      "a/c1 multi\na get k\na/c1 exec\n",
-		"h:1> evalsha 0123 0\nOK":                                                            "lacks the script of EVALSHA",
-		"1700000000.1 [0 lua] \"incr\" \"k\"\n1700000000.2 [0 c:1] \"fcall\" \"f\" \"0\"":    "a incr k\n",
-		"*3\n$3\nSET\n$1\nk\n$3\na\nb\n":                                                     "a SET k \"a\\nb\"\n",
-		"h:1> exec\n**(error) ERR no**":                                                      "a exec    # reported: (error) ERR no\n",
-		"$ redis-cli --raw\nh:1> get k\nzwei Wörter":                                         "a SET k \"zwei W",
-		"```\nh:1> get k\nit just hangs\n```":                                                "line 3: this was not taken for the answer",
-		"h:1> ping\nPONG\nLater:\n(integer) 1":                                               "line 4: this answer follows no command",
-		"1. Insert it with `HSET h f v`, not `HSET`.":                                        "1 node, 1 command",
-		"h:1> blpop k 0\nClient two:\nh:1> lpush k v\nClient one:\n(nil)":                    "a/c1 recv within=3s    # reported: (nil)\n",
-		"h:1> blpop k 1\nh:1> blpop k 1\n(nil)":                                              "line 2: the same command is still waiting",
+		"CLUSTER MEET 192.0.2.1 7000 17000":                                               "a CLUSTER MEET $b.ip $b.port $b.cport\n",
+		"$ redis-cli -p 1 set {a,b} '$x' \"$y\" ~root # why":                              "a set a b $x $y ~root\n",
+		"u@h:~$ redis-cli cluster addslots {1..3}":                                        "a cluster addslots 1 2 3\n",
+		"f() { redis-cli set \"$@\"; }\nf k $'a\\tb'":                                     "a set k \"a\\tb\"\n",
+		"echo v | redis-cli -x set k":                                                     "a set k \"v\\n\"\n",
+		"C:\\redis>.\\redis-cli.exe get k":                                                "a get k\n",
+		"redis-cli ping; redis-cli < file":                                                "the input of redis-cli is not in the report",
+		"redis-cli ping || redis-cli get k":                                               "1 node, 1 command",
+		"redis-cli set k v ex 1; sleep 2; redis-cli get k":                                "hold a/sleep for=2s\n",
+		"h:1> get k\nThen the slot moves.\nh:1> get k":                                    "line 2: the text speaks of a slot that moves",
+		"client1> multi\nclient2> get k\nclient1> exec":                                   "a/c1 multi\na get k\na/c1 exec\n",
+		"h:1> evalsha 0123 0\nOK":                                                         "lacks the script of EVALSHA",
+		"1700000000.1 [0 lua] \"incr\" \"k\"\n1700000000.2 [0 c:1] \"fcall\" \"f\" \"0\"": "a incr k\n",
+		"*3\n$3\nSET\n$1\nk\n$3\na\nb\n":                                                  "a SET k \"a\\nb\"\n",
+		"h:1> exec\n**(error) ERR no**":                                                   "a exec    # reported: (error) ERR no\n",
+		"$ redis-cli --raw\nh:1> get k\nzwei Wörter":                                      "a SET k \"zwei W",
+		"```\nh:1> get k\nit just hangs\n```":                                             "line 3: this was not taken for the answer",
+		"h:1> ping\nPONG\nLater:\n(integer) 1":                                            "line 4: this answer follows no command",
+		"1. Insert it with `HSET h f v`, not `HSET`.":                                     "1 node, 1 command",
+		"h:1> blpop k 0\nClient two:\nh:1> lpush k v\nClient one:\n(nil)":                 "a/c1 recv within=3s    # reported: (nil)\n",
+		"h:1> blpop k 1\nh:1> blpop k 1\n(nil)":                                           "line 2: the same command is still waiting",
+		"redis-cli del k{08..12..2}x {2..-1} $(seq 3 -2 0)":                               "a del k08x k10x k12x 2 1 0 -1 3 1\n",
+		"redis-cli --cluster create h:1 h:2 h:3\nh:1> get foo\n(error) MOVED 12182 h:3":   "MOVED 12182 $c.addr\n",
+		"redis-cli --cluster create h:1 h:2 h:3 h:4 --cluster-replicas 1\nh:1> info\nrole:master\nslave0:ip=h,port=4": "c CLUSTER REPLICATE $b.id\nd CLUSTER REPLICATE $a.id\n",
+		"h:1> info\nexecutable:/bin/redis-server\nconnected_slaves:2":                                                 "c CLUSTER REPLICATE $a.id\n",
+		"x=$(printf %0999999d 0)\nfor ((;;)); do echo $x >f; echo GET k; done | redis-cli":                            "long loop was left out\n# set-up",
 		"h:1> client unblock 3":                                                              "names a client by its id",
 		"h:1> get k\n\"a  # b\"":                                                             "a SET k \"a  # b\"\n",
 		logged("SELECT 1", "SET k 1", "SELECT 0", "SET k 0"):                                 "a SET k 1\na SELECT 0\n",
@@ -223,5 +229,83 @@ func TestWorkIsLinear(t *testing.T) {
 	}
 	if small, large := allocations(250), allocations(1000); large > 5*small {
 		t.Errorf("%v allocations, and %v for four times the lines", small, large)
+	}
+}
+
+func TestLongLoopsEndAtTheLimit(t *testing.T) {
+	for _, loop := range []string{
+		`for i in {1..N}; do redis-cli -c set key:$i v; done`,
+		`for k in key:{1..N}; do redis-cli set $k v; done`,
+		`for ((i = 1; i <= N; i++)); do redis-cli set key:$i v; done`,
+		`for i in $(seq N); do echo "SET key:$i v"; done | redis-cli --pipe`,
+		`for i in $(seq 1 N); do redis-cli rpush key:$i $(seq 100); done`,
+		`for j in {1..N}; do for i in {1..N}; do printf 'SET key:%d v\n\n' $i; done; done | redis-cli`,
+	} {
+		allocations := func(rounds string) float64 {
+			input := []byte("$ " + strings.ReplaceAll(loop, "N", rounds) + "\n$ redis-cli dbsize")
+			return testing.AllocsPerRun(1, func() {
+				res, err := Import(section(input), Options{Limit: 10})
+				if err != nil {
+					t.Fatalf("%s: %v", input, err)
+				}
+				if text := string(res.Text); !strings.Contains(text, " key:10 ") || strings.Contains(text, " key:11 ") ||
+					!slices.Equal(res.Notes, []string{"only the first 10 commands were imported, and the rest left out; raise --limit"}) {
+					t.Errorf("%s:\n%s", input, text)
+				}
+			})
+		}
+		if short, long := allocations("20"), allocations("1000000"); long > 2*short {
+			t.Errorf("%s: %v allocations for 20 rounds, and %v for a million", loop, short, long)
+		}
+	}
+}
+
+func TestLimitKeepsValuesAndAnswers(t *testing.T) {
+	for input, want := range map[string]string{
+		"for i in {1..5}; do echo $i; done | redis-cli -x set k":      `a set k "1\n2\n3\n4\n5\n"`,
+		"redis-cli rpush k $(for i in {1..5}; do echo $i; done)":      "a rpush k 1 2 3 4 5\n",
+		"for i in {1..5}; do redis-cli incr k; done\n1\n2\n3\n4\n5\n": "a incr k    # reported: 2\n",
+	} {
+		res, err := Import(section([]byte(input)), Options{Limit: 2})
+		if err != nil {
+			t.Fatalf("%q: %v", input, err)
+		}
+		if !strings.Contains(string(res.Text), want) {
+			t.Errorf("%q lacks %q:\n%s", input, want, res.Text)
+		}
+	}
+}
+
+// Allocated bytes stand for time here, because copying a text again and again makes few allocations.
+func TestPipeIsLinear(t *testing.T) {
+	allocated := func(rounds int) uint64 {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		imported(t, fmt.Appendf(nil, "for i in {1..%d}; do echo %0500d; done | wc -l; redis-cli ping", rounds, 0))
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+	if small, large := allocated(250), allocated(1000); large > 6*small {
+		t.Errorf("%d bytes, and %d for four times the rounds", small, large)
+	}
+}
+
+func TestRepeatedBlockingCommands(t *testing.T) {
+	const blocked, pushed, answer = "c1> blpop k 0\n", "c2> rpush k v\n", "1) \"k\"\n2) \"v\"\n"
+	for input, want := range map[string]int{
+		blocked + pushed + "c1> blpop k 0\n" + answer:                       1,
+		blocked + pushed + "c2> BLPOP k 0\n" + answer:                       1,
+		blocked + pushed + "c3> blpop k 0\n" + answer + "(2.00s)":           1,
+		blocked + "c2> ping\n" + blocked + pushed + blocked + answer:        1,
+		"h:1> blpop k 0\nh:1> rpush k v\nh:1> blpop k 0\n" + answer:         1,
+		blocked + "c2> blpop k 0\n" + answer + "(2.00s)\nc3> rpush k u v":   2,
+		blocked + "c2> rpush k u v\nc2> blpop k 0\n" + answer:               2,
+		blocked + pushed + "c3> blpop k 0\n" + answer + "(2.0s)\n" + pushed: 2,
+		blocked + pushed + blocked:                                          2,
+	} {
+		got := imported(t, []byte(input))
+		if strings.Count(strings.ToLower(got), "blpop k 0") != want || strings.Contains(input, answer) != strings.Contains(got, `reported: 1) "k"`) {
+			t.Errorf("%q: want %d commands, and the answer:\n%s", input, want, got)
+		}
 	}
 }

@@ -23,6 +23,8 @@ type inference struct {
 	// fromScratch is set if the cluster starts without slots.
 	fromScratch bool
 	slotless    []*host // they become replicas, so they start without slots
+	// guessedPairs is set if only the usual layout says which master a replica follows.
+	guessedPairs bool
 }
 
 // evidence is an action with its claim, which may be empty.
@@ -40,6 +42,7 @@ func (b *builder) infer() {
 	in.gather()
 	in.adoptListings()
 	in.inferRoles()
+	in.completeReplicas()
 	if b.Standalone {
 		return
 	}
@@ -65,7 +68,8 @@ func (in *inference) gather() {
 		if isChange || a.Hints != 0 {
 			clear(seen)
 		}
-		if isChange || a.Is("REPLICAOF", "SLAVEOF") || c.kind != 0 && !seen[c] {
+		_, replicas := shownReplicas(a)
+		if isChange || replicas > 0 || a.Is("REPLICAOF", "SLAVEOF") || c.kind != 0 && !seen[c] {
 			seen[c], in.evidence = true, append(in.evidence, evidence{c, a, hints})
 		}
 	}
@@ -106,6 +110,7 @@ func (in *inference) adoptListings() {
 		for _, m := range l.Members {
 			in.initial = append(in.initial, in.byID[m.Name])
 		}
+		in.guessedPairs = len(later) == 0
 		if len(later) > 0 {
 			in.pairReplicas(later[0])
 		}
@@ -184,6 +189,9 @@ func (in *inference) inferRoles() {
 			}
 			owner[e.claim.slot] = e.host
 		}
+		if e.hints == 0 {
+			in.adoptReplicas(e)
+		}
 	}
 }
 
@@ -211,65 +219,6 @@ func (in *inference) inferReader(e evidence, owner *host, later []evidence) {
 	if owner != e.host && (owner != nil || in.AboutReplica && !ownsAny) {
 		in.makeReplica(e.host, owner)
 	}
-}
-
-// makeReplica decides that a host starts as a replica, unless its role is known. master may be nil.
-func (in *inference) makeReplica(h, master *host) {
-	if in.decided[h] || h.master != nil && master == nil {
-		in.decided[h] = true
-		return
-	}
-	if master == nil {
-		master = in.likelyMaster(h)
-	}
-	if master.master == h { // a later listing shows them after the failover
-		in.promote(master)
-	} else if master.master != nil {
-		master = master.master
-	}
-	if master == h {
-		return
-	}
-	for _, o := range in.hosts {
-		if o.master == h {
-			o.master = master
-		}
-	}
-	in.assign(h.slots, master)
-	h.master, in.decided[h], in.decided[master] = master, true, true
-}
-
-// likelyMaster returns the host that a replica follows if nothing names it.
-func (in *inference) likelyMaster(h *host) *host {
-	// It redirects to its master before it owns a slot, and it later owns a slot that its master had.
-	isRelated := func(o *host) bool {
-		for _, e := range in.evidence {
-			if in.at(e.Addr) == h && (e.Event != nil || e.Is("CLUSTER FAILOVER")) {
-				break
-			}
-			if e.kind == owns && e.host == o && (in.at(e.Addr) == h || slices.ContainsFunc(in.evidence, func(later evidence) bool {
-				return later.claim == claim{kind: owns, host: h, slot: e.claim.slot}
-			})) {
-				return true
-			}
-		}
-		return false
-	}
-	for _, fits := range []func(*host) bool{
-		func(o *host) bool { return o.failsLater && o.slots.Empty() && (o.master == nil || o.master == h) },
-		func(o *host) bool { return o.master == h },
-		func(o *host) bool { return o.master == nil && o.stopped != nil },
-		func(o *host) bool { return o.master == nil && isRelated(o) },
-	} {
-		if i := slices.IndexFunc(in.hosts, func(o *host) bool { return o != h && fits(o) }); i >= 0 {
-			return in.hosts[i]
-		}
-	}
-	master := in.otherMaster(h)
-	if len(in.hosts) > 2 {
-		in.Note("", "the report does not say whose replica %s is; it was taken for one of %s", h.addr, master.addr)
-	}
-	return master
 }
 
 // see notes the first owner of slots. h is nil if they start unassigned.

@@ -19,6 +19,9 @@ func (b *builder) reconcile(a *session.Action) {
 		b.reconcileListing(a.Listing)
 	}
 	c := b.witness.claim(a)
+	if c.kind == replicates {
+		defer b.reconcileLink(a, c.host) // once the host has its role
+	}
 	if c.kind == 0 || b.Standalone || b.diverged {
 		return
 	}

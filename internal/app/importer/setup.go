@@ -26,12 +26,16 @@ type builder struct {
 	// written holds the keys that the case may have written, by slot, with the host that has each.
 	written map[uint16]map[string]*host
 	scripts session.Scripts
+	// replicates is set if a node is a replica at some time, and showsOffsets if an answer then depends on replication offsets.
+	replicates, showsOffsets bool
+	questions                map[question]bool // the commands with such answers
 
 	sections          []scenario.Section
 	commands, packets int
 	slowSteps         int // steps that take a second or more
 	probeAtEnd        bool
 	setsPassword      bool
+	hasWritten        bool // a command may have changed keys
 	expires           bool // a command has set a time to live
 
 	bySource    map[source]*connection
@@ -135,7 +139,7 @@ var behavior = regexp.MustCompile(`^(cluster-(allow-.*|require-full-coverage|nod
 var given = regexp.MustCompile(
 	`^(port|bind|dir|save|daemonize|logfile|loglevel|pidfile|protected-mode|cluster-(enabled|config-file)|enable-.*)$`)
 
-func (b *builder) startNode(h *host, replicates bool) {
+func (b *builder) startNode(h *host) {
 	for _, a := range b.Actions {
 		if a.Event == nil || a.Event.Kind != session.EventStart || b.at(a.Addr) != h {
 			continue
@@ -155,7 +159,8 @@ func (b *builder) startNode(h *host, replicates bool) {
 		}
 	}
 	add(b.Standalone, "cluster-enabled", "no")
-	add(replicates, "repl-diskless-sync-delay", "0")
+	add(b.replicates, "repl-diskless-sync-delay", "0")
+	add(b.showsOffsets, "repl-ping-replica-period", "1")
 	add(b.partial, "cluster-require-full-coverage", "no")
 	s := b.step("node", h.name)
 	for _, d := range h.directives {
@@ -170,9 +175,10 @@ func (b *builder) setUp() {
 	uses := func(names ...string) bool {
 		return slices.ContainsFunc(b.Actions, func(a *session.Action) bool { return a.Is(names...) })
 	}
-	replicates := uses("CLUSTER REPLICATE", "REPLICAOF", "SLAVEOF") || slices.ContainsFunc(b.hosts, func(h *host) bool { return h.master != nil })
+	b.replicates = uses("CLUSTER REPLICATE", "REPLICAOF", "SLAVEOF") || slices.ContainsFunc(b.hosts, func(h *host) bool { return h.master != nil })
+	b.planOffsets()
 	for _, h := range b.hosts {
-		b.startNode(h, replicates)
+		b.startNode(h)
 	}
 	if !b.Standalone {
 		b.meet(!uses("CLUSTER SET-CONFIG-EPOCH"))
@@ -252,14 +258,19 @@ func (b *builder) settleGroup(group []*host) {
 		}
 		h.awaited = size
 	}
+	linked := false
 	for _, h := range running {
 		if b.unsettled[h] && h.master != nil && !h.master.down {
-			b.wait(h, "INFO replication | master_link_status", "master_link_status:up")
+			b.awaitLink(h)
+			linked = true
 		}
 	}
 	if agree && len(running) > 1 && !b.Standalone {
 		b.awaitFailure() // or what they agree on would change during the wait
 		b.step("agree", append(names, "within=15s")...).Input = []string{"snapshot members"}
 		b.slowSteps++
+	}
+	if linked {
+		b.spreadOffsets(running)
 	}
 }

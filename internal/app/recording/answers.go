@@ -28,6 +28,7 @@ func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir strin
 	files := slices.DeleteFunc(scenario.Files(cases), func(c *scenario.Case) bool {
 		return c.Header.Reference != "" || c.Header.OwnAnswers // their own blocks are all that counts
 	})
+	files = j.withOldSetUps(set, files)
 	err = j.record(ctx, set, files)
 	if err == nil {
 		err = j.verify(ctx, set, files)
@@ -44,70 +45,59 @@ func (j *Job) SaveAnswers(ctx context.Context, cases []*scenario.Case, dir strin
 	return nil
 }
 
-// record runs the cases on two instances. Those that a busy machine may have cut short run again when the others are done.
+// withOldSetUps adds each case that the set also has without its "conf: native", so that those answers stay the same server's.
+func (j *Job) withOldSetUps(set *witness.Set, files []*scenario.Case) []*scenario.Case {
+	for _, c := range files {
+		if c.Header.NativeConf && !j.KeepOldSetUps && set.Has(c.AsWritten()) {
+			files = append(files, c.AsWritten())
+		}
+	}
+	return files
+}
+
+// record runs the cases on two instances.
 func (j *Job) record(ctx context.Context, set *witness.Set, files []*scenario.Case) error {
 	marked := make([]*scenario.Case, len(files))
 	for i, c := range files {
 		marked[i] = set.MarkVarying(c)
 	}
-	for range 2 {
-		var unsure, unsureMarked []*scenario.Case
-		err := runner.RecordUpTo(ctx, marked, runner.Config{Oracle: j.Redis, Seed: j.Seed}, j.parallel(),
-			func(i int, answers map[int][]string, end panel.End) {
-				set.PutUpTo(files[i], answers, end)
-				if end.MayBeNoise() && end.Step != marked[i].UnrecordedFrom {
-					unsure, unsureMarked = append(unsure, files[i]), append(unsureMarked, marked[i])
-				}
-			})
-		if err != nil {
-			return err
-		}
-		files, marked = unsure, unsureMarked
-	}
-	return nil
+	return runner.RecordUpTo(ctx, marked, runner.Config{Oracle: j.Redis, Seed: j.Seed}, j.parallel(),
+		func(i int, answers map[int][]string, end panel.End) { set.PutUpTo(files[i], answers, end) })
 }
-
-// secondChances is how often a case that has failed its verification runs again. It varies if it fails once more; a single failure may be
-// the machine's.
-const secondChances = 4
 
 // verify runs the server against its new answers, as a target would be. Two runs have already agreed. A wait that ran out during the
 // recording now ends at once, so later steps can come out differently.
 func (j *Job) verify(ctx context.Context, set *witness.Set, files []*scenario.Case) error {
-	differing := slices.DeleteFunc(slices.Clone(files), func(c *scenario.Case) bool { return len(set.Recording(c).Answers) == 0 })
-	var doubted []*scenario.Case
-	j.replay(ctx, set, slices.Repeat(differing, max(0, j.Times-2)), func(c *scenario.Case, end panel.End) {
-		if !end.MayBeNoise() {
-			set.Truncate(c, end)
-		} else if !slices.Contains(doubted, c) {
-			doubted = append(doubted, c)
-		}
-	})
-	j.replay(ctx, set, slices.Repeat(doubted, secondChances), set.Truncate)
-	return ctx.Err()
-}
-
-// replay runs the server against the set, and calls failed for each run that contradicts it.
-func (j *Job) replay(ctx context.Context, set *witness.Set, files []*scenario.Case, failed func(*scenario.Case, panel.End)) {
-	laid := make([]*scenario.Case, len(files))
-	for i, c := range files {
-		laid[i] = set.Lay(c)
-	}
-	cfg := runner.Config{Target: j.Redis, Seed: j.Seed, Mode: runner.Strict}
-	for i, r := range runner.RunAll(ctx, laid, cfg, j.parallel(), runner.Events{}) {
-		if r != nil && r.Verdict != verdict.Pass && r.Verdict != verdict.Skip {
-			failed(files[i], runner.EndOf(laid[i], r))
+	var laid []*scenario.Case
+	for _, c := range files {
+		if len(set.Recording(c).Answers) > 0 {
+			laid = append(laid, set.Lay(c))
 		}
 	}
+	laid = slices.Repeat(laid, max(0, j.Times-2))
+	results := runner.RunForRecording(ctx, laid, runner.Config{Target: j.Redis, Seed: j.Seed, Mode: runner.Strict}, j.parallel())
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	for i, r := range results {
+		if r.Verdict != verdict.Pass && r.Verdict != verdict.Skip {
+			set.Truncate(laid[i], runner.EndOf(laid[i], r))
+		}
+	}
+	return nil
 }
 
 func (j *Job) reportAnswers(set *witness.Set, files []*scenario.Case) {
 	var same, differ, steps int
 	var partial []string
-	for _, c := range files {
+	for i, c := range files {
+		name := c.Name()
+		if slices.ContainsFunc(files[:i], func(earlier *scenario.Case) bool { return earlier.Path == c.Path }) {
+			name += " without conf: native"
+		}
 		switch r := set.Recording(c); {
 		case r.End.Step != 0:
-			partial = append(partial, fmt.Sprintf("%s from step %d: %s", c.Name(), r.End.Step, r.End.Reason))
+			partial = append(partial, fmt.Sprintf("%s from step %d: %s", name, r.End.Step, r.End.Reason))
 		case len(r.Answers) == 0:
 			same++
 		default:

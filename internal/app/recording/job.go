@@ -27,6 +27,8 @@ type Job struct {
 	Parallel int
 	// DryRun changes no file.
 	DryRun bool
+	// KeepOldSetUps makes SaveAnswers keep the answers that a case with "conf: native" has given without that key.
+	KeepOldSetUps bool
 	// Out receives the diffs and the totals.
 	Out io.Writer
 	// Warn receives warnings about the files. It must be safe for concurrent use.

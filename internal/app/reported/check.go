@@ -180,7 +180,12 @@ func (d *Difference) compareFields(got []Token) {
 	d.Outcome = Reproduced
 	for word := range strings.FieldsSeq(strings.TrimSuffix(d.Reported, More)) {
 		name, value, _ := strings.Cut(word, ":")
-		if other, ok := recorded[name]; ok && (Token{Bare, value}).matches(Token{Bare, other}, false) {
+		other, ok := recorded[name]
+		if strings.HasPrefix(value, "keys=") { // what follows the number of keys depends on the time and the release
+			value, _, _ = strings.Cut(value, ",")
+			other, _, _ = strings.Cut(other, ",")
+		}
+		if ok && (Token{Bare, value}).matches(Token{Bare, other}, false) {
 			continue
 		}
 		want, have = append(want, word), append(have, name+":"+recorded[name])

@@ -38,6 +38,7 @@ func TestOutcomes(t *testing.T) {
 		{"CLUSTER SLOTS", `a master 0-5`, "*1\n  *3\n    :0\n    :5\n    *3\n      \"127.0.0.1\"\n      :$a.port\n      \"$a.id\"", Reproduced},
 		{"CLUSTER INFO", `cluster_size:3 ...`, "$crlf\n| cluster_state:ok\n| cluster_size:1", OtherCluster},
 		{"INFO", `db0:keys=2`, "$crlf\n| db0:keys=1", Differs},
+		{"INFO", `db0:keys=1,expires=0`, "$crlf\n| db0:keys=1,expires=0,subexpiry=0", Reproduced},
 		{"INFO", `role:slave ...`, "$crlf\n| # Replication\n| role:slave", Reproduced},
 	} {
 		c := casetest.Parse(t, "x.case", "node a\n----\nok\n\nnode b\n----\nok\n\na "+tc.command+"    # "+Prefix+tc.reported+"\n----\n"+tc.redis+"\n")

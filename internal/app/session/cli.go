@@ -88,6 +88,22 @@ func (in invocation) addr() string {
 	return net.JoinHostPort(cmp.Or(in.host, LoopbackIP), cmp.Or(in.port, "6379"))
 }
 
+// commandsOf returns how many commands a run adds to a session, at least.
+func commandsOf(run shell.Run) int {
+	if m := program.FindStringSubmatch(run.Program); m == nil || m[1] != "cli" {
+		return 0
+	}
+	switch in := parseInvocation(run.Args); {
+	case in.cluster != nil, in.unread != "", (len(in.args) == 0 || in.readsLast) && run.Stdin.Unknown, in.readsLast && !run.Stdin.Redirected:
+		return 0
+	case len(in.args) > 0, in.readsLast:
+		return 1
+	case strings.HasPrefix(run.Stdin.Text, "*"):
+		return 0
+	}
+	return shell.CountLines(run.Stdin.Text)
+}
+
 // startCLI follows one start of redis-cli. With a command or an input, it has a connection of its own and leaves the terminal's alone.
 func (r *textReader) startCLI(run shell.Run) {
 	in := parseInvocation(run.Args)

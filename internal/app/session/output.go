@@ -43,12 +43,18 @@ type output struct {
 	oneShot bool // it has no prompt
 	gap     bool // a blank line precedes the current one
 	resumed bool // other commands came between the command and its reply
+	cut     bool // the line has further commands, beyond the limit
 	took    time.Duration
 }
 
 // expects reports whether a line that looks like a command is rather a reply, as "set" is to TYPE.
 func (o *output) expects(text string) bool {
 	return len(o.actions) == 1 && len(o.lines) == 0 && (o.actions[0].Is("TYPE") && text == "set" || o.actions[0].Is("RESET") && text == "RESET")
+}
+
+// isField reports whether a line continues an answer to INFO. It may look like something else, as "executable:/bin/redis-server" does.
+func (o *output) isField(text string) bool {
+	return len(o.actions) > 0 && o.actions[0].Is("INFO") && infoLine.MatchString(text) && !strings.ContainsAny(text, " >")
 }
 
 // take adds a line to the replies, and reports whether it belongs to them.
@@ -119,6 +125,9 @@ func (r *textReader) closeOutput() {
 	if len(o.actions) > 1 {
 		replies = splitReplies(o.lines)
 		o.actions = slices.DeleteFunc(o.actions, func(a *Action) bool { return a.filtered })
+	}
+	if o.cut && !slices.Contains(o.lines, reported.More) {
+		replies = replies[:min(len(replies), len(o.actions))]
 	}
 	if len(replies) != len(o.actions) {
 		if len(o.actions) > 0 {

@@ -20,6 +20,8 @@ type Session struct {
 	Size     int  // a lower bound of the size of the case
 	notes    []*note
 	noted    map[string]*note // by text
+	// uncounted is set if a loop ended at the limit, so that Dropped lacks its other rounds.
+	uncounted bool
 
 	// Hints are what the prose since the last action or listing speaks of, and Hinted where it first did so.
 	Hints  Hint
@@ -95,7 +97,9 @@ func (s *Session) NoteLines() (lines []string) {
 	if more := len(s.notes) - maxNotes; more > 0 {
 		lines = append(lines, fmt.Sprintf("%d more notes are not shown", more))
 	}
-	if s.Dropped > 0 {
+	if s.uncounted {
+		lines = append(lines, fmt.Sprintf("only the first %d commands were imported, and the rest left out; raise --limit", s.Limit))
+	} else if s.Dropped > 0 {
 		lines = append(lines, fmt.Sprintf("only the first %d commands and packets were imported, and %d left out; raise --limit",
 			s.Limit, s.Dropped))
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -81,6 +82,10 @@ func (r *textReader) shellLine() (bool, error) {
 		return r.otherShellLine(first), nil
 	}
 	end, hasPrompt := r.at, text != first
+	r.shell.Room = math.MaxInt
+	if r.Limit > 0 {
+		r.shell.Room = r.Limit - len(r.Actions)
+	}
 	runs, err := r.shell.Read(typographicDash.Replace(text))
 	for errors.Is(err, shell.ErrIncomplete) && end+1 < min(len(r.lines), r.at+maxCommandLines) && r.lines[end+1].text != endOfBlock {
 		end++
@@ -102,6 +107,7 @@ func (r *textReader) shellLine() (bool, error) {
 		run.Machine = cmp.Or(run.Machine, machine)
 		r.run(run)
 	}
+	r.output.cut, r.uncounted = r.shell.Cut, r.uncounted || r.shell.Cut
 	r.at = end
 	return true, nil
 }

@@ -143,6 +143,99 @@ func (c *client) update() (waits bool) {
 	return false
 }
 
+// waiter is a blocked command for which the text has shown no answer.
+type waiter struct {
+	*Action
+	supply int // what had been written to its keys before it
+	// interrupted is set if the text goes on with another client.
+	interrupted bool
+}
+
+// mergeRepeats removes the lines that repeat a blocked command only to show its answer, and gives that answer to the command.
+func (r *textReader) mergeRepeats() {
+	if !slices.ContainsFunc(r.Actions, func(a *Action) bool { return a.Typed && a.MayBlock() }) {
+		return
+	}
+	lastWrite := map[string]int{}
+	for i, a := range r.Actions {
+		if a.supplies() > 0 {
+			for _, key := range a.Keys() {
+				lastWrite[key] = i
+			}
+		}
+	}
+	waiting, written := map[string][]waiter{}, map[string]int{}
+	var kept []*Action
+	var hints Hint
+	before := make([]int, len(r.Actions)+1) // how many of the actions before an index are kept
+	for i, a := range r.Actions {
+		a.Hints, hints = a.Hints|hints, 0
+		supply, writtenLater := 0, false
+		for _, key := range a.Keys() {
+			written[key] += a.supplies()
+			supply, writtenLater = supply+written[key], writtenLater || lastWrite[key] > i
+		}
+		id, at := "", -1
+		if a.MayBlock() && a.Typed {
+			id = ParseAddress(a.Addr).String() + " " + a.Name() + " " + strings.Join(a.Args[1:], " ")
+			at = r.repeated(a, waiting[id], supply, writtenLater)
+		}
+		switch {
+		case at >= 0:
+			w := waiting[id][at]
+			r.Note(a.Where, "this was taken for the command that is waiting since %s, not for a new one", w.Where)
+			w.Reply, w.Took, hints = a.Reply, a.Took, a.Hints
+			if !a.awaitsReply() {
+				waiting[id] = slices.Delete(waiting[id], at, at+1)
+			}
+		case id != "" && a.Blocked && a.awaitsReply() && len(waiting[id]) < maxRepeats:
+			waiting[id] = append(waiting[id], waiter{a, supply, i+1 < len(r.Actions) && r.Actions[i+1].Conn != a.Conn})
+			fallthrough
+		default:
+			kept = append(kept, a)
+		}
+		before[i+1] = len(kept)
+	}
+	for _, l := range r.Listings {
+		l.After = before[l.After]
+	}
+	r.Actions = kept
+}
+
+// repeated returns the index of the waiter that a command repeats, or -1. supply is what has been written to its keys so far.
+func (r *textReader) repeated(a *Action, waiting []waiter, supply int, writtenLater bool) int {
+	if len(waiting) == 0 || a.Where == waiting[0].Where {
+		return -1
+	}
+	// A client cannot type while it waits.
+	own := slices.IndexFunc(waiting, func(w waiter) bool { return w.Conn == a.Conn })
+	if own >= 0 && waiting[own].interrupted && (!a.awaitsReply() || supply == waiting[own].supply) {
+		return own
+	}
+	// Another client would not get this answer: it did not wait in time, or the first have taken all that was written.
+	fresh := supply - waiting[0].supply
+	if a.Succeeded() && a.Reply[0] != "(nil)" && a.Reply[0] != "QUEUED" && fresh > 0 && !writtenLater && (a.Took > 0 || fresh <= len(waiting)) {
+		return 0
+	}
+	if own >= 0 || !r.named && !a.awaitsReply() {
+		r.Note(a.Where, "the same command is still waiting; if this line only shows its answer, delete the command here")
+	}
+	return -1
+}
+
+// supplies returns for how many blocked commands a command may write an element to a key.
+func (a *Action) supplies() int {
+	switch {
+	case !a.Writes() || a.MayBlock() || a.Failure() != "":
+		return 0
+	case a.Is("LPUSH", "RPUSH"):
+		return len(a.Args) - 2
+	case a.Is("ZADD"):
+		return len(a.Args)/2 - 1
+	}
+	return 1
+}
+
 // separateMachines replaces loopback with the name of the machine, where several machines use one port.
 func (r *textReader) separateMachines() {
 	first, shared := map[Address]string{}, map[Address]bool{}

@@ -53,7 +53,7 @@ func (s *Session) ReadText(data []byte) error {
 		return fmt.Errorf("byte %d is zero: this is neither text, an append-only file nor a capture", strings.IndexByte(text, 0))
 	}
 	r := &textReader{Session: s, lines: cleanLines(text), terminals: newTerminals()}
-	r.shell = shell.Shell{Substitute: r.substitute, Note: func(text string) { r.Note(r.where(), "%s", text) }}
+	r.shell = shell.Shell{Substitute: r.substitute, Commands: commandsOf, Note: func(text string) { r.Note(r.where(), "%s", text) }}
 	r.showsMulti = strings.Contains(text, "(TX)")
 	typed := slices.ContainsFunc(r.lines, func(l line) bool {
 		_, rest, ok := cutPrompt(l)
@@ -77,6 +77,7 @@ func (s *Session) ReadText(data []byte) error {
 	r.closeOutput()
 	r.endScript()
 	r.separateMachines()
+	r.mergeRepeats()
 	return nil
 }
 
@@ -88,7 +89,7 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 		r.monitored(m[1], m[2], m[3], monitored)
 		return nil
 	}
-	if r.isWish(l) || r.listed(l.text) {
+	if r.isWish(l) || r.output.isField(l.text) && r.output.take(l.text) || r.listed(l.text) {
 		return nil
 	}
 	if text, ok := strings.CutPrefix(l.text, InstructionPrefix); ok {
@@ -272,9 +273,6 @@ func (r *textReader) send(args []string, p promptInfo) {
 	case "...":
 		r.Note(r.where(), "the report leaves out commands here")
 		return
-	}
-	if slices.ContainsFunc(t.open, func(c *client) bool { return c.update() && c.last.awaitsReply() && slices.Equal(c.last.Args, args) }) {
-		r.Note(r.where(), "the same command is still waiting; if this line only shows its answer, delete the command here")
 	}
 	c := r.clientAt(p, args)
 	r.output.raw = t.raw

@@ -52,11 +52,15 @@ func (sh *Shell) start(r Run, s streams) error {
 		}
 		return sh.nested(file.Stmts, r.Machine, s)
 	}
-	output, known := builtIn(r, s.in)
+	text, known := builtIn(r, s.in)
+	sh.size += len(text)
 	if s.out != nil {
-		s.out.Text += output
-		s.out.Unknown = s.out.Unknown || !known
-		if len(s.out.Text) > maxText {
+		s.out.text.WriteString(text)
+		s.out.unknown = s.out.unknown || !known
+		if s.out.sent {
+			s.out.commands += CountLines(text)
+		}
+		if s.out.text.Len() > maxText {
 			return errTooLong
 		}
 	}
@@ -64,8 +68,19 @@ func (sh *Shell) start(r Run, s streams) error {
 		r.Stdin, r.Filtered = s.in, s.out != nil
 		r.Stdin.Text = brackets.Replace(r.Stdin.Text)
 		sh.runs = append(sh.runs, r)
+		sh.commands += sh.Commands(r)
 	}
 	return nil
+}
+
+// CountLines returns the number of complete lines that are not blank.
+func CountLines(text string) (n int) {
+	for line := range strings.Lines(text) {
+		if strings.HasSuffix(line, "\n") && strings.TrimSpace(line) != "" {
+			n++
+		}
+	}
+	return n
 }
 
 // ProgramName returns a program's name without its directory and ".exe".
@@ -94,7 +109,8 @@ func builtIn(r Run, in Input) (output string, known bool) {
 	case "printf":
 		return printf(args)
 	case "seq":
-		return seq(args)
+		numbers, ok := seq(args)
+		return numbers.lines(), ok
 	case "cat":
 		return in.Text, len(args) == 0 && in.Redirected && !in.Unknown
 	case "true", ":", "cd", "set":
@@ -107,39 +123,15 @@ func printf(args []string) (output string, ok bool) {
 	if len(args) == 0 {
 		return "", false
 	}
+	var b strings.Builder
 	for format, rest := args[0], args[1:]; ; {
 		text, used, err := expand.Format(nil, format, rest)
-		output, rest = output+text, rest[used:]
-		if err != nil || used == 0 || len(rest) == 0 {
-			return output, err == nil
+		b.WriteString(text)
+		rest = rest[used:]
+		if err != nil || used == 0 || len(rest) == 0 || b.Len() > maxText {
+			return b.String(), err == nil
 		}
 	}
-}
-
-func seq(args []string) (output string, ok bool) {
-	var n []int
-	for _, arg := range args {
-		value, err := strconv.ParseInt(arg, 10, 32)
-		if err != nil {
-			return "", false
-		}
-		n = append(n, int(value))
-	}
-	if len(n) == 0 || len(n) > 3 {
-		return "", false
-	}
-	first, step, last := 1, 1, n[len(n)-1]
-	if len(n) > 1 {
-		first = n[0]
-	}
-	if len(n) == 3 {
-		step = n[1]
-	}
-	var b strings.Builder
-	for i, count := first, 0; (step > 0 && i <= last || step < 0 && i >= last) && count <= maxSteps; i, count = i+step, count+1 {
-		b.WriteString(strconv.Itoa(i) + "\n")
-	}
-	return b.String(), true
 }
 
 // Wrappers are the programs that start another, which their arguments name.

@@ -4,8 +4,8 @@ package shell
 
 import (
 	"errors"
-	"fmt"
 	"io"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -43,17 +43,24 @@ type Shell struct {
 	Substitute func(source string, runs []Run) (output string, ok bool)
 	// Note receives what could not be followed.
 	Note func(text string)
+	// Commands returns how many commands a run sends, at least.
+	Commands func(Run) int
+	// Room is how many commands are wanted of a text. Loops end once there are more, and Read then sets Cut.
+	Room int
+	Cut  bool
 
 	variables variables
 	functions map[string]*syntax.Stmt
 	runs      []Run
+	commands  int // that the runs send
 	steps     int
+	size      int // of the words and the output so far, in bytes
 	depth     int
 	machine   string
 }
 
-// A line may take this many statements and rounds of loops, and nest this many functions and shells.
-const maxSteps, maxDepth = 50_000, 16
+// The loops of a line end after maxSteps statements, and the line after twice as many. It may nest maxDepth functions and shells.
+const maxSteps, maxDepth = 250_000, 16
 
 var errTooLong = errors.New("the rest of a long loop was left out")
 
@@ -94,7 +101,7 @@ func (sh *Shell) Read(text string) ([]Run, error) {
 	if sh.variables == nil {
 		sh.variables, sh.functions = variables{}, map[string]*syntax.Stmt{}
 	}
-	sh.runs, sh.steps = nil, 0
+	sh.runs, sh.commands, sh.steps, sh.size, sh.Cut = nil, 0, 0, 0, false
 	if err := sh.statements(file.Stmts, streams{}); err != nil {
 		sh.Note(err.Error())
 	}
@@ -109,7 +116,16 @@ func (sh *Shell) Defines(name string) bool {
 // streams are the input and output of a statement.
 type streams struct {
 	in  Input
-	out *Input // collects the output; nil for the terminal
+	out *output // nil for the terminal
+}
+
+// output collects what goes to a pipe, a file or a variable.
+type output struct {
+	text    strings.Builder
+	unknown bool
+	// sent is set if each line becomes a command, and commands then counts them.
+	sent     bool
+	commands int
 }
 
 func (sh *Shell) statements(list []*syntax.Stmt, s streams) error {
@@ -123,7 +139,7 @@ func (sh *Shell) statements(list []*syntax.Stmt, s streams) error {
 
 func (sh *Shell) statement(st *syntax.Stmt, s streams) (err error) {
 	sh.steps++
-	if sh.steps > maxSteps {
+	if sh.steps > 2*maxSteps {
 		return errTooLong
 	}
 	if s, err = sh.redirect(st.Redirs, s); err != nil {
@@ -169,11 +185,22 @@ func (sh *Shell) binary(c *syntax.BinaryCmd, s streams) error {
 	case syntax.OrStmt: // redis-cli succeeds even if the answer is an error
 		return sh.statement(c.X, s)
 	}
-	pipe := Input{Redirected: true}
+	pipe := output{sent: sh.sendsLines(c.Y)}
 	if err := sh.statement(c.X, streams{s.in, &pipe}); err != nil {
 		return err
 	}
-	return sh.statement(c.Y, streams{pipe, s.out})
+	return sh.statement(c.Y, streams{Input{Text: pipe.text.String(), Redirected: true, Unknown: pipe.unknown}, s.out})
+}
+
+// sendsLines reports whether a statement sends each line of its input as a command. It tries that on a copy of the shell.
+func (sh *Shell) sendsLines(st *syntax.Stmt) bool {
+	trial := Shell{
+		Substitute: func(string, []Run) (string, bool) { return "", true }, Note: func(string) {}, Commands: sh.Commands,
+		variables: maps.Clone(sh.variables), functions: maps.Clone(sh.functions), steps: sh.steps, size: sh.size, depth: sh.depth,
+	}
+	err := trial.statement(st, streams{in: Input{Text: "PING\nPING\n", Redirected: true}})
+	sh.steps, sh.size = trial.steps, trial.size
+	return err == nil && len(trial.runs) == 1 && trial.commands == 2
 }
 
 func (sh *Shell) redirect(list []*syntax.Redirect, s streams) (_ streams, err error) {
@@ -193,7 +220,7 @@ func (sh *Shell) redirect(list []*syntax.Redirect, s streams) (_ streams, err er
 			s.in = Input{Redirected: true, Unknown: true}
 		case syntax.RdrOut, syntax.AppOut, syntax.RdrAll, syntax.AppAll:
 			if r.N == nil || r.N.Value == "1" {
-				s.out = &Input{}
+				s.out = &output{}
 			}
 		}
 		if err != nil {
@@ -201,35 +228,6 @@ func (sh *Shell) redirect(list []*syntax.Redirect, s streams) (_ streams, err er
 		}
 	}
 	return s, err
-}
-
-func (sh *Shell) loop(c *syntax.ForClause, s streams) error {
-	if each, ok := c.Loop.(*syntax.WordIter); ok {
-		values, err := sh.fields(each.Items)
-		for i := 0; i < len(values) && err == nil; i++ {
-			sh.variables.setString(each.Name.Value, values[i])
-			err = sh.statements(c.Do, s)
-		}
-		return err
-	}
-	counted := c.Loop.(*syntax.CStyleLoop) // the only other kind
-	evaluate := func(x syntax.ArithmExpr) (int, error) {
-		if x == nil {
-			return 1, nil
-		}
-		return expand.Arithm(sh.config(), x)
-	}
-	_, err := evaluate(counted.Init)
-	for err == nil && len(c.Do) > 0 {
-		var more int
-		if more, err = evaluate(counted.Cond); more == 0 || err != nil {
-			break
-		}
-		if err = sh.statements(c.Do, s); err == nil {
-			_, err = evaluate(counted.Post)
-		}
-	}
-	return err
 }
 
 func (sh *Shell) assign(list []*syntax.Assign) error {
@@ -259,32 +257,18 @@ func (sh *Shell) assign(list []*syntax.Assign) error {
 			if len(value) > maxText {
 				return errTooLong
 			}
+			sh.size += len(value) / copiesPerExpansion
 			sh.variables.setString(a.Name.Value, value)
 		}
 	}
 	return nil
 }
 
-// maxText is the size of the longest value of a variable or output of a command.
+// maxText is the size of the longest value of a variable or output of a command. Loops end once their line has expanded as much.
 const maxText = 16 << 20
 
-func (sh *Shell) fields(words []*syntax.Word) ([]string, error) {
-	for _, w := range words {
-		syntax.Walk(w, sh.nameUnset)
-	}
-	var list []string
-	for field, err := range expand.FieldsSeq(sh.config(), words...) {
-		if err != nil {
-			return nil, fmt.Errorf("skipped: %w", err)
-		}
-		if len(list) == maxSteps {
-			sh.Note(errTooLong.Error())
-			break
-		}
-		list = append(list, brackets.Replace(field))
-	}
-	return list, nil
-}
+// copiesPerExpansion is how many bytes are copied in the time that it takes to expand one.
+const copiesPerExpansion = 64
 
 // nameUnset gives a variable that the text has not set its own name as a value, because it stands for something that the report omits.
 func (sh *Shell) nameUnset(n syntax.Node) bool {
@@ -315,22 +299,23 @@ func (sh *Shell) config() *expand.Config {
 }
 
 func (sh *Shell) substitute(w io.Writer, c *syntax.CmdSubst) error {
-	first := len(sh.runs)
-	var out Input
+	first, commands := len(sh.runs), sh.commands
+	var out output
 	if err := sh.statements(c.Stmts, streams{out: &out}); err != nil {
 		return err
 	}
-	if out.Unknown {
+	text := out.text.String()
+	if out.unknown {
 		var source strings.Builder
 		if err := syntax.NewPrinter(syntax.SingleLine(true)).Print(&source, c); err != nil {
 			return err
 		}
 		var ok bool
-		if out.Text, ok = sh.Substitute(source.String(), slices.Clone(sh.runs[first:])); ok {
-			sh.runs = sh.runs[:first]
+		if text, ok = sh.Substitute(source.String(), slices.Clone(sh.runs[first:])); ok {
+			sh.runs, sh.commands = sh.runs[:first], commands
 		}
 	}
-	_, err := io.WriteString(w, out.Text)
+	_, err := io.WriteString(w, text)
 	return err
 }
 

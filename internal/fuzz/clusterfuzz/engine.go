@@ -56,6 +56,10 @@ type Engine struct {
 	baseline       *baseline.Baseline
 	// control is set if the target is the oracle's own server, so that its crashes are the oracle's.
 	control bool
+	// onlyNew and unrecorded are those of [campaign.Env].
+	onlyNew, unrecorded bool
+	// ofReference has the key of every violation that the oracle has shown in any run.
+	ofReference sync.Map
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
 	// LeftOut says which of the requested faults are not injected, and why. lost are those that the target is to blame for.
@@ -79,7 +83,8 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, reference: bugs.Detect(env.Oracle.Identity())}
 	e.room = semaphore.NewWeighted(e.maxRunning())
 	e.opts.Plan.Upgrade = opts.Old != nil
-	e.control = opts.Old == nil && env.Target.Identity().String() == env.Oracle.Identity().String()
+	e.onlyNew, e.unrecorded = env.OnlyNew, env.Unrecorded
+	e.control = opts.Old == nil && !env.OnlyNew && env.Target.Identity().String() == env.Oracle.Identity().String()
 	judge, err := e.probe(ctx, env.Oracle, nil, "")
 	if err != nil {
 		return nil, err
@@ -199,6 +204,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		stats.Abandoned = 1
 	}
 	if target.Undecided > 0 {
+		stats.Undecided = uint64(target.Undecided)
 		stats.Remarks = append(stats.Remarks, "the search for a linearizable order of a key's operations ran out of time")
 	}
 	var found []triage.Candidate
@@ -300,6 +306,11 @@ func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options,
 		wg.Go(func() {
 			defer e.room.Release(int64(s.Nodes))
 			runs[i], errs[i] = e.run(ctx, s, side, opts)
+			if side.Reference {
+				for _, v := range runs[i].Violations {
+					e.ofReference.Store(v.Key(), true)
+				}
+			}
 		})
 	}
 	wg.Wait()

@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -166,6 +167,43 @@ func TestSlowRecovery(t *testing.T) {
 		}
 		if g := investigate(t, e); g.Verdict() != want {
 			t.Errorf("slow in %d runs: %+v", slowRuns, g)
+		}
+	}
+}
+
+// A crash is inherited if the oracle has it under the same schedule, or if it is a race that the oracle has shown under another.
+func TestCrashIsLaidToTheTargetAlone(t *testing.T) {
+	const always = 1000
+	for _, c := range []struct {
+		what           string
+		target, oracle int32 // in how many of its first runs each side crashes
+		elsewhere      bool
+		want           outcome.Outcome
+	}{
+		{"only the target", always, 0, false, outcome.Different},
+		{"once", 1, 0, false, outcome.Different},
+		{"both", always, always, false, outcome.InheritedUnsafe},
+		{"a race of both", 1, 0, true, outcome.InheritedUnsafe},
+		{"as a rule, where the oracle has a race", always, 0, true, outcome.Different},
+		{"only the oracle", 0, always, false, outcome.Fixed},
+	} {
+		e, crash := fakeEngine(0), record.Violated(record.Crash, "gone", "")
+		if c.elsewhere {
+			e.ofReference.Store(crash.Key(), true)
+		}
+		var targetRuns, oracleRuns atomic.Int32
+		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
+			if side.New != nil && targetRuns.Add(1) <= c.target || side.New == nil && oracleRuns.Add(1) <= c.oracle {
+				return &record.Run{Violations: []*record.Violation{crash}}, nil
+			}
+			return &record.Run{Complete: true}, nil
+		}
+		_, found, err := e.Episode(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if g, err := triage.New(triage.Options{}).Add(t.Context(), found[len(found)-1]); err != nil || g.Outcome() != c.want {
+			t.Errorf("%s: %+v, %v", c.what, g, err)
 		}
 	}
 }

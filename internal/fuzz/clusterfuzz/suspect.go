@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/timeline"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // suspect is a violation that one side showed. It is a [triage.Subject].
@@ -97,7 +98,10 @@ func (s *suspect) reached() *sim.Schedule {
 // shownIn returns whether a pair of runs has the violation, as the answers of a trial.
 func (s *suspect) shownIn(accused, other *record.Run) judge.Run {
 	answer := func(r *record.Run) []string { return []string{strconv.FormatBool(r.Find(s.violation.Key()) != nil)} }
-	return judge.Run{Hit: accused.Find(s.violation.Key()) != nil, Target: answer(accused), Reference: answer(other)}
+	return judge.Run{
+		Hit: accused.Find(s.violation.Key()) != nil, Target: answer(accused), Reference: answer(other),
+		Shared: s.class() == judge.Fatal && other.Find(s.violation.Key()) != nil,
+	}
 }
 
 // prove lets the judge try a schedule. The error is the harness's own.
@@ -129,34 +133,69 @@ func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, times int) (p 
 // Investigate implements [triage.Subject]. It confirms first, so that a finding survives a reduction that runs out of time.
 func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *triage.Investigation, err error) {
 	began, reduction := time.Now(), ""
-	p := proof{Tally: judge.Tally{Runs: 1, Hits: 1}, schedule: s.schedule, failed: s.failed, other: s.other}
-	bug := s.knownBug(s.violation)
-	switch ca := s.Cause(); {
-	case s.class() != judge.Fatal && s.other.Find(s.violation.Key()) != nil:
-		p.Noise = 1
-	case s.ofOracle && bug != "":
-	case ca.Kind == cause.Invariant && s.baseline != nil && s.baseline.Listed(verdict.Cause{Key: cause.Stable(ca.Key())}) != "":
-	default:
+	p, class := proof{schedule: s.schedule, failed: s.failed, other: s.other}, judge.Fatal // the run that showed it is all the proof
+	if s.needsProof() {
 		if p, err = s.prove(ctx, s.reached(), times); err != nil {
 			return nil, err
 		}
-		// A measurement that is never bad again is an outlier, and a policy that the oracle has broken meanwhile is no check.
-		if s.waivers.Has(s.violation) || s.compares() && p.Hits == 0 && p.Runs > 0 {
-			p.Noise, p.OutOfTime = max(1, p.Noise), false
-		}
-		if p.Hits > 0 && p.Rule(s.class()) == judge.Confirmed && s.opts.Schedule == nil && reducing.Err() == nil {
-			p, reduction = s.smallest(ctx, reducing, p, times)
-		}
+		class = s.class()
 	}
-	g := triage.Ruled(p.Tally, s.class())
+	ruling := s.ruling(&p)
+	counts := ruling == "" || ruling.IsFixed() && !s.onlyNew
+	if counts && p.Hits > 0 && p.Rule(class) == judge.Confirmed && s.opts.Schedule == nil && reducing.Err() == nil {
+		p, reduction = s.smallest(ctx, reducing, p, times)
+	}
+	g := triage.Ruled(p.Tally, class)
+	g.Rule(ruling)
 	g.Steps, g.Reduction = len(p.schedule.Events), reduction
 	// A race of the reference excuses a target that has it now and then, and not one that has it as a rule. A replay sets nothing aside.
-	if s.ofOracle || p.Rule(s.class()) != judge.Confirmed && !p.OutOfTime && s.opts.Schedule == nil {
-		g.Bug = bug
+	if s.ofOracle || p.Rule(class) == judge.Noise || p.Rule(class) == judge.Unconfirmed && !p.OutOfTime && s.trustsTable() {
+		g.Bug = s.knownBug(s.violation)
 	}
 	return &triage.Investigation{
 		Group: g, Result: triage.ResultOf(s, sha256.Sum256(marshal(p.schedule)), began), Files: s.files(&p), Replay: s.Replay,
 	}, nil
+}
+
+// onBothSides reports whether the other side had the violation too, in the episode itself.
+func (s *suspect) onBothSides() bool { return s.other.Find(s.violation.Key()) != nil }
+
+// needsProof reports whether reruns could change what the violation counts as.
+func (s *suspect) needsProof() bool {
+	ca := s.Cause()
+	switch {
+	case s.onBothSides(), s.ofOracle && (s.onlyNew || s.knownBug(s.violation) != ""):
+		return false
+	case ca.Kind == cause.Invariant && s.baseline != nil:
+		return s.baseline.Listed(verdict.Cause{Key: cause.Stable(ca.Key())}) == ""
+	}
+	return true
+}
+
+// trustsTable reports whether the table of bugs may speak for the reference.
+func (s *suspect) trustsTable() bool { return !s.unrecorded && s.opts.Schedule == nil }
+
+// ruling returns what the other side says about the violation. It is empty if the proof alone decides.
+func (s *suspect) ruling(p *proof) outcome.Outcome {
+	fatal, shared := s.class() == judge.Fatal, s.onBothSides() || p.Shared > 0
+	// A schedule does not fix the timing, so a race may come on each side under another one.
+	_, elsewhere := s.ofReference.Load(s.violation.Key())
+	rare := p.Runs > 0 && p.Hits < p.Runs && p.Hits < judge.OftenEnough
+	switch {
+	case s.ofOracle && (shared || s.control):
+		return outcome.Inherited
+	case s.ofOracle:
+		return outcome.Fixed
+	case fatal && (shared || rare && (elsewhere || s.trustsTable() && s.knownBug(s.violation) != "")):
+		return outcome.InheritedUnsafe
+	case fatal && !s.other.Complete && len(s.other.Violations) == 0 && p.OutOfTime && p.Runs == 0:
+		return outcome.Unasked
+	case shared || s.waivers.Has(s.violation) || rare && elsewhere:
+		return outcome.Waived
+	case s.compares() && p.Runs > 0 && p.Hits == 0:
+		return outcome.Outlier
+	}
+	return ""
 }
 
 // smallest returns the proof of a reduced schedule if that is confirmed too, and otherwise p.
@@ -219,6 +258,9 @@ func (s *suspect) shows(ctx context.Context, try *sim.Schedule) bool {
 func (s *suspect) files(p *proof) []evidence.File {
 	v := p.failed.Find(s.violation.Key())
 	head := fmt.Sprintf("# %s\n# reproduced %d of %d\n", v.Key(), p.Hits, p.Runs)
+	if p.Runs == 0 {
+		head = fmt.Sprintf("# %s\n# seen once, and not run again\n", v.Key())
+	}
 	target, reference, side := p.failed, p.other, "target"
 	if s.ofOracle {
 		target, reference, side = reference, target, "oracle"

@@ -238,8 +238,12 @@ var NoActiveExpiry = []string{"DEBUG", "SET-ACTIVE-EXPIRE", "0"}
 // suspected.
 const (
 	firstTimeout   = "2000"
-	SettledTimeout = "60000"
+	SettledTimeout = "3600000"
 )
+
+// Silent is the field that a puppet gets once the topology is built. A PONG answers a timer, so it would reach each side between other
+// commands, and Valkey changes the owner of a slot by what it claims.
+const Silent = "auto=off"
 
 // Directives returns the node's cluster directives.
 func (t *Topology) Directives() [][2]string {

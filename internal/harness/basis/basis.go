@@ -1,4 +1,4 @@
-// Package basis records what a measurement of the route cache was made of, and says when that no longer describes a checkout.
+// Package basis records what a measurement of the route cache was made of, and says when that is stale for a checkout.
 package basis
 
 import (

@@ -40,6 +40,7 @@ type Bug struct {
 	Packet   string
 	Case     string
 	Shows    map[string][]int
+	OldConf  bool `yaml:"old-conf"`
 	Node     string
 
 	Line int `yaml:"-"` // in the file

@@ -2,6 +2,7 @@ package bugs
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fixtures"
@@ -23,6 +24,11 @@ func (b *Bug) CaseFile() string {
 	return "cases/" + b.Case + scenario.Ext
 }
 
+// Met returns the bugs of [InCase] that a case meets with the set-up that its header names.
+func Met(c *scenario.Case) []*Bug {
+	return slices.DeleteFunc(InCase(c.Name()), func(b *Bug) bool { return b.OldConf && c.Header.NativeConf })
+}
+
 // FixCases returns the cases of the fixes profile. Each demands the behavior of a reference that does not have one bug.
 func FixCases() ([]*scenario.Case, error) {
 	var cases []*scenario.Case
@@ -36,6 +42,26 @@ func FixCases() ([]*scenario.Case, error) {
 			return nil, fmt.Errorf("%s:%d: the case of %s: %w", File, b.Line, b.Name, err)
 		}
 		c, err := scenario.Parse(path, text)
+		if err != nil {
+			return nil, err
+		}
+		cases = append(cases, c)
+	}
+	return cases, nil
+}
+
+// CommandCases returns the cases of the unsafe profile in which commands, and not packets, break Redis.
+func CommandCases() (cases []*scenario.Case, err error) {
+	for _, b := range All() {
+		name, ok := strings.CutPrefix(b.Case, "fixtures/command-findings/")
+		if !ok {
+			continue
+		}
+		text, err := fixtures.CommandFindings.ReadFile("command-findings/" + name)
+		if err != nil {
+			return nil, fmt.Errorf("%s:%d: the case of %s: %w", File, b.Line, b.Name, err)
+		}
+		c, err := scenario.Parse(profile.Unsafe+"/"+name, text)
 		if err != nil {
 			return nil, err
 		}

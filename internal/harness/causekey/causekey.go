@@ -40,6 +40,12 @@ const (
 	Another = " of another value"
 	// AnyError is the subject of an error that differs only in its sentence.
 	AnyError = "any error"
+	// AnyPayload is the subject of a difference in how values are serialized.
+	AnyPayload = "any payload"
+	// LacksFields precedes the names of the fields that only the reference has in an answer.
+	LacksFields = "lacks fields "
+	// ExtraFields precedes those that only the target has.
+	ExtraFields = "extra fields "
 	// Snapshot is the subject of a fact in a full snapshot.
 	Snapshot = "snapshot"
 	// HookDeclines begins the set-up failure for a topology that the server cannot have.
@@ -56,6 +62,12 @@ func OfOracle(kind string) bool {
 
 // Anywhere reports whether the difference does not depend on the command that shows it: its subject is "any redirect" or the like.
 func (k Key) Anywhere() bool { return strings.HasPrefix(k.Subject, "any ") }
+
+// IsMisrouted reports whether the sides differ in where a key belongs.
+func (k Key) IsMisrouted() bool {
+	classes := k.Got + " " + k.Want
+	return k.Subject == "any redirect" || strings.Contains(classes, "MOVED") || strings.Contains(classes, "CROSSSLOT")
+}
 
 const (
 	beforeSubject = " "

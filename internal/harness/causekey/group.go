@@ -17,7 +17,14 @@ type Group struct {
 const (
 	MissingCommands = "missing commands"
 	AnyWording      = "wording"
+	RDBVersion      = "RDB version"
 )
+
+// RDBVersionRead is the group of a payload that only one side restores.
+var RDBVersionRead = Group{RDBVersion, "read"}
+
+// shardFacts are the kinds of fact that all say which nodes CLUSTER SHARDS puts together.
+var shardFacts = []string{"shard", "shard-order", "shard-slots"}
 
 // The themes that say too little to join two commands.
 const (
@@ -50,9 +57,16 @@ func (k Key) Command() string {
 // GroupOf returns the group of the cause with this key. ok is false if it stands alone.
 func GroupOf(text string) (g Group, ok bool) {
 	k := Parse(text)
-	if k.Subject == AnyError {
+	switch {
+	case k.Subject == AnyError:
 		code, _ := ErrorCode(strings.TrimPrefix(k.Got, wordingOf))
 		return Group{AnyWording, code}, true
+	case k.Subject == AnyPayload && strings.HasPrefix(k.Got, RDBVersion) && k.Want == "":
+		return RDBVersionRead, true
+	case k.Subject == AnyPayload && strings.HasPrefix(k.Got, RDBVersion):
+		return Group{RDBVersion, "written"}, true
+	case k.Subject == Snapshot && slices.Contains(shardFacts, k.Got):
+		return Group{"shards in a snapshot", k.Got}, true
 	}
 	g.Member, _, _ = strings.Cut(k.Command(), " of ")
 	if k.Kind != Divergence || k.Anywhere() || k.Subject == Snapshot || g.Member == "" || strings.Contains(g.Member, ",") {
@@ -96,18 +110,6 @@ func side(class string) string {
 		return class
 	}
 	return aValue
-}
-
-// GroupID is equal for the keys of causes that are shown as one.
-func GroupID(key string) string {
-	switch g, ok := GroupOf(key); {
-	case !ok:
-		return key
-	case g.Theme == wrongRouting || g.Theme == wrongData:
-		return List(g.Theme, []string{g.Member})
-	default:
-		return g.Theme
-	}
 }
 
 // List is the text of a group: "missing commands: COPY, LCS".

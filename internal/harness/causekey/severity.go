@@ -20,13 +20,13 @@ const (
 	Wording                     // the same error code with another sentence
 )
 
-var severities = [...]struct{ name, title string }{
-	Crash:   {"crash", "Crashes and hangs"},
-	Routing: {"routing", "Wrong routing"},
-	Data:    {"data", "Wrong data"},
-	Type:    {"type", "Wrong types and error codes"},
-	Missing: {"missing", "Missing features, commands and options"},
-	Wording: {"wording", "Wording only"},
+var severities = [...]struct{ name, title, change string }{
+	Crash:   {"crash", "Crashes and hangs", "Crashes and hangs"},
+	Routing: {"routing", "Wrong routing", "Changes in routing"},
+	Data:    {"data", "Wrong data", "Changes in values and state"},
+	Type:    {"type", "Wrong types and error codes", "Changes in types and error codes"},
+	Missing: {"missing", "Missing features, commands and options", "Removed commands, options and fields"},
+	Wording: {"wording", "Wording only", "Changes in wording, and added fields"},
 }
 
 // Severities lists them all, the most severe first.
@@ -37,6 +37,9 @@ func (s Severity) String() string { return severities[s].name }
 
 // Title is the heading of a list of causes with this severity.
 func (s Severity) Title() string { return severities[s].title }
+
+// ChangeTitle is the heading between two releases, of which neither need be wrong.
+func (s Severity) ChangeTitle() string { return severities[s].change }
 
 // MarshalText implements [encoding.TextMarshaler].
 func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
@@ -62,6 +65,8 @@ func SeverityOf(text string) Severity {
 	case k.Kind == Lacks || strings.HasPrefix(k.Got, HookDeclines):
 		return Missing
 	case k.Kind == SetUp:
+		return Routing
+	case k.Kind == Divergence && k.stopsClients():
 		return Routing
 	case k.Kind == Divergence:
 		return k.ofAnswers()
@@ -95,15 +100,32 @@ func (k Key) classes() (got, want string) {
 	return got, k.Want
 }
 
+// routesBy matches a list of fields that includes one by which clients route. A truncated list may include one.
+var routesBy = regexp.MustCompile(`(^|,)(slots|nodes|host|ip|endpoint|port|(node )?id|role|health|\.\.\.)(,|$)`)
+
+// stopsClients reports whether a cluster client cannot use an answer from which it learns the topology.
+func (k Key) stopsClients() bool {
+	lacked, lacks := strings.CutPrefix(k.Got, LacksFields)
+	got, want := k.classes()
+	switch k.Command() {
+	case "INFO":
+		return !strings.HasPrefix(k.Got, ExtraFields) && strings.Contains(k.Got, "cluster_enabled")
+	case "CLUSTER SLOTS", "CLUSTER SHARDS":
+		return lacks && routesBy.MatchString(lacked) || got != want && isType(got) && isType(want)
+	}
+	return false
+}
+
+// ofAnswers ranks a cause by its two classes. The themes of groups depend on it, so it must keep its results for released keys.
 func (k Key) ofAnswers() Severity {
 	got, want := k.classes()
 	gotCode, gotError := ErrorCode(got)
 	wantCode, wantError := ErrorCode(want)
 	gotRouting, wantRouting := slices.Contains(routingCodes, gotCode), slices.Contains(routingCodes, wantCode)
 	switch {
-	case k.Subject == AnyError || strings.HasSuffix(k.Subject, " HELP") && !gotError || strings.HasPrefix(got, "extra fields "):
+	case k.Subject == AnyError || strings.HasSuffix(k.Subject, " HELP") && !gotError || strings.HasPrefix(got, ExtraFields):
 		return Wording
-	case got == UnknownCommand && want == "" || strings.HasPrefix(got, "lacks fields "):
+	case got == UnknownCommand && want == "" || strings.HasPrefix(got, LacksFields):
 		return Missing
 	case gotRouting && wantRouting && (gotCode != wantCode || gotCode == "MOVED" || gotCode == "ASK"):
 		return Routing

@@ -18,6 +18,8 @@ func TestSeverityOf(t *testing.T) {
 			"divergence SORT: -MOVED, not -CROSSSLOT", "divergence SET: +OK, not -READONLY",
 			"divergence CLUSTER SLOTS: port of another value", "divergence CLUSTER KEYSLOT: integer of another value",
 			"divergence snapshot nodes: slots of a node after PING", "set-up: nodes do not agree on the owners of the slots",
+			"divergence INFO: lacks fields cluster_enabled", "divergence INFO: cluster_enabled",
+			"divergence CLUSTER SHARDS: field replication-offset is bulk, not integer", "divergence CLUSTER SLOTS: lacks fields node id,metadata",
 		},
 		Data: {
 			"divergence GET: bulk of another value", "divergence GET: nil, not bulk", "divergence GET: nothing, not bulk",

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // DefaultRetries is how often a case that did not pass is retried, unless the user says otherwise.
@@ -26,6 +27,8 @@ type Options struct {
 	Baselines []string
 	// Update accepts new differences, so that they can be written to the last of Baselines.
 	Update bool
+	// Complete says that the run, or its shards together, have every case. An update then brings an old baseline to the latest format.
+	Complete bool
 	// Prune removes from Baselines what the run shows to be fixed.
 	Prune bool
 	// Mode is runner.Strict, runner.Hardened or Both. Empty means strict.
@@ -34,6 +37,8 @@ type Options struct {
 	Retries int
 	// FailFlaky makes a flaky case count as its first result.
 	FailFlaky bool
+	// New fails only for what the reference does not have too. It needs a live oracle.
+	New bool
 	// TopologyHook is the shell command that builds topologies for a target without Redis's CLUSTER commands. It may be empty.
 	TopologyHook string
 	// Without are features that count as missing, whatever the probe finds.
@@ -48,6 +53,11 @@ type Options struct {
 	FailStale bool
 }
 
+// Policy returns the options that bear on the exit code.
+func (o Options) Policy() outcome.Policy {
+	return outcome.Policy{OnlyNew: o.New, FailFlaky: o.FailFlaky}
+}
+
 // Gate applies one set of rules to one kind of target.
 type Gate struct {
 	Baseline *baseline.Baseline
@@ -60,6 +70,12 @@ func New(o Options) (*Gate, error) {
 	b, err := baseline.Load(o.Baselines, o.Update)
 	if err != nil {
 		return nil, err
+	}
+	if o.Complete {
+		b.Migrate()
+	}
+	if o.New {
+		b.OnlyNew()
 	}
 	return &Gate{Baseline: b, opts: o}, nil
 }

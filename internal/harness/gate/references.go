@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -34,21 +35,69 @@ func (s *Suite) SpeaksValkey() bool {
 	return feature.DialectOf(s.reference()) == bus.Valkey || s.Probed != nil && s.Probed.Dialect == bus.Valkey
 }
 
-// beyondReference returns why the reference cannot judge a case, or "". If the reference is known to fail in it, bug names the bug.
-func (s *Suite) beyondReference(c *scenario.Case) (why, bug string) {
+// beyondReference returns why the reference or the baseline cannot judge a case, or "".
+func (s *Suite) beyondReference(c *scenario.Case) (why string, reason outcome.Outcome) {
+	if c.Header.Since > s.Baseline.Format() {
+		return "newer than the baseline", outcome.NewCase
+	}
 	if c.Header.OwnAnswers || c.Header.TargetOnly {
 		return "", ""
 	}
-	reference := s.reference()
-	if !runner.HasBehaviorOf(c, reference) && !s.Probed.HasBehaviorOf(c, s.Target.Identity()) {
-		return "needs " + strings.Replace(c.Header.Reference, "-", " ", 1) + " as the reference", ""
+	if !runner.HasBehaviorOf(c, s.reference()) && !s.Probed.HasBehaviorOf(c, s.Target.Identity()) {
+		return "needs " + strings.Replace(c.Header.Reference, "-", " ", 1) + " as the reference", outcome.ReferenceLacks
 	}
-	for _, b := range bugs.InCase(c.Name()) {
-		if release := b.ReleaseOf(reference); release != "" && b.Effect != bugs.Wrong && s.Any == nil {
-			return "the reference fails here: " + release.Title() + " has bug " + b.Name, b.Name
-		}
+	if b := s.knownFault(c); b != nil && s.IsRecordedBuild() {
+		return s.failsHere(b), outcome.ReferenceBug
 	}
 	return "", ""
+}
+
+// knownFault returns the bug for which releases like the reference are known to fail in a case, or nil.
+func (s *Suite) knownFault(c *scenario.Case) *bugs.Bug {
+	for _, b := range bugs.Met(c) {
+		if b.Affects(s.reference()) && b.Effect != bugs.Wrong && s.Any == nil {
+			return b
+		}
+	}
+	return nil
+}
+
+// knownFaultOf is knownFault for a case as it has run.
+func (s *Suite) knownFaultOf(r *verdict.Result) *bugs.Bug {
+	if bugs.InCase(r.Case) == nil {
+		return nil
+	}
+	ran := &scenario.Case{Path: r.Case}
+	if c, err := scenario.Parse(r.Case, r.CaseText); err == nil {
+		ran.Header = c.Header
+	}
+	return s.knownFault(ran)
+}
+
+func (s *Suite) failsHere(b *bugs.Bug) string {
+	return "the reference fails here: " + b.ReleaseOf(s.reference()).Title() + " has bug " + b.Name
+}
+
+// nameKnownFault turns a case into a skip in which another build of the reference has just failed as its series is known to. Without --new
+// that has never made a run inconclusive.
+func (s *Suite) nameKnownFault(r *verdict.Result) {
+	b, ruling := s.knownFaultOf(r), r.Ruling()
+	if b == nil || s.opts.New || ruling != outcome.Inherited && ruling != outcome.Fixed ||
+		r.Counts().ExitCode(outcome.Policy{OnlyNew: true}) != outcome.ExitOK {
+		return
+	}
+	r.Steps = slices.DeleteFunc(r.Steps, func(st verdict.Step) bool { return st.Outcome == ruling })
+	r.Verdict, r.Cause, r.Reason, r.Causes, r.Unreached = verdict.Skip, s.failsHere(b), "", nil, outcome.ReferenceBug
+}
+
+// bugsSkippedFor names the bug of the reference for each case that was skipped for one.
+func (s *Suite) bugsSkippedFor(results []*verdict.Result) (names []string) {
+	for _, r := range results {
+		if r.Unreached == outcome.ReferenceBug {
+			names = append(names, s.knownFaultOf(r).Name)
+		}
+	}
+	return names
 }
 
 // recordedLacks returns the features whose commands a recorded reference does not have. Under recorded:any, one such server is enough.

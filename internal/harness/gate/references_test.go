@@ -183,7 +183,10 @@ func TestNotesCountBugsOfTheReference(t *testing.T) {
 	if notes := strings.Join(s.Notes(out, false), "\n"); !strings.Contains(notes, "fails in them: 1 (known bugs: "+bug+")") {
 		t.Errorf("the notes do not name the bug once:\n%s", notes)
 	}
-	sum := &evidence.Summary{Cases: []evidence.CaseEntry{{Case: "regress/spublish_without_shard_ids"}, {Case: "keys/mixed_slots_when_down"}}}
+	sum := &evidence.Summary{Cases: []evidence.CaseEntry{evidence.Entry(out.Results[0], "", nil), evidence.Entry(out.Results[1], "", nil)}}
+	if out.Results[0].Case != "regress/spublish_without_shard_ids" {
+		slices.Reverse(sum.Cases)
+	}
 	if err := s.Summarize(sum, out, false); err != nil || sum.Cases[0].ReferenceBugs != 1 || sum.Cases[1].ReferenceBugs != 0 {
 		t.Errorf("the summary counts %d and %d bugs: %v", sum.Cases[0].ReferenceBugs, sum.Cases[1].ReferenceBugs, err)
 	}

@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/liar"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -40,6 +42,10 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 	opened, err := sides.Open(ctx, o)
 	if err != nil {
 		return nil, err
+	}
+	if g.opts.New && opened.Oracle == nil {
+		err := errors.New(strings.Join(append([]string{"needs a live oracle, such as your last release"}, opened.Why...), "\n"))
+		return nil, errors.Join(&sides.FlagError{Flag: "--new", Err: err}, opened.Close())
 	}
 	s := g.bind(opened)
 	s.referenceLacks = recordedLacks(opened)
@@ -113,8 +119,6 @@ type Run struct {
 	Pending func(*verdict.Result)
 	// Finished receives the result that counts, once for each case and mode.
 	Finished func(*verdict.Result)
-	// Note receives a line for the user.
-	Note func(line string)
 }
 
 // Outcome is what a run returns.
@@ -126,10 +130,7 @@ type Outcome struct {
 	// StoppedBy is the flag that left them unfinished. It is empty if there are none, or if the run was interrupted.
 	StoppedBy string
 
-	// cases has the case of each result, by name.
-	cases map[string]*scenario.Case
-	// referenceBugs names the bug for each case that was skipped because the reference is known to fail in it.
-	referenceBugs map[string]string
+	notRunSteps int
 }
 
 var errMaxTime = errors.New("--max-time")
@@ -143,14 +144,16 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 	}
 	ctx = slowdown.With(ctx, s.Slowdown())
 	cases = s.Lay(cases)
-	out.cases, out.referenceBugs = map[string]*scenario.Case{}, map[string]string{}
-	var skippedFor sync.Map // the bug of the reference, by case
-	cfg, parallel := s.config(r, &skippedFor), cmp.Or(r.Parallel, suite.DefaultParallel(s.Oracle))
+	cfg, parallel := s.config(r), cmp.Or(r.Parallel, suite.DefaultParallel(s.Oracle))
 	if o := s.Oracle; o != nil && o.Capabilities().Has(oracle.CapFresh) && len(cases)*len(s.Modes()) > parallel {
 		cfg.Reused = external.NewPool(o)
 		defer cfg.Reused.Close()
 	}
-	events := runner.Events{Doubted: withoutCase(r.Pending), Finished: withoutCase(r.Finished)}
+	events := runner.Events{Doubted: withoutCase(r.Pending), Finished: func(_ *scenario.Case, res *verdict.Result) {
+		if s.nameKnownFault(res); r.Finished != nil {
+			r.Finished(res)
+		}
+	}}
 	if r.Started != nil {
 		events.Started = func(c *scenario.Case) { r.Started(c.Name(), cfg.Mode) }
 	}
@@ -161,18 +164,13 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 				s.Baseline.SetMode(cfg.Mode)
 			}
 			results = runner.RunAll(ctx, cases, cfg, parallel, events)
-			if note := s.Baseline.Confirm(ctx, cases, cfg, parallel); note != "" && r.Note != nil {
-				r.Note(note)
-			}
 		}
 		for i, result := range results {
 			if result == nil {
 				out.NotRun = append(out.NotRun, cases[i].Name())
-				continue
-			}
-			out.Results, out.cases[result.Case] = append(out.Results, result), cases[i]
-			if bug, ok := skippedFor.Load(result.Case); ok {
-				out.referenceBugs[result.Case] = bug.(string)
+				out.notRunSteps += len(cases[i].StepList())
+			} else {
+				out.Results = append(out.Results, result)
 			}
 		}
 	}
@@ -193,20 +191,29 @@ func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) 
 	return func(_ *scenario.Case, r *verdict.Result) { f(r) }
 }
 
-// config leaves the mode to its caller. skippedFor receives the bug of the reference for which a case is skipped, by the case's name.
-func (s *Suite) config(r Run, skippedFor *sync.Map) runner.Config {
+// Lay returns the cases as they run: with the set-ups that the baseline was made with, and the oracle's answers as their expected blocks.
+func (s *Suite) Lay(cases []*scenario.Case) []*scenario.Case {
+	if s.Baseline.Format() < known.LatestFormat {
+		cases = slices.Clone(cases)
+		for i, c := range cases {
+			cases[i] = c.AsWritten()
+		}
+	}
+	return s.Sides.Lay(cases)
+}
+
+// config leaves the mode to its caller.
+func (s *Suite) config(r Run) runner.Config {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true, Substitute: s.Substitute,
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,
+		OldChecks: s.Baseline.Format() < known.LatestFormat, OnlyNew: s.opts.New, Beyond: s.beyondReference,
 		Skip: func(c *scenario.Case) string {
-			if why := s.Baseline.Skip(c.Name()); why != "" {
+			why := s.Baseline.Skip(c.Name())
+			if beyond, _ := s.beyondReference(c); beyond != "" {
 				return why
-			}
-			why, bug := s.beyondReference(c)
-			if bug != "" {
-				skippedFor.Store(c.Name(), bug)
 			}
 			if why == "" && r.Skip != nil {
 				why = r.Skip(c)
@@ -221,7 +228,8 @@ func (s *Suite) config(r Run, skippedFor *sync.Map) runner.Config {
 		cfg.Any = s.Any.WithRedis
 	}
 	if s.opts.Retries > 0 {
-		cfg.Again = &suite.Retry{Plays: s.opts.Retries, Cause: func(_ *scenario.Case, r *verdict.Result) string { return cause.Shown(r) }}
+		shown := func(_ *scenario.Case, r *verdict.Result) string { return cause.Shown(r) }
+		cfg.Again = &suite.Retry{Plays: s.opts.Retries, Cause: shown, All: s.opts.New}
 	}
 	return cfg
 }

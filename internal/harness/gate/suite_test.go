@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"sync"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -25,13 +24,13 @@ func TestSkipSlow(t *testing.T) {
 	g.Baseline.Bind(oracle.Identity{}, runner.Strict)
 	live, recorded := &Suite{Gate: g, Sides: &sides.Sides{Oracle: struct{ oracle.Driver }{}}}, &Suite{Gate: g, Sides: &sides.Sides{}}
 	for _, c := range list {
-		if skipped := live.config(Run{SkipSlow: true}, new(sync.Map)).Skip(c) != ""; skipped != (c.Name() == slow) {
+		if skipped := live.config(Run{SkipSlow: true}).Skip(c) != ""; skipped != (c.Name() == slow) {
 			t.Errorf("%s under SkipSlow: skipped is %v", c.Name(), skipped)
 		}
-		if why := live.config(Run{}, new(sync.Map)).Skip(c); why != "" {
+		if why := live.config(Run{}).Skip(c); why != "" {
 			t.Errorf("%s without SkipSlow: %s", c.Name(), why)
 		}
-		if why := recorded.config(Run{SkipSlow: true}, new(sync.Map)).Skip(c); why != "" {
+		if why := recorded.config(Run{SkipSlow: true}).Skip(c); why != "" {
 			t.Errorf("%s against the recording: %s", c.Name(), why)
 		}
 	}

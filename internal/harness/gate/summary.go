@@ -4,15 +4,16 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Summarize adds to a run's summary what does not follow from its single results, and returns what is wrong with the run as a whole.
@@ -26,11 +27,7 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 	if servers, _ := byAgreement(out.Results); servers != nil {
 		sum.Closest = servers[0]
 	}
-	for i := range sum.Cases {
-		if c := &sum.Cases[i]; out.referenceBugs[c.Case] != "" {
-			c.ReferenceBugs = 1
-		}
-	}
+	sum.BaselineFormat = s.Baseline.Format()
 	sum.Hurried, sum.Changed = map[string]string{}, map[string]string{}
 	for _, r := range out.Results {
 		if r.Hurried != "" {
@@ -42,6 +39,7 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 	}
 	if out.NotRun != nil {
 		sum.NotRun, sum.Interrupted, sum.Stopped = out.NotRun, true, out.StoppedBy
+		sum.CountStopped(out.notRunSteps)
 		errs = append(errs, fmt.Errorf("%s: %d of %d cases finished; %s",
 			cmp.Or(out.StoppedBy, "interrupted"), len(out.Results), len(out.Results)+len(out.NotRun), NotRunText(out.NotRun)))
 	} else if s.Target != s.Oracle {
@@ -52,7 +50,6 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 			sum.IdleMasks = unusedMasks(out.Results)
 		}
 	}
-	sum.ExitCode = s.exitCode(sum.ExitCode, out)
 	return errors.Join(append(errs, s.checkBaseline(sum, fullRun))...)
 }
 
@@ -80,8 +77,8 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 				early, len(out.Results)+len(out.NotRun)))
 	}
 	for _, note := range []string{
-		knownFaultsNote(s.reference(), slices.Collect(maps.Values(out.referenceBugs))), ownFaultsNote(s.Target.Identity(), out.Results),
-		closestNote(out.Results), s.notRetried(out.Results), s.noSnapshotsNote(), unstableNote(out),
+		knownFaultsNote(s.reference(), s.bugsSkippedFor(out.Results)), ownFaultsNote(s.Target.Identity(), out.Results),
+		closestNote(out.Results), s.notRetried(out.Results), s.noSnapshotsNote(), newCasesNote(out.Results), unstableNote(out),
 	} {
 		if note != "" {
 			notes = append(notes, note)
@@ -90,16 +87,33 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 	return append(notes, changedNotes(s.Reference, out.Results)...)
 }
 
-// noSnapshotsNote says that the baselines have turned the final snapshots off. It is empty if they have not.
-func (s *Suite) noSnapshotsNote() string {
-	if s.Oracle == nil || s.Baseline.CoversSnapshots() {
+// newCasesNote says how to take on the cases that the baseline predates. It is empty if there are none.
+func newCasesNote(results []*verdict.Result) string {
+	n := 0
+	for _, r := range results {
+		if r != nil && r.Unreached == outcome.NewCase {
+			n++
+		}
+	}
+	if n == 0 {
 		return ""
+	}
+	return fmt.Sprintf("cases that are newer than the baseline, and were left out: %d; to take them on, run all cases with --baseline FILE --update-baseline", n)
+}
+
+// noSnapshotsNote says what an old baseline has turned off. It is empty if nothing is.
+func (s *Suite) noSnapshotsNote() string {
+	switch {
+	case s.Oracle == nil || s.Baseline.Format() == known.LatestFormat && s.Baseline.CoversSnapshots():
+		return ""
+	case s.Baseline.CoversSnapshots():
+		return "the baseline is of an earlier release, so its checks and set-ups were used; --update-baseline on all cases brings it up to date"
 	}
 	return "the state at the end of each case was not compared, because a baseline is built in or has no format line; " +
 		"a baseline that --update-baseline writes covers it"
 }
 
-// CheckMerged applies the baselines to the summary of merged shards, and returns notes on their stale entries. An entry that names no case
+// CheckMerged applies the baselines to the summary of merged shards, updates them if asked to, and returns notes. An entry that names no case
 // is stale only if the shards ran all cases.
 func (g *Gate) CheckMerged(sum *evidence.Summary, all []*scenario.Case) (notes []string, err error) {
 	g.Baseline.Bind(*sum.Target, runner.Strict)
@@ -109,7 +123,16 @@ func (g *Gate) CheckMerged(sum *evidence.Summary, all []*scenario.Case) (notes [
 	}
 	fullRun := !sum.Interrupted && !slices.ContainsFunc(all, func(c *scenario.Case) bool { return !ran[c.Name()] })
 	err = g.checkBaseline(sum, fullRun)
-	return g.Baseline.Notes(fullRun), err
+	notes = g.Baseline.Notes(fullRun)
+	if !g.opts.Update {
+		return notes, err
+	}
+	if slices.ContainsFunc(sum.Causes, func(c evidence.CauseEntry) bool { return c.Rank() == evidence.New }) {
+		return notes, errors.Join(err, errors.New("--update-baseline: run the shards with it too, so that their cases go on after a new difference"))
+	}
+	g.Baseline.Unlisted(sum)
+	written, unwritten := g.Baseline.Write(sum)
+	return append(notes, written...), errors.Join(err, unwritten)
 }
 
 // checkBaseline records which entries the summary uses, and applies FailStale.

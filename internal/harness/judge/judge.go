@@ -1,10 +1,11 @@
 // Package judge decides what an observation says about the target. Runs, recordings and all fuzzers confirm what they saw with it.
 //
-// It starts no server and reads no case: a [Trial] says how to run the input again. What a mask, a bug of the reference or a baseline
-// excuses never comes before it.
+// It starts no server and reads no case: a [Trial] or a [Case] says how to run the input again. What a mask or a baseline excuses never
+// comes before it.
 package judge
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -22,29 +23,38 @@ const (
 	Fatal
 )
 
-// A difference that comes only now and then gets up to rounds rounds of reruns, and counts if OftenEnough of them show it. With rounds of
-// three, a race that both sides have passes for a finding less than once in fifty trials, whatever its frequency.
+// A difference that comes only now and then gets up to rounds rounds of reruns, and counts if OftenEnough of them show it. Meanwhile the
+// other side is asked in up to controlRounds rounds. With rounds of three, and whatever its frequency, a race that both sides have is
+// confirmed in fewer than 3 of 1,000 runs of its input, and left unconfirmed in fewer than 16. A crash that both have now and then is laid to
+// the target in fewer than 16.
 const (
-	rounds      = 3
-	OftenEnough = 5
+	rounds        = 3
+	controlRounds = 7
+	OftenEnough   = 5
 )
 
 // Ruling is the judge's decision.
 type Ruling uint8
 
 const (
-	// Confirmed counts against the side that was accused.
+	// Confirmed is new: only the target has it.
 	Confirmed Ruling = iota
 	// Unconfirmed was seen, and the reference does not explain it: the target is unstable, or the time ran out. It is never a pass.
 	Unconfirmed
 	// Noise is an answer that the reference gives too.
 	Noise
+	// Inherited is a failure that both sides have, on the same input and in the same way.
+	Inherited
+	// Fixed is a failure that only the reference has.
+	Fixed
 )
 
 // Run is what one run shows at the place of an observation.
 type Run struct {
 	// Hit is set if it shows the observation's cause.
 	Hit bool
+	// Shared is set if the side that is not accused fails as the accused side did in the observation.
+	Shared bool
 	// Reference and Target are the answers of the sides. One is nil if that side did not get there.
 	Reference, Target []string
 	// Shifted is set if the reference was delayed or set up in another way. Its answer then excuses only the very same answer.
@@ -54,25 +64,33 @@ type Run struct {
 // Trial is an observation, and the means to repeat it.
 type Trial struct {
 	Class Class
+	// OfReference is set if the observation is a failure of the reference. The sides then swap their parts: Control runs the target.
+	OfReference bool
 	// Seen is the observation itself. Its answers may be unknown.
 	Seen Run
 	// Exact is set if a mask says how far the answer may vary, so that no variation of the reference excuses more.
 	Exact bool
 	// Runs is the number of reruns in a round, and Parallel how many of them run at once.
 	Runs, Parallel int
+	// Rounds, if not zero, is the user's limit on the rounds of reruns.
+	Rounds int
 	// Rerun repeats the input on fresh servers of both sides. It is nil if the caller repeats the target itself.
 	Rerun func(ctx context.Context) Run
-	// Control, if not nil, repeats it on the reference alone; n counts the calls. If unstable is set, the target has changed its answer,
+	// Control, if not nil, repeats it on the other side alone; n counts the calls. If unstable is set, the target has changed its answer,
 	// and the control may disturb the reference's timing to see whether that explains it.
 	Control func(ctx context.Context, n int, unstable bool) Run
 }
 
-// Tally is the evidence of a trial.
+// Tally is the evidence of a trial. Only [Trial.Confirm] makes one.
 type Tally struct {
 	// Runs counts the reruns, and Hits those that showed the cause.
 	Runs, Hits int
+	// Controls counts the runs of the other side alone, and Shared the runs of any kind in which it failed in the same way.
+	Controls, Shared int
 	// Noise counts the reference's answers that differ from its first, if they explain every answer of the target. Otherwise it is zero.
 	Noise int
+	// OfReference is that of the trial.
+	OfReference bool
 	// OutOfTime is set if the trial was ended before its ruling was clear.
 	OutOfTime bool
 }
@@ -80,6 +98,12 @@ type Tally struct {
 // Rule returns what a tally means for an observation of a class.
 func (t Tally) Rule(c Class) Ruling {
 	switch {
+	case t.Shared > 0:
+		return Inherited
+	case t.OfReference && t.Controls+t.Runs == 0:
+		return Unconfirmed
+	case t.OfReference:
+		return Fixed
 	case c == Fatal:
 		return Confirmed
 	case t.Noise > 0:
@@ -94,34 +118,67 @@ func (t Tally) Rule(c Class) Ruling {
 
 // Confirm repeats an observation in rounds until its ruling is clear. It asks which side changes its answer: if the reference gives the
 // target's answer too, that answer is a right one, and otherwise the target is wrong or unstable.
-func (tr *Trial) Confirm(ctx context.Context) (t Tally) {
-	runs := []Run{tr.Seen}
-	for round := range rounds {
-		// An answer that came once and not again is not expected back. Only the reference can still explain it.
-		if tr.Rerun != nil && (round == 0 || t.Rule(tr.Class) == Unconfirmed && (t.Hits > 0 || tr.Class == Broken)) {
-			for _, r := range Repeat(ctx, tr.Runs, tr.Parallel, func(int) Run { return tr.Rerun(ctx) }) {
-				runs = append(runs, r)
-				t.Runs++
-				if r.Hit {
-					t.Hits++
-				}
+func (tr *Trial) Confirm(ctx context.Context) Tally {
+	t := Tally{OfReference: tr.OfReference}
+	var runs []Run
+	add := func(more ...Run) (explained bool) {
+		for _, r := range more {
+			if r.Shared {
+				t.Shared++
 			}
 		}
-		if t.Noise = noise(runs, tr.Exact); t.Noise == 0 && tr.Control != nil {
-			control := func(i int) Run { return tr.Control(ctx, round*tr.Runs+i, t.Hits < t.Runs) }
-			runs = append(runs, Repeat(ctx, tr.Runs, tr.Parallel, control)...)
-			t.Noise = noise(runs, tr.Exact)
+		runs = append(runs, more...)
+		t.Noise = noise(runs, tr.Exact)
+		return t.Noise+t.Shared > 0
+	}
+	if add(tr.Seen) {
+		return t
+	}
+	for round := 0; ; round++ {
+		var reruns, controls []Run
+		if tr.needsRerun(t, round) {
+			reruns = Repeat(ctx, tr.Runs, tr.Parallel, func(int) Run { return tr.Rerun(ctx) })
 		}
-		if ctx.Err() != nil {
-			t.OutOfTime = t.Noise == 0
-			break
+		for _, r := range reruns {
+			if t.Runs++; r.Hit {
+				t.Hits++
+			}
 		}
-		// A reference that varies needs more runs to show all that it may answer.
-		if ruling := t.Rule(tr.Class); ruling == Noise || ruling == Confirmed && (tr.Control == nil || !Varies(undisturbed(runs))) {
-			break
+		if add(reruns...) {
+			return t
+		}
+		if tr.needsControl(t, round, runs) {
+			unstable := t.Hits < t.Runs
+			controls = Repeat(ctx, tr.Runs, tr.Parallel, func(i int) Run { return tr.Control(ctx, round*tr.Runs+i, unstable) })
+		}
+		if t.Controls += len(controls); add(controls...) {
+			return t
+		}
+		if t.OutOfTime = ctx.Err() != nil; t.OutOfTime || reruns == nil && controls == nil {
+			return t
 		}
 	}
-	return t
+}
+
+// needsRerun reports whether another round on both sides could change the ruling. An answer that came once and not again is not expected
+// back: only the reference can still explain it.
+func (tr *Trial) needsRerun(t Tally, round int) bool {
+	if tr.Rerun == nil || round >= cmp.Or(tr.Rounds, rounds) {
+		return false
+	}
+	return round == 0 || t.Rule(tr.Class) == Unconfirmed && (t.Hits > 0 || tr.Class == Broken)
+}
+
+// needsControl reports whether the other side is asked again. What comes only now and then on one side may be as rare on the other, and a
+// reference that varies needs more runs to show all that it may answer.
+func (tr *Trial) needsControl(t Tally, round int, runs []Run) bool {
+	switch {
+	case tr.Control == nil || round >= controlRounds:
+		return false
+	case round == 0 || t.Hits < t.Runs && !tr.OfReference:
+		return true
+	}
+	return round < rounds && Varies(undisturbed(runs))
 }
 
 // Repeat calls run n times, at most parallel at once, and returns the results in order. It leaves out the calls during which ctx ended,

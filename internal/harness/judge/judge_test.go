@@ -2,6 +2,8 @@ package judge_test
 
 import (
 	"context"
+	"math/rand/v2"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -68,5 +70,64 @@ func TestInterruptedRunProvesNothing(t *testing.T) {
 	}}
 	if got := trial.Confirm(ctx); got != (judge.Tally{OutOfTime: true}) || got.Rule(judge.Difference) != judge.Unconfirmed {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestFailures(t *testing.T) {
+	for _, tc := range []struct {
+		what        string
+		ofReference bool
+		// The accused side fails in every rerun or in none. The other one fails in the control with that number, from 1, or never.
+		always  bool
+		sharing int
+		want    judge.Ruling
+	}{
+		{what: "only the target", always: true, want: judge.Confirmed},
+		{what: "only the target, once", want: judge.Confirmed},
+		{what: "both", always: true, sharing: 1, want: judge.Inherited},
+		{what: "both, rarely", sharing: 20, want: judge.Inherited},
+		{what: "only the reference", ofReference: true, always: true, want: judge.Fixed},
+		{what: "the reference first", ofReference: true, sharing: 3, want: judge.Inherited},
+	} {
+		trial := judge.Trial{
+			Class: judge.Fatal, OfReference: tc.ofReference, Runs: 3, Seen: judge.Run{Hit: true},
+			Rerun:   func(context.Context) judge.Run { return judge.Run{Hit: tc.always} },
+			Control: func(_ context.Context, n int, _ bool) judge.Run { return judge.Run{Shared: n+1 == tc.sharing} },
+		}
+		if tally := trial.Confirm(t.Context()); tally.Rule(judge.Fatal) != tc.want {
+			t.Errorf("%s: %+v, want ruling %d", tc.what, tally, tc.want)
+		}
+	}
+}
+
+// Both sides toss the same coin. The manual states these rates.
+func TestErrorRates(t *testing.T) {
+	const inputs = 20000
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, p := range []float64{0.02, 0.04, 0.08, 0.15, 0.3, 0.5} {
+		toss := func() bool { return random.Float64() < p }
+		answer := func() []string { return []string{strconv.FormatBool(toss())} }
+		differ := func(context.Context) judge.Run {
+			r := judge.Run{Reference: answer(), Target: answer()}
+			r.Hit = r.Reference[0] != r.Target[0]
+			return r
+		}
+		crash := func(context.Context) judge.Run { return judge.Run{Hit: toss(), Shared: toss()} }
+		races, crashes := map[judge.Ruling]int{}, map[judge.Ruling]int{}
+		for range inputs {
+			if seen := differ(t.Context()); seen.Hit {
+				control := func(context.Context, int, bool) judge.Run { return judge.Run{Reference: answer()} }
+				trial := judge.Trial{Runs: 3, Seen: seen, Rerun: differ, Control: control}
+				races[trial.Confirm(t.Context()).Rule(judge.Difference)]++
+			}
+			if seen := crash(t.Context()); seen.Hit {
+				control := func(context.Context, int, bool) judge.Run { return judge.Run{Shared: toss()} }
+				trial := judge.Trial{Class: judge.Fatal, Runs: 3, Seen: seen, Rerun: crash, Control: control}
+				crashes[trial.Confirm(t.Context()).Rule(judge.Fatal)]++
+			}
+		}
+		if races[judge.Confirmed] >= 3*inputs/1000 || races[judge.Unconfirmed] >= 16*inputs/1000 || crashes[judge.Confirmed] >= 16*inputs/1000 {
+			t.Errorf("frequency %g: rulings on races %v and on crashes %v in %d inputs", p, races, crashes, inputs)
+		}
 	}
 }

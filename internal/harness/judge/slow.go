@@ -1,6 +1,11 @@
 package judge
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
 
 // A busy machine can hold up one process for a moment, and it slows both sides alike.
 const (
@@ -11,4 +16,20 @@ const (
 // Slow reports whether the target is to blame for a missed time limit, given how long each side took for the same step at the same time.
 func Slow(target, reference time.Duration) bool {
 	return target >= reference+longestStall && target >= slowFactor*reference
+}
+
+// expired are the answers that verbs give when their time limit has passed: nothing has arrived, or the node has not exited.
+var expired = []string{"nothing", "running"}
+
+// onlyLate reports whether a busy machine explains a step that the target failed: something had not happened yet, and the reference was
+// slow too. Something that happened although the step forbids it is a wrong answer, however busy the machine was.
+func (c *Case) onlyLate(st *verdict.Step) bool {
+	if st.Target == nil || st.Oracle != nil && Slow(st.Target.Duration, st.Oracle.Duration) {
+		return false
+	}
+	if got := st.Target.Given(); len(got) > 0 && slices.Contains(expired, got[len(got)-1]) {
+		arrived := got[:len(got)-1]
+		return len(arrived) <= len(st.Want) && slices.Equal(arrived, st.Want[:len(arrived)])
+	}
+	return st.Faulty() || c.Awaits != nil && c.Awaits(st.Line)
 }

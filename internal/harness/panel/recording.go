@@ -17,6 +17,8 @@ type Recording struct {
 	// Answers has the answers that differ from the expected blocks of the case.
 	Answers map[int][]string
 	End     End
+	// Overrides has the reason for each step whose answer a person has taken out of the comparison.
+	Overrides map[int]string
 }
 
 // End says from which step on a recording has no answers. The zero value means that it is complete.

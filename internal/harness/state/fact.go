@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Fact is one line of a snapshot: "a failure-reports $p.id: 1".
@@ -21,6 +23,17 @@ type Fact struct {
 func (f Fact) Key() string { return strings.TrimSuffix(f.Node+" "+f.Kind+" "+f.About, " ") }
 
 func (f Fact) String() string { return f.Key() + ": " + f.Value }
+
+// These values stand for a fact that a snapshot does not have.
+const (
+	// Missing is a fact that the server does not show.
+	Missing = "(missing)"
+	// notAsked is about every fact of its kind on its node, which the harness has chosen not to read.
+	notAsked = "(not asked)"
+)
+
+// transfer is the kind of the only fact that a side has while one node copies data from another.
+const transfer = "transfer"
 
 // binding reports whether a fact of the reference must hold for the target too.
 func (f Fact) binding() bool { return !strings.HasSuffix(f.Value, outdated) }
@@ -39,8 +52,7 @@ func Parse(line string) (f Fact, ok bool) {
 // Difference is a fact to which two snapshots give different values.
 type Difference struct{ Want, Got Fact }
 
-// Differences compares the facts that both snapshots have. A server that refuses a query has none of its facts, and the cases of that
-// command report it. A node that only one side knows shows in the fact that lists the nodes.
+// Differences compares two snapshots as [Comparison.Result] returns them.
 func Differences(want, got []string) (out []Difference) {
 	have := byKey(got)
 	for _, line := range want {
@@ -52,17 +64,31 @@ func Differences(want, got []string) (out []Difference) {
 	return out
 }
 
-// Select returns the lines of a snapshot that the differences are about, or nil if it lacks one.
+// Select returns the lines of a snapshot that the differences are about. It returns nil if there is no snapshot, or one of a transfer that
+// they are not about.
 func Select(lines []string, differences []Difference) (out []string) {
 	have := byKey(lines)
 	for _, d := range differences {
 		f, ok := have[d.Want.Key()]
-		if !ok {
+		if !ok && (len(have) == 0 || d.Want.Kind != transfer && inTransfer(have) != nil) {
 			return nil
+		}
+		if !ok {
+			f = d.Want
+			f.Value = Missing
 		}
 		out = append(out, f.String())
 	}
 	return out
+}
+
+func inTransfer(facts map[string]Fact) *Fact {
+	for _, f := range facts {
+		if f.Kind == transfer && f.Value != Missing {
+			return &f
+		}
+	}
+	return nil
 }
 
 func byKey(lines []string) map[string]Fact {
@@ -78,9 +104,13 @@ func byKey(lines []string) map[string]Fact {
 // Comparison compares a series of snapshots of two sides. They run on their own clocks, so a fact agrees if the sides have shown one value
 // for it, even at different times. The zero value is ready to use.
 type Comparison struct {
+	// Lenient leaves out the facts that the target does not show.
+	Lenient bool
+
 	shown  [2]map[string]bool // every line, by side
 	latest [2]map[string]Fact
 	agreed map[string]Fact
+	first  map[string]bool // the keys that agreed at the first look
 }
 
 // Add takes the next snapshot of each side, and reports whether every fact has agreed.
@@ -98,20 +128,86 @@ func (c *Comparison) Add(want, got []string) bool {
 			}
 		}
 	}
+	if c.first == nil {
+		c.first = map[string]bool{}
+		for key := range c.agreed {
+			c.first[key] = true
+		}
+	}
 	return slices.Equal(c.Result())
 }
 
-// Result returns the facts that both sides have, in order: the value on which they agreed, or else the last of each.
+// Result returns the facts that are compared, in order: the value on which the sides agreed, or else the last of each. Only the reference
+// and the harness can leave one out.
 func (c *Comparison) Result() (want, got []string) {
+	if f := c.targetTransfer(); f != nil && !c.Lenient {
+		return []string{f.Key() + ": " + Missing}, []string{f.String()}
+	}
 	for _, key := range slices.Sorted(maps.Keys(c.latest[0])) {
-		w := c.latest[0][key]
-		g, both := c.latest[1][key]
-		if f, agreed := c.agreed[key]; agreed {
-			w, g = f, f
-		}
-		if both {
+		if w, g, left := c.pair(key); left == "" {
 			want, got = append(want, w.String()), append(got, g.String())
 		}
 	}
 	return want, got
+}
+
+// targetTransfer returns the transfer that only the target shows, or nil.
+func (c *Comparison) targetTransfer() *Fact {
+	if c.Masked() {
+		return nil
+	}
+	return inTransfer(c.latest[1])
+}
+
+// Masked reports whether the reference is in a transfer, so that no fact can be compared.
+func (c *Comparison) Masked() bool { return inTransfer(c.latest[0]) != nil }
+
+// TargetTransfers reports whether the target alone is in a transfer, which may yet end.
+func (c *Comparison) TargetTransfers() bool { return c.targetTransfer() != nil && !c.Lenient }
+
+// pair returns a fact of the reference and that of the target, or why they are left out.
+func (c *Comparison) pair(key string) (want, got Fact, left outcome.Outcome) {
+	want = c.latest[0][key]
+	got, shown := c.latest[1][key]
+	if f, agreed := c.agreed[key]; agreed && f.Value != notAsked && (shown || !f.binding()) {
+		return f, f, ""
+	}
+	nodes := want.Node + " nodes"
+	switch {
+	case want.Value == notAsked || c.latest[1][want.Node+" "+want.Kind].Value == notAsked:
+		return want, got, outcome.Unavailable
+	case c.Masked():
+		return want, got, outcome.Masked
+	case shown:
+		return want, got, ""
+	case c.Lenient:
+		return want, got, outcome.OldBaseline
+	case want.About != "" && c.latest[0][nodes] != c.latest[1][nodes] && c.agreed[nodes] == Fact{}: // that fact shows it
+		return want, got, outcome.AfterFailure
+	}
+	got = want
+	got.Value = Missing
+	return want, got, ""
+}
+
+// Tally counts the facts of the reference, apart from those that differ.
+func (c *Comparison) Tally() (t outcome.Tally) {
+	if c.TargetTransfers() {
+		t.Add(outcome.AfterFailure, len(c.latest[0]))
+		return t
+	}
+	for key := range c.latest[0] {
+		switch want, got, left := c.pair(key); {
+		case left != "":
+			t.Add(left, 1)
+		case want != got:
+		case !want.binding() || want.Value == "<varies>" || want.Kind == transfer:
+			t.Add(outcome.Masked, 1)
+		case !c.first[key]:
+			t.Add(outcome.Settled, 1)
+		default:
+			t.Add(outcome.Equal, 1)
+		}
+	}
+	return t
 }

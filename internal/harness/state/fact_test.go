@@ -14,12 +14,16 @@ func TestComparison(t *testing.T) {
 		looks     [][2]string
 		want, got string
 	}{
-		"equal":                     {[][2]string{{ok, ok}}, ok, ok},
-		"different":                 {[][2]string{{ok, fail}, {ok, fail}}, ok, fail},
-		"the target catches up":     {[][2]string{{ok, fail}, {ok, ok}}, ok, ok},
-		"both pass through a value": {[][2]string{{"a keys: 1", "a keys: 0"}, {"a keys: 2", "a keys: 1"}}, "a keys: 1", "a keys: 1"},
-		"both move and never meet":  {[][2]string{{"a keys: 1", "a keys: 3"}, {"a keys: 2", "a keys: 4"}}, "a keys: 2", "a keys: 4"},
-		"one side refuses a query":  {[][2]string{{ok + "\na links $p.id: to", ok}}, ok, ok},
+		"equal":                          {[][2]string{{ok, ok}}, ok, ok},
+		"different":                      {[][2]string{{ok, fail}, {ok, fail}}, ok, fail},
+		"the target catches up":          {[][2]string{{ok, fail}, {ok, ok}}, ok, ok},
+		"both pass through a value":      {[][2]string{{"a keys: 1", "a keys: 0"}, {"a keys: 2", "a keys: 1"}}, "a keys: 1", "a keys: 1"},
+		"both move and never meet":       {[][2]string{{"a keys: 1", "a keys: 3"}, {"a keys: 2", "a keys: 4"}}, "a keys: 2", "a keys: 4"},
+		"the reference refuses a query":  {[][2]string{{ok, ok + "\na links $p.id: to"}}, ok, ok},
+		"the target refuses it":          {[][2]string{{"a links $p.id: to", ok}}, "a links $p.id: to", "a links $p.id: (missing)"},
+		"the harness does not ask":       {[][2]string{{ok + "\na shard $p.id: $p.id", ok + "\na shard: (not asked)"}}, ok, ok},
+		"the reference is in a transfer": {[][2]string{{"b transfer: in progress", ok}}, "", ""},
+		"only the target is":             {[][2]string{{ok, "b transfer: in progress"}}, "b transfer: (missing)", "b transfer: in progress"},
 		"one fact does not excuse another": {
 			[][2]string{{"a flags $p.id: master\n" + ok, "a flags $p.id: slave\n" + ok}}, "a flags $p.id: master\n" + ok, "a flags $p.id: slave\n" + ok,
 		},
@@ -42,7 +46,10 @@ func TestSelect(t *testing.T) {
 	if got := state.Select(want, differences); !slices.Equal(got, want[1:2]) {
 		t.Errorf("selected %q", got)
 	}
-	if got := state.Select(want[:1], differences); got != nil {
+	if got := state.Select(want[:1], differences); !slices.Equal(got, []string{"a address $p.id: (missing)"}) {
 		t.Errorf("a snapshot without the fact gives %q", got)
+	}
+	if got := state.Select(nil, differences); got != nil {
+		t.Errorf("no snapshot gives %q", got)
 	}
 }

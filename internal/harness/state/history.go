@@ -64,6 +64,7 @@ func (v *view) history(all []*view) {
 		case master != nil && now == value(master):
 			v.add(kind, "", "as its master's")
 		case first == "" || early:
+			v.add(kind, "", notAsked)
 		case now == first:
 			v.add(kind, "", "unchanged")
 		default:
@@ -79,8 +80,9 @@ func (v *view) history(all []*view) {
 		relate("replica-offset", v.Origin.info["master_repl_offset"], (*view).offset)
 	}
 	migrates := v.side.Several && cmp.Or(v.info["cluster_slot_migration_active_tasks"], "0") != "0"
-	if migrates || master != nil && v.info["master_link_status"] == "down" {
-		v.add("transfer", "", "in progress")
+	follows := master != nil || v.side.Several && v.myself.ID == "" // a replica that is loading refuses CLUSTER NODES
+	if migrates || follows && v.info["master_link_status"] == "down" {
+		v.add(transfer, "", "in progress")
 	}
 }
 

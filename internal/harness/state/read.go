@@ -192,10 +192,13 @@ func scattered(l client.NodeLine) bool {
 // twice, and fails an assertion if there is no room for that. So it asks only if there is, and sends that CLUSTER NODES itself.
 func (v *view) readShards() error {
 	if v.side.ShardsBug && slices.ContainsFunc(v.known, scattered) {
+		for _, kind := range []string{"health", "endpoint", "announced-offset", "shard", "shard-order", "shard-slots"} {
+			v.add(kind, "", notAsked)
+		}
 		return nil
 	}
 	replies, err := v.Conn.Pipeline([]string{"CLUSTER", "SHARDS"}, queries[nodesQuery])
-	if err != nil {
+	if err != nil || replies[1].IsError() {
 		return err
 	}
 	v.shards = replies[0].Elems
@@ -261,7 +264,7 @@ func (v *view) links() {
 		directions[id] = append(directions[id], field(link, "direction"))
 	}
 	for _, l := range v.known {
-		if l.ID != v.myself.ID {
+		if l.ID != v.myself.ID || len(v.known) == 1 { // a lone node has answered too
 			v.add("links", l.ID, v.set(directions[l.ID]))
 		}
 	}
@@ -338,7 +341,11 @@ func (v *view) slotStats() error {
 	by := func(metric string) []string {
 		return []string{"CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", busiest}
 	}
-	replies, err := v.Conn.Pipeline(by("key-count"), by("network-bytes-in"))
+	asks := [][]string{by("key-count")}
+	if !v.side.Polled {
+		asks = append(asks, by("network-bytes-in"))
+	}
+	replies, err := v.Conn.Pipeline(asks...)
 	if err != nil {
 		return err
 	}

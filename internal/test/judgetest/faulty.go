@@ -1,6 +1,7 @@
 package judgetest
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/node/server"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // kind is a kind of fault.
@@ -30,6 +32,9 @@ const (
 	slow       kind = "answers slowly"
 	wrongStart kind = "is wrong in one start of five"
 	wrongRare  kind = "is wrong once in a thousand answers"
+	drops      kind = "drops"
+	garbles    kind = "garbles"
+	delays     kind = "delays"
 )
 
 // faulty is the bundled node on 127.0.0.2 behind a proxy on 127.0.0.1 that has a fault.
@@ -46,8 +51,9 @@ type faulty struct {
 	Every    int64
 	// Start says which of five starts is wrong, after those that open the driver. Zero is the fifth.
 	Start int64
-	// AllSlow makes every server slow down, and not only the first to get there.
-	AllSlow bool
+	// Reply is the number of the one reply that is dropped, garbled or delayed, counted over all servers from the first request that
+	// has Trigger.
+	Reply int64
 
 	requests atomic.Int64
 	wrong    bool // in this start
@@ -70,10 +76,11 @@ func (f *faulty) count(name string) int64 {
 	return n
 }
 
-// These counters are those of faults and of starts.
+// These counters are those of faults, of starts and of replies.
 const (
 	occurred = "occurred"
 	starts   = "starts"
+	replies  = "replies"
 )
 
 func check(err error) {
@@ -96,8 +103,8 @@ func serve(settings, conf string) {
 	go func() {
 		os.Exit(server.Main(context.Background(), []string{conf, "--bind", "127.0.0.2"}, os.Stdout, os.Stderr))
 	}()
-	go f.listen(directive(text, "cluster-port", port+10000))
-	f.listen(port)
+	go f.listen(directive(text, "cluster-port", port+10000), false)
+	f.listen(port, f.Reply != 0)
 }
 
 func directive(conf []byte, name string, fallback int) int {
@@ -107,7 +114,7 @@ func directive(conf []byte, name string, fallback int) int {
 	return fallback
 }
 
-func (f *faulty) listen(port int) {
+func (f *faulty) listen(port int, byReply bool) {
 	backend := fmt.Sprint("127.0.0.2:", port)
 	for range time.Tick(time.Millisecond) {
 		if c, err := net.Dial("tcp", backend); err == nil {
@@ -126,7 +133,11 @@ func (f *faulty) listen(port int) {
 			defer c.Close()
 			defer s.Close()
 			go f.relay(s, c, f.request)
-			f.relay(c, s, f.answer)
+			if byReply {
+				f.relayReplies(c, s)
+			} else {
+				f.relay(c, s, f.answer)
+			}
 			_, _ = io.Copy(io.Discard, c) // a close with unread input would reset the connection
 		}()
 	}
@@ -146,6 +157,30 @@ func (f *faulty) relay(to, from net.Conn, change func([]byte) []byte) {
 	}
 }
 
+// relayReplies passes on one reply at a time, and meddles with the one that has the number Reply.
+func (f *faulty) relayReplies(to, from net.Conn) {
+	defer func() { _ = to.(*net.TCPConn).CloseWrite() }() // the peer may be gone
+	for r := resp.NewReader(bufio.NewReader(from), resp.Limits{}); ; {
+		v, err := r.Read()
+		if err != nil {
+			return
+		}
+		reply := v.Append(nil)
+		if f.requests.Load() > 0 && f.count(replies) == f.Reply {
+			f.count(occurred)
+			switch f.Kind {
+			case drops:
+				continue
+			case garbles:
+				reply = []byte("-ERR garbled\r\n")
+			default:
+				time.Sleep(delay)
+			}
+		}
+		_, _ = to.Write(reply) // the other direction ends too
+	}
+}
+
 func (f *faulty) request(b []byte) []byte {
 	for range strings.Count(string(b), f.Trigger) {
 		switch n := f.requests.Add(1); {
@@ -153,7 +188,7 @@ func (f *faulty) request(b []byte) []byte {
 			panic("the heap is corrupt")
 		case f.Kind == hang && n == 3 && f.count(occurred) == 1:
 			f.frozen.Lock()
-		case f.Kind == slow && n == 3 && (f.count(occurred) == 1 || f.AllSlow):
+		case f.Kind == slow && n == 3 && f.count(occurred) == 1:
 			f.slow.Store(true)
 		}
 	}

@@ -74,8 +74,7 @@ var fuzzers = []fuzzer{
 	},
 	{
 		name: "sweep", execs: 1,
-		// Some variants run on the target alone, where a missing reply passes. A single slow server might get one of those.
-		faulty: &faulty{Trigger: "ECHO", Late: 14, From: "-ERR wrong", To: "-ERR wrung", Every: 100, AllSlow: true},
+		faulty: &faulty{Trigger: "ECHO", Late: 14, From: "-ERR wrong", To: "-ERR wrung", Every: 100},
 		open: func(ctx context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error) {
 			env.Corpus = []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n"+strings.Repeat("\na ECHO x\n----\n\na ECHO\n----\n", 8))}
 			e, _, err := cases.NewSweep(ctx, env)
@@ -84,8 +83,7 @@ var fuzzers = []fuzzer{
 	},
 	{
 		name: "bus", execs: 1, quick: []kind{wrongRare},
-		forWrongStart: func(o *campaign.Options) { o.Execs = 30 }, // hunts compare nothing, and an episode renews at most one lane
-		faulty:        &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
+		faulty: &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			return packets.Open(ctx, env, 2)
 		},
@@ -119,7 +117,7 @@ func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) 
 	dir := t.TempDir()
 	text, err := json.Marshal(&faulty{
 		Kind: k, Dir: dir, Trigger: settings.Trigger, Late: settings.Late,
-		From: settings.From, To: settings.To, Offset: settings.Offset, Every: settings.Every, Start: settings.Start, AllSlow: settings.AllSlow,
+		From: settings.From, To: settings.To, Offset: settings.Offset, Every: settings.Every, Start: settings.Start, Reply: settings.Reply,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -140,26 +138,33 @@ func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) 
 	}
 }
 
+var kinds = []kind{healthy, crashOnce, crashLate, hang, slow, wrongStart, wrongRare}
+
+// exitCodes returns the exit codes that are right for a server.
+func exitCodes(k kind) []int {
+	switch k {
+	case healthy:
+		return []int{verdict.ExitOK}
+	case crashOnce, crashLate, hang:
+		return []int{verdict.ExitDivergence}
+	}
+	return []int{verdict.ExitDivergence, verdict.ExitUnknown}
+}
+
 // No campaign passes if a fault has occurred, and a crash or a hang is a finding even once. The healthy server shows that it is the fault
 // which fails them.
 func TestCalibration(t *testing.T) {
 	longtest.Slow(t)
 	for _, fz := range fuzzers {
-		for _, k := range []kind{healthy, crashOnce, crashLate, hang, slow, wrongStart, wrongRare} {
+		for _, k := range kinds {
 			t.Run(fz.name+"/"+string(k), func(t *testing.T) {
-				if !slices.Contains(fz.quick, k) {
+				if k != healthy && !slices.Contains(fz.quick, k) {
 					longtest.Skip(t)
 				}
 				t.Parallel()
 				target, hasOccurred := start(t, fz.faulty, k)
 				sum, text := run(t, fz, k, triage.Watch(target))
-				want := []int{verdict.ExitDivergence, verdict.ExitUnknown}
-				switch k {
-				case healthy:
-					want = []int{verdict.ExitOK}
-				case crashOnce, crashLate, hang:
-					want = []int{verdict.ExitDivergence}
-				}
+				want := exitCodes(k)
 				if hasOccurred() == (k == healthy) || !slices.Contains(want, sum.ExitCode) {
 					t.Errorf("the fault has occurred: %t; exit code %d, want %v\n%s", hasOccurred(), sum.ExitCode, want, text)
 				}
@@ -191,7 +196,7 @@ func run(t *testing.T, fz fuzzer, k kind, target oracle.Driver) (*campaign.Summa
 	var out bytes.Buffer
 	opts := campaign.Options{
 		Seed: 1, Execs: fz.execs, UntilFinding: true, Dir: t.TempDir(), Out: &out, Every: time.Hour,
-		Triage: triage.Options{Oracle: env.Oracle, Target: target, Times: 1, ReduceBudget: time.Nanosecond},
+		Triage: triage.Options{Oracle: env.Oracle, Target: target, ReduceBudget: time.Nanosecond},
 	}
 	if k == wrongStart && fz.forWrongStart != nil {
 		fz.forWrongStart(&opts)

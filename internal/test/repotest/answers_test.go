@@ -46,16 +46,42 @@ func TestEveryCaseHasAnswers(t *testing.T) {
 		}
 	}
 	for _, set := range refs {
-		for _, c := range all {
+		for _, c := range withOldSetUps(all) {
 			r := set.Recording(c)
 			switch {
 			case c.Header.Reference != "":
 			case r == nil:
 				t.Errorf("%s has no answers of %s: go run ./internal/tools/recordrefs %s", c.Name(), set.Server, c.Name())
-			case r.End.Kind == panel.Fails && !slices.ContainsFunc(bugs.InCase(c.Name()), func(b *bugs.Bug) bool {
+			case r.End.Kind == panel.Fails && !slices.ContainsFunc(bugs.Met(set.Lay(c)), func(b *bugs.Bug) bool {
 				return b.Effect != bugs.Wrong && b.Affects(r.Server)
 			}):
 				t.Errorf("%s fails in %s (%s), and no row of %s shows it", set.Server, c.Name(), r.End.Reason, bugs.File)
+			}
+		}
+	}
+}
+
+// withOldSetUps adds the cases as they run under an old baseline.
+func withOldSetUps(all []*scenario.Case) []*scenario.Case {
+	all = slices.Clone(all)
+	for _, c := range all {
+		if c.Header.NativeConf {
+			all = append(all, c.AsWritten())
+		}
+	}
+	return all
+}
+
+// Each override names a step that the server's recording has.
+func TestOverridesAreCurrent(t *testing.T) {
+	t.Parallel()
+	refs, all := referencesAndCases(t)
+	for _, set := range refs {
+		for _, o := range set.Overrides {
+			if !slices.ContainsFunc(all, func(c *scenario.Case) bool {
+				return c.Name() == o.Case && set.OverridesOf(c)[o.Step] == o.Reason && o.Step <= len(c.StepList()) && set.Recording(c).End.Covers(o.Step)
+			}) {
+				t.Errorf("%s: the override of step %d of %s is out of date", set.Server, o.Step, o.Case)
 			}
 		}
 	}
@@ -73,6 +99,9 @@ func TestBugsShowWhereTheTableSays(t *testing.T) {
 				continue
 			}
 			recordings := refs.WithRedis(all[i])
+			if b.OldConf {
+				recordings = refs.WithRedis(all[i].AsWritten())
+			}
 			if len(steps) == 0 && !slices.ContainsFunc(recordings, func(r *panel.Recording) bool { return b.Affects(r.Server) && r.End.Step != 0 }) {
 				t.Errorf("%s: no release that has it fails in %s", b.Name, name)
 			}

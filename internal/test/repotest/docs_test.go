@@ -17,8 +17,8 @@ import (
 
 // byHand are pages that people write, because they explain what no registry knows.
 var byHand = []string{
-	"baseline.md", "cluster.md", "fuzzing.md", "import.md", "library.md", "limits.md", "modes.md", "node.md", "porting.md", "references.md",
-	"snapshots.md", "starting.md", "tls.md", "tutorial.md", "valkey.md",
+	"README.md", "baseline.md", "cluster.md", "fuzzing.md", "import.md", "library.md", "limits.md", "modes.md", "node.md", "porting.md", "references.md",
+	"snapshots.md", "starting.md", "tls.md", "tutorial.md", "untested.md", "valkey.md", "verdicts.md",
 	"calibrate.md", "contract.md", "figures.md", "fuzzers.md", "simulation.md",
 }
 
@@ -40,7 +40,11 @@ func TestDocsAreFresh(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(tmp, "docs/node.md"), []byte(read(t, "docs/node.md")), 0o644); err != nil { // it has one generated table
 		t.Fatal(err)
 	}
-	run := exec.Command(bin)
+	source, err := filepath.Abs(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := exec.Command(bin, "-source", source)
 	run.Dir = tmp
 	if out, err := run.CombinedOutput(); err != nil {
 		t.Fatalf("gendocs: %v\n%s", err, out)
@@ -92,12 +96,12 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// ARCHITECTURE.md says of every package what it does.
-func TestArchitectureHasEveryPackage(t *testing.T) {
-	text := read(t, "ARCHITECTURE.md")
+// The index says of every package what it does.
+func TestIndexHasEveryPackage(t *testing.T) {
+	text := read(t, "docs/dev/packages.md")
 	for _, p := range allPackages(t) {
 		if !strings.Contains(text, "`"+p.path()+"`") {
-			t.Errorf("%s is missing in the table of folders", p.path())
+			t.Errorf("%s is missing in docs/dev/packages.md: give it a comment, and run go generate ./...", p.path())
 		}
 	}
 }

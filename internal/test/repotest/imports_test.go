@@ -96,11 +96,12 @@ var importRules = []importRule{
 		Reason: "what runs a step reports the answers, and does not decide what they mean",
 	},
 	{
-		From: []string{"harness/suite"}, Ours: []string{"harness/scenario", "harness/verdict", "internal/harness/judge", "oracle"},
+		From: []string{"harness/suite"}, Ours: []string{"harness/scenario", "harness/verdict", "internal/harness/judge", "internal/harness/outcome", "oracle"},
 		Reason: "it decides when a case runs, not how",
 	},
 	{
-		From: []string{"harness/contract", "harness/verdict", "harness/textfile", "internal/base/fallback"}, Ours: []string{"internal/base/fallback"},
+		From:   []string{"harness/contract", "harness/verdict", "harness/textfile", "internal/base/fallback", "internal/harness/outcome"},
+		Ours:   []string{"internal/base/fallback", "internal/harness/outcome"},
 		Reason: "they are data that every other package of the harness shares",
 	},
 	{

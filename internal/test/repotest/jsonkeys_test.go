@@ -46,7 +46,7 @@ func TestReleasedJSONKeys(t *testing.T) {
 func jsonStructs(t *testing.T) map[string][]string {
 	structs := map[string][]string{}
 	for _, f := range goFiles(t) {
-		if f.isTest() || f.in("internal/tools/gendocs", "internal/tools/capturerdb", "internal/app/gcov", "oracle/provision") {
+		if f.isTest() || f.in("internal/tools/gendocs", "internal/tools/capturerdb", "internal/app/linecov", "oracle/provision") {
 			continue
 		}
 		ast.Inspect(f.ast, func(n ast.Node) bool {

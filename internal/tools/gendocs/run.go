@@ -31,8 +31,8 @@ var servers = []server{
 	{"miniredis", "cmd:miniredis 127.0.0.1:{port}", ""},
 }
 
-// outcome is the result of all cases with one server as the target. It is the content of a file in fixtures/servers.
-type outcome struct {
+// serverRun is the result of all cases with one server as the target. It is the content of a file in fixtures/servers.
+type serverRun struct {
 	Server string         `json:"server"` // "valkey 9.1.2"
 	Source string         `json:"source"`
 	Rows   map[string]row `json:"rows"` // by contract row; "" for scenarios without a row
@@ -116,8 +116,8 @@ func run(name string, args ...string) error {
 }
 
 // summarize keeps the parts of a run that the page shows.
-func summarize(sum *evidence.Summary, withBaseline bool) *outcome {
-	o := &outcome{Server: sum.Target.Short(), Source: sum.Target.Source, Rows: map[string]row{}, Profiles: sum.Profiles}
+func summarize(sum *evidence.Summary, withBaseline bool) *serverRun {
+	o := &serverRun{Server: sum.Target.Short(), Source: sum.Target.Source, Rows: map[string]row{}, Profiles: sum.Profiles}
 	for _, c := range sum.Cases {
 		if o.Rows[c.Contract] == nil {
 			o.Rows[c.Contract] = row{}

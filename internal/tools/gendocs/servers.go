@@ -16,13 +16,13 @@ import (
 
 // serversPage writes each server's results.
 func serversPage(b *bytes.Buffer) error {
-	var all []*outcome
+	var all []*serverRun
 	for _, s := range servers {
 		data, err := fixtures.Servers.ReadFile("servers/" + s.name + ".json")
 		if err != nil {
 			return err
 		}
-		o := new(outcome)
+		o := new(serverRun)
 		if err := json.Unmarshal(data, o); err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
@@ -38,7 +38,7 @@ func serversPage(b *bytes.Buffer) error {
 }
 
 // profileTable writes the score of each server in each profile.
-func profileTable(b *bytes.Buffer, all []*outcome) {
+func profileTable(b *bytes.Buffer, all []*serverRun) {
 	b.WriteString("\n## Profiles\n\nA *known* case shows only differences that the baseline accepts. A case is *not run* if it needs a feature " +
 		"that the server lacks, or if its set-up fails; see [porting](porting.md). It is *skipped* for a reason that is not the server's.\n\n" +
 		"| server | profile | passed | known | failed | not run | skipped |\n|---|---|--:|--:|--:|--:|--:|\n")
@@ -52,7 +52,7 @@ func profileTable(b *bytes.Buffer, all []*outcome) {
 }
 
 // baselineTable writes what each built-in baseline leaves unaccepted. all is in the order of [servers].
-func baselineTable(b *bytes.Buffer, all []*outcome) {
+func baselineTable(b *bytes.Buffer, all []*serverRun) {
 	b.WriteString("\n## Built-in baselines\n\nNo baseline accepts a crash or a hang. Those of [known bugs](findings.md) fail a run until you " +
 		"fix them, or put them aside with `skip | bugs=NAME | REASON`.\n\n| baseline | cases that fail for a known bug | other failures |\n" +
 		"|---|--:|---|\n")
@@ -63,7 +63,7 @@ func baselineTable(b *bytes.Buffer, all []*outcome) {
 	}
 }
 
-func rowTable(b *bytes.Buffer, all []*outcome) {
+func rowTable(b *bytes.Buffer, all []*serverRun) {
 	b.WriteString("\n## Contract rows\n\nA cell gives the cases that pass, out of those that ran.\n\n| row | trigger |")
 	for _, o := range all {
 		fmt.Fprintf(b, " %s |", o.Server)

@@ -1,4 +1,4 @@
-// Pinned fetches pinned releases for CI, and reports those that Debian no longer ships and no other source supplies.
+// Command pinned fetches the pinned releases for CI, and reports those that no source supplies.
 //
 //	pinned                                 reports each release whose answers are recorded and whose tests are skipped
 //	pinned PRODUCT@SERIES COMMAND [ARG...] runs the command if that release can be had, and otherwise says that it is skipped

@@ -1,6 +1,6 @@
 // Command recordrefs records the answers of every built-in reference into fixtures/answers. Run it at the root of a checkout:
 //
-//	go run ./internal/tools/recordrefs [-times 3] [-only valkey-9.1] [PATTERN...]
+//	go run ./internal/tools/recordrefs [-times 3] [-only valkey-9.1] [-keep-old] [-parallel N] [PATTERN...]
 //
 // Without patterns it records every case, which takes about five minutes for each server.
 package main
@@ -26,14 +26,17 @@ import (
 func main() {
 	times := flag.Int("times", 3, "runs that must give the same answers")
 	only := flag.String("only", "", "record this `set` alone")
+	var job recording.Job
+	flag.BoolVar(&job.KeepOldSetUps, "keep-old", false, `keep the answers that cases with "conf: native" have given without that key`)
+	flag.IntVar(&job.Parallel, "parallel", 0, "cases to run at once; 0 picks a number for the machine")
 	flag.Parse()
-	if err := record(*times, *only, flag.Args()); err != nil {
+	if err := record(job, *times, *only, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "recordrefs:", err)
 		os.Exit(1)
 	}
 }
 
-func record(times int, only string, patterns []string) error {
+func record(job recording.Job, times int, only string, patterns []string) error {
 	if !checkout.Here() {
 		return errors.New("run it at the root of a checkout")
 	}
@@ -53,7 +56,7 @@ func record(times int, only string, patterns []string) error {
 		if err != nil {
 			return err
 		}
-		job := recording.Job{Options: recording.Options{Redis: server.Driver, Seed: 1, Times: times}, Out: os.Stdout, Warn: progress}
+		job.Options, job.Out, job.Warn = recording.Options{Redis: server.Driver, Seed: 1, Times: times}, os.Stdout, progress
 		if err := errors.Join(job.SaveAnswers(ctx, cases, filepath.Join("fixtures", "answers", name)), server.Driver.Close()); err != nil {
 			return err
 		}

@@ -6,12 +6,11 @@
 package compare
 
 import (
-	"cmp"
-
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -30,6 +29,8 @@ type Config struct {
 	Explore bool
 	// FailFast ends a case at its first failure.
 	FailFast bool
+	// OldChecks lets a target go without a reply in a target-only case, and skips a case whose directive only the target refuses.
+	OldChecks bool
 	// Omit is removed from received packets before they are compared.
 	Omit bus.Omit
 	// Causes names the differences of a step, each with the reason why it is accepted, if it is. If it is nil, any failure ends the case.
@@ -78,32 +79,44 @@ func (j *Judge) Over() bool { return j.over }
 // Reaches reports whether a reference can judge a step, and ends the case if none can. The number after that of the last step stands
 // for the checks at the end.
 func (j *Judge) Reaches(number int) bool {
-	why := j.unrecorded(number)
-	j.res.Inconsistent = why != "" && j.c.Inconsistent && j.res.Verdict == verdict.Pass
-	if why == "" && number <= len(j.c.Steps) {
-		why = j.missingCommand.blocks(j.c.Steps[number-1])
+	if why := j.unrecorded(number); why != "" {
+		j.res.Inconsistent = j.c.Inconsistent && j.res.Verdict == verdict.Pass
+		j.stopEarly(why, Unrecorded(j.c))
+	} else if number <= len(j.c.Steps) && j.missingCommand.blocks(j.c.Steps[number-1]) != "" {
+		j.stopEarly(j.missingCommand.need, outcome.ReferenceLacks)
+	} else if why := j.recordings.stop(number); why != "" {
+		j.stopEarly(why, outcome.Unrecorded)
+	} else {
+		return true
 	}
-	if why = cmp.Or(why, j.recordings.stop(number)); why != "" {
-		j.stopEarly(why)
-	}
-	return why == ""
+	return false
 }
 
 // Step judges the answers to a step and adds it to the result. It returns false if no reference could judge them, which ends the case.
 func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool) {
+	if j.overridden(number, step) {
+		step.Verdict, step.Outcome = verdict.Pass, outcome.Overridden
+		j.res.Steps = append(j.res.Steps, *step)
+		return true
+	}
 	st := j.c.Steps[number-1]
 	noVote, unjudged := j.noteMissingCommand(st, step)
-	if unjudged = cmp.Or(unjudged, j.consultRecordings(number, st, step)); unjudged != "" {
-		step.Verdict = verdict.Skip
+	reason := outcome.ReferenceLacks
+	if why := j.consultRecordings(number, st, step); unjudged == "" {
+		unjudged, reason = why, outcome.Unrecorded
+	}
+	if unjudged != "" {
+		step.Verdict, step.Outcome = verdict.Skip, reason
 		j.res.Steps = append(j.res.Steps, *step)
-		j.stopEarly(unjudged)
+		j.stopEarly(unjudged, reason)
 		return false
 	}
 	j.applyOmit(st, step)
+	j.demandDirective(st, step)
 	switch {
 	case j.voidedBySubstitute(step):
 	case noVote:
-		step.Verdict = verdict.Pass
+		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
 	case j.c.Header.TargetOnly:
 		j.judgeSurvival(st, step, seen)
 	case !j.judgeUnbuilt(step, seen):

@@ -6,6 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // acceptDefended accepts the differences of a step if a hardened node has a complete ledger that records a defense allowed by the contract.
@@ -20,7 +21,7 @@ func (j *Judge) acceptDefended(step *verdict.Step, causes []verdict.Cause) {
 	}
 	for i := range causes {
 		if causes[i].Known == "" {
-			causes[i].Known = why
+			causes[i].Known, causes[i].Outcome = why, outcome.Defended
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Check sets the verdict of a step, and that of the case if the step decides it. Unlike [Judge.Step], it also takes a step that is not
@@ -33,6 +34,9 @@ func (j *Judge) Check(step *verdict.Step) {
 		before == verdict.Known && step.Verdict == verdict.Unknown {
 		j.res.Verdict = step.Verdict
 		j.res.Cause = Explain(step)
+		if step.Verdict == verdict.Skip {
+			j.res.Unreached = j.lacks(step)
+		}
 		if step.Verdict == verdict.Known {
 			j.res.Cause = j.res.Causes[0].Known // all causes so far are accepted
 		}
@@ -164,6 +168,14 @@ func lacking(step *verdict.Step) string {
 		}
 	}
 	return ""
+}
+
+// lacks returns the outcome of a step that a side cannot run.
+func (j *Judge) lacks(step *verdict.Step) outcome.Outcome {
+	if j.cfg.Foreign && step.Oracle != nil && step.Oracle.Lacks != "" {
+		return outcome.ReferenceLacks
+	}
+	return outcome.Unavailable
 }
 
 // matchesRecording reports whether every side gave the recorded answer.

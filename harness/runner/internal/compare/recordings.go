@@ -6,6 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -19,7 +20,8 @@ type recordings struct {
 	any  *panel.Panel // nil without AllowAny
 	all  []*panel.Recording
 	like []*likeness
-	step int // the number of the current step
+	own  []*panel.Recording // those of AllowLike, and of AllowAny that of the target's own release
+	step int                // the number of the current step
 }
 
 // likeness is a server that the user's baseline names.
@@ -33,13 +35,27 @@ type likeness struct {
 func (j *Judge) AllowAny(all []*panel.Recording, target oracle.Identity) {
 	j.recordings.all = append(j.recordings.all, all...)
 	j.recordings.any = panel.New(j.c.Name(), all, target)
+	for _, rec := range all {
+		if rec.Server.SameSeries(target) {
+			j.recordings.own = append(j.recordings.own, rec)
+		}
+	}
 }
 
 // AllowLike adds the servers whose answers the baseline accepts. The case stops where they have none.
 func (j *Judge) AllowLike(like []*panel.Recording) {
+	j.recordings.own = append(j.recordings.own, like...)
 	for _, rec := range like {
 		j.recordings.all, j.recordings.like = append(j.recordings.all, rec), append(j.recordings.like, &likeness{Recording: rec})
 	}
+}
+
+// overridden reports whether an override takes the answers to a step out of the comparison. None covers a fault, or a reply that is missing.
+func (j *Judge) overridden(number int, step *verdict.Step) bool {
+	if step.Faulty() || step.Target == nil || j.c.Header.TargetOnly || noReply(step.Target.Lines) && !noReply(step.Want) {
+		return false
+	}
+	return j.c.Overrides[number] != "" || slices.ContainsFunc(j.recordings.own, func(rec *panel.Recording) bool { return rec.Overrides[number] != "" })
 }
 
 // Alternatives returns the other servers' answers to a step.
@@ -132,11 +148,11 @@ func (j *Judge) sameAnswer(op *verb.Reading) panel.Same {
 }
 
 // stopEarly ends a case of which no more can be judged. Differences that were accepted so far stay on record.
-func (j *Judge) stopEarly(why string) {
+func (j *Judge) stopEarly(why string, reason outcome.Outcome) {
 	j.over = true
 	switch j.res.Verdict {
 	case verdict.Pass:
-		j.res.Verdict, j.res.Cause = verdict.Skip, why
+		j.res.Verdict, j.res.Cause, j.res.Unreached = verdict.Skip, why, reason
 	case verdict.Known:
 		j.res.EndedEarly = why
 	}
@@ -153,6 +169,6 @@ func (j *Judge) Conclude(lacks feature.Set) {
 		why = "needs " + lacks.Title() + ", which the reference lacks"
 	}
 	if why != "" && j.res.Verdict == verdict.Pass {
-		j.res.Verdict, j.res.Cause, j.res.Agreeing = verdict.Skip, why, nil
+		j.res.Verdict, j.res.Cause, j.res.Agreeing, j.res.Unreached = verdict.Skip, why, nil, outcome.ReferenceLacks
 	}
 }

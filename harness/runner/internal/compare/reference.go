@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -15,6 +16,14 @@ import (
 // StableAnswers is the need of a case in which an earlier recording found the reference to be inconsistent.
 func StableAnswers(id oracle.Identity) string {
 	return "the same answers in every run, which " + id.Short() + " does not give: " + panel.Inconsistent
+}
+
+// Unrecorded returns the outcome of the steps of a case that the reference's recording does not have.
+func Unrecorded(c *verb.Case) outcome.Outcome {
+	if c.Inconsistent {
+		return outcome.Unstable
+	}
+	return outcome.Unrecorded
 }
 
 // unrecorded returns why the reference's recording ends before a step and the case with it, or "".

@@ -3,15 +3,18 @@ package compare
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // judgeSurvival judges a step of a target-only case. Any answer passes, and so does a step that the server made impossible, for
-// example by closing a link. Only a server that does not start, or a fault, ends the case.
+// example by closing a link. Only a server that does not start, a command without a reply, or a fault ends the case.
 func (j *Judge) judgeSurvival(op *verb.Reading, step *verdict.Step, seen Observed) {
 	a := cmp.Or(step.Target, step.Oracle)
 	if _, isReply := op.Op.(*verb.Reply); isReply && j.unsent == 0 && verb.Is(a.Lines, verb.Nothing) {
@@ -20,6 +23,10 @@ func (j *Judge) judgeSurvival(op *verb.Reading, step *verdict.Step, seen Observe
 	if seen.Impossible != "" {
 		a.Fault = nil
 	}
+	if verb.Has[*verb.Command](op) && a.Fault == nil && verb.Is(a.Lines, verb.Nothing) && !j.cfg.OldChecks && !j.mayBlock(op) {
+		node, _, _ := strings.Cut(op.Step.Actor, "/")
+		a.Fault = &verdict.Fault{Kind: verdict.FaultHang, Node: node, Detail: "no reply to " + op.Name(), Timing: true}
+	}
 	step.Want = a.Lines
 	if _, isStart := op.Op.(*verb.StartNode); isStart {
 		step.Want = []string{verb.OK}
@@ -27,11 +34,21 @@ func (j *Judge) judgeSurvival(op *verb.Reading, step *verdict.Step, seen Observe
 	j.Check(step)
 }
 
+// withholding are the commands that may rightly leave a client without a reply: by blocking, by pausing it, or by turning replies off.
+var withholding = regexp.MustCompile(`(?i)\b(B[LRZ](M?POP\w*|MOVE)|BLOCK|WAIT(AOF)?|PAUSE|REPLY|FAILOVER|P?SYNC|REPLCONF|SLEEP|MIGRAT\w+|SETSLOT|SHUTDOWN|MFSTART)\b`)
+
+// mayBlock reports whether a command may rightly go unanswered, after the steps up to it.
+func (j *Judge) mayBlock(op *verb.Reading) bool {
+	return verb.Is(op.Step.Expect, verb.Nothing) || slices.ContainsFunc(j.c.Steps, func(st *verb.Reading) bool {
+		return st.Step.Line <= op.Step.Line && (withholding.MatchString(st.Step.Text()) || verb.Has[*verb.Pause](st) || verb.Has[*verb.Send](st))
+	})
+}
+
 // finishSurvival keeps a target-only case from passing if the target never got its packets, and says if Redis has the bug that it shows.
 func (j *Judge) finishSurvival() {
 	switch res := j.res; {
 	case res.Verdict == verdict.Pass && j.unsent != 0:
-		res.Verdict = verdict.Skip
+		res.Verdict, res.Unreached = verdict.Skip, outcome.NotSent
 		res.Cause = fmt.Sprintf("line %d: the target did not send the packet that the case has to answer", j.unsent)
 	case res.Verdict == verdict.Fail && len(res.Steps) > 0:
 		if step := &res.Steps[len(res.Steps)-1]; step.Target != nil && step.Target.Fault != nil {

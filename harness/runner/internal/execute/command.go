@@ -204,6 +204,7 @@ func (c *call) sendCommands(ctx context.Context, op *verb.Send) (Output, error) 
 	if err := conn.Write(b); err != nil {
 		return c.node.noReply(ctx, Output{Kind: "send"}, err)
 	}
+	c.noteSent(op)
 	return ok, nil
 }
 

@@ -1,12 +1,16 @@
 package execute
 
 import (
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // permanentError matches the errors of Redis that do not go away with time. The probe knows another server's word for a missing command.
@@ -62,3 +66,37 @@ func (w *WaitRecord) hopeless(st *scenario.Step, seen []string, settled bool) bo
 	defer w.mu.Unlock()
 	return settled && !w.met[condition(st)] && w.timeouts[[2]string{condition(st), strings.Join(seen, "\n")}] >= enoughTimeouts
 }
+
+// noteSent remembers the command whose reply a later step is to read.
+func (c *call) noteSent(op *verb.Send) {
+	if c.node.lastSent == nil {
+		c.node.lastSent = map[string]string{}
+	}
+	delete(c.node.lastSent, c.Conn)
+	if len(op.Commands) != 1 {
+		return
+	}
+	if args, err := c.expandAll(op.Commands[0]); err == nil && len(args) > 0 {
+		c.node.lastSent[c.Conn] = verb.CommandKind(args)
+	}
+}
+
+// aboutClients matches the queries by which a case waits until a command has blocked or subscribed.
+var aboutClients = regexp.MustCompile(`(?i)clients|^(CLIENT|PUBSUB) `)
+
+// unexecuted returns the command that a wait on the target is for, if the target has already answered that it does not have it. n may be nil.
+func (c *call) unexecuted(n *node) string {
+	if n == nil || c.side.role != verdict.Target || !slices.ContainsFunc(c.Step.Input, aboutClients.MatchString) {
+		return ""
+	}
+	for _, name := range slices.Sorted(maps.Keys(n.lastSent)) {
+		if conn := n.conns[name]; !conn.Closed() {
+			if refusal := conn.UnreadError(); unknownCommand.MatchString(refusal) || c.side.server.NoCommand(n.lastSent[name], []string{refusal}) {
+				return n.lastSent[name]
+			}
+		}
+	}
+	return ""
+}
+
+var unknownCommand = regexp.MustCompile(`(?i)^-ERR unknown (sub)?command`)

@@ -103,7 +103,9 @@ func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 		id, err = c.ID()
 		locked = id == ""
 	} else {
+		c.Strict, c.Restricted = s.strict, s.traits.RestrictsUser
 		id, locked, err = c.Check(n.missing)
+		c.Strict = false
 	}
 	if broken, ok := errors.AsType[*client.Broken](err); ok {
 		if broken.Announced && s.targetOnly {
@@ -165,14 +167,17 @@ func (n *node) checkFresh(ctx context.Context) error {
 	return nil
 }
 
-// save makes a node write its nodes.conf.
-func (n *node) save(ctx context.Context) error {
+// save makes a node write its nodes.conf. If the case has restricted the default user, it may refuse, and the file stays as it is.
+func (n *node) save(ctx context.Context, restricted bool) error {
 	c, err := n.prober(ctx)
 	if err != nil {
 		return err
 	}
 	_, err = c.Text("CLUSTER", "SAVECONFIG")
 	if refused, ok := errors.AsType[*client.ReplyError](err); ok {
+		if restricted && strings.HasPrefix(refused.Text, "NOPERM ") {
+			return nil
+		}
 		return n.broken("CLUSTER SAVECONFIG answers -%s", refused.Text)
 	}
 	return err

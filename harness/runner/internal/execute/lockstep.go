@@ -40,6 +40,8 @@ type Config struct {
 	RetryPing bool
 	// FinalSnapshot is set if a full snapshot may follow the last step.
 	FinalSnapshot bool
+	// Strict is [client.Conn].Strict for the invariants. It is for servers whose missing commands are known.
+	Strict bool
 	// TLS is the transport of the case. It is nil for plain TCP.
 	TLS *transport.TLS
 	// Starts admits the starts of servers. It is shared with other cases, and may be nil.

@@ -34,6 +34,8 @@ type node struct {
 	auth     bool         // it requires a password, so it cannot be probed
 	peer     bool         // it stands in for a puppet
 
+	lastSent map[string]string // by connection, the name of the last command that the verb send has sent
+
 	origin state.Origin // what it showed when it started, if the side takes a full snapshot
 
 	movedTo    uint16   // the client port from CONFIG SET; zero if unchanged

@@ -39,7 +39,7 @@ func (c *call) restart(ctx context.Context, op *verb.Restart) (Output, error) {
 	if n.auth {
 		return ok, nil
 	}
-	return c.okUnless(c.side.learnID(ctx, n))
+	return c.okUnless(c.side.greet(ctx, n))
 }
 
 func (c *call) pause() (Output, error) {

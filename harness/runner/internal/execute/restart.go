@@ -80,7 +80,7 @@ func (s *side) saveAll(ctx context.Context) ([]saved, *verdict.Fault) {
 			!n.driver.Capabilities().Has(oracle.CapFiles|oracle.CapConf|oracle.CapFresh) {
 			continue
 		}
-		if err := n.save(ctx); err != nil {
+		if err := n.save(ctx, s.traits.RestrictsUser); err != nil {
 			return nil, s.fault(err)
 		}
 		if slices.ContainsFunc(n.spec.Directives, func(d [2]string) bool { return d[0] == "cluster-config-file" && d[1] != "nodes.conf" }) {

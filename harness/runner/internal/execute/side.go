@@ -51,6 +51,7 @@ type side struct {
 	traits     *plan.Traits
 	omit       string // the omit header, applied to what puppets receive
 	probeAtEnd bool   // see scenario.Header.ProbeAtEnd
+	strict     bool   // see Config.Strict
 	targetOnly bool   // see scenario.Header.TargetOnly
 	needsX86   bool   // see verb.Declared.X86
 	snapshots  bool   // it takes a full snapshot
@@ -84,8 +85,8 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 		server: own.Server, builder: own.Builder, waits: own.Waits,
 		seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag), retryPing: cfg.RetryPing, proven: cfg.Proofs,
 		traits: traits, omit: c.Header.Omit, probeAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
-		snapshots: cfg.FinalSnapshot || traits.Snapshots,
-		names:     names.New(), nodes: map[string]*node{}, puppets: map[string]*actor{}, retired: map[string]string{},
+		snapshots: cfg.FinalSnapshot || traits.Snapshots, strict: cfg.Strict,
+		names: names.New(), nodes: map[string]*node{}, puppets: map[string]*actor{}, retired: map[string]string{},
 		clock: fastClock{speed: 1}, trace: newTrace(),
 	}
 	if first := cfg.Sides[0]; first.Role == verdict.Oracle {
@@ -113,6 +114,8 @@ type Output struct {
 	unreadable bool
 	// surplus is set when a further reply followed the one to a command.
 	surplus bool
+	// unexecuted is [verdict.Answer.Unexecuted].
+	unexecuted string
 	// lacks is what the server does not have that the step needs.
 	lacks string
 	// exact holds values that the lines do not show but on which nodes must also agree.
@@ -142,6 +145,7 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 	}
 	remarks := Remarks{Unreadable: out.unreadable, LastLogLine: s.lastLogLine}
 	a.Lacks, a.Surplus, a.NoCommand = out.lacks, out.surplus, s.server.NoCommand(out.Kind, out.Lines)
+	a.Unexecuted = out.unexecuted
 	var need *oracle.NeedError
 	switch {
 	case errors.As(err, &need):

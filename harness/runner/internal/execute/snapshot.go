@@ -29,6 +29,8 @@ func (n *node) view(ctx context.Context, v verb.View) (Output, error) {
 		return replyView(ctx, n, "CLUSTER", "LINKS")
 	case verb.ViewKeys:
 		return keysView(ctx, n)
+	case verb.ViewScan:
+		return scanView(ctx, n)
 	case verb.ViewConf:
 		return confView(n)
 	case verb.ViewState:

@@ -58,6 +58,9 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	}
 	var live oracle.Node
 	err = s.inTurn(ctx, func() (err error) {
+		if err := s.adaptConf(ctx, driver, spec.Files); err != nil {
+			return err
+		}
 		live, err = driver.Start(ctx, spec)
 		return err
 	})
@@ -94,7 +97,7 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	if slices.Contains(spec.Directives, [2]string{"cluster-enabled", "no"}) {
 		return s.standalone(ctx, n)
 	}
-	return ok, s.learnID(ctx, n)
+	return ok, s.greet(ctx, n)
 }
 
 // failedStart turns the error of a start into a refusal, a crash or a hang, if the server is to blame.
@@ -127,7 +130,7 @@ func (s *side) standalone(ctx context.Context, n *node) (Output, error) {
 		return n.unlessUnsupported("a start without cluster mode", errors.ErrUnsupported)
 	}
 	n.missing |= client.NoClusterMyID | client.NoClusterNodes | client.NoSaveConfig
-	return ok, s.learnID(ctx, n)
+	return ok, s.greet(ctx, n)
 }
 
 // accepted leaves out the tuning directives that the server refuses, and adds those of the builder.
@@ -142,6 +145,18 @@ func (s *side) accepted(directives [][2]string) [][2]string {
 func crashAtStart(ctx context.Context, node string, err error) error {
 	if exit, ok := errors.AsType[*oracle.ExitError](err); ok && exit.Crashed && ctx.Err() == nil {
 		return &faultError{verdict.Fault{Kind: verdict.FaultCrash, Node: node, Detail: err.Error()}}
+	}
+	return err
+}
+
+// greet learns the id of a node that has just started, and notes the values whose history a snapshot shows.
+func (s *side) greet(ctx context.Context, n *node) error {
+	if err := s.learnID(ctx, n); err != nil || !s.snapshots || s.server.Lacks&plan.SnapshotNeeds != 0 {
+		return err
+	}
+	c, err := n.prober(ctx)
+	if err == nil {
+		n.origin = state.ReadOrigin(c, s.pongs)
 	}
 	return err
 }
@@ -161,9 +176,6 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 	}
 	s.names.Set(n.name, n.identity(id))
 	s.awaitHandshakes(ctx)
-	if s.snapshots && s.server.Lacks&plan.SnapshotNeeds == 0 {
-		n.origin = state.ReadOrigin(c, s.pongs)
-	}
 	if s.traits.Relayed[n.name] {
 		s.relays.Know(n.name, bus.IDFrom(id))
 	}

@@ -63,7 +63,7 @@ func memberRows(text string) (rows [][]string, rank map[string]int) {
 
 // shardView lists each node in nodes.conf with the first node of its shard, by name. The shard ids themselves go into Output.exact.
 func shardView(ctx context.Context, n *node) (Output, error) {
-	if err := n.save(ctx); err != nil {
+	if err := n.save(ctx, false); err != nil {
 		return Output{}, err
 	}
 	conf, err := confView(n)

@@ -81,7 +81,8 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		if over {
 			c.side.waits.note(c.Step, seen, false)
 		}
-		hopeless := c.side.server.NoCommand(out.Kind, out.Lines) ||
+		out.unexecuted = c.unexecuted(n)
+		hopeless := out.unexecuted != "" || c.side.server.NoCommand(out.Kind, out.Lines) ||
 			c.side.waits.hopeless(c.Step, seen, time.Since(since) > slowdown.Limit(ctx, minWait))
 		if goal.want == nil && time.Since(since) > time.Second && !out.split || over || goal.referenceAnswer == nil && hopeless {
 			return out, nil

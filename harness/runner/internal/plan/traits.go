@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,10 @@ type Traits struct {
 	Snapshots, Restarts bool
 	// PollsKeys is set if a step repeats a command that may have keys.
 	PollsKeys bool
+	// RestrictsUser is set if a step changes the default user, whose commands the harness uses for its own queries.
+	RestrictsUser bool
+	// NativeConf is set if each server gets a nodes.conf in the form that it writes.
+	NativeConf bool
 
 	timeouts []time.Duration // every cluster-node-timeout that the case sets
 }
@@ -31,6 +36,7 @@ type Traits struct {
 // TraitsOf reads the traits of a case from its steps.
 func TraitsOf(c *verb.Case) *Traits {
 	t := &Traits{Relayed: verb.Relayed(c.Steps), Replaced: map[string]bool{}, ExitsAfter: map[*verb.Reading]string{}, GoesDownAgain: goesDownAgain(c)}
+	t.NativeConf = c.Header.NativeConf
 	for i, st := range c.Steps {
 		switch op := st.Op.(type) {
 		case *verb.StartNode:
@@ -54,6 +60,7 @@ func TraitsOf(c *verb.Case) *Traits {
 			keyless := viewOf(st) != "" || sends(st, "CLUSTER", "INFO", "PING", "ROLE", "DBSIZE", "PUBSUB", "CLIENT", "CONFIG", "WAIT")
 			t.PollsKeys = t.PollsKeys || !keyless
 		}
+		t.RestrictsUser = t.RestrictsUser || changesDefaultUser.MatchString(st.Step.Text())
 		for _, d := range configured(st) {
 			if ms, err := strconv.ParseUint(d.Value.String(), 10, 63); err == nil && strings.EqualFold(d.Key, "cluster-node-timeout") {
 				t.timeouts = append(t.timeouts, time.Duration(ms)*time.Millisecond)
@@ -62,6 +69,8 @@ func TraitsOf(c *verb.Case) *Traits {
 	}
 	return t
 }
+
+var changesDefaultUser = regexp.MustCompile(`(?i)\b(ACL SETUSER |user[ =]"?)default\b`)
 
 // minTimeout is the shortest real time that an accelerated cluster-node-timeout may last. A machine that runs many cases at once has
 // delays, which must not look like a node failure.

@@ -23,7 +23,8 @@ var verbSnapshot = &Verb{
 	Usage: "snapshot [NODE VIEW]",
 	Doc: "Prints one masked view of a node's state:\n\n" +
 		"- `nodes`, `info`, `slots`, `shards`, `links`: the CLUSTER subcommand of that name\n" +
-		"- `keys`: every key with its type, by slot\n- `conf`: nodes.conf on disk\n" +
+		"- `keys`: every key with its type, by slot\n- `scan`: the keys that SCAN returns when its cursor is followed to the end, sorted\n" +
+		"- `conf`: nodes.conf on disk\n" +
 		"- `state`: the nodes, the cluster state and epochs, and the number of keys\n" +
 		"- `members`: what all members must converge on: each node's id, address, flags, master, config epoch rank and slots\n" +
 		"- `shardids`: which nodes share a shard, according to nodes.conf\n\n" +
@@ -66,13 +67,14 @@ const (
 	ViewShards   View = "shards"
 	ViewLinks    View = "links"
 	ViewKeys     View = "keys"
+	ViewScan     View = "scan"
 	ViewConf     View = "conf"
 	ViewState    View = "state"
 	ViewMembers  View = "members"
 	ViewShardIDs View = "shardids"
 )
 
-var views = []View{ViewNodes, ViewInfo, ViewSlots, ViewShards, ViewLinks, ViewKeys, ViewConf, ViewState, ViewMembers, ViewShardIDs}
+var views = []View{ViewNodes, ViewInfo, ViewSlots, ViewShards, ViewLinks, ViewKeys, ViewScan, ViewConf, ViewState, ViewMembers, ViewShardIDs}
 
 // OfFile reports whether the view reads one of the node's files.
 func (v View) OfFile() bool { return v == ViewConf || v == ViewShardIDs }

@@ -1,0 +1,61 @@
+name: slotdiff
+description: Run the conformance cases for Redis Cluster on your server and on a reference, and fail for what differs.
+
+inputs:
+  target:
+    description: The server under test, such as cmd:src/valkey-server.
+    required: true
+  reference:
+    description: The server to compare with, such as cmd:base/src/valkey-server, valkey@9.1 or recorded:any.
+    required: true
+  changed-since:
+    description: A git revision. The summary lists the lines changed since then that did not run. The target must be built with coverage.
+  baseline:
+    description: A file of accepted differences.
+  args:
+    description: More arguments of slotdiff run, separated by blanks, such as --shard 1/4.
+  artifact:
+    description: The name under which the evidence is uploaded. It must be unique in the workflow's run.
+    default: slotdiff
+
+outputs:
+  evidence:
+    description: The run directory, with summary.md, report.html, junit.xml and, with coverage, lcov.info.
+    value: ${{ steps.run.outputs.evidence }}
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-go@v6
+      with:
+        go-version: "1.26"
+        cache: false
+    # The action's own source is built, so the revision after the @ pins slotdiff too.
+    - name: Build slotdiff
+      shell: bash
+      run: go build -C "$GITHUB_ACTION_PATH" -buildvcs=false -o "$RUNNER_TEMP/slotdiff-bin/slotdiff" ./cmd/slotdiff
+    - name: Run the cases
+      id: run
+      shell: bash
+      env:
+        TARGET: ${{ inputs.target }}
+        REFERENCE: ${{ inputs.reference }}
+        CHANGED_SINCE: ${{ inputs.changed-since }}
+        BASELINE: ${{ inputs.baseline }}
+        ARGS: ${{ inputs.args }}
+      run: |
+        # GitHub does not enforce required inputs.
+        : "${TARGET:?the input target is missing}" "${REFERENCE:?the input reference is missing}"
+        out=$(mktemp -d "$RUNNER_TEMP/slotdiff.XXXXXX")
+        echo "evidence=$out/latest/" >>"$GITHUB_OUTPUT"
+        set -- --target "$TARGET" --oracle "$REFERENCE" --format github --out "$out"
+        case $REFERENCE in recorded | recorded:*) ;; *) set -- "$@" --new ;; esac
+        if [ -n "$CHANGED_SINCE" ]; then set -- "$@" --changed-since "$CHANGED_SINCE"; fi
+        if [ -n "$BASELINE" ]; then set -- "$@" --baseline "$BASELINE"; fi
+        set -f # patterns are for slotdiff
+        "$RUNNER_TEMP/slotdiff-bin/slotdiff" run "$@" $ARGS
+    - uses: actions/upload-artifact@v6
+      if: ${{ !cancelled() && steps.run.outputs.evidence != '' }}
+      with:
+        name: ${{ inputs.artifact }}
+        path: ${{ steps.run.outputs.evidence }}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+)
+
+// runAction runs the scripts of action.yml as GitHub does, and returns the job summary and the evidence too.
+func runAction(t *testing.T, inputs map[string]string) (code int, out, summary, dir string) {
+	t.Helper()
+	var action struct {
+		Inputs map[string]struct{ Default string }
+		Runs   struct {
+			Steps []struct {
+				Run string
+				Env map[string]string
+			}
+		}
+	}
+	recipe(t, "../../action.yml", &action)
+	tool, err := exec.LookPath("slotdiff")
+	if err != nil {
+		t.Fatal(err)
+	}
+	temp := t.TempDir()
+	summaryFile, outputFile := setuptest.Write(t, filepath.Join(temp, "summary"), ""), setuptest.Write(t, filepath.Join(temp, "output"), "")
+	w := newWorkspace(t, "RUNNER_TEMP="+temp, "GITHUB_ACTION_PATH=/action", "GITHUB_STEP_SUMMARY="+summaryFile, "GITHUB_OUTPUT="+outputFile)
+	w.write(t, ".bin/go", fmt.Sprintf(`#!/bin/sh
+test "$1 $2 $3 $5 $7" = "build -C /action -o ./cmd/slotdiff" && mkdir -p "${6%%/*}" && ln -s %s "$6"
+`, tool))
+	for _, step := range action.Runs.Steps {
+		for variable, expression := range step.Env {
+			name := strings.TrimSuffix(strings.TrimPrefix(expression, "${{ inputs."), " }}")
+			if _, declared := action.Inputs[name]; !declared {
+				t.Errorf("%s is no input", expression)
+			}
+			w.env = append(w.env, variable+"="+inputs[name])
+		}
+		if step.Run != "" && code == 0 {
+			code, out = w.run(t, "bash", step.Run)
+		}
+	}
+	dir = strings.TrimSpace(strings.TrimPrefix(string(setuptest.Read(t, outputFile)), "evidence="))
+	return code, out, string(setuptest.Read(t, summaryFile)), dir
+}
+
+func TestAction(t *testing.T) {
+	t.Parallel()
+	const server = "cmd:./server.sh {conf}"
+	for _, tc := range []struct {
+		inputs        map[string]string
+		code          int
+		want, wantArg string
+	}{
+		{map[string]string{"reference": server, "args": "cluster/myid* --seed 7"}, verdict.ExitOK, " pass in ", "--new"},
+		{map[string]string{"reference": "recorded", "args": "broken.case"}, verdict.ExitDivergence, "::error file=broken.case", "recorded"},
+		{map[string]string{"reference": "recorded", "args": "broken.case", "changed-since": "v0"}, verdict.ExitUsage, "--changed-since v0: ", ""},
+		{map[string]string{"reference": "recorded", "args": "broken.case", "baseline": "no such"}, verdict.ExitUsage, "no such", ""},
+		{map[string]string{}, 1, "the input reference is missing", ""},
+	} {
+		tc.inputs["target"] = server
+		code, out, summary, dir := runAction(t, tc.inputs)
+		if code != tc.code || !strings.Contains(out, tc.want) {
+			t.Errorf("%v: exit code %d, want %d and %q\n%s", tc.inputs, code, tc.code, tc.want, out)
+		} else if tc.wantArg != "" {
+			if _, err := evidence.ReadSummary(dir); err != nil || !strings.HasPrefix(summary, "## slotdiff run: ") {
+				t.Errorf("%v: evidence: %v; job summary:\n%s", tc.inputs, err, summary)
+			}
+			if env := string(setuptest.Read(t, filepath.Join(dir, "env.json"))); !strings.Contains(env, tc.wantArg) {
+				t.Errorf("%v: want the argument %s in\n%s", tc.inputs, tc.wantArg, env)
+			}
+		}
+	}
+}
+
+// pinnedRelease returns the commit that the GitHub recipe installs. The other recipes must install the same.
+func pinnedRelease(t *testing.T) string {
+	t.Helper()
+	pin := regexp.MustCompile(`slotdiff@([0-9a-f]{12})\n`).FindSubmatch(setuptest.Read(t, filepath.Join(checkoutDir, "docs", "ci", "github.yml")))
+	if pin == nil {
+		t.Fatal("github.yml pins no commit")
+	}
+	return string(pin[1])
+}

@@ -1,0 +1,113 @@
+package campaign_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
+)
+
+// crashing is an engine that reports a crash of the target on GET foo, and one that looks the same on GET bar in its fifth episode.
+type crashing struct{ fake }
+
+func (c *crashing) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
+	text := getFoo
+	if len(c.seeds) == 4 {
+		text = strings.Replace(getFoo, "GET foo", "GET bar", 1)
+	}
+	stats, _, err := c.fake.Episode(ctx, seed)
+	stats.Commands = 10
+	return stats, []triage.Candidate{{Case: parse(c.t, text), Kind: triage.TargetCrash, Note: "gone"}}, err
+}
+
+func dying(on ...string) *faketest.Driver {
+	answers := map[string]string{}
+	for _, key := range on {
+		answers["GET "+key] = "die"
+	}
+	return faketest.New(answers)
+}
+
+func TestOnlyWhatIsNewFails(t *testing.T) {
+	t.Parallel()
+	const advice = "with --new, the exit code is 0"
+	for _, tc := range []struct {
+		what           string
+		oracle, target *faketest.Driver
+		without, with  int
+		outcome        outcome.Outcome
+		line           string
+	}{
+		{"inherited", dying("FOO", "BAR"), dying("FOO", "BAR"), 1, 0, outcome.InheritedUnsafe, "\ninherited "},
+		{"new", dying(), dying("FOO", "BAR"), 1, 1, outcome.Different, "the reference alone: lives"},
+		{"new behind a crash that looks the same", dying("FOO"), dying("FOO", "BAR"), 1, 1, outcome.Different, "\ninherited "},
+	} {
+		for onlyNew, want := range map[bool]int{false: tc.without, true: tc.with} {
+			out := quiet()
+			o := options(t, out)
+			o.Triage.Oracle, o.Triage.Target, o.Triage.OnlyNew = triage.Watch(tc.oracle), triage.Watch(tc.target), onlyNew
+			o.Triage.ReduceBudget, o.UntilFinding, o.Serial = time.Nanosecond, onlyNew, true
+			sum := run(t, &crashing{fake{t: t}}, o)
+			if sum.ExitCode != want || !sum.Outcomes.Has(tc.outcome) || onlyNew && !strings.Contains(out.String(), tc.line) ||
+				strings.Contains(out.String(), advice) != (want != tc.with) {
+				t.Errorf("%s, only new %v: exit code %d\n%s", tc.what, onlyNew, sum.ExitCode, out)
+			}
+			if want == 0 && sum.Totals.Episodes != o.Execs {
+				t.Errorf("%s: the campaign ended after %d episodes", tc.what, sum.Totals.Episodes)
+			}
+			if n := sum.Outcomes.Steps; uint64(n.Total()-n[outcome.Held]-n[outcome.Unmodeled]) != sum.Totals.Commands {
+				t.Errorf("%s: %s for %d commands", tc.what, n, sum.Totals.Commands)
+			}
+		}
+	}
+}
+
+// A crash of the reference alone is inconclusive, unless the merge asks only for what is new. A missing shard proves nothing either way.
+func TestMergeOnlyNew(t *testing.T) {
+	t.Parallel()
+	var dirs []string
+	for i := range uint64(2) {
+		o := options(t, quiet())
+		o.Shard, o.Execs = campaign.Shard{Index: i, Count: 2}, 1
+		o.Triage.Oracle, o.Triage.Target, o.Triage.ReduceBudget = dying("FOO"), dying(), time.Nanosecond
+		dirs = append(dirs, run(t, &fake{t: t, finds: always}, o).Dir)
+	}
+	for _, tc := range []struct {
+		shards, want int
+		onlyNew      bool
+	}{{2, 2, false}, {2, 0, true}, {1, 3, true}} {
+		sum, _, err := campaign.MergeWith(dirs[:tc.shards], t.TempDir(), time.Now(), outcome.Policy{OnlyNew: tc.onlyNew})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var text strings.Builder
+		if err := sum.WriteText(&text); err != nil || sum.ExitCode != tc.want || sum.Outcomes.Steps[outcome.Fixed] != tc.shards ||
+			strings.Contains(text.String(), "\nfixed ") != tc.onlyNew {
+			t.Errorf("%+v: exit code %d, %v\n%s", tc, sum.ExitCode, err, &text)
+		}
+	}
+}
+
+func TestShrinkingEndsWithTheTime(t *testing.T) {
+	o := options(t, quiet())
+	o.Execs, o.Duration = 1, time.Minute
+	var left time.Duration
+	run(t, engineFunc(func(ctx context.Context) { left = time.Until(campaign.ShrinkUntil(ctx, time.Hour)) }), o)
+	if left <= 0 || left > o.Duration {
+		t.Errorf("a shrinker has %v of a campaign of %v", left, o.Duration)
+	}
+}
+
+type engineFunc func(context.Context)
+
+func (engineFunc) Name() string { return "func" }
+
+func (f engineFunc) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	f(ctx)
+	return campaign.Stats{}, nil, nil
+}

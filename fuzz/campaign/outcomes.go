@@ -1,0 +1,77 @@
+package campaign
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// count returns the outcome of each input of a campaign. A missing feature, a stream that was cut and an unfinished campaign count as one
+// input each, because it is not known how many they stand for.
+func (s *Summary) count() outcome.Counts {
+	var steps outcome.Tally
+	t := &s.Totals
+	steps.Add(outcome.Masked, int(t.Masked))
+	steps.Add(outcome.Accepted, total(t.Accepted))
+	steps.Add(outcome.ReferenceBug, total(t.Bugs))
+	steps.Add(outcome.Unconfirmed, int(t.Unconfirmed))
+	steps.Add(outcome.Undecided, int(t.Undecided))
+	for _, g := range s.Findings {
+		steps.Add(g.Outcome(), max(1, g.Count))
+	}
+	steps.Add(outcome.Equal, max(0, int(t.Commands+t.Packets)-steps.Total()))
+	steps.Add(outcome.Held, total(t.Held))
+	steps.Add(outcome.Unmodeled, int(t.Cut))
+	steps.Add(outcome.Busy, int(t.Abandoned))
+	for _, l := range s.Lacks {
+		if l.Known == "" {
+			steps.Add(outcome.TargetLacks, 1)
+		} else {
+			steps.Add(outcome.AcceptedLack, 1)
+		}
+	}
+	if s.incomplete() != "" {
+		steps.Add(outcome.Unfinished, 1)
+	}
+	return outcome.Counts{Steps: steps}
+}
+
+// verdictOf returns how reports show a group under a policy.
+func verdictOf(g *triage.Group, p outcome.Policy) verdict.Verdict {
+	if p.Exit(g.Outcome()) == outcome.ExitOK {
+		return verdict.Known
+	}
+	return g.Verdict()
+}
+
+// writeRulings prints a line for each inherited or fixed fault that is not shown as a finding.
+func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
+	listed := map[string]bool{} // an invariant that both sides break may have a group for each
+	for _, g := range s.Findings {
+		word := "inherited"
+		switch {
+		case slices.Contains(shown, g):
+			continue
+		case g.Ruling.IsFixed():
+			word = "fixed"
+		case !g.Ruling.IsInherited():
+			continue
+		case g.Kind.OfOracle() && g.Kind != triage.OracleCorrupt: // the target's failure has the line
+			continue
+		}
+		_, what, _ := strings.Cut(g.Cause, " ")
+		if listed[word+what] {
+			continue
+		}
+		listed[word+what] = true
+		if g.Bug != "" {
+			what += "; " + g.Bug
+		}
+		fmt.Fprintf(b, "%-10s %s (%d times)\n", word, safetext.Cut(what, maxShown), g.Count)
+	}
+}

@@ -1,0 +1,127 @@
+package commands
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+// garbled is a server behind a proxy that puts a line feed into the errors about a wrong number of arguments, as old releases of Redis do
+// with the errors of scripts.
+type garbled struct {
+	oracle.Node
+	proxy net.Listener
+}
+
+func (n garbled) Addr() netip.AddrPort { return n.proxy.Addr().(*net.TCPAddr).AddrPort() }
+
+func garble(to, from net.Conn) {
+	defer to.Close()
+	buf := make([]byte, 1<<16)
+	for size, err := from.Read(buf); err == nil; size, err = from.Read(buf) {
+		_, _ = to.Write(bytes.ReplaceAll(buf[:size], []byte("wrong number"), []byte("wrong\nnumber")))
+	}
+}
+
+func (n garbled) serve() {
+	for client, err := n.proxy.Accept(); err == nil; client, err = n.proxy.Accept() {
+		server, err := net.Dial("tcp", n.Node.Addr().String())
+		if err != nil {
+			client.Close()
+			continue
+		}
+		go garble(client, server)
+		go func() {
+			defer server.Close()
+			_, _ = io.Copy(server, client)
+		}()
+	}
+}
+
+func garbling(t *testing.T, d oracle.Driver) oracle.Driver {
+	return fuzztest.StartWith(d, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
+		proxy, err := net.Listen("tcp4", "127.0.0.1:0")
+		if err != nil {
+			return nil, err
+		}
+		t.Cleanup(func() { proxy.Close() })
+		n := garbled{proxy: proxy}
+		spec.Directives = append(slices.Clip(spec.Directives), [2]string{"cluster-announce-port", strconv.Itoa(int(n.Addr().Port()))})
+		if n.Node, err = d.Start(ctx, spec); err != nil {
+			return nil, err
+		}
+		go n.serve()
+		return n, nil
+	})
+}
+
+// A reply that neither side can be understood in ends its stream, and not the campaign.
+func TestBothSidesFailToAnswer(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := unprobedEngine(t, Options{Oracle: garbling(t, d), Target: garbling(t, d), Commands: 5000})
+	for seed := range uint64(2) {
+		if stats, found, err := e.Episode(t.Context(), seed); err != nil || stats.Cut != 1 || found != nil {
+			t.Fatalf("seed %d: %d streams were cut: %v, %+v", seed, stats.Cut, err, found)
+		}
+	}
+}
+
+// A crash that both sides have after the same commands is reported as that, and once.
+func TestCrashOfBothSides(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := unprobedEngine(t, Options{Oracle: d, Target: fuzztest.Configured(d), Commands: 500})
+	episodes(t, e, 1)
+	for _, s := range e.bed.sides {
+		_, _ = s.probe.Do("DEBUG", "ASSERT")
+		<-s.node.Done()
+	}
+	if found := episodes(t, e, 2); len(found) != 1 || found[0].Kind != triage.TargetCrash || found[0].Asked == nil || !found[0].Asked.Inherited {
+		t.Fatalf("the crashes give %+v", found)
+	}
+}
+
+// Streams come to avoid the command that crashes both sides, and little else.
+func TestSteeringFindsTheTrigger(t *testing.T) {
+	var s steering
+	all, trigger := cmdgen.NewSupport(), cmdgen.LoadCatalog().ByName["client|no-touch"].ID
+	everything := &cmdgen.Window{}
+	for _, c := range cmdgen.LoadCatalog().All {
+		everything.IDs = append(everything.IDs, c.ID)
+	}
+	crashes := 0
+	for seed := range uint64(100) {
+		if sup := s.support(all, seed); !sup.Skipped[trigger] {
+			crashes++
+			s.crashed("gone", sup, []*cmdgen.Window{everything})
+		}
+	}
+	skipped := slices.DeleteFunc(s.support(all, 100).Skipped, func(skipped bool) bool { return !skipped })
+	if crashes > 12 || len(skipped) > fewSuspects || slices.Contains(all.Skipped, true) {
+		t.Errorf("after %d crashes, %d commands are left out", crashes, len(skipped))
+	}
+}
+
+// Valkey counts the bytes of the bus in CLUSTER INFO, and changes the owner of a slot when a puppet answers its timer.
+func TestValkeyAgreesWithItself(t *testing.T) {
+	t.Parallel()
+	longtest.Slow(t)
+	d := oracletest.Server(t, "valkey", "9")
+	e := newEngine(t, Options{Oracle: d, Target: d, Commands: 20_000, ShrinkBudget: -1})
+	for _, c := range episodes(t, e, 1, 2, 3, 4, 5, 6) {
+		t.Error(c.Note)
+	}
+}

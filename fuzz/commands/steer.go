@@ -1,0 +1,73 @@
+package commands
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+)
+
+// steering keeps streams away from the inherited crashes that end many of them. It spends no run on finding a trigger: that is among the
+// commands which every stream with the crash has executed, so each later stream leaves most of those out.
+type steering struct {
+	streams int
+	crashes map[string]*inheritedCrash // by cause
+}
+
+type inheritedCrash struct {
+	hits int
+	// frequent is set once it has ended enough streams to be worth a detour.
+	frequent bool
+	// suspects are the ids of the commands that may be its trigger, in order.
+	suspects []uint16
+}
+
+const (
+	// A crash is frequent once it has come again, and has ended one stream in frequentShare.
+	frequentShare = 4
+	// fewSuspects is how many commands are left out for good, instead of being narrowed down by further crashes.
+	fewSuspects = 2
+)
+
+// support returns what the stream of a seed may execute.
+func (s *steering) support(all *cmdgen.Support, seed uint64) *cmdgen.Support {
+	s.streams++
+	if s.crashes == nil {
+		return all
+	}
+	less, r := *all, rand.New(rand.NewPCG(seed, 3))
+	less.Skipped = slices.Clone(all.Skipped)
+	for _, cause := range slices.Sorted(maps.Keys(s.crashes)) {
+		c := s.crashes[cause]
+		for _, id := range c.suspects {
+			if c.frequent && (len(c.suspects) <= fewSuspects || r.IntN(3) > 0) {
+				less.Skipped[id] = true
+			}
+		}
+	}
+	return &less
+}
+
+// crashed narrows down the trigger of a crash by a stream that it has ended.
+func (s *steering) crashed(cause string, sup *cmdgen.Support, sent []*cmdgen.Window) {
+	executed := map[uint16]bool{}
+	for _, w := range sent {
+		for _, id := range w.IDs {
+			if c := cmdgen.LoadCatalog().ByID(id); c != nil && c.Name != "set" && !sup.Skipped[id] { // every stream needs SET
+				executed[id] = true
+			}
+		}
+	}
+	c := s.crashes[cause]
+	if c == nil {
+		c = &inheritedCrash{suspects: slices.Sorted(maps.Keys(executed))}
+		if s.crashes == nil {
+			s.crashes = map[string]*inheritedCrash{}
+		}
+		s.crashes[cause] = c
+	}
+	c.hits++
+	c.frequent = c.frequent || c.hits > 1 && c.hits*frequentShare >= s.streams
+	c.suspects = slices.DeleteFunc(c.suspects, func(id uint16) bool { return !executed[id] })
+}

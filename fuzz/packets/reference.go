@@ -1,0 +1,104 @@
+package packets
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// referenceLanes is how many servers of the reference may run for questions about the target's failures.
+const referenceLanes = 4
+
+func (out *outcome) failure() inquiry.Failure { return inquiry.Of(out.kind, out.signature) }
+
+// onLane sends the steps of an outcome to a new server on a lane of a pool, and returns how that fails.
+func onLane(ctx context.Context, pool chan *solo, out *outcome) inquiry.Failure {
+	select {
+	case ln := <-pool:
+		defer func() { pool <- ln }()
+		ln.silent = out.unanswered
+		got, _ := ln.run(ctx, out.trial) // a server that could not be run has not failed
+		return got.failure()
+	case <-ctx.Done():
+		return inquiry.Failure{}
+	}
+}
+
+// ask gives the reference the steps on which the target has failed. It returns nil if the time ran out first.
+func (e *Engine) ask(ctx context.Context, out *outcome) *inquiry.Answer {
+	var answer inquiry.Answer
+	q := inquiry.Inquiry{
+		Seen: out.failure(),
+		Other: func(ctx context.Context) inquiry.Failure {
+			got := onLane(ctx, e.references, out)
+			answer.Reference = cmp.Or(answer.Reference, got)
+			return got
+		},
+		SlowReruns: out.kind == triage.TargetHang,
+		Elsewhere:  func(f inquiry.Failure) bool { return triage.HasFailed(e.env.Oracle, f) },
+	}
+	trial := judge.Trial{Class: judge.Fatal, Runs: triage.DefaultTimes, Seen: judge.Run{Hit: true}, Rerun: func(ctx context.Context) judge.Run {
+		got := onLane(ctx, e.inspectors.pools[out.kind], out)
+		answer.Also = append(answer.Also, got)
+		return judge.Run{Hit: got == q.Seen}
+	}}
+	_, ruling := q.Confirm(ctx, trial)
+	if ruling == outcomes.Unasked {
+		return nil
+	}
+	answer.Inherited = ruling.IsInherited()
+	return &answer
+}
+
+// inherit returns a failure that the reference has too, as it is. Later episodes leave its trigger out. If that is not the last step, it is
+// looked for on the reference, whose failures on the way need no explanation.
+func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
+	switch {
+	case out.lastHazards() != nil || e.references == nil || ctx.Err() != nil || !e.steer.worthLocating(out):
+		e.steer.shun(e.gaps.Dialect, out, out)
+	case e.locating.TryLock(): // one at a time, so that the search neither holds up the questions nor takes the processors
+		ln := <-e.references
+		ln.silent = out.unanswered
+		e.steer.shun(e.gaps.Dialect, out, ln.shrink(ctx, out, true))
+		e.references <- ln
+		e.locating.Unlock()
+	}
+	c := out.compared
+	if c == nil {
+		c = e.candidateOf(ctx, out, out.seed)
+	}
+	c.Asked = out.asked
+	c.Key, _, _ = strings.Cut(out.signature, ` "`)
+	return c
+}
+
+// varies reports whether the oracle gives the target's answer too, in the place of a difference that did not come again. It asks on the
+// lane, because a case sends its packets at another pace and may not have the race.
+func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure) bool {
+	if f.place == "" {
+		return false
+	}
+	defer func() { ln.witnessed = nil }()
+	run := func(ctx context.Context) (r judge.Run) {
+		ln.witnessed = map[string]string{}
+		got, err := ln.run(ctx, e, false)
+		if r.Hit = got != nil && got.place == f.place; r.Hit {
+			r.Target = got.whole[1:]
+		}
+		if answer, ok := ln.witnessed[f.place]; ok && err == nil && (got == nil && ln.cut == "" || r.Hit) {
+			r.Reference = []string{answer}
+		}
+		return r
+	}
+	trial := judge.Trial{
+		Seen: judge.Run{Hit: true, Reference: f.whole[:1], Target: f.whole[1:]}, Exact: true, Runs: triage.DefaultTimes, Rerun: run,
+		Control: func(ctx context.Context, _ int, _ bool) judge.Run { return judge.Run{Reference: run(ctx).Reference} },
+	}
+	return trial.Confirm(ctx).Rule(judge.Difference) == judge.Noise
+}

@@ -1,0 +1,90 @@
+package packets
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// The reference gets the packets up to the target's crash. That it crashes alike on later ones excuses nothing.
+func TestReferenceGetsTheSamePackets(t *testing.T) {
+	t.Parallel()
+	steps, _ := busgen.Sweep(bus.Redis, fuzztest.Quirks(t))
+	first, later := bus.RulePublishLengthWraps, bus.RuleModuleLengthWraps
+	at := func(r bus.Rule) int {
+		return slices.IndexFunc(steps, func(st busgen.Step) bool { return bus.Check(st.Frame).Rule == r })
+	}
+	if at(first) > at(later) {
+		first, later = later, first
+	}
+	target := minimal{fatal: first}
+	server, err := feature.Probe(t.Context(), target, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for fatal, inherited := range map[bus.Rule]bool{first: true, later: false} {
+		e := openEngine(t, campaign.Env{Oracle: fuzztest.Configured(minimal{fatal: fatal}), Target: target, Server: *server}, 1)
+		_, failures := e.sweep(t.Context())
+		if len(failures) != 1 {
+			t.Fatalf("%d failures", len(failures))
+		}
+		if c := e.inquire(t.Context(), &batch{}, failures[0]); c.Asked == nil || c.Asked.Inherited != inherited {
+			t.Errorf("the target crashes on %s, the reference on %s: %+v", first, fatal, c.Asked)
+		}
+	}
+}
+
+// Redis fails dozens of the unsafe cases. None is new against itself, and a campaign says so.
+func TestRedisHasNothingNew(t *testing.T) {
+	longtest.Slow(t)
+	d := oracletest.Redis(t)
+	env := campaign.Env{Oracle: triage.Watch(d), Target: triage.Watch(d)}
+	env.Quirks, _ = holdAllBut(t, []string{"publish-wraps", "gossip-myself", "slots-of-a-replica"})
+	sum, err := campaign.Run(t.Context(), openEngine(t, env, 0), campaign.Options{
+		Seed: 1, Execs: 1, Dir: t.TempDir(), Out: io.Discard, Triage: triage.Options{Oracle: env.Oracle, Target: env.Target},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	if err := sum.WriteText(&text); err != nil || sum.ExitCode != 1 || sum.Outcomes.Steps[outcomes.InheritedUnsafe] < 3 ||
+		!strings.Contains(text.String(), "with --new, the exit code is 0") {
+		t.Errorf("exit code %d, %v\n%s", sum.ExitCode, err, &text)
+	}
+}
+
+// A malformed reply of the oracle ends its episode, and not the campaign.
+func TestUnreadableState(t *testing.T) {
+	t.Parallel()
+	garbled := map[string]string{"CLUSTER NODES": "\x00\r\n"}
+	d := faketest.New(garbled)
+	ln := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1).lanes[0]
+	for _, s := range ln.sides {
+		if err := s.launch(t.Context(), "a"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if f, err := ln.look(t.Context(), 0); err != nil || f == nil || !f.shared {
+		t.Errorf("%+v, %v", f, err)
+	}
+}
+
+func TestOnlyRandomIDsAreHidden(t *testing.T) {
+	random, known := strings.Repeat("a", bus.IDLen), strings.Repeat("b", bus.IDLen)
+	nodes := random + " 127.0.0.1:2@2 handshake - 0 0 0 disconnected\n" + known + " 127.0.0.1:3@3 master - 0 0 0 connected\n"
+	if got := hideHandshakes(random+" "+known, nodes); got != "<handshake> "+known {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,58 @@
+package triage_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
+)
+
+func outcomesOf(tri *triage.Triage) (all []outcome.Outcome) {
+	for _, g := range tri.Groups() {
+		all = append(all, g.Outcome())
+	}
+	slices.Sort(all)
+	return all
+}
+
+// An input that only the target gets goes to the reference if the target fails. An inherited crash is not reduced or run again.
+func TestInheritedCrashCostsOneRun(t *testing.T) {
+	t.Parallel()
+	die := map[string]string{"GET FOO": "die"}
+	c := triage.Candidate{Case: steps("node a", "a PING", "a GET foo"), Kind: triage.TargetCrash, Note: "gone"}
+	c.Case.Header.TargetOnly = true
+	tri := newTriage(t, die, die, nil)
+	if g := add(t, tri, c); g.Outcome() != outcome.InheritedUnsafe || g.Steps != 3 || tri.Runs() != 2 {
+		t.Errorf("%d runs: %+v", tri.Runs(), g)
+	}
+}
+
+// The target runs the rest of a case in which the reference has crashed.
+func TestFixedCrashHidesNoNewOne(t *testing.T) {
+	t.Parallel()
+	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"},
+		func(o *triage.Options) { o.OnlyNew = true })
+	add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo", "a PING"), Kind: triage.OracleCrash, Note: "gone"})
+	if got := outcomesOf(tri); !slices.Equal(got, []outcome.Outcome{outcome.Different, outcome.Fixed}) {
+		t.Errorf("the outcomes are %v", got)
+	}
+}
+
+// A report that no episode has noticed is inherited if a server of the reference has logged it too.
+func TestReferenceIsWatched(t *testing.T) {
+	t.Parallel()
+	const overflow = "t_list.c:12:3: runtime error: signed integer overflow\n"
+	for log, want := range map[string]outcome.Outcome{overflow: outcome.InheritedUnsafe, "": outcome.Different} {
+		reference, target := faketest.New(nil), faketest.New(nil)
+		reference.Log, target.Log = log, overflow
+		o := triage.Options{Oracle: triage.Watch(reference), Target: triage.Watch(target)}
+		runner.Run(t.Context(), seenOnce(t, nil, nil).Case, runner.Config{Oracle: o.Oracle, Target: o.Target, Explore: true})
+		tri := triage.New(o)
+		if err := tri.Close(); err != nil || !slices.Equal(outcomesOf(tri), []outcome.Outcome{want}) {
+			t.Errorf("the reference logs %q: %v, %v", log, outcomesOf(tri), err)
+		}
+	}
+}

@@ -1,0 +1,75 @@
+package cause_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+)
+
+func TestNewRDBVersionIsOneEntry(t *testing.T) {
+	const refusal = "-ERR DUMP payload version or checksum are wrong"
+	keys := keysOf(t,
+		"a DUMP k => "+dump("\x00\x01v", 12)+" => "+dump("\x00\x01v", 13),
+		"a FUNCTION DUMP => "+dump("", 12)+" => "+dump("", 13),
+		"a RESTORE r 0 "+dump("\x00\x01v", 13)+" => "+refusal+" => +OK",
+		`a GET r => $-1 => "v"`,
+		`a GET other => $-1 => "v"`,
+		`a RESTORE s 0 "\x00\x01v\r\x00nochecks" => `+refusal+" => +OK",
+	)
+	var entries []string
+	for _, key := range keys {
+		entries = append(entries, causekey.EntryID("divergence "+key, true))
+	}
+	if entries = slices.Compact(entries); len(keys) != 6 || len(entries) != 3 || entries[0] != causekey.RDBVersion {
+		t.Errorf("%q are the entries %q, want the version, the other key and the bad checksum", keys, entries)
+	}
+}
+
+// A client routes by the first three members of a node in CLUSTER SLOTS.
+func TestSeverityOfTheSlotMap(t *testing.T) {
+	const head, node = "*1\n  *3\n    :0\n    :99\n", "\n      \"127.0.0.1\"\n      :7000"
+	const id = "\n      \"$a.id\""
+	for got, want := range map[string]cause.Severity{
+		"    *3" + node + id: cause.SeverityMissing,
+		"    *2" + node:      cause.SeverityRouting,
+		"    *3" + strings.Replace(node, "7000", "7001", 1) + id: cause.SeverityRouting,
+	} {
+		found := parts(t, "a CLUSTER SLOTS", head+"    *4"+node+id+"\n      *0", head+got)
+		const released = "divergence CLUSTER SLOTS: in array array of another value"
+		if len(found) != 1 || cause.SeverityOf(found[0].Key) != want || found[0].Key != released && found[0].Exact != released {
+			t.Errorf("%s\n%+v, want %s under the released key", got, found, want)
+		}
+	}
+}
+
+func TestAddedFieldIsOneCause(t *testing.T) {
+	const shard, id = "\n    \"slots\"\n    *0", "\n    \"id\"\n    \"x\""
+	for _, tc := range [][4]string{
+		{"a CLUSTER SHARDS", "*1\n  *2" + shard, "*1\n  *4" + shard + id, "CLUSTER SHARDS: extra fields id"},
+		{"a CLUSTER SHARDS", "*1\n  %1" + shard, "*1\n  %2" + shard + id, "CLUSTER SHARDS: extra fields id"},
+		{"snapshot a shards", "*1\n  *2" + shard, "*1\n  *4" + shard + id, "CLUSTER SHARDS: extra fields id"},
+		{"a CLUSTER SHARDS", "*1\n  *2" + shard, "*1\n  *4" + shard + "1" + id, "CLUSTER SHARDS: in array array of another value"},
+	} {
+		if found := parts(t, tc[0], tc[1], tc[2]); len(found) != 1 || found[0].Key != "divergence "+tc[3] {
+			t.Errorf("%q: %+v", tc, found)
+		}
+	}
+}
+
+func TestBrokenInvariantIsOneCause(t *testing.T) {
+	var keys, exact []string
+	for _, command := range []string{"SET k v", "DEL k"} {
+		c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na "+command+"\n----\n")
+		fault := &verdict.Fault{Kind: verdict.FaultInvariant, Detail: "DBSIZE is 1, the slots hold 0"}
+		v := cause.Parts(c, new(verdict.Result), &verdict.Step{Verdict: verdict.Fail, Target: &verdict.Answer{Fault: fault}})[0]
+		keys, exact = append(keys, v.Key), append(exact, v.Exact)
+	}
+	if keys[0] != keys[1] || exact[0] != keys[0]+" after SET" {
+		t.Errorf("keys %q, exact keys %q", keys, exact)
+	}
+}

@@ -1,0 +1,167 @@
+package evidence
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
+
+// Hit is a difference with its cause and its case.
+type Hit struct {
+	Difference
+	Of *CauseEntry
+	In *CaseEntry
+}
+
+// Hits is an entry: one fault or change, as every report and a baseline show it. It is not empty, and its first hit stands for it.
+type Hits []Hit
+
+// BetweenReleases reports whether the run compares two builds of one server. What differs is then a change, which may be intended.
+func (s *Summary) BetweenReleases() bool {
+	lacks := slices.ContainsFunc(s.Causes, func(c CauseEntry) bool { return c.Kind == verdict.Lacks })
+	if !s.Live || s.Oracle == nil || s.Target == nil || s.Command == "control" || lacks {
+		return false
+	}
+	return s.Policy.OnlyNew || s.Oracle.Product == s.Target.Product
+}
+
+// maxVague is the most cases in which a vague cause is taken for as many changes. In more, it is the command itself that has changed.
+const maxVague = 8
+
+// Entries joins the hits that keep selects into entries, in the order of their causes.
+func (s *Summary) Entries(keep func(Hit) bool) (out []Hits) {
+	byCause, index, releases := s.hits(), map[string]int{}, s.BetweenReleases()
+	for i := range s.Causes {
+		key := s.Causes[i].Cause
+		hits := slices.DeleteFunc(byCause[key], func(h Hit) bool { return !keep(h) })
+		id, vague := causekey.EntryID(key, releases), causekey.IsVague(key, releases) && len(Hits(hits).Cases()) <= maxVague
+		for _, h := range hits {
+			own := id
+			if vague {
+				name, _ := scenario.SplitMix(h.In.Case)
+				own += " in " + name
+			}
+			if _, seen := index[own]; !seen {
+				index[own], out = len(out), append(out, nil)
+			}
+			out[index[own]] = append(out[index[own]], h)
+		}
+	}
+	return joinParts(out)
+}
+
+// joinParts merges the entries that are parts of one answer, and that show in the same cases.
+func joinParts(entries []Hits) (out []Hits) {
+	for _, e := range entries {
+		at := slices.IndexFunc(out, func(o Hits) bool {
+			return e[0].In == o[0].In && causekey.SameAnswer(e[0].Cause, o[0].Cause) && slices.Equal(e.Cases(), o.Cases())
+		})
+		if at < 0 {
+			at, out = len(out), append(out, nil)
+		}
+		out[at] = append(out[at], e...)
+	}
+	return out
+}
+
+// hits lists the hits of each cause, the one that the cause names first.
+func (s *Summary) hits() map[string][]Hit {
+	causes, out := map[string]*CauseEntry{}, map[string][]Hit{}
+	for i := range s.Causes {
+		causes[s.Causes[i].Cause] = &s.Causes[i]
+	}
+	for i := range s.Cases {
+		c := &s.Cases[i]
+		for _, d := range c.shown() {
+			e := causes[d.Cause]
+			if e == nil {
+				continue
+			}
+			if d.Title == "" { // the summary of an earlier release
+				d.Title, d.Line, d.Known = e.Title, e.Line, e.Known != ""
+			}
+			out[d.Cause] = append(out[d.Cause], Hit{d, e, c})
+		}
+	}
+	for key, e := range causes {
+		if i := slices.IndexFunc(s.Cases, func(c CaseEntry) bool { return c.Case == e.Case }); out[key] == nil && i >= 0 {
+			out[key] = []Hit{{Difference{Cause: key, Title: e.Title, Line: e.Line, Known: e.Known != ""}, e, &s.Cases[i]}}
+		}
+	}
+	later := func(h Hit) int {
+		switch {
+		case h.Follows:
+			return 3
+		case h.In.Case != h.Of.Case:
+			return 2
+		case h.In.ReplayCmd != h.Of.ReplayCmd:
+			return 1
+		}
+		return 0
+	}
+	for _, hits := range out {
+		slices.SortStableFunc(hits, func(a, b Hit) int { return cmp.Or(later(a)-later(b), cmp.Compare(a.In.Case, b.In.Case)) })
+	}
+	return out
+}
+
+// shown returns the differences that count for a case. The first release listed only their keys.
+func (c *CaseEntry) shown() (out []Difference) {
+	if c.Ruling != "" && c.Causes == nil { // forgiven
+		return nil
+	} else if c.Differences != nil {
+		return c.Differences
+	}
+	for _, key := range c.Causes {
+		out = append(out, Difference{Cause: key})
+	}
+	return out
+}
+
+// Cases lists the cases that show the entry.
+func (e Hits) Cases() (out []*CaseEntry) {
+	seen := map[*CaseEntry]bool{}
+	for _, h := range e {
+		if !seen[h.In] {
+			seen[h.In], out = true, append(out, h.In)
+		}
+	}
+	return out
+}
+
+// Keys lists the keys of the entry's causes.
+func (e Hits) Keys() (out []string) {
+	for _, h := range e {
+		if !slices.Contains(out, h.Cause) {
+			out = append(out, h.Cause)
+		}
+	}
+	return out
+}
+
+// particular matches the numbers and names in which two hits of one fault differ.
+var particular = regexp.MustCompile(`\$[\w.]+|\b[0-9a-f]{40}\b|[0-9]+`)
+
+// Others returns a hit for each further thing that the entry stands for: another command, or other words in an answer.
+func (e Hits) Others() (out []Hit) {
+	seen := map[string]bool{}
+	for i, h := range e {
+		id := h.Cause
+		switch k := causekey.Parse(h.Cause); {
+		case k.Subject == causekey.AnyError:
+			id += particular.ReplaceAllString(h.Got, "")
+		case k.Kind == causekey.Divergence && !k.Anywhere() && k.Subject != causekey.Snapshot && k.Got != causekey.UnknownCommand:
+			id = particular.ReplaceAllString(strings.Replace(h.Title, k.Subject, k.Command(), 1), "")
+		}
+		if !seen[id] && i > 0 && !h.Follows {
+			out = append(out, h)
+		}
+		seen[id] = seen[id] || !h.Follows
+	}
+	return out
+}

@@ -1,0 +1,138 @@
+package evidence
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// LcovFile is the name of the target's coverage in a run directory.
+const LcovFile = "lcov.info"
+
+// Untested is what a run says nothing about. Each part is nil if the run did not look for it.
+type Untested struct {
+	Coverage   *Coverage `json:"coverage,omitempty"`
+	Commands   *Names    `json:"commands,omitempty"`
+	Directives *Names    `json:"directives,omitempty"`
+}
+
+// Coverage describes a measurement of the target's code.
+type Coverage struct {
+	// Servers is how many of the target's servers ran. What Lost of them ran is not counted.
+	Servers int `json:"servers"`
+	Lost    int `json:"lost"`
+	// Changes is nil if no revision was given.
+	Changes *Changes `json:"changes,omitempty"`
+}
+
+// Changes is the coverage of what differs from a commit. Paths are relative to the top of the repository.
+type Changes struct {
+	Since string `json:"since"`
+	// Lines counts the changed lines that have code, and Gaps has those that did not run.
+	Lines int   `json:"lines"`
+	Gaps  []Gap `json:"gaps,omitempty"`
+	// Unmeasured are the changed source files that have no counters, and Stale those that are newer than the server.
+	Unmeasured []string `json:"unmeasured,omitempty"`
+	Stale      []string `json:"stale,omitempty"`
+}
+
+// Gap has the lines of one function that did not run, in ascending order.
+type Gap struct {
+	File     string `json:"file"`
+	Function string `json:"function"`
+	Lines    []int  `json:"lines"`
+}
+
+// Ranges writes the lines as "3-5,9".
+func (g Gap) Ranges() string {
+	var parts []string
+	for i := 0; i < len(g.Lines); i++ {
+		first, text := i, strconv.Itoa(g.Lines[i])
+		for i+1 < len(g.Lines) && g.Lines[i+1] == g.Lines[i]+1 {
+			i++
+		}
+		if i > first {
+			text += "-" + strconv.Itoa(g.Lines[i])
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, ",")
+}
+
+// Names is about the commands or the directives that the target lists.
+type Names struct {
+	// Error says why the target did not list them.
+	Error string `json:"error,omitempty"`
+	// Compared is set if the reference listed its own. New has those that it lacks.
+	Compared bool     `json:"compared"`
+	New      []string `json:"new,omitempty"`
+	// Unused has those that no case sends or sets, whether or not the run selected it.
+	Unused []string `json:"unused,omitempty"`
+}
+
+// AddLcov writes the target's coverage.
+func (r *Run) AddLcov(data []byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.write(LcovFile, data)
+}
+
+// mergeUntested keeps what none of the shards has tested. The caller holds r.mu.
+func (r *Run) mergeUntested(shards []*shard) (merged *Untested) {
+	var lcov []byte // tracefiles can be concatenated
+	for _, sh := range shards {
+		u := sh.Untested
+		if u == nil {
+			continue
+		}
+		if merged == nil {
+			merged = &Untested{}
+		}
+		merged.Commands, merged.Directives = better(merged.Commands, u.Commands), better(merged.Directives, u.Directives)
+		if u.Coverage == nil {
+			continue
+		}
+		data, err := os.ReadFile(filepath.Join(sh.dir, LcovFile))
+		if err == nil {
+			lcov = append(lcov, data...)
+		}
+		if merged.Coverage == nil {
+			merged.Coverage = u.Coverage
+		} else {
+			merged.Coverage.add(u.Coverage)
+		}
+	}
+	if lcov != nil {
+		r.write(LcovFile, lcov)
+	}
+	return merged
+}
+
+// better returns the list that says more. Shards have the same servers and cases, so their lists differ only if a server did not answer.
+func better(a, b *Names) *Names {
+	if a == nil || b != nil && (a.Error != "" || b.Compared && !a.Compared) {
+		return b
+	}
+	return a
+}
+
+// add leaves out the changes of a shard that was compared with another commit.
+func (c *Coverage) add(other *Coverage) {
+	c.Servers, c.Lost = c.Servers+other.Servers, c.Lost+other.Lost
+	if c.Changes == nil {
+		c.Changes = other.Changes
+		return
+	}
+	if other.Changes == nil || other.Changes.Since != c.Changes.Since {
+		return
+	}
+	for i := range c.Changes.Gaps {
+		gap := &c.Changes.Gaps[i]
+		gap.Lines = slices.DeleteFunc(gap.Lines, func(n int) bool {
+			return !slices.ContainsFunc(other.Changes.Gaps, func(g Gap) bool { return g.File == gap.File && slices.Contains(g.Lines, n) })
+		})
+	}
+	c.Changes.Gaps = slices.DeleteFunc(c.Changes.Gaps, func(g Gap) bool { return len(g.Lines) == 0 })
+}

@@ -1,0 +1,41 @@
+package evidence
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+)
+
+func TestMergeKeepsWhatNoShardTested(t *testing.T) {
+	shard := func(name string, commands *Names, gaps ...Gap) string {
+		dir := shardDir(t, at, name+"/2", func(s *Summary) {
+			s.Untested = &Untested{Coverage: &Coverage{Servers: 3, Lost: 1, Changes: &Changes{Since: "abc", Lines: 9, Gaps: gaps}}, Commands: commands}
+		}, result(verdict.Pass, "redirect/"+name))
+		setuptest.Write(t, filepath.Join(dir, LcovFile), "end_of_record\n")
+		return dir
+	}
+	listed := &Names{Compared: true, New: []string{"CLUSTERSCAN"}}
+	dir, s := merged(t,
+		shard("1", &Names{Error: "timeout"}, Gap{"a.c", "f", []int{1, 2, 3, 5, 6}}, Gap{"b.c", "g", []int{7}}),
+		shard("2", listed, Gap{"a.c", "f", []int{2, 3, 4, 6, 7}}))
+	want := &Untested{
+		Coverage: &Coverage{Servers: 6, Lost: 2, Changes: &Changes{Since: "abc", Lines: 9, Gaps: []Gap{{"a.c", "f", []int{2, 3, 6}}}}},
+		Commands: listed,
+	}
+	if diff := cmp.Diff(want, s.Untested); diff != "" {
+		t.Fatal(diff)
+	}
+	if got := s.Untested.Coverage.Changes.Gaps[0].Ranges(); got != "2-3,6" {
+		t.Errorf("ranges %s", got)
+	}
+	if got := string(setuptest.Read(t, filepath.Join(dir, LcovFile))); got != "end_of_record\nend_of_record\n" {
+		t.Errorf("%s: %q", LcovFile, got)
+	}
+	if err := validate(SummarySchema(), setuptest.Read(t, filepath.Join(dir, "summary.json"))); err != nil {
+		t.Error(err)
+	}
+}

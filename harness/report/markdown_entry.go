@@ -1,0 +1,163 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
+
+// list writes findings as a numbered list. With headings, each severity has one.
+func (m *markdown) list(all []finding, headings bool) {
+	for i := range all {
+		if i == maxListed {
+			fmt.Fprintf(m, "\n%d more are in report.html.\n", len(all)-maxListed)
+			break
+		}
+		f := &all[i]
+		if headings && f.severity != 0 && (i == 0 || all[i-1].severity != f.severity) {
+			fmt.Fprintf(m, "\n#### %s\n", f.severityTitle())
+		}
+		m.entry(fmt.Sprintf("%d. ", i+1), f)
+	}
+}
+
+// entry writes what differs, the situation, the steps that lead to it, both answers, and the replay command.
+func (m *markdown) entry(number string, f *finding) {
+	indent := strings.Repeat(" ", len(number))
+	fmt.Fprintf(m, "\n%s%s, in %s\n\n%s", number, f.heading(), plural(f.count, "case"), indent)
+	phase, step := f.step()
+	if f.first.About != "" {
+		m.WriteString(prose(f.first.About) + " ")
+	}
+	m.WriteString("First in " + code(f.at()))
+	if step != nil && step.Line > 0 && phase.Title != "" {
+		m.WriteString(": " + prose(phase.Title))
+	}
+	m.WriteString(".")
+	if f.known != "" {
+		m.WriteString(" Known: " + prose(f.known))
+	}
+	m.WriteString("\n")
+	if step != nil && f.known == "" {
+		block(&m.Builder, indent, "", transcript(f.first, step))
+		block(&m.Builder, indent, "diff", m.changed(f, step))
+		if remark := f.remark(); remark != "" {
+			fmt.Fprintf(m, "\n%s%s\n", indent, prose(remark))
+		}
+	}
+	if others := f.others(); others != nil {
+		fmt.Fprintf(m, "\n%sAlso:\n", indent)
+		for _, line := range firstItems(others, maxAlso, func(s string) string { return s }) {
+			fmt.Fprintf(m, "%s- %s\n", indent, line)
+		}
+	}
+	block(&m.Builder, indent, "sh", []string{f.first.ReplayCmd})
+}
+
+// heading says what the finding is.
+func (f *finding) heading() string {
+	if f.hits == nil || f.class != verdict.Fail || f.fatal || f.notRun {
+		return fmt.Sprintf("**%s** %s", f.label, code(f.title))
+	}
+	return "**" + sentence(f.hits[0], f.change) + "**"
+}
+
+// others has a line for each further difference of the finding, and one for the commands that are missing too.
+func (f *finding) others() (lines []string) {
+	var missing []string
+	for _, h := range f.hits.Others() {
+		if g, _ := causekey.GroupOf(h.Cause); g.Theme == causekey.MissingCommands {
+			missing = append(missing, code(g.Member))
+			continue
+		}
+		lines = append(lines, fmt.Sprintf("%s (%s)", sentence(h, f.change), code(h.In.Place(h.Line, ""))))
+	}
+	if missing != nil {
+		lines = append(lines, strings.Join(missing, ", "))
+	}
+	return lines
+}
+
+// remark names the known bug that the finding is, or that it fixes.
+func (f *finding) remark() string {
+	if f.hits == nil {
+		return ""
+	}
+	return f.hits[0].Remark
+}
+
+// leadUp is how many earlier steps an entry shows.
+const leadUp = 5
+
+// transcript returns the last steps before a step, each with the first line of its answer, and then the whole step.
+func transcript(c *evidence.CaseEntry, step *evidence.StepEntry) (lines []string) {
+	var before []evidence.Brief
+	for _, p := range c.Phases {
+		before = append(before, p.Passed...)
+		for i := range p.Bad {
+			before = append(before, evidence.Brief{Line: p.Bad[i].Line, Text: firstLine(p.Bad[i].Text), Answer: "(differs too)"})
+		}
+	}
+	before = slices.DeleteFunc(before, func(b evidence.Brief) bool { return b.Line == 0 || step.Line > 0 && b.Line >= step.Line })
+	slices.SortFunc(before, func(a, b evidence.Brief) int { return a.Line - b.Line })
+	for _, b := range before[max(0, len(before)-leadUp):] {
+		line := strings.ReplaceAll(b.Text, "\n", ": ")
+		if b.Answer != "" && b.Answer != "ok" {
+			line += "  → " + b.Answer
+		}
+		lines = append(lines, readable(line))
+	}
+	if step.Line == 0 {
+		return append(lines, "(after the last step, slotdiff checks every node)")
+	}
+	return append(lines, readable(step.Text))
+}
+
+// changed returns the answers of a step as a diff: whole if they are short, and otherwise around what differs.
+func (m *markdown) changed(f *finding, step *evidence.StepEntry) []string {
+	wantName, gotName, want, got := step.Sides()
+	target, against := sides(m.Summary)
+	who := map[string]string{"recorded": "recorded", "oracle": against, "target": target}
+	out := []string{"--- " + who[wantName], "+++ " + who[gotName]}
+	rows := Align(f.ownFacts(want), f.ownFacts(got))
+	for i, r := range rows {
+		switch {
+		case r.Kind == Same && len(rows) > maxChanged/2 && i > 0 && !near(rows, i, 2):
+			if out[len(out)-1] != "  …" {
+				out = append(out, "  …")
+			}
+		case len(out) >= 2+maxChanged:
+			return append(out, "  …")
+		case r.Kind == Same:
+			out = append(out, "  "+text(shorten(r.Want)))
+		default:
+			if r.WantLine > 0 {
+				out = append(out, "- "+text(shorten(r.Want)))
+			}
+			if r.GotLine > 0 {
+				out = append(out, "+ "+text(shorten(r.Got)))
+			}
+		}
+	}
+	return out
+}
+
+// ownFacts returns the lines of an answer in readable form. Of a snapshot, it keeps the kinds of fact that the finding is about.
+func (f *finding) ownFacts(lines []string) (out []string) {
+	var kinds []string
+	for _, key := range f.causes {
+		if k := causekey.Parse(key); k.Subject == causekey.Snapshot {
+			kinds = append(kinds, k.Got)
+		}
+	}
+	for _, line := range lines {
+		if words := strings.Fields(line); kinds == nil || len(words) < 2 || slices.Contains(kinds, strings.TrimSuffix(words[1], ":")) {
+			out = append(out, readable(line))
+		}
+	}
+	return out
+}

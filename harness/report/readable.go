@@ -1,0 +1,127 @@
+package report
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/payload"
+	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+var (
+	quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	nodeID = regexp.MustCompile(`\b[0-9a-f]{40}\b`)
+	mflags = regexp.MustCompile(`\bmflags=(0[1-9a-f]|[1-9a-f][0-9a-f])0000\b`)
+)
+
+// readable decodes the payloads and message flags in a text, and shortens its node ids.
+func readable(text string) string {
+	text = quoted.ReplaceAllStringFunc(text, func(s string) string {
+		if p, _ := payload.Parse(s); p.Intact {
+			return fmt.Sprintf("<payload of RDB version %d: %s>", p.Version, resp.Quote([]byte(p.Body)))
+		}
+		return s
+	})
+	text = mflags.ReplaceAllStringFunc(text, func(s string) string {
+		bits, _ := strconv.ParseUint(mflags.FindStringSubmatch(s)[1], 16, 8) // the pattern has checked it
+		return fmt.Sprintf("%s (%s)", s, bus.MFlags{byte(bits)}.Names())
+	})
+	return shortIDs(text)
+}
+
+// shortIDs leaves out the middle of each node id that repeats one digit there, as those of cases do.
+func shortIDs(text string) string {
+	return nodeID.ReplaceAllStringFunc(text, func(id string) string {
+		if strings.Trim(id[4:32], id[4:5]) != "" {
+			return id
+		}
+		return id[:4] + "…" + id[32:]
+	})
+}
+
+// sentence says in Markdown what differs in a hit. With change, it speaks of an old and a new release.
+func sentence(h evidence.Hit, change bool) string {
+	k := causekey.Parse(h.Cause)
+	now, before := "", ", not "
+	if change {
+		now, before = "now ", ", before "
+	}
+	subject := code(h.Subject)
+	switch {
+	case k.Got == causekey.UnknownCommand && k.Want == "":
+		return fmt.Sprintf("%s is %san unknown command", code(k.Command()), now)
+	case h.Subject == "" || h.Follows:
+		return code(h.Title)
+	case strings.HasPrefix(k.Got, causekey.LacksFields):
+		return fmt.Sprintf("%s %slacks %s", subject, now, code(h.Want))
+	case strings.HasPrefix(k.Got, causekey.ExtraFields):
+		return fmt.Sprintf("%s %salso has %s", subject, now, code(h.Got))
+	case k.Subject == causekey.AnyPayload && k.Want != "":
+		return fmt.Sprintf("Payloads %shave %s%s%s", now, prose(k.Got), before, prose(k.Want))
+	case k.Subject == causekey.Snapshot:
+		subject = fmt.Sprintf("At the end of a case, %s", factMeaning(k.Got))
+	case strings.HasPrefix(h.Subject, "recv"):
+		subject = "What arrives at " + subject
+	default:
+		subject = "The answer to " + subject
+	}
+	want, got := differingWords(h.Want, h.Got)
+	return fmt.Sprintf("%s: %s%s%s%s", subject, now, spoken(got), before, spoken(want))
+}
+
+// differingWords reduces two lines of key=value words to those that differ.
+func differingWords(want, got string) (_, _ string) {
+	w, g := strings.Fields(want), strings.Fields(got)
+	if len(w) != len(g) || want == got || slices.ContainsFunc(w, func(word string) bool { return !strings.Contains(word, "=") }) {
+		return want, got
+	}
+	for i := len(w) - 1; i >= 0; i-- {
+		if w[i] == g[i] {
+			w, g = slices.Delete(w, i, i+1), slices.Delete(g, i, i+1)
+		}
+	}
+	return strings.Join(w, " "), strings.Join(g, " ")
+}
+
+// factMeaning says where a kind of fact in a snapshot comes from.
+func factMeaning(kind string) string {
+	source, ok := map[string]string{
+		"shard": "the members of a shard in `CLUSTER SHARDS`", "shard-order": "the order of a shard's members in `CLUSTER SHARDS`",
+		"shard-slots": "the slots of a shard in `CLUSTER SHARDS`", "health": "the health of a node in `CLUSTER SHARDS`",
+		"keys": "the number of keys", "saved": "what nodes.conf holds", "packets": "the count of a type of packet in `CLUSTER INFO`",
+		"master": "the master of a node", "flags": "the flags of a node", "slots": "the slots of a node", "state": "the cluster state",
+	}[kind]
+	if ok {
+		return source
+	}
+	return "the fact " + code(kind)
+}
+
+// spoken names the first line of an answer.
+func spoken(line string) string {
+	switch n, err := strconv.Atoi(line[min(1, len(line)):]); {
+	case line == "$-1" || line == "*-1" || line == "_":
+		return "nil"
+	case line == "the end":
+		return "no further line"
+	case line == "nothing":
+		return line
+	case line == "closed":
+		return "a closed connection"
+	case err == nil && line[0] == '*':
+		return "an array of " + strconv.Itoa(n)
+	case err == nil && line[0] == '%':
+		return "a map of " + strconv.Itoa(n)
+	case packetLine.MatchString(line):
+		name, _, _ := strings.Cut(line, " ")
+		return "a " + code(name) + " packet"
+	}
+	return code(safetext.Ellipsis(readable(line), longLine))
+}

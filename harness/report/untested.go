@@ -1,0 +1,140 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// untestedPart is a sentence about what a run did not test, with the list that it introduces.
+type untestedPart struct {
+	Text  string
+	Items []string
+	// Rows is set if each item needs a line of its own.
+	Rows bool
+	// Minor is set for what is much the same in every run. The terminal leaves it out, and the pages collapse it.
+	Minor bool
+}
+
+func untested(s *evidence.Summary) (parts []untestedPart) {
+	u := s.Untested
+	if u == nil {
+		return nil
+	}
+	if u.Coverage != nil {
+		parts = coverageParts(u.Coverage)
+	}
+	// The bundled node has no commands of its own, and every server has many unused directives.
+	bundled := s.Target != nil && s.Target.How == oracle.Bundled
+	return slices.Concat(parts, nameParts(u.Commands, "command", "sends", bundled), nameParts(u.Directives, "directive", "sets", true))
+}
+
+func coverageParts(c *evidence.Coverage) []untestedPart {
+	text := fmt.Sprintf("%s has the coverage of all %s.", evidence.LcovFile, plural(c.Servers, "server"))
+	if c.Lost > 0 {
+		text = fmt.Sprintf("%s lacks the coverage of %d of %s, whose counters were lost in a crash or could not be read.",
+			evidence.LcovFile, c.Lost, plural(c.Servers, "server"))
+	}
+	parts := []untestedPart{{Text: text}}
+	changes := c.Changes
+	if changes == nil {
+		return parts
+	}
+	gaps, missed := untestedPart{Rows: true}, 0
+	for _, g := range changes.Gaps {
+		missed += len(g.Lines)
+		gaps.Items = append(gaps.Items, strings.TrimSpace(g.File+":"+g.Ranges()+" "+g.Function))
+	}
+	switch lines := plural(changes.Lines, "line"); {
+	case changes.Lines == 0:
+		gaps.Text = fmt.Sprintf("No line that has a counter changed since %.12s.", changes.Since)
+	case missed == 0:
+		gaps.Text = fmt.Sprintf("Of %s changed since %.12s, all ran.", lines, changes.Since)
+	default:
+		gaps.Text = fmt.Sprintf("Of %s changed since %.12s, %d never ran:", lines, changes.Since, missed)
+	}
+	parts = append(parts, gaps)
+	if len(changes.Stale) > 0 {
+		parts = append(parts, untestedPart{Text: "Newer than the server, so the lines may be wrong:", Items: changes.Stale})
+	}
+	if len(changes.Unmeasured) > 0 {
+		parts = append(parts, untestedPart{Text: "Changed, but without counters in the server:", Items: changes.Unmeasured})
+	}
+	return parts
+}
+
+// nameParts splits the names by what has and uses them. minorAlone is for the one list that there is without a live reference.
+func nameParts(n *evidence.Names, noun, verb string, minorAlone bool) (parts []untestedPart) {
+	if n == nil {
+		return nil
+	}
+	if n.Error != "" {
+		return []untestedPart{{Text: fmt.Sprintf("The target does not list its %ss:", noun), Items: []string{n.Error}, Minor: true}}
+	}
+	add := func(format string, minor bool, names, filter []string, in bool) {
+		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(filter, name) != in })
+		if len(names) > 0 {
+			parts = append(parts, untestedPart{Text: fmt.Sprintf(format, plural(len(names), noun), verb), Items: names, Minor: minor})
+		}
+	}
+	add("%s that the reference lacks and no case %s:", false, n.New, n.Unused, true)
+	add("%s that the reference lacks and a case %s:", true, n.New, n.Unused, false)
+	if n.Compared {
+		add("%s that both servers have and no case %s:", true, n.Unused, n.New, false)
+	} else {
+		add("%s that no case %s:", minorAlone, n.Unused, nil, false)
+	}
+	return parts
+}
+
+// Untested returns the lines for a terminal about what a run did not test.
+func Untested(s *evidence.Summary) (lines []string) {
+	const maxRows, maxNames = 20, 8
+	for _, p := range untested(s) {
+		switch {
+		case p.Minor:
+		case p.Rows:
+			lines = append(lines, strings.Join(append([]string{p.Text}, firstItems(p.Items, maxRows, visible)...), "\n  "))
+		default:
+			lines = append(lines, strings.TrimSpace(p.Text+" "+strings.Join(firstItems(p.Items, maxNames, visible), ", ")))
+		}
+	}
+	return lines
+}
+
+func untestedMarkdown(s *evidence.Summary) string {
+	const maxItems = 300
+	var b strings.Builder
+	for i, p := range untested(s) {
+		if i == 0 {
+			b.WriteString("\n### Not tested\n")
+		}
+		items := firstItems(p.Items, maxItems, code)
+		switch {
+		case p.Minor:
+			fmt.Fprintf(&b, "\n<details><summary>%s</summary>\n\n%s\n\n</details>\n", strings.TrimSuffix(p.Text, ":"), strings.Join(items, ", "))
+		case p.Rows && len(items) > 0:
+			fmt.Fprintf(&b, "\n%s\n\n- %s\n", prose(p.Text), strings.Join(items, "\n- "))
+		default:
+			fmt.Fprintf(&b, "\n%s\n", strings.TrimSpace(prose(p.Text)+" "+strings.Join(items, ", ")))
+		}
+	}
+	return b.String()
+}
+
+// firstItems formats at most limit items, and says how many more there are.
+func firstItems(items []string, limit int, format func(string) string) (out []string) {
+	for i, item := range items {
+		if i == limit {
+			return append(out, fmt.Sprintf("and %d more in report.html", len(items)-limit))
+		}
+		out = append(out, format(item))
+	}
+	return out
+}
+
+// NotTested returns the parts for the page.
+func (p *pageData) NotTested() []untestedPart { return untested(p.Summary) }

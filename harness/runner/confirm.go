@@ -1,0 +1,80 @@
+package runner
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+)
+
+// sampleRuns is how many runs a round of the judge has.
+const sampleRuns = 3
+
+// equip gives the judge the means to run a case on each side alone.
+func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) {
+	cfg.starts = starts
+	trial.Own = c.Loose || c.Header.Scenario == "" || c.Header.Recorded == ""
+	trial.Awaits = func(line int) bool { return awaits(c, line) }
+	if cfg.Oracle == nil || cfg.Target == nil || cfg.Explore {
+		return
+	}
+	trial.AsRecorded = !trial.Own && !isForeign(c, cfg.Oracle)
+	trial.Reference = func(ctx context.Context) *verdict.Result { return Run(ctx, cfg.whole(c), cfg.referenceAlone(c)) }
+	trial.Target = func(ctx context.Context) *verdict.Result {
+		alone, own := cfg.whole(c), cfg
+		alone.Header.TargetOnly = true
+		own.Proven, own.retry, own.survivesOnly = nil, true, true
+		return Run(ctx, alone, own)
+	}
+}
+
+// whole returns a copy of a case that sends all that a run on both sides does, the queries of the final snapshot too. Any of its waits may
+// run out.
+func (cfg Config) whole(c *scenario.Case) *scenario.Case {
+	out := c.Clone()
+	if last := len(out.Sections) - 1; cfg.Snapshot && !c.Header.TargetOnly && last >= 0 {
+		out.Sections[last].Steps = append(out.Sections[last].Steps, FullSnapshotStep())
+	}
+	out.Header.Deadline = out.Deadline() * foreignSlowdown
+	return out
+}
+
+// referenceAlone returns the configuration that runs a case on the oracle, with the same input as beside the target.
+func (cfg Config) referenceAlone(c *scenario.Case) Config {
+	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, OldChecks: cfg.OldChecks, starts: cfg.starts}
+	if cfg.OmitIn != nil {
+		alone.Omit = cfg.OmitIn(c)
+	}
+	return alone
+}
+
+// awaits reports whether the step on a line of c repeats a query until it gets the expected answer.
+func awaits(c *scenario.Case, line int) bool {
+	return slices.ContainsFunc(Read(c), func(st *Reading) bool {
+		switch op := st.Op.(type) {
+		case *Wait:
+			return st.Step.Line == line && !op.Always
+		case *Agree:
+			return st.Step.Line == line
+		}
+		return false
+	})
+}
+
+// Repeat runs a case several times, at most four at once.
+func Repeat(ctx context.Context, c *scenario.Case, cfg Config, times int) []*verdict.Result {
+	return judge.Repeat(context.WithoutCancel(ctx), times, 4, func(int) *verdict.Result { return Run(ctx, c, cfg) })
+}
+
+// OracleAnswer returns the oracle's answer to the step on a line, or nil if that step did not run.
+func OracleAnswer(r *verdict.Result, line int) *verdict.Answer {
+	for i := range r.Steps {
+		if r.Steps[i].Line == line {
+			return r.Steps[i].Oracle
+		}
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package runner_test
+
+import (
+	"cmp"
+	"context"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
+)
+
+// lives starts each server with the next answers, and all later ones with the last. With cycle, it begins again instead.
+type lives struct {
+	*faketest.Driver
+	answers []map[string]string
+	cycle   bool
+	starts  atomic.Int64
+}
+
+func (d *lives) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	n := int(d.starts.Load())
+	if spec.Files == nil { // else it proves a nodes.conf
+		n = int(d.starts.Add(1)) - 1
+	}
+	if d.cycle {
+		n %= len(d.answers)
+	}
+	life := faketest.New(d.answers[min(n, len(d.answers)-1)])
+	life.Log = cmp.Or(life.Answers["(log)"], life.Log)
+	return life.Start(ctx, spec)
+}
+
+// Identity is that of a release without a recording.
+func (*lives) Identity() oracle.Identity {
+	return oracle.Identity{Product: "redis", Version: "7.2.6", How: oracle.Process}
+}
+
+func living(answers ...map[string]string) *lives {
+	return &lives{Driver: faketest.New(nil), answers: answers}
+}
+
+const twoGets = "# Two reads.\n\nscenario: FR-P2C-007-E003\nrecorded: redis 8.6.3\n\nnode a\n----\nok\n\na GET x\n----\n$-1\n\na GET y\n----\n$-1\n"
+
+func dies(of, why string) map[string]string {
+	return map[string]string{of: "die", "(log)": "panic: " + why + "\n\ngoroutine 1 [running]:\nmain." + why + "()\n\t/src/main.go:1 +0x1\n"}
+}
+
+func TestRulings(t *testing.T) {
+	t.Parallel()
+	var healthy map[string]string
+	other := map[string]string{"GET X": "+other\r\n"}
+	tosses := func(answers ...map[string]string) *lives {
+		return &lives{Driver: faketest.New(nil), answers: answers, cycle: true}
+	}
+	for _, tc := range []struct {
+		what              string
+		reference, target *lives
+		targetOnly        bool
+		want              outcome.Outcome
+		plain, onlyNew    int
+	}{
+		{"a new crash", living(healthy), living(dies("GET X", "one")), false, outcome.Different, 1, 1},
+		{"an inherited one", living(dies("GET X", "one")), living(dies("GET X", "one")), false, outcome.Inherited, 2, 0},
+		{"a fixed one", living(dies("GET X", "one")), living(healthy), false, outcome.Fixed, 2, 0},
+		{
+			"one that is rare on the reference", living(append(make([]map[string]string, 12), dies("GET X", "one"))...),
+			living(dies("GET X", "one"), healthy), false, outcome.Inherited, 2, 0,
+		},
+		{"another crash beside it", living(dies("GET X", "one")), living(dies("GET X", "two")), false, outcome.Different, 1, 1},
+		{"another crash behind it", living(dies("GET X", "one")), living(dies("GET Y", "two")), false, outcome.Different, 1, 1},
+		{"the same crash on less input", living(dies("GET Y", "one")), living(dies("GET X", "one")), false, outcome.Different, 1, 1},
+		{"an unsafe input that breaks both", living(dies("GET X", "one")), living(dies("GET X", "one")), true, outcome.InheritedUnsafe, 1, 0},
+		{"one that breaks only the target", living(healthy), living(dies("GET X", "one")), true, outcome.Different, 1, 1},
+		{"no reply to it", living(healthy), living(map[string]string{"GET X": "hang"}), true, outcome.Different, 1, 1},
+		{"a wrong answer", living(healthy), living(other), false, outcome.Different, 1, 1},
+		{"one that the reference gives too", tosses(healthy, healthy, healthy, other), living(other), false, outcome.Varies, 0, 0},
+		{"a wrong answer behind that", tosses(healthy, other), living(map[string]string{"GET X": "+other\r\n", "GET Y": "+other\r\n"}), false, outcome.Different, 1, 1},
+		{"a target that is wrong once", living(healthy), living(other, healthy), false, outcome.Unconfirmed, 2, 2},
+	} {
+		t.Run(tc.what, func(t *testing.T) {
+			t.Parallel()
+			c := casetest.Parse(t, "x.case", twoGets)
+			c.Header.TargetOnly = tc.targetOnly
+			cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: runner.Strict, Again: &suite.Retry{Plays: 3}}
+			res := runner.RunAll(t.Context(), []*scenario.Case{c}, cfg, 1, runner.Events{})[0]
+			counts := res.Counts()
+			if !counts.Has(tc.want) || counts.ExitCode(outcome.Policy{}) != tc.plain || counts.ExitCode(outcome.Policy{OnlyNew: true}) != tc.onlyNew {
+				t.Errorf("%s: %s; %+v, want %s and exit codes %d and %d", res.Verdict, res.Cause, counts, tc.want, tc.plain, tc.onlyNew)
+			}
+			if counts.Steps.Total() != 3 || counts.Ends.Total() != 1 {
+				t.Errorf("%+v does not add up to three steps and one final state", counts)
+			}
+		})
+	}
+}
+
+// An update writes what comes again. A difference that does not, and that has cut the first run short, hides nothing and is not a pass.
+func TestUpdateRepeatsACase(t *testing.T) {
+	t.Parallel()
+	target := living(map[string]string{"GET X": "+once\r\n"}, map[string]string{"GET Y": "+always\r\n"})
+	cfg := runner.Config{Target: target, Mode: runner.Strict, Causes: func(_ *scenario.Case, _ *verdict.Result, st *verdict.Step) []verdict.Cause {
+		return []verdict.Cause{{Key: st.Text, Line: st.Line, Known: "new", New: true, Ends: st.Text == "a GET x"}}
+	}}
+	res := runner.RunAll(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", twoGets)}, cfg, 1, runner.Events{})[0]
+	if len(res.Causes) != 1 || res.Causes[0].Key != "a GET y" || !res.Causes[0].New || res.Causes[0].Varies {
+		t.Errorf("to be written: %+v", res.Causes)
+	}
+	if counts := res.Counts(); counts.ExitCode(outcome.Policy{}) != outcome.ExitInconclusive || res.Flaky() == "" {
+		t.Errorf("%+v, flaky: %q", counts, res.Flaky())
+	}
+}

@@ -1,0 +1,67 @@
+package execute
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// adaptConf gives the nodes.conf among the files of a node the form that its server writes, if the case allows that. Many releases crash
+// sooner or later on a file without shard ids, and Redis 7.0 takes them for a part of the host name.
+func (s *side) adaptConf(ctx context.Context, driver oracle.Driver, files map[string][]byte) error {
+	conf := files["nodes.conf"]
+	if !s.traits.NativeConf || conf == nil {
+		return nil
+	}
+	s.budget.pause()
+	defer s.budget.resume()
+	writes, err := feature.WritesShardIDs(ctx, driver)
+	if writes {
+		files["nodes.conf"] = []byte(withShardIDs(string(conf)))
+	}
+	return err
+}
+
+// withShardIDs adds a shard id to each node of a nodes.conf, unless the file has one already. The id follows from that of the shard's
+// master, so the files of a case agree.
+func withShardIDs(conf string) string {
+	masters := map[string]string{}
+	for _, l := range client.NodeLines(conf) {
+		if l.Aux("shard-id") != "" {
+			return conf
+		}
+		masters[l.ID] = l.Master
+	}
+	var out strings.Builder
+	for line := range strings.Lines(conf) {
+		if l, ok := client.ParseNodeLine(line); ok {
+			address := l.Address
+			if !strings.Contains(address, ",") {
+				address += "," // the host name is empty
+			}
+			id := sha256.Sum256([]byte("shard of " + headOfShard(masters, l.ID)))
+			before, after, _ := strings.Cut(line, l.Address)
+			line = fmt.Sprintf("%s%s,shard-id=%x%s", before, address, id[:20], after)
+		}
+		out.WriteString(line)
+	}
+	return out.String()
+}
+
+// headOfShard follows masters upwards from a node. Of nodes that follow each other in a circle, it returns the lowest id.
+func headOfShard(masters map[string]string, id string) string {
+	var path []string
+	for masters[id] != "" {
+		if i := slices.Index(path, id); i >= 0 {
+			return slices.Min(path[i:])
+		}
+		path, id = append(path, id), masters[id]
+	}
+	return id
+}

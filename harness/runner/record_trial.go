@@ -1,0 +1,62 @@
+package runner
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+)
+
+// RunForRecording is [RunAll] for results that go into a recording. Where a busy machine may have cut a case short, the judge must confirm
+// that once all cases have ended. With a live oracle, a case that is marked as varying runs to its end, and gets such a trial too. The
+// results are incomplete if ctx has ended.
+func RunForRecording(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int) []*verdict.Result {
+	cases, marked := slices.Clone(cases), make([]bool, len(cases))
+	for i, c := range cases {
+		if marked[i] = cfg.Oracle != nil && c.Unrecorded != ""; marked[i] {
+			cases[i] = c.Clone()
+			cases[i].Unrecorded, cases[i].UnrecordedFrom, cases[i].Inconsistent = "", 0, false
+		}
+	}
+	results := RunAll(ctx, cases, cfg, parallel, Events{})
+	trials := min(parallel/sampleRuns, 4*runtime.NumCPU())
+	judge.Repeat(ctx, len(cases), trials, func(i int) (done struct{}) {
+		if marked[i] || EndOf(cases[i], results[i]).MayBeNoise() {
+			results[i] = confirmEnd(ctx, cases[i], cfg, results[i], min(parallel, sampleRuns))
+		}
+		return done
+	})
+	return results
+}
+
+// confirmEnd has the judge rule on whether a case ends early for a reason that timing could explain, and returns the run that counts. If
+// it does, that is the second earliest to end so, because any single run may have been disturbed.
+func confirmEnd(ctx context.Context, c *scenario.Case, cfg Config, first *verdict.Result, parallel int) *verdict.Result {
+	var (
+		mu         sync.Mutex // guards the lists
+		cut, whole []*verdict.Result
+	)
+	note := func(r *verdict.Result) (isCut bool) {
+		mu.Lock()
+		defer mu.Unlock()
+		if isCut = EndOf(c, r).MayBeNoise(); isCut {
+			cut = append(cut, r)
+		} else {
+			whole = append(whole, r)
+		}
+		return isCut
+	}
+	note(first)
+	trial := judge.Trial{Class: judge.Broken, Runs: sampleRuns, Parallel: parallel, Rerun: func(ctx context.Context) judge.Run {
+		return judge.Run{Hit: note(Run(ctx, c, cfg))}
+	}}
+	if trial.Confirm(ctx).Rule(trial.Class) != judge.Confirmed && len(whole) > 0 {
+		return whole[0]
+	}
+	slices.SortStableFunc(cut, func(a, b *verdict.Result) int { return EndOf(c, a).Step - EndOf(c, b).Step })
+	return cut[min(1, len(cut)-1)]
+}

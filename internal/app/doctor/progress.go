@@ -1,0 +1,68 @@
+package doctor
+
+import (
+	"fmt"
+	"sync"
+	"time"
+)
+
+// heartbeat is the longest time for which a [Progress] is silent.
+const heartbeat = 5 * time.Second
+
+// Progress prints each stage when it begins, and repeats it while it lasts. It is safe for concurrent use.
+type Progress struct {
+	say   func(line string)
+	began time.Time
+
+	mu      sync.Mutex
+	timer   *time.Timer
+	stage   string
+	done    int // the finished steps of the stage
+	stopped bool
+}
+
+// NewProgress returns a Progress that prints with say until it is stopped.
+func NewProgress(say func(line string)) *Progress {
+	p := &Progress{say: say, began: time.Now()}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.timer = time.AfterFunc(heartbeat, p.repeat)
+	return p
+}
+
+// Stage begins a stage.
+func (p *Progress) Stage(text string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stage, p.done = text, 0
+	p.say(text)
+	p.timer.Reset(heartbeat)
+}
+
+func (p *Progress) step() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.done++
+}
+
+func (p *Progress) repeat() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.stopped {
+		return
+	}
+	line := p.stage
+	if p.done > 0 {
+		line += fmt.Sprintf(": %d done", p.done)
+	}
+	p.say(fmt.Sprintf("%s (%v)", line, time.Since(p.began).Round(time.Second)))
+	p.timer.Reset(heartbeat)
+}
+
+// Stop ends the output.
+func (p *Progress) Stop() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stopped = true
+	p.timer.Stop()
+}

@@ -1,0 +1,164 @@
+// Package vocabulary asks servers for their commands and directives, and finds those that are new against the reference or that no case
+// uses. It reads the text of the cases, and runs none.
+package vocabulary
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// set holds commands as "CLUSTER INFO", or directives as "maxmemory".
+type set map[string]bool
+
+// listing is a server's answer to one question.
+type listing struct {
+	names set
+	err   error
+}
+
+// Compare starts a node of each server. reference is nil if a recording stands in for it.
+func Compare(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) (commands, directives *evidence.Names) {
+	var theirCommands, theirDirectives listing
+	if reference != nil {
+		theirCommands, theirDirectives = ask(ctx, reference)
+	}
+	ourCommands, ourDirectives := ask(ctx, target)
+	sent, configured := used(cases)
+	return compare(theirCommands, ourCommands, sent), compare(theirDirectives, ourDirectives, configured)
+}
+
+func compare(theirs, ours listing, used set) *evidence.Names {
+	if ours.err != nil {
+		first, _, _ := strings.Cut(ours.err.Error(), "\n")
+		return &evidence.Names{Error: safetext.Ellipsis(first, 200)}
+	}
+	n := &evidence.Names{Compared: len(theirs.names) > 0}
+	for _, name := range slices.Sorted(maps.Keys(ours.names)) {
+		if n.Compared && !theirs.names[name] {
+			n.New = append(n.New, name)
+		}
+		if !used[name] {
+			n.Unused = append(n.Unused, name)
+		}
+	}
+	return n
+}
+
+func ask(ctx context.Context, d oracle.Driver) (commands, directives listing) {
+	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
+	if err != nil {
+		return listing{err: err}, listing{err: err}
+	}
+	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
+	list := func(collect func(set, []resp.Value), request ...string) listing {
+		conn, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, 5*time.Second))
+		if err != nil {
+			return listing{err: err}
+		}
+		defer conn.Close()
+		reply, err := conn.Do(request...)
+		if err != nil {
+			return listing{err: err}
+		}
+		names := set{}
+		collect(names, reply.Elems)
+		if len(names) == 0 {
+			return listing{err: errors.New(strings.Join(request, " ") + " answers " + resp.Text(reply))}
+		}
+		return listing{names: names}
+	}
+	return list(addCommands, "COMMAND"), list(addDirectives, "CONFIG", "GET", "*")
+}
+
+func addCommands(names set, entries []resp.Value) {
+	const subcommands = 9 // the index in an entry, since Redis 7
+	for _, e := range entries {
+		if len(e.Elems) > 0 {
+			names[strings.ToUpper(strings.ReplaceAll(string(e.Elems[0].Str), "|", " "))] = true
+		}
+		if len(e.Elems) > subcommands {
+			addCommands(names, e.Elems[subcommands].Elems)
+		}
+	}
+}
+
+func addDirectives(names set, pairs []resp.Value) {
+	for pair := range slices.Chunk(pairs, 2) {
+		names[strings.ToLower(string(pair[0].Str))] = true
+	}
+}
+
+// used returns the commands that the steps of the cases send, and the directives that they set.
+func used(cases []*scenario.Case) (commands, directives set) {
+	commands, directives = set{}, set{}
+	for _, c := range cases {
+		puppets := set{}
+		for _, step := range c.Steps() {
+			switch {
+			case step.Actor == "puppet" && len(step.Words) > 0:
+				puppets[step.Words[0].String()] = true
+			case step.Actor == "node":
+				for _, w := range step.Words {
+					if key, _, ok := w.KeyValue(); ok {
+						directives[strings.ToLower(key)] = true
+					}
+				}
+			case !puppets[step.Actor]: // a puppet sends packets, and commands only on a named connection
+				for _, request := range requests(step) {
+					note(request, commands, directives)
+				}
+			}
+		}
+	}
+	return commands, directives
+}
+
+// requests returns the lines of a step that are commands.
+func requests(step *scenario.Step) (out [][]scenario.Word) {
+	first := ""
+	if len(step.Words) > 0 {
+		first = step.Words[0].String()
+	}
+	switch {
+	case step.Conditional() || step.Actor == "agree":
+	case slices.Contains(scenario.Keywords(), step.Actor) || first == "recv":
+		return nil
+	case first == "send":
+		out = append(out, step.Words[1:])
+	default:
+		out = append(out, step.Words)
+	}
+	for _, line := range step.Input {
+		if words, _, err := scenario.ParseWords(line); err == nil {
+			out = append(out, words)
+		}
+	}
+	return out
+}
+
+func note(request []scenario.Word, commands, directives set) {
+	request, _ = scenario.SplitPipe(request)
+	words := make([]string, max(2, len(request)))
+	for i, w := range request {
+		words[i], _ = w.Literal() // a reference is no name
+	}
+	name := strings.ToUpper(words[0] + " " + words[1])
+	commands[strings.ToUpper(words[0])], commands[name] = true, true
+	if name == "CONFIG SET" {
+		for pair := range slices.Chunk(words[2:], 2) {
+			directives[strings.ToLower(pair[0])] = true
+		}
+	}
+}

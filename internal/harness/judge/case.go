@@ -1,0 +1,334 @@
+package judge
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Case is the means to run a case again, so that the judge can rule on what it showed.
+type Case struct {
+	// Retries is the user's limit on the reruns that confirm a failure. If it is zero, only the other side is asked.
+	Retries int
+	// Parallel is how many further runs may go on at once.
+	Parallel int
+	// Own is set for a user's own case, in which a reference that varies is a mistake of the case.
+	Own bool
+	// Rerun repeats the case as it first ran, on fresh servers.
+	Rerun func(context.Context) *verdict.Result
+	// Reference runs it on the live reference alone, whose answers are then the oracle's. It is nil without one.
+	Reference func(context.Context) *verdict.Result
+	// AsRecorded is set if the case was recorded from that reference, and is known to be stable on it.
+	AsRecorded bool
+	// Target runs it on the target alone, which only has to survive. It may be nil.
+	Target func(context.Context) *verdict.Result
+	// Awaits reports whether the step on a line repeats a query until it gets the expected answer. It may be nil.
+	Awaits func(line int) bool
+
+	reruns, references, targets pool
+	retries                     *verdict.Retries // those of the first observation
+}
+
+// roundSize is how many runs a round of a trial has.
+const roundSize = 3
+
+// NotPassed reports whether a result needs a ruling.
+func NotPassed(r *verdict.Result) bool {
+	return r.Verdict == verdict.Fail || r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault || r.SetupFailed() && r.FailsAsNotRun()
+}
+
+// observation is a step that did not pass, in one run.
+type observation struct {
+	run  *verdict.Result
+	step *verdict.Step
+	// ruled is empty until the judge has ruled.
+	ruled outcome.Outcome
+}
+
+// place is the same for the observations that one ruling covers.
+func (o observation) place() string {
+	if f := failureOf(o.run, verdict.Target); f.step == o.step {
+		return "target " + f.signature
+	}
+	if f := failureOf(o.run, verdict.Oracle); f.step == o.step {
+		return "oracle " + f.signature
+	}
+	return fmt.Sprint(o.step.Verdict, o.step.Line)
+}
+
+// observations lists what a run shows, the most serious first. What is inconclusive does not count beside a failure.
+func observations(r *verdict.Result) (out []observation) {
+	if !NotPassed(r) {
+		return nil
+	}
+	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown} {
+		for i := range r.Steps {
+			switch st := &r.Steps[i]; {
+			case st.Verdict != v || v == verdict.Unknown && r.Verdict != verdict.Unknown:
+			case st.Faulty():
+				out = slices.Insert(out, 0, observation{run: r, step: st})
+			default:
+				out = append(out, observation{run: r, step: st})
+			}
+		}
+	}
+	if out == nil {
+		return []observation{{run: r, step: &verdict.Step{Verdict: r.Verdict}}}
+	}
+	return out
+}
+
+// Decide rules on a result, and returns the result that counts. Whatever else the further runs show gets a ruling too, so that nothing
+// hides behind what is excused.
+func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Result {
+	c.reruns = pool{run: c.Rerun, results: []*verdict.Result{first}}
+	c.references.run, c.targets.run = c.Reference, c.Target
+	rulings := map[string]outcome.Outcome{}
+	var excused []observation
+	for done := map[*verdict.Result]bool{}; ; {
+		runs := slices.Concat(c.reruns.results, c.targets.results)
+		at := slices.IndexFunc(runs, func(r *verdict.Result) bool { return !done[r] })
+		if at < 0 {
+			break
+		}
+		run := runs[at]
+		done[run] = true
+		for _, o := range observations(run) {
+			if !slices.Contains(c.reruns.results, run) && !run.TargetFailed() {
+				break // alone, the target only has to survive
+			}
+			place := o.place()
+			if o.ruled = rulings[place]; o.ruled == "" {
+				if o.ruled = c.rule(ctx, o); o.ruled == "" {
+					run.Again = cmp.Or(c.retries, run.Again)
+					return c.confirmNew(ctx, stand(o))
+				}
+				rulings[place] = o.ruled
+			}
+			o.step.Outcome, excused = o.ruled, append(excused, o)
+			if n := run.Facts[outcome.Different]; o.step.Line == 0 {
+				run.Facts.Add(outcome.Different, -n)
+				run.Facts.Add(o.ruled, n)
+			}
+		}
+	}
+	return c.confirmNew(ctx, c.excuse(first, excused))
+}
+
+// stand returns the result of an observation that counts as it is. A crash of the target counts even if the reference failed beside it.
+func stand(o observation) *verdict.Result {
+	if f := failureOf(o.run, verdict.Target); f.step == o.step && o.step.Verdict == verdict.OracleFault {
+		o.step.Verdict, o.run.Verdict = verdict.Fail, verdict.Fail
+		o.run.Cause = fmt.Sprintf("line %d: target: %s, and not as the oracle", o.step.Line, o.step.Target.Fault.Subject())
+	}
+	return o.run
+}
+
+// rule returns the outcome that excuses an observation or leaves it open. It returns "" if the observation stands.
+func (c *Case) rule(ctx context.Context, o observation) outcome.Outcome {
+	target, reference := failureOf(o.run, verdict.Target), failureOf(o.run, verdict.Oracle)
+	switch st := o.step; {
+	case target.step == st && reference.step == st && target.signature == reference.signature && !target.fault.Timing:
+		return outcome.Inherited
+	case target.step == st:
+		return c.ruleOnTarget(ctx, o, target)
+	case reference.step == st:
+		return c.ruleOnReference(ctx, o, reference)
+	case st.Verdict == verdict.Fail || st.Verdict == verdict.Skip:
+		return c.ruleOnAnswer(ctx, o, c.showsAgain(o))
+	case !c.comesAgain(ctx, o, c.Retries, inconclusive):
+		return outcome.Retried
+	case st.Faulty() || st.Oracle == nil || st.Target == nil || ctx.Err() != nil:
+		return ""
+	case slices.Equal(st.Oracle.Lines, st.Target.Lines): // the reference is not what was recorded
+		return outcome.Inherited
+	}
+	return outcome.Fixed
+}
+
+func inconclusive(r *verdict.Result) bool {
+	return r.Verdict == verdict.Unknown || r.Verdict == verdict.OracleFault
+}
+
+func failed(r *verdict.Result) bool { return NotPassed(r) && !inconclusive(r) }
+
+// asks reports whether the reference is asked about a different answer. One that has just answered as recorded need not be, and a final
+// snapshot has had its own trial.
+func (c *Case) asks(st *verdict.Step) bool {
+	return c.Reference != nil && st.Line != 0 && (st.Oracle == nil || !c.AsRecorded)
+}
+
+// showsAgain returns the test of whether a rerun confirms a failure of the target. If the case is known to be stable, any failure does.
+func (c *Case) showsAgain(o observation) func(*verdict.Result) bool {
+	if !c.asks(o.step) {
+		return failed
+	}
+	return func(r *verdict.Result) bool {
+		st := stepAt(r, o.step.Line)
+		return st != nil && st.Verdict == verdict.Fail
+	}
+}
+
+// again returns a series of reruns. If the reference may vary, a few that end before the observed step are passed over, because they say
+// nothing about it.
+func (c *Case) again(o observation) func(context.Context) *verdict.Result {
+	next := c.reruns.series(o.run)
+	return func(ctx context.Context) *verdict.Result {
+		r := next(ctx)
+		for left := roundSize; left > 0 && c.asks(o.step) && !o.step.Faulty() && ctx.Err() == nil && stepAt(r, o.step.Line) == nil; left-- {
+			r = next(ctx)
+		}
+		return r
+	}
+}
+
+// comesAgain runs the case up to limit times more, one after another, and reports whether one shows the observation. It also does if
+// nothing could be run.
+func (c *Case) comesAgain(ctx context.Context, o observation, limit int, shows func(*verdict.Result) bool) bool {
+	if limit == 0 {
+		return true
+	}
+	next := c.again(o)
+	trial := Trial{Class: Broken, Runs: 1, Rounds: limit, Rerun: func(ctx context.Context) Run {
+		return Run{Hit: shows(next(ctx))}
+	}}
+	t := trial.Confirm(ctx)
+	if c.retries == nil && t.Runs > 0 {
+		c.retries = &verdict.Retries{Plays: t.Runs, Came: t.Hits}
+	}
+	return t.OutOfTime || t.Rule(Broken) == Confirmed
+}
+
+// ruleOnAnswer rules on a different answer of the target. shows says whether another run has it too.
+func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verdict.Result) bool) outcome.Outcome {
+	confirmed := c.comesAgain(ctx, o, c.Retries, shows)
+	if !confirmed && c.onlyLate(o.step) {
+		return outcome.Late
+	}
+	if c.asks(o.step) {
+		switch c.askReference(ctx, o, shows) {
+		case Inherited:
+			return outcome.InheritedUnsafe
+		case Noise:
+			if c.Own {
+				return outcome.UnstableCase
+			}
+			return outcome.Varies
+		case Confirmed:
+			confirmed = true
+		case Unconfirmed, Fixed:
+		}
+	}
+	if confirmed {
+		return ""
+	}
+	return outcome.Unconfirmed
+}
+
+// askReference finds out whether the reference gives the target's answer too.
+func (c *Case) askReference(ctx context.Context, o observation, shows func(*verdict.Result) bool) Ruling {
+	answers := func(r *verdict.Result) (run Run) {
+		if st := stepAt(r, o.step.Line); st != nil {
+			run.Reference, run.Target = st.Oracle.Given(), st.Target.Given()
+		}
+		return run
+	}
+	seen, rerun, control := answers(o.run), c.again(o), c.references.series(nil)
+	seen.Hit = true
+	trial := Trial{Runs: roundSize, Parallel: c.Parallel, Seen: seen, Control: func(ctx context.Context, _ int, _ bool) Run {
+		run := answers(control(ctx))
+		// If the target was held to the recording, the reference may miss it in the same way.
+		run.Shared = o.step.Oracle == nil && run.Reference != nil && slices.Equal(run.Reference, seen.Target)
+		return run
+	}}
+	if c.Retries > 0 {
+		trial.Rerun = func(ctx context.Context) Run {
+			r := rerun(ctx)
+			run := answers(r)
+			run.Hit = shows(r)
+			return run
+		}
+	}
+	return trial.Confirm(ctx).Rule(Difference)
+}
+
+// excuse returns the result of a case in which nothing stands. An inherited or fixed failure keeps its evidence. Otherwise the run that
+// got furthest counts, with a mark at each step in which another one went wrong.
+func (c *Case) excuse(first *verdict.Result, excused []observation) *verdict.Result {
+	if excused == nil {
+		return first
+	}
+	res := c.reruns.furthest()
+	for _, o := range slices.Backward(excused) {
+		if o.ruled.IsInherited() || o.ruled.IsFixed() || o.ruled == outcome.UnstableCase {
+			res = o.run
+		}
+	}
+	for _, o := range excused {
+		mark(res, o)
+		if flaky(o.ruled) && o.run != res && res.Flaky() == "" {
+			res.Again = new(*cmp.Or(c.retries, new(verdict.Retries)))
+			res.Again.First = o.run
+		}
+	}
+	c.reword(res)
+	return res
+}
+
+func flaky(o outcome.Outcome) bool {
+	return o == outcome.Late || o == outcome.Unconfirmed || o == outcome.Retried
+}
+
+// mark notes in one run what became of an observation in another. If that run has no such step, it notes it for the final state.
+func mark(res *verdict.Result, o observation) {
+	worse := func(old outcome.Outcome) bool { return old == "" || o.ruled.Rule().Exit > old.Rule().Exit }
+	switch st := stepAt(res, o.step.Line); {
+	case o.run == res:
+	case st != nil && worse(st.Outcome):
+		st.Outcome = o.ruled
+	case st == nil && (o.step.Line == 0 || o.ruled.Rule().Exit != 0):
+		res.End = o.ruled
+	}
+}
+
+// reword gives a run in which the target is not to blame for any step the verdict that says so.
+func (c *Case) reword(res *verdict.Result) {
+	for i := range res.Steps {
+		st := &res.Steps[i]
+		if st.Verdict != verdict.Fail || st.Outcome.IsInherited() {
+			continue
+		}
+		res.Causes = slices.DeleteFunc(res.Causes, func(cause verdict.Cause) bool { return cause.Line == st.Line && cause.Known == "" })
+		st.Verdict, res.Verdict, res.Reason, res.NotRun = verdict.Unknown, verdict.Unknown, "", false
+		switch st.Outcome {
+		case outcome.Varies:
+			st.Verdict, res.Verdict, res.Unreached = verdict.Skip, verdict.Skip, outcome.Unstable
+			res.Cause = fmt.Sprintf("line %d: the answer varies on the oracle too", st.Line)
+		case outcome.UnstableCase:
+			res.Cause = fmt.Sprintf("line %d: the answer varies on the oracle too%s; slotdiff record suggests a mask or a wait", st.Line, c.otherAnswer(st))
+		default:
+			res.Cause += "; it did not reproduce"
+		}
+	}
+}
+
+// otherAnswer quotes the first line in which another run of the reference differs at a step.
+func (c *Case) otherAnswer(st *verdict.Step) string {
+	for _, r := range slices.Concat(c.references.results, c.reruns.results) {
+		other := stepAt(r, st.Line)
+		if other == nil {
+			continue
+		}
+		for i, line := range other.Oracle.Given() {
+			if own := st.Oracle.Given(); i < len(own) && own[i] != line {
+				return fmt.Sprintf(": another run says %q, not %q", safetext.Cut(line, 200), safetext.Cut(own[i], 200))
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,72 @@
+package judge
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// confirmNew has the differences confirmed that an update of a baseline is about to write. It returns the run that got furthest, because a
+// flaky set-up may have cut another one short. Every difference that was confirmed in any run is among its causes.
+func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Result {
+	if !slices.ContainsFunc(res.Causes, func(v verdict.Cause) bool { return v.New }) && res.Flaky() == "" {
+		return res
+	}
+	defer func(retries int) { c.Retries = retries }(c.Retries)
+	c.Retries = max(c.Retries, rounds)
+	var confirmed []verdict.Cause
+	var dropped []observation
+	for next := 0; next < len(c.reruns.results); { // a trial appends further runs
+		run := c.reruns.results[next]
+		next++
+		for j := range run.Causes {
+			v := &run.Causes[j]
+			if !v.New || indexOf(confirmed, *v) >= 0 {
+				continue
+			}
+			shows := func(r *verdict.Result) bool { return indexOf(r.Causes, *v) >= 0 }
+			o := observation{run: run, step: stepAt(run, v.Line)}
+			// What comes again at once needs no more proof: the user reviews it. A missing feature has no step.
+			if o.step != nil && len(run.Steps) > 0 && !c.comesAgain(ctx, o, 1, shows) {
+				o.ruled = c.ruleOnAnswer(ctx, o, shows)
+			}
+			if o.ruled == "" {
+				confirmed = append(confirmed, *v)
+				continue
+			}
+			v.New, v.Outcome, v.Known, dropped = false, o.ruled, "new, but it did not reproduce and is not written", append(dropped, o)
+		}
+	}
+	if best := c.reruns.furthest(); !NotPassed(res) && res.Flaky() == "" && !NotPassed(best) && len(best.Steps) > len(res.Steps) {
+		res = best
+	}
+	for _, v := range confirmed {
+		seen := 0
+		for _, r := range c.reruns.results {
+			if at := indexOf(r.Causes, v); at >= 0 {
+				v.Varies, seen = v.Varies || r.Causes[at].Value != v.Value, seen+1
+			}
+		}
+		v.Varies = v.Varies || seen < 2
+		if at := indexOf(res.Causes, v); at >= 0 {
+			res.Causes[at].Varies = v.Varies
+		} else {
+			res.Causes = append(res.Causes, v)
+		}
+	}
+	for _, o := range dropped {
+		if mark(res, o); o.run != res && res.Flaky() == "" && flaky(o.ruled) {
+			res.Again = &verdict.Retries{Plays: len(c.reruns.results) - 1, First: o.run}
+		}
+	}
+	return res
+}
+
+// indexOf finds the same difference in the same step, whatever its values.
+func indexOf(causes []verdict.Cause, v verdict.Cause) int {
+	return slices.IndexFunc(causes, func(o verdict.Cause) bool {
+		return cmp.Or(o.Exact, o.Key) == cmp.Or(v.Exact, v.Key) && o.Step == v.Step && o.Line == v.Line
+	})
+}

@@ -1,0 +1,33 @@
+// Package payload takes apart what DUMP and FUNCTION DUMP return. It does not read the value inside.
+package payload
+
+import (
+	"encoding/binary"
+	"hash/crc64"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// Payload is a serialized value, followed by the RDB version and a checksum of both.
+type Payload struct {
+	Body    string
+	Version uint16
+	// Intact is set if the checksum is right.
+	Intact bool
+}
+
+var jones = crc64.MakeTable(0x95ac9329ac4bc9b5)
+
+// Parse reads a quoted string as a payload. ok is false if it is too short to be one.
+func Parse(quoted string) (p Payload, ok bool) {
+	const versionLen, sumLen = 2, 8
+	b, err := resp.Unquote(strings.TrimSpace(quoted))
+	if err != nil || len(b) < versionLen+sumLen {
+		return p, false
+	}
+	end := len(b) - sumLen
+	sum := ^crc64.Update(^uint64(0), jones, b[:end]) // Redis inverts neither the start value nor the result
+	version := binary.LittleEndian.Uint16(b[end-versionLen:])
+	return Payload{string(b[:end-versionLen]), version, version != 0 && sum == binary.LittleEndian.Uint64(b[end:])}, true
+}

@@ -1,0 +1,58 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/base/counters"
+)
+
+// keepCounters chooses the store for the servers' coverage counters, if there is one, and points their environment to it.
+func (d *Driver) keepCounters(ctx context.Context) {
+	if d.counters = counters.In(ctx); d.counters == nil {
+		d.counters = counters.Beside(d.opt.Binary.Argv[0])
+		d.ownsCounters = d.counters != nil
+	}
+	if d.counters != nil {
+		d.opt.Binary.Env = slices.Concat(d.opt.Binary.Env, d.counters.Env())
+	}
+}
+
+// flushCounters writes a store that nobody else knows of.
+func (d *Driver) flushCounters() error {
+	if !d.ownsCounters {
+		return nil
+	}
+	d.ownsCounters = false
+	if all, lost := d.counters.Servers(); lost > 0 && d.opt.Progress != nil {
+		d.opt.Progress(fmt.Sprintf("the coverage counters of %d of %d servers were lost", lost, all))
+	}
+	if _, err := d.counters.Flush(context.Background()); !errors.Is(err, counters.ErrNone) {
+		return err
+	}
+	return nil
+}
+
+// saveCounters is called before the server is killed, also if it has ended by itself. The caller holds the node's Ops.
+func (inc *incarnation) saveCounters() {
+	store := inc.node.d.counters
+	if store == nil || inc.counted {
+		return
+	}
+	inc.counted = true
+	survived := false
+	switch {
+	case inc.host == nil && inc.hasEnded():
+		// Other codes are those of a Go panic, or of a shell whose server got a signal.
+		survived = inc.status == "exit status 0" || inc.status == "exit status 1"
+	case inc.family != nil:
+		for _, p := range inc.family.Members() {
+			survived = store.Save(p.PID) || survived
+		}
+	default:
+		survived = store.Save(inc.cmd.Process.Pid)
+	}
+	store.Ended(survived)
+}
