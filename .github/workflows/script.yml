@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 150
     env:
       COMMAND: ${{ inputs.command }}
-      SLOTDIFF_DEBIAN_SNAPSHOT: ${{ vars.DEBIAN_SNAPSHOT }} # optional; see docs/starting.md
+      SLOTDIFF_DEBIAN_SNAPSHOT: ${{ vars.DEBIAN_SNAPSHOT }} # optional; see docs/reference/starting.md
     steps:
       - uses: actions/checkout@v5
         with:

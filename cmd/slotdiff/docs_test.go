@@ -114,7 +114,7 @@ func TestExamplesOfPages(t *testing.T) {
 func TestTutorialReport(t *testing.T) {
 	t.Parallel()
 	oracletest.Binary(t) // or the test is skipped
-	blocks := fencedCode.FindAllStringSubmatch(string(setuptest.Read(t, checkoutDir+"/docs/tutorial.md")), 3)
+	blocks := fencedCode.FindAllStringSubmatch(string(setuptest.Read(t, checkoutDir+"/docs/reference/tutorial.md")), 3)
 	report, result := blocks[0][1], blocks[2][1]
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", "slotdiff import report.md -o sort.case; slotdiff record sort.case --oracle process --times 2")
 	cmd.Dir = t.TempDir()

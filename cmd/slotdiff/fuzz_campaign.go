@@ -96,7 +96,7 @@ Exit codes:
   2  a difference that did not repeat or was not confirmed in time, or a new fault of Redis
   3  usage error, an interruption, or no episode was completed
 
-See docs/fuzzing.md.`
+See docs/reference/fuzzing.md.`
 
 func campaignCommand(use campaignUse) *cobra.Command {
 	var f campaignFlags

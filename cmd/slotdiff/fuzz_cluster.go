@@ -52,7 +52,7 @@ With --upgrade-from, each episode is a rolling upgrade to the target.`,
 		help: `
 
 --shard, --resume, --baseline and the exit codes work as for the other fuzzers.
-See docs/cluster.md.`,
+See docs/reference/cluster.md.`,
 		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m
 slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
 		hook: true, flags: c.flags, engine: c.newEngine, adjust: c.adjust,

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-r"""Topology hook for Dragonfly, run only against a mock. See docs/porting.md.
+r"""Topology hook for Dragonfly, run only against a mock. See docs/reference/porting.md.
 
 The admin port takes the place of the bus port:
 

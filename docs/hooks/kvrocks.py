@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-r"""Topology hook for Apache Kvrocks, run against 2.10.1. See docs/porting.md.
+r"""Topology hook for Apache Kvrocks, run against 2.10.1. See docs/reference/porting.md.
 
 slotdiff run --profile routing --topology-hook docs/hooks/kvrocks.py \
     --target "cmd:kvrocks --bind 127.0.0.1 --port {port} --dir {dir} --log-dir stdout --cluster-enabled yes"

@@ -51,7 +51,7 @@ var entries = []entry{
 	{"quit", Streams, "ends the connection"},
 	{"script|debug", Streams, "takes over the connection"},
 	{"client|reply", Streams, "takes away the replies that are compared"},
-	{"auth", Streams, "8.6 does not answer a failed AUTH after a reply that is not yet written; see docs/findings.md"},
+	{"auth", Streams, "8.6 does not answer a failed AUTH after a reply that is not yet written; see docs/reference/findings.md"},
 	{"acl|setuser", Streams, "a user without permissions ends the episode; cases/mode and cases/redirect cover users"},
 	{"restore", Cases, "the server trusts a mutated payload"},
 	{"restore-asking", Cases, "the server trusts a mutated payload"},

@@ -38,7 +38,7 @@ func TestWrong(t *testing.T) {
 }
 `
 
-// The programs of docs/library.md work in another module, against its own server.
+// The programs of docs/reference/library.md work in another module, against its own server.
 func TestOtherModule(t *testing.T) {
 	longtest.Slow(t)
 	root, err := filepath.Abs("../..")
@@ -66,9 +66,9 @@ func TestOtherModule(t *testing.T) {
 	mod := strings.Replace(read("go.mod"), "module github.com/slotdiff/slotdiff\n", "module example.com/theirs\n", 1)
 	write("go.mod", fmt.Sprintf("%s\nrequire github.com/slotdiff/slotdiff v0.0.0\n\nreplace github.com/slotdiff/slotdiff => %s\n", mod, root))
 	write("go.sum", read("go.sum"))
-	programs := regexp.MustCompile("(?ms)^```go\n(package (\\w+)_test\n.*?)^```").FindAllStringSubmatch(read("docs/library.md"), -1)
+	programs := regexp.MustCompile("(?ms)^```go\n(package (\\w+)_test\n.*?)^```").FindAllStringSubmatch(read("docs/reference/library.md"), -1)
 	if len(programs) != 2 {
-		t.Fatalf("docs/library.md has %d programs, want 2", len(programs))
+		t.Fatalf("docs/reference/library.md has %d programs, want 2", len(programs))
 	}
 	for _, p := range programs {
 		write(p[2]+"/docs_test.go", p[1])

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// vectorFile is vectors.json or vectors-valkey.json. docs/fuzzing.md describes its fields. Numbers of 64 bits are strings,
+// vectorFile is vectors.json or vectors-valkey.json. docs/reference/fuzzing.md describes its fields. Numbers of 64 bits are strings,
 // because many JSON readers round them.
 type vectorFile struct {
 	SchemaVersion int               `json:"schema_version"`

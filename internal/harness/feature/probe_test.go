@@ -69,15 +69,15 @@ func TestParse(t *testing.T) {
 }
 
 func TestManualNamesEverything(t *testing.T) {
-	porting, starting := setuptest.Read(t, "../../../docs/porting.md"), setuptest.Read(t, "../../../docs/starting.md")
+	porting, starting := setuptest.Read(t, "../../../docs/reference/porting.md"), setuptest.Read(t, "../../../docs/reference/starting.md")
 	for name := range strings.SplitSeq(All.String(), ",") {
 		if !strings.Contains(string(porting), "`"+name+"`") {
-			t.Errorf("docs/porting.md does not name the feature %s", name)
+			t.Errorf("docs/reference/porting.md does not name the feature %s", name)
 		}
 	}
 	for _, d := range oracle.Defaults(nil) {
 		if !strings.Contains(string(starting), "\n"+d[0]+" ") && !strings.Contains(string(starting), "`"+d[0]+" ") {
-			t.Errorf("docs/starting.md does not name the directive %s", d[0])
+			t.Errorf("docs/reference/starting.md does not name the directive %s", d[0])
 		}
 	}
 }

@@ -88,7 +88,7 @@ func (t *tail) lastLine() string {
 	return text[strings.LastIndexByte(text, '\n')+1:]
 }
 
-// Document is the JSON that a hook reads. docs/porting.md describes it.
+// Document is the JSON that a hook reads. docs/reference/porting.md describes it.
 type Document struct {
 	Version int `json:"version"`
 	// Revision counts the calls for one cluster, from 1.

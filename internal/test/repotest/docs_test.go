@@ -34,10 +34,13 @@ func TestDocsAreFresh(t *testing.T) {
 		t.Fatalf("go build ./internal/tools/gendocs: %v\n%s", err, out)
 	}
 	// The generator writes below the folder it is started in.
-	if err := os.MkdirAll(filepath.Join(tmp, "docs", "dev"), 0o755); err != nil {
-		t.Fatal(err)
+	for _, dir := range []string{"dev", "reference"} {
+		if err := os.MkdirAll(filepath.Join(tmp, "docs", dir), 0o755); err != nil {
+			t.Fatal(err)
+		}
 	}
-	if err := os.WriteFile(filepath.Join(tmp, "docs/node.md"), []byte(read(t, "docs/node.md")), 0o644); err != nil { // it has one generated table
+	const node = "docs/reference/node.md" // It has one generated table.
+	if err := os.WriteFile(filepath.Join(tmp, node), []byte(read(t, node)), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	source, err := filepath.Abs(root)

@@ -27,8 +27,8 @@ func findings(b *bytes.Buffer) error {
 	}
 	fmt.Fprintf(b, `# Bugs of the reference servers
 
-These are the rows of [%[1]s](../%[1]s). [references.md](references.md#bugs-of-the-references) says what runs do about them, and
-[SECURITY.md](../SECURITY.md) how to report a new one.
+These are the rows of [%[1]s](../../%[1]s). [references.md](references.md#bugs-of-the-references) says what runs do about them, and
+[SECURITY.md](../../SECURITY.md) how to report a new one.
 
 `+"`slotdiff run --profile fixes`"+` shows which of those with a case in `+"`fixes/`"+` your server has inherited. The *upstream* column
 names the threads that we know of, which may be those of another product with the same bug. A dash means that we know of none. A release that
@@ -71,7 +71,7 @@ func bugLink(bug *bugs.Bug) string {
 	if file == "" {
 		return bug.Name
 	}
-	return fmt.Sprintf("[%s](../%s)", bug.Name, file)
+	return fmt.Sprintf("[%s](../../%s)", bug.Name, file)
 }
 
 func releases(list []bugs.Release) string {

@@ -1,5 +1,5 @@
 // Command gendocs generates the reference pages in docs/ from the registries that they describe. With -run it first runs the cases on the
-// servers of docs/servers.md: all of them, or those named as arguments.
+// servers of docs/reference/servers.md: all of them, or those named as arguments.
 package main
 
 //go:generate go run -C ../../.. ./internal/tools/gendocs
@@ -36,17 +36,24 @@ func main() {
 			err = run("go", "run", "./internal/tools/gendocs") // rebuild, to embed the new data
 		}
 		if err != nil {
-			fail("servers.md", err)
+			fail("reference/servers.md", err)
 		}
 		return
 	}
 	pages := map[string]func(*bytes.Buffer) error{
-		"verbs.md": verbs, "masks.md": masks, "rules.md": rules, "dev/coverage.md": coverage, "terms.md": terms, "servers.md": serversPage,
-		"unsafe-packets.md": unsafePackets, "findings.md": findings, "outcomes.md": outcomes,
-		"dev/packages.md": func(b *bytes.Buffer) error { return packageIndex(b, *source) },
+		"reference/verbs.md":          verbs,
+		"reference/masks.md":          masks,
+		"reference/rules.md":          rules,
+		"reference/terms.md":          terms,
+		"reference/servers.md":        serversPage,
+		"reference/unsafe-packets.md": unsafePackets,
+		"reference/findings.md":       findings,
+		"reference/outcomes.md":       outcomes,
+		"dev/coverage.md":             coverage,
+		"dev/packages.md":             func(b *bytes.Buffer) error { return packageIndex(b, *source) },
 	}
-	if err := nodeTable("docs/node.md"); err != nil {
-		fail("node.md", err)
+	if err := nodeTable("docs/reference/node.md"); err != nil {
+		fail("reference/node.md", err)
 	}
 	for name, write := range pages {
 		b := bytes.NewBufferString(generated)

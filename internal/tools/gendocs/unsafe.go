@@ -43,7 +43,7 @@ way that Redis does not check: truncated, sent without the flag, or with an unte
 		for _, q := range list.All() {
 			if q.Effect == effect.name {
 				file := strings.ReplaceAll(q.Name, "-", "_") + scenario.Ext
-				fmt.Fprintf(b, "| [%s](../fixtures/findings/%s) | `%s` | %s | %s | %s |\n", q.Name, file, cell(q.Pattern), cell(q.Seen),
+				fmt.Fprintf(b, "| [%s](../../fixtures/findings/%s) | `%s` | %s | %s | %s |\n", q.Name, file, cell(q.Pattern), cell(q.Seen),
 					cell(q.Safe), upstream(bugs.Named(q.Name)))
 			}
 		}

@@ -43,9 +43,9 @@ func TestNegotiateStopsAtOtherFailures(t *testing.T) {
 }
 
 func TestDefaultsAreDocumented(t *testing.T) {
-	page := setuptest.Read(t, "../../../docs/starting.md")
+	page := setuptest.Read(t, "../../../docs/reference/starting.md")
 	conf := strings.NewReplacer("port 0\n", "port {port}\n", "DIR", "{dir}").Replace(Only(defaultNames()...).Conf(new(oracle.Port), "DIR", "", nil))
 	if !strings.Contains(string(page), "```\n"+conf+"```") {
-		t.Errorf("docs/starting.md does not show:\n%s", conf)
+		t.Errorf("docs/reference/starting.md does not show:\n%s", conf)
 	}
 }

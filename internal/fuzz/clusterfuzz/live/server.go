@@ -65,7 +65,7 @@ func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook stri
 	case found.Missing&client.NoClusterNodes != 0:
 		return nil, fmt.Errorf("%s lacks CLUSTER NODES, from which the state of the cluster is read", name)
 	case found.Lacks.Has(feature.Admin) && hook == "":
-		return nil, fmt.Errorf("%s lacks CLUSTER ADDSLOTS and MEET; pass --topology-hook to form its clusters (see docs/porting.md)", name)
+		return nil, fmt.Errorf("%s lacks CLUSTER ADDSLOTS and MEET; pass --topology-hook to form its clusters (see docs/reference/porting.md)", name)
 	}
 	front, err := oracle.AcquirePort()
 	if err != nil {

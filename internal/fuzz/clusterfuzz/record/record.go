@@ -10,7 +10,7 @@ import (
 // Check names one property that a cluster must have. Baselines store the names, so they must not change.
 type Check string
 
-// The checks. docs/cluster.md describes each.
+// The checks. docs/reference/cluster.md describes each.
 const (
 	Crash        Check = "crash"
 	Logged       Check = "logged"
