@@ -19,7 +19,7 @@ import (
 var byHand = []string{
 	"README.md", "baseline.md", "cluster.md", "fuzzing.md", "import.md", "library.md", "limits.md", "modes.md", "node.md", "porting.md", "references.md",
 	"snapshots.md", "starting.md", "tls.md", "tutorial.md", "untested.md", "valkey.md", "verdicts.md",
-	"calibrate.md", "contract.md", "figures.md", "fuzzers.md", "simulation.md",
+	"calibrate.md", "contract.md", "engines.md", "figures.md", "fuzzers.md", "hardened.md", "runs.md", "simulation.md",
 }
 
 // The pages of docs are what their generator writes today: a registry that
@@ -39,7 +39,7 @@ func TestDocsAreFresh(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const node = "docs/reference/node.md" // It has one generated table.
+	const node = "docs/dev/node.md" // It has one generated table.
 	if err := os.WriteFile(filepath.Join(tmp, node), []byte(read(t, node)), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -97,6 +97,22 @@ func TestLinks(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The pages that are written for users stay short enough to be read. Whatever stands between blanks counts as a word, as in wc -w.
+func TestManualIsShort(t *testing.T) {
+	const limit = 16_000
+	words := 0
+	for _, name := range pages(t, root) {
+		forUsers := name == "README.md" || below(name, "docs") && !below(name, "docs/dev")
+		if text := read(t, name); forUsers && !strings.HasPrefix(text, "<!-- Code generated") {
+			words += len(strings.Fields(text))
+		}
+	}
+	if words > limit {
+		t.Errorf("the written pages for users have %d words, want at most %d: leave out what a user does not need (CONTRIBUTING.md)", words, limit)
+	}
+	t.Logf("%d words", words)
 }
 
 // The index says of every package what it does.
