@@ -13,9 +13,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -165,6 +168,22 @@ func TestFinalSnapshot(t *testing.T) {
 				t.Errorf("the step shows %q", last.Target.Lines)
 			}
 		})
+	}
+}
+
+// The target always shows a state that the reference shows only once in a while. The retry asks the reference often enough to see it.
+func TestRareStateOfTheReference(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	var starts atomic.Int32
+	cfg := runner.Config{
+		Oracle:   &named{redis, func() string { return map[bool]string{false: "one", true: "two"}[starts.Add(1) == 24] }},
+		Target:   &named{redis, func() string { return "two" }},
+		Snapshot: true, Mode: runner.Strict, SkipEnd: true, Again: &suite.Retry{Plays: 3},
+	}
+	res := runner.RunAll(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", reported)}, cfg, 1, runner.Events{})[0]
+	if counts := res.Counts(); !counts.Has(outcome.Varies) || counts.ExitCode(outcome.Policy{}) != 0 {
+		t.Errorf("%s: %s; %+v", res.Verdict, res.Cause, counts)
 	}
 }
 

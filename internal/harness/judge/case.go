@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // Case is the means to run a case again, so that the judge can rule on what it showed.
@@ -210,6 +211,9 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 	if !confirmed && c.onlyLate(o.step) {
 		return outcome.Late
 	}
+	if c.endVaries(ctx, o.step) {
+		return outcome.Varies
+	}
 	if c.asks(o.step) {
 		switch c.askReference(ctx, o, shows) {
 		case Inherited:
@@ -228,6 +232,29 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 		return ""
 	}
 	return outcome.Unconfirmed
+}
+
+// endVaries reports whether a step is a final snapshot with facts that the reference shows too, now and then. The snapshot's own trial
+// stops after one round if the target always gives one side of the reference's coin toss. This one is longer, because only one case of
+// each cause is retried.
+func (c *Case) endVaries(ctx context.Context, st *verdict.Step) bool {
+	if c.Reference == nil || c.Retries == 0 || st.Line != 0 || st.Target == nil {
+		return false
+	}
+	differences := state.Differences(st.Want, st.Target.Given())
+	seen, control := state.Select(st.Target.Given(), differences), c.references.series(nil)
+	for round := 0; round < controlRounds && seen != nil; round++ {
+		ends := Repeat(ctx, roundSize, c.Parallel, func(int) []string {
+			if end := stepAt(control(ctx), 0); end != nil {
+				return state.Select(end.Oracle.Given(), differences)
+			}
+			return nil
+		})
+		if among(ends, seen) {
+			return true
+		}
+	}
+	return false
 }
 
 // askReference finds out whether the reference gives the target's answer too.
@@ -304,6 +331,13 @@ func (c *Case) reword(res *verdict.Result) {
 			continue
 		}
 		res.Causes = slices.DeleteFunc(res.Causes, func(cause verdict.Cause) bool { return cause.Line == st.Line && cause.Known == "" })
+		if st.Line == 0 && st.Outcome == outcome.Varies { // every step before it was compared
+			st.Verdict, res.Verdict, res.Reason, res.Cause = verdict.Pass, verdict.Pass, "", ""
+			if len(res.Causes) > 0 {
+				res.Verdict = verdict.Known
+			}
+			continue
+		}
 		st.Verdict, res.Verdict, res.Reason, res.NotRun = verdict.Unknown, verdict.Unknown, "", false
 		switch st.Outcome {
 		case outcome.Varies:
