@@ -33,7 +33,7 @@ type reading struct {
 }
 
 var benchmarks = []benchmark{
-	{"bus", "fuzz bus with generation, comparison and state checks, against the same packets and fences alone", benchBus},
+	{"bus", "fuzz bus with generation, comparison and state checks, against the same traffic from bare sockets", benchBus},
 	{"commands", "command pairs of fuzz commands with state checks, against the same bytes over plain sockets", benchCommands},
 }
 

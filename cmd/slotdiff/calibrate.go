@@ -124,7 +124,7 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 		}
 	}
 	if !c.relay && !checkout.Here() {
-		return errors.New("no checkout of slotdiff here; run it in the directory that holds go.mod, because it builds the node from source")
+		return errors.New("no checkout of slotdiff here; run it in the directory that contains go.mod, because it builds the node from source")
 	}
 	if c.Cases, err = unmixedCases(c.cases); err != nil {
 		return err

@@ -29,7 +29,7 @@ func coverageRedisCommand() *cobra.Command {
 		Use:   "redis [PATTERN...]",
 		Short: "Measure how much of Redis's cluster code the cases run",
 		Long: `Builds Debian's source package of ` + rediscov.Redis.String() + ` with gcov, runs the matching cases
-with it as the oracle, and prints the lines, branches and functions that ran, by file and
+with it as the reference, and prints the lines, branches and functions that ran, by file and
 by anchor. The build is cached. It needs Linux, apt, gcc, g++ and make.
 
 The instrumented server stays in --dir, and counts whenever slotdiff runs it. To measure

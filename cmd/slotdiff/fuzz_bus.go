@@ -23,8 +23,8 @@ open, the packets sent back, the cluster state, and whether each node can restar
 own nodes.conf.
 
 Packets that are unsafe for Redis go to the target alone, which must survive, keep
-answering and restart from its own state. A hold line in a baseline puts them aside, and
---control holds them all back.`,
+answering and restart from its own state. A "hold" line in a baseline holds some of them
+back, and --control all.`,
 		example:  "slotdiff fuzz bus --seed 1 --max-time 60s",
 		features: feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
 	})

@@ -83,12 +83,13 @@ of the same sequence, and --resume continues where a campaign stopped. Findings 
 confirmed on fresh servers, reduced, grouped by cause and saved with a replay command.
 
 --baseline and --update-baseline work as in run, on the same file. The target is probed
-first, and what it lacks is left out. The command ends within ten seconds of --max-time,
-or half of it later if its exit code depends on a confirmation or on the first episode.
+first, and what it lacks is left out.
 
-A failure of the target is tried on the oracle too. With --new, what both have (inherited)
-or only the oracle has (fixed) is listed and does not fail; finding that out may take two
-minutes beyond --max-time.
+A failure of the target is tried on the reference too. With --new, what both have (inherited)
+or only the reference has (fixed) is listed and does not fail.
+
+Confirming a finding can extend the campaign by half of --max-time, up to five minutes. With
+--new it may always take two minutes.
 
 Exit codes:
   0  no findings, or only what a mask, a known bug of Redis or the baseline excuses
@@ -135,7 +136,7 @@ func campaignCommand(use campaignUse) *cobra.Command {
 func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 	if !use.targetOnly {
 		fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-		fl.BoolVar(&f.control, "control", false, "use a second instance of the oracle as the target, which must find nothing")
+		fl.BoolVar(&f.control, "control", false, "use a second instance of the reference as the target, which must find nothing")
 		f.gate.newFlag(fl)
 		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
 		hide(fl, "learn") // it is for maintainers; users have --update-baseline
@@ -163,7 +164,7 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 	case f.duration < 0 || f.reduceBudget <= 0:
 		return shard, errors.New("--max-time and --max-reduce-time: want a positive time")
 	case f.control && f.target != defaultTarget:
-		return shard, errors.New("--control uses the oracle as the target; remove --target")
+		return shard, errors.New("--control uses the reference as the target; remove --target")
 	case f.control && f.gate.New:
 		return shard, errors.New("--control must find nothing, new or not; remove --new")
 	case f.control && f.learn:
@@ -220,7 +221,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 		if target, header = sides.Target.Identity(), sides.Details(); use.targetOnly {
 			header = "target " + target.String()
 		} else if sides.Oracle == nil {
-			return fmt.Errorf("fuzz %s: needs a live oracle. %s", use.name, strings.Join(sides.Why, "\n"))
+			return fmt.Errorf("fuzz %s: needs a live reference. %s", use.name, strings.Join(sides.Why, "\n"))
 		}
 		if env, seeds, err = f.env(ctx, sides, rules); err != nil {
 			return fmt.Errorf("fuzz %s: %w", use.name, err)

@@ -22,7 +22,7 @@ func (g *gateFlags) baselineFlag(f *pflag.FlagSet) {
 }
 
 func (g *gateFlags) newFlag(f *pflag.FlagSet) {
-	f.BoolVar(&g.New, "new", false, "fail only for what is new in the target; list what the oracle has too, or alone")
+	f.BoolVar(&g.New, "new", false, "fail only for what is new in the target; list inherited and fixed faults")
 }
 
 func (g *gateFlags) updateFlag(f *pflag.FlagSet) {

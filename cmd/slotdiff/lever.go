@@ -33,7 +33,7 @@ does not pay off, or off although it would.`,
 		Example: "slotdiff lever 'redirect/*'",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == pack.Dir && !checkout.Here() {
-				return errors.New("lever: no checkout of slotdiff here; run it in the directory that holds go.mod, or name a directory with --out")
+				return errors.New("lever: no checkout of slotdiff here; run it in the directory that contains go.mod, or name a directory with --out")
 			}
 			cases, err := unmixedCases(args)
 			if err != nil {

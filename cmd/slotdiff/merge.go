@@ -82,7 +82,7 @@ func (m *merging) merge(args []string) error {
 		}
 	}
 	if campaigns > 0 && campaigns < len(dirs) {
-		return errors.New("merge: the directories hold both runs and fuzz campaigns; merge them separately")
+		return errors.New("merge: the directories contain both runs and fuzz campaigns; merge them separately")
 	}
 	if campaigns > 0 && m.gate.Update {
 		return errors.New("--update-baseline: merge updates a baseline from runs; give the flag to the fuzzer instead")

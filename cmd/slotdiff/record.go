@@ -89,7 +89,7 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 func checkReference(list []*scenario.Case, dir string, id oracle.Identity) error {
 	recorded := oracle.RecordedRelease()
 	if dir != "" && id.SameRelease(recorded) {
-		return fmt.Errorf("--answers: the cases already hold the answers of %s; name another server with --oracle", id.Short())
+		return fmt.Errorf("--answers: the cases already contain the answers of %s; name another server with --oracle", id.Short())
 	}
 	if dir != "" {
 		return nil

@@ -26,7 +26,7 @@ func reduceCommand() *cobra.Command {
 		Short: "Shrink a case while it still shows the same difference",
 		Long: `Runs a case, given by name or as a .case file, on both sides and shrinks it as long as the
 same cause reproduces. Removes unneeded steps, arguments, packets and fields, and shortens
-slot ranges, numbers and names. The expected blocks of the result are the oracle's
+slot ranges, numbers and names. The expected blocks of the result are the reference's
 answers.`,
 		Example:           "slotdiff reduce original.case --output small.case",
 		Args:              cobra.ExactArgs(1),

@@ -22,10 +22,10 @@ func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
 		Short: "Run the cases on Redis and on the target, and compare",
-		Long: `Starts Redis (the oracle) and the target, and runs every matching case on both in
-lockstep. Each reply, bus packet and state snapshot is compared.
+		Long: `Starts the reference, Redis by default, and the target, and runs every matching case on both in
+lockstep. Each reply, bus packet and snapshot is compared.
 
-The oracle is also compared with the recording. If no live oracle is available, the run uses
+The reference is also compared with the recording. If no live reference is available, the run uses
 the recording and says so.
 
 The target is probed first. Cases that need a feature which it lacks are not run, and each
@@ -35,8 +35,8 @@ To gate a server that differs from Redis on purpose, run once with --baseline FI
 --update-baseline and review the new entries in FILE. Later runs with --baseline FILE exit
 with 1 only for new differences. Crashes and hangs are never accepted.
 
-Compare a fork with its own last release, and add --new: a fault that the oracle has too,
-or alone, is then listed as inherited or fixed, and does not fail. --oracle
+Compare a fork with its own last release, and add --new: a fault that both have is then
+listed as inherited, and one that only the reference has as fixed. Neither fails the run. --oracle
 recorded:valkey-9.1 and the like need no second server, and --oracle recorded:any accepts
 the answers of any real server.
 

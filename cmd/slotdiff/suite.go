@@ -60,7 +60,7 @@ func (s *session) open(ctx context.Context) (*sides.Sides, error) { return sides
 func (s *session) openLive(ctx context.Context) (*sides.Sides, error) {
 	opened, err := s.open(ctx)
 	if err == nil && opened.Oracle == nil {
-		return nil, errors.Join(errors.New("needs a live oracle. "+strings.Join(opened.Why, "\n")), opened.Close())
+		return nil, errors.Join(errors.New("needs a live reference. "+strings.Join(opened.Why, "\n")), opened.Close())
 	}
 	return opened, err
 }

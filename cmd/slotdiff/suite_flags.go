@@ -56,12 +56,12 @@ func (o *suiteOptions) flags(f *pflag.FlagSet) {
 	f.Uint64Var(&o.seed, "seed", 1, "random seed")
 	f.IntVar(&o.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number for the machine and the servers")
 	f.IntVar(&o.pace, "pace", 0,
-		"speed up the bundled node's clock `N` times while a step waits; needs the recorded oracle. 0 means 10 with that oracle, otherwise 1")
+		"speed up the bundled node's clock `N` times while a step waits; needs recorded answers. 0 means 10 with those, otherwise 1")
 	f.DurationVar(&o.lag, "lag", 0, "delay steps and packets at random by up to this `time`, to expose races in a case")
 	f.StringVar(&o.junit, "junit", "", "also write the JUnit report to this `file`")
 	f.StringVar(&o.format, "format", "text", "output format: text, json or github")
 	f.BoolVarP(&o.verbose, "verbose", "v", false, "show how the servers were chosen, and print a line for every case")
-	f.StringVar(&o.out, "out", evidence.DefaultDir, "`directory` that holds the run directories")
+	f.StringVar(&o.out, "out", evidence.DefaultDir, "`directory` for the run directories")
 }
 
 // check finds errors in the flags before anything is started.

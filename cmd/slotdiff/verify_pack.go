@@ -29,7 +29,7 @@ and scenario ran in both modes. Needs a checkout and the go command, but not Red
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !checkout.Here() {
-				return errors.New("verify-pack: no checkout of slotdiff here; run it in the directory that holds go.mod")
+				return errors.New("verify-pack: no checkout of slotdiff here; run it in the directory that contains go.mod")
 			}
 			problems, err := pack.Check(".")
 			if err != nil {

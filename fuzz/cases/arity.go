@@ -89,7 +89,7 @@ const commandsPerChain = 64
 func (e *Engine) arityChains(ctx context.Context) (out []*chain, err error) {
 	all, err := signatures(ctx, e.env.Oracle)
 	if err != nil {
-		return nil, fmt.Errorf("fuzz sweep: ask the oracle for its commands: %w", err)
+		return nil, fmt.Errorf("fuzz sweep: ask the reference for its commands: %w", err)
 	}
 	setup := []scenario.Step{
 		step("node a"), step("a CLUSTER ADDSLOTSRANGE 0 16383"), await("a", "CLUSTER INFO | cluster_state", stateOK),
@@ -109,7 +109,7 @@ func (e *Engine) arityChains(ctx context.Context) (out []*chain, err error) {
 			Comments: []string{s.name + " with too few and too many arguments."},
 		})
 		if err != nil {
-			return nil, fmt.Errorf("fuzz sweep: the oracle's command %q: %w", s.name, err)
+			return nil, fmt.Errorf("fuzz sweep: the reference's command %q: %w", s.name, err)
 		}
 		mutants = append(mutants, c)
 	}

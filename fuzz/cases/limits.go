@@ -23,7 +23,7 @@ type limit struct {
 func limitsOf(ctx context.Context, d oracle.Driver) (out []limit, err error) {
 	reply, err := ask(ctx, d, "CONFIG", "GET", "cluster-*", "slot-migration-*")
 	if err != nil {
-		return nil, fmt.Errorf("fuzz sweep: ask the oracle for its directives: %w", err)
+		return nil, fmt.Errorf("fuzz sweep: ask the reference for its directives: %w", err)
 	}
 	for i := 0; i+1 < len(reply.Elems); i += 2 {
 		name, value := string(reply.Elems[i].Str), string(reply.Elems[i+1].Str)

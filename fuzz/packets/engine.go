@@ -117,7 +117,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	}
 	e.notes = append(e.notes, e.gaps.notes(compares)...)
 	if compares && e.compared().Shared {
-		e.notes = append(e.notes, "the oracle and the target speak different dialects of the bus, so only what both have is compared")
+		e.notes = append(e.notes, "the reference and the target speak different dialects of the bus, so only what both have is compared")
 	}
 	if e.hidden, err = hide(slices.Concat(env.Views, e.gaps.views())); err != nil {
 		return err

@@ -54,7 +54,7 @@ func TestRestartFindingsReproduce(t *testing.T) {
 		}
 		c.Loose = true
 		if res := runner.Run(t.Context(), c, cfg); res.Verdict != verdict.OracleFault {
-			t.Errorf("%s: %s %s, want a fault of the oracle", name, res.Verdict, res.Cause)
+			t.Errorf("%s: %s %s, want a fault of the reference", name, res.Verdict, res.Cause)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func TestWith(t *testing.T) {
 	}
 	own := world(packet(t, "p", "PING replicaof=$p.id flags=slave,myself"))
 	if q := l.Match("8.6.3", own); q == nil || q.Name != "own-master" || l.MatchHold(own) != nil {
-		t.Errorf("a fault of the oracle is %v", q)
+		t.Errorf("a fault of the reference is %v", q)
 	}
 	if base.Holds() || base.MatchHold(own) != nil || !l.Holds() {
 		t.Error("the list itself was changed")

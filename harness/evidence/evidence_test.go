@@ -315,7 +315,7 @@ func TestRecordedAndControl(t *testing.T) {
 	opts := options(t)
 	opts.Oracle, opts.Recorded = nil, "redis 8.6.3"
 	dir, s := finished(t, opts)
-	if s.Live || !strings.Contains(s.Meaning, "without a live oracle") {
+	if s.Live || !strings.Contains(s.Meaning, "without a live reference") {
 		t.Errorf("live %v, %q", s.Live, s.Meaning)
 	}
 	for l := range strings.Lines(string(read(t, dir, "log.jsonl"))) {

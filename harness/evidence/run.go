@@ -134,9 +134,9 @@ func meaning(o Options) string {
 	}
 	switch {
 	case o.Command == "control":
-		return "A second oracle acts as the target, so any difference is a bug in the harness or the case."
+		return "A second reference acts as the target, so any difference is a bug in the harness or the case."
 	case o.Oracle == nil:
-		return fmt.Sprintf("%s against recorded answers (%s), without a live oracle.", target, referenceName(o))
+		return fmt.Sprintf("%s against recorded answers (%s), without a live reference.", target, referenceName(o))
 	default:
 		return fmt.Sprintf("%s against %s, live, and the recording.", target, o.Oracle.Short())
 	}

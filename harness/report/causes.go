@@ -159,7 +159,7 @@ func conclusion(s *evidence.Summary, list []finding) string {
 		{"missing feature", "missing features", func(f *finding) bool { return f.evidence != "" }},
 		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" }},
 		{difference, difference + "s", func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && !f.notRun }},
-		{"fault of the oracle", "faults of the oracle", func(f *finding) bool { return f.class == verdict.OracleFault }},
+		{"fault of the reference", "faults of the reference", func(f *finding) bool { return f.class == verdict.OracleFault }},
 		{"inconclusive case", "inconclusive cases", func(f *finding) bool { return f.class == verdict.Unknown }},
 	} {
 		n := 0

@@ -36,7 +36,7 @@ func TestMarkdownOutcome(t *testing.T) {
 		change func(*evidence.Summary)
 		want   string
 	}{
-		{func(*evidence.Summary) {}, "1 crash or hang of the target, 1 new difference, 1 fault of the oracle, 1 inconclusive case, in 4 of 7 cases"},
+		{func(*evidence.Summary) {}, "1 crash or hang of the target, 1 new difference, 1 fault of the reference, 1 inconclusive case, in 4 of 7 cases"},
 		{func(s *evidence.Summary) { s.Causes, s.Cases, s.ExitCode = s.Causes[2:], s.Cases[3:4], 0 }, "passed"},
 		{func(s *evidence.Summary) { s.Causes, s.Cases, s.ExitCode = nil, nil, 3 }, "not passed, exit code 3"},
 		{func(s *evidence.Summary) { s.Causes, s.Cases, s.ExitCode, s.Interrupted = nil, nil, 3, true }, "not finished"},

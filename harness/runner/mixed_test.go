@@ -84,7 +84,7 @@ func TestMixedCluster(t *testing.T) {
 
 func TestMixedClusterNeedsTheOracle(t *testing.T) {
 	for _, steps := range []string{mixedCase, "node a\n----\nok\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n$-1\n"} {
-		wantResult(t, runAlone(t, faketest.New(nil), steps), verdict.Skip, "needs a live oracle, because the case mixes")
+		wantResult(t, runAlone(t, faketest.New(nil), steps), verdict.Skip, "needs a live reference, because the case mixes")
 	}
 }
 

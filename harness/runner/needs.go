@@ -31,7 +31,7 @@ func (r *run) unmetNeed() (need string, reason outcome.Outcome) {
 		return many, outcome.Unavailable
 	}
 	if r.cfg.Oracle == nil && r.traits.Mixed {
-		return "a live oracle, because the case mixes Redis and the target in one cluster", outcome.Unavailable
+		return "a live reference, because the case mixes Redis and the target in one cluster", outcome.Unavailable
 	}
 	if r.cfg.Oracle == nil && c.Unrecorded != "" && c.UnrecordedFrom == 0 {
 		return "recorded answers: " + c.Unrecorded, compare.Unrecorded(c)

@@ -1,4 +1,4 @@
-// Package runner runs a case on the oracle and the target in lockstep. Both sides execute each step at the same time, their answers are
+// Package runner runs a case on the reference and the target in lockstep. Both sides execute each step at the same time, their answers are
 // folded, masked and compared, and the next step starts when both are done. To fold is to replace ids, addresses and ports with symbolic
 // names such as $a.id.
 //

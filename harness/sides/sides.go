@@ -1,4 +1,4 @@
-// Package sides opens the oracle and the target that the flags of a run name.
+// Package sides opens the reference and the target that the flags of a run name.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package sides
@@ -79,7 +79,7 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 	}
 	switch {
 	case o.Control && out.Oracle == nil:
-		return nil, errors.New("control: needs a live oracle. " + strings.Join(out.Why, "\n"))
+		return nil, errors.New("control: needs a live reference. " + strings.Join(out.Why, "\n"))
 	case o.Control:
 		out.Target = out.Oracle
 		return out, nil

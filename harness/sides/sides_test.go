@@ -14,7 +14,7 @@ func TestOpenRefuses(t *testing.T) {
 		options Options
 		want    string
 	}{
-		{Options{Oracle: "recorded", Target: DefaultTarget, Control: true}, "control: needs a live oracle"},
+		{Options{Oracle: "recorded", Target: DefaultTarget, Control: true}, "control: needs a live reference"},
 		{Options{Oracle: "recorded", Target: "addr:127.0.0.1:1", Pace: 5}, "--pace 5 needs --oracle recorded"},
 		{Options{Oracle: "recorded", Target: "recorded"}, "--target recorded: a recording cannot be tested"},
 		{Options{Oracle: "wherever", Target: DefaultTarget}, "--oracle: "},

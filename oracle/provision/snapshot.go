@@ -47,7 +47,7 @@ func fetch(ctx context.Context, tmp string, w Want, p Progress) (*Server, error)
 		if snapshotErr == nil || ctx.Err() != nil {
 			return s, snapshotErr
 		}
-		err = fmt.Errorf("%w\nsnapshot archive: %w", err, snapshotErr)
+		err = fmt.Errorf("%w\nDebian's archive of old packages: %w", err, snapshotErr)
 	}
 	details := strings.TrimPrefix(err.Error(), ErrNotShipped.Error())
 	return nil, errors.Join(err, os.WriteFile(absent, []byte(details), 0o644))
@@ -63,6 +63,6 @@ func fromSnapshot(ctx context.Context, uri, tmp string, w Want, p Progress) (*Se
 		return nil, err
 	}
 	m.dated = true
-	p.say("the mirror does not have %s; trying Debian's snapshot archive", w)
+	p.say("the mirror does not have %s; trying Debian's archive of old packages", w)
 	return fetchFrom(ctx, m, slices.DeleteFunc(slices.Clone(suites), func(s suite) bool { return !s.had(w) }), tmp, w, p)
 }

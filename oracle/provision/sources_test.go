@@ -198,7 +198,7 @@ func TestNotShipped(t *testing.T) {
 	}
 	url, requests := serve(t, lists(next))
 	t.Setenv(mirrorVariable, url)
-	for i, want := range []string{"only valkey 9.1.3-1", "to look again now", "snapshot archive: cannot read"} {
+	for i, want := range []string{"only valkey 9.1.3-1", "to look again now", "archive of old packages: cannot read"} {
 		requests.Store(0)
 		_, err := Debian(t.Context(), valkey, nil)
 		if remembered := i == 1; !errors.Is(err, ErrNotShipped) || !strings.Contains(err.Error(), want) || (requests.Load() == 0) != remembered {

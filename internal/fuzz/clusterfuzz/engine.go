@@ -212,13 +212,13 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		if v.Check == record.Crash {
 			found = append(found, triage.Candidate{Subject: &suspect{e, s, v, reference, target, true}})
 		} else if bug := e.knownBug(v); bug != "" {
-			stats.Remarks = append(stats.Remarks, "the oracle showed its bug "+bug)
+			stats.Remarks = append(stats.Remarks, "the reference showed its bug "+bug)
 		} else {
-			stats.Remarks = append(stats.Remarks, "the oracle itself failed "+v.Key())
+			stats.Remarks = append(stats.Remarks, "the reference itself failed "+v.Key())
 		}
 	}
 	for _, key := range e.waivers.Keys() {
-		stats.Remarks = append(stats.Remarks, "this was not checked, because the oracle does it too: "+key)
+		stats.Remarks = append(stats.Remarks, "this was not checked, because the reference does it too: "+key)
 	}
 	for _, v := range target.Violations {
 		found = append(found, triage.Candidate{Subject: &suspect{e, s, v, target, reference, v.Check == record.Crash && e.control}})

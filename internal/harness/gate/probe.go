@@ -31,7 +31,7 @@ func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*run
 		// Where both lack a command, the cases compare how they refuse it.
 		theirs, err := feature.Probe(ctx, reference, nil)
 		if err != nil {
-			return nil, fmt.Errorf("probing the oracle: %w", err)
+			return nil, fmt.Errorf("probing the reference: %w", err)
 		}
 		server.Lacks &^= theirs.Lacks & feature.Commands
 	}

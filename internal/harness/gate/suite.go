@@ -44,7 +44,7 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 		return nil, err
 	}
 	if g.opts.New && opened.Oracle == nil {
-		err := errors.New(strings.Join(append([]string{"needs a live oracle, such as your last release"}, opened.Why...), "\n"))
+		err := errors.New(strings.Join(append([]string{"needs a live reference, such as your last release"}, opened.Why...), "\n"))
 		return nil, errors.Join(&sides.FlagError{Flag: "--new", Err: err}, opened.Close())
 	}
 	s := g.bind(opened)

@@ -30,7 +30,7 @@ Each packet has a self-contained case, which is built into slotdiff. A default r
 They run on the target alone, which must survive, keep answering and restart from its own state. `+"`fuzz bus` and `fuzz garbage`"+` begin
 with them too; [fuzzing.md](fuzzing.md#fuzz-a-bus-parser) also shows how to put a known bug aside. Redis itself passes
 `+"`last_epoch` and `roleless_replica`"+`, whose damage these checks do not see. Run as a file, such as
-`+"`slotdiff run fixtures/findings/last_epoch.case`"+`, a case goes to both sides and shows the fault of the oracle or the difference.
+`+"`slotdiff run fixtures/findings/last_epoch.case`"+`, a case goes to both sides and shows the fault of the reference or the difference.
 
 In the tables, $a is the receiver, $p a master that it knows, $q a replica of $p and $u an unknown node. Packets use the syntax of a
 puppet's `+"`send`"+`, see [verbs.md](verbs.md). A PING, PONG or MEET has the same effect if its extensions are malformed in a

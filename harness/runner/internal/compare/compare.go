@@ -1,4 +1,4 @@
-// Package compare judges the answers to each step of a case: the target's against the oracle's, the expected block and the recordings of
+// Package compare judges the answers to each step of a case: the target's against the reference's, the expected block and the recordings of
 // other servers. A [Judge] keeps the verdict of the case, and says whether it can go on.
 //
 // It runs nothing, and sees only answers. Its caller names the causes of a difference, and internal/harness/judge decides whether one that may

@@ -104,7 +104,7 @@ func derailed(step *verdict.Step) string {
 	case t != nil && t.Fault != nil: // an invariant violation
 		return ""
 	case o != nil && !slices.Equal(o.Lines, step.Want):
-		return "the oracle no longer matches the recording after an accepted difference"
+		return "the reference no longer matches the recording after an accepted difference"
 	}
 	return ""
 }

@@ -112,7 +112,7 @@ var verbCut = &Verb{
 var verbHeal = &Verb{
 	Name: Heal, Where: OnLine,
 	Usage: "heal NODE NODE ... [way=both|out]",
-	Doc:   "Ends every cut and delay between the first node and each of the others. Packets that were held back arrive at once.",
+	Doc:   "Ends every cut and delay between the first node and each of the others. Delayed packets arrive at once.",
 	read:  func(r *reader) Op { return r.partition() }, fixed: -1,
 }
 

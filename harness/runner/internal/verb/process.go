@@ -42,8 +42,8 @@ const RestartName = "restart"
 var verbRestart = &Verb{
 	Name: RestartName, Where: OnLine, Usage: "restart NODE [make=other]", fixed: -1,
 	Doc: "Starts a node again with its ports, configuration and files, killing it first if it runs, and waits until it accepts " +
-		"connections. The target's node starts after the oracle's. With `make=other` the other server of a mixed cluster takes its " +
-		"place, with the same ports, directives and nodes.conf; on the oracle side that is real Redis again.",
+		"connections. The target's node starts after the reference's. With `make=other` the other server of a mixed cluster takes its " +
+		"place, with the same ports, directives and nodes.conf; on the reference's side that is real Redis again.",
 	read: func(r *reader) Op {
 		r.options(scenario.MakeKey)
 		text, other := r.text(scenario.MakeKey)

@@ -28,11 +28,11 @@ var verbNode = &Verb{
 	Name: "node", Where: OnLine,
 	Usage: "node NAME [make=oracle] [directive=value ...]\n[nodes.conf lines]\n[file NAME [commands|torn|quoted], then its lines ...]",
 	Doc: "Starts a server in cluster mode with these configuration directives and waits until it accepts connections; the target's " +
-		"node starts after the oracle's. Input lines are the nodes.conf that it finds, up to a line `file NAME`: the lines after that " +
-		"one are a file in its directory. With `commands` each line is a command that the file holds in RESP, as in an append-only " +
+		"node starts after the reference's. Input lines are the nodes.conf that it finds, up to a line `file NAME`: the lines after that " +
+		"one are a file in its directory. With `commands` each line is a command that the file contains in RESP, as in an append-only " +
 		"file; with `torn` the last line is cut off; with `quoted` each line is a Go string literal, written without an added newline. " +
 		"`cluster-port=free` picks an unused port. `cluster-enabled=no` starts it without cluster mode. With `make=oracle` the node is " +
-		"the oracle's server on the target side, too; see Mixed clusters. If the server refuses to start, the answer is its error and " +
+		"the reference's server on the target side, too; see Mixed clusters. If the server refuses to start, the answer is its error and " +
 		"the last line of its log.",
 	read: func(r *reader) Op {
 		if len(r.words) == 0 {
