@@ -328,6 +328,9 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 		id.Product = bundled.Product
 	}
 	env.Baseline.Against(sides.Reference)
+	if env.SendsKnownBugs() {
+		env.Baseline.SendKnownBugs()
+	}
 	env.Baseline.BindForFuzzing(id)
 	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
 	probed, err := rules.Probe(ctx, sides.Oracle, env.Target)

@@ -41,6 +41,7 @@ neither is fuzzed as one node that owns every slot.`,
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
 			opts.Oracle, opts.Target, opts.Corpus = env.Oracle, env.Target, env.Corpus
 			opts.Probed, opts.Baseline, opts.OnlyNew = env.Probed(), env.Baseline, env.OnlyNew
+			opts.SendKnownBugs = env.SendsKnownBugs()
 			opts.Progress = lineWriter(os.Stderr)
 			return commands.New(opts), nil
 		},

@@ -68,6 +68,9 @@ func newEngine(env campaign.Env, name string) *Engine {
 	}
 	if env.Oracle != nil {
 		e.reference = bugs.Detect(env.Oracle.Identity())
+		if env.SendsKnownBugs() {
+			e.reference = e.reference.Naming()
+		}
 	}
 	return e
 }

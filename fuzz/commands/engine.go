@@ -36,6 +36,8 @@ type Options struct {
 	Baseline *baseline.Baseline
 	// OnlyNew says that failures of the oracle do not count, so that they are not shrunk.
 	OnlyNew bool
+	// SendKnownBugs sends the commands that trigger a known bug of the oracle's series too; see [campaign.Env.SendsKnownBugs].
+	SendKnownBugs bool
 	// Window is the maximum number of commands in a window. Zero means DefaultWindow.
 	Window int
 	// Commands is the number of commands in an episode. Zero means DefaultCommands.

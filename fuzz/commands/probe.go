@@ -27,6 +27,9 @@ func (e *Engine) prepare(ctx context.Context) error {
 	}
 	sup := cmdgen.NewSupport()
 	sup.Reference = bugs.Detect(e.opts.Oracle.Identity())
+	if e.opts.SendKnownBugs {
+		sup.Reference = sup.Reference.Naming()
+	}
 	e.bed.support, e.missing = sup, nil
 	t, err := e.chooseLayout(ctx)
 	if err != nil {

@@ -270,7 +270,7 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 	if err != nil {
 		return nil, nil, err
 	}
-	res, causes, alone := t.reproduce(ctx, original, c)
+	res, causes, alone, _ := t.reproduce(ctx, original, c)
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
@@ -306,12 +306,10 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	if c.settled() && c.Result == nil {
 		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
 	}
-	res, causes, alone := t.reproduce(ctx, original, c)
+	res, causes, alone, missed := t.reproduce(ctx, original, c)
 	if !slices.ContainsFunc(causes, func(n named) bool { return t.standsFor(n, c) }) {
-		once := finding{candidate: c, original: original, reduced: original, result: res, tally: judge.Tally{OutOfTime: ctx.Err() != nil}}
-		if causes == nil && res != nil {
-			once.tally.Runs = t.opts.Times
-		}
+		once := finding{candidate: c, original: original, reduced: original, result: res, tally: missed}
+		once.tally.OutOfTime = ctx.Err() != nil
 		if first, err = t.saveOnce(ctx, &once); err != nil {
 			return nil, err
 		}
@@ -342,12 +340,14 @@ func (t *Triage) standsFor(n named, c Candidate) bool {
 }
 
 // reproduce runs a case until it fails, at most Times times. A suspected failure of the oracle is tried on the oracle alone first, because
-// an earlier difference would end a run of both sides. res is nil if ctx ended first.
-func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candidate) (res *verdict.Result, causes []named, alone bool) {
+// an earlier difference would end a run of both sides. If no run fails, missed is their tally. res is nil if ctx ended first.
+func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candidate) (
+	res *verdict.Result, causes []named, alone bool, missed judge.Tally,
+) {
 	if c.Result != nil {
 		res = renumbered(c.Result, c.Case, original)
 		if causes = name(t.opts.Baseline, original, res); causes != nil {
-			return res, causes, false
+			return res, causes, false, missed
 		}
 	}
 	ofOracle := c.Kind.OfOracle()
@@ -355,19 +355,19 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 		if alone && !ofOracle || !alone && ofOracle && c.Undefined {
 			continue
 		}
-		for range t.opts.Times {
-			if ctx.Err() != nil {
-				return nil, nil, false
-			}
-			if res, causes = t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone, onTrial: true}); causes != nil {
-				return res, causes, alone
-			}
+		trial := judge.Trial{Class: judge.Broken, Runs: 1, Rounds: t.opts.Times, Rerun: func(ctx context.Context) judge.Run {
+			res, causes = t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone, onTrial: true})
+			return judge.Run{Hit: causes != nil}
+		}}
+		missed = trial.Confirm(ctx)
+		if causes != nil {
+			return res, causes, alone, judge.Tally{}
+		}
+		if missed.OutOfTime {
+			return nil, nil, false, missed
 		}
 	}
-	if ctx.Err() != nil {
-		return nil, nil, false
-	}
-	return res, nil, false
+	return res, nil, false, missed
 }
 
 // file rules on a finding, reduces it if it may count, and returns its group.

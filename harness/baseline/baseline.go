@@ -38,6 +38,7 @@ type Baseline struct {
 	file    string               // receives new entries; empty unless the run updates a baseline
 	pruned  bool                 // what is fixed has been removed from the user's files
 	onlyNew bool                 // see [Baseline.OnlyNew]
+	unheld  bool                 // see [Baseline.SendKnownBugs]
 	migrate bool                 // see [Baseline.Migrate]
 	*known.Set
 

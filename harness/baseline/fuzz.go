@@ -23,11 +23,14 @@ func (b *Baseline) BindForFuzzing(id oracle.Identity) {
 			b.lists = append(b.lists, d)
 		}
 	}
-	if holds := holdsFor(b.reference); !againstRedis && len(holds.Holds) > 0 {
+	if holds := holdsFor(b.reference); !againstRedis && !b.unheld && len(holds.Holds) > 0 {
 		b.lists = append(b.lists, holds)
 	}
 	b.Bind(id, runner.Strict)
 }
+
+// SendKnownBugs keeps [Baseline.BindForFuzzing] from holding back the packets that break the reference's series.
+func (b *Baseline) SendKnownBugs() { b.unheld = true }
 
 // holdsFor returns a list that holds back the packets which are known to break a reference.
 func holdsFor(reference oracle.Identity) *known.Differences {

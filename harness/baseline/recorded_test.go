@@ -111,6 +111,18 @@ func TestFuzzListsApplyOnlyAgainstRedis(t *testing.T) {
 	}
 }
 
+// A build that was not recorded is asked, whatever its series is known for.
+func TestSendKnownBugs(t *testing.T) {
+	valkey := oracle.ParseShort("valkey 9.1.2")
+	b := bound(t, "valkey 9.1.2", "")
+	b.Against(valkey)
+	b.SendKnownBugs()
+	b.BindForFuzzing(valkey)
+	if held := b.Holds(); len(held) > 0 {
+		t.Errorf("it holds back %+v", held)
+	}
+}
+
 func TestFuzzEntriesAreAsNarrowAsTheirReasons(t *testing.T) {
 	b := bound(t, "valkey 9.1.2", "")
 	b.BindForFuzzing(oracle.ParseShort("valkey 9.1.2"))

@@ -74,6 +74,18 @@ func Detect(id oracle.Identity) (out Detectors) {
 	return out
 }
 
+// Naming returns detectors that only name what they see, and hold no input back. The exception is [SortStaleErrno]: its answer depends on
+// where a read ends, so asking the server does not settle it.
+func (ds Detectors) Naming() Detectors {
+	out := slices.Clone(ds)
+	for i := range out {
+		if out[i].name != SortStaleErrno {
+			out[i].command, out[i].steps = nil, nil
+		}
+	}
+	return out
+}
+
 func (ds Detectors) first(matches func(d *namedDetector) bool) string {
 	for i := range ds {
 		if matches(&ds[i]) {

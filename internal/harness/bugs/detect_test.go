@@ -70,3 +70,13 @@ func TestCase(t *testing.T) {
 		}
 	}
 }
+
+func TestNamingHoldsNothingBack(t *testing.T) {
+	naming, argv := redis.Naming(), [][]byte{[]byte("PFMERGE"), []byte("k")}
+	if redis.Command(argv) == "" || naming.Command(argv) != "" {
+		t.Errorf("held back as %q, and as %q", redis.Command(argv), naming.Command(argv))
+	}
+	if got := naming.Shown("assertion expireMeta.trash"); got != "hsetex-field-twice" {
+		t.Errorf("the crash is named %q", got)
+	}
+}
