@@ -118,8 +118,8 @@ func TestSendKnownBugs(t *testing.T) {
 	b.Against(valkey)
 	b.SendKnownBugs()
 	b.BindForFuzzing(valkey)
-	if held := b.Holds(); len(held) > 0 {
-		t.Errorf("it holds back %+v", held)
+	for _, h := range b.Holds() {
+		t.Errorf("it holds back %s", h.When)
 	}
 }
 
