@@ -113,8 +113,27 @@ func (d Dir) Install(build string) error {
 
 // Check returns an error unless the directory holds the counters of an earlier measurement.
 func (d Dir) Check() error {
-	if _, err := os.ReadDir(filepath.Join(string(d), countersName)); err != nil {
+	if _, err := os.Stat(filepath.Join(string(d), countersName)); err != nil {
 		return fmt.Errorf("%s holds no earlier measurement: %w", d, err)
 	}
 	return nil
+}
+
+// dataFiles returns the directory with the .gcda files; d must be absolute. A server that a release before v0.5.0 has built keeps its
+// counters in one file, and writes them out when asked to.
+func (d Dir) dataFiles(ctx context.Context) (string, error) {
+	data := filepath.Join(string(d), countersName)
+	if info, err := os.Stat(data); err != nil || info.IsDir() {
+		return data, err
+	}
+	data = filepath.Join(string(d), "gcda")
+	if err := os.RemoveAll(data); err != nil { // libgcov would add to them
+		return "", err
+	}
+	export := exec.CommandContext(ctx, d.Server())
+	export.Env = []string{"SLOTDIFF_GCOV_EXPORT=1", "GCOV_PREFIX=" + data, "GCOV_PREFIX_STRIP=1000"}
+	if out, err := export.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%s did not write its counters: %w: %s", d.Server(), err, out)
+	}
+	return data, nil
 }

@@ -70,8 +70,12 @@ func (d Dir) Report(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	data, err := Dir(dir).dataFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
 	profile := linecov.Profile{}
-	if err := (linecov.Gcov{Dir: filepath.Join(dir, countersName), Notes: dir}).Read(ctx, profile); err != nil {
+	if err := (linecov.Gcov{Dir: data, Notes: dir}).Read(ctx, profile); err != nil {
 		return nil, err
 	}
 	files := map[string]*linecov.File{}

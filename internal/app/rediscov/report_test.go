@@ -1,12 +1,16 @@
 package rediscov
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/internal/app/linecov"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // fakeFiles has every function of the anchors and the module API, with one line that took one of two branches. The idle one never ran.
@@ -64,5 +68,23 @@ func TestReport(t *testing.T) {
 	delete(files, "cluster.c")
 	if _, err := newReport(files); err == nil {
 		t.Error("a report without cluster.c")
+	}
+}
+
+func TestMeasurementOfAnEarlierRelease(t *testing.T) {
+	d := Dir(t.TempDir())
+	setuptest.Write(t, filepath.Join(string(d), countersName), "counts")
+	script := "#!/bin/sh\ntest \"$SLOTDIFF_GCOV_EXPORT\" && /bin/mkdir \"$GCOV_PREFIX\" && /bin/cp \"$0.counters\" \"$GCOV_PREFIX/cluster.gcda\"\n"
+	if err := errors.Join(os.WriteFile(d.Server(), []byte(script), 0o755), d.Check()); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // the second report starts from no files, as the first did
+		data, err := d.dataFiles(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := setuptest.Read(t, filepath.Join(data, "cluster.gcda")); string(got) != "counts" {
+			t.Errorf("it wrote %q", got)
+		}
 	}
 }
