@@ -81,12 +81,26 @@ func TestAction(t *testing.T) {
 	}
 }
 
-// pinnedRelease returns the commit that the GitHub recipe installs. The other recipes must install the same.
+// pinnedRelease returns the latest version of the changelog, which every recipe must install.
 func pinnedRelease(t *testing.T) string {
 	t.Helper()
-	pin := regexp.MustCompile(`slotdiff@([0-9a-f]{12})\n`).FindSubmatch(setuptest.Read(t, filepath.Join(checkoutDir, "docs", "ci", "github.yml")))
-	if pin == nil {
-		t.Fatal("github.yml pins no commit")
+	heading := regexp.MustCompile(`(?m)^## (v[0-9.]+)$`).FindSubmatch(setuptest.Read(t, filepath.Join(checkoutDir, "CHANGELOG.md")))
+	if heading == nil {
+		t.Fatal("CHANGELOG.md has no version")
 	}
-	return string(pin[1])
+	return string(heading[1])
+}
+
+func TestRecipesPinTheLatestVersion(t *testing.T) {
+	for _, name := range []string{"action.md", "github.yml", "gitlab.yml", "nightly.yml"} {
+		pins := regexp.MustCompile(`/slotdiff@(\S+)`).FindAllSubmatch(setuptest.Read(t, filepath.Join(checkoutDir, "docs", "ci", name)), -1)
+		if len(pins) == 0 {
+			t.Errorf("%s pins no version", name)
+		}
+		for _, pin := range pins {
+			if want := pinnedRelease(t); string(pin[1]) != want {
+				t.Errorf("%s pins %s, want %s", name, pin[1], want)
+			}
+		}
+	}
 }

@@ -24,7 +24,7 @@ jobs:
       - name: Build the server
         run: make my-server # your own build
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@bf6070a87f3f
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.5.0
       - name: Run a quarter of the cases
         run: slotdiff run --new --oracle "$ORACLE" --target "$TARGET" --shard ${{ matrix.shard }}/4 --max-time 20m --out results
       - uses: actions/upload-artifact@v6
@@ -43,7 +43,7 @@ jobs:
         with:
           go-version: stable
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@bf6070a87f3f
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.5.0
       - uses: actions/download-artifact@v7
         with:
           pattern: shard-*

@@ -28,7 +28,7 @@ jobs:
       - name: Build the server
         run: make my-server # your own build
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@bf6070a87f3f
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.5.0
       - uses: actions/cache/restore@v4
         with:
           path: corpus

@@ -187,6 +187,7 @@ func TestReleaseIsReproducible(t *testing.T) {
 	for i := range sums {
 		dir = filepath.Join(t.TempDir(), strings.Repeat("deeper", i), "source")
 		unpack(t, packed, dir)
+		setuptest.Write(t, filepath.Join(dir, "CHANGELOG.md"), "## "+installed.Version+"\n")
 		commit(t, dir)
 		sums[i] = run(t, dir, nil, filepath.Join(dir, ".ci", "release"), platform)
 	}
