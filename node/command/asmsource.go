@@ -44,34 +44,49 @@ func (e *Engine) applySource(ch asm.Channel, b []byte) {
 	if t := e.migration.Tasks(); len(t) > 0 {
 		id = t[0].ID
 	}
-	for in.Input = b; len(in.Input) > 0; {
-		err := in.Fill()
-		for more := true; more && err == nil; {
-			at := in.Offset()
-			var argv [][]byte
-			if argv, more, err = in.Next(); err == nil && more {
-				err = e.applySlotCommand(argv)
-			}
-			if ch == asm.Main && err == nil {
-				e.migration.Applied(int(in.Offset() - at))
-			}
-			if err == nil && !e.migration.Accepts() {
-				return // this command ended the import
-			}
-			if err == nil && more && ch == asm.Snapshot && table.IsOption(argv[0], "cluster") &&
-				e.migration.Tasks()[0].State != asm.AccumulateBuffer {
-				return // this command ended the snapshot, and its channel is being closed
-			}
+	in.Input = b
+	switch err := e.applyInput(ch, in); {
+	case errors.Is(err, errStrayMarker):
+		e.migration.Lost(e.clock.Mono.Ms(), ch, "Success")
+	case err != nil:
+		e.migration.Cancel(e.clock.Mono.Ms(), id, "a command of the source: "+err.Error())
+	}
+}
+
+// applyInput runs the complete commands in a stream's input. It drops the rest of the input once the channel is no longer read.
+func (e *Engine) applyInput(ch asm.Channel, in *replication.Stream) error {
+	for len(in.Input) > 0 {
+		if err := in.Fill(); err != nil {
+			return err
 		}
-		if errors.Is(err, errStrayMarker) {
-			e.migration.Lost(e.clock.Mono.Ms(), ch, "Success")
-			return
-		}
-		if err != nil {
-			e.migration.Cancel(e.clock.Mono.Ms(), id, "a command of the source: "+err.Error())
-			return
+		for {
+			argv, ran, err := e.applyNext(ch, in)
+			if err != nil || !e.migration.Accepts() || ran && e.endedTransfer(ch, argv) {
+				return err
+			}
+			if !ran {
+				break
+			}
 		}
 	}
+	return nil
+}
+
+// applyNext runs the next command of a stream, if one is complete.
+func (e *Engine) applyNext(ch asm.Channel, in *replication.Stream) (argv [][]byte, ran bool, err error) {
+	at := in.Offset()
+	if argv, ran, err = in.Next(); err == nil && ran {
+		err = e.applySlotCommand(argv)
+	}
+	if err == nil && ch == asm.Main {
+		e.migration.Applied(int(in.Offset() - at))
+	}
+	return argv, ran, err
+}
+
+// endedTransfer reports whether a command that has just run ended the RDB transfer, whose channel is then being closed.
+func (e *Engine) endedTransfer(ch asm.Channel, argv [][]byte) bool {
+	return ch == asm.Snapshot && table.IsOption(argv[0], "cluster") && e.migration.Tasks()[0].State != asm.AccumulateBuffer
 }
 
 // reserveSlot handles SLOT-INFO slot:keys:expires, which announces how many keys of a slot follow.

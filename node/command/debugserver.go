@@ -46,12 +46,14 @@ func (e *Engine) debugKillLink(c *client.Conn) {
 	case "all":
 		r.Direction = cluster.LinkAll
 	}
-	if a := e.do(c, r); r.Direction == 0 && !a.Err() {
-		// Redis answers an unknown direction with the error and +OK after it.
-		c.Out = c.Out[:len(c.Out)-len("+OK\r\n")]
-		c.Err("ERR Unknown direction " + cstr.String(c.Argv[3]))
-		c.OK()
+	if a := e.request(r); a.Err() {
+		c.Err(a.Text)
+		return
 	}
+	if r.Direction == 0 { // Redis answers an unknown direction with the error and +OK after it.
+		c.Err("ERR Unknown direction " + cstr.String(c.Argv[3]))
+	}
+	c.OK()
 }
 
 // debugReplPause implements DEBUG REPL-PAUSE. At on-streaming-repl-buf the process stops until SIGCONT; if the node shares its process,
