@@ -74,28 +74,26 @@ func readDotNet(r *Report, lines []string) int {
 	if head == nil {
 		return 0
 	}
-	n, inStack := 0, false
+	r.Class = Uncaught
+	n, stack := readDotNetMessage(r, head[1], lines)
+	if r.Kind == "" {
+		return 0
+	}
+	return readDotNetStack(r, lines, stack, n)
+}
+
+// readDotNetMessage reads the lines before the stack, of which the first says text. It returns how many of them belong to the report, and
+// the index of the first frame. That is len(lines) if no stack follows.
+func readDotNetMessage(r *Report, text string, lines []string) (n, stack int) {
 	for i, line := range lines {
-		if m := dotNetFrame.FindStringSubmatch(line); m != nil {
-			if !hasAnyPrefix(m[1], dotNetRuntime...) {
-				r.addFrame(classAndMethod(m[1]), line)
-			}
-			n, inStack = i+1, true
-			continue
+		if dotNetFrame.MatchString(line) {
+			return n, i
 		}
-		if inStack && hasAnyPrefix(strings.TrimSpace(line), "--- End of", "[ERROR] FATAL UNHANDLED") {
-			n = i + 1
-			continue
-		}
-		if i-n > managedMessageLines || inStack && dotNetFrame.MatchString(lines[i-1]) {
+		if i-n > managedMessageLines {
 			break
 		}
-		if inStack {
-			continue
-		}
-		text := line
-		if i == 0 {
-			text = head[1]
+		if i > 0 {
+			text = line
 		}
 		types := dotNetType.FindAllStringSubmatch(text, -1)
 		if types != nil {
@@ -106,8 +104,24 @@ func readDotNet(r *Report, lines []string) int {
 			n = i + 1
 		}
 	}
-	if r.Class = Uncaught; r.Kind == "" {
-		return 0
+	return n, len(lines)
+}
+
+// readDotNetStack reads the frames from lines[from] on. n is the number of lines in the report so far, and the result is the new number.
+func readDotNetStack(r *Report, lines []string, from, n int) int {
+	for i := from; i < len(lines); i++ {
+		frame := dotNetFrame.FindStringSubmatch(lines[i])
+		switch {
+		case frame != nil:
+			if !hasAnyPrefix(frame[1], dotNetRuntime...) {
+				r.addFrame(classAndMethod(frame[1]), lines[i])
+			}
+			n = i + 1
+		case hasAnyPrefix(strings.TrimSpace(lines[i]), "--- End of", "[ERROR] FATAL UNHANDLED"): // another stack follows, after its message
+			n = i + 1
+		case dotNetFrame.MatchString(lines[i-1]), i-n > managedMessageLines:
+			return n
+		}
 	}
 	return n
 }
