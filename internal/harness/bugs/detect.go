@@ -38,7 +38,7 @@ var detectors = map[string]detector{
 	"slot-lost-during-a-pause":        {shows: regexp.MustCompile(`isPausedActions`)},
 	"continue-without-history":        {shows: regexp.MustCompile(`signal 11 in .*replicaProcessPsyncReply`)},
 	"roleless-node-claims-slots":      {shows: regexp.MustCompile(`assertion .*nodeIsPrimary\(sender\)`)},
-	"shards-without-shard-ids":        {shows: regexp.MustCompile(`assertion .*slot_info_pairs_count`)},
+	ShardsWithoutShardIDs:             {shows: regexp.MustCompile(`assertion .*slot_info_pairs_count`)},
 	"spublish-without-shard-ids":      {shows: regexp.MustCompile(`assertion cluster_legacy\.c nodes(_for_slot)? != NULL`)},
 	// A check of a running cluster names these itself.
 	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
@@ -46,6 +46,9 @@ var detectors = map[string]detector{
 
 // SortStaleErrno names the bug for which streams of commands reset errno before each SORT.
 const SortStaleErrno = "sort-stale-errno"
+
+// ShardsWithoutShardIDs names the bug for which a snapshot may leave out CLUSTER SHARDS.
+const ShardsWithoutShardIDs = "shards-without-shard-ids"
 
 // The bugs that a violation in a running cluster may resemble.
 const (

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -16,7 +17,7 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 	s, id := c.side, c.side.driver.Identity()
 	side := state.Side{
 		Fold: s.names.Fold, Real: s.isReal, Several: len(s.order) > 1, Polled: s.traits.PollsKeys, Restarted: s.traits.Restarts,
-		ShardsBug: !id.SameRelease(oracle.RecordedRelease()) && !IsBundled(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
+		ShardsBug: mayHaveShardsBug(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
 	}
 	var fault error
 	failed := func(name string, err error) {
@@ -41,6 +42,11 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 		return Output{Kind: mask.ClusterSnapshot, Lines: lines}, fault
 	}
 	return Output{Kind: mask.NodeSnapshot, Lines: lines}, fault
+}
+
+// mayHaveShardsBug reports whether a server is not known to be free of the bug. A fork may have it without being in the table.
+func mayHaveShardsBug(id oracle.Identity) bool {
+	return !IsBundled(id) && !bugs.Named(bugs.ShardsWithoutShardIDs).FixedIn(id)
 }
 
 // nodesConf returns the reader of a node's nodes.conf, if the case decides when it is saved. Among real nodes, their timers do.
