@@ -27,22 +27,32 @@ func selects(word string, b *bugs.Bug) bool {
 	return word == allBugs || word == b.Name || strings.Contains(word, "-") && b.Affects(bugs.Release(word).Identity())
 }
 
-// namesBug reports whether text is key followed by a word that stands for the bug.
-func namesBug(text, key string, b *bugs.Bug) bool {
-	words, ok := strings.CutPrefix(text, key)
-	return ok && slices.ContainsFunc(strings.Split(words, ","), func(w string) bool { return selects(w, b) })
+// fixedBugs returns the words of an entry "ok | fixes=...", or nil for any other.
+func (e *Difference) fixedBugs() []string { return wordsAfter(fixesKey, e.Cause) }
+
+// skippedBugs returns the words of an entry "skip | bugs=...", or nil for any other. They stand where other such entries have their cases.
+func (e *Difference) skippedBugs() []string {
+	if !e.Skips {
+		return nil
+	}
+	return wordsAfter(bugsKey, e.Case)
+}
+
+func wordsAfter(key, text string) []string {
+	if words, ok := strings.CutPrefix(text, key); ok {
+		return strings.Split(words, ",")
+	}
+	return nil
+}
+
+// namesBug reports whether one of the words stands for the bug.
+func namesBug(words []string, b *bugs.Bug) bool {
+	return slices.ContainsFunc(words, func(w string) bool { return selects(w, b) })
 }
 
 // checkBugs returns an error if an entry names a bug or a release that the table does not have.
 func (e *Difference) checkBugs() error {
-	words, ok := strings.CutPrefix(e.Cause, fixesKey)
-	if e.Skips {
-		words, ok = strings.CutPrefix(e.Case, bugsKey)
-	}
-	if !ok {
-		return nil
-	}
-	for word := range strings.SplitSeq(words, ",") {
+	for _, word := range slices.Concat(e.fixedBugs(), e.skippedBugs()) {
 		if slices.ContainsFunc(bugs.All(), func(b *bugs.Bug) bool { return selects(word, b) }) {
 			continue
 		}
@@ -58,7 +68,7 @@ func (e *Difference) checkBugs() error {
 
 // aboutBugs reports whether an entry names bugs. Such an entry is neither wide nor stale: the table limits it, and may grow.
 func (e *Difference) aboutBugs() bool {
-	return strings.HasPrefix(e.Cause, fixesKey) || e.Skips && strings.HasPrefix(e.Case, bugsKey)
+	return e.fixedBugs() != nil || e.skippedBugs() != nil
 }
 
 // NamesBugs reports whether the list has an entry that names bugs.
@@ -68,13 +78,13 @@ func (d *Differences) NamesBugs() bool {
 
 // AcceptFix returns why the lists accept the fix of a bug, or "".
 func (s *Set) AcceptFix(b *bugs.Bug) string {
-	return s.forBug(func(e *Difference) bool { return namesBug(e.Cause, fixesKey, b) })
+	return s.forBug(func(e *Difference) bool { return namesBug(e.fixedBugs(), b) })
 }
 
 // skipForBug returns why a case is skipped as one in which a known bug makes a server fail, or "".
 func (s *Set) skipForBug(name string) string {
 	for _, b := range bugs.InCase(name) {
-		if why := s.forBug(func(e *Difference) bool { return e.Skips && b.Effect != bugs.Wrong && namesBug(e.Case, bugsKey, b) }); why != "" {
+		if why := s.forBug(func(e *Difference) bool { return b.Effect != bugs.Wrong && namesBug(e.skippedBugs(), b) }); why != "" {
 			return "bug " + b.Name + ": " + why
 		}
 	}

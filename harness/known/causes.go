@@ -27,7 +27,7 @@ type Difference struct {
 	Also string
 	// Ends stops the case, because its later differences would only follow from this one.
 	Ends bool
-	// Skips skips the cases that match Case. Cause is then empty.
+	// Skips skips the cases that match Case, or those of the known bugs that it names as "bugs=...". Cause is then empty.
 	Skips bool
 	// Offered makes [Update] write the entry as a comment, for the user to enable.
 	Offered bool
