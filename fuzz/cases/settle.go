@@ -1,17 +1,37 @@
 package cases
 
 import (
-	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// settleTime is long enough for a handshake, which takes two ticks of a node's timer.
+// settleTime is long enough for a handshake, which takes two ticks of a node's timer. There is no condition to wait for instead, because a
+// mutant does not know whether its command will be refused, or its peer will answer.
 const settleTime = "700ms"
 
-// startsWork matches a step after which a node continues on its own. One of its groups is the name of the node.
-var startsWork = regexp.MustCompile(`(?i)^(?:(\w+)(?:/\w+)? CLUSTER (?:MEET|FAILOVER|MIGRATION IMPORT)\b|restart (\w+))`)
+// backgroundWork lists the commands after which a node continues on its own.
+var backgroundWork = [][]string{{"CLUSTER", "MEET"}, {"CLUSTER", "FAILOVER"}, {"CLUSTER", "MIGRATION", "IMPORT"}}
+
+// startsWork returns the node that continues on its own after a step, if there is one.
+func startsWork(st *scenario.Step) (node string, ok bool) {
+	if st.Actor == "restart" && len(st.Words) > 0 {
+		return st.Words[0].Literal()
+	}
+	for _, command := range backgroundWork {
+		if len(st.Words) >= len(command) && slices.EqualFunc(st.Words[:len(command)], command, isWord) {
+			node, _ = st.Conn()
+			return node, true
+		}
+	}
+	return "", false
+}
+
+func isWord(w scenario.Word, want string) bool {
+	text, ok := w.Literal()
+	return ok && strings.EqualFold(text, want)
+}
 
 // successions returns the texts of every two steps that follow each other.
 func successions(steps []scenario.Step) map[[2]string]bool {
@@ -28,11 +48,11 @@ func (m *mutation) settle(recorded map[[2]string]bool) {
 	steps := m.steps()
 	for i := len(steps) - 1; i > 0; i-- {
 		first, next := &steps[i-1], &steps[i]
-		node := startsWork.FindStringSubmatch(first.Text())
-		if node == nil || recorded[[2]string{first.Text(), next.Text()}] || next.Actor == "wait" || next.Actor == "agree" {
+		node, busy := startsWork(first)
+		if !busy || recorded[[2]string{first.Text(), next.Text()}] || next.Actor == "wait" || next.Actor == "agree" {
 			continue
 		}
-		steps = slices.Insert(steps, i, idle(node[1]+node[2], settleTime))
+		steps = slices.Insert(steps, i, idle(node, settleTime))
 	}
 	m.c.Sections[0].Steps = steps
 }

@@ -16,6 +16,8 @@ func TestSettle(t *testing.T) {
 	}{
 		"inserted":    {[]scenario.Step{meet, wait}, []scenario.Step{meet, get, wait}, []string{"a/x", "hold", "a", "wait"}},
 		"restart":     {nil, []scenario.Step{restart, get}, []string{"restart", "hold", "a"}},
+		"any case":    {nil, []scenario.Step{step("b cluster migration import 0 1"), get}, []string{"b", "hold", "a"}},
+		"only asks":   {nil, []scenario.Step{step("b CLUSTER MIGRATION STATUS ALL"), get}, []string{"b", "a"}},
 		"as before":   {[]scenario.Step{meet, get}, []scenario.Step{get, meet, get}, []string{"a", "a/x", "a"}},
 		"still waits": {nil, []scenario.Step{get, meet, wait}, []string{"a", "a/x", "wait"}},
 	} {

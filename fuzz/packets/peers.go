@@ -51,7 +51,7 @@ func (p *peers) hold(a int) error {
 		p.wg.Go(func() { p.accept(a, l) })
 		return nil
 	}
-	return errors.New("no free port for an actor")
+	return errors.New("no free port for a puppet")
 }
 
 // accept accepts the links that nodes dial. The sender of the first frame identifies the side.

@@ -98,7 +98,7 @@ func Any(ctx context.Context, o Options, faults []registry.Fault) (_ *Leniency, 
 		l.Common++
 		if !out.Detected() {
 			l.Missed = append(l.Missed, f.Name)
-			out.Doc = fmt.Sprintf("gets past recorded:any, although %s shows %s", strict.Case, strict.Title)
+			out.Doc = fmt.Sprintf("recorded:any misses it; against Redis, the case %s shows %s", strict.Case, strict.Title)
 		}
 		printOutcome(progress, out)
 		return nil

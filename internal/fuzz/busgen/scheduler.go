@@ -167,8 +167,16 @@ func (c *scheduler) perform(op *Op) (eff effect) {
 
 // endsSegment reports whether the open segment must end before op.
 func (c *scheduler) endsSegment(op *Op) bool {
-	return c.packets > 0 && (op.Do != DoSend || c.touched != Only(op.Link) && !(c.flood && op.Flood) ||
-		c.packets >= SegmentPackets || c.bytes > SegmentBytes)
+	if c.packets == 0 {
+		return false // none is open
+	}
+	if op.Do != DoSend {
+		return true
+	}
+	otherLink := c.touched != Only(op.Link)
+	floodGoesOn := c.flood && op.Flood // Only a flood may span several links.
+	full := c.packets >= SegmentPackets || c.bytes > SegmentBytes
+	return full || otherLink && !floodGoesOn
 }
 
 // performSettle waits for the links that the node dials again.

@@ -181,7 +181,7 @@ func validateOp(s *sim.Setup, op sim.Op, supported Faults) error {
 		return errors.New("only the simulator has this op; use slotdiff fuzz schedule --replay")
 	}
 	if !supported.Has(need) {
-		return fmt.Errorf("the fault %q is not available with these servers and flags", need)
+		return fmt.Errorf("this op needs the fault %q, which these servers do not support or --faults leaves out", need)
 	}
 	var lo, hi int
 	switch o := op.(type) {
