@@ -51,7 +51,7 @@ func TestMachineIsBlamedOnlyIfTheReferenceIsSlow(t *testing.T) {
 		_, c := scripted(t.Context(), t, "", nil)
 		c.machine = &Load{}
 		c.machine.note(referenceDelay)
-		c.observe(c.members[0], viewOf(t, "a", strings.Replace(healthy, "b :3@4 master", "b :3@4 master,fail", 1)))
+		c.observer.observe(c.members[0], viewOf(t, "a", strings.Replace(healthy, "b :3@4 master", "b :3@4 master,fail", 1)))
 		if err := c.close(); err != nil || c.run.Fails(record.Converges) == blamed {
 			t.Errorf("the reference is slow: %t; a false alarm gives %v, %v", blamed, c.run.Violations, err)
 		}
@@ -110,23 +110,23 @@ b :3@4 master - 0 0 2 connected 8192-16383
 c :5@6 slave a 0 0 1 connected
 d :7@8 slave a 0 0 1 connected
 `
-	fair := func(c *cluster) { c.beheaded, c.faults, c.fairSince = c.members[0], 1, time.Now() }
-	cutOff := func(c *cluster) {
+	fair := func(c *operator) { c.beheaded, c.faults, c.fairSince = c.members[0], 1, time.Now() }
+	cutOff := func(c *operator) {
 		c.setup.Validity, c.settings[plan.PingPeriod], c.net.data = 1, "1", relay.New(relay.Config{})
 		c.net.paths[0][2].cut, c.net.paths[2][0].cut = true, true
 		c.members[2].changed = time.Now().Add(-time.Minute)
 	}
 	for name, test := range map[string]struct {
-		happens func(*cluster)
+		happens func(*operator)
 		want    string
 	}{
 		"behind":            {fair, "another has more data"},
-		"second fault":      {func(c *cluster) { fair(c); c.faults++ }, ""},
-		"the other is slow": {func(c *cluster) { fair(c); c.members[3].stalled = time.Now() }, ""},
-		"asked":             {func(c *cluster) { fair(c); c.members[2].asked = time.Now() }, ""},
-		"barred":            {func(c *cluster) { c.settings[plan.NoFailover] = "yes" }, "in spite of"},
+		"second fault":      {func(c *operator) { fair(c); c.faults++ }, ""},
+		"the other is slow": {func(c *operator) { fair(c); c.members[3].stalled = time.Now() }, ""},
+		"asked":             {func(c *operator) { fair(c); c.members[2].asked = time.Now() }, ""},
+		"barred":            {func(c *operator) { c.settings[plan.NoFailover] = "yes" }, "in spite of"},
 		"cut off":           {cutOff, "too old"},
-		"cut off just now":  {func(c *cluster) { cutOff(c); c.net.times[0][2].cutSince = time.Now() }, ""},
+		"cut off just now":  {func(c *operator) { cutOff(c); c.net.times[0][2].cutSince = time.Now() }, ""},
 	} {
 		_, c := scripted(t.Context(), t, "", nil)
 		c.members = append(c.members, &member{index: 3, name: "d", id: "d"})
@@ -134,10 +134,10 @@ d :7@8 slave a 0 0 1 connected
 		for i, m := range c.members[2:] {
 			v := viewOf(t, m.name, orphans)
 			v.Offset, v.Asked = uint64(100+i), time.Now()
-			c.observe(m, v)
+			c.observer.observe(m, v)
 		}
 		test.happens(c)
-		c.observe(c.members[2], viewOf(t, "c", strings.NewReplacer(" 0-8191", "", "6 slave a 0 0 1 connected", "6 master - 0 0 3 connected 0-8191").Replace(orphans)))
+		c.observer.observe(c.members[2], viewOf(t, "c", strings.NewReplacer(" 0-8191", "", "6 slave a 0 0 1 connected", "6 master - 0 0 3 connected 0-8191").Replace(orphans)))
 		got := c.run.Violations
 		if err := c.close(); err != nil || c.masters[0].name != "c" || (got == nil) != (test.want == "") || got != nil && !strings.Contains(got[0].Cause, test.want) {
 			t.Errorf("%s: got %v, %v", name, got, err)

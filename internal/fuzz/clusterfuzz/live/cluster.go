@@ -1,7 +1,7 @@
 // Package live runs a fault schedule on a cluster of real servers under a workload, and checks the cluster while and after it runs.
 //
-// The files fault_*.go change the cluster, and the files verify_*.go observe it and apply the rules of packages check and history. They
-// meet in the cluster's exposure, which says what is promised after the faults so far.
+// The operator, in the files fault_*.go, changes the cluster. The observer, in verify_*.go, watches it and applies the rules of packages
+// check and history; it cannot call the operator. They meet in the cluster's exposure, which says what is promised after the faults so far.
 //
 // No check may fail because the machine is busy. Time limits therefore stretch while the reference is slow too, and what is promised to
 // clients follows from the failovers that were observed. Comparing two products is left to package clusterfuzz.
@@ -11,7 +11,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -43,6 +42,7 @@ type Side struct {
 // Lacks returns the features that either version lacks.
 func (s Side) Lacks() feature.Set { return s.Old.Lacks | s.New.Lacks }
 
+// cluster is what the [operator] and the [observer] share: the nodes, the record, and what has happened to them so far.
 type cluster struct {
 	Side
 	setup   sim.Setup
@@ -50,7 +50,6 @@ type cluster struct {
 	members []*member
 	net     *network
 	bus     *check.Bus
-	builder topology.Builder
 	load    *workload.Workload // nil until the cluster is formed
 	// timeout is the servers' node timeout, and durable says whether they have an append-only file.
 	timeout time.Duration
@@ -60,25 +59,19 @@ type cluster struct {
 
 	machine *Load
 	waivers *Waivers
-	// keys are all that clients have written, and kept their contents at the end of the last round. waiters were parked then.
-	keys    writeledger.Ledger
-	kept    check.Dataset
-	waiters []*waiter
 	// sleep is workload.Sleep, except in tests.
 	sleep func(context.Context, time.Duration) bool
-	// abort ends the run. background waits for monitors and timers, and migration for the migration in progress.
-	abort                 context.CancelFunc
-	background, migration sync.WaitGroup
+	// abort ends the run. background waits for monitors and timers.
+	abort      context.CancelFunc
+	background sync.WaitGroup
 
 	mu  sync.Mutex
 	run record.Run
 	// err is a failure of the harness or the machine.
 	err      error
 	exposure exposure
-	// round is the one in progress. It began at roundBegan, with the current epoch at epoch.
-	round      record.Round
-	roundBegan time.Time
-	epoch      uint64
+	// round is the one in progress.
+	round record.Round
 	// steps counts the events of the schedule that have begun.
 	steps int
 	// masters has the last node that was seen to become the master of each shard, and everMasters all of them.
@@ -93,18 +86,44 @@ type cluster struct {
 	contested map[int]time.Time
 	// slowed is set if links were delayed since then, changed if the operator has changed the topology, and stopped if a node was ended.
 	slowed, changed, stopped bool
-	// ending is set once the schedule has ended, and all nodes are to run.
-	ending bool
 	// disturbed is set by the first fault of the run.
 	disturbed bool
 	// forced is set once a failover has been asked for that skips the checks of a replica's data.
 	forced bool
 	// unelected is set once a node may have become a master without votes.
 	unelected bool
-	retired   []string // ids that all nodes are to forget
 	// isolations and lags are those of [history.History].
 	isolations, lags []history.Isolation
 	tokens           map[string]bool
+}
+
+// observer polls the nodes and applies the checks. It starts and stops the clients, but never changes a node's role or network.
+type observer struct {
+	*cluster
+	// keys are all that clients have written, and kept their contents at the end of the last round. waiters were parked then.
+	keys    writeledger.Ledger
+	kept    check.Dataset
+	waiters []*waiter
+	// The round in progress began at roundBegan, with the current epoch at epoch. cluster.mu guards both.
+	roundBegan time.Time
+	epoch      uint64
+}
+
+// operator forms the cluster, injects the faults and repairs them. It asks its observer for the nodes' views and for the checks.
+type operator struct {
+	*cluster
+	observer *observer
+	builder  topology.Builder
+	// migration waits for the migration in progress.
+	migration sync.WaitGroup
+
+	// cluster.mu guards the rest. ending is set once the schedule has ended, and all nodes are to run.
+	ending  bool
+	retired []string // ids that all nodes are to forget
+}
+
+func newOperator(c *cluster) *operator {
+	return &operator{cluster: c, observer: &observer{cluster: c}}
 }
 
 func (c *cluster) now() time.Duration { return time.Since(c.began) }
@@ -211,62 +230,6 @@ func (c *cluster) spec(m *member, s *Server) oracle.NodeSpec {
 	return oracle.NodeSpec{Name: m.name, Port: m.port, Directives: s.accepted(all)}
 }
 
-// form starts the nodes and makes a cluster of them.
-func (c *cluster) form(ctx context.Context) error {
-	if err := each(c.members, func(m *member) error { return c.launch(ctx, m, c.Old, "") }); err != nil {
-		return err
-	}
-	c.timeout = 15 * time.Second // Redis's default, for a server that does not say
-	if !c.Old.refused["cluster-node-timeout"] && !c.New.refused["cluster-node-timeout"] {
-		c.timeout = time.Duration(c.setup.Timeout) * time.Millisecond
-	}
-	if reply, err := c.members[0].do(ctx, "CONFIG", "GET", "cluster-node-timeout"); err == nil && len(reply.Elems) == 2 {
-		if ms, err := strconv.Atoi(string(reply.Elems[1].Str)); err == nil {
-			c.timeout = time.Duration(ms) * time.Millisecond
-		}
-	}
-	c.bus.Configure(c.timeout, c.setup.Masters)
-	settings, err := plan.Directives(&c.setup)
-	must(err) // the schedule was validated
-	c.settings = map[string]string{}
-	for _, d := range c.Old.accepted(c.New.accepted(settings)) {
-		c.settings[d[0]] = d[1]
-	}
-	reply, _ := c.members[0].do(ctx, "INFO", "persistence") // a server without it is not taken to be durable
-	c.durable = check.Field(string(reply.Str), "aof_enabled") == "1" && !c.New.refused["appendonly"]
-	c.builder = topology.Commands{}
-	if c.Old.Hook != "" {
-		c.builder = &topology.Hook{Command: c.Old.Hook}
-	}
-	return c.build(ctx)
-}
-
-// build gives the nodes the topology that the schedule starts with.
-func (c *cluster) build(ctx context.Context) error {
-	var t topology.Topology
-	c.mu.Lock()
-	for i, m := range c.members {
-		n := topology.Node{Name: m.name, ID: m.id, Addr: m.announced, Bus: m.bus}
-		if i < c.setup.Masters {
-			n.Slots.AddRange(plan.Share(&c.setup, i))
-			if c.setup.Seed%4 != 0 { // otherwise all start at zero, and must resolve the collisions
-				n.Epoch = uint64(i + 1)
-			}
-		} else {
-			n.Master = c.members[i%c.setup.Masters].name
-		}
-		t = append(t, n)
-	}
-	c.mu.Unlock()
-	err := c.builder.Build(ctx, t)
-	if failed, ok := errors.AsType[*topology.Error](err); ok {
-		return record.Violated(record.Forms, failed.Cause, "%s", failed.Detail)
-	} else if err != nil {
-		return record.Violated(record.Forms, "a node stops answering while the cluster is formed", "%v", err)
-	}
-	return nil
-}
-
 // identify records the id of a node. c.mu is held.
 func (c *cluster) identify(m *member, id string) {
 	m.id, m.seen = id, nil
@@ -295,31 +258,25 @@ func (c *cluster) running() (list []*member) {
 	return list
 }
 
-// close ends all that the run has started, and completes the lanes with the nodes' logs.
-func (c *cluster) close() error {
-	c.abort()
-	c.migration.Wait()
-	c.dismissWaiters()
-	c.background.Wait()
-	err := each(c.members, func(m *member) error {
-		if m.hangUp(); m.node == nil {
-			return nil
+// fault records a kill, a pause or a cut. c.mu is held.
+func (c *cluster) fault() {
+	c.faults++
+	c.disturbed = true
+	c.exposure.fault()
+}
+
+// show adds a change to a node's lane, if it is one. c.mu is held.
+func (c *cluster) show(m *member, change record.Change) {
+	if n := len(m.lane.Changes); n > 0 {
+		if change.At = m.lane.Changes[n-1].At; change == m.lane.Changes[n-1] {
+			return
 		}
-		c.checkLog(m, m.node)
-		m.lane.Log += m.node.Log()
-		return m.node.Stop()
-	})
-	c.net.close()
-	for _, m := range c.members {
-		for _, p := range []*oracle.Port{m.port, m.front} {
-			if p != nil {
-				p.Release()
-			}
-		}
-		c.run.Lanes = append(c.run.Lanes, m.lane)
 	}
-	if err != nil {
-		return fmt.Errorf("stop the nodes: %w", err)
-	}
-	return nil
+	change.At, m.changed = c.now(), time.Now()
+	m.lane.Changes = append(m.lane.Changes, change)
+}
+
+// movesReplicas reports whether the rules of replica migration apply, and every shard still has its own nodes. c.mu is held.
+func (c *cluster) movesReplicas() bool {
+	return !c.exposure.reshuffled && !c.Lacks().Has(feature.Bus) && !c.Old.refused[migrationBarrier] && !c.New.refused[migrationBarrier]
 }

@@ -37,10 +37,10 @@ func ignoreSkip(err error) error {
 func millis(ms sim.Millis) time.Duration { return time.Duration(ms) * time.Millisecond }
 
 // step runs one step and puts it on the timeline. It returns no skip.
-func (c *cluster) step(text string, do func() ([]*member, error)) error {
-	ev := record.Event{At: c.now(), Text: text}
+func (o *operator) step(text string, do func() ([]*member, error)) error {
+	ev := record.Event{At: o.now(), Text: text}
 	members, err := do()
-	ev.Until = c.now()
+	ev.Until = o.now()
 	for _, m := range members {
 		if m != nil {
 			ev.Nodes = append(ev.Nodes, m.index)
@@ -49,94 +49,87 @@ func (c *cluster) step(text string, do func() ([]*member, error)) error {
 	if isSkip(err) {
 		ev.Note = err.Error()
 	}
-	c.locked(func() { c.run.Events = append(c.run.Events, ev) })
+	o.locked(func() { o.run.Events = append(o.run.Events, ev) })
 	return ignoreSkip(err)
 }
 
 // apply runs one op of the schedule.
-func (c *cluster) apply(ctx context.Context, op sim.Op) error {
+func (o *operator) apply(ctx context.Context, op sim.Op) error {
 	text := sim.FormatOp(op)
-	c.locked(func() { c.steps++ })
-	err := c.step(text, func() ([]*member, error) {
-		members, err := c.dispatch(ctx, op)
+	o.locked(func() { o.steps++ })
+	err := o.step(text, func() ([]*member, error) {
+		members, err := o.dispatch(ctx, op)
 		if verb, _, _ := strings.Cut(text, " "); err == nil {
-			c.locked(func() { c.tokens["op:"+verb] = true })
+			o.locked(func() { o.tokens["op:"+verb] = true })
 		}
 		return members, err
 	})
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	switch ev := &c.run.Events[len(c.run.Events)-1]; o := op.(type) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	switch ev := &o.run.Events[len(o.run.Events)-1]; act := op.(type) {
 	case *sim.Cut, *sim.CutBus, *sim.Split, *sim.Delay:
 		ev.Impairs, ev.Until = true, forever
 	case *sim.Lag:
-		ev.Impairs, ev.Until = true, ev.At+millis(o.Ms)
+		ev.Impairs, ev.Until = true, ev.At+millis(act.Ms)
 	}
 	return err
 }
 
 // dispatch returns the nodes that the op affects.
-func (c *cluster) dispatch(ctx context.Context, op sim.Op) ([]*member, error) {
+func (o *operator) dispatch(ctx context.Context, op sim.Op) ([]*member, error) {
 	on := func(m *member, err error) ([]*member, error) { return []*member{m}, err }
-	host := func(h sim.Host) *member { return c.members[h] }
-	switch o := op.(type) {
+	host := func(h sim.Host) *member { return o.members[h] }
+	switch act := op.(type) {
 	case *sim.Kill:
-		return on(host(o.Host), c.kill(host(o.Host)))
+		return on(host(act.Host), o.kill(host(act.Host)))
 	case *sim.Behead:
-		return on(c.behead(ctx, uint16(o.Slot)))
+		return on(o.behead(ctx, uint16(act.Slot)))
 	case *sim.Start:
-		return on(host(o.Host), c.start(ctx, host(o.Host), nil))
+		return on(host(act.Host), o.start(ctx, host(act.Host), nil))
 	case *sim.StartAll:
-		return nil, c.startAll(ctx)
+		return nil, o.startAll(ctx)
 	case *sim.Pause:
-		return on(host(o.Host), c.pause(ctx, host(o.Host), millis(o.Ms)))
+		return on(host(act.Host), o.pause(ctx, host(act.Host), millis(act.Ms)))
 	case *sim.Failover:
-		return on(c.failover(ctx, host(o.Host)))
+		return on(o.failover(ctx, host(act.Host)))
 	case *sim.ForceFailover:
-		return on(c.failover(ctx, host(o.Host), "FORCE"))
+		return on(o.failover(ctx, host(act.Host), "FORCE"))
 	case *sim.Takeover:
-		return on(c.failover(ctx, host(o.Host), "TAKEOVER"))
+		return on(o.failover(ctx, host(act.Host), "TAKEOVER"))
 	case *sim.Switch:
-		return on(c.switchOver(ctx, func(all views) *memberView { return all.claimant(uint16(o.Slot)) }))
+		return on(o.switchOver(ctx, func(all views) *memberView { return all.claimant(uint16(act.Slot)) }))
 	case *sim.Move:
-		return on(host(o.To), c.migrate(ctx, uint16(o.Lo), uint16(o.Hi), host(o.To), byKey))
+		return on(host(act.To), o.migrate(ctx, uint16(act.Lo), uint16(act.Hi), host(act.To), byKey))
 	case *sim.RetryMove:
-		return on(host(o.To), c.migrate(ctx, uint16(o.Lo), uint16(o.Hi), host(o.To), byKeyAfterFailures))
+		return on(host(act.To), o.migrate(ctx, uint16(act.Lo), uint16(act.Hi), host(act.To), byKeyAfterFailures))
 	case *sim.Import:
-		return on(host(o.To), c.migrate(ctx, uint16(o.Lo), uint16(o.Hi), host(o.To), atomically))
+		return on(host(act.To), o.migrate(ctx, uint16(act.Lo), uint16(act.Hi), host(act.To), atomically))
 	case *sim.Seize:
-		return on(host(o.To), c.migrate(ctx, uint16(o.Lo), uint16(o.Hi), host(o.To), withoutKeys))
+		return on(host(act.To), o.migrate(ctx, uint16(act.Lo), uint16(act.Hi), host(act.To), withoutKeys))
 	case *sim.Remove:
-		return on(host(o.Host), c.reset(ctx, host(o.Host), true, true))
+		return on(host(act.Host), o.reset(ctx, host(act.Host), true, true))
 	case *sim.Reset:
-		return on(host(o.Host), c.reset(ctx, host(o.Host), bool(o.Hard), false))
+		return on(host(act.Host), o.reset(ctx, host(act.Host), bool(act.Hard), false))
 	case *sim.Join:
-		all, _ := c.pollAll(ctx) // the others are introduced when the cluster converges
-		c.join(ctx, all)
+		all, _ := o.observer.pollAll(ctx) // the others are introduced when the cluster converges
+		o.join(ctx, all)
 		return nil, nil
 	case *sim.Replicate:
-		return on(host(o.Host), c.replicate(ctx, host(o.Host), host(o.Of)))
+		return on(host(act.Host), o.replicate(ctx, host(act.Host), host(act.Of)))
 	case *sim.Bump:
-		return on(host(o.Host), c.bump(ctx, host(o.Host)))
+		return on(host(act.Host), o.bump(ctx, host(act.Host)))
 	case *sim.Upgrade:
-		return on(host(o.Host), c.replace(ctx, host(o.Host), c.New))
+		return on(host(act.Host), o.replace(ctx, host(act.Host), o.New))
 	case *sim.Downgrade:
-		return on(host(o.Host), c.replace(ctx, host(o.Host), c.Old))
+		return on(host(act.Host), o.replace(ctx, host(act.Host), o.Old))
 	case *sim.Converge:
-		if err := c.endRound(ctx, millis(o.Within), false); err != nil {
+		if err := o.endRound(ctx, millis(act.Within), false); err != nil {
 			return nil, err
 		}
-		c.beginRound(ctx)
+		o.observer.beginRound(ctx)
 		return nil, nil
 	case *sim.Wait:
 		return nil, nil
 	}
-	return c.dispatchNetwork(ctx, op), nil
-}
-
-// fault records a kill, a pause or a cut. c.mu is held.
-func (c *cluster) fault() {
-	c.faults++
-	c.disturbed = true
-	c.exposure.fault()
+	return o.dispatchNetwork(ctx, op), nil
 }

@@ -27,11 +27,11 @@ const (
 )
 
 // migrate starts to move slots to the shard of a host. The migration goes on in the background, so that the next faults can strike it.
-func (c *cluster) migrate(ctx context.Context, lo, hi uint16, host *member, how method) error {
-	if err := c.settleChanges(ctx); err != nil {
+func (o *operator) migrate(ctx context.Context, lo, hi uint16, host *member, how method) error {
+	if err := o.settleChanges(ctx); err != nil {
 		return err
 	}
-	all, _ := c.pollAll(ctx) // the nodes that answer will do
+	all, _ := o.observer.pollAll(ctx) // the nodes that answer will do
 	to := all.masterOf(host)
 	from := all.claimant(lo)
 	if to == nil || from == nil || from.member == to.member {
@@ -42,60 +42,60 @@ func (c *cluster) migrate(ctx context.Context, lo, hi uint16, host *member, how 
 			hi = s - 1
 		}
 	}
-	c.locked(func() {
-		c.changed = true
-		if c.exposure.migrating(lo, hi); c.faults > 0 {
-			c.exposure.disturbMigrations()
+	o.locked(func() {
+		o.changed = true
+		if o.exposure.migrating(lo, hi); o.faults > 0 {
+			o.exposure.disturbMigrations()
 		}
 		for s := lo; s <= hi; s++ {
 			switch how {
 			case byKey, byKeyAfterFailures:
-				c.exposure.byKey = append(c.exposure.byKey, s)
+				o.exposure.byKey = append(o.exposure.byKey, s)
 			case atomically:
-				c.exposure.beginHandoff(c.now())
-				c.exposure.exported[s] = from.index
+				o.exposure.beginHandoff(o.now())
+				o.exposure.exported[s] = from.index
 			case withoutKeys:
-				c.exposure.seized = append(c.exposure.seized, s)
+				o.exposure.seized = append(o.exposure.seized, s)
 			}
 		}
 	})
-	c.migration.Go(func() {
-		defer c.load.Focus(lo, hi)()
+	o.migration.Go(func() {
+		defer o.load.Focus(lo, hi)()
 		var err error
 		token := "event:migration"
 		switch how {
 		case byKey, byKeyAfterFailures:
-			err = c.moveByKey(ctx, lo, hi, from, to, how == byKeyAfterFailures)
+			err = o.moveByKey(ctx, lo, hi, from, to, how == byKeyAfterFailures)
 		case atomically:
-			token, err = "event:atomic-migration", c.moveAtomically(ctx, lo, hi, from, to)
+			token, err = "event:atomic-migration", o.moveAtomically(ctx, lo, hi, from, to)
 		case withoutKeys:
 			token, err = "event:slots-seized", seize(ctx, lo, hi, from, to)
 		}
-		c.mu.Lock()
-		defer c.mu.Unlock()
+		o.mu.Lock()
+		defer o.mu.Unlock()
 		if err == nil {
-			c.tokens[token] = true
+			o.tokens[token] = true
 		} else if ctx.Err() == nil {
-			c.violate(c.blame(err))
-			c.exposure.disturbMigrations()
+			o.violate(o.blame(err))
+			o.exposure.disturbMigrations()
 		}
 	})
 	return nil
 }
 
 // settleChanges waits for the operator's last change to be known everywhere, as an operator does unless the cluster is broken anyway.
-func (c *cluster) settleChanges(ctx context.Context) error {
+func (o *operator) settleChanges(ctx context.Context) error {
 	var settle bool
-	if c.locked(func() { settle = c.changed && c.faults == 0 }); settle {
-		return c.converge(ctx, defaultPatience)
+	if o.locked(func() { settle = o.changed && o.faults == 0 }); settle {
+		return o.converge(ctx, defaultPatience)
 	}
-	c.migration.Wait()
+	o.migration.Wait()
 	return nil
 }
 
-// blame returns a violation if an operator's command failed in a cluster that had no excuse. c.mu is held.
-func (c *cluster) blame(err error) *record.Violation {
-	if c.faults > 0 || c.timeout < calmTimeout {
+// blame returns a violation if an operator's command failed in a cluster that had no excuse. o.mu is held.
+func (o *operator) blame(err error) *record.Violation {
+	if o.faults > 0 || o.timeout < calmTimeout {
 		return nil
 	}
 	if v, ok := errors.AsType[*record.Violation](err); ok {
@@ -105,7 +105,7 @@ func (c *cluster) blame(err error) *record.Violation {
 	if !ok {
 		return nil
 	}
-	if code, _, _ := strings.Cut(r.reply, " "); c.slowed || slices.Contains([]string{"IOERR", "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN"}, code) {
+	if code, _, _ := strings.Cut(r.reply, " "); o.slowed || slices.Contains([]string{"IOERR", "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN"}, code) {
 		return nil
 	}
 	return record.Violated(record.Operates, r.command+" is refused in a healthy cluster", "%v", r)
@@ -115,7 +115,7 @@ func (c *cluster) blame(err error) *record.Violation {
 const keyPause = 25 * time.Millisecond
 
 // moveByKey does what redis-cli --cluster reshard does. With failFirst, the first attempts for each slot fail.
-func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *memberView, failFirst bool) error {
+func (o *operator) moveByKey(ctx context.Context, lo, hi uint16, from, to *memberView, failFirst bool) error {
 	for s := lo; s <= hi; s++ {
 		number := strconv.Itoa(int(s))
 		if failFirst {
@@ -139,7 +139,7 @@ func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *member
 				break
 			}
 			if batches == 0 {
-				c.load.Visit(ctx, to.index)
+				o.load.Visit(ctx, to.index)
 				if err := checkOpenSlot(ctx, s, string(keys.Elems[0].Str), from, to); err != nil {
 					return err
 				}
@@ -153,7 +153,7 @@ func (c *cluster) moveByKey(ctx context.Context, lo, hi uint16, from, to *member
 			if _, err := from.do(ctx, migrateCommand(to.addr, 3*time.Second, keys.Elems)...); err != nil {
 				return err
 			}
-			c.sleep(ctx, keyPause)
+			o.sleep(ctx, keyPause)
 		}
 		if _, err := to.do(ctx, "CLUSTER", "SETSLOT", number, "NODE", to.Self.ID); err != nil {
 			return err
@@ -230,11 +230,11 @@ func seize(ctx context.Context, lo, hi uint16, from, to *memberView) error {
 
 // moveAtomically starts an atomic migration and waits for the slots to arrive. In a broken cluster it gives up early.
 // In Redis the destination starts it, and the functions travel too. In Valkey the source does, and they stay.
-func (c *cluster) moveAtomically(ctx context.Context, lo, hi uint16, from, to *memberView) error {
+func (o *operator) moveAtomically(ctx context.Context, lo, hi uint16, from, to *memberView) error {
 	first, last := strconv.Itoa(int(lo)), strconv.Itoa(int(hi))
 	library, sendsLibrary := "of_"+from.name, false
 	starter, command := from, []string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", to.Self.ID}
-	if !c.New.exportsSlots {
+	if !o.New.exportsSlots {
 		starter, command = to, []string{"CLUSTER", "MIGRATION", "IMPORT", first, last}
 		_, err := from.do(ctx, "FUNCTION", "LOAD", "REPLACE",
 			"#!lua name="+library+"\nredis.register_function('"+library+"', function() return 1 end)")
@@ -244,12 +244,12 @@ func (c *cluster) moveAtomically(ctx context.Context, lo, hi uint16, from, to *m
 		return err
 	}
 	arrived, pollsLeft := false, 20
-	err := c.await(ctx, defaultPatience, func() *record.Violation {
-		v, err := c.poll(ctx, to.member)
+	err := o.await(ctx, defaultPatience, func() *record.Violation {
+		v, err := o.observer.poll(ctx, to.member)
 		var retry bool
-		c.locked(func() {
-			retry = c.New.exportsSlots && c.slowed
-			if c.faults > 0 {
+		o.locked(func() {
+			retry = o.New.exportsSlots && o.slowed
+			if o.faults > 0 {
 				pollsLeft--
 			}
 		})

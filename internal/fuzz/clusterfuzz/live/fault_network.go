@@ -9,106 +9,106 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
 )
 
-func (c *cluster) dispatchNetwork(ctx context.Context, op sim.Op) []*member {
+func (o *operator) dispatchNetwork(ctx context.Context, op sim.Op) []*member {
 	oneWay := func(a, b sim.Host, fault bool, edit func(*path)) []*member {
-		c.locked(func() {
-			if c.slowed = true; fault {
-				c.fault()
+		o.locked(func() {
+			if o.slowed = true; fault {
+				o.fault()
 			}
 		})
-		c.bus.Skew(c.members[a].name)
-		c.net.change(func(from, to int) bool { return from == int(a) && to == int(b) }, edit)
-		return []*member{c.members[a], c.members[b]}
+		o.bus.Skew(o.members[a].name)
+		o.net.change(func(from, to int) bool { return from == int(a) && to == int(b) }, edit)
+		return []*member{o.members[a], o.members[b]}
 	}
-	switch o := op.(type) {
+	switch act := op.(type) {
 	case *sim.Cut:
-		return oneWay(o.From, o.To, true, func(p *path) { p.cut = true })
+		return oneWay(act.From, act.To, true, func(p *path) { p.cut = true })
 	case *sim.CutBus:
-		return oneWay(o.From, o.To, true, func(p *path) { p.busCut = true })
+		return oneWay(act.From, act.To, true, func(p *path) { p.busCut = true })
 	case *sim.Delay:
-		return oneWay(o.From, o.To, millis(o.Ms) > c.timeout/10, func(p *path) { p.delay = millis(o.Ms) })
+		return oneWay(act.From, act.To, millis(act.Ms) > o.timeout/10, func(p *path) { p.delay = millis(act.Ms) })
 	case *sim.Mend:
-		c.locked(func() { c.endIsolation(nil) })
-		oneWay(o.To, o.From, false, func(p *path) { *p = path{} })
-		return oneWay(o.From, o.To, false, func(p *path) { *p = path{} })
+		o.locked(func() { o.endIsolation(nil) })
+		oneWay(act.To, act.From, false, func(p *path) { *p = path{} })
+		return oneWay(act.From, act.To, false, func(p *path) { *p = path{} })
 	case *sim.Sever:
-		members := oneWay(o.From, o.To, false, func(*path) {})
-		if o.From != o.To {
-			c.net.sever(int(o.From), int(o.To))
+		members := oneWay(act.From, act.To, false, func(*path) {})
+		if act.From != act.To {
+			o.net.sever(int(act.From), int(act.To))
 		}
 		return members
 	case *sim.Lag:
-		c.locked(func() {
-			if c.slowed = true; millis(o.Ms) > c.timeout/2 && c.timeout >= calmTimeout {
-				c.fault() // a handoff may time out
+		o.locked(func() {
+			if o.slowed = true; millis(act.Ms) > o.timeout/2 && o.timeout >= calmTimeout {
+				o.fault() // a handoff may time out
 			}
 		})
-		c.net.lag(int(o.Host), 1)
-		c.noteLag(c.members[o.Host], millis(o.Ms))
-		c.after(ctx, millis(o.Ms), func() { c.net.lag(int(o.Host), -1) })
-		return []*member{c.members[o.Host]}
+		o.net.lag(int(act.Host), 1)
+		o.noteLag(o.members[act.Host], millis(act.Ms))
+		o.after(ctx, millis(act.Ms), func() { o.net.lag(int(act.Host), -1) })
+		return []*member{o.members[act.Host]}
 	case *sim.Split:
-		return c.split(o.Side)
+		return o.split(act.Side)
 	case *sim.Heal:
-		c.heal()
+		o.heal()
 		return nil
 	}
 	panic("live: the schedule was not validated: " + sim.FormatOp(op))
 }
 
 // noteLag records that a node receives nothing for a time: neither writes as a replica, nor acknowledgments as a master.
-func (c *cluster) noteLag(lagging *member, d time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, m := range c.members {
+func (o *operator) noteLag(lagging *member, d time.Duration) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, m := range o.members {
 		if m.shard == lagging.shard {
-			c.lags = append(c.lags, history.Isolation{Node: m.index, Span: history.Span{From: c.now(), To: c.now() + d}})
+			o.lags = append(o.lags, history.Isolation{Node: m.index, Span: history.Span{From: o.now(), To: o.now() + d}})
 		}
 	}
 }
 
 // split cuts all paths between some hosts and the rest.
-func (c *cluster) split(side sim.Hosts) (members []*member) {
+func (o *operator) split(side sim.Hosts) (members []*member) {
 	inside := func(node int) bool { return slices.Contains(side, sim.Host(node)) }
-	c.locked(c.fault)
-	c.net.change(func(from, to int) bool { return inside(from) != inside(to) }, func(p *path) { p.cut = true })
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	o.locked(o.fault)
+	o.net.change(func(from, to int) bool { return inside(from) != inside(to) }, func(p *path) { p.cut = true })
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	shards := map[bool]map[int]bool{true: {}, false: {}}
-	for _, m := range c.members {
+	for _, m := range o.members {
 		shards[inside(m.index)][m.shard] = true
-		c.bus.Skew(m.name)
+		o.bus.Skew(m.name)
 	}
-	for _, m := range c.members {
+	for _, m := range o.members {
 		if inside(m.index) {
 			members = append(members, m)
 		}
 		// Only a node that cannot reach a majority, whichever nodes are promoted, is certainly isolated.
-		if len(shards[inside(m.index)]) <= c.setup.Masters/2 && !c.exposure.reshuffled && !m.down {
-			c.isolations = append(c.isolations, history.Isolation{Node: m.index, Span: history.Span{From: c.now(), To: forever}})
+		if len(shards[inside(m.index)]) <= o.setup.Masters/2 && !o.exposure.reshuffled && !m.down {
+			o.isolations = append(o.isolations, history.Isolation{Node: m.index, Span: history.Span{From: o.now(), To: forever}})
 		}
 	}
 	return members
 }
 
 // heal ends all cuts and delays. Lags end by themselves.
-func (c *cluster) heal() {
-	c.locked(func() {
-		c.endIsolation(nil)
-		for i := range c.run.Events {
-			if ev := &c.run.Events[i]; ev.Until == forever {
-				ev.Until = c.now()
+func (o *operator) heal() {
+	o.locked(func() {
+		o.endIsolation(nil)
+		for i := range o.run.Events {
+			if ev := &o.run.Events[i]; ev.Until == forever {
+				ev.Until = o.now()
 			}
 		}
 	})
-	c.net.change(func(_, _ int) bool { return true }, func(p *path) { *p = path{} })
+	o.net.change(func(_, _ int) bool { return true }, func(p *path) { *p = path{} })
 }
 
-// endIsolation ends the isolation of a node, or of all nodes if m is nil. c.mu is held.
-func (c *cluster) endIsolation(m *member) {
-	for i := range c.isolations {
-		if iso := &c.isolations[i]; m == nil || iso.Node == m.index {
-			iso.To = min(iso.To, c.now())
+// endIsolation ends the isolation of a node, or of all nodes if m is nil. o.mu is held.
+func (o *operator) endIsolation(m *member) {
+	for i := range o.isolations {
+		if iso := &o.isolations[i]; m == nil || iso.Node == m.index {
+			iso.To = min(iso.To, o.now())
 		}
 	}
 }

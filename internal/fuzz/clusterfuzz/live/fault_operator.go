@@ -18,32 +18,32 @@ const (
 
 // failsOver reports whether a replica that is in sync must replace its dead master. With a small validity factor, its data may be too old
 // by the time of the election.
-func (c *cluster) failsOver() bool {
-	return !c.Lacks().Has(feature.Failover) && c.settings[plan.NoFailover] != "yes" && (c.setup.Validity == 0 || c.setup.Validity >= 10)
+func (o *operator) failsOver() bool {
+	return !o.Lacks().Has(feature.Failover) && o.settings[plan.NoFailover] != "yes" && (o.setup.Validity == 0 || o.setup.Validity >= 10)
 }
 
 // behead kills the master of a slot.
-func (c *cluster) behead(ctx context.Context, s uint16) (*member, error) {
-	all, _ := c.pollAll(ctx) // the nodes that answer will do, here and below
+func (o *operator) behead(ctx context.Context, s uint16) (*member, error) {
+	all, _ := o.observer.pollAll(ctx) // the nodes that answer will do, here and below
 	master := all.claimant(s)
 	if master == nil {
 		return nil, skip("no running master has the slot")
 	}
-	c.locked(func() {
-		if c.faults == 0 && !c.changed && all.replicaOf(master) != nil && c.failsOver() {
-			c.beheaded, c.fairSince = master.member, time.Time{}
+	o.locked(func() {
+		if o.faults == 0 && !o.changed && all.replicaOf(master) != nil && o.failsOver() {
+			o.beheaded, o.fairSince = master.member, time.Time{}
 			// A candidate keeps to its schedule for two attempts, each of two node timeouts and at least two seconds.
-			if time.Since(c.contested[master.shard]) > 4*c.timeout+4*time.Second {
-				c.fairSince = time.Now()
+			if time.Since(o.contested[master.shard]) > 4*o.timeout+4*time.Second {
+				o.fairSince = time.Now()
 			}
 		}
 	})
-	return master.member, c.kill(master.member)
+	return master.member, o.kill(master.member)
 }
 
 // failover sends CLUSTER FAILOVER to a host, or to its replica if it is a master.
-func (c *cluster) failover(ctx context.Context, m *member, option ...string) (*member, error) {
-	all, _ := c.pollAll(ctx)
+func (o *operator) failover(ctx context.Context, m *member, option ...string) (*member, error) {
+	all, _ := o.observer.pollAll(ctx)
 	if master := all.masterOf(m); master != nil && master.member == m {
 		replica := all.replicaOf(master)
 		if replica == nil {
@@ -54,13 +54,13 @@ func (c *cluster) failover(ctx context.Context, m *member, option ...string) (*m
 	if !slices.ContainsFunc(all, func(v memberView) bool { return v.member == m }) {
 		return m, skip("it is not running")
 	}
-	c.locked(func() {
-		c.changed, m.invited = true, len(option) == 0
-		m.asked, c.contested[m.shard] = time.Now(), time.Now()
-		c.unelected = c.unelected || slices.Contains(option, "TAKEOVER")
-		if c.exposure.beginHandoff(c.now()); len(option) > 0 {
-			c.forced = true
-			c.fault()
+	o.locked(func() {
+		o.changed, m.invited = true, len(option) == 0
+		m.asked, o.contested[m.shard] = time.Now(), time.Now()
+		o.unelected = o.unelected || slices.Contains(option, "TAKEOVER")
+		if o.exposure.beginHandoff(o.now()); len(option) > 0 {
+			o.forced = true
+			o.fault()
 		}
 	})
 	_, err := m.do(ctx, append([]string{"CLUSTER", "FAILOVER"}, option...)...)
@@ -68,11 +68,11 @@ func (c *cluster) failover(ctx context.Context, m *member, option ...string) (*m
 }
 
 // switchOver replaces a master by one of its replicas. In a healthy cluster that must succeed.
-func (c *cluster) switchOver(ctx context.Context, find func(views) *memberView) (*member, error) {
-	if err := c.settleChanges(ctx); err != nil {
+func (o *operator) switchOver(ctx context.Context, find func(views) *memberView) (*member, error) {
+	if err := o.settleChanges(ctx); err != nil {
 		return nil, err
 	}
-	all, _ := c.pollAll(ctx)
+	all, _ := o.observer.pollAll(ctx)
 	master := find(all)
 	replica := all.replicaOf(master)
 	if replica == nil {
@@ -81,23 +81,23 @@ func (c *cluster) switchOver(ctx context.Context, find func(views) *memberView) 
 	var asked time.Time
 	polls, broken := 0, false
 	var spaced bool // no earlier election keeps the masters from voting, so the first attempt must succeed
-	c.locked(func() { spaced = c.timeout >= calmTimeout && master.replaced.IsZero() && replica.replaced.IsZero() })
+	o.locked(func() { spaced = o.timeout >= calmTimeout && master.replaced.IsZero() && replica.replaced.IsZero() })
 	// Redis abandons an attempt after 5 s, and masters vote on one shard only once in two node timeouts.
-	err := c.await(ctx, defaultPatience+2*c.timeout, func() *record.Violation {
-		if v, err := c.poll(ctx, master.member); err == nil && v.Self.Master != "" {
+	err := o.await(ctx, defaultPatience+2*o.timeout, func() *record.Violation {
+		if v, err := o.observer.poll(ctx, master.member); err == nil && v.Self.Master != "" {
 			return nil
 		}
 		if time.Since(asked) > 6*time.Second {
-			if c.locked(func() { spaced = spaced && !c.disturbed }); spaced && !asked.IsZero() {
-				c.fail(ctx, record.Violated(record.Operates, "a manual failover times out in a healthy cluster", "from %s to %s", master.name, replica.name))
+			if o.locked(func() { spaced = spaced && !o.disturbed }); spaced && !asked.IsZero() {
+				o.fail(ctx, record.Violated(record.Operates, "a manual failover times out in a healthy cluster", "from %s to %s", master.name, replica.name))
 			}
 			asked = time.Now()
-			if v, err := c.poll(ctx, replica.member); err == nil && v.Self.Master != "" {
-				_, _ = c.failover(ctx, replica.member) // a refusal shows in the roles
+			if v, err := o.observer.poll(ctx, replica.member); err == nil && v.Self.Master != "" {
+				_, _ = o.failover(ctx, replica.member) // a refusal shows in the roles
 			}
 		}
 		polls++
-		if c.locked(func() { broken = c.faults > 0 && polls > 20 }); broken {
+		if o.locked(func() { broken = o.faults > 0 && polls > 20 }); broken {
 			return nil
 		}
 		return record.Violated(record.Operates, "a manual failover does not succeed", "from %s to %s", master.name, replica.name)
@@ -105,14 +105,14 @@ func (c *cluster) switchOver(ctx context.Context, find func(views) *memberView) 
 	if broken {
 		err = skip("a fault interrupted it")
 	}
-	_, _ = c.poll(ctx, replica.member) // so that the promotion is observed before the next op
+	_, _ = o.observer.poll(ctx, replica.member) // so that the promotion is observed before the next op
 	return replica.member, err
 }
 
 // replace restarts a node as another version, on its own files. A master first hands its slots to a replica.
-func (c *cluster) replace(ctx context.Context, m *member, s *Server) error {
-	if !c.Lacks().Has(feature.Failover) {
-		_, err := c.switchOver(ctx, func(all views) *memberView {
+func (o *operator) replace(ctx context.Context, m *member, s *Server) error {
+	if !o.Lacks().Has(feature.Failover) {
+		_, err := o.switchOver(ctx, func(all views) *memberView {
 			if master := all.masterOf(m); master != nil && master.member == m {
 				return master
 			}
@@ -122,22 +122,22 @@ func (c *cluster) replace(ctx context.Context, m *member, s *Server) error {
 			return err
 		}
 	}
-	if err := c.resume(m); err != nil {
+	if err := o.resume(m); err != nil {
 		return err
 	}
-	if err := c.shutDown(ctx, m); err != nil {
+	if err := o.shutDown(ctx, m); err != nil {
 		return err
 	}
-	c.locked(func() { c.changed = true })
-	return c.start(ctx, m, s)
+	o.locked(func() { o.changed = true })
+	return o.start(ctx, m, s)
 }
 
 // reset sends CLUSTER RESET to a replica. If forget is set, all other nodes forget it first.
-func (c *cluster) reset(ctx context.Context, m *member, hard, forget bool) error {
-	if err := c.settleChanges(ctx); err != nil {
+func (o *operator) reset(ctx context.Context, m *member, hard, forget bool) error {
+	if err := o.settleChanges(ctx); err != nil {
 		return err
 	}
-	all, _ := c.pollAll(ctx)
+	all, _ := o.observer.pollAll(ctx)
 	i := slices.IndexFunc(all, func(v memberView) bool { return v.member == m })
 	if i < 0 || all[i].Self.Master == "" {
 		return skip("it is not a running replica")
@@ -153,28 +153,28 @@ func (c *cluster) reset(ctx context.Context, m *member, hard, forget bool) error
 	}
 	_, refused := m.do(ctx, "CLUSTER", "RESET", mode)
 	v, err := m.look(ctx, false)
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	if err != nil {
 		return skipIf(err)
 	}
-	c.changed, c.exposure.reshuffled, m.stale, m.outside = true, true, true, refused == nil
+	o.changed, o.exposure.reshuffled, m.stale, m.outside = true, true, true, refused == nil
 	if m.seen = nil; v.Self.ID != id {
-		c.retired = append(c.retired, id)
-		c.identify(m, v.Self.ID)
+		o.retired = append(o.retired, id)
+		o.identify(m, v.Self.ID)
 	}
-	if blamed := c.blame(refused); blamed != nil {
+	if blamed := o.blame(refused); blamed != nil {
 		return blamed
 	}
 	return skipIf(refused)
 }
 
 // join makes every node forget the retired ids, and introduces the nodes that were reset to all that they do not know.
-func (c *cluster) join(ctx context.Context, all views) {
+func (o *operator) join(ctx context.Context, all views) {
 	for _, v := range all {
 		var retired []string
 		var outside bool
-		c.locked(func() { retired, outside = c.retired, v.outside })
+		o.locked(func() { retired, outside = o.retired, v.outside })
 		for _, id := range retired {
 			if v.Line(id) != nil {
 				_, _ = v.do(ctx, "CLUSTER", "FORGET", id) // here and below, the views say whether it has helped
@@ -189,27 +189,27 @@ func (c *cluster) join(ctx context.Context, all views) {
 }
 
 // replicate makes a node without slots a replica in the shard of another.
-func (c *cluster) replicate(ctx context.Context, m, of *member) error {
-	if err := c.settleChanges(ctx); err != nil {
+func (o *operator) replicate(ctx context.Context, m, of *member) error {
+	if err := o.settleChanges(ctx); err != nil {
 		return err
 	}
-	all, _ := c.pollAll(ctx)
+	all, _ := o.observer.pollAll(ctx)
 	master := all.masterOf(of)
 	if master == nil || master.member == m {
 		return skip("there is no other running master")
 	}
-	c.locked(func() { c.changed, c.exposure.reshuffled, m.stale = true, true, m.stale || c.masters[m.shard] != m })
+	o.locked(func() { o.changed, o.exposure.reshuffled, m.stale = true, true, m.stale || o.masters[m.shard] != m })
 	_, err := m.do(ctx, "CLUSTER", "REPLICATE", master.Self.ID)
 	return skipIf(err)
 }
 
-func (c *cluster) bump(ctx context.Context, m *member) error {
-	if !slices.Contains(c.running(), m) {
+func (o *operator) bump(ctx context.Context, m *member) error {
+	if !slices.Contains(o.running(), m) {
 		return skip("it is not running")
 	}
-	c.locked(func() {
-		c.unelected = true // it may take the epoch of its own election
-		c.fault()          // an epoch without consensus can undo a failover or a migration
+	o.locked(func() {
+		o.unelected = true // it may take the epoch of its own election
+		o.fault()          // an epoch without consensus can undo a failover or a migration
 	})
 	_, err := m.do(ctx, "CLUSTER", "BUMPEPOCH")
 	return skipIf(err)

@@ -15,23 +15,23 @@ import (
 )
 
 // launch starts a server as a member, with the files of the directory inherit if that is not empty.
-func (c *cluster) launch(ctx context.Context, m *member, s *Server, inherit string) error {
-	spec := c.spec(m, s)
+func (o *operator) launch(ctx context.Context, m *member, s *Server, inherit string) error {
+	spec := o.spec(m, s)
 	spec.Inherit = inherit
 	n, err := s.Driver.Start(ctx, spec)
 	if err != nil {
 		return startFailure(inherit != "", err)
 	}
 	var old oracle.Node
-	c.locked(func() { old, m.node, m.server = m.node, n, s })
+	o.locked(func() { old, m.node, m.server = m.node, n, s })
 	if old != nil {
 		log := old.Log()
-		c.locked(func() { m.lane.Log += log })
+		o.locked(func() { m.lane.Log += log })
 		if err := old.Stop(); err != nil {
 			return err
 		}
 	}
-	return c.started(ctx, m, n)
+	return o.started(ctx, m, n)
 }
 
 // startFailure blames the server only if it exited. A start that takes too long may be the machine's fault.
@@ -51,41 +51,41 @@ func crashed(exit *oracle.ExitError) *record.Violation {
 }
 
 // checkLog looks for a report that a node has survived, such as UBSan's.
-func (c *cluster) checkLog(m *member, n oracle.Node) {
+func (o *operator) checkLog(m *member, n oracle.Node) {
 	if r := crash.Survived(n); r != nil {
-		c.locked(func() { c.violate(record.Violated(record.Logged, r.Key(), "%s: %s", m.name, r.Excerpt())) })
+		o.locked(func() { o.violate(record.Violated(record.Logged, r.Key(), "%s: %s", m.name, r.Excerpt())) })
 	}
 }
 
 // started watches a server that has just come up, and checks that it is the node that it was.
-func (c *cluster) started(ctx context.Context, m *member, n oracle.Node) error {
+func (o *operator) started(ctx context.Context, m *member, n oracle.Node) error {
 	var life int
-	c.locked(func() {
+	o.locked(func() {
 		m.life++
 		life, m.down, m.paused = m.life, false, false
 	})
 	dir := ""
-	if housed, ok := n.(oracle.Housed); ok && !c.Lacks().Has(feature.NodesConf) {
+	if housed, ok := n.(oracle.Housed); ok && !o.Lacks().Has(feature.NodesConf) {
 		dir = housed.Dir()
 	}
-	c.bus.Restarted(m.name, dir)
-	c.locked(func() { m.dir = dir })
+	o.bus.Restarted(m.name, dir)
+	o.locked(func() { m.dir = dir })
 	done := n.Done()
-	c.background.Go(func() {
+	o.background.Go(func() {
 		select {
 		case <-ctx.Done():
 		case <-done:
 			exit, _ := errors.AsType[*oracle.ExitError](n.Err())
-			c.locked(func() {
+			o.locked(func() {
 				if exit != nil && (exit.Crashed || m.life == life) {
-					c.show(m, record.Change{State: record.Down})
-					c.violate(crashed(exit))
+					o.show(m, record.Change{State: record.Down})
+					o.violate(crashed(exit))
 				}
 			})
 		}
 	})
 	var v *check.View
-	if err := c.await(ctx, hangLimit, func() (why *record.Violation) {
+	if err := o.await(ctx, hangLimit, func() (why *record.Violation) {
 		var err error
 		if v, err = m.look(ctx, false); err != nil {
 			return record.Violated(record.Hang, "a node does not answer CLUSTER NODES after its start", "%s: %v", m.name, err)
@@ -94,10 +94,10 @@ func (c *cluster) started(ctx context.Context, m *member, n oracle.Node) error {
 	}); err != nil {
 		return err
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	if m.id == "" {
-		c.identify(m, v.Self.ID)
+		o.identify(m, v.Self.ID)
 	} else if m.id != v.Self.ID {
 		return record.Violated(record.Restarts, "a node has another id after a restart", "%s was %s and is %s", m.name, m.id, v.Self.ID)
 	}
@@ -105,58 +105,58 @@ func (c *cluster) started(ctx context.Context, m *member, n oracle.Node) error {
 }
 
 // markDown records that the operator ends a node, and returns it. It returns nil for a node that is down already.
-func (c *cluster) markDown(m *member) oracle.Node {
+func (o *operator) markDown(m *member) oracle.Node {
 	var n oracle.Node
-	c.locked(func() { n = m.node })
-	c.checkLog(m, n)
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	o.locked(func() { n = m.node })
+	o.checkLog(m, n)
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	if m.down {
 		return nil
 	}
 	m.life++
-	m.down, m.paused, c.stopped = true, false, true
-	c.bus.Restarted(m.name, "")
-	c.show(m, record.Change{State: record.Down})
-	c.endIsolation(m)
+	m.down, m.paused, o.stopped = true, false, true
+	o.bus.Restarted(m.name, "")
+	o.show(m, record.Change{State: record.Down})
+	o.endIsolation(m)
 	return n
 }
 
 // kill sends SIGKILL.
-func (c *cluster) kill(m *member) error {
-	n := c.markDown(m)
+func (o *operator) kill(m *member) error {
+	n := o.markDown(m)
 	if n == nil {
 		return skip("it is down")
 	}
-	return c.killUnsaved(m, n)
+	return o.killUnsaved(m, n)
 }
 
 // killUnsaved kills a node that has been marked as down. That is a fault, and may lose its data.
-func (c *cluster) killUnsaved(m *member, n oracle.Node) error {
-	c.locked(func() {
-		c.fault()
-		m.stale = m.stale || !c.durable || m.copied
+func (o *operator) killUnsaved(m *member, n oracle.Node) error {
+	o.locked(func() {
+		o.fault()
+		m.stale = m.stale || !o.durable || m.copied
 	})
 	defer m.hangUp()
 	return n.Kill()
 }
 
 // shutDown ends a node so that it keeps its data. If it refuses, it is killed.
-func (c *cluster) shutDown(ctx context.Context, m *member) error {
+func (o *operator) shutDown(ctx context.Context, m *member) error {
 	// Redis refuses to shut down while it writes the first append-only file after a sync.
-	if err := c.await(ctx, hangLimit, func() *record.Violation { return c.checkIdle(ctx, m) }); err != nil {
+	if err := o.await(ctx, hangLimit, func() *record.Violation { return o.checkIdle(ctx, m) }); err != nil {
 		return err
 	}
-	n := c.markDown(m)
+	n := o.markDown(m)
 	if n == nil {
 		return nil
 	}
 	defer m.hangUp()
 	_, err := m.do(ctx, "SHUTDOWN", "SAVE")
 	if _, refused := errors.AsType[*refusal](err); refused {
-		return c.killUnsaved(m, n)
+		return o.killUnsaved(m, n)
 	}
-	return c.await(ctx, hangLimit, func() *record.Violation {
+	return o.await(ctx, hangLimit, func() *record.Violation {
 		select {
 		case <-n.Done():
 			return nil
@@ -167,7 +167,7 @@ func (c *cluster) shutDown(ctx context.Context, m *member) error {
 }
 
 // checkIdle fails while a node writes its files in the background.
-func (c *cluster) checkIdle(ctx context.Context, m *member) *record.Violation {
+func (o *operator) checkIdle(ctx context.Context, m *member) *record.Violation {
 	reply, _ := m.do(ctx, "INFO", "persistence") // the monitor reports a node that does not answer
 	for _, name := range []string{"aof_rewrite_in_progress", "aof_rewrite_scheduled", "rdb_bgsave_in_progress"} {
 		if check.Field(string(reply.Str), name) == "1" {
@@ -178,86 +178,86 @@ func (c *cluster) checkIdle(ctx context.Context, m *member) *record.Violation {
 }
 
 // start restarts a node that is down, as the given server, or as the same one if that is nil.
-func (c *cluster) start(ctx context.Context, m *member, s *Server) error {
-	c.mu.Lock()
+func (o *operator) start(ctx context.Context, m *member, s *Server) error {
+	o.mu.Lock()
 	n, down, same := m.node, m.down, s == nil || s == m.server
 	// A master that comes back without its data, before it is replaced, empties its replicas.
-	if down && m.stale && c.masters[m.shard] == m {
-		c.exposure.shards[m.shard].amnesia = true
-	} else if down && m.stale && m.seen != nil && !m.seen.Self.Slots.Empty() && !c.everMasters[m] {
-		c.exposure.reshuffled, c.exposure.shards[m.shard].amnesia = true, true // it was added as a master of migrated slots
+	if down && m.stale && o.masters[m.shard] == m {
+		o.exposure.shards[m.shard].amnesia = true
+	} else if down && m.stale && m.seen != nil && !m.seen.Self.Slots.Empty() && !o.everMasters[m] {
+		o.exposure.reshuffled, o.exposure.shards[m.shard].amnesia = true, true // it was added as a master of migrated slots
 	}
-	c.mu.Unlock()
+	o.mu.Unlock()
 	if !down {
 		return skip("it is running")
 	}
-	defer c.load.Visit(ctx, m.index)
+	defer o.load.Visit(ctx, m.index)
 	if same {
 		if err := n.Restart(ctx); err != nil {
 			return startFailure(true, err)
 		}
-		return c.started(ctx, m, n)
+		return o.started(ctx, m, n)
 	}
 	housed, ok := n.(oracle.Housed)
 	if !ok {
 		return fmt.Errorf("cannot access the files of %s: slotdiff does not know this server's directory", m.name)
 	}
-	return c.launch(ctx, m, s, housed.Dir())
+	return o.launch(ctx, m, s, housed.Dir())
 }
 
 // startAll starts the nodes that are down and resumes those that are paused.
-func (c *cluster) startAll(ctx context.Context) error {
-	return each(c.members, func(m *member) error {
-		if err := c.resume(m); err != nil {
+func (o *operator) startAll(ctx context.Context) error {
+	return each(o.members, func(m *member) error {
+		if err := o.resume(m); err != nil {
 			return err
 		}
-		return ignoreSkip(c.start(ctx, m, nil))
+		return ignoreSkip(o.start(ctx, m, nil))
 	})
 }
 
-func (c *cluster) pause(ctx context.Context, m *member, d time.Duration) error {
-	c.mu.Lock()
+func (o *operator) pause(ctx context.Context, m *member, d time.Duration) error {
+	o.mu.Lock()
 	n, life, idle := m.node, m.life, m.down || m.paused
 	if !idle {
 		m.paused = true
-		c.bus.Skew(m.name)
-		c.net.stall(m.index, d)
-		c.fault()
-		c.show(m, record.Change{State: record.Paused})
+		o.bus.Skew(m.name)
+		o.net.stall(m.index, d)
+		o.fault()
+		o.show(m, record.Change{State: record.Paused})
 	}
-	c.mu.Unlock()
+	o.mu.Unlock()
 	if idle {
 		return skip("it is not running")
 	}
 	m.signals.Lock()
 	defer m.signals.Unlock()
-	c.after(ctx, d, func() {
+	o.after(ctx, d, func() {
 		var same bool
-		if c.locked(func() { same = m.life == life }); same {
-			_ = c.resume(m) // it fails only if the node has ended, which is reported
+		if o.locked(func() { same = m.life == life }); same {
+			_ = o.resume(m) // it fails only if the node has ended, which is reported
 		}
 	})
 	_ = n.Pause() // the same
 	return nil
 }
 
-func (c *cluster) resume(m *member) error {
+func (o *operator) resume(m *member) error {
 	m.signals.Lock()
 	defer m.signals.Unlock()
-	c.mu.Lock()
+	o.mu.Lock()
 	n, paused := m.node, m.paused
-	c.mu.Unlock()
+	o.mu.Unlock()
 	if !paused {
 		return nil
 	}
-	defer c.locked(func() { m.paused = false })
+	defer o.locked(func() { m.paused = false })
 	return n.Resume()
 }
 
 // after calls f in the background once d has passed, unless the run ends first.
-func (c *cluster) after(ctx context.Context, d time.Duration, f func()) {
-	c.background.Go(func() {
-		if c.sleep(ctx, d) {
+func (o *operator) after(ctx context.Context, d time.Duration, f func()) {
+	o.background.Go(func() {
+		if o.sleep(ctx, d) {
 			f()
 		}
 	})

@@ -11,24 +11,24 @@ import (
 
 // repair does what Redis leaves to the operator: it adds the nodes that were reset, and ends interrupted migrations. The slot map is
 // touched only when the nodes have had some time to agree by themselves.
-func (c *cluster) repair(ctx context.Context, all views, overdue bool) {
-	c.join(ctx, all)
+func (o *operator) repair(ctx context.Context, all views, overdue bool) {
+	o.join(ctx, all)
 	if !overdue {
 		return
 	}
-	if c.Old.Hook != "" && len(all) == len(c.members) && slices.ContainsFunc(all, func(v memberView) bool { return len(v.Lines) < len(all) }) {
-		_ = c.build(ctx) // the views say whether it has helped
+	if o.Old.Hook != "" && len(all) == len(o.members) && slices.ContainsFunc(all, func(v memberView) bool { return len(v.Lines) < len(all) }) {
+		_ = o.build(ctx) // the views say whether it has helped
 	}
 	var slots slot.Set
-	c.locked(func() { slots = c.exposure.unsafeSlots() })
+	o.locked(func() { slots = o.exposure.unsafeSlots() })
 	if slots.Empty() {
 		return
 	}
 	masters := slices.DeleteFunc(slices.Clone(all), func(v memberView) bool { return v.Self.Master != "" })
 	for _, v := range masters {
-		if c.New.exportsSlots {
+		if o.New.exportsSlots {
 			_, _ = v.do(ctx, "CLUSTER", "CANCELSLOTMIGRATIONS") // here and below, the views say whether it has helped
-		} else if !c.Lacks().Has(feature.AtomicMigration) {
+		} else if !o.Lacks().Has(feature.AtomicMigration) {
 			_, _ = v.do(ctx, "CLUSTER", "MIGRATION", "CANCEL", "ALL")
 		}
 	}

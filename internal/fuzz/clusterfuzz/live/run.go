@@ -48,98 +48,98 @@ func Run(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record
 func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
 	ctx, abort := context.WithCancel(outer)
 	defer abort()
-	c := &cluster{
+	o := newOperator(&cluster{
 		Side: side, setup: s.Setup, began: time.Now(), bus: check.NewBus(), abort: abort, sleep: workload.Sleep, machine: opts.Load,
 		waivers: opts.Waivers, everMasters: map[*member]bool{}, contested: map[int]time.Time{}, tokens: map[string]bool{},
 		exposure: newExposure(s.Masters),
+	})
+	if o.run.Server = side.New.Driver.Identity().Short(); side.Old != side.New {
+		o.run.Server = side.Old.Driver.Identity().Short() + " to " + o.run.Server
 	}
-	if c.run.Server = side.New.Driver.Identity().Short(); side.Old != side.New {
-		c.run.Server = side.Old.Driver.Identity().Short() + " to " + c.run.Server
-	}
-	err := c.open()
+	err := o.open()
 	if err == nil {
-		c.masters = slices.Clone(c.members[:s.Masters])
-		for _, m := range c.masters {
-			c.everMasters[m] = true
+		o.masters = slices.Clone(o.members[:s.Masters])
+		for _, m := range o.masters {
+			o.everMasters[m] = true
 		}
-		err = c.step("form the cluster", func() ([]*member, error) { return nil, c.form(ctx) })
+		err = o.step("form the cluster", func() ([]*member, error) { return nil, o.form(ctx) })
 	}
 	if err == nil {
-		err = c.exercise(ctx, s.Events, opts)
+		err = o.exercise(ctx, s.Events, opts)
 	}
-	c.fail(ctx, err)
-	c.run.Took = c.now()
-	c.heal()
-	err = c.close()
-	c.run.Packets, c.run.Tokens = c.bus.Inspected(), slices.Sorted(maps.Keys(c.tokens))
-	return &c.run, errors.Join(outer.Err(), c.err, err)
+	o.fail(ctx, err)
+	o.run.Took = o.now()
+	o.heal()
+	err = o.close()
+	o.run.Packets, o.run.Tokens = o.bus.Inspected(), slices.Sorted(maps.Keys(o.tokens))
+	return &o.run, errors.Join(outer.Err(), o.err, err)
 }
 
 // exercise runs the events under the workload, then the final checks.
-func (c *cluster) exercise(ctx context.Context, events []sim.Event, opts Options) error {
-	for _, m := range c.members {
-		c.background.Go(func() { c.monitor(ctx, m) })
+func (o *operator) exercise(ctx context.Context, events []sim.Event, opts Options) error {
+	for _, m := range o.members {
+		o.background.Go(func() { o.observer.monitor(ctx, m) })
 	}
-	c.load = c.newWorkload(opts.Without)
-	if err := c.converge(ctx, defaultPatience); err != nil {
+	o.load = o.newWorkload(opts.Without)
+	if err := o.converge(ctx, defaultPatience); err != nil {
 		return err
 	}
-	if err := c.preload(ctx); err != nil {
+	if err := o.observer.preload(ctx); err != nil {
 		return err
 	}
-	c.fail(ctx, c.runEvents(ctx, events)) // which also ends the operations in flight
-	c.load.Close()
-	c.recordOps()
+	o.fail(ctx, o.runEvents(ctx, events)) // which also ends the operations in flight
+	o.load.Close()
+	o.recordOps()
 	if ctx.Err() == nil {
-		c.locked(func() { c.violate(c.bus.Grounds()) })
+		o.locked(func() { o.violate(o.bus.Grounds()) })
 	}
 	if ctx.Err() != nil || opts.NoRestart {
 		return nil //nolint:nilerr // a violation has ended the run, and is recorded
 	}
-	return c.step(RestartStep, func() ([]*member, error) { return nil, c.restartAll(ctx) })
+	return o.step(RestartStep, func() ([]*member, error) { return nil, o.restartAll(ctx) })
 }
 
-func (c *cluster) newWorkload(without feature.Set) *workload.Workload {
-	cfg := workload.Config{Seed: c.setup.Seed, Slots: plan.HotSlots(&c.setup), Lacks: without | c.Lacks(), Now: c.now, TLS: c.New.tls}
+func (o *operator) newWorkload(without feature.Set) *workload.Workload {
+	cfg := workload.Config{Seed: o.setup.Seed, Slots: plan.HotSlots(&o.setup), Lacks: without | o.Lacks(), Now: o.now, TLS: o.New.tls}
 	if !cfg.Lacks.Has(feature.Replication) {
-		cfg.Replicas = plan.Replicas(&c.setup)
+		cfg.Replicas = plan.Replicas(&o.setup)
 	}
-	for _, m := range c.members {
+	for _, m := range o.members {
 		cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.addr, Announced: m.announced})
 	}
 	return workload.New(cfg)
 }
 
 // runEvents applies the events, and ends the last round.
-func (c *cluster) runEvents(ctx context.Context, events []sim.Event) error {
-	c.beginRound(ctx)
+func (o *operator) runEvents(ctx context.Context, events []sim.Event) error {
+	o.observer.beginRound(ctx)
 	for _, ev := range events {
-		if !c.sleep(ctx, time.Duration(ev.After)*time.Millisecond) {
+		if !o.sleep(ctx, time.Duration(ev.After)*time.Millisecond) {
 			return ctx.Err()
 		}
-		if err := c.apply(ctx, ev.Op); err != nil {
+		if err := o.apply(ctx, ev.Op); err != nil {
 			return err
 		}
 	}
-	return c.step("heal and check", func() ([]*member, error) { return nil, c.endRound(ctx, defaultPatience, true) })
+	return o.step("heal and check", func() ([]*member, error) { return nil, o.endRound(ctx, defaultPatience, true) })
 }
 
 // recordOps puts the clients' operations on the record.
-func (c *cluster) recordOps() {
-	h := history.History{Ops: c.load.Ops()}
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (o *operator) recordOps() {
+	h := history.History{Ops: o.load.Ops()}
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if op.Outcome != history.OK {
-			c.run.Errors = append(c.run.Errors, op.Return)
+			o.run.Errors = append(o.run.Errors, op.Return)
 			continue
 		}
-		c.run.Operations++
-		c.tokens["client:"+string(op.Kind)] = true
+		o.run.Operations++
+		o.tokens["client:"+string(op.Kind)] = true
 		if op.Confirmed {
-			c.tokens["client:wait"] = true
+			o.tokens["client:wait"] = true
 		}
 	}
-	c.run.History = h.Text()
+	o.run.History = h.Text()
 }

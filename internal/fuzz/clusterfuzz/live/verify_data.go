@@ -2,7 +2,6 @@ package live
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -15,9 +14,9 @@ import (
 )
 
 // readData waits until every replica has the data of its master, and returns it. The clients must have stopped.
-func (c *cluster) readData(ctx context.Context, keys writeledger.Ledger) (data check.Dataset, err error) {
-	err = c.await(ctx, defaultPatience+4*c.timeout, func() *record.Violation {
-		all, v := c.checkViews(ctx)
+func (ob *observer) readData(ctx context.Context, keys writeledger.Ledger) (data check.Dataset, err error) {
+	err = ob.await(ctx, defaultPatience+4*ob.timeout, func() *record.Violation {
+		all, v := ob.checkViews(ctx)
 		if v != nil {
 			return v
 		}
@@ -35,23 +34,23 @@ func (c *cluster) readData(ctx context.Context, keys writeledger.Ledger) (data c
 		}
 		for i, v := range all {
 			for _, key := range slices.Sorted(maps.Keys(copies[i])) {
-				if how := copies[i][key].Differs(data[key]); how != "" && !c.unsafe(slot.Of([]byte(key))) {
+				if how := copies[i][key].Differs(data[key]); how != "" && !ob.unsafe(slot.Of([]byte(key))) {
 					return record.Violated(record.ReplicasSame, "a replica differs from its master", "%s on %s: %s", key, v.name, how)
 				}
 			}
 		}
-		return c.compareSizes(ctx, all)
+		return ob.compareSizes(ctx, all)
 	})
 	return data, err
 }
 
 // compareSizes checks that no replica has more keys than its master, such as those that have expired.
-func (c *cluster) compareSizes(ctx context.Context, all views) *record.Violation {
+func (ob *observer) compareSizes(ctx context.Context, all views) *record.Violation {
 	var unsafe slot.Set
-	c.locked(func() { unsafe = c.exposure.unsafeSlots() })
+	ob.locked(func() { unsafe = ob.exposure.unsafeSlots() })
 	for _, v := range all {
 		master := all.masterOf(v.member)
-		if master.member == v.member || !unsafe.Empty() || c.mayNotSync(v.member, master.member) {
+		if master.member == v.member || !unsafe.Empty() || ob.mayNotSync(v.member, master.member) {
 			continue
 		}
 		want, _ := master.do(ctx, "INFO", "keyspace") // the next poll reports a node that does not answer
@@ -88,54 +87,13 @@ func read(ctx context.Context, v memberView, slots *slot.Set, keys writeledger.L
 	return data, nil
 }
 
-// restartAll kills every node, starts it from its files, and checks that the cluster and its data are as they were.
-func (c *cluster) restartAll(ctx context.Context) error {
-	all, _ := c.pollAll(ctx) // the monitor reports a node that does not answer
-	saved := true
-	for _, m := range c.members {
-		if err := c.await(ctx, hangLimit, func() *record.Violation { return c.checkIdle(ctx, m) }); err != nil {
-			return err
-		}
-		if !c.durable {
-			_, err := m.do(ctx, "SAVE")
-			saved = saved && err == nil
-		}
-	}
-	err := each(c.members, func(m *member) error {
-		defer m.hangUp()
-		if n := c.markDown(m); n != nil {
-			return n.Kill()
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	err = c.converge(ctx, defaultPatience)
-	var after check.Dataset
-	if err == nil {
-		after, err = c.readData(ctx, c.keys)
-	}
-	if v, ok := errors.AsType[*record.Violation](err); ok && v.Check == record.Converges {
-		return &record.Violation{Check: record.Restarts, Cause: "after a restart of all nodes, " + v.Cause, Detail: v.Detail, Resembles: v.Resembles}
-	}
-	if err != nil || !saved {
-		return err
-	}
-	if v := c.checkRestored(all, after); v != nil {
-		return v
-	}
-	c.locked(func() { c.tokens["event:restart-with-data"] = true })
-	return nil
-}
-
 // checkRestored compares the data after a restart with that before. The keys of a master that was once reset have a cause of their own, because
 // its append-only file may begin with what it had before.
-func (c *cluster) checkRestored(before views, after check.Dataset) *record.Violation {
+func (ob *observer) checkRestored(before views, after check.Dataset) *record.Violation {
 	var reset slot.Set
-	c.locked(func() {
+	ob.locked(func() {
 		for _, v := range before {
-			if v.outside && c.durable {
+			if v.outside && ob.durable {
 				reset = reset.Union(&v.Self.Slots)
 			}
 		}
@@ -144,9 +102,9 @@ func (c *cluster) checkRestored(before views, after check.Dataset) *record.Viola
 		{"data changes in a restart of all nodes", ""},
 		{"a master that was once reset restarts with other data", bugs.ResetKeepsAppendOnlyFile},
 	} {
-		if v := check.Unchanged(c.kept, after, func(key string) bool {
+		if v := check.Unchanged(ob.kept, after, func(key string) bool {
 			s := slot.Of([]byte(key))
-			return c.unsafe(s) || i == 0 && reset.Has(s)
+			return ob.unsafe(s) || i == 0 && reset.Has(s)
 		}); v != nil {
 			return record.Violated(record.Restarts, pass.cause, "%s", v.Detail).Like(pass.bug)
 		}

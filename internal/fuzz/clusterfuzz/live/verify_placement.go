@@ -14,13 +14,13 @@ import (
 )
 
 // checkPlacement checks that no node holds a key of a slot that neither it nor its master owns.
-func (c *cluster) checkPlacement(ctx context.Context, all views) *record.Violation {
+func (ob *observer) checkPlacement(ctx context.Context, all views) *record.Violation {
 	for _, v := range all {
 		owner := all.masterOf(v.member)
-		if c.mayNotSync(v.member, owner.member) {
+		if ob.mayNotSync(v.member, owner.member) {
 			continue
 		}
-		if wrong, err := c.misplaced(ctx, v.member, owner.View, true); err != nil {
+		if wrong, err := ob.misplaced(ctx, v.member, owner.View, true); err != nil {
 			return record.Violated(record.Converges, "a node does not answer", "%s: %v", v.name, err)
 		} else if wrong != nil {
 			return wrong
@@ -31,29 +31,29 @@ func (c *cluster) checkPlacement(ctx context.Context, all views) *record.Violati
 
 // misplaced compares the keys of a node with the slots that owner serves or imports. Unless the cluster has settled, slots that are
 // being migrated are left out.
-func (c *cluster) misplaced(ctx context.Context, m *member, owner *check.View, settled bool) (*record.Violation, error) {
-	if (c.Old.Missing|c.New.Missing)&client.NoKeys != 0 {
+func (ob *observer) misplaced(ctx context.Context, m *member, owner *check.View, settled bool) (*record.Violation, error) {
+	if (ob.Old.Missing|ob.New.Missing)&client.NoKeys != 0 {
 		return nil, nil
 	}
 	replies, err := m.ask(ctx, []string{"KEYS", "*"}, []string{"INFO", "keyspace"})
 	if err != nil {
 		return nil, err
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	ob.mu.Lock()
+	defer ob.mu.Unlock()
 	cause := "a node keeps a key of a slot that it does not own"
 	for _, key := range replies[0].Elems {
 		s := slot.Of(key.Str)
-		moving := owner.Self.Importing[s] != "" || !settled && slices.Contains(c.exposure.unsettled, s)
-		if !owner.Self.Slots.Has(s) && !moving && !c.exposure.unsafe(s) {
+		moving := owner.Self.Importing[s] != "" || !settled && slices.Contains(ob.exposure.unsettled, s)
+		if !owner.Self.Slots.Has(s) && !moving && !ob.exposure.unsafe(s) {
 			return record.Violated(record.Placement, cause, "%s has %.40q of slot %d", m.name, key.Str, s), nil
 		}
 	}
 	// Since Redis 8.4, KEYS hides such keys. INFO still counts them.
 	held := countKeys(replies[1])
-	if listed := len(replies[0].Elems); held > listed && !replies[0].IsError() && (settled || c.exposure.unsettled == nil) && !c.exposure.stranded() {
+	if listed := len(replies[0].Elems); held > listed && !replies[0].IsError() && (settled || ob.exposure.unsettled == nil) && !ob.exposure.stranded() {
 		bug := ""
-		if c.exposure.abandonedExport(m.index) {
+		if ob.exposure.abandonedExport(m.index) {
 			cause, bug = "the source of an interrupted atomic migration keeps the keys", bugs.LateHandoffKeepsKeys
 		}
 		return record.Violated(record.Placement, cause, "%s holds %d keys, and KEYS lists %d", m.name, held, listed).Like(bug), nil
@@ -67,8 +67,8 @@ func countKeys(info resp.Value) (n int) {
 	return n
 }
 
-func (c *cluster) unsafe(s uint16) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.exposure.unsafe(s)
+func (ob *observer) unsafe(s uint16) bool {
+	ob.mu.Lock()
+	defer ob.mu.Unlock()
+	return ob.exposure.unsafe(s)
 }

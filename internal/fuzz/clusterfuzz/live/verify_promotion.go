@@ -10,51 +10,51 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
-// promote records the new master of a shard. c.mu is held.
-func (c *cluster) promote(shard int, m *member, epoch uint64) {
-	coordinated := m.invited && c.faults == 0 && c.timeout >= plan.CalmTimeout*time.Millisecond
+// promote records the new master of a shard. ob.mu is held.
+func (ob *observer) promote(shard int, m *member, epoch uint64) {
+	coordinated := m.invited && ob.faults == 0 && ob.timeout >= plan.CalmTimeout*time.Millisecond
 	// With a validity factor, a replica stands for election by itself only if it has reached its master since its start.
-	vetted := c.setup.Validity > 0 && !c.forced && !c.exposure.reshuffled && !c.Lacks().Has(feature.Bus) && !m.server.refused[validityFactor]
-	c.violate(c.checkPromotion(m))
-	c.exposure.promoted(shard, coordinated, m.stale && !vetted)
-	c.masters[shard].replaced = time.Now()
-	c.masters[shard], c.everMasters[m], m.invited = m, true, false
+	vetted := ob.setup.Validity > 0 && !ob.forced && !ob.exposure.reshuffled && !ob.Lacks().Has(feature.Bus) && !m.server.refused[validityFactor]
+	ob.violate(ob.checkPromotion(m))
+	ob.exposure.promoted(shard, coordinated, m.stale && !vetted)
+	ob.masters[shard].replaced = time.Now()
+	ob.masters[shard], ob.everMasters[m], m.invited = m, true, false
 	if coordinated {
-		c.tokens["event:manual-failover"] = true
+		ob.tokens["event:manual-failover"] = true
 	} else {
-		c.tokens["event:failover"] = true
+		ob.tokens["event:failover"] = true
 	}
-	if !c.unelected {
-		c.violate(c.bus.Win(m.name, epoch, c.setup.Masters/2+1))
+	if !ob.unelected {
+		ob.violate(ob.bus.Win(m.name, epoch, ob.setup.Masters/2+1))
 	}
 }
 
 // askedFor is how long CLUSTER FAILOVER may take effect, with pauses of the node and late votes.
 const askedFor = 15 * time.Second
 
-// checkPromotion collects what is certain about a replica that has just become a master by itself. c.mu is held.
-func (c *cluster) checkPromotion(m *member) *record.Violation {
+// checkPromotion collects what is certain about a replica that has just become a master by itself. ob.mu is held.
+func (ob *observer) checkPromotion(m *member) *record.Violation {
 	last := m.asReplica
-	if last == nil || time.Since(m.asked) < askedFor || c.unelected {
+	if last == nil || time.Since(m.asked) < askedFor || ob.unelected {
 		return nil
 	}
-	p := check.Promotion{Name: m.name, Barred: c.settings[plan.NoFailover] == "yes", Offset: last.Offset, Rivals: map[string]uint64{}}
-	old := c.byID(last.Self.Master)
+	p := check.Promotion{Name: m.name, Barred: ob.settings[plan.NoFailover] == "yes", Offset: last.Offset, Rivals: map[string]uint64{}}
+	old := ob.byID(last.Self.Master)
 	if old == nil {
 		return p.Check()
 	}
-	period, err := strconv.Atoi(c.settings[plan.PingPeriod])
-	if since, silent := c.net.silentSince(m.index, old.index); silent && err == nil && !m.server.refused[validityFactor] {
+	period, err := strconv.Atoi(ob.settings[plan.PingPeriod])
+	if since, silent := ob.net.silentSince(m.index, old.index); silent && err == nil && !m.server.refused[validityFactor] {
 		// A node takes its last read, or its last change of master, for its last contact.
 		p.CutOff = last.Asked.Sub(later(since, later(m.changed, m.stalled)))
-		p.MaxAge = check.MaxAge(c.timeout, time.Duration(period)*time.Second, c.setup.Validity)
+		p.MaxAge = check.MaxAge(ob.timeout, time.Duration(period)*time.Second, ob.setup.Validity)
 	}
-	if c.beheaded != old || c.faults != 1 || c.fairSince.IsZero() {
+	if ob.beheaded != old || ob.faults != 1 || ob.fairSince.IsZero() {
 		return p.Check()
 	}
-	for _, rival := range c.members {
+	for _, rival := range ob.members {
 		sibling := rival != m && rival.asReplica != nil && rival.asReplica.Self.Master == old.id
-		if sibling && rival.stalled.Before(c.fairSince) && !c.bus.AskedBefore(rival.name, m.name, c.fairSince) {
+		if sibling && rival.stalled.Before(ob.fairSince) && !ob.bus.AskedBefore(rival.name, m.name, ob.fairSince) {
 			p.Rivals[rival.name] = rival.orphanedAt
 		}
 	}

@@ -22,18 +22,20 @@ import (
 func (m *member) ports() []uint16 { return []uint16{m.announced.Port(), m.addr.Port()} }
 
 // safeSlots returns the clients' slots, without those that may have stranded keys.
-func (c *cluster) safeSlots() []uint16 { return slices.DeleteFunc(plan.HotSlots(&c.setup), c.unsafe) }
+func (ob *observer) safeSlots() []uint16 {
+	return slices.DeleteFunc(plan.HotSlots(&ob.setup), ob.unsafe)
+}
 
 // checkRoutes checks that every node sends clients to the owner of each slot.
-func (c *cluster) checkRoutes(ctx context.Context, all views) *record.Violation {
+func (ob *observer) checkRoutes(ctx context.Context, all views) *record.Violation {
 	for _, v := range all {
 		slotMap, _ := v.do(ctx, "CLUSTER", "SLOTS") // a server without it is not checked
-		for _, s := range c.safeSlots() {
+		for _, s := range ob.safeSlots() {
 			owner, key := all.claimant(s), writeledger.Tag(s)+"absent"
 			if wrong := check.SlotMap(v.name, slotMap, s, owner.ports()); wrong != nil {
 				return wrong
 			}
-			if owner.member == v.member || c.Lacks().Has(feature.Bus) { // a server of another design may forward commands
+			if owner.member == v.member || ob.Lacks().Has(feature.Bus) { // a server of another design may forward commands
 				continue
 			}
 			replies, err := v.ask(ctx, []string{"GET", key}, []string{"READONLY"}, []string{"DEL", key}, []string{"READWRITE"})
@@ -87,26 +89,26 @@ type waiter struct {
 }
 
 // parkWaiters parks a blocked client on the owner of each slot, and a subscriber on each node of its shard.
-func (c *cluster) parkWaiters(ctx context.Context, all views) {
-	for _, s := range c.safeSlots() {
-		key := fmt.Sprintf("%swaited%d", writeledger.Tag(s), c.steps)
+func (ob *observer) parkWaiters(ctx context.Context, all views) {
+	for _, s := range ob.safeSlots() {
+		key := fmt.Sprintf("%swaited%d", writeledger.Tag(s), ob.steps)
 		for _, v := range all {
 			master := all.masterOf(v.member)
 			if master == nil || !master.Self.Slots.Has(s) {
 				continue
 			}
 			if master.member == v.member {
-				c.park(ctx, &waiter{node: v.member, slot: s, wake: []string{"RPUSH", key, "x"}}, "BLPOP", key, "0")
+				ob.park(ctx, &waiter{node: v.member, slot: s, wake: []string{"RPUSH", key, "x"}}, "BLPOP", key, "0")
 			}
-			if c.Lacks()&(feature.PubSub|feature.Bus) == 0 {
-				c.park(ctx, &waiter{node: v.member, slot: s, wake: []string{"SPUBLISH", key, "x"}}, "SSUBSCRIBE", key)
+			if ob.Lacks()&(feature.PubSub|feature.Bus) == 0 {
+				ob.park(ctx, &waiter{node: v.member, slot: s, wake: []string{"SPUBLISH", key, "x"}}, "SSUBSCRIBE", key)
 			}
 		}
 	}
 }
 
 // park sends a waiter's command. A node that does not take it has no waiter; the monitor reports one that does not answer.
-func (c *cluster) park(ctx context.Context, w *waiter, command ...string) {
+func (ob *observer) park(ctx context.Context, w *waiter, command ...string) {
 	var err error
 	if w.socket, err = client.Open(ctx, w.node.addr, replyTimeout); err != nil {
 		return
@@ -122,17 +124,17 @@ func (c *cluster) park(ctx context.Context, w *waiter, command ...string) {
 		w.socket.Close()
 		return
 	}
-	c.waiters = append(c.waiters, w)
-	c.background.Go(func() {
+	ob.waiters = append(ob.waiters, w)
+	ob.background.Go(func() {
 		_, _ = w.socket.Read(make([]byte, 1)) // whatever ends the wait
 		w.woken.Store(true)
 	})
 }
 
 // checkWaiters sends what the waiters wait for to the present owners. Each must get it, or have been sent away.
-func (c *cluster) checkWaiters(ctx context.Context, all views) (wrong *record.Violation) {
-	for _, w := range c.waiters {
-		if w.woken.Load() || c.unsafe(w.slot) {
+func (ob *observer) checkWaiters(ctx context.Context, all views) (wrong *record.Violation) {
+	for _, w := range ob.waiters {
+		if w.woken.Load() || ob.unsafe(w.slot) {
 			continue
 		}
 		owner := all.claimant(w.slot)
@@ -146,9 +148,9 @@ func (c *cluster) checkWaiters(ctx context.Context, all views) (wrong *record.Vi
 	return wrong
 }
 
-func (c *cluster) dismissWaiters() {
-	for _, w := range c.waiters {
+func (ob *observer) dismissWaiters() {
+	for _, w := range ob.waiters {
 		w.socket.Close()
 	}
-	c.waiters = nil
+	ob.waiters = nil
 }

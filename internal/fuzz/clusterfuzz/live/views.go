@@ -23,10 +23,10 @@ func (vs views) byID(id string) *memberView {
 }
 
 // pollAll returns the views of the running nodes that answer.
-func (c *cluster) pollAll(ctx context.Context) (all views, err error) {
-	all = make(views, len(c.members))
-	err = each(c.running(), func(m *member) error {
-		v, err := c.poll(ctx, m)
+func (ob *observer) pollAll(ctx context.Context) (all views, err error) {
+	all = make(views, len(ob.members))
+	err = each(ob.running(), func(m *member) error {
+		v, err := ob.poll(ctx, m)
 		all[m.index] = memberView{m, v}
 		return err
 	})
