@@ -46,7 +46,7 @@ func (c *CaseEntry) differs() bool {
 }
 
 // weight is what a known fault adds to the score of its row; the row that fails most starts at 1. A close match outweighs many loose ones.
-// TestFirstCauseNamesTheRow measures the effect of the constants.
+// TestFirstCauseOfASeverityNamesTheRow measures the effect of the constants.
 func weight(similarity float64) float64 { return 4*similarity + 20*math.Pow(similarity, 4) }
 
 // Resembles describes the known fault that fails nearly the same cases in the same way, or returns "" if there is none.

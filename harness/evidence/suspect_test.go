@@ -13,7 +13,10 @@ import (
 
 // This is a leave-one-out test: it replays the failures of each known fault with that fault removed from the dictionary, as a new bug
 // would be. The constants of weight were chosen on these faults, so the rates guard against regressions and are not unbiased estimates.
-func TestFirstCauseNamesTheRow(t *testing.T) {
+//
+// The dictionary has only digests of causes, which all have one severity, so this measures the order within a severity. slotdiff calibrate
+// --all measures the first cause of whole runs.
+func TestFirstCauseOfASeverityNamesTheRow(t *testing.T) {
 	all := casetest.Load(t, cases.FS)
 	dictionary, right := diagnose.Builtin(), map[string]int{}
 	entries := make([]CaseEntry, len(all))
@@ -44,5 +47,23 @@ func TestFirstCauseNamesTheRow(t *testing.T) {
 		if 100*right[kind] <= percent*len(dictionary) {
 			t.Errorf("%s: want more than %d %%", kind, percent)
 		}
+	}
+	if gain := 100 * (right["other faults"] - right["no dictionary"]) / len(dictionary); gain < 10 {
+		t.Errorf("the dictionary adds only %d points, which does not justify its size", gain)
+	}
+}
+
+// A suspected row goes before a frequent cause of the same severity, but never before a more severe one.
+func TestFirstCauseIsTheMostSevere(t *testing.T) {
+	const suspected, other = "suspected", "other"
+	want := []CauseEntry{
+		{Cause: "divergence any redirect: port", Reason: other, Count: 1},
+		{Cause: "divergence LPOP: nil, not bulk", Reason: suspected, Count: 1},
+		{Cause: "divergence GET: nil, not bulk", Reason: other, Count: 9},
+		{Cause: "divergence any error: wording of -CROSSSLOT", Reason: suspected, Count: 20},
+	}
+	got := Suspicion{suspected: 1}.Rank(want)
+	if !slices.EqualFunc(got, want, func(a, b CauseEntry) bool { return a.Cause == b.Cause }) {
+		t.Errorf("got %v, want the order %v", got, want)
 	}
 }
