@@ -92,13 +92,15 @@ func MergeWith(dirs []string, opts Options, extra func(*Summary)) (dir string, s
 	newest := shards[0]
 	opts.Command, opts.Seed = newest.Command, 0
 	opts.Target, opts.Recorded = newest.Target, strings.TrimPrefix(newest.Witness, "recorded ")
+	onlyNew := true // one shard's switch must not loosen the gate of another
 	for _, sh := range shards {
-		opts.Policy.OnlyNew = opts.Policy.OnlyNew || sh.Policy.OnlyNew
+		onlyNew = onlyNew && sh.Policy.OnlyNew
 		opts.Policy.FailFlaky = opts.Policy.FailFlaky || sh.Policy.FailFlaky
 		if opts.Oracle == nil {
 			opts.Oracle = sh.Oracle
 		}
 	}
+	opts.Policy.OnlyNew = opts.Policy.OnlyNew || onlyNew
 	r, err := Create(opts)
 	if err != nil {
 		return "", nil, err
