@@ -32,6 +32,8 @@ func TestRulings(t *testing.T) {
 		{what: "another number when delayed", reference: ":1 :1 :1 :1 :7", target: ":2", shifted: true, want: judge.Confirmed},
 		{what: "that number when delayed", reference: ":1 :1 :1 :1 :2", target: ":2", shifted: true, want: judge.Noise},
 		{what: "a random order", reference: "*3,a,b,c *3,a,c,b", target: "*3,c,b,a", want: judge.Noise},
+		{what: "a random order and number", reference: "*4,a,b,c,t=1 *4,a,c,b,t=2", target: "*4,t=3,c,b,a", want: judge.Noise},
+		{what: "another member among them", reference: "*4,a,b,c,t=1 *4,t=2,c,b,a", target: "*4,a,d,c,t=3", want: judge.Confirmed},
 		{what: "a rare one of several", reference: "+a-1 +a-2 +a-1 +a-2 +a-1 +a-2 +a-1 +a-2 +b", target: "+b", want: judge.Noise},
 		{what: "other members", reference: "*3,a,b,c *3,a,c,b", target: "*3,a,b,d", want: judge.Confirmed},
 		{what: "another error", reference: "+OK -CLUSTERDOWN", target: "-NOPERM", want: judge.Confirmed},

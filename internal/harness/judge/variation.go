@@ -29,9 +29,46 @@ func withinVariation(answers [][]string, got []string) bool {
 	if !Varies(sorted) {
 		return among(sorted, slices.Sorted(slices.Values(got)))
 	}
+	if !slices.ContainsFunc(answers, func(a []string) bool { return shape(a) == shape(got) }) {
+		return false
+	}
+	// If both the order and some values vary, the lines cannot be matched by their positions. Those that are always there are set aside.
+	constant := answers[0]
+	for _, a := range answers[1:] {
+		constant, _ = split(constant, a)
+	}
+	var orders, others [][]string
+	for _, a := range answers {
+		order, rest := split(a, constant)
+		orders, others = append(orders, order), append(others, rest)
+	}
+	if Varies(orders) {
+		var has []string
+		if has, got = split(got, constant); len(has) < len(constant) {
+			return false
+		}
+		answers = others
+	}
 	block := mask.Generalize(answers)
 	masked, _ := mask.Placeholders(block, got)
-	return slices.Equal(masked, block) && slices.ContainsFunc(answers, func(a []string) bool { return shape(a) == shape(got) })
+	return slices.Equal(masked, block)
+}
+
+// split returns the lines that are among some others, in their order, and the rest, sorted. Each of the others stands for one line.
+func split(lines, others []string) (shared, rest []string) {
+	left := map[string]int{}
+	for _, line := range others {
+		left[line]++
+	}
+	for _, line := range lines {
+		if left[line]--; left[line] >= 0 {
+			shared = append(shared, line)
+		} else {
+			rest = append(rest, line)
+		}
+	}
+	slices.Sort(rest)
+	return shared, rest
 }
 
 // shape returns the code of an error, and the first byte of any other answer, which is its type.
