@@ -14,6 +14,9 @@ const (
 // SnapshotVaries names the facts of a final snapshot that were measured to vary on the reference.
 const SnapshotVaries = "snapshot-varies"
 
+// SnapshotTwoMasters names a mask that a stored snapshot may predate.
+const SnapshotTwoMasters = "snapshot-two-masters"
+
 var snapshotMasks = []Mask{
 	{
 		Name: "snapshot-transfer", Field: "every fact, while one real node of the reference copies data from another",
@@ -36,6 +39,15 @@ var snapshotMasks = []Mask{
 		Leaves: "a master $r.id: $p.id\na shard $r.id: $p.id $r.id\na shard-slots $r.id: 0 99",
 		apply:  hideSplitShards,
 	},
+	{
+		Name: SnapshotTwoMasters, Field: "the slots of a shard that has two masters, as after a failover",
+		Reason: "A server may list the slots of the one that it learned of first, and among real nodes timers decide which that is.",
+		Kinds:  []string{ClusterSnapshot},
+		Before: "c master $a.id: -\nc master $b.id: -\nc shard $a.id: $a.id $b.id\nc shard-slots $a.id: 0 99",
+		After:  "c master $a.id: -\nc master $b.id: -\nc shard $a.id: $a.id $b.id\nc shard-slots $a.id: <varies>",
+		Leaves: "c master $a.id: -\nc master $b.id: $a.id\nc shard $a.id: $a.id $b.id\nc shard-slots $a.id: 0 99",
+		apply:  hideTwoMasters,
+	},
 	clusterFacts("replication", "how replicas were synchronized, the offset of a master, and which replicas count as online",
 		"A master pings its replicas every ten seconds. That decides whether one can continue after a failover, and when its offset is above 0.",
 		"a full-syncs: 1", "full-syncs", "partial-syncs", "previous-replication-id", "master-offset", "health", "listed-replicas"),
@@ -54,12 +66,33 @@ var snapshotMasks = []Mask{
 		"a shard-order $p.id: $p.id $q.id", "shard-order", "replica-order"),
 }
 
-func hideSplitShards(lines []string) []string {
+func factsOf(lines []string) map[string]string {
 	facts := map[string]string{}
 	for _, line := range lines {
 		key, value, _ := strings.Cut(line, ": ")
 		facts[key] = value
 	}
+	return facts
+}
+
+func hideTwoMasters(lines []string) []string {
+	facts := factsOf(lines)
+	for i, line := range lines {
+		key, _, _ := strings.Cut(line, ": ")
+		node, about, is := strings.Cut(key, " shard-slots ")
+		if !is {
+			continue
+		}
+		isReplica := func(id string) bool { return facts[node+" master "+id] != "-" }
+		if masters := slices.DeleteFunc(strings.Fields(facts[node+" shard "+about]), isReplica); len(masters) > 1 {
+			lines[i] = key + ": <varies>"
+		}
+	}
+	return lines
+}
+
+func hideSplitShards(lines []string) []string {
+	facts := factsOf(lines)
 	split := map[string]bool{} // by the node that was asked
 	for key, master := range facts {
 		node, replica, isMaster := strings.Cut(key, " master ")

@@ -2,8 +2,10 @@ package runner
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -44,6 +46,8 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*ver
 		}
 		if step.Oracle != nil {
 			step.Want = step.Oracle.Lines
+		} else if slices.Contains(step.Target.Masks, mask.SnapshotTwoMasters) {
+			step.Want, _ = mask.Apply(mask.Context{Kind: mask.ClusterSnapshot}, slices.Clone(step.Want))
 		}
 		r.facts = facts
 		agreed := facts.Add(step.Want, step.Target.Lines)
