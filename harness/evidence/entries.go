@@ -59,7 +59,11 @@ func (s *Summary) Entries(keep func(Hit) bool) (out []Hits) {
 func joinParts(entries []Hits) (out []Hits) {
 	for _, e := range entries {
 		at := slices.IndexFunc(out, func(o Hits) bool {
-			return e[0].In == o[0].In && causekey.SameAnswer(e[0].Cause, o[0].Cause) && slices.Equal(e.Cases(), o.Cases())
+			if e[0].In != o[0].In || !slices.Equal(e.Cases(), o.Cases()) {
+				return false
+			}
+			oneStep := len(e.Cases()) == 1 && e[0].Line == o[0].Line
+			return causekey.SameAnswer(e[0].Cause, o[0].Cause) || oneStep && causekey.SamePacket(e[0].Cause, o[0].Cause)
 		})
 		if at < 0 {
 			at, out = len(out), append(out, nil)

@@ -17,10 +17,19 @@ func EntryID(key string, betweenReleases bool) string {
 		return key
 	case k.Anywhere() || k.Subject == Snapshot || g.Theme == MissingCommands:
 		return g.Theme
+	case betweenReleases && k.swapsRedirects():
+		return Key{Got: k.Got, Want: k.Want}.String()
 	case betweenReleases || g.Theme == wrongRouting || g.Theme == wrongData || !isCommand(g.Member):
 		return Key{Subject: k.Command(), Got: k.Got, Want: k.Want}.String()
 	}
 	return g.Theme
+}
+
+var routingError = regexp.MustCompile(`^-(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\b`)
+
+// swapsRedirects reports whether both answers are errors of routing, which no command makes itself.
+func (k Key) swapsRedirects() bool {
+	return routingError.MatchString(k.Got) && routingError.MatchString(k.Want)
 }
 
 func isCommand(name string) bool { return name == strings.ToUpper(name) }
@@ -31,7 +40,7 @@ var observer = regexp.MustCompile(`^(GET|EXISTS|TYPE|DBSIZE|KEYS|SCAN|EXEC|(EVAL
 // IsVague reports whether two cases with this cause may well show two changes: it says only that a stream or some data differs.
 func IsVague(key string, betweenReleases bool) bool {
 	k := Parse(key)
-	return k.Kind == Divergence && !k.IsMisrouted() && k.Got != UnknownCommand &&
+	return k.Kind == Divergence && !k.IsMisrouted() && !k.swapsRedirects() && k.Got != UnknownCommand &&
 		(k.Subject == "recv" || betweenReleases && observer.MatchString(k.Command()))
 }
 
@@ -42,4 +51,10 @@ func SameAnswer(a, b string) bool {
 	}
 	x, y := Parse(a), Parse(b)
 	return x.Command() == y.Command() && unnamed(x) && unnamed(y)
+}
+
+// SamePacket reports whether two causes are about what one verb has received. In one step of one case, they are one change.
+func SamePacket(a, b string) bool {
+	x, y := Parse(a), Parse(b)
+	return x.Kind == Divergence && y.Kind == Divergence && strings.HasPrefix(x.Subject, "recv ") && x.Subject == y.Subject
 }
