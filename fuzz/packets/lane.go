@@ -266,6 +266,20 @@ func (ln *lane) judge(ctx context.Context, op int, open busgen.LinkSet, dials *[
 	if f, err := ln.explain(op, d.text, err); f != nil || err != nil {
 		return f, err
 	}
+	if f := ln.corruption(op); f != nil {
+		return f, nil
+	}
+	if !d.none() {
+		return &failure{triage.Divergence, d, op}, nil
+	}
+	if f := ln.failureOf(op, ln.drain(open, dials)); f != nil {
+		return f, nil
+	}
+	return ln.restarts(ctx, op)
+}
+
+// corruption returns a sanitizer's report or a broken invariant of either side, or nil.
+func (ln *lane) corruption(op int) *failure {
 	var failed [2]*failure
 	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
 		s := ln.sides[i]
@@ -277,16 +291,7 @@ func (ln *lane) judge(ctx context.Context, op int, open busgen.LinkSet, dials *[
 			failed[i] = &failure{kind, difference{about: "invariant", text: s.name + ": " + s.fold(s.broken.Error())}, op}
 		}
 	}
-	if f := ofBoth(failed); f != nil {
-		return f, nil
-	}
-	if !d.none() {
-		return &failure{triage.Divergence, d, op}, nil
-	}
-	if f := ln.failureOf(op, ln.drain(open, dials)); f != nil {
-		return f, nil
-	}
-	return ln.restarts(ctx, op)
+	return ofBoth(failed)
 }
 
 // settled compares the states until they are equal or the settle time is over.
@@ -310,7 +315,8 @@ func (ln *lane) look(ctx context.Context, op int) (*failure, error) {
 	if f, err := ln.explain(op, d.text, err); f != nil || err != nil || d.none() {
 		return f, err
 	}
-	return &failure{triage.Divergence, d, op}, nil
+	// A list of nodes that cannot be read cannot be sorted or masked either, so it differs even between equal servers.
+	return cmp.Or(ln.corruption(op), &failure{triage.Divergence, d, op}), nil
 }
 
 // explain returns the crash or hang behind a state comparison that gave note or err. If both servers are healthy, an error of the

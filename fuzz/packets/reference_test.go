@@ -1,10 +1,12 @@
 package packets
 
 import (
+	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -77,6 +79,25 @@ func TestUnreadableState(t *testing.T) {
 		}
 	}
 	if f, err := ln.look(t.Context(), 0); err != nil || f == nil || !f.shared {
+		t.Errorf("%+v, %v", f, err)
+	}
+}
+
+// Both sides show a host name with a blank, and with it a time that no mask finds. That is one inherited fault, and no difference.
+func TestBrokenListOfNodesIsNoDifference(t *testing.T) {
+	t.Parallel()
+	server := func(pong string) *faketest.Driver {
+		nodes := strings.Repeat("a", bus.IDLen) + " 127.0.0.1:2@2,x y myself,master - 0 " + pong + " 0 connected\n"
+		return faketest.New(map[string]string{"CLUSTER NODES": fmt.Sprintf("$%d\r\n%s\r\n", len(nodes), nodes)})
+	}
+	ln := openEngine(t, campaign.Env{Oracle: server("17"), Target: server("18")}, 1).lanes[0]
+	ln.settle = time.Nanosecond
+	for _, s := range ln.sides {
+		if err := s.launch(t.Context(), "a"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if f, err := ln.look(t.Context(), 0); err != nil || f == nil || f.kind != triage.Invariant || !f.shared {
 		t.Errorf("%+v, %v", f, err)
 	}
 }
