@@ -76,6 +76,9 @@ type Header struct {
 	// NativeConf ("conf: native") adds shard ids to each nodes.conf of the case that has none, for a server that writes them itself.
 	// Without it every server gets the files as they are written.
 	NativeConf bool
+	// BothLinks ("links: both") makes each wait also wait until its node has a link to and from every other node of the case. Unlike a
+	// step, it leaves the stored answers to a case valid.
+	BothLinks bool
 	// Since is the first format of baselines that knows the case. A run with an older baseline leaves the case out. Zero means every format.
 	Since int
 	// ProbeAtEnd ("probe: end") keeps the harness from sending commands of its own between steps. It is for cases that stall a

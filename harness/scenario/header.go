@@ -32,6 +32,7 @@ var headerKeys = []headerKey{
 	{"mixes", setMixes, func(h *Header) string { return formatMixes(h.Mixes) }},
 	textKey("omit", func(h *Header) *string { return &h.Omit }),
 	flagKey("conf", "native", func(h *Header) *bool { return &h.NativeConf }),
+	flagKey("links", "both", func(h *Header) *bool { return &h.BothLinks }),
 	flagKey("probe", "end", func(h *Header) *bool { return &h.ProbeAtEnd }),
 	{"compare", setCompare, formatCompare},
 	{"reference", setReference, func(h *Header) string { return h.Reference }},

@@ -51,6 +51,7 @@ type side struct {
 	traits     *plan.Traits
 	omit       string // the omit header, applied to what puppets receive
 	probeAtEnd bool   // see scenario.Header.ProbeAtEnd
+	bothLinks  bool   // see scenario.Header.BothLinks
 	strict     bool   // see Config.Strict
 	targetOnly bool   // see scenario.Header.TargetOnly
 	needsX86   bool   // see verb.Declared.X86
@@ -85,7 +86,7 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 		server: own.Server, builder: own.Builder, waits: own.Waits,
 		seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag), retryPing: cfg.RetryPing, proven: cfg.Proofs,
 		traits: traits, omit: c.Header.Omit, probeAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
-		snapshots: cfg.FinalSnapshot || traits.Snapshots, strict: cfg.Strict,
+		snapshots: cfg.FinalSnapshot || traits.Snapshots, strict: cfg.Strict, bothLinks: c.Header.BothLinks,
 		names: names.New(), nodes: map[string]*node{}, puppets: map[string]*actor{}, retired: map[string]string{},
 		clock: fastClock{speed: 1}, trace: newTrace(),
 	}

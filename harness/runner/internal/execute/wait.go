@@ -31,7 +31,33 @@ func (c *call) wait(ctx context.Context, op *verb.Wait) (Output, error) {
 	if op.Always {
 		return c.always(ctx, op.For, ask)
 	}
-	return c.eventually(ctx, op.For, c.node, func(ctx context.Context, _ bool) (Output, error) { return ask(ctx) })
+	out, err := c.eventually(ctx, op.For, c.node, func(ctx context.Context, _ bool) (Output, error) { return ask(ctx) })
+	if err == nil && c.side.bothLinks {
+		c.node.awaitLinks(ctx, 2*(len(c.side.nodes)-1))
+	}
+	return out, err
+}
+
+// linksTimeout bounds [node.awaitLinks]. A node assigns an inbound link to its peer at the next PING, which is due within a second.
+const linksTimeout = 5 * time.Second
+
+// awaitLinks waits until CLUSTER LINKS lists count links. It judges nothing: a server need not have the command, and the steps that follow
+// show what a missing link does.
+func (n *node) awaitLinks(ctx context.Context, count int) {
+	for end := time.Now().Add(slowdown.Limit(ctx, linksTimeout)); n.reachable() && time.Now().Before(end); {
+		probe, err := n.prober(ctx)
+		if err != nil {
+			return
+		}
+		links, err := probe.Do("CLUSTER", "LINKS")
+		if err != nil {
+			probe.Close()
+			return
+		}
+		if links.IsError() || len(links.Elems) >= count || pause(ctx, holdMax, nil) != nil {
+			return
+		}
+	}
 }
 
 // eventually calls look until it returns the expected block, for at most within. It polls at once when n, which may be nil, logs something.
