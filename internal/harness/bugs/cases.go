@@ -50,7 +50,7 @@ func FixCases() ([]*scenario.Case, error) {
 	return cases, nil
 }
 
-// CommandCases returns the cases of the unsafe profile in which commands, and not packets, break Redis.
+// CommandCases returns the cases of the unsafe profile other than the packets that break Redis 8.6.3.
 func CommandCases() (cases []*scenario.Case, err error) {
 	for _, b := range All() {
 		name, ok := strings.CutPrefix(b.Case, "fixtures/command-findings/")

@@ -37,6 +37,8 @@ var detectors = map[string]detector{
 	"reply-in-stream":                 {steps: repliesInStream},
 	"slot-lost-during-a-pause":        {shows: regexp.MustCompile(`isPausedActions`)},
 	"continue-without-history":        {shows: regexp.MustCompile(`signal 11 in .*replicaProcessPsyncReply`)},
+	"setslot-in-a-transaction":        {shows: regexp.MustCompile(`assertion multi\.c .*flag\.blocked`)},
+	"import-into-a-slot-with-keys":    {shows: regexp.MustCompile(`assertion kvstore\.c .*hashtableSize\(ht\)`)},
 	"roleless-node-claims-slots":      {shows: regexp.MustCompile(`assertion .*nodeIsPrimary\(sender\)`)},
 	ShardsWithoutShardIDs:             {shows: regexp.MustCompile(`assertion .*slot_info_pairs_count`)},
 	"spublish-without-shard-ids":      {shows: regexp.MustCompile(`assertion cluster_legacy\.c nodes(_for_slot)? != NULL`)},

@@ -136,6 +136,30 @@ func checkStep(t *testing.T, b *bugs.Bug, recordings []*panel.Recording, c *scen
 	}
 }
 
+// A fork that asks which crashes and hangs it has inherited is asked about each.
+func TestEveryKnownCrashIsInAProfile(t *testing.T) {
+	commands, err := bugs.CommandCases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if files, _ := filepath.Glob(filepath.Join(root, "fixtures", "command-findings", "*.case")); len(files) != len(commands) {
+		t.Errorf("fixtures/command-findings has %d cases, and the unsafe profile runs %d of them", len(files), len(commands))
+	}
+	for _, c := range commands {
+		if err := runner.Check(c); err != nil || !c.Header.TargetOnly {
+			t.Errorf("%s must be valid and run on the target alone (%v)", c.Path, err)
+		}
+	}
+	for _, b := range bugs.All() {
+		folder := filepath.ToSlash(filepath.Dir(b.CaseFile()))
+		runs := len(b.Shows) > 0 || strings.HasPrefix(folder, "cases/") ||
+			slices.Contains([]string{"fixtures/findings", "fixtures/command-findings", "fixtures/fixes"}, folder)
+		if !runs && (b.Effect == bugs.Crash || b.Effect == bugs.Hang) {
+			t.Errorf("%s: no profile has a case for this %s", b.Name, b.Effect)
+		}
+	}
+}
+
 func TestBugsHaveTheirCases(t *testing.T) {
 	fixes, err := bugs.FixCases()
 	if err != nil {
