@@ -3,6 +3,7 @@ package command_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -54,6 +55,9 @@ func commandsAlone(c *scenario.Case) bool {
 		if slices.ContainsFunc(ofServers, func(words string) bool { return strings.Contains(st.Text(), words) }) {
 			return false
 		}
+		if pipeOfRunner.MatchString(st.Text()) {
+			return false
+		}
 		if len(st.Conds) > 0 || len(st.Input) > 0 && st.Actor != "wait" || slices.Contains(st.Expect, "nothing") || slices.Contains(st.Expect, "closed") {
 			return false
 		}
@@ -66,6 +70,9 @@ var ofServers = []string{
 	"DEBUG RELOAD", "DEBUG LOADAOF", "CLUSTER RESET HARD", "CLUSTER NODES", "CLUSTER SHARDS", "CLUSTER SLOTS",
 	"CLIENT LIST", "CLIENT INFO", "DEBUG OBJECT", ".freeport",
 }
+
+// pipeOfRunner matches the steps whose pipe selects from a map or a table, which only the runner can do.
+var pipeOfRunner = regexp.MustCompile(` (HELLO .*|COMMAND) \| `)
 
 // stage is the engine of one case.
 type stage struct {

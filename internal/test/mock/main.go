@@ -84,6 +84,9 @@ func proxy(c net.Conn, backend, mode string, args []string) {
 			_, _ = c.Write(bytes.Repeat([]byte("+PONG\r\n"), bytes.Count(b, ping))) // the next read fails too
 			b = bytes.ReplaceAll(b, ping, nil)
 		}
+		if mode == "edit" && edit(c, backend, b, args) {
+			return
+		}
 		if !bytes.Contains(b, []byte("trigger")) || !misbehave(c, mode, args) {
 			_, _ = s.Write(b) // the next read fails too
 		}

@@ -1,6 +1,7 @@
 package execute
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -100,6 +101,9 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 		}
 		out.ErrorReply = out.ErrorReply || v.IsError()
 		n.noteTask(args, v)
+		if fields != nil && len(args) == 1 && strings.EqualFold(args[0], "COMMAND") {
+			v = keyPlaces(v)
+		}
 		if v, err = keepFields(v, fields); err != nil {
 			return Output{}, err
 		}
@@ -145,7 +149,22 @@ func (n *node) noReply(ctx context.Context, out Output, err error) (Output, erro
 
 var errNoFields = errors.New("a pipe takes the fields of a text or of a list of maps")
 
-// keepFields reduces a text of field:value lines, or a list of maps, to the named ones.
+// keyPlaces turns the reply to COMMAND, whose order is each server's own, into field:value lines with what clients route by.
+func keyPlaces(table resp.Value) resp.Value {
+	if table.IsError() {
+		return table
+	}
+	var text []byte
+	for _, entry := range table.Elems {
+		if e := entry.Elems; len(e) >= 6 {
+			text = fmt.Appendf(text, "%s:arity=%s first=%s last=%s step=%s\n", bytes.ToLower(e[0].Str),
+				memberText(e[1]), memberText(e[3]), memberText(e[4]), memberText(e[5]))
+		}
+	}
+	return resp.Value{Kind: resp.Bulk, Str: text}
+}
+
+// keepFields reduces a text of field:value lines, a map, or a list of maps, to the named ones.
 func keepFields(v resp.Value, fields []string) (resp.Value, error) {
 	if fields == nil || v.IsError() {
 		return v, nil

@@ -34,9 +34,12 @@ func (n *node) noteExports(list resp.Value) {
 	}
 }
 
-// keepMembers reduces a list of maps, such as the list of slot migrations, to name:value lines for the named fields, map by map. ok is
-// false if v is not a list of maps.
+// keepMembers reduces a map, or a list of maps such as the list of slot migrations, to name:value lines for the named fields, map by
+// map. ok is false if v is neither.
 func keepMembers(v resp.Value, fields []string) (lines []string, ok bool) {
+	if v.Kind == resp.Map {
+		v = resp.Value{Kind: resp.Array, Elems: []resp.Value{v}}
+	}
 	if v.Kind != resp.Array {
 		return nil, false
 	}

@@ -67,6 +67,31 @@ func TestChoose(t *testing.T) {
 	}
 }
 
+// What client libraries send is in the routing profile, and reaches each shape of server that it applies to.
+func TestClientCasesReachEveryShape(t *testing.T) {
+	const ownBus = feature.Bus | feature.NodesConf | feature.Debug
+	all := builtInCases(t)
+	for server, names := range map[*feature.Server][]string{
+		{Lacks: ownBus | feature.Admin | feature.Meet | feature.RedisConf, StartsFull: true}: {
+			"client/connects_in_resp2", "client/connects_in_resp3", "client/library_names_itself", "client/table_of_commands",
+			"client/unknown_offer_is_refused",
+			"client/keys_that_move", "client/script_is_sent_after_noscript", "client/cached_read", "client/scan_follows_its_cursor",
+			"topology/check_of_one_full_node", "topology/map_of_one_full_node_in_resp3",
+		},
+		{Lacks: ownBus}: {
+			"client/cached_read_follows_ask", "topology/promotion_as_clients_see_it", "topology/dead_master_returns_as_a_replica",
+			"topology/dead_peer_is_disconnected", "topology/live_replica_is_connected",
+		},
+	} {
+		for _, name := range names {
+			p := New(all[name])
+			if _, missing := p.Choose(*server, false, true); missing != 0 || p.Profile() != profile.Routing {
+				t.Errorf("%s is in %s, and misses %q on a server without %s", name, p.Profile(), missing, server.Lacks)
+			}
+		}
+	}
+}
+
 func TestDeclaredTopology(t *testing.T) {
 	c := parseCase(t, `puppet p role=master slots=8192-16383 configEpoch=2
 ----
