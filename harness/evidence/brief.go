@@ -12,12 +12,17 @@ type Brief struct {
 	Line   int    `json:"line"`
 	Text   string `json:"text"`
 	Answer string `json:"answer"`
+	// Input has the first further lines of the request, such as the gossip of a packet or the files of a node.
+	Input string `json:"input,omitempty"`
 }
 
 // maxBrief is how many characters a line of a [Brief] has at most.
 const maxBrief = 200
 
-// brief shortens a step to its first line, plus the query if the step polls.
+// maxInput is how many lines of its input a [Brief] keeps.
+const maxInput = 10
+
+// brief shortens a step to its first line, plus the query if the step polls, and the beginning of any other input.
 func brief(s *verdict.Step) Brief {
 	first, input, _ := strings.Cut(s.Text, "\n")
 	b := Brief{Line: s.Line, Text: safetext.Ellipsis(first, maxBrief)}
@@ -25,6 +30,15 @@ func brief(s *verdict.Step) Brief {
 	case "wait", "hold", "agree":
 		question, _, _ := strings.Cut(input, "\n")
 		b.Text += "\n" + safetext.Ellipsis(question, maxBrief)
+	default:
+		lines := strings.SplitN(input, "\n", maxInput+1)
+		if len(lines) > maxInput {
+			lines[maxInput] = "…"
+		}
+		for i := range lines {
+			lines[i] = safetext.Ellipsis(lines[i], maxBrief)
+		}
+		b.Input = strings.Join(lines, "\n")
 	}
 	for _, a := range []*verdict.Answer{s.Target, s.Oracle} {
 		if a != nil && len(a.Lines) > 0 {

@@ -39,8 +39,8 @@ func TestPassedSteps(t *testing.T) {
 	}
 	got := phases(steps)
 	want := [][]Brief{
-		{{1, "node a", "ok"}, {5, "wait a within=1s\nGET " + long[:2*195] + "…", "+OK"}},
-		{{9, "a send GET y", ""}},
+		{{1, "node a", "ok", "file x\nmore"}, {5, "wait a within=1s\nGET " + long[:2*195] + "…", "+OK", ""}},
+		{{9, "a send GET y", "", ""}},
 	}
 	for i := range want {
 		if d := cmp.Diff(want[i], got[i].Passed); d != "" {

@@ -65,7 +65,9 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 
 // notation explains the transcripts to a reader who has never seen a case.
 const notation = "In the steps, `a`, `b` and `c` are nodes, `a/x` is a further connection, and `p`, `q` and `r` are scripted peers on the " +
-	"cluster bus. Answers are in RESP: `:1` is an integer, `$-1` is nil, `*3` begins an array, and `-` an error. `$p.id` stands for the id of `p`."
+	"cluster bus. Answers are in RESP: `:1` is an integer, `$-1` is nil, `*3` begins an array, and `-` an error. `$p.id` stands for the id of `p`, " +
+	"a word such as `<varies>` for a value that is not compared, and `(missing)` for one that the server does not show. `fence` waits until a " +
+	"node has read a peer's packets. Each entry begins with the description of its case, which says what Redis 8.6 does there."
 
 // markdown is a summary that is being written.
 type markdown struct {

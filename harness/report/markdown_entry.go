@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,11 +11,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
+// maxEntriesSize is the size of a summary from which no further entry is added. A comment on GitHub holds 65,536 characters.
+const maxEntriesSize = 54 << 10
+
 // list writes findings as a numbered list. With headings, each severity has one.
 func (m *markdown) list(all []finding, headings bool) {
 	for i := range all {
-		if i == maxListed {
-			fmt.Fprintf(m, "\n%d more are in report.html.\n", len(all)-maxListed)
+		if i == maxListed || m.Len() > maxEntriesSize {
+			fmt.Fprintf(m, "\n%d more are in report.html.\n", len(all)-i)
 			break
 		}
 		f := &all[i]
@@ -99,7 +103,7 @@ func transcript(c *evidence.CaseEntry, step *evidence.StepEntry) (lines []string
 	for _, p := range c.Phases {
 		before = append(before, p.Passed...)
 		for i := range p.Bad {
-			before = append(before, evidence.Brief{Line: p.Bad[i].Line, Text: firstLine(p.Bad[i].Text), Answer: "(differs too)"})
+			before = append(before, evidence.Brief{Line: p.Bad[i].Line, Text: firstLine(p.Bad[i].Text), Answer: alsoDiffers(&p.Bad[i])})
 		}
 	}
 	before = slices.DeleteFunc(before, func(b evidence.Brief) bool { return b.Line == 0 || step.Line > 0 && b.Line >= step.Line })
@@ -110,11 +114,25 @@ func transcript(c *evidence.CaseEntry, step *evidence.StepEntry) (lines []string
 			line += "  → " + b.Answer
 		}
 		lines = append(lines, readable(line))
+		for input := range strings.Lines(b.Input) {
+			lines = append(lines, "    "+readable(strings.TrimSuffix(input, "\n")))
+		}
 	}
 	if step.Line == 0 {
 		return append(lines, "(after the last step, slotdiff checks every node)")
 	}
 	return append(lines, readable(step.Text))
+}
+
+// alsoDiffers quotes the first difference of an earlier step.
+func alsoDiffers(step *evidence.StepEntry) string {
+	_, _, want, got := step.Sides()
+	for _, r := range Align(want, got) {
+		if r.Kind != Same {
+			return fmt.Sprintf("(differs too: %s, not %s)", cmp.Or(text(shorten(r.Got)), "no line"), cmp.Or(text(shorten(r.Want)), "no line"))
+		}
+	}
+	return "(differs too)"
 }
 
 // changed returns the answers of a step as a diff: whole if they are short, and otherwise around what differs.
