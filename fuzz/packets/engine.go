@@ -61,6 +61,8 @@ type Engine struct {
 	restarted runner.Proven
 	// swept is set once the sweep and the known bugs of Redis have been tried.
 	swept bool
+	// greeted is set once the first starts of the target have been compared.
+	greeted bool
 	// underway counts the packets of the running campaign episodes.
 	underway atomic.Uint64
 
@@ -183,6 +185,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 // Begin runs the episodes of a seed, one per lane at a time. wait waits for the reductions of the target's failures.
 func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (campaign.Stats, error)) {
 	b := &batch{Episode: ep}
+	greeted := e.compareStarts(ctx, b)
 	var hunted []result
 	var wg sync.WaitGroup
 	wg.Go(func() { hunted = e.hunt(ctx, b) })
@@ -192,7 +195,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	results, first := e.compare(ctx, b)
 	b.compared.Store(true)
 	wg.Wait()
-	st, err := sum(ctx, append(hunted, results...))
+	st, err := sum(ctx, slices.Concat(hunted, results, greeted))
 	if first != nil {
 		omit := e.omitted()
 		st.Case = func() *scenario.Case {
@@ -229,6 +232,30 @@ func (e *Engine) compared() busgen.Options {
 		o.Dialect = bus.Redis
 	}
 	return o
+}
+
+// firstStarts is on how many starts of the target a campaign compares the handshake before anything else.
+const firstStarts = 6
+
+// compareStarts looks, once, for a fault that comes with only some starts. Most later starts are for hunts, which compare nothing.
+func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result) {
+	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.lanes) == 0 || e.greeted {
+		return nil
+	}
+	e.greeted = true
+	ep := e.compared().Episode(b.Seed)
+	defer ep.Free()
+	for ln := e.lanes[0]; len(results) < firstStarts && ctx.Err() == nil; {
+		ln.sides[1].stop()
+		r := e.compareOn(ctx, ln, ep.With(nil, ep.Met))
+		r = result{Stats: campaign.Stats{Restarts: r.Restarts}, candidate: r.candidate, failure: r.failure, err: r.err}
+		found := r.candidate != nil || r.failure != nil || r.err != nil
+		e.submit(ctx, b, &r, func() {})
+		if results = append(results, r); found {
+			break
+		}
+	}
+	return results
 }
 
 // compare runs the episodes of a seed on both sides. It keeps the first, which may join the corpus, and frees the others.
@@ -361,6 +388,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			}
 			return &triage.Candidate{
 				Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report, Asked: asked,
+				Late: last.overdue,
 				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
 			}
 		}

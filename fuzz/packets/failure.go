@@ -42,6 +42,8 @@ type difference struct {
 	log, report string
 	// exit names a crash as [crashSignature] does.
 	exit string
+	// overdue is set if the target is alive, and has not answered a query in time.
+	overdue bool
 	// shared is set for a failure of the target that the oracle has had too, in the same way and in the same run.
 	shared bool
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -331,9 +332,10 @@ func (ln *lane) explain(op int, note string, err error) (*failure, error) {
 	if f := ln.health(op, note); f != nil {
 		return f, nil
 	}
-	if _, ok := errors.AsType[*unanswered](err); ok && !isClosed(ln.sides[1].quit) {
+	if missing, ok := errors.AsType[*unanswered](err); ok && !isClosed(ln.sides[1].quit) {
 		ln.sides[1].stop() // its connection is out of step
-		return &failure{triage.Divergence, difference{about: "state", text: "the target does not show its state: " + note}, op}, nil
+		d := difference{about: "state", text: "the target does not show its state: " + note, overdue: errors.Is(missing.error, os.ErrDeadlineExceeded)}
+		return &failure{triage.Divergence, d, op}, nil
 	}
 	if garbled, ok := errors.AsType[*unreadable](err); ok {
 		var failed [2]*failure

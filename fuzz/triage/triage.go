@@ -73,7 +73,7 @@ type Candidate struct {
 	Transcript, Log string
 	// Report is the key of a sanitizer's report that the server has survived, if that is what the engine saw.
 	Report string
-	// Late is set for a hang that is only an overdue reply so far, and has to come again.
+	// Late is set for a failure that is only an overdue reply so far, and has to come again.
 	Late bool
 	// Asked is set if the engine has given the reference the input on which the target failed. It is then not asked again.
 	Asked *inquiry.Answer
@@ -326,14 +326,14 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 }
 
 // standsFor reports whether a cause that a candidate's case shows may take the place of what the engine saw. A difference does not stand
-// for a crash, and one that the baseline accepts not for another one.
+// for a crash or a missing reply, and one that the baseline accepts not for another one.
 func (t *Triage) standsFor(n named, c Candidate) bool {
 	switch {
 	case c.Asked != nil && n.Kind != c.Kind: // that may be inherited
 		return false
 	case c.Result != nil || n.fault != nil:
 		return true
-	case c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != "":
+	case c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != "" || c.Late:
 		return false
 	}
 	return n.accepted(t.opts.Baseline) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
