@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/liar"
@@ -221,10 +223,10 @@ func (s *side) canonical(out Output) *verdict.Answer {
 	return &verdict.Answer{Lines: masked, Raw: folded, Masks: used}
 }
 
-// visible quotes a line that a case file cannot hold: one that ends with a blank or contains a control character.
+// visible quotes a line that a case file cannot hold: one that ends with a blank, contains a control character or is not UTF-8.
 func visible(line string) string {
-	control := func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
-	if !strings.HasSuffix(line, " ") && !strings.HasSuffix(line, "\t") && !strings.ContainsFunc(line, control) {
+	control := func(r rune) bool { return unicode.IsControl(r) && r != '\t' }
+	if !strings.HasSuffix(line, " ") && !strings.HasSuffix(line, "\t") && !strings.ContainsFunc(line, control) && utf8.ValidString(line) {
 		return line
 	}
 	return resp.Quote([]byte(line))
