@@ -97,7 +97,7 @@ func (f *finding) remark() string {
 // leadUp is how many earlier steps an entry shows.
 const leadUp = 5
 
-// transcript returns the last steps before a step, each with the first line of its answer, and then the whole step.
+// transcript returns the set-up and the last steps before a step, each with the first line of its answer, and then the whole step.
 func transcript(c *evidence.CaseEntry, step *evidence.StepEntry) (lines []string) {
 	var before []evidence.Brief
 	for _, p := range c.Phases {
@@ -108,7 +108,14 @@ func transcript(c *evidence.CaseEntry, step *evidence.StepEntry) (lines []string
 	}
 	before = slices.DeleteFunc(before, func(b evidence.Brief) bool { return b.Line == 0 || step.Line > 0 && b.Line >= step.Line })
 	slices.SortFunc(before, func(a, b evidence.Brief) int { return a.Line - b.Line })
-	for _, b := range before[max(0, len(before)-leadUp):] {
+	earlier := max(0, len(before)-leadUp)
+	for i, b := range before {
+		if i < earlier && !setsUp(before, i) {
+			if lines != nil && lines[len(lines)-1] != "…" {
+				lines = append(lines, "…")
+			}
+			continue
+		}
 		line := strings.ReplaceAll(b.Text, "\n", ": ")
 		if b.Answer != "" && b.Answer != "ok" {
 			line += "  → " + b.Answer
@@ -122,6 +129,15 @@ func transcript(c *evidence.CaseEntry, step *evidence.StepEntry) (lines []string
 		return append(lines, "(after the last step, slotdiff checks every node)")
 	}
 	return append(lines, readable(step.Text))
+}
+
+// setsUp reports whether a step is the last to start a node from files, or the last to send a packet with a body. Later answers often
+// mean nothing without them.
+func setsUp(steps []evidence.Brief, i int) bool {
+	isNode := func(b evidence.Brief) bool { return strings.HasPrefix(b.Text, "node ") }
+	return steps[i].Input != "" && !slices.ContainsFunc(steps[i+1:], func(b evidence.Brief) bool {
+		return b.Input != "" && isNode(b) == isNode(steps[i])
+	})
 }
 
 // alsoDiffers quotes the first difference of an earlier step.

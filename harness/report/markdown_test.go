@@ -49,3 +49,19 @@ func TestMarkdownOutcome(t *testing.T) {
 		}
 	}
 }
+
+// An entry shows the node's files and the last packet with a body, however long ago, and marks what it leaves out.
+func TestTranscriptKeepsTheSetUp(t *testing.T) {
+	passed := []evidence.Brief{
+		{Line: 1, Text: "node a", Input: "the table"}, {Line: 2, Text: "p send PING", Input: "gossip old"},
+		{Line: 3, Text: "p send PING", Input: "gossip new"},
+	}
+	for line := 4; line < 4+leadUp; line++ {
+		passed = append(passed, evidence.Brief{Line: line, Text: "a PING"})
+	}
+	got := transcript(&evidence.CaseEntry{Phases: []evidence.Phase{{Passed: passed}}}, &evidence.StepEntry{Line: 20, Text: "a DBSIZE"})
+	want := "node a\n    the table\n…\np send PING\n    gossip new\n" + strings.Repeat("a PING\n", leadUp) + "a DBSIZE"
+	if text := strings.Join(got, "\n"); text != want {
+		t.Errorf("got\n%s\nwant\n%s", text, want)
+	}
+}
