@@ -13,6 +13,7 @@ import (
 // loading is the state of loading the RDB or append-only file.
 type loading struct {
 	on            bool  // the keyspace is incomplete, so nothing may save or evict it
+	longSync      bool  // see [Engine.SetLongSync]
 	keys, expired int   // how many keys of the last RDB file were stored, and how many had expired
 	read, total   int64 // the progress, in bytes
 }
@@ -24,6 +25,19 @@ func (e *Engine) SetLoadProgress(read, total int64) {
 
 // SetLoading sets whether the node is still loading its files at startup. Most commands are refused meanwhile.
 func (e *Engine) SetLoading(on bool) { e.persistence.loading.on = on }
+
+// SetLongSync sets whether the latest snapshot of a master is larger than loading-process-events-interval-bytes. Redis loads a smaller one
+// without reading from its clients, so they never get -LOADING. Mirrors rdb.c:rdbLoadProgressCallback.
+func (e *Engine) SetLongSync(long bool) { e.persistence.loading.longSync = long }
+
+// inLongSync reports whether such a snapshot is being loaded, and the old keys are not served meanwhile.
+func (e *Engine) inLongSync() bool {
+	if !e.persistence.loading.longSync {
+		return false
+	}
+	loading, async := e.upstream.Loading()
+	return loading && !async
+}
 
 // Loaded records how many keys of an RDB file were stored, and how many had expired.
 func (e *Engine) Loaded(keys, expired int) {

@@ -14,7 +14,7 @@ import (
 )
 
 // rdbReceiver receives a master's snapshot, either into a file that is loaded when complete or straight into the loader
-// (repl-diskless-load). In both cases the snapshot is loaded into a second keyspace, and the current one serves until it is replaced.
+// (repl-diskless-load). In both cases the snapshot is loaded into a second keyspace, and the current one stays until it is replaced.
 type rdbReceiver struct {
 	file *os.File // nil for a diskless load
 	pipe *pipe    // nil unless the load is diskless
@@ -81,6 +81,8 @@ func (s *server) newRDBReceiver(m *masterLink) (*rdbReceiver, error) {
 func (s *server) loadInBackground(m *masterLink, from io.Reader, before, after func() error) {
 	limits, verify := *s.engine.DB.Limits, s.engine.VerifiesFiles()
 	var delay throttle
+	metered, long := &meter{Reader: from, every: s.cfg.Int("loading-process-events-interval-bytes")}, false
+	s.engine.SetLongSync(false)
 	s.spawn(func() {
 		start := time.Now()
 		db := store.New()
@@ -88,11 +90,19 @@ func (s *server) loadInBackground(m *masterLink, from io.Reader, before, after f
 		var head rdb.Head
 		err := before()
 		if err == nil {
-			head, err = rdb.Read(from, verify, func(k rdb.Key) error {
+			head, err = rdb.Read(metered, verify, func(k rdb.Key) error {
 				select {
 				case <-m.ended:
 					return errAborted
 				default:
+				}
+				if !long && metered.due() {
+					long = true
+					s.send(func() {
+						if s.master == m {
+							s.engine.SetLongSync(true)
+						}
+					})
 				}
 				if us := s.loadDelay.Load(); us > 0 {
 					delay.wait(s.clock.realDuration(us), m.ended)

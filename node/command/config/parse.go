@@ -130,6 +130,9 @@ func (d *Directive) parseNumber(kind string, unsigned bool, s string) (value, er
 	}
 	lo, _ := strconv.ParseInt(d.limits[0], 10, 64)
 	hi, _ := strconv.ParseInt(d.limits[1], 10, 64)
+	if kind == "percent" && !percent && n < 0 { // a number that overflows reads as a percentage, which Redis stores as a negative one
+		n, percent = -max(n, lo-1), true
+	}
 	if percent {
 		if n > -lo {
 			return "", fmt.Sprintf("percentage argument must be less or equal to %d", -lo)
