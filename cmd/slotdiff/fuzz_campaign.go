@@ -34,6 +34,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -299,6 +300,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	if err != nil {
 		return env, seeds, err
 	}
+	cases = slices.DeleteFunc(cases, matrix.IsSheet) // they are enumerated, and far too long to vary
 	if sides.Oracle != nil && feature.DialectOf(sides.Oracle.Identity()) == bus.Valkey {
 		own, err := catalog.Valkey()
 		if err != nil {

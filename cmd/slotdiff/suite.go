@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/doctor"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
@@ -111,7 +112,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	var writeErr error // is the first error in writing the run directory
 	outcome := suite.Run(ctx, list, gate.Run{
 		Seed: s.seed, Parallel: s.parallel, Lag: s.lag, FailFast: s.failFast, MaxTime: s.maxTime, SkipSlow: s.unnamed, Skip: held,
-		Started: out.Running, Pending: announceRetries(out),
+		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out),
 		Finished: func(r *verdict.Result) {
 			entry, err := dir.Add(r)
 			if err != nil && writeErr == nil {

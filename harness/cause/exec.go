@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // part is a command in a transaction whose element of EXEC's reply differs. It is named as it would be outside the transaction, because a
@@ -16,13 +17,16 @@ type part struct {
 	want, got []string
 	multi     int // line of the step that began the transaction; 0 for a step on its own
 	index     int // in the transaction
+	// cell is the first of the cells of a row that differ in this way, and cells has the names of all. They are zero for other steps.
+	cell  *matrix.Cell
+	cells string
 }
 
-// differingParts returns the queued commands whose replies differ if the step is an EXEC, and otherwise the step itself as one part.
+// differingParts returns the queued commands whose replies differ if the step is an EXEC, the cells if it is a row, and otherwise the step itself as one part.
 func differingParts(c *scenario.Case, res *verdict.Result, step *verdict.Step) []part {
-	want, got := step.Want, step.Target.Lines
-	if step.Oracle != nil {
-		want = step.Oracle.Lines
+	want, got := step.Reference(), step.Target.Lines
+	if parts := cellParts(c, step); parts != nil {
+		return parts
 	}
 	if parts := queuedParts(c, res, step, want, got); parts != nil {
 		return parts
@@ -48,7 +52,7 @@ func queuedParts(c *scenario.Case, res *verdict.Result, step *verdict.Step, want
 	}
 	for i, st := range queue {
 		if !slices.Equal(ws[i], gs[i]) {
-			out = append(out, part{runner.Describe(c, st), ws[i], gs[i], multi, i})
+			out = append(out, part{name: runner.Describe(c, st), want: ws[i], got: gs[i], multi: multi, index: i})
 		}
 	}
 	return out

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // This file finds the differences that only follow from an earlier step. That changes their name and nothing else: they still fail a run,
@@ -21,7 +22,7 @@ import (
 // payload that they follow from.
 func blameEarlier(c *scenario.Case, res *verdict.Result, step *verdict.Step, causes []verdict.Cause) {
 	st := find(c, step)
-	if st == nil {
+	if st == nil || matrix.IsRow(st) {
 		return
 	}
 	shift, shifted := shiftedBy(c, res, step, st)

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // Limits on what one step reports.
@@ -81,6 +82,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 			switch {
 			case p.subject != "":
 				key.Subject = p.subject
+			case a.cell != nil: // it follows from no other step
 			case (p.state || packetVerb(a.name)) && after() != "":
 				key.After = after()
 			case a.multi != 0:
@@ -99,7 +101,10 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 			if name := step.Target.Unexecuted; name != "" {
 				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+unknown, true
 			}
-			v.Value = fingerprint(fmt.Sprint(a.index), p.value)
+			v.Value = fingerprint(fmt.Sprint(a.index)+a.cells, p.value)
+			if a.cell != nil {
+				v.Title += fmt.Sprintf("; for %s in the situation %s", matrix.Spell(a.cell.Call), a.cell.Column.Name)
+			}
 			out = addPart(out, v)
 		}
 	}

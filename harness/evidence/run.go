@@ -241,7 +241,10 @@ func CaseFiles(res *verdict.Result, entry *CaseEntry) ([]File, error) {
 		}
 	}
 	add("repro.case", res.CaseText)
-	add("diff.txt", []byte(DiffText(entry)))
+	for _, s := range res.Singles {
+		add(safeName(s.Name), s.Text)
+	}
+	add("diff.txt", []byte(DiffText(entry)+singlesText(res.Singles)))
 	for _, w := range []verdict.Source{verdict.Oracle, verdict.Target} {
 		side := res.Sides[w]
 		if side == nil {

@@ -47,6 +47,17 @@ func DiffText(c *CaseEntry) string {
 	return b.String()
 }
 
+// singlesText lists the files that have one failed cell each.
+func singlesText(singles []verdict.Single) (text string) {
+	for i, s := range singles {
+		if i == 0 {
+			text = "\nEach of these files beside this one is a small case with one cell, for slotdiff replay:\n"
+		}
+		text += fmt.Sprintf("    line %d: %s\n", s.Line, safeName(s.Name))
+	}
+	return text
+}
+
 // CaseFile returns the file of a case, without its @oracle= suffix: a path in a checkout, or the name itself for a case loaded from elsewhere.
 func CaseFile(name string) string {
 	name, _ = scenario.SplitMix(name)

@@ -148,6 +148,8 @@ type CaseEntry struct {
 	// Makes maps each node of the target side to the server that it ran. It is omitted unless the cluster was mixed.
 	Makes  map[string]string `json:"makes,omitempty"`
 	Phases []Phase           `json:"phases"`
+	// Grids is what became of the cells, if the case has the rows of a matrix.
+	Grids []verdict.Grid `json:"grids,omitempty"`
 }
 
 // Difference is one hit of a cause in a case; see [verdict.Cause].
@@ -303,6 +305,7 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
 		FailsAsNotRun: res.FailsAsNotRun(), InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: nonNil(artifacts), Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
+		Grids: res.Grids,
 	}
 	if entry.Outcomes.Has(outcome.ReferenceBug) {
 		entry.ReferenceBugs = 1

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // sampleRuns is how many runs a round of the judge has.
@@ -35,7 +36,7 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 // run out.
 func (cfg Config) whole(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
-	if last := len(out.Sections) - 1; cfg.Snapshot && !c.Header.TargetOnly && last >= 0 {
+	if last := len(out.Sections) - 1; cfg.Snapshot && !c.Header.TargetOnly && !matrix.IsSheet(c) && last >= 0 {
 		out.Sections[last].Steps = append(out.Sections[last].Steps, FullSnapshotStep())
 	}
 	out.Header.Deadline = out.Deadline() * foreignSlowdown

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -42,6 +43,8 @@ func (r *run) withoutSnapshot() outcome.Outcome {
 	switch p := r.cfg.Probed; {
 	case r.c.Header.TargetOnly: // the invariants are all that it promises
 		return outcome.Equal
+	case matrix.IsSheet(r.c.Case):
+		return outcome.Scratch
 	case len(r.setUp) < 2:
 		return outcome.NoLiveReference
 	case !r.cfg.Snapshot:

@@ -6,6 +6,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // These methods give each part of the runner what it has to know of the configuration.
@@ -41,6 +44,13 @@ func (r *run) execution() execute.Config {
 	out := execute.Config{
 		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, RetryPing: cfg.Again != nil,
 		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil && !cfg.OldChecks,
+	}
+	if matrix.IsSheet(r.c.Case) {
+		reference := oracle.ParseShort(r.c.Header.Recorded)
+		if cfg.Oracle != nil {
+			reference = cfg.Oracle.Identity()
+		}
+		out.ReferenceBugs = bugs.Detect(reference)
 	}
 	if cfg.Explore {
 		out.Patience = cfg.Patience

@@ -130,6 +130,8 @@ type Step struct {
 	Expect []string
 	// Replaced is the block in the file, if Expect holds another server's answer. It is not part of the text.
 	Replaced []string
+	// Added is set if the file does not have the step, so that no recording has it either. It is not part of the text.
+	Added bool
 }
 
 // Original returns the expected block as the file has it.

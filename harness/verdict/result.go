@@ -131,6 +131,9 @@ type Result struct {
 	// End is what became of the final state, if the case got there and no step says. Facts counts the facts of the final snapshot.
 	End   outcome.Outcome
 	Facts outcome.Tally
+	// Grids and Singles are set for a case with the rows of a matrix.
+	Grids   []Grid
+	Singles []Single
 	// Steps lists every step reached, in order.
 	Steps    []Step
 	Started  time.Time

@@ -247,6 +247,9 @@ func (s *Set) Has(c *scenario.Case) bool {
 func digest(c *scenario.Case) string {
 	h := sha256.New()
 	for _, st := range c.Steps() {
+		if st.Added {
+			continue
+		}
 		plain := *st // a condition on a feature of the target does not change what the reference answers
 		plain.Conds = slices.DeleteFunc(slices.Clone(st.Conds), func(c scenario.Cond) bool {
 			_, err := oracle.ParseCapability(c.Name)

@@ -1,5 +1,5 @@
 // Package vocabulary asks servers for their commands and directives, and finds those that are new against the reference or that no case
-// uses. It reads the text of the cases, and runs none.
+// uses. It adds those of the live servers to the matrix. It reads the text of the cases, and runs none.
 package vocabulary
 
 import (
@@ -15,6 +15,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -25,18 +27,25 @@ type set map[string]bool
 // listing is a server's answer to one question.
 type listing struct {
 	names set
+	reply resp.Value
 	err   error
+}
+
+// tables is what a server says about itself.
+type tables struct {
+	commands, directives listing
+	catalog              *cmdgen.Catalog // nil unless it was asked for
 }
 
 // Compare starts a node of each server. reference is nil if a recording stands in for it.
 func Compare(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) (commands, directives *evidence.Names) {
-	var theirCommands, theirDirectives listing
+	var theirs tables
 	if reference != nil {
-		theirCommands, theirDirectives = ask(ctx, reference)
+		theirs = ask(ctx, reference, false)
 	}
-	ourCommands, ourDirectives := ask(ctx, target)
+	ours := ask(ctx, target, false)
 	sent, configured := used(cases)
-	return compare(theirCommands, ourCommands, sent), compare(theirDirectives, ourDirectives, configured)
+	return compare(theirs.commands, ours.commands, sent), compare(theirs.directives, ours.directives, configured)
 }
 
 func compare(theirs, ours listing, used set) *evidence.Names {
@@ -56,10 +65,10 @@ func compare(theirs, ours listing, used set) *evidence.Names {
 	return n
 }
 
-func ask(ctx context.Context, d oracle.Driver) (commands, directives listing) {
+func ask(ctx context.Context, d oracle.Driver, withCatalog bool) (t tables) {
 	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
-		return listing{err: err}, listing{err: err}
+		return tables{commands: listing{err: err}, directives: listing{err: err}}
 	}
 	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
 	list := func(collect func(set, []resp.Value), request ...string) listing {
@@ -77,24 +86,28 @@ func ask(ctx context.Context, d oracle.Driver) (commands, directives listing) {
 		if len(names) == 0 {
 			return listing{err: errors.New(strings.Join(request, " ") + " answers " + resp.Text(reply))}
 		}
-		return listing{names: names}
+		return listing{names: names, reply: reply}
 	}
-	return list(addCommands, "COMMAND"), list(addDirectives, "CONFIG", "GET", "*")
+	t.commands, t.directives = list(addCommands, "COMMAND"), list(addKeys, "CONFIG", "GET", "*")
+	if withCatalog {
+		docs := list(addKeys, "COMMAND", "DOCS") // without it, the table alone says where the keys are
+		t.catalog = cmdgen.NewCatalog(readTable(t.commands.reply.Elems), readDocs(docs.reply))
+	}
+	return t
 }
 
 func addCommands(names set, entries []resp.Value) {
-	const subcommands = 9 // the index in an entry, since Redis 7
 	for _, e := range entries {
 		if len(e.Elems) > 0 {
 			names[strings.ToUpper(strings.ReplaceAll(string(e.Elems[0].Str), "|", " "))] = true
 		}
-		if len(e.Elems) > subcommands {
-			addCommands(names, e.Elems[subcommands].Elems)
+		if len(e.Elems) > atSubcommands {
+			addCommands(names, e.Elems[atSubcommands].Elems)
 		}
 	}
 }
 
-func addDirectives(names set, pairs []resp.Value) {
+func addKeys(names set, pairs []resp.Value) {
 	for pair := range slices.Chunk(pairs, 2) {
 		names[strings.ToLower(string(pair[0].Str))] = true
 	}
@@ -114,6 +127,10 @@ func used(cases []*scenario.Case) (commands, directives set) {
 					if key, _, ok := w.KeyValue(); ok {
 						directives[strings.ToLower(key)] = true
 					}
+				}
+			case matrix.IsRow(step):
+				if r, err := matrix.RowOf(step); err == nil && r.Held == "" {
+					note(scenario.Words(r.Calls[0]...), commands, directives)
 				}
 			case !puppets[step.Actor]: // a puppet sends packets, and commands only on a named connection
 				for _, request := range requests(step) {

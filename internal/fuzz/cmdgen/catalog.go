@@ -31,6 +31,7 @@ var kinds = map[string]kind{
 
 // arg is a node of a command's argument tree.
 type arg struct {
+	name     string
 	kind     kind
 	use      use
 	token    []byte // nil if the argument has no keyword
@@ -61,13 +62,16 @@ type Catalog struct {
 }
 
 // LoadCatalog returns the catalog, which is built once and must not be changed.
-var LoadCatalog = sync.OnceValue(func() *Catalog {
+var LoadCatalog = sync.OnceValue(func() *Catalog { return NewCatalog(commands.Table(), commands.Docs()) })
+
+// NewCatalog returns the catalog of any server's table.
+func NewCatalog(table []commands.Info, documented []commands.Doc) *Catalog {
 	docs := map[string]commands.Doc{}
-	for _, d := range commands.Docs() {
+	for _, d := range documented {
 		docs[d.Name] = d
 	}
 	c := &Catalog{ByName: map[string]*Command{}}
-	for _, info := range commands.Table() {
+	for _, info := range table {
 		if info.Container && len(docs[info.Name].Arguments) == 0 && info.Arity < -1 {
 			continue // only its subcommands can be called
 		}
@@ -88,17 +92,17 @@ var LoadCatalog = sync.OnceValue(func() *Catalog {
 		c.ByName[strings.ToLower(c.All[i].Name)] = &c.All[i] // the names of module commands are in upper case
 	}
 	return c
-})
+}
 
 func compile(in []commands.Arg, group string) []arg {
 	var out []arg
 	for _, a := range in {
 		k, ok := kinds[a.Type]
-		if !ok {
-			panic("cmdgen: unknown argument type " + a.Type)
+		if !ok || k == kindOneOf && len(a.Arguments) == 0 {
+			k = kindString // a live server may have other types
 		}
 		n := arg{
-			kind: k, optional: slices.Contains(a.Flags, "optional"),
+			name: a.Name, kind: k, optional: slices.Contains(a.Flags, "optional"),
 			multiple: slices.Contains(a.Flags, "multiple"), repeat: slices.Contains(a.Flags, "multiple_token"),
 			kids: compile(a.Arguments, group),
 		}

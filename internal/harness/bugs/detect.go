@@ -16,6 +16,8 @@ type detector struct {
 	// match some safe input. A fuzzer does not send what they match.
 	command func(argv [][]byte) bool
 	steps   func(steps []*scenario.Step) bool
+	// cell is the same for the cells of the matrix, by their command and situation.
+	cell func(command, situation string) bool
 	// shows matches the reference's wrong reply, or the key of its crash.
 	shows *regexp.Regexp
 }
@@ -24,8 +26,11 @@ type detector struct {
 var detectors = map[string]detector{
 	"replicate-with-slots":            {shows: regexp.MustCompile(`numslots.*clusterSetMaster`)},
 	"hsetex-field-twice":              {command: setsFieldTwice, shows: regexp.MustCompile(`expireMeta\.trash`)},
-	"auth-behind-unwritten-reply":     {steps: queues(`AUTH`, ``)},
+	"auth-behind-unwritten-reply":     {steps: queues(`AUTH|HELLO .* AUTH`, ``)},
 	"set-get-hash-ill-formed":         {command: getsWithMalformedDigest},
+	"msetex-in-a-script":              {command: func(argv [][]byte) bool { return is(argv[0], "EVAL") && index(argv, "MSETEX") > 0 }},
+	"msetex-is-not-routed":            {cell: func(command, _ string) bool { return command == "MSETEX" }},
+	"script-keeps-cross-slot-mark":    {cell: func(_, situation string) bool { return strings.HasPrefix(situation, "two-slots+script") }},
 	"subcommand-by-full-name":         {command: func(argv [][]byte) bool { return bytes.ContainsRune(argv[0], '|') }},
 	"pfmerge-without-sources":         {command: func(argv [][]byte) bool { return len(argv) == 2 && is(argv[0], "PFMERGE") }},
 	SortStaleErrno:                    {steps: sortsAfterRangeError, shows: regexp.MustCompile(`^-ERR One or more scores can't be converted`)},
@@ -108,6 +113,11 @@ func (ds Detectors) Has(name string) bool {
 // Command returns the bug that a command can trigger.
 func (ds Detectors) Command(argv [][]byte) string {
 	return ds.first(func(d *namedDetector) bool { return len(argv) > 0 && d.command != nil && d.command(argv) })
+}
+
+// Cell returns the bug that the calls of a command can trigger in a situation of the matrix.
+func (ds Detectors) Cell(command, situation string) string {
+	return ds.first(func(d *namedDetector) bool { return d.cell != nil && d.cell(command, situation) })
 }
 
 // Case returns the bug that the commands of a case can trigger.

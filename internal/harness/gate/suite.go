@@ -110,6 +110,8 @@ type Run struct {
 	SkipSlow bool
 	// Skip returns why a case is skipped, or "". It applies after the baselines, and may be nil.
 	Skip func(*scenario.Case) string
+	// Extend returns the cases with the steps that the live servers add. It may be nil.
+	Extend func(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case
 
 	// The callbacks below are called one at a time. Any may be nil.
 
@@ -143,7 +145,9 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		defer cancel()
 	}
 	ctx = slowdown.With(ctx, s.Slowdown())
-	cases = s.Lay(cases)
+	if cases = s.Lay(cases); r.Extend != nil {
+		cases = r.Extend(ctx, s.Oracle, s.Target, cases)
+	}
 	cfg, parallel := s.config(r), cmp.Or(r.Parallel, suite.DefaultParallel(s.Oracle))
 	if o := s.Oracle; o != nil && o.Capabilities().Has(oracle.CapFresh) && len(cases)*len(s.Modes()) > parallel {
 		cfg.Reused = external.NewPool(o)

@@ -62,6 +62,7 @@ const (
 	OldBaseline      Outcome = "old-baseline"
 	NewCase          Outcome = "new-case"
 	OtherSetUp       Outcome = "other-set-up"
+	Scratch          Outcome = "scratch-keys"
 	Undecided        Outcome = "undecided"
 	Held             Outcome = "held-back"
 	Busy             Outcome = "busy-machine"
@@ -166,8 +167,9 @@ var rules = []Rule{
 	{Outcome: OldBaseline, Kind: KindNotCompared, Meaning: "A baseline is built in, or older than this check."},
 	{Outcome: NewCase, Kind: KindNotCompared, Skips: true, Meaning: "The baseline is older than this case."},
 	{Outcome: OtherSetUp, Kind: KindNotCompared, Meaning: "The sides were set up in different ways or modes, so their states may differ."},
+	{Outcome: Scratch, Kind: KindNotCompared, Meaning: "The final state of a matrix is thousands of keys with their own expiry times."},
 	{Outcome: Undecided, Kind: KindNotCompared, Meaning: "A checker ran out of time."},
-	{Outcome: Held, Kind: KindNotCompared, Meaning: "A fuzzer did not send an input that is unsafe, undefined, or has failed before."},
+	{Outcome: Held, Kind: KindNotCompared, Meaning: "A fuzzer or the matrix did not send an input that is unsafe, undefined, or has failed before."},
 	{Outcome: Busy, Kind: KindNotCompared, Meaning: "The machine was too busy for the reference as well."},
 	{Outcome: Unmodeled, Kind: KindNotCompared, Meaning: "Both sides left a fuzzer's model in the same way, which ended the stream."},
 	{

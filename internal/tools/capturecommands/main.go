@@ -1,5 +1,5 @@
 // Command capturecommands records the command table of a running Redis into
-// fixtures/commands: COMMAND INFO, COMMAND DOCS, every HELP text, and the
+// fixtures/commands: COMMAND INFO, COMMAND DOCS, every HELP text, the names of the directives, and the
 // answers of COMMAND GETKEYSANDFLAGS to a generated list of commands.
 //
 // Usage: go run ./internal/tools/capturecommands -addr 127.0.0.1:6379 -out fixtures/commands
@@ -60,12 +60,17 @@ func run(ctx context.Context, addr, out string) error {
 	if err != nil {
 		return err
 	}
+	directives, err := c.ConfigGet(ctx, "*").Result()
+	if err != nil {
+		return err
+	}
 	for name, b := range map[string][]byte{
-		"VERSION":     []byte(version + "\n"),
-		"table.jsonl": jsonLines(infos),
-		"docs.jsonl":  jsonLines(flattenDocs(decode[map[string]doc](docs))),
-		"help.txt":    help,
-		"getkeys.txt": keys,
+		"VERSION":        []byte(version + "\n"),
+		"table.jsonl":    jsonLines(infos),
+		"docs.jsonl":     jsonLines(flattenDocs(decode[map[string]doc](docs))),
+		"help.txt":       help,
+		"getkeys.txt":    keys,
+		"directives.txt": []byte(strings.Join(slices.Sorted(maps.Keys(directives)), "\n") + "\n"),
 	} {
 		if err := os.WriteFile(filepath.Join(out, name), b, 0o644); err != nil {
 			return err

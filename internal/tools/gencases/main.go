@@ -1,6 +1,8 @@
 // Command gencases generates cases/keys/table_*.case from the captured command table. For each command with keys, a case checks what
 // COMMAND GETKEYS returns and where the command is routed. For each command without keys, it checks that there are none.
 //
+// It also generates the sheets in cases/matrix, and the calls of their rows.
+//
 // It writes only the inputs. Answers come from real Redis (slotdiff record), and are kept for steps that did not change. It reads the table
 // but does not implement key extraction, which is what the cases test.
 //
@@ -15,6 +17,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 func main() {
@@ -29,6 +32,9 @@ func main() {
 func run(root string) error {
 	files, err := generate(root, commands.Table(), commands.Docs())
 	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(root, rowsFile), []byte(matrix.Format(rows())), 0o644); err != nil {
 		return err
 	}
 	for _, f := range files {
@@ -50,8 +56,11 @@ type file struct {
 // files under root hold for the same steps.
 func generate(root string, table []commands.Info, docs []commands.Doc) ([]file, error) {
 	var out []file
+	var cases []*scenario.Case
 	for _, fam := range families(table, docs) {
-		c := fam.build()
+		cases = append(cases, fam.build())
+	}
+	for _, c := range append(cases, sheets(rows())...) {
 		old, err := os.ReadFile(filepath.Join(root, "cases", filepath.FromSlash(c.Path)))
 		switch {
 		case err == nil:

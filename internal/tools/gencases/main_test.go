@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
@@ -35,6 +36,14 @@ func TestCasesAreCurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	sheets, err := filepath.Glob(filepath.Join(root, "cases", "matrix", "*"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if string(setuptest.Read(t, filepath.Join(root, rowsFile))) != matrix.Format(rows()) {
+		t.Errorf("%s is not what the table gives: go run ./internal/tools/gencases, then slotdiff record", rowsFile)
+	}
+	have = append(have, sheets...)
 	slices.Sort(want)
 	if !slices.Equal(have, want) {
 		t.Errorf("files on disk %q\nwant %q", have, want)

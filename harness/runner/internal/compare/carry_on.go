@@ -15,7 +15,7 @@ import (
 // step. It goes on only past a difference that leaves the rest of the case meaningful, and only through commands, which do not wait.
 // The case has failed whatever follows. rest are the steps after st.
 func (j *Judge) carryOn(st *verb.Reading, rest []*verb.Reading, step *verdict.Step, seen Observed) {
-	if j.cfg.Plan == nil || j.cfg.Causes == nil || j.cfg.Explore || j.cfg.FailFast || j.res.Verdict != verdict.Fail {
+	if j.cfg.Plan == nil || j.cfg.Causes == nil || j.cfg.Explore || j.cfg.FailFast || j.res.Verdict != verdict.Fail || j.sheet != nil {
 		return
 	}
 	command, isCommand := st.Op.(*verb.Command)

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -62,6 +63,7 @@ type Judge struct {
 	res            *verdict.Result
 	missingCommand missingCommand
 	recordings     recordings
+	sheet          *matrix.Sheet // nil unless the case has rows
 	outOfStep      outOfStep
 	departure      string // how a substitute departs from the recording in the current step, or ""
 	over           bool   // a step has ended the case
@@ -70,7 +72,11 @@ type Judge struct {
 
 // New returns a judge that writes steps, causes and the verdict into res, whose verdict must be pass.
 func New(c *verb.Case, res *verdict.Result, cfg Config) *Judge {
-	return &Judge{cfg: cfg, c: c, res: res}
+	j := &Judge{cfg: cfg, c: c, res: res}
+	if matrix.IsSheet(c.Case) {
+		j.sheet = matrix.SheetOf(c.Case)
+	}
+	return j
 }
 
 // Over reports whether a step has ended the case.
@@ -113,12 +119,14 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 	}
 	j.applyOmit(st, step)
 	j.demandDirective(st, step)
-	switch {
+	switch row, isRow := st.Op.(*verb.Row); {
 	case j.voidedBySubstitute(step):
 	case noVote:
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
 	case j.c.Header.TargetOnly:
 		j.judgeSurvival(st, step, seen)
+	case isRow:
+		j.judgeRow(row, step)
 	case !j.judgeUnbuilt(step, seen):
 		j.judgeImpossible(step, seen)
 		j.judgeSetup(st, step, seen)

@@ -100,7 +100,9 @@ func (j *Judge) consultRecordings(number int, op *verb.Reading, step *verdict.St
 	if t == nil || t.Fault != nil && t.Fault.Kind != verdict.FaultInvariant {
 		return ""
 	}
-	if p := j.recordings.any; p != nil {
+	if p := j.recordings.any; p != nil && verb.Has[*verb.Row](op) {
+		step.Want = j.wantOfAny(number, step)
+	} else if p != nil {
 		expected := step.Want
 		step.Want, skip = p.Judge(number, expected, t.Lines, j.sameAnswer(op))
 		if !slices.Equal(step.Want, t.Lines) {

@@ -52,12 +52,13 @@ func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 	if step.Oracle != nil && step.Oracle.Lacks == "" && (j.cfg.Foreign || j.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {
 		step.Want = step.Oracle.Lines
 	}
+	setWantOfRow(op, step)
 }
 
 // departure says how the oracle departs from the recorded answer to a step, or returns "".
 func departure(op *verb.Reading, step *verdict.Step) string {
 	switch o := step.Oracle; {
-	case op.Step.Expect == nil || verb.Has[*verb.FullSnapshot](op):
+	case op.Step.Expect == nil || op.Step.Added || verb.Has[*verb.FullSnapshot](op):
 	case o.Fault != nil:
 		return Explain(step)
 	case !slices.Equal(o.Lines, step.Want):
@@ -121,7 +122,7 @@ func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (noVote
 	if j.cfg.Foreign {
 		server, answer = j.cfg.Oracle.Short(), step.Oracle.Lines
 	}
-	if !j.cfg.Foreign && op.Step.Replaced == nil || step.Target == nil || step.Faulty() {
+	if !j.cfg.Foreign && op.Step.Replaced == nil || step.Target == nil || step.Faulty() || verb.Has[*verb.Row](op) {
 		return false, ""
 	}
 	redis := op.Step.Original()

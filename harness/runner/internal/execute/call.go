@@ -47,6 +47,10 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 		return c.sendCommands(ctx, op)
 	case *verb.Recv:
 		return c.recvReplies(ctx, op)
+	case *verb.Columns:
+		return c.columns(ctx)
+	case *verb.Row:
+		return c.row(ctx)
 	case *verb.Connect:
 		return c.connect(ctx, op)
 	case *verb.CloseConn:

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -42,6 +43,8 @@ type Config struct {
 	FinalSnapshot bool
 	// Strict is [client.Conn].Strict for the invariants. It is for servers whose missing commands are known.
 	Strict bool
+	// ReferenceBugs detects the cells of a row that no side gets.
+	ReferenceBugs bugs.Detectors
 	// TLS is the transport of the case. It is nil for plain TCP.
 	TLS *transport.TLS
 	// Starts admits the starts of servers. It is shared with other cases, and may be nil.

@@ -22,7 +22,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -48,6 +50,11 @@ type side struct {
 	lag       lag
 	retryPing bool
 	proven    *Proofs
+
+	// These are for the rows of a sheet. errorTexts caches the canonical lines of their errors.
+	sheet         *matrix.Sheet
+	referenceBugs bugs.Detectors
+	errorTexts    map[string][]string
 
 	// These come from the case.
 	traits     *plan.Traits
@@ -90,6 +97,7 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 		traits: traits, omit: c.Header.Omit, probeAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
 		snapshots: cfg.FinalSnapshot || traits.Snapshots, strict: cfg.Strict, bothLinks: c.Header.BothLinks,
 		names: names.New(), nodes: map[string]*node{}, puppets: map[string]*actor{}, retired: map[string]string{},
+		sheet: matrix.SheetOf(c.Case), referenceBugs: cfg.ReferenceBugs, errorTexts: map[string][]string{},
 		clock: fastClock{speed: 1}, trace: newTrace(),
 	}
 	if first := cfg.Sides[0]; first.Role == verdict.Oracle {
@@ -208,6 +216,9 @@ func (s *side) execute(ctx context.Context, st *verb.Reading) (out Output, err e
 
 // canonical folds and masks an output.
 func (s *side) canonical(out Output) *verdict.Answer {
+	if out.Kind == rowKind {
+		return &verdict.Answer{Lines: out.Lines, Raw: out.Lines}
+	}
 	folded := s.names.FoldLines(out.Lines)
 	masked, used := mask.Apply(mask.Context{Kind: out.Kind}, slices.Clone(folded))
 	for i, l := range masked {

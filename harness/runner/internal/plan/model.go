@@ -89,7 +89,7 @@ func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 		if m.checkIDs(st); readinessQuery(st) != 0 {
 			return RoleReady, ""
 		}
-	case *verb.Send, *verb.Recv, *verb.CloseConn, *verb.Snapshot, *verb.FullSnapshot, *verb.Agree:
+	case *verb.Send, *verb.Recv, *verb.CloseConn, *verb.Snapshot, *verb.FullSnapshot, *verb.Agree, *verb.Columns, *verb.Row:
 		m.checkIDs(st)
 	default:
 		m.exact = true

@@ -92,7 +92,8 @@ func New(c *verb.Case) *Plan {
 	m := newModel()
 	for _, st := range steps {
 		p.steps[st] = &Step{}
-		if st.Op == nil || conditionalOnFeature(st.Step) {
+		ofMatrix := verb.Has[*verb.Columns](st) || verb.Has[*verb.Row](st) // whether or not it runs, it needs only the topology so far
+		if st.Op == nil || conditionalOnFeature(st.Step) && !ofMatrix {
 			continue
 		}
 		needs, asWritten := stepFeatures(st)

@@ -34,6 +34,8 @@ func outlivesReset(st *verb.Reading) bool {
 		if slices.ContainsFunc(op.Directives, func(d verb.Directive) bool { return hasTerm(d.Key, keptByReset) }) {
 			return true
 		}
+	case *verb.Columns: // its rows load scripts and set directives
+		return true
 	case *verb.StartPuppet:
 		if hasExtensions(op.Fields, nil) {
 			return true

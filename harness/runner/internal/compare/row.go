@@ -1,0 +1,63 @@
+package compare
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// The rows of a sheet do not depend on each other. So each is judged by itself, and neither a difference nor a command that the reference
+// lacks ends the case.
+
+// setWantOfRow is [Judge.SetWant] for the rows that have no recording, because a live server has added them.
+func setWantOfRow(op *verb.Reading, step *verdict.Step) {
+	switch row, isRow := op.Op.(*verb.Row); {
+	case !isRow || step.Oracle == nil || step.Oracle.Fault != nil:
+	case row.Has(matrix.Specified):
+		step.Oracle, step.Want = nil, op.Step.Expect
+	case op.Step.Added:
+		step.Want = step.Oracle.Lines
+	}
+}
+
+// judgeRow is [Judge.Step] for a row.
+func (j *Judge) judgeRow(row *verb.Row, step *verdict.Step) {
+	if step.Target != nil && !step.Faulty() && matrix.Missing(step.Want) {
+		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
+		return
+	}
+	j.Check(step)
+	switch {
+	case step.Verdict == verdict.Fail && !step.Faulty() && j.cfg.Causes != nil && !j.cfg.FailFast:
+		j.over = false
+	case step.Verdict != verdict.Pass:
+	case matrix.AllHeld(step.Want):
+		step.Outcome = outcome.Held
+	case row.Has(matrix.Varies):
+		step.Outcome = outcome.Masked
+	}
+}
+
+// wantOfAny returns the block of a row in which each cell has the target's answer if any recording has it, and otherwise the expected one.
+func (j *Judge) wantOfAny(number int, step *verdict.Step) []string {
+	cells := j.sheet.Cells(step.Line)
+	want, got := matrix.Decode(cells, step.Want), matrix.Decode(cells, step.Target.Lines)
+	if slices.Equal(want, got) {
+		return step.Want
+	}
+	for _, rec := range j.recordings.all {
+		block, ok := rec.Answer(number, step.Want)
+		if !ok {
+			continue
+		}
+		for i, answer := range matrix.Decode(cells, block) {
+			if answer == got[i] {
+				want[i] = answer
+			}
+		}
+	}
+	return matrix.Encode(cells, want)
+}

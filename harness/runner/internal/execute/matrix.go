@@ -1,0 +1,178 @@
+package execute
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// rowKind is the kind of a row's answer, whose cells are folded and masked already.
+const rowKind = "row"
+
+// fillBatch is how many commands of a fill are sent at once. Their replies fit into any socket buffer.
+const fillBatch = 256
+
+// columns creates the keys of the rows that follow. What a server refuses here shows in those rows.
+func (c *call) columns(ctx context.Context) (Output, error) {
+	c.node.closeColumns()
+	r := &rowServer{ctx: ctx, side: c.side, node: c.node}
+	conn, err := r.dial()
+	if err != nil {
+		return Output{}, c.node.explain(ctx, err)
+	}
+	defer conn.Close()
+	for batch := range slices.Chunk(c.side.sheet.Fill(c.Step.Line), fillBatch) {
+		if _, err := conn.Pipeline(batch...); err != nil {
+			return c.node.noReply(ctx, Output{Kind: "status"}, err)
+		}
+	}
+	return ok, nil
+}
+
+func (c *call) row(ctx context.Context) (Output, error) {
+	if c.side.sheet.Columns(c.Step.Line) == nil {
+		return Output{}, errors.New("a row needs a step \"columns\" before it")
+	}
+	c.side.expect = nil // a line of the block is not a line of a reply, so it has no placeholders
+	cells := c.side.sheet.Cells(c.Step.Line)
+	r := &rowServer{ctx: ctx, side: c.side, node: c.node}
+	answers, err := matrix.Play(r, cells, c.side.referenceBugs)
+	if err != nil {
+		c.node.closeColumns() // a late reply would answer the next cell
+		var out Output
+		out, err = c.node.noReply(ctx, Output{}, err)
+		if err == nil && out.replyPending {
+			err = c.node.ping(ctx)
+		}
+		answers = matrix.Abort(cells, answers, strings.Join(append(out.Lines, verb.Closed)[:1], ""))
+	}
+	return Output{Kind: rowKind, Lines: matrix.Encode(cells, answers)}, err
+}
+
+// columnConn begins the names of the connections that the cells of a column share. No case can use such a name.
+const columnConn = "column "
+
+func (n *node) closeColumns() {
+	for name, c := range n.conns {
+		if strings.HasPrefix(name, columnConn) {
+			c.Close()
+			delete(n.conns, name)
+		}
+	}
+}
+
+// rowServer is a node as [matrix.Server]. Its traffic is not traced: the small case of a cell has that.
+type rowServer struct {
+	ctx  context.Context
+	side *side
+	node *node
+}
+
+func (r *rowServer) dial() (*client.Conn, error) {
+	timeout := slowdown.Limit(r.ctx, replyTimeout)
+	nc, err := client.Open(r.ctx, r.node.listening().Addr(), timeout)
+	if err != nil {
+		return nil, err
+	}
+	conn := client.New(r.node.injected.Client(nc), timeout)
+	conn.Serial = r.node.missing&client.NoPipelines != 0
+	return conn, nil
+}
+
+// open returns a connection that has sent the greeting of a cell.
+func (r *rowServer) open(cell *matrix.Cell) (*client.Conn, error) {
+	name := columnConn + string(cell.Column.Letter)
+	if cell.Alone() {
+		name = columnConn + "alone"
+	} else if conn := r.node.conns[name]; !conn.Closed() {
+		return conn, nil
+	}
+	conn, err := r.dial()
+	if err != nil {
+		return nil, err
+	}
+	r.node.conns[name] = conn
+	for _, h := range cell.Greeting() {
+		if _, err := conn.Do(h.Command...); err != nil {
+			return nil, err
+		}
+	}
+	return conn, nil
+}
+
+// bystander opens a connection that sends commands, and waits for the reply to the first. Redis has then run the others too.
+func (r *rowServer) bystander(commands ...[]string) (*client.Conn, error) {
+	conn, err := r.dial()
+	if err != nil {
+		return nil, err
+	}
+	if err = conn.Write(encode(commands)); err == nil {
+		_, err = conn.Read(conn.Timeout)
+	}
+	return conn, err
+}
+
+func encode(commands [][]string) (b []byte) {
+	for _, command := range commands {
+		b = resp.AppendCommandStrings(b, command...)
+	}
+	return b
+}
+
+// Send implements [matrix.Server].
+func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]resp.Value, error) {
+	if err := r.ctx.Err(); err != nil {
+		return nil, err
+	}
+	if subscribe, block := cell.Beside(); subscribe != nil {
+		for _, first := range [][][]string{{subscribe}, {{"PING"}, block}} {
+			other, err := r.bystander(first...)
+			defer other.Close()
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	conn, err := r.open(cell)
+	if err != nil {
+		return nil, err
+	}
+	if cell.Alone() {
+		defer conn.Close()
+	}
+	replies, err := conn.Pipeline(commands...)
+	for ; err == nil && last > 1 && !replies[len(replies)-1].IsError(); last-- {
+		var more resp.Value
+		more, err = conn.Read(conn.Timeout)
+		replies = append(replies, more)
+	}
+	if err == nil && conn.Surplus(false) {
+		replies = append(replies, resp.Value{Kind: resp.Error, Str: []byte("SURPLUS a further reply followed")})
+		conn.Close()
+	}
+	return replies, err
+}
+
+// Text implements [matrix.Server]. Most replies of a sheet are the same few errors.
+func (r *rowServer) Text(call []string, reply resp.Value) []string {
+	if reply.Kind == resp.Error && r.side.errorTexts[string(reply.Str)] != nil {
+		return r.side.errorTexts[string(reply.Str)]
+	}
+	lines := slices.Clip(r.side.canonical(Output{Kind: verb.CommandKind(call), Lines: valueLines(reply, nil)}).Lines)
+	if reply.Kind == resp.Error {
+		r.side.errorTexts[string(reply.Str)] = lines
+	}
+	return lines
+}
+
+// Lacks implements [matrix.Server].
+func (r *rowServer) Lacks(call, reply []string) bool {
+	return r.side.server.NoCommand(verb.CommandKind(call), reply)
+}

@@ -1,0 +1,58 @@
+package verb
+
+import (
+	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+)
+
+// Columns is the op of columns.
+type Columns struct{}
+
+func (*Columns) isOp() {}
+
+var verbColumns = &Verb{
+	Name: matrix.ColumnsVerb, Where: OnNode,
+	Usage: "NODE columns A=SITUATION B=SITUATION ...",
+	Doc: "Names the situations of the rows that follow, and creates on this node the keys that they need. A situation is the place of the " +
+		"keys (own, foreign, migrating, importing, unassigned, two-slots, two-nodes), followed by any of +keys, +first-key, +asking, " +
+		"+readonly, +resp3, +multi, +script, +beside, and +plain or +options for fewer calls. The steps before must have set those slots up.",
+	read: func(r *reader) Op {
+		if _, err := matrix.ColumnsOf(r.step); err != nil {
+			r.fail("%w", err)
+		}
+		return &Columns{}
+	},
+	fixed: -1,
+}
+
+// Row is the op of row.
+type Row struct{ *matrix.Row }
+
+func (*Row) isOp() {}
+
+var verbRow = &Verb{
+	Name: matrix.RowVerb, Where: OnNode,
+	Usage: "NODE row COMMAND   or   NODE row directive\n[traits, and a line for each call]",
+	Doc: "Sends every call of a command in every column, or sets a directive to its boundaries. The answer has a line for each different " +
+		"reply, after the cells that got it: `AC1-3,B` is calls 1 to 3 in columns A and C and all calls in B, and `*` is the rest. " +
+		"Without input lines, the calls are those of internal/harness/matrix/rows.txt. A difference does not end the case.",
+	read: func(r *reader) Op {
+		row, err := matrix.RowOf(r.step)
+		if err != nil {
+			r.fail("%w", err)
+		}
+		return &Row{row}
+	},
+	lines: true, fixed: -1,
+}
+
+func (op *Row) describe() string { return matrix.RowVerb + " " + op.Name }
+
+func (op *Row) allowed(_ *dryRun, _ string, g loopback.Guard) error {
+	for _, call := range op.Calls {
+		if err := g.Command(call...); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package vocabulary
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Extend returns the cases with the rows that the live servers add to the sheets of the matrix: the commands, options and directives of the
+// reference that the recorded table does not have, and the commands with keys that only the target has. reference is nil if a recording
+// stands in for it. A server that does not list its commands adds none.
+func Extend(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case {
+	if !slices.ContainsFunc(cases, endsInRow) {
+		return cases
+	}
+	known, added := cmdgen.LoadCatalog(), []*matrix.Row(nil)
+	if reference != nil {
+		if theirs := ask(ctx, reference, true); theirs.commands.err == nil {
+			known = theirs.catalog
+			added = append(newCalls(known), newDirectives(theirs.directives.names)...)
+		}
+	}
+	if target != reference {
+		if ours := ask(ctx, target, true); ours.commands.err == nil {
+			added = append(added, specified(ours.catalog, known)...)
+		}
+	}
+	cases = slices.Clone(cases)
+	for i, c := range cases {
+		if endsInRow(c) {
+			cases[i] = matrix.Extend(c, added)
+		}
+	}
+	return cases
+}
+
+// endsInRow reports whether rows can be added to a case. A user's own file runs as it is.
+func endsInRow(c *scenario.Case) bool {
+	steps := c.StepList()
+	return !c.Loose && len(steps) > 0 && matrix.IsRow(steps[len(steps)-1])
+}
+
+// sorted returns the commands of a live server, which lists them in the order of a hash table.
+func sorted(c *cmdgen.Catalog) []*cmdgen.Command {
+	return slices.SortedFunc(maps.Values(c.ByName), func(a, b *cmdgen.Command) int { return strings.Compare(a.Name, b.Name) })
+}
+
+// newCalls returns the calls with keys that the recorded rows do not have.
+func newCalls(reference *cmdgen.Catalog) (rows []*matrix.Row) {
+	for _, c := range sorted(reference) {
+		if r := c.NewRow(); r != nil {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
+func newDirectives(names set) (rows []*matrix.Row) {
+	recorded := commands.Directives()
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		if plainName.MatchString(name) && !slices.Contains(recorded, name) {
+			rows = append(rows, matrix.Directive(name))
+		}
+	}
+	return rows
+}
+
+// specified returns a row for each command with keys that only the target has.
+func specified(target, reference *cmdgen.Catalog) (rows []*matrix.Row) {
+	for _, c := range sorted(target) {
+		if r := c.SpecifiedRow(); r != nil && reference.ByName[c.Name] == nil {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}

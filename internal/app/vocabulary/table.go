@@ -1,0 +1,91 @@
+package vocabulary
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// This file reads the replies to COMMAND and COMMAND DOCS in RESP2. It keeps what calls are enumerated from, and skips what is malformed.
+
+// plainName matches the names that a step can have.
+var plainName = regexp.MustCompile(`^[A-Za-z][\w.-]{0,63}(\|[A-Za-z][\w.-]{0,63})?$`)
+
+// The indexes in an entry of COMMAND. The last three exist since Redis 7.
+const (
+	atName = iota
+	atArity
+	atFlags
+	atFirstKey
+	atLastKey
+	atKeyStep
+	atCategories
+	atTips
+	atKeySpecs
+	atSubcommands
+)
+
+func readTable(entries []resp.Value) (table []commands.Info) {
+	for _, entry := range entries {
+		e := append(slices.Clone(entry.Elems), make([]resp.Value, atSubcommands+1)...)
+		if !plainName.Match(e[atName].Str) {
+			continue
+		}
+		table = append(table, commands.Info{
+			Name: strings.ToLower(string(e[atName].Str)), Arity: int(e[atArity].Int), Flags: texts(e[atFlags]),
+			FirstKey: int(e[atFirstKey].Int), LastKey: int(e[atLastKey].Int), KeyStep: int(e[atKeyStep].Int),
+			Categories: texts(e[atCategories]), Tips: texts(e[atTips]), KeySpecs: make([]commands.KeySpec, len(e[atKeySpecs].Elems)),
+			Container: len(e[atSubcommands].Elems) > 0,
+		})
+		table = append(table, readTable(e[atSubcommands].Elems)...)
+	}
+	return table
+}
+
+func texts(list resp.Value) (out []string) {
+	for _, e := range list.Elems {
+		out = append(out, string(e.Str))
+	}
+	return out
+}
+
+// members returns the values of a map that is written as a list of names and values.
+func members(list resp.Value) map[string]resp.Value {
+	out := map[string]resp.Value{}
+	for i := 0; i+1 < len(list.Elems); i += 2 {
+		out[string(list.Elems[i].Str)] = list.Elems[i+1]
+	}
+	return out
+}
+
+func readDocs(byName resp.Value) (docs []commands.Doc) {
+	for name, entry := range members(byName) {
+		m := members(entry)
+		docs = append(docs, commands.Doc{Name: strings.ToLower(name), Group: string(m["group"].Str), Arguments: readArguments(m["arguments"], 0)})
+		docs = append(docs, readDocs(m["subcommands"])...)
+	}
+	return docs
+}
+
+// maxDepth and maxArguments limit a tree of arguments, so that its calls can be enumerated. Redis has 4 and 11.
+const maxDepth, maxArguments = 5, 24
+
+func readArguments(list resp.Value, depth int) (args []commands.Arg) {
+	if depth == maxDepth {
+		return nil
+	}
+	for _, entry := range list.Elems[:min(maxArguments, len(list.Elems))] {
+		m := members(entry)
+		a := commands.Arg{
+			Name: string(m["name"].Str), Type: string(m["type"].Str), Flags: texts(m["flags"]), Arguments: readArguments(m["arguments"], depth+1),
+		}
+		if token, given := m["token"]; given {
+			a.Token = new(string(token.Str))
+		}
+		args = append(args, a)
+	}
+	return args
+}

@@ -1,0 +1,179 @@
+package cmdgen
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+)
+
+// This file enumerates the calls of a command for the matrix, where fill.go samples them.
+
+// awkward has a line end, which splits an error that repeats it, a NUL, which ends a C string, and a byte that is not UTF-8.
+const awkward = "x\r\n\xff\x00y"
+
+// repeats is how often a repeatable argument is given.
+const repeats = 2
+
+// option is one way to give an argument of the top level.
+type option struct {
+	position int
+	words    []string
+}
+
+// Calls returns the calls of a command: the plain one and one for each option, whose number is complete. Then come all pairs of optional
+// arguments in both orders, every truncation of the complete calls, and each of their values replaced by awkward bytes.
+func (c *Command) Calls() (calls [][]string, complete int) {
+	seen := map[string]bool{}
+	add := func(call []string) {
+		if text := strings.Join(call, "\x01"); !seen[text] {
+			seen[text], calls = true, append(calls, call)
+		}
+	}
+	var options []option
+	for i := range c.args {
+		for _, words := range c.forms(&c.args[i]) {
+			options = append(options, option{i, words})
+		}
+	}
+	add(c.call())
+	for _, o := range options {
+		add(c.call(o))
+	}
+	complete = len(calls)
+	options = slices.DeleteFunc(options, func(o option) bool { return !c.given(o.position).optional })
+	for i, first := range options {
+		for j, second := range options {
+			if i != j {
+				add(c.call(first, second))
+			}
+		}
+	}
+	for _, call := range calls[:complete] {
+		for n := len(call) - 1; n >= len(c.Words); n-- {
+			add(call[:n])
+		}
+	}
+	c.addAwkward(calls[:complete], add)
+	return calls, complete
+}
+
+// addAwkward adds calls with awkward bytes: after the plain call, in each of its arguments, and in the last value of each option.
+func (c *Command) addAwkward(complete [][]string, add func([]string)) {
+	plain := complete[0]
+	if c.Arity > 0 || c.LastKey >= 0 && matrix.CountKeys(plain) < repeats { // otherwise it may be one more key, in a slot of its own
+		add(append(slices.Clone(plain), awkward))
+	}
+	for n, call := range complete {
+		for i := len(c.Words); i < len(call); i++ {
+			if n > 0 && (i != len(call)-1 || len(call) < len(plain)+2) {
+				continue
+			}
+			changed := slices.Clone(call)
+			if changed[i] = awkward; call[i] == matrix.Key {
+				changed[i] = matrix.Key + awkward
+			}
+			add(changed)
+		}
+	}
+}
+
+// given returns an argument of the top level. One that a required count announces is not optional.
+func (c *Command) given(position int) arg {
+	a := c.args[position]
+	a.optional = a.optional && (position == 0 || c.args[position-1].use != useCount || a.kind != kindKey)
+	return a
+}
+
+// call returns a call with some options. Two of them take each other's place if they are not given in the documented order.
+func (c *Command) call(options ...option) (call []string) {
+	for _, w := range c.Words {
+		call = append(call, string(w))
+	}
+	places := make([]int, len(options))
+	for i, o := range options {
+		places[i] = o.position
+	}
+	slices.Sort(places)
+	for position := range c.args {
+		if a := c.given(position); !a.optional && !slices.Contains(places, position) {
+			call = append(call, c.forms(&a)[0]...)
+		}
+		for i, place := range places {
+			if place == position {
+				call = append(call, options[i].words...)
+			}
+		}
+	}
+	return call
+}
+
+// forms returns the ways to give an argument. The first has none of its own options, and each of the others has one.
+func (c *Command) forms(a *arg) (out [][]string) {
+	times := 1
+	if a.multiple && a.kind != kindOneOf {
+		times = repeats
+	}
+	for n := range times {
+		for i, words := range c.once(a, n) {
+			if n == 0 {
+				out = append(out, nil)
+			}
+			if len(a.token) > 0 && (n == 0 || a.repeat) {
+				out[i] = append(out[i], strings.Replace(string(a.token), "*", "7-*", 1)) // "*" would be a time
+			}
+			out[i] = append(out[i], words...)
+		}
+	}
+	return out
+}
+
+// once returns the forms of repetition n of an argument, without its token.
+func (c *Command) once(a *arg, n int) (out [][]string) {
+	switch a.kind {
+	case kindToken:
+		return [][]string{nil}
+	case kindOneOf:
+		for i := range a.kids {
+			out = append(out, c.forms(&a.kids[i])...)
+		}
+		return out
+	case kindBlock:
+		block := Command{args: a.kids, Blocks: c.Blocks, Keyed: c.Keyed}
+		out = append(out, block.call())
+		for i := range a.kids {
+			for j, words := range c.forms(&a.kids[i]) {
+				if j > 0 || a.kids[i].optional {
+					out = append(out, block.call(option{i, words}))
+				}
+			}
+		}
+		return out
+	}
+	if a.use == useDB {
+		return [][]string{{"0"}, {"1"}} // the client's own database, and another
+	}
+	return [][]string{{c.plainValue(a, n)}}
+}
+
+// plainValues are valid, and make no reply depend on the clock. Any other value is 1, which the keys of the matrix have too.
+var plainValues = map[use]string{
+	useCount: strconv.Itoa(repeats), useDuration: "100000000", useUnixTime: "4102444800", useTimeout: "0.001", useCursor: "0",
+	useEncoding: "u8", useProtocol: "3", useScript: "return 1", useDigest: strings.Repeat("0", 40), useHash: "0123456789abcdef",
+	useCommand: "GET", usePattern: "nosuch*", useIdle: "0",
+}
+
+func (c *Command) plainValue(a *arg, n int) string {
+	switch value := plainValues[a.use]; {
+	case a.kind == kindKey || a.name == "shardchannel" && c.Keyed:
+		return matrix.Key
+	case a.use == useDuration && c.Blocks: // XREAD BLOCK
+		return "1"
+	case a.use == useUnixTime && strings.Contains(a.name, "milliseconds"):
+		return value + "000"
+	case value != "":
+		return value
+	}
+	return strconv.Itoa(n + 1)
+}

@@ -1,0 +1,97 @@
+package matrix
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Column is a situation: where the keys of a call are, whether they exist, and how it is sent.
+type Column struct {
+	// Letter stands for the column in answers.
+	Letter byte
+	// Name is the place of the keys and any of the modifiers, joined by "+": "importing+asking+keys".
+	Name string
+
+	tag, lastTag string // the hash tags of the keys, and of the last of several
+	modifiers    modifiers
+}
+
+const ownTag, otherOwnTag = "{b}", "{c}"
+
+// places has the hash tags of each place. A sheet sets their slots up: the owned ones are 3300 and 7365, the foreign one is 15495, the
+// migrating one 3168, the importing one 11298 and the unassigned one 16287.
+var places = map[string][2]string{
+	"own": {ownTag, ownTag}, "foreign": {"{a}", "{a}"}, "migrating": {"{f}", "{f}"}, "importing": {"{d}", "{d}"}, "unassigned": {"{x}", "{x}"},
+	"two-slots": {ownTag, otherOwnTag}, "two-nodes": {ownTag, "{a}"},
+}
+
+type modifiers uint16
+
+// The modifiers, in the order of modifierNames.
+const (
+	allKeys  modifiers = 1 << iota // the keys exist
+	firstKey                       // only the first of several does
+	asking
+	readOnly
+	resp3
+	inMulti
+	inScript
+	beside      // another client has subscribed to a shard channel, and a third is blocked on the first key
+	onlyPlain   // only the call without options is sent
+	onlyOptions // only the complete calls with at most one option are
+)
+
+var modifierNames = []string{"keys", "first-key", "asking", "readonly", "resp3", "multi", "script", "beside", "plain", "options"}
+
+func (c *Column) has(m modifiers) bool { return c.modifiers&m != 0 }
+
+// ParseColumns reads words such as "A=own+keys". The letters begin with A and have no gaps.
+func ParseColumns(words []string) ([]*Column, error) {
+	if len(words) == 0 || len(words) > 26 {
+		return nil, fmt.Errorf("want 1 to 26 columns, not %d", len(words))
+	}
+	columns := make([]*Column, len(words))
+	for i, word := range words {
+		c := &Column{Letter: byte('A' + i)}
+		var lettered bool
+		if c.Name, lettered = strings.CutPrefix(word, string(c.Letter)+"="); !lettered {
+			return nil, fmt.Errorf("%s: want %c=SITUATION", word, c.Letter)
+		}
+		parts := strings.Split(c.Name, "+")
+		tags, known := places[parts[0]]
+		if !known {
+			return nil, fmt.Errorf("%s: want own, foreign, migrating, importing, unassigned, two-slots or two-nodes first", word)
+		}
+		c.tag, c.lastTag = tags[0], tags[1]
+		for _, part := range parts[1:] {
+			if !slices.Contains(modifierNames, part) {
+				return nil, fmt.Errorf("%s: %q is not one of: %s", word, part, strings.Join(modifierNames, " "))
+			}
+			c.modifiers |= 1 << slices.Index(modifierNames, part)
+		}
+		columns[i] = c
+	}
+	return columns, nil
+}
+
+// takes reports whether a call of a row has a cell in the column.
+func (c *Column) takes(r *Row, index int) bool {
+	call := r.Calls[index]
+	keys := CountKeys(call)
+	switch {
+	case c.has(onlyPlain) && index > 0, c.has(onlyOptions) && index >= r.Options, r.Has(Kills) && !c.has(beside):
+		return false
+	case keys < 2 && (c.tag != c.lastTag || c.has(firstKey)), keys == 0 && c.tag != ownTag:
+		return false // another column has the same cell
+	}
+	return !c.has(inMulti) || confirmations(call) == 1 // EXEC's reply would have more elements than it announces
+}
+
+// confirmations returns how many replies a call gets unless it is refused.
+func confirmations(call []string) int {
+	if strings.HasSuffix(call[0], "SUBSCRIBE") {
+		return max(1, len(call)-1)
+	}
+	return 1
+}

@@ -1,0 +1,60 @@
+package matrix
+
+import (
+	"regexp"
+	"slices"
+)
+
+// These values stand for the bounds that the server has named when it refused an earlier value.
+const lowest, highest = "@min", "@max"
+
+// boundaries are the values that every directive is set to.
+var boundaries = []string{
+	"0", "1", "-1", "-2", "2147483647", "2147483648", "9223372036854775807", "9223372036854775808", "18446744073709551615",
+	"1kb", "yes", "no", "", lowest, highest,
+}
+
+// heldDirectives are not set. They are matched by the words of their names, so that those of other servers are too.
+var heldDirectives = []struct {
+	name   *regexp.Regexp
+	reason string
+}{
+	{regexp.MustCompile(`(^|-)(port|bind|addr|ip|ipv[46]|rdma|mptcp|unixsocket|replicaof|slaveof)(-|$)`), "it makes the server listen or connect elsewhere"},
+	{regexp.MustCompile(`(^|-)tls(-|$)`), "it depends on how the server was built; --profile tls covers it"},
+	{regexp.MustCompile(`^(dir|appendonly)$|file(name)?$|dirname$`), "it makes the server write files"},
+	{regexp.MustCompile(`^(maxclients|locale-collate|activedefrag)$|^(oom-score|jemalloc)`), "it depends on the machine or the allocator"},
+	{regexp.MustCompile(`^watchdog-period$|threads$`), "it starts signals or threads"},
+	{regexp.MustCompile(`^(vset|search|ts|bf|cf|json|lua)[-.][a-z]+[-.]`), "a module provides it"},
+}
+
+// Directive returns the row that sets a directive to each boundary, and reads it back.
+func Directive(name string) *Row {
+	r := &Row{Name: name, Options: 1, Traits: directive}
+	for _, held := range heldDirectives {
+		if held.name.MatchString(name) {
+			r.Held = held.reason
+			return r
+		}
+	}
+	for _, value := range boundaries {
+		r.Calls = append(r.Calls, []string{"CONFIG", "SET", name, value})
+	}
+	return r
+}
+
+var bounds = regexp.MustCompile(`between (-?\d+) and (-?\d+)`)
+
+// resolve puts a bound into the call of a directive. earlier are the answers of the cells before it. It reports whether there is a call.
+func (c *Cell) resolve(earlier []string) bool {
+	which := slices.Index([]string{lowest, highest}, c.Call[len(c.Call)-1])
+	if which < 0 || !c.Row.Has(directive) {
+		return true
+	}
+	for _, answer := range earlier {
+		if m := bounds.FindStringSubmatch(answer); m != nil {
+			c.Call = append(slices.Clone(c.Call[:len(c.Call)-1]), m[1+which])
+			return true
+		}
+	}
+	return false
+}

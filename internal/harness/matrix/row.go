@@ -1,0 +1,193 @@
+package matrix
+
+import (
+	_ "embed" // the rows
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// Row is a command or a directive with its calls.
+type Row struct {
+	// Name is "GET", "CLIENT KILL" or "maxmemory".
+	Name string
+	// Calls begins with the plain call, which has no options. A word that begins with [Key] stands for a key.
+	Calls [][]string
+	// Options is how many of the first calls are complete and have at most one option.
+	Options int
+	// Type names the value that its keys get where they exist; see [Cell.Fill].
+	Type string
+	// Held is why the row is not sent. It then has no calls.
+	Held string
+	Traits
+}
+
+// Traits say how the calls of a row are sent and compared.
+type Traits uint8
+
+// The traits, in the order of traitNames.
+const (
+	// Writes gives each cell keys of its own. Other cells share them.
+	Writes Traits = 1 << iota
+	// Varies compares only the type of a reply that is no error.
+	Varies
+	// Alone gives each cell a connection of its own, whose state it may change.
+	Alone
+	// Kills sends the calls only beside other clients that are there for that purpose.
+	Kills
+	// Specified holds the target to the expected block, which follows from its key specification. The reference has no vote.
+	Specified
+	// directive marks a row of [Directive].
+	directive
+)
+
+var traitNames = []string{"writes", "varies", "alone", "kills", "specified"}
+
+// Has reports whether t has any of the other traits.
+func (t Traits) Has(other Traits) bool { return t&other != 0 }
+
+// Key is the word of a call that stands for a key. Any bytes after it become part of the key's name.
+const Key = "@k"
+
+// CountKeys returns how many keys a call has.
+func CountKeys(call []string) (n int) {
+	for _, word := range call {
+		if strings.HasPrefix(word, Key) {
+			n++
+		}
+	}
+	return n
+}
+
+// MostKeys returns how many keys the call with the most has.
+func (r *Row) MostKeys() (most int) {
+	for _, call := range r.Calls {
+		most = max(most, CountKeys(call))
+	}
+	return most
+}
+
+// Command returns the name of the command that the row sends.
+func (r *Row) Command() string {
+	if r.Has(directive) {
+		return "CONFIG SET"
+	}
+	return r.Name
+}
+
+const heldWord = "held "
+
+// Lines returns the text of a row without its name: its traits, and then a line for each call.
+func (r *Row) Lines() []string {
+	if r.Held != "" {
+		return []string{heldWord + r.Held}
+	}
+	head := fmt.Sprintf("options=%d type=%s", r.Options, r.Type)
+	for i, name := range traitNames {
+		if r.Has(1 << i) {
+			head += " " + name
+		}
+	}
+	lines := []string{head}
+	for _, call := range r.Calls {
+		lines = append(lines, Spell(call))
+	}
+	return lines
+}
+
+// Spell returns a command as a case has it.
+func Spell(command []string) string {
+	words := make([]string, len(command))
+	for i, word := range command {
+		words[i] = scenario.Lit(word).String()
+	}
+	return strings.Join(words, " ")
+}
+
+// Find returns the row with a name. lines are those of [Row.Lines], or empty for a directive and for a command of the recorded table.
+func Find(name string, lines []string) (*Row, error) {
+	switch r := recorded()[name]; {
+	case len(lines) > 0:
+		return parseRow(name, lines)
+	case r != nil:
+		return r, nil
+	case name != strings.ToUpper(name) && !strings.Contains(name, " "):
+		return Directive(name), nil
+	}
+	return nil, fmt.Errorf("%q is no command of the recorded table in upper case, and no directive in lower case", name)
+}
+
+func parseRow(name string, lines []string) (*Row, error) {
+	r := &Row{Name: name}
+	if why, held := strings.CutPrefix(lines[0], heldWord); held {
+		r.Held = why
+		return r, nil
+	}
+	for word := range strings.FieldsSeq(lines[0]) {
+		switch key, value, _ := strings.Cut(word, "="); {
+		case key == "options":
+			r.Options, _ = strconv.Atoi(value) // zero is refused below
+		case key == "type":
+			r.Type = value
+		case slices.Contains(traitNames, word):
+			r.Traits |= 1 << slices.Index(traitNames, word)
+		default:
+			return nil, fmt.Errorf("unknown trait %q; want options=N, type=TYPE or one of: %s", word, strings.Join(traitNames, " "))
+		}
+	}
+	for _, line := range lines[1:] {
+		words, _, err := scenario.ParseWords(line)
+		if err != nil {
+			return nil, err
+		}
+		call := make([]string, len(words))
+		for i, w := range words {
+			var literal bool
+			if call[i], literal = w.Literal(); !literal {
+				return nil, fmt.Errorf("%s: a call has no references and no pipe", line)
+			}
+		}
+		if len(call) > 0 {
+			r.Calls = append(r.Calls, call)
+		}
+	}
+	if r.Options < 1 || r.Options > len(r.Calls) {
+		return nil, errors.New("options=N counts some of the calls that follow, and at least one")
+	}
+	return r, nil
+}
+
+// rowsText is written by internal/tools/gencases, in the form of [Format].
+//
+//go:embed rows.txt
+var rowsText string
+
+// Format returns the text of rows, with an empty line after each.
+func Format(rows []*Row) string {
+	var b strings.Builder
+	for _, r := range rows {
+		b.WriteString(r.Name + "\n" + strings.Join(r.Lines(), "\n") + "\n\n")
+	}
+	return b.String()
+}
+
+var recorded = sync.OnceValue(func() map[string]*Row {
+	rows := map[string]*Row{}
+	for text := range strings.SplitSeq(rowsText, "\n\n") {
+		lines := strings.Split(text, "\n")
+		if len(lines) < 2 {
+			continue
+		}
+		r, err := parseRow(lines[0], lines[1:])
+		if err != nil {
+			panic("matrix: rows.txt: " + lines[0] + ": " + err.Error()) // it is embedded
+		}
+		rows[r.Name] = r
+	}
+	return rows
+})
