@@ -22,7 +22,8 @@ type part struct {
 	cells string
 }
 
-// differingParts returns the queued commands whose replies differ if the step is an EXEC, the cells if it is a row, and otherwise the step itself as one part.
+// differingParts returns the queued commands whose replies differ if the step is an EXEC, the cells if it is a row, and otherwise the
+// step itself as one part.
 func differingParts(c *scenario.Case, res *verdict.Result, step *verdict.Step) []part {
 	want, got := step.Reference(), step.Target.Lines
 	if parts := cellParts(c, step); parts != nil {

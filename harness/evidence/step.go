@@ -51,7 +51,7 @@ func DiffText(c *CaseEntry) string {
 func singlesText(singles []verdict.Single) (text string) {
 	for i, s := range singles {
 		if i == 0 {
-			text = "\nEach of these files beside this one is a small case with one cell, for slotdiff replay:\n"
+			text = "\nEach of these files in this folder is a small case with one cell, for slotdiff replay:\n"
 		}
 		text += fmt.Sprintf("    line %d: %s\n", s.Line, safeName(s.Name))
 	}

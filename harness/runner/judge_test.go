@@ -66,7 +66,7 @@ func TestKnownDifferences(t *testing.T) {
 		{what: "the end", known: []string{"end a GET foo"}, target: get, want: verdict.Known, causes: "a GET foo", steps: 3, early: "decided"},
 		{what: "a broken invariant", known: []string{"invariant"}, target: map[string]string{"CLUSTER NODES": bulk(nodes)}, want: verdict.Known, causes: "invariant", steps: 5},
 		{what: "another answer beside a broken invariant", known: []string{"invariant"}, target: with("CLUSTER NODES", bulk(nodes)), want: verdict.Fail, causes: "invariant, a GET foo", steps: 3},
-		{what: "the oracle is off the recording", known: []string{"a GET foo"}, target: with("GET FOO2", ":3\r\n"), oracle: map[string]string{"GET FOO2": ":3\r\n"}, want: verdict.Known, causes: "a GET foo", steps: 4, early: "oracle no longer matches"},
+		{what: "the oracle is off the recording", known: []string{"a GET foo"}, target: with("GET FOO2", ":3\r\n"), oracle: map[string]string{"GET FOO2": ":3\r\n"}, want: verdict.Known, causes: "a GET foo", steps: 4, early: "reference no longer matches"},
 		{what: "another broken invariant there", known: []string{"a GET foo"}, target: with("GET FOO2", "-ERR x\r\n", "EVAL_RO RETURN 1 0", "close"), oracle: map[string]string{"GET FOO2": ":3\r\n"}, want: verdict.Fail, causes: "a GET foo, invariant", steps: 4},
 	} {
 		t.Run(tc.what, func(t *testing.T) {

@@ -128,7 +128,7 @@ func AllHeld(block []string) bool {
 }
 
 // IsHeld reports whether an answer says that its cell was not sent on purpose.
-func IsHeld(answer string) bool { return strings.HasPrefix(answer, notSent) }
+func IsHeld(answer string) bool { return strings.HasPrefix(answer, notSent) || answer == noBounds }
 
 // IsUnreached reports whether an answer says that an earlier cell got no reply.
 func IsUnreached(answer string) bool { return answer == notReached }
