@@ -120,6 +120,21 @@ func (c *Conn) Reset() {
 	c.Close()
 }
 
+// Leave closes the connection, and first waits up to d for the server to close its end. It reports whether the server has, and so has
+// forgotten the client. Close alone does not say when that is.
+func (c *Conn) Leave(d time.Duration) bool {
+	if c.Closed() {
+		return true
+	}
+	defer c.Close()
+	half, ok := c.nc.(interface{ CloseWrite() error })
+	if !ok || c.Wait(d) != nil || half.CloseWrite() != nil {
+		return false
+	}
+	_, err := io.Copy(io.Discard, c.nc)
+	return !IsTimeout(err)
+}
+
 // Closed reports whether either end is known to have ended the connection.
 func (c *Conn) Closed() bool { return c == nil || c.closed }
 

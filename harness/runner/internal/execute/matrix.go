@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
@@ -119,6 +120,21 @@ func (r *rowServer) bystander(commands ...[]string) (*client.Conn, error) {
 	return conn, err
 }
 
+// A server gets leaveTimeout to notice that a client has left. One that has missed it maxLingering times is not waited for again.
+const (
+	leaveTimeout = 2 * time.Second
+	maxLingering = 3
+)
+
+// leave closes a connection so that the next cell does not meet its subscriptions or its blocked command.
+func (r *rowServer) leave(conn *client.Conn) {
+	if r.node.lingering == maxLingering {
+		conn.Close()
+	} else if !conn.Leave(leaveTimeout) {
+		r.node.lingering++
+	}
+}
+
 func encode(commands [][]string) (b []byte) {
 	for _, command := range commands {
 		b = resp.AppendCommandStrings(b, command...)
@@ -134,7 +150,7 @@ func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]re
 	if subscribe, block := cell.Beside(); subscribe != nil {
 		for _, first := range [][][]string{{subscribe}, {{"PING"}, block}} {
 			other, err := r.bystander(first...)
-			defer other.Close()
+			defer r.leave(other)
 			if err != nil {
 				return nil, err
 			}
@@ -145,7 +161,7 @@ func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]re
 		return nil, err
 	}
 	if cell.Alone() {
-		defer conn.Close()
+		defer r.leave(conn)
 	}
 	replies, err := conn.Pipeline(commands...)
 	for ; err == nil && last > 1 && !replies[len(replies)-1].IsError(); last-- {

@@ -46,6 +46,7 @@ type node struct {
 	retryPing     bool           // a node that hangs is pinged once more; see lateAnswer
 	unprobed      bool           // its invariants and its health are checked only at the end of the case
 	uncounted     bool           // it did not count the packet of a fence
+	lingering     int            // how often it kept a connection open that a cell had left
 	freshCheckDue bool           // checkFresh has been deferred
 }
 
