@@ -212,4 +212,4 @@ func (env *Env) Probed() *caserunner.Probed {
 
 // SendsKnownBugs reports whether the inputs that trigger a known bug of the oracle's series are sent like any others. A build that was not
 // recorded may have the fix, and if it does not, the failure is inherited and does not count.
-func (e *Env) SendsKnownBugs() bool { return e.OnlyNew && e.Unrecorded }
+func (env *Env) SendsKnownBugs() bool { return env.OnlyNew && env.Unrecorded }

@@ -53,7 +53,8 @@ func TestMarkdownOutcome(t *testing.T) {
 // An entry shows the node's files and the last packet with a body, however long ago, and marks what it leaves out.
 func TestTranscriptKeepsTheSetUp(t *testing.T) {
 	passed := []evidence.Brief{
-		{Line: 1, Text: "node a", Input: "the table"}, {Line: 2, Text: "p send PING", Input: "gossip old"},
+		{Line: 1, Text: "node a", Input: "the table"},
+		{Line: 2, Text: "p send PING", Input: "gossip old"},
 		{Line: 3, Text: "p send PING", Input: "gossip new"},
 	}
 	for line := 4; line < 4+leadUp; line++ {

@@ -87,13 +87,13 @@ func (r *Row) Lines() []string {
 	if r.Held != "" {
 		return []string{heldWord + r.Held}
 	}
-	head := fmt.Sprintf("options=%d type=%s", r.Options, r.Type)
+	head := []string{fmt.Sprintf("options=%d type=%s", r.Options, r.Type)}
 	for i, name := range traitNames {
 		if r.Has(1 << i) {
-			head += " " + name
+			head = append(head, name)
 		}
 	}
-	lines := []string{head}
+	lines := []string{strings.Join(head, " ")}
 	for _, call := range r.Calls {
 		lines = append(lines, Spell(call))
 	}
