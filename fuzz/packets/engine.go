@@ -245,7 +245,13 @@ func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result)
 	e.greeted = true
 	ep := e.compared().Episode(b.Seed)
 	defer ep.Free()
-	for ln := e.lanes[0]; len(results) < firstStarts && ctx.Err() == nil; {
+	ln := e.lanes[0]
+	ln.hasty = true
+	defer func() {
+		ln.hasty = false
+		ln.sides[1].stop()
+	}()
+	for len(results) < firstStarts && ctx.Err() == nil {
 		ln.sides[1].stop()
 		r := e.compareOn(ctx, ln, ep.With(nil, ep.Met))
 		r = result{Stats: campaign.Stats{Restarts: r.Restarts}, candidate: r.candidate, failure: r.failure, err: r.err}

@@ -35,6 +35,8 @@ type lane struct {
 	messages     int    // received by the oracle's subscriber
 	// clean is set if both nodes have been reset since the last run.
 	clean bool
+	// hasty uses new nodes at once, although for two seconds they show no cluster size. That suits only an episode without slots.
+	hasty bool
 	// linger is how long the end of an episode waits for a crash.
 	linger time.Duration
 	// settle is how long the states may take to converge. Zero means settleTime.

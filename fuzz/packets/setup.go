@@ -34,8 +34,10 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 		}
 	}
 	for _, s := range ln.sides {
-		if err := s.awaitReady(ctx); err != nil {
-			return err
+		if !ln.hasty {
+			if err := s.awaitReady(ctx); err != nil {
+				return err
+			}
 		}
 		if err := s.reset(); err != nil {
 			return err
