@@ -27,7 +27,7 @@ type Options struct {
 	Baselines []string
 	// Update accepts new differences, so that they can be written to the last of Baselines.
 	Update bool
-	// Complete says that the run, or its shards together, have every case. An update then brings an old baseline to the latest format.
+	// Complete says that the run, or its shards together, have every case. An update then migrates an old baseline to the latest format.
 	Complete bool
 	// Prune removes from Baselines what the run shows to be fixed.
 	Prune bool

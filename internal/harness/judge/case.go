@@ -62,7 +62,7 @@ func (o observation) place() string {
 	return fmt.Sprint(o.step.Verdict, o.step.Line)
 }
 
-// observations lists what a run shows, the most serious first. What is inconclusive does not count beside a failure.
+// observations lists what a run shows, the most serious first. What is inconclusive does not count if there is a failure.
 func observations(r *verdict.Result) (out []observation) {
 	if !NotPassed(r) {
 		return nil
@@ -121,7 +121,7 @@ func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Resul
 	return c.confirmNew(ctx, c.excuse(first, excused))
 }
 
-// stand returns the result of an observation that counts as it is. A crash of the target counts even if the reference failed beside it.
+// stand returns the result of an observation that counts as it is. A crash of the target counts even if the reference failed too.
 func stand(o observation) *verdict.Result {
 	if f := failureOf(o.run, verdict.Target); f.step == o.step && o.step.Verdict == verdict.OracleFault {
 		o.step.Verdict, o.run.Verdict = verdict.Fail, verdict.Fail

@@ -38,7 +38,7 @@ const (
 	Varies
 	// Alone gives each cell a connection of its own, whose state it may change.
 	Alone
-	// Kills sends the calls only beside other clients that are there for that purpose.
+	// Kills sends the calls only while other clients are connected for that purpose.
 	Kills
 	// Specified holds the target to the expected block, which follows from its key specification. The reference has no vote.
 	Specified
