@@ -109,6 +109,8 @@ type Stats struct {
 	Abandoned uint64
 	Cut       uint64 // streams that ended early because both sides deviated from the engine's model
 	Undecided uint64 // checks that ran out of time
+	// LinkClosed counts the oracle's answers that were not compared, because their link was closed.
+	LinkClosed uint64
 	// Held counts the inputs that were not sent because they are unsafe for the oracle, by reason.
 	Held map[string]uint64
 	// Bugs counts the answers that a bug of the reference excuses, by its name.
@@ -143,6 +145,7 @@ func (s *Stats) Add(part *Stats) {
 	s.Unconfirmed += part.Unconfirmed
 	s.Abandoned += part.Abandoned
 	s.Undecided += part.Undecided
+	s.LinkClosed += part.LinkClosed
 	s.Cut += part.Cut
 	addCounts(&s.Held, part.Held)
 	addCounts(&s.Bugs, part.Bugs)

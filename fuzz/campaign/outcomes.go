@@ -21,6 +21,7 @@ func (s *Summary) count() outcome.Counts {
 	steps.Add(outcome.ReferenceBug, total(t.Bugs))
 	steps.Add(outcome.Unconfirmed, int(t.Unconfirmed))
 	steps.Add(outcome.Undecided, int(t.Undecided))
+	steps.Add(outcome.LinkClosed, int(t.LinkClosed))
 	for _, g := range s.Findings {
 		steps.Add(g.Outcome(), max(1, g.Count))
 	}

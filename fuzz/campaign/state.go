@@ -59,6 +59,7 @@ type Totals struct {
 	Flaky       uint64             `json:"flaky"` // differences that an earlier release ignored
 	Unconfirmed uint64             `json:"unconfirmed,omitempty"`
 	Undecided   uint64             `json:"undecided,omitempty"`
+	LinkClosed  uint64             `json:"link_closed,omitempty"`
 	Cut         uint64             `json:"cut"`
 	Held        map[string]uint64  `json:"held"`                     // inputs not sent because of a quirk, by quirk
 	Bugs        map[string]uint64  `json:"reference_bugs,omitempty"` // answers that a bug of the reference excuses, by its name
@@ -73,7 +74,8 @@ func (t *Totals) add(s *Stats) {
 	one := Totals{
 		Episodes: 1, Cases: s.Cases, Commands: s.Commands, Packets: s.Packets, Windows: s.Windows, Restarts: s.Restarts, Masked: s.Masked,
 		Unconfirmed: s.Flaky + s.Unconfirmed, Abandoned: s.Abandoned, Cut: s.Cut, Held: s.Held, Bugs: s.Bugs, Accepted: s.Accepted,
-		Undecided: s.Undecided, Measures: map[string]Measure{}, Tokens: map[string]uint64{}, Remarks: map[string]uint64{},
+		Undecided: s.Undecided, LinkClosed: s.LinkClosed,
+		Measures: map[string]Measure{}, Tokens: map[string]uint64{}, Remarks: map[string]uint64{},
 	}
 	for _, token := range s.Tokens {
 		one.Tokens[token]++
@@ -100,6 +102,7 @@ func (t *Totals) join(o *Totals) {
 	t.Flaky += o.Flaky
 	t.Unconfirmed += o.Unconfirmed
 	t.Undecided += o.Undecided
+	t.LinkClosed += o.LinkClosed
 	t.Cut += o.Cut
 	addCounts(&t.Held, o.Held)
 	addCounts(&t.Bugs, o.Bugs)

@@ -117,13 +117,45 @@ func (ln *lane) compareAnswers(l busgen.Link) difference {
 			return d
 		}
 	}
+	var d difference
 	if no, nt := len(co.waiting), len(ct.waiting); no != nt {
-		return other("has", fmt.Sprintf("%d answers (%s), not %d (%s)", no, typesOf(co), nt, typesOf(ct)))
+		d = other("has", fmt.Sprintf("%d answers (%s), not %d (%s)", no, typesOf(co), nt, typesOf(ct)))
+	} else if co.closed != ct.closed {
+		d = other("is", fmt.Sprintf("%s, not %s", linkStatus(co), linkStatus(ct)))
 	}
-	if co.closed != ct.closed {
-		return other("is", fmt.Sprintf("%s, not %s", linkStatus(co), linkStatus(ct)))
+	return ln.inWindow(d, l, "answers", func(side int) string {
+		c := ln.sides[side].links[l.Index()]
+		return typesOf(c) + ", " + linkStatus(c)
+	})
+}
+
+// dropAnswers counts the waiting answers of a closed link, and forgets them. They cannot be compared, because a node discards those that it
+// has not written yet.
+func (ln *lane) dropAnswers(l busgen.Link) {
+	if c := ln.sides[0].links[l.Index()]; c != nil {
+		ln.dropped += uint64(len(c.waiting))
 	}
-	return difference{}
+	for _, s := range ln.sides {
+		if c := s.links[l.Index()]; c != nil {
+			c.forget()
+		}
+	}
+}
+
+// inWindow gives a difference its place, so that the oracle can be asked about it. It is for an aspect of a link that is compared once in
+// each window. shows returns that aspect on one side.
+func (ln *lane) inWindow(d difference, l busgen.Link, aspect string, shows func(side int) string) difference {
+	if d.none() && ln.witnessed == nil {
+		return d
+	}
+	place := fmt.Sprint(l, " ", aspect, " in window ", ln.waited)
+	if ln.witnessed != nil {
+		ln.witnessed[place] = shows(0)
+	}
+	if !d.none() {
+		d.place, d.whole = place, [2]string{shows(0), shows(1)}
+	}
+	return d
 }
 
 // answerPlace names the ith waiting answer of a link by its number among all that the link has carried.

@@ -367,9 +367,9 @@ type result struct {
 func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r result) {
 	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
 	started := ln.started
-	ln.omit, ln.masked = e.omitted(), 0
+	ln.omit, ln.masked, ln.dropped = e.omitted(), 0, 0
 	f, err := ln.run(ctx, ep, false)
-	r.Packets, r.Windows, r.Masked = ln.sent, ln.waited, ln.masked
+	r.Packets, r.Windows, r.Masked, r.LinkClosed = ln.sent, ln.waited, ln.masked, ln.dropped
 	if ln.cut != "" {
 		r.Cut = 1
 	}
@@ -389,7 +389,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 				e.leaveOut(last.persistent)
 			}
 			var asked *inquiry.Answer
-			if shrink && last == f && ln.varies(campaign.Overtime(ctx), small, f) {
+			if shrink && ln.varies(campaign.Overtime(ctx), small, last) {
 				asked = &inquiry.Answer{Varies: true}
 			}
 			return &triage.Candidate{

@@ -33,7 +33,7 @@ type difference struct {
 	persistent bus.Omit
 	// lines is where the two sides differ. It is zero unless both gave a text.
 	lines contrast
-	// place names the view or the packet that differs, and whole is all of it on each side. They are empty for other differences.
+	// place names the view, the packet or the window that differs, and whole is all of it on each side. They are empty for other differences.
 	place string
 	whole [2]string
 	// text is the description for the user.

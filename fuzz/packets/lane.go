@@ -32,6 +32,7 @@ type lane struct {
 	sent, waited uint64
 	cut          string
 	masked       uint64 // answers that differ and are equal under a mask
+	dropped      uint64 // answers of the oracle that were not compared
 	messages     int    // received by the oracle's subscriber
 	// clean is set if both nodes have been reset since the last run.
 	clean bool
@@ -146,7 +147,8 @@ func (ln *lane) perform(ctx context.Context, st *busgen.Step, dials *[busgen.Act
 		for i, s := range ln.sides {
 			errs[i] = s.await(st.Link, 0, true, s.within)
 		}
-		d = compareWaits(st.Link, errs) // answers that are still unwritten may be lost, so they are not compared
+		d = compareWaits(st.Link, errs)
+		ln.dropAnswers(st.Link)
 		for _, s := range ln.sides {
 			s.closeLink(st.Link)
 		}
@@ -175,18 +177,13 @@ func (ln *lane) perform(ctx context.Context, st *busgen.Step, dials *[busgen.Act
 		ln.flush()
 		ln.waited++
 		errs := ln.awaitExpected(st)
-		d = compareWaits(st.Link, errs)
+		d = ln.inWindow(compareWaits(st.Link, errs), st.Link, "wait", func(side int) string { return errorText(errs[side]) })
 		if d.none() && errs[0] != nil {
 			ln.cut = fmt.Sprintf("op %d: %s: %v", st.Op, st.Link, errs[0])
 			return nil, nil //nolint:nilerr // both sides failed alike, which ends the episode without a finding
 		}
 		if st.AwaitClose {
-			// Answers that were unwritten when the node closed the link may be lost.
-			for _, s := range ln.sides {
-				if c := s.links[st.Link.Index()]; c != nil {
-					c.forget()
-				}
-			}
+			ln.dropAnswers(st.Link)
 		}
 		// A link that the node dialed is compared at the end, because its timing depends on how the other links are read.
 		if d.none() && st.Received == 0 && errs[0] == nil {
@@ -420,7 +417,8 @@ func (ln *lane) drain(open busgen.LinkSet, dials *[busgen.ActorCount]int) differ
 			}
 		}
 		if l.Which == busgen.In && dials[l.Actor] > 1 {
-			continue // timing decides which of the links got which packet
+			ln.dropAnswers(l) // timing decides which of the links got which packet
+			continue
 		}
 		if d := ln.compareAnswers(l); !d.none() {
 			return d

@@ -78,10 +78,10 @@ func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
 	return c
 }
 
-// varies reports whether the oracle gives the target's answer too, in the place of a difference that did not come again. It asks on the
-// lane, because a case sends its packets at another pace and may not have the race.
+// varies reports whether the oracle gives the target's answer too, in the place of a difference. It asks on the lane, because a case sends
+// its packets at another pace and may not have the race.
 func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure) bool {
-	if f.place == "" {
+	if f.place == "" || !f.persistent.IsZero() {
 		return false
 	}
 	defer func() { ln.witnessed = nil }()

@@ -109,3 +109,28 @@ func TestOnlyRandomIDsAreHidden(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestReplicaOfAnotherAddress(t *testing.T) {
+	t.Parallel()
+	replica := func(port, offset int) *faketest.Driver {
+		role := fmt.Sprintf("*5\r\n$5\r\nslave\r\n$9\r\n127.0.0.1\r\n:%d\r\n$7\r\nconnect\r\n:%d\r\n", port, offset)
+		return faketest.New(map[string]string{"ROLE": role})
+	}
+	for port, want := range map[int]string{2: "", 9: "role"} {
+		ln := openEngine(t, campaign.Env{Oracle: replica(2, 0), Target: replica(port, 14)}, 1).lanes[0]
+		var roles [2][]view
+		for i, s := range ln.sides {
+			if err := s.launch(t.Context(), "a"); err != nil {
+				t.Fatal(err)
+			}
+			views, err := s.views(false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			roles[i] = slices.DeleteFunc(views, func(v view) bool { return v.name != "role" })
+		}
+		if d := firstView(roles[0], roles[1]); d.view != want {
+			t.Errorf("a master on port %d: %+v", port, d)
+		}
+	}
+}

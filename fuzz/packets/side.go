@@ -52,6 +52,8 @@ type side struct {
 	counted uint64
 	// anyID accepts every dialed link if the node does not report its ID. It is only for a lane with one side.
 	anyID bool
+	// unsafe is set if the node gets packets that may corrupt its memory.
+	unsafe bool
 	// adopted has, for each actor, the sequence number of its current in link.
 	adopted [busgen.ActorCount]int
 
@@ -83,7 +85,7 @@ func (s *side) directives() [][2]string {
 // launch starts a new node and connects to it.
 func (s *side) launch(ctx context.Context, name string) error {
 	s.stop()
-	spec := oracle.NodeSpec{Name: name, Directives: s.directives()}
+	spec := oracle.NodeSpec{Name: name, Directives: s.directives(), PoisonFreed: s.unsafe}
 	if s.gaps.StartsFull && !s.gaps.Lacks.Has(feature.NodesConf) && s.driver.Capabilities().Has(oracle.CapFiles) {
 		spec.Files = map[string][]byte{"nodes.conf": []byte(emptyConf())}
 	}
@@ -261,7 +263,7 @@ func (s *side) reset() error {
 	}
 	r = r[len(cmds):]
 	nodes := string(r[1].Str)
-	if !slices.Equal(roleLines(r[3]), []string{"master"}) || len(r[0].Str) != bus.IDLen || strings.Count(nodes, "\n") != 1 ||
+	if !slices.Equal(s.roleLines(r[3]), []string{"master"}) || len(r[0].Str) != bus.IDLen || strings.Count(nodes, "\n") != 1 ||
 		!strings.Contains(nodes, "myself,master,nofailover") {
 		return fmt.Errorf("%s: CLUSTER RESET HARD leaves %q", s.name, nodes)
 	}

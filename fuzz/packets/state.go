@@ -55,7 +55,7 @@ func (s *side) views(last bool) ([]view, error) {
 		{name: "info", lines: infoLines(string(r[1].Str))},
 		{name: "slots", lines: textLines(s.fold(resp.Text(r[2]))), masks: "CLUSTER SLOTS"},
 		{name: "links", lines: s.linkLines(r[3], string(r[0].Str))},
-		{name: "role", lines: roleLines(r[4])},
+		{name: "role", lines: s.roleLines(r[4])},
 		{name: "messages", lines: s.sub.messages},
 	}
 	if !last {
@@ -202,11 +202,16 @@ func inHandshake(nodes, id string) bool {
 	return false
 }
 
-func roleLines(v resp.Value) []string {
+// roleLines returns the node's role and, for a replica, the address of its master. The state of that link and the offsets depend on timing.
+func (s *side) roleLines(v resp.Value) []string {
 	if len(v.Elems) == 0 {
 		return []string{resp.Text(v)}
 	}
-	return []string{string(v.Elems[0].Str)}
+	role := string(v.Elems[0].Str)
+	if role == "master" || len(v.Elems) < 3 {
+		return []string{role}
+	}
+	return textLines(s.fold(fmt.Sprintf("%s of %s:%d\n", role, v.Elems[1].Str, v.Elems[2].Int)))
 }
 
 // firstView names the first view that differs and its first line.

@@ -390,7 +390,7 @@ func (g *generator) round() int {
 		}
 		if g.try(op) {
 			g.seen[p]++
-		} else if g.Hunt || g.Detour.Traits != nil { // or the actor would repeat what was held back in all its packets
+		} else { // or the actor would repeat what was held back in all its packets
 			g.self[l.Actor], g.exts[l.Actor] = self, exts
 		}
 	}

@@ -128,3 +128,21 @@ func TestPortZeroIsNotCompared(t *testing.T) {
 		t.Errorf("it breaks %v", eff.unsafe)
 	}
 }
+
+// An actor does not keep a header that was held back, or its later packets would be held back too.
+func TestLittleIsHeldBack(t *testing.T) {
+	known := fuzztest.Quirks(t)
+	var sent, held uint64
+	for seed := range uint64(16) {
+		e := Generate(seed, false, known)
+		for _, st := range e.Script().Steps {
+			sent += st.Packets()
+		}
+		for _, n := range e.Held {
+			held += n
+		}
+	}
+	if held == 0 || held*20 > sent+held {
+		t.Errorf("%d packets are sent, and %d held back", sent, held)
+	}
+}

@@ -67,6 +67,7 @@ const (
 	Held             Outcome = "held-back"
 	Busy             Outcome = "busy-machine"
 	Unmodeled        Outcome = "unmodeled"
+	LinkClosed       Outcome = "link-closed"
 	Unfinished       Outcome = "unfinished"
 	Stopped          Outcome = "stopped"
 )
@@ -171,6 +172,7 @@ var rules = []Rule{
 	{Outcome: Undecided, Kind: KindNotCompared, Meaning: "A checker ran out of time."},
 	{Outcome: Held, Kind: KindNotCompared, Meaning: "A fuzzer or the matrix did not send an input that is unsafe, undefined, or has failed before."},
 	{Outcome: Busy, Kind: KindNotCompared, Meaning: "The machine was too busy for the reference as well."},
+	{Outcome: LinkClosed, Kind: KindNotCompared, Meaning: "The reference's answer came on a bus link that was closed or replaced, where answers can get lost."},
 	{Outcome: Unmodeled, Kind: KindNotCompared, Meaning: "Both sides left a fuzzer's model in the same way, which ended the stream."},
 	{
 		Outcome: Unfinished, Kind: KindNotCompared, Exit: ExitNothing,
