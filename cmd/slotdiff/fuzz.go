@@ -1,18 +1,118 @@
 package main
 
-import "github.com/spf13/cobra"
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+)
+
+// fuzzers are those that slotdiff fuzz runs in turns, and fuzzerOrder is their order: the quickest to find something comes first.
+var (
+	fuzzers = map[string]func() *cobra.Command{
+		"commands": fuzzCommandsCommand, "bus": fuzzBusCommand, "cases": fuzzCasesCommand, "sweep": fuzzSweepCommand, "cluster": fuzzClusterCommand,
+	}
+	fuzzerOrder = []string{"commands", "bus", "cases", "sweep", "cluster"}
+)
+
+// combinedDuration applies to slotdiff fuzz without --max-time or --execs.
+const combinedDuration = 5 * time.Minute
 
 func fuzzCommand() *cobra.Command {
+	var f campaignFlags
+	var engines []string
 	cmd := &cobra.Command{
-		Use:     "fuzz",
-		Short:   "Look for differences and crashes that no case covers",
-		Example: "slotdiff fuzz commands --target \"cmd:./my-server\" --max-time 10m",
+		Use:   "fuzz",
+		Short: "Look for differences and crashes that no case covers",
+		Long: `Runs every fuzzer that the target allows, in turns, and gives more time to those that
+still find something. The result is one report, one corpus and one exit code. Name a
+fuzzer to run it alone, with flags of its own.
+
+See docs/reference/fuzzing.md.`,
+		Example: `slotdiff fuzz --target "cmd:./my-server" --max-time 30m`,
 		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if otherFlag(cmd) == "" {
+				return cmd.Help()
+			}
+			return f.runInTurns(cmd, engines)
+		},
 	}
+	f.define(cmd, campaignUse{hook: true})
+	fl := cmd.Flags()
+	fl.StringSliceVar(&engines, "fuzzers", fuzzerOrder, "`names` of the fuzzers to run")
+	fl.Int("parallel", 0, "pass this --parallel to each fuzzer")
+	fl.Lookup("max-time").Usage = "stop after this time (5m if --execs is not given either)"
+	fl.Lookup("execs").Usage = "stop each fuzzer after this many episodes"
 	addGroup(cmd, "Test a server",
 		fuzzCommandsCommand(), fuzzCasesCommand(), fuzzSweepCommand(), fuzzBusCommand(), fuzzGarbageCommand(), fuzzClusterCommand())
 	addGroup(cmd, "Keep inputs", fuzzCorpusCommand())
 	addGroup(cmd, "Test the bundled node", fuzzScheduleCommand(), fuzzLeaksCommand())
 	return cmd
+}
+
+// turn is in the context of a fuzzer's command if slotdiff fuzz runs it. The command takes the flags, and leaves its summary.
+type turn struct {
+	flags   campaignFlags
+	summary *campaign.Summary
+}
+
+type turnKey struct{}
+
+func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) error {
+	shard, err := f.check()
+	if err != nil {
+		return fmt.Errorf("fuzz: %w", err)
+	}
+	chosen := slices.DeleteFunc(slices.Clone(fuzzerOrder), func(name string) bool { return !slices.Contains(engines, name) })
+	if len(chosen) == 0 || len(chosen) < len(engines) {
+		return fmt.Errorf("fuzz: --fuzzers %s: want some of %s, each once", strings.Join(engines, ","), strings.Join(fuzzerOrder, ", "))
+	}
+	opts := campaign.Options{
+		Seed: f.seed, Shard: shard, Duration: f.duration, UntilFinding: f.untilFinding, Dir: f.out, Resume: f.resume,
+		Out: cmd.OutOrStdout(), JSON: f.format == "json",
+	}
+	if f.duration == 0 && f.execs == 0 {
+		opts.Duration = combinedDuration
+	}
+	run := func(ctx context.Context, engine string, opts campaign.Options) (*campaign.Summary, error) {
+		return f.runTurn(ctx, cmd, engine, opts)
+	}
+	sum, err := campaign.RunInTurns(cmd.Context(), chosen, run, opts)
+	if sum == nil {
+		return f.recordFailure(campaign.Combined, shard, err)
+	}
+	return exitWith(sum.ExitCode, err)
+}
+
+// runTurn runs the command of one fuzzer with the flags that slotdiff fuzz was given.
+func (f *campaignFlags) runTurn(ctx context.Context, from *cobra.Command, engine string, opts campaign.Options) (*campaign.Summary, error) {
+	if fuzzers[engine] == nil {
+		return nil, fmt.Errorf("fuzz: %s: there is no fuzzer of that name", opts.Dir)
+	}
+	cmd, t := fuzzers[engine](), &turn{flags: *f}
+	own := &t.flags
+	own.seed, own.shard, own.duration, own.out, own.resume = opts.Seed, opts.Shard.String(), opts.Duration, opts.Dir, opts.Resume
+	// A fuzzer has its own default for these, or repeats them in replay commands only if they were given.
+	for _, name := range []string{"parallel", "max-reduce-time", "oracle", "target", "control"} {
+		if flag := from.Flags().Lookup(name); flag.Changed {
+			if err := cmd.Flags().Set(name, flag.Value.String()); err != nil {
+				return nil, err
+			}
+		}
+	}
+	own.reduceBudget, _ = cmd.Flags().GetDuration("max-reduce-time") // define has added it
+	if cmd.Flags().Lookup("topology-hook") == nil {
+		own.gate.TopologyHook = ""
+	}
+	cmd.SetContext(context.WithValue(ctx, turnKey{}, t))
+	cmd.SetOut(from.OutOrStdout())
+	cmd.SetErr(from.ErrOrStderr())
+	err := cmd.RunE(cmd, nil)
+	return t.summary, err
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -27,6 +28,12 @@ answering and restart from its own state. A "hold" line in a baseline holds some
 back, and --control all.`,
 		example:  "slotdiff fuzz bus --seed 1 --max-time 60s",
 		features: feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
+		unsuited: func(env campaign.Env) error {
+			if env.Server.Lacks.Has(feature.Bus) {
+				return errors.New("the target does not speak Redis's bus")
+			}
+			return nil
+		},
 	})
 }
 

@@ -27,7 +27,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
@@ -47,6 +46,10 @@ type campaignUse struct {
 	flags func(*pflag.FlagSet)
 	// features are those that the engine tests. It leaves out what the target lacks, which fails the campaign unless it is accepted.
 	features feature.Set
+	// parallel, if not empty, is the help of --parallel, which the engine gets in its Env.
+	parallel string
+	// unsuited, if not nil, says why slotdiff fuzz leaves the engine out for a target, or returns nil.
+	unsuited func(env campaign.Env) error
 	// hook is set for an engine that can use --topology-hook.
 	hook bool
 	// targetOnly is set for an engine that needs no oracle.
@@ -74,7 +77,10 @@ type campaignFlags struct {
 	corpus       string
 	reduceBudget time.Duration
 	workers      int
+	parallel     int
 	learn        bool
+	// inTurn is set if the campaign is one of those that slotdiff fuzz combines.
+	inTurn bool
 }
 
 const campaignHelp = `
@@ -104,8 +110,26 @@ func campaignCommand(use campaignUse) *cobra.Command {
 	var f campaignFlags
 	cmd := &cobra.Command{
 		Use: use.name, Short: use.short, Long: use.long + cmp.Or(use.help, campaignHelp), Example: use.example, Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd, use) },
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if t, ok := cmd.Context().Value(turnKey{}).(*turn); ok {
+				t.flags.parallel, t.flags.inTurn = f.parallel, true
+				f = t.flags
+				t.summary, err = f.run(cmd, use)
+				return err
+			}
+			sum, err := f.run(cmd, use)
+			if sum == nil {
+				return err
+			}
+			return exitWith(sum.ExitCode, err)
+		},
 	}
+	f.define(cmd, use)
+	return cmd
+}
+
+// define adds the flags to a command.
+func (f *campaignFlags) define(cmd *cobra.Command, use campaignUse) {
 	fl := cmd.Flags()
 	f.oracle, f.target, f.workers = string(oracle.SpecRecorded), defaultTarget, 1
 	if use.inProcess == nil || use.targetOnly {
@@ -125,13 +149,16 @@ func campaignCommand(use campaignUse) *cobra.Command {
 	alias(fl, "duration", "max-time")
 	alias(fl, "until-finding", "fail-fast")
 	alias(fl, "reduce-budget", "max-reduce-time")
+	if use.parallel != "" {
+		fl.IntVar(&f.parallel, "parallel", 0, use.parallel)
+	}
 	if use.flags != nil {
 		use.flags(fl)
 	}
 	if fl.Lookup("target") != nil {
 		tlsFlag(cmd)
 	}
-	return allowNet(completeFlags(cmd))
+	allowNet(completeFlags(cmd))
 }
 
 func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
@@ -162,6 +189,8 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 		return shard, fmt.Errorf("--format %s: want text or json", f.format)
 	case f.workers < 1:
 		return shard, fmt.Errorf("--workers %d: want at least 1", f.workers)
+	case f.parallel < 0:
+		return shard, fmt.Errorf("--parallel %d: want at least 1, or 0 to choose automatically", f.parallel)
 	case f.duration < 0 || f.reduceBudget <= 0:
 		return shard, errors.New("--max-time and --max-reduce-time: want a positive time")
 	case f.control && f.target != defaultTarget:
@@ -188,21 +217,21 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 	return shard, writable("--out", f.out, true)
 }
 
-func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
+// run runs a campaign. The summary is nil if it could not start.
+func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.Summary, err error) {
 	ctx, began := cmd.Context(), time.Now()
 	shard, err := f.check()
 	if err != nil {
-		return fmt.Errorf("fuzz %s: %w", use.name, err)
+		return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
-	var sum *campaign.Summary
 	defer func() {
-		if err != nil && sum == nil && shard.Count > 1 && f.resume == "" { // or merge would take an earlier result for this shard's
-			err = errors.Join(err, campaign.RecordFailure(f.out, use.name, shard, err))
+		if sum == nil && !f.inTurn {
+			err = f.recordFailure(use.name, shard, err)
 		}
 	}()
 	rules, err := gate.New(f.gate.Options)
 	if err != nil {
-		return fmt.Errorf("fuzz %s: %w", use.name, err)
+		return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
 	s := newSession(cmd, f.suiteOptions)
 	s.control = f.control
@@ -210,34 +239,39 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	env, seeds, header := campaign.Env{Baseline: rules.Baseline}, seeds{}, ""
 	if use.inProcess != nil && use.inProcess() {
 		if transport.In(ctx) != nil {
-			return fmt.Errorf("fuzz %s: the bundled node has no TLS; with --tls, name a server with --target", use.name)
+			return nil, fmt.Errorf("fuzz %s: the bundled node has no TLS; with --tls, name a server with --target", use.name)
 		}
 		env.Baseline.BindForFuzzing(target)
 	} else {
 		sides, openErr := s.open(ctx)
 		if openErr != nil {
-			return fmt.Errorf("fuzz %s: %w", use.name, openErr)
+			return nil, fmt.Errorf("fuzz %s: %w", use.name, openErr)
 		}
 		defer func() { err = errors.Join(err, sides.Close()) }()
 		if target, header = sides.Target.Identity(), sides.Details(); use.targetOnly {
 			header = "target " + target.String()
 		} else if sides.Oracle == nil {
-			return fmt.Errorf("fuzz %s: needs a live reference. %s", use.name, strings.Join(sides.Why, "\n"))
+			return nil, fmt.Errorf("fuzz %s: needs a live reference. %s", use.name, strings.Join(sides.Why, "\n"))
 		}
 		if env, seeds, err = f.env(ctx, sides, rules); err != nil {
-			return fmt.Errorf("fuzz %s: %w", use.name, err)
+			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
+		}
+	}
+	if f.inTurn && use.unsuited != nil {
+		if why := use.unsuited(env); why != nil {
+			return nil, fmt.Errorf("%w: %w", campaign.ErrUnsuited, why)
 		}
 	}
 	opts := f.options(s, env) // before the holds are added, so triage sees only the oracle's bugs
 	var less []string
 	if env.Target != nil {
 		if less, err = env.Without(rules.Baseline.Lists(), target); err != nil {
-			return fmt.Errorf("fuzz %s: %w", use.name, err)
+			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 		}
 	}
 	eng, err := use.engine(ctx, env)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if c, ok := eng.(io.Closer); ok { // before the sides that its servers belong to
 		defer func() { err = errors.Join(err, c.Close()) }()
@@ -259,10 +293,15 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (err error) {
 	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
 		err = errors.Join(err, f.writeLists(s, rules.Baseline, target, sum))
 	}
-	if sum == nil {
-		return &exitError{verdict.ExitUsage, err}
+	return sum, err
+}
+
+// recordFailure notes why a shard could not start, or merge would take an earlier result for this shard's. It returns the error to report.
+func (f *campaignFlags) recordFailure(engine string, shard campaign.Shard, err error) error {
+	if err == nil || shard.Count == 1 || f.resume != "" {
+		return err
 	}
-	return exitWith(sum.ExitCode, err)
+	return errors.Join(err, campaign.RecordFailure(f.out, engine, shard, err))
 }
 
 // afterSetUp charges a slow set-up to the campaign's duration, of which it leaves at least a third. It returns the rest of both.
@@ -319,7 +358,12 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 		}
 	}
 	seeds.all, seeds.own = corpus.Digest(cases), corpus.Digest(cases[ours:])
-	env = campaign.Env{Oracle: sides.Oracle, Target: sides.Target, Quirks: list, Corpus: cases}
+	env = campaign.Env{Oracle: sides.Oracle, Target: sides.Target, Quirks: list, Corpus: cases, Parallel: f.parallel}
+	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
+		if _, limited := d.(oracle.Limited); limited && f.parallel > 1 {
+			return env, seeds, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")
+		}
+	}
 	if f.control {
 		return env, seeds, nil
 	}
@@ -346,7 +390,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 	opts := campaign.Options{
 		Seed: f.seed, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding,
-		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json",
+		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json", NoSummary: f.inTurn,
 		Triage: triage.Options{
 			Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), Baseline: env.Baseline, Quirks: env.Quirks,
 			ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords(), OnlyNew: env.OnlyNew, Unrecorded: env.Unrecorded,

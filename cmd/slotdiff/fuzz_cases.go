@@ -21,6 +21,7 @@ and from a corpus, then runs the mutants on Redis and on the target. This explor
 that a generator rarely reaches.`,
 		example:  "slotdiff fuzz cases --seed 1 --max-time 60s",
 		features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
+		parallel: "mutants to run at once (default: by the processors)",
 		hook:     true,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants per episode")

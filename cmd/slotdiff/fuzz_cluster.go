@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
@@ -56,6 +58,9 @@ See docs/reference/cluster.md.`,
 		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m
 slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
 		hook: true, flags: c.flags, engine: c.newEngine, adjust: c.adjust,
+		unsuited: func(env campaign.Env) error {
+			return cmp.Or(live.Unsuited(env.Oracle, feature.Server{}, ""), live.Unsuited(env.Target, env.Server, env.Hook))
+		},
 	})
 	run := c.cmd.RunE
 	c.cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {

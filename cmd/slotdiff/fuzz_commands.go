@@ -29,6 +29,8 @@ nodes, joined by CLUSTER commands or by --topology-hook. A target that allows
 neither is fuzzed as one node that owns every slot.`,
 		example:  "slotdiff fuzz commands --seed 1 --max-time 60s",
 		features: commands.Features,
+		parallel: "episodes to run at once, each on servers of its own (default 1)",
+		adjust:   func(env campaign.Env, opts *campaign.Options) { opts.Concurrency = env.Parallel },
 		hook:     true,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&opts.Window, "window", commands.DefaultWindow, "maximum commands per window")
@@ -43,7 +45,7 @@ neither is fuzzed as one node that owns every slot.`,
 			opts.Probed, opts.Baseline, opts.OnlyNew = env.Probed(), env.Baseline, env.OnlyNew
 			opts.SendKnownBugs = env.SendsKnownBugs()
 			opts.Progress = lineWriter(os.Stderr)
-			return commands.New(opts), nil
+			return commands.NewParallel(opts, env.Parallel), nil
 		},
 	})
 }

@@ -23,6 +23,7 @@ the answers depend on timing, the target runs alone and must survive. The first 
 also try every command with too few and too many arguments.`,
 		example:  "slotdiff fuzz sweep --max-time 5m",
 		features: feature.All &^ feature.Debug,
+		parallel: "variants to run at once (default: by the processors)",
 		engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
 			engine, refused, err := cases.NewSweep(ctx, env)
 			if refused != nil {

@@ -38,7 +38,7 @@ func TestNightlyWorkflow(t *testing.T) {
 		}
 		w.write(t, ".bin/go", "#!/bin/sh\ntest \"$1\" = install\n")
 		w.write(t, ".bin/slotdiff", "#!/bin/sh\n"+
-			`if test "$2" = commands; then set -- "$@" --oracle bundled --execs 1 --commands 300 --only get,set --large 0; fi`+"\nexec "+tool+` "$@"`)
+			`if test "$2" = --new; then set -- "$@" --oracle bundled --execs 1 --fuzzers commands; fi`+"\nexec "+tool+` "$@"`)
 		for _, st := range doc.Jobs["fuzz"].Steps {
 			path := filepath.Join(w.dir, st.With["path"])
 			switch action, _, _ := strings.Cut(st.Uses, "@"); action {
@@ -49,7 +49,7 @@ func TestNightlyWorkflow(t *testing.T) {
 			case "actions/upload-artifact":
 				copyAll(t, artifact, path)
 			case "":
-				if code, out := w.run(t, "bash", strings.ReplaceAll(st.Run, "${{ matrix.engine }}", "commands")); code != 0 {
+				if code, out := w.run(t, "bash", st.Run); code != 0 {
 					t.Fatalf("%s: exit code %d\n%s", st.Run, code, out)
 				}
 			}

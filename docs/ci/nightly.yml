@@ -10,16 +10,12 @@ on:
 env:
   TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
   ORACLE: auto # Redis; a fork names its last release, such as "cmd:./last-release"
-  DURATION: 30m
+  DURATION: 2h
 
 jobs:
   fuzz:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        engine: [commands, bus, cases, sweep, cluster] # remove bus if the server has a bus of its own
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
@@ -32,13 +28,13 @@ jobs:
       - uses: actions/cache/restore@v4
         with:
           path: corpus
-          key: corpus-${{ matrix.engine }}-${{ github.run_id }}
-          restore-keys: corpus-${{ matrix.engine }}-
+          key: corpus-${{ github.run_id }}
+          restore-keys: corpus-
       - name: Fuzz
         # The id of the run is new each night, and stays the same when a job is run again.
         run: |
           if [ -d corpus ]; then set -- --corpus corpus; fi
-          slotdiff fuzz ${{ matrix.engine }} --new --oracle "$ORACLE" --target "$TARGET" --seed "$GITHUB_RUN_ID" --max-time "$DURATION" --out results "$@"
+          slotdiff fuzz --new --oracle "$ORACLE" --target "$TARGET" --seed "$GITHUB_RUN_ID" --max-time "$DURATION" --out results "$@"
       - name: Keep what reached something new
         if: ${{ !cancelled() }}
         run: |
@@ -50,9 +46,9 @@ jobs:
         if: ${{ !cancelled() && hashFiles('corpus/**') != '' }}
         with:
           path: corpus
-          key: corpus-${{ matrix.engine }}-${{ github.run_id }}
+          key: corpus-${{ github.run_id }}
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}
         with:
-          name: findings-${{ matrix.engine }}
+          name: findings
           path: results/latest/

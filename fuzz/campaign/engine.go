@@ -190,6 +190,8 @@ type Env struct {
 	OnlyNew, Unrecorded bool
 	// Server is what the feature probe found out about the target. An engine leaves out what it lacks.
 	Server feature.Server
+	// Parallel is the user's limit on what an engine runs at once. Zero leaves it to the engine.
+	Parallel int
 	// Hook is the shell command that gives the target a topology. It may be empty.
 	Hook string
 	// Baseline holds the accepted differences. It is nil under --control.

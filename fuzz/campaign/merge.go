@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -49,25 +50,44 @@ func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy)
 	if err != nil {
 		return nil, nil, fmt.Errorf("merge: %w", err)
 	}
-	first := parts[0]
-	s := &Summary{
-		SchemaVersion: stateVersion, PacketID: contract.Packet, Command: first.Command, Engine: first.Engine, Seed: first.Seed,
-		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Build: first.Build, Pipeline: first.Pipeline, Control: first.Control,
-		Merged: len(parts), Shard: Shard{Count: 1},
-		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}, Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
-	}
-	if s.Dir, err = newDir(root, first.Engine, now); err != nil {
+	dir, err := newDir(root, parts[0].Engine, now)
+	if err != nil {
 		return nil, nil, err
 	}
+	s, err := join(dir, parts)
+	if err != nil {
+		return nil, nil, fmt.Errorf("merge: %w", err)
+	}
 	var names []string
-	var shards []*Summary
 	for _, p := range parts {
-		names, shards = append(names, p.Shard.String()), append(shards, p.Summary)
+		names = append(names, p.Shard.String())
 		s.Outcomes.Merge(p.count())
+	}
+	s.Merged, s.Missing = len(parts), evidence.MissingShards(names)
+	s.Outcomes.Steps.Add(outcome.Unfinished, len(s.Missing))
+	s.Policy.OnlyNew = s.Policy.OnlyNew || policy.OnlyNew
+	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
+	run, err := s.write(summariesOf(parts)...)
+	return s, run, err
+}
+
+// join adds up campaigns, and copies their findings and corpora to dir. It leaves the outcomes to the caller.
+func join(dir string, parts []*part) (s *Summary, err error) {
+	first := parts[0]
+	s = &Summary{
+		SchemaVersion: stateVersion, PacketID: contract.Packet, Command: first.Command, Engine: first.Engine, Seed: first.Seed,
+		Corpus: first.Corpus, Oracle: first.Oracle, Target: first.Target, Build: first.Build, Pipeline: first.Pipeline, Control: first.Control,
+		Dir: dir, Shard: Shard{Count: 1},
+		Totals: Totals{Held: map[string]uint64{}, Tokens: map[string]uint64{}}, Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
+	}
+	for _, p := range parts {
 		for _, l := range p.Lacks {
 			if !slices.ContainsFunc(s.Lacks, func(old Lack) bool { return old.Cause == l.Cause && (old.Known == "" || l.Known != "") }) {
 				s.Lacks = append(s.Lacks, l)
 			}
+		}
+		for _, share := range p.Shares {
+			s.addShare(share)
 		}
 		s.TookMS = max(s.TookMS, p.TookMS) // shards run at once
 		s.Lives += p.Lives
@@ -76,30 +96,50 @@ func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy)
 		s.Partial.Packets += p.Partial.Packets
 		s.Totals.join(&p.Totals)
 	}
-	s.Missing = evidence.MissingShards(names)
+	s.Policy.OnlyNew = !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.OnlyNew })
 	s.Coverage = joinCoverage(parts, s.Totals.Tokens)
-	if s.Kept, err = joinCorpora(s.Dir, parts); err != nil {
-		return nil, nil, fmt.Errorf("merge: %w", err)
+	if s.Kept, err = joinCorpora(dir, parts); err != nil {
+		return nil, err
 	}
-	if err := s.joinFindings(parts); err != nil {
-		return nil, nil, fmt.Errorf("merge: %w", err)
+	return s, s.joinFindings(parts)
+}
+
+// addShare adds what an engine has done in one shard.
+func (s *Summary) addShare(share Share) {
+	at := slices.IndexFunc(s.Shares, func(old Share) bool { return old.Engine == share.Engine })
+	if at < 0 {
+		s.Shares = append(s.Shares, share)
+		return
 	}
-	s.Outcomes.Steps.Add(outcome.Unfinished, len(s.Missing))
-	s.Policy.OnlyNew = policy.OnlyNew || !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.OnlyNew })
-	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
-	run, err := s.write(shards...)
-	return s, run, err
+	old := &s.Shares[at]
+	old.TookMS, old.Episodes = max(old.TookMS, share.TookMS), old.Episodes+share.Episodes
+	old.LeftOut, old.Incomplete = cmp.Or(old.LeftOut, share.LeftOut), cmp.Or(old.Incomplete, share.Incomplete)
+}
+
+func summariesOf(parts []*part) (all []*Summary) {
+	for _, p := range parts {
+		all = append(all, p.Summary)
+	}
+	return all
+}
+
+func readPart(dir string) (p *part, err error) {
+	p = &part{Summary: &Summary{}, dir: dir}
+	if err := readJSON(filepath.Join(dir, "summary.json"), p.Summary, &p.SchemaVersion); err != nil {
+		return nil, err
+	}
+	if p.log, err = readLog(dir); err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	return p, nil
 }
 
 // readParts reads the shards, newest first, and rejects those that do not belong to one campaign.
 func readParts(dirs []string) (parts []*part, err error) {
 	for _, dir := range dirs {
-		p := &part{Summary: &Summary{}, dir: dir}
-		if err := readJSON(filepath.Join(dir, "summary.json"), p.Summary, &p.SchemaVersion); err != nil {
+		p, err := readPart(dir)
+		if err != nil {
 			return nil, err
-		}
-		if p.log, err = readLog(dir); err != nil {
-			return nil, fmt.Errorf("%s: %w", dir, err)
 		}
 		parts = append(parts, p)
 	}

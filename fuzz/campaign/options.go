@@ -49,6 +49,8 @@ type Options struct {
 	Out      io.Writer
 	JSON     bool
 	Terminal bool
+	// NoSummary keeps the summary out of Out, for a caller that combines it with others.
+	NoSummary bool
 	// Every is the time between two progress lines. Zero means 5 s, or half a second on a terminal.
 	Every time.Duration
 	// Command is the command line, for the summary.

@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// count returns the outcome of each input of a campaign. A missing feature, a stream that was cut and an unfinished campaign count as one
-// input each, because it is not known how many they stand for.
+// count returns the outcome of each input of a campaign. A missing feature, an engine that was left out, a stream that was cut and an
+// unfinished campaign count as one input each, because it is not known how many they stand for.
 func (s *Summary) count() outcome.Counts {
 	var steps outcome.Tally
 	t := &s.Totals
@@ -34,6 +34,11 @@ func (s *Summary) count() outcome.Counts {
 			steps.Add(outcome.TargetLacks, 1)
 		} else {
 			steps.Add(outcome.AcceptedLack, 1)
+		}
+	}
+	for _, share := range s.Shares {
+		if share.LeftOut != "" {
+			steps.Add(outcome.Unavailable, 1)
 		}
 	}
 	if s.incomplete() != "" {

@@ -16,12 +16,13 @@ import (
 
 // progress shows a campaign while it runs: in place on a terminal, else line by line, or as JSON lines.
 type progress struct {
-	mu       sync.Mutex
-	w        io.Writer
-	json     bool
-	terminal bool
-	every    time.Duration
-	drawn    bool // the terminal shows a status that the next output replaces
+	mu        sync.Mutex
+	w         io.Writer
+	json      bool
+	terminal  bool
+	noSummary bool
+	every     time.Duration
+	drawn     bool // the terminal shows a status that the next output replaces
 	// shown counts the lines that were printed, by their first words.
 	shown  map[string]int
 	last   Totals
@@ -43,7 +44,7 @@ type Status struct {
 }
 
 func newProgress(o Options) *progress {
-	p := &progress{w: o.Out, json: o.JSON, terminal: o.Terminal && !o.JSON, every: o.Every, shown: map[string]int{}}
+	p := &progress{w: o.Out, json: o.JSON, terminal: o.Terminal && !o.JSON, noSummary: o.NoSummary, every: o.Every, shown: map[string]int{}}
 	if p.w == nil {
 		p.w = io.Discard
 	}
@@ -218,8 +219,11 @@ func (p *progress) line(sort, text string) {
 func (p *progress) summary(s *Summary) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.clear()
+	if p.noSummary {
+		return nil
+	}
 	if !p.json {
-		p.clear()
 		return s.WriteText(p.w)
 	}
 	return p.object(struct {

@@ -49,6 +49,8 @@ type Summary struct {
 	Kept        int             `json:"corpus_kept"` // cases added to Dir/corpus since the last start
 	Findings    []*triage.Group `json:"findings"`
 	Lacks       []Lack          `json:"lacks,omitempty"`
+	// Shares has one for each engine of a campaign in which several have taken turns.
+	Shares []Share `json:"engines,omitempty"`
 	// ByKind counts groups, not hits.
 	ByKind map[cause.Kind]int `json:"groups_by_kind"`
 	// Outcomes has one for each input. ExitCode follows from them and from Policy alone.
@@ -143,6 +145,11 @@ func (s *Summary) incomplete() string {
 		return "nothing was compared: every input was held back"
 	case nothing:
 		return "nothing was compared: every episode ended in its set-up; slotdiff doctor says what the target lacks"
+	}
+	for _, share := range s.Shares {
+		if share.Incomplete != "" {
+			return "fuzz " + share.Engine + ": " + share.Incomplete
+		}
 	}
 	return ""
 }

@@ -23,9 +23,16 @@ const missingShown = 12
 func (s *Summary) WriteText(w io.Writer) error {
 	var b strings.Builder
 	took := time.Duration(s.TookMS) * time.Millisecond
-	t := &s.Totals
+	t, what := &s.Totals, s.Engine
+	if what == Combined {
+		what = "fuzzing"
+	}
 	fmt.Fprintf(&b, "\n%s of %s: seed %d, shard %s, %d episodes, %d commands, %d packets, %d windows in %s\n",
-		s.Engine, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, t.Windows, took.Round(10*time.Millisecond))
+		what, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, t.Windows, took.Round(10*time.Millisecond))
+	for _, share := range s.Shares {
+		spent := (time.Duration(share.TookMS) * time.Millisecond).Round(time.Second)
+		fmt.Fprintf(&b, "  %-9s %s\n", share.Engine, cmp.Or(share.LeftOut, fmt.Sprintf("%d episodes in %s", share.Episodes, spent)))
+	}
 	if p := s.Partial; p.Commands+p.Packets > 0 {
 		fmt.Fprintf(&b, "of these, %d commands and %d packets belong to episodes that were cut off\n", p.Commands, p.Packets)
 	}

@@ -64,7 +64,7 @@ func newEngine(env campaign.Env, name string) *Engine {
 	e := &Engine{
 		name: name, env: env, probed: env.Probed(),
 		admission: suite.NewAdmission(suite.Drivers{Oracle: env.Oracle, Target: env.Target}),
-		slots:     make(chan struct{}, suite.DefaultParallel(env.Oracle)),
+		slots:     make(chan struct{}, cmp.Or(env.Parallel, suite.DefaultParallel(env.Oracle))),
 	}
 	if env.Oracle != nil {
 		e.reference = bugs.Detect(env.Oracle.Identity())

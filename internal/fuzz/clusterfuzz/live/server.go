@@ -57,15 +57,8 @@ const (
 // Probe finds out how a server can be configured. found is the result of the feature probe.
 func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook string) (*Server, error) {
 	s := &Server{Driver: d, Server: found, Hook: hook, tls: transport.In(ctx), refused: map[string]bool{}}
-	name := d.Identity().Short()
-	const needed = oracle.CapMany | oracle.CapFresh | oracle.CapKill | oracle.CapRestart
-	switch {
-	case !d.Capabilities().Has(needed):
-		return nil, fmt.Errorf("%s: slotdiff must start and kill the nodes itself; name a cmd:, process: or container: server", name)
-	case found.Missing&client.NoClusterNodes != 0:
-		return nil, fmt.Errorf("%s lacks CLUSTER NODES, from which the state of the cluster is read", name)
-	case found.Lacks.Has(feature.Admin) && hook == "":
-		return nil, fmt.Errorf("%s lacks CLUSTER ADDSLOTS and MEET; pass --topology-hook to form its clusters (see docs/reference/porting.md)", name)
+	if err := Unsuited(d, found, hook); err != nil {
+		return nil, err
 	}
 	front, err := oracle.AcquirePort()
 	if err != nil {
@@ -90,6 +83,21 @@ func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook stri
 		}
 	}
 	return s, errors.Join(s.inspect(ctx, n, front), n.Stop())
+}
+
+// Unsuited says why no cluster can be made of a server, or returns nil.
+func Unsuited(d oracle.Driver, found feature.Server, hook string) error {
+	name := d.Identity().Short()
+	const needed = oracle.CapMany | oracle.CapFresh | oracle.CapKill | oracle.CapRestart
+	switch {
+	case !d.Capabilities().Has(needed):
+		return fmt.Errorf("%s: slotdiff must start and kill the nodes itself; name a cmd:, process: or container: server", name)
+	case found.Missing&client.NoClusterNodes != 0:
+		return fmt.Errorf("%s lacks CLUSTER NODES, from which the state of the cluster is read", name)
+	case found.Lacks.Has(feature.Admin) && hook == "":
+		return fmt.Errorf("%s lacks CLUSTER ADDSLOTS and MEET; pass --topology-hook to form its clusters (see docs/reference/porting.md)", name)
+	}
+	return nil
 }
 
 // tryEach finds the directives that keep the server from starting.

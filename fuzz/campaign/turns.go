@@ -1,0 +1,223 @@
+package campaign
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+)
+
+// Combined is the engine's name in the summary of several that have taken turns.
+const Combined = "all"
+
+// enginesDir, in the directory of a combined campaign, has a folder with the campaign of each engine.
+const enginesDir = "engines"
+
+// ErrUnsuited is wrapped by the error of an engine that cannot test the target. The others then get its time.
+var ErrUnsuited = errors.New("left out")
+
+// Turn runs one engine's campaign, as [Run] does. Of opts, it takes Seed, Shard, Duration, Dir and Resume.
+type Turn func(ctx context.Context, engine string, opts Options) (*Summary, error)
+
+// Share is the part that one engine has had in a combined campaign.
+type Share struct {
+	Engine   string `json:"engine"`
+	TookMS   int64  `json:"took_ms"`
+	Episodes uint64 `json:"episodes"`
+	// LeftOut says why the engine did not run, and Incomplete why its campaign proves nothing. Both are usually empty.
+	LeftOut    string `json:"left_out,omitempty"`
+	Incomplete string `json:"incomplete,omitempty"`
+}
+
+// The time is spent in up to maxRounds rounds, in which an engine gets usualTurn or more on average. A turn is not cut shorter, because it
+// starts servers and repeats the episodes that the last one did not finish.
+const (
+	maxRounds = 4
+	usualTurn = time.Minute
+)
+
+// contender is an engine that takes turns.
+type contender struct {
+	name string
+	// last is the summary of all its turns so far, or nil.
+	last *Summary
+	// weight is from 1, for an engine whose last turn found nothing, to 4.
+	weight  float64
+	leftOut string
+}
+
+// RunInTurns shares a campaign's time among engines, by what each is still finding, and writes and prints one summary. Each engine has a
+// campaign of its own, which every turn resumes. opts.Execs counts for each of them.
+func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) (*Summary, error) {
+	if opts.Now == nil {
+		opts.Now = time.Now
+	}
+	dir, all, err := openTurns(engines, &opts)
+	if err != nil {
+		return nil, err
+	}
+	out := newProgress(opts)
+	failed := takeTurns(ctx, all, opts, func(c *contender, d time.Duration) (*Summary, error) {
+		own := opts
+		own.Duration, own.Dir, own.Resume = d, filepath.Join(dir, enginesDir, c.name), ""
+		if c.last != nil {
+			own.Resume = filepath.Join(own.Dir, "latest")
+		}
+		if !out.json {
+			fmt.Fprintln(out.w, safetext.Line("== fuzz "+c.name))
+		}
+		return turn(ctx, c.name, own)
+	})
+	s, err := combine(dir, all, failed, ctx.Err() != nil)
+	if s == nil {
+		return nil, cmp.Or(failed, err)
+	}
+	return s, errors.Join(failed, err, out.summary(s))
+}
+
+// openTurns creates the directory of a combined campaign, or reads the one to resume and takes its seed and shard. Every engine that has
+// run in it goes on, so that no finding is lost.
+func openTurns(engines []string, opts *Options) (dir string, all []*contender, err error) {
+	if opts.Resume == "" {
+		dir, err = newDir(cmp.Or(opts.Dir, DefaultDir), Combined, opts.Now())
+	} else if dir, err = filepath.EvalSymlinks(opts.Resume); err == nil {
+		var earlier []os.DirEntry
+		if earlier, err = os.ReadDir(filepath.Join(dir, enginesDir)); err != nil {
+			return "", nil, fmt.Errorf("resume: %s is not a campaign of several fuzzers; name its fuzzer, as in slotdiff fuzz bus --resume", dir)
+		}
+		for _, e := range earlier {
+			if e.IsDir() && !slices.Contains(engines, e.Name()) {
+				engines = append(slices.Clip(engines), e.Name())
+			}
+		}
+		err = pointLatest(dir)
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	for _, name := range engines {
+		c := &contender{name: name, weight: 1}
+		all = append(all, c)
+		_, state, err := readState(filepath.Join(dir, enginesDir, name, "latest"))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return "", nil, err
+		}
+		opts.Seed, opts.Shard = state.Seed, state.Shard
+		c.last = &Summary{Totals: state.Totals, Findings: state.Groups}
+	}
+	return dir, all, nil
+}
+
+// takeTurns runs the rounds. What a turn takes too long is taken from the later ones, but every engine gets at least half of its first.
+func takeTurns(ctx context.Context, all []*contender, opts Options, run func(*contender, time.Duration) (*Summary, error)) error {
+	end, each := opts.Now().Add(opts.Duration), opts.Duration/time.Duration(len(all))
+	rounds := min(max(1, each/usualTurn), maxRounds)
+	for round := range rounds {
+		roundEnd := opts.Now().Add(end.Sub(opts.Now()) / (rounds - round))
+		for i, c := range all {
+			if c.leftOut != "" {
+				continue
+			}
+			d := c.shareOf(roundEnd.Sub(opts.Now()), all[i:])
+			if round == 0 {
+				d = max(d, each/rounds/2)
+			} else if d < usualTurn/4 {
+				continue
+			}
+			s, err := run(c, d)
+			if errors.Is(err, ErrUnsuited) {
+				c.leftOut, c.weight = err.Error(), 0
+				continue
+			}
+			if err != nil || ctx.Err() != nil || opts.UntilFinding && s.against() > c.last.against() {
+				return err
+			}
+			c.weigh(s)
+		}
+	}
+	return nil
+}
+
+// shareOf returns an engine's part of the time that is left for several.
+func (c *contender) shareOf(left time.Duration, waiting []*contender) time.Duration {
+	var sum float64
+	for _, other := range waiting {
+		sum += other.weight
+	}
+	return time.Duration(float64(left) * c.weight / sum)
+}
+
+// weigh takes the result of a turn. A new finding doubles the engine's next share, and so does coverage that has grown by a tenth.
+func (c *contender) weigh(s *Summary) {
+	c.weight = 2
+	if c.last != nil {
+		had := float64(len(c.last.Totals.Tokens))
+		c.weight = 1 + min(1, max(0, 10*(float64(len(s.Totals.Tokens))-had)/max(1, had)))
+	}
+	if s.against() > c.last.against() {
+		c.weight *= 2
+	}
+	c.last = s
+}
+
+// against counts the findings that only the target has. s may be nil.
+func (s *Summary) against() (n int) {
+	if s == nil {
+		return 0
+	}
+	for _, g := range s.Findings {
+		if g.Verdict() == verdict.Fail && !g.Ruling.IsInherited() {
+			n++
+		}
+	}
+	return n
+}
+
+// combine joins the campaigns of the engines in dir. The summary is nil if none has run.
+func combine(dir string, all []*contender, failed error, interrupted bool) (*Summary, error) {
+	var parts []*part
+	var shares []Share
+	for _, c := range all {
+		p, err := readPart(filepath.Join(dir, enginesDir, c.name, "latest"))
+		if errors.Is(err, fs.ErrNotExist) {
+			shares = append(shares, Share{Engine: c.name, LeftOut: cmp.Or(c.leftOut, "the campaign ended before its turn")})
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		parts = append(parts, p)
+		shares = append(shares, Share{Engine: c.name, TookMS: p.TookMS, Episodes: p.Totals.Episodes, Incomplete: p.incomplete()})
+	}
+	if parts == nil {
+		return nil, fmt.Errorf("nothing was compared: fuzz %s: %s", shares[0].Engine, shares[0].LeftOut)
+	}
+	// These are copies of what the engines' own folders have.
+	if err := errors.Join(os.RemoveAll(filepath.Join(dir, "findings")), os.RemoveAll(filepath.Join(dir, "corpus"))); err != nil {
+		return nil, err
+	}
+	s, err := join(dir, parts)
+	if err != nil {
+		return nil, err
+	}
+	s.Engine, s.Shard, s.Shares, s.Interrupted, s.TookMS = Combined, parts[0].Shard, shares, interrupted, 0
+	for _, share := range shares {
+		s.TookMS += share.TookMS
+	}
+	if failed != nil {
+		s.Error = failed.Error()
+	}
+	s.Outcomes = s.count()
+	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
+	_, err = s.write(summariesOf(parts)...)
+	return s, err
+}

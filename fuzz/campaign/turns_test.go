@@ -1,0 +1,112 @@
+package campaign_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// turns runs one episode of a fake engine in each turn, on a clock that advances by the turn's time. An engine behaves as its name says.
+type turns struct {
+	t     *testing.T
+	now   time.Time
+	given map[string][]time.Duration
+}
+
+func (ts *turns) run(o campaign.Options, engines ...string) (*campaign.Summary, error) {
+	if ts.given == nil {
+		ts.given = map[string][]time.Duration{}
+	}
+	o.Now = func() time.Time { return ts.now }
+	return campaign.RunInTurns(ts.t.Context(), engines, ts.turn, o)
+}
+
+func (ts *turns) turn(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
+	switch name {
+	case "unsuited":
+		return nil, fmt.Errorf("%w: no bus", campaign.ErrUnsuited)
+	case "broken":
+		return nil, errors.New("no server")
+	case "slow":
+		ts.now = ts.now.Add(time.Hour)
+	}
+	ts.given[name], ts.now = append(ts.given[name], o.Duration.Round(time.Second)), ts.now.Add(o.Duration)
+	o.Duration, o.Execs, o.NoSummary, o.Now = 0, uint64(len(ts.given[name])), true, nil
+	if name == "stuck" {
+		o.Duration = time.Millisecond
+	}
+	return campaign.Run(ctx, &fake{t: ts.t, finds: func(int) bool { return name == "finds" }, none: name == "stuck"}, o)
+}
+
+func TestTimeGoesToWhatStillFinds(t *testing.T) {
+	out := quiet()
+	ts, o := &turns{t: t}, options(t, out)
+	o.Duration = 9 * time.Minute
+	sum, err := ts.run(o, "unsuited", "finds", "quiet")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Another hit of the same finding earns nothing.
+	if got, want := fmt.Sprint(ts.given), "map[finds:[1m30s 2m0s 1m30s] quiet:[1m30s 1m0s 1m30s]]"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+	if sum.ExitCode != 1 || len(sum.Findings) != 1 || sum.Findings[0].Count != 3 || sum.Totals.Episodes != 6 || sum.Kept != 1 ||
+		sum.Outcomes.Steps[outcome.Unavailable] != 1 || strings.Count(out.String(), "report: ") != 1 || !strings.Contains(out.String(), "left out: no bus") {
+		t.Errorf("%+v\n%s", sum, out)
+	}
+}
+
+func TestExitCodeOfTurns(t *testing.T) {
+	for engines, want := range map[string]int{"quiet unsuited": 0, "slow finds": 1, "finds broken": 1, "quiet broken": 3, "quiet stuck": 3} {
+		o := options(t, quiet())
+		o.Duration = time.Minute
+		if sum, err := (&turns{t: t}).run(o, strings.Fields(engines)...); sum == nil || sum.ExitCode != want {
+			t.Errorf("%s: %+v, %v; want exit code %d", engines, sum, err, want)
+		}
+	}
+	if sum, err := (&turns{t: t}).run(options(t, quiet()), "unsuited"); sum != nil || err == nil {
+		t.Errorf("no engine has run: %+v, %v", sum, err)
+	}
+}
+
+// A shard is moved, resumed without the engine that has a finding, and merged with the other.
+func TestTurnsAreResumedAndMerged(t *testing.T) {
+	root := t.TempDir()
+	for i := range uint64(2) {
+		ts, o := &turns{t: t}, options(t, quiet())
+		o.Shard = campaign.Shard{Index: i, Count: 2}
+		first, err := ts.run(o, "finds")
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.Resume, o.Shard, o.Seed = filepath.Join(root, fmt.Sprint(i)), campaign.Shard{}, 0
+		if err := os.Rename(first.Dir, o.Resume); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := ts.run(o, "quiet"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	dirs, err := evidence.FindRuns(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sum, _, err := campaign.Merge(dirs, t.TempDir(), time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	ran := slices.ContainsFunc(sum.Shares, func(s campaign.Share) bool { return s.Engine == "finds" && s.Episodes == 4 })
+	if !ran || sum.Seed != 5 || sum.Totals.Episodes != 6 || sum.Missing != nil || len(sum.Findings) != 1 || sum.ExitCode != 1 {
+		t.Errorf("%+v", sum)
+	}
+}
