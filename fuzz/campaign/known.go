@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -77,7 +78,7 @@ type Lack struct {
 // Lacking lists those of the features that the target lacks, and adds them to a baseline that is being updated.
 func (env *Env) Lacking(features feature.Set) (out []Lack) {
 	for f := range (env.Server.Lacks & features).Each() {
-		l := Lack{Cause: verdict.Lacks + " " + f.Title(), Evidence: env.Server.Evidence[f]}
+		l := Lack{Cause: causekey.Lacking(f.Title()), Evidence: env.Server.Evidence[f]}
 		if env.Baseline != nil {
 			l.Known = env.Baseline.AddFinding(verdict.Cause{Key: l.Cause, Title: l.Evidence})
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -70,7 +71,7 @@ func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
 		case g.Kind.OfOracle() && g.Kind != triage.OracleCorrupt: // the target's failure has the line
 			continue
 		}
-		_, what, _ := strings.Cut(g.Cause, " ")
+		what := causekey.Parse(g.Cause).Name()
 		if listed[word+what] {
 			continue
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -47,7 +48,7 @@ func (e *Engine) Lacks() (lacks []campaign.Lack) {
 	}
 	add := func(names []string, known string, differences []verdict.Cause) {
 		if slices.Sort(names); len(names) > 0 {
-			cause := verdict.Lacks + " " + count(len(names), "command")
+			cause := causekey.Lacking(count(len(names), "command"))
 			lacks = append(lacks, campaign.Lack{Cause: cause, Evidence: strings.Join(names, ", "), Known: known, Differences: differences})
 		}
 	}

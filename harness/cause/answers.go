@@ -43,15 +43,15 @@ func compare(want, got []string) difference {
 	case (g == unknown || g == arity) && w != g:
 		d.class = g // nothing else about the command can be compared
 	case (w == unknown || w == arity) && w != g:
-		d.class = "an answer, not " + w
+		d.class = causekey.Instead("an answer", w)
 	case w == classText && g == classText:
 		d.state = true
 		d.class, d.header = textDifference(d.want, d.got)
 		d.class = inside + d.class
 	case w == g:
-		d.class = inside + g + " of another value"
+		d.class = inside + g + another
 	default:
-		d.class = inside + g + ", not " + w
+		d.class = inside + causekey.Instead(g, w)
 	}
 	d.state = d.state || w == classText || g == classText
 	return d
@@ -180,7 +180,7 @@ func textDifference(want, got string) (class, header string) {
 			return kw, headerDifference(kw, w[i], g[i])
 		}
 		if i == 0 && kw == "" && kg == "" && isWord(w[0]) && isWord(g[0]) {
-			return g[0] + ", not " + w[0], ""
+			return causekey.Instead(g[0], w[0]), ""
 		}
 		class = fmt.Sprintf("word %d", i+1)
 		if flagLists(w[i], g[i]) {

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // headerDifference names a difference in the flags that a node sends in every packet: the message flags, and the node flags that announce
@@ -12,7 +14,7 @@ func headerDifference(key, want, got string) string {
 	want, got = want[len(key)+1:], got[len(key)+1:]
 	switch key {
 	case "mflags":
-		return "mflags " + got + ", not " + want
+		return causekey.Instead("mflags "+got, want)
 	case "flags":
 		for _, f := range append(without(got, want), without(want, got)...) {
 			if !capability.MatchString(f) {

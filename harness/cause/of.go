@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -151,11 +152,11 @@ func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause 
 	what, want, have := first.name, first.want, first.got
 	d := compare(want, have)
 	out := Cause{
-		Kind: Divergence, Core: what + ": " + d.class, Mirror: what + ": " + compare(have, want).class,
+		Kind: Divergence, Core: coreOf(what, d.class), Mirror: coreOf(what, compare(have, want).class),
 		Title: fmt.Sprintf("%s: %s, not %s", what, d.got, d.want),
 	}
 	if d.header != "" && packetVerb(what) {
-		out.Core, out.Mirror = anyPacket+": "+d.header, anyPacket+": "+compare(have, want).header
+		out.Core, out.Mirror = coreOf(anyPacket, d.header), coreOf(anyPacket, compare(have, want).header)
 		return out
 	}
 	if d.state || packetVerb(what) {
@@ -166,6 +167,8 @@ func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause 
 	}
 	return out
 }
+
+func coreOf(subject, class string) string { return causekey.Key{Subject: subject, Got: class}.Name() }
 
 func isArray(lines []string) bool { return len(lines) > 0 && lineClass(lines[0]) == "array" }
 

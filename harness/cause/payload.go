@@ -40,7 +40,8 @@ func payloads(want, got string) (w, g payload.Payload, ok bool) {
 
 func version(w, g payload.Payload) piece {
 	text := fmt.Sprint(causekey.RDBVersion, " ", g.Version)
-	return piece{subject: causekey.AnyPayload, class: fmt.Sprintf("%s, not %d", text, w.Version), want: fmt.Sprint(w.Version), got: text, value: text}
+	want := fmt.Sprint(w.Version)
+	return piece{subject: causekey.AnyPayload, class: causekey.Instead(text, want), want: want, got: text, value: text}
 }
 
 // versionOfEmpty joins a piece with the other differences in the RDB version if it is about the payloads of two empty function lists.

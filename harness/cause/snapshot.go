@@ -13,14 +13,14 @@ import (
 // ofSnapshot returns a cause for each kind of fact in which a full snapshot differs. It is not empty.
 func ofSnapshot(step *verdict.Step) (out []Cause) {
 	for _, d := range state.Differences(step.Want, step.Target.Lines) {
-		core := causekey.Snapshot + ": " + d.Want.Kind
+		core := coreOf(causekey.Snapshot, d.Want.Kind)
 		if !slices.ContainsFunc(out, func(c Cause) bool { return c.Core == core }) {
 			title := fmt.Sprintf("%s: %s: %s, not %s", causekey.Snapshot, d.Want.Key(), d.Got.Value, d.Want.Value)
 			out = append(out, Cause{Kind: Divergence, Core: core, Mirror: core, Title: title})
 		}
 	}
 	if out == nil {
-		return []Cause{{Kind: Divergence, Core: causekey.Snapshot + ": no facts", Title: causekey.Snapshot + ": the answer has no facts"}}
+		return []Cause{{Kind: Divergence, Core: coreOf(causekey.Snapshot, "no facts"), Title: causekey.Snapshot + ": the answer has no facts"}}
 	}
 	return out
 }
@@ -29,7 +29,7 @@ func ofSnapshot(step *verdict.Step) (out []Cause) {
 func partsOfSnapshot(c *scenario.Case, step *verdict.Step) (out []verdict.Cause) {
 	values, first := map[string][]string{}, map[string]state.Difference{}
 	for _, d := range state.Differences(step.Want, step.Target.Lines) {
-		core := causekey.Snapshot + ": " + d.Want.Kind
+		core := coreOf(causekey.Snapshot, d.Want.Kind)
 		if values[core] == nil {
 			first[core] = d
 		}

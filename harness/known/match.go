@@ -54,9 +54,6 @@ func OfServer(cause string) bool { return causekey.Parse(cause).Kind == verdict.
 // anything is the wildcard, for a whole cause or for one of its fields.
 const anything = "*"
 
-// pendingPrefix precedes a command whose answer is read by a later step.
-const pendingPrefix = "recv of "
-
 // Covers reports whether the list applies to a server.
 func (d *Differences) Covers(product, version string) bool {
 	return server{d.Product, d.Version}.covers(product, version)
@@ -153,9 +150,7 @@ func (d *Differences) unlisted(h *Hit, cause string) *Difference {
 	key := causekey.Parse(cause)
 	alone := key
 	alone.After = ""
-	direct := alone
-	direct.Subject = strings.Replace(key.Subject, pendingPrefix, "", 1)
-	for _, k := range slices.Concat(forms(key), []causekey.Key{alone}, forms(direct), forms(alone), []causekey.Key{{Kind: anything}}) {
+	for _, k := range slices.Concat(forms(key), []causekey.Key{alone}, forms(alone.Direct()), forms(alone), []causekey.Key{{Kind: anything}}) {
 		if e := d.named(h, k.String()); e != nil {
 			return e
 		}

@@ -200,4 +200,9 @@ func text(list []Span) string {
 }
 
 // Name is the cause in a few words, without its kind.
-func (c *causeView) Name() string { return strings.TrimPrefix(visible(c.Cause), c.Kind+" ") }
+func (c *causeView) Name() string {
+	if k := causekey.Parse(c.Cause); k.Kind == c.Kind {
+		return visible(k.Name())
+	}
+	return visible(c.Cause) // a derived cause has no key
+}

@@ -144,8 +144,7 @@ func notRunText(s *evidence.Summary, all []finding) string {
 	for _, f := range all {
 		if f.notRun && f.severity == causekey.Missing {
 			keys = append(keys, f.causes[0])
-			name := strings.TrimPrefix(f.causes[0], verdict.SetUp+": "+causekey.HookDeclines+": ")
-			names = append(names, fmt.Sprintf("%s (%d)", visible(strings.TrimPrefix(name, verdict.Lacks+" ")), f.count))
+			names = append(names, fmt.Sprintf("%s (%d)", visible(causekey.Parse(f.causes[0]).Lacked()), f.count))
 		}
 	}
 	if keys == nil {

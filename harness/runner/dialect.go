@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -22,7 +22,7 @@ func (cfg Config) dialectOf(d oracle.Driver) bus.Dialect {
 }
 
 // dialectClash is the cause of every mixed case whose two servers cannot share a cluster.
-const dialectClash = verdict.Lacks + " the oracle's dialect of the bus"
+var dialectClash = causekey.Lacking("the oracle's dialect of the bus")
 
 // clash returns why the oracle and the target cannot share the cluster of a mixed case, or "". Since 8.0 Redis sends its internal secret in
 // the extension in which Valkey sends an address, so each takes random bytes from the other.

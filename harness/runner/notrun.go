@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
@@ -55,11 +56,11 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 	}
 	var causes []verdict.Cause
 	for f := range r.missing.Each() {
-		key := verdict.Lacks + " " + f.Title()
+		key := causekey.Lacking(f.Title())
 		replaced := p.Hook != "" && feature.Topology.Has(f)
 		causes = append(causes, p.accept(r.c.Case, verdict.Cause{Key: key, Kind: verdict.Lacks, Title: p.Evidence[f], Replaced: replaced}))
 	}
-	why := verdict.Lacks + " " + r.missing.Title()
+	why := causekey.Lacking(r.missing.Title())
 	if r.missing == 0 {
 		why, causes = dialectClash, []verdict.Cause{p.accept(r.c.Case, verdict.Cause{Key: dialectClash, Kind: verdict.Lacks, Title: clash})}
 	}

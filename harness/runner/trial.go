@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -43,7 +44,7 @@ func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
 	}
 	last := &res.Steps[len(res.Steps)-1]
 	if n := len(res.Causes); n > 0 && res.Causes[n-1].Kind == verdict.SetUp {
-		return strings.TrimPrefix(res.Causes[n-1].Key, verdict.SetUp+": ")
+		return causekey.Parse(res.Causes[n-1].Key).Name()
 	}
 	if !res.NotRun {
 		return res.Cause

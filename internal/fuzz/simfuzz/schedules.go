@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -16,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
@@ -64,7 +64,7 @@ type violated struct {
 func (v *violated) Cause() cause.Cause {
 	listed, acceptable := schedule.Cause(v.violation)
 	c := cause.Cause{
-		Kind: cause.Invariant, Core: strings.TrimPrefix(listed.Key, listed.Kind+" "),
+		Kind: cause.Invariant, Core: causekey.Parse(listed.Key).Name(),
 		Title: fmt.Sprintf("seed %d, event %d breaks %v", v.schedule.Seed, v.violation.Event, v.violation),
 	}
 	if !acceptable {

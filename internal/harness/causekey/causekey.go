@@ -87,6 +87,27 @@ func (k Key) String() string {
 	return text.String()
 }
 
+// Name is the text of a key without its kind.
+func (k Key) Name() string {
+	k.Kind = ""
+	if k.Subject == "" {
+		return strings.TrimPrefix(k.String(), beforeGot)
+	}
+	return strings.TrimPrefix(k.String(), beforeSubject)
+}
+
+// Instead is the class of two answers of different kinds: the text of Got and Want.
+func Instead(got, want string) string { return Key{Got: got, Want: want}.Name() }
+
+// Lacking is the key of a feature that the target does not have.
+func Lacking(feature string) string { return Key{Kind: Lacks, Subject: feature}.String() }
+
+// FailedSetUp is the key of a topology that could not be built.
+func FailedSetUp(why string) string { return Key{Kind: SetUp, Got: why}.String() }
+
+// Lacked returns the feature that the target lacks, or the topology that its hook declines.
+func (k Key) Lacked() string { return strings.TrimPrefix(k.Name(), HookDeclines+beforeGot) }
+
 // Parse returns a key whose String is text. The text of an error may contain a separator, so After is only looked for in the last field.
 func Parse(text string) (k Key) {
 	head, answers, _ := strings.Cut(text, beforeGot)

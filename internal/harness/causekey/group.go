@@ -45,10 +45,19 @@ func MissingCommand(name string) string {
 	return Key{Kind: Divergence, Subject: name, Got: UnknownCommand}.String()
 }
 
+// pending precedes a command whose answer is read by a later step.
+const pending = "recv of "
+
+// Direct returns the key that the difference has if the command's own step reads the answer.
+func (k Key) Direct() Key {
+	k.Subject = strings.Replace(k.Subject, pending, "", 1)
+	return k
+}
+
 // Command returns the subject without the verb that repeats the command or reads its reply.
 func (k Key) Command() string {
 	name := k.Subject
-	for _, verb := range []string{"wait ", "hold ", "agree ", "recv of "} {
+	for _, verb := range []string{"wait ", "hold ", "agree ", pending} {
 		name = strings.TrimPrefix(name, verb)
 	}
 	return name

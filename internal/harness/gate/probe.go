@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -24,7 +24,7 @@ func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*run
 	}
 	if g.Baseline.Set != nil {
 		for f := range (feature.All &^ (server.Lacks | server.Untried | g.opts.Without)).Each() {
-			g.Baseline.Disprove(verdict.Lacks + " " + f.Title())
+			g.Baseline.Disprove(causekey.Lacking(f.Title()))
 		}
 	}
 	if server.Lacks != 0 && reference != nil {
@@ -64,7 +64,7 @@ func (s *Suite) probeTLS(ctx context.Context) error {
 	if why := feature.ProbeTLS(ctx, s.Target); why != "" {
 		s.Probed.Without(feature.TLS, why)
 	} else if s.Baseline.Set != nil && !s.opts.Without.Has(feature.TLS) {
-		s.Baseline.Disprove(verdict.Lacks + " " + feature.TLS.Title())
+		s.Baseline.Disprove(causekey.Lacking(feature.TLS.Title()))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // judgeUnbuilt ends the case if the topology could not be built in this step, and reports whether it did.
@@ -15,9 +16,9 @@ func (j *Judge) judgeUnbuilt(step *verdict.Step, seen Observed) bool {
 	if failure == nil || step.Faulty() {
 		return false
 	}
-	cause := verdict.Cause{Key: verdict.SetUp + ": " + failure.Cause, Kind: verdict.SetUp, Title: failure.Error(), Line: step.Line}
+	cause := verdict.Cause{Key: causekey.FailedSetUp(failure.Cause), Kind: verdict.SetUp, Title: failure.Error(), Line: step.Line}
 	if former := failure.Former; former != "" {
-		cause.Exact = verdict.SetUp + ": " + former
+		cause.Exact = causekey.FailedSetUp(former)
 	}
 	cause.Replaced = failure.Declined
 	step.Verdict = verdict.Skip
