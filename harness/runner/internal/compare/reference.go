@@ -118,12 +118,12 @@ func (j *Judge) MissesCommand() bool { return j.missingCommand.need != "" }
 // noteMissingCommand inspects the reference's answer to a step. noVote is set if the step is not to be judged, and skip says why the case
 // ends with it.
 func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (noVote bool, skip string) {
+	if !j.cfg.Foreign && op.Step.Replaced == nil || step.Target == nil || step.Faulty() || verb.Has[*verb.Row](op) {
+		return false, ""
+	}
 	server, answer := j.c.Header.Recorded, op.Step.Expect
 	if j.cfg.Foreign {
 		server, answer = j.cfg.Oracle.Short(), step.Oracle.Lines
-	}
-	if !j.cfg.Foreign && op.Step.Replaced == nil || step.Target == nil || step.Faulty() || verb.Has[*verb.Row](op) {
-		return false, ""
 	}
 	redis := op.Step.Original()
 	name := panel.MissingCommand(answer, redis)

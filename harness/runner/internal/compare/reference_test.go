@@ -66,3 +66,18 @@ func TestReferenceOutOfStep(t *testing.T) {
 		}
 	}
 }
+
+// A command that only the target has is held to its key specification, also if the reference is not the recorded one.
+func TestRowThatOnlyTheTargetHas(t *testing.T) {
+	c := parseCase(t, "node a\n----\nok\n\na columns A=two-slots\n----\nok\n\n"+
+		"a row SWAP\noptions=1 type=string writes specified\nSWAP @k @k\n----\n* !crossslot\n")
+	ops := verb.Read(c)
+	for answer, want := range map[string]verdict.Verdict{"* !crossslot": verdict.Pass, "* +OK": verdict.Fail} {
+		j := New(&verb.Case{Case: c, Steps: ops}, &verdict.Result{Verdict: verdict.Pass}, Config{Oracle: new(oracle.Identity), Foreign: true})
+		step := &verdict.Step{Line: ops[2].Step.Line, Oracle: new(verdict.Answer), Target: &verdict.Answer{Lines: []string{answer}}}
+		j.SetWant(ops[2], step)
+		if !j.Step(3, step, Observed{}) || step.Verdict != want {
+			t.Errorf("%s: got %s, want %s", answer, step.Verdict, want)
+		}
+	}
+}
