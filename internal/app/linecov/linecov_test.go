@@ -139,13 +139,13 @@ func ask(t *testing.T, store *counters.Store, input string, kill bool) (saved bo
 	return saved
 }
 
-// useRustsLLVM finds the tools for rustc's version of LLVM under Debian's names.
+// useRustsLLVM finds the tools for rustc's version of LLVM under Debian's names. If RUSTC names the compiler, they must exist.
 func useRustsLLVM(t *testing.T) {
 	t.Helper()
-	out, _ := exec.CommandContext(t.Context(), "rustc", "-vV").Output()
+	out, _ := exec.CommandContext(t.Context(), tool("RUSTC", "rustc"), "-vV").Output()
 	_, version, _ := strings.Cut(string(out), "LLVM version: ")
 	major, _, _ := strings.Cut(version, ".")
-	if _, err := exec.LookPath("llvm-cov-" + major); err != nil {
+	if _, err := exec.LookPath("llvm-cov-" + major); err != nil && os.Getenv("RUSTC") == "" {
 		t.Skip("needs rustc, and Debian's llvm of the same version")
 	}
 	t.Setenv("LLVM_COV", "llvm-cov-"+major)
@@ -160,7 +160,7 @@ func TestChanges(t *testing.T) {
 	}{
 		{"toy.c", toyC, "gcc --coverage -o toy toy.c", "answer", 8, 10},
 		{"toy.go", toyGo, "go mod init example.com/toy; go build -cover", "toy.answer", 4, 17},
-		{"toy.rs", toyRust, "rustc -C instrument-coverage toy.rs", "toy::answer", 4, 7},
+		{"toy.rs", toyRust, "${RUSTC:-rustc} -C instrument-coverage toy.rs", "toy::answer", 4, 7},
 	} {
 		t.Run(tc.file, func(t *testing.T) {
 			if tc.text != toyC {
