@@ -172,10 +172,12 @@ func (c *Comparison) pair(key string) (want, got Fact, left outcome.Outcome) {
 	if f, agreed := c.agreed[key]; agreed && f.Value != notAsked && (shown || !f.binding()) {
 		return f, f, ""
 	}
-	nodes := want.Node + " nodes"
+	nodes, shard := want.Node+" nodes", want.Node+" shard"
 	switch {
 	case want.Value == notAsked || c.latest[1][want.Node+" "+want.Kind].Value == notAsked:
 		return want, got, outcome.Unavailable
+	case slices.Contains(ofShards, want.Kind) && (c.latest[0][shard].Value == notAsked || c.latest[1][shard].Value == notAsked):
+		return want, got, outcome.Unavailable // a mask has replaced the mark of this kind
 	case c.Masked():
 		return want, got, outcome.Masked
 	case shown:

@@ -22,6 +22,7 @@ func TestComparison(t *testing.T) {
 		"the reference refuses a query":  {[][2]string{{ok, ok + "\na links $p.id: to"}}, ok, ok},
 		"the target refuses it":          {[][2]string{{"a links $p.id: to", ok}}, "a links $p.id: to", "a links $p.id: (missing)"},
 		"the harness does not ask":       {[][2]string{{ok + "\na shard $p.id: $p.id", ok + "\na shard: (not asked)"}}, ok, ok},
+		"a mask hides that it did not":   {[][2]string{{ok + "\na health: <varies>\na shard: (not asked)", ok}}, ok, ok},
 		"the reference is in a transfer": {[][2]string{{"b transfer: in progress", ok}}, "", ""},
 		"only the target is":             {[][2]string{{ok, "b transfer: in progress"}}, "b transfer: (missing)", "b transfer: in progress"},
 		"one fact does not excuse another": {

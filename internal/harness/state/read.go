@@ -188,11 +188,14 @@ func scattered(l client.NodeLine) bool {
 	return 2*(1+strings.Count(l.Slots.String(), ",")) > l.Slots.Len() && l.Slots.Len() > 0
 }
 
+// ofShards are the kinds of fact that come from CLUSTER SHARDS.
+var ofShards = []string{"health", "endpoint", "announced-offset", "shard", "shard-order", "shard-slots"}
+
 // readShards works around the bug shards-without-shard-ids. After CLUSTER SHARDS, the next CLUSTER NODES lists the ranges of a node in no shard
 // twice, and fails an assertion if there is no room for that. So it asks only if there is, and sends that CLUSTER NODES itself.
 func (v *view) readShards() error {
 	if v.side.ShardsBug && slices.ContainsFunc(v.known, scattered) {
-		for _, kind := range []string{"health", "endpoint", "announced-offset", "shard", "shard-order", "shard-slots"} {
+		for _, kind := range ofShards {
 			v.add(kind, "", notAsked)
 		}
 		return nil
