@@ -198,3 +198,34 @@ func TestCoversSnapshots(t *testing.T) {
 		}
 	}
 }
+
+// One change is one entry, also if it has causes that no text names together. It accepts those only in the steps that it lists.
+func TestEntryOfSeveralCauses(t *testing.T) {
+	const refused = "divergence SET: -ERR syntax error, not +OK"
+	name := file(t, "")
+	notes, err := load(t, true, name).Write(&evidence.Summary{
+		Live: true, Oracle: &ours, Target: &ours, Causes: []evidence.CauseEntry{{Cause: wrongType, Kind: "divergence"}, {Cause: refused}},
+		Cases: []evidence.CaseEntry{{
+			Case: "x/a", Mode: runner.Strict,
+			Phases: []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a SET k v NX"}, {Line: 2, Text: "a GET k"}}}},
+			Differences: []evidence.Difference{
+				{Cause: refused, Title: "the write", Line: 1, Subject: "SET", Want: "+OK", Step: "aaaaaa", Value: "11111111", New: true},
+				{Cause: wrongType, Title: "the read", Line: 2, Subject: "GET", Step: "bbbbbb", Value: "22222222", New: true},
+			},
+		}},
+	})
+	if err != nil || !strings.HasPrefix(notes[0], "1 new entry") || !strings.Contains(string(setuptest.Read(t, name)), "the read") {
+		t.Fatalf("%q, %v", notes, err)
+	}
+	b := load(t, false, name)
+	for h, want := range map[hit]bool{
+		{"x/a", refused, "aaaaaa", "11111111"}:   true,
+		{"x/a", wrongType, "bbbbbb", "22222222"}: true,
+		{"x/a", wrongType, "bbbbbb", "33333333"}: false,
+		{"x/a", wrongSlot, "bbbbbb", "22222222"}: false,
+	} {
+		if h.accepted(b) != want {
+			t.Errorf("%v: want accepted to be %v", h, want)
+		}
+	}
+}

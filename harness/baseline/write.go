@@ -109,8 +109,9 @@ func causeOf(keys []string) string {
 	}
 	var members []string
 	for _, key := range keys {
-		g, _ := causekey.GroupOf(key)
-		members = append(members, g.Member)
+		if g, _ := causekey.GroupOf(key); g.Theme == first.Theme {
+			members = append(members, g.Member)
+		}
 	}
 	slices.Sort(members)
 	return causekey.List(first.Theme, slices.Compact(members))
@@ -168,7 +169,8 @@ func (b *Baseline) listing(cause string, hits evidence.Hits) *known.Listing {
 		if i == 0 || hits[i-1].In.Case != h.In.Case {
 			cases = append(cases, known.Listed{Case: known.NameIn(b.file, h.In.Case)})
 		}
-		step := known.Step{ID: known.StepID(cause, exact(h), h.Step), Value: value(h)}
+		hit := hitOf(h.In, h.Difference)
+		step := known.Step{ID: hit.StepUnder(cause), Value: value(h)}
 		if last := &cases[len(cases)-1]; h.Step != "" && !slices.Contains(last.Steps, step) {
 			last.Steps = append(last.Steps, step)
 		}

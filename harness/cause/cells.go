@@ -1,8 +1,13 @@
 package cause
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
@@ -15,6 +20,7 @@ func cellParts(c *scenario.Case, step *verdict.Step) (out []part) {
 	cells := matrix.SheetOf(c).Cells(step.Line)
 	want, got := matrix.Decode(cells, step.Reference()), matrix.Decode(cells, step.Target.Lines)
 	seen := map[[2]string]int{}
+	blamed := map[string][]string{} // by the reference's answer
 	for _, i := range matrix.Differing(want, got) {
 		pair := [2]string{want[i], got[i]}
 		if matrix.Missing(step.Target.Lines) {
@@ -26,6 +32,20 @@ func cellParts(c *scenario.Case, step *verdict.Step) (out []part) {
 			out = append(out, part{name: cells[i].Row.Command(), want: matrix.Lines(want[i]), got: matrix.Lines(got[i]), cell: &cells[i]})
 		}
 		out[at].cells += cells[i].Name()
+		// Single options come before their pairs, so a pair is blamed only if neither of its options differs alone.
+		options := slices.DeleteFunc(causekey.Options(cells[i].Call), func(o string) bool { return slices.Contains(cells[i].Row.Calls[0], o) })
+		if !slices.ContainsFunc(options, func(o string) bool { return slices.Contains(blamed[want[i]], o) }) {
+			blamed[want[i]] = append(blamed[want[i]], options...)
+			out[at].options = append(out[at].options, options...)
+		}
 	}
 	return out
+}
+
+// shownCell returns the first cell of a part.
+func (p *part) shownCell() verdict.Cell {
+	text := func(lines []string) string { return safetext.Cut(strings.Join(lines, "\n"), maxTitle) }
+	return verdict.Cell{
+		Call: matrix.Spell(p.cell.Call), Situation: p.cell.Column.Name, Want: text(p.want), Got: text(p.got), Options: strings.Join(p.options, " "),
+	}
 }

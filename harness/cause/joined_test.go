@@ -53,11 +53,16 @@ func TestAddedFieldIsOneCause(t *testing.T) {
 		{"a CLUSTER SHARDS", "*1\n  *2" + shard, "*1\n  *4" + shard + id, "CLUSTER SHARDS: extra fields id"},
 		{"a CLUSTER SHARDS", "*1\n  %1" + shard, "*1\n  %2" + shard + id, "CLUSTER SHARDS: extra fields id"},
 		{"snapshot a shards", "*1\n  *2" + shard, "*1\n  *4" + shard + id, "CLUSTER SHARDS: extra fields id"},
-		{"a CLUSTER SHARDS", "*1\n  *2" + shard, "*1\n  *4" + shard + "1" + id, "CLUSTER SHARDS: in array array of another value"},
 	} {
 		if found := parts(t, tc[0], tc[1], tc[2]); len(found) != 1 || found[0].Key != "divergence "+tc[3] {
 			t.Errorf("%q: %+v", tc, found)
 		}
+	}
+	found := parts(t, "a CLUSTER SHARDS", "*1\n  *2"+shard, "*1\n  *4"+shard+"1"+id)
+	const released = "divergence CLUSTER SHARDS: in array array of another value"
+	if len(found) != 2 || found[0].Key != "divergence CLUSTER SHARDS: extra fields id" || !strings.Contains(found[1].Key, "field slots") ||
+		found[0].Exact != released || found[1].Exact != released || found[0].Value != found[1].Value {
+		t.Errorf("a new field and another value: %+v, want two causes under the released key", found)
 	}
 }
 

@@ -2,9 +2,12 @@ package cause
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -22,17 +25,61 @@ var shownBy = map[string]string{
 // member is a named part of an answer.
 type member struct{ name, value string }
 
-// otherMembers names a piece by the members that one answer has in addition, if the answers are otherwise the same.
+// otherMembers names a piece by the members that one answer has in addition. What differs in the others is named too.
 func (s *splitter) otherMembers(p *piece, want, got []string, path []int) {
 	command := cmp.Or(shownBy[s.command], s.command)
 	w, g, lacks, extra := partition(members(command, want, path), members(command, got, path), func(m member) string { return m.name })
-	if len(w) == 0 || !slices.Equal(w, g) || (lacks == nil) == (extra == nil) {
+	if len(w) == 0 || !slices.EqualFunc(w, g, func(a, b member) bool { return a.name == b.name }) || (lacks == nil) == (extra == nil) {
 		return
 	}
+	if !slices.Equal(w, g) && !slices.Contains(namedFields, command) {
+		return
+	}
+	common := &splitter{command: command}
+	for i := range w {
+		if w[i] != g[i] {
+			common.item(strings.Split(w[i].value, "\n"), strings.Split(g[i].value, "\n"), append(slices.Clip(path), 2*i+1), "field "+w[i].name)
+		}
+	}
+	p.members = common.pieces
 	named := new(splitter)
 	named.fields(nil, "", lacks, extra)
 	p.want, p.got = named.pieces[0].want, named.pieces[0].got
 	p.joined = causekey.Key{Kind: causekey.Divergence, Subject: command, Got: named.pieces[0].class}
+}
+
+// ofMembers returns v, which is the cause of the piece, and a cause for each of its members.
+func (p *piece) ofMembers(v verdict.Cause) []verdict.Cause {
+	out := []verdict.Cause{v}
+	for _, m := range p.members {
+		v.Key = cmp.Or(m.joined, causekey.Key{Kind: causekey.Divergence, Subject: p.joined.Subject, Got: m.class}).String()
+		v.Want, v.Got = safetext.Cut(m.want, maxValue), safetext.Cut(m.got, maxValue)
+		v.Title = fmt.Sprintf("%s: %s, not %s", v.Subject, v.Got, v.Want)
+		out = append(out, m.ofMembers(v)...)
+	}
+	return out
+}
+
+// separate replaces each cause that stands for added or missing members and for other differences by one cause for each. They keep its
+// exact key and its value, by which released baselines accept them together.
+func separate(causes []verdict.Cause, byExact map[string][]verdict.Cause) (out []verdict.Cause) {
+	for i, whole := range causes {
+		parts := byExact[whole.Exact]
+		if !slices.ContainsFunc(parts, func(v verdict.Cause) bool { return causekey.Parse(v.Key).OfFields() }) {
+			parts = []verdict.Cause{whole}
+		} else if i == maxParts-1 { // it may stand for the rest
+			whole.Key = whole.Exact
+			parts = []verdict.Cause{whole}
+		}
+		seen := map[string]bool{}
+		for _, v := range parts {
+			if !seen[v.Key] {
+				seen[v.Key], v.Value = true, whole.Value
+				out = append(out, v)
+			}
+		}
+	}
+	return out
 }
 
 // members reads lines as a node of CLUSTER SLOTS, as pairs of names and values, or as name:value lines. It returns nil for anything else.

@@ -15,7 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // Limits on what one step reports.
@@ -74,6 +73,7 @@ func inputOf(c *scenario.Case, step *verdict.Step) string {
 
 func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, general verdict.Cause) (out []verdict.Cause) {
 	general.Step = stepID(c, step)
+	byMember := map[string][]verdict.Cause{}
 	for _, a := range differingParts(c, res, step) {
 		after := sync.OnceValue(func() string { return trigger(c, cmp.Or(a.multi, step.Line)) })
 		for _, p := range split(a.name, a.want, a.got) {
@@ -103,11 +103,14 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 			}
 			v.Value = fingerprint(fmt.Sprint(a.index)+a.cells, p.value)
 			if a.cell != nil {
-				v.Title += fmt.Sprintf("; for %s in the situation %s", matrix.Spell(a.cell.Call), a.cell.Column.Name)
+				v.Cell = a.shownCell()
+				v.Title += fmt.Sprintf("; for %s in the situation %s", v.Cell.Call, v.Cell.Situation)
 			}
 			out = addPart(out, v)
+			byMember[v.Exact] = append(byMember[v.Exact], p.ofMembers(v)...)
 		}
 	}
+	out = separate(out, byMember)
 	if out == nil { // nothing but layout differs
 		general.Value = fingerprint(step.Target.Lines...)
 		out = append(out, general)
@@ -126,6 +129,7 @@ func addPart(list []verdict.Cause, v verdict.Cause) []verdict.Cause {
 		i = len(list) - 1
 	}
 	list[i].Value = fingerprint(list[i].Value, v.Exact, v.Value)
+	list[i].Cell.Options = strings.TrimSpace(list[i].Cell.Options + " " + v.Cell.Options)
 	if list[i].Key != v.Key { // it stands for more than wording now
 		list[i].Key = list[i].Exact
 	}

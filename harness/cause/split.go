@@ -20,6 +20,8 @@ type piece struct {
 	reworded string
 	// joined, if not zero, is the cause of which this piece is one occurrence. The other fields still give its exact key.
 	joined causekey.Key
+	// members has the differences among the members that both answers have, if joined is about those that only one has.
+	members []piece
 }
 
 // item is a line of an answer with the lines that belong to it: the members of an aggregate, or the lines of a text.

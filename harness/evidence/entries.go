@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -34,25 +33,58 @@ func (s *Summary) BetweenReleases() bool {
 const maxVague = 8
 
 // Entries joins the hits that keep selects into entries, in the order of their causes.
-func (s *Summary) Entries(keep func(Hit) bool) (out []Hits) {
-	byCause, index, releases := s.hits(), map[string]int{}, s.BetweenReleases()
+func (s *Summary) Entries(keep func(Hit) bool) []Hits {
+	var all Hits
+	var marks [][]string
+	byCause, releases := s.hits(), s.BetweenReleases()
+	survey := s.survey()
 	for i := range s.Causes {
 		key := s.Causes[i].Cause
 		hits := slices.DeleteFunc(byCause[key], func(h Hit) bool { return !keep(h) })
 		id, vague := causekey.EntryID(key, releases), causekey.IsVague(key, releases) && len(Hits(hits).Cases()) <= maxVague
 		for _, h := range hits {
-			own := id
-			if vague {
+			own := []string{id}
+			if vague && h.Cell.Call == "" {
 				name, _ := scenario.SplitMix(h.In.Case)
-				own += " in " + name
+				own[0] += " in " + name
 			}
-			if _, seen := index[own]; !seen {
-				index[own], out = len(out), append(out, nil)
+			if releases && !h.Follows {
+				own = h.changeMarks(own[0], vague, survey)
 			}
-			out[index[own]] = append(out[index[own]], h)
+			all, marks = append(all, h), append(marks, own)
 		}
 	}
-	return joinParts(out)
+	if releases {
+		all, marks = followRefusals(all, marks)
+	}
+	return joinParts(joinMarked(all, marks))
+}
+
+// joinMarked makes one entry of the hits that share a mark, directly or through others. It keeps their order.
+func joinMarked(hits Hits, marks [][]string) (out []Hits) {
+	parent := map[string]string{}
+	root := func(mark string) string {
+		for parent[mark] != "" {
+			mark = parent[mark]
+		}
+		return mark
+	}
+	for _, own := range marks {
+		for _, mark := range own[1:] {
+			if a, b := root(own[0]), root(mark); a != b {
+				parent[b] = a
+			}
+		}
+	}
+	index := map[string]int{}
+	for i, h := range hits {
+		id := root(marks[i][0])
+		if _, seen := index[id]; !seen {
+			index[id], out = len(out), append(out, nil)
+		}
+		out[index[id]] = append(out[index[id]], h)
+	}
+	return out
 }
 
 // joinParts merges the entries that are parts of one answer, and that show in the same cases.
@@ -100,6 +132,8 @@ func (s *Summary) hits() map[string][]Hit {
 	later := func(h Hit) int {
 		switch {
 		case h.Follows:
+			return 4
+		case h.Cell.Call != "": // a written case explains itself better
 			return 3
 		case h.In.Case != h.Of.Case:
 			return 2
@@ -159,13 +193,20 @@ func (e Hits) Others() (out []Hit) {
 		switch k := causekey.Parse(h.Cause); {
 		case k.Subject == causekey.AnyError:
 			id += particular.ReplaceAllString(h.Got, "")
+		case causekey.IsVague(h.Cause, true) && h.Cell.Call == "" && len(e) <= maxVague: // only its case says what it is
+			name, _ := scenario.SplitMix(h.In.Case)
+			id = name + particular.ReplaceAllString(h.Title, "")
 		case k.Kind == causekey.Divergence && !k.Anywhere() && k.Subject != causekey.Snapshot && k.Got != causekey.UnknownCommand:
-			id = particular.ReplaceAllString(strings.Replace(h.Title, k.Subject, k.Command(), 1), "")
+			id = k.Command() + particular.ReplaceAllString(cmp.Or(h.Got+h.Want, h.Title), "")
+			if byTarget, byReference := k.Refusals(); h.Cell.Call != "" && (byTarget || byReference) && seen[h.Cause] {
+				continue
+			}
 		}
 		if !seen[id] && i > 0 && !h.Follows {
 			out = append(out, h)
 		}
 		seen[id] = seen[id] || !h.Follows
+		seen[h.Cause] = seen[h.Cause] || !h.Follows
 	}
 	return out
 }

@@ -3,9 +3,11 @@ package evidence_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -48,6 +50,45 @@ func TestFieldsOfOnePacket(t *testing.T) {
 		}
 		if got := s.Entries(func(evidence.Hit) bool { return true }); len(got) != want {
 			t.Errorf("with the second on line %d: %d entries, want %d", secondLine, len(got), want)
+		}
+	}
+}
+
+func TestChangesBetweenReleases(t *testing.T) {
+	const count, script = "DBSIZE: integer of another value|DBSIZE|", `EVAL: bulk of another value|EVAL "redis.call('`
+	const port = "CLUSTER SLOTS: port of another value|CLUSTER SLOTS|"
+	var queued []string
+	for command := range strings.FieldsSeq("GET SET DEL TTL INCR DECR LPOP RPOP SPOP") {
+		queued = append(queued, command+": +QUEUED, not -ASK|"+command+" k")
+	}
+	for _, tc := range []struct {
+		what string
+		hits []string // each in a case of its own: key|request|old answer|new answer|the step before
+		want int
+	}{
+		{"one call in two situations", []string{"PFMERGE: +OK, not -MOVED|PFMERGE a", "PFMERGE: +OK, not -ASK|PFMERGE b"}, 1},
+		{"two options", []string{"SORT: array, not -MOVED|SORT a BY b", "SORT: integer, not -CROSSSLOT|SORT a STORE b"}, 2},
+		{"many commands", queued, 1},
+		{"and another refusal of one", append(queued, "DEL: -CROSSSLOT, not -CLUSTERDOWN|DEL k"), 2},
+		{"two counts after a start", []string{count + ":2|:1|node a", count + ":5|:4|node a"}, 1},
+		{"in two directions", []string{count + ":2|:1|node a", count + ":4|:5|node a"}, 2},
+		{"after two events", []string{count + ":2|:1|node a", count + ":2|:1|a CLUSTER RESET"}, 2},
+		{"one script", []string{script + `x')" 0|"0"|"5"`, script + `x')" 0|"0"|"7"`}, 1},
+		{"two scripts", []string{script + `x')" 0|"0"|"5"`, script + `y')" 0|"0"|"5"`}, 2},
+		{"another node, and another port", []string{port + ":$q.port|:$r.port", port + ":$a.port|:$a.freeport"}, 2},
+		{"one edit", []string{"any error: wording of -ERR a||a in Redis|a in Valkey", "any error: wording of -ERR b||b in Redis|b in Valkey"}, 1},
+		{"two edits", []string{"any error: wording of -ERR a||-ERR a|-ERR b", "any error: wording of -ERR a||-ERR a|-ERR c"}, 2},
+	} {
+		s := evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
+		for i, text := range tc.hits {
+			name, f := fmt.Sprint("x/", i), strings.Split("divergence "+text+"|||", "|")
+			d := evidence.Difference{Cause: f[0], Title: text, Line: 2, Subject: causekey.Parse(f[0]).Subject, Want: f[2], Got: f[3]}
+			steps := evidence.Phase{Passed: []evidence.Brief{{Line: 1, Text: f[4]}}, Bad: []evidence.StepEntry{{Line: 2, Text: "a " + f[1]}}}
+			s.Cases = append(s.Cases, evidence.CaseEntry{Case: name, Differences: []evidence.Difference{d}, Phases: []evidence.Phase{steps}})
+			s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: d.Cause, Case: name}})
+		}
+		if got := s.Entries(func(evidence.Hit) bool { return true }); len(got) != tc.want {
+			t.Errorf("%s: %d entries, want %d", tc.what, len(got), tc.want)
 		}
 	}
 }

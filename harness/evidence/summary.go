@@ -174,6 +174,8 @@ type Difference struct {
 	Subject string `json:"subject,omitempty"`
 	Want    string `json:"want,omitempty"`
 	Got     string `json:"got,omitempty"`
+	// Cell is zero unless the step is a row of a matrix.
+	Cell verdict.Cell `json:"cell,omitzero"`
 }
 
 func differences(causes []verdict.Cause) (out []Difference) {
@@ -181,7 +183,7 @@ func differences(causes []verdict.Cause) (out []Difference) {
 	for _, c := range causes {
 		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value}
 		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
-		d.Title, d.Line, d.Subject, d.Want, d.Got = c.Title, c.Line, c.Subject, c.Want, c.Got
+		d.Title, d.Line, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Subject, c.Want, c.Got, c.Cell
 		if c.General != c.Key {
 			d.General = c.General
 		}

@@ -102,9 +102,9 @@ func (s Step) String() string {
 // accepts returns the index of the step that accepts a hit, or 0 if every step does. cause is that of the entry.
 func (l *Listed) accepts(cause string, h *Hit) (step int, ok bool) {
 	if len(l.Steps) == 0 {
-		return 0, true
+		return 0, h.isNamedBy(cause)
 	}
-	id := StepID(cause, h.exact(), h.Step)
+	id := h.StepUnder(cause)
 	step = slices.IndexFunc(l.Steps, func(s Step) bool { return s.ID == id && (s.Value == "" || s.Value == h.Value) })
 	return step, step >= 0
 }

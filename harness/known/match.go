@@ -45,6 +45,20 @@ func (h *Hit) groups() (g groups) {
 // In reports whether the text of an entry names one of them.
 func (g groups) In(text string) bool { return g[0].In(text) || g[1].In(text) }
 
+// isNamedBy reports whether the text of an entry is a key of the hit, or one of its groups.
+func (h *Hit) isNamedBy(cause string) bool {
+	return cause == h.exact() || cause == h.Cause || h.groups().In(cause)
+}
+
+// StepUnder returns the fingerprint under which the entry for a cause lists the hit. One change may have causes that the entry's text does
+// not name. Their fingerprints include their keys.
+func (h *Hit) StepUnder(cause string) string {
+	if h.isNamedBy(cause) {
+		return StepID(cause, h.exact(), h.Step)
+	}
+	return shortHash(h.Step + " " + h.exact() + " " + h.Cause)
+}
+
 // Fuzzing is the case name of a fuzzer's findings, so an entry with case=fuzz applies to no case.
 const Fuzzing = "fuzz"
 
@@ -105,7 +119,7 @@ func (d *Differences) find(h *Hit) use {
 		return use{}
 	}
 	group := h.groups()
-	if u := d.listed(h, group); u.entry != nil {
+	if u := d.listed(h); u.entry != nil {
 		return u
 	}
 	for _, key := range []string{h.exact(), h.General} {
@@ -126,11 +140,11 @@ func (d *Differences) find(h *Hit) use {
 }
 
 // listed finds an entry whose listing has the hit.
-func (d *Differences) listed(h *Hit, group groups) use {
+func (d *Differences) listed(h *Hit) use {
 	id := caseID(".", h.Case)
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if e.Listing == nil || e.Cause != h.exact() && (e.Listing.ID == "" || e.Cause != h.Cause && !group.In(e.Cause)) || !d.applies(e, h) {
+		if e.Listing == nil || e.Cause != h.exact() && e.Listing.ID == "" || !d.applies(e, h) {
 			continue
 		}
 		for j := range e.Listing.Cases {

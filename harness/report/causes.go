@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // finding is one block at the end of a run: an entry with all its cases, or a case that did not pass and has no cause.
@@ -75,7 +76,22 @@ func findings(s *evidence.Summary) []finding {
 }
 
 // step returns the step that shows the finding, and its phase. They are nil if the case did not run.
-func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) { return badStep(f.first, f.line) }
+// Of a row, it returns the cell as if that were the step.
+func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
+	phase, step := badStep(f.first, f.line)
+	if step == nil || !f.isCell() {
+		return phase, step
+	}
+	cell, single := f.hits[0].Cell, *step
+	single.Text, single.References = cell.Call+"\n("+matrix.Explain(cell.Situation)+")", nil
+	single.Want, single.Target = strings.Split(cell.Want, "\n"), &evidence.AnswerEntry{Lines: strings.Split(cell.Got, "\n")}
+	if step.Oracle != nil {
+		single.Oracle = &evidence.AnswerEntry{Lines: single.Want}
+	}
+	return phase, &single
+}
+
+func (f *finding) isCell() bool { return f.hits != nil && f.hits[0].Cell.Call != "" }
 
 // badStep returns the step on a line if it did not pass, and otherwise the step that decided the case.
 func badStep(c *evidence.CaseEntry, line int) (*evidence.Phase, *evidence.StepEntry) {

@@ -47,7 +47,11 @@ func (m *markdown) entry(number string, f *finding) {
 	}
 	m.WriteString("\n")
 	if step != nil && f.known == "" {
-		block(&m.Builder, indent, "", transcript(f.first, step))
+		steps := []string{readable(step.Text)}
+		if !f.isCell() { // a cell depends on no earlier row
+			steps = transcript(f.first, step)
+		}
+		block(&m.Builder, indent, "", steps)
 		block(&m.Builder, indent, "diff", m.changed(f, step))
 		if remark := f.remark(); remark != "" {
 			fmt.Fprintf(m, "\n%s%s\n", indent, prose(remark))
@@ -72,13 +76,39 @@ func (f *finding) heading() string {
 
 // others has a line for each further difference of the finding, and one for the commands that are missing too.
 func (f *finding) others() (lines []string) {
-	var missing []string
+	var missing, options []string
+	for _, h := range f.hits {
+		options = append(options, strings.Fields(h.Cell.Options)...)
+	}
+	slices.Sort(options)
+	if options = slices.Compact(options); options != nil && f.change {
+		lines = append(lines, "Options in the calls that differ: "+code(strings.Join(options, " ")))
+	}
+	var alike []string
+	shown := map[string]bool{}
+	if f.hits != nil {
+		shown[causekey.Parse(f.hits[0].Cause).Swap()] = true
+	}
 	for _, h := range f.hits.Others() {
+		k := causekey.Parse(h.Cause)
+		if k.Swap() != "" && shown[k.Swap()] && h.Subject != f.hits[0].Subject {
+			alike = append(alike, k.Command())
+			continue
+		}
+		shown[k.Swap()] = true
 		if g, _ := causekey.GroupOf(h.Cause); g.Theme == causekey.MissingCommands {
 			missing = append(missing, code(g.Member))
 			continue
 		}
-		lines = append(lines, fmt.Sprintf("%s (%s)", sentence(h, f.change), code(h.In.Place(h.Line, ""))))
+		line := fmt.Sprintf("%s (%s)", sentence(h, f.change), code(h.In.Place(h.Line, "")))
+		if h.Cell.Call == "" && h.In != f.first && causekey.IsVague(h.Cause, f.change) {
+			line += ". " + prose(h.In.About)
+		}
+		lines = append(lines, line)
+	}
+	slices.Sort(alike)
+	if alike = slices.Compact(alike); alike != nil {
+		lines = append(lines, fmt.Sprintf("Likewise %s: %s", plural(len(alike), "command"), prose(strings.Join(alike, ", "))))
 	}
 	if missing != nil {
 		lines = append(lines, strings.Join(missing, ", "))
@@ -109,8 +139,11 @@ func transcript(c *evidence.CaseEntry, step *evidence.StepEntry) (lines []string
 	before = slices.DeleteFunc(before, func(b evidence.Brief) bool { return b.Line == 0 || step.Line > 0 && b.Line >= step.Line })
 	slices.SortFunc(before, func(a, b evidence.Brief) int { return a.Line - b.Line })
 	earlier := max(0, len(before)-leadUp)
+	for strings.HasSuffix(step.Text, " EXEC") && earlier > 0 && len(before)-earlier < maxChanged && before[earlier].Answer == "+QUEUED" {
+		earlier--
+	}
 	for i, b := range before {
-		if i < earlier && !setsUp(before, i) {
+		if i < earlier && !setsUp(before, i) && !reconfigures(before[i:earlier]) {
 			if lines != nil && lines[len(lines)-1] != "…" {
 				lines = append(lines, "…")
 			}
@@ -140,12 +173,21 @@ func setsUp(steps []evidence.Brief, i int) bool {
 	})
 }
 
+// reconfigures reports whether the first step is among the last few that have changed the topology or a setting.
+func reconfigures(steps []evidence.Brief) bool {
+	inert := func(b evidence.Brief) bool {
+		return b.Answer != "+OK" || !strings.Contains(b.Text, " CLUSTER ") && !strings.Contains(b.Text, " CONFIG SET ")
+	}
+	return !inert(steps[0]) && len(slices.DeleteFunc(slices.Clone(steps), inert)) <= leadUp
+}
+
 // alsoDiffers quotes the first difference of an earlier step.
 func alsoDiffers(step *evidence.StepEntry) string {
 	_, _, want, got := step.Sides()
+	line := func(s []Span) string { return cmp.Or(strings.TrimSpace(text(shorten(s))), "no line") }
 	for _, r := range Align(want, got) {
 		if r.Kind != Same {
-			return fmt.Sprintf("(differs too: %s, not %s)", cmp.Or(text(shorten(r.Got)), "no line"), cmp.Or(text(shorten(r.Want)), "no line"))
+			return fmt.Sprintf("(differs too: %s, not %s)", line(r.Got), line(r.Want))
 		}
 	}
 	return "(differs too)"
@@ -156,11 +198,14 @@ func (m *markdown) changed(f *finding, step *evidence.StepEntry) []string {
 	wantName, gotName, want, got := step.Sides()
 	target, against := sides(m.Summary)
 	who := map[string]string{"recorded": "recorded", "oracle": against, "target": target}
+	if f.change && f.isCell() {
+		who["recorded"] = "its key specification"
+	}
 	out := []string{"--- " + who[wantName], "+++ " + who[gotName]}
-	rows := Align(f.ownFacts(want), f.ownFacts(got))
+	rows := f.ownRows(Align(f.ownFacts(want), f.ownFacts(got)))
 	for i, r := range rows {
 		switch {
-		case r.Kind == Same && len(rows) > maxChanged/2 && i > 0 && !near(rows, i, 2):
+		case r.Kind == Same && (r.WantLine == 0 || len(rows) > maxChanged/2 && i > 0 && !near(rows, i, 2)):
 			if out[len(out)-1] != "  …" {
 				out = append(out, "  …")
 			}
@@ -178,6 +223,33 @@ func (m *markdown) changed(f *finding, step *evidence.StepEntry) []string {
 		}
 	}
 	return out
+}
+
+// ownRows empties each run of differing rows that does not show the finding, if another entry has added or missing fields in the same step.
+func (f *finding) ownRows(rows []Row) []Row {
+	if f.hits == nil || f.isCell() || !slices.ContainsFunc(f.first.Differences, func(d evidence.Difference) bool {
+		return d.Line == f.line && causekey.Parse(d.Cause).OfFields() && !slices.Contains(f.causes, d.Cause)
+	}) {
+		return rows
+	}
+	shows := func(r Row) bool {
+		return slices.ContainsFunc(f.hits, func(h evidence.Hit) bool {
+			return h.In == f.first && h.Line == f.line && strings.TrimSpace(text(r.Got)) == readable(h.Got)
+		})
+	}
+	own := slices.Clone(rows)
+	for start, end := 0, 0; start < len(own); start = end + 1 {
+		for end = start; end < len(own) && own[end].Kind != Same; {
+			end++
+		}
+		if !slices.ContainsFunc(own[start:end], shows) {
+			copy(own[start:end], slices.Repeat([]Row{{Kind: Same}}, end-start))
+		}
+	}
+	if !near(own, 0, len(own)) {
+		return rows
+	}
+	return own
 }
 
 // ownFacts returns the lines of an answer in readable form. Of a snapshot, it keeps the kinds of fact that the finding is about.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // This is the complete summary of a run, as it appears on the page of a CI job.
@@ -64,5 +65,17 @@ func TestTranscriptKeepsTheSetUp(t *testing.T) {
 	want := "node a\n    the table\n…\np send PING\n    gossip new\n" + strings.Repeat("a PING\n", leadUp) + "a DBSIZE"
 	if text := strings.Join(got, "\n"); text != want {
 		t.Errorf("got\n%s\nwant\n%s", text, want)
+	}
+}
+
+func TestEntryShowsTheCellOfARow(t *testing.T) {
+	const key = "divergence DEL: integer, not -ASK"
+	cell := verdict.Cell{Call: "DEL k", Situation: "migrating+plain", Want: "-ASK", Got: ":0"}
+	got := string(must(Markdown(&evidence.Summary{Causes: []evidence.CauseEntry{{Cause: key}}, Cases: []evidence.CaseEntry{{
+		Differences: []evidence.Difference{{Cause: key, Title: "DEL", Line: 1, Cell: cell}},
+		Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a row DEL"}}}},
+	}}})))
+	if !strings.Contains(got, "DEL k\n   (the slot is migrating)") || !strings.Contains(got, "- -ASK\n   + :0") {
+		t.Error(got)
 	}
 }

@@ -124,7 +124,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 				continue // it shows another cause
 			}
 			c.Short = c.First.Steps[i].Delta.short()
-			if shares(c, out) { // the step's first difference may be another's
+			if shares(c, out) || c.First.Grids != nil { // the step's first difference may be another's
 				c.Short = shortOfTitle(c.Title)
 			}
 			if len(c.Short.Want)+len(c.Short.Got) > 0 {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -36,10 +37,10 @@ func readable(text string) string {
 	return shortIDs(text)
 }
 
-// shortIDs leaves out the middle of each node id that repeats one digit there, as those of cases do.
+// shortIDs leaves out the middle of each node id that repeats one or two digits there, as those of cases do.
 func shortIDs(text string) string {
 	return nodeID.ReplaceAllStringFunc(text, func(id string) string {
-		if strings.Trim(id[4:32], id[4:5]) != "" {
+		if id[4:30] != id[6:32] {
 			return id
 		}
 		return id[:4] + "…" + id[32:]
@@ -53,7 +54,10 @@ func sentence(h evidence.Hit, change bool) string {
 	if change {
 		now, before = "now ", ", before "
 	}
-	subject := code(h.Subject)
+	if _, step := badStep(h.In, h.Line); change && h.Cell.Call != "" && step != nil && step.Oracle == nil {
+		now, before = "", "; the command is new, and its own key specification calls for "
+	}
+	subject := code(cmp.Or(h.Cell.Call, h.Subject))
 	switch {
 	case k.Got == causekey.UnknownCommand && k.Want == "":
 		return fmt.Sprintf("%s is %san unknown command", code(k.Command()), now)
@@ -97,6 +101,7 @@ func factMeaning(kind string) string {
 		"shard-slots": "the slots of a shard in `CLUSTER SHARDS`", "health": "the health of a node in `CLUSTER SHARDS`",
 		"keys": "the number of keys", "saved": "what nodes.conf holds", "packets": "the count of a type of packet in `CLUSTER INFO`",
 		"master": "the master of a node", "flags": "the flags of a node", "slots": "the slots of a node", "state": "the cluster state",
+		"shard-id": "a node's shard id, compared with the one at its start",
 	}[kind]
 	if ok {
 		return source

@@ -159,6 +159,8 @@ type Cause struct {
 	Bug, Remark string
 	// Subject is the command or verb, and Want and Got are the parts of its answers that differ. They are empty unless two answers differ.
 	Subject, Want, Got string
+	// Cell is the first cell that shows it, if the step is a row of a matrix.
+	Cell Cell
 	// Input is what was sent: the step, and for one that reads earlier replies, the steps before it.
 	Input string
 	// General is the key of the step as a whole, which names only its first difference. An entry for it accepts all causes of the step.
@@ -176,6 +178,16 @@ type Cause struct {
 	Outcome outcome.Outcome
 	// New is set if it is accepted only because the run updates a baseline. Varies then says that Value is not the same in every run.
 	New, Varies bool
+}
+
+// Cell is one call of a row in one situation, with the lines of both answers.
+type Cell struct {
+	Call      string `json:"call"`
+	Situation string `json:"situation"`
+	Want      string `json:"want"`
+	Got       string `json:"got"`
+	// Options has the options that make the cells of the cause differ. Blanks separate them.
+	Options string `json:"options,omitempty"`
 }
 
 // Side is the evidence of one side: a transcript, the bus traffic and the files of its nodes.

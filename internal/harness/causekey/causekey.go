@@ -63,6 +63,11 @@ func OfOracle(kind string) bool {
 // Anywhere reports whether the difference does not depend on the command that shows it: its subject is "any redirect" or the like.
 func (k Key) Anywhere() bool { return strings.HasPrefix(k.Subject, "any ") }
 
+// OfFields reports whether one answer has fields that the other lacks.
+func (k Key) OfFields() bool {
+	return strings.HasPrefix(k.Got, ExtraFields) || strings.HasPrefix(k.Got, LacksFields)
+}
+
 // IsMisrouted reports whether the sides differ in where a key belongs.
 func (k Key) IsMisrouted() bool {
 	classes := k.Got + " " + k.Want

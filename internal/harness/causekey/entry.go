@@ -2,6 +2,7 @@ package causekey
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -17,6 +18,8 @@ func EntryID(key string, betweenReleases bool) string {
 		return key
 	case k.Anywhere() || k.Subject == Snapshot || g.Theme == MissingCommands:
 		return g.Theme
+	case betweenReleases && brokenRule.MatchString(k.After):
+		return key
 	case betweenReleases && k.swapsRedirects():
 		return Key{Got: k.Got, Want: k.Want}.String()
 	case betweenReleases || g.Theme == wrongRouting || g.Theme == wrongData || !isCommand(g.Member):
@@ -24,6 +27,9 @@ func EntryID(key string, betweenReleases bool) string {
 	}
 	return g.Theme
 }
+
+// brokenRule matches a packet that is malformed. The answer to it has reasons of its own.
+var brokenRule = regexp.MustCompile(`^(light )?[A-Z_]+ [a-z]+-`)
 
 var routingError = regexp.MustCompile(`^-(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\b`)
 
@@ -34,8 +40,54 @@ func (k Key) swapsRedirects() bool {
 
 func isCommand(name string) bool { return name == strings.ToUpper(name) }
 
+// Refusals reports which sides have answered a command with an error. Both are false for a verb, and for two errors of one class.
+func (k Key) Refusals() (byTarget, byReference bool) {
+	if k.Kind != Divergence || !isCommand(k.Command()) || k.Want == "" {
+		return false, false
+	}
+	return strings.HasPrefix(k.Got, "-"), strings.HasPrefix(k.Want, "-")
+}
+
+// Swap names the two answers without the command, if one is an error of routing. It is empty otherwise.
+func (k Key) Swap() string {
+	gotCode, _ := ErrorCode(k.Got)
+	wantCode, _ := ErrorCode(k.Want)
+	if k.Kind != Divergence || k.Want == "" || !slices.Contains(routingCodes, gotCode) && !slices.Contains(routingCodes, wantCode) {
+		return ""
+	}
+	name := func(class string) string {
+		if code, _ := ErrorCode(class); code == "EXECABORT" { // a cell leaves out its sentence
+			return "-" + code
+		} else if class == "+QUEUED" || strings.HasPrefix(class, "-") {
+			return class
+		}
+		return side(class)
+	}
+	return Instead(name(k.Got), name(k.Want))
+}
+
+// Reroutes reports whether both sides refuse the keys of a command, for different reasons.
+func (k Key) Reroutes() bool { return isRouting(k.Got) && isRouting(k.Want) }
+
+func isRouting(class string) bool { return routingError.MatchString(class) || class == "-CROSSSLOT" }
+
+var option = regexp.MustCompile(`^[A-Z][A-Z0-9-]+$`)
+
+// Options returns the words of a call that are keywords.
+func Options(call []string) []string {
+	return slices.DeleteFunc(slices.Clone(call), func(word string) bool { return !option.MatchString(word) })
+}
+
 // observer matches the commands whose answers mostly show what earlier steps have done.
 var observer = regexp.MustCompile(`^(GET|EXISTS|TYPE|DBSIZE|KEYS|SCAN|EXEC|(EVAL|FCALL)\w*|CLUSTER \w+KEYSINSLOT|snapshot keys)$`)
+
+var view = regexp.MustCompile(`^(CLUSTER (SLOTS|SHARDS|NODES|REPLICAS)|snapshot (slots|shards|nodes))$`)
+
+// InView reports whether the key names only a place in a listing, which any change of the state may affect.
+func (k Key) InView() bool {
+	return k.Kind == Divergence && k.Want == "" && !k.OfFields() && k.Got != UnknownCommand &&
+		(view.MatchString(k.Command()) || k.Command() == "INFO" && strings.HasSuffix(k.Got, "word 1"))
+}
 
 // IsVague reports whether two cases with this cause may well show two changes: it says only that a stream or some data differs.
 func IsVague(key string, betweenReleases bool) bool {
