@@ -3,12 +3,14 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/slot"
 )
 
 // maxEntriesSize is the size of a summary from which no further entry is added. A comment on GitHub holds 65,536 characters.
@@ -49,7 +51,7 @@ func (m *markdown) entry(number string, f *finding) {
 	if step != nil && f.known == "" {
 		steps := []string{readable(step.Text)}
 		if !f.isCell() { // a cell depends on no earlier row
-			steps = transcript(f.first, step)
+			steps = withSlots(transcript(f.first, step))
 		}
 		block(&m.Builder, indent, "", steps)
 		block(&m.Builder, indent, "diff", m.changed(f, step))
@@ -74,7 +76,7 @@ func (f *finding) heading() string {
 	return "**" + sentence(f.hits[0], f.change) + "**"
 }
 
-// others has a line for each further difference of the finding, and one for the commands that are missing too.
+// others has a line for each further difference of the finding. Options, and commands that differ alike or are missing too, share one.
 func (f *finding) others() (lines []string) {
 	var missing, options []string
 	for _, h := range f.hits {
@@ -108,7 +110,7 @@ func (f *finding) others() (lines []string) {
 	}
 	slices.Sort(alike)
 	if alike = slices.Compact(alike); alike != nil {
-		lines = append(lines, fmt.Sprintf("Likewise %s: %s", plural(len(alike), "command"), prose(strings.Join(alike, ", "))))
+		lines = slices.Insert(lines, 0, fmt.Sprintf("Likewise %s: %s", plural(len(alike), "command"), prose(strings.Join(alike, ", "))))
 	}
 	if missing != nil {
 		lines = append(lines, strings.Join(missing, ", "))
@@ -173,12 +175,28 @@ func setsUp(steps []evidence.Brief, i int) bool {
 	})
 }
 
-// reconfigures reports whether the first step is among the last few that have changed the topology or a setting.
+// reconfigures reports whether the first step is among the last few that have changed the topology, or among those for a setting.
 func reconfigures(steps []evidence.Brief) bool {
-	inert := func(b evidence.Brief) bool {
-		return b.Answer != "+OK" || !strings.Contains(b.Text, " CLUSTER ") && !strings.Contains(b.Text, " CONFIG SET ")
+	return slices.ContainsFunc([]string{" CLUSTER ", " CONFIG SET "}, func(command string) bool {
+		inert := func(b evidence.Brief) bool { return b.Answer != "+OK" || !strings.Contains(b.Text, command) }
+		return !inert(steps[0]) && len(slices.DeleteFunc(slices.Clone(steps), inert)) <= leadUp
+	})
+}
+
+var setKey = regexp.MustCompile(`(CONFIG )?\bSET ([\w{}:.-]+) `)
+
+// withSlots adds the slots of the keys that a transcript sets, which no reader can work out.
+func withSlots(lines []string) []string {
+	var keys []string
+	for _, m := range setKey.FindAllStringSubmatch(strings.Join(lines, "\n"), -1) {
+		if key := fmt.Sprintf("%s is in slot %d", m[2], slot.Of([]byte(m[2]))); m[1] == "" && !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
 	}
-	return !inert(steps[0]) && len(slices.DeleteFunc(slices.Clone(steps), inert)) <= leadUp
+	if keys == nil {
+		return lines
+	}
+	return append(lines, "("+strings.Join(keys, ", ")+")")
 }
 
 // alsoDiffers quotes the first difference of an earlier step.
