@@ -81,6 +81,10 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		if v.Mark == "" {
 			v.Key = e.Cause
 		}
+		if h := f.hits[0]; f.isCell() {
+			want, got := marks(visible(h.Want), visible(h.Got))
+			v.Title, v.Short = visible(h.Cell.Call), short{Label: h.Cell.Situation, Want: excerpt(want), Got: excerpt(got)}
+		}
 		for _, h := range f.hits.Others() {
 			v.Also = append(v.Also, otherView{visible(h.Title), views[h.In]})
 		}
@@ -116,7 +120,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(b.Count, a.Count))
 	})
 	for _, c := range out {
-		if c.First == nil || c.Mark != "" {
+		if c.First == nil || c.Mark != "" || c.Short.Got != nil {
 			continue
 		}
 		for i := range c.First.Steps {
@@ -124,7 +128,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 				continue // it shows another cause
 			}
 			c.Short = c.First.Steps[i].Delta.short()
-			if shares(c, out) || c.First.Grids != nil { // the step's first difference may be another's
+			if shares(c, out) { // the step's first difference may be another's
 				c.Short = shortOfTitle(c.Title)
 			}
 			if len(c.Short.Want)+len(c.Short.Got) > 0 {

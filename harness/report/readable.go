@@ -71,6 +71,8 @@ func sentence(h evidence.Hit, change bool) string {
 		return fmt.Sprintf("Payloads %shave %s%s%s", now, prose(k.Got), before, prose(k.Want))
 	case k.Subject == causekey.Snapshot:
 		subject = fmt.Sprintf("At the end of a case, %s", factMeaning(k.Got))
+	case strings.Contains(h.Cell.Situation, "multi") && strings.HasSuffix(h.Cell.Want, "\n"+h.Want):
+		subject = "The answer to `EXEC` after " + subject
 	case strings.HasPrefix(h.Subject, "recv"):
 		subject = "What arrives at " + subject
 	default:
