@@ -163,7 +163,7 @@ func (h *Hit) event() (name string) {
 			case words[0] == "restart":
 				name = start[words[1]]
 			case words[1] == "CLUSTER":
-				name = strings.Join(causekey.Options(words), " ")
+				name = strings.TrimSuffix(strings.Join(causekey.Options(words), " "), "RANGE")
 			default:
 				name = ""
 			}
