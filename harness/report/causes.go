@@ -8,7 +8,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
 // finding is one block at the end of a run: an entry with all its cases, or a case that did not pass and has no cause.
@@ -83,7 +82,7 @@ func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 		return phase, step
 	}
 	cell, single := f.hits[0].Cell, *step
-	single.Text, single.References = cell.Call+"\n("+matrix.Explain(cell.Situation)+")", nil
+	single.Text, single.References = cell.Call+"\n("+situation(cell.Situation)+")", nil
 	single.Want, single.Target = strings.Split(cell.Want, "\n"), &evidence.AnswerEntry{Lines: strings.Split(cell.Got, "\n")}
 	if step.Oracle != nil {
 		single.Oracle = &evidence.AnswerEntry{Lines: single.Want}

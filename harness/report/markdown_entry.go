@@ -256,13 +256,15 @@ func (f *finding) ownRows(rows []Row) []Row {
 		})
 	}
 	own := slices.Clone(rows)
-	for start, end := 0, 0; start < len(own); start = end + 1 {
-		for end = start; end < len(own) && own[end].Kind != Same; {
+	for start := 0; start < len(own); start++ {
+		end := start
+		for end < len(own) && own[end].Kind != Same {
 			end++
 		}
 		if !slices.ContainsFunc(own[start:end], shows) {
 			copy(own[start:end], slices.Repeat([]Row{{Kind: Same}}, end-start))
 		}
+		start = end
 	}
 	if !near(own, 0, len(own)) {
 		return rows

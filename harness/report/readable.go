@@ -132,3 +132,24 @@ func spoken(line string) string {
 	}
 	return code(safetext.Ellipsis(readable(line), longLine))
 }
+
+// situations explains the words in the name of a column of the matrix. Those that only select calls have none.
+var situations = map[string]string{
+	"own": "any keys are in a slot of this shard", "foreign": "the keys are in a slot of another shard",
+	"migrating": "the slot is migrating", "importing": "the slot is being imported", "unassigned": "the slot has no owner",
+	"two-slots": "the keys are in two slots of this shard", "two-nodes": "the keys are in the slots of two shards",
+	"keys": "the keys exist", "first-key": "only the first key exists", "asking": "after ASKING", "readonly": "after READONLY",
+	"resp3": "in RESP3", "multi": "between MULTI and EXEC", "script": "called by a script",
+	"beside": "one other client is subscribed and one is blocked",
+}
+
+// situation puts the name of a column into words.
+func situation(name string) string {
+	var words []string
+	for part := range strings.SplitSeq(name, "+") {
+		if situations[part] != "" {
+			words = append(words, situations[part])
+		}
+	}
+	return strings.Join(words, "; ")
+}
