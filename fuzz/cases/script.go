@@ -21,7 +21,7 @@ func step(format string, args ...any) scenario.Step {
 
 // await returns a step that waits until a node gives an answer of one line.
 func await(node, query, answer string) scenario.Step {
-	st := step("wait %s within=%s", node, maxWait)
+	st := step("wait %s within=%s", node, maxSweepWait)
 	st.Input, st.Expect = []string{query}, []string{answer}
 	return st
 }

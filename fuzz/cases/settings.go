@@ -48,6 +48,13 @@ var settings = []setting{
 	{directives: "cluster-node-timeout=1", racy: true, oneIn: 32},
 	{directives: "cluster-link-sendbuf-limit=1", racy: true, oneIn: 48},
 	{directives: "io-threads=2", racy: true, oneIn: 32},
+	{name: "a function library", add: (*variant).addLibrary, oneIn: 4},
+	{name: "a password", add: (*variant).addPassword, oneIn: 8},
+	{name: "a restricted default user", add: (*variant).addUsers, oneIn: 5},
+	{name: "small socket buffers", add: (*variant).addSmallBuffers, oneIn: 8},
+	{name: "a peer as its master", add: (*variant).followPeer, oneIn: 6},
+	{name: "keys of every type", add: (*variant).addTypes, oneIn: 4},
+	{name: "a compared replica", add: (*variant).addComparedReplica, oneIn: 2},
 	{name: "keys", add: (*variant).addKeys, oneIn: 2},
 	{name: "subscribers", add: (*variant).addSubscribers, oneIn: 4},
 	{name: "a blocked client", add: (*variant).addBlockedClient, oneIn: 6},
@@ -72,6 +79,11 @@ type variant struct {
 	replica       bool
 	shutsDown     bool
 	limits        []limit
+
+	follows  bool            // the node has become a replica of a puppet
+	users    []scenario.Word // directives of every node
+	reads    []string        // commands that every node answers at the end
+	repeated []scenario.Step // reads of the case that the replica answers at the end
 }
 
 func newVariant(r *rand.Rand, c *scenario.Case) *variant {
@@ -179,8 +191,8 @@ func (v *variant) drawKeys() (keys []string) {
 // serve reports whether there is a step from which the node serves keys. If the case does not wait for that and leaves the time, it adds a
 // wait.
 func (v *variant) serve() bool {
-	if v.served > 0 {
-		return true
+	if v.served > 0 || v.follows {
+		return !v.follows
 	}
 	own, _ := ownLine(v.start)
 	hurried := slices.ContainsFunc(v.start.Directives, func(d runner.Directive) bool {
@@ -275,9 +287,11 @@ func (v *variant) goesOnInPause(st *runner.Reading) bool {
 	return st.Verb.Where == runner.OnPuppet || notPaused.MatchString(runner.Describe(v.c, st.Step))
 }
 
-// addReplica starts a real replica of the node.
-func (v *variant) addReplica() bool {
-	if own, _ := ownLine(v.start); own.Master != "" || !v.serve() {
+func (v *variant) addReplica() bool { return v.startReplica() }
+
+// startReplica starts a real replica of the node, which takes some steps before it joins.
+func (v *variant) startReplica(first ...scenario.Step) bool {
+	if own, _ := ownLine(v.start); own.Master != "" || v.replica || !v.serve() {
 		return false
 	}
 	v.configure("repl-diskless-sync-delay=0", false)
@@ -287,7 +301,9 @@ func (v *variant) addReplica() bool {
 			replica.Words = append(replica.Words, scenario.Lit(strings.ReplaceAll(directive, nodeName, extraReplica)))
 		}
 	}
-	v.whenServed(replica, step("%s CLUSTER MEET $%s.ip $%[2]s.port $%[2]s.cport", extraReplica, v.node),
+	v.whenServed(replica)
+	v.whenServed(first...)
+	v.whenServed(step("%s CLUSTER MEET $%s.ip $%[2]s.port $%[2]s.cport", extraReplica, v.node),
 		await(extraReplica, "CLUSTER REPLICATE $"+v.node+".id", "+OK"),
 		await(extraReplica, "INFO replication | master_link_status", "master_link_status:up"))
 	v.replica = true
@@ -302,10 +318,11 @@ func (v *variant) addShutdown() bool {
 	return true
 }
 
-// finish uses the nodes once more after the case has changed their roles and slots, and limits the time.
-func (v *variant) finish() {
+// finish uses the nodes once more after the case has changed their roles and slots. names are those of the settings.
+func (v *variant) finish(of *scenario.Case, names []string) {
 	end := func(steps ...scenario.Step) { v.insert(len(v.steps()), steps...) }
-	if v.replica && v.IntN(2) == 0 {
+	end(v.readBack()...)
+	if v.replica && v.c.Header.TargetOnly && v.IntN(2) == 0 {
 		end(step("%s CLUSTER FAILOVER TAKEOVER", extraReplica), await(extraReplica, "CLUSTER INFO | cluster_state", stateOK))
 	}
 	if v.wrote && !v.c.Header.TargetOnly {
@@ -321,6 +338,16 @@ func (v *variant) finish() {
 			end(step("%s/last SHUTDOWN NOSAVE NOW", node), step("%s exits within=%s", node, maxWait))
 		}
 	}
+	for i := range v.steps() {
+		if st := &v.steps()[i]; st.Actor == "node" {
+			st.Words = append(st.Words, v.users...)
+		}
+	}
+	v.c.Header.Deadline = v.c.Deadline() + maxDeadline
+	v.c.Comments = []string{of.Name() + " with " + strings.Join(names, ", ") + "."}
+}
+
+func (v *variant) limitWaits() {
 	limit := maxSweepWait
 	if v.c.Header.TargetOnly {
 		limit = maxWait
@@ -328,7 +355,6 @@ func (v *variant) finish() {
 	for i := range v.steps() {
 		capWaits(&v.steps()[i], limit)
 	}
-	v.c.Header.Deadline = v.c.Deadline() + maxDeadline
 }
 
 // running returns the nodes that are neither killed nor paused after the last step.

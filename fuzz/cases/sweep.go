@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -67,7 +68,8 @@ func NewSweep(ctx context.Context, env campaign.Env) (e *Engine, refused []strin
 
 // sweepable reports whether a case compares two running sides, and can bear another setting.
 func sweepable(c *scenario.Case) bool {
-	if c.Header.TargetOnly || c.Header.OwnAnswers || c.Header.ProbeAtEnd || suite.Waits(c) > maxSweepWait {
+	if c.Header.TargetOnly || c.Header.OwnAnswers || c.Header.ProbeAtEnd || suite.Waits(c) > maxSweepWait ||
+		strings.HasPrefix(c.Name(), "life/") { // it is a variant already
 		return false
 	}
 	for _, st := range runner.Read(c) {
@@ -127,9 +129,9 @@ func (s *sweep) vary(r *rand.Rand, c *scenario.Case) *scenario.Case {
 	if names == nil {
 		return nil
 	}
-	v.finish()
+	v.finish(c, names)
+	v.limitWaits()
 	v.c.Header.Source = "slotdiff fuzz sweep"
-	v.c.Comments = []string{c.Name() + " with " + strings.Join(names, ", ") + "."}
 	s.omit(v.c)
 	out, err := runner.Validate(v.c)
 	switch {
@@ -141,4 +143,16 @@ func (s *sweep) vary(r *rand.Rand, c *scenario.Case) *scenario.Case {
 		out = cmp.Or(fenced(out), out)
 	}
 	return s.withSnapshot(out)
+}
+
+// Variant returns a case under the named settings of the sweep, without its answers. It is the same in every call.
+func Variant(c *scenario.Case, names ...string) (*scenario.Case, error) {
+	v := newVariant(rand.New(rand.NewPCG(0, 0)), c)
+	for _, name := range names {
+		if i := slices.IndexFunc(settings, func(s setting) bool { return s.name == name }); i < 0 || !v.apply(settings[i]) {
+			return nil, fmt.Errorf("%s has no place for the setting %q", c.Name(), name)
+		}
+	}
+	v.finish(c, names)
+	return runner.Validate(v.c)
 }

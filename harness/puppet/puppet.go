@@ -22,6 +22,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
@@ -60,6 +61,8 @@ type Config struct {
 	Lag time.Duration
 	// TLS carries the connections that nodes open to the puppet. A link that it dials uses the transport of that call's context.
 	TLS *transport.TLS
+	// SmallBuffers makes the links that nodes open hold only a few packets, so that their writes are cut short or would block.
+	SmallBuffers bool
 	// Relay, if set, wraps the connection of each link.
 	Relay func(net.Conn) net.Conn
 	// Trace, if set, is called for every opened and closed link and for all bytes, in order for each link. It is called concurrently and
@@ -117,7 +120,7 @@ type Puppet struct {
 
 // New starts a puppet: its bus port accepts links when New returns. Close ends it.
 func New(cfg Config) (*Puppet, error) {
-	l, err := listen(cfg.Port)
+	l, err := listen(cfg.Port, cfg.SmallBuffers)
 	if err != nil {
 		return nil, fmt.Errorf("puppet %s: %w", cfg.Name, err)
 	}
@@ -132,9 +135,21 @@ func New(cfg Config) (*Puppet, error) {
 	return p, nil
 }
 
+// shrinkBuffers gives a socket a small window and small segments. Linux derives the send buffer of the peer from the size of a segment, so
+// that shrinks too, from megabytes on loopback. A system that refuses an option merely has larger buffers.
+func shrinkBuffers(_, _ string, c syscall.RawConn) error {
+	return c.Control(func(fd uintptr) {
+		_ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 2048)
+		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, 128)
+	})
+}
+
 // listen opens the bus port that belongs to client port, or any from 10001 on.
-func listen(client uint16) (net.Listener, error) {
+func listen(client uint16, small bool) (net.Listener, error) {
 	lc := net.ListenConfig{KeepAlive: -1} // over loopback it only costs system calls
+	if small {
+		lc.Control = shrinkBuffers
+	}
 	if client != 0 {
 		if int(client)+bus.PortIncrement > 65535 {
 			return nil, fmt.Errorf("client port %d has no bus port: adding %d exceeds 65535", client, bus.PortIncrement)

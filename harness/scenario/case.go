@@ -79,6 +79,10 @@ type Header struct {
 	// BothLinks ("links: both") makes each wait also wait until its node has a link to and from every other node of the case. Unlike a
 	// step, it leaves the stored answers to a case valid.
 	BothLinks bool
+	// Login is the user and the password with which every connection to a node authenticates first, the harness's own too. It may be nil.
+	Login []string
+	// SmallBuffers ("buffers: small") makes a node's links to puppets fill up after a few packets.
+	SmallBuffers bool
 	// Since is the first format of baselines that knows the case. A run with an older baseline leaves the case out. Zero means every format.
 	Since int
 	// ProbeAtEnd ("probe: end") keeps the harness from sending commands of its own between steps. It is for cases that stall a

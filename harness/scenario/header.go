@@ -33,6 +33,8 @@ var headerKeys = []headerKey{
 	textKey("omit", func(h *Header) *string { return &h.Omit }),
 	flagKey("conf", "native", func(h *Header) *bool { return &h.NativeConf }),
 	flagKey("links", "both", func(h *Header) *bool { return &h.BothLinks }),
+	{"login", setLogin, func(h *Header) string { return strings.Join(h.Login, " ") }},
+	flagKey("buffers", "small", func(h *Header) *bool { return &h.SmallBuffers }),
 	flagKey("probe", "end", func(h *Header) *bool { return &h.ProbeAtEnd }),
 	{"compare", setCompare, formatCompare},
 	{"reference", setReference, func(h *Header) string { return h.Reference }},
@@ -45,6 +47,12 @@ var headerKeys = []headerKey{
 		}
 		return formatDuration(h.Deadline)
 	}},
+}
+
+func setLogin(p *parser, h *Header, v string, col int) {
+	if h.Login = strings.Fields(v); len(h.Login) != 2 {
+		p.fail(col, "write a user and a password, as in login: default secret", "bad login %q", v)
+	}
 }
 
 func setSince(p *parser, h *Header, v string, col int) {

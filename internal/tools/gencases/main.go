@@ -1,7 +1,7 @@
 // Command gencases generates cases/keys/table_*.case from the captured command table. For each command with keys, a case checks what
 // COMMAND GETKEYS returns and where the command is routed. For each command without keys, it checks that there are none.
 //
-// It also generates the sheets in cases/matrix, and the calls of their rows.
+// It also generates the sheets in cases/matrix, the calls of their rows, and the variants in cases/life.
 //
 // It writes only the inputs. Answers come from real Redis (slotdiff record), and are kept for steps that did not change. It reads the table
 // but does not implement key extraction, which is what the cases test.
@@ -56,7 +56,10 @@ type file struct {
 // files under root hold for the same steps.
 func generate(root string, table []commands.Info, docs []commands.Doc) ([]file, error) {
 	var out []file
-	var cases []*scenario.Case
+	cases, err := variants(root)
+	if err != nil {
+		return nil, err
+	}
 	for _, fam := range families(table, docs) {
 		cases = append(cases, fam.build())
 	}
@@ -86,14 +89,18 @@ func keepAnswers(c *scenario.Case, old []byte) error {
 	if err != nil {
 		return err
 	}
-	answers := map[[2]string][]string{}
+	answers := map[[2]string][][]string{} // in order, because a step may be repeated
 	for title, s := range prev.Steps() {
-		answers[[2]string{title, s.Text()}] = s.Expect
+		key := [2]string{title, s.Text()}
+		answers[key] = append(answers[key], s.Expect)
 	}
 	complete := true
 	for title, s := range c.Steps() {
-		if s.Expect == nil {
-			s.Expect = answers[[2]string{title, s.Text()}]
+		if key := [2]string{title, s.Text()}; len(answers[key]) > 0 {
+			if s.Expect == nil {
+				s.Expect = answers[key][0]
+			}
+			answers[key] = answers[key][1:]
 		}
 		complete = complete && s.Expect != nil
 	}

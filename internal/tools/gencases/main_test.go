@@ -32,18 +32,17 @@ func TestCasesAreCurrent(t *testing.T) {
 			t.Errorf("%s is not what the table gives: go run ./internal/tools/gencases, then slotdiff record", f.path)
 		}
 	}
-	have, err := filepath.Glob(filepath.Join(root, "cases", "keys", "table_*"+scenario.Ext))
-	if err != nil {
-		t.Fatal(err)
-	}
-	sheets, err := filepath.Glob(filepath.Join(root, "cases", "matrix", "*"))
-	if err != nil {
-		t.Fatal(err)
+	var have []string
+	for _, pattern := range []string{"cases/keys/table_*" + scenario.Ext, "cases/life/*", "cases/matrix/*", "fixtures/valkey/life_*"} {
+		found, err := filepath.Glob(filepath.Join(root, pattern))
+		if err != nil {
+			t.Fatal(err)
+		}
+		have = append(have, found...)
 	}
 	if string(setuptest.Read(t, filepath.Join(root, rowsFile))) != matrix.Format(rows()) {
 		t.Errorf("%s is not what the table gives: go run ./internal/tools/gencases, then slotdiff record", rowsFile)
 	}
-	have = append(have, sheets...)
 	slices.Sort(want)
 	if !slices.Equal(have, want) {
 		t.Errorf("files on disk %q\nwant %q", have, want)

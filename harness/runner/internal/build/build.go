@@ -57,7 +57,7 @@ func New(p *plan.Plan, method plan.Method, t Target) *Builder {
 	case method == plan.WithHook:
 		b.build = &topology.Hook{Command: t.Hook, Failures: t.Failures}
 	case method == plan.WithCommands || method == plan.AsWritten && t.Server.StartsFull && p.Declares() && !t.Server.Lacks.Has(feature.Admin):
-		b.build = topology.Commands{Serial: t.Server.Missing&client.NoPipelines != 0, Failures: t.Failures}
+		b.build = topology.Commands{Login: p.Login(), Serial: t.Server.Missing&client.NoPipelines != 0, Failures: t.Failures}
 	}
 	return b
 }

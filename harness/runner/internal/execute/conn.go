@@ -2,6 +2,7 @@ package execute
 
 import (
 	"context"
+	"fmt"
 	"net"
 
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -36,8 +37,21 @@ func (c traced) Write(p []byte) (int, error) {
 // dialUntraced opens a connection for the harness's own checks.
 func (n *node) dialUntraced(ctx context.Context) (*client.Conn, error) {
 	c, err := client.Dial(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
-	if err == nil {
-		c.Serial = n.missing&client.NoPipelines != 0
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+	c.Serial = n.missing&client.NoPipelines != 0
+	return c, n.logIn(c)
+}
+
+// logIn authenticates a new connection if the case has a login, and closes it if that fails.
+func (n *node) logIn(c *client.Conn) error {
+	if n.login == nil {
+		return nil
+	}
+	if _, err := c.Text("AUTH", n.login[0], n.login[1]); err != nil {
+		c.Close()
+		return fmt.Errorf("node %s: AUTH: %w", n.name, err)
+	}
+	return nil
 }

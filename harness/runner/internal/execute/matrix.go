@@ -84,7 +84,7 @@ func (r *rowServer) dial() (*client.Conn, error) {
 	}
 	conn := client.New(r.node.injected.Client(nc), timeout)
 	conn.Serial = r.node.missing&client.NoPipelines != 0
-	return conn, nil
+	return conn, r.node.logIn(conn)
 }
 
 // open returns a connection that has sent the greeting of a cell.

@@ -31,7 +31,8 @@ type node struct {
 	probe    *client.Conn // the harness's own, for invariants; nil until first used
 	down     bool         // a step killed it, or it may exit by itself
 	frozen   bool         // a step paused it
-	auth     bool         // it requires a password, so it cannot be probed
+	auth     bool         // it requires a password that the header lacks, so it cannot be probed
+	login    []string     // see scenario.Header.Login
 	peer     bool         // it stands in for a puppet
 
 	lastSent map[string]string // by connection, the name of the last command that the verb send has sent
@@ -66,6 +67,9 @@ func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {
 		return nil, n.explain(ctx, err)
 	}
 	c := newConn(ctx, n.injected.Client(nc), n.trace)
+	if err := n.logIn(c); err != nil {
+		return nil, n.explain(ctx, err)
+	}
 	n.conns[name] = c
 	return c, nil
 }

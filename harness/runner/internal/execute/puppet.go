@@ -48,7 +48,7 @@ func (c *call) startPuppet(ctx context.Context, op *verb.StartPuppet) (Output, e
 		p, err = puppet.New(puppet.Config{
 			Name: op.Name, Seed: s.seed, Port: port.Client(), Words: words, Omit: omit, Guard: loopback.In(ctx), Lag: s.lag.packets(),
 			NoSecret: s.dialect != bus.Redis && !s.targetOnly, Relay: s.injected.Peer, Trace: s.tracePuppet,
-			TLS: transport.In(op.TLS.Apply(ctx)),
+			TLS: transport.In(op.TLS.Apply(ctx)), SmallBuffers: s.smallBuffers,
 		})
 		return err
 	})

@@ -145,6 +145,9 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 		return err
 	}
 	defer c.Close()
+	if err := f.node.logIn(c); err != nil {
+		return err
+	}
 	id, err := nodeID(c, f.node.missing)
 	if err != nil {
 		return err

@@ -66,6 +66,9 @@ type side struct {
 	needsX86   bool   // see verb.Declared.X86
 	snapshots  bool   // it takes a full snapshot
 
+	login        []string // see scenario.Header.Login
+	smallBuffers bool     // see scenario.Header.SmallBuffers
+
 	budget  *budget // for the steps, and then for the end-of-case checks
 	names   *names.Table
 	nodes   map[string]*node
@@ -96,6 +99,7 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 		seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag), retryPing: cfg.RetryPing, proven: cfg.Proofs,
 		traits: traits, omit: c.Header.Omit, probeAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
 		snapshots: cfg.FinalSnapshot || traits.Snapshots, strict: cfg.Strict, bothLinks: c.Header.BothLinks,
+		login: c.Header.Login, smallBuffers: c.Header.SmallBuffers,
 		names: names.New(), nodes: map[string]*node{}, puppets: map[string]*actor{}, retired: map[string]string{},
 		sheet: matrix.SheetOf(c.Case), referenceBugs: cfg.ReferenceBugs, errorTexts: map[string][]string{},
 		clock: fastClock{speed: 1}, trace: newTrace(),

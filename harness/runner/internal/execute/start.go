@@ -70,14 +70,14 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 	}
 	n := &node{
 		name: spec.Name, spec: spec, driver: driver, live: live, front: front,
-		names: s.names, trace: s.trace, injected: s.injected, conns: map[string]*client.Conn{}, retryPing: s.retryPing,
+		names: s.names, trace: s.trace, injected: s.injected, conns: map[string]*client.Conn{}, retryPing: s.retryPing, login: s.login,
 	}
 	if driver == s.driver {
 		n.missing = s.server.Missing
 	} else {
 		s.trace.note("node " + n.name + " is " + driver.Identity().String())
 	}
-	n.auth = slices.ContainsFunc(spec.Directives, func(d [2]string) bool { return d[0] == "requirepass" && d[1] != "" })
+	n.auth = n.login == nil && slices.ContainsFunc(spec.Directives, func(d [2]string) bool { return d[0] == "requirepass" && d[1] != "" })
 	s.nodes[spec.Name] = n
 	s.clock.join(live)
 	s.order = append(s.order, spec.Name)

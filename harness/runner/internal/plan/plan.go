@@ -81,6 +81,14 @@ func (p *Step) changes() bool {
 // Declares reports whether the case uses puppets, nodes.conf or administrative CLUSTER commands.
 func (p *Plan) Declares() bool { return p.asWritten != 0 }
 
+// Login returns the commands with which a connection of the case authenticates.
+func (p *Plan) Login() [][]string {
+	if p.c.Header.Login == nil {
+		return nil
+	}
+	return [][]string{append([]string{"AUTH"}, p.c.Header.Login...)}
+}
+
 // Of returns the plan for a step of the case.
 func (p *Plan) Of(st *verb.Reading) *Step { return p.steps[st] }
 
@@ -90,6 +98,10 @@ func New(c *verb.Case) *Plan {
 	p := &Plan{c: c, topic: topics[contract.Short(c.Header.Scenario)], steps: map[*verb.Reading]*Step{}, oneFullNode: true}
 	p.Needs = c.Declared.Features | p.topic.needs
 	m := newModel()
+	if c.Header.Login != nil {
+		p.Needs |= feature.ACL
+		m.exact = true // a hook and the nodes that replace puppets would not have the password
+	}
 	for _, st := range steps {
 		p.steps[st] = &Step{}
 		ofMatrix := verb.Has[*verb.Columns](st) || verb.Has[*verb.Row](st) // whether or not it runs, it needs only the topology so far

@@ -14,7 +14,7 @@ import (
 func Reusable(c *verb.Case, t *Traits) bool {
 	needs, err := Capabilities(c)
 	declared := len(c.Header.Needs) > 1 || len(c.Header.Needs) == 1 && !verb.NeedsTLS(c.Case)
-	if err != nil || declared || needs&^(oracle.CapConf|oracle.CapFresh) != 0 || t.GoesDownAgain || t.Mixed {
+	if err != nil || declared || needs&^(oracle.CapConf|oracle.CapFresh) != 0 || t.GoesDownAgain || t.Mixed || c.Header.Login != nil {
 		return false
 	}
 	return !slices.ContainsFunc(c.Steps, outlivesReset)

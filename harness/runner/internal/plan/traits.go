@@ -60,7 +60,7 @@ func TraitsOf(c *verb.Case) *Traits {
 			keyless := viewOf(st) != "" || sends(st, "CLUSTER", "INFO", "PING", "ROLE", "DBSIZE", "PUBSUB", "CLIENT", "CONFIG", "WAIT")
 			t.PollsKeys = t.PollsKeys || !keyless
 		}
-		t.RestrictsUser = t.RestrictsUser || changesDefaultUser.MatchString(st.Step.Text())
+		t.RestrictsUser = t.RestrictsUser || c.Header.Login == nil && changesDefaultUser.MatchString(st.Step.Text())
 		for _, d := range configured(st) {
 			if ms, err := strconv.ParseUint(d.Value.String(), 10, 63); err == nil && strings.EqualFold(d.Key, "cluster-node-timeout") {
 				t.timeouts = append(t.timeouts, time.Duration(ms)*time.Millisecond)
