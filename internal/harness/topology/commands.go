@@ -19,8 +19,8 @@ import (
 // Commands builds a topology with Redis's CLUSTER commands, as redis-cli --cluster does. It keeps no state: each build reads CLUSTER NODES
 // and sends only what is still to do.
 type Commands struct {
-	// Login is sent first on each connection, if it is not nil.
-	Login [][]string
+	// Login is the user and the password of each connection. It may be nil.
+	Login []string
 	// Serial avoids pipelines.
 	Serial bool
 	// Failures is shared by the builds of a run. It may be nil.
@@ -44,16 +44,12 @@ const (
 func (b Commands) Build(ctx context.Context, t Topology) error {
 	c := &cluster{want: t, failures: b.Failures}
 	for i := range t {
-		conn, err := client.Dial(ctx, t[i].Addr, slowdown.Limit(ctx, replyTimeout))
+		m, err := b.dial(ctx, &t[i])
 		if err != nil {
 			return err
 		}
-		defer conn.Close()
-		conn.Serial = b.Serial
-		c.members = append(c.members, &member{&t[i], conn})
-		if _, err := conn.Pipeline(b.Login...); err != nil {
-			return err
-		}
+		defer m.conn.Close()
+		c.members = append(c.members, m)
 	}
 	// A node's own slots come first, so that it never announces slots that it is about to lose.
 	for _, stage := range []func(context.Context, *member) error{
@@ -67,6 +63,21 @@ func (b Commands) Build(ctx context.Context, t Topology) error {
 	}
 	b.Failures.built(t)
 	return nil
+}
+
+func (b Commands) dial(ctx context.Context, n *Node) (*member, error) {
+	conn, err := client.Dial(ctx, n.Addr, slowdown.Limit(ctx, replyTimeout))
+	if err != nil {
+		return nil, err
+	}
+	conn.Serial = b.Serial
+	if b.Login != nil {
+		if _, err := conn.Do("AUTH", b.Login[0], b.Login[1]); err != nil {
+			conn.Close()
+			return nil, err
+		}
+	}
+	return &member{n, conn}, nil
 }
 
 // cluster is one build in progress.

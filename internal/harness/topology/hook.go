@@ -37,14 +37,22 @@ const hookTimeout = 30 * time.Second
 
 // Build implements [Builder].
 func (h *Hook) Build(ctx context.Context, t Topology) error {
+	_, err := h.run(ctx, t, nil)
+	return err
+}
+
+// run calls the hook, and returns the last line of its output. m may be nil.
+func (h *Hook) run(ctx context.Context, t Topology, m *Migration) (string, error) {
 	const unfinished = "the topology hook does not finish"
 	if h.Failures.hopeless(unfinished, t) {
-		return &Error{Cause: unfinished, Detail: "it was not tried again"}
+		return "", &Error{Cause: unfinished, Detail: "it was not tried again"}
 	}
 	h.revision++
-	input, err := json.Marshal(t.Document(h.revision))
+	doc := t.Document(h.revision)
+	doc.Migrate = m
+	input, err := json.Marshal(doc)
 	if err != nil {
-		return err
+		return "", err
 	}
 	limit := slowdown.Limit(ctx, hookTimeout)
 	running, cancel := context.WithTimeout(ctx, limit)
@@ -60,16 +68,16 @@ func (h *Hook) Build(ctx context.Context, t Topology) error {
 	switch {
 	case err == nil || errors.Is(err, exec.ErrWaitDelay):
 		h.Failures.built(t)
-		return nil
+		return output.lastLine(), nil
 	case ctx.Err() != nil:
-		return ctx.Err()
+		return "", ctx.Err()
 	case running.Err() != nil:
 		h.Failures.failed(unfinished, t)
-		return &Error{Cause: unfinished, Detail: fmt.Sprintf("it was stopped after %v", limit)}
+		return "", &Error{Cause: unfinished, Detail: fmt.Sprintf("it was stopped after %v", limit)}
 	case exited && exit.ExitCode() == ExitUnsupported:
-		return &Error{Cause: fmt.Sprintf("%s: %.80s", causekey.HookDeclines, output.lastLine()), Refused: true, Declined: true}
+		return "", &Error{Cause: fmt.Sprintf("%s: %.80s", causekey.HookDeclines, output.lastLine()), Refused: true, Declined: true}
 	default:
-		return &Error{Cause: "the topology hook fails", Detail: fmt.Sprintf("%v: %q", err, output.lastLine())}
+		return "", &Error{Cause: "the topology hook fails", Detail: fmt.Sprintf("%v: %q", err, output.lastLine())}
 	}
 }
 
@@ -94,6 +102,8 @@ type Document struct {
 	// Revision counts the calls for one cluster, from 1.
 	Revision int            `json:"revision"`
 	Nodes    []DocumentNode `json:"nodes"`
+	// Migrate is what to do once the nodes have this topology. It is mostly nil.
+	Migrate *Migration `json:"migrate,omitempty"`
 }
 
 // DocumentNode is one node of a [Document]. It refers to other nodes by id.

@@ -131,5 +131,13 @@ func hook() error {
 	if err := json.NewDecoder(os.Stdin).Decode(&doc); err != nil {
 		return err
 	}
-	return topology.Commands{Login: [][]string{{"AUTH", operator, "any"}}}.Build(context.Background(), doc.Topology())
+	ctx, t, commands := context.Background(), doc.Topology(), topology.Commands{Login: []string{operator, "any"}}
+	if err := commands.Build(ctx, t); err != nil || doc.Migrate == nil {
+		return err
+	}
+	if err := commands.Migrate(ctx, t.Node(doc.Migrate.From), t.Node(doc.Migrate.To), doc.Migrate.Slot); err != nil {
+		return err
+	}
+	fmt.Println(topology.Migrated)
+	return nil
 }

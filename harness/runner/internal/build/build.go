@@ -124,6 +124,10 @@ func (b *Builder) perform(ctx context.Context, on execute.Stage, st *verb.Readin
 		}
 	case step.Role == plan.RoleAdmin && !external:
 		return b.command(ctx, on, st, step)
+	case step.Role == plan.RoleAdmin && verb.Has[*verb.Handover](st):
+		if err := b.handover(ctx, on, st.Op.(*verb.Handover), step.Before); err != nil {
+			return out, err
+		}
 	case step.Role == plan.RoleSilent:
 		return out, nil
 	case step.Role == plan.RoleNone || step.Role == plan.RoleReady:
@@ -213,13 +217,9 @@ func (b *Builder) apply(ctx context.Context, on execute.Stage, t topology.Topolo
 	if b.pending = false; b.build == nil || b.method != plan.WithHook && !b.server.StartsFull && len(t) == 1 && isEmpty(t[0]) {
 		return nil
 	}
-	t = t.Clone()
-	for i := range t {
-		id, started := on.Names().Get(t[i].Name)
-		if !started {
-			return fmt.Errorf("topology: node %s has not been started", t[i].Name)
-		}
-		t[i].ID, t[i].Addr, t[i].Bus = id.ID, id.Addr, id.Bus
+	t, err := located(on, t)
+	if err != nil {
+		return err
 	}
 	defer on.Uncharged()()
 	on.Note("building the topology " + t.Summary())
@@ -234,6 +234,34 @@ func (b *Builder) apply(ctx context.Context, on execute.Stage, t topology.Topolo
 		if err := b.awaitSync(ctx, on, n.Name); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// located returns a topology with the ids and addresses of its nodes.
+func located(on execute.Stage, t topology.Topology) (topology.Topology, error) {
+	t = t.Clone()
+	for i := range t {
+		id, started := on.Names().Get(t[i].Name)
+		if !started {
+			return nil, fmt.Errorf("topology: node %s has not been started", t[i].Name)
+		}
+		t[i].ID, t[i].Addr, t[i].Bus = id.ID, id.Addr, id.Bus
+	}
+	return t, nil
+}
+
+// handover asks the hook for the server's own migration.
+func (b *Builder) handover(ctx context.Context, on execute.Stage, op *verb.Handover, t topology.Topology) error {
+	t, err := located(on, t)
+	hook, hooked := b.build.(*topology.Hook)
+	if err != nil || !hooked {
+		return err
+	}
+	defer on.Uncharged()()
+	if err := hook.Migrate(ctx, t, op.To, op.Slot); err != nil {
+		b.pending = true
+		return b.explain(ctx, on, t, err)
 	}
 	return nil
 }

@@ -57,6 +57,8 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 		return c.closeConn(op)
 	case *verb.Disk:
 		return c.disk(op)
+	case *verb.Handover:
+		return c.handover(ctx, op)
 	case *verb.Exits:
 		return c.exits(ctx, op)
 	case *verb.StartPuppet:

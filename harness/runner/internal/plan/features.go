@@ -26,6 +26,8 @@ func stepFeatures(st *verb.Reading) (needs, asWritten feature.Set) {
 		return nodeFeatures(op)
 	case *verb.StartPuppet:
 		return 0, feature.Bus
+	case *verb.Handover:
+		return 0, feature.Admin
 	case *verb.Partition:
 		return feature.Bus, 0 // the relay reads the packets
 	case *verb.Restart:

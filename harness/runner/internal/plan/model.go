@@ -85,6 +85,14 @@ func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 		if slices.Equal(st.Step.Expect, []string{"+OK"}) {
 			return m.command(st.Actor, op.Words)
 		}
+	case *verb.Handover:
+		m.current = m.current.Clone()
+		if owner, to := m.current.Owner(op.Slot), m.current.Node(op.To); succeeds && to != nil && owner != nil && owner.Name == st.Actor {
+			var moved slot.Set
+			moved.Add(op.Slot)
+			m.assign(moved, to)
+			return RoleAdmin, ""
+		}
 	case *verb.Wait:
 		if m.checkIDs(st); readinessQuery(st) != 0 {
 			return RoleReady, ""

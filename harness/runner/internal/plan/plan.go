@@ -64,8 +64,8 @@ type Step struct {
 	Role Role
 	// Setup is set if the step only prepares what the case is about.
 	Setup bool
-	// After is the topology after the step, of the members that have met.
-	After topology.Topology
+	// Before and After are the topologies around the step, of the members that have met.
+	Before, After topology.Topology
 	// Meets is the puppet that the step introduces to a node.
 	Meets string
 	// Asks is the command with which a step of RoleReady waits. A server that is missing it is not waited for.
@@ -81,13 +81,8 @@ func (p *Step) changes() bool {
 // Declares reports whether the case uses puppets, nodes.conf or administrative CLUSTER commands.
 func (p *Plan) Declares() bool { return p.asWritten != 0 }
 
-// Login returns the commands with which a connection of the case authenticates.
-func (p *Plan) Login() [][]string {
-	if p.c.Header.Login == nil {
-		return nil
-	}
-	return [][]string{append([]string{"AUTH"}, p.c.Header.Login...)}
-}
+// Login returns the user and the password of the case, or nil.
+func (p *Plan) Login() []string { return p.c.Header.Login }
 
 // Of returns the plan for a step of the case.
 func (p *Plan) Of(st *verb.Reading) *Step { return p.steps[st] }
@@ -112,6 +107,7 @@ func New(c *verb.Case) *Plan {
 		p.Needs |= needs
 		p.asWritten |= asWritten
 		step := p.steps[st]
+		step.Before = m.current
 		step.Role, step.Meets = m.follow(st)
 		if step.After = m.current; step.Role == RoleReady {
 			step.Asks = readinessQuery(st)
