@@ -199,7 +199,7 @@ func (v *variant) addComparedReplica() bool {
 func (v *variant) readBack() (steps []scenario.Step) {
 	if v.repeated != nil {
 		mark := "{" + v.keys[0] + "}mark"
-		arrived := await(extraReplica+"/read", "GET "+mark, `"1"`)
+		arrived := awaitLong(extraReplica+"/read", "GET "+mark, `"1"`)
 		steps = append(steps, step("%s/last SET %s 1", v.node, mark), step("%s/read READONLY", extraReplica), arrived)
 		steps = append(steps, v.repeated...)
 	}

@@ -21,8 +21,15 @@ func step(format string, args ...any) scenario.Step {
 
 // await returns a step that waits until a node gives an answer of one line.
 func await(node, query, answer string) scenario.Step {
-	st := step("wait %s within=%s", node, maxSweepWait)
+	st := step("wait %s within=%s", node, maxWait)
 	st.Input, st.Expect = []string{query}, []string{answer}
+	return st
+}
+
+// awaitLong is await for a condition that has to come true on both sides.
+func awaitLong(node, query, answer string) scenario.Step {
+	st := await(node, query, answer)
+	st.SetOption("within", maxSweepWait.String())
 	return st
 }
 

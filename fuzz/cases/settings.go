@@ -304,8 +304,8 @@ func (v *variant) startReplica(first ...scenario.Step) bool {
 	v.whenServed(replica)
 	v.whenServed(first...)
 	v.whenServed(step("%s CLUSTER MEET $%s.ip $%[2]s.port $%[2]s.cport", extraReplica, v.node),
-		await(extraReplica, "CLUSTER REPLICATE $"+v.node+".id", "+OK"),
-		await(extraReplica, "INFO replication | master_link_status", "master_link_status:up"))
+		awaitLong(extraReplica, "CLUSTER REPLICATE $"+v.node+".id", "+OK"),
+		awaitLong(extraReplica, "INFO replication | master_link_status", "master_link_status:up"))
 	v.replica = true
 	return true
 }

@@ -29,7 +29,9 @@ func cellParts(c *scenario.Case, step *verdict.Step) (out []part) {
 		at, known := seen[pair]
 		if !known {
 			at, seen[pair] = len(out), len(out)
-			out = append(out, part{name: cells[i].Row.Command(), want: matrix.Lines(want[i]), got: matrix.Lines(got[i]), cell: &cells[i]})
+			p := part{cell: &cells[i]}
+			p.name, p.want, p.got = cells[i].Blame(want[i], got[i])
+			out = append(out, p)
 		}
 		out[at].cells += cells[i].Name()
 		// Single options come before their pairs, so a pair is blamed only if neither of its options differs alone.

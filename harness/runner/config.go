@@ -65,6 +65,8 @@ type Config struct {
 	// Substitute is set if Oracle is another patch release of Redis, which runs only because 8.6.3 cannot be had. The target may then
 	// answer a case as that release does, or as recorded.
 	Substitute bool
+	// Unrecorded is set if Oracle is not a build that was recorded. The matrix then holds cells back only for bugs that it shows.
+	Unrecorded *ShownBugs
 	// Reused, if set, has servers of the oracle's kind that earlier cases may have used. Where TrustRecording applies, it replaces Oracle
 	// in simple cases. If it does not answer as recorded, the case is rerun with Oracle. The target is always fresh.
 	Reused oracle.Driver

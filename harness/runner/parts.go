@@ -1,14 +1,14 @@
 package runner
 
 import (
+	"context"
+
 	"github.com/slotdiff/slotdiff/harness/runner/internal/build"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // These methods give each part of the runner what it has to know of the configuration.
@@ -39,18 +39,14 @@ func (r *run) targetSide() execute.SideConfig {
 	return side
 }
 
-func (r *run) execution() execute.Config {
+func (r *run) execution(ctx context.Context) execute.Config {
 	cfg := r.cfg
 	out := execute.Config{
 		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, RetryPing: cfg.Again != nil,
 		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil && !cfg.OldChecks,
 	}
 	if matrix.IsSheet(r.c.Case) {
-		reference := oracle.ParseShort(r.c.Header.Recorded)
-		if cfg.Oracle != nil {
-			reference = cfg.Oracle.Identity()
-		}
-		out.ReferenceBugs = bugs.Detect(reference)
+		out.ReferenceBugs = cfg.referenceBugs(ctx, r.c.Case)
 	}
 	if cfg.Explore {
 		out.Patience = cfg.Patience

@@ -157,7 +157,7 @@ func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	}
 	defer oracle.AvoidPorts(names.PortLike(r.res.CaseText)...)()
 	r.openRecordings()
-	r.sides = execute.New(r.c, r.traits, r.execution())
+	r.sides = execute.New(r.c, r.traits, r.execution(ctx))
 	r.runSteps(ctx)
 	snapshot := r.finalSnapshot(ctx)
 	r.close(ctx, snapshot == nil || !snapshot.Faulty())

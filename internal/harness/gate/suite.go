@@ -228,6 +228,9 @@ func (s *Suite) config(r Run) runner.Config {
 			return why
 		},
 	}
+	if !s.IsRecordedBuild() {
+		cfg.Unrecorded = new(runner.ShownBugs)
+	}
 	if s.Any != nil {
 		cfg.Any = s.Any.WithRedis
 	}

@@ -131,7 +131,7 @@ func (c *Cell) Beside() (subscribe, block []string) {
 	if len(c.keys) > 0 {
 		key = c.keys[0]
 	}
-	return []string{"SSUBSCRIBE", otherOwnTag + "news"}, []string{"BLPOP", key, "0"}
+	return []string{bystanders[0], otherOwnTag + "news"}, []string{bystanders[1], key, "0"}
 }
 
 // script passes its arguments on, so that the keys are not declared and only the script's own call is routed.

@@ -15,6 +15,8 @@ import (
 type Server interface {
 	// Send sends commands on the connection of a cell, and returns their replies. The last command gets that many, unless it is refused.
 	Send(c *Cell, commands [][]string, last int) ([]resp.Value, error)
+	// Received returns what the subscriber and the blocked client of the last cell got after its commands and [Cell.Release].
+	Received() [2]Received
 	// Text returns the folded and masked lines of a reply to a call.
 	Text(call []string, reply resp.Value) []string
 	// Lacks reports whether a reply is this server's own way to refuse a command that it does not have.
@@ -115,6 +117,9 @@ func (c *Cell) play(s Server) (lines []string, err error) {
 	}
 	for _, reply := range replies {
 		lines = append(lines, c.text(s, reply)...)
+	}
+	if c.watches() {
+		lines = append(lines, c.bystanderLines(s)...)
 	}
 	return lines, nil
 }

@@ -72,7 +72,8 @@ func (c *Cell) steps(node, answer string) (steps []scenario.Step) {
 	conn := node + "/cell"
 	before, observed := c.request()
 	steps = append(steps, helperSteps(conn, append(c.Greeting(), before...))...)
-	replies := splitReplies(answer)
+	own, others := c.split(answer)
+	replies := splitReplies(own)
 	switch {
 	case c.Row.Has(directive) && replies[0][0] == "+OK":
 		if observed = append(observed, []string{"CONFIG", "GET", c.Row.Name}); len(replies) == 1 {
@@ -91,6 +92,13 @@ func (c *Cell) steps(node, answer string) (steps []scenario.Step) {
 		}
 		steps = append(steps, step(conn, command, replies[i]...))
 	}
+	if c.watches() {
+		for _, command := range c.Release() {
+			steps = append(steps, step(node+"/release", command, mask.Any))
+		}
+		steps = append(steps, step(node+"/subscriber", []string{"PING"}, others[0]...),
+			step(node+"/blocked", []string{"recv", "within=5s"}, others[1]...))
+	}
 	return steps
 }
 
@@ -107,8 +115,8 @@ func (c *Cell) inExec(reply []string) []string {
 }
 
 // splitReplies returns the lines of each reply in an answer. There is at least one.
-func splitReplies(answer string) (replies [][]string) {
-	for _, line := range Lines(answer) {
+func splitReplies(lines []string) (replies [][]string) {
+	for _, line := range lines {
 		if n := len(replies); n > 0 && strings.IndexAny(line, " |") == 0 {
 			replies[n-1] = append(replies[n-1], line)
 		} else {

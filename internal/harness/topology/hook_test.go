@@ -127,6 +127,16 @@ func TestRecipes(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%s sent\n%q, want\n%q", recipe, got, want)
 		}
+		// Dragonfly's recipe stands for the hooks that do not know the request.
+		err := hook.Migrate(t.Context(), cluster, "b", 866)
+		for len(commands) > 1 {
+			<-commands
+		}
+		if got, want := fmt.Sprint(<-commands, ": ", err), map[string]string{
+			"kvrocks.py": "CLUSTERX MIGRATE 866 B sync: <nil>", "dragonfly.py": "INFO: the topology hook declines: slot migration",
+		}[recipe]; got != want {
+			t.Errorf("%s with a migration: %s, want %s", recipe, got, want)
+		}
 		cluster[1].Importing = map[uint16]string{866: "a"}
 		if err := hook.Build(t.Context(), cluster); err == nil || err.Error() != "the topology hook declines: migrating and importing slots" {
 			t.Errorf("%s with an open slot: %v", recipe, err)

@@ -15,7 +15,7 @@ var lives = []struct {
 	path, of string
 	settings []string
 }{
-	{"life/migration", "asm/all_slots_go", []string{"a function library", "a restricted default user", "keys of every type"}},
+	{"life/migration", "asm/whole_migration", []string{"a function library", "a restricted default user", "keys of every type"}},
 	{"life/promotion", "topology/promotion_as_clients_see_it", []string{"a function library", "a password", "keys of every type"}},
 	{"life/replica", "client/readonly_on_one_full_node", []string{"a restricted default user", "keys of every type", "a compared replica"}},
 	{"life/gossip", "bus/gossip_address_counts_for_a_failed_node", []string{"a peer as its master"}},

@@ -52,7 +52,7 @@ func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 	if step.Oracle != nil && step.Oracle.Lacks == "" && (j.cfg.Foreign || j.cfg.Explore && !(st.Conditional() && st.Expect != nil)) {
 		step.Want = step.Oracle.Lines
 	}
-	setWantOfRow(op, step)
+	j.setWantOfRow(op, step)
 }
 
 // departure says how the oracle departs from the recorded answer to a step, or returns "".

@@ -12,14 +12,26 @@ import (
 // The rows of a sheet do not depend on each other. So each is judged by itself, and neither a difference nor a command that the reference
 // lacks ends the case.
 
-// setWantOfRow is [Judge.SetWant] for the rows that have no recording, because a live server has added them.
-func setWantOfRow(op *verb.Reading, step *verdict.Step) {
+// setWantOfRow is [Judge.SetWant] for the cells that have no recording: a live server has added them, or they were held back for a bug
+// that this reference does not have.
+func (j *Judge) setWantOfRow(op *verb.Reading, step *verdict.Step) {
 	switch row, isRow := op.Op.(*verb.Row); {
 	case !isRow || step.Oracle == nil || step.Oracle.Fault != nil:
 	case row.Has(matrix.Specified):
 		step.Oracle, step.Want = nil, op.Step.Expect
 	case op.Step.Added:
 		step.Want = step.Oracle.Lines
+	case !slices.Equal(step.Want, step.Oracle.Lines):
+		cells := j.sheet.Cells(step.Line)
+		want := matrix.Decode(cells, step.Want)
+		for i, live := range matrix.Decode(cells, step.Oracle.Lines) {
+			if matrix.IsHeld(want[i]) {
+				want[i] = live
+			}
+		}
+		if slices.Equal(matrix.Encode(cells, want), step.Oracle.Lines) {
+			step.Want = step.Oracle.Lines
+		}
 	}
 }
 

@@ -74,6 +74,8 @@ type rowServer struct {
 	ctx  context.Context
 	side *side
 	node *node
+
+	received [2]matrix.Received
 }
 
 func (r *rowServer) dial() (*client.Conn, error) {
@@ -108,18 +110,6 @@ func (r *rowServer) open(cell *matrix.Cell) (*client.Conn, error) {
 	return conn, nil
 }
 
-// bystander opens a connection that sends commands, and waits for the reply to the first. Redis has then run the others too.
-func (r *rowServer) bystander(commands ...[]string) (*client.Conn, error) {
-	conn, err := r.dial()
-	if err != nil {
-		return nil, err
-	}
-	if err = conn.Write(encode(commands)); err == nil {
-		_, err = conn.Read(conn.Timeout)
-	}
-	return conn, err
-}
-
 // A server gets leaveTimeout to notice that a client has left. One that has missed it maxLingering times is not waited for again.
 const (
 	leaveTimeout = 2 * time.Second
@@ -147,15 +137,66 @@ func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]re
 	if err := r.ctx.Err(); err != nil {
 		return nil, err
 	}
-	if subscribe, block := cell.Beside(); subscribe != nil {
-		for _, first := range [][][]string{{subscribe}, {{"PING"}, block}} {
-			other, err := r.bystander(first...)
-			defer r.leave(other)
-			if err != nil {
-				return nil, err
-			}
+	subscribe, block := cell.Beside()
+	if subscribe == nil {
+		return r.send(cell, commands, last)
+	}
+	var others [2]*client.Conn
+	for i, first := range [][][]string{{subscribe}, {{"PING"}, block}} {
+		conn, err := r.dial()
+		if err != nil {
+			return nil, err
+		}
+		defer r.leave(conn)
+		others[i], r.received[i] = conn, matrix.Received{}
+		if err = conn.Write(encode(first)); err == nil {
+			r.received[i].Reply, err = conn.Read(conn.Timeout) // Redis has then run the second command too
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
+	replies, err := r.send(cell, commands, last)
+	if err != nil {
+		return nil, err
+	}
+	return replies, r.release(cell, others)
+}
+
+// Received implements [matrix.Server].
+func (r *rowServer) Received() [2]matrix.Received { return r.received }
+
+// release gives the subscriber and the blocked client of a cell a reason for a reply, and reads their next ones.
+func (r *rowServer) release(cell *matrix.Cell, others [2]*client.Conn) error {
+	conn, err := r.dial()
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	if _, err := conn.Pipeline(cell.Release()...); err != nil {
+		return err
+	}
+	_ = others[0].Write(encode([][]string{{"PING"}})) // the read shows a closed connection
+	for i, other := range others {
+		got, timeout := &r.received[i], other.Timeout
+		if got.Reply.IsError() { // the server has refused the client's command
+			continue
+		}
+		if r.node.unserved >= maxLingering {
+			timeout /= 100
+		}
+		if got.Reply, err = other.Read(timeout); client.IsTimeout(err) {
+			got.Instead = verb.Nothing
+			r.node.unserved++
+		} else if err != nil {
+			got.Instead = verb.Closed
+		}
+	}
+	_, err = conn.Do(cell.Release()[0]...) // nobody may have taken the element
+	return err
+}
+
+func (r *rowServer) send(cell *matrix.Cell, commands [][]string, last int) ([]resp.Value, error) {
 	conn, err := r.open(cell)
 	if err != nil {
 		return nil, err

@@ -48,6 +48,7 @@ type node struct {
 	unprobed      bool           // its invariants and its health are checked only at the end of the case
 	uncounted     bool           // it did not count the packet of a fence
 	lingering     int            // how often it kept a connection open that a cell had left
+	unserved      int            // how often the subscriber or the blocked client of a cell got no reply
 	freshCheckDue bool           // checkFresh has been deferred
 }
 

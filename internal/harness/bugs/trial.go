@@ -1,0 +1,54 @@
+package bugs
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// trials has steps that show each bug which a cell of the matrix can trigger. fixed begins the last line of the answer without the bug.
+var trials = map[string]struct {
+	steps []string
+	fixed string
+}{
+	"hsetex-field-twice":           {[]string{"a HSETEX k PX 100000000 FIELDS 2 f 1 f " + strings.Repeat("x", 65)}, ":1"},
+	"auth-behind-unwritten-reply":  {[]string{"a send PING\nAUTH nobody x\nPING", "a recv count=2 within=5s"}, "-"},
+	"pfmerge-without-sources":      {[]string{"a MULTI", "a PFMERGE a", "a SET b 1", "a EXEC"}, "-"},
+	"client-kill-in-a-transaction": {[]string{"a/s SSUBSCRIBE a", "a MULTI", "a GET b", "a CLIENT KILL TYPE pubsub", "a EXEC"}, "  :1"},
+	"msetex-is-not-routed":         {[]string{"a MSETEX 2 a 1 b 2"}, "-"},
+	"msetex-in-a-script":           {[]string{inScript + "MSETEX 2 a 1 b 2"}, "-"},
+	"script-keeps-cross-slot-mark": {[]string{inScript + "MGET a b", inScript + "EXISTS b"}, ":0"},
+}
+
+const (
+	inScript   = `a EVAL "return redis.call(unpack(ARGV))" 0 `
+	endOfStep  = "\n----\n\n"
+	trialSetUp = "node a" + endOfStep + "a CLUSTER ADDSLOTSRANGE 0 16383" + endOfStep +
+		"wait a within=20s\nCLUSTER INFO | cluster_state\n----\ncluster_state:ok\n\n"
+)
+
+// Confirmed returns the detectors of the bugs that a server shows in a trial. run is called concurrently. It returns the answer to the last
+// step of a case, or nil if the server has failed.
+func (ds Detectors) Confirmed(run func(*scenario.Case) []string) Detectors {
+	out := make(Detectors, len(ds))
+	var running sync.WaitGroup
+	for i, d := range ds {
+		trial, has := trials[d.name]
+		if !has {
+			continue
+		}
+		c, err := scenario.Parse(d.name+scenario.Ext, []byte(trialSetUp+strings.Join(trial.steps, endOfStep)+endOfStep))
+		if err != nil {
+			panic(err) // the text is ours
+		}
+		running.Go(func() {
+			if answer := run(c); len(answer) == 0 || !strings.HasPrefix(answer[len(answer)-1], trial.fixed) {
+				out[i] = d
+			}
+		})
+	}
+	running.Wait()
+	return slices.DeleteFunc(out, func(d namedDetector) bool { return d.name == "" })
+}
