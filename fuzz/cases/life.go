@@ -19,6 +19,15 @@ func (v *variant) mentions(from int, pattern *regexp.Regexp) bool {
 	return slices.ContainsFunc(v.steps()[from:], func(st scenario.Step) bool { return pattern.MatchString(st.Text()) })
 }
 
+// forget removes the conditions that a setting makes false, from an index on. Such a wait then takes the answer at rest.
+func (v *variant) forget(from int, pattern *regexp.Regexp) {
+	for i := from; i < len(v.steps()); i++ {
+		if st := &v.steps()[i]; slices.ContainsFunc(slices.Concat(st.Input, st.Expect), pattern.MatchString) {
+			st.Expect = nil
+		}
+	}
+}
+
 // pipeline returns the steps that send commands on a connection and read their replies.
 func pipeline(conn string, lines ...string) []scenario.Step {
 	send := step("%s send %s", conn, lines[0])
@@ -47,7 +56,7 @@ var (
 	// hindersLogin matches a step that manages users itself, or after which a node does not answer AUTH.
 	hindersLogin = regexp.MustCompile(`(?i)^pause |\b(ACL|AUTH2?|requirepass|masterauth|aclfile|maxclients)\b`)
 	// scriptsTransfer matches a step of a scripted master, replica or end of a migration, which expects certain commands in a certain order.
-	scriptsTransfer = regexp.MustCompile(`(?i)^\w+ listen|\b(P?SYNC|SYNCSLOTS)\b`)
+	scriptsTransfer = regexp.MustCompile(`(?i)^\w+ listen| (P?SYNC|SYNCSLOTS)\b`)
 )
 
 // logIn makes clients and nodes authenticate as a user.
@@ -74,7 +83,7 @@ func (v *variant) addUsers() bool {
 	if !v.logIn("operator") {
 		return false
 	}
-	v.users = scenario.Words("user=default on nopass -@all +@connection +info", "user=operator on >secret ~* &* +@all")
+	v.users = scenario.Words("user=default on nopass -@all +@connection", "user=operator on >secret ~* &* +@all")
 	return true
 }
 
@@ -88,11 +97,14 @@ var types = [][2]string{
 	{"XADD %s 1-1 f v", "XRANGE %s - +"},
 }
 
-// addTypes writes a key of each type, with an expiry time in the year 2286, into the last of the slots that the case is about.
+var countsKeys = regexp.MustCompile(`DBSIZE|COUNTKEYSINSLOT|INFO keyspace`)
+
+// addTypes writes a key of each type, with an expiry time in the year 2286, into the slot that the case names last.
 func (v *variant) addTypes() bool {
 	if v.mentions(0, scriptsTransfer) || !v.serve() {
 		return false
 	}
+	v.forget(v.served, countsKeys)
 	var writes []string
 	for i, t := range types {
 		key := fmt.Sprintf("{%s}%d", v.keys[min(1, len(v.keys)-1)], i)
@@ -142,11 +154,7 @@ func (v *variant) followPeer() bool {
 	if masters == nil || v.mentions(0, scriptsTransfer) {
 		return false
 	}
-	for i := at; i < len(v.steps()); i++ {
-		if st := &v.steps()[i]; slices.ContainsFunc(st.Expect, showsOwnRole.MatchString) {
-			st.Expect = nil // a wait then takes the answer at rest
-		}
-	}
+	v.forget(at, showsOwnRole)
 	v.insert(at, pipeline(v.node+"/sweep", "CONFIG SET cluster-require-full-coverage no cluster-replica-no-failover yes", "CLUSTER FLUSHSLOTS",
 		"CLUSTER REPLICATE $"+masters[v.IntN(len(masters))]+".id")...)
 	v.follows = true

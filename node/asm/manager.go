@@ -59,6 +59,7 @@ type Manager struct {
 	task     *Task   // the current task: running, or failed and awaiting a retry by either end; may be nil
 	archived []*Task // newest first
 	master   *Task   // the task of this replica's master; nil if none is known
+	saving   bool    // see SetSaving
 	blocked  bool    // the reason why the task cannot start has been logged
 
 	trim trimmer

@@ -65,8 +65,8 @@ func (m *Manager) Sync(now int64, c Client, dest bus.ID, id string, slots *slot.
 
 const notReady = "-NOTREADY Cluster is not ready to migrate slots"
 
-// OpenSnapshot handles CLUSTER SYNCSLOTS RDBCHANNEL, a destination's second connection. It returns the reason for a refusal, or starts the
-// snapshot and returns "".
+// OpenSnapshot handles CLUSTER SYNCSLOTS RDBCHANNEL, a destination's second connection. It returns the reason for a refusal, or "".
+// The snapshot starts as soon as it can.
 func (m *Manager) OpenSnapshot(now int64, c Client, id string) (reason string) {
 	m.now = now
 	t := m.task
@@ -88,15 +88,28 @@ func (m *Manager) OpenSnapshot(now int64, c Client, id string) (reason string) {
 		m.do(Drop{c})
 		return ""
 	}
+	m.startSnapshot(t)
+	return ""
+}
+
+// SetSaving says whether the node is writing another snapshot, which that of a migration waits for. Redis has one child process at a time
+// (replication.c:replicationStartPendingFork).
+func (m *Manager) SetSaving(saving bool) { m.saving = saving }
+
+// startSnapshot sends the keys, if the task waits for that.
+func (m *Manager) startSnapshot(t *Task) {
+	c := t.migrating.snapshot
+	if m.saving || t.State != WaitSnapshotStart || c == 0 || m.failing(migrateSnapshot, t.State) {
+		return
+	}
 	t.State, t.snapshot = SendSnapshotAndStream, ChannelTransfer
-	t.migrating.dest, t.migrating.began = AccumulateBuffer, now
+	t.migrating.dest, t.migrating.began = AccumulateBuffer, m.now
 	if m.failing(migrateSnapshot, t.State) {
 		m.do(Drop{c})
-		m.SnapshotSent(now, c, false)
-		return ""
+		m.SnapshotSent(m.now, c, false)
+		return
 	}
 	m.do(SendSlots{c, t.Slots})
-	return ""
 }
 
 // SnapshotSent reports whether the keys were sent successfully. Mirrors asmSlotSnapshotSucceed and asmSlotSnapshotFailed.
@@ -248,6 +261,7 @@ func (m *Manager) endStream(t *Task) {
 
 // tickMigrate mirrors the second half of asmCron.
 func (m *Manager) tickMigrate(t *Task) {
+	m.startSnapshot(t)
 	s, set := &t.migrating, m.node.Settings()
 	if t.State != SendStream {
 		return

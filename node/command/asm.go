@@ -170,6 +170,7 @@ func (e *Engine) claimSlots(slots slot.Set) {
 
 // MigrationCron runs the periodic work of slot migration, such as timeouts and trimming. The driver calls it every 100 ms.
 func (e *Engine) MigrationCron() {
+	e.migration.SetSaving(e.saving())
 	e.migration.Tick(e.clock.Mono.Ms())
 	e.performMigration()
 	e.sendPendingTask()

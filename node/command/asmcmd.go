@@ -137,6 +137,7 @@ func clusterSyncSlots(e *Engine, c *client.Conn) {
 		e.syncSlots(c)
 	case sub == "rdbchannel" && n == 4:
 		e.propagation.Commit() // earlier writes belong to the snapshot, not the stream
+		e.migration.SetSaving(e.saving())
 		refusal := e.migration.OpenSnapshot(e.clock.Mono.Ms(), c.ID, cstr.String(c.Argv[3]))
 		if refusal != "" {
 			c.Err("ERR " + refusal)

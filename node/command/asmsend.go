@@ -23,6 +23,12 @@ type SlotSnapshot struct {
 	encoder *rdb.Encoder
 }
 
+// saving reports whether a background save or a slot snapshot is being written.
+func (e *Engine) saving() bool {
+	host, knows := e.host.slots.(interface{ SendingSlots() bool })
+	return e.persistence.saves.running || knows && host.SendingSlots()
+}
+
 // sendSlots mirrors the beginning of cluster_asm.c:slotSnapshotSaveRio.
 func (e *Engine) sendSlots(f asm.SendSlots) {
 	c := e.clients.ByID(int64(f.Client))

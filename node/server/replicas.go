@@ -58,6 +58,9 @@ func (s *server) startSending(c *conn) {
 		_ = tcp.SetNoDelay(false) // a failure surfaces at the next write
 	}
 	sn.started = true
+	if sn.slots != nil {
+		s.slotWriters++
+	}
 	s.spawn(func() {
 		defer giveBack()
 		defer context.AfterFunc(s.ctx, func() { nc.Close() })()

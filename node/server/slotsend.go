@@ -46,6 +46,7 @@ func (s *server) writeSlots(nc net.Conn, sn *snapshotSend) error {
 }
 
 func (s *server) handleSlotsSent(c *conn, sn *snapshotSend, err error) {
+	s.slotWriters--
 	sn.snap.keys.Close()
 	delete(s.sending, c.client) // the client may have disconnected, even after the last key; the task still needs the result
 	if err != nil {

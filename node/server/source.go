@@ -106,9 +106,14 @@ func (s *server) handleSourceLost(l *sourceLink, err error) {
 func (h *host) SendSlots(c *command.Client, snap *command.SlotSnapshot) {
 	s := (*server)(h)
 	sn := &snapshot{keys: snap.Keys, more: make(chan []slotKeys, 1)}
-	s.slowDown(sn, snap.Delay)
+	if snap.Delay > 0 { // an abort does not cut the delay short: Redis's child notices a closed connection only when it writes
+		sn.delay, sn.ctx = s.clock.realDuration(snap.Delay), s.ctx
+	}
 	s.sending[c] = &snapshotSend{snap: sn, slots: snap, timeout: s.replTimeout()}
 }
+
+// SendingSlots reports whether a slot snapshot is being written, even for a client that has gone.
+func (h *host) SendingSlots() bool { return h.slotWriters > 0 }
 
 // StopProcess implements command.Stopper.
 func (h *host) StopProcess() bool {

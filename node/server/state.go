@@ -86,6 +86,7 @@ type transferState struct {
 	master         *masterLink // nil without a connection to a master
 	rdbChannel     *masterLink // nil unless a full sync uses the RDB channel
 	sending        map[*command.Client]*snapshotSend
+	slotWriters    int // goroutines that write a slot snapshot
 	sources        sources
 	migrateSockets migrateSockets
 }

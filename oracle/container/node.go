@@ -157,6 +157,9 @@ func (n *node) verify(ctx context.Context) error {
 	c := probe.ClientOver(n.TLS, n.Addr())
 	defer c.Close()
 	text, err := c.Info(ctx, "server").Result()
+	if launch.Locked(err, n.Directives) {
+		return nil // its log has said that it listens
+	}
 	if err != nil {
 		return fail("check identity", err)
 	}

@@ -52,7 +52,7 @@ func (n *node) awaitRedis(ctx context.Context, inc *incarnation) (info probe.Inf
 		return info, n.abandon(inc, "wait for readiness", err)
 	case <-inc.ready:
 	}
-	if info, err = probe.Ask(ctx, n.Addr()); err != nil {
+	if info, err = probe.Ask(ctx, n.Addr()); err != nil && !launch.Locked(err, n.Directives) {
 		if inc.hasEnded() {
 			return info, n.endedEarly(inc)
 		}

@@ -100,6 +100,11 @@ func Ping(ctx context.Context, addr netip.AddrPort, hasPassword bool) error {
 	return nil
 }
 
+// Locked reports whether err is the refusal that a server with these directives may give to a client that has not authenticated.
+func Locked(err error, directives [][2]string) bool {
+	return err != nil && HasPassword(directives) && (strings.Contains(err.Error(), "NOAUTH ") || strings.Contains(err.Error(), "NOPERM "))
+}
+
 // HasPassword reports whether directives may make a server demand AUTH.
 func HasPassword(directives [][2]string) bool {
 	for _, d := range directives {
