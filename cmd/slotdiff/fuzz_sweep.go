@@ -18,9 +18,10 @@ func fuzzSweepCommand() *cobra.Command {
 		name:  "sweep",
 		short: "Run the recorded cases under other settings",
 		long: `Runs each case with drawn settings: slot statistics, an append-only file, host names,
-extreme timeouts, keys, subscribers, a pause or a real replica. Where a setting makes
-the answers depend on timing, the target runs alone and must survive. The first episodes
-also try every command with too few and too many arguments.`,
+extreme timeouts, keys, functions, users, subscribers, small socket buffers, a pause,
+a master or a real replica. Where a setting makes the answers depend on timing, the target
+runs alone and must survive. The first episodes also try every command with too few and
+too many arguments.`,
 		example:  "slotdiff fuzz sweep --max-time 5m",
 		features: feature.All &^ feature.Debug,
 		parallel: "variants to run at once (default: by the processors)",

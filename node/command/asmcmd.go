@@ -143,7 +143,6 @@ func clusterSyncSlots(e *Engine, c *client.Conn) {
 			c.Err("ERR " + refusal)
 		} else {
 			c.Flags |= client.Importer
-			c.Status("SLOTSSNAPSHOT")
 		}
 		e.performMigration()
 	case (sub == "snapshot-eof" || sub == "stream-eof") && n == 3: // only an import's source may send these

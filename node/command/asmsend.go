@@ -32,7 +32,12 @@ func (e *Engine) saving() bool {
 // sendSlots mirrors the beginning of cluster_asm.c:slotSnapshotSaveRio.
 func (e *Engine) sendSlots(f asm.SendSlots) {
 	c := e.clients.ByID(int64(f.Client))
-	if c == nil || e.host.slots == nil {
+	if c == nil {
+		return
+	}
+	c.Status("SLOTSSNAPSHOT")
+	e.clients.Touch(c)
+	if e.host.slots == nil {
 		return
 	}
 	s := &SlotSnapshot{Keys: e.DB.SnapshotOf(&f.Slots), Delay: e.settings.RDBKeySaveDelay, encoder: rdb.NewEncoder()}

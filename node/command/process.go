@@ -143,7 +143,6 @@ func (e *Engine) process(c *client.Conn) {
 		}
 		if r := e.route(c, cmd, flags, keys); r.Kind != cluster.RouteServe && !e.env.Standalone {
 			if cmd == cmdExec {
-				c.Slot = r.Slot // the request counts for it
 				e.discardTransaction(c)
 			} else {
 				c.FlagTransaction()
