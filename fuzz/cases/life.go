@@ -125,8 +125,10 @@ func (v *variant) puppets(before int, field string) (names []string) {
 	return names
 }
 
-// burst publishes messages of many lengths, far more than a small buffer holds.
-const burst = `for i = 1, 400 do redis.call('publish', 'burst', ('x'):rep(i)) end redis.call('publish', 'burst', 'last')`
+// burst publishes several times what a small buffer holds. Each of the first packets is one segment of 2304 bytes, so the buffer is
+// full between two packets and a write fails with EAGAIN. The others are cut short in the middle.
+const burst = `for i = 1, 250 do redis.call('publish', 'burst', ('x'):rep(i <= 200 and 35 or i)) end ` +
+	`redis.call('publish', 'burst', 'last')`
 
 // addSmallBuffers fills the links to the puppets. The last message arrives only if the node waits until it can write again.
 func (v *variant) addSmallBuffers() bool {

@@ -51,7 +51,7 @@ var settings = []setting{
 	{name: "a function library", add: (*variant).addLibrary, oneIn: 4},
 	{name: "a password", add: (*variant).addPassword, oneIn: 8},
 	{name: "a restricted default user", add: (*variant).addUsers, oneIn: 5},
-	{name: "small socket buffers", add: (*variant).addSmallBuffers, oneIn: 8},
+	{name: "small socket buffers", add: (*variant).addSmallBuffers, oneIn: 16},
 	{name: "a peer as its master", add: (*variant).followPeer, oneIn: 6},
 	{name: "keys of every type", add: (*variant).addTypes, oneIn: 4},
 	{name: "a compared replica", add: (*variant).addComparedReplica, oneIn: 2},

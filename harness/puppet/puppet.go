@@ -139,8 +139,8 @@ func New(cfg Config) (*Puppet, error) {
 // that shrinks too, from megabytes on loopback. A system that refuses an option merely has larger buffers.
 func shrinkBuffers(_, _ string, c syscall.RawConn) error {
 	return c.Control(func(fd uintptr) {
-		_ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 2048)
-		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, 128)
+		_ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 2*2304)
+		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, 2304+12) // a short PUBLISH packet, and TCP's time stamps
 	})
 }
 

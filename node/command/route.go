@@ -42,7 +42,7 @@ func (e *Engine) route(c *client.Conn, cmd *table.Command, flags table.Flag, key
 	q.Keys = refs
 	c.RouteKeys = refs[:0]
 	r := e.Cluster.Route(q)
-	if cmd == cmdExec && len(refs) > 0 {
+	if cmd == cmdExec {
 		c.Slot = r.Slot // the statistics count the request, even if the transaction does not run
 	}
 	if r.Kind != cluster.RouteServe {

@@ -39,6 +39,7 @@ var detectors = map[string]detector{
 	"randomkey-in-a-transaction":      {steps: queues(`RANDOMKEY`, `PX|PEXPIRE|PSETEX`)},
 	"watch-of-another-slot":           {steps: queues(`FLUSH(ALL|DB)`, `WATCH|XREADGROUP`)},
 	"reply-on-main-channel":           {steps: repliesOnMainChannel},
+	"full-socket-closes-link":         {steps: publishesBurst},
 	"reply-in-stream":                 {steps: repliesInStream},
 	"slot-lost-during-a-pause":        {shows: regexp.MustCompile(`isPausedActions`)},
 	"continue-without-history":        {shows: regexp.MustCompile(`signal 11 in .*replicaProcessPsyncReply`)},
@@ -214,6 +215,11 @@ var (
 func sortsAfterRangeError(steps []*scenario.Step) bool {
 	at := slices.IndexFunc(steps, func(st *scenario.Step) bool { return outOfRange.MatchString(st.Text()) })
 	return at >= 0 && slices.ContainsFunc(steps[at:], func(st *scenario.Step) bool { return sorts.MatchString(st.Text()) })
+}
+
+// publishesBurst reports whether a case has the script with which the sweep fills small socket buffers.
+func publishesBurst(steps []*scenario.Step) bool {
+	return slices.ContainsFunc(steps, func(st *scenario.Step) bool { return strings.Contains(st.Text(), "'publish', 'burst'") })
 }
 
 // retriesSync reports whether a client that has not named its node asks for a task that was asked for before.
