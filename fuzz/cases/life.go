@@ -38,8 +38,13 @@ func pipeline(conn string, lines ...string) []scenario.Step {
 const library = `#!lua name=life
 redis.register_function{function_name='alive', callback=function() return 1 end, flags={'no-writes'}}`
 
+var limitsClients = regexp.MustCompile(`maxclients`)
+
 // addLibrary loads the same function library into every node, as a deployment does.
 func (v *variant) addLibrary() bool {
+	if v.mentions(0, limitsClients) {
+		return false
+	}
 	for i, st := range slices.Backward(runner.Read(v.c)) {
 		if op, starts := st.Op.(*runner.StartNode); starts {
 			v.insert(i+1, step("%s/sweep FUNCTION LOAD %q", op.Name, library))
@@ -205,6 +210,13 @@ func (v *variant) addComparedReplica() bool {
 	return true
 }
 
+// mayBeSyncing reports whether the case has a real replica, and never waits for its data.
+func (v *variant) mayBeSyncing() bool {
+	text := string(scenario.Format(v.c))
+	return strings.Count("\n"+text, "\nnode ") > 1 && (strings.Contains(text, "slave") || strings.Contains(text, "REPLICATE")) &&
+		!strings.Contains(text, "master_link_status:up")
+}
+
 // readBack returns the steps that show what has become of the things that these settings have added.
 func (v *variant) readBack() (steps []scenario.Step) {
 	if v.repeated != nil {
@@ -213,8 +225,9 @@ func (v *variant) readBack() (steps []scenario.Step) {
 		steps = append(steps, step("%s/last SET %s 1", v.node, mark), step("%s/read READONLY", extraReplica), arrived)
 		steps = append(steps, v.repeated...)
 	}
+	settled := v.repeated != nil || !v.mayBeSyncing()
 	for _, node := range v.running() {
-		if v.reads != nil {
+		if v.reads != nil && settled {
 			steps = append(steps, pipeline(node+"/life", append([]string{"READONLY"}, v.reads...)...)...)
 		}
 		if v.follows && node == v.node {

@@ -42,7 +42,7 @@ func (e *Engine) sendSlots(f asm.SendSlots) {
 	}
 	s := &SlotSnapshot{Keys: e.DB.SnapshotOf(&f.Slots), Delay: e.settings.RDBKeySaveDelay, encoder: rdb.NewEncoder()}
 	s.encoder.Limits, s.encoder.Compress = *e.DB.Limits, false
-	s.Head = resp.AppendCommand(nil, []byte("FUNCTION"), []byte("RESTORE"), rdb.AppendFunctions(nil, e.scripts.Libraries.Sources()), []byte("REPLACE"))
+	s.Head = resp.AppendCommand(nil, []byte("FUNCTION"), []byte("RESTORE"), s.encoder.AppendFunctions(nil, e.scripts.Libraries.Sources()), []byte("REPLACE"))
 	if e.DB.Len() > 0 {
 		s.Head = resp.AppendCommandStrings(s.Head, "SELECT", "0")
 	}

@@ -60,6 +60,5 @@ func (e *Engine) debugLoadAOF(c *client.Conn) {
 // ForgetData drops all keys and functions before the host reloads its files, without notifications or propagation.
 func (e *Engine) ForgetData() {
 	e.DB.Flush()
-	e.stats.Slots.Reset()
 	e.scripts.Libraries = nil
 }

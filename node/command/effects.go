@@ -38,6 +38,10 @@ func (e *Engine) Perform(op cluster.DataOp) {
 		e.DB.Flush()
 		e.stats.Slots.Reset()
 		e.propagation.ToAOFOnly("FLUSHALL") // Redis omits this, so its AOF restores the keys
+		if e.scripts.Libraries != nil {
+			e.scripts.Libraries = nil
+			e.propagation.ToAOFOnly("FUNCTION", []byte("FLUSH"))
+		}
 	case cluster.Deliver:
 		e.pubsub.Deliver(op.Channel, op.Message, op.Shard)
 	case cluster.PauseWrites:

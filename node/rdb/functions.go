@@ -9,7 +9,12 @@ import (
 
 // AppendFunctions appends what FUNCTION DUMP answers for these libraries. Mirrors functions.c:createFunctionDumpPayload.
 func AppendFunctions(b []byte, libraries [][]byte) []byte {
-	start, e := len(b), NewEncoder()
+	return NewEncoder().AppendFunctions(b, libraries)
+}
+
+// AppendFunctions is [AppendFunctions] with the settings of an encoder.
+func (e *Encoder) AppendFunctions(b []byte, libraries [][]byte) []byte {
+	start := len(b)
 	for _, l := range libraries {
 		b = e.appendString(append(b, opFunction), l)
 	}

@@ -159,10 +159,10 @@ func (b *Buffer) ToReplicasOnly(argv [][]byte) {
 }
 
 // ToAOFOnly adds a command to the append-only file but keeps it from the replicas.
-func (b *Buffer) ToAOFOnly(name string) {
+func (b *Buffer) ToAOFOnly(name string, args ...[]byte) {
 	if b.Enabled() && b.AOF {
 		start := len(b.unit)
-		b.Also(name)
+		b.Also(name, args...)
 		b.aofOnly = append(b.aofOnly, [2]int{start, len(b.unit)})
 	}
 }

@@ -199,9 +199,13 @@ func (h *Hub) Deliver(ch, msg []byte, shard bool) int {
 		}
 		return n
 	}
+	if h.Settings.SlotStats.Net {
+		sharded = 0 // as in pubsub.c:pubsubPublishMessageInternal
+	}
 	for _, to := range h.Channels[string(ch)] {
 		send(to, "message", "")
 	}
+	sharded = client.NoSlot
 	for _, p := range slices.Sorted(maps.Keys(h.Patterns)) {
 		if glob.Match(p, string(ch), false) {
 			for _, to := range h.Patterns[p] {
