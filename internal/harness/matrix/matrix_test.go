@@ -96,12 +96,24 @@ func TestCells(t *testing.T) {
 		"resp3 own+resp3+options GET @k":                                 "_",
 		"directives own CONFIG SET hz -1":                                "-ERR CONFIG SET failed",
 		"directives own CONFIG SET hz @max":                              "+OK\t*2\t  \"hz\"\t  \"500\"",
-		"other_clients own+beside+options CLIENT KILL TYPE PUBSUB":       ":<any>",
+		"other_clients own+beside+options CLIENT KILL TYPE PUBSUB":       ":<any>\tSSUBSCRIBE: closed",
 		"other_clients own+beside+multi+options CLIENT KILL TYPE PUBSUB": "not sent: the reference has bug client-kill-in-a-transaction",
 		`own_slot own+keys XPENDING @k "x\r\n\xff\x00y"`:                 `-"NOGROUP `,
 	} {
 		if got := answers[cell]; !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got %q, want %q", cell, got, want)
+		}
+	}
+}
+
+// What happens to another client is blamed on its command, unless the call's own reply differs too.
+func TestBlame(t *testing.T) {
+	row, _ := matrix.Find("GET", nil)
+	columns, _ := matrix.ParseColumns([]string{"A=own+beside"})
+	cell := matrix.Cells(row, columns, 1)[0]
+	for answer, want := range map[string]string{"$-1\tBLPOP: closed": "BLPOP *2 closed", ":1\tBLPOP: closed": "GET $-1 :1"} {
+		if command, right, wrong := cell.Blame("$-1", answer); command+" "+right[0]+" "+wrong[0] != want {
+			t.Errorf("%q: %s, %q, %q; want %s", answer, command, right, wrong, want)
 		}
 	}
 }
@@ -118,6 +130,9 @@ func TestSinglesReplay(t *testing.T) {
 			kind := r.sheet.Path + string(c.Column.Letter)
 			if !strings.HasPrefix(r.answers[i], "-") {
 				kind += " served"
+			}
+			if strings.Contains(r.answers[i], "\tBLPOP: ") {
+				kind += " disturbs"
 			}
 			if !seen[kind] && !matrix.IsHeld(r.answers[i]) && !strings.HasPrefix(r.sheet.Path, "loading") && c.Row.Name >= "B" {
 				seen[kind] = true
