@@ -31,7 +31,8 @@ func TestLimitsNearMissesAndShutdown(t *testing.T) {
 	}
 	v.addNearMisses()
 	v.addShutdown()
-	v.finish()
+	v.finish(v.c, nil)
+	v.limitWaits()
 	out, err := runner.Validate(v.c)
 	if err != nil {
 		t.Fatal(err)
