@@ -39,7 +39,7 @@ func (r *run) addGrids() {
 			want = matrix.Decode(cells, step.Reference())
 		}
 		differing := matrix.Differing(want, got)
-		markRow(&res.Grids[len(res.Grids)-1], cells, got, differing, res.OutcomeOf(step))
+		markRow(&res.Grids[len(res.Grids)-1], cells, want, got, differing, res.OutcomeOf(step))
 		if step.Verdict == verdict.Fail && len(differing) > 0 && len(res.Singles) < maxSingles {
 			res.Singles = append(res.Singles, r.single(step, want, got, differing))
 		}
@@ -47,7 +47,7 @@ func (r *run) addGrids() {
 }
 
 // markRow adds a row to a grid. ofRow is the outcome of its step.
-func markRow(g *verdict.Grid, cells []matrix.Cell, got []string, differing []int, ofRow outcome.Outcome) {
+func markRow(g *verdict.Grid, cells []matrix.Cell, want, got []string, differing []int, ofRow outcome.Outcome) {
 	name := cells[0].Row.Name
 	marks := bytes.Repeat([]byte{verdict.NoCell}, len(g.Columns))
 	copy(marks, g.Rows[name]) // a live server may have added calls
@@ -56,7 +56,7 @@ func markRow(g *verdict.Grid, cells []matrix.Cell, got []string, differing []int
 		switch _, differs := slices.BinarySearch(differing, i); {
 		case differs || ofRow == outcome.ReferenceLacks:
 			o = ofRow
-		case matrix.IsHeld(got[i]):
+		case matrix.IsHeld(got[i]) || matrix.IsHeld(want[i]):
 			o = outcome.Held
 		case matrix.IsUnreached(got[i]):
 			o = outcome.AfterFailure
