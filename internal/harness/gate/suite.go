@@ -153,6 +153,9 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		cfg.Reused = external.NewPool(o)
 		defer cfg.Reused.Close()
 	}
+	if !s.IsRecordedBuild() {
+		cfg.Unrecorded = new(runner.ShownBugs)
+	}
 	events := runner.Events{Doubted: withoutCase(r.Pending), Finished: func(_ *scenario.Case, res *verdict.Result) {
 		if s.nameKnownFault(res); r.Finished != nil {
 			r.Finished(res)
@@ -227,9 +230,6 @@ func (s *Suite) config(r Run) runner.Config {
 			}
 			return why
 		},
-	}
-	if !s.IsRecordedBuild() {
-		cfg.Unrecorded = new(runner.ShownBugs)
 	}
 	if s.Any != nil {
 		cfg.Any = s.Any.WithRedis
