@@ -91,10 +91,10 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 			v.Key, v.Exact = key.String(), key.String()
 			if name := a.missing(step); name != "" {
 				v.Key = causekey.MissingCommand(name)
+			} else if p.reworded != "" { // released baselines have this key, which is not the exact one
+				v.Key = causekey.Reworded(p.reworded)
 			} else if joined := cmp.Or(p.joined, versionRefused(a.name, step.Text, p)); joined.Kind != "" {
 				v.Key = joined.String()
-			} else if p.reworded != "" {
-				v.Key = causekey.Reworded(p.reworded)
 			}
 			v.Subject, v.Want, v.Got = a.name, safetext.Cut(p.want, maxValue), safetext.Cut(p.got, maxValue)
 			v.Title = fmt.Sprintf("%s: %s, not %s", v.Subject, v.Got, v.Want)
