@@ -78,3 +78,11 @@ func TestBrokenInvariantIsOneCause(t *testing.T) {
 		t.Errorf("keys %q, exact keys %q", keys, exact)
 	}
 }
+
+// Released baselines accept this difference by its wording.
+func TestRefusedVersionInPlaceOfAnotherError(t *testing.T) {
+	keys := keysOf(t, "a RESTORE r 0 "+dump("\x00", 13)+" => -ERR Bad data format => -ERR DUMP payload version or checksum are wrong")
+	if !slices.Equal(keys, []string{"any error: wording of -ERR Bad data format"}) {
+		t.Errorf("%q", keys)
+	}
+}
