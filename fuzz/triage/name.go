@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // named is a cause under the name that its finding gets.
@@ -45,7 +46,7 @@ func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []na
 		}
 		if ca.Kind == Divergence && n.parts != nil {
 			p := n.parts[max(0, slices.IndexFunc(n.parts, func(p verdict.Cause) bool { return b.Listed(p) == "" }))]
-			n.Cause = cause.Cause{Kind: Divergence, Core: strings.TrimPrefix(p.Key, string(Divergence)+" "), Title: p.Title}
+			n.Cause = cause.Cause{Kind: Divergence, Core: causekey.Parse(p.Key).Name(), Title: p.Title}
 			if i := strings.LastIndex(n.Core, afterWord); i >= 0 {
 				n.Core, n.Trigger = n.Core[:i], n.Core[i+len(afterWord):]
 			}

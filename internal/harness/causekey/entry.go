@@ -22,6 +22,8 @@ func EntryID(key string, betweenReleases bool) string {
 		return key
 	case betweenReleases && k.swapsRedirects():
 		return Key{Got: k.Got, Want: k.Want}.String()
+	case !betweenReleases && g.Member != k.Command() && (g.Theme == wrongRouting || g.Theme == wrongData):
+		return Key{Subject: g.Member, Got: k.Got, Want: k.Want}.String() // COMMAND GETKEYS, whichever command it is asked about
 	case betweenReleases || g.Theme == wrongRouting || g.Theme == wrongData || !isCommand(g.Member):
 		return Key{Subject: k.Command(), Got: k.Got, Want: k.Want}.String()
 	}
