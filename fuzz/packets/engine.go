@@ -389,7 +389,8 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 				e.leaveOut(last.persistent)
 			}
 			var asked *inquiry.Answer
-			if shrink && ln.varies(campaign.Overtime(ctx), small, last) {
+			lasting := last != f && !last.persistent.IsZero()
+			if shrink && !lasting && ln.varies(campaign.Overtime(ctx), small, last) {
 				asked = &inquiry.Answer{Varies: true}
 			}
 			return &triage.Candidate{

@@ -81,7 +81,7 @@ func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
 // varies reports whether the oracle gives the target's answer too, in the place of a difference. It asks on the lane, because a case sends
 // its packets at another pace and may not have the race.
 func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure) bool {
-	if f.place == "" || !f.persistent.IsZero() {
+	if f.place == "" {
 		return false
 	}
 	defer func() { ln.witnessed = nil }()
