@@ -259,7 +259,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	}
 	if f.inTurn && use.unsuited != nil {
 		if why := use.unsuited(env); why != nil {
-			return nil, fmt.Errorf("%w: %w", campaign.ErrUnsuited, why)
+			return nil, campaign.UnsuitedError(why.Error())
 		}
 	}
 	opts := f.options(s, env) // before the holds are added, so triage sees only the oracle's bugs

@@ -21,8 +21,10 @@ const Combined = "all"
 // enginesDir, in the directory of a combined campaign, has a folder with the campaign of each engine.
 const enginesDir = "engines"
 
-// ErrUnsuited is wrapped by the error of an engine that cannot test the target. The others then get its time.
-var ErrUnsuited = errors.New("left out")
+// UnsuitedError says why an engine cannot test the target. If several take turns, the others get its time.
+type UnsuitedError string
+
+func (e UnsuitedError) Error() string { return string(e) }
 
 // Turn runs one engine's campaign, as [Run] does. Of opts, it takes Seed, Shard, Duration, Dir and Resume.
 type Turn func(ctx context.Context, engine string, opts Options) (*Summary, error)
@@ -135,8 +137,8 @@ func takeTurns(ctx context.Context, all []*contender, opts Options, run func(*co
 				continue
 			}
 			s, err := run(c, d)
-			if errors.Is(err, ErrUnsuited) {
-				c.leftOut, c.weight = err.Error(), 0
+			if why, unsuited := errors.AsType[UnsuitedError](err); unsuited {
+				c.leftOut, c.weight = "left out: "+string(why), 0
 				continue
 			}
 			if err != nil || ctx.Err() != nil || opts.UntilFinding && s.against() > c.last.against() {

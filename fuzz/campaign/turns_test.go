@@ -34,7 +34,7 @@ func (ts *turns) run(o campaign.Options, engines ...string) (*campaign.Summary, 
 func (ts *turns) turn(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
 	switch name {
 	case "unsuited":
-		return nil, fmt.Errorf("%w: no bus", campaign.ErrUnsuited)
+		return nil, campaign.UnsuitedError("no bus")
 	case "broken":
 		return nil, errors.New("no server")
 	case "slow":

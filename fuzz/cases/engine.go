@@ -112,8 +112,9 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 	case len(donors) == 0:
 		return nil, errors.New("fuzz cases: the corpus has no case that can run on live nodes")
 	case len(e.seeds) == 0:
-		return nil, fmt.Errorf("fuzz cases: the target can run none of the cases, because it lacks %s; see slotdiff doctor",
+		why := fmt.Sprintf("the target can run none of the cases, because it lacks %s; see slotdiff doctor",
 			env.Server.Lacks.Title())
+		return nil, fmt.Errorf("fuzz cases: %w", campaign.UnsuitedError(why))
 	}
 	e.pool = newPool(donors, env.Server.Lacks)
 	e.recorded = sync.OnceValue(func() map[string]bool { return recordedTokens(e.seeds) })

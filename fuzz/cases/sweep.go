@@ -3,7 +3,6 @@ package cases
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -42,7 +41,7 @@ func NewSweep(ctx context.Context, env campaign.Env) (e *Engine, refused []strin
 		}
 	}
 	if len(s.cases) == 0 {
-		return nil, nil, errors.New("fuzz sweep: the target can run none of the cases as they are written; see slotdiff doctor")
+		return nil, nil, fmt.Errorf("fuzz sweep: %w", campaign.UnsuitedError("the target can run none of the cases as they are written; see slotdiff doctor"))
 	}
 	starts := judge.Repeat(ctx, len(settings), min(4, cap(e.slots)), func(i int) bool { return e.startsWith(ctx, settings[i]) })
 	if ctx.Err() != nil {
