@@ -74,7 +74,7 @@ func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) error {
 		return fmt.Errorf("fuzz: --fuzzers %s: want some of %s, each once", strings.Join(engines, ","), strings.Join(fuzzerOrder, ", "))
 	}
 	opts := campaign.Options{
-		Seed: f.seed, Shard: shard, Duration: f.duration, UntilFinding: f.untilFinding, Dir: f.out, Resume: f.resume,
+		Seed: f.seed, Shard: shard, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding, Dir: f.out, Resume: f.resume,
 		Out: cmd.OutOrStdout(), JSON: f.format == "json",
 	}
 	if f.duration == 0 && f.execs == 0 {

@@ -36,9 +36,10 @@ func TestNightlyWorkflow(t *testing.T) {
 		for k, v := range doc.Env {
 			w.env = append(w.env, k+"="+v)
 		}
+		w.write(t, "Makefile", "my-server:\n\tcp last-release my-server\n") // the usual one has a fault, which the fuzzer would find
 		w.write(t, ".bin/go", "#!/bin/sh\ntest \"$1\" = install\n")
 		w.write(t, ".bin/slotdiff", "#!/bin/sh\n"+
-			`if test "$2" = --new; then set -- "$@" --oracle bundled --execs 1 --fuzzers commands; fi`+"\nexec "+tool+` "$@"`)
+			`if test "$2" = --new; then set -- "$@" --oracle cmd:./last-release --execs 1 --fuzzers commands; fi`+"\nexec "+tool+` "$@"`)
 		for _, st := range doc.Jobs["fuzz"].Steps {
 			path := filepath.Join(w.dir, st.With["path"])
 			switch action, _, _ := strings.Cut(st.Uses, "@"); action {

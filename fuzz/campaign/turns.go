@@ -57,7 +57,7 @@ type contender struct {
 }
 
 // RunInTurns shares a campaign's time among engines, by what each is still finding, and writes and prints one summary. Each engine has a
-// campaign of its own, which every turn resumes. opts.Execs counts for each of them.
+// campaign of its own, which every turn resumes. opts.Execs counts for each of them, and makes it one turn each.
 func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) (*Summary, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
@@ -124,6 +124,9 @@ func openTurns(engines []string, opts *Options) (dir string, all []*contender, e
 func takeTurns(ctx context.Context, all []*contender, opts Options, run func(*contender, time.Duration) (*Summary, error)) error {
 	end, each := opts.Now().Add(opts.Duration), opts.Duration/time.Duration(len(all))
 	rounds := min(max(1, each/usualTurn), maxRounds)
+	if opts.Execs > 0 {
+		rounds = 1
+	}
 	for round := range rounds {
 		roundEnd := opts.Now().Add(end.Sub(opts.Now()) / (rounds - round))
 		for i, c := range all {

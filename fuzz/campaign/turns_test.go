@@ -51,7 +51,7 @@ func (ts *turns) turn(ctx context.Context, name string, o campaign.Options) (*ca
 func TestTimeGoesToWhatStillFinds(t *testing.T) {
 	out := quiet()
 	ts, o := &turns{t: t}, options(t, out)
-	o.Duration = 9 * time.Minute
+	o.Duration, o.Execs = 9*time.Minute, 0
 	sum, err := ts.run(o, "unsuited", "finds", "quiet")
 	if err != nil {
 		t.Fatal(err)
