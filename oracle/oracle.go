@@ -165,10 +165,6 @@ type NodeSpec struct {
 	// Relapses declares that the cluster goes down again after it was up. The time that it needs to recover depends on the server's
 	// history, so such a node needs a new server, not a reused one.
 	Relapses bool
-
-	// PoisonFreed asks the server's allocator to overwrite freed memory, so that a use after free crashes at once and always in the same
-	// place. A driver that does not start its servers ignores it.
-	PoisonFreed bool
 }
 
 // Ports returns the pair of ports for a node, either s.Port or a new one, and a function to call when the node has ended.

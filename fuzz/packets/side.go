@@ -52,8 +52,6 @@ type side struct {
 	counted uint64
 	// anyID accepts every dialed link if the node does not report its ID. It is only for a lane with one side.
 	anyID bool
-	// unsafe is set if the node gets packets that may corrupt its memory.
-	unsafe bool
 	// adopted has, for each actor, the sequence number of its current in link.
 	adopted [busgen.ActorCount]int
 
@@ -85,7 +83,7 @@ func (s *side) directives() [][2]string {
 // launch starts a new node and connects to it.
 func (s *side) launch(ctx context.Context, name string) error {
 	s.stop()
-	spec := oracle.NodeSpec{Name: name, Directives: s.directives(), PoisonFreed: s.unsafe}
+	spec := oracle.NodeSpec{Name: name, Directives: s.directives()}
 	if s.gaps.StartsFull && !s.gaps.Lacks.Has(feature.NodesConf) && s.driver.Capabilities().Has(oracle.CapFiles) {
 		spec.Files = map[string][]byte{"nodes.conf": []byte(emptyConf())}
 	}

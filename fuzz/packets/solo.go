@@ -82,10 +82,7 @@ const (
 
 func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) {
 	ln := &solo{sent: sent}
-	ln.s = &side{
-		name: "target", driver: target, gaps: g, anyID: true, unsafe: true, newLink: make(chan struct{}),
-		Bindings: busgen.Bindings{Ports: &ln.ports},
-	}
+	ln.s = &side{name: "target", driver: target, gaps: g, anyID: true, newLink: make(chan struct{}), Bindings: busgen.Bindings{Ports: &ln.ports}}
 	copy(ln.s.Mark[:], busgen.Mark)
 	if err := ln.open(ln.s); err != nil {
 		ln.close()

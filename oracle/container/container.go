@@ -232,9 +232,8 @@ func (d *Driver) newBox() (*box, error) {
 }
 
 // create creates a container without starting it. It cannot be canceled, because an interrupted request could leave a container that nobody
-// tracks. cmd is the command of a custom server, and nil for Redis. A host sees the directories of all boxes. env is added to the image's
-// environment.
-func (d *Driver) create(ctx context.Context, cmd []string, host bool, env ...string) (*box, error) {
+// tracks. cmd is the command of a custom server, and nil for Redis. A host sees the directories of all boxes.
+func (d *Driver) create(ctx context.Context, cmd []string, host bool) (*box, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -250,7 +249,7 @@ func (d *Driver) create(ctx context.Context, cmd []string, host bool, env ...str
 		Cmd:    []string{b.confPath()},
 		ConfigModifier: func(c *container.Config) {
 			c.User = ownUser()
-			c.Env = slices.Concat(c.Env, crash.Env(d.image.env), env)
+			c.Env = append(c.Env, crash.Env(d.image.env)...)
 			c.OpenStdin = host
 			if cmd == nil || d.image.workDir == "" {
 				c.WorkingDir = mount

@@ -77,11 +77,7 @@ func (n *node) prepare(spec oracle.NodeSpec) error {
 
 // occupy runs the node in an idle server's box if one still works, and otherwise in a new one.
 func (n *node) occupy(ctx context.Context, spec oracle.NodeSpec) error {
-	for !spec.PoisonFreed { // a container keeps the environment that it was created with
-		b := n.d.takeIdle(spec.Shared)
-		if b == nil {
-			break
-		}
+	for b := n.d.takeIdle(spec.Shared); b != nil; b = n.d.takeIdle(spec.Shared) {
 		n.box = b
 		if err := b.leaveIdle(ctx, func() error { return n.prepare(spec) }); err == nil {
 			return nil
@@ -96,17 +92,13 @@ func (n *node) occupy(ctx context.Context, spec oracle.NodeSpec) error {
 	}
 	var b *box
 	var err error
-	var env []string
-	if spec.PoisonFreed {
-		env = crash.PoisonEnv(n.d.image.env)
-	}
 	switch {
 	case n.d.custom():
-		b, err = n.d.create(ctx, n.Place(mount).Expand(n.d.cmd), false, env...)
-	case spec.Shared && env == nil && n.d.host() != nil:
+		b, err = n.d.create(ctx, n.Place(mount).Expand(n.d.cmd), false)
+	case spec.Shared && n.d.host() != nil:
 		b, err = n.d.newGuest(n.d.host())
 	default:
-		b, err = n.d.create(ctx, nil, false, env...)
+		b, err = n.d.create(ctx, nil, false)
 	}
 	if err != nil {
 		return err

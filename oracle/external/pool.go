@@ -32,7 +32,7 @@ func NewPool(d oracle.Driver) *Pool { return &Pool{Driver: d, idle: make(chan *p
 
 // Start implements oracle.Driver. It starts a new server if the node's spec cannot be applied to a running one.
 func (p *Pool) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
-	if len(spec.Files) > 0 || spec.Port != nil || spec.Relapses || spec.PoisonFreed ||
+	if len(spec.Files) > 0 || spec.Port != nil || spec.Relapses ||
 		oracle.SetsPlace(spec.Directives) || oracle.CheckDirectives(spec.Directives) != nil {
 		return p.Driver.Start(ctx, spec)
 	}

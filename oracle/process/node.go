@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"sync"
 	"syscall"
 
@@ -25,9 +24,8 @@ type node struct {
 	d   *Driver
 	log oracle.LogBuffer
 	// shared is set if the server runs in a host with others.
-	shared      bool
-	pace        oracle.Pace
-	poisonFreed bool
+	shared bool
+	pace   oracle.Pace
 
 	// hasOrphans is set once KillParent has spared the children of a server. It is guarded by Ops.
 	hasOrphans bool
@@ -170,9 +168,6 @@ func (n *node) launch(ctx context.Context) error {
 	cmd, err := n.d.process(place)
 	if err != nil {
 		return &oracle.StartError{Node: n.Name(), Stage: "start", Cause: err, Dir: n.Dir()}
-	}
-	if n.poisonFreed {
-		cmd.Env = slices.Concat(cmd.Env, crash.PoisonEnv(cmd.Env))
 	}
 	inc := n.newIncarnation(cmd)
 	r, w, err := os.Pipe()

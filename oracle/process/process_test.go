@@ -243,20 +243,6 @@ func TestCrashAndExit(t *testing.T) {
 	}
 }
 
-func TestFreedMemoryIsPoisoned(t *testing.T) {
-	noLeftovers(t)
-	d := open(t, process.Options{Binary: oracletest.Binary(t)})
-	for _, poison := range []bool{false, true} {
-		stats, err := do(t, oracletest.Start(t, d, oracle.NodeSpec{PoisonFreed: poison}), "MEMORY", "MALLOC-STATS")
-		if err == nil && !strings.Contains(fmt.Sprint(stats), "opt.junk") {
-			t.Skip("this build of Redis has no jemalloc")
-		}
-		if got := strings.Contains(fmt.Sprint(stats), `opt.junk: "free"`); got != poison || err != nil {
-			t.Errorf("asked for: %t, in effect: %t, %v", poison, got, err)
-		}
-	}
-}
-
 func TestBadDirective(t *testing.T) {
 	noLeftovers(t)
 	d := open(t, process.Options{Binary: oracletest.Binary(t)})

@@ -194,31 +194,19 @@ func Explain(log string) (*Report, string) {
 
 // Env returns the variables that make runtimes print a stack with their reports, except those that env already sets.
 func Env(env []string) (missing []string) {
-	if !isSet(env, "UBSAN_OPTIONS") {
+	isSet := func(name string) bool {
+		return slices.ContainsFunc(env, func(entry string) bool { return strings.HasPrefix(entry, name+"=") })
+	}
+	if !isSet("UBSAN_OPTIONS") {
 		missing = append(missing, "UBSAN_OPTIONS=print_stacktrace=1")
 	}
-	if !isSet(env, "RUST_BACKTRACE") {
+	if !isSet("RUST_BACKTRACE") {
 		missing = append(missing, "RUST_BACKTRACE=1")
-		if !isSet(env, "RUST_LIB_BACKTRACE") {
+		if !isSet("RUST_LIB_BACKTRACE") {
 			missing = append(missing, "RUST_LIB_BACKTRACE=0") // or ordinary error values would capture stacks too
 		}
 	}
 	return missing
-}
-
-// PoisonEnv returns the variables that make jemalloc overwrite freed memory, except those that env already sets. The copy in Redis's source
-// reads the second. The variable of glibc is left out, because it also fills every allocation, however large a packet has made it.
-func PoisonEnv(env []string) (missing []string) {
-	for _, name := range []string{"MALLOC_CONF", "JE_MALLOC_CONF"} {
-		if !isSet(env, name) {
-			missing = append(missing, name+"=junk:free,tcache:false")
-		}
-	}
-	return missing
-}
-
-func isSet(env []string, name string) bool {
-	return slices.ContainsFunc(env, func(entry string) bool { return strings.HasPrefix(entry, name+"=") })
 }
 
 func containsAny(s string, parts ...string) bool {

@@ -23,7 +23,6 @@ func (c *call) startNode(ctx context.Context, op *verb.StartNode) (Output, error
 		return Output{}, err
 	}
 	spec := oracle.NodeSpec{Name: op.Name, Shared: !c.side.traits.OwnProcess, Relapses: c.side.traits.GoesDownAgain, Pace: c.side.clock.now()}
-	spec.PoisonFreed = c.side.targetOnly
 	driver := c.side.driver
 	if op.FromOracle {
 		driver = c.side.oracle
