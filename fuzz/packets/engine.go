@@ -395,7 +395,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			}
 			return &triage.Candidate{
 				Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report, Asked: asked,
-				Late:       last.overdue,
+				Late: last.overdue, Stable: shrink && !lasting && asked == nil && last.answers != nil,
 				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
 			}
 		}

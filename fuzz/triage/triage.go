@@ -75,6 +75,9 @@ type Candidate struct {
 	Report string
 	// Late is set for a failure that is only an overdue reply so far, and has to come again.
 	Late bool
+	// Stable is set if the engine has asked the reference about this very difference, and has not seen it vary. What varies in a run of
+	// the case then does not excuse it.
+	Stable bool
 	// Asked is set if the engine has given the reference the input on which the target failed. It is then not asked again.
 	Asked *inquiry.Answer
 	// Subject, if not nil, is a candidate that is not a case. Then only Seed and Episode are used besides it.
@@ -321,6 +324,9 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 			return nil, err
 		}
 		first = cmp.Or(first, g)
+	}
+	if c.Stable && t.copy(first).ruling() == judge.Noise {
+		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original, result: res})
 	}
 	return first, nil
 }

@@ -238,6 +238,11 @@ func TestNoise(t *testing.T) {
 	if g.Noise == 0 || g.Verdict() != verdict.Known {
 		t.Errorf("%+v", g)
 	}
+	// That noise does not excuse another difference, in a place where the engine has found the oracle stable.
+	g = add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo", "a PING"), Kind: triage.Divergence, Note: "PING", Stable: true})
+	if g.Noise != 0 || g.Verdict() != verdict.Unknown {
+		t.Errorf("%+v", g)
+	}
 }
 
 // A candidate that does not reproduce is kept unreduced and marked as unconfirmed.
