@@ -16,13 +16,13 @@ import (
 	"strings"
 )
 
-// combiner writes source code that contains many faults, so that one build serves for all. planted.Env selects one for a process.
+// combiner writes source code that contains many faults, so that one build serves for all. planted.Env selects those of a process.
 //
 // A fault changes the bodies of functions, or the values of constants. Each changed function first switches to the body for the selected
 // fault:
 //
 //	func (n *Node) quorum() int {
-//		switch planted.Chosen {
+//		switch planted.Among(17) {
 //		case 17:
 //			return func() int { return (n.size + 1) / 2 }()
 //		}
@@ -282,7 +282,11 @@ func (c *combiner) overlay() *Overlay {
 
 // write writes the switch that precedes the unit's own body, and returns the span of each fault.
 func (u *unit) write(b *strings.Builder, text string) (spans []span) {
-	b.WriteString(" switch planted.Chosen {")
+	b.WriteString(" switch planted.Among(")
+	for _, v := range u.variants {
+		b.WriteString(strconv.Itoa(v.number) + ",")
+	}
+	b.WriteString(") {")
 	for _, v := range u.variants {
 		start := b.Len()
 		b.WriteString("\ncase " + strconv.Itoa(v.number) + ": ")

@@ -4,6 +4,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,12 +19,12 @@ func TestFaultsApply(t *testing.T) {
 	name := regexp.MustCompile(`^[a-z][a-z-]*[a-z]$`)
 	reference := regexp.MustCompile(`^[\w-]+/[\w-]+(#\d+|@[0-9a-f]{9,40})$`)
 	seen := map[string]bool{}
-	for _, f := range Faults() {
+	for _, f := range slices.Concat(Faults(), Yardstick()) {
 		if !name.MatchString(f.Name) || seen[f.Name] {
 			t.Errorf("%q is no name, or that of two faults", f.Name)
 		}
 		seen[f.Name] = true
-		if _, ok := contract.ScenarioByID(f.Scenario); !ok || f.Reason() == "" {
+		if _, ok := contract.ScenarioByID(f.Scenario); !f.inYardstick() && (!ok || f.Reason() == "") {
 			t.Errorf("%s: no scenario %s", f.Name, f.Scenario)
 		}
 		if f.State != S1 && f.State != S2 {
@@ -65,7 +66,7 @@ func TestCombine(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"go.mod":                               "module github.com/slotdiff/slotdiff\n\ngo 1.24\n",
-		"harness/calibrate/planted/planted.go": "package planted\n\nvar Chosen int\n",
+		"harness/calibrate/planted/planted.go": "package planted\n\nvar Chosen int\n\nfunc Among(...int) int { return Chosen }\n",
 		"main.go": `package main
 
 const limit = 3

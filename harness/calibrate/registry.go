@@ -25,17 +25,29 @@ var registry = sync.OnceValue(func() []Fault {
 
 // Faults is the registry, by scenario.
 func Faults() []Fault {
-	return slices.DeleteFunc(slices.Clone(registry()), func(f Fault) bool { return f.Scenario == dataLoss })
+	return slices.DeleteFunc(slices.Clone(registry()), func(f Fault) bool { return f.Scenario == dataLoss || f.inYardstick() })
 }
 
-// dataLoss stands in place of a scenario.
-const dataLoss = "data-loss"
+// These sets of faults stand in place of a scenario.
+const (
+	dataLoss = "data-loss"
+	tuning   = "tuning"
+	heldOut  = "held-out"
+)
 
 // DataLossFaults returns the faults that lose data in a real cluster and that no case catches. They measure `slotdiff fuzz cluster`, and
 // are not among [Faults].
 func DataLossFaults() []Fault {
 	return slices.DeleteFunc(slices.Clone(registry()), func(f Fault) bool { return f.Scenario != dataLoss })
 }
+
+// Yardstick returns faults that `slotdiff run` misses. They measure the fuzzers, and are not among [Faults]. Their scenarios are "tuning",
+// which may guide work on a fuzzer, and "held-out", which must not. No two change the same function, so a process can have all of them.
+func Yardstick() []Fault {
+	return slices.DeleteFunc(slices.Clone(registry()), func(f Fault) bool { return !f.inYardstick() })
+}
+
+func (f *Fault) inYardstick() bool { return f.Scenario == tuning || f.Scenario == heldOut }
 
 func readRegistry(files fs.FS) (all []Fault, err error) {
 	names, err := fs.Glob(files, "faults/*.txt")
