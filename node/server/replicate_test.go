@@ -51,11 +51,15 @@ func TestSyncWhileWriting(t *testing.T) {
 	write(6)
 	c.Write(resp.AppendCommandStrings(nil, "WAIT", "1", "15000"))
 	expectReply(t, r, ":1\r\n")
-	rc, rr := b.dialClient()
-	rc.Write(resp.AppendCommandStrings(nil, "READONLY"))
-	readReply(t, rr)
+	// The nodes of parallel tests share this process, so each round trip may have to wait until a busy one is preempted.
+	reads := resp.AppendCommandStrings(nil, "READONLY")
 	for i := range 3000 {
-		rc.Write(resp.AppendCommandStrings(nil, "LRANGE", fmt.Sprint("list", i), "0", "-1"))
+		reads = resp.AppendCommandStrings(reads, "LRANGE", fmt.Sprint("list", i), "0", "-1")
+	}
+	rc, rr := b.dialClient()
+	rc.Write(reads)
+	expectReply(t, rr, "+OK\r\n")
+	for range 3000 {
 		expectReply(t, rr, "*7\r\n$1\r\n0\r\n$1\r\n1\r\n$1\r\n2\r\n$1\r\n3\r\n$1\r\n4\r\n$1\r\n5\r\n$1\r\n6\r\n")
 	}
 }
