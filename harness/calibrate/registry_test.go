@@ -38,3 +38,28 @@ func TestRegistryErrorsNameTheLine(t *testing.T) {
 		}
 	}
 }
+
+// A process can have all faults of the yardstick only if no two change the same function.
+func TestYardstickFaultsAreIndependent(t *testing.T) {
+	c, err := combine(root, Yardstick())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, u := range c.units {
+		if len(u.variants) > 1 {
+			t.Errorf("faults %d and %d change the same function", u.variants[0].number, u.variants[1].number)
+		}
+	}
+}
+
+func TestYardstickHasEqualHalves(t *testing.T) {
+	all := Yardstick()
+	for _, name := range []string{tuning, heldOut} {
+		if half, err := Select(all, []string{name}); err != nil || 2*len(half) != len(all) {
+			t.Errorf("%s has %d of %d faults: %v", name, len(half), len(all), err)
+		}
+		if _, err := Select(Faults(), []string{name}); err == nil {
+			t.Errorf("Faults includes the %s half", name)
+		}
+	}
+}
