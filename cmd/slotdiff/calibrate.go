@@ -23,6 +23,7 @@ import (
 type calibration struct {
 	calibrate.Options
 	mutation                                        calibrate.Mutation
+	fuzzing                                         *calibrate.Fuzzing // nil unless the fuzzers are measured
 	cases                                           []string
 	shard, target                                   string
 	list, asJSON, mutate, relay, hardened, baseline bool
@@ -65,7 +66,7 @@ Without a pattern, everything is tried.`)
 	relayCmd := relay.command("relay [PATTERN...]", "Alter any server's replies and packets in transit",
 		`slotdiff calibrate relay --target "cmd:./my-server"`, "")
 	relay.relayFlags(relayCmd.Flags())
-	cmd.AddCommand(mutantsCmd, relayCmd,
+	cmd.AddCommand(mutantsCmd, relayCmd, calibrateFuzzCommand(),
 		(&calibration{baseline: true}).command("baseline [PATTERN...]", "Count the faults that a generated baseline hides",
 			"slotdiff calibrate baseline --shard 1/20", "Measures how many faults a generated baseline hides, and exits with 1 above 1%."),
 		(&calibration{anyServer: true}).command("any [PATTERN...]", "Count the faults that recorded:any catches",
@@ -90,9 +91,11 @@ func (c *calibration) command(use, short, example, long string) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.BoolVar(&c.list, "list", false, "list the faults without running anything")
-	f.StringArrayVar(&c.cases, "cases", nil, "run only the cases that match `pattern` (repeatable)")
 	f.StringVar(&c.shard, "shard", "", "try only shard `i/n`: every nth fault, starting at number i")
-	f.IntVar(&c.Parallel, "parallel", 0, "number of cases to run at once; 0 picks a number for this machine")
+	if c.fuzzing == nil {
+		f.StringArrayVar(&c.cases, "cases", nil, "run only the cases that match `pattern` (repeatable)")
+		f.IntVar(&c.Parallel, "parallel", 0, "number of cases to run at once; 0 picks a number for this machine")
+	}
 	jsonFlag(f, &c.asJSON)
 	return cmd
 }
@@ -113,10 +116,7 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 	}
 	var faults []registry.Fault
 	if !c.mutate {
-		if faults = registry.Faults(); c.relay {
-			faults = calibrate.RelayFaults()
-		}
-		if faults, err = registry.Select(faults, patterns); err != nil {
+		if faults, err = c.selectFaults(patterns); err != nil {
 			return err
 		}
 		if faults = calibrate.OfShard(faults, shard); c.list {
@@ -138,6 +138,8 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 		return c.runHardened(ctx)
 	case len(faults) == 0:
 		return errors.New("--shard selects none of the faults, so nothing was measured; use fewer shards or name more faults")
+	case c.fuzzing != nil:
+		return c.runFuzzers(ctx, faults)
 	case c.anyServer:
 		l, err := calibrate.Any(ctx, c.Options, faults)
 		if l == nil {
@@ -162,6 +164,18 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 		err = c.runHardened(ctx)
 	}
 	return failIf(sum.Total.Missed() > 0, err)
+}
+
+func (c *calibration) selectFaults(patterns []string) ([]registry.Fault, error) {
+	switch {
+	case c.relay:
+		return registry.Select(calibrate.RelayFaults(), patterns)
+	case c.fuzzing == nil:
+		return registry.Select(registry.Faults(), patterns)
+	case len(patterns) == 0:
+		patterns = []string{"tuning"}
+	}
+	return registry.Select(slices.Concat(registry.Yardstick(), registry.DataLossFaults(), registry.Faults()), patterns)
 }
 
 func (c *calibration) print(result any, asText func(io.Writer) error) error {

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	registry "github.com/slotdiff/slotdiff/harness/calibrate"
+	"github.com/slotdiff/slotdiff/internal/app/calibrate"
+)
+
+func calibrateFuzzCommand() *cobra.Command {
+	o := new(calibrate.Fuzzing)
+	cmd := (&calibration{fuzzing: o}).command("fuzz [PATTERN...]", "Count the faults that the fuzzers find and the cases miss",
+		"slotdiff calibrate fuzz tuning --fuzzers bus,cases --max-time 2m",
+		`Injects faults into the bundled node, runs each fuzzer against Redis, and traces every finding to its fault. Prints the
+faults found against processor time, and exits with 1 if any were missed.
+
+The sets tuning, held-out and data-loss have faults that no case catches. The default is tuning.`)
+	f := cmd.Flags()
+	f.StringSliceVar(&o.Fuzzers, "fuzzers", fuzzerOrder, "`names` of the fuzzers to run")
+	f.DurationVar(&o.Duration, "max-time", combinedDuration, "time for a fault, which the fuzzers share equally")
+	f.Uint64Var(&o.Seed, "seed", 1, "random seed")
+	f.StringVar(&o.Oracle, "oracle", "process", "the reference server")
+	f.StringVar(&o.Program, "program", "", "measure the slotdiff in this `file`, such as an earlier release")
+	f.StringVar(&o.Dir, "out", "", "keep the campaigns in this `folder`")
+	return cmd
+}
+
+func (c *calibration) runFuzzers(ctx context.Context, faults []registry.Fault) error {
+	o := c.fuzzing
+	if len(o.Fuzzers) == 0 || slices.ContainsFunc(o.Fuzzers, func(name string) bool { return fuzzers[name] == nil }) {
+		return fmt.Errorf("--fuzzers %s: want some of %s", strings.Join(o.Fuzzers, ","), strings.Join(fuzzerOrder, ", "))
+	}
+	if o.Duration <= 0 {
+		return fmt.Errorf("--max-time %s: want a positive time", o.Duration)
+	}
+	y, err := calibrate.Fuzz(ctx, *o, faults, c.Progress)
+	if y == nil {
+		return err
+	}
+	return failIf(len(y.Missed) > 0, errors.Join(err, c.print(y, y.WriteText)))
+}

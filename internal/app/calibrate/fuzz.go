@@ -1,0 +1,247 @@
+package calibrate
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	registry "github.com/slotdiff/slotdiff/harness/calibrate"
+	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle/rundir"
+)
+
+// Fuzzing says how the fuzzers are measured. They run as a program, so that an earlier release can be measured in the same way.
+type Fuzzing struct {
+	// Program is a slotdiff executable. Empty means this one.
+	Program string
+	Oracle  string
+	Fuzzers []string
+	// Duration is the time for a fault, which the fuzzers share equally.
+	Duration time.Duration
+	Seed     uint64
+	// Dir keeps the campaigns. If it is empty, they are removed.
+	Dir string
+}
+
+// Yield is what the fuzzers have found.
+type Yield struct {
+	Faults int      `json:"faults"`
+	Turns  []Turn   `json:"fuzzers"`
+	Missed []string `json:"missed"`
+}
+
+// Turn is the part of one fuzzer. It looks only for the faults that the earlier ones have missed.
+type Turn struct {
+	Fuzzer string   `json:"fuzzer"`
+	Found  []string `json:"found"`
+	// CPUSeconds is the mean processor time of its campaigns, with their servers.
+	CPUSeconds float64 `json:"cpu_seconds"`
+	Campaigns  int     `json:"campaigns"`
+	// Findings counts the confirmed findings that were replayed, and Replayed those that failed at the first attempt.
+	Findings int `json:"findings"`
+	Replayed int `json:"replayed"`
+	// Untraced has the causes of findings that no single fault explains.
+	Untraced []string `json:"untraced,omitempty"`
+}
+
+// WriteText prints the faults found against processor time.
+func (y *Yield) WriteText(w io.Writer) error {
+	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(tw, "fuzzer\tCPU time so far\tfaults so far\tfindings that replay\tuntraced")
+	cpu, found := 0.0, 0
+	for _, t := range y.Turns {
+		cpu, found = cpu+t.CPUSeconds, found+len(t.Found)
+		fmt.Fprintf(tw, "%s\t%.0f s\t%d of %d\t%d of %d\t%d\n", t.Fuzzer, cpu, found, y.Faults, t.Replayed, t.Findings, len(t.Untraced))
+	}
+	if len(y.Missed) > 0 {
+		fmt.Fprintln(tw, "missed:", strings.Join(y.Missed, ", "))
+	}
+	return tw.Flush()
+}
+
+// finding is a confirmed finding against the target.
+type finding struct{ cause, dir string }
+
+// fuzzer runs campaigns and replays on a node in which some faults, given by number, are switched on.
+type fuzzer interface {
+	fuzz(ctx context.Context, engine string, on []int) (found []finding, cpu time.Duration, err error)
+	fails(ctx context.Context, f finding, on []int) (bool, error)
+}
+
+// Fuzz injects faults into the bundled node, and counts those that the fuzzers find. The faults of the yardstick share their campaigns, and
+// any other has its own. The result is not nil if the node was built.
+func Fuzz(ctx context.Context, o Fuzzing, faults []registry.Fault, progress io.Writer) (_ *Yield, err error) {
+	if o.Program == "" {
+		if o.Program, err = os.Executable(); err != nil {
+			return nil, err
+		}
+	}
+	overlay, err := registry.Combine(".", faults)
+	if err != nil {
+		return nil, err
+	}
+	dir, _, err := rundir.OpenOnDisk()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, dir.Close()) }()
+	o.Dir = cmp.Or(o.Dir, dir.Path())
+	node, err := overlay.Build(ctx, dir.Path())
+	if err != nil {
+		return nil, err
+	}
+	s := &fuzzSearch{fuzzer: &fuzzProgram{o, node}, progress: progress}
+	groups := [][]int{nil}
+	for i, f := range faults {
+		s.names = append(s.names, f.Name)
+		if slices.ContainsFunc(registry.Yardstick(), func(y registry.Fault) bool { return y.Name == f.Name }) {
+			groups[0] = append(groups[0], i+1)
+		} else {
+			groups = append(groups, []int{i + 1})
+		}
+	}
+	return s.run(ctx, o.Fuzzers, groups)
+}
+
+// fuzzSearch traces the findings of campaigns to the faults that cause them.
+type fuzzSearch struct {
+	fuzzer
+	names    []string // by the fault's number, less one
+	progress io.Writer
+}
+
+func (s *fuzzSearch) run(ctx context.Context, engines []string, groups [][]int) (y *Yield, err error) {
+	y = &Yield{Faults: len(s.names)}
+	for _, engine := range engines {
+		y.Turns = append(y.Turns, Turn{Fuzzer: engine})
+		for i := range groups {
+			if groups[i], err = s.exhaust(ctx, &y.Turns[len(y.Turns)-1], groups[i]); err != nil {
+				return y, err
+			}
+		}
+	}
+	for _, number := range slices.Concat(groups...) {
+		y.Missed = append(y.Missed, s.names[number-1])
+	}
+	return y, nil
+}
+
+// exhaust runs a campaign with all the faults, and returns those that it misses. One fault can hide another or use up the time, so it
+// repeats the campaign without those that were found. The seed stays, so no fault gets more inputs than it would alone.
+func (s *fuzzSearch) exhaust(ctx context.Context, t *Turn, left []int) ([]int, error) {
+	for len(left) > 0 {
+		on := left
+		fmt.Fprintf(s.progress, "fuzz %s, faults: %d\n", t.Fuzzer, len(on))
+		found, cpu, err := s.fuzz(ctx, t.Fuzzer, on)
+		if err != nil {
+			return left, err
+		}
+		t.Campaigns++
+		t.CPUSeconds += (cpu.Seconds() - t.CPUSeconds) / float64(t.Campaigns)
+		for _, f := range found {
+			number, err := s.trace(ctx, t, f, on, left)
+			if err != nil {
+				return left, err
+			}
+			if i := slices.Index(left, number); i >= 0 {
+				left, t.Found = slices.Concat(left[:i], left[i+1:]), append(t.Found, s.names[number-1])
+				fmt.Fprintf(s.progress, "  found %s: %s\n", s.names[number-1], f.cause)
+			}
+		}
+		if len(left) == len(on) {
+			break
+		}
+	}
+	return left, nil
+}
+
+// trace returns the fault among left with which a finding fails, provided that it passes without any. Otherwise it returns 0.
+func (s *fuzzSearch) trace(ctx context.Context, t *Turn, f finding, on, left []int) (number int, err error) {
+	fails := func(on []int) (failed bool) {
+		if err == nil {
+			failed, err = s.fails(ctx, f, on)
+		}
+		return failed
+	}
+	t.Findings++
+	if !fails(on) {
+		return 0, err
+	}
+	t.Replayed++
+	if len(left) == 0 || len(left) < len(on) && !fails(left) { // it is of a fault that has been found
+		return 0, err
+	}
+	shown := true // the finding is known to fail with left
+	for len(left) > 1 {
+		half := len(left) / 2
+		if shown = fails(left[:half]); shown {
+			left = left[:half]
+		} else {
+			left = left[half:]
+		}
+	}
+	if (shown || fails(left)) && !fails(nil) {
+		return left[0], err
+	}
+	t.Untraced = append(t.Untraced, f.cause)
+	return 0, err
+}
+
+// fuzzProgram is a fuzzer that runs slotdiff. node is the executable that contains the faults.
+type fuzzProgram struct {
+	Fuzzing
+	node string
+}
+
+// run runs the program. An exit code that is no verdict is an error.
+func (p *fuzzProgram) run(ctx context.Context, on []int, args ...string) (*os.ProcessState, error) {
+	cmd := exec.CommandContext(ctx, p.Program, append(args, "--oracle", p.Oracle, "--target", "process:"+p.node)...)
+	cmd.Env = append(os.Environ(), planted.ChooseAll(on...)...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops its servers
+	out, err := cmd.CombinedOutput()
+	if code := cmd.ProcessState.ExitCode(); code < verdict.ExitOK || code > verdict.ExitUnknown {
+		return nil, fmt.Errorf("%s: %w\n%s", cmd, err, out)
+	}
+	return cmd.ProcessState, ctx.Err()
+}
+
+func (p *fuzzProgram) fuzz(ctx context.Context, engine string, on []int) (found []finding, cpu time.Duration, err error) {
+	limit := p.Duration / time.Duration(len(p.Fuzzers))
+	state, err := p.run(ctx, on, "fuzz", engine, "--seed", strconv.FormatUint(p.Seed, 10), "--max-time", limit.String(),
+		"--max-reduce-time", "2s", "--out", p.Dir)
+	if err != nil {
+		return nil, 0, err
+	}
+	text, err := os.ReadFile(filepath.Join(p.Dir, "latest", "summary.json"))
+	if err != nil {
+		return nil, 0, err
+	}
+	var sum campaign.Summary
+	if err := json.Unmarshal(text, &sum); err != nil {
+		return nil, 0, fmt.Errorf("the summary of fuzz %s: %w", engine, err)
+	}
+	for _, g := range sum.Findings {
+		if g.Verdict() == verdict.Fail {
+			found = append(found, finding{g.Cause, g.Dir})
+		}
+	}
+	return found, state.UserTime() + state.SystemTime(), nil
+}
+
+func (p *fuzzProgram) fails(ctx context.Context, f finding, on []int) (bool, error) {
+	state, err := p.run(ctx, on, "replay", f.dir, "--out", filepath.Join(p.Dir, "replays"))
+	return err == nil && state.ExitCode() == verdict.ExitDivergence, err
+}

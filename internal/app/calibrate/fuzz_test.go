@@ -1,0 +1,43 @@
+package calibrate
+
+import (
+	"context"
+	"io"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+)
+
+// scriptedFuzzer has the faults that each finding needs. Fault 2 hides fault 4.
+type scriptedFuzzer map[string][]int
+
+func (s scriptedFuzzer) fuzz(ctx context.Context, _ string, on []int) (found []finding, _ time.Duration, _ error) {
+	for _, cause := range []string{"of the plain node", "of a pair", "of 2", "of 2 again", "of 4"} {
+		f := finding{cause: cause}
+		if fails, _ := s.fails(ctx, f, on); fails && (cause != "of 4" || !slices.Contains(on, 2)) {
+			found = append(found, f)
+		}
+	}
+	return found, time.Duration(len(on)) * time.Second, nil
+}
+
+func (s scriptedFuzzer) fails(_ context.Context, f finding, on []int) (bool, error) {
+	return !slices.ContainsFunc(s[f.cause], func(n int) bool { return !slices.Contains(on, n) }), nil
+}
+
+// A fault counts only if it alone makes a finding fail, and also if another has hidden it at first.
+func TestFindingsAreTracedToFaults(t *testing.T) {
+	s := &fuzzSearch{
+		fuzzer: scriptedFuzzer{"of a pair": {2, 5}, "of 2": {2}, "of 2 again": {2}, "of 4": {4}},
+		names:  []string{"one", "two", "three", "four", "five"}, progress: io.Discard,
+	}
+	got, err := s.run(t.Context(), []string{"cases"}, [][]int{{1, 2, 3, 4, 5}})
+	want := &Yield{Faults: 5, Missed: []string{"one", "three", "five"}, Turns: []Turn{{
+		Fuzzer: "cases", Found: []string{"two", "four"}, CPUSeconds: 4, Campaigns: 3, Findings: 7, Replayed: 7,
+		Untraced: []string{"of the plain node", "of a pair", "of the plain node", "of the plain node"},
+	}}}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
+	}
+}
