@@ -208,7 +208,7 @@ type fuzzProgram struct {
 
 // run runs the program. An exit code that is no verdict is an error.
 func (p *fuzzProgram) run(ctx context.Context, on []int, args ...string) (*os.ProcessState, error) {
-	cmd := exec.CommandContext(ctx, p.Program, append(args, "--oracle", p.Oracle, "--target", "process:"+p.node)...)
+	cmd := exec.CommandContext(ctx, p.Program, append(args, "--oracle", p.Oracle, "--target", "cmd:'"+p.node+"' {conf}")...)
 	cmd.Env = append(os.Environ(), planted.ChooseAll(on...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops its servers
 	out, err := cmd.CombinedOutput()
