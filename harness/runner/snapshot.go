@@ -39,6 +39,7 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*ver
 	facts := &state.Comparison{Lenient: r.cfg.OldChecks}
 	r.facts = nil
 	begun := time.Now()
+	var transferred time.Duration // when the target alone was last seen in a transfer, after which its facts have yet to settle
 	for interval := firstPoll; ; interval = min(2*interval, slowestPoll) {
 		step, seen := r.lockstep(ctx, phase, op)
 		if step.Target == nil || step.Faulty() {
@@ -55,9 +56,9 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*ver
 		if step.Oracle != nil {
 			step.Oracle.Lines = step.Want
 		}
-		limit := slowdown.Limit(ctx, settleTime)
+		limit := transferred + slowdown.Limit(ctx, settleTime)
 		if facts.TargetTransfers() {
-			limit = slowdown.Limit(ctx, transferTime)
+			limit, transferred = slowdown.Limit(ctx, transferTime), time.Since(begun)
 		}
 		if r.cfg.Oracle == r.cfg.Reused && step.Oracle != nil || r.cfg.Proven.differsEverywhere(step) {
 			limit /= 10
