@@ -35,9 +35,10 @@ func failureAmong(causes []named, ofOracle bool) inquiry.Failure {
 	return causes[at].failure()
 }
 
-// asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked.
+// asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked. An engine does not
+// repeat a hang, so it cannot know whether its few questions were enough.
 func (t *Triage) asksReference(f *finding) bool {
-	asked := f.candidate.Asked != nil && f.cause.Kind == f.candidate.Kind
+	asked := f.candidate.Asked != nil && f.cause.Kind == f.candidate.Kind && f.cause.Kind != TargetHang
 	return f.cause.fault != nil && !f.cause.Kind.OfOracle() && !asked && !f.whoever && CanAsk(t.opts.Oracle, t.opts.Target)
 }
 

@@ -6,6 +6,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -54,5 +56,17 @@ func TestReferenceIsWatched(t *testing.T) {
 		if err := tri.Close(); err != nil || !slices.Equal(outcomesOf(tri), []outcome.Outcome{want}) {
 			t.Errorf("the reference logs %q: %v, %v", log, outcomesOf(tri), err)
 		}
+	}
+}
+
+// A hang that both sides have now and then may have spared the reference in the engine's few runs.
+func TestReferenceIsAskedAgainAboutAHang(t *testing.T) {
+	t.Parallel()
+	longtest.Skip(t)
+	hang := map[string]string{"PING": "hang"}
+	c := triage.Candidate{Case: steps("node a", "a PING"), Kind: triage.TargetHang, Note: "no answer", Asked: &inquiry.Answer{}}
+	c.Case.Header.TargetOnly = true
+	if g := add(t, newTriage(t, hang, hang, nil), c); g.Outcome() != outcome.InheritedUnsafe {
+		t.Errorf("%+v", g)
 	}
 }
