@@ -228,7 +228,12 @@ var fields = []field{
 	{name: "ver", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Ver = pick(g.rng, []uint16{0, 1, 2, 256, 65535}) }},
 	{name: "type", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Type = g.packetType() }},
 	{name: "count", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Count = nudge16(g, p.Count) }},
-	{name: "extcount", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Extensions = nudge16(g, p.Extensions) }},
+	{name: "extcount", afterSeal: true, set: func(g *generator, p *bus.Packet) {
+		// Redis reads beyond a packet that announces more extensions than it has.
+		if n := nudge16(g, p.Extensions); g.Hunt || n < p.Extensions || !p.Type.Gossips() {
+			p.Extensions = n
+		}
+	}},
 	{name: "totlen", afterSeal: true, costly: true, set: func(g *generator, p *bus.Packet) {
 		p.TotLen = pick(g.rng, []uint32{
 			0, 8, 16, 2255, 2256, p.TotLen - 1, p.TotLen + 1, p.TotLen + 8, p.TotLen + 104, p.TotLen + 2256, 1 << 20,

@@ -240,8 +240,12 @@ func (c *rng) extension() bus.Extension {
 		e.Type = bus.ValkeyExtCount
 	}
 	e.Payload = make([]byte, 8*c.Intn(12))
+	alphabet := []byte{0, 'a', 'b', '1', 0xff, ' '}
+	if c.safe { // another release may take a name that the model ignores, and a blank would break its CLUSTER NODES
+		alphabet[5] = '-'
+	}
 	for i := range e.Payload {
-		e.Payload[i] = pick(c, []byte{0, 'a', 'b', '1', 0xff, ' '})
+		e.Payload[i] = pick(c, alphabet)
 	}
 	e.Length = uint32(bus.ExtHeaderLen + len(e.Payload))
 	return e

@@ -52,6 +52,9 @@ func inherit[T comparable](field, other, self *T) {
 	}
 }
 
+// leastTTL is for how many seconds a node stays forgotten at least. If that ended within an episode, the clock would decide the answers.
+const leastTTL = 60
+
 // newSeed parses the same packet from two senders, and points its gossip at a port without a listener.
 func newSeed(name string, frame, otherFrame []byte) *seed {
 	p, err := bus.Parse(frame)
@@ -63,6 +66,11 @@ func newSeed(name string, frame, otherFrame []byte) *seed {
 		for i := range b.Gossip {
 			g := &b.Gossip[i]
 			g.IP, g.Port, g.CPort = bus.IPFrom("127.0.0.1"), deadPort, deadPort
+		}
+		for i := range b.Exts {
+			if id, ttl, ok := b.ExtForgotten(i); ok && b.Exts[i].Type == bus.ExtForgotten && ttl < leastTTL {
+				b.Exts[i] = bus.ForgottenExt(id, leastTTL)
+			}
 		}
 	}
 	return &seed{name: name, packet: p, other: other.Header}

@@ -51,3 +51,13 @@ func TestRemainder(t *testing.T) {
 		}
 	}
 }
+
+func TestNoSeedIsForgottenBriefly(t *testing.T) {
+	frame, err := bus.Build(Template(ActorP), []string{"PING"}, []string{"ext forgotten " + ActorIDs[ActorQ].String() + " ttl=1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, ttl, _ := newSeed("", frame, frame).packet.Body.(*bus.Ping).ExtForgotten(0); ttl != leastTTL {
+		t.Errorf("the node is forgotten for %d s", ttl)
+	}
+}
