@@ -3,6 +3,7 @@ package cause
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
@@ -218,11 +219,15 @@ func describe(c *scenario.Case, step *verdict.Step) string {
 // trigger names the last packet sent up to a line, with the rule that rejects it, or else the last command. Line 0 is the end of the case.
 func trigger(c *scenario.Case, line int) string {
 	out := ""
+	awaitsClose := func(st *scenario.Step) bool { return st.Line == line && runner.Describe(c, st) == "recv MFSTART" }
+	pastClosing := c.Header.Source == causekey.BusEpisode && !slices.ContainsFunc(c.StepList(), awaitsClose)
 	for _, p := range runner.Packets(c) {
 		if line != 0 && p.Step.Line > line {
 			break
 		}
-		out = packetName(p.Frame)
+		if name := packetName(p.Frame); !pastClosing || name != causekey.ClosingPacket {
+			out = name
+		}
 	}
 	if out != "" {
 		return out

@@ -112,3 +112,12 @@ func TestDifferencesOmit(t *testing.T) {
 		t.Errorf("%+v", d.Holds)
 	}
 }
+
+func TestEntryThatNamesTheClosingPacket(t *testing.T) {
+	d := read(t, "ok | divergence snapshot state: flags after PING length-below-header | x\n")
+	for in, want := range map[string]bool{known.Fuzzing: true, "bus/fail": false} {
+		if got := d.Find(known.Hit{Cause: "divergence snapshot state: flags after FAIL", Case: in}) != nil; got != want {
+			t.Errorf("in %s: accepted is %v", in, got)
+		}
+	}
+}

@@ -164,7 +164,12 @@ func (d *Differences) unlisted(h *Hit, cause string) *Difference {
 	key := causekey.Parse(cause)
 	alone := key
 	alone.After = ""
-	for _, k := range slices.Concat(forms(key), []causekey.Key{alone}, forms(alone.Direct()), forms(alone), []causekey.Key{{Kind: anything}}) {
+	own := forms(key)
+	if h.Case == Fuzzing && key.After != "" {
+		key.After = causekey.ClosingPacket
+		own = append(own, forms(key)...)
+	}
+	for _, k := range slices.Concat(own, []causekey.Key{alone}, forms(alone.Direct()), forms(alone), []causekey.Key{{Kind: anything}}) {
 		if e := d.named(h, k.String()); e != nil {
 			return e
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // Target is what a case must take into account about the server under test.
@@ -40,6 +41,7 @@ func (f *Focus) isAbout(l busgen.Link) bool { return f.Answers != nil && *f.Answ
 func Compared(e *busgen.Episode, t Target, f Focus) *scenario.Case {
 	w := newWriter(e, t)
 	c := w.c
+	c.Header.Source = causekey.BusEpisode
 	if f.Note != "" {
 		note, _, _ := strings.Cut(f.Note, "\n")
 		c.Comments = append(c.Comments, strings.Map(printable, strings.ToValidUTF8(note, "?")))
