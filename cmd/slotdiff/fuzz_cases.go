@@ -2,23 +2,36 @@ package main
 
 import (
 	"context"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+)
+
+// A long history takes up to half a minute, so a shorter campaign than historyTime would complete no episode with them. An episode has one
+// for every mutantsPerHistory mutants.
+const (
+	historyTime       = 45 * time.Second
+	mutantsPerHistory = 4
 )
 
 func fuzzCasesCommand() *cobra.Command {
 	batch := 0
+	var engine *cases.Engine
 	return campaignCommand(campaignUse{
 		name:  "cases",
 		short: "Run mutants of the recorded cases on both sides",
 		long: `Mutates and splices the steps (commands, packets, fields, values) of cases from the suite
 and from a corpus, then runs the mutants on Redis and on the target. This explores states
-that a generator rarely reaches.`,
+that a generator rarely reaches.
+
+With a --max-time of 45s or more, it also runs long histories of failovers, replication
+and slot migration.`,
 		example:  "slotdiff fuzz cases --seed 1 --max-time 60s",
 		features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
 		parallel: "mutants to run at once (default: by the processors)",
@@ -26,6 +39,14 @@ that a generator rarely reaches.`,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants per episode")
 		},
-		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) { return cases.New(env, batch) },
+		engine: func(_ context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+			engine, err = cases.New(env, batch)
+			return engine, err
+		},
+		adjust: func(env campaign.Env, opts *campaign.Options) {
+			if opts.Duration >= historyTime && (env.Baseline == nil || env.Baseline.Format() == known.LatestFormat) {
+				engine.Histories = batch / mutantsPerHistory
+			}
+		},
 	})
 }

@@ -50,7 +50,7 @@ func measure(j *joined, res *verdict.Result) (s campaign.Stats) {
 	for i, set := range tokens {
 		list := slices.Sorted(maps.Keys(set))
 		s.Tokens = append(s.Tokens, list...)
-		if i < last || res.Verdict == verdict.Pass {
+		if (i < last || res.Verdict == verdict.Pass) && !j.Header.ProbeAtEnd { // a long history is no seed
 			s.Offers = append(s.Offers, campaign.Offer{Case: j.mutants[i], Tokens: list})
 		}
 	}

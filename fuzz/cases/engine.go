@@ -37,6 +37,9 @@ const (
 
 // Engine implements campaign.Overlapping.
 type Engine struct {
+	// Histories is how many long histories an episode has besides its mutants. It must be set before the first episode.
+	Histories int
+
 	name   string
 	draw   func(campaign.Episode) []*chain
 	env    campaign.Env
@@ -82,7 +85,7 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 	}
 	e := newEngine(env, "cases")
 	e.batch, e.bySetup = cmp.Or(batch, DefaultBatch), map[string][]*seed{}
-	e.draw = func(ep campaign.Episode) []*chain { return e.chains(ep.Seed, ep.Kept) }
+	e.draw = func(ep campaign.Episode) []*chain { return append(e.longHistories(ep.Seed), e.chains(ep.Seed, ep.Kept)...) }
 	var donors []*scenario.Case
 	for _, c := range env.Corpus {
 		if !usable(c) {

@@ -98,7 +98,7 @@ func escapesMask(c *scenario.Case) bool {
 		}
 		switch what {
 		case "MULTI":
-			to.queues = true
+			to.queues = !slices.Contains(st.Input, "EXEC")
 		case "EXEC", "DISCARD", "RESET":
 			to.queues = false
 		}

@@ -2,6 +2,7 @@ package cases
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -74,3 +75,5 @@ func (e *Engine) withSnapshot(c *scenario.Case) *scenario.Case {
 	}
 	return c
 }
+
+func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }

@@ -1,0 +1,39 @@
+package cases
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// longDeadline bounds what a long history may take.
+const longDeadline = 2 * time.Minute
+
+// longHistories returns the histories of an episode that start from no case, without those that the target cannot run. Most are contests,
+// which cost the least processor time.
+func (e *Engine) longHistories(episodeSeed uint64) (out []*chain) {
+	r := rand.New(rand.NewPCG(episodeSeed, 0x6c6f6e67))
+	for n := range e.Histories {
+		c := &scenario.Case{Path: "history" + scenario.Ext, Loose: true, Sections: []scenario.Section{{}}}
+		c.Header = scenario.Header{Source: "slotdiff fuzz cases", Deadline: longDeadline, ProbeAtEnd: true}
+		switch steps := &c.Sections[0].Steps; n % 8 {
+		case 1:
+			*steps = streamHistory(r)
+		case 2:
+			*steps = transferHistory(r, e.env.Server.Lacks)
+		default:
+			*steps = newContest(r)
+		}
+		e.omit(c)
+		c, err := runner.Validate(c)
+		if err != nil {
+			panic("cases: a generated history is invalid: " + err.Error())
+		}
+		if e.runs(c) && e.asWritten(c) {
+			out = append(out, &chain{mutants: []*scenario.Case{c}})
+		}
+	}
+	return out
+}

@@ -1,0 +1,41 @@
+package cases
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+func TestFewLongHistoriesAreHeldBack(t *testing.T) {
+	t.Parallel()
+	e := &Engine{Histories: 200}
+	var held []string
+	for _, ch := range e.longHistories(1) {
+		if why := hazard(ch.mutants[0], e.reference); why != "" {
+			held = append(held, why)
+		}
+	}
+	if len(held) > e.Histories/10 {
+		t.Errorf("held back: %q", held)
+	}
+}
+
+// Redis and the bundled node agree on the data, and the history really gets to read it.
+func TestHistoriesOfDataOnRedis(t *testing.T) {
+	t.Parallel()
+	longtest.Skip(t)
+	histories := (&Engine{Histories: 3}).longHistories(1)
+	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: patience}
+	for i, want := range map[int]string{1: `"MULTI"`, 2: " zset "} {
+		res := runner.Run(t.Context(), histories[i].mutants[0], cfg)
+		shows := func(st verdict.Step) bool { return strings.Contains(strings.Join(st.Oracle.Given(), "\n"), want) }
+		if res.Verdict != verdict.Pass || !slices.ContainsFunc(res.Steps[max(0, len(res.Steps)-8):], shows) {
+			t.Errorf("history %d: %s, %s; want a pass that ends with %s", i, res.Verdict, res.Cause, want)
+		}
+	}
+}

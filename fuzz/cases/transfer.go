@@ -1,0 +1,222 @@
+package cases
+
+import (
+	_ "embed"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+//go:embed writes.txt
+var writesText string
+
+// transfer is a history in which data of every type is written, replicated and migrated. All its keys are in one slot.
+type transfer struct {
+	*rand.Rand
+	steps  []scenario.Step
+	writes []string
+	count  int // of the writes so far
+	// master and replica are the nodes of the first shard. The slot belongs to owner, which is master or b.
+	master, replica, owner string
+	failovers              int
+}
+
+const (
+	transferTag    = "{t}"
+	keyTypes       = "slhezx"
+	transferRounds = 10
+	streamWrites   = 60
+)
+
+func newTransfer(r *rand.Rand) *transfer {
+	writes := slices.DeleteFunc(strings.Split(writesText, "\n"), func(line string) bool { return line == "" || line[0] == '#' })
+	return &transfer{Rand: r, writes: writes, master: "a", replica: "c", owner: "a"}
+}
+
+func (t *transfer) add(steps ...scenario.Step) { t.steps = append(t.steps, steps...) }
+
+var placeholder = regexp.MustCompile(`@[a-z]`)
+
+// fill returns a line of writes.txt as a command, with counter in the place of @i.
+func (t *transfer) fill(line, counter string) string {
+	t.count++
+	return placeholder.ReplaceAllStringFunc(strings.TrimPrefix(line, "+ "), func(p string) string {
+		kind := p[1]
+		switch kind {
+		case 'i':
+			return counter
+		case 'n':
+			return strconv.Itoa(t.count)
+		case 't':
+			return fmt.Sprintf("9000%d%03d50000", t.IntN(10), t.count) // no two are equal, even without the last five digits
+		case 'f':
+			return oneOf(t.Rand, "1", "-inf", "1e300", "0.30000000000000004", "1.0000000000000002")
+		case 'v':
+			return oneOf(t.Rand, "v", `""`, "-1", "007", "9223372036854775807", `"\x00\r\n"`, strings.Repeat("long", 20))
+		case 'k':
+			kind = keyTypes[t.IntN(len(keyTypes))]
+		}
+		return fmt.Sprintf("%s%c%d", transferTag, kind, t.IntN(2))
+	})
+}
+
+func (t *transfer) command() string { return t.fill(oneOf(t.Rand, t.writes...), strconv.Itoa(1+t.IntN(3))) }
+
+// write adds a command, a transaction or a script. A script propagates its command to one of the targets.
+func (t *transfer) write(targets ...string) {
+	switch command := t.command(); t.IntN(4) {
+	case 0:
+		t.add(pipeline(t.owner, "MULTI", command, t.command(), t.command(), "EXEC")...)
+	case 1:
+		t.add(step(`%s EVAL "redis.set_repl(redis.REPL_%s) return redis.pcall(unpack(ARGV))" 1 %s %s`,
+			t.owner, oneOf(t.Rand, targets...), transferTag, command))
+	default:
+		t.add(step("%s %s", t.owner, command))
+	}
+}
+
+const repeatScript = `for i = 1, ARGV[1] do local w = {} for j = 2, #ARGV do w[j-1] = ARGV[j]:gsub('@i', i) end redis.pcall(unpack(w)) end`
+
+// grow makes a value about as large as one of the sizes at which servers change an encoding or split a command.
+func (t *transfer) grow() {
+	lines := slices.DeleteFunc(slices.Clone(t.writes), func(line string) bool { return line[0] != '+' })
+	size := oneOf(t.Rand, 64, 128, 512, 600) + t.IntN(3) - 1
+	t.add(step("%s EVAL %q 1 %s %d %s", t.owner, repeatScript, transferTag, size, t.fill(oneOf(t.Rand, lines...), "@i")))
+}
+
+// streamHistory compares the replication stream of a node. Its dump.rdb gives it a known history, which a connection can continue.
+func streamHistory(r *rand.Rand) []scenario.Step {
+	t, id := newTransfer(r), strings.Repeat("9", 40)
+	node := step("node a save= repl-ping-replica-period=3600 repl-timeout=7200")
+	node.Input = []string{
+		id + " 127.0.0.1:0@0 myself,master - 0 0 1 connected 0-16383", "vars currentEpoch 1 lastVoteEpoch 0", "file dump.rdb quoted",
+		`"REDIS0009\xfa\x0erepl-stream-db\x010\xfa\x07repl-id(` + id + `\xfa\x0brepl-offset\x041000\xff\x00\x00\x00\x00\x00\x00\x00\x00"`,
+	}
+	t.add(node, awaitLong("a", "CLUSTER INFO | cluster_state", stateOK), step("a/stream PSYNC %s 1001", id))
+	for range streamWrites {
+		t.write("ALL", "NONE", "AOF", "REPLICA")
+	}
+	t.add(idle("a", tickTime.String()), step("a CLIENT KILL TYPE replica"), step("a/stream recv count=%d within=%s", 10*streamWrites, maxWait))
+	return t.steps
+}
+
+// transferHistory moves the data among three nodes, and reads all of it after each move.
+func transferHistory(r *rand.Rand, lacks feature.Set) []scenario.Step {
+	t := newTransfer(r)
+	t.form()
+	moves := []func(){t.interrupt, t.interrupt, t.failOver, t.handOver}
+	if !lacks.Has(feature.AtomicMigration) {
+		moves = append(moves, t.migrate, t.migrate)
+	}
+	for range transferRounds {
+		t.writeSome()
+		oneOf(r, moves...)()
+		t.readBack()
+	}
+	return t.steps
+}
+
+var transferSlot = slot.Of([]byte(transferTag))
+
+func (t *transfer) form() {
+	directives := "cluster-node-timeout=600000 repl-diskless-sync-delay=0 repl-diskless-sync=" + oneOf(t.Rand, "yes", "no") +
+		" repl-diskless-load=" + oneOf(t.Rand, "disabled", "swapdb") + " repl-backlog-size=" + oneOf(t.Rand, "16kb", "1mb")
+	for i, node := range []string{"a", "b", "c"} {
+		t.add(step("node %s %s", node, directives), step("%s CLUSTER SET-CONFIG-EPOCH %d", node, i+1))
+	}
+	t.add(step("a CLUSTER ADDSLOTSRANGE 1 16383"), step("b CLUSTER ADDSLOTS 0"))
+	for _, pair := range []string{"ab", "bc", "ca"} {
+		t.add(step("%c CLUSTER MEET $%c.ip $%[2]c.port $%[2]c.cport", pair[0], pair[1]))
+	}
+	for _, node := range []string{"a", "b", "c"} {
+		t.add(awaitLong(node, "CLUSTER INFO | cluster_state", stateOK), awaitLong(node, "CLUSTER COUNT-FAILURE-REPORTS $c.id", ":0"))
+	}
+	t.add(step("c CLUSTER REPLICATE $a.id"), awaitLong("c", "INFO replication | master_link_status", "master_link_status:up"))
+}
+
+func (t *transfer) writeSome() {
+	t.grow()
+	for range 8 {
+		t.write("ALL")
+	}
+}
+
+// interrupt writes while the replica is held up or disconnected.
+func (t *transfer) interrupt() {
+	around := oneOf(t.Rand, [2]string{"%s CLIENT PAUSE 60000 WRITE", "%s CLIENT UNPAUSE"}, [2]string{"%s CLIENT KILL TYPE master", "%s ECHO done"})
+	t.add(step(around[0], t.replica))
+	t.writeSome()
+	t.add(step(around[1], t.replica))
+}
+
+// failOver swaps the roles in the first shard. A third election would have to wait for the node timeout.
+func (t *transfer) failOver() {
+	if t.failovers++; t.failovers > 2 {
+		return
+	}
+	t.add(step("%s CLUSTER FAILOVER", t.replica), awaitLong(t.master, "INFO replication | master_link_status", "master_link_status:up"))
+	if t.master, t.replica = t.replica, t.master; t.owner != "b" {
+		t.movedTo(t.master)
+	}
+}
+
+// destination returns the master that does not have the slot.
+func (t *transfer) destination() string {
+	if t.owner == "b" {
+		return t.master
+	}
+	return "b"
+}
+
+func (t *transfer) handOver() {
+	t.add(step("%s handover %s slot=%d", t.owner, t.destination(), transferSlot))
+	t.movedTo(t.destination())
+}
+
+func (t *transfer) migrate() {
+	t.add(step("%s CLUSTER MIGRATION IMPORT %d %[2]d", t.destination(), transferSlot), awaitLong(t.owner, "DBSIZE", ":0"))
+	t.movedTo(t.destination())
+}
+
+// movedTo waits until every other node redirects to the new owner.
+func (t *transfer) movedTo(owner string) {
+	t.owner = owner
+	for _, node := range []string{"a", "b", "c"} {
+		if node != owner {
+			t.add(awaitLong(node, "EXISTS "+transferTag, fmt.Sprintf("-MOVED %d $%s.addr", transferSlot, owner)))
+		}
+	}
+}
+
+// digestScript describes each key by its type, its expiry time and a digest of its content, in which the order of a hash table plays no part.
+// The time is rounded, because MIGRATE sends a time to live.
+const digestScript = `local out = {} for _, k in ipairs(KEYS) do local function r(c, ...) return redis.pcall(c, k, ...) end ` +
+	`local t, v = r('type').ok, '' ` +
+	`if t == 'string' then v = r('get') elseif t == 'list' then v = r('lrange', 0, -1) ` +
+	`elseif t == 'set' then v = r('smembers') table.sort(v) elseif t == 'zset' then v = r('zrange', 0, -1, 'withscores') ` +
+	`elseif t == 'hash' then v = r('hkeys') table.sort(v) v = {v, r('hmget', unpack(v)), r('hpexpiretime', 'fields', 1, 'f1')[1] or -1} ` +
+	`elseif t == 'stream' then v = {r('xrange', '-', '+'), redis.pcall('xinfo', 'groups', k), unpack(redis.call('xinfo', 'stream', k), 7, 12)} end ` +
+	`out[#out+1] = table.concat({k, t, math.floor(r('pexpiretime') / 1e5), redis.sha1hex(cjson.encode(v)):sub(1, 8)}, ' ') end return out`
+
+func (t *transfer) readBack() {
+	var keys []string
+	for _, kind := range keyTypes {
+		keys = append(keys, fmt.Sprintf("%s%c0 %[1]s%[2]c1", transferTag, kind))
+	}
+	read := fmt.Sprintf("EVAL_RO %q %d %s", digestScript, 2*len(keys), strings.Join(keys, " "))
+	t.add(step("%s %s", t.owner, read), awaitLong(t.replica, "INFO replication | master_link_status", "master_link_status:up"))
+	if t.owner == "b" {
+		t.add(awaitLong(t.replica, "DBSIZE", ":0"))
+		return
+	}
+	reader := t.replica + "/read"
+	t.add(step("%s SET %smark w%d", t.owner, transferTag, t.count), step("%s READONLY", reader),
+		awaitLong(reader, "GET "+transferTag+"mark", fmt.Sprintf(`"w%d"`, t.count)), step("%s %s", reader, read))
+}
