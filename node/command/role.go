@@ -23,6 +23,7 @@ func (e *Engine) ConnectMaster(peer, local string) *Client {
 	c.Flags |= client.Master
 	c.User = access.Superuser
 	e.upstream.Conn = c
+	e.downstream.CreateBacklog() // a partial resync may begin without one
 	return (*Client)(c)
 }
 
@@ -32,6 +33,7 @@ func (e *Engine) follow(host string, port int) {
 	if e.upstream.Master == nil {
 		e.cancelMigration("switching to replica")
 		e.migration.pendingTask = nil
+		e.upstream.Link.Demoted = true
 	}
 	e.upstream.Master, e.upstream.Promoted = &replication.Addr{Host: host, Port: port}, false
 	e.keepExpired()
@@ -125,6 +127,7 @@ func (e *Engine) FollowConfigured() {
 	if host, port, ok := strings.Cut(e.settings.ReplicaOf, " "); ok {
 		n, _ := strconv.Atoi(port) // checked when the directive was read
 		e.follow(host, n)
+		e.upstream.Link.Demoted = false // it has never been a master
 	}
 }
 

@@ -67,6 +67,9 @@ type Replica struct {
 	Synced int64
 	// Promotion says whether PSYNC asks the other server to become the master.
 	Promotion Promotion
+	// Demoted makes PSYNC offer the server's own ID and offset even without a backlog. The caller sets it when a master begins to follow
+	// another; it lasts until that one has sent data. Mirrors replicationCacheMasterUsingMyself.
+	Demoted bool
 
 	backlog      *Backlog
 	settings     Settings
@@ -341,7 +344,7 @@ func (r *Replica) reply(now int64, line string) {
 			switch {
 			case r.Promotion == PromotionWanted:
 				r.send("PSYNC", r.backlog.ID, strconv.FormatInt(r.backlog.Offset+1, 10), "FAILOVER")
-			case r.backlog.Active() && r.backlog.ID != "" && !r.rdbChannel:
+			case (r.Demoted || r.backlog.Active()) && r.backlog.ID != "" && !r.rdbChannel:
 				r.send("PSYNC", r.backlog.ID, strconv.FormatInt(r.backlog.Offset+1, 10))
 			default:
 				r.send("PSYNC", "?", "-1")
@@ -432,6 +435,7 @@ func (r *Replica) body(b []byte) (rest []byte) {
 }
 
 func (r *Replica) snapshotComplete() {
+	r.Demoted = false
 	r.tail, r.step, r.ready.Whole, r.ready.CloseBeside = nil, loading, true, r.rdbChannel
 	if !r.settings.Diskless {
 		r.logf(false, "MASTER <-> REPLICA sync: Loading DB in memory")
@@ -454,7 +458,7 @@ func (r *Replica) Loaded(now int64) {
 }
 
 func (r *Replica) online(now int64) {
-	r.backlog.Restored = false
+	r.backlog.Restored, r.Demoted = false, false
 	if r.DownSince != 0 {
 		r.Down += now - r.DownSince
 	}

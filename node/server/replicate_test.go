@@ -93,9 +93,10 @@ func TestUnknownWriteOfMaster(t *testing.T) {
 	dump := readFile(t, "../rdb/testdata/dump.rdb")
 	n := follows(t, port)
 	id := strings.Repeat("a", 40)
-	for round := range 2 {
+	_, own, _ := strings.Cut(n.do("INFO", "replication"), "master_replid:")
+	for round, want := range []string{own[:40] + " 1", "? -1"} {
 		nc, psync := fakeMaster(t, l)
-		if psync != "? -1" {
+		if psync != want {
 			t.Fatalf("round %d asks for %s", round, psync)
 		}
 		fmt.Fprintf(nc, "+FULLRESYNC %s 100\r\n$%d\r\n%s", id, len(dump), dump)
