@@ -240,6 +240,9 @@ func (n *Node) Owns(s uint16) bool {
 	return n.slots[s] == n.myself.topMaster()
 }
 
+// Assigned reports whether any node owns the slot.
+func (n *Node) Assigned(s uint16) bool { return n.slots[s] != nil }
+
 // ShardSlotCount mirrors getMyShardSlotCount. Unlike [Node.Owns], it looks no further than a replica's own master.
 func (n *Node) ShardSlotCount() int {
 	if m := n.shardMaster(); m != nil {

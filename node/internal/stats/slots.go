@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Slots holds the metrics of this node's slots that cluster-slot-stats-enabled turns on.
+// Slots holds the metrics of the slots that cluster-slot-stats-enabled turns on.
 type Slots struct {
 	*env.Env
 	use map[int]*SlotUse
@@ -39,9 +39,10 @@ func (sl *Slots) Assign(c *client.Conn) {
 	c.Slot = SlotOfKeys(c.Argv, c.KeyBuf)
 }
 
-// Of returns a slot's metrics, or nil if this node does not own it.
+// Of returns a slot's metrics, or nil if it has no owner: getting one would clear them. The slots of other shards have metrics too, which
+// show once this node replicates their owner.
 func (sl *Slots) Of(s int) *SlotUse {
-	if s == client.NoSlot || !sl.Cluster.Owns(uint16(s)) {
+	if s == client.NoSlot || !sl.Cluster.Assigned(uint16(s)) {
 		return nil
 	}
 	if sl.use == nil {
