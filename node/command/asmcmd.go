@@ -142,7 +142,7 @@ func clusterSyncSlots(e *Engine, c *client.Conn) {
 		if refusal != "" {
 			c.Err("ERR " + refusal)
 		} else {
-			c.Flags |= client.Importer
+			e.downstream.AddImporter(c)
 		}
 		e.performMigration()
 	case (sub == "snapshot-eof" || sub == "stream-eof") && n == 3: // only an import's source may send these
@@ -178,7 +178,7 @@ func (e *Engine) syncSlots(c *client.Conn) {
 		return
 	}
 	e.downstream.BeginStream() // writes are propagated from now on
-	c.Flags |= client.Importer
+	e.downstream.AddImporter(c)
 	e.performMigration()
 	c.Status("RDBCHANNELSYNCSLOTS")
 }

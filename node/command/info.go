@@ -106,7 +106,7 @@ func (e *Engine) infoClients(add func(string, any)) {
 		watching += cstr.BoolInt(len(c.Watched) > 0)
 		inTable += cstr.BoolInt(c.Wait != nil && c.Wait.Deadline != 0)
 	}
-	add("connected_clients", len(e.clients.All)-len(e.downstream.Replicas))
+	add("connected_clients", len(e.clients.All)-e.downstream.Receivers())
 	add("cluster_connections", e.clusterConnections())
 	add("maxclients", e.settings.MaxClients)
 	u := e.env.Gauges.Traffic()

@@ -65,7 +65,7 @@ func (e *Engine) run(c *client.Conn) {
 		c.WriteOffset = e.downstream.Backlog.Offset
 	}
 	if e.downstream.Backlog.Offset != before && !e.clients.Resumed { // Redis propagates a woken command after it has forgotten the slot
-		e.stats.Slots.CountStream(c, e.downstream.Backlog.Offset-before, !selected && e.downstream.Selected, len(e.downstream.Replicas))
+		e.stats.Slots.CountStream(c, e.downstream.Backlog.Offset-before, !selected && e.downstream.Selected, e.downstream.Receivers())
 	}
 	if c.Wait == nil {
 		e.stats.Slots.CountRequest(c)

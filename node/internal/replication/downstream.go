@@ -46,6 +46,8 @@ type Downstream struct {
 	Backlog *repl.Backlog
 	// Replicas are the clients that have asked to synchronize, with their RDB channels.
 	Replicas []*client.Conn
+	// importers are the connections of nodes that import slots from this one. Redis lists them among its replicas.
+	importers []*client.Conn
 	// CanSnapshot is false if the host cannot send snapshots, so that no replica is accepted.
 	CanSnapshot bool
 	// Importing is set while a command from the source of a slot migration runs.
@@ -75,6 +77,17 @@ func (d *Downstream) Lead() {
 	d.Selected, d.noReplicasSince = false, d.Clock.Mono
 }
 
+// AddImporter marks a client as a connection of a node that imports slots.
+func (d *Downstream) AddImporter(c *client.Conn) {
+	if !c.Has(client.Importer) {
+		c.Flags |= client.Importer
+		d.importers = append(d.importers, c)
+	}
+}
+
+// Receivers returns how many connections replicas and importers have. It is the length of Redis's server.slaves.
+func (d *Downstream) Receivers() int { return len(d.Replicas) + len(d.importers) }
+
 // FailingOver reports whether a FAILOVER is in progress.
 func (d *Downstream) FailingOver() bool { return d.failover != nil }
 
@@ -88,7 +101,7 @@ func (d *Downstream) Propagate(unit []byte, commands int64, size int) {
 	case d.Backlog.Active():
 		if c := d.Clients.Current; c != nil && c.Slot != client.NoSlot && d.Settings.SlotStats.Net {
 			if u := d.stats.Slots.Of(c.Slot); u != nil {
-				u.Out += int64(size * len(d.Replicas))
+				u.Out += int64(size * d.Receivers())
 			}
 		}
 		if !d.Selected && !d.propagation.NoSelect {
@@ -162,6 +175,9 @@ func (d *Downstream) Lagging() (n int) {
 // Remove unregisters a replica connection. Removing a main connection closes its RDB channel, but not the reverse, because the replica
 // closes the RDB channel once it has the snapshot.
 func (d *Downstream) Remove(c *client.Conn) {
+	if c.Has(client.Importer) {
+		d.importers, d.noReplicasSince = client.Without(d.importers, c), d.Clock.Mono
+	}
 	i := slices.Index(d.Replicas, c)
 	if i < 0 {
 		return
@@ -218,7 +234,9 @@ func (d *Downstream) TooFew() bool {
 // Cron pings idle replicas if mayPing is set, and disconnects those that have timed out. Mirrors replication.c:replicationCron.
 func (d *Downstream) Cron(mayPing bool) {
 	if len(d.Replicas) == 0 {
-		d.dropIdleBacklog()
+		if len(d.importers) == 0 {
+			d.dropIdleBacklog()
+		}
 		return
 	}
 	if d.upstream.Following() == nil && d.Clock.Mono >= d.lastFed.Add(d.Settings.ReplPingReplicaPeriod*1000) && mayPing {

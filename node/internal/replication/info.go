@@ -44,7 +44,7 @@ func (d *Downstream) Info(add func(string, any)) {
 	} else {
 		add("role", "master")
 	}
-	replicas := d.Clients.Count(func(c *client.Conn) bool { return c.Has(client.Importer) })
+	replicas := len(d.importers)
 	for _, c := range d.Replicas {
 		replicas += cstr.BoolInt(c.Repl.Main == nil)
 	}
