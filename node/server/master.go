@@ -137,9 +137,7 @@ func (s *server) handleMasterDialed(m *masterLink, nc *net.TCPConn, err error) {
 	} else {
 		s.engine.ReplicaLink().Dialed(s.now)
 	}
-	s.spawn(func() {
-		m.read(s, nc, 64<<10, func(b []byte) { s.handleMasterData(m, b) }, func(err error) { s.handleMasterLost(m, err) })
-	})
+	m.listen(s, 64<<10, func(b []byte) { s.handleMasterData(m, b) }, func(err error) { s.handleMasterLost(m, err) })
 }
 
 func (s *server) handleMasterData(m *masterLink, b []byte) {

@@ -69,9 +69,7 @@ func (s *server) handleSourceDialed(l *sourceLink, nc *net.TCPConn, err error) {
 		return
 	}
 	s.engine.SourceUp(l.ch)
-	s.spawn(func() {
-		l.read(s, nc, 256<<10, func(b []byte) { s.handleSourceData(l, b) }, func(err error) { s.handleSourceLost(l, err) })
-	})
+	l.listen(s, 256<<10, func(b []byte) { s.handleSourceData(l, b) }, func(err error) { s.handleSourceLost(l, err) })
 }
 
 func (s *server) handleSourceData(l *sourceLink, b []byte) {

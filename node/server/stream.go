@@ -87,46 +87,6 @@ func (s *server) handleClientData(ev clientData) {
 	ev.e.done <- struct{}{}
 }
 
-// dataLink is an outgoing connection that carries keys: from the master, or from the source of a slot import.
-type dataLink struct {
-	out    *outbox // nil while connecting
-	closed bool
-	paused bool // its reader is waiting for resume
-	done   chan struct{}
-}
-
-func (l *dataLink) close() {
-	l.closed = true
-	if l.out != nil {
-		l.out.end(true)
-	}
-	l.resume()
-}
-
-// resume lets a paused reader continue.
-func (l *dataLink) resume() {
-	if l.paused {
-		l.paused = false
-		l.done <- struct{}{}
-	}
-}
-
-// read is the link's reader goroutine. It has the event loop call data with each read, and then waits for resume. At the end the loop
-// calls lost.
-func (l *dataLink) read(s *server, nc net.Conn, size int, data func(b []byte), lost func(err error)) {
-	b := make([]byte, size)
-	for {
-		n, err := nc.Read(b)
-		if n > 0 && !s.lend(func() { data(b[:n]) }, l.done) {
-			return
-		}
-		if err != nil {
-			s.send(func() { lost(err) })
-			return
-		}
-	}
-}
-
 // replTimeout returns repl-timeout in real time.
 func (s *server) replTimeout() time.Duration {
 	return s.clock.realDuration(s.cfg.Int("repl-timeout") * 1e6)

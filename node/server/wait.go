@@ -15,7 +15,7 @@ func (s *server) waitEvents(timer *time.Timer) error {
 	select {
 	case ev := <-s.events:
 		s.wake()
-		s.handle(ev)
+		s.handleInOrder(ev)
 		s.handleRest()
 		return nil
 	case <-timer.C:
@@ -36,6 +36,7 @@ func (s *server) waitSockets() error {
 	}
 	ready, err := s.sockets.wait(s.untilNextTick(), func() bool { return len(s.events) > 0 || s.ctx.Err() != nil })
 	s.wake()
+	s.readDataLinks()
 	s.sockets.serve(s, ready)
 	s.handleRest()
 	return err
@@ -50,6 +51,14 @@ func (s *server) wake() {
 // handleRest handles the events that are already queued.
 func (s *server) handleRest() {
 	for n := len(s.events); n > 0; n-- {
-		s.handle(<-s.events)
+		s.handleInOrder(<-s.events)
 	}
+}
+
+// handleInOrder is handle, except that a client's input does not overtake that of a data link.
+func (s *server) handleInOrder(ev any) {
+	if _, is := ev.(clientData); is {
+		s.readDataLinks()
+	}
+	s.handle(ev)
 }
