@@ -132,6 +132,9 @@ func hook() error {
 		return err
 	}
 	ctx, t, commands := context.Background(), doc.Topology(), topology.Commands{Login: []string{operator, "any"}}
+	if err := commands.Promote(ctx, t); err != nil {
+		return err
+	}
 	if err := commands.Build(ctx, t); err != nil || doc.Migrate == nil {
 		return err
 	}

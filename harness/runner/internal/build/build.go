@@ -108,6 +108,8 @@ func (b *Builder) perform(ctx context.Context, on execute.Stage, st *verb.Readin
 			return out, err
 		}
 		return out, b.apply(ctx, on, topology.Topology{{Name: node.Name}}) // remove the slots that the server starts with
+	case b.method == plan.WithHook && b.plan.HasEvents && step.Event != plan.EventNone:
+		return b.event(ctx, on, st, step)
 	case step.Role == plan.RoleNode:
 		bare := *node
 		bare.Lines = nil
@@ -140,6 +142,18 @@ func (b *Builder) perform(ctx context.Context, on execute.Stage, st *verb.Readin
 		return out, b.apply(ctx, on, topology.Topology{{Name: step.After[0].Name, Slots: slot.Full()}})
 	}
 	return out, b.apply(ctx, on, step.After)
+}
+
+// event performs a step in which a node dies, returns or is promoted, and gives the hook the topology that results.
+func (b *Builder) event(ctx context.Context, on execute.Stage, st *verb.Reading, step *plan.Step) (out execute.Output, err error) {
+	out = execute.Output{Kind: "ok", Lines: st.Step.Expect}
+	if step.Event == plan.EventDeath || step.Event == plan.EventReturn {
+		out, err = on.Run(ctx, st)
+	}
+	if err != nil || step.Running == nil {
+		return out, err
+	}
+	return out, b.apply(ctx, on, step.Running)
 }
 
 // withOp returns a step that does something else in the place of st.

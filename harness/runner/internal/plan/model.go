@@ -29,6 +29,8 @@ type model struct {
 	exact bool
 	// adminOnly is set once a step does what only Redis's CLUSTER commands can do. current may be wrong from then on.
 	adminOnly bool
+	// kills is set once a step has killed or restarted a node.
+	kills bool
 	// hasKeys is set once a step has written a key.
 	hasKeys bool
 	// hasReplica is set once a member is a replica.
@@ -93,6 +95,10 @@ func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 			m.assign(moved, to)
 			return RoleAdmin, ""
 		}
+	case *verb.Kill:
+		m.kills, m.exact = true, m.exact || op.OnlyParent
+	case *verb.Restart:
+		m.kills, m.exact = true, m.exact || op.Other || !succeeds
 	case *verb.Wait:
 		if m.checkIDs(st); readinessQuery(st) != 0 {
 			return RoleReady, ""

@@ -28,6 +28,9 @@ type Plan struct {
 	Portable bool
 	// hookable is set if a hook can also take the place of the CLUSTER commands.
 	hookable bool
+	// HasEvents is set if nodes die, return or are promoted, in a way that a hook can follow. It is not set for a case about
+	// replication, where the way in which the server does that is the point.
+	HasEvents bool
 	// oneFullNode is set if the only topology that the case uses is a single master with every slot.
 	oneFullNode bool
 	// seesEmptyNode is set if the answers show that a new node has no slots.
@@ -72,6 +75,10 @@ type Step struct {
 	Asks client.Missing
 	// More is set if the next step is set-up that changes the topology again.
 	More bool
+	// Event is what a step of RoleNone means under [WithHook].
+	Event Event
+	// Running is the topology of the nodes that run after an EventReturn or an EventPromotion.
+	Running topology.Topology
 }
 
 func (p *Step) changes() bool {
@@ -129,8 +136,10 @@ func New(c *verb.Case) *Plan {
 	p.markSetup()
 	p.peers = len(m.peers) > 0
 	insists := c.Declared.Features.Has(feature.Bus | feature.NodesConf) // on its own puppets and files
-	p.Portable = p.topic.forClients && !insists && !m.exact && !(p.peers && slices.ContainsFunc(steps, dependsOnPuppets))
-	p.hookable = p.Portable && !m.adminOnly
+	declarable := p.topic.forClients && !insists && !m.exact && !(p.peers && slices.ContainsFunc(steps, dependsOnPuppets))
+	p.Portable = declarable && !m.kills
+	p.HasEvents = declarable && p.several && !p.peers && !p.topic.replicates && p.followEvents()
+	p.hookable = p.Portable && !m.adminOnly || p.HasEvents
 	for _, st := range steps {
 		step := p.steps[st]
 		if step.Role == RoleAdmin && !step.Setup {
@@ -229,6 +238,8 @@ func (p *Plan) Choose(t feature.Server, hook, canStartPeers bool) (Method, featu
 	noAdmin := t.Lacks.Has(feature.Admin)
 	buildable := p.Portable && (canStartPeers || !p.peers)
 	switch {
+	case hook && p.HasEvents && p.hookable && (written != 0 || noAdmin):
+		return WithHook, missing &^ feature.Failover
 	case hook && buildable && p.hookable && (written != 0 || noAdmin):
 		return WithHook, missing
 	case written == 0 && noAdmin && t.StartsFull && p.seesEmptyNode && p.asWritten == 0:

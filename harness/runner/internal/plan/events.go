@@ -1,0 +1,113 @@
+package plan
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/topology"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// Event is something that happens to a formed cluster. Redis's nodes deal with it themselves; other servers leave that to their hook.
+type Event int
+
+// These are the events.
+const (
+	EventNone      Event = iota // the step runs as written
+	EventPrepare                // it only readies Redis for a later event, and is left out
+	EventDeath                  // it kills a node, which keeps its slots
+	EventReturn                 // it restarts a node, which then needs the topology again
+	EventPromotion              // it has a replica swap roles with its master, which the hook does instead
+)
+
+// shownByDetection matches the replies that need nodes which watch each other.
+var shownByDetection = regexp.MustCompile(`disconnected|CLUSTERDOWN|cluster_state:fail|` + shownByPuppets.String())
+
+// followEvents finds the events of a case. It reports whether there are any, and a hook can take the place of every operator's command.
+func (p *Plan) followEvents() bool {
+	var current topology.Topology // nil before the first event
+	dead, preparing := map[string]bool{}, false
+	for _, st := range p.c.Steps {
+		step := p.steps[st]
+		event, node := eventOf(st)
+		needs, asWritten := stepFeatures(st)
+		switch {
+		case slices.ContainsFunc(st.Step.Expect, shownByDetection.MatchString),
+			step.changes() && current != nil,
+			event != EventNone && len(st.Step.Conds) > 0,
+			event == EventNone && step.Role != RoleAdmin && (needs.Has(feature.Failover) || asWritten.Has(feature.Admin)):
+			return false
+		case event == EventNone:
+			continue
+		}
+		step.Event, preparing = event, event == EventPrepare
+		if preparing {
+			continue
+		}
+		if current == nil {
+			current = step.Before.Clone()
+		}
+		dead[node] = event == EventDeath
+		if event == EventDeath {
+			continue
+		}
+		if event == EventPromotion && !promote(current, node) {
+			return false
+		}
+		var complete bool
+		if step.Running, complete = without(current, dead); !complete {
+			return false
+		}
+	}
+	return current != nil && !preparing
+}
+
+// eventOf returns the event of a step, and the node that it happens to.
+func eventOf(st *verb.Reading) (Event, string) {
+	switch op := st.Op.(type) {
+	case *verb.Kill:
+		return EventDeath, op.Node
+	case *verb.Restart:
+		return EventReturn, op.Node
+	case *verb.Wait:
+		if !op.Always && sends(st, "CLUSTER REPLICAS") {
+			return EventPrepare, ""
+		}
+	case *verb.Command:
+		switch {
+		case !slices.Equal(st.Step.Expect, []string{"+OK"}):
+		case sends(st, "CLUSTER SAVECONFIG"):
+			return EventPrepare, ""
+		case sends(st, "CLUSTER FAILOVER"):
+			return EventPromotion, st.Actor
+		}
+	}
+	return EventNone, ""
+}
+
+// promote makes a replica the master of its shard. It reports false if the node is no replica, or if a slot is open.
+func promote(t topology.Topology, name string) bool {
+	replica := t.Node(name)
+	open := slices.ContainsFunc(t, func(n topology.Node) bool { return len(n.Migrating)+len(n.Importing) > 0 })
+	if replica == nil || replica.Master == "" || open {
+		return false
+	}
+	old, epoch := t.Node(replica.Master), uint64(0)
+	for i := range t {
+		epoch = max(epoch, t[i].Epoch)
+		if t[i].Master == old.Name {
+			t[i].Master = name
+		}
+	}
+	replica.Master, replica.Slots, replica.Epoch = "", old.Slots, epoch+1
+	old.Master, old.Slots = name, slot.Set{}
+	return true
+}
+
+// without leaves out the dead nodes, because a hook connects to every node that it is given. complete is false if a master is among them.
+func without(t topology.Topology, dead map[string]bool) (running topology.Topology, complete bool) {
+	running = slices.DeleteFunc(t.Clone(), func(n topology.Node) bool { return dead[n.Name] })
+	return running, !slices.ContainsFunc(t, func(n topology.Node) bool { return dead[n.Name] && n.Master == "" })
+}
