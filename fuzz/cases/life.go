@@ -106,7 +106,7 @@ var countsKeys = regexp.MustCompile(`DBSIZE|COUNTKEYSINSLOT|INFO keyspace`)
 
 // addTypes writes a key of each type, with an expiry time in the year 2286, into the slot that the case names last.
 func (v *variant) addTypes() bool {
-	if v.mentions(0, scriptsTransfer) || !v.serve() {
+	if v.mentions(0, scriptsTransfer) || v.racesWithSync() || !v.serve() {
 		return false
 	}
 	v.forget(v.served, countsKeys)
@@ -216,6 +216,11 @@ func (v *variant) mayBeSyncing() bool {
 	return strings.Count("\n"+text, "\nnode ") > 1 && (strings.Contains(text, "slave") || strings.Contains(text, "REPLICATE")) &&
 		!strings.Contains(text, "master_link_status:up")
 }
+
+var endsSync = regexp.MustCompile(`^(kill|pause|cut) |FAILOVER (FORCE|TAKEOVER)`)
+
+// racesWithSync reports whether a replica may lose its master before it has the data. Timers would then decide which keys survive.
+func (v *variant) racesWithSync() bool { return v.mayBeSyncing() && v.mentions(0, endsSync) }
 
 // readBack returns the steps that show what has become of the things that these settings have added.
 func (v *variant) readBack() (steps []scenario.Step) {

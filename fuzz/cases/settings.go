@@ -219,7 +219,7 @@ func (v *variant) whenServed(steps ...scenario.Step) {
 const largeValue = 69999
 
 func (v *variant) addKeys() bool {
-	if !v.serve() {
+	if v.racesWithSync() || !v.serve() {
 		return false
 	}
 	for _, key := range v.keys {

@@ -114,10 +114,12 @@ func TestWatchdog(t *testing.T) {
 	if got := n.do("CONFIG", "GET", "watchdog-period"); !strings.Contains(got, "\r\n200\r\n") { // two turns at 10 hz
 		t.Errorf("%q", got)
 	}
-	n.do("DEBUG", "SLEEP", "0.5")
-	if got := n.log.String(); !strings.Contains(got, "--- WATCHDOG TIMER EXPIRED ---\n") || !strings.Contains(got, "(*host).Sleep") {
-		t.Errorf("the log is\n%s", got)
-	}
+	// It fires once in an iteration of the loop, and on a busy machine that can be before the command begins.
+	eventually(t, "the watchdog logs the stack of DEBUG SLEEP", func() bool {
+		n.do("DEBUG", "SLEEP", "0.5")
+		got := n.log.String()
+		return strings.Contains(got, "--- WATCHDOG TIMER EXPIRED ---\n") && strings.Contains(got, "(*host).Sleep")
+	})
 }
 
 // A failed command in the AOF is counted or rejected.
