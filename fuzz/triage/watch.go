@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -162,7 +163,7 @@ func (t *Triage) Close() error {
 		if _, explained := t.explained.Load(failure); explained || t.shows(f.Kind, f.report) {
 			continue
 		}
-		g := Group{Confirmed: 1, Times: 1}
+		g := Ruled(judge.Tally{}, judge.Fatal) // it was seen, and cannot be run again
 		if HasFailed(t.opts.Oracle, failure) { // there is no input to ask with
 			g.Rule(outcome.InheritedUnsafe)
 		}
