@@ -68,7 +68,7 @@ func (c *contest) form(asReplica bool) {
 			if name == c.subject {
 				address, role = "127.0.0.1:0@0", "myself,"+role
 			}
-			conf = append(conf, fmt.Sprintf("$%s.id %s,,shard-id=%040d %s 0 0 %d connected%s", name, address, i+1, role, i+1, own))
+			conf = append(conf, fmt.Sprintf("$%s.id %s %s 0 0 %d connected%s", name, address, role, i+1, own))
 			m := c.introduce(name, step("set %s currentEpoch=3", fields).Words)
 			if m.puppet, m.silent = name != c.subject, true; m.puppet {
 				c.add(step("puppet %s %s currentEpoch=3", name, withLowestID(fields)))

@@ -17,7 +17,7 @@ func (e *Engine) longHistories(episodeSeed uint64) (out []*chain) {
 	r := rand.New(rand.NewPCG(episodeSeed, 0x6c6f6e67))
 	for n := range e.Histories {
 		c := &scenario.Case{Path: "history" + scenario.Ext, Loose: true, Sections: []scenario.Section{{}}}
-		c.Header = scenario.Header{Source: "slotdiff fuzz cases", Deadline: longDeadline, ProbeAtEnd: true}
+		c.Header = scenario.Header{Source: "slotdiff fuzz cases", Deadline: longDeadline, ProbeAtEnd: true, NativeConf: true}
 		switch steps := &c.Sections[0].Steps; n % 8 {
 		case 1:
 			*steps = streamHistory(r)

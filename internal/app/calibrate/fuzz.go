@@ -16,6 +16,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/kballard/go-shellquote"
+
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	registry "github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
@@ -206,9 +208,9 @@ type fuzzProgram struct {
 	node string
 }
 
-// run runs the program. An exit code that is no verdict is an error.
+// run runs the program. An exit code that is no verdict is an error. Of the drivers, only cmd: passes the environment on.
 func (p *fuzzProgram) run(ctx context.Context, on []int, args ...string) (*os.ProcessState, error) {
-	cmd := exec.CommandContext(ctx, p.Program, append(args, "--oracle", p.Oracle, "--target", "cmd:'"+p.node+"' {conf}")...)
+	cmd := exec.CommandContext(ctx, p.Program, append(args, "--oracle", p.Oracle, "--target", "cmd:"+shellquote.Join(p.node))...)
 	cmd.Env = append(os.Environ(), planted.ChooseAll(on...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops its servers
 	out, err := cmd.CombinedOutput()
