@@ -82,7 +82,9 @@ func (c *contest) form(asReplica bool) {
 }
 
 // withLowestID replaces the references to the id of node a, which is not known before it has started.
-func withLowestID(text string) string { return strings.ReplaceAll(text, "$a.id", fmt.Sprintf("%040d", 1)) }
+func withLowestID(text string) string {
+	return strings.ReplaceAll(text, "$a.id", fmt.Sprintf("%040d", 1))
+}
 
 // event adds an event, the time for what the node may do about it, and a snapshot. An event returns how long that may take.
 func (c *contest) event(do func() time.Duration) {

@@ -85,7 +85,9 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 	}
 	e := newEngine(env, "cases")
 	e.batch, e.bySetup = cmp.Or(batch, DefaultBatch), map[string][]*seed{}
-	e.draw = func(ep campaign.Episode) []*chain { return append(e.longHistories(ep.Seed), e.chains(ep.Seed, ep.Kept)...) }
+	e.draw = func(ep campaign.Episode) []*chain {
+		return append(e.longHistories(ep.Seed), e.chains(ep.Seed, ep.Kept)...)
+	}
 	var donors []*scenario.Case
 	for _, c := range env.Corpus {
 		if !usable(c) {

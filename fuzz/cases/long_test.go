@@ -28,7 +28,7 @@ func TestFewLongHistoriesAreHeldBack(t *testing.T) {
 // Redis and the bundled node agree on the data, and the history really gets to read it.
 func TestHistoriesOfDataOnRedis(t *testing.T) {
 	t.Parallel()
-	longtest.Skip(t)
+	longtest.Slow(t)
 	histories := (&Engine{Histories: 3}).longHistories(1)
 	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: patience}
 	for i, want := range map[int]string{1: `"MULTI"`, 2: " zset "} {

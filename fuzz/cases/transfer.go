@@ -67,7 +67,9 @@ func (t *transfer) fill(line, counter string) string {
 	})
 }
 
-func (t *transfer) command() string { return t.fill(oneOf(t.Rand, t.writes...), strconv.Itoa(1+t.IntN(3))) }
+func (t *transfer) command() string {
+	return t.fill(oneOf(t.Rand, t.writes...), strconv.Itoa(1+t.IntN(3)))
+}
 
 // write adds a command, a transaction or a script. A script propagates its command to one of the targets.
 func (t *transfer) write(targets ...string) {
@@ -195,7 +197,7 @@ func (t *transfer) movedTo(owner string) {
 	}
 }
 
-// digestScript describes each key by its type, its expiry time and a digest of its content, in which the order of a hash table plays no part.
+// digestScript describes each key by its type, its expiry time and a digest of its content, which does not depend on the order of a hash table.
 // The time is rounded, because MIGRATE sends a time to live.
 const digestScript = `local out = {} for _, k in ipairs(KEYS) do local function r(c, ...) return redis.pcall(c, k, ...) end ` +
 	`local t, v = r('type').ok, '' ` +

@@ -62,7 +62,7 @@ func TestReferenceIsWatched(t *testing.T) {
 // A hang that both sides have now and then may have spared the reference in the engine's few runs.
 func TestReferenceIsAskedAgainAboutAHang(t *testing.T) {
 	t.Parallel()
-	longtest.Skip(t)
+	longtest.Slow(t)
 	hang := map[string]string{"PING": "hang"}
 	c := triage.Candidate{Case: steps("node a", "a PING"), Kind: triage.TargetHang, Note: "no answer", Asked: &inquiry.Answer{}}
 	c.Case.Header.TargetOnly = true
