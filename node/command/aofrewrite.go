@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/rdb"
 	"github.com/slotdiff/slotdiff/node/store"
+	"github.com/slotdiff/slotdiff/node/stream"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -84,6 +85,45 @@ func appendTimedHash(b []byte, o *store.Object) []byte {
 		b = resp.AppendCommand(b, []byte("HSET"), []byte(o.Key()), []byte(field), value)
 		if when := o.Dict.TimeAt(i); when != 0 {
 			b = resp.AppendCommandStrings(b, "HPEXPIREAT", o.Key(), strconv.FormatInt(when, 10), "FIELDS", "1", field)
+		}
+	}
+	return b
+}
+
+// appendStream appends the commands that recreate a stream with at least one entry. Mirrors aof.c:rewriteStreamObject, except that it
+// always sends XCFGSET, because the receiver's defaults are not known.
+func appendStream(b []byte, key string, s *stream.Stream) []byte {
+	add := func(words ...string) { b = resp.AppendCommandStrings(b, words...) }
+	number := func(n int64) string { return strconv.FormatInt(n, 10) }
+	for it := s.Range(stream.ID{}, stream.MaxID, false); it.Next(); {
+		words := [][]byte{[]byte("XADD"), []byte(key), it.ID.Append(nil)}
+		for range it.Fields {
+			field, value := it.Pair()
+			words = append(words, field.Bytes(), value.Bytes())
+		}
+		b = resp.AppendCommand(b, words...)
+	}
+	add("XSETID", key, s.Last.String(), "ENTRIESADDED", number(int64(s.Added)), "MAXDELETEDID", s.MaxDeleted.String())
+	for _, group := range stream.Names(s.Groups) {
+		g := s.Groups[group]
+		add("XGROUP", "CREATE", key, group, g.Last.String(), "ENTRIESREAD", number(g.Read))
+		for _, consumer := range stream.Names(g.Consumers) {
+			pending := &g.Consumers[consumer].Pending
+			if pending.Len() == 0 {
+				add("XGROUP", "CREATECONSUMER", key, group, consumer)
+			}
+			pending.From(stream.ID{}, func(p *stream.Pending) bool {
+				add("XCLAIM", key, group, consumer, "0", p.ID.String(), "TIME", number(p.Delivered), "RETRYCOUNT", number(p.Count), "JUSTID", "FORCE")
+				return true
+			})
+		}
+	}
+	add("XCFGSET", key, "IDMP-DURATION", number(s.Duration), "IDMP-MAXSIZE", number(s.MaxEntries))
+	for _, producer := range stream.Names(s.Producers) {
+		for _, named := range s.Producers[producer].Names {
+			if s.Exists(named.ID) {
+				add("XIDMPRECORD", key, producer, named.Name, named.ID.String())
+			}
 		}
 	}
 	return b
