@@ -11,6 +11,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Machine identifies the boot and the pid namespace in which pids and start times are valid.
@@ -48,12 +49,18 @@ func lastPID() int {
 	return pid
 }
 
+// These are the indexes in the result of stat: those of proc(5), less 3.
+const state, parent, group, terminal, threads, start, memory, code = 0, 1, 2, 4, 17, 19, 20, 23
+
+// stat returns the fields of /proc/PID/stat after the program's name, which is in parentheses and may hold anything.
+func stat(pid int) []string {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	return strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+}
+
 // Get returns the status of a process; ok is false if it has ended.
 func Get(pid int) (p Status, ok bool) {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	// The second field is the program's name in parentheses and may hold anything. The indexes are those of proc(5), less 3.
-	f := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	const state, parent, group, terminal, threads, start = 0, 1, 2, 4, 17, 19
+	f := stat(pid)
 	// A zombie's other threads may still hold its sockets.
 	if len(f) <= start || (f[state] == "Z" || f[state] == "X") && (f[threads] == "1" || f[threads] == "0") {
 		return p, false
@@ -67,9 +74,31 @@ func Get(pid int) (p Status, ok bool) {
 
 // HasEnv reports whether the process was started with the variable set to dir or to a path below it.
 func (p Status) HasEnv(name, dir string) bool {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.PID)) // another user's is not readable
-	env, entry := "\x00"+string(text), "\x00"+name+"="+dir
+	env, entry := "\x00"+environment(p.PID), "\x00"+name+"="+dir
 	return strings.Contains(env, entry+"\x00") || strings.Contains(env, entry+"/")
+}
+
+// execTimeout is how long the kernel may take to load a program.
+const execTimeout = 2 * time.Second
+
+// environment returns the variables of a process, or "" for another user's. The kernel shows none while it loads a program, and a parent
+// that has started a daemon may be gone by then, so it waits for that.
+func environment(pid int) string {
+	path := fmt.Sprintf("/proc/%d/environ", pid)
+	if text, err := os.ReadFile(path); err != nil || len(text) > 0 {
+		return string(text)
+	}
+	for deadline := time.Now().Add(execTimeout); loading(pid) && time.Now().Before(deadline); {
+		time.Sleep(time.Millisecond)
+	}
+	text, _ := os.ReadFile(path)
+	return string(text)
+}
+
+// loading reports whether a process is in execve: it has memory, but no code yet.
+func loading(pid int) bool {
+	f := stat(pid)
+	return len(f) > code && (f[state] == "R" || f[state] == "D") && f[memory] != "0" && f[code] == "0"
 }
 
 // CommandLine returns the program and its arguments.
