@@ -31,7 +31,7 @@ func TestReferenceGetsTheSamePackets(t *testing.T) {
 	if at(first) > at(later) {
 		first, later = later, first
 	}
-	target := minimal{fatal: first}
+	target := minimal{fatal: first, late: true}
 	server, err := feature.Probe(t.Context(), target, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -47,6 +47,9 @@ type trial struct {
 	end bool
 	// stepwise checks the node's health after every step, to find the one that it does not survive.
 	stepwise bool
+	// drain is for steps that send each packet on a link of its own. The node must read that link to its end before the next step: a
+	// server with threads may answer PING first, and a crash would then be laid to a later packet.
+	drain bool
 }
 
 // outcome is the result of a trial.
@@ -93,7 +96,7 @@ func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) 
 
 // run starts a server, performs a trial and stops the server. An error comes from the harness or from ctx.
 func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
-	s, out := ln.s, &outcome{trial: trial{met: t.met}}
+	s, out := ln.s, &outcome{trial: trial{met: t.met, drain: t.drain}}
 	defer s.stop()
 	if err := ln.begin(ctx); err != nil {
 		return out, err
@@ -122,6 +125,9 @@ func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
 				return out, err
 			}
 			break
+		}
+		if t.drain && st.Do == busgen.DoSend {
+			t.drain = ln.closeGracefully(st.Link, client.Pulse) // a server that keeps links open is waited for once
 		}
 		// A server may close the link after a malformed packet, and later packets would be lost.
 		unsynced++
@@ -224,7 +230,7 @@ func (ln *solo) perform(st *busgen.Step, out *outcome) error {
 		if s.links[st.Link.Index()] == nil {
 			return nil
 		}
-		ln.closeGracefully(st.Link)
+		ln.closeGracefully(st.Link, tick)
 	case busgen.DoAdmin:
 		if _, err := s.client.Do(s.LocalArgs(st.Args)...); err != nil {
 			s.client.Close()
@@ -286,14 +292,17 @@ func (ln *solo) send(st *busgen.Step, out *outcome) error {
 	return nil
 }
 
-// closeGracefully closes a link when the node has read it to its end, or after a tick.
-func (ln *solo) closeGracefully(l busgen.Link) {
+// closeGracefully closes a link when the node has read it to its end, and reports whether that happened within the limit.
+func (ln *solo) closeGracefully(l busgen.Link, limit time.Duration) bool {
+	defer ln.s.closeLink(l)
+	ln.s.flush()
 	ln.s.closeWrite(l)
 	select {
 	case <-ln.ended[l.Index()]:
-	case <-time.After(tick):
+		return true
+	case <-time.After(limit):
+		return false
 	}
-	ln.s.closeLink(l)
 }
 
 // alive flushes the queue and reports whether the node still answers. If not, it records the failure in out. It pings twice, so that an

@@ -32,6 +32,8 @@ import (
 type minimal struct {
 	oracle.Driver
 	fatal bus.Rule
+	// late puts the crash off until the link ends, so that PING is still answered, as by a server with a busy thread.
+	late bool
 }
 
 func (minimal) Identity() oracle.Identity { return oracle.Identity{Product: "minimal"} }
@@ -62,6 +64,9 @@ func (d minimal) Start(context.Context, oracle.NodeSpec) (_ oracle.Node, err err
 				return
 			}
 			if v := bus.Check(frame); v.Rule == d.fatal {
+				if d.late {
+					_, _ = io.Copy(io.Discard, r)
+				}
 				n.end(&oracle.ExitError{Status: "signal: aborted", Crashed: true})
 			} else if v.Action != bus.Accept {
 				return
