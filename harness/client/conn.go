@@ -38,6 +38,8 @@ type Conn struct {
 	Strict bool
 	// Restricted says that the user may have been denied commands. Check then leaves out the invariants whose queries get NOPERM.
 	Restricted bool
+	// Denied is set by Check when that has happened.
+	Denied bool
 
 	nc     net.Conn
 	scan   resp.Scanner

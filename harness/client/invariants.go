@@ -33,7 +33,7 @@ func (c *Conn) Check(missing Missing) (id string, locked bool, err error) {
 		unless(NoInfoReplication, "INFO", "replication"), unless(NoDBSize, "DBSIZE"))
 	for i, m := range []Missing{NoClusterNodes, NoRole, NoInfoReplication} {
 		if err == nil && c.denies(r[i+1]) {
-			missing |= m
+			missing, c.Denied = missing|m, true
 		}
 	}
 	if err != nil || r[0].IsError() || missing&NoClusterNodes != 0 {

@@ -294,3 +294,15 @@ func TestSnapshotOfASubstitute(t *testing.T) {
 		})
 	}
 }
+
+func TestDeniedInvariantsAreCounted(t *testing.T) {
+	t.Parallel()
+	cfg := runner.Config{Target: oracletest.Redis(t), Mode: runner.Strict}
+	for rule, want := range map[string]int{"-role": 1, "-cluster|saveconfig": 1, "-echo": 0} {
+		text := "node a\n----\nok\n\na ACL SETUSER default \"" + rule + "\"\n----\n+OK\n"
+		res := runner.Run(t.Context(), casetest.Parse(t, "x.case", text), cfg)
+		if got := res.Counts().Facts[outcome.Denied]; res.Verdict != verdict.Pass || got != want {
+			t.Errorf("%s: %s %s; %d denied, want %d", rule, res.Verdict, res.Cause, got, want)
+		}
+	}
+}

@@ -162,6 +162,7 @@ func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	snapshot := r.finalSnapshot(ctx)
 	r.close(ctx, snapshot == nil || !snapshot.Faulty())
 	r.judgeSnapshot(ctx, snapshot)
+	r.res.Facts.Add(outcome.Denied, r.sides.Denied())
 	r.judge.Conclude(r.referenceLacks())
 	return r.finish()
 }

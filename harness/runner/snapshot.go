@@ -27,6 +27,21 @@ const settleTime = 3 * time.Second
 // five seconds, and a replica connects once a second.
 const transferTime = 12 * time.Second
 
+// settling is the wait for two sides to agree. Its times count from the first snapshot.
+type settling struct {
+	// transferred is when the target alone was last seen in a transfer, after which its facts have yet to settle.
+	transferred time.Duration
+}
+
+// limit notes a snapshot, and returns when the wait ends.
+func (s *settling) limit(ctx context.Context, now time.Duration, targetTransfers bool) time.Duration {
+	if targetTransfers {
+		s.transferred = now
+		return slowdown.Limit(ctx, transferTime)
+	}
+	return s.transferred + slowdown.Limit(ctx, settleTime)
+}
+
 // The interval between two snapshots starts at firstPoll and doubles, up to slowestPoll.
 const (
 	firstPoll   = 20 * time.Millisecond
@@ -39,7 +54,7 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*ver
 	facts := &state.Comparison{Lenient: r.cfg.OldChecks}
 	r.facts = nil
 	begun := time.Now()
-	var transferred time.Duration // when the target alone was last seen in a transfer, after which its facts have yet to settle
+	var wait settling
 	for interval := firstPoll; ; interval = min(2*interval, slowestPoll) {
 		step, seen := r.lockstep(ctx, phase, op)
 		if step.Target == nil || step.Faulty() {
@@ -56,10 +71,7 @@ func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*ver
 		if step.Oracle != nil {
 			step.Oracle.Lines = step.Want
 		}
-		limit := transferred + slowdown.Limit(ctx, settleTime)
-		if facts.TargetTransfers() {
-			limit, transferred = slowdown.Limit(ctx, transferTime), time.Since(begun)
-		}
+		limit := wait.limit(ctx, time.Since(begun), facts.TargetTransfers())
 		if r.cfg.Oracle == r.cfg.Reused && step.Oracle != nil || r.cfg.Proven.differsEverywhere(step) {
 			limit /= 10
 		}

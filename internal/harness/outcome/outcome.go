@@ -63,6 +63,7 @@ const (
 	NewCase          Outcome = "new-case"
 	OtherSetUp       Outcome = "other-set-up"
 	Scratch          Outcome = "scratch-keys"
+	Denied           Outcome = "denied"
 	Undecided        Outcome = "undecided"
 	Held             Outcome = "held-back"
 	Busy             Outcome = "busy-machine"
@@ -169,6 +170,7 @@ var rules = []Rule{
 	{Outcome: NewCase, Kind: KindNotCompared, Skips: true, Meaning: "The baseline is older than this case."},
 	{Outcome: OtherSetUp, Kind: KindNotCompared, Meaning: "The sides were set up in different ways or modes, so their states may differ."},
 	{Outcome: Scratch, Kind: KindNotCompared, Meaning: "The final state of a matrix is thousands of keys with their own expiry times."},
+	{Outcome: Denied, Kind: KindNotCompared, Meaning: "The case denies the default user a query that a node's invariants need."},
 	{Outcome: Undecided, Kind: KindNotCompared, Meaning: "A checker ran out of time."},
 	{Outcome: Held, Kind: KindNotCompared, Meaning: "A fuzzer or the matrix did not send an input that is unsafe, undefined, or has failed before."},
 	{Outcome: Busy, Kind: KindNotCompared, Meaning: "The machine was too busy for the reference as well."},

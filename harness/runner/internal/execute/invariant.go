@@ -105,7 +105,7 @@ func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 	} else {
 		c.Strict, c.Restricted = s.strict, s.traits.RestrictsUser
 		id, locked, err = c.Check(n.missing)
-		c.Strict = false
+		c.Strict, n.denied = false, n.denied || c.Denied
 	}
 	if broken, ok := errors.AsType[*client.Broken](err); ok {
 		if broken.Announced && s.targetOnly {
@@ -176,6 +176,7 @@ func (n *node) save(ctx context.Context, restricted bool) error {
 	_, err = c.Text("CLUSTER", "SAVECONFIG")
 	if refused, ok := errors.AsType[*client.ReplyError](err); ok {
 		if restricted && strings.HasPrefix(refused.Text, "NOPERM ") {
+			n.denied = true
 			return nil
 		}
 		return n.broken("CLUSTER SAVECONFIG answers -%s", refused.Text)

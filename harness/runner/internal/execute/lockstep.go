@@ -110,6 +110,16 @@ func (l *Lockstep) Within(ctx context.Context, d time.Duration) (context.Context
 	return ctx, cancel
 }
 
+// Denied returns on how many nodes of the last side the case has denied the query of an invariant.
+func (l *Lockstep) Denied() (nodes int) {
+	for _, n := range l.last().nodes {
+		if n.denied {
+			nodes++
+		}
+	}
+	return nodes
+}
+
 // Allow sets the answers of other servers that the last side may give in a hold, from the next step on.
 func (l *Lockstep) Allow(alternatives [][]string) { l.last().alternatives = alternatives }
 

@@ -43,13 +43,15 @@ type node struct {
 	diskFull   bool     // its process has a file size limit
 	unwritable []string // the files that a step has obstructed
 
-	missing       client.Missing // the commands that its server does not have
-	retryPing     bool           // a node that hangs is pinged once more; see lateAnswer
-	unprobed      bool           // its invariants and its health are checked only at the end of the case
-	uncounted     bool           // it did not count the packet of a fence
-	lingering     int            // how often it kept a connection open that a cell had left
-	unserved      int            // how often the subscriber or the blocked client of a cell got no reply
-	freshCheckDue bool           // checkFresh has been deferred
+	missing   client.Missing // the commands that its server does not have
+	retryPing bool           // a node that hangs is pinged once more; see lateAnswer
+	unprobed  bool           // its invariants and its health are checked only at the end of the case
+	// denied is set once an invariant was left out, because the case has denied its query to the default user.
+	denied        bool
+	uncounted     bool // it did not count the packet of a fence
+	lingering     int  // how often it kept a connection open that a cell had left
+	unserved      int  // how often the subscriber or the blocked client of a cell got no reply
+	freshCheckDue bool // checkFresh has been deferred
 }
 
 // replyTimeout is how long to wait for the reply to a command that should not block. After that, the answer is "nothing".
