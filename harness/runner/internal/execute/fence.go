@@ -60,6 +60,7 @@ func (c *call) fence(ctx context.Context, link string, within time.Duration) (Ou
 		return out, err
 	}
 	for interval := pollMin / 4; ; interval = min(2*interval, fencePollMax) {
+		late := time.Now().After(end) // an answer that was held up says nothing about the time since it was asked for
 		now, err := n.counted(ctx)
 		switch {
 		case err != nil:
@@ -69,7 +70,7 @@ func (c *call) fence(ctx context.Context, link string, within time.Duration) (Ou
 			return ok, nil
 		case a.Gone(link):
 			return status(verb.Closed), nil
-		case time.Now().After(end):
+		case late:
 			a.uncounted[linkKey(link)] += count
 			return status(verb.Nothing), nil
 		}
