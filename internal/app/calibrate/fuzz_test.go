@@ -3,10 +3,16 @@ package calibrate
 import (
 	"context"
 	"io"
+	"os/exec"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"testing"
 	"time"
+
+	registry "github.com/slotdiff/slotdiff/harness/calibrate"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // scriptedFuzzer has the faults that each finding needs. Fault 2 hides fault 4.
@@ -39,5 +45,22 @@ func TestFindingsAreTracedToFaults(t *testing.T) {
 	}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
+	}
+}
+
+// The choice of a fault has to reach the node through the program and its driver. Otherwise every fault is missed, without an error.
+func TestFuzzFindsAFault(t *testing.T) {
+	longtest.Skip(t)
+	oracletest.Redis(t)
+	t.Chdir("../../..")
+	program := filepath.Join(t.TempDir(), "slotdiff")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/slotdiff").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	const name = "fail-length-counts-gossip"
+	faults := slices.DeleteFunc(slices.Clone(registry.Yardstick()), func(f registry.Fault) bool { return f.Name != name })
+	y, err := Fuzz(t.Context(), Fuzzing{Program: program, Oracle: "process", Fuzzers: []string{"bus"}, Duration: 40 * time.Second, Seed: 1}, faults, t.Output())
+	if err != nil || !slices.Equal(y.Turns[0].Found, []string{name}) {
+		t.Errorf("%+v, %v", y, err)
 	}
 }
