@@ -147,10 +147,10 @@ func (d *Downstream) NewID() string {
 	return hex.EncodeToString(b[:])
 }
 
-// DisconnectAll disconnects the replicas, so that they learn the new replication ID when they reconnect. Mirrors
+// DisconnectAll disconnects the replicas and importers, so that they learn the new replication ID when they reconnect. Mirrors
 // replication.c:disconnectSlaves.
 func (d *Downstream) DisconnectAll() {
-	for _, c := range d.Replicas {
+	for _, c := range slices.Concat(d.Replicas, d.importers) {
 		d.Clients.Close(c)
 	}
 }
