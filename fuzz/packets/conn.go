@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net"
@@ -26,6 +27,8 @@ type conn struct {
 	got    int
 	in     bool
 	closed bool
+	// greeting is the first packet on a link that the node dialed.
+	greeting []byte
 }
 
 // buffers recycles read buffers. A link often lasts only a few packets, and one window of answers is 300 kB.
@@ -78,6 +81,9 @@ func (c *conn) take() error {
 			return nil
 		}
 		t := bus.View(rest).Type()
+		if c.in && c.greeting == nil {
+			c.greeting = bytes.Clone(rest[:n])
+		}
 		if c.in && (t == bus.TypePing || t == bus.TypeMeet) {
 			c.at += n
 			continue

@@ -36,6 +36,8 @@ type lane struct {
 	messages     int    // received by the oracle's subscriber
 	// clean is set if both nodes have been reset since the last run.
 	clean bool
+	// unlike has the bits in which the headers of the nodes differed when they were new. It is nil until their first handshake.
+	unlike []byte
 	// hasty uses new nodes at once, although for two seconds they show no cluster size. That suits only an episode without slots.
 	hasty bool
 	// linger is how long the end of an episode waits for a crash.
@@ -89,6 +91,9 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (*failur
 		if fresh {
 			return nil, fmt.Errorf("%w: %w", errNoHandshake, err)
 		}
+		return ln.run(ctx, e, true)
+	}
+	if ln.drifted(e.Met) {
 		return ln.run(ctx, e, true)
 	}
 	sc := e.Script()

@@ -2,14 +2,17 @@ package packets
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 func openEngine(t *testing.T, env campaign.Env, lanes int) *Engine {
@@ -73,4 +76,43 @@ func TestCrashDuringReset(t *testing.T) {
 	if f, err := ln.run(t.Context(), busgen.Generate(2, false, nil), false); f != nil || err != nil {
 		t.Error("after it:", f, err)
 	}
+}
+
+// A master that gets its first slot while another has a replica gains the flag migrate_to, and CLUSTER RESET HARD keeps it.
+func TestStateThatSurvivesAReset(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	ln := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1).lanes[0]
+	ln.hasty = true
+	out := busgen.Link{Actor: busgen.ActorQ, Which: busgen.Out}
+	h := busgen.Template(busgen.ActorQ)
+	h.Type, h.Flags, h.ReplicaOf = bus.TypePing, bus.FlagReplica|bus.FlagMyself, busgen.ActorIDs[busgen.ActorP]
+	ping := (&bus.Packet{Header: h}).Seal().Append(nil)
+	ep := &busgen.Episode{
+		Met: []int{busgen.ActorP, busgen.ActorQ},
+		Ops: []busgen.Op{{Do: busgen.DoDial, Link: out}, {Do: busgen.DoSend, Link: out, Frame: ping}},
+	}
+	run := func(what string, starts int) {
+		t.Helper()
+		if f, err := ln.run(t.Context(), ep, false); f != nil || err != nil || ln.started != starts {
+			t.Fatalf("%s: %+v, %v; %d starts, want %d", what, f, err, ln.started, starts)
+		}
+	}
+	leaveFlag := func(sides ...*side) {
+		t.Helper()
+		if err := errors.Join(ln.prepare(t.Context(), false), ln.meet(ep.Met), ln.bare(ep)); err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range sides {
+			if reply, err := s.execute([]string{"CLUSTER", "ADDSLOTS", "0"}); err != nil || reply.IsError() {
+				t.Fatal(reply, err)
+			}
+		}
+	}
+	run("new servers", 2)
+	leaveFlag(ln.sides[0])
+	run("one side has the flag", 4)
+	leaveFlag(ln.sides[:]...)
+	run("both have it", 4)
 }

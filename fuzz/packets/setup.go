@@ -1,12 +1,15 @@
 package packets
 
 import (
+	"bytes"
 	"context"
+	"crypto/subtle"
 	"fmt"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // prepare gives both sides a node that knows only itself. If one must be restarted, both are, so that their resets leave the same state.
@@ -26,6 +29,7 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 	if !fresh {
 		return nil
 	}
+	ln.unlike = nil
 	began := time.Now()
 	for i, s := range ln.sides {
 		ln.started++
@@ -45,6 +49,23 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 	}
 	ln.renewAt = time.Now().Add(lifetime * time.Since(began))
 	return nil
+}
+
+// drifted reports whether earlier episodes have left the nodes more or less alike than they were at their start. A reset keeps some state
+// that only packets show, such as the flag migrate_to, so after one race every later episode would differ, and none would replay.
+func (ln *lane) drifted(met []int) bool {
+	if len(met) == 0 || !ln.gaps.resets() {
+		return false
+	}
+	unlike := make([]byte, bus.HeaderLen)
+	for _, s := range ln.sides {
+		first := s.links[busgen.Link{Actor: met[0], Which: busgen.In}.Index()] // it was greeted before any actor had answered
+		subtle.XORBytes(unlike, unlike, s.blank(ln.omit.Apply(first.greeting)))
+	}
+	if ln.unlike == nil {
+		ln.unlike = unlike
+	}
+	return !bytes.Equal(unlike, ln.unlike)
 }
 
 // lifetime is how many times longer the first lane uses its servers than they took to start. The other lanes keep theirs.
