@@ -171,8 +171,17 @@ func (b *Baseline) PredatesProbe() bool {
 // CoversSnapshots reports whether the lists can accept a difference in the final snapshot of a case. A built-in list is made of recorded
 // answers, which have none.
 func (b *Baseline) CoversSnapshots() bool {
-	builtIn := len(b.lists) > len(b.own)+1 // one is that of the bundled node
-	return !builtIn && (b.file != "" || !slices.ContainsFunc(b.own, predatesSnapshots))
+	return !b.usesBuiltIn() && (b.file != "" || !slices.ContainsFunc(b.own, predatesSnapshots))
+}
+
+// usesBuiltIn reports whether the list of another server is in use. The packets that are held back from the reference are no such list.
+func (b *Baseline) usesBuiltIn() bool {
+	return slices.ContainsFunc(b.lists, func(d *known.Differences) bool { return slices.Contains(b.builtIn, d) })
+}
+
+// Current reports whether the lists can accept what any check of this release finds. b may be nil.
+func (b *Baseline) Current() bool {
+	return b == nil || b.CoversSnapshots() && b.Format() == known.LatestFormat
 }
 
 // Migrate says that an update runs every case, so that it can bring the file to the latest format.
@@ -184,7 +193,7 @@ func (b *Baseline) OnlyNew() { b.onlyNew = true }
 // Format returns the format whose checks and set-ups a run uses, and which an update writes. Entries keep their meaning only with those
 // that they were made with. The last file decides. A built-in list alone keeps the meaning that it had when it was released.
 func (b *Baseline) Format() int {
-	if len(b.lists) > 1 && len(b.own) == 0 {
+	if b.usesBuiltIn() && len(b.own) == 0 {
 		return known.Format
 	}
 	if len(b.own) == 0 || b.migrate {

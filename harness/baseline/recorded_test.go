@@ -140,3 +140,18 @@ func TestFuzzEntriesAreAsNarrowAsTheirReasons(t *testing.T) {
 		}
 	}
 }
+
+// Holding back what breaks the reference turns no check off. A built-in list does.
+func TestCurrentWithoutAFile(t *testing.T) {
+	for reference, want := range map[string]bool{"redis 8.6.3": false, "valkey 9.1.2": true} {
+		b, err := baseline.Load(nil, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.Against(oracle.ParseShort(reference))
+		b.BindForFuzzing(oracle.ParseShort("valkey 9.1.2"))
+		if b.Current() != want {
+			t.Errorf("against %s: got %t, with format %d", reference, b.Current(), b.Format())
+		}
+	}
+}
