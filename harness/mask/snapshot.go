@@ -52,7 +52,7 @@ var snapshotMasks = []Mask{
 		"A master pings its replicas every ten seconds. That decides whether one can continue after a failover, and when its offset is above 0.",
 		"a full-syncs: 1", "full-syncs", "partial-syncs", "previous-replication-id", "master-offset", "health", "listed-replicas"),
 	clusterFacts("epochs", "epochs", "Random node ids decide which node leaves a collision of epochs, and an election may be repeated.",
-		"a config-epoch $b.id: 2", "config-epoch", "current-epoch"),
+		"a config-epoch $b.id: 2", "config-epoch", "current-epoch", "my-epoch"),
 	clusterFacts("failure-detection", "failure reports, and the count of FAIL packets",
 		"Timers decide which node suspects another first, and which one completes the majority.",
 		"a packets fail_received: 3", "failure-reports", "packets fail_received"),
