@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// buildWithPuppets builds the topology that [stepList.puppetSteps] describes. Epochs outlive an episode, so they differ once one side
+// buildWithPuppets builds the topology that [setupSteps] describes. Epochs outlive an episode, so they differ once one side
 // has been restarted. Both sides are restarted then.
 func (bed *testbed) buildWithPuppets(ctx context.Context, t *cmdgen.Topology) error {
 	if err := bed.formCluster(ctx, t); err != nil || bed.sameEpochs() {
@@ -52,37 +52,62 @@ func (bed *testbed) formCluster(ctx context.Context, t *cmdgen.Topology) error {
 			return err
 		}
 	}
-	for i, name := range t.Peers() {
-		p, err := bed.newPuppet(ctx, name, t.PuppetFields(i)...)
-		if err != nil {
-			return err
-		}
-		bed.puppets = append(bed.puppets, p)
-	}
-	for _, s := range bed.sides {
-		for _, p := range bed.puppets {
-			port, cport := strconv.Itoa(int(p.Addr().Port())), strconv.Itoa(int(p.BusAddr().Port()))
-			if err := s.do("CLUSTER", "MEET", "127.0.0.1", port, cport); err != nil {
-				return err
-			}
-		}
-	}
-	for _, s := range bed.sides {
-		if err := bed.claimSlots(ctx, s, t); err != nil {
-			return err
-		}
-	}
-	for _, p := range bed.puppets {
-		if err := p.Set("slots="+t.ClaimedBy(p.Name()).String(), cmdgen.Silent); err != nil {
-			return err
-		}
-	}
-	for _, s := range bed.sides {
-		if err := s.finishSetUp(ctx, t); err != nil {
+	for _, st := range joinSteps(t) {
+		if err := bed.perform(ctx, &st); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// perform runs one of the [joinSteps] on both sides.
+func (bed *testbed) perform(ctx context.Context, st *scenario.Step) (err error) {
+	var words []string
+	for _, w := range st.Words {
+		text, literal := w.Literal()
+		if !literal {
+			text = bed.resolve(w.String())
+		}
+		words = append(words, text)
+	}
+	if st.Actor == "puppet" {
+		return bed.addPuppet(ctx, words[0], words[1:])
+	}
+	for _, s := range bed.sides {
+		switch p := bed.puppets[st.Actor]; {
+		case st.Actor == cmdgen.NodeName:
+			err = s.do(words...)
+		case st.Actor == "wait":
+			query, _, _ := strings.Cut(bed.resolve(st.Input[0]), "|")
+			err = s.awaitLines(ctx, st.Expect, strings.Fields(query))
+		case words[0] == "set":
+			err = p.Set(words[1:]...)
+		case words[0] == "dial":
+			err = p.Dial(ctx, s.node.BusAddr(), s.name)
+		case words[0] == "send":
+			packet, invalid := p.Build(words[1:], nil)
+			if invalid != nil {
+				return invalid
+			}
+			err = p.Send(ctx, s.name, packet)
+		default:
+			panic("commands: no code performs the set-up step " + words[0])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// resolve replaces the references to puppets in a text.
+func (bed *testbed) resolve(text string) string {
+	for name, p := range bed.puppets {
+		for field, value := range map[string]any{"id": p.ID(), "ip": p.Addr().Addr(), "port": p.Addr().Port(), "cport": p.BusAddr().Port()} {
+			text = strings.ReplaceAll(text, "$"+name+"."+field, fmt.Sprint(value))
+		}
+	}
+	return text
 }
 
 // stopsActiveExpiry reports whether both sides are sent [cmdgen.NoActiveExpiry]. A case with a DEBUG step cannot have real peers.
@@ -141,13 +166,13 @@ func (s *side) reset(t *cmdgen.Topology, stopActiveExpiry bool) error {
 	return err
 }
 
-// newPuppet starts a puppet whose ports differ from those of both nodes, which may be in networks of their own. A port in a reply must
+// addPuppet starts a puppet whose ports differ from those of both nodes, which may be in networks of their own. A port in a reply must
 // identify its owner.
-func (bed *testbed) newPuppet(ctx context.Context, name string, words ...string) (*puppet.Puppet, error) {
+func (bed *testbed) addPuppet(ctx context.Context, name string, words []string) error {
 	for {
 		p, err := puppet.New(puppet.Config{Name: name, Seed: nodeSeed, Words: words, TLS: transport.In(ctx)})
 		if err != nil {
-			return nil, err
+			return err
 		}
 		taken := false
 		for _, s := range bed.sides {
@@ -156,7 +181,8 @@ func (bed *testbed) newPuppet(ctx context.Context, name string, words ...string)
 			}
 		}
 		if !taken {
-			return p, nil
+			bed.puppets[name] = p
+			return nil
 		}
 		defer p.Close() // it keeps its ports until the next one has others
 	}
@@ -166,46 +192,14 @@ func (bed *testbed) closePuppets() {
 	for _, p := range bed.puppets {
 		_ = p.Close() // it has nothing to save
 	}
-	bed.puppets = nil
+	bed.puppets = map[string]*puppet.Puppet{}
 }
 
-// claimSlots waits until the node knows the puppets, and has them claim their slots.
-func (bed *testbed) claimSlots(ctx context.Context, s *side, t *cmdgen.Topology) error {
-	for _, p := range bed.puppets {
-		id, known := p.ID(), func(v resp.Value) bool { return v.Kind == resp.Integer }
-		if err := s.await(ctx, "the handshake", known, "CLUSTER", "COUNT-FAILURE-REPORTS", id.String()); err != nil {
-			return err
-		}
-		if err := p.Dial(ctx, s.node.BusAddr(), s.name); err != nil {
-			return err
-		}
-		ping, err := p.Build([]string{"PING"}, nil)
-		if err != nil {
-			return err
-		}
-		if err := p.Send(ctx, s.name, ping); err != nil {
-			return err
-		}
-	}
-	return s.awaitInfo(ctx, fmt.Sprintf("cluster_slots_assigned:%d", t.Covered()))
-}
-
-// finishSetUp opens the node's slots or makes it a replica, and waits for its state.
-func (s *side) finishSetUp(ctx context.Context, t *cmdgen.Topology) error {
-	for _, c := range t.Commands(nodeID("p")) {
-		if err := s.do(c...); err != nil {
-			return err
-		}
-	}
-	// A node that has just started and is down counts its masters late.
-	return s.awaitInfo(ctx,
-		"cluster_state:"+t.State(), fmt.Sprintf("cluster_slots_assigned:%d", t.Covered()), fmt.Sprintf("cluster_size:%d", t.Size()))
-}
-
-// awaitInfo waits until CLUSTER INFO has all of the lines.
-func (s *side) awaitInfo(ctx context.Context, lines ...string) error {
+// awaitLines waits until the reply to a query has all of the lines.
+func (s *side) awaitLines(ctx context.Context, lines, query []string) error {
 	complete := func(v resp.Value) bool {
-		return !slices.ContainsFunc(lines, func(line string) bool { return !strings.Contains(string(v.Str), line+"\r\n") })
+		have := append(strings.Fields(string(v.Str)), strings.TrimSpace(resp.Text(v)))
+		return !slices.ContainsFunc(lines, func(line string) bool { return !slices.Contains(have, line) })
 	}
-	return s.await(ctx, strings.Join(lines, " "), complete, "CLUSTER", "INFO")
+	return s.await(ctx, strings.Join(query, " ")+" to show "+strings.Join(lines, " "), complete, query...)
 }

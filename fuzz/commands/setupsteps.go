@@ -29,11 +29,22 @@ func (l *stepList) wait(query, expect string) {
 	l.add(expect, "wait", cmdgen.NodeName, "within=10s").Input = []string{query}
 }
 
+// waitInfo waits until CLUSTER INFO has all of the lines.
+func (l *stepList) waitInfo(lines ...string) {
+	query := "CLUSTER INFO |"
+	for _, line := range lines {
+		field, _, _ := strings.Cut(line, ":")
+		query += " " + field
+	}
+	l.wait(query, strings.Join(lines, "\n"))
+}
+
 // setupSteps returns the set-up of a topology as the first section of a case.
 func setupSteps(t *cmdgen.Topology) []scenario.Step {
 	var l stepList
 	if t.Layout == cmdgen.LayoutPuppets {
-		l.puppetSteps(t)
+		l.nodeSteps(t)
+		l = append(l, joinSteps(t)...)
 	} else {
 		l.portableSteps(t)
 	}
@@ -48,8 +59,8 @@ func setupSteps(t *cmdgen.Topology) []scenario.Step {
 	return l
 }
 
-// puppetSteps does what [testbed.buildWithPuppets] does.
-func (l *stepList) puppetSteps(t *cmdgen.Topology) {
+// nodeSteps start a node that has its slots and knows no other. The engine gets one from [side.reset].
+func (l *stepList) nodeSteps(t *cmdgen.Topology) {
 	node := []string{cmdgen.NodeName}
 	if !t.Alone { // otherwise the defaults will do
 		for _, d := range t.Directives() {
@@ -61,9 +72,16 @@ func (l *stepList) puppetSteps(t *cmdgen.Topology) {
 	if mine := t.AddMine(); mine != nil {
 		l.command(mine...)
 	}
+}
+
+// joinSteps surround that node with its puppets. Cases contain them, and the engine runs them with [testbed.perform].
+func joinSteps(t *cmdgen.Topology) (l stepList) {
+	assigned := fmt.Sprintf("cluster_slots_assigned:%d", t.Covered())
+	// A node that has just started and is down counts its masters late.
+	ready := []string{"cluster_state:" + t.State(), assigned, fmt.Sprintf("cluster_size:%d", t.Size())}
 	if t.Alone {
-		l.wait("CLUSTER INFO | cluster_state", "cluster_state:"+t.State())
-		return
+		l.waitInfo(ready...)
+		return l
 	}
 	for i, p := range cmdgen.PuppetNames {
 		l.add("ok", "puppet", append([]string{p}, t.PuppetFields(i)...)...)
@@ -78,16 +96,16 @@ func (l *stepList) puppetSteps(t *cmdgen.Topology) {
 		l.add("ok", p, "dial", cmdgen.NodeName)
 		l.add("ok", p, "send", "PING")
 	}
-	assigned := fmt.Sprintf("cluster_slots_assigned:%d", t.Covered())
-	l.wait("CLUSTER INFO | cluster_slots_assigned", assigned)
+	l.waitInfo(assigned)
 	for _, p := range cmdgen.PuppetNames {
 		l.add("ok", p, "set", "slots="+t.ClaimedBy(p).String(), cmdgen.Silent)
 	}
 	for _, c := range t.Commands("$p.id") {
 		l.command(c...)
 	}
-	l.wait("CLUSTER INFO | cluster_state cluster_slots_assigned", "cluster_state:"+t.State()+"\n"+assigned)
+	l.waitInfo(ready...)
 	l.command("CONFIG", "SET", "cluster-node-timeout", cmdgen.SettledTimeout)
+	return l
 }
 
 // portableSteps declare the topology in a form that the runner can build on the target in the way that [testbed.buildWithPeers] does:
@@ -105,7 +123,7 @@ func (l *stepList) portableSteps(t *cmdgen.Topology) {
 		}
 		l.add("ok", "node", cmdgen.NodeName, "cluster-node-timeout="+cmdgen.SettledTimeout).Input = append(conf, "vars currentEpoch 3 lastVoteEpoch 0")
 	}
-	l.wait("CLUSTER INFO | cluster_state", "cluster_state:ok")
+	l.waitInfo("cluster_state:ok")
 }
 
 // openSlots returns the migrating and importing slots as they end the node's line in nodes.conf.

@@ -21,7 +21,7 @@ type testbed struct {
 	// support is complete once the target has been probed.
 	support *cmdgen.Support
 	// puppets are shared by both sides, so that their ports and ids are equal in replies.
-	puppets []*puppet.Puppet
+	puppets map[string]*puppet.Puppet
 	// topo is the topology that was built last. intact is set while no command can have changed its slot table.
 	topo   *cmdgen.Topology
 	intact bool
