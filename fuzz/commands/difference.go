@@ -22,6 +22,8 @@ type difference struct {
 	what    string
 	answers [2]string   // the canonical text of each side's reply
 	after   []cmdgen.Op // the state queries that show it after the stream
+	// inSnapshot is set if a snapshot after the stream shows it.
+	inSnapshot bool
 	// harmless is set if both sides still have the same data and connections.
 	harmless bool
 	// shared is set for a failure of the target that the oracle has had too, in the same way and on the same commands.
@@ -48,6 +50,10 @@ func (d *difference) cause() string {
 		return "inherited " + d.what
 	}
 	switch d.fault {
+	case faultDiffers:
+		if d.inSnapshot {
+			return d.what
+		}
 	case faultInvariant, faultReport:
 		return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))
 	case faultCrash: // without a place, what quotes the log, whose times and process ids are new in every crash

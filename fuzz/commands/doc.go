@@ -10,7 +10,7 @@
 //
 // Replies are compared as raw bytes, a window of up to 512 commands at a time. Only a window whose bytes differ is parsed: unordered
 // replies are sorted, times may differ slightly, and masks apply. The number of keys in each slot is compared after each window; key
-// contents, expiry times, cluster views and invariants less often.
+// contents, expiry times, the snapshot and invariants less often.
 //
 // Some episodes instead write one large value, command or reply, which real nodes replicate or migrate (large.go).
 //

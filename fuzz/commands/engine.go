@@ -235,6 +235,10 @@ func (e *Engine) queue(t *cmdgen.Topology, ops []cmdgen.Op, d *difference, seed 
 		Case: caseOf(t, ops, d.note(), seed), Kind: faultKinds[d.fault][d.side], Note: note, Small: small, Again: again,
 		Log: d.log, Report: d.report, Late: d.late,
 	}
+	if d.inSnapshot {
+		stream := &c.Case.Sections[len(c.Case.Sections)-1]
+		stream.Steps = append(stream.Steps, runner.FullSnapshotStep())
+	}
 	if e.inherited(d) {
 		c.Asked = &inquiry.Answer{Inherited: true}
 	}

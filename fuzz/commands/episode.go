@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // episode is the stream of one seed.
@@ -124,8 +125,13 @@ func (ep *episode) afterWindow(ctx context.Context, n int) (*difference, error) 
 // final compares the complete state.
 func (ep *episode) final(ctx context.Context) (*difference, error) {
 	d, err := ep.p.keys(ctx, 1, 0)
+	causes := len(ep.causes)
 	if d == nil && err == nil {
-		d, _, err = ep.p.ask(ctx, ep.p.supported(views...))
+		d, _, err = ep.p.ask(ctx, ep.p.supported(state.ClientQueries...))
+	}
+	// The facts would only repeat a difference in those replies. Real peers have timers that decide many of them.
+	if d == nil && err == nil && len(ep.causes) == causes && ep.e.bed.layout == cmdgen.LayoutPuppets && ep.e.opts.Baseline.Current() {
+		d, err = ep.p.snapshot(ctx)
 	}
 	if d == nil && err == nil {
 		d, err = ep.p.invariants(ctx)

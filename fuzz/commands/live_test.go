@@ -1,12 +1,17 @@
 package commands
 
 import (
+	"bytes"
 	"slices"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -84,5 +89,33 @@ func TestQuirkChecks(t *testing.T) {
 	}
 	for _, c := range e.queued {
 		t.Error(c.Note)
+	}
+}
+
+// forgetful is a node whose nodes.conf has a wrong epoch.
+type forgetful struct{ oracle.Node }
+
+func (n forgetful) ReadFile(name string) ([]byte, error) {
+	b, err := n.Node.ReadFile(name)
+	return bytes.Replace(b, []byte("currentEpoch "), []byte("currentEpoch 9"), 1), err
+}
+
+// No reply shows this fault. The snapshot does, and so does the shrunk case.
+func TestFactIsFoundAndReplays(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	target := fuzztest.Wrapping(redis, func(n oracle.Node) oracle.Node { return forgetful{n} })
+	found := episodes(t, unprobedEngine(t, Options{Oracle: redis, Target: target, Commands: 1, Window: 4}), 1)
+	if len(found) != 1 || !found[0].Small {
+		t.Fatalf("%+v", found)
+	}
+	c, err := runner.Validate(found[0].Case)
+	if err != nil {
+		t.Fatal(err)
+	}
+	res := runner.Run(t.Context(), c, runner.Config{Oracle: redis, Target: target, Mode: runner.Strict, Explore: true, SkipEnd: true})
+	if key, _ := triage.Judge(nil, c, res); key != "divergence snapshot: saved" {
+		t.Errorf("%s replays as %q: %s", found[0].Note, key, res.Cause)
 	}
 }

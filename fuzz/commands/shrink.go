@@ -203,6 +203,8 @@ func (e *Engine) replay(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 		e.queue(t, tail(ops, d), d, 0, false)
 	case d != nil:
 		d.adoptName(want)
+	case err == nil && !p.tainted && want.inSnapshot:
+		d, err = p.snapshot(ctx)
 	case err == nil && !p.tainted && want.fault == faultInvariant:
 		d, err = p.invariants(ctx)
 	}
@@ -270,7 +272,7 @@ func (e *Engine) execute(ctx context.Context, p *session, t *cmdgen.Topology, op
 
 // adoptName renames a difference after want, if that was found by a state query which is now a command of the stream.
 func (d *difference) adoptName(want *difference) {
-	if d.id == want.id && want.window < 0 && want.fault == faultDiffers {
+	if d.id == want.id && want.window < 0 && want.fault == faultDiffers && !want.inSnapshot {
 		d.what = want.what
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
@@ -27,7 +28,15 @@ type testbed struct {
 	intact bool
 	// restarts counts the failures after which a side had to be started again.
 	restarts uint64
+	// settleTime is how long the facts of the sides may take to agree.
+	settleTime time.Duration
 }
+
+// Once a fact has differed for firstSettleTime, it is likely to do so in many episodes, and those wait only for retrySettleTime.
+const (
+	firstSettleTime = 2 * time.Second
+	retrySettleTime = 200 * time.Millisecond
+)
 
 const (
 	oracleSide = iota
@@ -35,7 +44,7 @@ const (
 )
 
 func newTestbed(opts Options) *testbed {
-	bed := &testbed{support: cmdgen.NewSupport(), sides: [2]*side{
+	bed := &testbed{support: cmdgen.NewSupport(), settleTime: firstSettleTime, sides: [2]*side{
 		{name: "oracle", index: oracleSide, driver: opts.Oracle, settings: map[string]string{}},
 		{name: "target", index: targetSide, driver: opts.Target, settings: map[string]string{}},
 	}}

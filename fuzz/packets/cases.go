@@ -1,16 +1,19 @@
 package packets
 
 import (
+	"strings"
+
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/fuzz/buscase"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // caseOf renders the case for a failure, which may be nil.
-func caseOf(e *busgen.Episode, f *failure, h hidden, g *gaps) *scenario.Case {
+func caseOf(e *busgen.Episode, f *failure, h state.Hidden, g *gaps) *scenario.Case {
 	focus := buscase.Focus{Hidden: h}
-	if h[confAddress] { // a snapshot cannot leave out a part of the file
+	if h[state.ConfAddress] { // a snapshot cannot leave out a part of the file
 		focus.Hidden = with(h, "conf")
 	}
 	if f != nil {
@@ -28,7 +31,7 @@ func soloCase(out *outcome, seed uint64, g *gaps) *scenario.Case {
 func (g *gaps) forCases() buscase.Target {
 	t := buscase.Target{Gaps: g.forEpisodes(), Directives: g.sharedDirectives(), NoMeet: g.Lacks.Has(feature.Admin)}
 	if g.StartsFull && !g.Lacks.Has(feature.NodesConf) {
-		t.Conf = textLines(emptyConf())
+		t.Conf = strings.Split(strings.TrimSpace(emptyConf()), "\n")
 	}
 	return t
 }

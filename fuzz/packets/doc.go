@@ -7,7 +7,8 @@
 // Packets go out in windows of up to 128 on one link, with one write and one fence. The fence is a PING that repeats the actor's last
 // header; its PONG proves that the window was processed. On a link that the node dialed, the node's packet counter serves as the fence.
 // Answers are compared after each window. CLUSTER NODES, INFO, SLOTS, LINKS, ROLE and the messages of a subscriber are compared every 256
-// packets and at the end; SHARDS and nodes.conf only at the end. A server is started from every nodes.conf of a new shape.
+// packets and at the end; SHARDS, nodes.conf and the facts of a snapshot only at the end. Package state reads them. A server is started
+// from every nodes.conf of a new shape.
 //
 // A difference is reproduced and shrunk on the same pair of nodes. Package triage then confirms, reduces and groups it.
 //

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -45,7 +46,7 @@ type Engine struct {
 	proven proven
 	quirks *quirks.List
 	gaps   gaps
-	hidden hidden
+	hidden state.Hidden
 	notes  []string
 	seen   repeats
 	// parallel is how many servers of the target may run at once for one purpose.
@@ -121,7 +122,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	if compares && e.compared().Shared {
 		e.notes = append(e.notes, "the reference and the target speak different dialects of the bus, so only what both have is compared")
 	}
-	if e.hidden, err = hide(slices.Concat(env.Views, e.gaps.views())); err != nil {
+	if e.hidden, err = state.Hide(slices.Concat(env.Views, e.gaps.views())); err != nil {
 		return err
 	}
 	if compares {
@@ -131,6 +132,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 				return err
 			}
 			ln.omit, ln.hidden = env.Omit, e.hidden
+			ln.facts = len(e.hidden) == 0 && env.Baseline.Current() // the snapshot of a case cannot leave out a view
 			e.lanes = append(e.lanes, ln)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -49,8 +50,10 @@ type lane struct {
 	proven    *proven
 	quirks    *quirks.List
 	omit      bus.Omit // left out of packet comparisons
-	hidden    hidden
+	hidden    state.Hidden
 	gaps      *gaps
+	// facts is set if an episode ends with the facts of a snapshot.
+	facts bool
 }
 
 var sideNames = [2]string{"oracle", "target"}
@@ -258,7 +261,7 @@ func (ln *lane) health(op int, note string) *failure {
 // settleTime is how long two states may take to converge.
 const settleTime = 2 * time.Second
 
-// judge does the checks at the end of an episode: states, remaining answers and restarts.
+// judge does the checks at the end of an episode: views, remaining answers, restarts and facts.
 func (ln *lane) judge(ctx context.Context, op int, open busgen.LinkSet, dials *[busgen.ActorCount]int) (*failure, error) {
 	if ln.linger > 0 {
 		select {
@@ -267,20 +270,19 @@ func (ln *lane) judge(ctx context.Context, op int, open busgen.LinkSet, dials *[
 		case <-time.After(ln.linger):
 		}
 	}
-	d, err := ln.settled(ctx, true)
-	if f, err := ln.explain(op, d.text, err); f != nil || err != nil {
+	if f, err := ln.check(ctx, op, func() (difference, error) { return ln.compareViews(true) }); f != nil || err != nil {
 		return f, err
 	}
 	if f := ln.corruption(op); f != nil {
 		return f, nil
 	}
-	if !d.none() {
-		return &failure{triage.Divergence, d, op}, nil
-	}
 	if f := ln.failureOf(op, ln.drain(open, dials)); f != nil {
 		return f, nil
 	}
-	return ln.restarts(ctx, op)
+	if f, err := ln.restarts(ctx, op); f != nil || err != nil || !ln.facts {
+		return f, err
+	}
+	return ln.check(ctx, op, ln.compareFacts)
 }
 
 // corruption returns a sanitizer's report or a broken invariant of either side, or nil.
@@ -299,24 +301,19 @@ func (ln *lane) corruption(op int) *failure {
 	return ofBoth(failed)
 }
 
-// settled compares the states until they are equal or the settle time is over.
-func (ln *lane) settled(ctx context.Context, last bool) (d difference, err error) {
-	deadline := time.Now().Add(cmp.Or(ln.settle, settleTime))
-	for pause := time.Millisecond; ; pause = min(2*pause, tick) {
-		if d, err = ln.compareViews(last); err != nil || d.none() || time.Now().After(deadline) {
-			return d, err
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return d, nil
-		}
-	}
+// look compares the views in the middle of an episode.
+func (ln *lane) look(ctx context.Context, op int) (*failure, error) {
+	return ln.check(ctx, op, func() (difference, error) { return ln.compareViews(false) })
 }
 
-// look compares the states in the middle of an episode.
-func (ln *lane) look(ctx context.Context, op int) (*failure, error) {
-	d, err := ln.settled(ctx, false)
+// check compares the states until they are equal or the settle time is over, and returns the failure that remains, or nil.
+func (ln *lane) check(ctx context.Context, op int, compare func() (difference, error)) (*failure, error) {
+	var d difference
+	var err error
+	state.Settle(ctx, cmp.Or(ln.settle, settleTime), func() bool {
+		d, err = compare()
+		return err != nil || d.none()
+	})
 	if f, err := ln.explain(op, d.text, err); f != nil || err != nil || d.none() {
 		return f, err
 	}
@@ -368,31 +365,73 @@ func malformed(err error) bool {
 	return is
 }
 
-func (ln *lane) compareViews(last bool) (difference, error) {
-	var v [2][]view
+// readBoth reads a part of the state of each side. Its errors are those that [lane.explain] knows.
+func readBoth[T any](ln *lane, read func(*side) (T, error)) (shown [2]T, err error) {
 	for i, s := range ln.sides {
-		var err error
-		if v[i], err = s.views(last); err != nil && i == 1 {
-			return difference{}, &unanswered{err}
-		} else if malformed(err) {
-			_, targetErr := ln.sides[1].views(last)
-			return difference{}, &unreadable{err, malformed(targetErr)}
-		} else if err != nil {
-			return difference{}, err
+		if shown[i], err = read(s); err == nil {
+			continue
+		}
+		switch err = fmt.Errorf("%s: %w", s.name, err); {
+		case i == 1:
+			return shown, &unanswered{err}
+		case malformed(err):
+			_, targetErr := read(ln.sides[1])
+			return shown, &unreadable{err, malformed(targetErr)}
+		}
+		return shown, err
+	}
+	return shown, nil
+}
+
+func (ln *lane) compareViews(all bool) (difference, error) {
+	v, err := readBoth(ln, func(s *side) ([]state.View, error) { return s.views(all) })
+	if err != nil {
+		return difference{}, err
+	}
+	want, got := ln.hidden.Apply(v[0]), ln.hidden.Apply(v[1])
+	if ln.witnessed != nil {
+		for _, view := range want {
+			ln.witnessed[view.Name] = view.Text()
 		}
 	}
-	v[0], v[1] = ln.hidden.apply(v[0]), ln.hidden.apply(v[1])
-	d := firstView(v[0], v[1])
-	for i := range v[0] {
-		whole := func(side int) string { return strings.Join(v[side][i].masked(), "\n") }
-		if name := v[0][i].name; name == d.view {
-			d.place, d.whole = name, [2]string{whole(0), whole(1)}
-		}
-		if ln.witnessed != nil {
-			ln.witnessed[v[0][i].name] = whole(0)
+	return firstView(want, got), nil
+}
+
+// firstView names the first view that differs and its first line.
+func firstView(want, got []state.View) difference {
+	i := state.FirstDifferent(want, got)
+	if i < 0 {
+		return difference{}
+	}
+	name, whole := want[i].Name, [2]string{want[i].Text(), got[i].Text()}
+	lines := firstDifference(whole[0], whole[1])
+	return difference{view: name, about: name, lines: lines, text: name + " shows " + lines.String(), place: name, whole: whole}
+}
+
+func (ln *lane) compareFacts() (difference, error) {
+	facts, err := readBoth(ln, func(s *side) ([]string, error) {
+		n := s.lone()
+		n.NodesConf = nil // the view conf has had it saved
+		return n.Facts()
+	})
+	if err != nil {
+		return difference{}, err
+	}
+	if ln.witnessed != nil {
+		for _, line := range facts[0] {
+			f, _ := state.Parse(line)
+			ln.witnessed[f.Key()] = line
 		}
 	}
-	return d, nil
+	all := state.Compare(facts[0], facts[1])
+	if all == nil {
+		return difference{}, nil
+	}
+	fact, lines := all[0].Want, contrast{all[0].Want.String(), all[0].Got.String()}
+	return difference{
+		view: state.FactsView, about: "fact " + fact.Kind, lines: lines, text: "the snapshot's " + fact.Kind + " shows " + lines.String(),
+		place: fact.Key(), whole: [2]string{lines.want, lines.got},
+	}, nil
 }
 
 // drain makes both nodes close every link by sending an invalid prefix, and compares the remaining answers on each.

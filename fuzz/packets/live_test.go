@@ -7,10 +7,13 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -115,4 +118,47 @@ func TestStateThatSurvivesAReset(t *testing.T) {
 	run("one side has the flag", 4)
 	leaveFlag(ln.sides[:]...)
 	run("both have it", 4)
+}
+
+// The target has a subscription too many, which no view shows. The facts do, and so does the case, unless a baseline omits them.
+func TestFactIsFoundAndReplays(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	target := fuzztest.Wrapping(redis, func(n oracle.Node) oracle.Node {
+		c, err := client.Dial(t.Context(), n.Addr(), replyTimeout)
+		if err == nil {
+			t.Cleanup(func() { c.Close() })
+			_, err = c.Do("SUBSCRIBE", "leaked")
+		}
+		if err != nil {
+			t.Error(err)
+		}
+		return n
+	})
+	ep := &busgen.Episode{Met: []int{busgen.ActorP}}
+	find := func(omitted ...string) *failure {
+		ln := openEngine(t, campaign.Env{Oracle: redis, Target: target, Views: omitted}, 1).lanes[0]
+		ln.hasty = true
+		f, err := ln.run(t.Context(), ep, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return f
+	}
+	if found := find("facts"); found != nil {
+		t.Error(found.text)
+	}
+	found := find()
+	if found == nil {
+		t.Fatal("no difference")
+	}
+	c, err := runner.Validate(caseOf(ep, found, nil, &gaps{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	res := runner.Run(t.Context(), c, runner.Config{Oracle: redis, Target: target, Mode: runner.Strict, Explore: true, SkipEnd: true})
+	if key, _ := triage.Judge(nil, c, res); key != "divergence snapshot: channels" {
+		t.Errorf("%s replays as %q: %s", found.text, key, res.Cause)
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -102,14 +103,6 @@ func TestBrokenListOfNodesIsNoDifference(t *testing.T) {
 	}
 }
 
-func TestOnlyRandomIDsAreHidden(t *testing.T) {
-	random, known := strings.Repeat("a", bus.IDLen), strings.Repeat("b", bus.IDLen)
-	nodes := random + " 127.0.0.1:2@2 handshake - 0 0 0 disconnected\n" + known + " 127.0.0.1:3@3 master - 0 0 0 connected\n"
-	if got := hideHandshakes(random+" "+known, nodes); got != "<handshake> "+known {
-		t.Error(got)
-	}
-}
-
 func TestReplicaOfAnotherAddress(t *testing.T) {
 	t.Parallel()
 	replica := func(port, offset int) *faketest.Driver {
@@ -118,7 +111,7 @@ func TestReplicaOfAnotherAddress(t *testing.T) {
 	}
 	for port, want := range map[int]string{2: "", 9: "role"} {
 		ln := openEngine(t, campaign.Env{Oracle: replica(2, 0), Target: replica(port, 14)}, 1).lanes[0]
-		var roles [2][]view
+		var roles [2][]state.View
 		for i, s := range ln.sides {
 			if err := s.launch(t.Context(), "a"); err != nil {
 				t.Fatal(err)
@@ -127,7 +120,7 @@ func TestReplicaOfAnotherAddress(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			roles[i] = slices.DeleteFunc(views, func(v view) bool { return v.name != "role" })
+			roles[i] = slices.DeleteFunc(views, func(v state.View) bool { return v.Name != "role" })
 		}
 		if d := firstView(roles[0], roles[1]); d.view != want {
 			t.Errorf("a master on port %d: %+v", port, d)

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -172,6 +173,45 @@ func (s *side) pipeline(cmds ...[]string) ([]resp.Value, error) {
 	return r, nil
 }
 
+func (s *side) fold(text string) string {
+	if s.names == nil || s.named != s.ID {
+		s.named = s.ID
+		s.names = strings.NewReplacer(
+			string(s.ID[:]), "$a.id",
+			fmt.Sprintf(":%d@%d", s.port, s.cport), ":$a.port@$a.cport",
+			fmt.Sprintf(":%d\n", s.port), ":$a.port\n",
+			// With TLS, nodes.conf has the port apart from the bus port.
+			fmt.Sprintf("@%d,", s.cport), "@$a.cport,",
+			fmt.Sprintf(",tls-port=%d,", s.port), ",tls-port=$a.port,",
+		)
+	}
+	return s.names.Replace(text)
+}
+
+// lone returns the node as package state reads it.
+func (s *side) lone() state.Lone {
+	n := state.Lone{Node: state.Node{Name: "a", Conn: s.client}, ID: string(s.ID[:]), Fold: s.fold, Keyless: true}
+	if s.driver.Capabilities().Has(oracle.CapFiles) && s.gaps.savesConf() {
+		n.NodesConf = func() ([]byte, error) { return s.node.ReadFile("nodes.conf") }
+	}
+	return n
+}
+
+// views returns [state.Lone.Views] with the subscriber's messages, and checks the invariants of CLUSTER NODES.
+func (s *side) views(all bool) ([]state.View, error) {
+	views, nodes, err := s.lone().Views(all)
+	if err != nil {
+		return nil, err
+	}
+	_, s.broken = client.ReadNodes(nodes)
+	if broken, ok := errors.AsType[*client.Broken](s.broken); ok && broken.Announced {
+		s.broken = nil // Redis shows it too, so it is only compared
+	}
+	err = s.sub.read()
+	role := slices.IndexFunc(views, func(v state.View) bool { return v.Name == "role" })
+	return slices.Insert(views, role+1, state.View{Name: "messages", Lines: s.sub.messages}), err
+}
+
 // awaitReady waits until a new node is old enough to compute the cluster size.
 func (s *side) awaitReady(ctx context.Context) error {
 	if _, err := s.pipeline([]string{"CLUSTER", "ADDSLOTSRANGE", "0", "0"}); err != nil {
@@ -261,7 +301,7 @@ func (s *side) reset() error {
 	}
 	r = r[len(cmds):]
 	nodes := string(r[1].Str)
-	if !slices.Equal(s.roleLines(r[3]), []string{"master"}) || len(r[0].Str) != bus.IDLen || strings.Count(nodes, "\n") != 1 ||
+	if len(r[3].Elems) == 0 || string(r[3].Elems[0].Str) != "master" || len(r[0].Str) != bus.IDLen || strings.Count(nodes, "\n") != 1 ||
 		!strings.Contains(nodes, "myself,master,nofailover") {
 		return fmt.Errorf("%s: CLUSTER RESET HARD leaves %q", s.name, nodes)
 	}
@@ -270,8 +310,8 @@ func (s *side) reset() error {
 		return fmt.Errorf("%s: %w", s.name, err)
 	}
 	// The comparison ignores the shard ID and the PONG time, which some versions adopt from gossip and keep.
-	now := strings.Join(s.canonical("CLUSTER NODES", textLines(nodes)), "\n") + "\n" +
-		hexID.ReplaceAllString(strings.Join(s.canonical("CLUSTER SHARDS", textLines(resp.Text(r[2]))), "\n"), "<id>")
+	now := strings.Join(s.lone().Canonical("CLUSTER NODES", nodes), "\n") + "\n" +
+		hexID.ReplaceAllString(strings.Join(s.lone().Canonical("CLUSTER SHARDS", resp.Text(r[2])), "\n"), "<id>")
 	if s.pristine == "" {
 		s.pristine = now
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // Target is what a case must take into account about the server under test.
@@ -176,6 +177,8 @@ func (w *writer) end(f Focus) {
 		}
 	}
 	switch view := f.View; view {
+	case state.FactsView:
+		w.add("snapshot", nil, nil)
 	case "messages":
 		w.add("a/sub PING", nil, nil) // its reply follows the earlier messages
 	case "slots", "shards":

@@ -1,6 +1,7 @@
 // Package state reads all that a node shows of its cluster as a list of facts, and compares the facts of two sides.
 //
-// It hides nothing: package mask does that. Package runner decides when to look.
+// A case reads a [Side], and leaves it to package runner when to look and to apply the masks. A fuzzer with servers of its own reads a
+// [Lone] node, which also gives the sources of the facts word for word, as views.
 package state
 
 import (
@@ -34,6 +35,9 @@ const (
 
 // transfer is the kind of the only fact that a side has while one node copies data from another.
 const transfer = "transfer"
+
+// newerKinds are the kinds of fact that no baseline before format 3 can have an entry for.
+var newerKinds = []string{"master-host", "my-epoch"}
 
 // binding reports whether a fact of the reference must hold for the target too.
 func (f Fact) binding() bool { return !strings.HasSuffix(f.Value, outdated) }
@@ -104,7 +108,7 @@ func byKey(lines []string) map[string]Fact {
 // Comparison compares a series of snapshots of two sides. They run on their own clocks, so a fact agrees if the sides have shown one value
 // for it, even at different times. The zero value is ready to use.
 type Comparison struct {
-	// Lenient leaves out the facts that the target does not show.
+	// Lenient leaves out the facts that the target does not show, and those of newerKinds.
 	Lenient bool
 
 	shown  [2]map[string]bool // every line, by side
@@ -180,7 +184,7 @@ func (c *Comparison) pair(key string) (want, got Fact, left outcome.Outcome) {
 		return want, got, outcome.Unavailable // a mask has replaced the mark of this kind
 	case c.Masked():
 		return want, got, outcome.Masked
-	case shown:
+	case shown && !(c.Lenient && slices.Contains(newerKinds, want.Kind)):
 		return want, got, ""
 	case c.Lenient:
 		return want, got, outcome.OldBaseline

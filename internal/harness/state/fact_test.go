@@ -54,3 +54,12 @@ func TestSelect(t *testing.T) {
 		t.Errorf("no snapshot gives %q", got)
 	}
 }
+
+func TestOldBaselineMeetsNoNewKind(t *testing.T) {
+	for _, old := range []bool{false, true} {
+		c := state.Comparison{Lenient: old}
+		if c.Add([]string{"a master-host: ::1", "a my-epoch: 1"}, []string{"a master-host: 127.0.0.1", "a my-epoch: 2"}) != old {
+			t.Errorf("with an old baseline: %t; differences: %v", old, state.Differences(c.Result()))
+		}
+	}
+}

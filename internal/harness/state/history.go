@@ -41,16 +41,16 @@ func unheardMaster(nodes []client.NodeLine) string {
 }
 
 // counted returns by how much a counter has grown. It may not have started at zero, because servers are reused.
-func (v *view) counted(name string) string {
+func (v *reading) counted(name string) string {
 	now, _ := strconv.Atoi(v.info[name]) // a counter is not listed while it is zero
 	first, _ := strconv.Atoi(v.Origin.info[name])
 	return strconv.Itoa(now - first)
 }
 
 // history adds the values that differ between any two runs, as what has happened to them: an id or an offset is changed or unchanged, and
-// equal to that of the node's master or not. all holds the views of every node of the side.
-func (v *view) history(all []*view) {
-	var master *view
+// equal to that of the node's master or not. all holds the readings of every node of the side.
+func (v *reading) history(all []*reading) {
+	var master *reading
 	for _, other := range all {
 		if other.myself.ID != "" && other.myself.ID == v.myself.Master {
 			master = other
@@ -58,7 +58,7 @@ func (v *view) history(all []*view) {
 	}
 	// A node that starts as a replica, or restarts while one is running, may synchronize before it is first asked.
 	early := v.side.Several && (v.Origin.info["role"] == "slave" || v.side.Restarted)
-	relate := func(kind, first string, value func(*view) string) {
+	relate := func(kind, first string, value func(*reading) string) {
 		switch now := value(v); {
 		case now == "":
 		case master != nil && now == value(master):
@@ -71,13 +71,13 @@ func (v *view) history(all []*view) {
 			v.add(kind, "", "changed")
 		}
 	}
-	relate("shard-id", v.Origin.shard, func(v *view) string { return shardID(v.replies[shardIDQuery]) })
-	relate("replication-id", v.Origin.info["master_replid"], func(v *view) string { return v.info["master_replid"] })
-	relate("previous-replication-id", v.Origin.info["master_replid2"], func(v *view) string { return v.info["master_replid2"] })
+	relate("shard-id", v.Origin.shard, func(v *reading) string { return shardID(v.replies[shardIDQuery]) })
+	relate("replication-id", v.Origin.info["master_replid"], func(v *reading) string { return v.info["master_replid"] })
+	relate("previous-replication-id", v.Origin.info["master_replid2"], func(v *reading) string { return v.info["master_replid2"] })
 	if v.myself.Master == "" {
-		relate("master-offset", v.Origin.info["master_repl_offset"], (*view).offset)
+		relate("master-offset", v.Origin.info["master_repl_offset"], (*reading).offset)
 	} else {
-		relate("replica-offset", v.Origin.info["master_repl_offset"], (*view).offset)
+		relate("replica-offset", v.Origin.info["master_repl_offset"], (*reading).offset)
 	}
 	migrates := v.side.Several && cmp.Or(v.info["cluster_slot_migration_active_tasks"], "0") != "0"
 	follows := master != nil || v.side.Several && v.myself.ID == "" // a replica that is loading refuses CLUSTER NODES
@@ -94,7 +94,7 @@ func shardID(reply resp.Value) string {
 }
 
 // offset returns the offset that the node announces, by which elections rank it.
-func (v *view) offset() string {
+func (v *reading) offset() string {
 	for _, shard := range v.shards {
 		nodes, _ := shard.Lookup("nodes")
 		for _, n := range nodes.Elems {

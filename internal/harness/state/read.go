@@ -44,6 +44,8 @@ type Side struct {
 	Restarted bool
 	// Unsampled is a slot whose traffic comes from the harness's own checks.
 	Unsampled int
+
+	keyless bool // see [Lone]
 }
 
 // busiest is how many slots a snapshot lists for each statistic.
@@ -74,8 +76,8 @@ var queries = [][]string{
 	sizeQuery:        {"DBSIZE"},
 }
 
-// view is one node's answers.
-type view struct {
+// reading is one node's answers.
+type reading struct {
 	Node
 	side    *Side
 	replies []resp.Value      // to the queries
@@ -88,17 +90,17 @@ type view struct {
 
 // Read returns the facts of every node, in order. It calls failed for a node that does not answer, and leaves that node out.
 func (s *Side) Read(failed func(n Node, err error)) (lines []string) {
-	var views []*view
+	var readings []*reading
 	for _, n := range s.Nodes {
-		v := &view{Node: n, side: s}
+		v := &reading{Node: n, side: s}
 		if err := v.read(); err != nil {
 			failed(n, err)
 			continue
 		}
-		views = append(views, v)
+		readings = append(readings, v)
 	}
-	for _, v := range views {
-		v.history(views)
+	for _, v := range readings {
+		v.history(readings)
 		for _, f := range v.facts {
 			lines = append(lines, f.String())
 		}
@@ -107,7 +109,7 @@ func (s *Side) Read(failed func(n Node, err error)) (lines []string) {
 	return lines
 }
 
-func (v *view) read() (err error) {
+func (v *reading) read() (err error) {
 	if v.replies, err = v.Conn.Pipeline(queries...); err != nil {
 		return err
 	}
@@ -125,12 +127,12 @@ func (v *view) read() (err error) {
 	return v.readShards()
 }
 
-func (v *view) add(kind, about, value string) {
+func (v *reading) add(kind, about, value string) {
 	v.facts = append(v.facts, Fact{v.Name, kind, v.side.Fold(about), cmp.Or(v.side.Fold(value), "-")})
 }
 
 // set returns values as a text that does not depend on their order.
-func (v *view) set(values []string) string {
+func (v *reading) set(values []string) string {
 	folded := make([]string, len(values))
 	for i, value := range values {
 		folded[i] = v.side.Fold(value)
@@ -141,11 +143,11 @@ func (v *view) set(values []string) string {
 
 // scripted returns the ids that are equal on both sides, in their order. Where a real node stands among them depends on its random id,
 // or on when it was discovered.
-func (v *view) scripted(ids []string) string {
+func (v *reading) scripted(ids []string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(ids), v.side.Real), " ")
 }
 
-func (v *view) members() {
+func (v *reading) members() {
 	reply := v.replies[nodesQuery]
 	if reply.IsError() {
 		return
@@ -179,7 +181,7 @@ func (v *view) members() {
 }
 
 // knows reports whether an id is that of a node which has completed its handshake.
-func (v *view) knows(id string) bool {
+func (v *reading) knows(id string) bool {
 	return slices.ContainsFunc(v.known, func(l client.NodeLine) bool { return l.ID == id })
 }
 
@@ -193,14 +195,14 @@ var ofShards = []string{"health", "endpoint", "announced-offset", "shard", "shar
 
 // readShards works around the bug shards-without-shard-ids. After CLUSTER SHARDS, the next CLUSTER NODES lists the ranges of a node in no shard
 // twice, and fails an assertion if there is no room for that. So it asks only if there is, and sends that CLUSTER NODES itself.
-func (v *view) readShards() error {
+func (v *reading) readShards() error {
 	if v.side.ShardsBug && slices.ContainsFunc(v.known, scattered) {
 		for _, kind := range ofShards {
 			v.add(kind, "", notAsked)
 		}
 		return nil
 	}
-	replies, err := v.Conn.Pipeline([]string{"CLUSTER", "SHARDS"}, queries[nodesQuery])
+	replies, err := v.Conn.Pipeline(shardsCommand, queries[nodesQuery])
 	if err != nil || replies[1].IsError() {
 		return err
 	}
@@ -234,7 +236,7 @@ func (v *view) readShards() error {
 }
 
 // replicaOrder lists the replicas of each master as CLUSTER SLOTS does for the last of its ranges.
-func (v *view) replicaOrder() {
+func (v *reading) replicaOrder() {
 	const firstNode, idField = 2, 2
 	replicas := map[string][]string{}
 	for _, r := range v.replies[slotsQuery].Elems {
@@ -256,7 +258,7 @@ func (v *view) replicaOrder() {
 	}
 }
 
-func (v *view) links() {
+func (v *reading) links() {
 	reply := v.replies[linksQuery]
 	if reply.IsError() {
 		return
@@ -273,7 +275,7 @@ func (v *view) links() {
 	}
 }
 
-func (v *view) failureReports() error {
+func (v *reading) failureReports() error {
 	var asks [][]string
 	for _, l := range v.known {
 		asks = append(asks, []string{"CLUSTER", "COUNT-FAILURE-REPORTS", l.ID})
@@ -292,9 +294,10 @@ func (v *view) failureReports() error {
 
 // infoKinds names the fields of INFO and CLUSTER INFO that are facts as they stand.
 var infoKinds = map[string]string{
-	"cluster_state": "state", "cluster_current_epoch": "current-epoch",
+	"cluster_state": "state", "cluster_current_epoch": "current-epoch", "cluster_my_epoch": "my-epoch",
 	"cluster_slots_ok": "slots-ok", "cluster_slots_pfail": "slots-pfail", "cluster_slots_fail": "slots-fail",
-	"role": "role", "master_port": "master-port", "master_link_status": "master-link", "connected_slaves": "connected-replicas",
+	"role": "role", "master_host": "master-host", "master_port": "master-port",
+	"master_link_status": "master-link", "connected_slaves": "connected-replicas",
 	"blocked_clients": "blocked-clients", "pubsub_channels": "channels", "pubsubshard_channels": "shard-channels",
 	"sync_full": "full-syncs", "sync_partial_ok": "partial-syncs",
 }
@@ -306,7 +309,7 @@ var countedPackets = []string{
 	"auth-req_sent", "auth-req_received", "auth-ack_sent", "auth-ack_received", "update_received", "mfstart_sent",
 }
 
-func (v *view) fields() {
+func (v *reading) fields() {
 	v.info = infoFields(v.replies[clusterInfoQuery], v.replies[replicationQuery], v.replies[clientsQuery], v.replies[statsQuery])
 	for name, kind := range infoKinds {
 		if value, ok := v.info[name]; ok {
@@ -337,8 +340,8 @@ func infoFields(replies ...resp.Value) map[string]string {
 }
 
 // slotStats lists the busiest slots. It does not ask a replica of a replica, where Redis has the bug slot-stats-of-a-sub-replica.
-func (v *view) slotStats() error {
-	if slices.ContainsFunc(v.known, func(l client.NodeLine) bool { return l.ID == v.myself.Master && l.Master != "" }) {
+func (v *reading) slotStats() error {
+	if v.side.keyless || slices.ContainsFunc(v.known, func(l client.NodeLine) bool { return l.ID == v.myself.Master && l.Master != "" }) {
 		return nil
 	}
 	by := func(metric string) []string {
@@ -361,7 +364,7 @@ func (v *view) slotStats() error {
 }
 
 // statistic lists the slots in a reply of CLUSTER SLOT-STATS whose value of a metric is not zero.
-func (v *view) statistic(kind string, reply resp.Value, metric string) {
+func (v *reading) statistic(kind string, reply resp.Value, metric string) {
 	if reply.IsError() {
 		return
 	}

@@ -16,7 +16,7 @@ const outdated = " (outdated)"
 //
 // Servers leave some changes for a later save, and one that saves sooner is not wrong. So a value that is not up to date is marked, and is
 // not compared if it is the reference's. A timer may cause that later save, and the mark lets the judge see the reference vary.
-func (v *view) saved() {
+func (v *reading) saved() {
 	if v.NodesConf == nil {
 		return
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -36,8 +38,40 @@ func (p *session) counts(ctx context.Context) (*difference, error) {
 	return d, err
 }
 
-// views are the queries for a node's view of the cluster.
-var views = [][]string{{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}, {"CLUSTER", "SLOTS"}, {"CLUSTER", "SHARDS"}, {"ROLE"}}
+// snapshot compares the facts of both nodes.
+func (p *session) snapshot(ctx context.Context) (*difference, error) {
+	var facts [2][]string
+	var errs [2]error
+	state.Settle(ctx, p.bed.settleTime, func() bool {
+		for i, s := range p.bed.sides {
+			n := state.Lone{Node: state.Node{Name: cmdgen.NodeName, Conn: s.probe}, ID: s.fold.word("$a.id"), Fold: s.fold.replace}
+			if p.bed.can(oracle.CapFiles) {
+				n.NodesConf = func() ([]byte, error) { return s.node.ReadFile("nodes.conf") }
+			}
+			facts[i], errs[i] = n.Facts()
+		}
+		return errs != [2]error{} || state.Compare(facts[oracleSide], facts[targetSide]) == nil
+	})
+	if errs != [2]error{} {
+		p.bed.intact = false // the connection is out of step
+		d, err := p.bed.explain(ctx, &difference{window: -1, id: cmdgen.NoCommand, what: "snapshot"}, errs)
+		if d != nil {
+			d.inSnapshot = true
+		}
+		return d, err
+	}
+	for _, fact := range state.Compare(facts[oracleSide], facts[targetSide]) {
+		p.bed.settleTime = retrySettleTime
+		d := &difference{
+			window: -1, id: cmdgen.NoCommand, what: "snapshot: " + fact.Want.Kind, inSnapshot: true, harmless: true,
+			answers: [2]string{fact.Want.String(), fact.Got.String()},
+		}
+		if ctx.Err() == nil && !p.pass(d) {
+			return d, nil
+		}
+	}
+	return nil, ctx.Err()
+}
 
 // keys compares the names of all keys, and the type, expiry time and content of every step-th key from offset on.
 func (p *session) keys(ctx context.Context, step, offset int) (*difference, error) {
