@@ -89,8 +89,11 @@ func (e *Engine) announce(b *batch, out *outcome) {
 // returns what it has.
 func (e *Engine) inquire(ctx context.Context, b *batch, out *outcome) *triage.Candidate {
 	pool, small, d := e.inspectors.pools[out.kind], out, e.gaps.Dialect
-	if e.references != nil && out.asked == nil && out.compared == nil && e.steer.repeated(d, out) == nil {
-		out.asked = e.ask(campaign.Overtime(ctx), out)
+	if e.references != nil && out.asked == nil && (out.compared == nil || out.kind == triage.TargetCrash) && e.steer.repeated(d, out) == nil {
+		// The steps lack the queries of a comparison, so if the reference survives them, triage asks again with the case.
+		if answer := e.ask(campaign.Overtime(ctx), out); out.compared == nil || answer != nil && answer.Inherited {
+			out.asked = answer
+		}
 	}
 	if out.asked != nil && out.asked.Inherited {
 		return e.inherit(ctx, out)

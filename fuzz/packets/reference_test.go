@@ -43,6 +43,12 @@ func TestReferenceGetsTheSamePackets(t *testing.T) {
 		if len(failures) != 1 {
 			t.Fatalf("%d failures", len(failures))
 		}
+		compared := *failures[0] // as if the reference had survived the comparison by chance
+		compared.compared = &triage.Candidate{}
+		other := openEngine(t, e.env, 1)
+		if c := other.inquire(t.Context(), &batch{}, &compared); (c.Asked != nil) != inherited {
+			t.Errorf("in a comparison, the target crashes on %s, the reference on %s: %+v", first, fatal, c.Asked)
+		}
 		if c := e.inquire(t.Context(), &batch{}, failures[0]); c.Asked == nil || c.Asked.Inherited != inherited {
 			t.Errorf("the target crashes on %s, the reference on %s: %+v", first, fatal, c.Asked)
 		}
