@@ -31,12 +31,12 @@ func (l *stepList) wait(query, expect string) {
 
 // waitInfo waits until CLUSTER INFO has all of the lines.
 func (l *stepList) waitInfo(lines ...string) {
-	query := "CLUSTER INFO |"
+	var fields []string
 	for _, line := range lines {
 		field, _, _ := strings.Cut(line, ":")
-		query += " " + field
+		fields = append(fields, field)
 	}
-	l.wait(query, strings.Join(lines, "\n"))
+	l.wait("CLUSTER INFO | "+strings.Join(fields, " "), strings.Join(lines, "\n"))
 }
 
 // setupSteps returns the set-up of a topology as the first section of a case.
