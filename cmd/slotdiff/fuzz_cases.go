@@ -9,7 +9,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -44,7 +43,7 @@ and slot migration.`,
 			return engine, err
 		},
 		adjust: func(env campaign.Env, opts *campaign.Options) {
-			if opts.Duration >= historyTime && (env.Baseline == nil || env.Baseline.Format() == known.LatestFormat) {
+			if opts.Duration >= historyTime && env.Baseline.Current() {
 				engine.Histories = batch / mutantsPerHistory
 			}
 		},
