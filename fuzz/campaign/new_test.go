@@ -2,6 +2,8 @@ package campaign_test
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -33,6 +35,23 @@ func dying(on ...string) *faketest.Driver {
 	return faketest.New(answers)
 }
 
+// wantSections checks which sections a campaign's summary.md has.
+func wantSections(t *testing.T, sum *campaign.Summary, isNew, fixed, inherited bool) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(sum.Dir, "summary.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for section, want := range map[string]bool{"New": isNew, "Fixed": fixed, "Inherited": inherited} {
+		if strings.Contains(string(text), "\n### "+section+"\n") != want {
+			t.Errorf("section %s: want %v in\n%s", section, want, text)
+		}
+	}
+	if title, _, _ := strings.Cut(string(text), "\n"); sum.ExitCode == 0 && strings.Contains(title, "crash") {
+		t.Errorf("a campaign that passes is headed %q", title)
+	}
+}
+
 func TestOnlyWhatIsNewFails(t *testing.T) {
 	t.Parallel()
 	const advice = "with --new, the exit code is 0"
@@ -57,6 +76,7 @@ func TestOnlyWhatIsNewFails(t *testing.T) {
 				strings.Contains(out.String(), advice) != (want != tc.with) {
 				t.Errorf("%s, only new %v: exit code %d\n%s", tc.what, onlyNew, sum.ExitCode, out)
 			}
+			wantSections(t, sum, tc.with == 1, false, tc.what != "new")
 			if want == 0 && sum.Totals.Episodes != o.Execs {
 				t.Errorf("%s: the campaign ended after %d episodes", tc.what, sum.Totals.Episodes)
 			}
@@ -85,6 +105,7 @@ func TestMergeOnlyNew(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		wantSections(t, sum, false, true, false)
 		var text strings.Builder
 		if err := sum.WriteText(&text); err != nil || sum.ExitCode != tc.want || sum.Outcomes.Steps[outcome.Fixed] != tc.shards ||
 			strings.Contains(text.String(), "\nfixed ") != tc.onlyNew {

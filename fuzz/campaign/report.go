@@ -77,7 +77,11 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 		if known == "" && c.Verdict == verdict.Known {
 			known = string(g.Outcome())
 		}
-		if g.Reproducible() && g.Noise == 0 { // an unconfirmed finding has no cause
+		if o := g.Outcome(); o.IsInherited() || o.IsFixed() {
+			c.Ruling, c.Differences = o, []evidence.Difference{{Cause: g.Cause}}
+		}
+		// A finding has no cause if it is unconfirmed, or only listed as inherited or fixed.
+		if g.Reproducible() && g.Noise == 0 && (c.Ruling == "" || c.Verdict != verdict.Known) {
 			c.Causes = []string{g.Cause}
 			run.Causes = append(run.Causes, evidence.CauseEntry{
 				Cause: g.Cause, Kind: string(g.Kind), Title: g.Title, Count: g.Count, Case: l.Case, Reason: l.ReasonCode, Known: known,

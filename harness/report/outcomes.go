@@ -84,6 +84,7 @@ func outcomesMarkdown(s *evidence.Summary) string {
 
 // isRuled reports whether the finding is an inherited or a fixed fault, in all its cases.
 func (f *finding) isRuled() bool {
-	return f.first.Ruling != "" && (f.fatal || f.class != verdict.Fail || f.first.Ruling == outcome.FixedAnswer) &&
+	ruling := f.first.Ruling
+	return ruling != "" && (f.fatal || f.class != verdict.Fail || ruling == outcome.FixedAnswer || ruling == outcome.InheritedUnsafe) &&
 		!slices.ContainsFunc(f.hits, func(h evidence.Hit) bool { return h.In.Ruling == "" || h.In.Outcomes.Has(outcome.Different) })
 }
