@@ -196,12 +196,20 @@ func recordsOf(source string) ([]Record, error) {
 			return nil, err
 		}
 		for _, r := range records {
-			if !r.Finding || !slices.ContainsFunc(all, func(o Record) bool { return o.File == r.File }) {
+			if !r.Finding || !slices.ContainsFunc(all, r.sameFinding) {
 				all = append(all, r)
 			}
 		}
 	}
 	return all, nil
+}
+
+// sameFinding reports whether two records are of one finding. A campaign of several fuzzers also has it in the folder of its fuzzer.
+func (r Record) sameFinding(o Record) bool {
+	copies := func(outer, inner Record) bool {
+		return strings.HasPrefix(inner.File, filepath.Join(outer.File, "..", "..", "..", "engines")+string(filepath.Separator))
+	}
+	return r.File == o.File || r.Name == o.Name && (copies(r, o) || copies(o, r))
 }
 
 // ofCaseFolder returns the record of a folder with a repro.case, from the log in a directory above it if there is one.
