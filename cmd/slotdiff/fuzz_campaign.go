@@ -289,7 +289,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	if f.format == "text" && header != "" {
 		fmt.Fprintln(s.stdout, safetext.Lines(strings.Join(append([]string{header}, less...), "\n")))
 	}
-	opts.Duration, opts.SetUp = afterSetUp(f.duration, time.Since(began))
+	opts.Duration, opts.SetUp = afterSetUp(opts.Duration, time.Since(began))
 	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
 		err = errors.Join(err, f.writeLists(s, rules.Baseline, target, sum))
 	}
