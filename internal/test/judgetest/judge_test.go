@@ -55,6 +55,16 @@ type fuzzer struct {
 // slotBits is an offset in the slots of a packet's header.
 const slotBits = 2000
 
+// everyNodeAMaster lets each node send a replication stream, which is where the cluster's wrong answers are. The nodes start at the same
+// time, so any of them may be the one that is wrong.
+const everyNodeAMaster = `cluster seed=1 nodes=6 masters=3 timeout=5000 barrier=1 meet=true
++3000 converge within=15000
++0 switch slot=5460
++0 switch slot=10921
++0 switch slot=16383
++2000 wait
+`
+
 var fuzzers = []fuzzer{
 	{
 		name: "commands", execs: 5, quick: []kind{crashLate},
@@ -100,10 +110,10 @@ var fuzzers = []fuzzer{
 		faulty: &faulty{Trigger: "INCR", Late: 20, From: "\r\nINCR\r\n", To: "\r\nDECR\r\n", Every: 40},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
 			s := new(sim.Schedule)
-			if err := s.UnmarshalText([]byte("cluster seed=1 nodes=6 masters=3 timeout=5000 barrier=1 meet=true\n+6000 wait\n")); err != nil {
+			if err := s.UnmarshalText([]byte(everyNodeAMaster)); err != nil {
 				return nil, err
 			}
-			e, err := clusterfuzz.New(ctx, env, clusterfuzz.Options{Plan: plan.Options{Faults: plan.Kill}, Schedule: s, Workers: 1})
+			e, err := clusterfuzz.New(ctx, env, clusterfuzz.Options{Plan: plan.Options{Faults: plan.Failover}, Schedule: s, Workers: 1})
 			if err == nil {
 				e.Replay = func(path string) string { return path }
 			}
