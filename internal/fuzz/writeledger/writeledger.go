@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -84,11 +85,17 @@ func (l Ledger) Add(key string, kind Kind, value string) {
 	l[key] = Entry{kind, append(l[key].Values, value)}
 }
 
+// tags has the results of [Tag], whose search takes about a millisecond.
+var tags sync.Map
+
 // Tag returns a hash tag of a slot, with its braces.
 func Tag(s uint16) string {
-	for i := 0; ; i++ {
-		if number := strconv.Itoa(i); slot.Of([]byte(number)) == s {
-			return "{" + number + "}"
+	tag, found := tags.Load(s)
+	for i := 0; !found; i++ {
+		if slot.Of([]byte(strconv.Itoa(i))) == s {
+			tag, found = "{"+strconv.Itoa(i)+"}", true
+			tags.Store(s, tag)
 		}
 	}
+	return tag.(string)
 }

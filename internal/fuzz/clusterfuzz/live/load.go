@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Load is what the reference's clusters show of the machine. The machine is blamed for a delay only while they are slow as well. A nil Load
-// is never busy.
+// Load is what the reference's clusters and slotdiff's own timers show of the machine. The machine is blamed for a delay only while they are
+// slow as well. A nil Load is never busy.
 type Load struct {
-	// slow and stalled are when a poll of the reference was last later than slowPoll and than stalledPoll.
+	// slow and stalled are when one of them was last later than slowPoll and than stalledPoll.
 	slow, stalled atomic.Pointer[time.Time]
 }
 
@@ -21,7 +21,7 @@ const (
 	aftermath = 5 * time.Second
 )
 
-// note records how late a poll of the reference was.
+// note records how late a timer or a poll of the reference was.
 func (l *Load) note(late time.Duration) {
 	if l != nil && late > slowPoll {
 		l.slow.Store(new(time.Now()))
@@ -31,20 +31,12 @@ func (l *Load) note(late time.Duration) {
 	}
 }
 
-// stalledSince reports whether the reference has stalled since a moment.
+// stalledSince reports whether the machine has stalled since a moment.
 func (l *Load) stalledSince(t time.Time) bool {
-	if l == nil {
-		return false
-	}
-	stalled := l.stalled.Load()
-	return stalled != nil && stalled.After(t)
+	return l != nil && l.stalled.Load() != nil && l.stalled.Load().After(t)
 }
 
-// busySince reports whether the reference was slow since a moment, or shortly before it.
+// busySince reports whether the machine was slow since a moment, or shortly before it.
 func (l *Load) busySince(t time.Time) bool {
-	if l == nil {
-		return false
-	}
-	slow := l.slow.Load()
-	return slow != nil && t.Sub(*slow) < aftermath
+	return l != nil && l.slow.Load() != nil && t.Sub(*l.slow.Load()) < aftermath
 }

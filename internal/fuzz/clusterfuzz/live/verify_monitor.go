@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -28,12 +29,13 @@ func (ob *observer) monitor(ctx context.Context, m *member) {
 	var silence time.Duration
 	misplaced, wrongState := 0, 0
 	for polls := 1; ; polls++ {
-		began := time.Now()
-		if !ob.sleep(ctx, ob.interval()) {
+		due := time.Now().Add(workload.UntilTick(ob.interval()))
+		if !ob.sleep(ctx, time.Until(due)) {
 			return
 		}
+		ob.machine.note(time.Since(due))
 		v, err := ob.poll(ctx, m)
-		late := time.Since(began) - ob.interval()
+		late := time.Since(due)
 		if ob.Reference && (err == nil || client.IsTimeout(err)) {
 			ob.machine.note(late)
 		}

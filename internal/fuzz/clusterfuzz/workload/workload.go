@@ -147,12 +147,13 @@ func (w *Workload) Start(ctx context.Context) {
 	w.mu.Unlock()
 	running, stop := context.WithCancel(ctx)
 	w.stop = stop
+	tick := cmp.Or(w.cfg.Pause, pause) / 2
 	for id := range clients {
 		w.wg.Go(func() {
 			c := w.newClient(id)
 			defer c.close()
 			random := rand.New(rand.NewPCG(w.cfg.Seed, uint64(w.round*clients+id)))
-			for Sleep(running, time.Duration(random.Int64N(int64(2*cmp.Or(w.cfg.Pause, pause))))) {
+			for Sleep(running, UntilTick(tick)+tick*time.Duration(random.IntN(3))) {
 				op, wait := w.draw(id, random)
 				if id == wanderer {
 					c.owners[slot.Of([]byte(op.Key))] = random.IntN(len(w.cfg.Nodes))
@@ -275,6 +276,11 @@ func (w *Workload) Ops() []history.Op {
 	defer w.mu.Unlock()
 	slices.SortStableFunc(w.ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) })
 	return slices.Clone(w.ops)
+}
+
+// UntilTick returns the time to the next multiple of a period. Waking the process costs more than a request, so sleepers wake together.
+func UntilTick(period time.Duration) time.Duration {
+	return period - time.Duration(time.Now().UnixNano())%period
 }
 
 // Sleep waits for d. It reports false if ctx ended first.
