@@ -31,7 +31,7 @@ type clusterFuzz struct {
 	engine                      *clusterfuzz.Engine
 }
 
-// Defaults that differ from those of other campaigns, because an episode takes about ten seconds.
+// Defaults that differ from those of other campaigns, because an episode takes about half a minute.
 const (
 	clusterDuration     = 2 * time.Minute
 	clusterReduceBudget = 3 * time.Minute
@@ -44,10 +44,10 @@ func fuzzClusterCommand() *cobra.Command {
 	c.cmd = campaignCommand(campaignUse{
 		name:  "cluster",
 		short: "Inject faults into real clusters of the target, under writes",
-		long: `Starts a cluster of the target and one of Redis, and runs the same seeded schedule on both
-while clients write: kills, pauses, partitions, delays, failovers, slot migrations and
-membership changes. Checks epochs, votes, convergence, replicas, restarts and the clients'
-history. A violation that Redis does not show is confirmed, reduced, and saved with a
+		long: `Starts a cluster of the target, and runs a seeded schedule on it while clients write: kills,
+pauses, partitions, delays, failovers, slot migrations and membership changes. Checks epochs,
+votes, convergence, replicas, restarts and the clients' history, and compares outages with
+Redis's. A violation that Redis does not show is confirmed, reduced, and saved with a
 replay command and a timeline.
 
 With --upgrade-from, each episode is a rolling upgrade to the target.`,
@@ -152,7 +152,7 @@ func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campai
 
 func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
 	opts.Serial, opts.Corpus, opts.Own = true, c.engine.Digest(), ""
-	opts.Concurrency = c.engine.Workers()
+	opts.Concurrency = c.engine.Workers
 	opts.Lacks = env.Lacking(feature.Transactions | feature.Scripts | feature.PubSub | c.engine.Needs(c.opts.Plan.Faults))
 	switch {
 	case opts.Duration > 0 || opts.Execs > 0:

@@ -1,5 +1,5 @@
-// Package clusterfuzz is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and on one of
-// the oracle. Every violation is reported, and package judge decides whether it counts.
+// Package clusterfuzz is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and, unless
+// invariants decide, on one of the oracle. Every violation is reported, and package judge decides whether it counts.
 //
 // The packages below it draw the schedules (plan), run them (live, workload), hold the rules (check, history) and draw runs (timeline).
 package clusterfuzz
@@ -45,8 +45,6 @@ type Options struct {
 	Schedule *sim.Schedule
 	// Workers is how many episodes run at once. Zero means as many as the processors can carry.
 	Workers int
-	// LazyOracle runs the oracle only on schedules that the target fails. That halves the load, and leaves no figures to compare.
-	LazyOracle bool
 }
 
 // Engine is a [campaign.Engine].
@@ -72,8 +70,9 @@ type Engine struct {
 	waivers live.Waivers
 	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
 	Replay func(path string) string
-	// room has a unit for each node that may run.
-	room *semaphore.Weighted
+	// Workers is how many episodes run at once at most, and room has a unit for each node that may run.
+	Workers int
+	room    *semaphore.Weighted
 	// run is live.Run, except in tests.
 	run func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error)
 }
@@ -81,7 +80,7 @@ type Engine struct {
 // New probes the servers.
 func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, reference: bugs.Detect(env.Oracle.Identity())}
-	e.room = semaphore.NewWeighted(e.maxRunning())
+	e.makeRoom()
 	e.opts.Plan.Upgrade = opts.Old != nil
 	e.onlyNew, e.unrecorded = env.OnlyNew, env.Unrecorded
 	e.control = opts.Old == nil && !env.OnlyNew && env.Target.Identity().String() == env.Oracle.Identity().String()
@@ -192,13 +191,20 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	if s == nil {
 		s = plan.Generate(seed, e.opts.Plan)
 	}
-	target, reference, err := e.runBoth(ctx, s)
+	sides := []live.Side{e.target}
+	if e.opts.Schedule != nil || plan.NeedsReference(s) { // otherwise the judge runs it, if an invariant fails
+		sides = append(sides, e.oracle)
+	}
+	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference)}
 	if err == nil {
 		stats.Tokens, stats.Timeline = target.Tokens, timeline.Page("Episode", marshal(s), target, reference)
 	}
 	if target.Complete || len(target.Violations) > 0 {
 		stats.Commands = target.Operations
+	}
+	if len(sides) == 1 && len(target.Rounds) > 0 {
+		stats.Remarks = []string{"recovery-time and lost-writes were not compared, because the reference runs only to confirm"}
 	}
 	if target.Starved {
 		stats.Abandoned = 1
@@ -226,33 +232,16 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	return stats, found, err
 }
 
-func (e *Engine) runBoth(ctx context.Context, s *sim.Schedule) (target, judge *record.Run, err error) {
-	if !e.opts.LazyOracle {
-		return e.runPair(ctx, s, live.Options{}, e.target, e.oracle)
-	}
-	runs, err := e.runAll(ctx, s, live.Options{}, e.target)
-	if target = runs[0]; err != nil || len(target.Violations) == 0 {
-		return target, &record.Run{}, err
-	}
-	runs, err = e.runAll(ctx, s, live.Options{}, e.oracle)
-	return target, runs[0], err
-}
-
-// runPair runs a schedule on two sides, and adds to each run where it did much worse than the other.
-func (e *Engine) runPair(ctx context.Context, s *sim.Schedule, opts live.Options, a, b live.Side) (_, _ *record.Run, _ error) {
-	runs, err := e.runAll(ctx, s, opts, a, b)
-	for i, run := range runs {
-		run.Violations = append(slices.DeleteFunc(run.Violations, e.waivers.Has), check.Compare(run, runs[1-i])...)
-	}
-	return runs[0], runs[1], err
-}
-
-// measures compares the sides, if both got to the end.
+// measures counts the failovers in the rounds that were checked, and compares the sides if both got to the end.
 func measures(target, judge *record.Run) map[string]float64 {
-	if !target.Complete || !judge.Complete {
-		return nil
-	}
 	m := map[string]float64{}
+	for _, round := range target.Rounds {
+		m["checked failovers, automatic or forced"] += float64(round.Failovers - round.Manual)
+		m["checked failovers, manual"] += float64(round.Manual)
+	}
+	if !target.Complete || !judge.Complete {
+		return m
+	}
 	for side, run := range map[string]*record.Run{"target": target, "oracle": judge} {
 		m["acknowledged writes lost, "+side] = float64(len(run.Lost))
 		m["client errors, "+side] = float64(len(run.Errors))
@@ -264,45 +253,28 @@ func measures(target, judge *record.Run) map[string]float64 {
 }
 
 // nodesPerCPU bounds the nodes that run at once. Many more would starve the relays, and the clusters would fail by themselves.
-const nodesPerCPU = 18
+const nodesPerCPU = 24
 
-// sizes returns the number of nodes in the smallest and in the largest cluster.
-func (e *Engine) sizes() (least, most int) {
+// makeRoom sets how many episodes and nodes may run at once. Confirmation and reduction take theirs from the same allowance.
+func (e *Engine) makeRoom() {
+	least, most := e.opts.Plan.Sizes()
 	if s := e.opts.Schedule; s != nil {
-		return s.Nodes, s.Nodes
+		least, most = s.Nodes, s.Nodes
 	}
-	return e.opts.Plan.MinNodes(), e.opts.Plan.MaxNodes()
+	nodes := cmp.Or(2*most*e.opts.Workers, max(2*most, nodesPerCPU*runtime.GOMAXPROCS(0)))
+	e.room, e.Workers = semaphore.NewWeighted(int64(nodes)), cmp.Or(e.opts.Workers, nodes/(2*least))
 }
 
-// maxRunning returns how many nodes may run at once. Confirmation and reduction take theirs from the same allowance.
-func (e *Engine) maxRunning() int64 {
-	_, most := e.sizes()
-	if e.opts.Workers > 0 {
-		return int64(2 * most * e.opts.Workers)
-	}
-	return int64(max(2*most, nodesPerCPU*runtime.GOMAXPROCS(0)))
-}
-
-// Workers returns how many episodes run at once at most.
-func (e *Engine) Workers() int {
-	least, _ := e.sizes()
-	return cmp.Or(e.opts.Workers, int(e.maxRunning())/(2*least))
-}
-
-// runAll runs a schedule on several clusters. They start in pairs, so that the sides meet the same load of the machine.
-func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) ([]*record.Run, error) {
+// runOn runs a schedule on one side or two, and adds to each run where it did much worse than the other. They start together, so that they
+// meet the same load of the machine. The record of a side that did not run is empty.
+func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) (first, second *record.Run, _ error) {
 	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, &e.waivers
-	runs, errs := make([]*record.Run, len(sides)), make([]error, len(sides))
-	var wg sync.WaitGroup
-	for i := range runs {
-		runs[i] = &record.Run{} // in case it does not begin
+	runs, errs := [2]*record.Run{{}, {}}, make([]error, len(sides))
+	if err := e.room.Acquire(ctx, int64(s.Nodes*len(sides))); err != nil {
+		return runs[0], runs[1], err
 	}
+	var wg sync.WaitGroup
 	for i, side := range sides {
-		if i%2 == 0 {
-			if errs[i] = e.room.Acquire(ctx, int64(s.Nodes*min(2, len(sides)-i))); errs[i] != nil {
-				break
-			}
-		}
 		wg.Go(func() {
 			defer e.room.Release(int64(s.Nodes))
 			runs[i], errs[i] = e.run(ctx, s, side, opts)
@@ -314,7 +286,10 @@ func (e *Engine) runAll(ctx context.Context, s *sim.Schedule, opts live.Options,
 		})
 	}
 	wg.Wait()
-	return runs, errors.Join(errs...)
+	for i, run := range runs {
+		run.Violations = append(slices.DeleteFunc(run.Violations, e.waivers.Has), check.Compare(run, runs[1-i])...)
+	}
+	return runs[0], runs[1], errors.Join(errs...)
 }
 
 // knownBug returns the bug of the reference that a violation shows, or "". The cause of a crash is the server's own report.

@@ -141,6 +141,42 @@ func TestUndecidedHistoryIsMentioned(t *testing.T) {
 	}
 }
 
+// Where invariants decide, the oracle runs only for a violation or a replay, and the summary says what that leaves out.
+func TestOracleOnlyConfirms(t *testing.T) {
+	const churn = 3
+	for _, c := range []struct {
+		targetFails, oracleFails, replay bool
+		want                             verdict.Verdict
+	}{{}, {replay: true}, {targetFails: true, want: verdict.Fail}, {targetFails: true, oracleFails: true, want: verdict.Known}} {
+		e := fakeEngine(0)
+		e.opts.Plan = plan.Options{Shards: 3, Replicas: 1, Faults: plan.All}
+		if c.replay {
+			e.opts.Schedule = plan.Generate(churn, e.opts.Plan)
+		}
+		var asked atomic.Bool
+		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
+			run := &record.Run{Complete: true, Rounds: []record.Round{{Failovers: 1}, {Failovers: 2, Manual: 2}}}
+			asked.CompareAndSwap(false, side.New == nil)
+			if side.New == nil && c.oracleFails || side.New != nil && c.targetFails {
+				run.Violations = append(run.Violations, record.Violated(record.Integrity, "broken", ""))
+			}
+			return run, nil
+		}
+		stats, found, err := e.Episode(t.Context(), churn)
+		if err != nil || asked.Load() != c.replay || (len(stats.Remarks) == 0) != c.replay || (len(found) == 1) != c.targetFails {
+			t.Fatalf("%+v: the oracle ran: %t; remarks %q, %d candidates, %v", c, asked.Load(), stats.Remarks, len(found), err)
+		}
+		if m := stats.Measures; m["checked failovers, automatic or forced"] != 1 || m["checked failovers, manual"] != 2 {
+			t.Errorf("%+v: %v", c, m)
+		}
+		for _, candidate := range found {
+			if g, err := triage.New(triage.Options{}).Add(t.Context(), candidate); err != nil || g.Verdict() != c.want {
+				t.Errorf("%+v: %+v, %v", c, g, err)
+			}
+		}
+	}
+}
+
 func TestLostKindOfFaultIsALack(t *testing.T) {
 	d := faketest.New(nil)
 	d.Caps &^= oracle.CapPause

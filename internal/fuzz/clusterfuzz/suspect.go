@@ -50,11 +50,12 @@ func (s *suspect) Cause() cause.Cause {
 	return cause.Cause{Kind: kind, Core: "cluster " + s.violation.Key(), Title: s.violation.Cause + ": " + detail}
 }
 
-func (s *suspect) sides() (accused, other live.Side) {
+// sides has the accused side first.
+func (s *suspect) sides() []live.Side {
 	if s.ofOracle {
-		return s.oracle, s.target
+		return []live.Side{s.oracle, s.target}
 	}
-	return s.target, s.oracle
+	return []live.Side{s.target, s.oracle}
 }
 
 func (s *suspect) options() live.Options {
@@ -111,8 +112,7 @@ func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, times int) (p 
 	trial := judge.Trial{
 		Class: s.class(), Seen: s.shownIn(s.failed, s.other), Exact: true, Runs: times, Parallel: times,
 		Rerun: func(ctx context.Context) judge.Run {
-			accused, other := s.sides()
-			own, others, err := s.runPair(ctx, sched, s.options(), accused, other)
+			own, others, err := s.runOn(ctx, sched, s.options(), s.sides()...)
 			r := s.shownIn(own, others)
 			mu.Lock()
 			defer mu.Unlock()
@@ -245,13 +245,12 @@ func (s *suspect) reduce(ctx context.Context) (small *sim.Schedule, tries int) {
 
 // shows runs a schedule once on the accused side, and reports whether the violation comes again.
 func (s *suspect) shows(ctx context.Context, try *sim.Schedule) bool {
-	accused, other := s.sides()
-	if s.compares() {
-		run, _, err := s.runPair(ctx, try, s.options(), accused, other)
-		return err == nil && run.Find(s.violation.Key()) != nil
+	sides := s.sides()
+	if !s.compares() {
+		sides = sides[:1]
 	}
-	runs, err := s.runAll(ctx, try, s.options(), accused)
-	return err == nil && runs[0].Find(s.violation.Key()) != nil
+	run, _, err := s.runOn(ctx, try, s.options(), sides...)
+	return err == nil && run.Find(s.violation.Key()) != nil
 }
 
 // files returns the finding's folder.

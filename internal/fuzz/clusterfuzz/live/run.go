@@ -104,6 +104,9 @@ func (o *operator) newWorkload(without feature.Set) *workload.Workload {
 	if !cfg.Lacks.Has(feature.Replication) {
 		cfg.Replicas = plan.Replicas(&o.setup)
 	}
+	if plan.Light(&o.setup) {
+		cfg.Pause = 120 * time.Millisecond
+	}
 	for _, m := range o.members {
 		cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.addr, Announced: m.announced})
 	}

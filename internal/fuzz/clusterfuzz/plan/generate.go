@@ -19,30 +19,26 @@ type Options struct {
 	Upgrade, Rollback bool
 }
 
-// MaxNodes returns the size of the largest cluster that a schedule can have.
-func (o Options) MaxNodes() int {
+// Sizes returns the number of nodes in the smallest and in the largest cluster that a schedule can have.
+func (o Options) Sizes() (least, most int) {
 	if o.Replicas < 0 {
-		return o.Shards * (1 + maxDrawnReplicas)
+		return o.Shards * 2, o.Shards * (1 + maxDrawnReplicas)
 	}
-	return o.Shards * (1 + o.Replicas)
-}
-
-// MinNodes returns the size of the smallest one.
-func (o Options) MinNodes() int {
-	if o.Replicas < 0 {
-		return o.Shards * 2
-	}
-	return o.MaxNodes()
+	return o.Shards * (1 + o.Replicas), o.Shards * (1 + o.Replicas)
 }
 
 const maxDrawnReplicas = 2
 
 // Node timeouts, in milliseconds.
 const (
+	lightTimeout = 500
 	shortTimeout = 1000
 	// CalmTimeout is so long that a busy machine causes no failover.
 	CalmTimeout = 5000
 )
+
+// Light reports whether a schedule runs under a light workload, which so short a node timeout needs.
+func Light(s *sim.Setup) bool { return s.Timeout == lightTimeout }
 
 // Patience is how long a cluster has to converge, in milliseconds, beyond what its node timeout explains.
 const Patience = 15_000
@@ -95,8 +91,8 @@ func Generate(seed uint64, opts Options) *sim.Schedule {
 	return &g.Schedule
 }
 
-// Themes is the number of kinds of schedule. A seed's remainder selects one, so that a short campaign can run them all in turn.
-const Themes = 7
+// Themes is the number of turns that the kinds of schedule share. A seed's remainder selects one, so that a short campaign can run them all.
+const Themes = 11
 
 // themes keep most schedules within what Redis promises something for. After arbitrary faults it promises little.
 func (g *generator) themes() [Themes][]choice {
@@ -107,19 +103,27 @@ func (g *generator) themes() [Themes][]choice {
 		return weight
 	}
 	replicated := min(1, g.Replicas)
+	churn := []choice{{0, weightIf(Kill|Pause|Partition|Failover, 1), g.churn}}
+	if !g.drawn && g.Replicas != 1 { // with more, Redis's race that chains replicas ends the episode early
+		churn = nil
+	}
 	return [Themes][]choice{
 		{{0, weightIf(Migrate|AtomicMigrate, 4), g.reshard}},
 		{{Kill, 4 * replicated, g.loseMasters}},
 		{{0, weightIf(Partition|Failover|AtomicMigrate, 4), g.contest}},
+		churn,
 		{{Partition, 2, g.cutOff}},
+		churn,
 		{{0, weightIf(Failover|Migrate|AtomicMigrate|Membership, 4), g.maintenance}},
 		{{Kill, 2 * replicated, g.restrain}},
+		churn,
 		{
 			{0, weightIf(All, 4), g.chaos},
 			{Kill, 2, g.loseMaster},
 			{Partition | AtomicMigrate, 2, g.stallHandoff},
 			{0, weightIf(Partition|Failover|AtomicMigrate, 2), g.contest},
 		},
+		churn,
 	}
 }
 
@@ -162,6 +166,12 @@ func (g *generator) add(after int, op sim.Op) {
 	if need, _ := Needs(op); g.Faults.Has(need) {
 		g.Events = append(g.Events, sim.Event{After: int64(after), Op: op})
 	}
+}
+
+// round appends an op, and ends the round when it has had some time.
+func (g *generator) round(after int, op sim.Op, lasts int) {
+	g.add(after, op)
+	g.converge(lasts)
 }
 
 func (g *generator) converge(after int)     { g.add(after, &sim.Converge{Within: Patience}) }

@@ -6,8 +6,7 @@ import "github.com/slotdiff/slotdiff/harness/sim"
 func (g *generator) loseMaster() {
 	shard := g.IntN(g.Shards)
 	if g.IntN(4) == 0 {
-		g.add(200, g.migration(g.Faults.Has(AtomicMigrate) && g.IntN(2) == 0, g.otherShard(shard), sim.Host(shard)))
-		g.converge(0)
+		g.round(200, g.migration(g.Faults.Has(AtomicMigrate) && g.IntN(2) == 0, g.otherShard(shard), sim.Host(shard)), 0)
 	}
 	for range 1 + g.IntN(3)/2 {
 		if g.IntN(3) > 0 {
@@ -16,11 +15,39 @@ func (g *generator) loseMaster() {
 		if g.IntN(3) == 0 {
 			g.add(g.between(100, 400), &sim.Sever{From: sim.Host(shard), To: g.replica(shard)})
 		}
-		g.add(g.between(200, 500), &sim.Behead{Slot: g.anchor(shard)})
-		g.converge(0)
-		g.add(g.between(0, 500), &sim.StartAll{})
-		g.converge(0)
+		g.round(g.between(200, 500), &sim.Behead{Slot: g.anchor(shard)}, 0)
+		g.round(g.between(0, 500), &sim.StartAll{}, 0)
 		shard = g.IntN(g.Shards)
+	}
+}
+
+// churn replaces every master in each of many laps: one without its consent, and the others by manual failovers.
+func (g *generator) churn() {
+	const laps, outage = 10, 2200 // an outage lasts for the detection and one election
+	g.prefer(1)
+	g.Timeout, g.Validity = lightTimeout, 2*g.Validity
+	replaced := make([]int, g.Shards)
+	for range laps {
+		shards := g.Perm(g.Shards)
+		master := g.members(shards[0])[replaced[shards[0]]%2]
+		g.pick([]choice{
+			{Kill, 3, func() {
+				g.round(0, &sim.Behead{Slot: g.anchor(shards[0])}, 0)
+				g.round(0, &sim.StartAll{}, 0)
+			}},
+			{Pause, 2, func() { g.round(0, &sim.Pause{Host: master, Ms: outage}, outage) }},
+			{Partition, 2, func() { g.round(0, &sim.Split{Side: sim.Hosts{master}}, outage) }},
+			// A node stands for election only once in four seconds, so this lap must not be much shorter than the others.
+			{Failover, 1, func() { g.round(outage/2, &sim.ForceFailover{Host: master}, 500) }},
+		})
+		replaced[shards[0]]++
+		if g.Faults.Has(Failover) {
+			for _, shard := range shards[1:] {
+				g.add(g.IntN(100), &sim.Switch{Slot: g.anchor(shard)})
+				replaced[shard]++
+			}
+			g.converge(0)
+		}
 	}
 }
 
@@ -93,8 +120,7 @@ func (g *generator) loseWitness(witness int) {
 	}
 	estrange(witness)
 	g.add(2000, &sim.Behead{Slot: g.anchor(witness)})
-	g.add(0, &sim.Heal{})
-	g.converge(3000)
+	g.round(0, &sim.Heal{}, 3000)
 	estrange((witness + 2) % g.Shards)
 	g.add(2000, &sim.Heal{})
 }
@@ -106,8 +132,7 @@ func (g *generator) cutOff() {
 	shards := g.Perm(g.Shards)
 	if g.Faults.Has(Kill) && g.Replicas > 0 {
 		g.eachLink(shards[0], shards[0], func(from, to sim.Host) { g.add(0, &sim.Cut{From: from, To: to}) })
-		g.add(g.between(3200, 3600), &sim.Behead{Slot: g.anchor(shards[0])})
-		g.converge(3500)
+		g.round(g.between(3200, 3600), &sim.Behead{Slot: g.anchor(shards[0])}, 3500)
 	}
 	g.isolateMaster()
 }
@@ -117,8 +142,7 @@ func (g *generator) cutOff() {
 func (g *generator) restrain() {
 	g.settings[NoFailover] = "yes"
 	shards := g.Perm(g.Shards)
-	g.add(0, &sim.Behead{Slot: g.anchor(shards[0])})
-	g.converge(3500)
+	g.round(0, &sim.Behead{Slot: g.anchor(shards[0])}, 3500)
 	for _, h := range g.members(shards[1])[1:] {
 		g.add(0, &sim.Kill{Host: h})
 	}

@@ -230,6 +230,11 @@ func HotSlots(s *sim.Setup) (slots []uint16) {
 	return slots
 }
 
+// NeedsReference reports whether a schedule has outages whose duration and losses are worth comparing, or meets known bugs of the reference.
+func NeedsReference(s *sim.Schedule) bool {
+	return !Light(&s.Setup) && (s.Timeout != CalmTimeout || Upgrades(s) || Validate(s, All&^(Kill|Membership)) != nil)
+}
+
 // Upgrades reports whether a schedule needs an old version to start from.
 func Upgrades(s *sim.Schedule) bool {
 	return slices.ContainsFunc(s.Events, func(ev sim.Event) bool {

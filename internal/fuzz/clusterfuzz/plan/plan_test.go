@@ -20,9 +20,29 @@ func TestGenerate(t *testing.T) {
 		if err == nil {
 			err = Validate(&s, opts.Faults)
 		}
-		if err != nil || Upgrades(&s) != opts.Upgrade {
+		if err != nil || Upgrades(&s) != opts.Upgrade || Light(&s.Setup) && Replicas(&s.Setup) != 1 {
 			t.Fatalf("%v\n%s", err, text)
 		}
+	}
+}
+
+// Light schedules bring the failovers, and every kind of fault is still compared with the reference under the full workload.
+func TestThemes(t *testing.T) {
+	const rotations = 10
+	var compared Faults
+	failovers := 0
+	for seed := range uint64(rotations * Themes) {
+		s := Generate(seed, Options{Shards: MinShards, Replicas: -1, Faults: All})
+		for _, ev := range s.Events {
+			if need, _ := Needs(ev.Op); NeedsReference(s) {
+				compared |= need
+			} else if need != 0 && Light(&s.Setup) {
+				failovers++
+			}
+		}
+	}
+	if compared != All || failovers < 100*rotations {
+		t.Errorf("%d failovers; compared: %s", failovers, compared)
 	}
 }
 

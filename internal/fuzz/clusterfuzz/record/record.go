@@ -143,6 +143,8 @@ type Round struct {
 	// Elections is by how much the current epoch rose.
 	Course    string
 	Elections uint64
+	// Failovers counts the changes of master, and Manual those that CLUSTER FAILOVER without an option had asked for.
+	Failovers, Manual int
 	// Busy is set if the machine was too busy for the reference.
 	Busy bool
 }

@@ -81,7 +81,9 @@ func Page(title string, schedule []byte, target, oracle *record.Run) []byte {
 func draw(side string, run *record.Run, span time.Duration) *chart {
 	c := &chart{Side: side, Server: run.Server, Height: lanesY + len(run.Lanes)*laneHeight, scale: plotWidth / span.Seconds()}
 	c.Figures = fmt.Sprintf("%d operations, %d client errors", run.Operations, len(run.Errors))
-	if run.Complete {
+	if run.Server == "" {
+		c.Figures = "not run"
+	} else if run.Complete {
 		c.Figures += fmt.Sprintf(", %d acknowledged writes lost", len(run.Lost))
 	}
 	if run.Recovery > 0 {
