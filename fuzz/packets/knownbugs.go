@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // tryKnownBugs runs the unsafe profile on the target, so that finding the known bugs of Redis does not depend on luck. Hunts then skip the
@@ -39,13 +40,27 @@ func urgency(c *scenario.Case) int {
 	return slices.Index([]string{"hang", "crash", "corrupt"}, c.Header.RedisBug.Effect)
 }
 
+// attempts returns how often a server must survive the case of a known bug. Whether a wild read crashes depends on the memory layout of the
+// process. A read beyond the packet also depends on what the buffer held before, and Redis survives that in about one run of fifteen.
+func attempts(c *scenario.Case) int {
+	if c.Header.RedisBug.Effect != "crash" {
+		return 1
+	}
+	for _, p := range runner.Packets(c) {
+		if bus.Check(p.Frame).Rule == bus.RuleExtOutOfBounds {
+			return 5
+		}
+	}
+	return 2
+}
+
 func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.Config) (r result) {
 	if hold := e.quirks.HeldBy(c); hold != "" {
 		return result{Stats: campaign.Stats{Held: map[string]uint64{"quirk:" + hold: 1}}}
 	}
 	res := runner.Run(ctx, c, cfg)
-	if res.Verdict == verdict.Pass && c.Header.RedisBug.Effect == "crash" {
-		res = runner.Run(ctx, c, cfg) // whether a wild read crashes depends on the memory layout of the process
+	for left := attempts(c) - 1; left > 0 && res.Verdict == verdict.Pass; left-- {
+		res = runner.Run(ctx, c, cfg)
 	}
 	causes := cause.Of(c, res)
 	if ctx.Err() != nil || res.Verdict != verdict.Pass && causes == nil {
