@@ -155,7 +155,7 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	case err != nil:
 	case d != nil:
 		if d.fault != faultDiffers {
-			e.stopFailed(d)
+			e.stopFailed()
 		}
 		if d.fault == faultCrash && (e.inherited(d) || d.side == oracleSide && e.opts.OnlyNew) {
 			e.steer.crashed(d.cause(), ep.support, ep.p.sent)

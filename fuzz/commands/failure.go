@@ -93,13 +93,12 @@ func markShared(oracle, target *difference) *difference {
 	return target
 }
 
-// stopFailed stops the side that has a fault. It also stops the other one if that has failed too, as it does under --control.
-func (e *Engine) stopFailed(d *difference) {
+// stopFailed stops both sides after one has had a fault. A server keeps state that no reset clears, so a new one would differ from the
+// survivor in ways that never replay.
+func (e *Engine) stopFailed() {
 	e.bed.restarts++
-	for i, s := range e.bed.sides {
-		if s.node != nil && (i == d.side || s.ended() != nil || client.Ping(s.ctx, s.node.Addr(), client.Pulse) != nil) {
-			s.stop()
-		}
+	for _, s := range e.bed.sides {
+		s.stop()
 	}
 }
 

@@ -119,3 +119,21 @@ func TestFactIsFoundAndReplays(t *testing.T) {
 		t.Errorf("%s replays as %q: %s", found[0].Note, key, res.Cause)
 	}
 }
+
+func TestBothSidesAreNewAfterAFailure(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 50, ShrinkBudget: -1})
+	episodes(t, e, 1)
+	before := [2]oracle.Node{e.bed.sides[oracleSide].node, e.bed.sides[targetSide].node}
+	e.stopFailed()
+	if found := episodes(t, e, 1); found != nil {
+		t.Errorf("%s", found[0].Note)
+	}
+	for i, s := range e.bed.sides {
+		if s.node == before[i] {
+			t.Errorf("the %s has kept its server", s.name)
+		}
+	}
+}

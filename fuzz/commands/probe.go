@@ -230,7 +230,7 @@ func (e *Engine) tryOnTarget(ctx context.Context, t *cmdgen.Topology, args []str
 		return reply, false, err
 	}
 	if e.queue(t, ops, d, 0, true); d.fault != faultDiffers {
-		e.stopFailed(d)
+		e.stopFailed()
 	}
 	return reply, false, e.reuse(ctx, t, nil)
 }

@@ -118,10 +118,10 @@ func (e *Engine) trial(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op)
 			d, err = p.keys(ctx, 1, 0)
 		}
 		if d != nil && d.slow() {
-			e.stopFailed(d)
+			e.stopFailed()
 		}
 	} else if d != nil && d.fault == faultDiffers && d.slow() {
-		e.stopFailed(d) // a server that stays slow would make every later trial wait
+		e.stopFailed() // a server that stays slow would make every later trial wait
 	}
 	e.queueReports(t, ops)
 	return d, err

@@ -261,7 +261,7 @@ func (e *Engine) execute(ctx context.Context, p *session, t *cmdgen.Topology, op
 		if d != nil {
 			d.command += done
 			if d.fault != faultDiffers {
-				e.stopFailed(d)
+				e.stopFailed()
 			}
 			return d, nil
 		}
