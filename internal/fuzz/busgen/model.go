@@ -178,6 +178,9 @@ func (t *model) send(name Link, b []byte) (eff effect) {
 		n, err := t.dialect.FrameLen(rest)
 		if err != nil {
 			n = t.dialect.PrefixLen()
+			if !DialsNobody(rest) { // a faulty server may read on
+				eff.unsafe = append(eff.unsafe, foreignAddress)
+			}
 		} else if n == 0 || n > len(rest) {
 			break
 		}
