@@ -90,6 +90,18 @@ func (s *side) blankExts(b []byte) []byte {
 	return b
 }
 
+// blankBoth blanks a frame of each side. Redis 7.0 sets the extension flag only with an extension, so the flag goes with one that a side has
+// for a moment and the other has not.
+func (ln *lane) blankBoth(want, got []byte) (_, _ []byte) {
+	oneSided := (bus.View(want).Extensions() == 0) != (bus.View(got).Extensions() == 0)
+	want, got = ln.sides[0].blank(want), ln.sides[1].blank(got)
+	if oneSided && bus.View(want).Extensions() == 0 && bus.View(got).Extensions() == 0 {
+		bus.View(want).ClearMFlags(bus.MFlagExtData)
+		bus.View(got).ClearMFlags(bus.MFlagExtData)
+	}
+	return want, got
+}
+
 // compareAnswers compares the frames that both sides have sent on a link since the last call.
 func (ln *lane) compareAnswers(l busgen.Link) difference {
 	o, t := ln.sides[0], ln.sides[1]
@@ -104,8 +116,7 @@ func (ln *lane) compareAnswers(l busgen.Link) difference {
 	defer ct.forget()
 	for i := range min(len(co.waiting), len(ct.waiting)) {
 		ln.masked++ // every packet has its sender's own ID
-		bo := o.blank(ln.omit.Apply(co.frame(i)))
-		bt := t.blank(ln.omit.Apply(ct.frame(i)))
+		bo, bt := ln.blankBoth(ln.omit.Apply(co.frame(i)), ln.omit.Apply(ct.frame(i)))
 		if ln.witnessed != nil {
 			ln.witnessed[answerPlace(l, co, i)] = string(bo)
 		}

@@ -61,3 +61,15 @@ func errorText(err error) string {
 	}
 	return err.Error()
 }
+
+// errBothSilent means that neither node has answered a query in time. That is no difference, although their errors name different ports.
+var errBothSilent = errors.New("neither node answers")
+
+// abandon returns the hang behind errBothSilent, if there is one. It stops both nodes, whose connections are out of step.
+func (ln *lane) abandon(op int) *failure {
+	f := ln.health(op, errBothSilent.Error())
+	for _, s := range ln.sides {
+		s.stop()
+	}
+	return f
+}

@@ -109,8 +109,8 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (*failur
 			return nil, ctx.Err()
 		}
 		f, err := ln.perform(ctx, &sc.Steps[i], &dials)
-		if errors.Is(err, errNoDial) {
-			ln.cut = err.Error() // the model has expected a dial that the oracle does not make
+		if errors.Is(err, errNoDial) || errors.Is(err, errBothSilent) {
+			ln.cut = err.Error() // the oracle has not done what the model expects
 			return f, nil
 		}
 		if f != nil || err != nil {
@@ -185,6 +185,9 @@ func (ln *lane) perform(ctx context.Context, st *busgen.Step, dials *[busgen.Act
 		ln.flush()
 		ln.waited++
 		errs := ln.awaitExpected(st)
+		if client.IsTimeout(errs[0]) && client.IsTimeout(errs[1]) {
+			return ln.abandon(st.Op), errBothSilent
+		}
 		d = ln.inWindow(compareWaits(st.Link, errs), st.Link, "wait", func(side int) string { return errorText(errs[side]) })
 		if d.none() && errs[0] != nil {
 			ln.cut = fmt.Sprintf("op %d: %s: %v", st.Op, st.Link, errs[0])

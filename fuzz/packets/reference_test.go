@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -131,5 +132,42 @@ func TestReplicaOfAnotherAddress(t *testing.T) {
 		if d := firstView(roles[0], roles[1]); d.view != want {
 			t.Errorf("a master on port %d: %+v", port, d)
 		}
+	}
+}
+
+func TestExtensionFlagGoesWithAPassingHostname(t *testing.T) {
+	ping := func(flagged bool, ext string) []byte {
+		const mflags = 2253
+		b := append(slices.Clone(busgen.Introduction(busgen.ActorU).Frame[:bus.HeaderLen]), ext...)
+		bus.View(b).SetExtensions(0)
+		if ext != "" {
+			bus.View(b).SetExtensions(1)
+		}
+		if b[mflags] = 0; flagged {
+			b[mflags] = bus.MFlagExtData
+		}
+		return b
+	}
+	const hostname, other = "\x00\x00\x00\x10\x00\x00\x00\x00example\x00", "\x00\x00\x00\x08\x00\x63\x00\x00"
+	ln := &lane{sides: [2]*side{{}, {}}}
+	for ext, equal := range map[string]bool{hostname: true, other: false, "": false} {
+		if want, got := ln.blankBoth(ping(false, ""), ping(true, ext)); slices.Equal(want, got) != equal {
+			t.Errorf("with the flag and %q: equal must be %v", ext, equal)
+		}
+	}
+}
+
+func TestSilenceOfBothSidesIsNoDifference(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := faketest.New(map[string]string{"CLUSTER INFO": "$5\r\n"})
+	ln := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1).lanes[0]
+	for _, s := range ln.sides {
+		if err := s.launch(t.Context(), "a"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if f, err := ln.perform(t.Context(), &busgen.Step{Do: busgen.DoSend, Received: 1}, nil); f != nil || !errors.Is(err, errBothSilent) {
+		t.Errorf("%+v, %v", f, err)
 	}
 }
