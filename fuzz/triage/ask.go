@@ -50,12 +50,13 @@ func (f *finding) sharedInRun(causes []named) bool {
 // crashTime is how long after an input a server may still crash from it: its timers run twice.
 const crashTime = 250 * time.Millisecond
 
-// onReference runs the case of a finding on the reference alone, for the nth time. Every second run waits for a late crash. The others are
-// exactly what the target got, because even one more connection changes what a freed block of memory holds.
+// onReference runs the case of a finding on the reference alone, for the nth time. Every second run waits for a late crash, or for a
+// last packet that the checks have overtaken. The others are exactly what the target got, because even one more connection changes
+// what a freed block of memory holds.
 func (t *Triage) onReference(ctx context.Context, f *finding, n int) inquiry.Failure {
 	c, opts := f.reduced, f.runOptions(true)
 	opts.alone, opts.asTarget = true, n%2 == 0 && c.Header.TargetOnly
-	if f.cause.Kind != Invariant && n%2 == 1 {
+	if n%2 == 1 {
 		c = withPauseAt(c, len(c.StepList()), crashTime)
 	}
 	opts.onTrial = true
