@@ -74,7 +74,7 @@ func newLane(o, t oracle.Driver, g *gaps, p *proven, known *quirks.List) (*lane,
 var errNoHandshake = errors.New("a node does not complete a handshake")
 
 // run runs an episode. The failure is nil if the sides agree and both survive.
-func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (*failure, error) {
+func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (failed *failure, _ error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -85,7 +85,7 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (*failur
 	ln.sent, ln.waited, ln.cut = 0, 0, ""
 	for _, s := range ln.sides {
 		s.within, s.quit = replyTimeout, ctx.Done()
-		copy(s.Mark[:], fmt.Sprintf("%0*x", len(busgen.Mark), ln.runs))
+		copy(s.Mark[:], fmt.Sprintf("%0*x", len(busgen.Mark), firstMark+ln.runs))
 	}
 	if err := ln.meet(e.Met); err != nil {
 		if f := ln.health(0, err.Error()); f != nil {
@@ -99,6 +99,7 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (*failur
 	if ln.drifted(e.Met) {
 		return ln.run(ctx, e, true)
 	}
+	defer func() { ln.unmark(failed) }()
 	sc := e.Script()
 	dials := [busgen.ActorCount]int{}
 	for _, a := range e.Met {

@@ -3,6 +3,7 @@ package packets
 import (
 	"cmp"
 	"context"
+	"maps"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -76,6 +77,21 @@ func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
 	c.Asked = out.asked
 	c.Key, _, _ = strings.Cut(out.signature, ` "`)
 	return c
+}
+
+// firstMark makes the mark of a run unlike any number, and unlike the rest of an actor's ID.
+const firstMark = 0xd00000
+
+// unmark restores the canonical IDs in what the last run has shown, so that it can be compared with another run. f may be nil.
+func (ln *lane) unmark(f *failure) {
+	canonical := func(text string) string { return strings.ReplaceAll(text, string(ln.sides[0].Mark[:]), busgen.Mark) }
+	if f != nil {
+		f.place, f.whole = canonical(f.place), [2]string{canonical(f.whole[0]), canonical(f.whole[1])}
+	}
+	for place, answer := range maps.Clone(ln.witnessed) {
+		delete(ln.witnessed, place)
+		ln.witnessed[canonical(place)] = canonical(answer)
+	}
 }
 
 // varies reports whether the oracle gives the target's answer too, in the place of a difference. It asks on the lane, because a case sends

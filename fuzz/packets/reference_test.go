@@ -171,3 +171,23 @@ func TestSilenceOfBothSidesIsNoDifference(t *testing.T) {
 		t.Errorf("%+v, %v", f, err)
 	}
 }
+
+// Every run gives the actors other IDs. If those showed, the oracle could never be seen to give the target's answer.
+func TestRunsOfAnEpisodeCanBeCompared(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	ln := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1).lanes[0]
+	episode := busgen.Options{}.Episode(1).With(nil, []int{busgen.ActorP})
+	var nodes [2]string
+	for i := range nodes {
+		ln.witnessed = map[string]string{}
+		if f, err := ln.run(t.Context(), episode, false); f != nil || err != nil {
+			t.Fatalf("%+v, %v", f, err)
+		}
+		nodes[i] = ln.witnessed["nodes"]
+	}
+	if nodes[0] != nodes[1] || !strings.Contains(nodes[0], busgen.Mark) {
+		t.Errorf("%q", nodes)
+	}
+}
