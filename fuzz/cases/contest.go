@@ -75,7 +75,11 @@ func (c *contest) form(asReplica bool) {
 			}
 		}
 	}
-	node := step("node a cluster-node-timeout=600000 cluster-replica-validity-factor=0 cluster-allow-replica-migration=no")
+	directives := "cluster-node-timeout=600000 cluster-replica-validity-factor=0 cluster-allow-replica-migration=no"
+	if asReplica { // its master's failure must not change the cluster's state, which a request for votes in the same tick would not show yet
+		directives += " cluster-require-full-coverage=no"
+	}
+	node := step("node a %s", directives)
 	node.Input = strings.Split(withLowestID(strings.Join(conf, "\n"))+"\nvars currentEpoch 3 lastVoteEpoch 0", "\n")
 	c.add(node, awaitLong("a", "CLUSTER INFO | cluster_size", "cluster_size:3"), step("r reply PING PONG within=%s link=in", maxSweepWait))
 	c.sent = slices.DeleteFunc(c.sent, func(p sentPacket) bool { return !p.from.puppet })
