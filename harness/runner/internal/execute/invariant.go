@@ -179,7 +179,16 @@ func (n *node) save(ctx context.Context, restricted bool) error {
 			n.denied = true
 			return nil
 		}
+		if strings.HasPrefix(refused.Text, "LOADING ") && isLoading(c) { // it has begun since the last probe, which would have left it out
+			return nil
+		}
 		return n.broken("CLUSTER SAVECONFIG answers -%s", refused.Text)
 	}
 	return err
+}
+
+// isLoading reports whether a node refuses even PING because it is loading data.
+func isLoading(c *client.Conn) bool {
+	reply, err := c.Do("PING")
+	return err == nil && reply.IsError() && strings.HasPrefix(string(reply.Str), "LOADING ")
 }
