@@ -90,6 +90,7 @@ func TestAddresses(t *testing.T) {
 			t.Fatal("the server did not learn its address from a peer")
 		}
 	}
+	do(t, second.Addr(), "CLUSTER", "RESET") // or its next PING would give the wiped node its address again
 	// With a password that only the case knows, nobody else gets in any more.
 	do(t, n.Addr(), "CONFIG", "SET", "requirepass", "sesame")
 	if err := n.Stop(); err != nil {
