@@ -179,7 +179,8 @@ func (n *node) save(ctx context.Context, restricted bool) error {
 			n.denied = true
 			return nil
 		}
-		if strings.HasPrefix(refused.Text, "LOADING ") && isLoading(c) { // it has begun since the last probe, which would have left it out
+		// Only a case with "probe: end" may leave a node that begins to load after the last probe.
+		if n.unprobed && strings.HasPrefix(refused.Text, "LOADING ") && isLoading(c) {
 			return nil
 		}
 		return n.broken("CLUSTER SAVECONFIG answers -%s", refused.Text)
