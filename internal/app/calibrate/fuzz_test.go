@@ -57,8 +57,8 @@ func TestFuzzFindsAFault(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/slotdiff").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	const name = "extensions-go-to-every-peer" // the first episode shows it, however slow the machine is
-	faults := slices.DeleteFunc(slices.Clone(registry.Faults()), func(f registry.Fault) bool { return f.Name != name })
+	const name = "fail-length-counts-gossip"
+	faults := slices.DeleteFunc(slices.Clone(registry.Yardstick()), func(f registry.Fault) bool { return f.Name != name })
 	y, err := Fuzz(t.Context(), Fuzzing{Program: program, Oracle: "process", Fuzzers: []string{"bus"}, Duration: 40 * time.Second, Seed: 1}, faults, t.Output())
 	if err != nil || !slices.Equal(y.Turns[0].Found, []string{name}) {
 		t.Errorf("%+v, %v", y, err)
