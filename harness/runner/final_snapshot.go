@@ -30,10 +30,8 @@ func (r *run) finalSnapshot(ctx context.Context) *verdict.Step {
 	defer cancel()
 	st := FullSnapshotStep()
 	step, _ := r.fullSnapshot(ctx, "state at the end", verb.ReadStep(&st))
-	if r.res.End = outcome.Equal; r.facts != nil {
-		if r.res.Facts = r.facts.Tally(); r.facts.Masked() {
-			r.res.End = outcome.Masked
-		}
+	if r.res.End = outcome.Equal; r.facts != nil && r.facts.Masked() {
+		r.res.End = outcome.Masked
 	}
 	return step
 }

@@ -306,3 +306,19 @@ func TestDeniedInvariantsAreCounted(t *testing.T) {
 		}
 	}
 }
+
+// A node that refuses one probe is checked again after the next step.
+func TestRefusedProbeDoesNotEndTheChecks(t *testing.T) {
+	t.Parallel()
+	cfg := runner.Config{Target: oracletest.Redis(t), Mode: runner.Strict}
+	const text = `node a rename-command="ROLE r" user="default on nopass ~* +@all -ping"
+----
+ok
+`
+	for rule, want := range map[string]verdict.Verdict{"+ping": verdict.Fail, "-echo": verdict.Pass} {
+		res := runner.Run(t.Context(), casetest.Parse(t, "x.case", text+"\na ACL SETUSER default \""+rule+"\"\n----\n+OK\n"), cfg)
+		if res.Verdict != want || res.Counts().Facts[outcome.Denied] != 1 || strings.Contains(res.Cause, "ROLE") != (want == verdict.Fail) {
+			t.Errorf("%s: %s %s; facts %s", rule, res.Verdict, res.Cause, res.Counts().Facts)
+		}
+	}
+}

@@ -53,6 +53,7 @@ const (
 func (r *run) fullSnapshot(ctx context.Context, phase string, op *Reading) (*verdict.Step, compare.Observed) {
 	facts := &state.Comparison{Lenient: r.cfg.OldChecks}
 	r.facts = nil
+	defer func() { r.res.Facts.Merge(facts.Tally()) }()
 	begun := time.Now()
 	var wait settling
 	for interval := firstPoll; ; interval = min(2*interval, slowestPoll) {

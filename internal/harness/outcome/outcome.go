@@ -64,6 +64,9 @@ const (
 	OtherSetUp       Outcome = "other-set-up"
 	Scratch          Outcome = "scratch-keys"
 	Denied           Outcome = "denied"
+	Timers           Outcome = "timers"
+	InvariantsOnly   Outcome = "invariants-only"
+	AfterReset       Outcome = "after-reset"
 	Undecided        Outcome = "undecided"
 	Held             Outcome = "held-back"
 	Busy             Outcome = "busy-machine"
@@ -170,7 +173,10 @@ var rules = []Rule{
 	{Outcome: NewCase, Kind: KindNotCompared, Skips: true, Meaning: "The baseline is older than this case."},
 	{Outcome: OtherSetUp, Kind: KindNotCompared, Meaning: "The sides were set up in different ways or modes, so their states may differ."},
 	{Outcome: Scratch, Kind: KindNotCompared, Meaning: "The final state of a matrix is thousands of keys with their own expiry times."},
-	{Outcome: Denied, Kind: KindNotCompared, Meaning: "The case denies the default user a query that a node's invariants need."},
+	{Outcome: Denied, Kind: KindNotCompared, Meaning: "A node refused a query of its invariants, because of a password, an ACL, or a state such as loading."},
+	{Outcome: Timers, Kind: KindNotCompared, Meaning: "In a fuzzer, timers or earlier episodes decide this fact or measurement."},
+	{Outcome: InvariantsOnly, Kind: KindNotCompared, Meaning: "Invariants decide this kind of episode, so the reference did not run."},
+	{Outcome: AfterReset, Kind: KindNotCompared, Meaning: "CLUSTER RESET left some state of an earlier episode, so a fuzzer started new servers."},
 	{Outcome: Undecided, Kind: KindNotCompared, Meaning: "A checker ran out of time."},
 	{Outcome: Held, Kind: KindNotCompared, Meaning: "A fuzzer or the matrix did not send an input that is unsafe, undefined, or has failed before."},
 	{Outcome: Busy, Kind: KindNotCompared, Meaning: "The machine was too busy for the reference as well."},

@@ -95,7 +95,7 @@ type Counts struct {
 	Steps Tally `json:"steps,omitempty"`
 	// Ends has one for the final state of each case: its snapshot and its invariants.
 	Ends Tally `json:"final_states,omitempty"`
-	// Facts has one for each fact of the final snapshots that were taken.
+	// Facts has one for each fact of the snapshots that were taken, and for each check of a state that was left out.
 	Facts Tally `json:"facts,omitempty"`
 }
 

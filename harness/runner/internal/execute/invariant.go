@@ -19,7 +19,8 @@ func (s *side) checkInvariants(ctx context.Context, out Output) error {
 	}
 	for _, name := range s.order {
 		n := s.nodes[name]
-		if !n.reachable() || n.peer || s.builder != nil && s.builder.Pending() {
+		n.denied = n.denied || n.auth
+		if !n.probed() || n.peer || s.builder != nil && s.builder.Pending() {
 			continue
 		}
 		if n.unprobed = s.probeAtEnd; n.unprobed {
@@ -36,7 +37,7 @@ func (s *side) checkInvariants(ctx context.Context, out Output) error {
 		if id != "" {
 			s.names.Rename(name, id)
 		}
-		if out.ErrorReply && !s.trusted {
+		if out.ErrorReply && !s.trusted && !n.refuses {
 			if err := s.checkAfterError(ctx, n, out); err != nil {
 				return err
 			}
@@ -91,7 +92,7 @@ func (n *node) prober(ctx context.Context) (*client.Conn, error) {
 	return c, nil
 }
 
-// probe checks a node's invariants and returns its id, or "" if it asks for a password or lacks CLUSTER NODES.
+// probe checks a node's invariants and returns its id, or "" if it refuses PING or lacks CLUSTER NODES.
 // A trusted node is only asked for its id, so that both sides make one round trip between steps.
 func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 	c, err := n.prober(ctx)
@@ -117,7 +118,7 @@ func (s *side) probe(ctx context.Context, n *node) (id string, err error) {
 		c.Close()
 		return "", n.unanswered(ctx, "an idle connection did not answer PING, CLUSTER NODES, ROLE, INFO and DBSIZE", err)
 	}
-	n.auth = locked // the case set requirepass, which locks the probe out
+	n.refuses, n.denied = locked, n.denied || locked && !s.trusted
 	return id, nil
 }
 
@@ -181,6 +182,7 @@ func (n *node) save(ctx context.Context, restricted bool) error {
 		}
 		// Only a case with "probe: end" may leave a node that begins to load after the last probe.
 		if n.unprobed && strings.HasPrefix(refused.Text, "LOADING ") && isLoading(c) {
+			n.denied = true
 			return nil
 		}
 		return n.broken("CLUSTER SAVECONFIG answers -%s", refused.Text)

@@ -110,7 +110,7 @@ func (l *Lockstep) Within(ctx context.Context, d time.Duration) (context.Context
 	return ctx, cancel
 }
 
-// Denied returns on how many nodes of the last side the case has denied the query of an invariant.
+// Denied returns how many nodes of the last side have refused the query of an invariant.
 func (l *Lockstep) Denied() (nodes int) {
 	for _, n := range l.last().nodes {
 		if n.denied {

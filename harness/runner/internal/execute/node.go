@@ -32,6 +32,7 @@ type node struct {
 	down     bool         // a step killed it, or it may exit by itself
 	frozen   bool         // a step paused it
 	auth     bool         // it requires a password that the header lacks, so it cannot be probed
+	refuses  bool         // it answered the last probe with an error, such as NOAUTH, LOADING or BUSY
 	login    []string     // see scenario.Header.Login
 	peer     bool         // it stands in for a puppet
 
@@ -46,7 +47,7 @@ type node struct {
 	missing   client.Missing // the commands that its server does not have
 	retryPing bool           // a node that hangs is pinged once more; see lateAnswer
 	unprobed  bool           // its invariants and its health are checked only at the end of the case
-	// denied is set once an invariant was left out, because the case has denied its query to the default user.
+	// denied is set once an invariant was left out, because the node refuses its query.
 	denied        bool
 	uncounted     bool // it did not count the packet of a fence
 	lingering     int  // how often it kept a connection open that a cell had left
@@ -58,7 +59,10 @@ type node struct {
 const replyTimeout = 5 * time.Second
 
 // reachable reports whether the harness can send the node commands of its own.
-func (n *node) reachable() bool { return !n.down && !n.frozen && !n.auth }
+func (n *node) reachable() bool { return n.probed() && !n.refuses }
+
+// probed reports whether the harness checks the node after a step. A node cannot end the checks by refusing one.
+func (n *node) probed() bool { return !n.down && !n.frozen && !n.auth }
 
 // conn returns the named connection, dialing it on first use.
 func (n *node) conn(ctx context.Context, name string) (*client.Conn, error) {

@@ -36,7 +36,7 @@ func (c *call) restart(ctx context.Context, op *verb.Restart) (Output, error) {
 		return c.okUnless(crashAtStart(ctx, n.name, err))
 	}
 	n.down, n.frozen, n.diskFull, n.movedTo = false, false, false, 0
-	if n.auth {
+	if n.auth || n.refuses {
 		return ok, nil
 	}
 	return c.okUnless(c.side.greet(ctx, n))
