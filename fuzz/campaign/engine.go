@@ -18,6 +18,7 @@ import (
 	caserunner "github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -111,6 +112,8 @@ type Stats struct {
 	Undecided uint64 // checks that ran out of time
 	// LinkClosed counts the oracle's answers that were not compared, because their link was closed.
 	LinkClosed uint64
+	// Facts has the outcomes of the facts and measurements that do not differ. One that differs is a candidate.
+	Facts outcome.Tally
 	// Held counts the inputs that were not sent because they are unsafe for the oracle, by reason.
 	Held map[string]uint64
 	// Bugs counts the answers that a bug of the reference excuses, by its name.
@@ -147,6 +150,7 @@ func (s *Stats) Add(part *Stats) {
 	s.Undecided += part.Undecided
 	s.LinkClosed += part.LinkClosed
 	s.Cut += part.Cut
+	s.Facts.Merge(part.Facts)
 	addCounts(&s.Held, part.Held)
 	addCounts(&s.Bugs, part.Bugs)
 	addCounts(&s.Accepted, part.Accepted)

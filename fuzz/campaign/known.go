@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -73,6 +74,19 @@ type Lack struct {
 	Known    string `json:"known,omitempty"`
 	// Differences are the causes that a lack of several commands stands for, as far as nothing accepts them.
 	Differences []verdict.Cause `json:"-"`
+}
+
+// AcceptLacks looks up in a baseline, which may be nil, what an engine has found missing, and adds it to one that is being updated.
+func AcceptLacks(b *baseline.Baseline, engine string, lacks []Lack) []Lack {
+	for i := range lacks {
+		l := &lacks[i]
+		key := string(cause.Invariant) + " " + engine + " " + l.Cause
+		l.Differences = []verdict.Cause{{Key: key, General: key, Title: l.Evidence}}
+		if b != nil {
+			l.Known = b.AddFinding(l.Differences[0])
+		}
+	}
+	return lacks
 }
 
 // Lacking lists those of the features that the target lacks, and adds them to a baseline that is being updated.

@@ -45,7 +45,7 @@ func (s *Summary) count() outcome.Counts {
 	if s.incomplete() != "" {
 		steps.Add(outcome.Unfinished, 1)
 	}
-	return outcome.Counts{Steps: steps}
+	return outcome.Counts{Steps: steps, Facts: t.Facts}
 }
 
 // verdictOf returns how reports show a group under a policy.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // stateVersion is the schema version of state.json.
@@ -60,6 +61,7 @@ type Totals struct {
 	Unconfirmed uint64             `json:"unconfirmed,omitempty"`
 	Undecided   uint64             `json:"undecided,omitempty"`
 	LinkClosed  uint64             `json:"link_closed,omitempty"`
+	Facts       outcome.Tally      `json:"facts,omitempty"`
 	Cut         uint64             `json:"cut"`
 	Held        map[string]uint64  `json:"held"`                     // inputs not sent because of a quirk, by quirk
 	Bugs        map[string]uint64  `json:"reference_bugs,omitempty"` // answers that a bug of the reference excuses, by its name
@@ -74,7 +76,7 @@ func (t *Totals) add(s *Stats) {
 	one := Totals{
 		Episodes: 1, Cases: s.Cases, Commands: s.Commands, Packets: s.Packets, Windows: s.Windows, Restarts: s.Restarts, Masked: s.Masked,
 		Unconfirmed: s.Flaky + s.Unconfirmed, Abandoned: s.Abandoned, Cut: s.Cut, Held: s.Held, Bugs: s.Bugs, Accepted: s.Accepted,
-		Undecided: s.Undecided, LinkClosed: s.LinkClosed,
+		Undecided: s.Undecided, LinkClosed: s.LinkClosed, Facts: s.Facts,
 		Measures: map[string]Measure{}, Tokens: map[string]uint64{}, Remarks: map[string]uint64{},
 	}
 	for _, token := range s.Tokens {
@@ -104,6 +106,7 @@ func (t *Totals) join(o *Totals) {
 	t.Undecided += o.Undecided
 	t.LinkClosed += o.LinkClosed
 	t.Cut += o.Cut
+	t.Facts.Merge(o.Facts)
 	addCounts(&t.Held, o.Held)
 	addCounts(&t.Bugs, o.Bugs)
 	addCounts(&t.Accepted, o.Accepted)
@@ -131,7 +134,7 @@ func addCounts(to *map[string]uint64, counts map[string]uint64) {
 // clone returns a deep copy.
 func (t Totals) clone() Totals {
 	t.Held, t.Accepted, t.Tokens = maps.Clone(t.Held), maps.Clone(t.Accepted), maps.Clone(t.Tokens)
-	t.Measures, t.Remarks, t.Bugs = maps.Clone(t.Measures), maps.Clone(t.Remarks), maps.Clone(t.Bugs)
+	t.Measures, t.Remarks, t.Bugs, t.Facts = maps.Clone(t.Measures), maps.Clone(t.Remarks), maps.Clone(t.Bugs), maps.Clone(t.Facts)
 	return t
 }
 

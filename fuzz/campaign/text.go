@@ -92,6 +92,9 @@ func (s *Summary) WriteText(w io.Writer) error {
 	if s.Outcomes.Steps != nil { // summaries of earlier releases have none
 		fmt.Fprintf(&b, "inputs: %s\n", s.Outcomes.Steps)
 	}
+	if s.Outcomes.Facts != nil {
+		fmt.Fprintf(&b, "facts: %s\n", s.Outcomes.Facts)
+	}
 	switch why := s.incomplete(); {
 	case why != "":
 		b.WriteString("inconclusive: " + why + "\n")

@@ -29,6 +29,7 @@ func measure(j *joined, res *verdict.Result) (s campaign.Stats) {
 	if len(compared) == 0 {
 		return s
 	}
+	s.Facts = res.Facts
 	last, _ := j.reached(res)
 	s.Cases, s.Commands = uint64(last+1), uint64(len(compared))
 	tokens := make([]map[string]bool, last+1)

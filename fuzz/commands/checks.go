@@ -40,7 +40,8 @@ func (p *session) counts(ctx context.Context) (*difference, error) {
 
 // snapshot compares the facts of both nodes.
 func (p *session) snapshot(ctx context.Context) (*difference, error) {
-	var facts [2][]string
+	var facts [2]state.Facts
+	var differences []state.Difference
 	var errs [2]error
 	state.Settle(ctx, p.bed.settleTime, func() bool {
 		for i, s := range p.bed.sides {
@@ -50,7 +51,8 @@ func (p *session) snapshot(ctx context.Context) (*difference, error) {
 			}
 			facts[i], errs[i] = n.Facts()
 		}
-		return errs != [2]error{} || state.Compare(facts[oracleSide], facts[targetSide]) == nil
+		differences, p.facts = state.Compare(facts[oracleSide], facts[targetSide])
+		return errs != [2]error{} || differences == nil
 	})
 	if errs != [2]error{} {
 		p.bed.intact = false // the connection is out of step
@@ -60,7 +62,7 @@ func (p *session) snapshot(ctx context.Context) (*difference, error) {
 		}
 		return d, err
 	}
-	for _, fact := range state.Compare(facts[oracleSide], facts[targetSide]) {
+	for _, fact := range differences {
 		p.bed.settleTime = retrySettleTime
 		d := &difference{
 			window: -1, id: cmdgen.NoCommand, what: "snapshot: " + fact.Want.Kind, inSnapshot: true, harmless: true,

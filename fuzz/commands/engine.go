@@ -146,7 +146,7 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	d, err := ep.run(ctx)
 	stats := campaign.Stats{
 		Commands: ep.p.compared(), Windows: ep.p.windows, Tokens: ep.p.coverage.tokens(), Digest: ep.sum, Held: ep.gen.Held,
-		Masked: ep.p.masked, Case: e.corpusCase(ep),
+		Masked: ep.p.masked, Facts: ep.p.facts, Case: e.corpusCase(ep),
 	}
 	switch {
 	case errors.Is(err, errBothSilent): // the connections are out of step, and a server may be in any state

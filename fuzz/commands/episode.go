@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
@@ -129,8 +130,14 @@ func (ep *episode) final(ctx context.Context) (*difference, error) {
 	if d == nil && err == nil {
 		d, _, err = ep.p.ask(ctx, ep.p.supported(state.ClientQueries...))
 	}
-	// The facts would only repeat a difference in those replies. Real peers have timers that decide many of them.
-	if d == nil && err == nil && len(ep.causes) == causes && ep.e.bed.layout == cmdgen.LayoutPuppets && ep.e.opts.Baseline.Current() {
+	switch {
+	case d != nil || err != nil || len(ep.causes) != causes: // the facts would only repeat a difference in those replies
+		ep.p.facts.Add(outcome.AfterFailure, 1)
+	case ep.e.bed.layout != cmdgen.LayoutPuppets: // real peers have timers
+		ep.p.facts.Add(outcome.Timers, 1)
+	case !ep.e.opts.Baseline.Current():
+		ep.p.facts.Add(outcome.OldBaseline, 1)
+	default:
 		d, err = ep.p.snapshot(ctx)
 	}
 	if d == nil && err == nil {

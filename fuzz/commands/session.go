@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -29,6 +30,7 @@ type session struct {
 	pairs       uint64   // commands sent
 	windows     uint64
 	masked      uint64 // replies that differ and are equal under a mask
+	facts       outcome.Tally
 	// unread is the number of commands of the last window whose replies have not been compared.
 	unread int
 	// tainted is set once the sides may hold different data. Nothing that follows proves anything.

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -48,6 +49,7 @@ type Engine struct {
 	gaps   gaps
 	hidden state.Hidden
 	notes  []string
+	lost   []campaign.Lack
 	seen   repeats
 	// parallel is how many servers of the target may run at once for one purpose.
 	parallel int
@@ -114,6 +116,11 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	} else {
 		e.gaps.Dialect = feature.DialectOf(env.Oracle.Identity())
 	}
+	if compares && env.OnlyNew && len(e.gaps.commands) > 0 { // without the switch, released exit codes allow only a note
+		if err := e.findLost(ctx); err != nil {
+			return err
+		}
+	}
 	e.gaps.tls = transport.In(ctx)
 	if why := e.gaps.incomparable(); compares && why != "" {
 		compares, e.notes = false, []string{"nothing is compared, and the target only has to survive: " + why}
@@ -132,7 +139,11 @@ func (e *Engine) open(ctx context.Context) (err error) {
 				return err
 			}
 			ln.omit, ln.hidden = env.Omit, e.hidden
-			ln.facts = len(e.hidden) == 0 && env.Baseline.Current() // the snapshot of a case cannot leave out a view
+			if len(e.hidden) > 0 { // the snapshot of a case cannot leave out a view
+				ln.noFacts = outcomes.Unavailable
+			} else if !env.Baseline.Current() {
+				ln.noFacts = outcomes.OldBaseline
+			}
 			e.lanes = append(e.lanes, ln)
 		}
 	}
@@ -369,9 +380,10 @@ type result struct {
 func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r result) {
 	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
 	started := ln.started
-	ln.omit, ln.masked, ln.dropped = e.omitted(), 0, 0
+	ln.omit, ln.masked, ln.dropped, ln.facts = e.omitted(), 0, 0, nil
 	f, err := ln.run(ctx, ep, false)
 	r.Packets, r.Windows, r.Masked, r.LinkClosed = ln.sent, ln.waited, ln.masked, ln.dropped
+	r.Facts.Merge(ln.facts)
 	if ln.cut != "" {
 		r.Cut = 1
 	}

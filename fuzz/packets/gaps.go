@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -85,6 +87,23 @@ func survey(ctx context.Context, d oracle.Driver, probed feature.Server) (g gaps
 		}
 	}
 	return g, nil
+}
+
+// findLost notes the commands that only the target refuses, and that no missing feature explains.
+func (e *Engine) findLost(ctx context.Context) error {
+	reference, err := survey(ctx, e.env.Oracle, feature.Server{})
+	byFeature := gaps{Server: e.env.Server}
+	for _, args := range surveyed {
+		if e.gaps.lacks(args...) && !reference.lacks(args...) && !byFeature.lacks(args...) {
+			e.lost = append(e.lost, campaign.Lack{Cause: causekey.Lacking(commandName(args)), Evidence: "only the reference accepts it"})
+		}
+	}
+	return err
+}
+
+// Lacks implements [campaign.Lacking].
+func (e *Engine) Lacks() []campaign.Lack {
+	return campaign.AcceptLacks(e.env.Baseline, e.Name(), e.lost)
 }
 
 // lacks reports whether a command must be left out.

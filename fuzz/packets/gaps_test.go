@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -78,5 +79,23 @@ func TestPersistentDifferenceIsReportedOnce(t *testing.T) {
 	ln.omit, ln.settle = e.omitted(), retrySettleTime
 	if f, err := ln.run(t.Context(), ep, false); err != nil || ln.sent <= first.Packets {
 		t.Errorf("%d packets, and %d without %q: %v, %v", first.Packets, ln.sent, ln.omit, f, err)
+	}
+}
+
+// With --new, a target cannot have a view left out by refusing its command.
+func TestLostCommandIsALack(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	without := func() oracle.Driver {
+		return fuzztest.Configured(redis, [2]string{"user", "default on nopass ~* &* +@all -cluster|links"})
+	}
+	for reference, want := range map[oracle.Driver]string{redis: "lacks CLUSTER LINKS", without(): ""} {
+		var got string
+		for _, l := range openEngine(t, campaign.Env{Oracle: reference, Target: without(), OnlyNew: true}, 1).Lacks() {
+			got += l.Cause + l.Known
+		}
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -52,8 +53,9 @@ type lane struct {
 	omit      bus.Omit // left out of packet comparisons
 	hidden    state.Hidden
 	gaps      *gaps
-	// facts is set if an episode ends with the facts of a snapshot.
-	facts bool
+	// noFacts says why an episode does not end with the facts of a snapshot. It is empty if it does.
+	noFacts outcomes.Outcome
+	facts   outcomes.Tally
 }
 
 var sideNames = [2]string{"oracle", "target"}
@@ -97,6 +99,7 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (failed 
 		return ln.run(ctx, e, true)
 	}
 	if ln.drifted(e.Met) {
+		ln.facts.Add(outcomes.AfterReset, 1)
 		return ln.run(ctx, e, true)
 	}
 	defer func() { ln.unmark(failed) }()
@@ -283,10 +286,19 @@ func (ln *lane) judge(ctx context.Context, op int, open busgen.LinkSet, dials *[
 	if f := ln.failureOf(op, ln.drain(open, dials)); f != nil {
 		return f, nil
 	}
-	if f, err := ln.restarts(ctx, op); f != nil || err != nil || !ln.facts {
+	if f, err := ln.restarts(ctx, op); f != nil || err != nil {
 		return f, err
 	}
-	return ln.check(ctx, op, ln.compareFacts)
+	if ln.noFacts != "" {
+		ln.facts.Add(ln.noFacts, 1)
+		return nil, nil
+	}
+	var last outcomes.Tally
+	defer func() { ln.facts.Merge(last) }()
+	return ln.check(ctx, op, func() (d difference, err error) {
+		d, last, err = ln.compareFacts()
+		return d, err
+	})
 }
 
 // corruption returns a sanitizer's report or a broken invariant of either side, or nil.
@@ -412,30 +424,30 @@ func firstView(want, got []state.View) difference {
 	return difference{view: name, about: name, lines: lines, text: name + " shows " + lines.String(), place: name, whole: whole}
 }
 
-func (ln *lane) compareFacts() (difference, error) {
-	facts, err := readBoth(ln, func(s *side) ([]string, error) {
+func (ln *lane) compareFacts() (difference, outcomes.Tally, error) {
+	facts, err := readBoth(ln, func(s *side) (state.Facts, error) {
 		n := s.lone()
 		n.NodesConf = nil // the view conf has had it saved
 		return n.Facts()
 	})
 	if err != nil {
-		return difference{}, err
+		return difference{}, nil, err
 	}
 	if ln.witnessed != nil {
-		for _, line := range facts[0] {
+		for _, line := range facts[0].Lines {
 			f, _ := state.Parse(line)
 			ln.witnessed[f.Key()] = line
 		}
 	}
-	all := state.Compare(facts[0], facts[1])
+	all, others := state.Compare(facts[0], facts[1])
 	if all == nil {
-		return difference{}, nil
+		return difference{}, others, nil
 	}
 	fact, lines := all[0].Want, contrast{all[0].Want.String(), all[0].Got.String()}
 	return difference{
 		view: state.FactsView, about: "fact " + fact.Kind, lines: lines, text: "the snapshot's " + fact.Kind + " shows " + lines.String(),
 		place: fact.Key(), whole: [2]string{lines.want, lines.got},
-	}, nil
+	}, others, nil
 }
 
 // drain makes both nodes close every link by sending an invalid prefix, and compares the remaining answers on each.

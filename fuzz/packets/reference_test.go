@@ -191,3 +191,24 @@ func TestRunsOfAnEpisodeCanBeCompared(t *testing.T) {
 		t.Errorf("%q", nodes)
 	}
 }
+
+// An episode counts its facts. After a reset that leaves the nodes unlike, it is compared in full on new servers.
+func TestFactsOfAnEpisodeAreCounted(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
+	ln, episode := e.lanes[0], busgen.Options{}.Episode(1).With(nil, []int{busgen.ActorP})
+	first := e.compareOn(t.Context(), ln, episode).Facts
+	if first[outcomes.Equal] == 0 || first[outcomes.Timers] == 0 || first[outcomes.AfterReset] != 0 {
+		t.Fatal(first)
+	}
+	ln.unlike[0]++
+	if r := e.compareOn(t.Context(), ln, episode); r.Facts[outcomes.AfterReset] != 1 || r.Restarts != 2 || r.Facts.Total() != first.Total()+1 {
+		t.Errorf("%d restarts, facts %s after %s", r.Restarts, r.Facts, first)
+	}
+	ln.noFacts = outcomes.OldBaseline
+	if got := e.compareOn(t.Context(), ln, episode).Facts.String(); got != "1: 1 not compared (old-baseline 1)" {
+		t.Error(got)
+	}
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -91,6 +92,7 @@ func (ln *lane) cleanUp(op int) *failure {
 			if f := ln.health(op, err.Error()); f != nil {
 				return f
 			}
+			ln.facts.Add(outcomes.AfterReset, 1)
 		}
 	}
 	return nil

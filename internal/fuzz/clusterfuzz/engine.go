@@ -20,7 +20,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
-	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
@@ -30,6 +29,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/timeline"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -140,15 +140,7 @@ func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Serv
 
 // Lacks implements [campaign.Lacking]. A kind of fault that cannot be injected into the target fails the campaign until it is accepted.
 func (e *Engine) Lacks() []campaign.Lack {
-	for i := range e.lost {
-		l := &e.lost[i]
-		key := fmt.Sprintf("%s cluster %s", cause.Invariant, l.Cause)
-		l.Differences = []verdict.Cause{{Key: key, General: key, Title: l.Evidence}}
-		if e.baseline != nil {
-			l.Known = e.baseline.AddFinding(l.Differences[0])
-		}
-	}
-	return e.lost
+	return campaign.AcceptLacks(e.baseline, e.Name(), e.lost)
 }
 
 // Needs returns the features that the faults need. The target's substitute for a feature will do.
@@ -196,6 +188,9 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		sides = append(sides, e.oracle)
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
+	if target.Starved && len(target.Violations) == 0 && err == nil && e.starvesItself(ctx, s) {
+		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
+	}
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference)}
 	if err == nil {
 		stats.Tokens, stats.Timeline = target.Tokens, timeline.Page("Episode", marshal(s), target, reference)
@@ -203,9 +198,12 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	if target.Complete || len(target.Violations) > 0 {
 		stats.Commands = target.Operations
 	}
-	if len(sides) == 1 && len(target.Rounds) > 0 {
-		stats.Remarks = []string{"recovery-time and lost-writes were not compared, because the reference runs only to confirm"}
+	if len(sides) == 1 {
+		stats.Facts.Add(outcome.InvariantsOnly, check.Measurements*len(target.Rounds))
+	} else {
+		_, stats.Facts = check.Compare(target, reference)
 	}
+	stats.Facts.Add(outcome.Waived, len(e.waivers.Keys()))
 	if target.Starved {
 		stats.Abandoned = 1
 	}
@@ -230,6 +228,16 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		found = append(found, triage.Candidate{Subject: &suspect{e, s, v, target, reference, v.Check == record.Crash && e.control}})
 	}
 	return stats, found, err
+}
+
+// starvesItself reports whether it is the target that overloads the machine under a schedule: the reference alone gets to the end, and
+// the target alone is given up again.
+func (e *Engine) starvesItself(ctx context.Context, s *sim.Schedule) bool {
+	if reference, _, err := e.runOn(ctx, s, live.Options{}, e.oracle); err != nil || !reference.Complete || reference.Starved {
+		return false
+	}
+	target, _, _ := e.runOn(ctx, s, live.Options{}, e.target) // a run that ends with an error was not given up
+	return target.Starved
 }
 
 // measures counts the failovers in the rounds that were checked, and compares the sides if both got to the end.
@@ -287,7 +295,8 @@ func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, 
 	}
 	wg.Wait()
 	for i, run := range runs {
-		run.Violations = append(slices.DeleteFunc(run.Violations, e.waivers.Has), check.Compare(run, runs[1-i])...)
+		worse, _ := check.Compare(run, runs[1-i])
+		run.Violations = append(slices.DeleteFunc(run.Violations, e.waivers.Has), worse...)
 	}
 	return runs[0], runs[1], errors.Join(errs...)
 }

@@ -163,8 +163,8 @@ func TestOracleOnlyConfirms(t *testing.T) {
 			return run, nil
 		}
 		stats, found, err := e.Episode(t.Context(), churn)
-		if err != nil || asked.Load() != c.replay || (len(stats.Remarks) == 0) != c.replay || (len(found) == 1) != c.targetFails {
-			t.Fatalf("%+v: the oracle ran: %t; remarks %q, %d candidates, %v", c, asked.Load(), stats.Remarks, len(found), err)
+		if err != nil || asked.Load() != c.replay || (stats.Facts[outcome.InvariantsOnly] == 4) == c.replay || (len(found) == 1) != c.targetFails {
+			t.Fatalf("%+v: the oracle ran: %t; facts %s, %d candidates, %v", c, asked.Load(), stats.Facts, len(found), err)
 		}
 		if m := stats.Measures; m["checked failovers, automatic or forced"] != 1 || m["checked failovers, manual"] != 2 {
 			t.Errorf("%+v: %v", c, m)
@@ -240,6 +240,33 @@ func TestCrashIsLaidToTheTargetAlone(t *testing.T) {
 		}
 		if g, err := triage.New(triage.Options{}).Add(t.Context(), found[len(found)-1]); err != nil || g.Outcome() != c.want {
 			t.Errorf("%s: %+v, %v", c.what, g, err)
+		}
+	}
+}
+
+// A target cannot escape a check by taking all the processor time.
+func TestWhoOverloadsTheMachine(t *testing.T) {
+	const always = 1000
+	for _, c := range []struct {
+		target, oracle int32 // how many of the first runs of each side are given up
+		blamed         bool
+	}{{always, always, false}, {1, 1, false}, {always, 1, true}, {always, 0, true}} {
+		e := fakeEngine(0)
+		var targetRuns, oracleRuns atomic.Int32
+		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
+			if side.New != nil && targetRuns.Add(1) <= c.target || side.New == nil && oracleRuns.Add(1) <= c.oracle {
+				return &record.Run{Starved: true, Awaited: record.Violated(record.Converges, "slots are not served", "")}, nil
+			}
+			return &record.Run{Complete: true}, nil
+		}
+		stats, found, err := e.Episode(t.Context(), 1)
+		if err != nil || (len(found) == 1) != c.blamed || (stats.Abandoned == 1) == c.blamed {
+			t.Errorf("%+v: %d candidates, %d given up, %v", c, len(found), stats.Abandoned, err)
+		}
+		for _, candidate := range found {
+			if g, err := triage.New(triage.Options{}).Add(t.Context(), candidate); err != nil || g.Outcome() != outcome.Unconfirmed {
+				t.Errorf("%+v: %+v, %v", c, g, err)
+			}
 		}
 	}
 }

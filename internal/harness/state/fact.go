@@ -1,7 +1,7 @@
 // Package state reads all that a node shows of its cluster as a list of facts, and compares the facts of two sides.
 //
 // A case reads a [Side], and leaves it to package runner when to look and to apply the masks. A fuzzer with servers of its own reads a
-// [Lone] node, which also gives the sources of the facts word for word, as views.
+// [Lone] node, which also gives the sources of the facts word for word, as views. `fuzz cluster` polls the [Topology] of its nodes.
 package state
 
 import (
@@ -41,6 +41,17 @@ var newerKinds = []string{"master-host", "my-epoch"}
 
 // binding reports whether a fact of the reference must hold for the target too.
 func (f Fact) binding() bool { return !strings.HasSuffix(f.Value, outdated) }
+
+// whenEqual returns the outcome of a fact that both sides show alike.
+func (f Fact) whenEqual() outcome.Outcome {
+	switch {
+	case f.Value == notAsked:
+		return outcome.Unavailable
+	case !f.binding() || f.Value == "<varies>" || f.Kind == transfer:
+		return outcome.Masked
+	}
+	return outcome.Equal
+}
 
 // Parse reads a line of a snapshot. ok is false for any other line.
 func Parse(line string) (f Fact, ok bool) {
@@ -207,12 +218,10 @@ func (c *Comparison) Tally() (t outcome.Tally) {
 		case left != "":
 			t.Add(left, 1)
 		case want != got:
-		case !want.binding() || want.Value == "<varies>" || want.Kind == transfer:
-			t.Add(outcome.Masked, 1)
-		case !c.first[key]:
+		case !c.first[key] && want.whenEqual() == outcome.Equal:
 			t.Add(outcome.Settled, 1)
 		default:
-			t.Add(outcome.Equal, 1)
+			t.Add(want.whenEqual(), 1)
 		}
 	}
 	return t

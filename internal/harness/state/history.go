@@ -22,7 +22,7 @@ func ReadOrigin(c Conn, pongs func(id string) bool) (o Origin) {
 	if err != nil {
 		return o
 	}
-	o.info = infoFields(replies[2:]...)
+	o.info = ParseInfo(replies[2:]...)
 	// A replica may take the shard id of its master from the first PONG. While that is on its way, timing decides which id it shows.
 	if master := unheardMaster(client.NodeLines(string(replies[1].Str))); master == "" || !pongs(master) {
 		o.shard = shardID(replies[0])
@@ -42,7 +42,7 @@ func unheardMaster(nodes []client.NodeLine) string {
 
 // counted returns by how much a counter has grown. It may not have started at zero, because servers are reused.
 func (v *reading) counted(name string) string {
-	now, _ := strconv.Atoi(v.info[name]) // a counter is not listed while it is zero
+	now, _ := strconv.Atoi(v.Info[name]) // a counter is not listed while it is zero
 	first, _ := strconv.Atoi(v.Origin.info[name])
 	return strconv.Itoa(now - first)
 }
@@ -72,16 +72,16 @@ func (v *reading) history(all []*reading) {
 		}
 	}
 	relate("shard-id", v.Origin.shard, func(v *reading) string { return shardID(v.replies[shardIDQuery]) })
-	relate("replication-id", v.Origin.info["master_replid"], func(v *reading) string { return v.info["master_replid"] })
-	relate("previous-replication-id", v.Origin.info["master_replid2"], func(v *reading) string { return v.info["master_replid2"] })
+	relate("replication-id", v.Origin.info["master_replid"], func(v *reading) string { return v.Info["master_replid"] })
+	relate("previous-replication-id", v.Origin.info["master_replid2"], func(v *reading) string { return v.Info["master_replid2"] })
 	if v.myself.Master == "" {
 		relate("master-offset", v.Origin.info["master_repl_offset"], (*reading).offset)
 	} else {
 		relate("replica-offset", v.Origin.info["master_repl_offset"], (*reading).offset)
 	}
-	migrates := v.side.Several && cmp.Or(v.info["cluster_slot_migration_active_tasks"], "0") != "0"
+	migrates := v.side.Several && cmp.Or(v.Info["cluster_slot_migration_active_tasks"], "0") != "0"
 	follows := master != nil || v.side.Several && v.myself.ID == "" // a replica that is loading refuses CLUSTER NODES
-	if migrates || follows && v.info["master_link_status"] == "down" {
+	if migrates || follows && v.Info["master_link_status"] == "down" {
 		v.add(transfer, "", "in progress")
 	}
 }
@@ -103,5 +103,5 @@ func (v *reading) offset() string {
 			}
 		}
 	}
-	return cmp.Or(v.info["slave_repl_offset"], v.info["master_repl_offset"])
+	return cmp.Or(v.Info["slave_repl_offset"], v.Info["master_repl_offset"])
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Lone is the only real node of a fuzzer's side. It serves many episodes, so it has no Origin.
@@ -23,13 +24,21 @@ type Lone struct {
 // with it, and a reset keeps the counters.
 var ofTimersOrResets = []string{"state", "links", "master-link", "packets", "full-syncs", "partial-syncs"}
 
-// Facts returns the node's snapshot under its masks, as far as an episode decides it. That excludes the history of ids and offsets.
-func (n Lone) Facts() (lines []string, err error) {
+// Facts is the snapshot of a [Lone] node.
+type Facts struct {
+	// Lines has the facts that an episode decides, under their masks. undecided counts the others.
+	Lines     []string
+	undecided int
+}
+
+// Facts reads the node's snapshot. It has no history of ids and offsets.
+func (n Lone) Facts() (Facts, error) {
 	side := Side{Fold: n.Fold, Real: func(id string) bool { return id == n.ID }, ShardsBug: true, Polled: true, Unsampled: -1, keyless: n.Keyless}
 	v := &reading{Node: n.Node, side: &side}
 	if err := v.read(); err != nil {
-		return nil, err
+		return Facts{}, err
 	}
+	var lines []string
 	for _, f := range v.facts {
 		if f.Kind == "master-port" { // a packet can name the node's own
 			f.Value = strings.Trim(n.Fold(":"+f.Value+"\n"), ":\n")
@@ -39,17 +48,23 @@ func (n Lone) Facts() (lines []string, err error) {
 		}
 	}
 	slices.Sort(lines)
-	return masked(mask.NodeSnapshot, lines), nil
+	return Facts{masked(mask.NodeSnapshot, lines), len(v.facts) - len(lines)}, nil
 }
 
-// Compare returns the differences between one snapshot of each side.
-func Compare(want, got []string) []Difference {
-	if slices.Equal(want, got) {
-		return nil
+// Compare returns the differences between one snapshot of each side, and the outcomes of the other facts.
+func Compare(want, got Facts) (_ []Difference, others outcome.Tally) {
+	others.Add(outcome.Timers, want.undecided)
+	if slices.Equal(want.Lines, got.Lines) { // nearly always, and a Comparison is slow
+		for _, line := range want.Lines {
+			f, _ := Parse(line)
+			others.Add(f.whenEqual(), 1)
+		}
+		return nil, others
 	}
 	var c Comparison
-	c.Add(want, got)
-	return Differences(c.Result())
+	c.Add(want.Lines, got.Lines)
+	others.Merge(c.Tally())
+	return Differences(c.Result()), others
 }
 
 // Settle calls done, at growing intervals of up to a server's tick, until it returns true, the time is over or ctx ends.

@@ -79,10 +79,10 @@ var queries = [][]string{
 // reading is one node's answers.
 type reading struct {
 	Node
+	Topology
 	side    *Side
 	replies []resp.Value      // to the queries
 	shards  []resp.Value      // nil if they are not known
-	info    map[string]string // the fields of INFO and CLUSTER INFO
 	known   []client.NodeLine // without the nodes in handshake
 	myself  client.NodeLine
 	facts   []Fact
@@ -113,6 +113,8 @@ func (v *reading) read() (err error) {
 	if v.replies, err = v.Conn.Pipeline(queries...); err != nil {
 		return err
 	}
+	r := v.replies
+	v.Topology = ParseTopology(r[nodesQuery], r[clusterInfoQuery], r[replicationQuery], r[clientsQuery], r[statsQuery])
 	v.members()
 	v.replicaOrder()
 	v.links()
@@ -148,12 +150,11 @@ func (v *reading) scripted(ids []string) string {
 }
 
 func (v *reading) members() {
-	reply := v.replies[nodesQuery]
-	if reply.IsError() {
+	if v.replies[nodesQuery].IsError() {
 		return
 	}
 	var ids, handshakes []string
-	for _, l := range client.NodeLines(string(reply.Str)) {
+	for _, l := range v.Lines {
 		switch {
 		case l.Has("handshake"):
 			handshakes = append(handshakes, l.Address)
@@ -310,13 +311,12 @@ var countedPackets = []string{
 }
 
 func (v *reading) fields() {
-	v.info = infoFields(v.replies[clusterInfoQuery], v.replies[replicationQuery], v.replies[clientsQuery], v.replies[statsQuery])
 	for name, kind := range infoKinds {
-		if value, ok := v.info[name]; ok {
+		if value, ok := v.Info[name]; ok {
 			v.add(kind, "", value)
 		}
 	}
-	if _, counts := v.info["cluster_stats_messages_sent"]; counts {
+	if _, counts := v.Info["cluster_stats_messages_sent"]; counts {
 		for _, name := range countedPackets {
 			v.add("packets", name, v.counted("cluster_stats_messages_"+name))
 		}
@@ -324,19 +324,6 @@ func (v *reading) fields() {
 	if size := v.replies[sizeQuery]; !size.IsError() {
 		v.add("keys", "", text(size))
 	}
-}
-
-// infoFields returns the fields in replies of INFO and CLUSTER INFO.
-func infoFields(replies ...resp.Value) map[string]string {
-	fields := map[string]string{}
-	for _, reply := range replies {
-		for line := range strings.Lines(string(reply.Str)) {
-			if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
-				fields[name] = value
-			}
-		}
-	}
-	return fields
 }
 
 // slotStats lists the busiest slots. It does not ask a replica of a replica, where Redis has the bug slot-stats-of-a-sub-replica.

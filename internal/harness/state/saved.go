@@ -38,7 +38,7 @@ func (v *reading) saved() {
 			epoch = f[2]
 		}
 	}
-	add("current-epoch", v.info["cluster_current_epoch"], epoch)
+	add("current-epoch", v.Info["cluster_current_epoch"], epoch)
 	for _, shown := range v.known {
 		l := lines[shown.ID]
 		add("flags "+shown.ID, lastingFlags(shown), lastingFlags(l))

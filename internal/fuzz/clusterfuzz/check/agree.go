@@ -60,7 +60,7 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 		return fails("slots are not served", "no running master claims %s", full.Minus(&served))
 	case orphan != nil:
 		return fails("a replica follows a master that is gone", "%s follows %s", orphan.Name, orphan.Self.Master)
-	case chained != nil && !slices.ContainsFunc(all, func(v Node) bool { return Field(v.Info, "cluster_state") == "fail" }):
+	case chained != nil && !slices.ContainsFunc(all, func(v Node) bool { return v.Info["cluster_state"] == "fail" }):
 		return fails("a replica follows a node that is not a running master", "%s follows %s", chained.Name, chained.Self.Master).
 			Like(bugs.ReplicaOfAReplica)
 	}
@@ -82,10 +82,10 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 				return fails("a running node stays flagged as failing", "%s flags %s as %s", v.Name, other.Name, strings.Join(line.Flags, ","))
 			}
 		}
-		if mine, first := Field(v.Info, "cluster_current_epoch"), Field(all[0].Info, "cluster_current_epoch"); epochs && mine != first {
+		if mine, first := v.Info["cluster_current_epoch"], all[0].Info["cluster_current_epoch"]; epochs && mine != first {
 			return fails("nodes disagree on the current epoch", "%s is at %.20s and %s at %.20s", v.Name, mine, all[0].Name, first)
 		}
-		if state := Field(v.Info, "cluster_state"); state != "" && state != "ok" {
+		if state := v.Info["cluster_state"]; state != "" && state != "ok" {
 			return fails("the cluster state does not return to ok", "%s says %.40q", v.Name, state)
 		}
 	}

@@ -54,7 +54,10 @@ func TestCompare(t *testing.T) {
 	} {
 		round := reference
 		c.edit(&round)
-		got := Compare(&record.Run{Rounds: []record.Round{reference, round}}, &record.Run{Rounds: []record.Round{reference, reference}})
+		got, others := Compare(&record.Run{Rounds: []record.Round{reference, round}}, &record.Run{Rounds: []record.Round{reference, reference}})
+		if len(got)+others.Total() != 2*Measurements {
+			t.Errorf("%s: %d violations, and %s", name, len(got), others)
+		}
 		if (len(got) == 0) != (c.want == "") || len(got) > 0 && got[0].Check != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}

@@ -13,14 +13,14 @@ import (
 //
 // Redis does not save an epoch that it has only seen in a packet, so the current epoch may fall in a restart, but not below a vote.
 func Epochs(name string, before, now *View, voted uint64) *record.Violation {
-	current, err := strconv.ParseUint(Field(now.Info, "cluster_current_epoch"), 10, 64)
+	current, err := strconv.ParseUint(now.Info["cluster_current_epoch"], 10, 64)
 	if err == nil && current < voted {
 		return record.Violated(record.EpochsRise, "a node forgets an epoch in which it voted", "%s voted in %d and is at %d", name, voted, current)
 	}
 	if before == nil {
 		return nil
 	}
-	if was, _ := strconv.ParseUint(Field(before.Info, "cluster_current_epoch"), 10, 64); err == nil && before.Life == now.Life && current < was {
+	if was, _ := strconv.ParseUint(before.Info["cluster_current_epoch"], 10, 64); err == nil && before.Life == now.Life && current < was {
 		return record.Violated(record.EpochsRise, "the current epoch falls", "%s: from %d to %d", name, was, current)
 	}
 	if !before.Self.Slots.Empty() && !now.Self.Slots.Empty() && now.Self.Epoch < before.Self.Epoch {
@@ -36,7 +36,7 @@ func State(name string, v *View, fullCoverage bool) *record.Violation {
 	served, reachable, masters := v.census()
 	minority, uncovered := reachable <= masters/2, fullCoverage && served != slot.Full()
 	var cause string
-	switch state := Field(v.Info, "cluster_state"); {
+	switch state := v.Info["cluster_state"]; {
 	case state == "ok" && minority:
 		cause = "a node without a majority reports the state ok"
 	case state == "ok" && uncovered:
@@ -71,7 +71,7 @@ func (v *View) census() (served slot.Set, reachable, masters int) {
 // a node timeout, between 0.5 and 5 s; half of that will do. before may be nil, and the node had given its view now by the time answered.
 func Rejoin(name string, before, now *View, answered time.Time, timeout time.Duration) *record.Violation {
 	if before == nil || before.Life != now.Life || now.Self.Slots.Empty() || now.Self.Master != "" ||
-		Field(before.Info, "cluster_state") != "fail" || Field(now.Info, "cluster_state") != "ok" {
+		before.Info["cluster_state"] != "fail" || now.Info["cluster_state"] != "ok" {
 		return nil
 	}
 	_, reachable, masters := before.census()

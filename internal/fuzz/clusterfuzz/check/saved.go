@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/wire/bus"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // checkSaved checks that the nodes.conf in dir has the epoch that a packet commits its sender to. A kill would rarely hit the moment
@@ -48,7 +49,7 @@ func checkSaved(name, dir string, packet bus.View) *record.Violation {
 
 // SavedView checks that a node's nodes.conf has the roles, slots and config epochs of its view. A partial file proves nothing.
 func SavedView(name, conf string, v *View) *record.Violation {
-	saved, _ := ParseView(conf, "")
+	saved, _ := ParseView(resp.Value{Str: []byte(conf)})
 	if saved == nil || !strings.Contains(conf, "\nvars ") {
 		return nil
 	}

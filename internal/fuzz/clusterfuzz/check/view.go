@@ -6,19 +6,16 @@ package check
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// View is what one node says of the cluster.
+// View is one poll of a node. Its Self is not nil.
 type View struct {
-	// Text is the reply to CLUSTER NODES, and Info that to CLUSTER INFO.
-	Text, Info string
-	Lines      []client.NodeLine
-	Self       *client.NodeLine
+	state.Topology
 	// Life differs between two views if the node was restarted or reset in between.
 	Life int
 	// Asked is a moment before the node answered.
@@ -27,32 +24,13 @@ type View struct {
 	Offset uint64
 }
 
-// ParseView reads the replies to CLUSTER NODES and CLUSTER INFO.
-func ParseView(nodes, info string) (*View, error) {
-	v := &View{Text: nodes, Info: info, Lines: client.NodeLines(nodes)}
-	if v.Self = v.find(func(l *client.NodeLine) bool { return l.Has("myself") }); v.Self == nil {
-		return nil, fmt.Errorf("CLUSTER NODES has no line for the node itself: %.80q", nodes)
+// ParseView reads the replies to [state.TopologyQueries].
+func ParseView(nodes resp.Value, info ...resp.Value) (*View, error) {
+	t := state.ParseTopology(nodes, info...)
+	if t.Self == nil {
+		return nil, fmt.Errorf("CLUSTER NODES has no line for the node itself: %.80q", t.Text)
 	}
-	return v, nil
-}
-
-func (v *View) find(match func(*client.NodeLine) bool) *client.NodeLine {
-	for i := range v.Lines {
-		if match(&v.Lines[i]) {
-			return &v.Lines[i]
-		}
-	}
-	return nil
-}
-
-// Line returns the line of the node with that id, or nil.
-func (v *View) Line(id string) *client.NodeLine {
-	return v.find(func(l *client.NodeLine) bool { return l.ID == id })
-}
-
-// Owner returns the master of a slot, or nil. Some servers also list a master's slots with its replicas.
-func (v *View) Owner(slot uint16) *client.NodeLine {
-	return v.find(func(l *client.NodeLine) bool { return l.Master == "" && l.Slots.Has(slot) })
+	return &View{Topology: t, Offset: t.Info.Number("slave_repl_offset")}, nil
 }
 
 // Orphaned reports whether the node is a replica that cannot reach its master. v may be nil.
@@ -66,20 +44,4 @@ func (v *View) Orphaned() bool {
 
 func failing(l *client.NodeLine) bool {
 	return l.Has("fail", "fail?", "noaddr")
-}
-
-// Field returns a value of INFO or CLUSTER INFO, or "".
-func Field(info, name string) string {
-	for line := range strings.Lines(info) {
-		if value, ok := strings.CutPrefix(line, name+":"); ok {
-			return strings.TrimSpace(value)
-		}
-	}
-	return ""
-}
-
-// Number returns a [Field] as a number. It is zero for a server that does not say.
-func Number(info, name string) uint64 {
-	n, _ := strconv.ParseUint(Field(info, name), 10, 64)
-	return n
 }

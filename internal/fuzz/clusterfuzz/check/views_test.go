@@ -5,9 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 func wantCause(t *testing.T, got *record.Violation, want string) {
@@ -35,12 +36,8 @@ cluster_state:ok
 cluster_current_epoch:2`
 
 func viewOf(self, text string) *View {
-	v := &View{Info: text}
-	for text := range strings.Lines(text) {
-		if line, ok := client.ParseNodeLine(text); ok {
-			v.Lines = append(v.Lines, line)
-		}
-	}
+	reply := resp.Value{Str: []byte(text)}
+	v := &View{Topology: state.ParseTopology(reply, reply)}
 	v.Self = v.Line(self)
 	return v
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 const healthy = `a :1@2 master - 0 0 1 connected 0-99
@@ -26,7 +27,7 @@ cluster_current_epoch:2`
 func viewOf(t *testing.T, self, text string) *check.View {
 	t.Helper()
 	port := map[string]string{"a": "@2 ", "b": "@4 ", "c": "@6 ", "d": "@8 "}[self]
-	v, err := check.ParseView(strings.Replace(text, port, port+"myself,", 1), text)
+	v, err := check.ParseView(resp.Value{Str: []byte(strings.Replace(text, port, port+"myself,", 1))}, resp.Value{Str: []byte(text)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -170,7 +171,7 @@ func (o *operator) shutDown(ctx context.Context, m *member) error {
 func (o *operator) checkIdle(ctx context.Context, m *member) *record.Violation {
 	reply, _ := m.do(ctx, "INFO", "persistence") // the monitor reports a node that does not answer
 	for _, name := range []string{"aof_rewrite_in_progress", "aof_rewrite_scheduled", "rdb_bgsave_in_progress"} {
-		if check.Field(string(reply.Str), name) == "1" {
+		if state.ParseInfo(reply)[name] == "1" {
 			return record.Violated(record.Hang, "a background save does not end", "%s has %s", m.name, name)
 		}
 	}

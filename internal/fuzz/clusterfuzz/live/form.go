@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -36,7 +36,7 @@ func (o *operator) form(ctx context.Context) error {
 		o.settings[d[0]] = d[1]
 	}
 	reply, _ := o.members[0].do(ctx, "INFO", "persistence") // a server without it is not taken to be durable
-	o.durable = check.Field(string(reply.Str), "aof_enabled") == "1" && !o.New.refused["appendonly"]
+	o.durable = state.ParseInfo(reply)["aof_enabled"] == "1" && !o.New.refused["appendonly"]
 	o.builder = topology.Commands{}
 	if o.Old.Hook != "" {
 		o.builder = &topology.Hook{Command: o.Old.Hook}

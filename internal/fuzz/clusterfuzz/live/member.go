@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -129,22 +130,14 @@ func (m *member) hangUp() {
 
 // look returns what the node says of the cluster. With offset, it also asks how far the node has replicated.
 func (m *member) look(ctx context.Context, offset bool) (*check.View, error) {
-	commands := [][]string{{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}}
-	if offset {
-		commands = append(commands, []string{"INFO", "replication"})
-	}
 	asked := time.Now()
-	replies, err := m.ask(ctx, commands...)
+	replies, err := m.ask(ctx, state.TopologyQueries(offset)...)
 	if err != nil {
 		return nil, err
 	}
-	v, err := check.ParseView(string(replies[0].Str), string(replies[1].Str))
-	if err != nil {
-		return nil, err
+	v, err := check.ParseView(replies[0], replies[1:]...)
+	if err == nil {
+		v.Asked = asked
 	}
-	v.Asked = asked
-	if offset {
-		v.Offset = check.Number(string(replies[2].Str), "slave_repl_offset")
-	}
-	return v, nil
+	return v, err
 }

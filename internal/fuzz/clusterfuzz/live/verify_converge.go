@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // checkViews returns the views, or nil if a node does not answer, and the first way in which they are not those of a healthy cluster.
@@ -31,11 +32,11 @@ func (ob *observer) checkReplication(ctx context.Context, all views) *record.Vio
 		}
 		ahead, _ := master.do(ctx, "INFO", "replication") // a server that does not say is not waited for
 		behind, _ := v.do(ctx, "INFO", "replication")
-		if check.Field(string(behind.Str), "master_link_status") == "down" {
+		if state.ParseInfo(behind)["master_link_status"] == "down" {
 			return record.Violated(record.Converges, "a replica does not connect to its master", "%s to %s", v.name, master.name)
 		}
-		want, _ := strconv.ParseInt(check.Field(string(ahead.Str), "master_repl_offset"), 10, 64)
-		if got, err := strconv.ParseInt(check.Field(string(behind.Str), "slave_repl_offset"), 10, 64); err == nil && got < want-offsetSlack {
+		want, _ := strconv.ParseInt(state.ParseInfo(ahead)["master_repl_offset"], 10, 64)
+		if got, err := strconv.ParseInt(state.ParseInfo(behind)["slave_repl_offset"], 10, 64); err == nil && got < want-offsetSlack {
 			return record.Violated(record.Converges, "a replica does not catch up", "%s is at %d and %s at %d", v.name, got, master.name, want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -63,7 +64,7 @@ func (ob *observer) misplaced(ctx context.Context, m *member, owner *check.View,
 
 // countKeys reads the reply to INFO keyspace. It returns zero for a server that does not say.
 func countKeys(info resp.Value) (n int) {
-	_, _ = fmt.Sscanf(check.Field(string(info.Str), "db0"), "keys=%d", &n)
+	_, _ = fmt.Sscanf(state.ParseInfo(info)["db0"], "keys=%d", &n)
 	return n
 }
 

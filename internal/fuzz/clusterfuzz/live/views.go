@@ -70,7 +70,7 @@ func (vs views) replicaOf(master *memberView) *memberView {
 // currentEpoch returns the highest current epoch.
 func (vs views) currentEpoch() (epoch uint64) {
 	for _, v := range vs {
-		epoch = max(epoch, check.Number(v.Info, "cluster_current_epoch"))
+		epoch = max(epoch, v.Info.Number("cluster_current_epoch"))
 	}
 	return epoch
 }
