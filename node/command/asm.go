@@ -6,6 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/propagate"
 	"github.com/slotdiff/slotdiff/node/internal/replication"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -123,7 +124,7 @@ func (e *Engine) performMigrationEffect(effect asm.Effect) {
 		e.claimSlots(f.Slots)
 	case asm.Write:
 		if c := e.clients.ByID(int64(f.Client)); c != nil {
-			c.Out = append(c.Out, f.Bytes...)
+			c.Out = append(propagate.Grow(c.Out, f.Bytes), f.Bytes...)
 			e.clients.Touch(c)
 		}
 	case asm.EndStream:

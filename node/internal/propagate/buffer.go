@@ -108,6 +108,19 @@ func WithSelect(unit []byte) []byte {
 // MaxScratch is the largest buffer that is kept for the next use, in bytes.
 const MaxScratch = 1 << 20
 
+// Grow doubles a buffer that has no room for the parts. append alone adds a quarter to a large one, and so allocates five times its final size.
+func Grow(b []byte, parts ...[]byte) []byte {
+	const framing = 32 // more than RESP adds to a part
+	size := len(b)
+	for _, p := range parts {
+		size += len(p) + framing
+	}
+	if size <= cap(b) {
+		return b
+	}
+	return append(make([]byte, 0, max(size, 2*cap(b))), b...)
+}
+
 // Enabled reports whether the append-only file or a backlog takes propagated commands.
 func (b *Buffer) Enabled() bool {
 	return !b.Loading && (b.AOF || b.backlog.Active() && !b.stream.Following())
@@ -193,7 +206,7 @@ func (b *Buffer) takeLogged() []byte {
 func (b *Buffer) Discard() { b.unit, b.commands, b.replicasOnly, b.aofOnly = nil, 0, nil, nil }
 
 func transaction(commands []byte) []byte {
-	return resp.AppendCommandStrings(append(resp.AppendCommandStrings(nil, "MULTI"), commands...), "EXEC")
+	return slices.Concat(resp.AppendCommandStrings(nil, "MULTI"), commands, resp.AppendCommandStrings(nil, "EXEC"))
 }
 
 // Prevent keeps the running command itself from being propagated. Mirrors server.c:preventCommandPropagation.
@@ -203,7 +216,7 @@ func (b *Buffer) Prevent() { b.replaced = true }
 func (b *Buffer) End(argv [][]byte) {
 	if b.Changed && !b.replaced && b.Enabled() {
 		start := len(b.unit)
-		b.unit = resp.AppendCommand(b.unit, argv...)
+		b.unit = resp.AppendCommand(Grow(b.unit, argv...), argv...)
 		b.commands++
 		b.restrict(start)
 	}
