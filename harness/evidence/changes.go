@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
+	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -43,6 +45,9 @@ func (h *Hit) changeMarks(id string, vague bool, all survey) []string {
 	refused := refusal(causekey.Parse(cmp.Or(h.Exact, h.Cause)))
 	lifted := h.Cell.Call != "" && all.lifted[refused]
 	isScript, isConfig := strings.HasPrefix(k.Command(), "EVAL"), strings.HasPrefix(h.Subject, "CONFIG ")
+	if swapped := all.swaps[k.Swap()]; k.Reroutes() && len(swapped) == 2 && slices.Contains(swapped, "EXEC") {
+		id = k.Swap() // EXEC is routed as one command with all the keys
+	}
 	switch {
 	case common && h.Cell.Call != "": // a cell has two replies in a transaction
 		row := fmt.Sprint(h.In.Case, h.Line)
@@ -64,8 +69,8 @@ func (h *Hit) changeMarks(id string, vague bool, all survey) []string {
 			script = fmt.Sprint(args[0], h.trend())
 		}
 		return []string{id, script + " answered " + h.Want, script + " answers " + h.Got}
-	case vague && h.trend() != 0 && h.event() != "":
-		return []string{id, fmt.Sprintf("%s after %s, %d", k.Command(), h.event(), h.trend())}
+	case vague && h.trend() != 0 && h.scene().event != "":
+		return []string{id, fmt.Sprintf("%s after %s, %d", k.Command(), h.scene().event, h.trend())}
 	case vague || isScript || args == nil:
 		return []string{id}
 	case lifted:
@@ -122,54 +127,59 @@ var (
 	argument = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\S+`)
 )
 
-// arguments returns those of the command that shows a hit. It is nil if there are none, or if the step does not name that command.
-func (h *Hit) arguments() []string {
-	text := h.Cell.Call
+// step returns the step that shows a hit, or an empty one if the summary does not have it.
+func (h *Hit) step() *StepEntry {
 	for _, p := range h.In.Phases {
 		if i := slices.IndexFunc(p.Bad, func(s StepEntry) bool { return s.Line == h.Line }); i >= 0 {
-			text = cmp.Or(text, p.Bad[i].Text)
+			return &p.Bad[i]
 		}
 	}
+	return new(StepEntry)
+}
+
+// arguments returns those of the command that shows a hit. It is nil if there are none, or if the step does not name that command.
+func (h *Hit) arguments() []string {
+	text := cmp.Or(h.Cell.Call, h.step().Text)
 	_, rest, _ := strings.Cut(text, causekey.Key{Subject: h.Subject}.Command()+" ")
 	return argument.FindAllString(rest, -1)
 }
 
 // trend is 1 if a number has grown, -1 if it has fallen, and 0 for other answers.
-func (h *Hit) trend() int {
+func (h *Hit) trend() int { return cmp.Compare(h.growth(), 0) }
+
+func (h *Hit) growth() int {
 	want, wantErr := strconv.Atoi(strings.Trim(h.Want, `:"`))
 	got, gotErr := strconv.Atoi(strings.Trim(h.Got, `:"`))
 	if wantErr != nil || gotErr != nil {
 		return 0
 	}
-	return cmp.Compare(got, want)
+	return got - want
 }
 
-// asks matches the steps that change nothing.
-var asks = regexp.MustCompile(`^(wait|hold|snapshot) |^\S+ (DBSIZE|GET|EXISTS|INFO|CLUSTER (INFO|NODES|SLOTS|\w+KEYSINSLOT))\b`)
-
-// event names what a case did last before a hit, if that was the start of a node or a change of the topology. It is empty otherwise.
-func (h *Hit) event() (name string) {
-	start := map[string]string{}
-	for _, p := range h.In.Phases {
-		for _, b := range p.Passed {
-			switch words := strings.Fields(b.Text); {
-			case b.Line >= h.Line || len(words) < 2 || asks.MatchString(b.Text):
-			case words[0] == "node":
-				name = "the start of a master"
-				if strings.Contains(b.Input, "myself,slave") {
-					name = "the start of a replica"
-				}
-				start[words[1]] = name
-			case words[0] == "restart":
-				name = start[words[1]]
-			case words[1] == "CLUSTER":
-				name = strings.TrimSuffix(strings.Join(causekey.Options(words), " "), "RANGE")
-			default:
-				name = ""
+// firstKeySpec has the first key specification of each command that takes keys.
+var firstKeySpec = sync.OnceValue(func() map[string]commands.KeySpec {
+	specs := map[string]commands.KeySpec{}
+	for _, info := range commands.Table() {
+		if len(info.KeySpecs) > 0 {
+			spec := info.KeySpecs[0]
+			if slices.Contains(info.Flags, "write") { // XREADGROUP calls its keys read-only
+				spec.Flags = nil
 			}
+			specs[strings.ToUpper(info.Name)] = spec
 		}
 	}
-	return name
+	return specs
+})
+
+// operand returns the first key of a hit's command and whether it may write it. Of a command that takes no keys, it returns the first argument.
+func (h *Hit) operand() (name string, writes bool) {
+	args := h.arguments()
+	spec, keyed := firstKeySpec()[causekey.Key{Subject: h.Subject}.Command()]
+	at := max(spec.Index-1, slices.Index(args, spec.Keyword)+1) + spec.FirstKey
+	if at >= len(args) || spec.FirstKey > 0 && args[at-1] == "0" {
+		return "", false
+	}
+	return args[at], keyed && !slices.Contains(spec.Flags, "RO")
 }
 
 // followRefusals moves to the end each hit that reads a key or a directive which an earlier step has written on one side only. It gives it
@@ -181,14 +191,14 @@ func followRefusals(hits Hits, marks [][]string) (Hits, [][]string) {
 	}
 	written, read := map[object][]int{}, make([]object, len(hits))
 	for i, h := range hits {
-		args := h.arguments()
+		name, writes := h.operand()
 		byTarget, byReference := causekey.Parse(h.Cause).Refusals()
 		switch {
-		case args == nil || h.Cell.Call != "" || h.Follows:
-		case byTarget && h.Want == "+OK" || byReference && h.Got == "+OK":
-			written[object{h.In, args[0]}] = append(written[object{h.In, args[0]}], i)
+		case name == "" || h.Cell.Call != "" || h.Follows:
+		case byTarget && h.Want == "+OK" || byReference && h.Got == "+OK" || writes && byTarget != byReference:
+			written[object{h.In, name}] = append(written[object{h.In, name}], i)
 		case !byTarget && !byReference && h.Of.Kind == causekey.Divergence && !causekey.Parse(h.Cause).Anywhere():
-			read[i] = object{h.In, args[0]}
+			read[i] = object{h.In, name}
 		}
 	}
 	var first, last Hits

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -55,6 +56,7 @@ func (s *Summary) Entries(keep func(Hit) bool) []Hits {
 		}
 	}
 	if releases {
+		markEffects(all, marks)
 		all, marks = followRefusals(all, marks)
 	}
 	return joinParts(joinMarked(all, marks))
@@ -182,22 +184,37 @@ func (e Hits) Keys() (out []string) {
 	return out
 }
 
+// Options lists the options that make the entry's cells differ.
+func (e Hits) Options() (out []string) {
+	for _, h := range e {
+		out = append(out, strings.Fields(h.Cell.Options)...)
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
 // particular matches the numbers and names in which two hits of one fault differ.
 var particular = regexp.MustCompile(`\$[\w.]+|\b[0-9a-f]{40}\b|[0-9]+`)
 
 // Others returns a hit for each further thing that the entry stands for: another command, or other words in an answer.
 func (e Hits) Others() (out []Hit) {
-	seen := map[string]bool{}
+	seen, count := map[string]bool{}, map[string]int{}
+	for _, h := range e {
+		count[h.Cause]++
+	}
 	for i, h := range e {
 		id := h.Cause
 		switch k := causekey.Parse(h.Cause); {
 		case k.Subject == causekey.AnyError:
 			id += particular.ReplaceAllString(h.Got, "")
-		case causekey.IsVague(h.Cause, true) && h.Cell.Call == "" && len(e) <= maxVague: // only its case says what it is
+		case causekey.IsVague(h.Cause, true) && h.Cell.Call == "" && count[h.Cause] <= maxVague: // only its case says what it is
 			name, _ := scenario.SplitMix(h.In.Case)
 			id = name + particular.ReplaceAllString(h.Title, "")
 		case k.Kind == causekey.Divergence && !k.Anywhere() && k.Subject != causekey.Snapshot && k.Got != causekey.UnknownCommand:
 			id = k.Command() + particular.ReplaceAllString(cmp.Or(h.Got+h.Want, h.Title), "")
+			if k.InView() {
+				id += k.Got
+			}
 			if byTarget, byReference := k.Refusals(); h.Cell.Call != "" && (byTarget || byReference) && seen[h.Cause] {
 				continue
 			}

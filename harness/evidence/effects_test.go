@@ -1,0 +1,120 @@
+package evidence_test
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// entriesOf returns the entries of some cases between two releases. " & " separates the cases, and "; " their steps. A step that passes is
+// "request" or "request|answer". One that differs is "request|old answer|new answer|key", with any number of keys.
+func entriesOf(cases string) []evidence.Hits {
+	s := evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
+	for i, steps := range strings.Split(cases, " & ") {
+		c := evidence.CaseEntry{Case: fmt.Sprint("x/", i), Phases: make([]evidence.Phase, 1)}
+		p := &c.Phases[0]
+		for n, step := range strings.Split(steps, "; ") {
+			f, line := strings.Split(step, "|"), n+1
+			if len(f) < 4 {
+				text, input, _ := strings.Cut(f[0], "\n")
+				p.Passed = append(p.Passed, evidence.Brief{Line: line, Text: text, Input: input, Answer: cmp.Or(strings.Join(f[1:], ""), "ok")})
+				continue
+			} else if f[0] == "snapshot" {
+				line = 0
+			}
+			p.Bad = append(p.Bad, evidence.StepEntry{Line: line, Text: f[0]})
+			for _, name := range f[3:] {
+				k := causekey.Parse("divergence " + name)
+				c.Differences = append(c.Differences, evidence.Difference{Cause: k.String(), Title: name, Line: line, Subject: k.Subject, Want: f[1], Got: f[2]})
+				s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: k.String(), Kind: k.Kind, Case: c.Case}})
+			}
+		}
+		s.Cases = append(s.Cases, c)
+	}
+	return s.Entries(func(evidence.Hit) bool { return true })
+}
+
+// The two differences of each row are one entry that shows both. Each near miss is an edit that makes them two.
+func TestOneEffectReadInTwoWays(t *testing.T) {
+	const (
+		master = "node a\naa :0@0 myself,master - 0 0 1 connected 0-8191\nbb :0@0 master - 0 0 2 connected 8192-16383"
+		loaded = master + "\nfile appendonly.aof commands\nSET foo 1"
+		count  = "a DBSIZE|:1|:0|DBSIZE: integer of another value"
+		offset = "p recv PING|offset=0|offset=9|recv PING: offset"
+		shard  = "snapshot|$a.id|$a.id $p.id|snapshot: shard"
+		closed = "|nothing|closed|recv: closed, not nothing"
+		get    = `a EXEC|$-1|"1"|GET: bulk, not nil after MULTI`
+		keys   = ": -CROSSSLOT, not -CLUSTERDOWN"
+	)
+	for _, tc := range []struct {
+		what, cases string
+		misses      []string // old>new, for the first occurrence
+	}{
+		{
+			"stray keys", "node a; a CLUSTER ADDSLOTSRANGE 0 900; a SET hello 1; a CLUSTER DELSLOTS 866; " + count + " & " +
+				master + "; a SET bar 1; a CLUSTER REPLICATE bb; snapshot|1|0|snapshot: keys",
+			[]string{
+				"866>867", "866>866|-ERR", ":1|:0>:2|:0", ":1|:0>:0|:1", "866>866; a CLUSTER SETSLOT 866 IMPORTING bb",
+				"E bb>E bb; a CLUSTER FAILOVER", "E bb>E bb; restart a",
+			},
+		},
+		{
+			"a start with stray keys", loaded + "; " + count + " & " + loaded + "; " + offset,
+			[]string{
+				"foo>bar", "8192-16383>8192", "foo 1>foo 1|refused to start", offset + ">" + offset + " & " + offset,
+				offset + `>a GET k|$-1|"1"|GET: bulk, not nil`, offset + ">node b|x|y|node: word 1",
+			},
+		},
+		{"shards", master + "; " + shard + " & " + master + "; a CLUSTER SHARDS|*1|*2|CLUSTER SHARDS: array of another value", []string{"@0>@0,,shard-id=11"}},
+		{
+			"two snapshots of shards", master + "; " + shard + " & " + master + "; " + shard + "-order",
+			[]string{"\naa :0@0>\ncc :0@0,,shard-id=22 slave aa 0 0 1 connected\naa :0@0,,shard-id=11"},
+		},
+		{
+			"a setting", `a CONFIG SET ip ::2; a CLUSTER SLOTS|"::1"|"::2"|CLUSTER SLOTS: host of another value & ` +
+				`a CONFIG SET ip ::3; a CLUSTER SLOTS|"::1"|"::3"|CLUSTER SLOTS: field ip of another value`,
+			[]string{"SET ip>SET hostname", "::2>::4"},
+		},
+		{
+			"an owner", "p send PING replicaof=$q.id; p fence a; snapshot a nodes|p 1|p|snapshot nodes: slots of a node & " +
+				"p set replicaof=$q.id; p send PING; a CLUSTER SLOTS|:$p.port|:$q.port|CLUSTER SLOTS: port of another value",
+			[]string{"replicaof=$q.id>configEpoch=9", "slots of>flags of"},
+		},
+		{
+			"packets", `a CLUSTER BUMPEPOCH; a EVAL "match('pong_sent:')" 0|"0"|"5"|EVAL: bulk of another value & ` +
+				"a CLUSTER BUMPEPOCH; p recv PONG|nothing|PONG|recv PONG: line, not nothing after PING",
+			[]string{"BUMPEPOCH>RESET", "pong_>ping_", `"0">"9"`, "after PING>after PING ext-short"},
+		},
+		{
+			"a shard id", `a CLUSTER RESET; a EVAL "redis.call('cluster', 'myshardid')" 0|"x"|"y"|EVAL: bulk of another value & ` +
+				"a CLUSTER RESET; snapshot|unchanged|changed|snapshot: shard-id",
+			[]string{"RESET>FAILOVER", "myshardid>myid"},
+		},
+		{"a closed connection", "a/x CLUSTER XX y|-ERR; a/x recv" + closed + " & a CLUSTER XX ZZ|-ERR; a recv" + closed, []string{"XX>YY", "a/x>a/y"}},
+		{"after a script", "a EVAL x 0|+QUEUED; " + get + " & a FCALL f 0|+QUEUED; " + get, []string{"EVAL>SET", "+QUEUED>+QUEUED; a MULTI"}},
+		{
+			"one transaction", "a EXEC|*1|*0|KEYS: array of another value|SCAN: array of another value",
+			[]string{"|SCAN>; a EXEC|*1|*0|SCAN", "SCAN>LRANGE"},
+		},
+		{"the keys of EXEC", "a MGET k l|-x|-y|MGET" + keys + " & a EXEC|-x|-y|EXEC" + keys, []string{"|EXEC>|DEL", "CLUSTERDOWN>MOVED"}},
+		{
+			"a write on one side", "a EVAL x 1 s|-ERR|:1|EVAL: integer, not -ERR; a XREAD STREAMS s 0|*0|*1|XREAD: array of another value",
+			[]string{"1 s>1 t", "1 s>0 s", "EVAL x 1 s|-ERR|:1|EVAL>XLEN s|-ERR|:1|XLEN"},
+		},
+	} {
+		if got := entriesOf(tc.cases); len(got) != 1 || len(got[0].Others()) != 1 {
+			t.Errorf("%s: %d entries, and the first shows %d other differences; want 1 and 1", tc.what, len(got), len(got[0].Others()))
+		}
+		for _, miss := range tc.misses {
+			from, to, _ := strings.Cut(miss, ">")
+			if got := entriesOf(strings.Replace(tc.cases, from, to, 1)); len(got) != 2 {
+				t.Errorf("%s with %q: %d entries, want 2", tc.what, miss, len(got))
+			}
+		}
+	}
+}
