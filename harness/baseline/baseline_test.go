@@ -229,3 +229,17 @@ func TestEntryOfSeveralCauses(t *testing.T) {
 		}
 	}
 }
+
+// One cell stands for all that differ alike, so the entry has to name the options of the others.
+func TestEntryNamesItsOptions(t *testing.T) {
+	d := evidence.Difference{Cause: wrongType, Title: "a cell", New: true}
+	d.Cell.Call, d.Cell.Options = "SET k v IFEQ v", "IFNE IFEQ"
+	name := file(t, "")
+	_, err := load(t, true, name).Write(&evidence.Summary{
+		Causes: []evidence.CauseEntry{{Cause: wrongType}},
+		Cases:  []evidence.CaseEntry{{Case: "x/a", Mode: runner.Strict, Differences: []evidence.Difference{d}}},
+	})
+	if text := string(setuptest.Read(t, name)); err != nil || !strings.Contains(text, "differ: IFEQ IFNE") {
+		t.Errorf("%v:\n%s", err, text)
+	}
+}

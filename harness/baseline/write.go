@@ -132,6 +132,9 @@ func (b *Baseline) entries(hits evidence.Hits) (out []known.Difference) {
 		if known.OfServer(e.Cause) {
 			return []known.Difference{e}
 		}
+		if options := own.Options(); options != nil {
+			e.Also = "options in the calls that differ: " + strings.Join(options, " ") + "\n"
+		}
 		for _, h := range own.Others() {
 			if g, _ := causekey.GroupOf(h.Cause); g.Theme != causekey.MissingCommands { // the cause lists those
 				e.Also += describe(h) + "\n"

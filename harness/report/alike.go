@@ -31,6 +31,9 @@ var keyword = regexp.MustCompile(`^[A-Z]{2,}$`)
 // member names what shows a hit: the command, with its first option if that follows an argument, as in "SORT STORE".
 func member(h evidence.Hit) string {
 	g, _ := causekey.GroupOf(h.Cause)
+	if k := causekey.Parse(h.Cause); g.Member == "" || k.Subject == causekey.Snapshot {
+		return k.Subject
+	}
 	_, step := badStep(h.In, h.Line)
 	if step == nil || causekey.SeverityOf(h.Cause) != causekey.Routing {
 		return g.Member

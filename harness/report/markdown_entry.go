@@ -61,7 +61,7 @@ func (m *markdown) entry(number string, f *finding) {
 	}
 	if others := f.others(); others != nil {
 		fmt.Fprintf(m, "\n%sAlso:\n", indent)
-		for _, line := range firstItems(others, maxAlso, func(s string) string { return s }) {
+		for _, line := range firstItems(others, 2*maxAlso, func(s string) string { return s }) {
 			fmt.Fprintf(m, "%s- %s\n", indent, line)
 		}
 	}
@@ -78,12 +78,8 @@ func (f *finding) heading() string {
 
 // others has a line for each further difference of the finding. Options, and commands that differ alike or are missing too, share one.
 func (f *finding) others() (lines []string) {
-	var missing, options []string
-	for _, h := range f.hits {
-		options = append(options, strings.Fields(h.Cell.Options)...)
-	}
-	slices.Sort(options)
-	if options = slices.Compact(options); options != nil && f.change {
+	var missing []string
+	if options := f.hits.Options(); options != nil && f.change {
 		lines = append(lines, "Options in the calls that differ: "+code(strings.Join(options, " ")))
 	}
 	var alike []string
@@ -276,7 +272,7 @@ func (f *finding) ownRows(rows []Row) []Row {
 func (f *finding) ownFacts(lines []string) (out []string) {
 	var kinds []string
 	for _, key := range f.causes {
-		if k := causekey.Parse(key); k.Subject == causekey.Snapshot {
+		if k := causekey.Parse(key); k.Subject == causekey.Snapshot && causekey.Parse(f.causes[0]).Subject == k.Subject {
 			kinds = append(kinds, k.Got)
 		}
 	}

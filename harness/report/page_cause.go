@@ -85,6 +85,9 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			want, got := marks(visible(h.Want), visible(h.Got))
 			v.Title, v.Short = visible(h.Cell.Call), short{Label: h.Cell.Situation, Want: excerpt(want), Got: excerpt(got)}
 		}
+		if options := f.hits.Options(); options != nil && f.change {
+			v.Also = append(v.Also, otherView{"Options in the calls that differ: " + visible(strings.Join(options, " ")), views[f.first]})
+		}
 		for _, h := range f.hits.Others() {
 			v.Also = append(v.Also, otherView{visible(h.Title), views[h.In]})
 		}

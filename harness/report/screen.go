@@ -116,6 +116,8 @@ func (f *finding) summary() string {
 		return at
 	case f.notRun || !grouped:
 		return firstLine(f.title)
+	case f.change && len(f.members()) > 1 && key.Swap() == "" && g.Theme != causekey.MissingCommands: // the others need not share its theme
+		return firstLine(f.title) + "; also " + f.alike()
 	case len(f.members()) > 1 || g.Theme == causekey.MissingCommands:
 		return causekey.List(g.Theme, f.members())
 	}
