@@ -19,10 +19,12 @@ import (
 var (
 	quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 	nodeID = regexp.MustCompile(`\b[0-9a-f]{40}\b`)
-	mflags = regexp.MustCompile(`\bmflags=(0[1-9a-f]|[1-9a-f][0-9a-f])0000\b`)
+	// otherFlags matches node flags that end in bits for which Redis has no name.
+	otherFlags = regexp.MustCompile(`\bflags=(?:\w+,)*0x([0-9a-f]{1,4})\b`)
+	mflags     = regexp.MustCompile(`\bmflags=(0[1-9a-f]|[1-9a-f][0-9a-f])0000\b`)
 )
 
-// readable decodes the payloads and message flags in a text, and shortens its node ids.
+// readable decodes the payloads and flags in a text, and shortens its node ids.
 func readable(text string) string {
 	text = quoted.ReplaceAllStringFunc(text, func(s string) string {
 		if p, _ := payload.Parse(s); p.Intact {
@@ -33,6 +35,13 @@ func readable(text string) string {
 	text = mflags.ReplaceAllStringFunc(text, func(s string) string {
 		bits, _ := strconv.ParseUint(mflags.FindStringSubmatch(s)[1], 16, 8) // the pattern has checked it
 		return fmt.Sprintf("%s (%s)", s, bus.MFlags{byte(bits)}.Names())
+	})
+	text = otherFlags.ReplaceAllStringFunc(text, func(s string) string {
+		bits, _ := strconv.ParseUint(otherFlags.FindStringSubmatch(s)[1], 16, 16) // the pattern has checked it
+		if f := bus.NodeFlags(bits); bus.Valkey.FlagsText(f) != f.String() {
+			return fmt.Sprintf("%s (in Valkey: %s)", s, bus.Valkey.FlagsText(f))
+		}
+		return s
 	})
 	return shortIDs(text)
 }
