@@ -41,7 +41,7 @@ func (r *Replica) psync(now int64, line string) {
 		r.logf(false, "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.")
 		r.legacy = false
 		r.online(now)
-		r.Ack(now)
+		r.lastAck = now // the first ACK is left to the timer, as in replicationResurrectCachedMaster
 	case strings.HasPrefix(line, "-NOMASTERLINK"), strings.HasPrefix(line, "-LOADING"):
 		r.Lost(now, fmt.Sprintf("the master cannot serve PSYNC yet: %q", line))
 	default:

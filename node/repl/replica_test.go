@@ -120,6 +120,22 @@ func TestSyncWithoutPosition(t *testing.T) {
 	}
 }
 
+func TestFirstAckAfterResumingWaitsForTheTimer(t *testing.T) {
+	p, set := newRig(t), Settings{Timeout: 60_000}
+	p.h.Resize(100)
+	p.h.Adopt(theirs, 50)
+	p.f.Follow(p.now, "127.0.0.1", 7000, set)
+	p.f.Dialed(p.now)
+	p.f.Recv(p.now, []byte("+PONG\r\n+OK\r\n+OK\r\n+CONTINUE\r\n"))
+	for want, after := range []int64{retryInterval - 1, retryInterval} {
+		p.f.Tick(p.now+after, set)
+		p.take(true)
+		if strings.Count(p.got.sent, "ACK $2 50") != want {
+			t.Errorf("after %d ms: sent %q, want %d ACKs", after, p.got.sent, want)
+		}
+	}
+}
+
 // A reconnecting replica resumes at its offset, under its master's new ID.
 func TestPartialSync(t *testing.T) {
 	p := newRig(t)
