@@ -1,6 +1,7 @@
 package cases_test
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -90,5 +91,26 @@ func TestMutants(t *testing.T) {
 	}
 	if fresh < all*9/10 {
 		t.Errorf("%d of %d mutants are new", fresh, all)
+	}
+}
+
+// A node's random id must not decide an epoch collision with a puppet, and the puppet is to win some and lose some.
+func TestPuppetsOfMutantsHaveExtremeIDs(t *testing.T) {
+	t.Parallel()
+	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\npuppet p\n----\nok\n\np dial a\n----\nok\n\np send PING\n----\nok\n")
+	e, err := cases.New(campaign.Env{Corpus: []*scenario.Case{c}}, 16)
+	if err != nil {
+		t.Fatal(err)
+	}
+	prefixes := map[string]bool{}
+	for _, m := range e.Mutants(1) {
+		for _, st := range m.Steps() {
+			if id, _ := st.Option("id"); st.Actor == "puppet" {
+				prefixes[fmt.Sprintf("%.8s", id)] = true
+			}
+		}
+	}
+	if len(prefixes) != 2 || !prefixes["00000000"] || !prefixes["ffffffff"] {
+		t.Errorf("the ids begin with %v", prefixes)
 	}
 }

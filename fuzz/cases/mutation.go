@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -329,6 +330,14 @@ func capAcknowledgment(c *scenario.Case, st *scenario.Step) {
 	}
 }
 
+// orderID gives a puppet an id that is below or above any that a node draws. Of two masters with one epoch, the lower id takes the next
+// (cluster_legacy.c:clusterHandleConfigEpochCollision), and that has to be the same one on both sides.
+func (m *mutation) orderID(st *scenario.Step) {
+	if _, has := st.Option("id"); st.Actor == "puppet" && !has && m.keep == 0 {
+		st.Words = append(st.Words, scenario.Lit(fmt.Sprintf("id=%s%016x%016x", oneOf(m.Rand, "00000000", "ffffffff"), m.Uint64(), m.Uint64())))
+	}
+}
+
 func hasNUL(w scenario.Word) bool {
 	s, _ := w.Literal()
 	return strings.IndexByte(s, 0) >= 0
@@ -346,6 +355,7 @@ func (m *mutation) finish() *scenario.Case {
 		}
 		capWaits(st, maxWait)
 		capAcknowledgment(m.c, st)
+		m.orderID(st)
 	}
 	out, err := runner.Validate(m.c)
 	if err != nil {
