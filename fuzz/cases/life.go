@@ -106,7 +106,7 @@ var countsKeys = regexp.MustCompile(`DBSIZE|COUNTKEYSINSLOT|INFO keyspace`)
 
 // addTypes writes a key of each type, with an expiry time in the year 2286, into the slot that the case names last.
 func (v *variant) addTypes() bool {
-	if v.mentions(0, scriptsTransfer) || v.racesWithSync() || !v.serve() {
+	if v.mentions(0, scriptsTransfer) || !v.serve() {
 		return false
 	}
 	v.forget(v.served, countsKeys)
@@ -117,6 +117,7 @@ func (v *variant) addTypes() bool {
 		v.reads = append(v.reads, fmt.Sprintf(t[1], key), "PEXPIRETIME "+key)
 	}
 	v.whenServed(pipeline(v.node+"/sweep", writes...)...)
+	v.awaitSync()
 	return true
 }
 
@@ -219,8 +220,27 @@ func (v *variant) mayBeSyncing() bool {
 
 var endsSync = regexp.MustCompile(`^(kill|pause|cut) |FAILOVER (FORCE|TAKEOVER)`)
 
-// racesWithSync reports whether a replica may lose its master before it has the data. Timers would then decide which keys survive.
-func (v *variant) racesWithSync() bool { return v.mayBeSyncing() && v.mentions(0, endsSync) }
+// awaitSync waits until the node's replicas have the added keys, before the first step that may take their master away. Timers would
+// otherwise decide which keys survive.
+func (v *variant) awaitSync() {
+	if v.synced || !v.mayBeSyncing() {
+		return
+	}
+	own, _ := ownLine(v.start)
+	follows := regexp.MustCompile(`(myself,slave\S*|CLUSTER REPLICATE) (\$` + v.node + `\.id|` + regexp.QuoteMeta(own.ID) + `)(\s|$)`)
+	replicas := 0
+	for i, st := range v.steps() {
+		if follows.MatchString(st.Text()) {
+			replicas++
+		}
+		if replicas > 0 && i >= v.served && endsSync.MatchString(st.Text()) {
+			v.configure("repl-diskless-sync-delay=0", false)
+			v.insert(i, awaitLong(v.node+"/sweep", fmt.Sprintf("WAIT %d 100", replicas), fmt.Sprintf(":%d", replicas)))
+			v.synced = true
+			return
+		}
+	}
+}
 
 // readBack returns the steps that show what has become of the things that these settings have added.
 func (v *variant) readBack() (steps []scenario.Step) {

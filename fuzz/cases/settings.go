@@ -81,6 +81,7 @@ type variant struct {
 	limits        []limit
 
 	follows  bool            // the node has become a replica of a puppet
+	synced   bool            // a step waits until its replicas have the added keys
 	users    []scenario.Word // directives of every node
 	reads    []string        // commands that every node answers at the end
 	repeated []scenario.Step // reads of the case that the replica answers at the end
@@ -219,7 +220,7 @@ func (v *variant) whenServed(steps ...scenario.Step) {
 const largeValue = 69999
 
 func (v *variant) addKeys() bool {
-	if v.racesWithSync() || !v.serve() {
+	if !v.serve() {
 		return false
 	}
 	for _, key := range v.keys {
@@ -228,6 +229,7 @@ func (v *variant) addKeys() bool {
 	if v.IntN(4) == 0 {
 		v.whenServed(step("%s/sweep SETRANGE {%s}large %d x", v.node, v.keys[0], largeValue), step("%s/sweep GET {%s}large", v.node, v.keys[0]))
 	}
+	v.awaitSync()
 	v.wrote = true
 	return true
 }
