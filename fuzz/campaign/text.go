@@ -153,11 +153,9 @@ func writeCounts(b *strings.Builder, what, unit string, byName map[string]uint64
 
 // counts returns a total with its most frequent parts.
 func counts(unit string, byName map[string]uint64) string {
-	var total uint64
 	var parts []string
 	most := func(x, y string) int { return cmp.Or(cmp.Compare(byName[y], byName[x]), cmp.Compare(x, y)) }
 	for i, name := range slices.SortedFunc(maps.Keys(byName), most) {
-		total += byName[name]
 		if i < namesShown {
 			parts = append(parts, fmt.Sprintf("%d %s", byName[name], safetext.Cut(name, maxName)))
 		} else if i == namesShown {
@@ -167,7 +165,7 @@ func counts(unit string, byName map[string]uint64) string {
 	if parts == nil {
 		return "0 " + unit
 	}
-	return fmt.Sprintf("%d %s (%s)", total, unit, strings.Join(parts, "; "))
+	return fmt.Sprintf("%d %s (%s)", total(byName), unit, strings.Join(parts, "; "))
 }
 
 // maxShown is how many bytes of a title or a cause are printed, and maxName how many in a line of counts. The finding's directory has the
