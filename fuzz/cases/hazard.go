@@ -77,13 +77,16 @@ func escapesMask(c *scenario.Case) bool {
 	}
 	conns := map[string]*conn{}
 	masked := func(what string) bool { return len(mask.ForKind(what)) > 0 }
+	// Describe searches the case that it is given, for every step. Only the puppets matter here.
+	puppets := c.Clone()
+	puppets.Keep(func(_ int, st *scenario.Step) bool { return st.Actor == "puppet" })
 	for _, st := range c.Steps() {
 		to := conns[st.Actor]
 		if to == nil {
 			to = &conn{}
 			conns[st.Actor] = to
 		}
-		what, sent := strings.CutPrefix(runner.Describe(c, st), "send ")
+		what, sent := strings.CutPrefix(runner.Describe(puppets, st), "send ")
 		switch {
 		case strings.HasPrefix(what, "recv"):
 			to.unread = to.unread[min(1, len(to.unread)):]
