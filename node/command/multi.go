@@ -43,7 +43,11 @@ func exec(e *Engine, c *client.Conn) {
 		}
 	}
 	c.Array(len(run))
+	closedAt := -1 // the length of the output when a command closed the connection
 	for i := range run {
+		if closedAt < 0 && c.Has(client.CloseAfterReply) {
+			closedAt = len(c.Out)
+		}
 		c.Cmd, c.Argv = run[i].Cmd, run[i].Argv
 		if why, arg := c.User.Check(c.Cmd, c.Argv); why != acl.Allowed {
 			e.users.LogDenial(c, why, "multi", arg)
@@ -51,6 +55,9 @@ func exec(e *Engine, c *client.Conn) {
 			continue
 		}
 		e.call(c)
+	}
+	if closedAt >= 0 { // the later commands have run, but get no replies (networking.c:_addReplyToBufferOrList)
+		c.Out = c.Out[:min(closedAt, len(c.Out))]
 	}
 	c.Cmd, c.Argv, c.CPUSlot = cmdExec, argv, c.Slot
 	c.Flags &^= client.DenyBlocking
