@@ -6,6 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command"
 	"github.com/slotdiff/slotdiff/node/rdb"
+	"github.com/slotdiff/slotdiff/node/repl"
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
@@ -57,6 +58,9 @@ func (s *server) driveReplica() {
 		if r.Close {
 			s.dropMaster()
 			s.engine.CutStream()
+		}
+		if r.Close && f.State() == repl.Connect { // a link that was up is dialed at once, as in replicationHandleMasterDisconnection
+			f.Tick(s.now, s.engine.FollowSettings())
 		}
 		if r.Dial {
 			s.dropMaster()

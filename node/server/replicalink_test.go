@@ -32,6 +32,14 @@ func TestPausedReplicaHoldsTheStream(t *testing.T) {
 	b.expect("EXISTS k", ":1")
 }
 
+func TestReplicaReconnectsWithoutATick(t *testing.T) {
+	t.Parallel()
+	b := standalone(t, t.TempDir()).replica(t)
+	b.expect("DEBUG PAUSE-CRON 1", "+OK")
+	b.expect("CLIENT KILL TYPE master", ":1")
+	b.awaitLog("Successful partial resynchronization")
+}
+
 func TestReplicasStayWhileTheMasterChanges(t *testing.T) {
 	t.Parallel()
 	a := standalone(t, t.TempDir(), "--rdb-key-save-delay", "100000000")
