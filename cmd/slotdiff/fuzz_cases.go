@@ -16,7 +16,7 @@ import (
 // for every mutantsPerHistory mutants.
 const (
 	historyTime       = 45 * time.Second
-	mutantsPerHistory = 4
+	mutantsPerHistory = 3
 )
 
 func fuzzCasesCommand() *cobra.Command {

@@ -18,8 +18,8 @@ func (e *Engine) longHistories(episodeSeed uint64) (out []*chain) {
 	for n := range e.Histories {
 		c := &scenario.Case{Path: "history" + scenario.Ext, Loose: true, Sections: []scenario.Section{{}}}
 		c.Header = scenario.Header{Source: "slotdiff fuzz cases", Deadline: longDeadline, ProbeAtEnd: true, NativeConf: true}
-		switch steps := &c.Sections[0].Steps; n % 8 {
-		case 1:
+		switch steps := &c.Sections[0].Steps; n % 10 {
+		case 1, 5, 8:
 			*steps = streamHistory(r)
 		case 2:
 			*steps = transferHistory(r, e.env.Server.Lacks)

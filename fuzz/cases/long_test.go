@@ -8,6 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -22,6 +24,19 @@ func TestFewLongHistoriesAreHeldBack(t *testing.T) {
 	}
 	if len(held) > e.Histories/10 {
 		t.Errorf("held back: %q", held)
+	}
+}
+
+func TestNoBugOfRedisHoldsBackAHistoryOfData(t *testing.T) {
+	t.Parallel()
+	reference := bugs.Detect(oracle.Identity{Product: "redis", Version: "8.6.3"})
+	if !reference.Has(bugs.SortStaleErrno) {
+		t.Fatal("the bugs of Redis are not detected")
+	}
+	for _, ch := range (&Engine{Histories: 3}).longHistories(1)[1:] {
+		if why := hazard(ch.mutants[0], reference); why != "" {
+			t.Errorf("held back as %s", why)
+		}
 	}
 }
 

@@ -32,7 +32,12 @@ const (
 	transferTag    = "{t}"
 	keyTypes       = "slhezx"
 	transferRounds = 10
-	streamWrites   = 60
+)
+
+// A history has so many writes in its replication stream, or before each round of transfers. Starting Redis costs as much as hundreds.
+const (
+	streamWrites = 1000
+	roundWrites  = 60
 )
 
 func newTransfer(r *rand.Rand) *transfer {
@@ -55,9 +60,9 @@ func (t *transfer) fill(line, counter string) string {
 		case 'n':
 			return strconv.Itoa(t.count)
 		case 't':
-			return fmt.Sprintf("9000%d%03d50000", t.IntN(10), t.count) // no two are equal, even without the last five digits
-		case 'f':
-			return oneOf(t.Rand, "1", "-inf", "1e300", "0.30000000000000004", "1.0000000000000002")
+			return fmt.Sprintf("900%d%04d50000", t.IntN(10), t.count) // no two are equal, even without the last five digits
+		case 'f': // an exponent of three digits would have the history held back, as a trigger of sort-stale-errno
+			return oneOf(t.Rand, "1", "-inf", "1e99", "0.30000000000000004", "1.0000000000000002")
 		case 'v':
 			return oneOf(t.Rand, "v", `""`, "-1", "007", "9223372036854775807", `"\x00\r\n"`, strings.Repeat("long", 20))
 		case 'k':
@@ -118,6 +123,9 @@ func transferHistory(r *rand.Rand, lacks feature.Set) []scenario.Step {
 		moves = append(moves, t.migrate, t.migrate)
 	}
 	for range transferRounds {
+		for range roundWrites {
+			t.write("ALL")
+		}
 		t.writeSome()
 		oneOf(r, moves...)()
 		t.readBack()
