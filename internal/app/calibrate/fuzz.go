@@ -33,6 +33,8 @@ type Fuzzing struct {
 	Fuzzers []string
 	// Duration is the time for a fault, which the fuzzers share equally.
 	Duration time.Duration
+	// Episodes ends each campaign after so many. Zero means no limit, as it does for Duration.
+	Episodes int
 	Seed     uint64
 	// Dir keeps the campaigns. If it is empty, they are removed.
 	Dir string
@@ -223,7 +225,7 @@ func (p *fuzzProgram) run(ctx context.Context, on []int, args ...string) (*os.Pr
 func (p *fuzzProgram) fuzz(ctx context.Context, engine string, on []int) (found []finding, cpu time.Duration, err error) {
 	limit := p.Duration / time.Duration(len(p.Fuzzers))
 	state, err := p.run(ctx, on, "fuzz", engine, "--seed", strconv.FormatUint(p.Seed, 10), "--max-time", limit.String(),
-		"--max-reduce-time", "2s", "--out", p.Dir)
+		"--execs", strconv.Itoa(p.Episodes), "--max-reduce-time", "2s", "--out", p.Dir)
 	if err != nil {
 		return nil, 0, err
 	}

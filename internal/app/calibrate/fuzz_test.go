@@ -59,7 +59,7 @@ func TestFuzzFindsAFault(t *testing.T) {
 	}
 	const name = "fail-length-counts-gossip"
 	faults := slices.DeleteFunc(slices.Clone(registry.Yardstick()), func(f registry.Fault) bool { return f.Name != name })
-	y, err := Fuzz(t.Context(), Fuzzing{Program: program, Oracle: "process", Fuzzers: []string{"bus"}, Duration: 40 * time.Second, Seed: 1}, faults, t.Output())
+	y, err := Fuzz(t.Context(), Fuzzing{Program: program, Oracle: "process", Fuzzers: []string{"bus"}, Episodes: 2, Seed: 1}, faults, t.Output())
 	if err != nil || !slices.Equal(y.Turns[0].Found, []string{name}) {
 		t.Errorf("%+v, %v", y, err)
 	}
