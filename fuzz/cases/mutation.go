@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
 	"regexp"
@@ -334,7 +335,9 @@ func capAcknowledgment(c *scenario.Case, st *scenario.Step) {
 // (cluster_legacy.c:clusterHandleConfigEpochCollision), and that has to be the same one on both sides.
 func (m *mutation) orderID(st *scenario.Step) {
 	if _, has := st.Option("id"); st.Actor == "puppet" && !has && m.keep == 0 {
-		st.Words = append(st.Words, scenario.Lit(fmt.Sprintf("id=%s%016x%016x", oneOf(m.Rand, "00000000", "ffffffff"), m.Uint64(), m.Uint64())))
+		sum := sha256.Sum256(scenario.Format(m.c)) // a draw would change which mutants a seed has
+		prefix := []string{"00000000", "ffffffff"}[sum[0]%2]
+		st.Words = append(st.Words, scenario.Lit(fmt.Sprintf("id=%s%x", prefix, sum[16:])))
 	}
 }
 
