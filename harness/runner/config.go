@@ -99,12 +99,14 @@ type Config struct {
 	// OnStep, if set, is called after every step, from the goroutine of Run.
 	OnStep func(*verdict.Step)
 
-	starts         suite.Gate
-	tls            *transport.TLS // the transport of the case's context
-	retry          bool           // this is a retry, so no wait is cut short because of other cases
-	setUpUntil     int            // if not zero, only the steps up to this line run, and of those only the ones that build the topology
-	survivesOnly   bool           // the case is target-only for this run, and its steps may go unanswered
-	despiteMissing bool           // see [Probed.TryAnyway]
+	starts       suite.Gate
+	tls          *transport.TLS // the transport of the case's context
+	retry        bool           // this is a retry, so no wait is cut short because of other cases
+	setUpUntil   int            // if not zero, only the steps up to this line run, and of those only the ones that build the topology
+	survivesOnly bool           // the case is target-only for this run, and its steps may go unanswered
+	// asked is set if the judge runs the oracle alone. It then gets the checks at the end even if it departs from the recording.
+	asked          bool
+	despiteMissing bool // see [Probed.TryAnyway]
 }
 
 // The values of [Config].Mode.

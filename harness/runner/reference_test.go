@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -126,6 +127,22 @@ func TestOnlyRedisIsTrusted(t *testing.T) {
 		c.Header.Recorded, c.Loose = tc.id.Short(), false
 		if got := (Config{TrustRecording: true}).trusts(c, versioned{nil, tc.id}); got != tc.want {
 			t.Errorf("%s: trusted is %v", tc.id.Short(), got)
+		}
+	}
+}
+
+// A side that the judge runs alone can show that it does not start from its own nodes.conf either, whatever the recording says.
+func TestSideAloneGetsTheChecksAtTheEnd(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"node a\n----\nok\n", "node a\n----\nok\n\na GET x\n----\n\"recorded\"\n"} {
+		d := faketest.New(map[string]string{"(restart)": "corrupted"})
+		d.Product = "valkey"
+		var trial judge.Case
+		Config{Oracle: d, Target: d, Snapshot: true}.equip(&trial, parseCase(t, text), nil)
+		for side, res := range map[string]*verdict.Result{"oracle": trial.Reference(t.Context()), "target": trial.Target(t.Context())} {
+			if !strings.Contains(res.Cause, "does not start again") {
+				t.Errorf("%s, %q: %s %s", side, text, res.Verdict, res.Cause)
+			}
 		}
 	}
 }

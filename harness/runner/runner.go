@@ -231,7 +231,7 @@ func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict
 func (r *run) close(ctx context.Context, healthy bool) {
 	ctx, cancel := r.sides.Within(ctx, endAllowance)
 	defer cancel()
-	passing := r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known
+	passing := r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known || r.res.Verdict == verdict.Unknown && r.cfg.asked
 	var step *verdict.Step
 	step, r.res.Sides = r.sides.Close(ctx, execute.Ending{
 		Check: healthy && passing && !r.judge.Over() && !r.cfg.SkipEnd, KillOracle: r.suspectsReused(),
