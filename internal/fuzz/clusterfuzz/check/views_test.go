@@ -120,6 +120,8 @@ func TestRejoin(t *testing.T) {
 	for waited, want := range map[time.Duration]string{100 * time.Millisecond: "as soon as", time.Second: ""} {
 		wantCause(t, Rejoin("a", before, viewOf("a", healthy), before.Asked.Add(waited), time.Second), want)
 	}
+	before.Self.Master = "b" // a replica does not wait, and may be elected before the next poll
+	wantCause(t, Rejoin("a", before, viewOf("a", healthy), before.Asked, time.Second), "")
 }
 
 func TestSavedView(t *testing.T) {
