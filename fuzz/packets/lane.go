@@ -189,6 +189,9 @@ func (ln *lane) perform(ctx context.Context, st *busgen.Step, dials *[busgen.Act
 		ln.flush()
 		ln.waited++
 		errs := ln.awaitExpected(st)
+		if ctx.Err() != nil && errs != [2]error{} && !errors.Is(errs[1], errClosed) { // a wait that was cut short proves nothing
+			return nil, ctx.Err()
+		}
 		if client.IsTimeout(errs[0]) && client.IsTimeout(errs[1]) {
 			return ln.abandon(st.Op), errBothSilent
 		}
@@ -322,11 +325,12 @@ func (ln *lane) look(ctx context.Context, op int) (*failure, error) {
 	return ln.check(ctx, op, func() (difference, error) { return ln.compareViews(false) })
 }
 
-// check compares the states until they are equal or the settle time is over, and returns the failure that remains, or nil.
+// check compares the states until they are equal or the settle time is over, and returns the failure that remains, or nil. The end
+// of the campaign does not shorten that time, because a side may then be a few packets behind.
 func (ln *lane) check(ctx context.Context, op int, compare func() (difference, error)) (*failure, error) {
 	var d difference
 	var err error
-	state.Settle(ctx, cmp.Or(ln.settle, settleTime), func() bool {
+	state.Settle(context.WithoutCancel(ctx), cmp.Or(ln.settle, settleTime), func() bool {
 		d, err = compare()
 		return err != nil || d.none()
 	})

@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -210,5 +211,18 @@ func TestFactsOfAnEpisodeAreCounted(t *testing.T) {
 	ln.noFacts = outcomes.OldBaseline
 	if got := e.compareOn(t.Context(), ln, episode).Facts.String(); got != "1: 1 not compared (old-baseline 1)" {
 		t.Error(got)
+	}
+}
+
+func TestStatesSettleWhenTheTimeIsUp(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	looks := []difference{{text: "a side is behind"}, {}}
+	f, err := new(lane).check(ctx, 0, func() (d difference, _ error) {
+		d, looks = looks[0], looks[1:]
+		return d, nil
+	})
+	if f != nil || err != nil {
+		t.Errorf("%+v, %v", f, err)
 	}
 }
