@@ -136,7 +136,8 @@ func transferHistory(r *rand.Rand, lacks feature.Set) []scenario.Step {
 var transferSlot = slot.Of([]byte(transferTag))
 
 func (t *transfer) form() {
-	directives := "cluster-node-timeout=600000 repl-diskless-sync-delay=0 repl-diskless-sync=" + oneOf(t.Rand, "yes", "no") +
+	// Handshakes that cross can close a link, and Valkey waits a tenth of the node timeout before it dials again.
+	directives := "cluster-node-timeout=30000 repl-diskless-sync-delay=0 repl-diskless-sync=" + oneOf(t.Rand, "yes", "no") +
 		" repl-diskless-load=" + oneOf(t.Rand, "disabled", "swapdb") + " repl-backlog-size=" + oneOf(t.Rand, "16kb", "1mb")
 	for i, node := range []string{"a", "b", "c"} {
 		t.add(step("node %s %s", node, directives), step("%s CLUSTER SET-CONFIG-EPOCH %d", node, i+1))
