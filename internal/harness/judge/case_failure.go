@@ -47,6 +47,9 @@ func failureOf(r *verdict.Result, side verdict.Source) failure {
 				break
 			}
 		}
+		if report := crash.Final(f.Detail); f.Kind == verdict.FaultInvariant && f.Report == "" && report != nil && report.Key() != "" {
+			return failure{st, f, string(verdict.FaultCrash) + " " + report.Key()} // its text names the node and the signal, which vary
+		}
 		if f.Kind == verdict.FaultHang {
 			how = ""
 		}
@@ -59,7 +62,7 @@ func failureOf(r *verdict.Result, side verdict.Source) failure {
 func (f failure) line() int { return cmp.Or(f.step.Line, math.MaxInt) }
 
 // ruleOnTarget rules on a failure of the target. It is inherited if the reference fails in the same way, and no later than the target ever
-// does: a new crash may look just like an old one that needs more input.
+// does: a new crash may look just like an old one that needs more input. A race that spares the target in every retry has no fixed place.
 func (c *Case) ruleOnTarget(ctx context.Context, o observation, f failure) outcome.Outcome {
 	comes := c.comesAgain(ctx, o, c.Retries, func(r *verdict.Result) bool { return failed(r) || r.TargetFailed() })
 	if !comes && f.fault.Timing {
@@ -75,7 +78,7 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f failure) outco
 		theirs := failureOf(r, verdict.Oracle)
 		return theirs.signature == f.signature && slices.ContainsFunc(append(c.reruns.all(), o.run), func(r *verdict.Result) bool {
 			ours := failureOf(r, verdict.Target)
-			return ours.signature == f.signature && theirs.line() <= ours.line()
+			return ours.signature == f.signature && (!comes || theirs.line() <= ours.line())
 		})
 	}
 	rerun, control := c.reruns.series(o.run), c.references.series(nil)
