@@ -7,6 +7,7 @@ package state
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -121,6 +122,8 @@ func byKey(lines []string) map[string]Fact {
 type Comparison struct {
 	// Lenient leaves out the facts that the target does not show, and those of newerKinds.
 	Lenient bool
+	// Redials is set if a timer may replace the link to a silent peer. A request for votes skips a peer that has no link at that moment.
+	Redials bool
 
 	shown  [2]map[string]bool // every line, by side
 	latest [2]map[string]Fact
@@ -195,6 +198,8 @@ func (c *Comparison) pair(key string) (want, got Fact, left outcome.Outcome) {
 		return want, got, outcome.Unavailable // a mask has replaced the mark of this kind
 	case c.Masked():
 		return want, got, outcome.Masked
+	case c.Redials && want.About == "auth-req_sent" && oneApart(want.Value, got.Value):
+		return want, got, outcome.Timers
 	case shown && !(c.Lenient && slices.Contains(newerKinds, want.Kind)):
 		return want, got, ""
 	case c.Lenient:
@@ -205,6 +210,13 @@ func (c *Comparison) pair(key string) (want, got Fact, left outcome.Outcome) {
 	got = want
 	got.Value = Missing
 	return want, got, ""
+}
+
+// oneApart reports whether two counts differ by one, and neither is zero.
+func oneApart(a, b string) bool {
+	x, _ := strconv.Atoi(a) // any other value counts as zero
+	y, _ := strconv.Atoi(b)
+	return min(x, y) > 0 && max(x, y) == min(x, y)+1
 }
 
 // Tally counts the facts of the reference, apart from those that differ.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
@@ -60,6 +62,24 @@ func TestOldBaselineMeetsNoNewKind(t *testing.T) {
 		c := state.Comparison{Lenient: old}
 		if c.Add([]string{"a master-host: ::1", "a my-epoch: 1"}, []string{"a master-host: 127.0.0.1", "a my-epoch: 2"}) != old {
 			t.Errorf("with an old baseline: %t; differences: %v", old, state.Differences(c.Result()))
+		}
+	}
+}
+
+func TestRequestThatFoundNoLink(t *testing.T) {
+	for _, tc := range []struct {
+		counter, want, got string
+		redials, agree     bool
+	}{
+		{"auth-req_sent", "6", "5", true, true},
+		{"auth-req_sent", "6", "5", false, false},
+		{"auth-req_sent", "6", "9", true, false},
+		{"auth-req_sent", "0", "1", true, false},
+		{"auth-ack_sent", "2", "1", true, false},
+	} {
+		c, key := state.Comparison{Redials: tc.redials}, "a packets "+tc.counter+": "
+		if agree := c.Add([]string{key + tc.want}, []string{key + tc.got}); agree != tc.agree || (c.Tally()[outcome.Timers] == 1) != agree {
+			t.Errorf("%+v: agree is %t; %s", tc, agree, c.Tally())
 		}
 	}
 }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -86,6 +87,12 @@ func (t *Traits) MaxSpeed(limit int) int {
 		limit = min(limit, int(timeout/minTimeout))
 	}
 	return max(1, limit)
+}
+
+// Redials reports whether a node timeout is so short that a node replaces its link to a silent peer during the case
+// (cluster_legacy.c:clusterCron).
+func (t *Traits) Redials() bool {
+	return len(t.timeouts) > 0 && slices.Min(t.timeouts) <= 5*time.Second
 }
 
 func goesDownAgain(c *verb.Case) bool {
