@@ -104,6 +104,7 @@ func (ln *lane) blankBoth(want, got []byte) (_, _ []byte) {
 
 // compareAnswers compares the frames that both sides have sent on a link since the last call.
 func (ln *lane) compareAnswers(l busgen.Link) difference {
+	ln.comparisons++
 	o, t := ln.sides[0], ln.sides[1]
 	co, ct := o.links[l.Index()], t.links[l.Index()]
 	if co == nil || ct == nil {
@@ -118,13 +119,13 @@ func (ln *lane) compareAnswers(l busgen.Link) difference {
 		ln.masked++ // every packet has its sender's own ID
 		bo, bt := ln.blankBoth(ln.omit.Apply(co.frame(i)), ln.omit.Apply(ct.frame(i)))
 		if ln.witnessed != nil {
-			ln.witnessed[answerPlace(l, co, i)] = string(bo)
+			ln.witnessed[ln.place(l, i)] = string(bo)
 		}
 		if !bytes.Equal(bo, bt) {
 			lines := firstDifference(bus.FrameText(bo), bus.FrameText(bt))
 			d := other("answers", lines.String())
 			d.lines, d.persistent = lines, persistentDifference(bo, bt)
-			d.place, d.whole = answerPlace(l, co, i), [2]string{string(bo), string(bt)}
+			d.place, d.whole = ln.place(l, i), [2]string{string(bo), string(bt)}
 			return d
 		}
 	}
@@ -159,7 +160,7 @@ func (ln *lane) inWindow(d difference, l busgen.Link, aspect string, shows func(
 	if d.none() && ln.witnessed == nil {
 		return d
 	}
-	place := fmt.Sprint(l, " ", aspect, " in window ", ln.waited)
+	place := ln.place(l, aspect)
 	if ln.witnessed != nil {
 		ln.witnessed[place] = shows(0)
 	}
@@ -169,9 +170,10 @@ func (ln *lane) inWindow(d difference, l busgen.Link, aspect string, shows func(
 	return d
 }
 
-// answerPlace names the ith waiting answer of a link by its number among all that the link has carried.
-func answerPlace(l busgen.Link, c *conn, i int) string {
-	return fmt.Sprint(l, " ", c.got-len(c.waiting)+i)
+// place names an aspect or an answer of a link in the current comparison. It is unique within a run, although a link can be dialed
+// again and the last window is compared once more at the end.
+func (ln *lane) place(l busgen.Link, part any) string {
+	return fmt.Sprintf("%s %v in window %d, comparison %d", l, part, ln.waited, ln.comparisons)
 }
 
 // persistentDifference returns the differences that would recur in every packet of the two senders: capability flags, extension types and

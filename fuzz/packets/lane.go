@@ -33,6 +33,7 @@ type lane struct {
 	// sent and waited count the packets and windows of the last run. cut says why it ended early, or is empty.
 	sent, waited uint64
 	cut          string
+	comparisons  int    // of the answers on a link
 	masked       uint64 // answers that differ and are equal under a mask
 	dropped      uint64 // answers of the oracle that were not compared
 	messages     int    // received by the oracle's subscriber
@@ -84,7 +85,7 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (failed 
 		return nil, err
 	}
 	ln.runs++
-	ln.sent, ln.waited, ln.cut = 0, 0, ""
+	ln.sent, ln.waited, ln.comparisons, ln.cut = 0, 0, 0, ""
 	for _, s := range ln.sides {
 		s.within, s.quit = replyTimeout, ctx.Done()
 		copy(s.Mark[:], fmt.Sprintf("%0*x", len(busgen.Mark), firstMark+ln.runs))

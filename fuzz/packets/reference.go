@@ -107,7 +107,8 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure) bool 
 		if r.Hit = got != nil && got.place == f.place; r.Hit {
 			r.Target = got.whole[1:]
 		}
-		if answer, ok := ln.witnessed[f.place]; ok && err == nil && (got == nil && ln.cut == "" || r.Hit) {
+		// A view has one place for all looks, so it counts only if the run got as far.
+		if answer, ok := ln.witnessed[f.place]; ok && err == nil && (f.view == "" || got == nil && ln.cut == "" || r.Hit) {
 			r.Reference = []string{answer}
 		}
 		return r

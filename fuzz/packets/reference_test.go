@@ -226,3 +226,14 @@ func TestStatesSettleWhenTheTimeIsUp(t *testing.T) {
 		t.Errorf("%+v, %v", f, err)
 	}
 }
+
+// A later comparison of a link must not replace what the oracle showed in an earlier one.
+func TestEveryComparisonHasItsOwnPlace(t *testing.T) {
+	ln, l := &lane{sides: [2]*side{{}, {}}, witnessed: map[string]string{}}, busgen.Link{}
+	ln.sides[0].links[l.Index()], ln.sides[1].links[l.Index()] = &conn{}, &conn{closed: true}
+	first := ln.compareAnswers(l)
+	ln.sides[0].links[l.Index()].closed = true
+	if last := ln.compareAnswers(l); first.none() || !last.none() || ln.witnessed[first.place] != first.whole[0] {
+		t.Errorf("%+v, then %+v; witnessed %q", first, last, ln.witnessed)
+	}
+}
