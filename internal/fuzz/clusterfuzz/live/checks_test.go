@@ -145,3 +145,15 @@ d :7@8 slave a 0 0 1 connected
 		}
 	}
 }
+
+func TestOnlyAReplicaIsBoundByTheBarrier(t *testing.T) {
+	for before, blamed := range map[string]bool{"slave a": true, "master -": false} {
+		_, c := scripted(t.Context(), t, "", nil)
+		c.setup.Barrier = 1
+		c.members[2].seen = viewOf(t, "c", strings.Replace(healthy, "slave a", before, 1))
+		c.observer.observe(c.members[2], viewOf(t, "c", strings.Replace(healthy, "slave a", "slave b", 1)))
+		if err := c.close(); err != nil || c.run.Fails(record.Converges) != blamed {
+			t.Errorf("from %s: %v, %v", before, c.run.Violations, err)
+		}
+	}
+}

@@ -131,7 +131,8 @@ func (ob *observer) observe(m *member, v *check.View) {
 		if m.copied = true; master != nil {
 			change.Of = master.name
 			if master.shard != m.shard {
-				if ob.movesReplicas() && plan.Replicas(&ob.setup) <= ob.setup.Barrier {
+				wasMaster := before != nil && before.Self.Master == "" // it follows whichever node has taken its last slot
+				if !wasMaster && ob.movesReplicas() && plan.Replicas(&ob.setup) <= ob.setup.Barrier {
 					ob.violate(record.Violated(record.Converges, "a replica leaves a master that cannot spare it", "%s follows %s", m.name, master.name).AsPolicy())
 				}
 				m.shard, m.stale, ob.exposure.reshuffled = master.shard, true, true
