@@ -31,3 +31,13 @@ func TestFirstShardIDIsUnknownOnlyWhileAPongIsOnItsWay(t *testing.T) {
 		}
 	}
 }
+
+func TestEarlyElectionIsCounted(t *testing.T) {
+	for role, want := range map[string]string{"slave": "6", "master": "0"} {
+		info := Info{"role": role, "sent": "6"}
+		v := reading{Node: Node{Origin: Origin{info: info}}, Topology: Topology{Info: info}}
+		if got := v.counted("sent"); got != want {
+			t.Errorf("started as %s: %s, want %s", role, got, want)
+		}
+	}
+}
