@@ -46,7 +46,7 @@ func (cfg Config) whole(c *scenario.Case) *scenario.Case {
 // referenceAlone returns the configuration that runs a case on the oracle, with the same input as in a run on both sides.
 func (cfg Config) referenceAlone(c *scenario.Case) Config {
 	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, OldChecks: cfg.OldChecks, starts: cfg.starts}
-	alone.Unrecorded, alone.asked = cfg.Unrecorded, true
+	alone.Unrecorded, alone.SkipEnd, alone.asked = cfg.Unrecorded, cfg.SkipEnd, true
 	if cfg.OmitIn != nil {
 		alone.Omit = cfg.OmitIn(c)
 	}
