@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 

@@ -42,7 +42,7 @@ func unheardMaster(nodes []client.NodeLine) string {
 
 // counted returns by how much a counter has grown. It may not have started at zero, because servers are reused.
 func (v *reading) counted(name string) string {
-	now, _ := strconv.Atoi(v.Info[name]) // a counter is not listed while it is zero
+	now, _ := strconv.Atoi(v.Info[name])  // a counter is not listed while it is zero
 	if v.Origin.info["role"] == "slave" { // it is not reused, and may have begun an election before it was first asked
 		return strconv.Itoa(now)
 	}
