@@ -41,6 +41,11 @@ func (ln *lane) awaitExpected(st *busgen.Step) (errs [2]error) {
 	return errs
 }
 
+// stillWaiting reports whether an answer is missing that more time could bring. It cannot if the target has exited or closed the link.
+func (ln *lane) stillWaiting(errs [2]error) bool {
+	return errs != [2]error{} && !errors.Is(errs[1], errClosed) && client.Ended(ln.sides[1].node) == nil
+}
+
 // errClosed means that a node has closed a link on which more answers were expected.
 var errClosed = errors.New("closed")
 

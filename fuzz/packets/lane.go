@@ -190,7 +190,8 @@ func (ln *lane) perform(ctx context.Context, st *busgen.Step, dials *[busgen.Act
 		ln.flush()
 		ln.waited++
 		errs := ln.awaitExpected(st)
-		if ctx.Err() != nil && errs != [2]error{} && !errors.Is(errs[1], errClosed) { // a wait that was cut short proves nothing
+		if ctx.Err() != nil && ln.stillWaiting(errs) {
+			ln.facts.Add(outcomes.Stopped, 1)
 			return nil, ctx.Err()
 		}
 		if client.IsTimeout(errs[0]) && client.IsTimeout(errs[1]) {

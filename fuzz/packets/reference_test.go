@@ -237,3 +237,31 @@ func TestEveryComparisonHasItsOwnPlace(t *testing.T) {
 		t.Errorf("%+v, then %+v; witnessed %q", first, last, ln.witnessed)
 	}
 }
+
+// A wait that the time limit cuts short is counted, and does not hide that the target has died.
+func TestWaitAtTheTimeLimit(t *testing.T) {
+	t.Parallel()
+	received := func(n int) string { return fmt.Sprintf("$%d\r\n%s%d\r\n\r\n", len(receivedField)+3, receivedField, n) }
+	server := func(info string) *faketest.Driver { return faketest.New(map[string]string{"CLUSTER INFO": info}) }
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, dead := range []bool{false, true} {
+		ln := openEngine(t, campaign.Env{Oracle: server(received(1)), Target: server(received(0))}, 1).lanes[0]
+		for _, s := range ln.sides {
+			if err := s.launch(t.Context(), "a"); err != nil {
+				t.Fatal(err)
+			}
+			s.quit = over.Done()
+		}
+		if target := ln.sides[1]; dead {
+			if err := target.node.Kill(); err != nil {
+				t.Fatal(err)
+			}
+			<-target.node.Done()
+		}
+		f, err := ln.perform(over, &busgen.Step{Do: busgen.DoSend, Received: 1}, nil)
+		if (f != nil) != dead || (ln.facts[outcomes.Stopped] == 1) == dead {
+			t.Errorf("dead is %t: %+v, %v; facts %s", dead, f, err, ln.facts)
+		}
+	}
+}
