@@ -88,10 +88,8 @@ type fuzzer interface {
 // Fuzz injects faults into the bundled node, and counts those that the fuzzers find. The faults of the yardstick share their campaigns, and
 // any other has its own. The result is not nil if the node was built.
 func Fuzz(ctx context.Context, o Fuzzing, faults []registry.Fault, progress io.Writer) (_ *Yield, err error) {
-	if o.Program == "" {
-		if o.Program, err = os.Executable(); err != nil {
-			return nil, err
-		}
+	if o.Program, err = executable(o.Program); err != nil {
+		return nil, err
 	}
 	overlay, err := registry.Combine(".", faults)
 	if err != nil {
@@ -102,7 +100,9 @@ func Fuzz(ctx context.Context, o Fuzzing, faults []registry.Fault, progress io.W
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, dir.Close()) }()
-	o.Dir = cmp.Or(o.Dir, dir.Path())
+	if o.Dir, err = filepath.Abs(cmp.Or(o.Dir, dir.Path())); err != nil {
+		return nil, err
+	}
 	node, err := overlay.Build(ctx, dir.Path())
 	if err != nil {
 		return nil, err
@@ -118,6 +118,18 @@ func Fuzz(ctx context.Context, o Fuzzing, faults []registry.Fault, progress io.W
 		}
 	}
 	return s.run(ctx, o.Fuzzers, groups)
+}
+
+// executable returns the absolute path of a program, or of this one if name is empty.
+func executable(name string) (string, error) {
+	if name == "" {
+		return os.Executable()
+	}
+	path, err := exec.LookPath(name)
+	if err != nil {
+		return "", fmt.Errorf("--program: %w", err)
+	}
+	return filepath.Abs(path)
 }
 
 // fuzzSearch traces the findings of campaigns to the faults that cause them.
@@ -213,6 +225,7 @@ type fuzzProgram struct {
 // run runs the program. An exit code that is no verdict is an error. Of the drivers, only cmd: passes the environment on.
 func (p *fuzzProgram) run(ctx context.Context, on []int, args ...string) (*os.ProcessState, error) {
 	cmd := exec.CommandContext(ctx, p.Program, append(args, "--oracle", p.Oracle, "--target", "cmd:"+shellquote.Join(p.node))...)
+	cmd.Dir = filepath.Dir(p.node) // in this checkout, an earlier release would read cases that it does not understand
 	cmd.Env = append(os.Environ(), planted.ChooseAll(on...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops its servers
 	out, err := cmd.CombinedOutput()

@@ -2,7 +2,9 @@ package calibrate
 
 import (
 	"context"
+	"errors"
 	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
@@ -45,6 +47,22 @@ func TestFindingsAreTracedToFaults(t *testing.T) {
 	}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
+	}
+}
+
+// A slotdiff that runs in a checkout reads the cases there. An earlier release must use its own.
+func TestProgramRunsOutsideTheCheckout(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := errors.Join(os.Mkdir("cases", 0o755), os.WriteFile("earlier", []byte("#!/bin/sh\ntest ! -d cases || exit 3\n"), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	program, err := executable("./earlier")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &fuzzProgram{Fuzzing{Program: program}, filepath.Join(t.TempDir(), "slotnode")}
+	if _, err := p.run(t.Context(), nil, "fuzz"); err != nil {
+		t.Error(err)
 	}
 }
 
