@@ -18,10 +18,11 @@ type survey struct {
 	swaps    map[string][]string // the commands whose routing has changed in each way
 	oneSided map[string]bool     // the checks that refuse a request which the other release lets pass
 	gained   map[string]string   // the mark of each command and option that cells show to be new
+	general  map[string]bool     // the rewordings that are not confined to the commands of one data type
 }
 
 func (s *Summary) survey() survey {
-	out := survey{map[string][]string{}, map[string]bool{}, map[string]string{}}
+	out := survey{map[string][]string{}, map[string]bool{}, map[string]string{}, s.generalRewordings()}
 	for i := range s.Causes {
 		k := causekey.Parse(s.Causes[i].Cause)
 		if swap := k.Swap(); swap != "" && !slices.Contains(out.swaps[swap], k.Command()) {
@@ -57,6 +58,12 @@ func (all survey) gain(h *Hit) string {
 
 // commonError matches the errors that many checks give.
 var commonError = regexp.MustCompile(`syntax error$|not an integer|not a valid|out of range|no such key|unknown command`)
+
+// These match the errors of a server that executes no command at all, and those of a request that names none.
+var (
+	earlyRefusal  = regexp.MustCompile(`^-(NOAUTH|LOADING|BUSY|MASTERDOWN) `)
+	notDispatched = regexp.MustCompile(`^-"?ERR (unknown (sub)?command '|wrong number of arguments for)`)
+)
 
 // checks names the checks that refuse a hit's request in the old and in the new release. A name is empty unless the error shows which
 // check it is.
@@ -103,7 +110,11 @@ func (h *Hit) changeMarks(id string, vague bool, all survey) []string {
 	case strings.HasPrefix(k.Got, causekey.ExtraFields) || h.Want == "the end" && strings.Contains(h.Got, ":"):
 		return []string{id, "the field " + h.Got[:strings.IndexAny(h.Got+",", ",:")]}
 	case k.Subject == causekey.AnyError:
-		return []string{cmp.Or(rewording(h.Want, h.Got), id)}
+		return h.wordingMarks(id, all)
+	case earlyRefusal.MatchString(h.Got) && notDispatched.MatchString(h.Want):
+		return []string{id, h.Got + " before the command is looked up"}
+	case h.flagMarks() != nil && (k.Anywhere() || strings.HasPrefix(k.Subject, "recv ")):
+		return append(h.flagMarks(), id)
 	case k.InView():
 		_, w, g := edit(h.Want, h.Got)
 		return []string{id + whose.ReplaceAllString(fmt.Sprint(w, g), "")}
@@ -137,36 +148,18 @@ func formMarks(k causekey.Key, args []string) (marks []string) {
 	return marks
 }
 
-// edit returns the words in which two lines differ, and the word before them.
-func edit(want, got string) (before string, w, g []string) {
-	w, g = strings.Fields(want), strings.Fields(got)
-	for len(w) > 0 && len(g) > 0 && w[0] == g[0] {
-		before, w, g = w[0], w[1:], g[1:]
-	}
-	for len(w) > 0 && len(g) > 0 && w[len(w)-1] == g[len(g)-1] {
-		w, g = w[:len(w)-1], g[:len(g)-1]
-	}
-	return before, w, g
-}
+// whose matches numbers and the names of nodes. It leaves "port" of "$a.port".
+var whose = regexp.MustCompile(`\$\w+\.|\b[0-9a-f]{40}\b|[0-9]+`)
 
-// rewording names the edit between two sentences. It is empty if only names and numbers differ.
-func rewording(want, got string) string {
-	fold := func(s string) string { return particular.ReplaceAllString(quoted.ReplaceAllString(s, "''"), "N") }
-	before, w, g := edit(fold(want), fold(got))
-	switch {
-	case len(w)+len(g) == 0:
-		return ""
-	case len(g) == 0 && strings.HasSuffix(before, ":"): // a label has lost its value, whatever that was
-		return before
+// flagMarks returns the mark of the flags that a packet has lost and gained, if a hit is about those.
+func (h *Hit) flagMarks() []string {
+	_, want, got := edit(h.Want, h.Got)
+	if len(want) != 1 || len(got) != 1 || !strings.HasPrefix(want[0], "flags=") || !strings.HasPrefix(got[0], "flags=") {
+		return nil
 	}
-	return fmt.Sprint(before, w, g)
+	_, lost, gained := edit(strings.ReplaceAll(want[0], ",", " "), strings.ReplaceAll(got[0], ",", " "))
+	return []string{fmt.Sprint("the flags of a packet", lost, gained)}
 }
-
-var (
-	// whose matches numbers and the names of nodes. It leaves "port" of "$a.port".
-	whose  = regexp.MustCompile(`\$\w+\.|\b[0-9a-f]{40}\b|[0-9]+`)
-	quoted = regexp.MustCompile(`'[^']*'`)
-)
 
 // step returns the step that shows a hit, or an empty one if the summary does not have it.
 func (h *Hit) step() *StepEntry {
@@ -183,6 +176,14 @@ func (h *Hit) arguments() []string {
 	text := cmp.Or(h.Cell.Call, h.step().Text)
 	_, rest, _ := strings.Cut(text, causekey.Key{Subject: h.Subject}.Command()+" ")
 	return wordsOf(rest)
+}
+
+// Request names what a hit has asked: the call of a cell, CONFIG with its directive, or else the command or verb.
+func (h *Hit) Request() string {
+	if args := h.arguments(); h.Cell.Call == "" && strings.HasPrefix(h.Subject, "CONFIG ") && len(args) > 0 {
+		return h.Subject + " " + args[0]
+	}
+	return cmp.Or(h.Cell.Call, h.Subject)
 }
 
 // trend is 1 if a number has grown, -1 if it has fallen, and 0 for other answers.

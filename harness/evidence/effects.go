@@ -1,8 +1,10 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
@@ -62,9 +64,7 @@ func markEffects(hits Hits, marks [][]string, origin map[int]int) {
 // effect names what a hit reads and what has led to it. It is empty unless both are known.
 func (h *Hit) effect(s *scene) string {
 	k, text := causekey.Parse(h.Cause), h.step().Text
-	if calls := callsCluster.FindAllStringSubmatch(text, -1); len(calls) == 1 && runsScript(k.Command()) {
-		k.Subject = "CLUSTER " + strings.ToUpper(calls[0][1])
-	}
+	k.Subject = cmp.Or(h.Calls(), k.Subject)
 	name, counter := k.Name(), countsPackets.FindStringSubmatch(text)
 	setting := s.settings[strings.Trim(strings.TrimPrefix(h.Got, ":"), `"`)]
 	switch {
@@ -82,6 +82,9 @@ func (h *Hit) effect(s *scene) string {
 		return given("more "+strings.ToUpper(counter[1]), s.admin)
 	case name == "snapshot: shard-id" || k.Subject == "CLUSTER MYSHARDID" && k.Want == "":
 		return given("the shard id", s.admin)
+	case k.Subject == "CLUSTER COUNT-FAILURE-REPORTS" && k.Want == "" || name == "snapshot: failure-reports":
+		_, was, is := edit(h.Want, h.Got)
+		return fmt.Sprint("failure reports ", slices.Compare(is, was))
 	case k.Subject == "recv" && k.Got == "closed" && len(s.previous) > 1 && strings.HasPrefix(text, s.previous[0]+" "):
 		command := s.previous[1:min(3, len(s.previous))]
 		return given("closed, not "+k.Want, strings.Join(causekey.Options(command), " "))
@@ -91,6 +94,15 @@ func (h *Hit) effect(s *scene) string {
 		return given(name, "a script in the transaction")
 	}
 	return fmt.Sprintln(h.In.Case, h.Line, h.Want, h.Got)
+}
+
+// Calls returns the subcommand of CLUSTER that a hit's script calls, if there is just one. It is empty for any other step.
+func (h *Hit) Calls() string {
+	calls := callsCluster.FindAllStringSubmatch(h.step().Text, -1)
+	if len(calls) != 1 || !runsScript(causekey.Parse(h.Cause).Command()) {
+		return ""
+	}
+	return "CLUSTER " + strings.ToUpper(calls[0][1])
 }
 
 func given(what, circumstance string) string {

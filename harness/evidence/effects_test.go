@@ -30,7 +30,11 @@ func entriesOf(cases string) []evidence.Hits {
 			p.Bad = append(p.Bad, evidence.StepEntry{Line: line, Text: f[0]})
 			for _, name := range f[3:] {
 				k := causekey.Parse("divergence " + name)
-				c.Differences = append(c.Differences, evidence.Difference{Cause: k.String(), Title: name, Line: line, Subject: k.Subject, Want: f[1], Got: f[2]})
+				subject := k.Subject
+				if subject == causekey.AnyError { // its key does not name the command
+					subject = strings.Fields(f[0])[1]
+				}
+				c.Differences = append(c.Differences, evidence.Difference{Cause: k.String(), Title: name, Line: line, Subject: subject, Want: f[1], Got: f[2]})
 				s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: k.String(), Kind: k.Kind, Case: c.Case}})
 			}
 		}
@@ -120,6 +124,33 @@ func TestOneEffectReadInTwoWays(t *testing.T) {
 			[]string{"no score|>no key|"},
 		},
 		{
+			"a script that stops elsewhere", `a EVAL x 1 k|-ERR a|-ERR b|any error: wording of -ERR a; a GET k|$-1|"2"|GET: bulk, not nil`,
+			[]string{"GET k>GET l", "EVAL x 1>SORT"},
+		},
+		{
+			"a counter and a script", `a CLUSTER INFO|x:1|x:0|CLUSTER INFO: x; a EVAL "redis.call('cluster', 'info')" 0|"8"|"0"|EVAL: bulk of another value`,
+			[]string{"'info'>'nodes'", "; a EVAL> & a EVAL"},
+		},
+		{
+			"a process that goes on", "exits a|exited|running|exits: running, not exited; p recv AUTH_ACK|ACK|nothing|recv AUTH_ACK: nothing, not line",
+			[]string{"; p recv> & p recv"},
+		},
+		{
+			"failure reports", "a CLUSTER COUNT-FAILURE-REPORTS x|:1|:0|CLUSTER COUNT-FAILURE-REPORTS: integer of another value & " +
+				"snapshot|2|0|snapshot: failure-reports",
+			[]string{":1|:0>:1|:2"},
+		},
+		{
+			"a flag", "p recv PING|flags=a,0x8|flags=a,extensions,0x8|any packet: flags extensions more & " +
+				"p recv PONG|flags=a|flags=a,extensions|recv PONG: flags after PING",
+			[]string{"a,extensions,>a,0x4,"},
+		},
+		{
+			"a password first", "a GOT|-ERR unknown command 'GOT'|-NOAUTH x|GOT: an answer, not -ERR unknown command & " +
+				"a GET|-ERR wrong number of arguments for 'get'|-NOAUTH x|GET: an answer, not -ERR wrong number of arguments",
+			[]string{"NOAUTH>WRONGTYPE", "unknown command 'GOT'>syntax error"},
+		},
+		{
 			"one directive", "a CONFIG GET d|*0|*2|CONFIG GET: array of another value & a CONFIG SET d 1|-ERR unknown|+OK|CONFIG SET: +OK, not -ERR unknown",
 			[]string{"GET d>GET e"},
 		},
@@ -133,6 +164,47 @@ func TestOneEffectReadInTwoWays(t *testing.T) {
 				t.Errorf("%s with %q: %d entries, want 2", tc.what, miss, len(got))
 			}
 		}
+	}
+}
+
+func TestTotalsOfASnapshotFollowItsNodes(t *testing.T) {
+	for parts, want := range map[[2]string]int{
+		{"slots of a node", "cluster_size"}: 1, {"slots of a node", "flags of a node"}: 2, {"cluster_my_epoch", "cluster_size"}: 2,
+	} {
+		if got := entriesOf("snapshot a state|x|y|snapshot state: " + parts[0] + "|snapshot state: " + parts[1]); len(got) != want {
+			t.Errorf("%q: %d entries, want %d", parts, len(got), want)
+		}
+	}
+}
+
+func TestRewordings(t *testing.T) {
+	reworded := func(command, want, got string) string {
+		return fmt.Sprintf("a %s k|-ERR %s|-ERR %s|any error: wording of -ERR %[2]s", command, want, got)
+	}
+	for _, tc := range []struct {
+		what string
+		hits []string
+		want int
+	}{
+		{"two errors of one command", []string{reworded("HSETEX", "a", "b"), reworded("HSETEX", "c", "d")}, 1},
+		{"and one of them in another", []string{reworded("HSETEX", "a", "b"), reworded("HSETEX", "c", "d"), reworded("HTTL", "c", "d")}, 1},
+		{"and in another data type", []string{reworded("HSETEX", "a", "b"), reworded("HSETEX", "c", "d"), reworded("LPOP", "c", "d")}, 2},
+		{"errors of two commands", []string{reworded("HSETEX", "a", "b"), reworded("HTTL", "c", "d")}, 2},
+		{"two errors of scripts", []string{reworded("EVAL", "a", "b"), reworded("EVAL", "c", "d")}, 2},
+		{"with the place in a script", []string{reworded("EVAL", "a", "b"), reworded("EVAL", "a script: 1f, on x", "b script: on x")}, 1},
+	} {
+		if got := entriesOf(strings.Join(tc.hits, " & ")); len(got) != tc.want {
+			t.Errorf("%s: %d entries, want %d", tc.what, len(got), tc.want)
+		}
+	}
+}
+
+// One script that differs in many cases does not absorb another script whose key is the same.
+func TestFrequentScriptHidesNoOther(t *testing.T) {
+	const differs = `" 0|"1"|"0"|EVAL: bulk of another value`
+	got := entriesOf(strings.Repeat(`a EVAL "redis.call('x')`+differs+" & ", 12) + `a EVAL "redis.call('y')` + differs)
+	if len(got) != 2 {
+		t.Errorf("%d entries, want 2", len(got))
 	}
 }
 

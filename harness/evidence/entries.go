@@ -40,8 +40,18 @@ func (s *Summary) BetweenReleases() bool {
 	return s.Policy.OnlyNew || s.Oracle.Product == s.Target.Product
 }
 
-// maxVague is the most cases in which a vague cause is taken for as many changes. In more, it is the command itself that has changed.
+// maxVague is the most places in which a vague cause is taken for as many changes. In more, it is the command itself that has changed.
 const maxVague = 8
+
+// place is where a hit shows: its script, or else its case. One script in many cases says nothing about other scripts.
+func (h *Hit) place() string {
+	if strings.HasPrefix(h.Subject, "EVAL") {
+		if args := h.arguments(); len(args) > 0 {
+			return args[0]
+		}
+	}
+	return h.In.Case
+}
 
 // Entries joins the hits that keep selects into entries, in the order of their causes.
 func (s *Summary) Entries(keep func(Hit) bool) []Hits {
@@ -54,15 +64,15 @@ func (s *Summary) Entries(keep func(Hit) bool) []Hits {
 	if releases {
 		origin = origins(all)
 	}
-	cases := map[string][]*CaseEntry{}
+	places := map[string][]string{}
 	for i, h := range all {
-		if _, follows := origin[i]; !follows && !slices.Contains(cases[h.Cause], h.In) {
-			cases[h.Cause] = append(cases[h.Cause], h.In)
+		if _, follows := origin[i]; !follows && !slices.Contains(places[h.Cause], h.place()) {
+			places[h.Cause] = append(places[h.Cause], h.place())
 		}
 	}
 	marks, survey := make([][]string, len(all)), s.survey()
 	for i, h := range all {
-		id, vague := causekey.EntryID(h.Cause, releases), causekey.IsVague(h.Cause, releases) && len(cases[h.Cause]) <= maxVague
+		id, vague := causekey.EntryID(h.Cause, releases), causekey.IsVague(h.Cause, releases) && len(places[h.Cause]) <= maxVague
 		if vague && h.Cell.Call == "" {
 			name, _ := scenario.SplitMix(h.In.Case)
 			id += " in " + name

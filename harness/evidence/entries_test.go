@@ -22,6 +22,8 @@ func TestEntries(t *testing.T) {
 		{"one packet after two events", []string{"recv PONG: line, not nothing after PING", "recv PONG: line, not nothing after EXEC"}, 1, 1},
 		{"two places in a stream", []string{"recv: bulk of another value after PSYNC", "recv: bulk of another value after PSYNC"}, 2, 2},
 		{"two lists of keys", []string{"COMMAND GETKEYS of GET: array of another value", "COMMAND GETKEYS of SET: array of another value"}, 1, 2},
+		{"one answer to two malformed packets", []string{"recv PONG: PONG ext after PING ext-short", "recv PONG: PONG ext after PING gossip-short"}, 1, 1},
+		{"two malformed packets", []string{"recv PONG: line, not nothing after PING ext-short", "recv PONG: line, not nothing after PING gossip-short"}, 1, 2},
 		{"two fields", []string{"INFO: role", "INFO: blocked_clients"}, 2, 2},
 		{"two counts of keys", slices.Repeat([]string{"DBSIZE: integer of another value"}, 2), 1, 2},
 		{"every count of keys", slices.Repeat([]string{"DBSIZE: integer of another value"}, 20), 1, 1},

@@ -3,6 +3,7 @@ package evidence
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -22,7 +23,9 @@ var commandInfo = sync.OnceValue(func() map[string]commands.Info {
 	return byName
 })
 
-func (h *Hit) info() commands.Info { return commandInfo()[causekey.Key{Subject: h.Subject}.Command()] }
+func (d *Difference) info() commands.Info {
+	return commandInfo()[causekey.Key{Subject: d.Subject}.Command()]
+}
 
 // key returns the first key of a hit's command, or "".
 func (h *Hit) key() string {
@@ -43,6 +46,20 @@ func (h *Hit) reaches(later *Hit) bool {
 	return h.Line < later.Line && !otherKey
 }
 
+// explainsAtOnce reports whether a hit explains the next one of its case, although it would explain no later one.
+func (h *Hit) explainsAtOnce(next *Hit) bool {
+	switch {
+	case !next.dependsOnState():
+		return false
+	case h.Line == next.Line: // the totals of a snapshot follow from its nodes
+		return strings.HasPrefix(h.Subject, "snapshot ") && strings.Contains(h.Cause, " of a node") && !strings.Contains(next.Cause, " of a node")
+	case next.Calls() != "":
+		return next.Calls() == h.Subject && !causekey.Parse(h.Cause).OfFields()
+	}
+	// A script that fails with another error may have stopped at another call.
+	return runsScript(h.Subject) && slices.Contains(next.info().Flags, "readonly") && next.key() != "" && next.key() == h.key()
+}
+
 // refusedByOne reports whether just one side has answered with an error.
 func (h *Hit) refusedByOne() bool {
 	byTarget, byReference := causekey.Parse(cmp.Or(h.Exact, h.Cause)).Refusals()
@@ -57,8 +74,11 @@ func (h *Hit) parts() bool {
 		return !slices.Contains(h.info().Flags, "readonly")
 	}
 	return !k.Anywhere() && !k.OfFields() && k.Kind == causekey.Divergence &&
-		(causekey.IsVague(h.Cause, true) || k.InView() || k.Subject != k.Command())
+		(causekey.IsVague(h.Cause, true) || k.InView() || k.Subject != k.Command() || actingVerb.MatchString(k.Subject))
 }
+
+// actingVerb matches the verbs after whose failure a process or a peer has not done what the case goes on from.
+var actingVerb = regexp.MustCompile(`^(exits|accept|reply \w+)$`)
 
 // dependsOnState reports whether a hit may be due to the state of the sides, and not to its request or to the form of its answer. A
 // transaction is taken to set up what it reads.
@@ -85,10 +105,18 @@ func origins(hits Hits) map[int]int {
 	for _, own := range byCase {
 		slices.SortStableFunc(own, func(a, b int) int { return hits[a].Line - hits[b].Line })
 		var parted []int // the latest first
-		for _, i := range own {
-			if at := slices.IndexFunc(parted, func(p int) bool { return hits[p].reaches(&hits[i]) }); at >= 0 && hits[i].dependsOnState() {
+		for n, i := range own {
+			at := slices.IndexFunc(parted, func(p int) bool { return hits[p].reaches(&hits[i]) })
+			switch {
+			case at >= 0 && hits[i].dependsOnState():
 				out[i] = parted[at]
-			} else if hits[i].parts() {
+			case n > 0 && hits[own[n-1]].explainsAtOnce(&hits[i]):
+				origin, follows := out[own[n-1]]
+				if !follows {
+					origin = own[n-1]
+				}
+				out[i] = origin
+			case hits[i].parts():
 				parted = slices.Insert(parted, 0, i)
 			}
 		}

@@ -85,9 +85,9 @@ func (f *finding) heading() string {
 	return "**" + sentence(f.hits[0], f.change) + "**"
 }
 
-// gained lists the options that a command has gained between two releases, if that is the finding.
+// gained lists the options that a command has gained between two releases, if that is the finding. One that is always refused is no gain.
 func (f *finding) gained() string {
-	if !f.change {
+	if !f.change || !slices.ContainsFunc(f.hits, func(h evidence.Hit) bool { return !strings.HasPrefix(h.Got, "-") }) {
 		return ""
 	}
 	return strings.Join(f.hits.Options(), ", ")

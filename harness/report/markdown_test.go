@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // This is the complete summary of a run, as it appears on the page of a CI job.
@@ -77,5 +78,32 @@ func TestEntryShowsTheCellOfARow(t *testing.T) {
 	}}})))
 	if !strings.Contains(got, "DEL k\n   (the slot is migrating)") || !strings.Contains(got, "- -ASK\n   + :0") {
 		t.Error(got)
+	}
+}
+
+// A heading says what was asked: the directive, the command that a script reads, or an option that is now accepted.
+func TestHeadingsNameTheRequest(t *testing.T) {
+	option := verdict.Cell{Call: "COPY k l DB 1", Options: "DB"}
+	for _, tc := range []struct {
+		subject, step, got string
+		cell               verdict.Cell
+		want               string
+	}{
+		{"CONFIG GET", "a CONFIG GET databases", ":4", verdict.Cell{}, "The answer to `CONFIG GET databases`"},
+		{"EVAL", `a EVAL "redis.call('cluster', 'myshardid')" 0`, ":4", verdict.Cell{}, "a script that reads `CLUSTER MYSHARDID`"},
+		{"COPY", "a row COPY", ":1", option, "New or changed options of `COPY`: `DB`"},
+		{"COPY", "a row COPY", "-TRYAGAIN", option, "The answer to `COPY k l DB 1`"},
+	} {
+		key := "divergence " + tc.subject + ": another, not -ERR"
+		got := string(must(Markdown(&evidence.Summary{
+			Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), Causes: []evidence.CauseEntry{{Cause: key}},
+			Cases: []evidence.CaseEntry{{
+				Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 1, Subject: tc.subject, Want: "-ERR", Got: tc.got, Cell: tc.cell}},
+				Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: tc.step}}}},
+			}},
+		})))
+		if !strings.Contains(got, tc.want) {
+			t.Errorf("no %q in\n%s", tc.want, got)
+		}
 	}
 }

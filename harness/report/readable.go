@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -66,7 +65,7 @@ func sentence(h evidence.Hit, change bool) string {
 	if _, step := badStep(h.In, h.Line); change && h.Cell.Call != "" && step != nil && step.Oracle == nil {
 		now, before = "", "; the command is new, and its own key specification calls for "
 	}
-	subject := code(cmp.Or(h.Cell.Call, h.Subject))
+	subject := code(h.Request())
 	switch {
 	case k.Got == causekey.UnknownCommand && k.Want == "":
 		return fmt.Sprintf("%s is %san unknown command", code(k.Command()), now)
@@ -82,6 +81,8 @@ func sentence(h evidence.Hit, change bool) string {
 		subject = fmt.Sprintf("At the end of a case, %s", factMeaning(k.Got))
 	case strings.Contains(h.Cell.Situation, "multi") && strings.HasSuffix(h.Cell.Want, "\n"+h.Want):
 		subject = "The answer to `EXEC` after " + subject
+	case h.Calls() != "":
+		subject = "The answer to a script that reads " + code(h.Calls())
 	case strings.HasPrefix(h.Subject, "recv"):
 		subject = "What arrives at " + subject
 	default:

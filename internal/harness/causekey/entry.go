@@ -18,7 +18,7 @@ func EntryID(key string, betweenReleases bool) string {
 		return key
 	case k.Anywhere() || k.Subject == Snapshot || g.Theme == MissingCommands:
 		return g.Theme
-	case betweenReleases && k.AfterMalformed():
+	case betweenReleases && k.AfterMalformed() && (k.Want != "" || !strings.HasPrefix(k.Subject, "recv ")): // one side has not answered it
 		return key
 	case betweenReleases && k.swapsRedirects():
 		return Key{Got: k.Got, Want: k.Want}.String()
