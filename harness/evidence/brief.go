@@ -20,7 +20,7 @@ type Brief struct {
 const maxBrief = 200
 
 // maxInput is how many lines of its input a [Brief] keeps.
-const maxInput = 10
+const maxInput = 20
 
 // brief shortens a step to its first line, plus the query if the step polls, and the beginning of any other input.
 func brief(s *verdict.Step) Brief {

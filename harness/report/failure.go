@@ -173,9 +173,12 @@ func faulty(s *evidence.StepEntry) bool {
 }
 
 // shorten abbreviates the unchanged spans of a long line. Both sides of a row have the same unchanged spans, so they stay comparable.
+// A line without changes, such as one that only one side has, keeps its beginning.
 func shorten(list []Span) []Span {
 	if utf8.RuneCountInString(text(list)) <= longLine {
 		return list
+	} else if len(list) == 1 && !list[0].Mark {
+		return []Span{{Text: safetext.Ellipsis(list[0].Text, 2*longLine)}}
 	}
 	out := make([]Span, 0, len(list))
 	for i, s := range list {

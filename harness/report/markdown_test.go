@@ -107,3 +107,12 @@ func TestHeadingsNameTheRequest(t *testing.T) {
 		}
 	}
 }
+
+// A long line that only one side has is often the reason for a failure, such as a server's last words.
+func TestLongLineOfOneSideIsShown(t *testing.T) {
+	line := "Unrecoverable error: corrupted cluster config file " + strings.Repeat("x", 3*longLine)
+	rows := Align(nil, []string{line})
+	if got := text(shorten(rows[0].Got)); !strings.HasPrefix(got, line[:longLine]) || len(got) >= len(line) {
+		t.Errorf("got %q", got)
+	}
+}
