@@ -81,6 +81,7 @@ func (d *Difference) checks() (names [2]string) {
 func (h *Hit) withChecks(marks []string, all survey) []string {
 	switch checks := h.checks(); {
 	case all.gain(h) != "" || h.Subject == "CONFIG SET":
+	case causekey.Parse(h.Cause).Subject == causekey.AnyPayload: // a wrong checksum gets the same error as a later version
 	case checks[1] != "" && all.oneSided[checks[1]]:
 		return checks[1:]
 	case checks[0] != "" && all.oneSided[checks[0]]:

@@ -216,6 +216,8 @@ func TestTwoChangesStayApart(t *testing.T) {
 		"two new commands": "a CLUSTER X|-ERR unknown X|+OK|CLUSTER X: +OK, not -ERR unknown; a CLUSTER Y|-ERR unknown Y|+OK|CLUSTER Y: +OK, not -ERR unknown",
 		"an old and a new check": "a MOVE k|-ERR old|:1|MOVE: integer, not -ERR old & a GET k|$-1|-ERR new|GET: -ERR new, not nil & " +
 			"a MOVE k|-ERR old|-ERR new|any error: wording of -ERR old",
+		"a version and a checksum": "a RESTORE k 0 x|-ERR bad payload|+OK|any payload: RDB version accepted & " +
+			"a RESTORE k 0 y|-ERR bad payload|+OK|RESTORE: +OK, not -ERR bad payload",
 		"a shared effect": "a SET k X" + lifted + "SET: integer, not -ERR syntax error; a TTL k|:-2|:-1|TTL: integer of another value & " +
 			"a XADD k X" + lifted + "XADD: integer, not -ERR syntax error; a TTL k|:-2|:-1|TTL: integer of another value",
 	} {

@@ -3,8 +3,10 @@ package payload
 
 import (
 	"encoding/binary"
+	"fmt"
 	"hash/crc64"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -22,7 +24,7 @@ var jones = crc64.MakeTable(0x95ac9329ac4bc9b5)
 // Parse reads a quoted string as a payload. ok is false if it is too short to be one.
 func Parse(quoted string) (p Payload, ok bool) {
 	const versionLen, sumLen = 2, 8
-	b, err := resp.Unquote(strings.TrimSpace(quoted))
+	b, err := resp.Unquote(escapeUTF8(strings.TrimSpace(quoted)))
 	if err != nil || len(b) < versionLen+sumLen {
 		return p, false
 	}
@@ -30,4 +32,17 @@ func Parse(quoted string) (p Payload, ok bool) {
 	sum := ^crc64.Update(^uint64(0), jones, b[:end]) // Redis inverts neither the start value nor the result
 	version := binary.LittleEndian.Uint16(b[end-versionLen:])
 	return Payload{string(b[:end-versionLen]), version, version != 0 && sum == binary.LittleEndian.Uint64(b[end:])}, true
+}
+
+// escapeUTF8 escapes the bytes beyond ASCII. A case leaves those of a checksum unescaped where they happen to form a character.
+func escapeUTF8(text string) string {
+	var b strings.Builder
+	for _, c := range []byte(text) {
+		if c < utf8.RuneSelf {
+			b.WriteByte(c)
+		} else {
+			fmt.Fprintf(&b, `\x%02x`, c)
+		}
+	}
+	return b.String()
 }
