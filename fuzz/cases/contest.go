@@ -81,7 +81,9 @@ func (c *contest) form(asReplica bool) {
 	}
 	node := step("node a %s", directives)
 	node.Input = strings.Split(withLowestID(strings.Join(conf, "\n"))+"\nvars currentEpoch 3 lastVoteEpoch 0", "\n")
-	c.add(node, awaitLong("a", "CLUSTER INFO | cluster_size", "cluster_size:3"), step("r reply PING PONG within=%s link=in", maxSweepWait))
+	c.add(node, awaitLong("a", "CLUSTER INFO | cluster_size", "cluster_size:3"))
+	// Without the fence, the first event could overtake this PONG, which would then undo it.
+	c.add(step("r reply PING PONG within=%s link=in", maxSweepWait), step("r fence a link=in within=%s", maxSweepWait))
 	c.sent = slices.DeleteFunc(c.sent, func(p sentPacket) bool { return !p.from.puppet })
 }
 

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -52,6 +53,19 @@ func TestHistoriesOfDataOnRedis(t *testing.T) {
 		shows := func(st verdict.Step) bool { return strings.Contains(strings.Join(st.Oracle.Given(), "\n"), want) }
 		if res.Verdict != verdict.Pass || !slices.ContainsFunc(res.Steps[max(0, len(res.Steps)-8):], shows) {
 			t.Errorf("history %d: %s, %s; want a pass that ends with %s", i, res.Verdict, res.Cause, want)
+		}
+	}
+}
+
+// Packets on two links can be read in either order, so a contest waits for each before it goes on.
+func TestContestFencesEveryPacket(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(20) {
+		steps := newContest(rand.New(rand.NewPCG(seed, 0)))
+		for i, st := range steps[:len(steps)-1] {
+			if verb := strings.Fields(st.Text() + " -")[1]; (verb == "send" || verb == "reply") && !strings.Contains(steps[i+1].Text(), " fence ") {
+				t.Fatalf("seed %d: %s is followed by %s", seed, st.Text(), steps[i+1].Text())
+			}
 		}
 	}
 }
