@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/clock"
+	"github.com/slotdiff/slotdiff/node/internal/cstr"
 	"github.com/slotdiff/slotdiff/node/internal/datacmd"
 )
 
@@ -49,7 +50,10 @@ func (e *Engine) replay(cmd *table.Command, argv [][]byte) error {
 	e.propagation.End(argv)
 	e.serveReady()
 	if len(c.Out) > 0 && c.Out[0] == '-' {
-		if err := e.failedReplay(c); err != nil {
+		if e.env.Standalone && string(c.Out) == "-"+datacmd.NoSuchDB+"\r\n" {
+			return errOtherDB(c.Cmd)
+		}
+		if err := e.failedReplay(strings.TrimRight(string(c.Out[1:]), "\r\n"), cmd.Name, e.replayer.fromMaster); err != nil {
 			return err
 		}
 	}
@@ -87,22 +91,19 @@ func (e *Engine) replayable(cmd *table.Command, argv [][]byte) error {
 
 // failedReplay logs the error reply of a replayed command. It returns an error if propagation-error-behavior makes that fatal. Mirrors
 // networking.c:afterErrorReply.
-func (e *Engine) failedReplay(c *client.Conn) error {
-	if e.env.Standalone && string(c.Out) == "-"+datacmd.NoSuchDB+"\r\n" {
-		return errOtherDB(c.Cmd)
-	}
+func (e *Engine) failedReplay(text, command string, fromMaster bool) error {
 	from, to, fatal := "server", "AOF-loading-client", e.settings.PropagationErrorBehavior
 	panics := fatal == "panic"
-	if e.replayer.fromMaster {
+	if fromMaster {
 		from, to, panics = "replica", "master", fatal != "ignore" && e.settings.ReplicaReadOnly
 	}
 	e.stats.UnexpectedErrors++
 	e.env.Logf(cluster.LevelWarning, "== CRITICAL == This %s is sending an error to its %s: '%s' after processing the command '%s'",
-		from, to, strings.TrimRight(string(c.Out[1:]), "\r\n"), c.Cmd.Name)
+		from, to, text, command)
 	if !panics {
 		return nil
 	}
-	return FatalReplay(fmt.Sprintf("This %s panicked sending an error to its %s after processing the command '%s'", from, to, c.Cmd.Name))
+	return FatalReplay(fmt.Sprintf("This %s panicked sending an error to its %s after processing the command '%s'", from, to, command))
 }
 
 // FatalReplay is an error that the configuration makes fatal: the node's data has diverged from its append-only file or master.
@@ -123,6 +124,24 @@ func (e errReplay) Error() string {
 type UnknownReplay string
 
 func (e UnknownReplay) Error() string { return "Unknown command '" + string(e) + "'" }
+
+// rejects reports whether Redis would reject a command from another node before running it, and logs it if so. The stream then goes on.
+// Mirrors server.c:commandCheckExistence and commandCheckArity.
+func (e *Engine) rejects(argv [][]byte) bool {
+	var err error
+	switch cmd := e.env.Command(argv); {
+	case cmd == nil:
+		err = e.failedReplay("unknown command '"+e.env.Redact(cstr.String(argv[0]))+"'", "<unknown>", true)
+	case !cmd.ArityOK(len(argv)):
+		err = e.failedReplay("wrong number of arguments for '"+cmd.Name+"' command", cmd.Name, true)
+	default:
+		return false
+	}
+	if err != nil {
+		panic(err)
+	}
+	return true
+}
 
 // applyCommand runs a command from a master or a migration source.
 func (e *Engine) applyCommand(argv [][]byte) error {

@@ -70,6 +70,8 @@ type Replica struct {
 	// Demoted makes PSYNC offer the server's own ID and offset even without a backlog. The caller sets it when a master begins to follow
 	// another; it lasts until that one has sent data. Mirrors replicationCacheMasterUsingMyself.
 	Demoted bool
+	// Uncached makes PSYNC ask for a full sync although there is a backlog. It lasts until the link is up again.
+	Uncached bool
 
 	backlog      *Backlog
 	settings     Settings
@@ -351,7 +353,7 @@ func (r *Replica) reply(now int64, line string) {
 			switch {
 			case r.Promotion == PromotionWanted:
 				r.send("PSYNC", r.backlog.ID, strconv.FormatInt(r.backlog.Offset+1, 10), "FAILOVER")
-			case (r.Demoted || r.backlog.Active()) && r.backlog.ID != "" && !r.rdbChannel:
+			case (r.Demoted || r.backlog.Active()) && !r.Uncached && r.backlog.ID != "" && !r.rdbChannel:
 				r.send("PSYNC", r.backlog.ID, strconv.FormatInt(r.backlog.Offset+1, 10))
 			default:
 				r.send("PSYNC", "?", "-1")
@@ -466,7 +468,7 @@ func (r *Replica) Loaded(now int64) {
 }
 
 func (r *Replica) online(now int64) {
-	r.backlog.Restored, r.Demoted = false, false
+	r.backlog.Restored, r.Demoted, r.Uncached = false, false, false
 	if r.DownSince != 0 {
 		r.Down += now - r.DownSince
 	}

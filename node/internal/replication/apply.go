@@ -15,8 +15,11 @@ import (
 var errDiverged = errors.New("a command of the master does not run here")
 
 // CutStream discards any partially received command or transaction. The stream resumes after the last applied command, or at a new
-// position.
-func (u *Upstream) CutStream() { u.stream, u.held = nil, nil }
+// position. A stream that was held cannot be resumed, because Redis does not cache a blocked master (networking.c:freeClient).
+func (u *Upstream) CutStream() {
+	u.Link.Uncached = u.Link.Uncached || u.held != nil
+	u.stream, u.held = nil, nil
+}
 
 // Apply executes bytes of the master's replication stream and forwards them unchanged to this node's replicas. Only complete transactions
 // are forwarded, so that those replicas are never ahead. After an error the data has diverged and needs a full resync.
@@ -84,12 +87,17 @@ func (u *Upstream) applyOne(argv [][]byte) error {
 		in.open = true
 	case word == "exec":
 		run := in.queued
+		if in.aborted {
+			run, in.aborted = nil, false
+		}
 		in.open, in.queued = false, nil
 		for _, q := range run {
 			if err := u.executor.Execute(q); err != nil {
 				return err
 			}
 		}
+	case u.executor.Rejects(argv):
+		in.aborted = in.open
 	case in.open:
 		in.queued = append(in.queued, client.CloneArgs(argv))
 	case word == "ping", word == "select" && len(argv) == 2 && string(argv[1]) == "0":

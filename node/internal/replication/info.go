@@ -101,8 +101,12 @@ func (u *Upstream) info(m *Addr, add func(string, any)) {
 		add("master_last_io_seconds_ago", -1)
 	}
 	add("master_sync_in_progress", cstr.BoolInt(syncs))
-	add("slave_read_repl_offset", u.downstream.Backlog.Offset+u.Unread())
-	add("slave_repl_offset", u.downstream.Backlog.Offset)
+	offset := u.downstream.Backlog.Offset
+	if f.Uncached {
+		offset = 1
+	}
+	add("slave_read_repl_offset", offset+u.Unread())
+	add("slave_repl_offset", offset)
 	add("replica_full_sync_buffer_size", f.Buffered())
 	add("replica_full_sync_buffer_peak", f.Peak)
 	add("master_current_sync_attempts", f.Attempts)

@@ -12,9 +12,10 @@ type Stream struct {
 	// Input is what the reader has not taken yet.
 	Input []byte
 
-	open   bool       // MULTI was received, but not yet EXEC
-	queued [][][]byte // the commands since then
-	begun  []byte     // their bytes, which are forwarded only with the EXEC
+	open    bool       // MULTI was received, but not yet EXEC
+	aborted bool       // one of its commands was rejected
+	queued  [][][]byte // the commands since then
+	begun   []byte     // their bytes, which are forwarded only with the EXEC
 }
 
 // NewStream returns an empty stream.

@@ -12,6 +12,8 @@ import (
 
 // Executor is what [Upstream] needs from the rest of the engine.
 type Executor interface {
+	// Rejects reports whether Redis would skip a command of the master, because it is unknown or has the wrong arity. It logs such a one.
+	Rejects(argv [][]byte) bool
 	// Execute runs a command of the master. An error means that this node cannot follow the stream.
 	Execute(argv [][]byte) error
 	// Keep lets the engine store an argument of the next command without a copy.
@@ -84,9 +86,10 @@ func (u *Upstream) LinkSettings() repl.Settings {
 // LinkUp reports whether the node is receiving its master's replication stream.
 func (u *Upstream) LinkUp() bool { return u.Link.State() == repl.Connected }
 
-// Resyncing reports whether a snapshot is replacing the data of this replica, other than by repl-diskless-load swapdb. The old keys still
-// serve, but the replica gossips offset 0 as Redis does, which hides it from CLUSTER SLOTS and ranks it last in an election.
-func (u *Upstream) Resyncing() bool { return u.Link.Loading() && !u.swapsDB() }
+// Resyncing reports whether this replica has lost its position in the stream, or a snapshot is replacing its data other than by
+// repl-diskless-load swapdb. The old keys still serve, but the replica gossips offset 0 as Redis does, which hides it from CLUSTER SLOTS
+// and ranks it last in an election.
+func (u *Upstream) Resyncing() bool { return u.Link.Uncached || u.Link.Loading() && !u.swapsDB() }
 
 // Loading reports whether a master's snapshot is being loaded, and whether Redis would serve its old keys meanwhile.
 func (u *Upstream) Loading() (loading, async bool) {
