@@ -56,7 +56,11 @@ const maxEvents = 5
 // continueHistory cuts the case off at some step, and appends events.
 func (m *mutation) continueHistory() {
 	if steps, first := m.steps(), afterActors(m.steps()); m.IntN(2) == 0 {
-		m.c.Sections[0].Steps = steps[:first+m.IntN(len(steps)-first+1)]
+		end := first + m.IntN(len(steps)-first+1)
+		for end > first && len(steps[end-1].Words) > 0 && steps[end-1].Words[0].String() == "set" {
+			end-- // a timer would decide whether the puppet announces the change
+		}
+		m.c.Sections[0].Steps = steps[:end]
 	}
 	h := &history{mutation: m, nodes: actorsOf(m.c, "node")}
 	h.subject = h.nodes[m.IntN(len(h.nodes))]

@@ -39,6 +39,28 @@ func TestMutantWaitsLessThanTheHarness(t *testing.T) {
 	}
 }
 
+func TestReplicasOfAMutantSyncAtOnce(t *testing.T) {
+	m := mutation{c: stripped(casetest.Parse(t, "x.case", "node a\n----\n\nnode b repl-diskless-sync-delay=9\n----\n"))}
+	if steps := m.finish().StepList(); steps[0].Text() != "node a repl-diskless-sync-delay=0" || steps[1].Text() != "node b repl-diskless-sync-delay=9" {
+		t.Errorf("%s; %s", steps[0].Text(), steps[1].Text())
+	}
+}
+
+// A history does not begin between a puppet's change and the packet that announces it.
+func TestHistoryKeepsAChangeWithItsPacket(t *testing.T) {
+	t.Parallel()
+	const change = "q set configEpoch=9\n----\n\nq send PING offset=7\n----\n"
+	for seed := range uint64(50) {
+		m := mutation{Rand: rand.New(rand.NewPCG(seed, 0)), c: stripped(casetest.Parse(t, "x.case", suspicion+"\n"+change))}
+		m.continueHistory()
+		for i, st := range m.steps() {
+			if st.Text() == "q set configEpoch=9" && m.steps()[i+1].Text() != "q send PING offset=7" {
+				t.Fatalf("seed %d: the change is followed by %s", seed, m.steps()[i+1].Text())
+			}
+		}
+	}
+}
+
 func TestHistoriesTakeTheSecondStep(t *testing.T) {
 	t.Parallel()
 	var all []string

@@ -341,6 +341,14 @@ func (m *mutation) orderID(st *scenario.Step) {
 	}
 }
 
+// syncAtOnce lets a real replica get its data within the short waits of a mutant. By default, Redis begins the transfer after five seconds.
+func (m *mutation) syncAtOnce(st *scenario.Step) {
+	const delay = "repl-diskless-sync-delay"
+	if _, has := st.Option(delay); st.Actor == "node" && !has && m.keep == 0 && len(actorsOf(m.c, "node")) > 1 {
+		st.Words = append(st.Words, scenario.Lit(delay+"=0"))
+	}
+}
+
 func hasNUL(w scenario.Word) bool {
 	s, _ := w.Literal()
 	return strings.IndexByte(s, 0) >= 0
@@ -359,6 +367,7 @@ func (m *mutation) finish() *scenario.Case {
 		capWaits(st, maxWait)
 		capAcknowledgment(m.c, st)
 		m.orderID(st)
+		m.syncAtOnce(st)
 	}
 	out, err := runner.Validate(m.c)
 	if err != nil {
