@@ -83,8 +83,8 @@ func (h *Hit) effect(s *scene) string {
 	case name == "snapshot: shard-id" || k.Subject == "CLUSTER MYSHARDID" && k.Want == "":
 		return given("the shard id", s.admin)
 	case k.Subject == "CLUSTER COUNT-FAILURE-REPORTS" && k.Want == "" || name == "snapshot: failure-reports":
-		_, was, is := edit(h.Want, h.Got)
-		return fmt.Sprint("failure reports ", slices.Compare(is, was))
+		_, was, is := edit(h.Want, h.Got) // a script may list several counts
+		return fmt.Sprint("failure reports ", cmp.Or(h.trend(), slices.Compare(is, was)))
 	case k.Subject == "recv" && k.Got == "closed" && len(s.previous) > 1 && strings.HasPrefix(text, s.previous[0]+" "):
 		command := s.previous[1:min(3, len(s.previous))]
 		return given("closed, not "+k.Want, strings.Join(causekey.Options(command), " "))

@@ -138,7 +138,7 @@ func TestOneEffectReadInTwoWays(t *testing.T) {
 		{
 			"failure reports", "a CLUSTER COUNT-FAILURE-REPORTS x|:1|:0|CLUSTER COUNT-FAILURE-REPORTS: integer of another value & " +
 				"snapshot|2|0|snapshot: failure-reports",
-			[]string{":1|:0>:1|:2"},
+			[]string{":1|:0>:1|:2", ":1|:0>:9|:10"},
 		},
 		{
 			"a flag", "p recv PING|flags=a,0x8|flags=a,extensions,0x8|any packet: flags extensions more & " +

@@ -45,7 +45,7 @@ const maxVague = 8
 
 // place is where a hit shows: its script, or else its case. One script in many cases says nothing about other scripts.
 func (h *Hit) place() string {
-	if strings.HasPrefix(h.Subject, "EVAL") {
+	if strings.HasPrefix(causekey.Parse(h.Cause).Command(), "EVAL") {
 		if args := h.arguments(); len(args) > 0 {
 			return args[0]
 		}
