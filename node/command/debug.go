@@ -52,7 +52,7 @@ var debugCommands = map[string]debugCommand{
 	"loadaof":                      {0, anyArgs, (*Engine).debugLoadAOF},
 	"log":                          {1, 1, debugLog},
 	"mark-internal-client":         {0, 1, debugMarkInternal},
-	"object":                       {1, anyArgs, debugKeys((*datacmd.Keyspace).DebugObject)},
+	"object":                       {1, 1, debugKeys((*datacmd.Keyspace).DebugObject)},
 	"oom":                          {0, 0, debugPanic},
 	"panic":                        {0, 0, debugPanic},
 	"pause-cron":                   {1, 1, debugSet(func(e *Engine, v float64) { e.debug.noCron = v != 0 })},

@@ -14,6 +14,7 @@ func TestDebugServer(t *testing.T) {
 		a DEBUG HTSTATS 9 => -ERR Out of range database
 		a DEBUG HTSTATS x => -ERR value is not an integer or out of range
 		a DEBUG SDSLEN {b}none => -ERR no such key
+		a DEBUG OBJECT b packed => -ERR unknown subcommand or wrong number of arguments for 'OBJECT'. Try DEBUG HELP.
 		a SET {b}n 12 => +OK
 		a DEBUG SDSLEN {b}n => -ERR Not an sds encoded string.
 		a DEBUG SCRIPT LIST => +OK
