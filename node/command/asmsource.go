@@ -121,7 +121,7 @@ func (e *Engine) applySlotCommand(argv [][]byte) error {
 			return errStrayMarker
 		}
 		return nil
-	case word == "select", word == "ping", e.rejects(argv):
+	case word == "select", word == "ping":
 		e.downstream.Forward(argv)
 		return nil
 	}

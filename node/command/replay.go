@@ -165,6 +165,8 @@ func (e *Engine) applyCommand(argv [][]byte) error {
 	}
 	if err == nil {
 		e.stats.Applied(cmd, argv, e.env.Gauges.Micros()-began)
+	} else if e.rejects(argv) {
+		return nil
 	}
 	return err
 }

@@ -96,8 +96,8 @@ func (u *Upstream) applyOne(argv [][]byte) error {
 				return err
 			}
 		}
-	case u.executor.Rejects(argv):
-		in.aborted = in.open
+	case in.open && u.executor.Rejects(argv):
+		in.aborted = true
 	case in.open:
 		in.queued = append(in.queued, client.CloneArgs(argv))
 	case word == "ping", word == "select" && len(argv) == 2 && string(argv[1]) == "0":

@@ -12,7 +12,7 @@ import (
 
 // Executor is what [Upstream] needs from the rest of the engine.
 type Executor interface {
-	// Rejects reports whether Redis would skip a command of the master, because it is unknown or has the wrong arity. It logs such a one.
+	// Rejects reports whether a command is unknown or has the wrong arity, and logs it if so. Execute skips such a command.
 	Rejects(argv [][]byte) bool
 	// Execute runs a command of the master. An error means that this node cannot follow the stream.
 	Execute(argv [][]byte) error
