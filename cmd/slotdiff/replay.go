@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -76,6 +77,7 @@ run, except with --bisect:
 	cmd.Flags().BoolVar(&bisect, "bisect", false, "exit as git bisect run expects: 0 good, 1 bad, 125 could not test")
 	opt.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
+	opt.gate.newFlag(cmd.Flags())
 	opt.gate.baselineFlag(cmd.Flags())
 	opt.gate.featureFlags(cmd.Flags())
 	cmd.Flags().IntVar(&opt.times, "times", 1, "run the case `N` times and report how often it reproduced")
@@ -118,6 +120,9 @@ func (r *replayer) replay(args []string, bisect bool) error {
 	}
 	if err := r.opt.check(); err != nil {
 		return r.explain(err)
+	}
+	if r.opt.gate.New && r.opt.times == 1 { // two builds need the retries to tell a change from what varies
+		r.opt.gate.Retries = gate.DefaultRetries
 	}
 	return r.run(r.cmd.Context(), cases)
 }
@@ -252,6 +257,9 @@ func (r *replayer) adopt(record replay.Record) error {
 		case "tls":
 			r.cmd.SetContext(transport.With(r.cmd.Context(), transport.Trusted()))
 			words = append(words, "--tls")
+			continue
+		case "new":
+			r.opt.gate.New, words = true, append(words, "--new")
 			continue
 		case "oracle", "target":
 			if spec, err := oracle.ParseSpec(f.Value); err == nil && spec.Kind == oracle.SpecAddr {

@@ -236,6 +236,9 @@ func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evid
 		AllowNet: loopback.In(ctx).Nets(), Baseline: s.gate.Baselines, Policy: s.gate.Policy(),
 		Render: report.HTML, Markdown: report.Markdown,
 	}
+	if s.gate.New {
+		opt.TargetFlags = append(opt.TargetFlags, "--new")
+	}
 	if opened.Oracle != nil {
 		opt.Oracle = new(opened.Oracle.Identity())
 	}

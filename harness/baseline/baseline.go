@@ -187,8 +187,15 @@ func (b *Baseline) Current() bool {
 // Migrate says that an update runs every case, so that it can bring the file to the latest format.
 func (b *Baseline) Migrate() { b.migrate = b.file != "" }
 
-// OnlyNew says that the fix of a known bug needs no entry.
-func (b *Baseline) OnlyNew() { b.onlyNew = true }
+// OnlyNew says that the sides are two builds. The fix of a known bug then needs no entry, and an empty file turns no check off.
+func (b *Baseline) OnlyNew() {
+	b.onlyNew = true
+	for _, d := range b.own {
+		if len(d.Entries)+len(d.Omits)+len(d.Holds) == 0 {
+			d.Format, d.BeforeProbe = known.LatestFormat, false
+		}
+	}
+}
 
 // Format returns the format whose checks and set-ups a run uses, and which an update writes. Entries keep their meaning only with those
 // that they were made with. The last file decides. A built-in list alone keeps the meaning that it had when it was released.

@@ -1,6 +1,7 @@
 package baseline
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -64,13 +65,22 @@ func (b *Baseline) remarkOn(bug *bugs.Bug, c *scenario.Case, step *verdict.Step)
 		panic(err) // they are embedded
 	}
 	expected := c.StepList()[number-1].Original()
+	has := bug.ReleaseOf(b.reference)
+	if b.onlyNew { // the answer says whether one of two builds has the bug, and only in a step that the table names
+		has = ""
+		for _, r := range all.WithRedis(c) {
+			if lines, ok := r.Answer(number, expected); ok && slices.Contains(steps, number) && runner.SameDespiteDialect(lines, step.Want) {
+				has = cmp.Or(has, bug.ReleaseOf(r.Server))
+			}
+		}
+	}
 	for _, r := range all.WithRedis(c) {
 		lines, ok := r.Answer(number, expected)
 		if !ok || !runner.SameDespiteDialect(lines, step.Target.Lines) {
 			continue
 		}
 		wasFixed := !runner.SameDespiteDialect(lines, step.Want)
-		if has := bug.ReleaseOf(b.reference); has != "" && bug.FixedIn(r.Server) && wasFixed {
+		if has != "" && bug.FixedIn(r.Server) && wasFixed {
 			return fmt.Sprintf("%s has bug %s here", has.Title(), bug.Name), "; the baseline line \"ok | fixes=all | REASON\" accepts the fix", true
 		}
 		if has := bug.ReleaseOf(r.Server); has != "" && slices.Contains(steps, number) {

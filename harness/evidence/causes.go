@@ -45,7 +45,7 @@ type causes []CauseEntry
 // add notes the causes of one case and returns their keys.
 func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 	for _, c := range res.Causes {
-		if slices.Contains(keys, c.Key) {
+		if slices.Contains(keys, c.Key) || isRuledFailure(c) {
 			continue
 		}
 		keys = append(keys, c.Key)

@@ -302,7 +302,7 @@ func sumUp(s *Summary, shards []*shard) {
 			s.Interrupted, s.NotRun = true, append(s.NotRun, left...)
 			stopped, stoppedSteps = append(stopped, sh.Stopped), stoppedSteps+sh.NotRunSteps
 		}
-		if !sh.Interrupted && sh.ExitCode != sh.outcomes().ExitCode(sh.Policy) { // it failed for a reason other than its outcomes
+		if !sh.Interrupted && sh.ExitCode != sh.outcomes().RunExitCode(sh.Policy) { // it failed for a reason other than its outcomes
 			codes = append(codes, sh.ExitCode)
 		}
 	}

@@ -56,15 +56,15 @@ type Ruled struct {
 func (s *Summary) Ruled() (out []Ruled) {
 	for i := range s.Cases {
 		c := &s.Cases[i]
-		if c.Ruling == "" {
-			continue
+		for _, r := range c.ruled() {
+			at := slices.IndexFunc(out, func(o Ruled) bool { return o.Fixed == r.Fixed && o.Title == r.Title })
+			if at < 0 {
+				at, out = len(out), append(out, r)
+			}
+			if !slices.Contains(out[at].Cases, c) {
+				out[at].Cases = append(out[at].Cases, c)
+			}
 		}
-		r := Ruled{Fixed: c.Ruling.IsFixed(), Title: c.ruledTitle()}
-		at := slices.IndexFunc(out, func(o Ruled) bool { return o.Fixed == r.Fixed && o.Title == r.Title })
-		if at < 0 {
-			at, out = len(out), append(out, r)
-		}
-		out[at].Cases = append(out[at].Cases, c)
 	}
 	slices.SortStableFunc(out, func(a, b Ruled) int {
 		if a.Fixed != b.Fixed {
@@ -75,25 +75,40 @@ func (s *Summary) Ruled() (out []Ruled) {
 	return out
 }
 
-// ruledTitle names the fault of an inherited or fixed case without the side that it was seen on, and without the input before it.
-func (c *CaseEntry) ruledTitle() string {
-	for _, d := range slices.Backward(c.Differences) {
-		key := causekey.Parse(d.Cause)
-		if c.Ruling == outcome.FixedAnswer && d.Bug != "" {
-			return "bug " + d.Bug
-		} else if c.Ruling != outcome.FixedAnswer && key.Kind != causekey.Divergence {
-			switch kind := strings.TrimPrefix(strings.TrimPrefix(key.Kind, "oracle-"), "target-"); kind {
-			case "hang":
-				key.Kind = "" // the subject says so
-			case "corrupt":
-				key.Kind = "invariant"
-			default:
-				key.Kind = kind
-			}
-			key.After = ""
-			return strings.TrimSpace(key.String())
+func isRuledFailure(c verdict.Cause) bool {
+	return c.Outcome.IsInherited() || c.Outcome == outcome.Fixed
+}
+
+// ruled returns the inherited and fixed faults of a case. It has more than one only if two builds have gone on after the first.
+func (c *CaseEntry) ruled() (out []Ruled) {
+	for _, d := range c.Differences {
+		if d.Ruling != "" {
+			out = append(out, Ruled{Fixed: d.Ruling.IsFixed(), Title: faultTitle(d)})
 		}
 	}
+	if out != nil || c.Ruling == "" {
+		return out
+	}
 	title, _, _ := strings.Cut(c.Cause, "\n")
-	return title
+	for _, d := range c.Differences {
+		if c.Ruling == outcome.FixedAnswer && d.Bug != "" {
+			title = "bug " + d.Bug
+		} else if c.Ruling != outcome.FixedAnswer && causekey.Parse(d.Cause).Kind != causekey.Divergence {
+			title = faultTitle(d)
+		}
+	}
+	return []Ruled{{Fixed: c.Ruling.IsFixed(), Title: title}}
+}
+
+// faultTitle names a fault without the side that it was seen on, and without the input before it.
+func faultTitle(d Difference) string {
+	key := causekey.Parse(d.Cause)
+	switch key.Kind = strings.TrimPrefix(strings.TrimPrefix(key.Kind, "oracle-"), "target-"); key.Kind {
+	case "hang":
+		key.Kind = "" // the subject says so
+	case "corrupt":
+		key.Kind = "invariant"
+	}
+	key.After = ""
+	return strings.TrimSpace(key.String())
 }

@@ -135,6 +135,8 @@ func meaning(o Options) string {
 	switch {
 	case o.Command == "control":
 		return "A second reference acts as the target, so any difference is a bug in the harness or the case."
+	case o.Policy.OnlyNew && o.Oracle != nil:
+		return fmt.Sprintf("%s against %s, both live.", target, o.Oracle.Short())
 	case o.Oracle == nil:
 		return fmt.Sprintf("%s against recorded answers (%s), without a live reference.", target, referenceName(o))
 	default:

@@ -169,11 +169,13 @@ type Difference struct {
 	New    bool `json:"new,omitempty"`
 	Varies bool `json:"varies,omitempty"`
 	// Earlier releases did not write the rest.
-	Title   string `json:"title,omitempty"`
-	Line    int    `json:"line,omitempty"`
-	Subject string `json:"subject,omitempty"`
-	Want    string `json:"want,omitempty"`
-	Got     string `json:"got,omitempty"`
+	// Ruling is set for a crash, a hang or a broken invariant that two builds have shown to be inherited or fixed.
+	Ruling  outcome.Outcome `json:"ruling,omitempty"`
+	Title   string          `json:"title,omitempty"`
+	Line    int             `json:"line,omitempty"`
+	Subject string          `json:"subject,omitempty"`
+	Want    string          `json:"want,omitempty"`
+	Got     string          `json:"got,omitempty"`
 	// Cell is zero unless the step is a row of a matrix.
 	Cell verdict.Cell `json:"cell,omitzero"`
 }
@@ -184,6 +186,9 @@ func differences(causes []verdict.Cause) (out []Difference) {
 		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value}
 		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
 		d.Title, d.Line, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Subject, c.Want, c.Got, c.Cell
+		if isRuledFailure(c) {
+			d.Ruling = c.Outcome
+		}
 		if c.General != c.Key {
 			d.General = c.General
 		}
@@ -377,7 +382,7 @@ func (s *Summary) count() {
 		s.Counts[s.Cases[i].Verdict]++
 	}
 	s.Outcomes = s.outcomes()
-	s.ExitCode, s.Profiles = s.Outcomes.ExitCode(s.Policy), scores(s.Cases)
+	s.ExitCode, s.Profiles = s.Outcomes.RunExitCode(s.Policy), scores(s.Cases)
 }
 
 // sort orders the cases by name and mode, independently of when they finished.

@@ -116,6 +116,8 @@ func (m *markdown) notCompared(open []finding) {
 func summaryTitle(s *evidence.Summary) string {
 	list := findings(s)
 	switch {
+	case doubt(s) != "":
+		return doubt(s)
 	case len(list) > 0:
 		return conclusion(s, list)
 	case s.ExitCode == verdict.ExitOK:

@@ -50,6 +50,14 @@ func switchAdvice(s *evidence.Summary) string {
 	return s.Outcomes.Advice(s.Policy)
 }
 
+// doubt says why a run that has no failure is inconclusive as a whole, or returns "".
+func doubt(s *evidence.Summary) string {
+	if why := s.Outcomes.Doubt(s.Policy); why != "" && s.ExitCode == verdict.ExitUnknown {
+		return "inconclusive: " + why
+	}
+	return ""
+}
+
 func outcomesText(s *evidence.Summary) string {
 	var b strings.Builder
 	for _, f := range ruled(s) {

@@ -249,6 +249,9 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	t.erase()
 	var b strings.Builder
 	list := findings(s)
+	if why := doubt(s); why != "" {
+		b.WriteString(why + "\n")
+	}
 	b.WriteString(flaky(s))
 	writeFindings(&b, s, list, t.opts)
 	b.WriteString("\n")

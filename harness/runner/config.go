@@ -86,7 +86,8 @@ type Config struct {
 	// OldChecks leaves out what baselines of formats 1 and 2 know nothing of: facts that only the oracle shows, directives and queries
 	// that only the target refuses, and missing replies in target-only cases.
 	OldChecks bool
-	// OnlyNew says that an inherited failure does not stop RunAll.
+	// OnlyNew compares two builds, and nothing else: no version and no recording decides, both sides get the same set-up and checks, and a
+	// case goes on past whatever it can. An inherited failure does not stop RunAll.
 	OnlyNew bool
 	// SkipEnd skips the end-of-case invariants, which restart every node.
 	SkipEnd bool
@@ -107,6 +108,11 @@ type Config struct {
 	// asked is set if the judge runs the oracle alone. It then gets the checks at the end even if it departs from the recording.
 	asked          bool
 	despiteMissing bool // see [Probed.TryAnyway]
+	// leftOut are the lines of the steps that two builds repeat a case without, and repeats counts how often they have. judgesEnd is set if
+	// the final state counts even after a difference.
+	leftOut   []int
+	repeats   int
+	judgesEnd bool
 }
 
 // The values of [Config].Mode.
@@ -125,8 +131,8 @@ type Proven struct {
 // trusts reports whether [Config.TrustRecording] applies to an oracle. Another reference than Redis 8.6 gets the same checks as the target,
 // because their commands can change its answers: Valkey lists slots twice in the first CLUSTER NODES after CLUSTER SHARDS.
 func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
-	return cfg.TrustRecording && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)
+	return cfg.TrustRecording && !cfg.OnlyNew && !c.Loose && c.Header.Recorded == d.Identity().Short() && !isForeign(c, d)
 }
 
-// probedTarget reports whether there is a target, and its features are known.
-func (cfg Config) probedTarget() bool { return cfg.Probed != nil && cfg.Target != nil }
+// probedTarget reports whether there is a server under test, and its features are known. Of two builds, either is one.
+func (cfg Config) probedTarget() bool { return cfg.Probed != nil && (cfg.Target != nil || cfg.OnlyNew) }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -22,7 +24,10 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	if cfg.Oracle == nil || cfg.Target == nil || cfg.Explore {
 		return
 	}
-	trial.AsRecorded = !trial.Own && !isForeign(c, cfg.Oracle)
+	if cfg.OnlyNew {
+		trial.Pair = &judge.Pair{Settle: compare.Settle, Without: func(steps []*verdict.Step) *judge.Case { return cfg.without(c, steps) }}
+	}
+	trial.AsRecorded = !trial.Own && !cfg.OnlyNew && !isForeign(c, cfg.Oracle)
 	trial.Reference = func(ctx context.Context) *verdict.Result { return Run(ctx, cfg.whole(c), cfg.referenceAlone(c)) }
 	trial.Target = func(ctx context.Context) *verdict.Result {
 		alone, own := cfg.whole(c), cfg
@@ -36,17 +41,25 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 // run out.
 func (cfg Config) whole(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
-	if last := len(out.Sections) - 1; cfg.Snapshot && !c.Header.TargetOnly && !matrix.IsSheet(c) && last >= 0 {
+	if last := len(out.Sections) - 1; cfg.takesSnapshots() && !c.Header.TargetOnly && !matrix.IsSheet(c) && last >= 0 {
 		out.Sections[last].Steps = append(out.Sections[last].Steps, FullSnapshotStep())
 	}
 	out.Header.Deadline = out.Deadline() * foreignSlowdown
 	return out
 }
 
+// takesSnapshots reports whether the sides have what a final snapshot needs.
+func (cfg Config) takesSnapshots() bool {
+	return cfg.Snapshot && (cfg.Probed == nil || cfg.Probed.Reference == nil || cfg.Probed.common().Lacks&plan.SnapshotNeeds == 0)
+}
+
 // referenceAlone returns the configuration that runs a case on the oracle, with the same input as in a run on both sides.
 func (cfg Config) referenceAlone(c *scenario.Case) Config {
 	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, OldChecks: cfg.OldChecks, starts: cfg.starts}
 	alone.Unrecorded, alone.SkipEnd, alone.asked = cfg.Unrecorded, cfg.SkipEnd, true
+	if cfg.OnlyNew {
+		alone.OnlyNew, alone.Probed, alone.leftOut = true, cfg.Probed, cfg.leftOut
+	}
 	if cfg.OmitIn != nil {
 		alone.Omit = cfg.OmitIn(c)
 	}

@@ -65,5 +65,6 @@ func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
 
 // byRecording reports whether a case is compared with its expected blocks although there is an oracle, which lacks its behavior.
 func (cfg Config) byRecording(c *scenario.Case) bool {
-	return cfg.Oracle != nil && cfg.Target != nil && !HasBehaviorOf(c, cfg.Oracle.Identity()) && cfg.Probed.HasBehaviorOf(c, cfg.Target.Identity())
+	return cfg.Oracle != nil && cfg.Target != nil && !cfg.OnlyNew && !HasBehaviorOf(c, cfg.Oracle.Identity()) &&
+		cfg.Probed.HasBehaviorOf(c, cfg.Target.Identity())
 }

@@ -20,7 +20,7 @@ import (
 
 // finalSnapshot compares the sides after the last step. It returns nil if the case has not shown that they should be in one state.
 func (r *run) finalSnapshot(ctx context.Context) *verdict.Step {
-	if r.res.Verdict != verdict.Pass || r.judge.Over() {
+	if r.res.Verdict != verdict.Pass && !r.cfg.OnlyNew || r.judge.Over() {
 		return nil
 	}
 	if r.res.End = r.withoutSnapshot(); r.res.End != "" {
@@ -38,7 +38,7 @@ func (r *run) finalSnapshot(ctx context.Context) *verdict.Step {
 
 // withoutSnapshot returns the outcome of the final state if no snapshot is taken of it, and otherwise "".
 func (r *run) withoutSnapshot() outcome.Outcome {
-	switch p := r.cfg.Probed; {
+	switch p, b := r.cfg.Probed, r.builders[verdict.Target]; {
 	case r.c.Header.TargetOnly: // the invariants are all that it promises
 		return outcome.Equal
 	case matrix.IsSheet(r.c.Case):
@@ -50,7 +50,7 @@ func (r *run) withoutSnapshot() outcome.Outcome {
 	case r.judge.MissesCommand():
 		return outcome.ReferenceLacks
 	case r.cfg.Mode == Hardened,
-		r.builder != nil && (r.builder.Builds() || p.Lacks&plan.SnapshotNeeds != 0),
+		b != nil && (b.Builds() || p.common().Lacks&plan.SnapshotNeeds != 0),
 		p != nil && r.plan.NoFailover && !p.Takes(plan.NoFailover):
 		return outcome.OtherSetUp
 	}
@@ -60,12 +60,18 @@ func (r *run) withoutSnapshot() outcome.Outcome {
 // judgeSnapshot judges the final snapshot once the servers have stopped. Nothing was recorded for it, so timing could explain a difference.
 // It counts if the judge confirms it. One that comes only now and then makes the case flaky.
 func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
-	if step == nil || r.res.Verdict != verdict.Pass {
+	if step == nil || r.res.Verdict != verdict.Pass && !r.cfg.OnlyNew {
 		return
 	}
 	if !step.Faulty() {
 		all := state.Differences(step.Want, step.Target.Lines)
 		if all == nil {
+			return
+		}
+		differed := func(st verdict.Step) bool { return st.Verdict == verdict.Fail || st.Verdict == verdict.Known }
+		if !r.cfg.judgesEnd && slices.ContainsFunc(r.res.Steps, differed) { // the judge may repeat the case without those steps
+			r.res.End = outcome.AfterExcuse
+			r.res.Facts.Add(r.res.End, len(all))
 			return
 		}
 		if r.cfg.Oracle == r.cfg.Reused { // an earlier case may have left that state, so [runReusing] starts over
@@ -118,7 +124,7 @@ func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []sta
 			first, step := *r.res, narrow(step, without(open, noise)...)
 			first.Verdict, first.Cause, first.Steps = verdict.Fail, compare.Explain(step), append(slices.Clip(first.Steps), *step)
 			r.res.Again = &verdict.Retries{Plays: tally.Runs, Came: tally.Hits, First: &first}
-			r.res.End = outcome.Unconfirmed
+			r.res.End = tally.Unconfirmed(r.cfg.OnlyNew)
 			r.res.Facts.Add(r.res.End, len(all))
 			return nil
 		}

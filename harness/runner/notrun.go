@@ -27,9 +27,20 @@ type Probed struct {
 	TryAnyway bool
 	// SkipDebug skips the cases that need DEBUG if the target lacks it, as the release that wrote the baseline did.
 	SkipDebug bool
+	// Reference is what is known about the other of two builds. Only its Server is set. It is nil for any other reference.
+	Reference *Probed
 
 	waits    execute.WaitRecord
 	failures topology.Failures
+}
+
+// common returns a server with the features that both sides have.
+func (p *Probed) common() feature.Server {
+	out := p.Server
+	if p.Reference != nil {
+		out.Lacks, out.StartsFull = out.Lacks|p.Reference.Lacks, out.StartsFull || p.Reference.StartsFull
+	}
+	return out
 }
 
 // canStartPeers reports whether a driver has nodes to spare for the puppets of a case.
@@ -45,7 +56,7 @@ func (p *Probed) accept(c *scenario.Case, cause verdict.Cause) verdict.Cause {
 	return p.Accept(c, cause)
 }
 
-// lacking returns the result of a case that needs features which the target lacks, or nil if it can run.
+// lacking returns the result of a case that needs features which a side lacks, or nil if it can run. What both lack is no failure.
 func (r *run) lacking(ctx context.Context) *verdict.Result {
 	p, clash := r.cfg.Probed, r.clash()
 	if r.missing == 0 && clash == "" || r.cfg.despiteMissing {
@@ -56,11 +67,19 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 	}
 	var causes []verdict.Cause
 	for f := range r.missing.Each() {
-		key := causekey.Lacking(f.Title())
-		replaced := p.Hook != "" && feature.Topology.Has(f)
-		causes = append(causes, p.accept(r.c.Case, verdict.Cause{Key: key, Kind: verdict.Lacks, Title: p.Evidence[f], Replaced: replaced}))
+		v := verdict.Cause{Key: causekey.Lacking(f.Title()), Kind: verdict.Lacks, Title: p.Evidence[f], Replaced: p.Hook != "" && feature.Topology.Has(f)}
+		if theirs := p.Reference; theirs != nil && theirs.Lacks.Has(f) {
+			if p.Lacks.Has(f) {
+				continue
+			}
+			v.Key, v.Title = v.Key+causekey.InReference, theirs.Evidence[f]
+		}
+		causes = append(causes, p.accept(r.c.Case, v))
 	}
 	why := causekey.Lacking(r.missing.Title())
+	if r.missing != 0 && causes == nil {
+		return r.skip("needs "+r.missing.Title()+", which both sides lack", outcome.ReferenceLacks)
+	}
 	if r.missing == 0 {
 		why, causes = dialectClash, []verdict.Cause{p.accept(r.c.Case, verdict.Cause{Key: dialectClash, Kind: verdict.Lacks, Title: clash})}
 	}

@@ -9,40 +9,43 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // These methods give each part of the runner what it has to know of the configuration.
 
-func (r *run) oracleSide() execute.SideConfig {
-	d := r.cfg.Oracle
-	return execute.SideConfig{Role: verdict.Oracle, Driver: d, Dialect: r.cfg.dialectOf(d), Trusted: r.cfg.Target != nil && r.cfg.trusts(r.c.Case, d)}
-}
-
-// targetSide also chooses how a probed target is set up, and finds what it lacks.
-func (r *run) targetSide() execute.SideConfig {
-	d, probed := r.cfg.Target, r.cfg.Probed
-	side := execute.SideConfig{Role: verdict.Target, Driver: d, Dialect: r.cfg.dialectOf(d), Hardened: r.cfg.Mode == Hardened, Lie: r.cfg.Lie}
+// side also chooses how a probed server is set up, and finds what it lacks. Two builds get the set-up that both support.
+func (r *run) side(role verdict.Source, d oracle.Driver) execute.SideConfig {
+	side, probed := execute.SideConfig{Role: role, Driver: d, Dialect: r.cfg.dialectOf(d)}, r.cfg.Probed
+	if role == verdict.Target {
+		side.Hardened, side.Lie = r.cfg.Mode == Hardened, r.cfg.Lie
+	} else if side.Trusted = r.cfg.Target != nil && r.cfg.trusts(r.c.Case, d); probed != nil {
+		probed = probed.Reference
+	}
 	if probed == nil {
 		return side
 	}
 	r.res.Profile = r.plan.Profile()
-	method := plan.AsWritten
+	method, hook := plan.AsWritten, r.cfg.Probed.Hook
 	if !r.c.Header.TargetOnly || !r.c.Loose { // a finding was made on this target, whatever it lacks
-		method, r.missing = r.plan.Choose(probed.Server, probed.Hook != "", canStartPeers(d))
+		method, r.missing = r.plan.Choose(r.cfg.Probed.common(), hook != "", canStartPeers(d))
 	}
 	waits, failures := &probed.waits, &probed.failures
-	if r.cfg.retry {
+	if r.cfg.retry && !r.cfg.OnlyNew {
 		waits, failures = new(execute.WaitRecord), nil
 	}
-	r.builder = build.New(r.plan, method, build.Target{Server: probed.Server, Hook: probed.Hook, Failures: failures})
-	side.Server, side.Builder, side.Waits = probed.Server, r.builder, waits
+	r.builders[role] = build.New(r.plan, method, build.Target{Server: probed.Server, Hook: hook, Failures: failures})
+	side.Server, side.Builder, side.Waits = probed.Server, r.builders[role], waits
+	if r.cfg.Probed.Reference != nil {
+		side.Dialect = probed.Dialect
+	}
 	return side
 }
 
 func (r *run) execution(ctx context.Context) execute.Config {
 	cfg := r.cfg
 	out := execute.Config{
-		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, RetryPing: cfg.Again != nil,
+		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, Pair: cfg.OnlyNew, RetryPing: cfg.Again != nil,
 		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil && !cfg.OldChecks,
 	}
 	if matrix.IsSheet(r.c.Case) {
@@ -60,7 +63,7 @@ func (r *run) execution(ctx context.Context) execute.Config {
 func (r *run) comparison() compare.Config {
 	cfg := r.cfg
 	out := compare.Config{
-		Foreign: r.foreign, Substitute: r.substituted(), Explore: cfg.Explore, FailFast: cfg.FailFast, Omit: cfg.Omit, Causes: cfg.Causes,
+		Foreign: r.foreign, Pair: cfg.OnlyNew, Substitute: r.substituted(), Explore: cfg.Explore, FailFast: cfg.FailFast, Omit: cfg.Omit, Causes: cfg.Causes,
 		OldChecks: cfg.OldChecks || cfg.survivesOnly,
 	}
 	if cfg.Oracle != nil {

@@ -55,15 +55,15 @@ func prepare(source *scenario.Case, cfg Config) prepared {
 // run is one attempt at a case.
 type run struct {
 	prepared
-	cfg     Config
-	foreign bool                 // the oracle is a foreign reference
-	builder *build.Builder       // nil unless the target was probed
-	missing feature.Set          // what the case needs and the target lacks
-	setUp   []execute.SideConfig // the oracle first, if there is one
-	sides   *execute.Lockstep    // nil until the case is known to run
-	judge   *compare.Judge
-	facts   *state.Comparison // of the last full snapshot
-	res     *verdict.Result
+	cfg      Config
+	foreign  bool                              // the oracle is a foreign reference
+	builders map[verdict.Source]*build.Builder // of the sides that were probed
+	missing  feature.Set                       // what the case needs and a side lacks
+	setUp    []execute.SideConfig              // the oracle first, if there is one
+	sides    *execute.Lockstep                 // nil until the case is known to run
+	judge    *compare.Judge
+	facts    *state.Comparison // of the last full snapshot
+	res      *verdict.Result
 }
 
 // Run runs c and returns its result. It has no error: any problem with the case, a server or the harness becomes a verdict with a cause.
@@ -120,7 +120,8 @@ func mayBeTiming(r *verdict.Result) bool {
 
 func newRun(p prepared, cfg Config) *run {
 	c := p.c.Case
-	r := &run{prepared: p, cfg: cfg, foreign: !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle), res: &verdict.Result{
+	foreign := !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle) || cfg.OnlyNew && cfg.Oracle != nil
+	r := &run{prepared: p, cfg: cfg, foreign: foreign, builders: map[verdict.Source]*build.Builder{}, res: &verdict.Result{
 		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
 		Mode: cfg.Mode, Seed: cfg.Seed, Verdict: verdict.Pass, Started: time.Now(), CaseText: scenario.Format(c),
 		Sides: map[verdict.Source]*verdict.Side{}, Planned: len(p.c.Steps),
@@ -133,10 +134,10 @@ func newRun(p prepared, cfg Config) *run {
 func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	r := newRun(p, cfg)
 	if cfg.Oracle != nil {
-		r.setUp = append(r.setUp, r.oracleSide())
+		r.setUp = append(r.setUp, r.side(verdict.Oracle, cfg.Oracle))
 	}
 	if cfg.Target != nil {
-		r.setUp = append(r.setUp, r.targetSide())
+		r.setUp = append(r.setUp, r.side(verdict.Target, cfg.Target))
 	}
 	if cfg.Skip != nil {
 		if why := cfg.Skip(r.c.Case); why != "" {
@@ -190,6 +191,10 @@ func (r *run) runSteps(ctx context.Context) {
 			r.res.Inapplicable++
 			continue
 		}
+		if slices.Contains(r.cfg.leftOut, st.Step.Line) {
+			r.sides.Omit()
+			continue
+		}
 		if !r.judge.Reaches(number) {
 			return
 		}
@@ -217,11 +222,9 @@ func (r *run) step(ctx context.Context, phase string, st *Reading) (*verdict.Ste
 func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict.Step, compare.Observed) {
 	step, remarks := r.sides.Step(ctx, phase, st)
 	seen := compare.Observed{Unreadable: remarks.Unreadable, Impossible: remarks.Impossible, LastLogLine: remarks.LastLogLine}
-	if r.builder != nil {
-		seen.Unbuilt = r.builder.Failure()
-		if r.cfg.Explore && step.Oracle != nil {
-			r.builder.Align(step)
-		}
+	seen.Unbuilt, seen.ReferenceUnbuilt = r.builders[verdict.Target].Failure(), r.builders[verdict.Oracle].Failure()
+	if b := r.builders[verdict.Target]; b != nil && r.cfg.Explore && step.Oracle != nil {
+		b.Align(step)
 	}
 	r.judge.SetWant(st, step)
 	return step, seen
@@ -231,7 +234,7 @@ func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict
 func (r *run) close(ctx context.Context, healthy bool) {
 	ctx, cancel := r.sides.Within(ctx, endAllowance)
 	defer cancel()
-	passing := r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known || r.res.Verdict == verdict.Unknown && r.cfg.asked
+	passing := r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known || r.res.Verdict == verdict.Unknown && r.cfg.asked || r.cfg.OnlyNew
 	var step *verdict.Step
 	step, r.res.Sides = r.sides.Close(ctx, execute.Ending{
 		Check: healthy && passing && !r.judge.Over() && !r.cfg.SkipEnd, KillOracle: r.suspectsReused(),

@@ -34,7 +34,8 @@ func (r *run) newSnapshotTrial() *snapshotTrial {
 	last := &t.c.Sections[len(t.c.Sections)-1]
 	last.Steps = append(last.Steps, FullSnapshotStep())
 	t.c.Header.Deadline = t.c.Deadline() * foreignSlowdown
-	t.alone.cfg = Config{Oracle: r.cfg.Oracle, Seed: r.cfg.Seed, Mode: Strict, Omit: r.cfg.Omit, SkipEnd: true, OldChecks: r.cfg.OldChecks, starts: r.cfg.starts}
+	t.alone.cfg = r.cfg.referenceAlone(r.c.Case)
+	t.alone.cfg.SkipEnd = true
 	t.both.cfg = t.alone.cfg
 	t.both.cfg.Target, t.both.cfg.Probed, t.both.cfg.Lie = r.cfg.Target, r.cfg.Probed, r.cfg.Lie
 	return t
@@ -67,7 +68,7 @@ func (t *snapshotTrial) steady(d state.Difference) bool {
 func (t *snapshotTrial) try(ctx context.Context, step *verdict.Step, differences []state.Difference) judge.Tally {
 	both, alone := t.series(&t.both), t.series(&t.alone)
 	trial := judge.Trial{
-		Seen: shownIn(step, differences), Runs: sampleRuns, Parallel: sampleRuns,
+		Seen: shownIn(step, differences), Runs: sampleRuns, Parallel: sampleRuns, EvenHanded: t.both.cfg.OnlyNew,
 		Rerun:   func(ctx context.Context) judge.Run { return shownIn(both(ctx), differences) },
 		Control: func(ctx context.Context, _ int, _ bool) judge.Run { return shownIn(alone(ctx), differences) },
 	}
@@ -83,10 +84,11 @@ func (t *snapshotTrial) series(r *repeats) func(context.Context) *verdict.Step {
 			return earlier[i]
 		}
 		res := Run(ctx, t.c, r.cfg)
-		if ctx.Err() == nil && res.TargetFailed() {
+		n := len(res.Steps)
+		if ctx.Err() == nil && res.TargetFailed() && res.Steps[n-1].Faulty() {
 			t.failed.Store(res)
 		}
-		if n := len(res.Steps); n > 0 && IsFullSnapshot(&res.Steps[n-1]) {
+		if n > 0 && IsFullSnapshot(&res.Steps[n-1]) {
 			end = &res.Steps[n-1]
 		}
 		r.mu.Lock()

@@ -38,17 +38,21 @@ func (s *Sides) Lay(list []*scenario.Case) []*scenario.Case {
 		if !s.IsRecordedBuild() { // any other build is asked
 			out[i].Inconsistent, out[i].Overrides = false, nil
 		}
+		if s.Pair {
+			out[i].Unrecorded, out[i].UnrecordedFrom = "", 0
+		}
 	}
 	return out
 }
 
-// IsRecordedBuild reports whether the oracle is a recording, or Debian's build of the very release that one was made from.
+// IsRecordedBuild reports whether the oracle is a recording, or Debian's build of the very release that one was made from. Neither of
+// two builds counts as that.
 func (s *Sides) IsRecordedBuild() bool {
 	if s.Oracle == nil {
 		return true
 	}
 	id := s.Oracle.Identity()
-	return id.Short() == s.Recorded() && (strings.HasPrefix(id.Source, "debian ") || strings.Contains(id.Source, " of debian "))
+	return !s.Pair && id.Short() == s.Recorded() && (strings.HasPrefix(id.Source, "debian ") || strings.Contains(id.Source, " of debian "))
 }
 
 // Recorded names the server whose answers are used if there is no live oracle.

@@ -43,6 +43,8 @@ type Sides struct {
 	Any witness.References
 	// Substitute is set if the flag asked for Redis 8.6.3, and the oracle is another patch release because that one cannot be had.
 	Substitute bool
+	// Pair is set if the sides are two builds. Set then says only when a wait is over, and need not be of the oracle's version.
+	Pair bool
 }
 
 // FlagError says why the server that a flag names cannot be used.

@@ -45,13 +45,14 @@ func evenly(cases []*scenario.Case, parallel int) []int {
 	return order
 }
 
-// length guesses how long a case takes at worst. The limits of its steps are generous, and hardly any case exceeds 25 s.
+// length guesses how long a case takes at worst. The limits of its steps are generous, and hardly any case exceeds 25 s
+// unless it has to wait for longer.
 func length(c *scenario.Case) time.Duration {
 	d := Waits(c)
 	for _, st := range c.Steps() {
 		d += limit(st) / 4
 	}
-	return min(d, 25*time.Second)
+	return max(Waits(c), min(d, 25*time.Second))
 }
 
 // limit returns the time that a step names with for= or within=.

@@ -152,5 +152,18 @@ func (s *suite) decide(ctx context.Context, c *scenario.Case, first *verdict.Res
 	if s.Equip != nil {
 		s.Equip(trial, c, starts)
 	}
-	return trial.Decide(ctx, first)
+	if !s.OnlyNew {
+		return trial.Decide(ctx, first)
+	}
+	trial.Confirmed = func(key string) bool {
+		_, ok := s.confirmed.Load(key)
+		return ok
+	}
+	res := trial.Decide(ctx, first)
+	for _, v := range res.Causes {
+		if v.Known == "" && s.fails(res) {
+			s.confirmed.Store(v.Key, true)
+		}
+	}
+	return res
 }

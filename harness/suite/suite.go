@@ -47,7 +47,8 @@ type Config struct {
 	Play func(ctx context.Context, c *scenario.Case, starts Gate, retry bool) *verdict.Result
 	// Equip, if set, gives the judge the means to run a case on one side alone.
 	Equip func(trial *judge.Case, c *scenario.Case, starts Gate)
-	// OnlyNew is set if an inherited failure does not fail the suite.
+	// OnlyNew is set for two builds. An inherited failure then does not fail the suite. A busy machine slows both alike, so a case that did
+	// not pass gets its ruling at once, and none is left unconfirmed when the time runs out.
 	OnlyNew bool
 	// Drivers start the servers.
 	Drivers Drivers
@@ -68,6 +69,7 @@ type suite struct {
 	results   []*verdict.Result // by index of the case; nil until it has one
 	admission *Admission
 	events    sync.Mutex // serializes the calls of Events
+	confirmed sync.Map   // has the keys of the causes that stand between two builds
 }
 
 func (s *suite) notifyStart(i int) {
@@ -128,10 +130,13 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 				leave()
 				return
 			}
-			if doubted[i] = s.Again.applies(res); !doubted[i] {
+			if doubted[i] = !s.OnlyNew && s.Again.applies(res); !doubted[i] {
 				res = s.decide(ctx, s.cases[i], res, cmp.Or(s.Again, new(Retry)).Plays)
 			}
 			leave()
+			if s.OnlyNew && ctx.Err() != nil && !s.fails(res) {
+				return
+			}
 			if s.results[i] = res; doubted[i] {
 				s.notify(s.Events.Doubted, i)
 			} else {

@@ -1,6 +1,8 @@
 package verdict
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -14,6 +16,17 @@ type Grid struct {
 	Rows map[string]string `json:"rows"`
 	// Cells counts the calls in all rows and columns.
 	Cells outcome.Tally `json:"cells"`
+}
+
+// JoinGrids returns the grids of a sheet that has run in two parts, each with other rows.
+func JoinGrids(first, next []Grid) []Grid {
+	if n := len(first) - 1; n >= 0 && len(next) > 0 && slices.Equal(first[n].Columns, next[0].Columns) {
+		joined := Grid{Columns: next[0].Columns, Rows: maps.Clone(first[n].Rows), Cells: maps.Clone(first[n].Cells)}
+		maps.Copy(joined.Rows, next[0].Rows)
+		joined.Cells.Merge(next[0].Cells)
+		return slices.Concat(first[:n], []Grid{joined}, next[1:])
+	}
+	return slices.Concat(first, next)
 }
 
 // NoCell is the mark of a situation that does not apply to a command.

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/harness/diff"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -29,6 +31,22 @@ func (s *Set) Recording(c *scenario.Case) *panel.Recording {
 		}
 	}
 	return r
+}
+
+// Distance counts the words that only one of the set and the oracle of a result has in its answers to a case. A nil set stands for the
+// case's own answers.
+func (s *Set) Distance(c *scenario.Case, res *verdict.Result) (n int) {
+	if s != nil {
+		c = s.Lay(c)
+	}
+	for i, st := range c.StepList() {
+		var live []string
+		if i < len(res.Steps) {
+			live = res.Steps[i].Oracle.Given()
+		}
+		n += len(diff.Words(live, st.Expect))
+	}
+	return n
 }
 
 // References are the recorded answers of several servers.

@@ -30,7 +30,7 @@ func (r Record) Flags() (flags []Flag, control bool, err error) {
 		return nil, false, fmt.Errorf("%s is not a case; its own command replays it: %s", r.Name, r.Command)
 	}
 	for rest := words[at+2:]; len(rest) > 0; rest = rest[2:] {
-		if rest[0] == "--tls" {
+		if rest[0] == "--tls" || rest[0] == "--new" {
 			rest = slices.Insert(rest, 1, "true")
 		}
 		name, isFlag := strings.CutPrefix(rest[0], "--")

@@ -1,6 +1,7 @@
 package bugs
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -32,6 +33,22 @@ const (
 // Confirmed returns the detectors of the bugs that a server shows in a trial. run is called concurrently. It returns the answer to the last
 // step of a case, or nil if the server has failed.
 func (ds Detectors) Confirmed(run func(*scenario.Case) []string) Detectors {
+	return ds.shown(func(c *scenario.Case, fixed string) bool {
+		answer := run(c)
+		return len(answer) == 0 || !strings.HasPrefix(answer[len(answer)-1], fixed)
+	})
+}
+
+// Crashing returns the detectors of the bugs of any server whose trial crashes this one. crashes is called concurrently.
+func Crashing(crashes func(*scenario.Case) bool) Detectors {
+	var all Detectors
+	for _, name := range slices.Sorted(maps.Keys(trials)) {
+		all = append(all, namedDetector{name, detectors[name]})
+	}
+	return all.shown(func(c *scenario.Case, _ string) bool { return crashes(c) })
+}
+
+func (ds Detectors) shown(shows func(c *scenario.Case, fixed string) bool) Detectors {
 	out := make(Detectors, len(ds))
 	var running sync.WaitGroup
 	for i, d := range ds {
@@ -44,7 +61,7 @@ func (ds Detectors) Confirmed(run func(*scenario.Case) []string) Detectors {
 			panic(err) // the text is ours
 		}
 		running.Go(func() {
-			if answer := run(c); len(answer) == 0 || !strings.HasPrefix(answer[len(answer)-1], trial.fixed) {
+			if shows(c, trial.fixed) {
 				out[i] = d
 			}
 		})

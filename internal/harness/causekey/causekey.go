@@ -50,6 +50,8 @@ const (
 	Snapshot = "snapshot"
 	// HookDeclines begins the set-up failure for a topology that the server cannot have.
 	HookDeclines = "the topology hook declines"
+	// InReference ends the key of a missing feature or a failed set-up, if of two builds only the reference has that.
+	InReference = " in the reference"
 )
 
 // Fatal reports whether a kind is a crash or a hang of the target, which nothing accepts.

@@ -33,7 +33,7 @@ func unstableNote(out Outcome) string {
 
 // notRetried says how many cases did not pass and were not retried, and why. It is empty if there are none.
 func (g *Gate) notRetried(results []*verdict.Result) string {
-	if g.opts.Retries == 0 {
+	if g.opts.Retries == 0 || g.opts.New {
 		return ""
 	}
 	confirmed := map[string]bool{}

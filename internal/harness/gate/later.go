@@ -16,7 +16,7 @@ import (
 
 // runAll is [runner.RunAll], with the later differences of the cases that failed between two releases.
 func (s *Suite) runAll(ctx context.Context, cases []*scenario.Case, cfg runner.Config, parallel int, ev runner.Events) []*verdict.Result {
-	if cfg.FailFast || cfg.Oracle == nil || cfg.Probed == nil || !cfg.OnlyNew && cfg.Oracle.Identity().Product != cfg.Target.Identity().Product {
+	if cfg.FailFast || cfg.Oracle == nil || cfg.Probed == nil || cfg.OnlyNew || cfg.Oracle.Identity().Product != cfg.Target.Identity().Product {
 		return runner.RunAll(ctx, cases, cfg, parallel, ev)
 	}
 	var stopped []*scenario.Case

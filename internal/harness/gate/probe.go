@@ -48,10 +48,12 @@ type ProbeError struct{ error }
 
 func (e ProbeError) Unwrap() error { return e.error }
 
-// probeTLS notes whether the target has TLS. An oracle without it is an error.
+// probeTLS notes whether the target has TLS. An oracle without it is an error, unless it is one of two builds.
 func (s *Suite) probeTLS(ctx context.Context) error {
 	if s.Oracle != nil {
-		if why := feature.ProbeTLS(ctx, s.Oracle); why != "" {
+		if why := feature.ProbeTLS(ctx, s.Oracle); why != "" && s.Probed != nil && s.Probed.Reference != nil {
+			s.Probed.Reference.Without(feature.TLS, why)
+		} else if why != "" {
 			id := s.Oracle.Identity()
 			err := fmt.Errorf("%s cannot serve the TLS that the cases need: %s; %s, or use --oracle recorded",
 				id.Short(), why, cmp.Or(provision.WhyNoTLS(id), "name a build with TLS"))

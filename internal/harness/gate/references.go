@@ -32,6 +32,9 @@ func (s *Suite) reference() oracle.Identity {
 
 // SpeaksValkey reports whether the reference or the target speaks Valkey's dialect of the bus, so that Valkey's own cases apply.
 func (s *Suite) SpeaksValkey() bool {
+	if s.Probed != nil && s.Probed.Reference != nil {
+		return s.Probed.Dialect == bus.Valkey || s.Probed.Reference.Dialect == bus.Valkey
+	}
 	return feature.DialectOf(s.reference()) == bus.Valkey || s.Probed != nil && s.Probed.Dialect == bus.Valkey
 }
 
@@ -43,7 +46,11 @@ func (s *Suite) beyondReference(c *scenario.Case) (why string, reason outcome.Ou
 	if c.Header.OwnAnswers || c.Header.TargetOnly {
 		return "", ""
 	}
-	if !runner.HasBehaviorOf(c, s.reference()) && !s.Probed.HasBehaviorOf(c, s.Target.Identity()) {
+	applies := runner.HasBehaviorOf(c, s.reference()) || s.Probed.HasBehaviorOf(c, s.Target.Identity())
+	if p, unnamed := s.Probed, (oracle.Identity{}); p != nil && p.Reference != nil {
+		applies = !strings.HasPrefix(c.Header.Reference, bus.Valkey.String()) || p.HasBehaviorOf(c, unnamed) || p.Reference.HasBehaviorOf(c, unnamed)
+	}
+	if !applies {
 		return "needs " + strings.Replace(c.Header.Reference, "-", " ", 1) + " as the reference", outcome.ReferenceLacks
 	}
 	if b := s.knownFault(c); b != nil && s.IsRecordedBuild() {

@@ -47,10 +47,16 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 		err := errors.New(strings.Join(append([]string{"needs a live reference, such as your last release"}, opened.Why...), "\n"))
 		return nil, errors.Join(&sides.FlagError{Flag: "--new", Err: err}, opened.Close())
 	}
+	if g.opts.New {
+		opened.Set, opened.Pair = nil, true
+	}
 	s := g.bind(opened)
 	s.referenceLacks = recordedLacks(opened)
 	if !o.Control && !g.opts.NoProbe {
-		if s.Probed, err = g.Probe(ctx, s.Oracle, s.Target); err != nil {
+		if s.Probed, err = g.Probe(ctx, s.Oracle, s.Target); err == nil && g.opts.New {
+			err = s.probePair(ctx)
+		}
+		if err != nil {
 			return nil, errors.Join(ProbeError{err}, s.Close())
 		}
 		if s.Any != nil {
@@ -106,7 +112,7 @@ type Run struct {
 	FailFast bool
 	// MaxTime stops the run after this time. Zero is no limit.
 	MaxTime time.Duration
-	// SkipSlow skips the cases that would wait very long for a live oracle.
+	// SkipSlow skips the cases that would wait very long for a live oracle. Two builds begin them first instead.
 	SkipSlow bool
 	// Skip returns why a case is skipped, or "". It applies after the baselines, and may be nil.
 	Skip func(*scenario.Case) string
@@ -225,7 +231,7 @@ func (s *Suite) config(r Run) runner.Config {
 			if why == "" && r.Skip != nil {
 				why = r.Skip(c)
 			}
-			if why == "" && r.SkipSlow {
+			if why == "" && r.SkipSlow && !s.opts.New {
 				why = s.tooSlow(c)
 			}
 			return why
@@ -236,7 +242,7 @@ func (s *Suite) config(r Run) runner.Config {
 	}
 	if s.opts.Retries > 0 {
 		shown := func(_ *scenario.Case, r *verdict.Result) string { return cause.Shown(r) }
-		cfg.Again = &suite.Retry{Plays: s.opts.Retries, Cause: shown, All: s.opts.New}
+		cfg.Again = &suite.Retry{Plays: s.opts.Retries, Cause: shown}
 	}
 	return cfg
 }

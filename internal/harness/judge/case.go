@@ -30,9 +30,22 @@ type Case struct {
 	Target func(context.Context) *verdict.Result
 	// Awaits reports whether the step on a line repeats a query until it gets the expected answer. It may be nil.
 	Awaits func(line int) bool
+	// Pair is nil unless the sides are two builds. Every step that did not pass then gets a ruling.
+	Pair *Pair
+	// Confirmed reports whether another case of two builds has confirmed the cause with a key. It may be nil.
+	Confirmed func(key string) bool
 
 	reruns, references, targets pool
 	retries                     *verdict.Retries // those of the first observation
+	failed                      bool             // an observation stands
+}
+
+// Pair is what a case of two builds needs besides.
+type Pair struct {
+	// Without returns the means to run the case without the input of some steps, or nil if that would not get any further.
+	Without func(steps []*verdict.Step) *Case
+	// Settle derives the verdict of a result from its steps.
+	Settle func(*verdict.Result)
 }
 
 // roundSize is how many runs a round of a trial has.
@@ -53,11 +66,10 @@ type observation struct {
 
 // place is the same for the observations that one ruling covers.
 func (o observation) place() string {
-	if f := failureOf(o.run, verdict.Target); f.step == o.step {
-		return "target " + f.signature
-	}
-	if f := failureOf(o.run, verdict.Oracle); f.step == o.step {
-		return "oracle " + f.signature
+	for _, side := range []verdict.Source{verdict.Target, verdict.Oracle} {
+		if f := o.failure(side); f.step != nil {
+			return fmt.Sprint(side, " ", f.signature)
+		}
 	}
 	return fmt.Sprint(o.step.Verdict, o.step.Line)
 }
@@ -87,12 +99,23 @@ func observations(r *verdict.Result) (out []observation) {
 // Decide rules on a result, and returns the result that counts. Whatever else the further runs show gets a ruling too, so that nothing
 // hides behind what is excused.
 func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Result {
+	if c.Pair != nil {
+		return c.decideRest(ctx, c.decide(ctx, first))
+	}
+	return c.decide(ctx, first)
+}
+
+func (c *Case) decide(ctx context.Context, first *verdict.Result) *verdict.Result {
 	c.reruns = pool{run: c.Rerun, results: []*verdict.Result{first}}
 	c.references.run, c.targets.run = c.Reference, c.Target
 	rulings := map[string]outcome.Outcome{}
 	var excused []observation
-	for done := map[*verdict.Result]bool{}; ; {
-		runs := slices.Concat(c.reruns.results, c.targets.results)
+	var failing *verdict.Result
+	for done := map[*verdict.Result]bool{}; failing == nil; {
+		runs := c.reruns.results
+		if c.Pair == nil { // two builds repeat the case instead
+			runs = slices.Concat(runs, c.targets.results)
+		}
 		at := slices.IndexFunc(runs, func(r *verdict.Result) bool { return !done[r] })
 		if at < 0 {
 			break
@@ -107,23 +130,29 @@ func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Resul
 			if o.ruled = rulings[place]; o.ruled == "" {
 				if o.ruled = c.rule(ctx, o); o.ruled == "" {
 					run.Again = cmp.Or(c.retries, run.Again)
-					return c.confirmNew(ctx, stand(o))
+					if failing, c.failed = stand(o), true; c.Pair == nil {
+						return c.confirmNew(ctx, failing)
+					}
+					continue
 				}
 				rulings[place] = o.ruled
 			}
 			o.step.Outcome, excused = o.ruled, append(excused, o)
-			if n := run.Facts[outcome.Different]; o.step.Line == 0 {
+			if n := run.Facts[outcome.Different]; o.step.Line == 0 && !o.step.Faulty() {
 				run.Facts.Add(outcome.Different, -n)
 				run.Facts.Add(o.ruled, n)
 			}
 		}
+	}
+	if failing != nil {
+		return c.confirmNew(ctx, c.reword(failing))
 	}
 	return c.confirmNew(ctx, c.excuse(first, excused))
 }
 
 // stand returns the result of an observation that counts as it is. A crash of the target counts even if the reference failed too.
 func stand(o observation) *verdict.Result {
-	if f := failureOf(o.run, verdict.Target); f.step == o.step && o.step.Verdict == verdict.OracleFault {
+	if o.failure(verdict.Target).step != nil && o.step.Verdict == verdict.OracleFault {
 		o.step.Verdict, o.run.Verdict = verdict.Fail, verdict.Fail
 		o.run.Cause = fmt.Sprintf("line %d: target: %s, and not as the oracle", o.step.Line, o.step.Target.Fault.Subject())
 	}
@@ -132,10 +161,12 @@ func stand(o observation) *verdict.Result {
 
 // rule returns the outcome that excuses an observation or leaves it open. It returns "" if the observation stands.
 func (c *Case) rule(ctx context.Context, o observation) outcome.Outcome {
-	target, reference := failureOf(o.run, verdict.Target), failureOf(o.run, verdict.Oracle)
+	target, reference := o.failure(verdict.Target), o.failure(verdict.Oracle)
 	switch st := o.step; {
 	case target.step == st && reference.step == st && target.signature == reference.signature && !target.fault.Timing:
 		return outcome.Inherited
+	case c.confirmedElsewhere(o):
+		return ""
 	case target.step == st:
 		return c.ruleOnTarget(ctx, o, target)
 	case reference.step == st:
@@ -150,6 +181,18 @@ func (c *Case) rule(ctx context.Context, o observation) outcome.Outcome {
 		return outcome.Inherited
 	}
 	return outcome.Fixed
+}
+
+// confirmedElsewhere reports whether an observation has a cause that another case has confirmed, and no other.
+func (c *Case) confirmedElsewhere(o observation) (confirmed bool) {
+	for _, v := range o.run.Causes {
+		if c.Confirmed != nil && v.Known == "" && (v.Line == o.step.Line || o.step.Verdict == verdict.Skip) {
+			if confirmed = c.Confirmed(v.Key); !confirmed {
+				break
+			}
+		}
+	}
+	return confirmed
 }
 
 func inconclusive(r *verdict.Result) bool {
@@ -188,7 +231,7 @@ func (c *Case) again(o observation) func(context.Context) *verdict.Result {
 	}
 }
 
-// comesAgain runs the case up to limit times more, one after another, and reports whether one shows the observation. It also does if
+// comesAgain runs the case up to limit times more, and reports whether one shows the observation. It also does if
 // nothing could be run.
 func (c *Case) comesAgain(ctx context.Context, o observation, limit int, shows func(*verdict.Result) bool) bool {
 	if limit == 0 {
@@ -198,6 +241,9 @@ func (c *Case) comesAgain(ctx context.Context, o observation, limit int, shows f
 	trial := Trial{Class: Broken, Runs: 1, Rounds: limit, Rerun: func(ctx context.Context) Run {
 		return Run{Hit: shows(next(ctx))}
 	}}
+	if c.Pair != nil { // their trial needs all these runs anyway
+		trial.Runs, trial.Rounds, trial.Parallel = limit, 1, c.Parallel
+	}
 	t := trial.Confirm(ctx)
 	if c.retries == nil && t.Runs > 0 {
 		c.retries = &verdict.Retries{Plays: t.Runs, Came: t.Hits}
@@ -214,24 +260,26 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 	if c.endVaries(ctx, o.step) {
 		return outcome.Varies
 	}
+	t := Tally{Runs: c.Retries, OutOfTime: ctx.Err() != nil}
 	if c.asks(o.step) {
-		switch c.askReference(ctx, o, shows) {
+		switch t = c.askReference(ctx, o, shows); t.Rule(Difference) {
 		case Inherited:
 			return outcome.InheritedUnsafe
 		case Noise:
-			if c.Own {
+			if c.Own && c.Pair == nil {
 				return outcome.UnstableCase
 			}
 			return outcome.Varies
 		case Confirmed:
 			confirmed = true
 		case Unconfirmed, Fixed:
+			confirmed = confirmed && (c.Pair == nil || c.Retries == 0)
 		}
 	}
-	if confirmed {
+	if confirmed && (c.Pair == nil || !t.OutOfTime) {
 		return ""
 	}
-	return outcome.Unconfirmed
+	return t.Unconfirmed(c.Pair != nil)
 }
 
 // endVaries reports whether a step is a final snapshot with facts that the reference shows too, now and then. The snapshot's own trial
@@ -258,7 +306,7 @@ func (c *Case) endVaries(ctx context.Context, st *verdict.Step) bool {
 }
 
 // askReference finds out whether the reference gives the target's answer too.
-func (c *Case) askReference(ctx context.Context, o observation, shows func(*verdict.Result) bool) Ruling {
+func (c *Case) askReference(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	answers := func(r *verdict.Result) (run Run) {
 		if st := stepAt(r, o.step.Line); st != nil {
 			run.Reference, run.Target = st.Oracle.Given(), st.Target.Given()
@@ -267,12 +315,16 @@ func (c *Case) askReference(ctx context.Context, o observation, shows func(*verd
 	}
 	seen, rerun, control := answers(o.run), c.again(o), c.references.series(nil)
 	seen.Hit = true
-	trial := Trial{Runs: roundSize, Parallel: c.Parallel, Seen: seen, Control: func(ctx context.Context, _ int, _ bool) Run {
+	trial := Trial{Runs: roundSize, Parallel: c.Parallel, Seen: seen, EvenHanded: c.Pair != nil}
+	trial.Control = func(ctx context.Context, _ int, _ bool) Run {
 		run := answers(control(ctx))
 		// If the target was held to the recording, the reference may miss it in the same way.
 		run.Shared = o.step.Oracle == nil && run.Reference != nil && slices.Equal(run.Reference, seen.Target)
 		return run
-	}}
+	}
+	if c.failed && c.Retries > 0 { // a later difference decides nothing, and is often a racy effect of the first
+		trial.Control, trial.Rounds = nil, 1
+	}
 	if c.Retries > 0 {
 		trial.Rerun = func(ctx context.Context) Run {
 			r := rerun(ctx)
@@ -281,7 +333,7 @@ func (c *Case) askReference(ctx context.Context, o observation, shows func(*verd
 			return run
 		}
 	}
-	return trial.Confirm(ctx).Rule(Difference)
+	return trial.Confirm(ctx)
 }
 
 // excuse returns the result of a case in which nothing stands. An inherited or fixed failure keeps its evidence. Otherwise the run that
@@ -303,12 +355,11 @@ func (c *Case) excuse(first *verdict.Result, excused []observation) *verdict.Res
 			res.Again.First = o.run
 		}
 	}
-	c.reword(res)
-	return res
+	return c.reword(res)
 }
 
 func flaky(o outcome.Outcome) bool {
-	return o == outcome.Late || o == outcome.Unconfirmed || o == outcome.Retried
+	return o == outcome.Late || o == outcome.Unconfirmed || o == outcome.Rare || o == outcome.Retried
 }
 
 // mark notes in one run what became of an observation in another. If that run has no such step, it notes it for the final state.
@@ -323,15 +374,23 @@ func mark(res *verdict.Result, o observation) {
 	}
 }
 
-// reword gives a run in which the target is not to blame for any step the verdict that says so.
-func (c *Case) reword(res *verdict.Result) {
+// reword takes the blame for the excused steps of a run from the target.
+func (c *Case) reword(res *verdict.Result) *verdict.Result {
 	for i := range res.Steps {
 		st := &res.Steps[i]
-		if st.Verdict != verdict.Fail || st.Outcome.IsInherited() {
+		for j := range res.Causes {
+			if v := &res.Causes[j]; c.Pair != nil && v.Line == st.Line && st.Faulty() && (st.Outcome.IsInherited() || st.Outcome.IsFixed()) {
+				v.Known, v.Outcome = string(st.Outcome), st.Outcome
+			}
+		}
+		if st.Verdict != verdict.Fail || c.Pair != nil && st.Outcome == "" || st.Outcome.IsInherited() {
 			continue
 		}
 		res.Causes = slices.DeleteFunc(res.Causes, func(cause verdict.Cause) bool { return cause.Line == st.Line && cause.Known == "" })
-		if st.Line == 0 && st.Outcome == outcome.Varies { // every step before it was compared
+		if c.Pair != nil && res.NotRun {
+			res.NotRun, res.Unreached = false, outcome.ReferenceStops
+		}
+		if (st.Line == 0 || c.Pair != nil) && st.Outcome == outcome.Varies { // it has kept no other step from being compared
 			st.Verdict, res.Verdict, res.Reason, res.Cause = verdict.Pass, verdict.Pass, "", ""
 			if len(res.Causes) > 0 {
 				res.Verdict = verdict.Known
@@ -349,6 +408,10 @@ func (c *Case) reword(res *verdict.Result) {
 			res.Cause += "; it did not reproduce"
 		}
 	}
+	if c.Pair != nil {
+		c.Pair.Settle(res)
+	}
+	return res
 }
 
 // otherAnswer quotes the first line in which another run of the reference differs at a step.

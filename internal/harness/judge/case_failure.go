@@ -4,27 +4,23 @@ import (
 	"cmp"
 	"context"
 	"math"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
-// failure is the crash, hang or broken invariant that has ended a run on one side. It is zero if there is none.
-type failure struct {
-	step  *verdict.Step
-	fault *verdict.Fault
-	// signature is the same for servers that fail in the same way.
-	signature string
+// incident is a crash, a hang or a broken invariant of one side in a run. It is zero if there is none.
+type incident struct {
+	step      *verdict.Step
+	fault     *verdict.Fault
+	signature failure.Signature
 }
 
-var digits = regexp.MustCompile(`[0-9]+`)
-
-func failureOf(r *verdict.Result, side verdict.Source) failure {
+// failures lists those of a side that no baseline accepts. Only two builds go on after the first.
+func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 	for i := range r.Steps {
 		st := &r.Steps[i]
 		answer := st.Target
@@ -34,51 +30,53 @@ func failureOf(r *verdict.Result, side verdict.Source) failure {
 		if answer == nil || answer.Fault == nil || answer.Fault.Kind == verdict.FaultHarness || st.Verdict == verdict.Known {
 			continue
 		}
-		f := answer.Fault
-		how, _, _ := strings.Cut(f.Detail, "\n")
-		how = digits.ReplaceAllString(how, "N")
-		logs := []string{f.Detail} // a server that crashed as it started left no other
+		var log string
 		if s := r.Sides[side]; s != nil {
-			logs = slices.Insert(logs, 0, s.NodeLogs[f.Node])
+			log = s.NodeLogs[answer.Fault.Node]
 		}
-		for _, log := range logs {
-			if report := crash.Final(log); f.Kind == verdict.FaultCrash && report != nil && report.Key() != "" {
-				how = report.Key()
-				break
-			}
-		}
-		if report := crash.Final(f.Detail); f.Kind == verdict.FaultInvariant && f.Report == "" && report != nil && report.Key() != "" {
-			return failure{st, f, string(verdict.FaultCrash) + " " + report.Key()} // its text names the node and the signal, which vary
-		}
-		if f.Kind == verdict.FaultHang {
-			how = ""
-		}
-		return failure{st, f, string(f.Kind) + " " + how}
+		out = append(out, incident{st, answer.Fault, failure.Of(answer.Fault, log)})
 	}
-	return failure{}
+	return out
+}
+
+func first(list []incident, is func(incident) bool) incident {
+	if at := slices.IndexFunc(list, is); at >= 0 {
+		return list[at]
+	}
+	return incident{}
+}
+
+// find returns the first failure of a side that has a signature.
+func find(r *verdict.Result, side verdict.Source, signature failure.Signature) incident {
+	return first(failures(r, side), func(f incident) bool { return f.signature == signature })
+}
+
+// failure returns that of a side in the observed step.
+func (o observation) failure(side verdict.Source) incident {
+	return first(failures(o.run, side), func(f incident) bool { return f.step == o.step })
 }
 
 // line is where the failure came. The checks at the end come after every line.
-func (f failure) line() int { return cmp.Or(f.step.Line, math.MaxInt) }
+func (f incident) line() int { return cmp.Or(f.step.Line, math.MaxInt) }
 
 // ruleOnTarget rules on a failure of the target. It is inherited if the reference fails in the same way, and no later than the target ever
 // does: a new crash may look just like an old one that needs more input. A race that spares the target in every retry has no fixed place.
-func (c *Case) ruleOnTarget(ctx context.Context, o observation, f failure) outcome.Outcome {
+func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) outcome.Outcome {
 	comes := c.comesAgain(ctx, o, c.Retries, func(r *verdict.Result) bool { return failed(r) || r.TargetFailed() })
 	if !comes && f.fault.Timing {
 		if c.onlyLate(o.step) {
 			return outcome.Late
 		}
-		return outcome.Unconfirmed
+		return Tally{Runs: c.Retries}.Unconfirmed(c.Pair != nil)
 	}
 	if c.Reference == nil {
 		return ""
 	}
 	shared := func(r *verdict.Result) bool {
-		theirs := failureOf(r, verdict.Oracle)
-		return theirs.signature == f.signature && slices.ContainsFunc(append(c.reruns.all(), o.run), func(r *verdict.Result) bool {
-			ours := failureOf(r, verdict.Target)
-			return ours.signature == f.signature && (!comes || theirs.line() <= ours.line())
+		theirs := find(r, verdict.Oracle, f.signature)
+		return theirs.step != nil && slices.ContainsFunc(append(c.reruns.all(), o.run), func(r *verdict.Result) bool {
+			ours := find(r, verdict.Target, f.signature)
+			return ours.step != nil && (!comes || theirs.line() <= ours.line())
 		})
 	}
 	rerun, control := c.reruns.series(o.run), c.references.series(nil)
@@ -89,7 +87,7 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f failure) outco
 	if c.Retries > 0 {
 		trial.Rerun = func(ctx context.Context) Run {
 			r := rerun(ctx)
-			return Run{Hit: failureOf(r, verdict.Target).signature == f.signature, Shared: shared(r)}
+			return Run{Hit: find(r, verdict.Target, f.signature).step != nil, Shared: shared(r)}
 		}
 	}
 	switch t := trial.Confirm(ctx); {
@@ -105,19 +103,28 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f failure) outco
 }
 
 // ruleOnReference rules on a failure of the reference. The target then runs the case alone, and whatever happens to it gets its own ruling.
-func (c *Case) ruleOnReference(ctx context.Context, o observation, f failure) outcome.Outcome {
-	if !c.comesAgain(ctx, o, c.Retries, inconclusive) {
+func (c *Case) ruleOnReference(ctx context.Context, o observation, f incident) outcome.Outcome {
+	shows := func(r *verdict.Result) bool {
+		return inconclusive(r) || find(r, verdict.Oracle, f.signature).step != nil
+	}
+	if !c.comesAgain(ctx, o, c.Retries, shows) {
 		return outcome.Retried
 	}
 	if c.Target == nil || o.step.Target == nil {
 		return ""
 	}
-	shared := func(r *verdict.Result) bool { return failureOf(r, verdict.Target).signature == f.signature }
+	shared := func(r *verdict.Result) bool { return find(r, verdict.Target, f.signature).step != nil }
 	control := c.targets.series(nil)
 	trial := Trial{
-		Class: Fatal, OfReference: true, Runs: roundSize, Parallel: c.Parallel,
+		Class: Fatal, OfReference: true, EvenHanded: c.Pair != nil, Runs: roundSize, Parallel: c.Parallel,
 		Seen:    Run{Hit: true, Shared: slices.ContainsFunc(c.reruns.all(), shared)},
 		Control: func(ctx context.Context, _ int, _ bool) Run { return Run{Shared: shared(control(ctx))} },
+	}
+	if rerun := c.reruns.series(o.run); c.Pair != nil && c.Retries > 0 { // the target may have a race that is just as rare
+		trial.Rerun = func(ctx context.Context) Run {
+			r := rerun(ctx)
+			return Run{Hit: shows(r), Shared: shared(r)}
+		}
 	}
 	return map[Ruling]outcome.Outcome{Inherited: outcome.Inherited, Fixed: outcome.Fixed}[trial.Confirm(ctx).Rule(Fatal)]
 }
@@ -125,7 +132,7 @@ func (c *Case) ruleOnReference(ctx context.Context, o observation, f failure) ou
 // Urgent reports whether a result is ruled on at once. The load of the machine explains no crash, and no other case can answer for one in
 // which a side has not had its turn.
 func Urgent(r *verdict.Result) bool {
-	reference, target := failureOf(r, verdict.Oracle), failureOf(r, verdict.Target)
-	return reference.step != nil && !reference.fault.Timing && r.Verdict == verdict.OracleFault ||
-		target.step != nil && !target.fault.Timing && r.Profile == profile.Unsafe
+	certain := func(f incident) bool { return !f.fault.Timing }
+	return slices.ContainsFunc(failures(r, verdict.Oracle), certain) && r.Verdict == verdict.OracleFault ||
+		slices.ContainsFunc(failures(r, verdict.Target), certain) && r.Profile == profile.Unsafe
 }

@@ -29,7 +29,10 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 			shows := func(r *verdict.Result) bool { return indexOf(r.Causes, *v) >= 0 }
 			o := observation{run: run, step: stepAt(run, v.Line)}
 			// What comes again at once needs no more proof: the user reviews it. A missing feature has no step.
-			if o.step != nil && len(run.Steps) > 0 && !c.comesAgain(ctx, o, 1, shows) {
+			again := func(r *verdict.Result) bool {
+				return shows(r) && (c.Pair == nil || slices.Equal(stepAt(r, v.Line).Want, o.step.Want))
+			}
+			if o.step != nil && len(run.Steps) > 0 && !c.comesAgain(ctx, o, 1, again) {
 				o.ruled = c.ruleOnAnswer(ctx, o, shows)
 			}
 			if o.ruled == "" {

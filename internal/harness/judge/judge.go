@@ -9,6 +9,8 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Class says how much proof an observation needs.
@@ -70,6 +72,9 @@ type Trial struct {
 	Seen Run
 	// Exact is set if a mask says how far the answer may vary, so that no variation of the reference excuses more.
 	Exact bool
+	// EvenHanded is set for two builds, which must pass against themselves. An irregular failure of the reference is then looked for on
+	// the target just as long, and no answer has to follow a pattern that the reference's own do not.
+	EvenHanded bool
 	// Runs is the number of reruns in a round, and Parallel how many of them run at once.
 	Runs, Parallel int
 	// Rounds, if not zero, is the user's limit on the rounds of reruns.
@@ -116,6 +121,14 @@ func (t Tally) Rule(c Class) Ruling {
 	return Unconfirmed
 }
 
+// Unconfirmed returns the outcome of an observation that has not come often enough to stand. pair is set for two builds.
+func (t Tally) Unconfirmed(pair bool) outcome.Outcome {
+	if pair && t.Runs > 0 && t.Hits <= 1 && !t.OutOfTime {
+		return outcome.Rare
+	}
+	return outcome.Unconfirmed
+}
+
 // Confirm repeats an observation in rounds until its ruling is clear. It asks which side changes its answer: if the reference gives the
 // target's answer too, that answer is a right one, and otherwise the target is wrong or unstable.
 func (tr *Trial) Confirm(ctx context.Context) Tally {
@@ -128,7 +141,7 @@ func (tr *Trial) Confirm(ctx context.Context) Tally {
 			}
 		}
 		runs = append(runs, more...)
-		t.Noise = noise(runs, tr.Exact)
+		t.Noise = tr.noise(runs)
 		return t.Noise+t.Shared > 0
 	}
 	if add(tr.Seen) {
@@ -175,7 +188,7 @@ func (tr *Trial) needsControl(t Tally, round int, runs []Run) bool {
 	switch {
 	case tr.Control == nil || round >= controlRounds:
 		return false
-	case round == 0 || t.Hits < t.Runs && !tr.OfReference:
+	case round == 0 || t.Hits < t.Runs && (!tr.OfReference || tr.EvenHanded):
 		return true
 	}
 	return round < rounds && Varies(undisturbed(runs))
@@ -208,7 +221,7 @@ func Repeat[T any](ctx context.Context, n, parallel int, run func(i int) T) []T 
 }
 
 // noise returns how many answers of the reference differ from its first, or zero unless they explain the target's answer in every hit.
-func noise(runs []Run, exact bool) (n int) {
+func (tr *Trial) noise(runs []Run) (n int) {
 	var all [][]string
 	for _, r := range runs {
 		if r.Reference == nil {
@@ -221,7 +234,7 @@ func noise(runs []Run, exact bool) (n int) {
 	}
 	hits := slices.DeleteFunc(slices.Clone(runs), func(r Run) bool { return !r.Hit })
 	wrong := func(r Run) bool {
-		return !among(all, r.Target) && (exact || !withinVariation(undisturbed(runs), r.Target))
+		return !among(all, r.Target) && (tr.Exact || !withinVariation(undisturbed(runs), r.Target)) && (!tr.EvenHanded || !erratic(all, r.Target))
 	}
 	if len(hits) == 0 || slices.ContainsFunc(hits, wrong) {
 		return 0

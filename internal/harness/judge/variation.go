@@ -54,6 +54,17 @@ func withinVariation(answers [][]string, got []string) bool {
 	return slices.Equal(masked, block)
 }
 
+// erratic reports whether most of many answers are not within the variation of the others, and got is of a type that they have.
+func erratic(answers [][]string, got []string) bool {
+	odd := 0
+	for i, a := range answers {
+		if others := slices.Delete(slices.Clone(answers), i, i+1); !among(others, a) && !withinVariation(others, a) {
+			odd++
+		}
+	}
+	return odd > max(roundSize, len(answers)/2) && slices.ContainsFunc(answers, func(a []string) bool { return shape(a) == shape(got) })
+}
+
 // split returns the lines that are among some others, in their order, and the rest, sorted. Each of the others stands for one line.
 func split(lines, others []string) (shared, rest []string) {
 	left := map[string]int{}

@@ -41,10 +41,12 @@ const (
 	FixedAnswer     Outcome = "fixed-answer"
 	Waived          Outcome = "waived"
 	Outlier         Outcome = "outlier"
+	Rare            Outcome = "rare"
 
 	Unconfirmed      Outcome = "unconfirmed"
 	ReferenceFails   Outcome = "reference-fails"
 	ReferenceDeparts Outcome = "reference-departs"
+	ReferenceStops   Outcome = "reference-stops"
 	Harness          Outcome = "harness"
 	TargetLacks      Outcome = "target-lacks"
 	AcceptedLack     Outcome = "accepted-lack"
@@ -133,6 +135,10 @@ var rules = []Rule{
 	},
 	{Outcome: Waived, Kind: KindExcused, Meaning: "The reference breaks this policy or check of a cluster too."},
 	{Outcome: Outlier, Kind: KindExcused, Meaning: "A measurement was much worse than the reference's once, and in no rerun."},
+	{
+		Outcome: Rare, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
+		Meaning: "With --new, the target was wrong or slow once or twice in ten runs, as a race in both builds can be. A run may have only a few.",
+	},
 
 	{
 		Outcome: Unconfirmed, Kind: KindNotCompared, Exit: ExitInconclusive, FlakyExit: ExitDifferent,
@@ -145,6 +151,10 @@ var rules = []Rule{
 	{
 		Outcome: ReferenceDeparts, Kind: KindNotCompared, Exit: ExitInconclusive,
 		Meaning: "The reference does not answer as it was recorded.",
+	},
+	{
+		Outcome: ReferenceStops, Kind: KindNotCompared,
+		Meaning: "With --new, the reference failed or varied at an earlier step, and the case could not go on without that step.",
 	},
 	{Outcome: Harness, Kind: KindNotCompared, Exit: ExitInconclusive, Meaning: "The harness could not run the step."},
 	{
@@ -171,7 +181,7 @@ var rules = []Rule{
 	{Outcome: NoLiveReference, Kind: KindNotCompared, Meaning: "Only a live reference of the recorded kind can show the state."},
 	{Outcome: OldBaseline, Kind: KindNotCompared, Meaning: "A baseline is built in, or older than this check."},
 	{Outcome: NewCase, Kind: KindNotCompared, Skips: true, Meaning: "The baseline is older than this case."},
-	{Outcome: OtherSetUp, Kind: KindNotCompared, Meaning: "The sides were set up in different ways or modes, so their states may differ."},
+	{Outcome: OtherSetUp, Kind: KindNotCompared, Meaning: "A side was set up in another way or mode than the case says, so the states may differ."},
 	{Outcome: Scratch, Kind: KindNotCompared, Meaning: "The final state of a matrix is thousands of keys with their own expiry times."},
 	{Outcome: Denied, Kind: KindNotCompared, Meaning: "A node refused a query of its invariants, in a case that can cause that with a password, an ACL, or a state such as loading."},
 	{Outcome: Timers, Kind: KindNotCompared, Meaning: "Timers, or a fuzzer's earlier episodes, decide this fact or measurement."},

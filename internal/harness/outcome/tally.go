@@ -120,10 +120,10 @@ type Policy struct {
 // Exit returns the exit code that one outcome asks for.
 func (p Policy) Exit(o Outcome) int {
 	switch r := o.Rule(); {
-	case p.OnlyNew && r.NotNew:
-		return ExitOK
 	case p.FailFlaky && r.FlakyExit != 0:
 		return r.FlakyExit
+	case p.OnlyNew && r.NotNew:
+		return ExitOK
 	default:
 		return r.Exit
 	}

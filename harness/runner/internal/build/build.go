@@ -65,8 +65,13 @@ func New(p *plan.Plan, method plan.Method, t Target) *Builder {
 // Builds reports whether the nodes get their topology from anything but the steps of the case.
 func (b *Builder) Builds() bool { return b.method != plan.AsWritten || b.build != nil }
 
-// Failure returns why a topology was not built, or nil.
-func (b *Builder) Failure() *topology.Error { return b.failure }
+// Failure returns why a topology was not built, or nil. b may be nil.
+func (b *Builder) Failure() *topology.Error {
+	if b == nil {
+		return nil
+	}
+	return b.failure
+}
 
 // Pending implements [execute.Builder].
 func (b *Builder) Pending() bool { return b.pending }

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
@@ -23,6 +24,8 @@ type Config struct {
 	Oracle *oracle.Identity
 	// Foreign is set if the case was not recorded from that oracle, which then decides alone.
 	Foreign bool
+	// Pair is set if the sides are two builds, one of which may run alone. Any oracle is then foreign.
+	Pair bool
 	// Substitute is set if that oracle only stands in for the recorded server. If it departs from the recording where the target differs
 	// from it, the case ends as inconclusive, with [verdict.Result].Changed set.
 	Substitute bool
@@ -52,8 +55,8 @@ type Observed struct {
 	Impossible string
 	// LastLogLine is the last line in the log of a server that has refused to start.
 	LastLogLine string
-	// Unbuilt is why the topology was not built, or nil.
-	Unbuilt *topology.Error
+	// Unbuilt is why the topology was not built, or nil. ReferenceUnbuilt is the same for the other of two builds.
+	Unbuilt, ReferenceUnbuilt *topology.Error
 }
 
 // Judge keeps the verdict of one run of a case. Its methods take the number of a step, counted from 1.
@@ -65,9 +68,10 @@ type Judge struct {
 	recordings     recordings
 	sheet          *matrix.Sheet // nil unless the case has rows
 	outOfStep      outOfStep
-	departure      string // how a substitute departs from the recording in the current step, or ""
-	over           bool   // a step has ended the case
-	unsent         int    // the line of the first packet that a target-only case could not send, or 0
+	broken         [2][]failure.Signature // the invariants that the oracle and the target have broken
+	departure      string                 // how a substitute departs from the recording in the current step, or ""
+	over           bool                   // a step has ended the case
+	unsent         int                    // the line of the first packet that a target-only case could not send, or 0
 }
 
 // New returns a judge that writes steps, causes and the verdict into res, whose verdict must be pass.
@@ -106,6 +110,12 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 		return true
 	}
 	st := j.c.Steps[number-1]
+	if j.cfg.Pair {
+		j.applyOmit(st, step)
+		j.judgePair(st, step, seen)
+		j.res.Steps = append(j.res.Steps, *step)
+		return true
+	}
 	noVote, unjudged := j.noteMissingCommand(st, step)
 	reason := outcome.ReferenceLacks
 	if why := j.consultRecordings(number, st, step); unjudged == "" {
@@ -139,6 +149,9 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 
 // Finish names the faults, whose causes need the servers' logs, and sets the reason code.
 func (j *Judge) Finish() {
+	if j.cfg.Pair {
+		Settle(j.res)
+	}
 	j.nameFaults()
 	j.finishSurvival()
 	if res := j.res; res.Verdict == verdict.Fail || res.Verdict == verdict.Known || res.SetupFailed() {

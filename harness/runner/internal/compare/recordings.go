@@ -158,6 +158,9 @@ func (j *Judge) stopEarly(why string, reason outcome.Outcome) {
 	case verdict.Known:
 		j.res.EndedEarly = why
 	}
+	if j.cfg.Pair {
+		j.res.Unreached = reason
+	}
 }
 
 // Conclude keeps a case from passing on the word of servers that lack a command of it. lacks are the features that the case needs and the
@@ -170,7 +173,7 @@ func (j *Judge) Conclude(lacks feature.Set) {
 	if lacks != 0 && why == "" {
 		why = "needs " + lacks.Title() + ", which the reference lacks"
 	}
-	if why != "" && j.res.Verdict == verdict.Pass {
+	if why != "" && j.res.Verdict == verdict.Pass && !j.cfg.Pair {
 		j.res.Verdict, j.res.Cause, j.res.Agreeing, j.res.Unreached = verdict.Skip, why, nil, outcome.ReferenceLacks
 	}
 }

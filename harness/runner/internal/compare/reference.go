@@ -46,6 +46,8 @@ func (j *Judge) SetWant(op *verb.Reading, step *verdict.Step) {
 	}
 	if j.cfg.Foreign {
 		noteRefusedStart(op, step, *j.cfg.Oracle)
+	}
+	if j.cfg.Foreign && !j.cfg.Pair {
 		noteMissingReply(op, step.Oracle, *j.cfg.Oracle)
 		j.outOfStep.note(op, step, *j.cfg.Oracle)
 	}
@@ -112,8 +114,8 @@ func (m missingCommand) blocks(op *verb.Reading) string {
 	return m.need
 }
 
-// MissesCommand reports whether the reference did not know a command of the case.
-func (j *Judge) MissesCommand() bool { return j.missingCommand.need != "" }
+// MissesCommand reports whether the reference did not know a command of the case, so that the target may be in another state.
+func (j *Judge) MissesCommand() bool { return j.missingCommand.need != "" && !j.cfg.Pair }
 
 // noteMissingCommand inspects the reference's answer to a step. noVote is set if the step is not to be judged, and skip says why the case
 // ends with it.
@@ -127,7 +129,10 @@ func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (noVote
 	}
 	redis := op.Step.Original()
 	name := panel.MissingCommand(answer, redis)
-	if name == "" {
+	if name == "" && j.cfg.Pair && step.Oracle.NoCommand {
+		name = op.Name()
+	}
+	if name == "" || j.cfg.Pair && !slices.Equal(step.Target.Lines, answer) {
 		return false, ""
 	}
 	need := "needs " + name + ", which " + server + " does not know"

@@ -16,7 +16,7 @@ import (
 // that this reference does not have.
 func (j *Judge) setWantOfRow(op *verb.Reading, step *verdict.Step) {
 	switch row, isRow := op.Op.(*verb.Row); {
-	case !isRow || step.Oracle == nil || step.Oracle.Fault != nil:
+	case !isRow || j.cfg.Pair || step.Oracle == nil || step.Oracle.Fault != nil:
 	case row.Has(matrix.Specified):
 		step.Oracle, step.Want = nil, op.Step.Expect
 	case op.Step.Added:
@@ -37,7 +37,7 @@ func (j *Judge) setWantOfRow(op *verb.Reading, step *verdict.Step) {
 
 // judgeRow is [Judge.Step] for a row.
 func (j *Judge) judgeRow(row *verb.Row, step *verdict.Step) {
-	if step.Target != nil && !step.Faulty() && matrix.Missing(step.Want) {
+	if step.Target != nil && !step.Faulty() && matrix.Missing(step.Want) && (!j.cfg.Pair || slices.Equal(step.Want, step.Target.Lines)) {
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
 		return
 	}

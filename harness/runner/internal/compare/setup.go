@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,15 +9,25 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // judgeUnbuilt ends the case if the topology could not be built in this step, and reports whether it did.
 func (j *Judge) judgeUnbuilt(step *verdict.Step, seen Observed) bool {
-	failure := seen.Unbuilt
+	failure := cmp.Or(seen.Unbuilt, seen.ReferenceUnbuilt)
 	if failure == nil || step.Faulty() {
 		return false
 	}
+	if theirs := seen.ReferenceUnbuilt; theirs != nil && seen.Unbuilt != nil && theirs.Cause == failure.Cause {
+		step.Verdict = verdict.Skip
+		reason := map[bool]outcome.Outcome{true: outcome.ReferenceLacks, false: outcome.ReferenceStops}[failure.Refused]
+		j.stopEarly(fmt.Sprintf("set-up failed on both sides at line %d: %s", step.Line, failure), reason)
+		return true
+	}
 	cause := verdict.Cause{Key: causekey.FailedSetUp(failure.Cause), Kind: verdict.SetUp, Title: failure.Error(), Line: step.Line}
+	if seen.Unbuilt == nil {
+		cause.Key += causekey.InReference
+	}
 	if former := failure.Former; former != "" {
 		cause.Exact = causekey.FailedSetUp(former)
 	}
@@ -45,7 +56,7 @@ func (j *Judge) judgeImpossible(step *verdict.Step, seen Observed) {
 // The step keeps its causes. A crash or a hang remains a failure.
 func (j *Judge) judgeSetup(st *verb.Reading, step *verdict.Step, seen Observed) {
 	t := step.Target
-	if j.cfg.Plan == nil || !j.cfg.Plan.Of(st).Setup || t == nil || fatal(step) || slices.Equal(t.Lines, step.Want) ||
+	if j.cfg.Plan == nil || !j.cfg.Plan.Of(st).Setup || t == nil || fatal(step) || j.cfg.Pair && step.Faulty() || slices.Equal(t.Lines, step.Want) ||
 		step.Verdict != verdict.Fail && step.Verdict != verdict.Known {
 		return
 	}

@@ -30,10 +30,13 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 	if err == nil && out.replyPending && len(out.Lines) == 1 && c.outlasts(ctx) {
 		out, err = c.node.answer(ctx, c.node.conns[c.Conn], args, op.Fields)
 	}
+	if c.side.pair && out.replyPending && !slices.Contains(c.Step.Original(), verb.Nothing) {
+		c.node.conns[c.Conn].Close() // later commands would wait as long, or take this one's reply
+	}
 	c.node.followPort(ctx, args, out)
 	if conn := c.node.conns[c.Conn]; err == nil && !conn.Closed() && !out.replyPending {
 		// A stray reply mostly comes in one segment with the one before it. Looking for a later one takes time, so it needs a reason.
-		out.surplus = conn.Surplus(c.side.role == verdict.Target && !slices.Equal(c.side.canonical(out).Lines, c.Step.Expect))
+		out.surplus = conn.Surplus(c.side.underTest() && !slices.Equal(c.side.canonical(out).Lines, c.Step.Expect))
 	}
 	return out, err
 }

@@ -17,7 +17,7 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 	s, id := c.side, c.side.driver.Identity()
 	side := state.Side{
 		Fold: s.names.Fold, Real: s.isReal, Several: len(s.order) > 1, Polled: s.traits.PollsKeys, Restarted: s.traits.Restarts,
-		ShardsBug: mayHaveShardsBug(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
+		ShardsBug: s.pair || mayHaveShardsBug(id), Unsampled: int(slot.Of([]byte(client.CheckKey))),
 	}
 	var fault error
 	failed := func(name string, err error) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
 // permanentError matches the errors of Redis that do not go away with time. The probe knows another server's word for a missing command.
@@ -23,6 +22,8 @@ type WaitRecord struct {
 	// met holds the conditions that the target has ever reached. timeouts counts the waits that ran out, by condition and last answer.
 	met      map[string]bool
 	timeouts map[[2]string]int
+	// gaps counts the waits of two builds that have ended with a gap; see [call.noteGap].
+	gaps map[string]int
 }
 
 const (
@@ -86,7 +87,7 @@ var aboutClients = regexp.MustCompile(`(?i)clients|^(CLIENT|PUBSUB) `)
 
 // unexecuted returns the command that a wait on the target is for, if the target has already answered that it does not have it. n may be nil.
 func (c *call) unexecuted(n *node) string {
-	if n == nil || c.side.role != verdict.Target || !slices.ContainsFunc(c.Step.Input, aboutClients.MatchString) {
+	if n == nil || !c.side.underTest() || !slices.ContainsFunc(c.Step.Input, aboutClients.MatchString) {
 		return ""
 	}
 	for _, name := range slices.Sorted(maps.Keys(n.lastSent)) {

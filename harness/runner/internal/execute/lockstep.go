@@ -37,6 +37,8 @@ type Config struct {
 	Patience time.Duration
 	// Foreign is set if the case was not recorded from the oracle. The target then waits for the oracle's answers.
 	Foreign bool
+	// Pair is set if the sides are two builds, of which neither leads. One of them may run alone.
+	Pair bool
 	// RetryPing pings a node that hangs once more, to tell a slow machine from a hang.
 	RetryPing bool
 	// FinalSnapshot is set if a full snapshot may follow the last step.
@@ -120,6 +122,13 @@ func (l *Lockstep) Denied() (nodes int) {
 	return nodes
 }
 
+// Omit notes that a step is left out, which later ones may need.
+func (l *Lockstep) Omit() {
+	for _, s := range l.sides {
+		s.departed = true
+	}
+}
+
 // Allow sets the answers of other servers that the last side may give in a hold, from the next step on.
 func (l *Lockstep) Allow(alternatives [][]string) { l.last().alternatives = alternatives }
 
@@ -130,11 +139,15 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	var wg sync.WaitGroup
 	var before chan struct{}
 	inGate := false
-	together, reference := newRendezvous(l.cfg.Patience, len(l.sides), st), newReferenceAnswer(l.cfg.Foreign)
+	together, reference := newRendezvous(l.cfg.Patience, len(l.sides), st), newReferenceAnswer(l.cfg.Foreign && !l.cfg.Pair)
+	var seen *sightings
+	if l.cfg.Pair {
+		seen = &sightings{last: map[*side][]string{}}
+	}
 	for _, s := range l.sides {
 		over := make(chan struct{})
 		s.turn, before = turn{before, sync.OnceFunc(func() { close(over) }), &inGate}, over
-		s.waiter, s.reference = together.waiter(), reference
+		s.waiter, s.reference, s.sightings = together.waiter(), reference, seen
 		perform := func() {
 			defer s.turn.end()
 			a, own := s.perform(ctx, st)

@@ -44,7 +44,9 @@ type side struct {
 	waits    *WaitRecord
 
 	// These come from the Config.
-	oracle    oracle.Driver // starts nodes with make=oracle; equals driver on the oracle side
+	oracle    oracle.Driver  // starts nodes with make=oracle; equals driver on the oracle side
+	ofOracle  feature.Server // what the probe found of that driver
+	pair      bool
 	seed      uint64
 	starts    suite.Gate
 	lag       lag
@@ -81,12 +83,15 @@ type side struct {
 	trace   *trace
 	// lastLogLine is the last line in the log of a server that refused to start.
 	lastLogLine string
+	// departed is set once an answer was not that of the case's file, and adrift once a wait has ended without its expected block.
+	departed, adrift bool
 
 	// These belong to the current step.
 	expect    []string // its block, for its placeholders
 	turn      turn
 	waiter    *waiter
 	reference *referenceAnswer
+	sightings *sightings
 	// alternatives are the answers of other servers that the target may give too.
 	alternatives [][]string
 }
@@ -96,7 +101,7 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 	s := &side{
 		role: own.Role, driver: own.Driver, dialect: own.Dialect, trusted: own.Trusted, hardened: own.Hardened, injected: own.Lie,
 		server: own.Server, builder: own.Builder, waits: own.Waits,
-		seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag), retryPing: cfg.RetryPing, proven: cfg.Proofs,
+		pair: cfg.Pair, seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag), retryPing: cfg.RetryPing, proven: cfg.Proofs,
 		traits: traits, omit: c.Header.Omit, probeAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
 		snapshots: cfg.FinalSnapshot || traits.Snapshots, strict: cfg.Strict, bothLinks: c.Header.BothLinks,
 		login: c.Header.Login, smallBuffers: c.Header.SmallBuffers,
@@ -105,7 +110,7 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 		clock: fastClock{speed: 1}, trace: newTrace(),
 	}
 	if first := cfg.Sides[0]; first.Role == verdict.Oracle {
-		s.oracle = first.Driver
+		s.oracle, s.ofOracle = first.Driver, first.Server
 	}
 	s.relays = newRelays(s.trace, cfg.TLS)
 	if p, ok := own.Driver.(oracle.Paced); ok && p.Paced() {
@@ -149,8 +154,8 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 	}
 	s.expect = st.Step.Expect
 	out, err := s.execute(ctx, st)
-	// A reply that is too large is an answer of the target. From the oracle it is a fault, because there is nothing to compare with.
-	if errors.Is(err, client.ErrTooLarge) && s.role == verdict.Target {
+	// A reply that is too large is an answer of a server under test. From any other it is a fault, because there is nothing to compare with.
+	if errors.Is(err, client.ErrTooLarge) && s.underTest() {
 		_, limit, _ := strings.Cut(err.Error(), client.ErrTooLarge.Error())
 		out, err = Output{Kind: out.Kind, Lines: []string{client.ErrTooLarge.Error() + limit}, unreadable: true}, nil
 	}
@@ -167,13 +172,29 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 		a.Lacks = need.Lacks()
 	case err != nil:
 		a.Fault = s.fault(withCause(ctx, err))
-		if a.Fault.Kind == verdict.FaultHarness && ctx.Err() == nil && causedByServer(err) {
+		switch {
+		case a.Fault.Kind != verdict.FaultHarness || ctx.Err() != nil:
+		case s.answersWith(st, err):
+			a.Lines, a.Fault = []string{s.brief(err)}, nil
+		case causedByServer(err):
 			remarks.Impossible = s.brief(err)
 		}
 	}
+	s.departed = s.departed || verb.Is(a.Lines, verb.Nothing) || st.Step.Original() != nil && !slices.Equal(a.Lines, st.Step.Original())
 	a.Duration = time.Since(start)
 	s.trace.answer(a)
 	return a, remarks
+}
+
+// underTest reports whether the side is the target, or one of two builds.
+func (s *side) underTest() bool { return s.pair || s.role == verdict.Target }
+
+// serverOf returns what the probe found of the server that a driver starts.
+func (s *side) serverOf(d oracle.Driver) *feature.Server {
+	if d == s.driver {
+		return &s.server
+	}
+	return &s.ofOracle
 }
 
 // stepError is an error of a step that is not a server's fault.

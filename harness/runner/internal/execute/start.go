@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -42,8 +43,8 @@ func (c *call) startNode(ctx context.Context, op *verb.StartNode) (Output, error
 
 // startNode starts a server and learns its id. A refusal to start is an answer, not an error, because a case may be testing for it.
 func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.NodeSpec) (Output, error) {
-	if driver == s.driver {
-		spec.Directives = s.accepted(spec.Directives)
+	if driver == s.driver || s.pair {
+		spec.Directives = s.accepted(spec.Directives, s.serverOf(driver))
 	}
 	spec.Directives = s.inMode(spec.Directives, driver)
 	front, err := s.openRelay(&spec)
@@ -71,9 +72,8 @@ func (s *side) startNode(ctx context.Context, driver oracle.Driver, spec oracle.
 		name: spec.Name, spec: spec, driver: driver, live: live, front: front,
 		names: s.names, trace: s.trace, injected: s.injected, conns: map[string]*client.Conn{}, retryPing: s.retryPing, login: s.login,
 	}
-	if driver == s.driver {
-		n.missing = s.server.Missing
-	} else {
+	n.missing = s.serverOf(driver).Missing
+	if driver != s.driver {
 		s.trace.note("node " + n.name + " is " + driver.Identity().String())
 	}
 	n.auth = n.login == nil && slices.ContainsFunc(spec.Directives, func(d [2]string) bool { return d[0] == "requirepass" && d[1] != "" })
@@ -134,11 +134,11 @@ func (s *side) standalone(ctx context.Context, n *node) (Output, error) {
 }
 
 // accepted leaves out the tuning directives that the server refuses, and adds those of the builder.
-func (s *side) accepted(directives [][2]string) [][2]string {
+func (s *side) accepted(directives [][2]string, server *feature.Server) [][2]string {
 	if s.builder != nil {
 		directives = append(s.builder.Directives(), directives...)
 	}
-	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool { return plan.IsTuning(d[0], d[1]) && !s.server.Takes(d[0]) })
+	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool { return plan.IsTuning(d[0], d[1]) && !server.Takes(d[0]) })
 }
 
 // crashAtStart returns a crash fault if err says that the server crashed, and otherwise err.

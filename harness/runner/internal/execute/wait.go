@@ -77,7 +77,8 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		most = pollMin
 	}
 	var last []string
-	since := time.Now()
+	begun := time.Now()
+	since := begun
 	for interval := pollMin; ; interval = min(2*interval, max(most, pollMin)) {
 		over := time.Now().After(end)
 		if over {
@@ -88,11 +89,15 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 			over = time.Now().After(end)
 		}
 		logged := n.logged()
-		out, err := look(ctx, over || goal.final)
+		out, err := look(ctx, over || goal.final || c.side.pair && time.Since(begun) > minWait/2)
 		if err != nil {
 			return out, err
 		}
 		seen := c.side.canonical(out).Lines
+		if !slices.Equal(seen, last) {
+			c.noteGap(last, gapCloses)
+			last, since = seen, time.Now()
+		}
 		met, more := goal.met(ctx, seen)
 		if met {
 			c.side.waits.note(c.Step, seen, true)
@@ -101,10 +106,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		if more > 0 {
 			end, over = time.Now().Add(more), false
 		}
-		if !slices.Equal(seen, last) {
-			last, since = seen, time.Now()
-		}
-		if over {
+		if over = c.side.sightings.settled(ctx, c, seen, time.Since(since), within) || over; over {
 			c.side.waits.note(c.Step, seen, false)
 		}
 		out.unexecuted = c.unexecuted(n)
@@ -122,7 +124,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 // always repeats a query for the given duration. It returns the first unexpected answer, or else the last answer.
 func (c *call) always(ctx context.Context, long time.Duration, ask func(context.Context) (Output, error)) (Output, error) {
 	want := c.Step.Expect
-	if c.side.reference != nil {
+	if c.side.reference != nil || c.side.pair {
 		want = nil // a foreign reference may give another answer, but must keep giving it
 	}
 	defer c.side.clock.accelerate(0)()

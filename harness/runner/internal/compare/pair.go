@@ -1,0 +1,95 @@
+package compare
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Two builds are compared with each other alone, by rules that do not ask which is which. The case goes on as long as both can.
+
+// judgePair is [Judge.Step] for two builds.
+func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
+	alone := &verdict.Answer{Lines: cmp.Or(step.Oracle, step.Target).Lines}
+	o, t := cmp.Or(step.Oracle, alone), cmp.Or(step.Target, alone)
+	same := slices.Equal(o.Lines, t.Lines)
+	if !same && len(o.Lines) > 0 && len(t.Lines) > 0 { // what only one of them lacks is a difference
+		o.Lacks, t.Lacks, step.Want = "", "", o.Lines
+	}
+	j.setAside(o, t, same)
+	if j.judgeUnbuilt(step, seen) {
+		return
+	}
+	if j.c.Header.TargetOnly {
+		j.judgeSurvival(st, step, seen)
+	} else if row, isRow := st.Op.(*verb.Row); isRow {
+		j.judgeRow(row, step)
+	} else if noVote, _ := j.noteMissingCommand(st, step); noVote {
+		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
+	} else {
+		j.Check(step)
+		j.judgeSetup(st, step, seen)
+	}
+	if step.Verdict == verdict.OracleFault && broken(o) && failure.Of(o.Fault, "") == failure.Of(t.Fault, "") {
+		step.Outcome = outcome.Inherited
+	}
+	switch {
+	case step.Verdict == verdict.Skip && !j.res.NotRun:
+		j.res.Unreached = j.lacks(step)
+	case j.res.NotRun, step.Verdict == verdict.Known && j.over, step.Verdict == verdict.Fail && j.cfg.FailFast:
+	default:
+		// Without a node, or with a reply that is still to be read, the sides would differ in every later step.
+		unread := seen.Unreadable || o.Surplus || t.Surplus
+		j.over = !same && unread || verb.Has[*verb.StartNode](st) && !slices.Equal(t.Lines, step.Want) ||
+			o.Fault != nil && !broken(o) || t.Fault != nil && !broken(t)
+	}
+}
+
+// broken reports whether a side has broken an invariant, and can go on.
+func broken(a *verdict.Answer) bool {
+	return a.Fault != nil && a.Fault.Kind == verdict.FaultInvariant && !a.Fault.Timing
+}
+
+// setAside removes the broken invariants that would hide the answers to a step. An invariant stays broken, so only its first step reports
+// it. One that the target has not introduced waits for a step in which the answers are equal.
+func (j *Judge) setAside(o, t *verdict.Answer, same bool) {
+	ofReference := failure.Of(o.Fault, "")
+	for side, a := range []*verdict.Answer{o, t} {
+		if !broken(a) {
+			continue
+		}
+		signature := failure.Of(a.Fault, "")
+		if slices.Contains(j.broken[side], signature) || !same && signature == ofReference {
+			a.Fault = nil
+		} else {
+			j.broken[side] = append(j.broken[side], signature)
+		}
+	}
+}
+
+// Settle gives a result of two builds the verdict of its worst step. A case that is not run keeps its own.
+func Settle(res *verdict.Result) {
+	if res.FailsAsNotRun() {
+		return
+	}
+	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown, verdict.Known} {
+		at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Verdict == v })
+		switch {
+		case at < 0:
+			continue
+		case v != verdict.Known:
+			standing := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Verdict == v && st.Outcome == "" })
+			res.Verdict, res.Cause = v, Explain(&res.Steps[max(at, standing)])
+		case !res.NotRun && len(res.Causes) > 0:
+			res.Verdict, res.Cause = v, res.Causes[0].Known
+		}
+		return
+	}
+	if res.Verdict != verdict.Skip {
+		res.Verdict, res.Cause, res.Reason = verdict.Pass, "", ""
+	}
+}

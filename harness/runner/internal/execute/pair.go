@@ -1,0 +1,74 @@
+package execute
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/diff"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+)
+
+// Between two builds a case is only an input. An expected block says when a wait is over, and a side that leaves it has still answered.
+
+// sightings are the latest answers of the sides in a wait. They are nil unless the sides are two builds.
+type sightings struct {
+	mu   sync.Mutex
+	last map[*side][]string
+}
+
+// settled notes the answer of a side, which has not changed for steady, and reports whether its wait can end without the expected block.
+// The other side must show the same. No case needs more than half of its limit, so what has not come well after that is not going to.
+// Little time is spent on a gap that has never closed, and on the later waits of such a case, which are about a state that it is not in.
+func (v *sightings) settled(ctx context.Context, c *call, seen []string, steady, within time.Duration) bool {
+	if v == nil {
+		return false
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.last[c.side] = seen
+	quiet := max(within*2/3, minWait)
+	if c.side.adrift || c.noteGap(seen, 0) >= enoughTimeouts {
+		quiet = minWait
+	}
+	for _, other := range v.last {
+		if !slices.Equal(other, seen) {
+			return false
+		}
+	}
+	if steady <= slowdown.Limit(ctx, quiet) {
+		return false
+	}
+	c.side.adrift = true
+	c.noteGap(seen, 1)
+	return true
+}
+
+// gapCloses outweighs any number of waits that have ended with a gap.
+const gapCloses = -1 << 20
+
+// noteGap adds to the count of the gap between an answer and the expected block, and returns it. A gap is the words that only one of them
+// has, such as a flag that a build gives every node.
+func (c *call) noteGap(seen []string, n int) int {
+	w := c.side.waits
+	if w == nil || seen == nil || !c.side.pair {
+		return 0
+	}
+	key := strings.Join(diff.Words(seen, c.Step.Expect), " ")
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.gaps == nil {
+		w.gaps = map[string]int{}
+	}
+	w.gaps[key] = max(gapCloses, w.gaps[key]+n)
+	return w.gaps[key]
+}
+
+// answersWith reports whether the error of a step is the side's answer to it. Once the side has left the script, a step may need what
+// is not there. Starting a server needs nothing from earlier steps.
+func (s *side) answersWith(st *verb.Reading, err error) bool {
+	return s.pair && (causedByServer(err) || s.departed && st.Err == nil && !verb.Has[*verb.StartNode](st))
+}

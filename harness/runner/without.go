@@ -1,0 +1,68 @@
+package runner
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+)
+
+// maxRepeats is how often a case is repeated without one more step. A sheet has no limit, because it goes on where it has ended.
+const maxRepeats = 8
+
+// without is [judge.Pair].Without.
+func (cfg Config) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
+	read, before := Read(c), cfg
+	cfg.leftOut = slices.Clone(cfg.leftOut)
+	for _, step := range steps {
+		at := slices.IndexFunc(read, func(st *Reading) bool { return st.Step.Line == step.Line })
+		switch op := read[at].Op.(type) {
+		case *StartNode:
+			for _, st := range read {
+				if st == read[at] || st.Actor == op.Name || slices.Contains(verb.NodesOf(st.Op), op.Name) {
+					cfg.leftOut = append(cfg.leftOut, st.Step.Line)
+				}
+			}
+		case *verb.Row:
+			for _, st := range read[:at+1] {
+				if verb.Has[*verb.Row](st) {
+					cfg.leftOut = append(cfg.leftOut, st.Step.Line)
+				}
+			}
+		default:
+			if _, isCommand := op.(*Command); step.Faulty() || isCommand {
+				cfg.leftOut = append(cfg.leftOut, cfg.trigger(read[:at+1]))
+			}
+			cfg.judgesEnd = cfg.judgesEnd || !step.Faulty()
+		}
+	}
+	same := len(cfg.leftOut) == len(before.leftOut) && cfg.judgesEnd == before.judgesEnd
+	starts := slices.ContainsFunc(read, func(st *Reading) bool { return verb.Has[*StartNode](st) && !slices.Contains(cfg.leftOut, st.Step.Line) })
+	if cfg.repeats++; same || !starts || cfg.FailFast || cfg.repeats > maxRepeats && !matrix.IsSheet(c) {
+		return nil
+	}
+	cfg.Proven, cfg.retry = nil, true
+	trial := &judge.Case{Rerun: func(ctx context.Context) *verdict.Result { return Run(ctx, c, cfg) }}
+	cfg.equip(trial, c, cfg.starts)
+	return trial
+}
+
+// trigger returns the line of the input to leave out for the last of some steps. A step that waits only notices what an earlier one did.
+func (cfg Config) trigger(steps []*Reading) int {
+	for _, st := range slices.Backward(steps) {
+		switch st.Op.(type) {
+		case *Wait, *Agree, *Recv, *RecvPacket, *ClientRecv, *Accept, *Fence:
+		case *StartNode, *StartPuppet:
+			return steps[len(steps)-1].Step.Line
+		default:
+			if !slices.Contains(cfg.leftOut, st.Step.Line) {
+				return st.Step.Line
+			}
+		}
+	}
+	return steps[len(steps)-1].Step.Line
+}

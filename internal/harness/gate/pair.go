@@ -1,0 +1,49 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+)
+
+// probePair probes the reference as the target was, and lets what it answers choose the recording. Its name and version play no part.
+func (s *Suite) probePair(ctx context.Context) error {
+	theirs, err := feature.Probe(ctx, s.Oracle, s.firstTopology(ctx))
+	if err != nil {
+		return fmt.Errorf("probing the reference: %w", err)
+	}
+	theirs.Lacks &^= feature.Commands // the cases compare how it refuses them
+	theirs.Without(s.opts.Without, "left out with --without")
+	s.Probed.Reference = &runner.Probed{Server: *theirs}
+	s.Probed.Slowdown = max(s.Probed.Slowdown, theirs.Slowdown)
+	s.Set, err = s.closestRecording(ctx)
+	return err
+}
+
+// telltale is a quick case that no two recorded servers answer alike.
+const telltale = "admin/bumpepoch_is_saved_and_told_at_once"
+
+// closestRecording returns the answers of the recorded server that the reference resembles most, or nil for those in the cases. They only
+// let a wait end as soon as it did on that server.
+func (s *Suite) closestRecording(ctx context.Context) (*witness.Set, error) {
+	sets, err := witness.All()
+	if err != nil || s.Probed.Reference.Lacks.Has(feature.Bus) {
+		return nil, err
+	}
+	list, _, err := catalog.Select([]string{telltale}, scenario.MixesListed)
+	if err != nil {
+		return nil, err
+	}
+	c := list[0]
+	res := runner.Run(ctx, c, runner.Config{Oracle: s.Oracle, Probed: s.Probed, OnlyNew: true, Mode: runner.Strict, SkipEnd: true})
+	return slices.MinFunc(append(witness.References{nil}, sets...), func(a, b *witness.Set) int {
+		return cmp.Compare(a.Distance(c, res), b.Distance(c, res))
+	}), nil
+}

@@ -1,0 +1,41 @@
+package outcome
+
+import "fmt"
+
+// Between two builds, no single excuse fails a run. Too many of them do.
+const (
+	// leastCompared is the percentage of steps that must be compared, of those that the reference's features allow.
+	leastCompared = 90
+	// A run may have one rare outcome for each stepsPerRare compared steps, rounded up, and one for each time that the reference has
+	// varied. Under leastForRare steps, it gets only the latter.
+	stepsPerRare = 10_000
+	leastForRare = 1_000
+)
+
+// Doubt says why a run of cases is inconclusive as a whole. It is empty if it is not.
+func (c Counts) Doubt(p Policy) string {
+	if !p.OnlyNew {
+		return ""
+	}
+	compared, lost := c.Steps.Total()-c.Steps.Of(KindNotCompared), c.Steps[ReferenceStops]
+	if compared*100 < (compared+lost)*leastCompared {
+		return fmt.Sprintf("failures of the reference left only %d of %d steps to compare, less than %d %%", compared, compared+lost, leastCompared)
+	}
+	allowed := c.Steps[Varies] + c.Steps[Retried]
+	if compared >= leastForRare {
+		allowed += (compared + stepsPerRare - 1) / stepsPerRare
+	}
+	if rare := c.Steps[Rare] + c.Ends[Rare]; rare > allowed {
+		return fmt.Sprintf("the target is less stable than the reference: differences that did not repeat: %d, in %d steps", rare, compared)
+	}
+	return ""
+}
+
+// RunExitCode is [Counts.ExitCode] for all the cases of a run.
+func (c Counts) RunExitCode(p Policy) int {
+	code := c.ExitCode(p)
+	if code != ExitDifferent && c.Doubt(p) != "" {
+		return ExitInconclusive
+	}
+	return code
+}
