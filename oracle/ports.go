@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
 // The range of client ports. They are never below the number of slots, so that a port in a transcript is not mistaken for a slot. Their bus
@@ -91,8 +93,10 @@ func (a *allocator) acquire() (*Port, error) {
 		case p != nil || err != nil:
 			return p, err
 		case time.Now().After(late):
-			return nil, fmt.Errorf("ports: no free pair of client and bus ports between %d and %d after waiting %v",
-				PortMin, PortMax, acquireTimeout)
+			return nil, resources.Note(&resources.Shortage{
+				Of: "ports", Remedy: "free some",
+				Err: fmt.Errorf("no free pair of client and bus ports between %d and %d after waiting %v", PortMin, PortMax, acquireTimeout),
+			})
 		}
 	}
 }

@@ -2,7 +2,11 @@
 
 package oracle
 
-import "golang.org/x/sys/unix"
+import (
+	"golang.org/x/sys/unix"
+
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+)
 
 // setLockCommand takes an open-file-description lock: it excludes other processes, and the kernel drops it when this process ends, even
 // by SIGKILL.
@@ -10,7 +14,7 @@ const setLockCommand = unix.F_OFD_SETLK
 
 // portFree reports whether the port can be bound on loopback. A listener on loopback or on all addresses makes the bind fail.
 func portFree(port uint16) bool {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	fd, err := resources.Noted(unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0))
 	if err != nil {
 		return false
 	}

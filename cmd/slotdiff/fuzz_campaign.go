@@ -28,6 +28,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
@@ -358,7 +359,8 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 		}
 	}
 	seeds.all, seeds.own = corpus.Digest(cases), corpus.Digest(cases[ours:])
-	env = campaign.Env{Oracle: sides.Oracle, Target: sides.Target, Quirks: list, Corpus: cases, Parallel: f.parallel}
+	fit := max(1, resources.Files()/(2*resources.SideFiles(2))) // the smallest episodes; larger ones wait for their files
+	env = campaign.Env{Oracle: sides.Oracle, Target: sides.Target, Quirks: list, Corpus: cases, Parallel: min(f.parallel, fit)}
 	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
 		if _, limited := d.(oracle.Limited); limited && f.parallel > 1 {
 			return env, seeds, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")

@@ -18,6 +18,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/cmd/slotdiff/internal/asnode"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/suggest"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -47,12 +48,23 @@ func main() {
 			fmt.Fprintln(os.Stderr, "slotdiff: interrupted, and did not finish in time; the results are incomplete")
 		})
 	})
-	err := abortBisect(os.Args, root().ExecuteContext(ctx))
+	err := abortBisect(os.Args, execute(ctx))
 	if err != nil {
 		printError(os.Stderr, err)
 	}
 	stop()
 	os.Exit(exitCode(err))
+}
+
+// execute runs the command. If slotdiff has run out of something, that replaces the command's own result.
+func execute(ctx context.Context) error {
+	ctx, stop := resources.Watch(ctx)
+	defer stop()
+	err := resources.Note(root().ExecuteContext(ctx))
+	if short := resources.Short(ctx); short != nil {
+		return short
+	}
+	return err
 }
 
 // exitError carries the exit code of a command that has already printed its result.

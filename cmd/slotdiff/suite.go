@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/doctor"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -125,6 +126,10 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 			}
 		},
 	})
+	short := resources.Short(ctx)
+	if short != nil {
+		outcome.StoppedBy = "slotdiff ran out of " + short.Of
+	}
 	fullRun := s.allCases && outcome.NotRun == nil
 	notTested, problems := s.untested.find(ctx, suite, list, dir)
 	var notes []string
@@ -137,7 +142,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		var unsaved error
 		notes, unsaved = suite.Save(sum, fullRun)
 		problems = errors.Join(problems, unsaved)
-		if (problems != nil || writeErr != nil || s.incomplete) && sum.ExitCode == verdict.ExitOK {
+		if short != nil || (problems != nil || writeErr != nil || s.incomplete) && sum.ExitCode == verdict.ExitOK {
 			sum.ExitCode = verdict.ExitUsage
 		}
 	})

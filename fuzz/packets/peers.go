@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -40,7 +41,7 @@ func (p *peers) hold(a int) error {
 		if err != nil {
 			return err
 		}
-		l, err := net.Listen("tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port.Bus()))))
+		l, err := resources.Noted(net.Listen("tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port.Bus())))))
 		if err != nil {
 			if port.Release(); errors.Is(err, syscall.EADDRINUSE) {
 				continue
@@ -58,7 +59,7 @@ func (p *peers) hold(a int) error {
 func (p *peers) accept(a int, l net.Listener) {
 	const senderEnd = 80
 	for {
-		nc, err := l.Accept()
+		nc, err := resources.Noted(l.Accept())
 		if err != nil {
 			return
 		}

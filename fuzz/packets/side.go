@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -373,7 +374,7 @@ func (s *side) awaitDial(a, n int, within time.Duration) error {
 func (s *side) dial(l busgen.Link) error {
 	s.closeLink(l)
 	dialer := net.Dialer{Timeout: replyTimeout, KeepAlive: -1} // keep-alive costs four system calls for a link that lasts a moment
-	nc, err := dialer.Dial("tcp", s.node.BusAddr().String())
+	nc, err := resources.Noted(dialer.Dial("tcp", s.node.BusAddr().String()))
 	if err != nil {
 		return err
 	}

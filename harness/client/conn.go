@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -98,7 +99,7 @@ func Open(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.
 	}
 	// On loopback a peer cannot vanish silently, and a keep-alive costs four system calls.
 	d := net.Dialer{Timeout: timeout, KeepAlive: -1}
-	nc, err := d.DialContext(ctx, "tcp", addr.String())
+	nc, err := resources.Noted(d.DialContext(ctx, "tcp", addr.String()))
 	if err != nil {
 		return nil, fmt.Errorf("dial: %w", err)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -92,6 +93,7 @@ type session struct {
 	suite    *gate.Suite
 	results  map[string]chan *verdict.Result // by case name, with one result for each mode
 	compared atomic.Bool                     // a case was not skipped
+	stopped  error                           // why a case has no result; valid once its channel is closed
 }
 
 // open reads the baselines and opens both sides, until the end of t.
@@ -151,7 +153,7 @@ func rules(o Options) (*gate.Gate, error) {
 
 // run runs cases in the background, until the subtests that wait for the results have ended.
 func (s *session) run(t *testing.T, list []*scenario.Case, seed uint64) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
+	ctx, cancel := resources.Watch(context.WithoutCancel(t.Context()))
 	over := make(chan struct{})
 	t.Cleanup(func() {
 		cancel()
@@ -159,13 +161,17 @@ func (s *session) run(t *testing.T, list []*scenario.Case, seed uint64) {
 		for _, note := range s.suite.Baseline.Notes(false) {
 			t.Log(note)
 		}
-		if len(list) > 0 && !s.compared.Load() {
+		if len(list) > 0 && !s.compared.Load() && resources.Short(ctx) == nil {
 			t.Error("conformance: every case was skipped, so nothing was compared")
 		}
 	})
 	go func() {
 		defer close(over)
 		s.suite.Run(ctx, list, gate.Run{Seed: seed, Finished: func(r *verdict.Result) { s.results[r.Case] <- r }})
+		s.stopped = context.Cause(ctx)
+		for _, results := range s.results {
+			close(results)
+		}
 	}()
 }
 
@@ -173,7 +179,10 @@ func (s *session) run(t *testing.T, list []*scenario.Case, seed uint64) {
 func (s *session) judge(t *testing.T, c *scenario.Case, results <-chan *verdict.Result) {
 	var skips []string
 	for range cap(results) {
-		r := <-results
+		r, finished := <-results
+		if !finished {
+			t.Fatalf("conformance: %v", s.stopped)
+		}
 		if why := safetext.Line(r.Flaky()); why != "" {
 			t.Logf("flaky [%s]: %s", r.Mode, why)
 			if !testing.Verbose() { // the log of a test that passes is dropped

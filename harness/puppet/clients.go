@@ -6,6 +6,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
 // Listen opens the puppet's announced client port, to which nodes connect for replication and migration. Until then they are refused.
@@ -18,7 +20,7 @@ func (p *Puppet) Listen() error {
 	case p.clients != nil:
 		return p.errorf("", "its client port is open already")
 	}
-	l, err := net.ListenTCP("tcp4", net.TCPAddrFromAddrPort(p.Addr()))
+	l, err := resources.Noted(net.ListenTCP("tcp4", net.TCPAddrFromAddrPort(p.Addr())))
 	if err != nil {
 		return p.errorf("", "%w", err)
 	}
@@ -40,7 +42,7 @@ func (p *Puppet) Accept(ctx context.Context) (net.Conn, error) {
 	}
 	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	nc, err := c.Accept()
+	nc, err := resources.Noted(c.Accept())
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil, context.DeadlineExceeded
 	}

@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -154,9 +155,9 @@ func listen(client uint16, small bool) (net.Listener, error) {
 		if int(client)+bus.PortIncrement > 65535 {
 			return nil, fmt.Errorf("client port %d has no bus port: adding %d exceeds 65535", client, bus.PortIncrement)
 		}
-		return lc.Listen(context.Background(), "tcp4", fmt.Sprintf("127.0.0.1:%d", int(client)+bus.PortIncrement))
+		return resources.Noted(lc.Listen(context.Background(), "tcp4", fmt.Sprintf("127.0.0.1:%d", int(client)+bus.PortIncrement)))
 	}
-	l, err := lc.Listen(context.Background(), "tcp4", "127.0.0.1:0")
+	l, err := resources.Noted(lc.Listen(context.Background(), "tcp4", "127.0.0.1:0"))
 	if err != nil {
 		return nil, err
 	}
@@ -210,7 +211,7 @@ func (p *Puppet) wake() {
 
 func (p *Puppet) accept() {
 	for {
-		conn, err := p.listener.Accept()
+		conn, err := resources.Noted(p.listener.Accept())
 		if err != nil {
 			return // the listener is closed
 		}
@@ -236,7 +237,7 @@ func (p *Puppet) Dial(ctx context.Context, addr netip.AddrPort, name string) err
 		return p.errorf(name, "the name is reserved for links that nodes open")
 	}
 	d := net.Dialer{KeepAlive: -1}
-	conn, err := d.DialContext(ctx, "tcp", addr.String())
+	conn, err := resources.Noted(d.DialContext(ctx, "tcp", addr.String()))
 	if err != nil {
 		return p.errorf(name, "%w", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -244,7 +245,7 @@ func (l *link) dial() net.Conn {
 	err := net.ErrClosed
 	if target.IsValid() {
 		d := net.Dialer{KeepAlive: -1}
-		c, err = d.DialContext(l.ctx, "tcp4", target.String())
+		c, err = resources.Noted(d.DialContext(l.ctx, "tcp4", target.String()))
 	}
 	l.net.mu.Lock()
 	defer l.net.mu.Unlock()

@@ -19,6 +19,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -117,7 +118,7 @@ func New(cfg Config) *Net {
 // reset until [Net.Serve] says where the node is.
 func (n *Net) Listen(name string, port uint16) (netip.AddrPort, error) {
 	lc := net.ListenConfig{KeepAlive: -1} // over loopback it only costs system calls
-	l, err := lc.Listen(context.Background(), "tcp4", fmt.Sprintf("127.0.0.1:%d", port))
+	l, err := resources.Noted(lc.Listen(context.Background(), "tcp4", fmt.Sprintf("127.0.0.1:%d", port)))
 	if err != nil {
 		return netip.AddrPort{}, fmt.Errorf("relay %s: %w", name, err)
 	}
@@ -246,7 +247,7 @@ func (n *Net) Close() error {
 // accept takes the links to one node until its listener is closed.
 func (n *Net) accept(r *relay) {
 	for {
-		c, err := r.listener.Accept()
+		c, err := resources.Noted(r.listener.Accept())
 		if err != nil {
 			return
 		}

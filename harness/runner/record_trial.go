@@ -2,12 +2,12 @@ package runner
 
 import (
 	"context"
-	"runtime"
 	"slices"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
@@ -23,7 +23,7 @@ func RunForRecording(ctx context.Context, cases []*scenario.Case, cfg Config, pa
 		}
 	}
 	results := RunAll(ctx, cases, cfg, parallel, Events{})
-	trials := min(parallel/sampleRuns, 4*runtime.NumCPU())
+	trials := min(parallel/sampleRuns, 4*resources.CPUs())
 	judge.Repeat(ctx, len(cases), trials, func(i int) (done struct{}) {
 		if marked[i] || EndOf(cases[i], results[i]).MayBeNoise() {
 			results[i] = confirmEnd(ctx, cases[i], cfg, results[i], min(parallel, sampleRuns))

@@ -6,8 +6,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// Admission decides when a case may begin: when the machine is not too busy and its drivers have nodes to spare. It is safe for
-// concurrent use.
+// Admission decides when a case may begin: when the machine is not too busy, and there are open files and nodes to spare. It is
+// safe for concurrent use.
 type Admission struct {
 	pressure pressure
 	room     capacities

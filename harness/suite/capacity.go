@@ -3,10 +3,12 @@ package suite
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"golang.org/x/sync/semaphore"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -16,8 +18,8 @@ type Drivers struct {
 	Target oracle.Driver // nil while cases are recorded
 }
 
-// capacities hands out the nodes of the drivers that have a fixed number of them (oracle.Limited). A case takes all of its nodes before it
-// begins, so cases cannot deadlock.
+// capacities hands out open files, and the nodes of the drivers that have a fixed number of them (oracle.Limited). A case takes all that it
+// needs before it begins, so cases cannot deadlock.
 type capacities struct {
 	drivers Drivers
 	free    map[oracle.Limited]*semaphore.Weighted
@@ -31,18 +33,47 @@ func newCapacities(d Drivers) capacities {
 	return all
 }
 
-// take waits until a case has all of its nodes, and returns the function that releases them. A case that needs more than there are takes
-// none, because it will be skipped.
+// The open files belong to the process, so all of its suites share them.
+var (
+	allFiles  = resources.Files()
+	freeFiles = semaphore.NewWeighted(int64(allFiles))
+)
+
+// trialCopies is how many copies of a case a trial runs at once.
+const trialCopies = 3
+
+// filesOf estimates the most files that a case and its trial have open.
+func (d Drivers) filesOf(c *scenario.Case) int {
+	members, conns := 0, map[string]bool{}
+	for _, st := range c.Steps() {
+		if st.Actor == "node" || st.Actor == "puppet" {
+			members++
+		} else if strings.Contains(st.Actor, "/") {
+			conns[st.Actor] = true
+		}
+	}
+	sides := 2
+	if d.Oracle == nil || d.Target == nil {
+		sides = 1
+	}
+	return trialCopies * sides * (resources.SideFiles(members) + len(conns))
+}
+
+// take waits until a case has its files and all of its nodes, and returns the function that releases them. A case that may need more files
+// than there are runs alone. One that needs more nodes takes none, because it will be skipped.
 func (all capacities) take(ctx context.Context, c *scenario.Case) (release func()) {
-	taken := map[oracle.Limited]int64{}
+	taken := map[*semaphore.Weighted]int64{}
+	if n := int64(min(all.drivers.filesOf(c), allFiles)); freeFiles.Acquire(ctx, n) == nil {
+		taken[freeFiles] = n
+	}
 	for _, l := range all.drivers.limited() {
 		if n := all.drivers.nodesOf(c, l); n <= l.Limit() && all.free[l].Acquire(ctx, int64(n)) == nil {
-			taken[l] = int64(n)
+			taken[all.free[l]] = int64(n)
 		}
 	}
 	return func() {
-		for l, n := range taken {
-			all.free[l].Release(n)
+		for from, n := range taken {
+			from.Release(n)
 		}
 	}
 }

@@ -2,14 +2,15 @@ package suite
 
 import (
 	"context"
-	"runtime"
+
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
 // Gate limits how many servers start at once, across all cases. Starting is CPU-heavy, and many starts would starve the servers that are
 // running. A nil Gate has no limit.
 type Gate chan struct{}
 
-func newGate() Gate { return make(Gate, 2*runtime.NumCPU()) }
+func newGate() Gate { return make(Gate, 2*resources.CPUs()) }
 
 // Enter waits for a turn to start a server, or returns ctx's error. After it succeeds, the caller must call Leave.
 func (g Gate) Enter(ctx context.Context) error {

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
 // pressure measures how busy the machine is. While it is high no further case begins, because its servers would miss the timing that cases
@@ -56,7 +58,8 @@ func (p *pressure) note(late time.Duration, runnable int, elapsed time.Duration)
 	p.runnable.Store(int64(float64(p.runnable.Load())*old + 1000*float64(runnable)*(1-old)))
 }
 
-// high reports whether another case would overload the machine, or could not start its first server anyway.
+// high reports whether another case would overload the machine, or could not start its first server anyway. The runnable tasks are
+// those of the host, so they are measured against all of its processors, whatever the limit of a container.
 func (p *pressure) high() bool {
 	return time.Duration(p.late.Load()) > tolerable || p.runnable.Load() > int64(1000*crowd*runtime.NumCPU()) || p.starts.full()
 }
@@ -65,7 +68,7 @@ func (p *pressure) high() bool {
 func (p *pressure) begin(ctx context.Context) {
 	p.turn.Lock()
 	defer p.turn.Unlock()
-	least := int64(2 * runtime.NumCPU())
+	least := int64(2 * resources.CPUs())
 	for ctx.Err() == nil && p.high() && p.running.Load() >= least {
 		sleep(ctx, pressureTick)
 	}

@@ -5,6 +5,9 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 func TestPressure(t *testing.T) {
@@ -28,7 +31,7 @@ func TestPressure(t *testing.T) {
 	p.note(time.Second, 0, pressureTick)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	least := 2 * runtime.NumCPU()
+	least := 2 * resources.CPUs()
 	for range least { // so many run on the most busy machine
 		p.begin(t.Context())
 	}
@@ -84,5 +87,16 @@ func TestRunnableTasks(t *testing.T) {
 	t.Parallel()
 	if n := runnableTasks(); runtime.GOOS == "linux" && n < 1 {
 		t.Errorf("%d tasks run, at least this one does", n)
+	}
+}
+
+// Go sets GOMAXPROCS to the processor limit of a container.
+func TestSizesFollowTheProcessorLimit(t *testing.T) {
+	if !setuptest.InOwnProcess(t, nil) {
+		return
+	}
+	runtime.GOMAXPROCS(1)
+	if cases, starts := DefaultParallel(nil), cap(newGate()); cases != 128 || starts != 2 {
+		t.Errorf("%d cases and %d starts at once, want the 128 and 2 of one processor", cases, starts)
 	}
 }

@@ -3,7 +3,6 @@ package suite
 import (
 	"cmp"
 	"context"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
@@ -60,7 +60,7 @@ type retries struct {
 // retryAll retries the pending cases and reports the results that count. took is how long the suite has taken.
 func (s *suite) retryAll(ctx context.Context, took time.Duration, pending []int) {
 	r := &retries{suite: s, begun: time.Now(), budget: max(took, minRetryTime), room: newCapacities(s.Drivers)}
-	slots := make(chan struct{}, max(1, min(s.Parallel, 8*runtime.NumCPU())))
+	slots := make(chan struct{}, max(1, min(s.Parallel, 8*resources.CPUs())))
 	var wg sync.WaitGroup
 	for _, group := range s.Again.byCause(pending, s.cases, s.results) {
 		if !r.failed.Load() {
@@ -145,7 +145,7 @@ func (r *retries) retry(ctx context.Context, i, limit int) *verdict.Result {
 // decide has the judge rule on the first result of a case.
 func (s *suite) decide(ctx context.Context, c *scenario.Case, first *verdict.Result, retries int) *verdict.Result {
 	starts := s.admission.Starts()
-	trial := &judge.Case{Retries: retries, Parallel: 3, Rerun: func(ctx context.Context) *verdict.Result { return s.Play(ctx, c, starts, true) }}
+	trial := &judge.Case{Retries: retries, Parallel: trialCopies, Rerun: func(ctx context.Context) *verdict.Result { return s.Play(ctx, c, starts, true) }}
 	if len(s.Drivers.limited()) > 0 {
 		trial.Parallel = 1
 	}

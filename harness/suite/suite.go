@@ -7,13 +7,13 @@ package suite
 import (
 	"cmp"
 	"context"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -33,11 +33,11 @@ type Events struct {
 func DefaultParallel(o oracle.Driver) int {
 	switch {
 	case o == nil:
-		return 128 * runtime.NumCPU()
+		return 128 * resources.CPUs()
 	case o.Identity().How == oracle.Container:
-		return 32 * runtime.NumCPU()
+		return 32 * resources.CPUs()
 	default:
-		return 48 * runtime.NumCPU()
+		return 48 * resources.CPUs()
 	}
 }
 
@@ -126,7 +126,7 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 			leave := s.admission.Enter(ctx, s.cases[i])
 			s.notifyStart(i)
 			res := s.Play(ctx, s.cases[i], s.admission.Starts(), false)
-			if ctx.Err() != nil && cutShort(res) {
+			if ctx.Err() != nil && cutShort(res) || resources.Short(ctx) != nil {
 				leave()
 				return
 			}

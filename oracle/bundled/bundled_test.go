@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -70,7 +70,7 @@ func TestShared(t *testing.T) {
 			t.Errorf("%s was paused, and with it its neighbors", name)
 		}
 	}
-	if len(pids) > runtime.NumCPU() {
+	if len(pids) > resources.CPUs() {
 		t.Errorf("nodes by process: %v", pids)
 	}
 	ended := func(name string) error {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -131,6 +132,7 @@ func (n *node) verify(ctx context.Context) error {
 		if _, ok := errors.AsType[*oracle.ExitError](cause); ok {
 			log = "" // the cause already includes it
 		}
+		cause = resources.Note(cause)
 		return &oracle.StartError{Node: n.Name(), Stage: stage, Cause: cause, Log: oracle.LogExcerpt(log), Addr: n.Addr(), Bus: n.BusAddr()}
 	}
 	await := n.awaitPing

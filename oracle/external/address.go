@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -239,7 +240,7 @@ func busPort(nodes string, client uint16) uint16 {
 // watch holds a connection open, and considers the server dead if it breaks and cannot be reopened.
 func (n *node) watch() {
 	for {
-		c, err := net.DialTimeout("tcp", n.addr.String(), 2*time.Second)
+		c, err := resources.Noted(net.DialTimeout("tcp", n.addr.String(), 2*time.Second))
 		if err != nil {
 			n.mu.Lock()
 			n.err = oracle.NewExitError(n.name, err.Error(), "")

@@ -19,6 +19,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -57,7 +58,7 @@ func ClientOver(t *transport.TLS, addr netip.AddrPort) *redis.Client {
 		DisableIdentity: true,
 		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			d := net.Dialer{Timeout: 5 * time.Second, KeepAlive: -1} // on loopback, keepalive only costs system calls
-			c, err := d.DialContext(ctx, network, addr)
+			c, err := resources.Noted(d.DialContext(ctx, network, addr))
 			if err != nil {
 				return nil, err
 			}

@@ -8,12 +8,12 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"runtime"
 	"slices"
 	"strconv"
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -83,7 +83,7 @@ func (n *node) startIn(h *host, inc *incarnation, conf string) bool {
 
 // hostFor returns the host with the fewest nodes, or a new one if the limit allows.
 func (d *Driver) hostFor() (*host, error) {
-	most := cmp.Or(d.opt.Hosting.Processes, runtime.NumCPU())
+	most := cmp.Or(d.opt.Hosting.Processes, resources.CPUs())
 	d.hosting.Lock()
 	defer d.hosting.Unlock()
 	var best *host

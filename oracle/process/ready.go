@@ -8,6 +8,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
@@ -126,6 +127,7 @@ func (n *node) abandon(inc *incarnation, stage string, cause error) error {
 
 func (n *node) startError(stage string, cause error) error {
 	return &oracle.StartError{
-		Node: n.Name(), Stage: stage, Cause: cause, Log: oracle.LogExcerpt(n.log.String()), Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.Dir(),
+		Node: n.Name(), Stage: stage, Cause: resources.Note(cause), Log: oracle.LogExcerpt(n.log.String()),
+		Addr: n.Addr(), Bus: n.BusAddr(), Dir: n.Dir(),
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"strconv"
+
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
 // Recipe is a way to build a server's source with other options than the packaged server has.
@@ -62,7 +64,7 @@ func (r Recipe) build(ctx context.Context, source, tmp string) (string, error) {
 	if err := errors.Join(os.CopyFS(src, r.Files), os.Mkdir(kept, 0o755)); err != nil {
 		return "", err
 	}
-	if err := buildStep(ctx, tmp, append([]string{"make", "-C", "src", "-j" + strconv.Itoa(runtime.NumCPU())}, r.Make...)...); err != nil {
+	if err := buildStep(ctx, tmp, append([]string{"make", "-C", "src", "-j" + strconv.Itoa(resources.CPUs())}, r.Make...)...); err != nil {
 		return "", err
 	}
 	for _, name := range r.Keep {

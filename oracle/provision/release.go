@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -186,7 +187,7 @@ func (r release) compile(ctx context.Context, archive, tls string) (*Server, err
 		return nil, err
 	}
 	// The C library's allocator and no link-time optimization make the build several times as fast.
-	argv := []string{"make", "-C", "src", "-j" + strconv.Itoa(runtime.NumCPU()), "MALLOC=libc", "OPTIMIZATION=-O2", "BUILD_TLS=" + tls, builtName}
+	argv := []string{"make", "-C", "src", "-j" + strconv.Itoa(resources.CPUs()), "MALLOC=libc", "OPTIMIZATION=-O2", "BUILD_TLS=" + tls, builtName}
 	if err := buildStep(ctx, dir, argv...); err != nil {
 		return nil, err
 	}

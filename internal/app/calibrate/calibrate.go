@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 	"slices"
 	"sync"
 
@@ -25,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -183,7 +183,7 @@ func Relay(ctx context.Context, o Options, target string, faults []registry.Faul
 }
 
 // faultsAtOnce exceeds the number of cores because a case mostly waits.
-var faultsAtOnce = 2 * runtime.NumCPU()
+var faultsAtOnce = 2 * resources.CPUs()
 
 // tryFunc tries one fault, and fills in its outcome.
 type tryFunc func(*registry.Fault, *registry.Outcome) error

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 
@@ -16,6 +15,7 @@ import (
 	registry "github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/tape"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -125,9 +125,9 @@ func Mutants(ctx context.Context, o Options, selection Mutation) (_ []registry.T
 
 // atOnce is how many mutants are tried at a time. With a limit, it is as many as fit into Parallel.
 func (m *mutator) atOnce() int {
-	n := 3 * runtime.NumCPU()
+	n := 3 * resources.CPUs()
 	if m.limit > 0 {
-		n = max(n, min(m.Parallel/m.limit, 16*runtime.NumCPU()))
+		n = max(n, min(m.Parallel/m.limit, 16*resources.CPUs()))
 	}
 	return n
 }

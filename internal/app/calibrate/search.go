@@ -2,7 +2,6 @@ package calibrate
 
 import (
 	"context"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -79,7 +79,7 @@ func shortestFirst(cases []*scenario.Case) (out []*scenario.Case) {
 // search runs list after list, in growing batches, until a case detects the fault. An exhaustive search runs each list as one batch.
 func (e *engine) search(ctx context.Context, o *registry.Outcome, faulty subject, lists ...[]*scenario.Case) error {
 	for _, cases := range lists {
-		for size := runtime.NumCPU(); len(cases) > 0; size *= 4 {
+		for size := resources.CPUs(); len(cases) > 0; size *= 4 {
 			if e.Exhaustive {
 				size = len(cases)
 			}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/calibrate/tape"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
@@ -79,7 +79,7 @@ func (e *engine) traceCases(ctx context.Context, sites int) (err error) {
 	}
 	close(missing)
 	group, ctx := errgroup.WithContext(ctx)
-	for i := range min(len(missing), 8*runtime.NumCPU()) {
+	for i := range min(len(missing), 8*resources.CPUs()) {
 		group.Go(func() error {
 			return e.traceWorker(ctx, filepath.Join(scratch.Path(), strconv.Itoa(i)), sites, missing)
 		})

@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -48,5 +48,6 @@ func parallel(target oracle.Driver) int {
 	if _, limited := target.(oracle.Limited); limited || !target.Capabilities().Has(oracle.CapMany) {
 		return 1
 	}
-	return 8 * runtime.NumCPU()
+	const members = 6 // of the largest set-up
+	return max(1, min(8*resources.CPUs(), resources.Files()/resources.SideFiles(members)))
 }

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"sync"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
@@ -269,7 +269,8 @@ func (e *Engine) makeRoom() {
 	if s := e.opts.Schedule; s != nil {
 		least, most = s.Nodes, s.Nodes
 	}
-	nodes := cmp.Or(2*most*e.opts.Workers, max(2*most, nodesPerCPU*runtime.GOMAXPROCS(0)))
+	nodes := cmp.Or(2*most*e.opts.Workers, nodesPerCPU*resources.CPUs())
+	nodes = max(2*most, min(nodes, resources.Files()/resources.SideFiles(most)*most))
 	e.room, e.Workers = semaphore.NewWeighted(int64(nodes)), cmp.Or(e.opts.Workers, nodes/(2*least))
 }
 

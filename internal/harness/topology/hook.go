@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/slot"
@@ -63,7 +64,7 @@ func (h *Hook) run(ctx context.Context, t Topology, m *Migration) (string, error
 	cmd.WaitDelay = time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that what the hook started is killed with it
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	err = cmd.Run()
+	err = resources.Note(cmd.Run())
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil || errors.Is(err, exec.ErrWaitDelay):

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 )
 
@@ -79,7 +80,7 @@ func (e engine) call(args ...string) ([]string, error) {
 	if e.host != "" {
 		cmd.Env = append(os.Environ(), "DOCKER_HOST="+e.host)
 	}
-	out, err := cmd.Output()
+	out, err := resources.Noted(cmd.Output())
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%s %s: %s", filepath.Base(e.client), args[0], strings.TrimSpace(string(exit.Stderr)))
 	}

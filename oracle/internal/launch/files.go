@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -71,7 +72,7 @@ func (n *Node) ReadFile(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return os.ReadFile(path)
+	return resources.Noted(os.ReadFile(path))
 }
 
 // WriteFile implements oracle.Node.

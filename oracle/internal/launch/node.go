@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -29,7 +30,7 @@ func Start[N any](spec oracle.NodeSpec, once func() (N, error)) (n N, err error)
 			break
 		}
 	}
-	return n, err
+	return n, resources.Note(err)
 }
 
 // Group is the nodes of one driver that have not been stopped.
@@ -132,7 +133,7 @@ func (n *Node) Forget() {
 
 // Failed describes a start that failed before there was a server.
 func (n *Node) Failed(stage string, cause error) error {
-	return &oracle.StartError{Node: n.name, Stage: stage, Cause: cause}
+	return &oracle.StartError{Node: n.name, Stage: stage, Cause: resources.Note(cause)}
 }
 
 // CanRestart returns an error if the node was stopped.

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -24,7 +25,7 @@ const answerTime = 2 * time.Second
 func Ask(ctx context.Context, addr netip.AddrPort, args ...string) (resp.Value, error) {
 	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, answerTime))
 	defer cancel()
-	c, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", addr.String())
+	c, err := resources.Noted((&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", addr.String()))
 	if err != nil {
 		return resp.Value{}, err
 	}
@@ -39,7 +40,7 @@ func Ask(ctx context.Context, addr netip.AddrPort, args ...string) (resp.Value, 
 
 // Refuses reports whether nothing listens on addr.
 func Refuses(addr netip.AddrPort) bool {
-	c, err := net.DialTimeout("tcp", addr.String(), answerTime)
+	c, err := resources.Noted(net.DialTimeout("tcp", addr.String(), answerTime))
 	if err == nil {
 		c.Close()
 	}

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
 // Machine identifies the boot and the pid namespace in which pids and start times are valid.
@@ -23,7 +25,7 @@ func Machine() (boot, namespace string) {
 
 // List returns the processes for which skip is false. It may leave out those that are older than the process since.
 func List(since int, skip func(pid int) bool) (list []Status) {
-	dir, err := os.Open("/proc")
+	dir, err := resources.Noted(os.Open("/proc"))
 	if err != nil {
 		return nil
 	}
@@ -54,7 +56,7 @@ const state, parent, group, terminal, threads, start, memory, code = 0, 1, 2, 4,
 
 // stat returns the fields of /proc/PID/stat after the program's name, which is in parentheses and may hold anything.
 func stat(pid int) []string {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	text, _ := resources.Noted(os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)))
 	return strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
 // MissingAddress describes an address that a case names among its needs or binds a node to, and that the host lacks. It returns "" if there
@@ -47,7 +48,10 @@ func hostHas(ip netip.Addr) bool {
 	if has, known := bindable.Load(ip); known {
 		return has.(bool)
 	}
-	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, 0)))
+	l, err := resources.Noted(net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, 0))))
+	if resources.ShortageIn(err) != nil {
+		return true // the error says nothing about the address
+	}
 	if err == nil {
 		l.Close()
 	}

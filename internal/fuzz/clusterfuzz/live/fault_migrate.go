@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -185,7 +186,7 @@ func failMigrate(ctx context.Context, number string, from, to *memberView) error
 		return err
 	}
 	for _, hangsUp := range []bool{true, false} {
-		peer, err := new(net.ListenConfig).Listen(ctx, "tcp4", "127.0.0.1:0")
+		peer, err := resources.Noted(new(net.ListenConfig).Listen(ctx, "tcp4", "127.0.0.1:0"))
 		if err != nil {
 			return err
 		}
@@ -206,7 +207,7 @@ func failMigrate(ctx context.Context, number string, from, to *memberView) error
 // hangUpOnAll closes each connection after its first bytes, until the listener is closed.
 func hangUpOnAll(l net.Listener) {
 	for {
-		conn, err := l.Accept()
+		conn, err := resources.Noted(l.Accept())
 		if err != nil {
 			return
 		}

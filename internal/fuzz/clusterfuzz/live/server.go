@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -139,7 +140,7 @@ func (s *Server) inspect(ctx context.Context, n oracle.Node, front *oracle.Port)
 
 // canBind is false on systems such as macOS, where only 127.0.0.1 is configured.
 func canBind(ctx context.Context, ip string) bool {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp4", ip+":0")
+	l, err := resources.Noted(new(net.ListenConfig).Listen(ctx, "tcp4", ip+":0"))
 	return err == nil && l.Close() == nil
 }
 

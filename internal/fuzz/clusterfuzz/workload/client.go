@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -41,7 +42,7 @@ func (w *Workload) connect(node int) *redis.Client {
 		DialTimeout: replyTimeout, ReadTimeout: replyTimeout, ReadBufferSize: 4 << 10, WriteBufferSize: 1 << 10,
 		PipelinePoolSize: -1, // WAIT must use the connection of the pipelined write before it
 		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
-			c, err := (&net.Dialer{Timeout: replyTimeout}).DialContext(ctx, network, addr)
+			c, err := resources.Noted((&net.Dialer{Timeout: replyTimeout}).DialContext(ctx, network, addr))
 			if err != nil {
 				return nil, err
 			}
