@@ -2,7 +2,11 @@ package main
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -17,6 +21,8 @@ type selection struct {
 	shard    string
 	failFast bool
 	maxTime  time.Duration
+	// divided identifies the cases of all shards, once ofShard has seen them. It is empty without --shard.
+	divided string
 }
 
 const selectionHelp = `
@@ -52,5 +58,21 @@ func (s *selection) ofShard(list []*scenario.Case) []*scenario.Case {
 	if err != nil {
 		panic(err)
 	}
+	if s.shard != "" {
+		s.divided = selectionID(list)
+	}
 	return catalog.Shard(list, shard.Index, shard.Count)
+}
+
+// selectionID is the same for lists of the same cases, in any order. It leaves out the directory of an absolute path, because each job of a
+// pipeline may have its own.
+func selectionID(list []*scenario.Case) string {
+	names := make([]string, len(list))
+	for i, c := range list {
+		if names[i] = c.Name(); filepath.IsAbs(names[i]) {
+			names[i] = filepath.Base(names[i])
+		}
+	}
+	slices.Sort(names)
+	return fmt.Sprintf("%d cases (%.6x)", len(names), sha256.Sum256([]byte(strings.Join(names, "\n"))))
 }

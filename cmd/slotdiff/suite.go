@@ -134,7 +134,8 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	notTested, problems := s.untested.find(ctx, suite, list, dir)
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
-		if sum.Shard = s.shard; len(list) == 0 && s.shard != "" {
+		sum.Shard, sum.Selection = s.shard, s.divided
+		if len(list) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
 		sum.Untested = notTested

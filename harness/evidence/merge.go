@@ -148,7 +148,21 @@ func readShards(dirs []string) ([]*shard, error) {
 			counted = append(counted, sh)
 		}
 	}
-	return shards, SameBuild(counted)
+	return shards, cmp.Or(SameBuild(counted), sameSelection(shards))
+}
+
+// sameSelection reports an error if shards divide different selections, so that together they may cover none. A run that names no
+// selection goes with any.
+func sameSelection(shards []*shard) error {
+	named := slices.DeleteFunc(slices.Clone(shards), func(sh *shard) bool { return sh.Selection == "" })
+	for _, b := range named {
+		if a := named[0]; a.Selection != b.Selection {
+			return fmt.Errorf("%s is shard %s of %s, but %s is shard %s of another selection, %s: "+
+				"give all shards the same patterns, --profile and --mixes, and remove stale results",
+				a.dir, a.Shard, a.Selection, b.dir, b.Shard, b.Selection)
+		}
+	}
+	return nil
 }
 
 // Origin implements [Shard]. A shard that had no live oracle may be merged with one that had.

@@ -39,6 +39,8 @@ type Summary struct {
 	NotRun []string `json:"not_run,omitempty"`
 	// Shard is the run's share of the selected cases, such as "2/4". It is empty for an unsharded run.
 	Shard string `json:"shard,omitempty"`
+	// Selection identifies the cases of which Shard is a share. Earlier releases did not write it.
+	Selection string `json:"selection,omitempty"`
 	// Pipeline identifies the CI pipeline of the run; see [Pipeline].
 	Pipeline string `json:"pipeline,omitempty"`
 	// Error is why a shard failed before it ran any case.
