@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"syscall"
 
 	"golang.org/x/sync/semaphore"
 
@@ -42,7 +43,8 @@ var (
 // trialCopies is how many copies of a case a trial runs at once.
 const trialCopies = 3
 
-// filesOf estimates the most files that a case and its trial have open.
+// filesOf estimates the most files that a case and its trial have open. It notes a shortage if the case's connections alone do not fit: its
+// servers inherit the limit, and one of them may reach it first.
 func (d Drivers) filesOf(c *scenario.Case) int {
 	members, conns := 0, map[string]bool{}
 	for _, st := range c.Steps() {
@@ -51,6 +53,9 @@ func (d Drivers) filesOf(c *scenario.Case) int {
 		} else if strings.Contains(st.Actor, "/") {
 			conns[st.Actor] = true
 		}
+	}
+	if members+len(conns) > allFiles {
+		_ = resources.Note(fmt.Errorf("%s needs %d connections: %w", c.Name(), members+len(conns), syscall.EMFILE))
 	}
 	sides := 2
 	if d.Oracle == nil || d.Target == nil {

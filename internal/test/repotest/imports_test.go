@@ -96,7 +96,10 @@ var importRules = []importRule{
 		Reason: "what runs a step reports the answers, and does not decide what they mean",
 	},
 	{
-		From: []string{"harness/suite"}, Ours: []string{"harness/scenario", "harness/verdict", "internal/harness/judge", "internal/harness/outcome", "oracle"},
+		From: []string{"harness/suite"},
+		Ours: []string{
+			"harness/scenario", "harness/verdict", "internal/base/resources", "internal/harness/judge", "internal/harness/outcome", "oracle",
+		},
 		Reason: "it decides when a case runs, not how",
 	},
 	{
