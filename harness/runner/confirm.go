@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -21,6 +22,9 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	cfg.starts = starts
 	trial.Own = c.Loose || c.Header.Scenario == "" || c.Header.Recorded == ""
 	trial.Awaits = func(line int) bool { return awaits(c, line) }
+	trial.Sends = func(line int) bool {
+		return slices.ContainsFunc(Read(c), func(st *Reading) bool { return st.Step.Line == line && verb.Has[*Command](st) })
+	}
 	if cfg.Oracle == nil || cfg.Target == nil || cfg.Explore {
 		return
 	}

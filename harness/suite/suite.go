@@ -134,7 +134,7 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 				res = s.decide(ctx, s.cases[i], res, cmp.Or(s.Again, new(Retry)).Plays)
 			}
 			leave()
-			if s.OnlyNew && ctx.Err() != nil && !s.fails(res) {
+			if s.OnlyNew && ctx.Err() != nil && !s.fails(res) || resources.Short(ctx) != nil {
 				return
 			}
 			if s.results[i] = res; doubted[i] {

@@ -28,8 +28,9 @@ type Case struct {
 	AsRecorded bool
 	// Target runs it on the target alone, which only has to survive. It may be nil.
 	Target func(context.Context) *verdict.Result
-	// Awaits reports whether the step on a line repeats a query until it gets the expected answer. It may be nil.
-	Awaits func(line int) bool
+	// Awaits reports whether the step on a line repeats a query until it gets the expected answer, and Sends whether it is a command
+	// with its reply. Both may be nil.
+	Awaits, Sends func(line int) bool
 	// Pair is nil unless the sides are two builds. Every step that did not pass then gets a ruling.
 	Pair *Pair
 	// Confirmed reports whether another case of two builds has confirmed the cause with a key. It may be nil.
@@ -378,10 +379,8 @@ func mark(res *verdict.Result, o observation) {
 func (c *Case) reword(res *verdict.Result) *verdict.Result {
 	for i := range res.Steps {
 		st := &res.Steps[i]
-		for j := range res.Causes {
-			if v := &res.Causes[j]; c.Pair != nil && v.Line == st.Line && st.Faulty() && (st.Outcome.IsInherited() || st.Outcome.IsFixed()) {
-				v.Known, v.Outcome = string(st.Outcome), st.Outcome
-			}
+		if c.Pair != nil {
+			nameRuling(res, st)
 		}
 		if st.Verdict != verdict.Fail || c.Pair != nil && st.Outcome == "" || st.Outcome.IsInherited() {
 			continue

@@ -91,6 +91,8 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) outc
 		}
 	}
 	switch t := trial.Confirm(ctx); {
+	case t.Rule(Fatal) != Inherited && t.OutOfTime && c.Pair != nil:
+		return outcome.Unconfirmed
 	case t.Rule(Fatal) != Inherited:
 		if t.OutOfTime && t.Controls == 0 && o.step.Oracle == nil {
 			o.step.Outcome = outcome.Unasked

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -22,7 +23,7 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 		}
 		next.Retries, next.Parallel, next.Confirmed, next.failed = c.Retries, c.Parallel, c.Confirmed, c.failed
 		if c, last = next, next.decide(ctx, next.Rerun(ctx)); ctx.Err() == nil {
-			res = join(res, last)
+			res = join(fixedAfterAll(res, last), last)
 			c.Pair.Settle(res)
 		}
 	}
@@ -62,6 +63,27 @@ func obstacles(r *verdict.Result) (out []*verdict.Step) {
 		return out
 	}
 	return []*verdict.Step{&r.Steps[len(r.Steps)-1]}
+}
+
+// fixedAfterAll corrects a result in which a failure of the reference was called inherited because the target, alone, failed like that
+// later. The repetition has shown that to be a new failure.
+func fixedAfterAll(res, next *verdict.Result) *verdict.Result {
+	for _, f := range failures(res, verdict.Oracle) {
+		if own := find(next, verdict.Target, f.signature).step; own != nil && own.Outcome == "" && f.step.Target.Given() != nil {
+			f.step.Outcome = outcome.Fixed
+			nameRuling(res, f.step)
+		}
+	}
+	return res
+}
+
+// nameRuling marks the causes of a failure that is inherited or fixed, so that they stay apart from those that stand.
+func nameRuling(res *verdict.Result, st *verdict.Step) {
+	for i := range res.Causes {
+		if v := &res.Causes[i]; v.Line == st.Line && v.Kind != causekey.Divergence && (st.Outcome.IsInherited() || st.Outcome.IsFixed()) {
+			v.Known, v.Outcome = string(st.Outcome), st.Outcome
+		}
+	}
 }
 
 // join returns a result with the steps that only its repetition got to, or in which only that has failed. The evidence is that of the

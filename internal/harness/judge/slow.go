@@ -27,6 +27,9 @@ func (c *Case) onlyLate(st *verdict.Step) bool {
 	if st.Target == nil || st.Oracle != nil && Slow(st.Target.Duration, st.Oracle.Duration) {
 		return false
 	}
+	if st.Oracle == nil && !st.Faulty() && c.Sends != nil && c.Sends(st.Line) { // the node has answered PING since
+		return false
+	}
 	if got := st.Target.Given(); len(got) > 0 && slices.Contains(expired, got[len(got)-1]) {
 		arrived := got[:len(got)-1]
 		return len(arrived) <= len(st.Want) && slices.Equal(arrived, st.Want[:len(arrived)])
