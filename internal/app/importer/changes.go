@@ -51,6 +51,7 @@ func (b *builder) restart(h *host) {
 	h.down, h.awaited, b.unsettled[h] = false, 0, len(b.group(h)) > 1
 	clear(h.migrating)
 	clear(h.importing)
+	b.done |= session.HintStart
 }
 
 // failOver promotes a replica. where is the place of the evidence, or empty if the user asked for it.

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -113,6 +114,50 @@ func TestInputsBecomeSteps(t *testing.T) {
 	} {
 		if got := imported(t, []byte(input)); !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q:\n%s", input, want, got)
+		}
+	}
+}
+
+func TestWishesAreSkipped(t *testing.T) {
+	report := func(heading, end string) string {
+		return "Now:\n```\nh:1> incr n\n(integer) 1\n```\n" + heading + "\n```\nh:1> incr n\n(integer) 7\n```\n" + end + "\n```\nh:1> get n\n```\n"
+	}
+	for heading, end := range map[string]string{
+		"Expected behavior (after the fix):":     "Actual behavior (8.6):",
+		"**Expected new behaviour**":             "**Additional information**",
+		"Expected behavior: it counts in sevens": "Later:",
+		"## 3. Expected (with the patch)":        "## 4. More",
+		"### Expected behavior\nFor example:":    "### Logs",
+		"### What should happen?\n#### Client":   "## More",
+		"__The expected result__":                "Steps to reproduce",
+	} {
+		got := imported(t, []byte(report(heading, end)))
+		if strings.Count(got, "\na incr n") != 1 || !strings.Contains(got, "\na get n") || !strings.Contains(got, "skipped: the command is in") {
+			t.Errorf("from %q to %q:\n%s", heading, end, got)
+		}
+	}
+	if got := imported(t, []byte(report("Expected 2, but it goes on like this.", ""))); strings.Count(got, "\na incr n") != 2 {
+		t.Errorf("a sentence was taken for a heading:\n%s", got)
+	}
+	if got := imported(t, []byte("## Expected behavior\nh:1> incr n\n(integer) 7")); !strings.Contains(got, "line 2: the report begins with") {
+		t.Errorf("a wish was imported without a note:\n%s", got)
+	}
+}
+
+func TestStepsInProseGetANote(t *testing.T) {
+	const setUp = "redis-cli -p 7000 cluster addslotsrange 0 16383\nredis-cli -p 7000 cluster meet 127.0.0.1 7001\n"
+	const get = "redis-cli -p 7000 get k\n"
+	notes := regexp.MustCompile(`line [\w, ]+: the text speaks of [\w ]+`)
+	for text, want := range map[string]string{
+		"\nThen stop the node on 7000, and send CLUSTER FAILOVER FORCE to 7001.": "line 4: a failover; line 4: a node that stops",
+		"Now restart the first node.\n" + get:                                    "line 3: a restart",
+		"Reshard it.\n" + get + "Migrate it back.":                               "line 3, line 5: a slot that moves",
+		"Reshard it.\nslotdiff: move slot 1 to 7001\n" + get + "Migrate more.":   "line 6: a slot that moves",
+		"slotdiff: stop 7001\nKill it and restart it.\nslotdiff: start 7001":     "",
+	} {
+		got := strings.Join(notes.FindAllString(imported(t, []byte(setUp+text)), -1), "; ")
+		if got = strings.ReplaceAll(got, "the text speaks of ", ""); got != want {
+			t.Errorf("%q has the notes %q, want %q", text, got, want)
 		}
 	}
 }

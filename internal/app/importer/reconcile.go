@@ -229,19 +229,38 @@ func (b *builder) reconcileMember(where string, m *reported.Member) {
 	}
 }
 
-// unusedHints says which changes the prose speaks of between the commands, although the case has none of their kind.
-func (b *builder) unusedHints() {
+// maxPlaces is how many places one note names.
+const maxPlaces = 10
+
+// noteUnused says where the prose speaks of a change that the case does not make at that place.
+func (b *builder) noteUnused(mentions []session.Mention) {
 	for _, kind := range []struct {
-		hint, done session.Hint
+		hint       session.Hint
 		what, line string
 	}{
-		{session.HintFailOver, session.HintFailOver, "a failover", "fail over to NODE"},
-		{session.HintStop, session.HintStop | session.HintFailOver, "a node that stops", "stop NODE"},
-		{session.HintMove, session.HintMove, "a slot that moves", "move slot N to NODE"},
+		{session.HintFailOver, "a failover", "fail over to NODE"},
+		{session.HintStop, "a node that stops", "stop NODE"},
+		{session.HintStart, "a restart", "start NODE"},
+		{session.HintMove, "a slot that moves", "move slot N to NODE"},
 	} {
-		if b.Hints&kind.hint != 0 && b.done&kind.done == 0 && !b.Standalone {
-			b.Note(b.Hinted[kind.hint], "the text speaks of %s, and the case has none; if it is a step, add the line \"%s %s\"",
-				kind.what, session.InstructionPrefix, kind.line)
+		advice := fmt.Sprintf("the line \"%s %s\"", session.InstructionPrefix, kind.line)
+		switch {
+		case kind.hint == session.HintStart:
+			advice += " after one that stops it"
+		case b.Standalone && kind.hint != session.HintStop:
+			advice = "its commands"
+		}
+		var places []string
+		for _, m := range mentions {
+			if m.Hint == kind.hint {
+				places = append(places, m.Where)
+			}
+		}
+		if n := min(len(places), maxPlaces); n > 0 {
+			places = slices.Replace(places, 0, n, strings.Join(places[:n], ", "))
+		}
+		for _, where := range places {
+			b.Note(where, "the text speaks of %s, and the case has none there; if it is a step, add %s", kind.what, advice)
 		}
 	}
 }

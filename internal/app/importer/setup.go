@@ -22,7 +22,7 @@ type builder struct {
 	// remaining holds the current action and those after it, and next the one after it, or nil.
 	remaining []*session.Action
 	next      *session.Action
-	done      session.Hint // the kinds of change that the case has made
+	done      session.Hint // the kinds of change that the case has made since the last command
 	// written holds the keys that the case may have written, by slot, with the host that has each.
 	written map[uint16]map[string]*host
 	scripts session.Scripts
@@ -75,7 +75,10 @@ func buildCase(s *session.Session) (*Result, error) {
 	b.setUp()
 	b.seed()
 	b.section("the commands")
-	b.Hints = 0 // prose after the last command explains nothing
+	b.Hints, b.done = 0, 0 // prose after the last command explains nothing, and the set-up is no change
+
+	var open, unused []session.Mention // since the last command, and before it
+	isDone := func(m session.Mention) bool { return b.done&m.Hint != 0 }
 	listings := b.Listings
 	for i, a := range b.Actions {
 		b.remaining, b.next = b.Actions[i:], nil
@@ -89,12 +92,16 @@ func buildCase(s *session.Session) (*Result, error) {
 		}
 		b.reconcile(a)
 		b.perform(a)
+		open = append(open, a.Mentions...)
+		if a.Event == nil {
+			unused, open, b.done = append(unused, slices.DeleteFunc(open, isDone)...), nil, 0
+		}
 		b.Actions[i] = nil // a long input would be in memory twice
 	}
 	if i := slices.IndexFunc(listings, func(l *session.Listing) bool { return l.Source == session.Shown }); i >= 0 {
 		b.Note(listings[i].Where, "this listing answers no command, so record cannot check it; put \"HOST:PORT> cluster nodes\" before it")
 	}
-	b.unusedHints()
+	b.noteUnused(append(unused, slices.DeleteFunc(append(open, b.Mentions...), isDone)...))
 	b.end()
 	return b.finish()
 }

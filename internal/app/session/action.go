@@ -30,6 +30,8 @@ type Action struct {
 	DB          uint16 // the database that its connection has selected
 	// Hints are what the prose since the previous action or listing speaks of.
 	Hints Hint
+	// Mentions are the places since the previous action at which prose speaks of a change.
+	Mentions []Mention
 
 	// Blocked is set if the reply did not come at once, or is not known to.
 	Blocked bool

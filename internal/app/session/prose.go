@@ -19,6 +19,12 @@ const (
 	HintMove
 )
 
+// Mention is a place at which prose speaks of a change.
+type Mention struct {
+	Hint  Hint
+	Where string
+}
+
 var hintWords = []struct {
 	Hint
 	*regexp.Regexp
@@ -77,6 +83,7 @@ func (r *textReader) hint(h Hint) {
 		return
 	}
 	r.Hints |= h
+	r.Mentions = append(r.Mentions, Mention{h, r.where()})
 	if r.Hinted[h] == "" {
 		r.Hinted[h] = r.where()
 	}
@@ -84,19 +91,48 @@ func (r *textReader) hint(h Hint) {
 
 var (
 	heading = regexp.MustCompile(`^(#{1,6} +\S.*|\*\*.+\*\*:?|[A-Z][\w ]{3,30}:)$`)
-	wish    = regexp.MustCompile(`(?i)^\W*(expected( (behaviou?r|results?|output))?|what (did you|i|you) expect(ed)?[\w ]*)\W*$`)
+	// wish matches the start of a section on the expected behavior, and mayWish one that needs the form of a heading. "Expected OK, but it
+	// fails" is only a sentence.
+	wish = regexp.MustCompile(
+		`(?i)^[\W\d_]*(expected\W*$|(the )?(expected|desired)( \w+){0,2} (behaviou?r|result|output|outcome)|what (did you|i|you) expect)`)
+	mayWish = regexp.MustCompile(`(?i)^[\W\d_]*(expect(ed|ation)|desired|what should)`)
+	// fact matches the start of a section on what did happen.
+	fact = regexp.MustCompile(`(?i)^[\W\d_]*(the )?(actual|observed|current (behaviou?r|result|output)|(steps )?to reproduce)\b`)
 )
 
-// isWish reports whether a line is in a section that shows what should have happened, after the report has shown what did.
+// rank orders the forms of a heading, the highest first: the six levels of Markdown, bold text, and plain text.
+func rank(heading string) int {
+	switch level := len(heading) - len(strings.TrimLeft(heading, "#")); {
+	case level > 0:
+		return level
+	case strings.HasPrefix(heading, "**"):
+		return 7
+	}
+	return 8
+}
+
+// isWish reports whether a line is in a section that shows what should have happened, after the report has shown what did. A lower heading
+// does not end the section.
 func (r *textReader) isWish(l line) bool {
-	if l.block == 0 && (heading.MatchString(l.text) || wish.MatchString(l.text)) {
-		r.wished = wish.MatchString(l.text) && len(r.Actions) > 0
-		if r.wished {
+	switch isHeading := heading.MatchString(l.text); {
+	case l.block > 0:
+	case wish.MatchString(l.text), mayWish.MatchString(l.text) && (isHeading || strings.HasSuffix(l.text, ":")):
+		if r.wishRank == 0 || rank(l.text) <= r.wishRank {
+			r.wishRank, r.wished = rank(l.text), len(r.Actions) > 0
 			r.closeOutput()
 		}
+	case isHeading && rank(l.text) <= r.wishRank, fact.MatchString(l.text):
+		r.wishRank, r.wished = 0, false
 	}
-	if _, rest, ok := cutPrompt(l); r.wished && (ok && rest != "" || hasCLICommand(l.text)) {
+	if r.wishRank == 0 {
+		return false
+	}
+	switch _, rest, ok := cutPrompt(l); {
+	case (!ok || rest == "") && !hasCLICommand(l.text) && !isCommand(l.text):
+	case r.wished:
 		r.Note(r.where(), "skipped: the command is in a section on the expected behavior")
+	default:
+		r.Note(r.where(), "the report begins with the expected behavior, so this answer may be a wish; if so, remove the section")
 	}
 	return r.wished && !strings.HasPrefix(l.text, InstructionPrefix)
 }

@@ -26,6 +26,8 @@ type Session struct {
 	// Hints are what the prose since the last action or listing speaks of, and Hinted where it first did so.
 	Hints  Hint
 	Hinted map[Hint]string
+	// Mentions are those since the last action.
+	Mentions []Mention
 	// AboutReplica is set if the prose speaks of a replica, and AboutCluster if a program was started for a cluster.
 	AboutReplica, AboutCluster bool
 	// Standalone is set if the nodes are not in cluster mode.
@@ -57,6 +59,7 @@ func (s *Session) Add(a *Action) bool {
 		}
 	}
 	a.Hints, s.Hints = a.Hints|s.Hints, 0
+	a.Mentions, s.Mentions = s.Mentions, nil
 	s.Actions = append(s.Actions, a)
 	return true
 }

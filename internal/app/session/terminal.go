@@ -167,9 +167,11 @@ func (r *textReader) mergeRepeats() {
 	waiting, written := map[string][]waiter{}, map[string]int{}
 	var kept []*Action
 	var hints Hint
+	var mentions []Mention
 	before := make([]int, len(r.Actions)+1) // how many of the actions before an index are kept
 	for i, a := range r.Actions {
 		a.Hints, hints = a.Hints|hints, 0
+		a.Mentions, mentions = append(mentions, a.Mentions...), nil
 		supply, writtenLater := 0, false
 		for _, key := range a.Keys() {
 			written[key] += a.supplies()
@@ -184,7 +186,7 @@ func (r *textReader) mergeRepeats() {
 		case at >= 0:
 			w := waiting[id][at]
 			r.Note(a.Where, "this was taken for the command that is waiting since %s, not for a new one", w.Where)
-			w.Reply, w.Took, hints = a.Reply, a.Took, a.Hints
+			w.Reply, w.Took, hints, mentions = a.Reply, a.Took, a.Hints, a.Mentions
 			if !a.awaitsReply() {
 				waiting[id] = slices.Delete(waiting[id], at, at+1)
 			}
@@ -196,6 +198,7 @@ func (r *textReader) mergeRepeats() {
 		}
 		before[i+1] = len(kept)
 	}
+	r.Mentions = append(mentions, r.Mentions...)
 	for _, l := range r.Listings {
 		l.After = before[l.After]
 	}

@@ -39,7 +39,11 @@ type textReader struct {
 	listing ListingReader
 	monitor monitorReader
 	pause   time.Duration // how long the shell has slept since the last command
-	wished  bool          // the text is in a section that says what should have happened
+
+	// wishRank is the rank of the heading if the text is in a section that says what should have happened, and otherwise zero. wished is
+	// set if that section is skipped.
+	wishRank int
+	wished   bool
 }
 
 // ReadText reads a transcript, a file of commands or a MONITOR log.
@@ -143,6 +147,7 @@ func (r *textReader) redirected(slot, addr string) {
 	next := *last
 	last.Reply, last.Blocked, last.Follows = []string{"(error) MOVED " + slot + " " + addr}, false, false
 	next.Addr, next.Redirected, next.Follows, next.Hints, next.Pause = addr, true, false, 0, 0
+	next.Mentions = nil
 	if !r.output.oneShot {
 		r.current.quit()
 		r.current.addr = addr
