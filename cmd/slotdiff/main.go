@@ -43,9 +43,11 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	context.AfterFunc(ctx, func() {
 		time.AfterFunc(time.Second/2, stop) // timeout(1) sends one signal twice: to the process, and to its group
-		time.AfterFunc(shutdownLimit, func() { os.Exit(verdict.ExitUsage) })
-		time.AfterFunc(shutdownLimit-100*time.Millisecond, func() { // on its own, because the write may block
+		time.AfterFunc(shutdownLimit, func() {
+			// The write may block. Its time counts from here, because this timer is late on a busy machine.
+			time.AfterFunc(time.Second/2, func() { os.Exit(verdict.ExitUsage) })
 			fmt.Fprintln(os.Stderr, "slotdiff: interrupted, and did not finish in time; the results are incomplete")
+			os.Exit(verdict.ExitUsage)
 		})
 	})
 	err := abortBisect(os.Args, execute(ctx))
