@@ -45,6 +45,18 @@ func TestEntries(t *testing.T) {
 	}
 }
 
+func TestBypassed(t *testing.T) {
+	for want, img := range map[string]image{
+		"docker-entrypoint.sh redis-server": {entrypoint: []string{"docker-entrypoint.sh"}, cmd: []string{"redis-server"}},
+		"redis-server --loadmodule /m.so":   {cmd: []string{"redis-server", "--loadmodule", "/m.so"}},
+		"":                                  {entrypoint: []string{"/usr/bin/redis-server"}},
+	} {
+		if got := img.bypassed(); got != want {
+			t.Errorf("%+v: %q, want %q", img, got, want)
+		}
+	}
+}
+
 // A pull may take longer than the engine may be silent.
 func TestPull(t *testing.T) {
 	const silence = 300 * time.Millisecond

@@ -41,8 +41,19 @@ func (d *Driver) learn(ctx context.Context) error {
 	d.id.Digest = d.image.digest
 	if d.id.Argv = []string{d.entry, "{conf}"}; d.custom() {
 		d.id.Argv = slices.Concat(d.image.entrypoint, d.cmd)
+	} else if own := d.image.bypassed(); own != "" && d.opt.Image != "" {
+		d.opt.Progress(fmt.Sprintf("%s: starting %s directly, without the image's entry point and command (%s) or the modules that they load; "+
+			"to use them, write 'container:%s {conf}'", d.image.name, d.entry, own, d.opt.Image))
 	}
 	return nil
+}
+
+// bypassed returns what the image itself runs, if that is more than its server alone or the shell of a base image.
+func (img image) bypassed() string {
+	if words := slices.Concat(img.entrypoint, img.cmd); len(words) > 1 {
+		return strings.Join(words, " ")
+	}
+	return ""
 }
 
 func (d *Driver) learnRedis(ctx context.Context) (info probe.Info, err error) {
