@@ -7,6 +7,9 @@ on:
       command:
         type: string
         required: true
+      go:
+        type: string
+        default: "1.26"
 
 jobs:
   script:
@@ -23,7 +26,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: ${{ inputs.go }}
       # Ubuntu's apt names no Debian mirror, so the one of Debian's own image is used.
       - name: Find a Debian mirror
         run: |
