@@ -16,6 +16,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 // Name is the module's file name in a node's directory, and Path is the value for loadmodule.
@@ -45,7 +47,7 @@ func Build(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, ErrNoCompiler
 	}
-	if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
+	if err := fileutil.MakeCache(filepath.Dir(kept)); err != nil {
 		return nil, err
 	}
 	tmp, err := os.CreateTemp(filepath.Dir(kept), "new-*.so")

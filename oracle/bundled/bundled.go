@@ -134,7 +134,7 @@ func (d *Driver) build(ctx context.Context) (exe string, err error) {
 	if counters.In(ctx) != nil {
 		args, kept = append(args, "-cover"), kept+"-cover"
 	}
-	if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
+	if err := fileutil.MakeCache(filepath.Dir(kept)); err != nil {
 		return "", err
 	}
 	out, err := exec.CommandContext(ctx, "go", append(args, "-o", kept, pkg)...).CombinedOutput()

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -203,7 +204,7 @@ func install(ctx context.Context, a archive, tmp string, w Want, root *pkg, pkgs
 // withLock locks a directory of the cache, and calls work with an empty temporary directory in it. If another process holds the lock, it
 // waits and reports what that process is doing; work must then check whether its result is already there.
 func withLock(ctx context.Context, dir string, p Progress, doing string, work func(tmp string) error) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := fileutil.MakeCache(dir); err != nil {
 		return err
 	}
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o644)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -323,6 +324,16 @@ func TestDamagedRoot(t *testing.T) {
 	_, err := cached(dir, Baseline)
 	var e *badRootError
 	if !errors.As(err, &e) || e.dir != bad {
+		t.Errorf("error: %v", err)
+	}
+}
+
+func TestUnwritableCacheNamesItsVariable(t *testing.T) {
+	if runtime.GOOS == "darwin" {
+		t.Skip("the cache does not follow XDG_CACHE_HOME")
+	}
+	t.Setenv("XDG_CACHE_HOME", os.DevNull) // not even root can write below it
+	if _, err := Debian(t.Context(), Baseline, nil); err == nil || !strings.Contains(err.Error(), "set XDG_CACHE_HOME") {
 		t.Errorf("error: %v", err)
 	}
 }

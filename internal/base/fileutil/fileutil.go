@@ -1,4 +1,4 @@
-// Package fileutil hashes files, and replaces files and links atomically. It does not sync.
+// Package fileutil hashes files, makes cache directories, and replaces files and links atomically. It does not sync.
 package fileutil
 
 import (
