@@ -62,7 +62,12 @@ func (f incident) line() int { return cmp.Or(f.step.Line, math.MaxInt) }
 // ruleOnTarget rules on a failure of the target. It is inherited if the reference fails in the same way, and no later than the target ever
 // does: a new crash may look just like an old one that needs more input. A race that spares the target in every retry has no fixed place.
 func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) outcome.Outcome {
-	comes := c.comesAgain(ctx, o, c.Retries, func(r *verdict.Result) bool { return failed(r) || r.TargetFailed() })
+	comes := c.comesAgain(ctx, o, c.Retries, func(r *verdict.Result) bool {
+		if c.Pair != nil { // they go on after an invariant that both break
+			return find(r, verdict.Target, f.signature).step != nil
+		}
+		return failed(r) || r.TargetFailed()
+	})
 	if !comes && f.fault.Timing {
 		if c.onlyLate(o.step) {
 			return outcome.Late

@@ -92,7 +92,7 @@ func (j *Judge) Reaches(number int) bool {
 	if why := j.unrecorded(number); why != "" {
 		j.res.Inconsistent = j.c.Inconsistent && j.res.Verdict == verdict.Pass
 		j.stopEarly(why, Unrecorded(j.c))
-	} else if number <= len(j.c.Steps) && j.missingCommand.blocks(j.c.Steps[number-1]) != "" {
+	} else if !j.cfg.Pair && number <= len(j.c.Steps) && j.missingCommand.blocks(j.c.Steps[number-1]) != "" {
 		j.stopEarly(j.missingCommand.need, outcome.ReferenceLacks)
 	} else if why := j.recordings.stop(number); why != "" {
 		j.stopEarly(why, outcome.Unrecorded)

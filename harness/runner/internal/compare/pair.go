@@ -30,6 +30,10 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 		j.judgeRow(row, step)
 	} else if noVote, _ := j.noteMissingCommand(st, step); noVote {
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
+	} else if same && !step.Faulty() && j.missingCommand.blocks(st) != "" && waitedInVain(st, o.Lines) {
+		step.Verdict, step.Outcome = verdict.Skip, outcome.ReferenceLacks
+		j.stopEarly(j.missingCommand.need, step.Outcome)
+		return
 	} else {
 		j.Check(step)
 		j.judgeSetup(st, step, seen)
@@ -47,6 +51,13 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 		j.over = !same && unread || verb.Has[*verb.StartNode](st) && !slices.Equal(t.Lines, step.Want) ||
 			o.Fault != nil && !broken(o) || t.Fault != nil && !broken(t)
 	}
+}
+
+// waitedInVain reports whether a step has not got what the case's file waits for.
+func waitedInVain(st *verb.Reading, got []string) bool {
+	wait, isWait := st.Op.(*verb.Wait)
+	polls := isWait && !wait.Always || verb.Has[*verb.Agree](st)
+	return (polls || noReply(got)) && !slices.Equal(got, st.Step.Original())
 }
 
 // broken reports whether a side has broken an invariant, and can go on.

@@ -129,8 +129,8 @@ func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (noVote
 	}
 	redis := op.Step.Original()
 	name := panel.MissingCommand(answer, redis)
-	if name == "" && j.cfg.Pair && step.Oracle.NoCommand {
-		name = op.Name()
+	if name == "" && j.cfg.Pair && step.Oracle.NoCommand && verb.Has[*verb.Command](op) {
+		name = verb.Describe(j.c.Case, op.Step)
 	}
 	if name == "" || j.cfg.Pair && !slices.Equal(step.Target.Lines, answer) {
 		return false, ""

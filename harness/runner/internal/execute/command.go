@@ -237,6 +237,9 @@ func (c *call) allow(ctx context.Context, d time.Duration) (end time.Time, resto
 		restore = c.side.clock.accelerate(0)
 		return time.Now().Add(c.side.clock.real(d)), restore
 	}
+	if c.side.adrift { // if the other side gets it, this one has the rendezvous
+		d = min(d, minWait)
+	}
 	return time.Now().Add(slowdown.Limit(ctx, d)), c.side.clock.accelerate(waitThreshold)
 }
 

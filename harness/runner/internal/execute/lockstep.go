@@ -139,7 +139,11 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	var wg sync.WaitGroup
 	var before chan struct{}
 	inGate := false
-	together, reference := newRendezvous(l.cfg.Patience, len(l.sides), st), newReferenceAnswer(l.cfg.Foreign && !l.cfg.Pair)
+	patience := l.cfg.Patience
+	if l.last().adrift || l.sides[0].adrift {
+		patience = slowdown.Limit(ctx, minWait)
+	}
+	together, reference := newRendezvous(patience, len(l.sides), st), newReferenceAnswer(l.cfg.Foreign && !l.cfg.Pair)
 	var seen *sightings
 	if l.cfg.Pair {
 		seen = &sightings{last: map[*side][]string{}}

@@ -9,7 +9,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/diff"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/panel"
 )
 
 // Between two builds a case is only an input. An expected block says when a wait is over, and a side that leaves it has still answered.
@@ -65,6 +67,14 @@ func (c *call) noteGap(seen []string, n int) int {
 	}
 	w.gaps[key] = max(gapCloses, w.gaps[key]+n)
 	return w.gaps[key]
+}
+
+// noteDeparture notes whether an answer shows that the side has left the script, and whether later steps may wait in vain.
+func (s *side) noteDeparture(st *verb.Reading, a *verdict.Answer) {
+	written, silent := st.Step.Original(), slices.Contains(a.Lines, verb.Nothing)
+	s.departed = s.departed || silent || written != nil && !slices.Equal(a.Lines, written)
+	missed := silent && !verb.Has[*verb.Command](st) && !slices.Contains(written, verb.Nothing)
+	s.adrift = s.adrift || s.pair && written != nil && (missed || a.NoCommand && !panel.IsError(written))
 }
 
 // answersWith reports whether the error of a step is the side's answer to it. Once the side has left the script, a step may need what

@@ -83,7 +83,8 @@ type side struct {
 	trace   *trace
 	// lastLogLine is the last line in the log of a server that refused to start.
 	lastLogLine string
-	// departed is set once an answer was not that of the case's file, and adrift once a wait has ended without its expected block.
+	// departed is set once an answer was not that of the case's file, and adrift once one of two builds has not done
+	// what the case goes on from.
 	departed, adrift bool
 
 	// These belong to the current step.
@@ -180,7 +181,7 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 			remarks.Impossible = s.brief(err)
 		}
 	}
-	s.departed = s.departed || verb.Is(a.Lines, verb.Nothing) || st.Step.Original() != nil && !slices.Equal(a.Lines, st.Step.Original())
+	s.noteDeparture(st, a)
 	a.Duration = time.Since(start)
 	s.trace.answer(a)
 	return a, remarks
