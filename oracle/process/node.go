@@ -144,6 +144,9 @@ func (n *node) stop() error {
 		return nil
 	}
 	err := errors.Join(n.kill(), n.endOrphans())
+	if n.d.counters != nil {
+		n.d.counters.Collect()
+	}
 	if n.Dir() != "" {
 		err = errors.Join(err, n.d.run.Remove(n.Dir()))
 	}

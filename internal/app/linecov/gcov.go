@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/counters"
 )
 
 // Gcov reads the .gcda files of a store.
@@ -71,6 +73,9 @@ func (g Gcov) Read(ctx context.Context, p Profile) error {
 // linkNotes puts each .gcno file next to its .gcda file, where gcov looks for it, and returns the .gcda files.
 func (g Gcov) linkNotes() (data []string, err error) {
 	err = fs.WalkDir(os.DirFS(g.Dir), ".", func(name string, _ fs.DirEntry, err error) error {
+		if name == counters.Exited {
+			return fs.SkipDir
+		}
 		stem, isData := strings.CutSuffix(name, ".gcda")
 		if err != nil || !isData {
 			return err

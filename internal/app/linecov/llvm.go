@@ -20,7 +20,8 @@ func readLLVM(ctx context.Context, p Profile, dir string, programs []string) err
 		return err
 	}
 	merged := filepath.Join(dir, "merged.profdata")
-	if _, err := output(ctx, "", llvmTool(ctx, "LLVM_PROFDATA", "llvm-profdata"), append([]string{"merge", "-o", merged}, raw...)...); err != nil {
+	merge := []string{"merge", "--failure-mode=all", "-o", merged} // it skips the file of a process that was killed while it wrote
+	if _, err := output(ctx, "", llvmTool(ctx, "LLVM_PROFDATA", "llvm-profdata"), append(merge, raw...)...); err != nil {
 		return fmt.Errorf(hint, err)
 	}
 	args := []string{"export", "-format=lcov", "-instr-profile", merged, programs[0]}

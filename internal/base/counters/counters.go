@@ -7,6 +7,7 @@ package counters
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,7 @@ type Store struct {
 	programs      map[string]*program // by path; nil for one without counters
 	servers, lost int
 	problem       error // the first reason why a program's counters could not be read
+	uncollected   error // the first failure of Collect
 }
 
 // New returns a store that adds to the files in dir, which must be an absolute path.
@@ -56,13 +58,14 @@ func In(ctx context.Context) *Store {
 	return s
 }
 
-// Dir is where the runtimes write. Below it, gcov repeats the absolute path of each object file.
+// Dir is where the counts are after [Store.Flush]. Below it, gcov repeats the absolute path of each object file.
 func (s *Store) Dir() string { return s.dir }
 
-// Env makes a process that exits by itself write to the store.
+// Env makes a process that exits by itself write to the store. The runtimes replace %p with the id of the process.
 func (s *Store) Env() []string {
 	return []string{
-		"GCOV_PREFIX=" + s.dir, "GCOV_PREFIX_STRIP=0", "GOCOVERDIR=" + s.dir, "LLVM_PROFILE_FILE=" + filepath.Join(s.dir, "%m.profraw"),
+		"GCOV_PREFIX=" + filepath.Join(s.dir, Exited, "%p"), "GCOV_PREFIX_STRIP=0", "GOCOVERDIR=" + s.dir,
+		"LLVM_PROFILE_FILE=" + filepath.Join(s.dir, "%p-%m.profraw"),
 	}
 }
 
@@ -146,7 +149,9 @@ func (s *Store) Flush(ctx context.Context) (programs []Program, err error) {
 		clear(p.sums)
 		programs = append(programs, p.Program)
 	}
-	switch {
+	switch err := cmp.Or(s.uncollected, s.collect(func(int) bool { return true })); {
+	case err != nil:
+		return nil, fmt.Errorf("adding up its counters: %w", err)
 	case programs != nil:
 		return programs, nil
 	case s.problem != nil:

@@ -144,8 +144,14 @@ func (p *program) add(values []byte) {
 		}
 		return
 	}
+	addCounts(p.sums, values)
+}
+
+// addCounts adds up counters of 64 bits.
+func addCounts(sums, values []byte) {
+	order := binary.NativeEndian
 	for i := 0; i+8 <= len(values); i += 8 {
-		order.PutUint64(p.sums[i:], order.Uint64(p.sums[i:])+order.Uint64(values[i:]))
+		order.PutUint64(sums[i:], order.Uint64(sums[i:])+order.Uint64(values[i:]))
 	}
 }
 
