@@ -90,7 +90,10 @@ func (u *untested) find(ctx context.Context, s *gate.Suite, selected []*scenario
 	found := &evidence.Untested{}
 	var err error
 	if u.store != nil {
-		found.Coverage, err = u.measure(ctx, dir)
+		found.Coverage = &evidence.Coverage{}
+		if err = u.measure(ctx, dir, found.Coverage); err != nil {
+			found.Coverage.Error = err.Error()
+		}
 	}
 	all, _ := scenario.LoadAll(catalog.FS()) // the selection has reported files with errors
 	valkey, _ := catalog.Valkey()
@@ -100,17 +103,16 @@ func (u *untested) find(ctx context.Context, s *gate.Suite, selected []*scenario
 	return found, prefixed(u.flag(), err)
 }
 
-func (u *untested) measure(ctx context.Context, dir *evidence.Run) (*evidence.Coverage, error) {
+func (u *untested) measure(ctx context.Context, dir *evidence.Run, c *evidence.Coverage) error {
 	profile, programs, err := linecov.Read(ctx, u.store)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	root, _ := linecov.Root(ctx, ".") // outside a repository the paths stay absolute
 	dir.AddLcov(profile.Lcov(root))
-	c := &evidence.Coverage{}
 	c.Servers, c.Lost = u.store.Servers()
 	if u.base == nil {
-		return c, nil
+		return nil
 	}
 	built := time.Now()
 	for _, p := range programs {
@@ -119,5 +121,5 @@ func (u *untested) measure(ctx context.Context, dir *evidence.Run) (*evidence.Co
 		}
 	}
 	c.Changes, err = u.base.Changes(ctx, profile, built)
-	return c, err
+	return err
 }

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,6 +24,9 @@ type Coverage struct {
 	// Servers is how many of the target's servers ran. What Lost of them ran is not counted.
 	Servers int `json:"servers"`
 	Lost    int `json:"lost"`
+	// Error says why the counters or the changes could not be read. Missing names the shards of a merged run that are not counted.
+	Error   string   `json:"error,omitempty"`
+	Missing []string `json:"missing,omitempty"`
 	// Changes is nil if no revision was given.
 	Changes *Changes `json:"changes,omitempty"`
 }
@@ -36,6 +40,10 @@ type Changes struct {
 	// Unmeasured are the changed source files that have no counters, and Stale those that are newer than the server.
 	Unmeasured []string `json:"unmeasured,omitempty"`
 	Stale      []string `json:"stale,omitempty"`
+	// Uncounted has the first line of each change that no counter stands for, such as a macro. Uncompared names the changed submodules that
+	// are not checked out, or lack the earlier commit.
+	Uncounted  []Gap    `json:"uncounted,omitempty"`
+	Uncompared []string `json:"uncompared,omitempty"`
 }
 
 // Gap has the lines of one function that did not run, in ascending order.
@@ -82,27 +90,27 @@ func (r *Run) AddLcov(data []byte) {
 // mergeUntested keeps what none of the shards has tested. The caller holds r.mu.
 func (r *Run) mergeUntested(shards []*shard) (merged *Untested) {
 	var lcov []byte // tracefiles can be concatenated
+	var parts, missing []string
 	for _, sh := range shards {
-		u := sh.Untested
-		if u == nil {
-			continue
+		parts = append(parts, sh.Shard)
+		name, u := cmp.Or(sh.Shard, sh.RunID), sh.Untested
+		if u != nil {
+			merged = cmp.Or(merged, &Untested{})
+			merged.Commands, merged.Directives = better(merged.Commands, u.Commands), better(merged.Directives, u.Directives)
 		}
-		if merged == nil {
-			merged = &Untested{}
-		}
-		merged.Commands, merged.Directives = better(merged.Commands, u.Commands), better(merged.Directives, u.Directives)
-		if u.Coverage == nil {
+		if u == nil || u.Coverage == nil {
+			missing = append(missing, name)
 			continue
 		}
 		data, err := os.ReadFile(filepath.Join(sh.dir, LcovFile))
-		if err == nil {
-			lcov = append(lcov, data...)
+		lcov = append(lcov, data...)
+		merged.Coverage = cmp.Or(merged.Coverage, &Coverage{})
+		if !merged.Coverage.add(u.Coverage) || err != nil {
+			missing = append(missing, name)
 		}
-		if merged.Coverage == nil {
-			merged.Coverage = u.Coverage
-		} else {
-			merged.Coverage.add(u.Coverage)
-		}
+	}
+	if merged != nil && merged.Coverage != nil {
+		merged.Coverage.Missing = slices.Sorted(slices.Values(slices.Concat(merged.Coverage.Missing, missing, MissingShards(parts))))
 	}
 	if lcov != nil {
 		r.write(LcovFile, lcov)
@@ -118,15 +126,16 @@ func better(a, b *Names) *Names {
 	return a
 }
 
-// add leaves out the changes of a shard that was compared with another commit.
-func (c *Coverage) add(other *Coverage) {
+// add leaves out the changes of a shard that was compared with another commit, and reports whether all of the shard counts.
+func (c *Coverage) add(other *Coverage) bool {
 	c.Servers, c.Lost = c.Servers+other.Servers, c.Lost+other.Lost
+	c.Error, c.Missing = cmp.Or(c.Error, other.Error), append(c.Missing, other.Missing...)
 	if c.Changes == nil {
 		c.Changes = other.Changes
-		return
+		return other.Error == ""
 	}
 	if other.Changes == nil || other.Changes.Since != c.Changes.Since {
-		return
+		return false
 	}
 	for i := range c.Changes.Gaps {
 		gap := &c.Changes.Gaps[i]
@@ -135,4 +144,5 @@ func (c *Coverage) add(other *Coverage) {
 		})
 	}
 	c.Changes.Gaps = slices.DeleteFunc(c.Changes.Gaps, func(g Gap) bool { return len(g.Lines) == 0 })
+	return true
 }

@@ -39,3 +39,19 @@ func TestMergeKeepsWhatNoShardTested(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestMergeNamesTheShardsWithoutCoverage(t *testing.T) {
+	var dirs []string
+	for name, c := range map[string]*Coverage{
+		"1": {Servers: 3, Changes: &Changes{Since: "abc"}}, "2": {Error: "gcov: no"}, "3": nil, "5": {Servers: 3, Changes: &Changes{Since: "abc"}},
+	} {
+		dir := shardDir(t, at, name+"/5", func(s *Summary) { s.Untested = &Untested{Coverage: c} }, result(verdict.Pass, "redirect/"+name))
+		setuptest.Write(t, filepath.Join(dir, LcovFile), "end_of_record\n")
+		dirs = append(dirs, dir)
+	}
+	_, s := merged(t, dirs...)
+	want := &Coverage{Servers: 6, Error: "gcov: no", Missing: []string{"2/5", "3/5", "4/5"}, Changes: &Changes{Since: "abc"}}
+	if diff := cmp.Diff(want, s.Untested.Coverage); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -25,20 +25,39 @@ func untested(s *evidence.Summary) (parts []untestedPart) {
 		return nil
 	}
 	if u.Coverage != nil {
-		parts = coverageParts(u.Coverage)
+		parts = coverageParts(s)
 	}
 	// The bundled node has no commands of its own, and every server has many unused directives.
 	bundled := s.Target != nil && s.Target.How == oracle.Bundled
 	return slices.Concat(parts, nameParts(u.Commands, "command", "sends", bundled), nameParts(u.Directives, "directive", "sets", true))
 }
 
-func coverageParts(c *evidence.Coverage) []untestedPart {
-	text := fmt.Sprintf("%s has the coverage of all %s.", evidence.LcovFile, plural(c.Servers, "server"))
-	if c.Lost > 0 {
-		text = fmt.Sprintf("%s lacks the coverage of %d of %s, whose counters were lost in a crash or could not be read.",
-			evidence.LcovFile, c.Lost, plural(c.Servers, "server"))
+// coverageDoubts says why a line may have run, or would have, although no counter shows it.
+func coverageDoubts(s *evidence.Summary) (parts []untestedPart) {
+	c := s.Untested.Coverage
+	if c.Error != "" {
+		parts = append(parts, untestedPart{Text: "Measuring the coverage failed:", Items: []string{c.Error}})
 	}
-	parts := []untestedPart{{Text: text}}
+	if c.Lost > 0 {
+		parts = append(parts, untestedPart{Text: fmt.Sprintf("%s lacks the coverage of %d of %s, whose counters were lost in a crash or could not be read.",
+			evidence.LcovFile, c.Lost, plural(c.Servers, "server"))})
+	}
+	switch {
+	case len(c.Missing) > 0:
+		parts = append(parts, untestedPart{Text: fmt.Sprintf("The coverage of %s is missing:", plural(len(c.Missing), "shard")), Items: c.Missing})
+	case s.Interrupted:
+		parts = append(parts, untestedPart{Text: "The coverage lacks the cases that did not run."})
+	case s.Shard != "" && s.Shard != "1/1":
+		parts = append(parts, untestedPart{Text: fmt.Sprintf("The coverage is only that of shard %s.", s.Shard)})
+	}
+	return parts
+}
+
+func coverageParts(s *evidence.Summary) []untestedPart {
+	c, parts, never := s.Untested.Coverage, coverageDoubts(s), "may not have run"
+	if parts == nil {
+		parts, never = []untestedPart{{Text: fmt.Sprintf("%s has the coverage of all %s.", evidence.LcovFile, plural(c.Servers, "server"))}}, "never ran"
+	}
 	changes := c.Changes
 	if changes == nil {
 		return parts
@@ -54,16 +73,18 @@ func coverageParts(c *evidence.Coverage) []untestedPart {
 	case missed == 0:
 		gaps.Text = fmt.Sprintf("Of %s changed since %.12s, all ran.", lines, changes.Since)
 	default:
-		gaps.Text = fmt.Sprintf("Of %s changed since %.12s, %d never ran:", lines, changes.Since, missed)
+		gaps.Text = fmt.Sprintf("Of %s changed since %.12s, %d %s:", lines, changes.Since, missed, never)
 	}
-	parts = append(parts, gaps)
-	if len(changes.Stale) > 0 {
-		parts = append(parts, untestedPart{Text: "Newer than the server, so the lines may be wrong:", Items: changes.Stale})
+	var uncounted []string
+	for _, g := range changes.Uncounted {
+		uncounted = append(uncounted, g.File+":"+g.Ranges())
 	}
-	if len(changes.Unmeasured) > 0 {
-		parts = append(parts, untestedPart{Text: "Changed, but without counters in the server:", Items: changes.Unmeasured})
-	}
-	return parts
+	return slices.Concat(parts, []untestedPart{gaps}, slices.DeleteFunc([]untestedPart{
+		{Text: "Newer than the server, so the lines may be wrong:", Items: changes.Stale},
+		{Text: "Changed, but without counters in the server:", Items: changes.Unmeasured},
+		{Text: "Changed, but on lines without a counter:", Items: uncounted},
+		{Text: "Changed submodules whose earlier commit is not fetched:", Items: changes.Uncompared},
+	}, func(p untestedPart) bool { return len(p.Items) == 0 }))
 }
 
 // nameParts splits the names by what has and uses them. minorAlone is for the one list that there is without a live reference.

@@ -33,3 +33,24 @@ func TestUntested(t *testing.T) {
 		}
 	}
 }
+
+func TestIncompleteCoverageSaysSo(t *testing.T) {
+	for want, spoil := range map[string]func(*evidence.Summary, *evidence.Coverage){
+		"lacks the coverage of 1 of 2 servers":      func(_ *evidence.Summary, c *evidence.Coverage) { c.Lost = 1 },
+		"Measuring the coverage failed: `gcov: no`": func(_ *evidence.Summary, c *evidence.Coverage) { c.Error = "gcov: no" },
+		"coverage of 1 shard is missing: `2/4`":     func(_ *evidence.Summary, c *evidence.Coverage) { c.Missing = []string{"2/4"} },
+		"lacks the cases that did not run":          func(s *evidence.Summary, _ *evidence.Coverage) { s.Interrupted = true },
+		"only that of shard 1/4":                    func(s *evidence.Summary, _ *evidence.Coverage) { s.Shard = "1/4" },
+	} {
+		gaps := []evidence.Gap{{File: "a.c", Lines: []int{3}}}
+		c := &evidence.Coverage{Servers: 2, Changes: &evidence.Changes{Lines: 2, Gaps: gaps, Uncounted: gaps, Uncompared: []string{"lib"}}}
+		s := &evidence.Summary{Untested: &evidence.Untested{Coverage: c}}
+		spoil(s, c)
+		page := untestedMarkdown(s)
+		for _, want := range []string{want, "1 may not have run:", "without a counter: `a.c:3`", "not fetched: `lib`"} {
+			if !strings.Contains(page, want) || strings.Contains(page, "coverage of all") {
+				t.Errorf("want %q in\n%s", want, page)
+			}
+		}
+	}
+}
