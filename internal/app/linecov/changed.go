@@ -6,9 +6,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -39,54 +37,82 @@ func Resolve(ctx context.Context, dir, revision string) (*Base, error) {
 	return &Base{root, strings.TrimSpace(string(out))}, nil
 }
 
+// comparison is the state of [Base.Changes].
+type comparison struct {
+	evidence.Changes
+	root  string
+	files map[string]*File // by their paths below root
+	kinds map[string]bool  // the extensions of source files
+	built time.Time
+}
+
 // Changes compares the work tree with the commit, and says which of the changed lines did not run. built is when the server was built.
 func (b *Base) Changes(ctx context.Context, p Profile, built time.Time) (*evidence.Changes, error) {
-	files, kinds := map[string]*File{}, map[string]bool{}
+	c := comparison{evidence.Changes{Since: b.Commit}, b.Root, map[string]*File{}, map[string]bool{".h": true}, built}
 	for file, f := range p {
 		if name, below := relative(b.Root, file); below {
-			files[name], kinds[path.Ext(name)] = f, true
+			c.files[name], c.kinds[path.Ext(name)] = f, true
 		}
 	}
-	if len(files) == 0 {
+	if len(c.files) == 0 {
 		return nil, fmt.Errorf("none of the server's %d source files is in %s; run slotdiff where the server was built", len(p), b.Root)
 	}
-	changed, err := b.names(ctx, "diff", "--name-only", "-z", "--no-renames", "--diff-filter=d", b.Commit, "--")
+	changes, err := b.changedFiles(ctx)
 	if err != nil {
 		return nil, err
 	}
-	untracked, err := b.names(ctx, "ls-files", "-z", "--others", "--exclude-standard")
-	if err != nil {
+	if err := c.add(ctx, b, "", changes); err != nil {
 		return nil, err
 	}
-	c := &evidence.Changes{Since: b.Commit}
-	for _, name := range slices.Sorted(slices.Values(slices.Concat(changed, untracked))) {
-		f := files[name]
-		if f == nil {
-			if kinds[path.Ext(name)] && !strings.HasSuffix(name, "_test.go") {
+	return &c.Changes, nil
+}
+
+// add adds the changes of the repository, or of the submodule in the folder dir.
+func (c *comparison) add(ctx context.Context, b *Base, dir string, changes []change) error {
+	for _, ch := range changes {
+		name := path.Join(dir, ch.name)
+		file, f := filepath.Join(c.root, name), c.files[name]
+		if ch.submodule {
+			sub := &Base{file, ch.commit}
+			_, absent := os.Stat(filepath.Join(file, ".git")) // git would answer for the outer repository
+			if inner, err := sub.changedFiles(ctx); absent != nil || err != nil {
+				c.Uncompared = append(c.Uncompared, name)
+			} else if err := c.add(ctx, sub, name, inner); err != nil {
+				return err
+			}
+			continue
+		}
+		text, err := os.ReadFile(file)
+		if f == nil || err != nil {
+			if c.kinds[path.Ext(name)] && !strings.HasSuffix(name, "_test.go") {
 				c.Unmeasured = append(c.Unmeasured, name)
 			}
 			continue
 		}
-		if info, err := os.Stat(filepath.Join(b.Root, name)); err == nil && info.ModTime().After(built) {
+		if info, err := os.Stat(file); err == nil && info.ModTime().After(c.built) {
 			c.Stale = append(c.Stale, name)
 		}
-		numbers := f.Numbers()
-		if !slices.Contains(untracked, name) {
-			if numbers, err = b.changedLines(ctx, name); err != nil {
-				return nil, err
-			}
+		if ch.old == "" {
+			addLines(&c.Changes, name, f, f.Numbers())
+			continue
 		}
-		addLines(c, name, f, numbers)
+		diff, err := output(ctx, b.Root, "git", "--literal-pathspecs", "diff", "--unified=0", "--inter-hunk-context=0", "--text", "--no-color",
+			"--no-ext-diff", "--no-textconv", "--find-renames", b.Commit, "--", ch.old, ch.name)
+		if err != nil {
+			return err
+		}
+		counted, uncounted := source{f, strings.Split("\n"+string(text), "\n")}.changedLines(string(diff))
+		addLines(&c.Changes, name, f, counted)
+		if uncounted != nil {
+			c.Uncounted = append(c.Uncounted, evidence.Gap{File: name, Lines: uncounted})
+		}
 	}
-	return c, nil
+	return nil
 }
 
 func addLines(c *evidence.Changes, name string, f *File, numbers []int) {
 	for _, n := range numbers {
 		line := f.Lines[n]
-		if line == nil {
-			continue
-		}
 		if c.Lines++; line.Count > 0 {
 			continue
 		}
@@ -104,21 +130,40 @@ func (b *Base) names(ctx context.Context, args ...string) ([]string, error) {
 	return strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 }), err
 }
 
-var hunk = regexp.MustCompile(`(?m)^@@ -\S+ \+(\d+)(?:,(\d+))? @@`)
+// change is a file or a submodule that differs from the commit.
+type change struct {
+	name, old string // old is empty for a new file
+	submodule bool
+	commit    string // the earlier one of a submodule; empty for a new one
+}
 
-// changedLines returns the lines of a file that are new or altered.
-func (b *Base) changedLines(ctx context.Context, name string) (numbers []int, err error) {
-	out, err := output(ctx, b.Root, "git", "--literal-pathspecs", "diff", "--unified=0", "--inter-hunk-context=0", "--text", "--no-color",
-		"--no-ext-diff", "--no-textconv", b.Commit, "--", name)
-	for _, m := range hunk.FindAllStringSubmatch(string(out), -1) {
-		first, _ := strconv.Atoi(m[1]) // it is all digits
-		length, err := strconv.Atoi(m[2])
-		if err != nil {
-			length = 1 // git leaves that out
+// changedFiles returns the changes by name, without files that were only moved. Without a commit, all files are new.
+func (b *Base) changedFiles(ctx context.Context) (changes []change, err error) {
+	const submoduleMode = "160000"
+	list := []string{"ls-files", "-z", "--others", "--exclude-standard"}
+	var raw []string
+	if b.Commit == "" {
+		list = []string{"ls-files", "-z", "--recurse-submodules"}
+	} else if raw, err = b.names(ctx, "diff", "--raw", "-z", "--no-abbrev", "--find-renames", "--ignore-submodules=none", b.Commit, "--"); err != nil {
+		return nil, err
+	}
+	for ; len(raw) > 1; raw = raw[2:] {
+		fields := strings.Fields(raw[0][1:]) // both modes, both objects and the status
+		ch := change{name: raw[1], old: raw[1], submodule: fields[1] == submoduleMode}
+		if fields[0] == submoduleMode {
+			ch.commit = fields[2]
 		}
-		for i := range length {
-			numbers = append(numbers, first+i)
+		if fields[4][0] == 'R' {
+			ch.name, raw = raw[2], raw[1:]
+		}
+		if fields[4] != "R100" || ch.submodule {
+			changes = append(changes, ch)
 		}
 	}
-	return numbers, err
+	added, err := b.names(ctx, list...)
+	for _, name := range added {
+		changes = append(changes, change{name: name})
+	}
+	slices.SortFunc(changes, func(a, b change) int { return strings.Compare(a.name, b.name) })
+	return changes, err
 }

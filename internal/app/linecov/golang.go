@@ -47,7 +47,7 @@ func readGo(ctx context.Context, p Profile, dir string) error {
 	return nil
 }
 
-// addGo gives each line on which a statement begins the count of the statement's block.
+// addGo gives each line on which a statement or an expression begins the count of its block.
 func (p Profile) addGo(name string, blocks []cover.ProfileBlock) error {
 	source, err := os.ReadFile(name)
 	if err != nil {
@@ -69,7 +69,7 @@ func (p Profile) addGo(name string, blocks []cover.ProfileBlock) error {
 		for node := range ast.Preorder(decl) {
 			switch node.(type) {
 			case *ast.BlockStmt, *ast.CaseClause, *ast.CommClause:
-			case ast.Stmt:
+			case ast.Stmt, ast.Expr:
 				at := positions.Position(node.Pos())
 				i := slices.IndexFunc(blocks, func(b cover.ProfileBlock) bool { return contains(b, at) })
 				if i < 0 {
