@@ -26,14 +26,28 @@ outputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-go@v6
-      with:
-        go-version: "1.26"
-        cache: false
-    # The action's own source is built, so the revision after the @ pins slotdiff too.
+    # The action's own source is built, so the revision after the @ pins slotdiff too. setup-go is not used, because it changes PATH and
+    # GOTOOLCHAIN for the rest of the job.
     - name: Build slotdiff
       shell: bash
-      run: go build -C "$GITHUB_ACTION_PATH" -buildvcs=false -o "$RUNNER_TEMP/slotdiff-bin/slotdiff" ./cmd/slotdiff
+      env:
+        REVISION: ${{ github.action_ref }}
+      run: |
+        own=$RUNNER_TEMP/slotdiff-bin
+        mkdir -p "$own" && cd "$own"
+        # The job's settings and caches are for its own server.
+        unset GOROOT GOOS GOARCH GOEXPERIMENT
+        export GOPATH=$own/path GOMODCACHE=$own/modules GOCACHE=$own/cache GOTOOLCHAIN=auto
+        export GOFLAGS="-modcacherw -buildvcs=false" GOWORK=off CGO_ENABLED=0
+        # Since 1.21, Go fetches the toolchain that go.mod names.
+        if ! go env GOVERSION 2>/dev/null | grep -Eq 'go1\.(2[1-9]|[3-9][0-9])'; then
+          version=$(sed -n 's/^go //p' "$GITHUB_ACTION_PATH/go.mod")
+          platform=$(uname -sm | tr 'A-Z ' 'a-z-' | sed 's/x86_64/amd64/; s/aarch64/arm64/')
+          curl -fsSL --retry 3 "https://go.dev/dl/go$version.$platform.tar.gz" | tar -xz
+          PATH=$own/go/bin:$PATH
+        fi
+        go build -C "$GITHUB_ACTION_PATH" -ldflags="-X main.sourceVersion=$REVISION" -o "$own/slotdiff" ./cmd/slotdiff
+        "$own/slotdiff" --version
     - name: Run the cases
       id: run
       shell: bash

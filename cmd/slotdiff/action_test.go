@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -13,15 +14,16 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
-// runAction runs the scripts of action.yml as GitHub does, and returns the job summary and the evidence too.
-func runAction(t *testing.T, inputs map[string]string) (code int, out, summary, dir string) {
+// runAction runs the scripts of action.yml as GitHub does, in a job with that version of Go and with settings for its own server. It returns
+// the job summary and the evidence too.
+func runAction(t *testing.T, jobsGo string, inputs map[string]string) (code int, out, summary, dir string) {
 	t.Helper()
 	var action struct {
 		Inputs map[string]struct{ Default string }
 		Runs   struct {
 			Steps []struct {
-				Run string
-				Env map[string]string
+				Uses, Run string
+				Env       map[string]string
 			}
 		}
 	}
@@ -32,12 +34,31 @@ func runAction(t *testing.T, inputs map[string]string) (code int, out, summary, 
 	}
 	temp := t.TempDir()
 	summaryFile, outputFile := setuptest.Write(t, filepath.Join(temp, "summary"), ""), setuptest.Write(t, filepath.Join(temp, "output"), "")
-	w := newWorkspace(t, "RUNNER_TEMP="+temp, "GITHUB_ACTION_PATH=/action", "GITHUB_STEP_SUMMARY="+summaryFile, "GITHUB_OUTPUT="+outputFile)
-	w.write(t, ".bin/go", fmt.Sprintf(`#!/bin/sh
-test "$1 $2 $3 $5 $7" = "build -C /action -o ./cmd/slotdiff" && mkdir -p "${6%%/*}" && ln -s %s "$6"
-`, tool))
+	source, jobFile := t.TempDir(), setuptest.Write(t, filepath.Join(temp, "job"), "")
+	setuptest.Write(t, filepath.Join(source, "go.mod"), "module slotdiff\n\ngo 1.26.0\n")
+	w := newWorkspace(t, "RUNNER_TEMP="+temp, "GITHUB_ACTION_PATH="+source, "GITHUB_STEP_SUMMARY="+summaryFile, "GITHUB_OUTPUT="+outputFile,
+		"GITHUB_ENV="+jobFile, "GITHUB_PATH="+jobFile, "GOTOOLCHAIN=local", "GOFLAGS=-cover", "GOOS=plan9", "GOCACHE=/job", "GOMODCACHE=/job")
+	const goScript = `#!/bin/sh -e
+test "$*" != "env GOVERSION" || exec echo %s
+test %[1]s != go1.20
+test "$1 $2 $3 $4 $5 $7" = "build -C $GITHUB_ACTION_PATH -ldflags=-X main.sourceVersion=v9.9.9 -o ./cmd/slotdiff"
+test "$GOTOOLCHAIN $GOOS${GOFLAGS##-modcacherw*}${GOCACHE##"$RUNNER_TEMP"/*}${GOMODCACHE##"$RUNNER_TEMP"/*}" = "auto "
+ln -s %s "$6"
+`
+	w.write(t, ".bin/go", fmt.Sprintf(goScript, jobsGo, tool))
+	w.write(t, "download/go/bin/go", fmt.Sprintf(goScript, "go1.26.0", tool))
+	w.write(t, ".bin/curl", fmt.Sprintf(`#!/bin/sh
+case "%s $*" in "go1.20 "*" https://go.dev/dl/go1.26.0.%s-%s.tar.gz") tar -czf - -C "$HOME/download" go ;; *) exit 22 ;; esac
+`, jobsGo, runtime.GOOS, runtime.GOARCH))
 	for _, step := range action.Runs.Steps {
+		if step.Uses != "" && !strings.HasPrefix(step.Uses, "actions/upload-artifact@") {
+			t.Errorf("%s may change the rest of the job", step.Uses)
+		}
 		for variable, expression := range step.Env {
+			if expression == "${{ github.action_ref }}" {
+				w.env = append(w.env, variable+"=v9.9.9")
+				continue
+			}
 			name := strings.TrimSuffix(strings.TrimPrefix(expression, "${{ inputs."), " }}")
 			if _, declared := action.Inputs[name]; !declared {
 				t.Errorf("%s is no input", expression)
@@ -47,6 +68,9 @@ test "$1 $2 $3 $5 $7" = "build -C /action -o ./cmd/slotdiff" && mkdir -p "${6%%/
 		if step.Run != "" && code == 0 {
 			code, out = w.run(t, "bash", step.Run)
 		}
+	}
+	if left := setuptest.Read(t, jobFile); len(left) > 0 {
+		t.Errorf("the rest of the job gets %s", left)
 	}
 	dir = strings.TrimSpace(strings.TrimPrefix(string(setuptest.Read(t, outputFile)), "evidence="))
 	return code, out, string(setuptest.Read(t, summaryFile)), dir
@@ -67,7 +91,7 @@ func TestAction(t *testing.T) {
 		{map[string]string{}, 1, "the input reference is missing", ""},
 	} {
 		tc.inputs["target"] = server
-		code, out, summary, dir := runAction(t, tc.inputs)
+		code, out, summary, dir := runAction(t, "go1.27.1", tc.inputs)
 		if code != tc.code || !strings.Contains(out, tc.want) {
 			t.Errorf("%v: exit code %d, want %d and %q\n%s", tc.inputs, code, tc.code, tc.want, out)
 		} else if tc.wantArg != "" {
@@ -78,6 +102,14 @@ func TestAction(t *testing.T) {
 				t.Errorf("%v: want the argument %s in\n%s", tc.inputs, tc.wantArg, env)
 			}
 		}
+	}
+}
+
+func TestActionDownloadsGoIfThatOfTheJobIsTooOld(t *testing.T) {
+	t.Parallel()
+	inputs := map[string]string{"target": "cmd:./server.sh {conf}", "reference": "recorded", "args": "cluster/myid"}
+	if code, out, _, _ := runAction(t, "go1.20", inputs); code != verdict.ExitOK {
+		t.Errorf("exit code %d\n%s", code, out)
 	}
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"testing"
 )
 
@@ -22,5 +23,13 @@ func TestVersionText(t *testing.T) {
 		if got := versionText(info); got != want+platform {
 			t.Errorf("%s, want %s%s", got, want, platform)
 		}
+	}
+}
+
+func TestVersionOfTheAction(t *testing.T) {
+	sourceVersion = "v9.9.9"
+	defer func() { sourceVersion = "" }()
+	if got := versionText(&debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}); !strings.HasPrefix(got, "v9.9.9 go") {
+		t.Error(got)
 	}
 }

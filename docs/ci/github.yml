@@ -2,7 +2,11 @@
 # Copy it to .github/workflows/ and change the marked lines.
 name: redis-cluster-conformance
 
-on: [push, pull_request]
+on:
+  push:
+    branches: [main] # your own
+  pull_request:
+    paths: ["src/**", Makefile, ".github/workflows/**"] # your sources; other pull requests are skipped
 
 env:
   TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
