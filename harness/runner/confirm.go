@@ -41,6 +41,23 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	}
 }
 
+// snapshotTrial gives the judge the means to repeat a case up to its final snapshot.
+func (r *run) snapshotTrial() *judge.Case {
+	c, alone := r.cfg.whole(r.c.Case), r.cfg.referenceAlone(r.c.Case)
+	alone.SkipEnd = true
+	both := alone
+	both.Target, both.Probed, both.Lie = r.cfg.Target, r.cfg.Probed, r.cfg.Lie
+	trial := &judge.Case{
+		Parallel:  sampleRuns,
+		Rerun:     func(ctx context.Context) *verdict.Result { return Run(ctx, c, both) },
+		Reference: func(ctx context.Context) *verdict.Result { return Run(ctx, c, alone) },
+	}
+	if r.cfg.OnlyNew {
+		trial.Pair = new(judge.Pair)
+	}
+	return trial
+}
+
 // whole returns a copy of a case that sends all that a run on both sides does, the queries of the final snapshot too. Any of its waits may
 // run out.
 func (cfg Config) whole(c *scenario.Case) *scenario.Case {

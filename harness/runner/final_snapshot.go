@@ -113,10 +113,8 @@ func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []sta
 	})
 	var noise []state.Difference
 	if len(open) > 0 && !r.cfg.Proven.differsEverywhere(narrow(step, open...)) {
-		trial := r.newSnapshotTrial()
-		var tally judge.Tally
-		tally, noise = trial.confirm(ctx, step, open)
-		if failed := trial.failed.Load(); failed != nil { // a crash counts whenever it is seen
+		tally, varying, failed := r.snapshotTrial().Facts(ctx, step, open)
+		if noise = varying; failed != nil { // a crash counts whenever it is seen
 			r.res.Steps, r.res.Sides = failed.Steps[:len(failed.Steps)-1], failed.Sides
 			return &failed.Steps[len(failed.Steps)-1]
 		}

@@ -5,11 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // Case is the means to run a case again, so that the judge can rule on what it showed.
@@ -51,6 +50,9 @@ type Pair struct {
 
 // roundSize is how many runs a round of a trial has.
 const roundSize = 3
+
+// loneTime is about how long two builds spend on a difference that has not come again.
+const loneTime = 45 * time.Second
 
 // NotPassed reports whether a result needs a ruling.
 func NotPassed(r *verdict.Result) bool {
@@ -283,29 +285,6 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 	return t.Unconfirmed(c.Pair != nil)
 }
 
-// endVaries reports whether a step is a final snapshot with facts that the reference shows too, now and then. The snapshot's own trial
-// stops after one round if the target always gives one side of the reference's coin toss. This one is longer, because only one case of
-// each cause is retried.
-func (c *Case) endVaries(ctx context.Context, st *verdict.Step) bool {
-	if c.Reference == nil || c.Retries == 0 || st.Line != 0 || st.Target == nil {
-		return false
-	}
-	differences := state.Differences(st.Want, st.Target.Given())
-	seen, control := state.Select(st.Target.Given(), differences), c.references.series(nil)
-	for round := 0; round < controlRounds && seen != nil; round++ {
-		ends := Repeat(ctx, roundSize, c.Parallel, func(int) []string {
-			if end := stepAt(control(ctx), 0); end != nil {
-				return state.Select(end.Oracle.Given(), differences)
-			}
-			return nil
-		})
-		if among(ends, seen) {
-			return true
-		}
-	}
-	return false
-}
-
 // askReference finds out whether the reference gives the target's answer too.
 func (c *Case) askReference(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	answers := func(r *verdict.Result) (run Run) {
@@ -323,6 +302,9 @@ func (c *Case) askReference(ctx context.Context, o observation, shows func(*verd
 		run.Shared = o.step.Oracle == nil && run.Reference != nil && slices.Equal(run.Reference, seen.Target)
 		return run
 	}
+	if c.Pair != nil { // a run may have a few of these, so a long case need not hold it up
+		trial.LoneRounds = 1 + int(loneTime/max(o.run.Duration, time.Millisecond))
+	}
 	if c.failed && c.Retries > 0 { // a later difference decides nothing, and is often a racy effect of the first
 		trial.Control, trial.Rounds = nil, 1
 	}
@@ -335,96 +317,4 @@ func (c *Case) askReference(ctx context.Context, o observation, shows func(*verd
 		}
 	}
 	return trial.Confirm(ctx)
-}
-
-// excuse returns the result of a case in which nothing stands. An inherited or fixed failure keeps its evidence. Otherwise the run that
-// got furthest counts, with a mark at each step in which another one went wrong.
-func (c *Case) excuse(first *verdict.Result, excused []observation) *verdict.Result {
-	if excused == nil {
-		return first
-	}
-	res := c.reruns.furthest()
-	for _, o := range slices.Backward(excused) {
-		if o.ruled.IsInherited() || o.ruled.IsFixed() || o.ruled == outcome.UnstableCase {
-			res = o.run
-		}
-	}
-	for _, o := range excused {
-		mark(res, o)
-		if flaky(o.ruled) && o.run != res && res.Flaky() == "" {
-			res.Again = new(*cmp.Or(c.retries, new(verdict.Retries)))
-			res.Again.First = o.run
-		}
-	}
-	return c.reword(res)
-}
-
-func flaky(o outcome.Outcome) bool {
-	return o == outcome.Late || o == outcome.Unconfirmed || o == outcome.Rare || o == outcome.Retried
-}
-
-// mark notes in one run what became of an observation in another. If that run has no such step, it notes it for the final state.
-func mark(res *verdict.Result, o observation) {
-	worse := func(old outcome.Outcome) bool { return old == "" || o.ruled.Rule().Exit > old.Rule().Exit }
-	switch st := stepAt(res, o.step.Line); {
-	case o.run == res:
-	case st != nil && worse(st.Outcome):
-		st.Outcome = o.ruled
-	case st == nil && (o.step.Line == 0 || o.ruled.Rule().Exit != 0):
-		res.End = o.ruled
-	}
-}
-
-// reword takes the blame for the excused steps of a run from the target.
-func (c *Case) reword(res *verdict.Result) *verdict.Result {
-	for i := range res.Steps {
-		st := &res.Steps[i]
-		if c.Pair != nil {
-			nameRuling(res, st)
-		}
-		if st.Verdict != verdict.Fail || c.Pair != nil && st.Outcome == "" || st.Outcome.IsInherited() {
-			continue
-		}
-		res.Causes = slices.DeleteFunc(res.Causes, func(cause verdict.Cause) bool { return cause.Line == st.Line && cause.Known == "" })
-		if c.Pair != nil && res.NotRun {
-			res.NotRun, res.Unreached = false, outcome.ReferenceStops
-		}
-		if (st.Line == 0 || c.Pair != nil) && st.Outcome == outcome.Varies { // it has kept no other step from being compared
-			st.Verdict, res.Verdict, res.Reason, res.Cause = verdict.Pass, verdict.Pass, "", ""
-			if len(res.Causes) > 0 {
-				res.Verdict = verdict.Known
-			}
-			continue
-		}
-		st.Verdict, res.Verdict, res.Reason, res.NotRun = verdict.Unknown, verdict.Unknown, "", false
-		switch st.Outcome {
-		case outcome.Varies:
-			st.Verdict, res.Verdict, res.Unreached = verdict.Skip, verdict.Skip, outcome.Unstable
-			res.Cause = fmt.Sprintf("line %d: the answer varies on the oracle too", st.Line)
-		case outcome.UnstableCase:
-			res.Cause = fmt.Sprintf("line %d: the answer varies on the oracle too%s; slotdiff record suggests a mask or a wait", st.Line, c.otherAnswer(st))
-		default:
-			res.Cause += "; it did not reproduce"
-		}
-	}
-	if c.Pair != nil {
-		c.Pair.Settle(res)
-	}
-	return res
-}
-
-// otherAnswer quotes the first line in which another run of the reference differs at a step.
-func (c *Case) otherAnswer(st *verdict.Step) string {
-	for _, r := range slices.Concat(c.references.results, c.reruns.results) {
-		other := stepAt(r, st.Line)
-		if other == nil {
-			continue
-		}
-		for i, line := range other.Oracle.Given() {
-			if own := st.Oracle.Given(); i < len(own) && own[i] != line {
-				return fmt.Sprintf(": another run says %q, not %q", safetext.Cut(line, 200), safetext.Cut(own[i], 200))
-			}
-		}
-	}
-	return ""
 }

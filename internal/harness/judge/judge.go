@@ -79,6 +79,8 @@ type Trial struct {
 	Runs, Parallel int
 	// Rounds, if not zero, is the user's limit on the rounds of reruns.
 	Rounds int
+	// LoneRounds, if not zero, limits the rounds in which the other side is asked about what has not come again.
+	LoneRounds int
 	// Rerun repeats the input on fresh servers of both sides. It is nil if the caller repeats the target itself.
 	Rerun func(ctx context.Context) Run
 	// Control, if not nil, repeats it on the other side alone; n counts the calls. If unstable is set, the target has changed its answer,
@@ -186,7 +188,7 @@ func (tr *Trial) needsRerun(t Tally, round int) bool {
 // reference that varies needs more runs to show all that it may answer.
 func (tr *Trial) needsControl(t Tally, round int, runs []Run) bool {
 	switch {
-	case tr.Control == nil || round >= controlRounds:
+	case tr.Control == nil, round >= controlRounds, t.Hits == 0 && round >= cmp.Or(tr.LoneRounds, controlRounds):
 		return false
 	case round == 0 || t.Hits < t.Runs && (!tr.OfReference || tr.EvenHanded):
 		return true

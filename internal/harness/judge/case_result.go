@@ -1,0 +1,103 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// excuse returns the result of a case in which nothing stands. An inherited or fixed failure keeps its evidence. Otherwise the run that
+// got furthest counts, with a mark at each step in which another one went wrong.
+func (c *Case) excuse(first *verdict.Result, excused []observation) *verdict.Result {
+	if excused == nil {
+		return first
+	}
+	res := c.reruns.furthest()
+	for _, o := range slices.Backward(excused) {
+		if o.ruled.IsInherited() || o.ruled.IsFixed() || o.ruled == outcome.UnstableCase {
+			res = o.run
+		}
+	}
+	for _, o := range excused {
+		mark(res, o)
+		if flaky(o.ruled) && o.run != res && res.Flaky() == "" {
+			res.Again = new(*cmp.Or(c.retries, new(verdict.Retries)))
+			res.Again.First = o.run
+		}
+	}
+	return c.reword(res)
+}
+
+func flaky(o outcome.Outcome) bool {
+	return o == outcome.Late || o == outcome.Unconfirmed || o == outcome.Rare || o == outcome.Retried
+}
+
+// mark notes in one run what became of an observation in another. If that run has no such step, it notes it for the final state.
+func mark(res *verdict.Result, o observation) {
+	worse := func(old outcome.Outcome) bool { return old == "" || o.ruled.Rule().Exit > old.Rule().Exit }
+	switch st := stepAt(res, o.step.Line); {
+	case o.run == res:
+	case st != nil && worse(st.Outcome):
+		st.Outcome = o.ruled
+	case st == nil && (o.step.Line == 0 || o.ruled.Rule().Exit != 0):
+		res.End = o.ruled
+	}
+}
+
+// reword takes the blame for the excused steps of a run from the target.
+func (c *Case) reword(res *verdict.Result) *verdict.Result {
+	for i := range res.Steps {
+		st := &res.Steps[i]
+		if c.Pair != nil {
+			nameRuling(res, st)
+		}
+		if st.Verdict != verdict.Fail || c.Pair != nil && st.Outcome == "" || st.Outcome.IsInherited() {
+			continue
+		}
+		res.Causes = slices.DeleteFunc(res.Causes, func(cause verdict.Cause) bool { return cause.Line == st.Line && cause.Known == "" })
+		if c.Pair != nil && res.NotRun {
+			res.NotRun, res.Unreached = false, outcome.ReferenceStops
+		}
+		if (st.Line == 0 || c.Pair != nil) && st.Outcome == outcome.Varies { // it has kept no other step from being compared
+			st.Verdict, res.Verdict, res.Reason, res.Cause = verdict.Pass, verdict.Pass, "", ""
+			if len(res.Causes) > 0 {
+				res.Verdict = verdict.Known
+			}
+			continue
+		}
+		st.Verdict, res.Verdict, res.Reason, res.NotRun = verdict.Unknown, verdict.Unknown, "", false
+		switch st.Outcome {
+		case outcome.Varies:
+			st.Verdict, res.Verdict, res.Unreached = verdict.Skip, verdict.Skip, outcome.Unstable
+			res.Cause = fmt.Sprintf("line %d: the answer varies on the oracle too", st.Line)
+		case outcome.UnstableCase:
+			res.Cause = fmt.Sprintf("line %d: the answer varies on the oracle too%s; slotdiff record suggests a mask or a wait", st.Line, c.otherAnswer(st))
+		default:
+			res.Cause += "; it did not reproduce"
+		}
+	}
+	if c.Pair != nil {
+		c.Pair.Settle(res)
+	}
+	return res
+}
+
+// otherAnswer quotes the first line in which another run of the reference differs at a step.
+func (c *Case) otherAnswer(st *verdict.Step) string {
+	for _, r := range slices.Concat(c.references.results, c.reruns.results) {
+		other := stepAt(r, st.Line)
+		if other == nil {
+			continue
+		}
+		for i, line := range other.Oracle.Given() {
+			if own := st.Oracle.Given(); i < len(own) && own[i] != line {
+				return fmt.Sprintf(": another run says %q, not %q", safetext.Cut(line, 200), safetext.Cut(own[i], 200))
+			}
+		}
+	}
+	return ""
+}
