@@ -25,8 +25,8 @@ func runCommand() *cobra.Command {
 		Long: `Starts the reference, Redis by default, and the target, and runs every matching case on both in
 lockstep. Each reply, bus packet and snapshot is compared.
 
-The reference is also compared with the recording. If no live reference is available, the run uses
-the recording and says so.
+Without --new, the reference is also compared with the recording. If no live reference is available,
+the run uses the recording and says so.
 
 The target is probed first. Cases that need a feature which it lacks are not run, and each
 missing feature fails the run until a baseline accepts it; see slotdiff doctor.
@@ -35,9 +35,9 @@ To gate a server that differs from Redis on purpose, run once with --baseline FI
 --update-baseline and review the new entries in FILE. Later runs with --baseline FILE exit
 with 1 only for new differences. Crashes and hangs are never accepted.
 
-Compare a fork with its own last release, and add --new: a fault that both have is then
-listed as inherited, and one that only the reference has as fixed. Neither fails the run. --oracle
-recorded:valkey-9.1 and the like need no second server, and --oracle recorded:any accepts
+Compare a server with its own last build, and add --new: only the two builds then decide. A fault that
+both have is listed as inherited, and one that only the reference has as fixed. Neither fails the run.
+--oracle recorded:valkey-9.1 and the like need no second server, and --oracle recorded:any accepts
 the answers of any real server.
 
 --profile unsafe sends the packets that break Redis to the target alone, which must

@@ -16,7 +16,8 @@ func outcomes(b *bytes.Buffer) error {
 		fmt.Fprintf(b, "| %d | %s |\n", code, meaning)
 	}
 	fmt.Fprint(b, "\nThey are the same for `run`, `replay`, `control`, `merge` and the fuzzers. If several apply, 1 wins over 2 and 2 over 3. "+
-		"A missing or failed shard gives 3, and with `--fail-stale` a stale entry of a baseline gives 1.\n")
+		"A missing or failed shard gives 3, and with `--fail-stale` a stale entry of a baseline gives 1. "+
+		"If slotdiff itself runs out of files or memory, it always exits with 3.\n")
 	for _, kind := range outcome.Kinds() {
 		fmt.Fprintf(b, "\n## %s\n\n| outcome | meaning | exit | `--new` | `--fail-flaky` |\n|---|---|--:|--:|--:|\n", strings.ToUpper(string(kind[:1]))+string(kind[1:]))
 		for _, r := range outcome.All() {
