@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -210,7 +211,7 @@ func (p *session) invariants(ctx context.Context) (*difference, error) {
 }
 
 func (s *side) broke(b *client.Broken) *difference {
-	return &difference{window: -1, fault: faultInvariant, side: s.index, what: s.name + ": " + b.What}
+	return &difference{window: -1, fault: faultInvariant, side: s.index, what: s.name + ": " + b.What, signature: failure.Invariant(b.What)}
 }
 
 // withTarget returns the invariant that the target breaks if the oracle has broken one too, and otherwise the one that it is given.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
 // difference is a pair of replies that differ, or a failure of one side.
@@ -26,6 +27,8 @@ type difference struct {
 	inSnapshot bool
 	// harmless is set if both sides still have the same data and connections.
 	harmless bool
+	// signature is set for a crash, a broken invariant and a report.
+	signature failure.Signature
 	// shared is set for a failure of the target that the oracle has had too, in the same way and on the same commands.
 	shared bool
 	// log, report and late describe a failure, as in a [triage.Candidate].

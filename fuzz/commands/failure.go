@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -75,20 +76,21 @@ func (e *Engine) queueInterrupted() {
 
 // crash returns the end of a server that has ended, or nil.
 func (s *side) crash() *difference {
-	ended := s.ended()
-	if ended == nil {
+	err := s.ended()
+	if err == nil {
 		return nil
 	}
-	return &difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(ended), log: s.node.Log()}
+	// Any command of the window may be the cause, so none is named.
+	return &difference{
+		window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(err), log: s.node.Log(), signature: failure.Exit(err),
+	}
 }
 
 // markShared returns the target's failure, marked if the oracle's is the same. That may be nil. A busy machine can make both sides hang, so
 // triage asks about a hang.
 func markShared(oracle, target *difference) *difference {
-	if oracle != nil && oracle.side != target.side && oracle.fault == target.fault && target.fault != faultHang {
-		_, theirs, _ := strings.Cut(oracle.what, ": ")
-		_, ours, _ := strings.Cut(target.what, ": ")
-		target.shared = cause.Fold(theirs) == cause.Fold(ours)
+	if oracle != nil && oracle.side != target.side && target.fault != faultHang {
+		target.shared = oracle.signature == target.signature
 	}
 	return target
 }
@@ -111,8 +113,8 @@ func (s *side) failure(ctx context.Context, during string) *difference {
 		err = client.Health(ctx, s.node)
 	}
 	switch {
-	case errors.Is(err, client.ErrEnded): // any command of the window may be the cause, so none is named
-		return &difference{window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(err), log: s.node.Log()}
+	case errors.Is(err, client.ErrEnded):
+		return s.crash()
 	case errors.Is(err, client.ErrHangs):
 		return &difference{window: -1, fault: faultHang, side: s.index, what: s.name + ": " + during + ": " + failureReason(err), log: s.node.Log()}
 	}
@@ -187,8 +189,9 @@ func (bed *testbed) loggedReports() (found []*difference) {
 		for r := crash.Survived(s.node); r != nil; r = crash.Survived(s.node) {
 			d := &difference{
 				window: -1, fault: faultReport, side: s.index, what: s.name + ": logged " + r.Key(), harmless: true, report: r.Key(), log: s.node.Log(),
+				signature: failure.Logged(r.Key()),
 			}
-			if at := slices.IndexFunc(found, func(o *difference) bool { return o.report == d.report && o.side != d.side }); at >= 0 {
+			if at := slices.IndexFunc(found, func(o *difference) bool { return o.signature == d.signature && o.side != d.side }); at >= 0 {
 				found[at] = markShared(found[at], d)
 			} else {
 				found = append(found, d)

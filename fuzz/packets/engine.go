@@ -415,7 +415,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
 			}
 		}
-		out := &outcome{kind: f.kind, signature: cmp.Or(f.exit, noAnswer), log: f.log, seed: ep.Seed}
+		out := &outcome{kind: f.kind, signature: f.failed, name: cmp.Or(f.exit, noAnswer), log: f.log, seed: ep.Seed}
 		inherited := f.shared && e.env.Oracle != e.env.Target
 		switch {
 		case out.fatal() && e.inspectors.all != nil && (inherited || !e.steer.needsLane(out)):

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
-	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -40,8 +40,10 @@ type difference struct {
 	text string
 	// log and report describe the failure of a server, as in a [triage.Candidate].
 	log, report string
-	// exit names a crash as [crashSignature] does.
+	// exit names a crash as [crashName] does.
 	exit string
+	// failed is empty unless a server has crashed, hung or broken an invariant.
+	failed failures.Signature
 	// overdue is set if the target is alive, and has not answered a query in time.
 	overdue bool
 	// shared is set for a failure of the target that the oracle has had too, in the same way and in the same run.
@@ -57,11 +59,11 @@ func ofBoth(f [2]*failure) *failure {
 	if oracle == nil || target == nil || oracle.kind == triage.OracleHang && target.kind == triage.TargetHang {
 		return cmp.Or(oracle, target)
 	}
-	target.shared = inquiry.Of(oracle.kind, oracle.how()) == inquiry.Of(target.kind, target.how())
+	target.shared = oracle.failed == target.failed
 	return target
 }
 
-// how describes the failure of a server without its side and its values.
+// how is the key of an inherited failure: its text without its side and its values.
 func (f *failure) how() string {
 	first, _, _ := strings.Cut(f.text, "\n")
 	_, text, _ := strings.Cut(first, " ")
@@ -114,12 +116,6 @@ var linkName = regexp.MustCompile(`\b[pqru]/(out2?|in)\b`)
 
 // sameFailure reports whether two failures probably have the same cause.
 func sameFailure(a, b *failure) bool {
-	if a.shared != b.shared {
-		return false
-	}
-	if a.kind == triage.OracleCrash || a.kind == triage.TargetCrash {
-		return a.kind == b.kind // the text contains addresses and other random values
-	}
-	return a.kind == b.kind && a.persistent.String() == b.persistent.String() &&
-		(cause.Fold(a.text) == cause.Fold(b.text) || a.about == b.about)
+	return a.kind == b.kind && a.shared == b.shared && a.failed == b.failed && a.persistent.String() == b.persistent.String() &&
+		(a.failed != "" || cause.Fold(a.text) == cause.Fold(b.text) || a.about == b.about)
 }

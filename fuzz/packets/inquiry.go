@@ -81,7 +81,7 @@ func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 // announce shows the first crash or hang with a signature, before it is reduced.
 func (e *Engine) announce(b *batch, out *outcome) {
 	if out.fatal() && e.steer.announces(out) {
-		b.Notify(string(out.kind) + " " + out.signature)
+		b.Notify(string(out.kind) + " " + out.name)
 	}
 }
 
@@ -118,7 +118,7 @@ func (e *Engine) inquire(ctx context.Context, b *batch, out *outcome) *triage.Ca
 		small = ln.shrink(ctx, out, false)
 	}
 	// The reduction may have slipped from a new crash to an old one in the same function.
-	if small != out && out.asked != nil && onLane(campaign.Overtime(ctx), e.references, small) == small.failure() {
+	if small != out && out.asked != nil && onLane(campaign.Overtime(ctx), e.references, small) == small.signature {
 		small = out
 	}
 	c := e.candidateOf(ctx, small, out.seed)
@@ -137,7 +137,7 @@ func (e *Engine) candidateOf(ctx context.Context, out *outcome, seed uint64) *tr
 		note += "; " + h.Rule + " " + h.Circumstances
 	}
 	c := &triage.Candidate{
-		Case: soloCase(out, seed, &e.gaps), Kind: out.kind, Note: "target: " + out.signature + note, Small: true, Log: out.log, Report: out.report,
+		Case: soloCase(out, seed, &e.gaps), Kind: out.kind, Note: "target: " + out.name + note, Small: true, Log: out.log, Report: out.report,
 	}
 	if len(out.steps) > attributable {
 		return c

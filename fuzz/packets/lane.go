@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -256,13 +257,11 @@ func (ln *lane) health(op int, note string) *failure {
 		if err == nil {
 			continue
 		}
-		f := &failure{hang[i], difference{about: "hang", text: fmt.Sprintf("%s: hang: %s", s.name, note)}, op}
+		f := &failure{hang[i], difference{text: fmt.Sprintf("%s: hang: %s", s.name, note), failed: failures.Hang}, op}
 		if errors.Is(err, client.ErrEnded) {
-			detail := note
-			if err := s.node.Err(); err != nil {
-				detail = err.Error()
-			}
-			f = &failure{crashed[i], difference{about: "crash", text: fmt.Sprintf("%s: crash: %s", s.name, detail), exit: crashSignature(s.node.Err())}, op}
+			end := s.node.Err()
+			text := fmt.Sprintf("%s: crash: %v", s.name, cmp.Or(end, errors.New(note)))
+			f = &failure{crashed[i], difference{text: text, exit: crashName(end), failed: failures.Exit(end)}, op}
 		}
 		f.log, failed[i] = s.node.Log(), f
 		s.stop()
@@ -312,14 +311,20 @@ func (ln *lane) corruption(op int) *failure {
 	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
 		s := ln.sides[i]
 		if report := crash.Survived(s.node); report != nil {
-			d := difference{about: report.Key(), text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log()}
+			d := difference{text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log(), failed: failures.Logged(report.Key())}
 			s.stop() // a process reports each place once
 			failed[i] = &failure{kind, d, op}
 		} else if s.broken != nil {
-			failed[i] = &failure{kind, difference{about: "invariant", text: s.name + ": " + s.fold(s.broken.Error())}, op}
+			failed[i] = &failure{kind, s.broke(": ", s.fold(s.broken.Error())), op}
 		}
 	}
 	return ofBoth(failed)
+}
+
+// broke describes an invariant that a side has broken. sep joins the side's name to the message.
+func (s *side) broke(sep, message string) difference {
+	first, _, _ := strings.Cut(message, "\n") // the rest is a file
+	return difference{text: s.name + sep + message, failed: failures.Invariant(first)}
 }
 
 // look compares the views in the middle of an episode.
@@ -365,7 +370,7 @@ func (ln *lane) explain(op int, note string, err error) (*failure, error) {
 		for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
 			if s := ln.sides[i]; i == 0 || garbled.both {
 				s.stop() // its connection is out of step
-				failed[i] = &failure{kind, difference{about: "state", text: s.name + ": a reply about its state is not RESP"}, op}
+				failed[i] = &failure{kind, s.broke(": ", "a reply about its state is not RESP"), op}
 			}
 		}
 		return ofBoth(failed), nil

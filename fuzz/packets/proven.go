@@ -120,8 +120,8 @@ func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 	for i, f := range failed {
 		if other := 1 - i; f != nil && failed[other] == nil && confs[other] != nil && len(ln.hidden) == 0 {
 			d, err := ln.sides[other].startsFrom(ctx, confs[i], ln.sides[i].ID)
-			if same := (&failure{kinds[other], d, op}); err == nil && same.how() == f.how() {
-				failed[other] = same
+			if err == nil && d.failed == f.failed {
+				failed[other] = &failure{kinds[other], d, op}
 			}
 		}
 	}
@@ -130,9 +130,7 @@ func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 
 // startsFrom starts another server from a node's nodes.conf. It returns a difference unless that comes up as the node that wrote it.
 func (s *side) startsFrom(ctx context.Context, conf []byte, writer bus.ID) (difference, error) {
-	wrong := func(format string, args ...any) difference {
-		return difference{about: "start from nodes.conf", text: s.name + " " + fmt.Sprintf(format, args...)}
-	}
+	wrong := func(format string, args ...any) difference { return s.broke(" ", fmt.Sprintf(format, args...)) }
 	n, err := s.driver.Start(ctx, oracle.NodeSpec{
 		Name: restarted, Directives: s.directives(), Files: map[string][]byte{"nodes.conf": conf},
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -16,18 +17,16 @@ import (
 // referenceLanes is how many servers of the reference may run for questions about the target's failures.
 const referenceLanes = 4
 
-func (out *outcome) failure() inquiry.Failure { return inquiry.Of(out.kind, out.signature) }
-
 // onLane sends the steps of an outcome to a new server on a lane of a pool, and returns how that fails.
-func onLane(ctx context.Context, pool chan *solo, out *outcome) inquiry.Failure {
+func onLane(ctx context.Context, pool chan *solo, out *outcome) failures.Signature {
 	select {
 	case ln := <-pool:
 		defer func() { pool <- ln }()
 		ln.silent = out.unanswered
 		got, _ := ln.run(ctx, out.trial) // a server that could not be run has not failed
-		return got.failure()
+		return got.signature
 	case <-ctx.Done():
-		return inquiry.Failure{}
+		return ""
 	}
 }
 
@@ -35,14 +34,14 @@ func onLane(ctx context.Context, pool chan *solo, out *outcome) inquiry.Failure 
 func (e *Engine) ask(ctx context.Context, out *outcome) *inquiry.Answer {
 	var answer inquiry.Answer
 	q := inquiry.Inquiry{
-		Seen: out.failure(),
-		Other: func(ctx context.Context) inquiry.Failure {
+		Seen: out.signature,
+		Other: func(ctx context.Context) failures.Signature {
 			got := onLane(ctx, e.references, out)
 			answer.Reference = cmp.Or(answer.Reference, got)
 			return got
 		},
 		SlowReruns: out.kind == triage.TargetHang,
-		Elsewhere:  func(f inquiry.Failure) bool { return triage.HasFailed(e.env.Oracle, f) },
+		Elsewhere:  func(f failures.Signature) bool { return triage.HasFailed(e.env.Oracle, f) },
 	}
 	trial := judge.Trial{Class: judge.Fatal, Runs: triage.DefaultTimes, Seen: judge.Run{Hit: true}, Rerun: func(ctx context.Context) judge.Run {
 		got := onLane(ctx, e.inspectors.pools[out.kind], out)
@@ -75,7 +74,7 @@ func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
 		c = e.candidateOf(ctx, out, out.seed)
 	}
 	c.Asked = out.asked
-	c.Key, _, _ = strings.Cut(out.signature, ` "`)
+	c.Key, _, _ = strings.Cut(out.name, ` "`)
 	return c
 }
 

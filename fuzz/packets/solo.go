@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -58,9 +59,10 @@ type outcome struct {
 	trial
 	packets, windows uint64
 	reached          busgen.Coverage
-	// kind is empty if nothing failed. signature is equal for hits of one bug.
+	// kind and signature are empty if nothing failed. name is what the finding is called.
 	kind      triage.Kind
-	signature string
+	signature failures.Signature
+	name      string
 	// log and report describe the failure, as in a [triage.Candidate].
 	log, report string
 	// unanswered is set if the node never dialed the actors that it was to meet.
@@ -337,18 +339,18 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 	switch exit, _ := errors.AsType[*oracle.ExitError](s.node.Err()); {
 	case ctx.Err() != nil && (exit == nil || exit.Cause == ""): // the end of ctx kills the server, which leaves no report
 	case client.Ended(s.node) != nil:
-		out.kind, out.signature = triage.TargetCrash, crashSignature(s.node.Err())
+		out.kind, out.signature, out.name = triage.TargetCrash, failures.Exit(s.node.Err()), crashName(s.node.Err())
 	default:
-		out.kind, out.signature = triage.TargetHang, noAnswer
+		out.kind, out.signature, out.name = triage.TargetHang, failures.Hang, noAnswer
 	}
 	return false
 }
 
-// noAnswer is the signature of a hang.
+// noAnswer is the name of a hang.
 const noAnswer = "no answer to PING"
 
-// crashSignature names a crash by its report, or else by how the server ended.
-func crashSignature(end error) string {
+// crashName names a crash by its report, or else by how the server ended.
+func crashName(end error) string {
 	if exit, ok := errors.AsType[*oracle.ExitError](end); ok {
 		return cmp.Or(exit.Cause, exit.Status)
 	}
@@ -367,7 +369,8 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 		return
 	}
 	if report := crash.Survived(s.node); report != nil {
-		out.kind, out.signature, out.report = triage.Invariant, "logged "+report.Key(), report.Key()
+		out.report = report.Key()
+		out.kind, out.signature, out.name = triage.Invariant, failures.Logged(out.report), "logged "+out.report
 		return
 	}
 	if out.end = end; !end {
@@ -375,7 +378,7 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 	}
 	_, _, err := s.client.Check(s.gaps.Missing)
 	if broken, ok := errors.AsType[*client.Broken](err); ok && !broken.Announced {
-		out.kind, out.signature = triage.Invariant, cause.Fold(broken.What)
+		out.broke(broken.What)
 		return
 	}
 	if s.gaps.savesConf() {
@@ -386,6 +389,11 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 	}
 	err = s.node.Restart(ctx)
 	if se, ok := errors.AsType[*oracle.StartError](err); ok && se.OfServer() && ctx.Err() == nil {
-		out.kind, out.signature = triage.Invariant, "it does not restart from its own state: "+cause.Fold(refusal(err))
+		out.broke("it does not restart from its own state: " + refusal(err))
 	}
+}
+
+// broke notes a broken invariant.
+func (out *outcome) broke(message string) {
+	out.kind, out.signature, out.name = triage.Invariant, failures.Invariant(message), cause.Fold(message)
 }

@@ -74,7 +74,7 @@ func (s *steering) avoid(rules ...string) {
 
 // failure returns what is known of an outcome's signature. s.mu is held.
 func (s *steering) failure(out *outcome) *knownFailure {
-	key := string(out.kind) + " " + out.signature
+	key := string(out.kind) + " " + string(out.signature)
 	if s.failures == nil {
 		s.failures, s.blamed, s.survived = map[string]*knownFailure{}, map[busgen.Trait]int{}, map[busgen.Trait]int{}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -24,15 +25,13 @@ func CanAsk(reference, target oracle.Driver) bool {
 	return reference != nil && reference != target && !limited
 }
 
-func (n *named) failure() inquiry.Failure { return inquiry.Of(n.Kind, n.Core) }
-
 // failureAmong returns the failure of one side among the causes of a run.
-func failureAmong(causes []named, ofOracle bool) inquiry.Failure {
+func failureAmong(causes []named, ofOracle bool) failure.Signature {
 	at := slices.IndexFunc(causes, func(n named) bool { return n.fault != nil && n.Kind.OfOracle() == ofOracle })
 	if at < 0 {
-		return inquiry.Failure{}
+		return ""
 	}
-	return causes[at].failure()
+	return causes[at].signature
 }
 
 // asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked. An engine does not
@@ -44,7 +43,7 @@ func (t *Triage) asksReference(f *finding) bool {
 
 // sharedInRun reports whether both sides have failed in the same way in one run. If both were only slow, the machine may be to blame.
 func (f *finding) sharedInRun(causes []named) bool {
-	return !f.cause.busy && failureAmong(causes, true) == f.cause.failure() && failureAmong(causes, false) == f.cause.failure()
+	return !f.cause.busy && failureAmong(causes, true) == f.cause.signature && failureAmong(causes, false) == f.cause.signature
 }
 
 // crashTime is how long after an input a server may still crash from it: its timers run twice.
@@ -53,7 +52,7 @@ const crashTime = 250 * time.Millisecond
 // onReference runs the case of a finding on the reference alone, for the nth time. Every second run waits for a late crash, or for a
 // last packet that the checks have overtaken. The others are exactly what the target got, because even one more connection changes
 // what a freed block of memory holds.
-func (t *Triage) onReference(ctx context.Context, f *finding, n int) inquiry.Failure {
+func (t *Triage) onReference(ctx context.Context, f *finding, n int) failure.Signature {
 	c, opts := f.reduced, f.runOptions(true)
 	opts.alone, opts.asTarget = true, n%2 == 0 && c.Header.TargetOnly
 	if n%2 == 1 {
@@ -67,33 +66,33 @@ func (t *Triage) onReference(ctx context.Context, f *finding, n int) inquiry.Fai
 // askReference conducts the trial of a failure of the target, with the reference as its control.
 func (t *Triage) askReference(ctx context.Context, f *finding, trial judge.Trial) (judge.Tally, outcome.Outcome) {
 	var calls atomic.Int32
-	var failed atomic.Pointer[inquiry.Failure]
+	var failed atomic.Pointer[failure.Signature]
 	q := inquiry.Inquiry{
-		Seen: f.cause.failure(),
-		Other: func(ctx context.Context) inquiry.Failure {
+		Seen: f.cause.signature,
+		Other: func(ctx context.Context) failure.Signature {
 			got := t.onReference(ctx, f, int(calls.Add(1))-1)
-			if got != (inquiry.Failure{}) {
+			if got != "" {
 				failed.Store(&got)
 			}
 			return got
 		},
 		// A case that was cut may end before a late crash, which is then no race.
-		Elsewhere: func(failure inquiry.Failure) bool {
-			return f.reduced == f.original && HasFailed(t.opts.Oracle, failure)
+		Elsewhere: func(s failure.Signature) bool {
+			return f.reduced == f.original && HasFailed(t.opts.Oracle, s)
 		},
 	}
 	tally, ruling := q.Confirm(ctx, trial)
 	if ruling == "" {
-		f.survival = cmp.Or(failed.Load(), &inquiry.Failure{}).String()
+		f.survival = cmp.Or(failed.Load(), new(failure.Signature)).String()
 	}
 	return tally, ruling
 }
 
 // explain notes the ways in which the target has failed on an input that breaks the reference too, so that [Triage.Close] does not take
 // them for failures that nobody has looked into.
-func (t *Triage) explain(failures ...inquiry.Failure) {
-	for _, failure := range failures {
-		t.explained.Store(failure, true)
+func (t *Triage) explain(failures ...failure.Signature) {
+	for _, s := range failures {
+		t.explained.Store(s, true)
 	}
 }
 
@@ -119,17 +118,17 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	}
 	var mu sync.Mutex
 	var own *finding
-	q := inquiry.Inquiry{Seen: f.cause.failure(), Other: func(ctx context.Context) inquiry.Failure {
+	q := inquiry.Inquiry{Seen: f.cause.signature, Other: func(ctx context.Context) failure.Signature {
 		res, causes := t.run(ctx, alone, runOptions{seed: f.candidate.runSeed(), end: true, onTrial: true})
 		if causes == nil || causes[0].fault == nil || causes[0].fault.Timing && !reached(f.result, deciding(res)) {
-			return inquiry.Failure{}
+			return ""
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if own == nil || causes[0].failure() == f.cause.failure() {
+		if own == nil || causes[0].signature == f.cause.signature {
 			own = &finding{cause: causes[0], candidate: f.candidate, original: alone, result: res}
 		}
-		return causes[0].failure()
+		return causes[0].signature
 	}}
 	_, f.ruled = q.Confirm(ctx, trial)
 	switch {
@@ -171,7 +170,7 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 			_, causes := t.run(ctx, f.original, runOptions{seed: f.candidate.runSeed(), end: true, onTrial: true})
 			got := failureAmong(causes, false)
 			t.explain(got) // the finding stands for whatever this input does to the target
-			return judge.Run{Hit: got == f.cause.failure()}
+			return judge.Run{Hit: got == f.cause.signature}
 		}
 		_, f.ruled = t.askReference(ctx, f, trial)
 	}

@@ -96,7 +96,7 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 	out.survival = f.survival
 	for _, other := range others {
 		if out.ruled.IsInherited() {
-			t.explain(other.cause.failure())
+			t.explain(other.cause.signature)
 		} else {
 			t.noteIncident(other)
 		}

@@ -97,7 +97,7 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 			continue
 		}
 		// The reduction may have slipped from a new crash to an old one in the same function.
-		if !t.asksReference(&small) || t.onReference(ctx, &small, 0) != small.cause.failure() {
+		if !t.asksReference(&small) || t.onReference(ctx, &small, 0) != small.cause.signature {
 			*f = small
 		}
 		return

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
 // named is a cause under the name that its finding gets.
@@ -22,6 +23,8 @@ type named struct {
 	parts []verdict.Cause
 	// fault is how the server failed. It is nil for a difference.
 	fault *verdict.Fault
+	// signature is empty for a difference.
+	signature failure.Signature
 	// busy is set if it is a timeout, and the other side was slow as well.
 	busy bool
 }
@@ -37,9 +40,9 @@ func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []na
 		n := named{Cause: ca, general: ca, busy: slowOnBothSides(step)}
 		switch {
 		case ca.Kind.OfOracle():
-			n.fault = step.Oracle.Fault
+			n.setFault(step.Oracle.Fault, res.Sides[verdict.Oracle])
 		case ca.Kind != Divergence:
-			n.fault = step.Target.Fault
+			n.setFault(step.Target.Fault, res.Sides[verdict.Target])
 		}
 		if b != nil && (ca.Kind == Divergence || ca.Kind == Invariant) {
 			n.parts = slices.DeleteFunc(cause.Parts(c, res, step), func(p verdict.Cause) bool { return p.Kind != string(ca.Kind) })
@@ -54,6 +57,15 @@ func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []na
 		out = append(out, n)
 	}
 	return out
+}
+
+// setFault notes how a server has failed. side has its log, unless it is nil.
+func (n *named) setFault(f *verdict.Fault, side *verdict.Side) {
+	var log string
+	if f != nil && side != nil {
+		log = side.NodeLogs[f.Node]
+	}
+	n.fault, n.signature = f, failure.Of(f, log)
 }
 
 // deciding returns the first step in which a side failed or the sides differ. There must be one.

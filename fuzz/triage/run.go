@@ -69,7 +69,7 @@ func incident(c *scenario.Case, res *verdict.Result, causes []named, seed uint64
 func (t *Triage) noteIncident(f *finding) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !slices.ContainsFunc(t.incidents, func(old *finding) bool { return old.cause.failure() == f.cause.failure() }) {
+	if !slices.ContainsFunc(t.incidents, func(old *finding) bool { return old.cause.signature == f.cause.signature }) {
 		t.incidents = append(t.incidents, f)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -90,6 +91,11 @@ func (t *Triage) excuseBug(g *Group) {
 // knownBug begins the reason of a group that a bug of the reference excuses.
 const knownBug = "a known bug of the reference: "
 
+var faultKinds = map[Kind]verdict.FaultKind{
+	OracleCrash: verdict.FaultCrash, OracleHang: verdict.FaultHang, OracleCorrupt: verdict.FaultInvariant,
+	TargetCrash: verdict.FaultCrash, TargetHang: verdict.FaultHang, Invariant: verdict.FaultInvariant,
+}
+
 // saveOnce files what an engine saw and no run of its case has shown.
 func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 	c := f.candidate
@@ -113,7 +119,9 @@ func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 		f.cause.parts = t.partsOf(f.cause.Cause)
 	}
 	if c.Kind != Divergence {
-		f.cause.fault = &verdict.Fault{Timing: c.Late, Report: c.Report}
+		_, detail, _ := strings.Cut(note, " ") // a note begins with the side
+		f.cause.fault = &verdict.Fault{Kind: faultKinds[c.Kind], Detail: detail, Timing: c.Late, Report: c.Report}
+		f.cause.signature = failure.Of(f.cause.fault, c.Log)
 	}
 	switch failed, ok := cause.HarnessFailed(f.result); {
 	case f.tally.OutOfTime || c.settled():

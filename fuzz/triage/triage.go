@@ -136,7 +136,7 @@ type Triage struct {
 
 	announcing sync.Mutex // orders the calls of OnGroup
 	byText     sync.Map   // *seen by the text of a note or a cause
-	explained  sync.Map   // by inquiry.Failure; see explain
+	explained  sync.Map   // by failure.Signature; see explain
 
 	mu     sync.Mutex
 	groups []*Group

@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -27,7 +27,7 @@ func Watch(d oracle.Driver) oracle.Driver {
 	if _, limited := d.(oracle.Limited); limited || d == nil {
 		return d
 	}
-	return &watched{Driver: d, running: map[oracle.Node]bool{}, failures: map[string]failure{}}
+	return &watched{Driver: d, running: map[oracle.Node]bool{}, failures: map[failure.Signature]sighting{}}
 }
 
 type watched struct {
@@ -35,15 +35,16 @@ type watched struct {
 
 	mu       sync.Mutex
 	running  map[oracle.Node]bool
-	failures map[string]failure // the first of each cause
+	failures map[failure.Signature]sighting // the first of each
 }
 
-// failure is a crash or a sanitizer report, with the server's log.
-type failure struct {
+// sighting is a crash or a sanitizer report, with the server's log.
+type sighting struct {
 	cause.Cause
 	log string
 	// report is the key of the report that names it, or empty. Crashes without one cannot be told apart.
-	report string
+	report    string
+	signature failure.Signature
 }
 
 func (w *watched) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
@@ -65,27 +66,28 @@ func (w *watched) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node,
 // inspect notes the failures of a node, and forgets the node.
 func (w *watched) inspect(n oracle.Node) {
 	log := n.Log()
-	var found []failure
+	var found []sighting
 	if exit, ok := errors.AsType[*oracle.ExitError](n.Err()); ok && exit.Crashed {
 		core := cmp.Or(exit.Cause, cause.Fold(exit.Status))
-		found = append(found, failure{cause.Cause{Kind: TargetCrash, Core: core, Title: "target: crash: " + core}, log, exit.Cause})
+		found = append(found, sighting{cause.Cause{Kind: TargetCrash, Core: core, Title: "target: crash: " + core}, log, exit.Cause, failure.Exit(exit)})
 	} else {
 		for _, r := range crash.Logged(log) {
-			found = append(found, failure{cause.Cause{Kind: Invariant, Core: logged + r.Key(), Title: "target: " + logged + r.Key()}, log, r.Key()})
+			ca := cause.Cause{Kind: Invariant, Core: logged + r.Key(), Title: "target: " + logged + r.Key()}
+			found = append(found, sighting{ca, log, r.Key(), failure.Logged(r.Key())})
 		}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.running, n)
 	for _, f := range found {
-		if _, seen := w.failures[f.Key()]; !seen {
-			w.failures[f.Key()] = f
+		if _, seen := w.failures[f.signature]; !seen {
+			w.failures[f.signature] = f
 		}
 	}
 }
 
 // all returns the failures so far, including those of servers that are still running.
-func (w *watched) all() []failure {
+func (w *watched) all() []sighting {
 	w.mu.Lock()
 	running := slices.Collect(maps.Keys(w.running))
 	w.mu.Unlock()
@@ -94,23 +96,18 @@ func (w *watched) all() []failure {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.SortedFunc(maps.Values(w.failures), func(a, b failure) int { return cmp.Compare(a.Key(), b.Key()) })
+	return slices.SortedFunc(maps.Values(w.failures), func(a, b sighting) int { return cmp.Compare(a.signature, b.signature) })
 }
 
 // HasFailed reports whether a server that a driver from [Watch] started has ended with a failure.
-func HasFailed(d oracle.Driver, want inquiry.Failure) bool {
+func HasFailed(d oracle.Driver, want failure.Signature) bool {
 	w, ok := d.(*watched)
 	if !ok {
 		return false
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, f := range w.failures {
-		if f.report != "" && inquiry.Of(f.Kind, f.Core) == want {
-			return true
-		}
-	}
-	return false
+	return w.failures[want].report != ""
 }
 
 // Paced implements [oracle.Paced].
@@ -159,12 +156,11 @@ func (t *Triage) Close() error {
 		return errors.Join(errs...)
 	}
 	for _, f := range w.all() {
-		failure := inquiry.Of(f.Kind, f.Core)
-		if _, explained := t.explained.Load(failure); explained || t.shows(f.Kind, f.report) {
+		if _, explained := t.explained.Load(f.signature); explained || t.shows(f.Kind, f.report) {
 			continue
 		}
-		g := Ruled(judge.Tally{}, judge.Fatal) // it was seen, and cannot be run again
-		if HasFailed(t.opts.Oracle, failure) { // there is no input to ask with
+		g := Ruled(judge.Tally{}, judge.Fatal)     // it was seen, and cannot be run again
+		if HasFailed(t.opts.Oracle, f.signature) { // there is no input to ask with
 			g.Rule(outcome.InheritedUnsafe)
 		}
 		_, err := t.saveSubject(Candidate{Episode: noEpisode}, f.Cause, &Investigation{

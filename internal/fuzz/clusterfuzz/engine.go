@@ -56,7 +56,7 @@ type Engine struct {
 	control bool
 	// onlyNew and unrecorded are those of [campaign.Env].
 	onlyNew, unrecorded bool
-	// ofReference has the key of every violation that the oracle has shown in any run.
+	// ofReference has the signature of every violation that the oracle has shown in any run.
 	ofReference sync.Map
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
@@ -289,7 +289,7 @@ func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, 
 			runs[i], errs[i] = e.run(ctx, s, side, opts)
 			if side.Reference {
 				for _, v := range runs[i].Violations {
-					e.ofReference.Store(v.Key(), true)
+					e.ofReference.Store(v.Signature(), true)
 				}
 			}
 		})

@@ -225,7 +225,7 @@ func TestCrashIsLaidToTheTargetAlone(t *testing.T) {
 	} {
 		e, crash := fakeEngine(0), record.Violated(record.Crash, "gone", "")
 		if c.elsewhere {
-			e.ofReference.Store(crash.Key(), true)
+			e.ofReference.Store(crash.Signature(), true)
 		}
 		var targetRuns, oracleRuns atomic.Int32
 		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {

@@ -74,7 +74,7 @@ type proof struct {
 func (s *suspect) class() judge.Class {
 	racy := []record.Check{record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves, record.Saved, record.Routes}
 	switch check := s.violation.Check; {
-	case check == record.Crash || check == record.Logged || check == record.Hang && s.other.Find(s.violation.Key()) == nil:
+	case check == record.Crash || check == record.Logged || check == record.Hang && s.other.Find(s.violation) == nil:
 		return judge.Fatal
 	case slices.Contains(racy, check) || s.compares() || s.knownBug(s.violation) != "":
 		return judge.Difference
@@ -98,10 +98,10 @@ func (s *suspect) reached() *sim.Schedule {
 
 // shownIn returns whether a pair of runs has the violation, as the answers of a trial.
 func (s *suspect) shownIn(accused, other *record.Run) judge.Run {
-	answer := func(r *record.Run) []string { return []string{strconv.FormatBool(r.Find(s.violation.Key()) != nil)} }
+	answer := func(r *record.Run) []string { return []string{strconv.FormatBool(r.Find(s.violation) != nil)} }
 	return judge.Run{
-		Hit: accused.Find(s.violation.Key()) != nil, Target: answer(accused), Reference: answer(other),
-		Shared: s.class() == judge.Fatal && other.Find(s.violation.Key()) != nil,
+		Hit: accused.Find(s.violation) != nil, Target: answer(accused), Reference: answer(other),
+		Shared: s.class() == judge.Fatal && other.Find(s.violation) != nil,
 	}
 }
 
@@ -158,7 +158,7 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *tria
 }
 
 // onBothSides reports whether the other side had the violation too, in the episode itself.
-func (s *suspect) onBothSides() bool { return s.other.Find(s.violation.Key()) != nil }
+func (s *suspect) onBothSides() bool { return s.other.Find(s.violation) != nil }
 
 // needsProof reports whether reruns could change what the violation counts as.
 func (s *suspect) needsProof() bool {
@@ -179,7 +179,7 @@ func (s *suspect) trustsTable() bool { return !s.unrecorded && s.opts.Schedule =
 func (s *suspect) ruling(p *proof) outcome.Outcome {
 	fatal, shared := s.class() == judge.Fatal, s.onBothSides() || p.Shared > 0
 	// A schedule does not fix the timing, so a race may come on each side under another one.
-	_, elsewhere := s.ofReference.Load(s.violation.Key())
+	_, elsewhere := s.ofReference.Load(s.violation.Signature())
 	rare := p.Runs > 0 && p.Hits < p.Runs && p.Hits < judge.OftenEnough
 	switch {
 	case s.ofOracle && (shared || s.control):
@@ -250,12 +250,12 @@ func (s *suspect) shows(ctx context.Context, try *sim.Schedule) bool {
 		sides = sides[:1]
 	}
 	run, _, err := s.runOn(ctx, try, s.options(), sides...)
-	return err == nil && run.Find(s.violation.Key()) != nil
+	return err == nil && run.Find(s.violation) != nil
 }
 
 // files returns the finding's folder.
 func (s *suspect) files(p *proof) []evidence.File {
-	v := p.failed.Find(s.violation.Key())
+	v := p.failed.Find(s.violation)
 	head := fmt.Sprintf("# %s\n# reproduced %d of %d\n", v.Key(), p.Hits, p.Runs)
 	if p.Runs == 0 {
 		head = fmt.Sprintf("# %s\n# seen once, and not run again\n", v.Key())

@@ -4,39 +4,41 @@ import (
 	"context"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func TestRulings(t *testing.T) {
-	var lives Failure
-	here, there := Of(cause.TargetCrash, "in f"), Of(cause.OracleCrash, "in g")
+	var lives failure.Signature
+	crash := func(key string) failure.Signature { return failure.Exit(&oracle.ExitError{Cause: key}) }
+	here, there := crash("in f"), crash("in g")
 	for _, tc := range []struct {
 		what string
 		// The other side fails as its list says, and then as the last entry.
-		other       []Failure
+		other       []failure.Signature
 		comesAgain  bool
 		elsewhere   bool
 		ofReference bool
 		want        outcome.Outcome
 		asked       int
 	}{
-		{what: "both crash", other: []Failure{Of(cause.OracleCrash, "in f")}, comesAgain: true, want: outcome.InheritedUnsafe, asked: 1},
-		{what: "only the target", other: []Failure{lives}, comesAgain: true, asked: 3},
-		{what: "each in its own place", other: []Failure{there}, comesAgain: true, asked: 3},
-		{what: "the same crash on another input", other: []Failure{lives}, comesAgain: true, elsewhere: true, asked: 3},
-		{what: "once, and never on the reference", other: []Failure{lives}, asked: 21},
-		{what: "a rare crash of both", other: []Failure{lives, lives, lives, lives, here}, want: outcome.InheritedUnsafe, asked: 6},
-		{what: "a place that moves", other: []Failure{there}, want: outcome.InheritedUnsafe, asked: 3},
-		{what: "now a crash and now a hang", other: []Failure{Of(cause.OracleHang, "")}, want: outcome.InheritedUnsafe, asked: 3},
-		{what: "or garbage", other: []Failure{Of(cause.OracleCorrupt, "PING: resp: offset N")}, want: outcome.InheritedUnsafe, asked: 3},
-		{what: "a broken invariant is no crash", other: []Failure{Of(cause.OracleCorrupt, "x")}, asked: 21},
-		{what: "a race that no input causes", other: []Failure{lives}, elsewhere: true, want: outcome.InheritedUnsafe, asked: 21},
-		{what: "only the reference", other: []Failure{lives}, comesAgain: true, ofReference: true, want: outcome.Fixed, asked: 3},
+		{what: "both crash", other: []failure.Signature{crash("in f")}, comesAgain: true, want: outcome.InheritedUnsafe, asked: 1},
+		{what: "only the target", other: []failure.Signature{lives}, comesAgain: true, asked: 3},
+		{what: "each in its own place", other: []failure.Signature{there}, comesAgain: true, asked: 3},
+		{what: "the same crash on another input", other: []failure.Signature{lives}, comesAgain: true, elsewhere: true, asked: 3},
+		{what: "once, and never on the reference", other: []failure.Signature{lives}, asked: 21},
+		{what: "a rare crash of both", other: []failure.Signature{lives, lives, lives, lives, here}, want: outcome.InheritedUnsafe, asked: 6},
+		{what: "a place that moves", other: []failure.Signature{there}, want: outcome.InheritedUnsafe, asked: 3},
+		{what: "now a crash and now a hang", other: []failure.Signature{failure.Hang}, want: outcome.InheritedUnsafe, asked: 3},
+		{what: "or garbage", other: []failure.Signature{failure.Invariant("PING: resp: offset N")}, want: outcome.InheritedUnsafe, asked: 3},
+		{what: "a broken invariant is no crash", other: []failure.Signature{failure.Invariant("x")}, asked: 21},
+		{what: "a race that no input causes", other: []failure.Signature{lives}, elsewhere: true, want: outcome.InheritedUnsafe, asked: 21},
+		{what: "only the reference", other: []failure.Signature{lives}, comesAgain: true, ofReference: true, want: outcome.Fixed, asked: 3},
 	} {
 		asked := 0
-		q := Inquiry{Seen: here, Elsewhere: func(Failure) bool { return tc.elsewhere }, Other: func(context.Context) Failure {
+		q := Inquiry{Seen: here, Elsewhere: func(failure.Signature) bool { return tc.elsewhere }, Other: func(context.Context) failure.Signature {
 			asked++
 			return tc.other[min(asked, len(tc.other))-1]
 		}}
@@ -52,9 +54,9 @@ func TestRulings(t *testing.T) {
 
 func TestNoTimeToAsk(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	q := Inquiry{Seen: Of(cause.TargetHang, ""), Other: func(context.Context) Failure {
+	q := Inquiry{Seen: failure.Hang, Other: func(context.Context) failure.Signature {
 		cancel()
-		return Failure{}
+		return ""
 	}}
 	if _, got := q.Confirm(ctx, judge.Trial{Class: judge.Fatal, Runs: 3}); got != outcome.Unasked {
 		t.Errorf("the ruling is %q", got)

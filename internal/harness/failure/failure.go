@@ -1,38 +1,123 @@
 // Package failure says whether two servers have crashed, hung or broken an invariant in the same way.
 //
-// It does not say who is to blame: package judge does.
+// It does not say who is to blame: package judge does. Nor does it name a finding: package cause does, and its keys are coarser.
 package failure
 
 import (
+	"cmp"
+	"errors"
 	"regexp"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Signature is the same for servers that fail in the same way, whichever side they are on. It is empty for one that has not failed.
+// Its first word is the kind of failure.
 type Signature string
 
-var digits = regexp.MustCompile(`[0-9]+`)
+// Hang is the signature of every hang. The request that goes unanswered need not be the one that caused it.
+const Hang Signature = "hang"
+
+const crashed, broken Signature = "crash ", "invariant "
 
 // Of returns the signature of a fault, which may be nil. log is that of its node, if there is one.
 func Of(f *verdict.Fault, log string) Signature {
-	if f == nil || f.Kind == verdict.FaultHarness {
+	switch {
+	case f == nil || f.Kind == verdict.FaultHarness:
 		return ""
+	case f.Kind == verdict.FaultHang:
+		return Hang
+	case f.Kind == verdict.FaultCrash:
+		return ended(f.Detail, log)
+	case f.Report != "":
+		return Logged(f.Report)
 	}
-	if f.Kind == verdict.FaultHang {
-		return Signature(f.Kind)
-	}
-	texts := []string{f.Detail} // a server that crashed as it started left no other log
-	if f.Kind == verdict.FaultCrash {
-		texts = []string{log, f.Detail}
-	}
-	for _, text := range texts {
-		if report := crash.Final(text); f.Report == "" && report != nil && report.Key() != "" {
-			return Signature(string(verdict.FaultCrash) + " " + report.Key())
-		}
-	}
-	how, _, _ := strings.Cut(f.Detail, "\n")
-	return Signature(string(f.Kind) + " " + digits.ReplaceAllString(how, "N"))
+	return Invariant(f.Detail)
 }
+
+// Exit returns the signature of a server that has ended with err, which may be nil.
+func Exit(err error) Signature {
+	exit, ok := errors.AsType[*oracle.ExitError](err)
+	switch {
+	case !ok:
+		return crashed + "the server ended"
+	case exit.Cause != "":
+		return crashed + Signature(exit.Cause)
+	}
+	return ended(exit.Status, exit.Log)
+}
+
+// Logged returns the signature of a crash report that a server has survived, given the report's key.
+func Logged(key string) Signature { return broken + "logged " + Signature(key) }
+
+// Invariant returns the signature of a broken invariant: the first line of its message, without values. If the server did not start
+// again, the reason that it gave counts too.
+func Invariant(message string) Signature {
+	if key := reportKey(message); key != "" {
+		return broken + "it crashes: " + Signature(key)
+	}
+	first, rest, _ := strings.Cut(message, "\n")
+	if _, reason, ok := strings.Cut(rest, "Unrecoverable error:"); ok {
+		reason, _, _ = strings.Cut(reason, "\n")
+		return broken + fold(first) + ": " + fold(reason)
+	}
+	return broken + fold(first)
+}
+
+var (
+	// status finds how a process ended, unless that is only a remark in parentheses after the cause.
+	status = regexp.MustCompile(`(?:^|: )(exit status \d+|signal: \w+(?: [a-z]+)*)`)
+	// lastWarning finds a warning in Redis's format that ends a log.
+	lastWarning = regexp.MustCompile(`\.\d{3} # (.*)\s*$`)
+	// values finds quotations, which may be open because they contain a line break, and the names of actors, ids and numbers.
+	values = regexp.MustCompile(`"(?:[^"\\]|\\.)*"?|\$\{?\w+\.\w+\}?|\b[0-9a-f]{40}\b|0x[0-9a-f]+|-?\d+(?:\.\d+)*`)
+)
+
+// ended names a crash by its report, or else by its exit status or signal. Numbers in either are kept: they tell crashes apart.
+// detail is the first line of an exit error and, for a server that crashed as it started, the only log.
+func ended(detail, log string) Signature {
+	if key := cmp.Or(reportKey(log), reportKey(detail)); key != "" {
+		return crashed + Signature(key)
+	}
+	first, rest, _ := strings.Cut(detail, "\n")
+	how := status.FindStringSubmatch(first)
+	if how == nil {
+		return crashed + Signature(first)
+	}
+	// Redis logs why it gives up, and exits with 1. Before any other end, the last line is there by chance.
+	if why := lastWarning.FindStringSubmatch(cmp.Or(rest, log)); why != nil && how[1] == "exit status 1" {
+		return crashed + Signature(how[1]) + ": " + fold(why[1])
+	}
+	return crashed + Signature(how[1])
+}
+
+func reportKey(log string) string {
+	if r := crash.Final(log); r != nil {
+		return r.Key()
+	}
+	return ""
+}
+
+// fold hides the values in a line. A quotation is one, because a server complains of whichever broken line comes first.
+func fold(line string) Signature {
+	return Signature(values.ReplaceAllString(strings.TrimSpace(line), "_"))
+}
+
+// Resembles reports whether two failures may come from one input that corrupts memory. Such an input makes a server crash now here and
+// now there, hang, or send garbage, or else it breaks now one invariant and now another.
+func (s Signature) Resembles(other Signature) bool {
+	return s.fatal() && other.fatal() || s.is(broken) && other.is(broken)
+}
+
+// fatal reports whether a server is beyond use: it has crashed, hangs, or sends bytes that package resp cannot read.
+func (s Signature) fatal() bool {
+	return s.is(crashed) || s == Hang || strings.Contains(string(s), ": resp: ")
+}
+
+func (s Signature) is(kind Signature) bool { return strings.HasPrefix(string(s), string(kind)) }
+
+// String is "lives" for a server that has not failed.
+func (s Signature) String() string { return cmp.Or(string(s), "lives") }

@@ -139,7 +139,7 @@ func (c *cluster) locked(f func()) {
 func (c *cluster) violate(v *record.Violation) {
 	if v != nil && v.Policy && c.Reference {
 		c.waivers.add(v)
-	} else if v != nil && !c.waivers.Has(v) && c.run.Find(v.Key()) == nil {
+	} else if v != nil && !c.waivers.Has(v) && c.run.Find(v) == nil {
 		v.At, v.Steps = cmp.Or(v.At, c.now()), c.steps
 		c.run.Violations = append(c.run.Violations, v)
 		c.abort()

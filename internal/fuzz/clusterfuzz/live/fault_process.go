@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -48,7 +49,9 @@ func startFailure(onFiles bool, err error) error {
 }
 
 func crashed(exit *oracle.ExitError) *record.Violation {
-	return record.Violated(record.Crash, cmp.Or(exit.Cause, "a node ends with "+exit.Status), "%v", exit)
+	v := record.Violated(record.Crash, cmp.Or(exit.Cause, "a node ends with "+exit.Status), "%v", exit)
+	v.Crash = failure.Exit(exit)
+	return v
 }
 
 // checkLog looks for a report that a node has survived, such as UBSan's.

@@ -2,9 +2,12 @@
 package record
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
 // Check names one property that a cluster must have. Baselines store the names, so they must not change.
@@ -50,6 +53,8 @@ type Violation struct {
 	Policy bool `json:"-"`
 	// Resembles names the known bug of a real server that fails this check in this way. It may be empty.
 	Resembles string `json:"-"`
+	// Crash is the signature of a crash, and empty for any other violation.
+	Crash failure.Signature `json:"-"`
 }
 
 // Violated returns a violation with a formatted detail.
@@ -83,6 +88,9 @@ func (v *Violation) In(r *Round) *Violation {
 
 // Key identifies the fault.
 func (v *Violation) Key() string { return string(v.Check) + ": " + v.Cause }
+
+// Signature is equal for violations that are the same. The key will do for all but a crash, because a check words its cause without values.
+func (v *Violation) Signature() failure.Signature { return cmp.Or(v.Crash, failure.Signature(v.Key())) }
 
 func (v *Violation) Error() string { return v.Key() + " (" + v.Detail + ")" }
 
@@ -176,10 +184,10 @@ type Run struct {
 	History []byte
 }
 
-// Find returns the first violation with that key, or nil.
-func (r *Run) Find(key string) *Violation {
+// Find returns the first violation that is the same as want, or nil.
+func (r *Run) Find(want *Violation) *Violation {
 	for _, v := range r.Violations {
-		if v.Key() == key {
+		if v.Signature() == want.Signature() {
 			return v
 		}
 	}
