@@ -48,10 +48,11 @@ func (p *prober) askUnknown(ctx context.Context) {
 	wg.Wait()
 	p.found.unknown = map[string]sentence{}
 	for i, text := range sentences {
-		var s sentence
-		if s.before, s.after, s.named = strings.Cut(text, madeUp); text != "" && !p.found.unknown[""].matches(text) {
-			p.found.unknown[containers[i]] = s
+		if text == "" || p.found.unknown[""].matches(text) { // the sentence for commands covers this container too
+			continue
 		}
+		before, after, named := strings.Cut(text, madeUp)
+		p.found.unknown[containers[i]] = sentence{before, after, named}
 	}
 }
 
