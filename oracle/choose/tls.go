@@ -21,23 +21,36 @@ func openTLS(ctx context.Context, spec oracle.Spec, progress func(string)) (orac
 	}
 	d, err := openKind(ctx, spec, progress)
 	if err == nil {
-		var n oracle.Node
-		if n, err = d.Start(ctx, oracle.NodeSpec{Name: "probe"}); err == nil {
-			err = n.Stop()
-		}
-		if err == nil {
-			return d, nil
-		}
-		err = errors.Join(err, d.Close())
+		err = startOrClose(ctx, d)
 	}
-	if _, started := errors.AsType[*oracle.StartError](err); !started {
-		return nil, err
+	if err != nil {
+		return nil, blameTLS(ctx, spec, err)
+	}
+	return d, nil
+}
+
+// startOrClose starts and stops one server. It closes the driver if that fails.
+func startOrClose(ctx context.Context, d oracle.Driver) error {
+	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe"})
+	if err == nil {
+		err = n.Stop()
+	}
+	if err != nil {
+		return errors.Join(err, d.Close())
+	}
+	return nil
+}
+
+// blameTLS adds a hint to the error of a server that starts only without TLS. It returns any other error as it is.
+func blameTLS(ctx context.Context, spec oracle.Spec, err error) error {
+	if _, ok := errors.AsType[*oracle.StartError](err); !ok {
+		return err
 	}
 	plain, plainErr := openKind(transport.With(ctx, nil), spec, nil)
 	if plainErr != nil {
-		return nil, err
+		return err
 	}
 	hint := cmp.Or(provision.WhyNoTLS(plain.Identity()),
 		"it needs a build with TLS (for Redis: make BUILD_TLS=yes), and either {conf} or {cert}, {key} and {ca} in its command line")
-	return nil, errors.Join(fmt.Errorf("it starts without TLS, but not with --tls: %s\n%w", hint, err), plain.Close())
+	return errors.Join(fmt.Errorf("it starts without TLS, but not with --tls: %s\n%w", hint, err), plain.Close())
 }
