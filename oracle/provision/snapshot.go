@@ -56,7 +56,8 @@ func fetch(ctx context.Context, tmp string, w Want, p Progress) (*Server, error)
 // fromSnapshot gets a pinned release from the snapshot at uri, which is empty if the user has named none.
 func fromSnapshot(ctx context.Context, uri, tmp string, w Want, p Progress) (*Server, error) {
 	if uri == "" {
-		return nil, fmt.Errorf("it keeps this release; set %s to the URL of its directory archive/debian/%s", snapshotVariable, snapshotTime)
+		return nil, fmt.Errorf("to get %s from there, set %s to the URL of the directory archive/debian/%s",
+			w, snapshotVariable, snapshotTime)
 	}
 	m, err := namedMirror(uri, snapshotVariable)
 	if err != nil {

@@ -29,7 +29,7 @@ func (d Dialect) String() string { return dialectNames[d] }
 func ParseDialect(s string) (Dialect, error) {
 	i := slices.Index(dialectNames, s)
 	if i < 0 {
-		return Redis, fmt.Errorf("%q is no dialect of the bus: want redis or valkey", s)
+		return Redis, fmt.Errorf("unknown bus dialect %q: want redis or valkey", s)
 	}
 	return Dialect(i), nil
 }

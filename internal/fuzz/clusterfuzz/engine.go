@@ -101,7 +101,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 			return nil, err
 		}
 		if e.opts.Plan.Faults.Has(plan.AtomicMigrate) && !e.target.Old.MigratesLike(e.target.New) {
-			e.LeftOut = append(e.LeftOut, fmt.Sprintf("no %s faults: the two versions have different protocols for it", plan.AtomicMigrate))
+			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults are left out: the old and the new version migrate slots with different protocols", plan.AtomicMigrate))
 			e.opts.Plan.Faults &^= plan.AtomicMigrate
 		}
 	}
