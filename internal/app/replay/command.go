@@ -29,21 +29,32 @@ func (r Record) Flags() (flags []Flag, control bool, err error) {
 	if at < 0 || at+1 == len(words) {
 		return nil, false, fmt.Errorf("%s is not a case; its own command replays it: %s", r.Name, r.Command)
 	}
-	for rest := words[at+2:]; len(rest) > 0; rest = rest[2:] {
-		if rest[0] == "--tls" || rest[0] == "--new" {
-			rest = slices.Insert(rest, 1, "true")
+	if flags, err = parseFlags(words[at+2:]); err != nil {
+		return nil, false, fmt.Errorf("replay_cmd %q: %w", r.Command, err)
+	}
+	return flags, words[at] == "control", nil
+}
+
+// parseFlags reads the flags of a recorded command. Stored results have them only as a line for a shell.
+func parseFlags(words []string) (flags []Flag, err error) {
+	for ; len(words) > 0; words = words[1:] {
+		flag, isFlag := strings.CutPrefix(words[0], "--")
+		name, value, joined := strings.Cut(flag, "=")
+		switch {
+		case isFlag && joined:
+		case isFlag && (name == "tls" || name == "new"):
+			value = "true"
+		case isFlag && len(words) > 1:
+			words, value = words[1:], words[1]
+		default:
+			return nil, fmt.Errorf("%q is not a flag with a value", words[0])
 		}
-		name, isFlag := strings.CutPrefix(rest[0], "--")
-		if !isFlag || len(rest) < 2 {
-			return nil, false, fmt.Errorf("replay_cmd %q: %q is not a flag with a value", r.Command, rest[0])
-		}
-		value := rest[1]
 		if m := printfWord.FindStringSubmatch(value); m != nil {
 			if value, err = strconv.Unquote(`"` + m[1] + `"`); err != nil {
-				return nil, false, fmt.Errorf("replay_cmd %q: --%s: %w", r.Command, name, err)
+				return nil, fmt.Errorf("--%s: %w", name, err)
 			}
 		}
 		flags = append(flags, Flag{name, value})
 	}
-	return flags, words[at] == "control", nil
+	return flags, nil
 }
