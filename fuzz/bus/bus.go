@@ -59,6 +59,6 @@ func Spell(a int, frame []byte) (words, lines []string) { return packets.Spell(a
 func FromRecipe(recipe []byte) *Episode { return packets.FromRecipe(recipe) }
 
 // Generate is [packets.Generate].
-func Generate(seed uint64, hunt bool, known *quirks.List) *Episode {
-	return packets.Generate(seed, hunt, known)
+func Generate(seed uint64, alone bool, known *quirks.List) *Episode {
+	return packets.Generate(seed, alone, known)
 }

@@ -124,7 +124,7 @@ const (
 	namesShown    = 4
 )
 
-// writeExcuses prints a line for each of the three excuses. What the reference was seen to vary in is a mask that no table has yet.
+// writeExcuses counts the answers that masks, the reference's own variation, its bugs and the baseline have excused.
 func (s *Summary) writeExcuses(b *strings.Builder) {
 	varies, bugs, accepted := map[string]uint64{}, map[string]uint64{}, map[string]uint64{}
 	maps.Copy(bugs, s.Totals.Bugs)

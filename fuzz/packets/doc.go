@@ -17,8 +17,8 @@
 // timing.
 //
 // Inputs that are unsafe for Redis go to the target alone: one packet per reject rule (sweep.go), the known bugs of Redis (knownbugs.go),
-// then hunts, each on a new server that only has to survive (solo.go). Without an oracle the engine does nothing else. Whatever the target
-// lacks is left out (gaps.go).
+// then solo episodes, each on a new server that only has to survive (solo.go). Without an oracle the engine does nothing else. Whatever the
+// target lacks is left out (gaps.go).
 //
 // Episodes are in the dialect of the bus that the probe found.
 //

@@ -29,11 +29,11 @@ import (
 // DefaultLanes is the number of node pairs. While some wait for a cron tick, the others keep the processors busy.
 const DefaultLanes = 8
 
-// huntsPerEpisode is the number of hunts that accompany subEpisodes compared episodes. There are manyHunts if nothing is compared, or once a
-// hunt has broken the target.
+// solosPerEpisode is the number of solo episodes that accompany subEpisodes compared episodes. There are manySolos if nothing is compared,
+// or once a solo episode has broken the target.
 const (
-	huntsPerEpisode = 2
-	manyHunts       = subEpisodes / 2
+	solosPerEpisode = 2
+	manySolos       = subEpisodes / 2
 )
 
 // Engine implements [campaign.Engine] for fuzz bus and fuzz garbage.
@@ -84,9 +84,9 @@ var (
 // New is [Open] without a context.
 func New(env campaign.Env, lanes int) (*Engine, error) { return Open(context.Background(), env, lanes) }
 
-// Open returns an engine with that many lanes, or DefaultLanes for 0. Without an oracle it only hunts. If the oracle is also the target, it
-// only compares, because Redis would not survive a hunt. Servers start with the first episode, except for one that is probed for its
-// commands.
+// Open returns an engine with that many lanes, or DefaultLanes for 0. Without an oracle it runs only solo episodes. If the oracle is also
+// the target, it only compares, because Redis would not survive a solo episode. Servers start with the first episode, except for one that
+// is probed for its commands.
 func Open(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
 	e := &Engine{env: env, quirks: env.Quirks, omit: env.Omit, parallel: cmp.Or(max(lanes, 0), DefaultLanes)}
 	if err := e.open(ctx); err != nil {
@@ -107,12 +107,12 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			e.parallel = 1
 		}
 	}
-	compares, hunters := env.Oracle != nil, 0
+	compares, soloLanes := env.Oracle != nil, 0
 	if env.Oracle != env.Target {
 		if e.gaps, err = survey(ctx, env.Target, env.Server); err != nil {
 			return err
 		}
-		hunters = e.parallel
+		soloLanes = e.parallel
 	} else {
 		e.gaps.Dialect = feature.DialectOf(env.Oracle.Identity())
 	}
@@ -147,14 +147,14 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			e.lanes = append(e.lanes, ln)
 		}
 	}
-	for range hunters {
+	for range soloLanes {
 		ln, err := newSolo(env.Target, &e.gaps, &e.underway)
 		if err != nil {
 			return err
 		}
 		e.solos = append(e.solos, ln)
 	}
-	if _, limited := env.Target.(oracle.Limited); limited || hunters == 0 {
+	if _, limited := env.Target.(oracle.Limited); limited || soloLanes == 0 {
 		return nil
 	}
 	if triage.CanAsk(env.Oracle, env.Target) {
@@ -199,16 +199,16 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (campaign.Stats, error)) {
 	b := &batch{Episode: ep}
 	greeted := e.compareStarts(ctx, b)
-	var hunted []result
+	var alone []result
 	var wg sync.WaitGroup
-	wg.Go(func() { hunted = e.hunt(ctx, b) })
+	wg.Go(func() { alone = e.sendUnsafe(ctx, b) })
 	if e.parallel == 1 {
 		wg.Wait()
 	}
 	results, first := e.compare(ctx, b)
 	b.compared.Store(true)
 	wg.Wait()
-	st, err := sum(ctx, slices.Concat(hunted, results, greeted))
+	st, err := sum(ctx, slices.Concat(alone, results, greeted))
 	if first != nil {
 		omit := e.omitted()
 		st.Case = func() *scenario.Case {
@@ -250,7 +250,7 @@ func (e *Engine) compared() busgen.Options {
 // firstStarts is on how many starts of the target a campaign compares the handshake before anything else.
 const firstStarts = 6
 
-// compareStarts looks, once, for a fault that comes with only some starts. Most later starts are for hunts, which compare nothing.
+// compareStarts looks, once, for a fault that comes with only some starts. Most later starts are for solo episodes, which compare nothing.
 func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result) {
 	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.lanes) == 0 || e.greeted {
 		return nil
@@ -291,16 +291,17 @@ func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first
 		e.submit(ctx, b, &results[i], done)
 	})
 	if _, limited := e.env.Target.(oracle.Limited); limited && len(e.lanes) > 0 {
-		e.lanes[0].sides[1].stop() // the hunts and triage need the server
+		e.lanes[0].sides[1].stop() // the solo episodes and triage need the server
 	} else if len(e.lanes) > 0 {
 		e.lanes[0].renew()
 	}
 	return results, first
 }
 
-// hunt sends the target what is unsafe for the oracle: the sweep and the known bugs of Redis once, and the hunts of a seed. Every second
-// hunt mutates bytes instead of fields. Once a hunt has broken the target, they go on until the comparisons are done.
-func (e *Engine) hunt(ctx context.Context, b *batch) (results []result) {
+// sendUnsafe sends the target what is unsafe for the oracle: the sweep and the known bugs of Redis once, and the solo episodes of a seed.
+// Every second solo episode mutates bytes instead of fields. Once a solo episode has broken the target, they go on until the comparisons
+// are done.
+func (e *Engine) sendUnsafe(ctx context.Context, b *batch) (results []result) {
 	if len(e.solos) == 0 {
 		return nil
 	}
@@ -309,15 +310,15 @@ func (e *Engine) hunt(ctx context.Context, b *batch) (results []result) {
 		swept, failures := e.sweep(ctx)
 		results = append(e.tryKnownBugs(ctx, b), swept, e.reportSweep(ctx, b, failures))
 		if slices.ContainsFunc(results, func(r result) bool { return r.candidate != nil }) {
-			return results // they are confirmed before the hunts take the processors
+			return results // they are confirmed before the solo episodes take the processors
 		}
 	}
-	first, n := 0, huntsPerEpisode
+	first, n := 0, solosPerEpisode
 	for {
 		if len(e.lanes) == 0 || len(e.steer.detour().Hazards) > 0 {
-			n = manyHunts
+			n = manySolos
 		}
-		results = append(results, e.runHunts(ctx, b, first, n)...)
+		results = append(results, e.runSolos(ctx, b, first, n)...)
 		first += n
 		if len(e.lanes) == 0 || len(e.steer.detour().Hazards) == 0 || e.parallel == 1 || b.compared.Load() || ctx.Err() != nil {
 			return results
@@ -325,20 +326,20 @@ func (e *Engine) hunt(ctx context.Context, b *batch) (results []result) {
 	}
 }
 
-// runHunts runs n hunts of a seed, from the one with the index first.
-func (e *Engine) runHunts(ctx context.Context, b *batch, first, n int) []result {
-	hunts := make([]result, n)
+// runSolos runs n solo episodes of a seed, from the one with the index first.
+func (e *Engine) runSolos(ctx context.Context, b *batch, first, n int) []result {
+	results := make([]result, n)
 	forEach(ctx, e.solos[:min(len(e.solos), n)], n, func(ln *solo, i int) {
 		seed := campaign.EpisodeSeed(b.Seed, uint64(subEpisodes+first+i))
 		o := busgen.Options{
-			Hunt: true, Bytewise: i%2 == 1, Detour: e.steer.detour(), Untainted: seed%3 == 0,
+			Solo: true, Bytewise: i%2 == 1, Detour: e.steer.detour(), Untainted: seed%3 == 0,
 			Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect,
 		}
 		ep := o.Episode(seed)
-		hunts[i] = ln.episode(ctx, ep, o.Detour.Tainting)
-		e.submit(ctx, b, &hunts[i], ep.Free)
+		results[i] = ln.episode(ctx, ep, o.Detour.Tainting)
+		e.submit(ctx, b, &results[i], ep.Free)
 	})
-	return hunts
+	return results
 }
 
 // sum adds up the results of the episodes of a seed.
@@ -367,7 +368,7 @@ func sum(ctx context.Context, results []result) (campaign.Stats, error) {
 	return st, cmp.Or(failure, ctx.Err())
 }
 
-// result is what came of one episode, hunt or known bug. The zero value stands for one that did not run.
+// result is what came of one compared episode, solo episode or known bug. The zero value stands for one that did not run.
 type result struct {
 	campaign.Stats
 	tokens map[string]bool

@@ -145,7 +145,7 @@ func (e *Engine) candidateOf(ctx context.Context, out *outcome, seed uint64) *tr
 	if q := e.quirks.Explain(oracle.RecordedVersion, c.Case, out.fatal()); q != nil {
 		c.Case.Header.RedisBug = q.Bug()
 	}
-	if valid, err := scenario.Parse("hunt.case", scenario.Format(c.Case)); err == nil && out.reduced {
+	if valid, err := scenario.Parse("solo.case", scenario.Format(c.Case)); err == nil && out.reduced {
 		if res := runner.Run(ctx, valid, e.aloneConfig()); ctx.Err() == nil && cause.Of(valid, res) != nil {
 			c.Case, c.Result = valid, res
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// tryKnownBugs runs the unsafe profile on the target, so that finding the known bugs of Redis does not depend on luck. Hunts then skip the
-// rules of the cases that fail or are held back, or they would keep ending at the same bug.
+// tryKnownBugs runs the unsafe profile on the target, so that finding the known bugs of Redis does not depend on luck. Solo episodes then
+// skip the rules of the cases that fail or are held back, or they would keep ending at the same bug.
 func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result) {
 	cases, err := e.quirks.Cases()
 	if err != nil {

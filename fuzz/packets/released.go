@@ -69,7 +69,7 @@ type Op struct {
 // Tag says where a packet comes from, for reports: "packet:PING+slots", "seed:ping_full".
 func (op *Op) Tag() string { return op.generated.Tag() }
 
-// Episode is the sequence of ops that one seed generates. Its fields are those of [busgen.Episode].
+// Episode is the sequence of ops that one seed generates. Its fields are those of [busgen.Episode], where Hunt is called Solo.
 type Episode struct {
 	Seed    uint64
 	Met     []int
@@ -87,7 +87,7 @@ func (e *Episode) Packets() (n uint64) { return e.unwrap().Packets() }
 func (e *Episode) Digest() (sum [sha256.Size]byte) { return e.unwrap().Digest() }
 
 func wrap(e *busgen.Episode) *Episode {
-	out := &Episode{Seed: e.Seed, Met: e.Met, Hunt: e.Hunt, Dialect: e.Dialect, Held: e.Held, Tokens: e.Tokens}
+	out := &Episode{Seed: e.Seed, Met: e.Met, Hunt: e.Solo, Dialect: e.Dialect, Held: e.Held, Tokens: e.Tokens}
 	for _, op := range e.Ops {
 		link := Link{op.Link.Actor, Which(op.Link.Which)}
 		out.Ops = append(out.Ops, Op{Do(op.Do), link, op.Frame, op.Cuts, op.Times, op.Args, op.Flood, op})
@@ -96,7 +96,7 @@ func wrap(e *busgen.Episode) *Episode {
 }
 
 func (e *Episode) unwrap() *busgen.Episode {
-	out := &busgen.Episode{Seed: e.Seed, Met: e.Met, Hunt: e.Hunt, Dialect: e.Dialect}
+	out := &busgen.Episode{Seed: e.Seed, Met: e.Met, Solo: e.Hunt, Dialect: e.Dialect}
 	for _, op := range e.Ops {
 		out.Ops = append(out.Ops, busgen.Op{
 			Do: busgen.Do(op.Do), Link: op.Link.unwrap(), Frame: op.Frame, Cuts: op.Cuts, Times: op.Times, Args: op.Args, Flood: op.Flood,
@@ -105,9 +105,9 @@ func (e *Episode) unwrap() *busgen.Episode {
 	return out
 }
 
-// Generate makes the episode of a seed. A hunt also has the inputs that are unsafe for Redis, and is for the target alone.
-func Generate(seed uint64, hunt bool, known *quirks.List) *Episode {
-	return wrap(busgen.Generate(seed, hunt, known))
+// Generate makes the episode of a seed. A solo episode also has the inputs that are unsafe for Redis, and is for the target alone.
+func Generate(seed uint64, alone bool, known *quirks.List) *Episode {
+	return wrap(busgen.Generate(seed, alone, known))
 }
 
 // FromRecipe makes an episode from a recipe with one byte per choice, which `go test -fuzz` can mutate.

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// episode runs a hunt. The state is checked at its end unless the hunt breaks a rule that is known to corrupt it.
+// episode runs a solo episode. The state is checked at its end unless it breaks a rule that is known to corrupt it.
 func (ln *solo) episode(ctx context.Context, e *busgen.Episode, tainting map[string]bool) (r result) {
 	r = result{Stats: campaign.Stats{Digest: e.Digest(), Held: e.Held}, tokens: map[string]bool{}}
 	t := trial{met: e.Met, steps: e.Script().Steps, end: true}

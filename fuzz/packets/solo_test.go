@@ -168,7 +168,7 @@ func holdAllBut(t *testing.T, wanted []string, more ...string) (list *quirks.Lis
 	return list, held
 }
 
-// Redis as the target fails the known bugs that no hold puts aside, each as its own cause, and hunts then leave them out.
+// Redis as the target fails the known bugs that no hold puts aside, each as its own cause, and solo episodes then leave them out.
 func TestKnownBugsGoToTheTarget(t *testing.T) {
 	t.Parallel()
 	wanted := []string{"wide-extension", "stale-lengths", "shard-id-short"}
@@ -196,7 +196,7 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 	}
 	for seed := range uint64(4) {
 		partial := map[busgen.Link][]byte{} // bytes that continue a partial packet are no packet of their own
-		for _, op := range (busgen.Options{Hunt: true, Detour: e.steer.detour(), Gaps: e.gaps.forEpisodes()}).Episode(seed).Ops {
+		for _, op := range (busgen.Options{Solo: true, Detour: e.steer.detour(), Gaps: e.gaps.forEpisodes()}).Episode(seed).Ops {
 			if op.Do == busgen.DoDial {
 				delete(partial, op.Link)
 			}
@@ -226,8 +226,8 @@ func TestUnsafePacketFailsTheCampaign(t *testing.T) {
 func TestControlSendsNothingUnsafe(t *testing.T) {
 	d := minimal{}
 	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
-	if results := e.hunt(t.Context(), &batch{}); results != nil {
-		t.Errorf("%d hunts", len(results))
+	if results := e.sendUnsafe(t.Context(), &batch{}); results != nil {
+		t.Errorf("%d solo episodes", len(results))
 	}
 }
 
@@ -251,10 +251,10 @@ func TestSweepReachesEveryRule(t *testing.T) {
 	}
 }
 
-func TestHuntsReachEveryRule(t *testing.T) {
+func TestSoloEpisodesReachEveryRule(t *testing.T) {
 	reached := map[string]bool{}
 	for seed := range uint64(16) {
-		for token := range (busgen.Options{Hunt: true, Bytewise: seed%2 == 1}).Episode(seed).Tokens {
+		for token := range (busgen.Options{Solo: true, Bytewise: seed%2 == 1}).Episode(seed).Tokens {
 			reached[token] = true
 		}
 	}

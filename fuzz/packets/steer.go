@@ -65,7 +65,7 @@ func with[K comparable](set map[K]bool, keys ...K) map[K]bool {
 	return more
 }
 
-// avoid leaves whole rules out of hunts.
+// avoid leaves whole rules out of solo episodes.
 func (s *steering) avoid(rules ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -54,7 +54,7 @@ func TestFatalHazardIsLeftOut(t *testing.T) {
 	fatal := busgen.Hazard{Rule: "replica-of-itself", Circumstances: "PING from a master"}
 	met := func(d busgen.Detour) (same, related int) {
 		for seed := range uint64(4) {
-			for _, op := range (busgen.Options{Hunt: true, Detour: d}).Episode(seed).Ops {
+			for _, op := range (busgen.Options{Solo: true, Detour: d}).Episode(seed).Ops {
 				if slices.Contains(op.Hazards, fatal) {
 					same++
 				} else if slices.ContainsFunc(op.Hazards, func(h busgen.Hazard) bool { return h.Rule == fatal.Rule }) {

@@ -11,7 +11,7 @@ import (
 )
 
 // An episode is in the target's dialect of the bus. If the oracle speaks another, the compared episodes keep to what the two share, and only
-// the hunts have the rest. The model's core speaks Redis's dialect, so the model translates for it.
+// the solo episodes have the rest. The model's core speaks Redis's dialect, so the model translates for it.
 
 // otherDialect holds back bytes that mean different things to the oracle and the target.
 const otherDialect = "other-dialect"
@@ -75,7 +75,7 @@ func (t *model) drop(l *modelLink, eff *effect) {
 // takesLight reports whether a light packet may go on a link. Whose a link is depends on more than the model knows of Valkey, so compared
 // episodes use only the links that plainly belong to an actor whom the node has met.
 func (g *generator) takesLight(l Link) bool {
-	return g.Hunt || slices.Contains(g.e.Met, l.Actor) && (l.Which == In || g.sched.links[l.Index()].bound == ActorIDs[l.Actor])
+	return g.Solo || slices.Contains(g.e.Met, l.Actor) && (l.Which == In || g.sched.links[l.Index()].bound == ActorIDs[l.Actor])
 }
 
 // lightEvery is how many packets of a burst come with one light packet.
@@ -88,7 +88,7 @@ func (g *generator) light(l Link) Op {
 		p.typ = pick(g.rng, []bus.Type{bus.TypePublish, bus.TypePublish, bus.TypePublishShard, bus.TypeModule})
 	}
 	op := g.packet(l, p)
-	if g.Hunt && g.oneIn(4) {
+	if g.Solo && g.oneIn(4) {
 		op = g.overrun(l)
 	}
 	if len(op.Frame) < bus.HeaderLen {

@@ -27,9 +27,9 @@ const maxRollbacks = 200
 // lookEvery is the number of packets between two state comparisons.
 const lookEvery = 256
 
-// Generate makes the episode of a seed. A hunt also has the inputs that are unsafe for Redis, and is for the target alone.
-func Generate(seed uint64, hunt bool, known *quirks.List) *Episode {
-	return Options{Hunt: hunt, Quirks: known}.Episode(seed)
+// Generate makes the episode of a seed. A solo episode also has the inputs that are unsafe for Redis, and is for the target alone.
+func Generate(seed uint64, alone bool, known *quirks.List) *Episode {
+	return Options{Solo: alone, Quirks: known}.Episode(seed)
 }
 
 // FromRecipe makes an episode from a recipe with one byte per choice, which `go test -fuzz` can mutate.
@@ -92,8 +92,8 @@ type generator struct {
 
 func generate(src *source, most int, o Options) *Episode {
 	g := &generator{
-		rng: &rng{rnd: rand.New(src), safe: !o.Hunt, valkey: o.Dialect == bus.Valkey}, src: src, seen: map[plan]int{}, Options: o,
-		e: &Episode{Hunt: o.Hunt, Dialect: o.Dialect, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: &arena{}},
+		rng: &rng{rnd: rand.New(src), safe: !o.Solo, valkey: o.Dialect == bus.Valkey}, src: src, seen: map[plan]int{}, Options: o,
+		e: &Episode{Solo: o.Solo, Dialect: o.Dialect, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: &arena{}},
 	}
 	g.e.Met = pick(g.rng, [][]int{{ActorP}, {ActorP, actorR}, {ActorP, ActorQ}, {ActorP, ActorQ, actorR}})
 	g.sched = g.e.scheduler()
@@ -103,7 +103,7 @@ func generate(src *source, most int, o Options) *Episode {
 	g.prelude()
 	packets := minPackets + g.Intn(most-minPackets)
 	g.bursts = []int{4, 64, 128, 256}
-	if g.Hunt && g.oneIn(2) { // commands and senders then take turns often, which reaches deeper states
+	if g.Solo && g.oneIn(2) { // commands and senders then take turns often, which reaches deeper states
 		g.bursts, packets = []int{2, 8}, minPackets+packets/2
 	}
 	g.e.Ops, g.sched.steps = slices.Grow(g.e.Ops, packets+packets/8), slices.Grow(g.sched.steps, packets+packets/4)
@@ -142,7 +142,7 @@ func (g *generator) banned(rules []string) []string {
 
 // try performs an op and keeps it, unless it breaks a banned rule, is held back, or needs something that the target lacks.
 func (g *generator) try(op Op) bool {
-	if op.Do == DoAdmin && g.Gaps.Lacks(op.Args...) || op.Link.Which == In && g.Gaps.Uncounted && !g.Hunt {
+	if op.Do == DoAdmin && g.Gaps.Lacks(op.Args...) || op.Link.Which == In && g.Gaps.Uncounted && !g.Solo {
 		return false
 	}
 	if g.shuns(&op) {
@@ -150,7 +150,7 @@ func (g *generator) try(op Op) bool {
 		return false
 	}
 	var circumstances string
-	if g.Hunt {
+	if g.Solo {
 		circumstances = g.sched.circumstances(&op)
 	}
 	if op.Do == DoSend {
@@ -194,9 +194,9 @@ func (g *generator) try(op Op) bool {
 	}
 	g.e.Ops = append(g.e.Ops, op)
 	for a := range ActorCount {
-		// The node redials on its next tick. Which packets come before that depends on timing, so only hunts, which compare nothing, use
-		// the new link.
-		if g.e.Hunt && eff.closed.Has(Link{a, In}) {
+		// The node redials on its next tick. Which packets come before that depends on timing, so only solo episodes, which compare
+		// nothing, use the new link.
+		if g.e.Solo && eff.closed.Has(Link{a, In}) {
 			g.try(Op{Do: DoSettle})
 			g.settled++
 			g.done = g.done || g.settled >= maxSettles
@@ -219,7 +219,7 @@ func (g *generator) framed(l Link, frame []byte) bool {
 	return rest == 0
 }
 
-// maxSettles limits how often a hunt waits for a tick.
+// maxSettles limits how often a solo episode waits for a tick.
 const maxSettles = 8
 
 // closesIn reports whether a frame makes the node close a link that it dialed, which costs a tick. That happens if the frame is malformed
@@ -265,10 +265,10 @@ func (g *generator) save() {
 	g.saved = append(g.saved, g.sched.save())
 }
 
-// prelude sets up the cluster that most episodes start from. In a third of the hunts, the node becomes a replica before it is given slots,
-// if it gets any.
+// prelude sets up the cluster that most episodes start from. In a third of the solo episodes, the node becomes a replica before it is given
+// slots, if it gets any.
 func (g *generator) prelude() {
-	replica := g.Hunt && g.oneIn(3)
+	replica := g.Solo && g.oneIn(3)
 	if !replica && !g.oneIn(8) {
 		g.addSlots()
 	}
@@ -352,7 +352,7 @@ func (g *generator) round() int {
 	case n < 8:
 		g.try(Op{Do: DoClose, Link: Link{g.Intn(ActorCount), Which(g.Intn(2))}})
 		return 1
-	case n < 9 && g.e.Hunt:
+	case n < 9 && g.e.Solo:
 		g.try(Op{Do: DoSettle})
 		return 1
 	}
@@ -367,7 +367,7 @@ func (g *generator) round() int {
 			break
 		}
 		sent++
-		if g.Hunt && g.oneIn(32) {
+		if g.Solo && g.oneIn(32) {
 			g.try(g.overrun(l))
 			continue
 		}

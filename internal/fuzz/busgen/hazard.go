@@ -68,7 +68,7 @@ func (g *generator) bannedRule(l Link, b []byte, circumstances string) string {
 		if len(frame) >= bus.HeaderLen && bytes.Contains(bus.View(frame).SlotBytes(), NodeID[:bus.IDLen-len(Mark)]) {
 			return idAsSlots
 		}
-		if g.Hunt && len(g.Detour.Rules)+len(g.Detour.Hazards)+len(g.Detour.Tainting) == 0 {
+		if g.Solo && len(g.Detour.Rules)+len(g.Detour.Hazards)+len(g.Detour.Tainting) == 0 {
 			continue
 		}
 		if rule := g.Dialect.Check(frame).Rule; g.Dialect != bus.Redis && rule.Unsafe() && g.bans(rule.String()) {

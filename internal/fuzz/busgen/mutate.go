@@ -25,8 +25,8 @@ func (g *generator) plan() plan {
 		p.typ = g.packetType()
 	}
 	n := len(fields)
-	if !g.Hunt {
-		n -= huntFields
+	if !g.Solo {
+		n -= soloFields
 	}
 	for i := range pick(g.rng, fieldCounts) {
 		f := g.Intn(n)
@@ -155,13 +155,13 @@ func (g *generator) body(p *bus.Packet, a int) {
 		p.Body = &bus.Publish{Channel: channel, Message: pick(g.rng, texts)}
 	case bus.TypeUpdate:
 		g.update = bus.Update{ConfigEpoch: g.nearEpoch(), Node: g.id(), Slots: g.slots()}
-		if g.Hunt && g.oneIn(4) {
+		if g.Solo && g.oneIn(4) {
 			g.update.Node, g.update.Slots = g.knownNode().ID, g.ownedSlots()
 		}
 		p.Body = &g.update
 	case bus.TypeModule:
 		module := &bus.Module{Payload: make([]byte, g.Intn(20)), Type: byte(g.Intn(256))}
-		if g.Hunt {
+		if g.Solo {
 			module.Type = byte(g.boundary(8))
 		}
 		p.Body = module
@@ -230,7 +230,7 @@ var fields = []field{
 	{name: "count", afterSeal: true, set: func(g *generator, p *bus.Packet) { p.Count = nudge16(g, p.Count) }},
 	{name: "extcount", afterSeal: true, set: func(g *generator, p *bus.Packet) {
 		// Redis reads beyond a packet that announces more extensions than it has.
-		if n := nudge16(g, p.Extensions); g.Hunt || n < p.Extensions || !p.Type.Gossips() {
+		if n := nudge16(g, p.Extensions); g.Solo || n < p.Extensions || !p.Type.Gossips() {
 			p.Extensions = n
 		}
 	}},
@@ -244,7 +244,7 @@ var fields = []field{
 		if b, ok := p.Body.(*bus.Ping); ok && len(b.Exts) > 0 {
 			e := &b.Exts[g.Intn(len(b.Exts))]
 			e.Length = pick(g.rng, []uint32{0, 4, 7, 8, e.Length - 8, e.Length + 8, e.Length + 1, e.Length | 1<<16, 65528, 65535})
-			if g.Hunt && g.oneIn(4) { // its low half stays plausible
+			if g.Solo && g.oneIn(4) { // its low half stays plausible
 				e.Length = e.Length&0xffff | uint32(g.boundary(16))<<16
 			}
 		}
@@ -268,7 +268,7 @@ var fields = []field{
 			b.Exts = append(b.Exts, bus.Extension{Length: 8, Type: 77})
 		}
 	}},
-	// Only hunts use the rest, which mostly lead to what is unsafe for Redis.
+	// Only solo episodes use the rest, which mostly lead to what is unsafe for Redis.
 	{name: "take-over", set: func(g *generator, p *bus.Packet) {
 		p.ConfigEpoch = g.nearEpoch() + 1
 		p.CurrentEpoch, p.Slots = max(p.CurrentEpoch, p.ConfigEpoch), g.ownedSlots()
@@ -285,8 +285,8 @@ var fields = []field{
 	}},
 }
 
-// huntFields is the number of those.
-const huntFields = 4
+// soloFields is the number of those.
+const soloFields = 4
 
 // oneID names one known node in several fields of a packet, where a server expects different nodes.
 func (g *generator) oneID(p *bus.Packet) {
@@ -309,7 +309,7 @@ func (g *generator) oneID(p *bus.Packet) {
 }
 
 func nudge16(g *generator, v uint16) uint16 {
-	if g.Hunt && g.oneIn(4) {
+	if g.Solo && g.oneIn(4) {
 		return uint16(g.boundary(16))
 	}
 	return pick(g.rng, []uint16{v + 1, v - 1, 0, 1, v + 2, 255})

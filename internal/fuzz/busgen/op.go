@@ -82,7 +82,7 @@ type Op struct {
 	// Flood is set if the order relative to other links does not matter, so no fence is needed in between.
 	Flood bool
 	plan  plan // how the packet was generated
-	// Hazards are the rules of the model that the op of a hunt breaks.
+	// Hazards are the rules of the model that the op of a solo episode breaks.
 	Hazards []Hazard
 }
 
@@ -95,8 +95,8 @@ type Episode struct {
 	// Met are the actors that the node meets before the first op.
 	Met []int
 	Ops []Op
-	// Hunt is set if the episode has inputs that are unsafe for Redis. It goes to the target alone, and only survival is judged.
-	Hunt bool
+	// Solo is set if the episode has inputs that are unsafe for Redis. It goes to the target alone, and only survival is judged.
+	Solo bool
 	// Dialect is that of the nodes.
 	Dialect bus.Dialect
 	// Held counts the ops that were discarded because of their effect on Redis, by reason.
@@ -131,7 +131,7 @@ func (e *Episode) Packets() (n uint64) {
 // Digest returns the SHA-256 of all ops.
 func (e *Episode) Digest() (sum [sha256.Size]byte) {
 	h := sha256.New()
-	fmt.Fprintf(h, "met=%v hunt=%v\n", e.Met, e.Hunt)
+	fmt.Fprintf(h, "met=%v hunt=%v\n", e.Met, e.Solo) // stored digests depend on these words
 	for i := range e.Ops {
 		op := &e.Ops[i]
 		fmt.Fprintf(h, "%d %d %d %v %d %q\n", op.Do, op.Link.Index(), len(op.Frame), op.Cuts, op.Times, op.Args)

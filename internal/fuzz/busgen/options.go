@@ -7,10 +7,11 @@ import (
 
 // Options restrict what an episode may contain.
 type Options struct {
-	Hunt bool
-	// Bytewise makes a hunt change single bytes instead of fields.
+	// Solo makes an episode for the target alone; see [Episode.Solo].
+	Solo bool
+	// Bytewise makes a solo episode change single bytes instead of fields.
 	Bytewise bool
-	// Detour is what not even a hunt may contain. With Untainted, that includes the rules which corrupt the target.
+	// Detour is what not even a solo episode may contain. With Untainted, that includes the rules which corrupt the target.
 	Detour    Detour
 	Untainted bool
 	Quirks    *quirks.List
@@ -33,11 +34,12 @@ func (g Gaps) Lacks(args ...string) bool { return g.Command != nil && g.Command(
 
 // Detour is what episodes leave out, because the target is known to fail on it. It is not changed once it is in use.
 type Detour struct {
-	// Rules and Hazards are left out of hunts, and Traits out of all episodes.
+	// Rules and Hazards are left out of solo episodes, and Traits out of all episodes.
 	Rules   map[string]bool
 	Hazards map[Hazard]bool
 	Traits  map[Trait]bool
-	// Tainting are the rules that corrupt the target's state and let it run. Some hunts break them all the same, to see what follows.
+	// Tainting are the rules that corrupt the target's state and let it run. Some solo episodes break them all the same, to see what
+	// follows.
 	Tainting map[string]bool
 }
 
@@ -53,5 +55,5 @@ func (o Options) Shortest(seed uint64) *Episode { return generate(fromSeed(seed)
 
 // bans reports whether no input of the episode may break a rule.
 func (o *Options) bans(rule string) bool {
-	return !o.Hunt || rule == foreignAddress || o.Detour.Rules[rule] || o.Untainted && o.Detour.Tainting[rule]
+	return !o.Solo || rule == foreignAddress || o.Detour.Rules[rule] || o.Untainted && o.Detour.Tainting[rule]
 }

@@ -40,7 +40,7 @@ const (
 	Alone
 	// Kills sends the calls only while other clients are connected for that purpose.
 	Kills
-	// Specified holds the target to the expected block, which follows from its key specification. The reference has no vote.
+	// Specified holds the target to the expected block, which follows from its key specification. The reference's answer is not used.
 	Specified
 	// directive marks a row of [Directive].
 	directive

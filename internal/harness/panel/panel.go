@@ -167,7 +167,7 @@ type Opinion struct {
 	Lines   []string
 }
 
-// Opinions returns what the references answered in a step. A server that has no vote there has the reason after its name.
+// Opinions returns what the references answered in a step. If an answer does not count, the reason follows the name.
 func (p *Panel) Opinions(step int, expected []string) (out []Opinion) {
 	for _, m := range p.members {
 		lines, ok := m.Answer(step, expected)
