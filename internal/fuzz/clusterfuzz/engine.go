@@ -128,7 +128,7 @@ func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Serv
 	why := s.Unsupported()
 	for _, faults := range slices.Sorted(maps.Keys(why)) {
 		if lost := faults & e.opts.Plan.Faults; lost != 0 {
-			e.LeftOut = append(e.LeftOut, fmt.Sprintf("no %s faults for %s: %s", lost, d.Identity().Short(), why[faults]))
+			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults are left out for %s: %s", lost, d.Identity().Short(), why[faults]))
 			e.opts.Plan.Faults &^= lost
 			if s.Wants()&lost.Features() == 0 { // otherwise the feature is reported
 				e.lost = append(e.lost, campaign.Lack{Cause: fmt.Sprintf("%s %s faults", verdict.Lacks, lost), Evidence: why[faults]})
