@@ -24,9 +24,10 @@ type Coverage struct {
 	// Servers is how many of the target's servers ran. What Lost of them ran is not counted.
 	Servers int `json:"servers"`
 	Lost    int `json:"lost"`
-	// Error says why the counters or the changes could not be read. Missing names the shards of a merged run that are not counted.
-	Error   string   `json:"error,omitempty"`
-	Missing []string `json:"missing,omitempty"`
+	// Error says why the counters or the changes could not be read. Missing names the shards of a merged run that are not counted,
+	// with blanks between them.
+	Error   string `json:"error,omitempty"`
+	Missing string `json:"missing,omitempty"`
 	// Changes is nil if no revision was given.
 	Changes *Changes `json:"changes,omitempty"`
 }
@@ -110,7 +111,8 @@ func (r *Run) mergeUntested(shards []*shard) (merged *Untested) {
 		}
 	}
 	if merged != nil && merged.Coverage != nil {
-		merged.Coverage.Missing = slices.Sorted(slices.Values(slices.Concat(merged.Coverage.Missing, missing, MissingShards(parts))))
+		missing = slices.Concat(strings.Fields(merged.Coverage.Missing), missing, MissingShards(parts))
+		merged.Coverage.Missing = strings.Join(slices.Sorted(slices.Values(missing)), " ")
 	}
 	if lcov != nil {
 		r.write(LcovFile, lcov)
@@ -129,7 +131,7 @@ func better(a, b *Names) *Names {
 // add leaves out the changes of a shard that was compared with another commit, and reports whether all of the shard counts.
 func (c *Coverage) add(other *Coverage) bool {
 	c.Servers, c.Lost = c.Servers+other.Servers, c.Lost+other.Lost
-	c.Error, c.Missing = cmp.Or(c.Error, other.Error), append(c.Missing, other.Missing...)
+	c.Error, c.Missing = cmp.Or(c.Error, other.Error), c.Missing+" "+other.Missing
 	if c.Changes == nil {
 		c.Changes = other.Changes
 		return other.Error == ""

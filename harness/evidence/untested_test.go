@@ -50,7 +50,7 @@ func TestMergeNamesTheShardsWithoutCoverage(t *testing.T) {
 		dirs = append(dirs, dir)
 	}
 	_, s := merged(t, dirs...)
-	want := &Coverage{Servers: 6, Error: "gcov: no", Missing: []string{"2/5", "3/5", "4/5"}, Changes: &Changes{Since: "abc"}}
+	want := &Coverage{Servers: 6, Error: "gcov: no", Missing: "2/5 3/5 4/5", Changes: &Changes{Since: "abc"}}
 	if diff := cmp.Diff(want, s.Untested.Coverage); diff != "" {
 		t.Error(diff)
 	}

@@ -42,9 +42,9 @@ func coverageDoubts(s *evidence.Summary) (parts []untestedPart) {
 		parts = append(parts, untestedPart{Text: fmt.Sprintf("%s lacks the coverage of %d of %s, whose counters were lost in a crash or could not be read.",
 			evidence.LcovFile, c.Lost, plural(c.Servers, "server"))})
 	}
-	switch {
-	case len(c.Missing) > 0:
-		parts = append(parts, untestedPart{Text: fmt.Sprintf("The coverage of %s is missing:", plural(len(c.Missing), "shard")), Items: c.Missing})
+	switch missing := strings.Fields(c.Missing); {
+	case len(missing) > 0:
+		parts = append(parts, untestedPart{Text: fmt.Sprintf("The coverage of %s is missing:", plural(len(missing), "shard")), Items: missing})
 	case s.Interrupted:
 		parts = append(parts, untestedPart{Text: "The coverage lacks the cases that did not run."})
 	case s.Shard != "" && s.Shard != "1/1":

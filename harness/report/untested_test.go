@@ -38,7 +38,7 @@ func TestIncompleteCoverageSaysSo(t *testing.T) {
 	for want, spoil := range map[string]func(*evidence.Summary, *evidence.Coverage){
 		"lacks the coverage of 1 of 2 servers":      func(_ *evidence.Summary, c *evidence.Coverage) { c.Lost = 1 },
 		"Measuring the coverage failed: `gcov: no`": func(_ *evidence.Summary, c *evidence.Coverage) { c.Error = "gcov: no" },
-		"coverage of 1 shard is missing: `2/4`":     func(_ *evidence.Summary, c *evidence.Coverage) { c.Missing = []string{"2/4"} },
+		"coverage of 1 shard is missing: `2/4`":     func(_ *evidence.Summary, c *evidence.Coverage) { c.Missing = "2/4" },
 		"lacks the cases that did not run":          func(s *evidence.Summary, _ *evidence.Coverage) { s.Interrupted = true },
 		"only that of shard 1/4":                    func(s *evidence.Summary, _ *evidence.Coverage) { s.Shard = "1/4" },
 	} {

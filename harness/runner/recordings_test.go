@@ -20,7 +20,7 @@ func answering(x, y string) *faketest.Driver {
 	return faketest.New(map[string]string{"GET X": x + "\r\n", "GET Y": y + "\r\n"})
 }
 
-// A reference that lacks a command has no vote on it, whether it is live or recorded.
+// A reference that lacks a command cannot judge it, whether it is live or recorded.
 func TestReferenceWithoutACommand(t *testing.T) {
 	t.Parallel()
 	const unknown = "-ERR unknown command 'GET'"

@@ -116,7 +116,7 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 		j.res.Steps = append(j.res.Steps, *step)
 		return true
 	}
-	noVote, unjudged := j.noteMissingCommand(st, step)
+	unknown, unjudged := j.noteMissingCommand(st, step)
 	reason := outcome.ReferenceLacks
 	if why := j.consultRecordings(number, st, step); unjudged == "" {
 		unjudged, reason = why, outcome.Unrecorded
@@ -131,7 +131,7 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 	j.demandDirective(st, step)
 	switch row, isRow := st.Op.(*verb.Row); {
 	case j.voidedBySubstitute(step):
-	case noVote:
+	case unknown:
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
 	case j.c.Header.TargetOnly:
 		j.judgeSurvival(st, step, seen)

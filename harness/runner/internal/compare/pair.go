@@ -28,7 +28,7 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 		j.judgeSurvival(st, step, seen)
 	} else if row, isRow := st.Op.(*verb.Row); isRow {
 		j.judgeRow(row, step)
-	} else if noVote, _ := j.noteMissingCommand(st, step); noVote {
+	} else if unknown, _ := j.noteMissingCommand(st, step); unknown {
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
 	} else if same && !step.Faulty() && j.missingCommand.blocks(st) != "" && waitedInVain(st, o.Lines) {
 		step.Verdict, step.Outcome = verdict.Skip, outcome.ReferenceLacks

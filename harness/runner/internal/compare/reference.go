@@ -98,7 +98,7 @@ func noteMissingReply(op *verb.Reading, a *verdict.Answer, id oracle.Identity) {
 	}
 }
 
-// missingCommand is about the first command of a case that the reference does not know. The reference has no vote on that command, so the
+// missingCommand is about the first command of a case that the reference does not know. The reference cannot judge that command, so the
 // case cannot pass. If the target lacks the command too, the case goes on, and a later difference counts.
 type missingCommand struct {
 	need string // the reason for skipping the case; empty if the reference has known every command
@@ -117,9 +117,9 @@ func (m missingCommand) blocks(op *verb.Reading) string {
 // MissesCommand reports whether the reference did not know a command of the case, so that the target may be in another state.
 func (j *Judge) MissesCommand() bool { return j.missingCommand.need != "" && !j.cfg.Pair }
 
-// noteMissingCommand inspects the reference's answer to a step. noVote is set if the step is not to be judged, and skip says why the case
+// noteMissingCommand inspects the reference's answer to a step. unknown is set if the step is not to be judged, and skip says why the case
 // ends with it.
-func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (noVote bool, skip string) {
+func (j *Judge) noteMissingCommand(op *verb.Reading, step *verdict.Step) (unknown bool, skip string) {
 	if !j.cfg.Foreign && op.Step.Replaced == nil || step.Target == nil || step.Faulty() || verb.Has[*verb.Row](op) {
 		return false, ""
 	}
