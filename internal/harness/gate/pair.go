@@ -13,13 +13,17 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
-// probePair probes the reference as the target was, and lets what it answers choose the recording. Its name and version play no part.
-func (s *Suite) probePair(ctx context.Context) error {
+// probePair probes two builds alike, and lets the reference's answers choose the recording. Its name and version play no part.
+func (s *Suite) probePair(ctx context.Context) (err error) {
+	if s.Probed, err = s.Probe(ctx, nil, s.Target); err != nil {
+		return err
+	}
 	theirs, err := feature.Probe(ctx, s.Oracle, s.firstTopology(ctx))
 	if err != nil {
 		return fmt.Errorf("probing the reference: %w", err)
 	}
-	theirs.Lacks &^= feature.Commands // the cases compare how it refuses them
+	refused := theirs.Lacks & feature.Commands &^ s.opts.Without // the cases compare how it refuses them
+	s.Probed.Lacks, theirs.Lacks = s.Probed.Lacks&^refused, theirs.Lacks&^refused
 	theirs.Without(s.opts.Without, "left out with --without")
 	s.Probed.Reference = &runner.Probed{Server: *theirs}
 	s.Probed.Slowdown = max(s.Probed.Slowdown, theirs.Slowdown)

@@ -53,8 +53,10 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 	s := g.bind(opened)
 	s.referenceLacks = recordedLacks(opened)
 	if !o.Control && !g.opts.NoProbe {
-		if s.Probed, err = g.Probe(ctx, s.Oracle, s.Target); err == nil && g.opts.New {
+		if g.opts.New {
 			err = s.probePair(ctx)
+		} else {
+			s.Probed, err = g.Probe(ctx, s.Oracle, s.Target)
 		}
 		if err != nil {
 			return nil, errors.Join(ProbeError{err}, s.Close())
