@@ -1,0 +1,44 @@
+package outcome_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+func TestDoubt(t *testing.T) {
+	type steps = outcome.Tally
+	const equal, lost, rare, floor, unstable = outcome.Equal, outcome.ReferenceStops, outcome.Rare, "less than 90 %", "less stable"
+	for name, row := range map[string]struct {
+		steps    steps
+		rareEnds int
+		doubt    string
+		exit     int
+	}{
+		"at the floor":                 {steps{equal: 900, lost: 100}, 0, "", outcome.ExitOK},
+		"under the floor":              {steps{equal: 899, lost: 101}, 0, floor, outcome.ExitInconclusive},
+		"missing features do not hurt": {steps{equal: 90, lost: 10, outcome.ReferenceLacks: 500}, 0, "", outcome.ExitOK},
+		"missing features do not help": {steps{equal: 89, lost: 11, outcome.ReferenceLacks: 500}, 0, floor, outcome.ExitInconclusive},
+		"a difference outweighs it":    {steps{outcome.Different: 1, lost: 99}, 0, floor, outcome.ExitDifferent},
+		"rare in a small run":          {steps{equal: 998, rare: 1}, 0, unstable, outcome.ExitInconclusive},
+		"rare in a thousand steps":     {steps{equal: 999, rare: 1}, 0, "", outcome.ExitOK},
+		"two in ten thousand":          {steps{equal: 9998, rare: 2}, 0, unstable, outcome.ExitInconclusive},
+		"two in more":                  {steps{equal: 9999, rare: 2}, 0, "", outcome.ExitOK},
+		"final states count":           {steps{equal: 999, rare: 1}, 1, unstable, outcome.ExitInconclusive},
+		"as the reference varies":      {steps{equal: 9, rare: 2, outcome.Varies: 1, outcome.Retried: 1}, 0, "", outcome.ExitOK},
+		"more than it varies":          {steps{equal: 9, rare: 2, outcome.Varies: 1}, 0, unstable, outcome.ExitInconclusive},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, p := outcome.Counts{Steps: row.steps}, outcome.Policy{OnlyNew: true}
+			c.Ends.Add(rare, row.rareEnds)
+			c.Ends.Add(equal, 1)
+			if got := c.Doubt(p); (got == "") != (row.doubt == "") || !strings.Contains(got, row.doubt) || c.RunExitCode(p) != row.exit {
+				t.Errorf("exit %d and %q, want exit %d and %q", c.RunExitCode(p), got, row.exit, row.doubt)
+			}
+			if got := c.Doubt(outcome.Policy{}); got != "" {
+				t.Errorf("without --new: %q", got)
+			}
+		})
+	}
+}
