@@ -22,7 +22,18 @@ type sightings struct {
 	last map[*side][]string
 }
 
-// settled notes the answer of a side, which has not changed for steady, and reports whether its wait can end without the expected block.
+// change notes that the answer of a side is no longer what it was.
+func (v *sightings) change(c *call, from, to []string) {
+	if v == nil {
+		return
+	}
+	c.noteGap(from, gapCloses)
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.last[c.side] = to
+}
+
+// settled reports whether a wait can end without the expected block, at an answer that has not changed for steady.
 // The other side must show the same. No case needs more than half of its limit, so what has not come well after that is not going to.
 // Little time is spent on a gap that has never closed, and on the later waits of such a case, which are about a state that it is not in.
 func (v *sightings) settled(ctx context.Context, c *call, seen []string, steady, within time.Duration) bool {
@@ -31,7 +42,6 @@ func (v *sightings) settled(ctx context.Context, c *call, seen []string, steady,
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.last[c.side] = seen
 	quiet := max(within*2/3, minWait)
 	if c.side.adrift || c.noteGap(seen, 0) >= enoughTimeouts {
 		quiet = minWait
@@ -56,7 +66,7 @@ const gapCloses = -1 << 20
 // has, such as a flag that a build gives every node.
 func (c *call) noteGap(seen []string, n int) int {
 	w := c.side.waits
-	if w == nil || seen == nil || !c.side.pair {
+	if w == nil || seen == nil {
 		return 0
 	}
 	key := strings.Join(diff.Words(seen, c.Step.Expect), " ")

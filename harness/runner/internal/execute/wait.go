@@ -95,7 +95,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		}
 		seen := c.side.canonical(out).Lines
 		if !slices.Equal(seen, last) {
-			c.noteGap(last, gapCloses)
+			c.side.sightings.change(c, last, seen)
 			last, since = seen, time.Now()
 		}
 		met, more := goal.met(ctx, seen)
