@@ -37,7 +37,7 @@ func (s *Summary) CountStopped(steps int) {
 
 // forgive makes a case known that fails only for what the policy lets pass, and reports whether it did. Its causes are then no findings.
 func (c *CaseEntry) forgive(p outcome.Policy) bool {
-	if !p.OnlyNew || !c.Bad() || c.outcomes().ExitCode(p) != outcome.ExitOK {
+	if code := c.outcomes().ExitCode(p); !p.OnlyNew || !c.Bad() || code == outcome.ExitDifferent || code == outcome.ExitInconclusive {
 		return false
 	}
 	c.Verdict, c.NotRun, c.FailsAsNotRun, c.Causes = verdict.Known, false, false, nil

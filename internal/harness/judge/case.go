@@ -38,6 +38,7 @@ type Case struct {
 	reruns, references, targets pool
 	retries                     *verdict.Retries // those of the first observation
 	failed                      bool             // an observation stands
+	repeated                    bool             // the case runs without a step, so one more that both sides are late for needs no retry
 }
 
 // Pair is what a case of two builds needs besides.
@@ -166,7 +167,7 @@ func stand(o observation) *verdict.Result {
 func (c *Case) rule(ctx context.Context, o observation) outcome.Outcome {
 	target, reference := o.failure(verdict.Target), o.failure(verdict.Oracle)
 	switch st := o.step; {
-	case target.step == st && reference.step == st && target.signature == reference.signature && !target.fault.Timing:
+	case target.step == st && reference.step == st && target.signature == reference.signature && (!target.fault.Timing || c.repeated):
 		return outcome.Inherited
 	case c.confirmedElsewhere(o):
 		return ""

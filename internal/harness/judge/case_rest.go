@@ -21,7 +21,7 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 		if next == nil {
 			break
 		}
-		next.Retries, next.Parallel, next.Confirmed, next.failed = c.Retries, c.Parallel, c.Confirmed, c.failed
+		next.Retries, next.Parallel, next.Confirmed, next.failed, next.repeated = c.Retries, c.Parallel, c.Confirmed, c.failed, true
 		if c, last = next, next.decide(ctx, next.Rerun(ctx)); ctx.Err() == nil {
 			res = join(fixedAfterAll(res, last), last)
 			c.Pair.Settle(res)

@@ -138,7 +138,7 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	var remarks Remarks
 	var wg sync.WaitGroup
 	var before chan struct{}
-	inGate := false
+	var leaveGate func()
 	patience := l.cfg.Patience
 	if l.last().adrift || l.sides[0].adrift {
 		patience = slowdown.Limit(ctx, minWait)
@@ -150,7 +150,7 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	}
 	for _, s := range l.sides {
 		over := make(chan struct{})
-		s.turn, before = turn{before, sync.OnceFunc(func() { close(over) }), &inGate}, over
+		s.turn, before = turn{before, sync.OnceFunc(func() { close(over) }), &leaveGate}, over
 		s.waiter, s.reference, s.sightings = together.waiter(), reference, seen
 		perform := func() {
 			defer s.turn.end()
@@ -169,8 +169,8 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 		}
 	}
 	wg.Wait()
-	if inGate {
-		l.cfg.Starts.Leave()
+	if leaveGate != nil {
+		leaveGate()
 	}
 	return step, remarks
 }

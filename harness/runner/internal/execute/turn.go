@@ -1,6 +1,12 @@
 package execute
 
-import "context"
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+)
 
 // turn orders the server starts of one step. A side starts its server once the previous side's is up, and shares that side's place in the
 // start gate. A server's timers run from its own start, and on a busy machine a process and a container can take seconds apart to start. If
@@ -8,7 +14,7 @@ import "context"
 type turn struct {
 	before <-chan struct{} // closed when the previous side's turn ends; nil for the first side
 	end    func()          // lets the next side start; it is idempotent
-	inGate *bool           // a side has entered the gate in this step; shared by the sides
+	leave  *func()         // leaves the gate, if a side has entered it in this step; shared by the sides
 }
 
 // inTurn starts a server after the previous side's, once the gate admits it.
@@ -22,11 +28,14 @@ func (s *side) inTurn(ctx context.Context, start func() error) error {
 			return ctx.Err()
 		}
 	}
-	if !*t.inGate {
+	if *t.leave == nil {
 		if err := s.enterGate(ctx); err != nil {
 			return err
 		}
-		*t.inGate = true
+		*t.leave = sync.OnceFunc(s.starts.Leave)
+		if s.pair { // a build that hangs as it starts would hold up all other cases, in every retry
+			time.AfterFunc(slowdown.Limit(ctx, minWait), *t.leave)
+		}
 	}
 	return start()
 }
