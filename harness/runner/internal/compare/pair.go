@@ -20,9 +20,6 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 	if !same && len(o.Lines) > 0 && len(t.Lines) > 0 { // what only one of them lacks is a difference
 		o.Lacks, t.Lacks, step.Want = "", "", o.Lines
 	}
-	if o.Surplus && t.Surplus { // a stray reply that both send explains no difference
-		o.Surplus, t.Surplus = false, false
-	}
 	j.setAside(o, t, same)
 	if j.judgeUnbuilt(step, seen) {
 		return

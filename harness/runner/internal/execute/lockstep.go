@@ -172,6 +172,9 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	if leaveGate != nil {
 		leaveGate()
 	}
+	if o, t := step.Oracle, step.Target; l.cfg.Pair && o != nil && t != nil && (o.Surplus || t.Surplus) && l.allHaveSurplus(st) {
+		o.Surplus, t.Surplus = false, false
+	}
 	return step, remarks
 }
 

@@ -79,6 +79,15 @@ func (c *call) noteGap(seen []string, n int) int {
 	return w.gaps[key]
 }
 
+// allHaveSurplus reports whether a further reply follows that to a command on every side, so that it explains no difference. It may have
+// reached only one of them by the end of the step.
+func (l *Lockstep) allHaveSurplus(st *verb.Reading) bool {
+	return !slices.ContainsFunc(l.sides, func(s *side) bool {
+		n := s.nodes[st.Actor]
+		return n == nil || n.conns[st.Conn].Closed() || !n.conns[st.Conn].Surplus(true)
+	})
+}
+
 // noteDeparture notes whether an answer shows that the side has left the script, and whether later steps may wait in vain.
 func (s *side) noteDeparture(st *verb.Reading, a *verdict.Answer) {
 	written, silent := st.Step.Original(), slices.Contains(a.Lines, verb.Nothing)
