@@ -57,12 +57,12 @@ func cellParts(c *scenario.Case, step *verdict.Step) (out []part) {
 type gains map[string]string
 
 // gainedOptions finds the options that the reference rejects, and the target treats otherwise. The alternatives for one argument,
-// such as KEEPREF and DELREF, are taken to have come together.
+// such as KEEPREF and DELREF, are taken to have come together. A redirect rejects no option, even if it is sent as -ERR MOVED.
 func gainedOptions(cells []matrix.Cell, differing []int, want []string) gains {
 	byArgument := map[string][]string{}
 	for _, i := range differing {
 		c, own := &cells[i], optionsOf(&cells[i])
-		if c.Number > c.Row.Options || len(own) != 1 || !strings.HasPrefix(want[i], "-ERR ") {
+		if c.Number > c.Row.Options || len(own) != 1 || !strings.HasPrefix(want[i], "-ERR ") || redirectLine.MatchString(want[i]) {
 			continue
 		}
 		if argument := argumentOf(c.Row.Name, own[0]); !slices.Contains(byArgument[argument], own[0]) {

@@ -43,3 +43,24 @@ func TestGainedOptions(t *testing.T) {
 		}
 	}
 }
+
+// An option that makes a server redirect is not one that it rejects, whatever the code of its error.
+func TestRedirectRejectsNoOption(t *testing.T) {
+	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na columns A=own\n----\nok\n\na row SORT\n----\n* :1\n")
+	row := c.StepList()[2]
+	cells := matrix.SheetOf(c).Cells(row.Line)
+	redirecting := func(slot string) *verdict.Answer {
+		answers := slices.Repeat([]string{":1"}, len(cells))
+		for i := range cells {
+			if slices.Contains(cells[i].Call, "STORE") {
+				answers[i] = "-ERR MOVED " + slot + " $p.addr"
+			}
+		}
+		return &verdict.Answer{Lines: matrix.Encode(cells, answers)}
+	}
+	step := verdict.Step{Line: row.Line, Text: row.Text(), Verdict: verdict.Fail, Oracle: redirecting("1"), Target: redirecting("2")}
+	causes := cause.Parts(c, &verdict.Result{Verdict: verdict.Fail, Steps: []verdict.Step{step}}, &step)
+	if len(causes) != 1 || causes[0].Cell.Options != "" {
+		t.Errorf("want one cause without options, got %+v", causes)
+	}
+}
