@@ -179,9 +179,9 @@ func (b *Baseline) usesBuiltIn() bool {
 	return slices.ContainsFunc(b.lists, func(d *known.Differences) bool { return slices.Contains(b.builtIn, d) })
 }
 
-// Current reports whether the lists can accept what any check of this release finds. b may be nil.
+// Current reports whether the lists can accept what any check of the fuzzers finds. b may be nil.
 func (b *Baseline) Current() bool {
-	return b == nil || b.CoversSnapshots() && b.Format() == known.LatestFormat
+	return b == nil || b.CoversSnapshots() && b.Format() >= known.StrictFormat
 }
 
 // Migrate says that an update runs every case, so that it can bring the file to the latest format.
@@ -206,10 +206,11 @@ func (b *Baseline) Format() int {
 	if len(b.own) == 0 || b.migrate {
 		return known.LatestFormat
 	}
-	if last := b.own[len(b.own)-1]; last.Format == known.LatestFormat || last.Format == 0 && (b.file != "" || last.NamesBugs()) {
+	last := b.own[len(b.own)-1]
+	if last.Format == 0 && (b.file != "" || last.NamesBugs()) {
 		return known.LatestFormat
 	}
-	return known.Format
+	return max(last.Format, known.Format)
 }
 
 // Confirm does nothing, and returns "".

@@ -1,6 +1,7 @@
 package baseline
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -98,18 +99,20 @@ func TestSnapshotEntries(t *testing.T) {
 
 // A file keeps the checks that it was made with, until an update runs every case.
 func TestMigration(t *testing.T) {
-	name := file(t, "format 2\nok | "+wrongSlot+" | kept\n")
-	for _, complete := range []bool{false, true} {
-		b, want := load(t, true, name), known.Format
-		if complete {
-			b.Migrate()
-			want = known.LatestFormat
-		}
-		if _, err := b.Write(&evidence.Summary{BaselineFormat: b.Format()}); err != nil {
-			t.Fatal(err)
-		}
-		if b = load(t, false, name); b.Format() != want || !(hit{name: "x/a", key: wrongSlot}).accepted(b) {
-			t.Errorf("complete: %t: format %d, want %d with the old entry", complete, b.Format(), want)
+	for format := known.Format; format < known.LatestFormat; format++ {
+		name := file(t, fmt.Sprintf("format %d\nok | %s | kept\n", format, wrongSlot))
+		for _, complete := range []bool{false, true} {
+			b, want := load(t, true, name), format
+			if complete {
+				b.Migrate()
+				want = known.LatestFormat
+			}
+			if _, err := b.Write(&evidence.Summary{BaselineFormat: b.Format()}); err != nil {
+				t.Fatal(err)
+			}
+			if b = load(t, false, name); b.Format() != want || !(hit{name: "x/a", key: wrongSlot}).accepted(b) {
+				t.Errorf("complete: %t: format %d, want %d with the old entry", complete, b.Format(), want)
+			}
 		}
 	}
 	if got := load(t, false, file(t, "ok | fixes=all | advised\n")).Format(); got != known.LatestFormat {

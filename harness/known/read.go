@@ -63,9 +63,14 @@ func Read(file string, text []byte) (*Differences, error) {
 // Format is the least number that a changed file states on a line of its own. It has groups of causes, and listings at the end.
 const Format = 2
 
-// LatestFormat has the syntax of [Format]. It says that the entries were made with the checks and set-ups of this release, so only a run
-// may state it.
-const LatestFormat = 3
+// The later formats have the syntax of [Format]. Each says which checks, set-ups and cases the entries were made with, so only a run may
+// state it.
+const (
+	// StrictFormat is the first in which a fact, a directive or a reply that only the target lacks is a difference.
+	StrictFormat = 3
+	// LatestFormat is that of this release.
+	LatestFormat = 4
+)
 
 const formatWord = "format"
 

@@ -208,7 +208,7 @@ func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) 
 
 // Lay returns the cases as they run: with the set-ups that the baseline was made with, and the oracle's answers as their expected blocks.
 func (s *Suite) Lay(cases []*scenario.Case) []*scenario.Case {
-	if s.Baseline.Format() < known.LatestFormat {
+	if s.Baseline.Format() < known.StrictFormat {
 		cases = slices.Clone(cases)
 		for i, c := range cases {
 			cases[i] = c.AsWritten()
@@ -224,7 +224,7 @@ func (s *Suite) config(r Run) runner.Config {
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,
-		OldChecks: s.Baseline.Format() < known.LatestFormat, OnlyNew: s.opts.New, Beyond: s.beyondReference,
+		OldChecks: s.Baseline.Format() < known.StrictFormat, OnlyNew: s.opts.New, Beyond: s.beyondReference,
 		Skip: func(c *scenario.Case) string {
 			why := s.Baseline.Skip(c.Name())
 			if beyond, _ := s.beyondReference(c); beyond != "" {
