@@ -89,12 +89,19 @@ func (f *Family) Members() []proc.Status {
 		return len(members) > before
 	}
 	take(func(p proc.Status) bool {
-		return f.group != 0 && p.Group == f.group || p.Start != 0 && f.known[p.PID] == p.Start || f.marked(p)
+		return f.group != 0 && p.Group == f.group || p.Start != 0 && f.known[p.PID] == p.Start || !f.unrelated(p) && f.marked(p)
 	})
 	for take(func(p proc.Status) bool { return found[p.Parent] != 0 }) {
 	}
 	f.known = found
 	return members
+}
+
+// unrelated reports whether the parent of a process shows that it is no member, which is cheaper than a look at its environment. That of a
+// server which is just starting takes milliseconds to read. Process 1 also adopts daemons, so its children prove nothing.
+func (f *Family) unrelated(p proc.Status) bool {
+	_, leads := leaders.Load(p.Parent)
+	return f.leader != 0 && (leads && p.Parent != f.leader || p.Parent == os.Getpid() && p.Parent != 1 && p.PID != f.leader)
 }
 
 // marked also looks at the working directory, because a server that sets its process title overwrites its environment.
