@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -30,18 +31,17 @@ func (r *run) clash() string {
 	if r.cfg.Probed == nil || len(r.setUp) < 2 || r.setUp[0].Dialect == r.setUp[1].Dialect || !r.traits.Mixed {
 		return ""
 	}
-	redis, valkey := r.setUp[0].Driver.Identity(), r.setUp[1].Driver.Identity()
-	if r.setUp[0].Dialect == bus.Valkey {
+	redis, valkey := r.setUp[0], r.setUp[1]
+	if redis.Dialect == bus.Valkey {
 		redis, valkey = valkey, redis
 	}
-	version := redis
-	if redis.RedisVersion != "" {
-		version.Version = redis.RedisVersion
-	}
-	if !version.AtLeast(8, 0) {
+	id := redis.Driver.Identity()
+	claimed := oracle.Identity{Version: cmp.Or(id.RedisVersion, id.Version)}
+	if r.cfg.OnlyNew && !redis.Server.SendsSecret || !r.cfg.OnlyNew && !claimed.AtLeast(8, 0) {
 		return ""
 	}
-	return fmt.Sprintf("%s reads the internal secret of %s as an address for clients, so they cannot share a cluster", valkey.Short(), redis.Short())
+	return fmt.Sprintf("%s reads the internal secret of %s as an address for clients, so they cannot share a cluster",
+		valkey.Driver.Identity().Short(), id.Short())
 }
 
 // HasBehaviorOf reports whether the probe found what a case for another reference is about, so that the target can be held to the case's

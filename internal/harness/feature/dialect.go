@@ -2,6 +2,8 @@ package feature
 
 import (
 	"context"
+	"io"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/oracle"
@@ -41,4 +43,22 @@ func IsMigrateSlots(first, second string) bool {
 		return true
 	}
 	return false
+}
+
+// longestAnswer bounds the PONG of a node that knows no other.
+const longestAnswer = 1 << 16
+
+// readUpTo extends b to n bytes, or by as many as come.
+func readUpTo(r io.Reader, b []byte, n int) []byte {
+	rest, _ := io.ReadAll(io.LimitReader(r, int64(n-len(b))))
+	return append(b, rest...)
+}
+
+func hasSecret(frame []byte) bool {
+	packet, err := new(bus.Decoder).Decode(frame)
+	if err != nil {
+		return false
+	}
+	pong, ok := packet.Body.(*bus.Ping)
+	return ok && slices.ContainsFunc(pong.Exts, func(e bus.Extension) bool { return e.Type == bus.ExtSecret })
 }

@@ -33,6 +33,8 @@ type Server struct {
 	StartsFull bool
 	// Dialect is that of the node's answer on the bus.
 	Dialect bus.Dialect
+	// SendsSecret is set if that answer has the extension in which Redis sends its internal secret.
+	SendsSecret bool
 	// MigratesSlots is set if the server has Valkey's atomic migration, CLUSTER MIGRATESLOTS.
 	MigratesSlots bool
 	// Untried are the features that count as present although the probe could not show them.
@@ -329,10 +331,13 @@ func (p *prober) askBus(ctx context.Context) {
 		}
 	}
 	if err == nil && string(signature) == bus.Signature {
-		rest, _ := io.ReadAll(io.LimitReader(c, int64(bus.HeaderLen-len(signature)))) // a short answer shows no dialect
+		frame := readUpTo(c, signature, bus.HeaderLen) // a short answer shows no dialect
+		if v := bus.View(frame); v.Whole() {
+			frame = readUpTo(c, frame, min(int(v.TotLen()), longestAnswer))
+		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.found.Dialect = bus.Detect(slices.Concat(signature, rest))
+		p.found.Dialect, p.found.SendsSecret = bus.Detect(frame), hasSecret(frame)
 		return
 	}
 	if client.Health(ctx, p.node) == nil {
