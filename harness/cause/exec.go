@@ -22,6 +22,8 @@ type part struct {
 	cells string
 	// options are those that the command has gained, if they make the cells differ. Blanks separate them.
 	options string
+	// filtered is set for a field that the step has not asked for.
+	filtered bool
 }
 
 // differingParts returns the queued commands whose replies differ if the step is an EXEC, the cells if it is a row, and otherwise the
@@ -31,6 +33,9 @@ func differingParts(c *scenario.Case, res *verdict.Result, step *verdict.Step) [
 	if parts := cellParts(c, step); parts != nil {
 		return parts
 	}
+	if f := step.Target.Filtered; f != nil && f.Changed != nil {
+		return filteredParts(f)
+	}
 	if parts := queuedParts(c, res, step, want, got); parts != nil {
 		return parts
 	}
@@ -39,6 +44,17 @@ func differingParts(c *scenario.Case, res *verdict.Result, step *verdict.Step) [
 		name += " of " + asked
 	}
 	return []part{{name: name, want: want, got: got}}
+}
+
+// filteredParts names each field as a reply of its command that has no other, whatever kind of step has sent that.
+func filteredParts(f *verdict.Filtered) (out []part) {
+	text := func(line string) []string {
+		return slices.DeleteFunc([]string{"$crlf", "| " + line}, func(l string) bool { return l == "| " })
+	}
+	for _, lines := range f.Changed {
+		out = append(out, part{name: f.Command, want: text(lines[0]), got: text(lines[1]), filtered: true})
+	}
+	return out
 }
 
 // queuedParts returns the queued commands whose replies differ. There are none if the step is not an EXEC, if a side refused it, or if the

@@ -82,7 +82,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 			switch {
 			case p.subject != "":
 				key.Subject = p.subject
-			case a.cell != nil: // it follows from no other step
+			case a.cell != nil, a.filtered: // it follows from no other step, or would from hundreds
 			case (p.state || packetVerb(a.name)) && after() != "":
 				key.After = after()
 			case a.multi != 0:

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -103,7 +104,8 @@ type Config struct {
 	starts       suite.Gate
 	tls          *transport.TLS // the transport of the case's context
 	retry        bool           // this is a retry, so no wait is cut short because of other cases
-	setUpUntil   int            // if not zero, only the steps up to this line run, and of those only the ones that build the topology
+	until        int            // if not zero, only the steps up to this line run
+	onlySetUp    bool           // only the steps that build the topology run
 	survivesOnly bool           // the case is target-only for this run, and its steps may go unanswered
 	// asked is set if the judge runs the oracle alone. It then gets the checks at the end even if it departs from the recording.
 	asked          bool
@@ -113,6 +115,7 @@ type Config struct {
 	leftOut   []int
 	repeats   int
 	judgesEnd bool
+	learned   map[int]noise.Mask // by line
 }
 
 // The values of [Config].Mode.

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
 // sampleRuns is how many runs a round of the judge has.
@@ -29,7 +30,12 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 		return
 	}
 	if cfg.OnlyNew {
-		trial.Pair = &judge.Pair{Settle: compare.Settle, Without: func(steps []*verdict.Step) *judge.Case { return cfg.without(c, steps) }}
+		trial.Pair = &judge.Pair{
+			Settle:  compare.Settle,
+			Without: func(steps []*verdict.Step) *judge.Case { return cfg.without(c, steps) },
+			Masked:  func(learned map[int]noise.Mask) *judge.Case { return cfg.masked(c, learned) },
+			Learn:   func(line int, answers [][]string) noise.Mask { return matrix.Learn(c, line, answers) },
+		}
 	}
 	trial.AsRecorded = !trial.Own && !cfg.OnlyNew && !isForeign(c, cfg.Oracle)
 	trial.Reference = func(ctx context.Context) *verdict.Result { return Run(ctx, cfg.whole(c), cfg.referenceAlone(c)) }
@@ -79,7 +85,7 @@ func (cfg Config) referenceAlone(c *scenario.Case) Config {
 	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, OldChecks: cfg.OldChecks, starts: cfg.starts}
 	alone.Unrecorded, alone.SkipEnd, alone.asked = cfg.Unrecorded, cfg.SkipEnd, true
 	if cfg.OnlyNew {
-		alone.OnlyNew, alone.Probed, alone.leftOut = true, cfg.Probed, cfg.leftOut
+		alone.OnlyNew, alone.Probed, alone.leftOut, alone.learned = true, cfg.Probed, cfg.leftOut, cfg.learned
 	}
 	if cfg.OmitIn != nil {
 		alone.Omit = cfg.OmitIn(c)

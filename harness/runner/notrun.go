@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -29,6 +30,8 @@ type Probed struct {
 	SkipDebug bool
 	// Reference is what is known about the other of two builds. Only its Server is set. It is nil for any other reference.
 	Reference *Probed
+	// Fields compares what the steps of two builds filter out of their replies. If it is nil, that is not compared.
+	Fields *noise.Fields
 
 	waits    execute.WaitRecord
 	failures topology.Failures

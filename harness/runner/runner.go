@@ -163,6 +163,7 @@ func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	snapshot := r.finalSnapshot(ctx)
 	r.close(ctx, snapshot == nil || !snapshot.Faulty())
 	r.judgeSnapshot(ctx, snapshot)
+	r.judgeFiltered(ctx)
 	r.res.Facts.Add(outcome.Denied, r.sides.Denied())
 	r.judge.Conclude(r.referenceLacks())
 	return r.finish()
@@ -184,10 +185,10 @@ func (r *run) runSteps(ctx context.Context) {
 	for phase := range r.c.Case.Steps() {
 		st := r.c.Steps[number]
 		number++
-		if r.cfg.setUpUntil != 0 && st.Step.Line > r.cfg.setUpUntil {
+		if r.cfg.until != 0 && st.Step.Line > r.cfg.until {
 			return
 		}
-		if !r.holds(st.Step.Conds) || r.cfg.setUpUntil != 0 && r.plan.Of(st).Role == plan.RoleNone {
+		if !r.holds(st.Step.Conds) || r.cfg.onlySetUp && r.plan.Of(st).Role == plan.RoleNone {
 			r.res.Inapplicable++
 			continue
 		}
@@ -226,6 +227,7 @@ func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict
 	if b := r.builders[verdict.Target]; b != nil && r.cfg.Explore && step.Oracle != nil {
 		b.Align(step)
 	}
+	r.applyLearned(step)
 	r.judge.SetWant(st, step)
 	return step, seen
 }

@@ -33,7 +33,7 @@ func (d Demand) SetUps(p *Probed, driver oracle.Driver) (out []SetUp) {
 
 // Try builds the set-up on the target, and returns why that failed, or "". cfg needs only Target, Probed and Pace.
 func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
-	cfg.setUpUntil, cfg.SkipEnd, cfg.Mode = s.until, true, Strict
+	cfg.until, cfg.onlySetUp, cfg.SkipEnd, cfg.Mode = s.until, true, true, Strict
 	// A broken invariant is a result of the case, and does not keep it from running.
 	cfg.Causes = func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause {
 		return []verdict.Cause{{Known: "only the set-up is tried"}}

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
 // maxRepeats is how often a case is repeated without one more step. A sheet has no limit, because it goes on where it has ended.
@@ -45,6 +46,16 @@ func (cfg Config) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
 	if cfg.repeats++; same || !starts || cfg.FailFast || cfg.repeats > maxRepeats && !matrix.IsSheet(c) {
 		return nil
 	}
+	return cfg.repetition(c)
+}
+
+// masked is [judge.Pair].Masked.
+func (cfg Config) masked(c *scenario.Case, learned map[int]noise.Mask) *judge.Case {
+	cfg.learned = learned
+	return cfg.repetition(c)
+}
+
+func (cfg Config) repetition(c *scenario.Case) *judge.Case {
 	cfg.Proven, cfg.retry = nil, true
 	trial := &judge.Case{Rerun: func(ctx context.Context) *verdict.Result { return Run(ctx, c, cfg) }}
 	cfg.equip(trial, c, cfg.starts)

@@ -40,6 +40,16 @@ type Answer struct {
 	Surplus bool
 	// Duration is how long the side took for the step.
 	Duration time.Duration
+	// Filtered is what the step's filter has left out of a reply. It is nil unless the sides are two builds.
+	Filtered *Filtered
+}
+
+// Filtered is a part of the reply to a command, as folded and masked lines of the form field:value.
+type Filtered struct {
+	Command string
+	Lines   []string
+	// Changed has, in the target's answer, the reference's line and its own for each field that differs. One is empty if it is missing.
+	Changed [][2]string
 }
 
 // FaultKind says how a server failed.

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -104,7 +104,7 @@ func (opt Options) compare(ctx context.Context, c, written *scenario.Case) ([]va
 	}
 	var varying []variation
 	for i, r := range runner.Read(c) {
-		if list := answers[r.Step.Line]; judge.Varies(list) {
+		if list := answers[r.Step.Line]; noise.Varies(list) {
 			varying = append(varying, variation{
 				step: r.Step, query: queryOf(r), line: original[i].Line, isCondition: runner.HasCondition(original[i]), answers: list,
 			})
@@ -141,7 +141,7 @@ func (opt Options) settle(ctx context.Context, c *scenario.Case, step *scenario.
 			}
 		}
 	}
-	if len(answers) == 0 || judge.Varies(answers) {
+	if len(answers) == 0 || noise.Varies(answers) {
 		return nil
 	}
 	return answers[0]

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
 // probePair probes two builds alike, and lets the reference's answers choose the recording. Its name and version play no part.
@@ -26,6 +28,9 @@ func (s *Suite) probePair(ctx context.Context) (err error) {
 	s.Probed.Lacks, theirs.Lacks = s.Probed.Lacks&^refused, theirs.Lacks&^refused
 	theirs.Without(s.opts.Without, "left out with --without")
 	s.Probed.Reference = &runner.Probed{Server: *theirs}
+	if s.Baseline.Format() > known.StrictFormat {
+		s.Probed.Fields = new(noise.Fields)
+	}
 	s.Probed.Slowdown = max(s.Probed.Slowdown, theirs.Slowdown)
 	s.Set, err = s.closestRecording(ctx)
 	return err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -36,15 +37,20 @@ type Case struct {
 	Confirmed func(key string) bool
 
 	reruns, references, targets pool
-	retries                     *verdict.Retries // those of the first observation
-	failed                      bool             // an observation stands
-	repeated                    bool             // the case runs without a step, so one more that both sides are late for needs no retry
+	retries                     *verdict.Retries   // those of the first observation
+	failed                      bool               // an observation stands
+	repeated                    bool               // the case runs without a step, so one more that both sides are late for needs no retry
+	learned                     map[int]noise.Mask // the masks of its steps, by line
+	unmasked                    bool               // its runs lack one of them
 }
 
 // Pair is what a case of two builds needs besides.
 type Pair struct {
 	// Without returns the means to run the case without the input of some steps, or nil if that would not get any further.
 	Without func(steps []*verdict.Step) *Case
+	// Learn returns the mask for the reference's answers to the step on a line, and Masked the means to run the case with masks, by line.
+	Learn  func(line int, answers [][]string) noise.Mask
+	Masked func(map[int]noise.Mask) *Case
 	// Settle derives the verdict of a result from its steps.
 	Settle func(*verdict.Result)
 }
@@ -266,7 +272,10 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 	}
 	t := Tally{Runs: c.Retries, OutOfTime: ctx.Err() != nil}
 	if c.asks(o.step) {
-		switch t = c.askReference(ctx, o, shows); t.Rule(Difference) {
+		if t = c.askReference(ctx, o, shows); t.Rule(Difference) != Noise && !t.OutOfTime && c.learn(o.step.Line) {
+			return outcome.Varies // the repetition with the mask rules on the rest of the answer
+		}
+		switch t.Rule(Difference) {
 		case Inherited:
 			return outcome.InheritedUnsafe
 		case Noise:
@@ -305,6 +314,7 @@ func (c *Case) askReference(ctx context.Context, o observation, shows func(*verd
 	}
 	if c.Pair != nil { // a run may have a few of these, so a long case need not hold it up
 		trial.LoneRounds = 1 + int(loneTime/max(o.run.Duration, time.Millisecond))
+		trial.Learn = func(answers [][]string) noise.Mask { return c.Pair.Learn(o.step.Line, answers) }
 	}
 	if c.failed && c.Retries > 0 { // a later difference decides nothing, and is often a racy effect of the first
 		trial.Control, trial.Rounds = nil, 1

@@ -3,10 +3,12 @@ package judge
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -17,10 +19,13 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 	var alone []*verdict.Result
 	for last := res; ctx.Err() == nil; {
 		alone = append(alone, c.targets.results...)
-		next := c.Pair.Without(obstacles(last))
-		if next == nil {
+		var next *Case
+		if c.unmasked {
+			next = c.Pair.Masked(c.learned)
+		} else if next = c.Pair.Without(obstacles(last)); next == nil {
 			break
 		}
+		next.learned = maps.Clone(c.learned)
 		next.Retries, next.Parallel, next.Confirmed, next.failed, next.repeated = c.Retries, c.Parallel, c.Confirmed, c.failed, true
 		if c, last = next, next.decide(ctx, next.Rerun(ctx)); ctx.Err() == nil {
 			res = join(fixedAfterAll(res, last), last)
@@ -44,6 +49,24 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 		}
 	}
 	return res
+}
+
+// learn reports whether the answers of one of two builds vary at a step that has no mask yet. If so, the case is to be repeated with one.
+func (c *Case) learn(line int) bool {
+	var answers [][]string
+	for _, r := range slices.Concat(c.reruns.all(), c.references.all()) {
+		if st := stepAt(r, line); st != nil && st.Oracle.Given() != nil {
+			answers = append(answers, st.Oracle.Given())
+		}
+	}
+	if c.Pair == nil || c.learned[line] != nil || !noise.Varies(answers) {
+		return false
+	}
+	if c.learned == nil {
+		c.learned = map[int]noise.Mask{}
+	}
+	c.learned[line], c.unmasked = c.Pair.Learn(line, answers), true
+	return true
 }
 
 // obstacles returns the step that has ended a run, or else the excused differences because of which its final state was not judged.
@@ -100,8 +123,8 @@ func join(first, next *verdict.Result) *verdict.Result {
 		switch old := stepAt(&out, st.Line); {
 		case old == nil || st.Line == 0:
 			out.Steps = append(out.Steps, st)
-		case old.Verdict == verdict.Pass && (st.Verdict == verdict.Fail || st.Verdict == verdict.Known):
-			*old = st
+		case (old.Verdict == verdict.Pass || old.Outcome == outcome.Varies) && (st.Verdict == verdict.Fail || st.Verdict == verdict.Known):
+			*old, out.Causes = st, slices.DeleteFunc(out.Causes, func(v verdict.Cause) bool { return v.Line == st.Line })
 		default:
 			continue
 		}

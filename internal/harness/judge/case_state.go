@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
@@ -14,7 +15,7 @@ import (
 //
 // A fact that always differs must not bring others with it that chance decides, such as the winner of an election, so those are also
 // judged on their own.
-func (c *Case) Facts(ctx context.Context, step *verdict.Step, all []state.Difference) (t Tally, noise []state.Difference, failed *verdict.Result) {
+func (c *Case) Facts(ctx context.Context, step *verdict.Step, all []state.Difference) (t Tally, varying []state.Difference, failed *verdict.Result) {
 	c.reruns.run, c.references.run = c.Rerun, c.Reference
 	try := func(differences []state.Difference) Tally {
 		both, alone := c.reruns.series(nil), c.references.series(nil)
@@ -23,19 +24,22 @@ func (c *Case) Facts(ctx context.Context, step *verdict.Step, all []state.Differ
 			Rerun:   func(ctx context.Context) Run { return shownIn(endOf(both(ctx)), differences) },
 			Control: func(ctx context.Context, _ int, _ bool) Run { return shownIn(endOf(alone(ctx)), differences) },
 		}
+		if c.Pair != nil {
+			trial.Learn = noise.Learn
+		}
 		return trial.Confirm(ctx)
 	}
 	if t = try(all); t.Rule(Difference) == Noise {
-		noise = all
+		varying = all
 	} else if others := slices.DeleteFunc(slices.Clone(all), c.steady); len(others) > 0 && len(others) < len(all) && try(others).Rule(Difference) == Noise {
-		noise = others
+		varying = others
 	}
 	for _, r := range c.reruns.all() {
 		if r.TargetFailed() && r.Steps[len(r.Steps)-1].Faulty() {
 			failed = r
 		}
 	}
-	return t, noise, failed
+	return t, varying, failed
 }
 
 // steady reports whether the reference has shown the same value for a fact in every run, and the target never that value.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -73,8 +74,10 @@ type Trial struct {
 	// Exact is set if a mask says how far the answer may vary, so that no variation of the reference excuses more.
 	Exact bool
 	// EvenHanded is set for two builds, which must pass against themselves. An irregular failure of the reference is then looked for on
-	// the target just as long, and no answer has to follow a pattern that the reference's own do not.
+	// the target just as long.
 	EvenHanded bool
+	// Learn is set if only the fields in which the reference's answers differ are noise. It returns their mask.
+	Learn func(answers [][]string) noise.Mask
 	// Runs is the number of reruns in a round, and Parallel how many of them run at once.
 	Runs, Parallel int
 	// Rounds, if not zero, is the user's limit on the rounds of reruns.
@@ -193,7 +196,7 @@ func (tr *Trial) needsControl(t Tally, round int, runs []Run) bool {
 	case round == 0 || t.Hits < t.Runs && (!tr.OfReference || tr.EvenHanded):
 		return true
 	}
-	return round < rounds && Varies(undisturbed(runs))
+	return round < rounds && noise.Varies(undisturbed(runs))
 }
 
 // Repeat calls run n times, at most parallel at once, and returns the results in order. It leaves out the calls during which ctx ended,
@@ -234,14 +237,27 @@ func (tr *Trial) noise(runs []Run) (n int) {
 			n++
 		}
 	}
-	hits := slices.DeleteFunc(slices.Clone(runs), func(r Run) bool { return !r.Hit })
-	wrong := func(r Run) bool {
-		return !among(all, r.Target) && (tr.Exact || !withinVariation(undisturbed(runs), r.Target)) && (!tr.EvenHanded || !erratic(all, r.Target))
+	var hits [][]string
+	for _, r := range runs {
+		if r.Hit {
+			hits = append(hits, r.Target)
+		}
 	}
-	if len(hits) == 0 || slices.ContainsFunc(hits, wrong) {
-		return 0
+	unseen, plain := slices.DeleteFunc(slices.Clone(hits), func(got []string) bool { return among(all, got) }), undisturbed(runs)
+	switch {
+	case len(hits) == 0:
+	case len(unseen) == 0:
+		return n
+	case tr.Exact || !noise.Varies(plain):
+	case tr.Learn != nil && tr.Learn(plain).Covers(plain[0], unseen),
+		tr.Learn == nil && !slices.ContainsFunc(unseen, func(got []string) bool { return !noise.Explains(plain, got) }):
+		return n
 	}
-	return n
+	return 0
+}
+
+func among(answers [][]string, got []string) bool {
+	return got != nil && slices.ContainsFunc(answers, func(a []string) bool { return slices.Equal(a, got) })
 }
 
 // undisturbed returns the answers that the reference gave when it ran as the case says.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
 // Each side gives its answers in turn, and repeats the last. The first pair is the observation. Commas separate the lines of an answer.
@@ -49,7 +50,7 @@ func TestRulings(t *testing.T) {
 		reference, target := next(tc.reference), next(tc.target)
 		rerun := func(context.Context) judge.Run {
 			r := judge.Run{Reference: reference(), Target: target()}
-			r.Hit = judge.Varies([][]string{r.Reference, r.Target})
+			r.Hit = noise.Varies([][]string{r.Reference, r.Target})
 			return r
 		}
 		trial := judge.Trial{

@@ -34,6 +34,7 @@ const (
 	FastClock       Outcome = "fast-clock"
 	Retried         Outcome = "retried"
 	Varies          Outcome = "varies"
+	Transient       Outcome = "transient"
 	UnstableCase    Outcome = "unstable-case"
 	Inherited       Outcome = "inherited"
 	InheritedUnsafe Outcome = "inherited-unsafe"
@@ -105,7 +106,7 @@ var rules = []Rule{
 		Meaning: "The target failed, and the time ran out before the reference got the same input.",
 	},
 
-	{Outcome: Masked, Kind: KindExcused, Meaning: "The answers are equal once a named mask has hidden a field that varies."},
+	{Outcome: Masked, Kind: KindExcused, Meaning: "The answers are equal once a named or learned mask has hidden a field that varies."},
 	{Outcome: Accepted, Kind: KindExcused, Meaning: "A baseline accepts the difference."},
 	{Outcome: Defended, Kind: KindExcused, Meaning: "The ledger of a node in hardened mode gives a reason that the contract allows."},
 	{
@@ -113,6 +114,7 @@ var rules = []Rule{
 		Meaning: "The target missed a time limit once, was not much slower than the reference, and passed every retry.",
 	},
 	{Outcome: Settled, Kind: KindExcused, Meaning: "Both sides showed the same value for a fact, but not at the first look."},
+	{Outcome: Transient, Kind: KindExcused, Meaning: "A field that a step filters out differed between two builds, but not in the same way in a retry."},
 	{Outcome: FastClock, Kind: KindExcused, Meaning: "The bundled node failed with an accelerated clock, and passed in real time."},
 	{
 		Outcome: Retried, Kind: KindExcused, FlakyExit: ExitInconclusive,

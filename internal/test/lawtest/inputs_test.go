@@ -191,6 +191,56 @@ func TestNoConnectionComes(t *testing.T) {
 	}
 }
 
+const ping = `node a cluster-node-timeout=60000
+----
+ok
+
+puppet p role=master
+----
+ok
+
+p dial a
+----
+ok
+
+p send PING
+----
+ok
+
+p recv PONG within=5s link=out
+----
+<any>
+
+p send PING
+----
+ok
+
+p recv PONG within=5s link=out show=extensions
+`
+
+// Packets of a type and with an extension that slotdiff does not know are answers like any other.
+func TestUnknownPackets(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	newer := build{Label: development, NewPackets: true}
+	c := casetest.Parse(t, "x.case", ping+"----\n")
+	if r := open(t, newer, newer).run(t, c); r.exit() != outcome.ExitOK || r.Steps.Of(outcome.KindNotCompared) > 0 {
+		t.Errorf("against itself: %s", r)
+	}
+	if r := open(t, build{}, newer).run(t, c); r.exit() != outcome.ExitDifferent || !r.blames("show=extensions") {
+		t.Errorf("only the target sends them: %s", r)
+	}
+}
+
+// A regression that shows in most runs, but not in all, is no rare difference.
+func TestIntermittentRegression(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	if r := open(t, build{}, build{}).run(t, draw(t, rand.New(rand.NewPCG(1, 1)), "often:B")); !r.blames("often:B") {
+		t.Errorf("it is hidden: %s", r)
+	}
+}
+
 // A difference whose retries the time limit cuts off is not shown as new.
 func TestMaxTimeBlamesNothingUnconfirmed(t *testing.T) {
 	longtest.Slow(t)

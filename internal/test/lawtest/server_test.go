@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/node/server"
+	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -37,6 +38,10 @@ type build struct {
 	Label string
 	// Swaps replaces the first words of a request. The replacements "crash" and "vary" are those faults.
 	Swaps map[string]string
+	// Rewrites replaces texts in replies.
+	Rewrites map[string]string
+	// NewPackets sends peers a packet of an unknown type before each PONG, and gives that an unknown extension with random bytes.
+	NewPackets bool
 	// Lacks are the commands that the build does not know.
 	Lacks []string
 	// Refuses is a directive with which the build does not start.
@@ -62,6 +67,8 @@ const (
 	state  = "state"  // the right reply, and another host name afterwards
 	drop   = "drop"   // no reply, the first time
 	stall  = "stall"  // a random reply the first time, and none after that
+	noisy  = "noisy"  // a reply with a random field on every build, and another value in its neighbor on the named ones
+	often  = "often"  // another reply two times out of three
 )
 
 const (
@@ -140,9 +147,32 @@ func (b *build) relayBus(peer, node net.Conn) {
 	}
 	go func() {
 		defer peer.Close()
+		if b.NewPackets {
+			addToPackets(peer, node)
+		}
 		_, _ = io.Copy(peer, node) // the link is closed either way
 	}()
 	_, _ = io.Copy(node, peer) // the link is closed either way
+}
+
+func addToPackets(peer io.Writer, node io.Reader) {
+	for {
+		frame := make(bus.View, bus.HeaderLen)
+		if _, err := io.ReadFull(node, frame); err != nil {
+			return
+		}
+		body, _ := io.ReadAll(io.LimitReader(node, int64(frame.TotLen())-bus.HeaderLen)) // the next read fails too
+		if frame = append(frame, body...); frame.Type() == bus.TypePong {
+			other := slices.Clone(frame[:bus.HeaderLen])
+			other.SetType(77)
+			other.SetTotLen(len(other))
+			frame = append(append(frame, 0, 0, 0, 16, 0, 99, 0, 0), rand.Text()[:8]...)
+			frame.SetExtensions(frame.Extensions() + 1)
+			frame.SetTotLen(len(frame))
+			frame = append(other, frame...)
+		}
+		_, _ = peer.Write(frame) // the other direction ends too
+	}
 }
 
 func (b *build) relayClient(client, node net.Conn) {
@@ -228,10 +258,12 @@ func (b *build) fault(kind string, named bool, words []string) []string {
 		return []string{"TYPE"}
 	case kind == reword:
 		return []string{"ECHO"}
+	case kind == noisy:
+		return []string{"ECHO", fmt.Sprintf("id=%s ok=%t", rand.Text(), !named)}
 	case !named:
 	case kind == crash:
 		panic("the heap is corrupt")
-	case kind == wrong:
+	case kind == wrong, kind == often && b.count()%3 != 2:
 		return []string{"ECHO", "something else"}
 	case kind == vary, kind == stall && b.isFirstTime():
 		return []string{"ECHO", rand.Text()}
@@ -249,7 +281,15 @@ func (b *build) fault(kind string, named bool, words []string) []string {
 	return words
 }
 
-func (b *build) isFirstTime() bool { return os.Mkdir(filepath.Join(b.Dir, "occurred"), 0o755) == nil }
+func (b *build) isFirstTime() bool { return b.count() == 0 }
+
+// count returns how often any start of the build has called it before.
+func (b *build) count() (n int) {
+	for os.IsExist(os.Mkdir(filepath.Join(b.Dir, fmt.Sprint("occurred", n)), 0o755)) {
+		n++
+	}
+	return n
+}
 
 var (
 	version     = regexp.MustCompile(`redis_version:.*\r\n`)
@@ -260,6 +300,9 @@ var (
 func (b *build) reply(text []byte) []byte {
 	if b.Label != "" && bytes.Contains(text, []byte("redis_version:")) {
 		text = version.ReplaceAll(buildID.ReplaceAll(text, []byte("redis_build_id:0123456789abcdef\r\n")), []byte(b.Label+"\r\n"))
+	}
+	for from, to := range b.Rewrites {
+		text = bytes.ReplaceAll(text, []byte(from), []byte(to))
 	}
 	if b.NoReplication {
 		text = replication.ReplaceAll(text, nil)

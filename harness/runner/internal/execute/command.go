@@ -107,6 +107,9 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 		if fields != nil && len(args) == 1 && strings.EqualFold(args[0], "COMMAND") {
 			v = keyPlaces(v)
 		}
+		if fields != nil && !v.IsError() {
+			out.whole = new(v)
+		}
 		if v, err = keepFields(v, fields); err != nil {
 			return Output{}, err
 		}
@@ -158,13 +161,16 @@ func keyPlaces(table resp.Value) resp.Value {
 		return table
 	}
 	var text []byte
+	malformed := 0
 	for _, entry := range table.Elems {
-		if e := entry.Elems; len(e) >= 6 {
+		if e := entry.Elems; len(e) < 6 {
+			malformed++
+		} else {
 			text = fmt.Appendf(text, "%s:arity=%s first=%s last=%s step=%s\n", bytes.ToLower(e[0].Str),
 				memberText(e[1]), memberText(e[3]), memberText(e[4]), memberText(e[5]))
 		}
 	}
-	return resp.Value{Kind: resp.Bulk, Str: text}
+	return resp.Value{Kind: resp.Bulk, Str: fmt.Appendf(text, "malformed-entries:%d\n", malformed)}
 }
 
 // keepFields reduces a text of field:value lines, a map, or a list of maps, to the named ones.

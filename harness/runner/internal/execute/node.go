@@ -38,6 +38,8 @@ type node struct {
 
 	lastSent map[string]string // by connection, the name of the last command that the verb send has sent
 
+	stopTraffic func() error // nil unless a client of the verb traffic runs
+
 	origin state.Origin // what it showed when it started, if the side takes a full snapshot
 
 	movedTo    uint16   // the client port from CONFIG SET; zero if unchanged

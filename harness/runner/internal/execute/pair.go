@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/diff"
+	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Between two builds a case is only an input. An expected block says when a wait is over, and a side that leaves it has still answered.
@@ -86,6 +88,40 @@ func (l *Lockstep) allHaveSurplus(st *verb.Reading) bool {
 		n := s.nodes[st.Actor]
 		return n == nil || n.conns[st.Conn].Closed() || !n.conns[st.Conn].Surplus(true)
 	})
+}
+
+// filtered returns the fields of a reply that a step has not asked for.
+func (s *side) filtered(st *verb.Reading, out Output) *verdict.Filtered {
+	q := verb.QuestionOf(st.Op)
+	if !s.pair || out.whole == nil || q == nil {
+		return nil
+	}
+	others := slices.DeleteFunc(fieldNames(*out.whole), func(name string) bool { return slices.Contains(q.Fields, name) })
+	v, err := keepFields(*out.whole, others)
+	if err != nil || len(others) == 0 {
+		return nil
+	}
+	lines, _ := mask.Apply(mask.Context{Kind: out.Kind}, s.names.FoldLines(valueLines(v, others)))
+	return &verdict.Filtered{Command: out.Kind, Lines: lines}
+}
+
+// fieldNames lists what a filter could keep of a reply.
+func fieldNames(v resp.Value) (names []string) {
+	for line := range strings.Lines(string(v.Str)) {
+		if name, _, ok := strings.Cut(line, ":"); ok {
+			names = append(names, name)
+		}
+	}
+	if v.Kind == resp.Map {
+		v.Elems = []resp.Value{v}
+	}
+	for _, entry := range v.Elems {
+		for pair := range slices.Chunk(entry.Elems, 2) {
+			names = append(names, string(pair[0].Str))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // noteDeparture notes whether an answer shows that the side has left the script, and whether later steps may wait in vain.

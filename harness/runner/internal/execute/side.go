@@ -139,6 +139,8 @@ type Output struct {
 	unexecuted string
 	// lacks is what the server does not have that the step needs.
 	lacks string
+	// whole is the reply before a filter. It is nil without one.
+	whole *resp.Value
 	// exact holds values that the lines do not show but on which nodes must also agree.
 	exact string
 }
@@ -166,7 +168,7 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 	}
 	remarks := Remarks{Unreadable: out.unreadable, LastLogLine: s.lastLogLine}
 	a.Lacks, a.Surplus, a.NoCommand = out.lacks, out.surplus, s.server.NoCommand(out.Kind, out.Lines)
-	a.Unexecuted = out.unexecuted
+	a.Unexecuted, a.Filtered = out.unexecuted, s.filtered(st, out)
 	var need *oracle.NeedError
 	switch {
 	case errors.As(err, &need):
@@ -316,6 +318,9 @@ func (s *side) close() *verdict.Side {
 	for _, name := range s.order {
 		n := s.nodes[name]
 		n.closeConns()
+		if n.stopTraffic != nil {
+			_ = n.stopTraffic() // the case has ended before the step that would have asked
+		}
 		n.down = true
 		ev.NodeLogs[s.fileName(n)] += n.live.Log()
 		if conf, err := n.live.ReadFile("nodes.conf"); err == nil {

@@ -1,0 +1,33 @@
+package matrix
+
+import (
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
+)
+
+// Learn is [noise.Learn] for the answers to the step on a line. Each cell of a row gets a mask of its own.
+func Learn(c *scenario.Case, line int, blocks [][]string) noise.Mask {
+	cells := SheetOf(c).Cells(line)
+	if len(cells) == 0 {
+		return noise.Learn(blocks)
+	}
+	answers := make([][][]string, len(cells))
+	for _, block := range blocks {
+		for i, answer := range Decode(cells, block) {
+			answers[i] = append(answers[i], Lines(answer))
+		}
+	}
+	masks := make([]noise.Mask, len(cells))
+	for i := range cells {
+		masks[i] = noise.Learn(answers[i])
+	}
+	return func(block []string) []string {
+		own := Decode(cells, block)
+		for i, answer := range own {
+			own[i] = strings.Join(masks[i](Lines(answer)), lineBreak)
+		}
+		return Encode(cells, own)
+	}
+}
