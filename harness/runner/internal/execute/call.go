@@ -59,6 +59,8 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 		return c.disk(op)
 	case *verb.Handover:
 		return c.handover(ctx, op)
+	case *verb.Traffic:
+		return c.traffic(ctx, op)
 	case *verb.Exits:
 		return c.exits(ctx, op)
 	case *verb.StartPuppet:

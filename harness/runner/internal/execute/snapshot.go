@@ -31,6 +31,10 @@ func (n *node) view(ctx context.Context, v verb.View) (Output, error) {
 		return keysView(ctx, n)
 	case verb.ViewScan:
 		return scanView(ctx, n)
+	case verb.ViewMatches:
+		return scanView(ctx, n, "MATCH", "*")
+	case verb.ViewOwners:
+		return ownersView(ctx, n)
 	case verb.ViewConf:
 		return confView(n)
 	case verb.ViewState:

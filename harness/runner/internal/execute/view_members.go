@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"sort"
 	"strings"
@@ -59,6 +60,30 @@ func memberRows(text string) (rows [][]string, rank map[string]int) {
 		rank[e] = len(rank) + 1
 	}
 	return rows, rank
+}
+
+// ownersView sums up the three slot maps, which may be too long for a case.
+func ownersView(ctx context.Context, n *node) (Output, error) {
+	c, err := n.conn(ctx, "")
+	if err != nil {
+		return Output{}, err
+	}
+	out := Output{Kind: "owners"}
+	for _, sub := range []string{"NODES", "SLOTS", "SHARDS"} {
+		reply, err := c.Do("CLUSTER", sub)
+		if err != nil {
+			return n.noReply(ctx, out, err)
+		}
+		var lines []string
+		for id, slots := range client.Owners(sub, reply) {
+			lines = append(lines, n.names.Fold(fmt.Sprintf("%s %s: %d slots, crc %08x", sub, id, slots.Len(), crc32.ChecksumIEEE(slots.AppendWire(nil)))))
+		}
+		if slices.Sort(lines); reply.IsError() {
+			lines = []string{sub + " -" + string(reply.Str)}
+		}
+		out.Lines = append(out.Lines, lines...)
+	}
+	return out, nil
 }
 
 // shardView lists each node in nodes.conf with the first node of its shard, by name. The shard ids themselves go into Output.exact.

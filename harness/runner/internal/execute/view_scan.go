@@ -13,14 +13,14 @@ import (
 const maxScanPages = 50_000
 
 // scanView walks the keys as clients do. Cursors, the order of the keys and repeats are each server's own, so it shows only the set.
-func scanView(ctx context.Context, n *node) (Output, error) {
+func scanView(ctx context.Context, n *node, options ...string) (Output, error) {
 	c, err := n.conn(ctx, "")
 	if err != nil {
 		return Output{}, err
 	}
 	out, keys, cursor := Output{Kind: "SCAN"}, map[string]bool{}, "0"
 	for range maxScanPages {
-		page, err := c.Do("SCAN", cursor, "COUNT", "2")
+		page, err := c.Do(append([]string{"SCAN", cursor, "COUNT", "2"}, options...)...)
 		if err != nil {
 			return n.noReply(ctx, out, err)
 		}

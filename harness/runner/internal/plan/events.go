@@ -18,7 +18,7 @@ const (
 	EventNone      Event = iota // the step runs as written
 	EventPrepare                // it only readies Redis for a later event, and is left out
 	EventDeath                  // it kills a node, which keeps its slots
-	EventReturn                 // it restarts a node, which then needs the topology again
+	EventReturn                 // it restarts a node, which then gets the topology again, unless it is to do without
 	EventPromotion              // it has a replica swap roles with its master, which the hook does instead
 )
 
@@ -50,7 +50,7 @@ func (p *Plan) followEvents() bool {
 			current = step.Before.Clone()
 		}
 		dead[node] = event == EventDeath
-		if event == EventDeath {
+		if restart, ok := st.Op.(*verb.Restart); event == EventDeath || ok && restart.Unaided {
 			continue
 		}
 		if event == EventPromotion && !promote(current, node) {

@@ -163,7 +163,7 @@ func New(c *verb.Case) *Plan {
 // showsTopology reports whether the answer to a step depends on which node has which slots.
 func showsTopology(st *verb.Reading) bool {
 	return sends(st, "CLUSTER INFO", "CLUSTER NODES", "CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER SLOT-STATS") ||
-		views(st, verb.ViewNodes, verb.ViewInfo, verb.ViewSlots, verb.ViewShards, verb.ViewState, verb.ViewMembers) ||
+		views(st, verb.ViewNodes, verb.ViewInfo, verb.ViewSlots, verb.ViewShards, verb.ViewState, verb.ViewMembers, verb.ViewOwners) ||
 		slices.ContainsFunc(st.Step.Expect, func(line string) bool { return strings.Contains(line, "CLUSTERDOWN") })
 }
 

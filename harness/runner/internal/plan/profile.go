@@ -50,6 +50,7 @@ func (p *Plan) concernsCluster(st *verb.Reading) bool {
 		return false
 	}
 	return mentions(st, "CLUSTER", "ASKING", "READONLY", "READWRITE", "SSUBSCRIBE", "SPUBLISH") ||
-		verb.Has[*verb.Snapshot](st) && views(st, verb.ViewNodes, verb.ViewInfo, verb.ViewSlots, verb.ViewShards, verb.ViewState, verb.ViewScan) ||
+		verb.Has[*verb.Snapshot](st) && views(st, verb.ViewNodes, verb.ViewInfo, verb.ViewSlots, verb.ViewShards, verb.ViewState, verb.ViewScan,
+			verb.ViewMatches, verb.ViewOwners) ||
 		slices.ContainsFunc(st.Step.Expect, answersCluster.MatchString)
 }

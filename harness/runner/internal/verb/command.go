@@ -22,7 +22,7 @@ var verbCommand = &Verb{
 	Doc: "Sends one RESP command and reads its reply, including any push messages before it. A connection is opened when it is first " +
 		"used and stays open until the case ends; without a name it is the node's default connection. After a pipe, only the named " +
 		"lines of a `field:value` text are kept, in that order; also members of a map, and entries of a bare COMMAND with the " +
-		"places of their keys. `closed` means that the server closed the connection, `nothing` that " +
+		"places of their keys, or the count `malformed-entries`. `closed` means that the server closed the connection, `nothing` that " +
 		"it is alive but did not reply within five seconds.",
 	read: func(r *reader) Op {
 		words, fields := r.pipe(r.words)

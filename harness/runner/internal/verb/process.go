@@ -29,6 +29,8 @@ type Restart struct {
 	Node string
 	// Other replaces the node with the other server of a mixed cluster.
 	Other bool
+	// Unaided leaves the node with the topology that it has saved, even if the server gets its topology from a hook.
+	Unaided bool
 }
 
 func (*Restart) isOp() {}
@@ -40,17 +42,22 @@ const makeOther = "other"
 const RestartName = "restart"
 
 var verbRestart = &Verb{
-	Name: RestartName, Where: OnLine, Usage: "restart NODE [make=other]", fixed: -1,
+	Name: RestartName, Where: OnLine, Usage: "restart NODE [make=other] [hook=no]", fixed: -1,
 	Doc: "Starts a node again with its ports, configuration and files, killing it first if it runs, and waits until it accepts " +
 		"connections. The target's node starts after the reference's. With `make=other` the other server of a mixed cluster takes its " +
-		"place, with the same ports, directives and nodes.conf; on the reference's side that is real Redis again.",
+		"place, with the same ports, directives and nodes.conf; on the reference's side that is real Redis again. With `hook=no` " +
+		"a [topology hook](porting.md#the-topology-hook) is not called afterwards.",
 	read: func(r *reader) Op {
-		r.options(scenario.MakeKey)
+		r.options(scenario.MakeKey, "hook")
 		text, other := r.text(scenario.MakeKey)
 		if other && text != makeOther {
 			r.fail("%s=%s: want %s=%s", scenario.MakeKey, text, scenario.MakeKey, makeOther)
 		}
-		return &Restart{r.node(), other}
+		hook, unaided := r.text("hook")
+		if unaided && hook != "no" {
+			r.fail("hook=%s: want hook=no", hook)
+		}
+		return &Restart{r.node(), other, unaided}
 	},
 }
 

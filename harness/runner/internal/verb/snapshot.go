@@ -24,6 +24,8 @@ var verbSnapshot = &Verb{
 	Doc: "Prints one masked view of a node's state:\n\n" +
 		"- `nodes`, `info`, `slots`, `shards`, `links`: the CLUSTER subcommand of that name\n" +
 		"- `keys`: every key with its type, by slot\n- `scan`: the keys that SCAN returns when its cursor is followed to the end, sorted\n" +
+		"- `matches`: the same with `MATCH *`\n" +
+		"- `owners`: how many slots each master has according to CLUSTER NODES, SLOTS and SHARDS, with a checksum of them\n" +
 		"- `conf`: nodes.conf on disk\n" +
 		"- `state`: the nodes, the cluster state and epochs, and the number of keys\n" +
 		"- `members`: what all members must converge on: each node's id, address, flags, master, config epoch rank and slots\n" +
@@ -68,13 +70,18 @@ const (
 	ViewLinks    View = "links"
 	ViewKeys     View = "keys"
 	ViewScan     View = "scan"
+	ViewMatches  View = "matches"
+	ViewOwners   View = "owners"
 	ViewConf     View = "conf"
 	ViewState    View = "state"
 	ViewMembers  View = "members"
 	ViewShardIDs View = "shardids"
 )
 
-var views = []View{ViewNodes, ViewInfo, ViewSlots, ViewShards, ViewLinks, ViewKeys, ViewScan, ViewConf, ViewState, ViewMembers, ViewShardIDs}
+var views = []View{
+	ViewNodes, ViewInfo, ViewSlots, ViewShards, ViewLinks, ViewKeys, ViewScan, ViewMatches, ViewOwners, ViewConf, ViewState, ViewMembers,
+	ViewShardIDs,
+}
 
 // OfFile reports whether the view reads one of the node's files.
 func (v View) OfFile() bool { return v == ViewConf || v == ViewShardIDs }
