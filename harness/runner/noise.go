@@ -7,8 +7,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
-// applyLearned hides what the reference has been seen to vary in at a step.
+// applyLearned hides the versions of two builds, and what the reference has been seen to vary in at a step.
 func (r *run) applyLearned(step *verdict.Step) {
+	if r.cfg.OnlyNew && step.Oracle != nil && step.Target != nil {
+		noise.MaskVersions(step.Oracle, step.Target, r.cfg.Oracle.Identity().Version, r.cfg.Target.Identity().Version)
+	}
 	for _, a := range []*verdict.Answer{step.Oracle, step.Target} {
 		if hide := r.cfg.learned[step.Line]; hide != nil && a != nil && a.Fault == nil {
 			a.Lines, a.Masks = hide(a.Lines), append(a.Masks, noise.Name)

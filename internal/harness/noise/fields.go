@@ -27,8 +27,12 @@ type fieldState struct {
 	changed                   bool // the builds differ in it
 }
 
-// ofBuild matches the fields that say which build a server is, or how much memory it takes.
-var ofBuild = regexp.MustCompile(`(^|_)(version|server|server_name|modules|git_dirty|release_stage|mem|memory)($|_)`)
+// No two instances show these fields to be noise. ofBuild matches those that say which build a server is or how much memory it takes, and
+// ofDriver, after the command, those that count the connections and commands with which each kind of driver awaits its servers.
+var (
+	ofBuild  = regexp.MustCompile(`(^|_)(version|server|server_name|modules|git_dirty|release_stage|mem|memory)($|_)`)
+	ofDriver = regexp.MustCompile(`^(HELLO id$|INFO (cmdstat|latency_percentiles_usec)_(hello|ping|info)\b)`)
+)
 
 // repeats is how often a difference must come again before the judge sees it. A run has dozens of fields that chance decides.
 const repeats = 4
@@ -150,7 +154,7 @@ func (f *Fields) state(at field) fieldState {
 	defer f.mu.Unlock()
 	state, ok := f.known[at]
 	if !ok {
-		state.valueVaries = ofBuild.MatchString(at.name)
+		state.valueVaries = ofBuild.MatchString(at.name) || ofDriver.MatchString(at.command+" "+at.name)
 		state.comesAndGoes = state.valueVaries
 		if f.known == nil {
 			f.known = map[field]fieldState{}

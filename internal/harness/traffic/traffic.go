@@ -4,11 +4,11 @@
 package traffic
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -49,17 +49,15 @@ func (c *Client) Start(ctx context.Context) (stop func() error) {
 			case <-time.After(pause):
 			}
 		}
-		if err == nil {
-			err = c.add(ctx, -c.writes)
-		}
-		for _, conn := range c.conns {
-			conn.Close()
-		}
 	}()
 	return func() error {
 		close(stopped)
 		<-done
-		return err
+		_, unset := c.write(ctx, "SET", c.Key, "0") // even after a failure, so that later steps do not depend on when it came
+		for _, conn := range c.conns {
+			conn.Close()
+		}
+		return cmp.Or(err, unset)
 	}
 }
 
@@ -74,7 +72,7 @@ func (c *Client) round(ctx context.Context) error {
 	case code(replies[1]) == "LOADING":
 		return c.checkHealth(ctx)
 	}
-	return c.add(ctx, 1)
+	return c.increment(ctx)
 }
 
 // checkHealth fails if the first node calls itself online while it loads its data.
@@ -93,39 +91,44 @@ func (c *Client) checkHealth(ctx context.Context) error {
 	return nil
 }
 
-// add changes the counter, wherever the cluster sends the write.
-func (c *Client) add(ctx context.Context, n int64) error {
-	write := []string{"INCR", c.Key}
-	if n != 1 {
-		write = []string{"INCRBY", c.Key, strconv.FormatInt(n, 10)}
+// increment makes one write, and checks its result.
+func (c *Client) increment(ctx context.Context) error {
+	reply, err := c.write(ctx, "INCR", c.Key)
+	switch c.writes++; {
+	case err != nil:
+		return err
+	case reply.Int > c.writes:
+		return fmt.Errorf("a write to %s was applied more than once", c.Key)
+	case reply.Int < c.writes:
+		return fmt.Errorf("an acknowledged write to %s was lost", c.Key)
 	}
-	at, commands := c.First, [][]string{write}
+	return nil
+}
+
+// write returns the reply of the node to which the cluster sends a command.
+func (c *Client) write(ctx context.Context, command ...string) (resp.Value, error) {
+	at, commands := c.First, [][]string{command}
 	for end := time.Now().Add(slowdown.Limit(ctx, patience)); ; {
 		replies, err := c.ask(ctx, at, commands...)
 		if err != nil {
-			return err
+			return resp.Value{}, err
 		}
 		reply := replies[len(replies)-1]
-		words := strings.Fields(string(reply.Str))
-		switch {
-		case reply.Kind == resp.Integer && reply.Int == c.writes+n:
-			c.writes += n
-			return nil
-		case reply.Kind == resp.Integer && reply.Int > c.writes+n:
-			return fmt.Errorf("a write to %s was applied more than once", c.Key)
-		case reply.Kind == resp.Integer:
-			return fmt.Errorf("an acknowledged write to %s was lost", c.Key)
-		case time.Now().After(end) || !slices.Contains([]string{"MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING"}, code(reply)):
-			return fmt.Errorf("a write to %s is refused: %s", c.Key, strings.TrimSpace(resp.Text(reply)))
-		case words[0] == "MOVED", words[0] == "ASK":
+		switch kind := code(reply); {
+		case !reply.IsError():
+			return reply, nil
+		case time.Now().After(end) || !slices.Contains([]string{"MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING"}, kind):
+			return reply, fmt.Errorf("a write to %s is refused: -%s", c.Key, reply.Str)
+		case kind == "MOVED", kind == "ASK":
+			words := strings.Fields(string(reply.Str))
 			if at, err = netip.ParseAddrPort(words[len(words)-1]); err != nil {
-				return fmt.Errorf("a redirect names no address: -%s", reply.Str)
+				return reply, fmt.Errorf("a redirect names no address: -%s", reply.Str)
 			}
-			if commands = [][]string{write}; words[0] == "ASK" {
-				commands = [][]string{{"ASKING"}, write}
+			if commands = [][]string{command}; kind == "ASK" {
+				commands = [][]string{{"ASKING"}, command}
 			}
 		default:
-			at, commands = c.First, [][]string{write}
+			at, commands = c.First, [][]string{command}
 			time.Sleep(pause)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -58,12 +57,14 @@ func (c *cluster) reply(at netip.AddrPort, words []string) string {
 		c.odd[request] = odd[1:]
 		return odd[0]
 	}
-	if !strings.HasPrefix(request, "INCR") {
-		return "+OK"
+	switch request {
+	case "INCR k":
+		c.counter++
+		return fmt.Sprint(":", c.counter)
+	case "SET k 0":
+		c.counter = 0
 	}
-	n, _ := strconv.Atoi(append(words, "1")[2]) // the client sends numbers
-	c.counter += n
-	return fmt.Sprint(":", c.counter)
+	return "+OK"
 }
 
 func TestClient(t *testing.T) {
@@ -88,7 +89,7 @@ func TestClient(t *testing.T) {
 		if (err == nil) != (tc.want == "") || !strings.Contains(fmt.Sprint(err), tc.want) {
 			t.Errorf("%s: got %v, want %q", name, err, tc.want)
 		}
-		if got := strings.Join(c.calls, ","); got != tc.reaches || err == nil && c.counter != 0 {
+		if got := strings.Join(c.calls, ","); got != tc.reaches || c.counter != 0 {
 			t.Errorf("%s: the destination got %q, want %q; the counter ends at %d", name, got, tc.reaches, c.counter)
 		}
 	}

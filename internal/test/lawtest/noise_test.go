@@ -24,6 +24,16 @@ func TestLearnedMask(t *testing.T) {
 	}
 }
 
+// A build may name its version in any reply.
+func TestVersionInAReply(t *testing.T) {
+	t.Parallel()
+	old, next := build{Rewrites: map[string]string{"mine": "8.6.3"}}, build{Label: development, Rewrites: map[string]string{"mine": "255.255.255"}}
+	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na ECHO ver.mine\n----\n")
+	if r := open(t, old, next).run(t, c); r.exit() != outcome.ExitOK || r.Steps[outcome.Masked] != 1 {
+		t.Error(r)
+	}
+}
+
 const filtering = `node a
 ----
 ok
