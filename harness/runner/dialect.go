@@ -37,7 +37,7 @@ func (r *run) clash() string {
 	}
 	id := redis.Driver.Identity()
 	claimed := oracle.Identity{Version: cmp.Or(id.RedisVersion, id.Version)}
-	if r.cfg.OnlyNew && !redis.Server.SendsSecret || !r.cfg.OnlyNew && !claimed.AtLeast(8, 0) {
+	if r.cfg.OnlyNew && !redis.Server.HasSecret || !r.cfg.OnlyNew && !claimed.AtLeast(8, 0) {
 		return ""
 	}
 	return fmt.Sprintf("%s reads the internal secret of %s as an address for clients, so they cannot share a cluster",

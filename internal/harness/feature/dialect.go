@@ -2,8 +2,6 @@ package feature
 
 import (
 	"context"
-	"io"
-	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/oracle"
@@ -28,11 +26,14 @@ func ReferenceDialect(reference, target oracle.Identity, found bus.Dialect) bus.
 	return DialectOf(reference)
 }
 
-// askMigrateSlots finds out whether a node that speaks Valkey's dialect has its atomic migration too.
-func (p *prober) askMigrateSlots(ctx context.Context) {
+// askAboutDialect finds out whether a node that speaks Valkey's dialect has its atomic migration too, and one that speaks Redis's its secret.
+func (p *prober) askAboutDialect(ctx context.Context) {
 	if p.found.Dialect == bus.Valkey {
 		_, refusal := p.try(ctx, "CLUSTER", "GETSLOTMIGRATIONS")
 		p.found.MigratesSlots = refusal == ""
+	} else if !p.found.Lacks.Has(Bus) {
+		_, refusal := p.try(ctx, "AUTH", "internal connection", "wrong")
+		p.found.HasSecret = strings.Contains(refusal, "internal password")
 	}
 }
 
@@ -43,22 +44,4 @@ func IsMigrateSlots(first, second string) bool {
 		return true
 	}
 	return false
-}
-
-// longestAnswer bounds the PONG of a node that knows no other.
-const longestAnswer = 1 << 16
-
-// readUpTo extends b to n bytes, or by as many as come.
-func readUpTo(r io.Reader, b []byte, n int) []byte {
-	rest, _ := io.ReadAll(io.LimitReader(r, int64(n-len(b))))
-	return append(b, rest...)
-}
-
-func hasSecret(frame []byte) bool {
-	packet, err := new(bus.Decoder).Decode(frame)
-	if err != nil {
-		return false
-	}
-	pong, ok := packet.Body.(*bus.Ping)
-	return ok && slices.ContainsFunc(pong.Exts, func(e bus.Extension) bool { return e.Type == bus.ExtSecret })
 }

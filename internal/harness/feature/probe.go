@@ -33,10 +33,10 @@ type Server struct {
 	StartsFull bool
 	// Dialect is that of the node's answer on the bus.
 	Dialect bus.Dialect
-	// SendsSecret is set if that answer has the extension in which Redis sends its internal secret.
-	SendsSecret bool
 	// MigratesSlots is set if the server has Valkey's atomic migration, CLUSTER MIGRATESLOTS.
 	MigratesSlots bool
+	// HasSecret is set if the server has Redis's internal secret, which it sends on the bus. A stranger gets no packet that shows it.
+	HasSecret bool
 	// Untried are the features that count as present although the probe could not show them.
 	Untried Set
 	// ClusterOff is set if the server neither says that it is in cluster mode nor answers any CLUSTER command.
@@ -223,7 +223,7 @@ func (p *prober) ask(ctx context.Context) {
 		})
 	}
 	wg.Wait()
-	p.askMigrateSlots(ctx)
+	p.askAboutDialect(ctx)
 	p.askReplies(ctx)
 	p.askAdmin(ctx) // late, because it changes the node
 	p.askUnknown(ctx)
@@ -331,13 +331,10 @@ func (p *prober) askBus(ctx context.Context) {
 		}
 	}
 	if err == nil && string(signature) == bus.Signature {
-		frame := readUpTo(c, signature, bus.HeaderLen) // a short answer shows no dialect
-		if v := bus.View(frame); v.Whole() {
-			frame = readUpTo(c, frame, min(int(v.TotLen()), longestAnswer))
-		}
+		rest, _ := io.ReadAll(io.LimitReader(c, int64(bus.HeaderLen-len(signature)))) // a short answer shows no dialect
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.found.Dialect, p.found.SendsSecret = bus.Detect(frame), hasSecret(frame)
+		p.found.Dialect = bus.Detect(slices.Concat(signature, rest))
 		return
 	}
 	if client.Health(ctx, p.node) == nil {

@@ -26,13 +26,13 @@ func probe(t *testing.T, d oracle.Driver) *Server {
 
 func TestRedisLacksNothing(t *testing.T) {
 	if s := probe(t, oracletest.Redis(t)); s.Lacks != 0 || s.Missing != 0 || s.Refused != nil || s.StartsFull ||
-		s.Problems != nil || s.ClusterOff || s.Dialect != bus.Redis || s.MigratesSlots {
+		s.Problems != nil || s.ClusterOff || s.Dialect != bus.Redis || s.MigratesSlots || !s.HasSecret {
 		t.Errorf("%+v", s)
 	}
 }
 
 func TestValkeyShowsItsDialect(t *testing.T) {
-	if s := probe(t, oracletest.Server(t, "valkey", "9.1")); s.Dialect != bus.Valkey || !s.MigratesSlots {
+	if s := probe(t, oracletest.Server(t, "valkey", "9.1")); s.Dialect != bus.Valkey || !s.MigratesSlots || s.HasSecret {
 		t.Errorf("%+v", s)
 	}
 }
