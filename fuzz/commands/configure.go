@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -40,27 +41,39 @@ func (bed *testbed) configure(t *cmdgen.Topology) error {
 	return nil
 }
 
-// probeDirectives keeps the values that both sides accept. It leaves alone servers that slotdiff has not started.
-func (bed *testbed) probeDirectives() error {
+// probeDirectives keeps the values that both sides accept, and returns for each directive a setting that only one of them does. It leaves
+// alone servers that slotdiff has not started.
+func (bed *testbed) probeDirectives() (disputed [][2]string, err error) {
 	sup := bed.support
 	if !bed.can(oracle.CapFresh) || sup.Lacks.Has(feature.Config) {
-		return nil
+		return nil, nil
 	}
 	for _, d := range cmdgen.Directives {
 		if d.Name == cmdgen.NotifyDirective && (sup.Lacks&(feature.PubSub|feature.RESP3) != 0 || !sup.Has("psubscribe") || !sup.Has("hello")) {
 			continue
 		}
-		for _, s := range bed.sides {
-			var err error
-			if d.Defaults[s.index], d.Values, err = s.acceptedValues(d.Name, d.Values); err != nil {
-				return fmt.Errorf("%s: CONFIG SET %s: %w", s.name, d.Name, err)
+		var accepted [2][]string
+		for i, s := range bed.sides {
+			if d.Defaults[i], accepted[i], err = s.acceptedValues(d.Name, d.Values); err != nil {
+				return nil, fmt.Errorf("%s: CONFIG SET %s: %w", s.name, d.Name, err)
 			}
 		}
-		if len(d.Values) > 0 {
+		onlyOne := func(v string) bool { return slices.Contains(accepted[0], v) != slices.Contains(accepted[1], v) }
+		if at := slices.IndexFunc(d.Values, onlyOne); at >= 0 {
+			disputed = append(disputed, [2]string{d.Name, d.Values[at]})
+		}
+		if d.Values = slices.DeleteFunc(accepted[0], onlyOne); len(d.Values) > 0 {
 			sup.Directives = append(sup.Directives, d)
 		}
 	}
-	return nil
+	return disputed, nil
+}
+
+// queueSetting makes a candidate of a setting that only one of two builds accepts.
+func (e *Engine) queueSetting(t *cmdgen.Topology, name, value string) {
+	note := fmt.Sprintf("only one side accepts CONFIG SET %s %s", name, value)
+	c := caseOf(t, []cmdgen.Op{{Argv: cmdgen.Texts("CONFIG", "SET", name, value)}}, note, 0)
+	e.queued = append(e.queued, triage.Candidate{Case: c, Kind: triage.Divergence, Note: note, Small: true})
 }
 
 // acceptedValues tries values for a directive and restores the present one, which it returns too.

@@ -34,7 +34,8 @@ type Options struct {
 	Probed *runner.Probed
 	// Baseline accepts differences and missing commands. It may be nil.
 	Baseline *baseline.Baseline
-	// OnlyNew says that failures of the oracle do not count, so that they are not shrunk.
+	// OnlyNew says that failures of the oracle do not count, so that they are not shrunk. A setting that only one side accepts
+	// is then a difference.
 	OnlyNew bool
 	// SendKnownBugs sends the commands that trigger a known bug of the oracle's series too; see [campaign.Env.SendsKnownBugs].
 	SendKnownBugs bool
@@ -228,13 +229,18 @@ func (e *Engine) queue(t *cmdgen.Topology, ops []cmdgen.Op, d *difference, seed 
 	first, again := e.notes[d.cause()]
 	note := cmp.Or(first, d.note())
 	e.notes[d.cause()] = note
+	if e.opts.Lockstep {
+		ops = oneAtATime(ops)
+	}
 	c := triage.Candidate{
-		Case: caseOf(t, ops, d.note(), seed), Kind: faultKinds[d.fault][d.side], Note: note, Small: small, Again: again,
+		Case: pipelinedCase(t, ops, d.note(), seed), Kind: faultKinds[d.fault][d.side], Note: note, Small: small, Again: again,
 		Log: d.log, Report: d.report, Late: d.late,
 	}
 	if d.inSnapshot {
 		stream := &c.Case.Sections[len(c.Case.Sections)-1]
 		stream.Steps = append(stream.Steps, runner.FullSnapshotStep())
+	} else if d.fault != faultDiffers && !small { // a window does not show which of its commands the server has failed in
+		c.Part = caseOf(t, ops, d.note(), seed)
 	}
 	if e.inherited(d) {
 		c.Asked = &inquiry.Answer{Inherited: true}

@@ -2,14 +2,28 @@ package commands
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 )
 
-// caseOf returns a self-contained case that sends ops.
+// caseOf returns a self-contained case that sends ops one at a time.
 func caseOf(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64) *scenario.Case {
+	return pipelinedCase(t, oneAtATime(ops), note, seed)
+}
+
+func oneAtATime(ops []cmdgen.Op) []cmdgen.Op {
+	single := slices.Clone(ops)
+	for i := range single {
+		single[i].Last = true
+	}
+	return single
+}
+
+// pipelinedCase returns a self-contained case that sends ops in the windows in which the engine does.
+func pipelinedCase(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64) *scenario.Case {
 	c := &scenario.Case{
 		Path:     fmt.Sprintf("fuzz/commands-%d.case", seed),
 		Comments: []string{"Found by slotdiff fuzz commands, episode seed " + fmt.Sprint(seed) + ".", note},
@@ -23,8 +37,15 @@ func caseOf(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64) *scen
 	for _, n := range append(cmdgen.PuppetNames[:], cmdgen.NodeName) {
 		words[nodeID(n)] = refWord("$" + n + ".id")
 	}
+	first := 0 // of the current window
 	for i, o := range ops {
 		s := scenario.Step{Actor: actorOf(o.Conn)}
+		if i == 0 || !joins(ops, first, i-first) {
+			endsOne := i-first > 1 && o.Conn == ops[first].Conn && o.Mode == cmdgen.ModeCount
+			if first = i; endsOne || i+1 < len(ops) && joins(ops, i, 1) {
+				sec.Steps = append(sec.Steps, scenario.Step{Actor: s.Actor, Words: scenario.Words("window")})
+			}
+		}
 		if o.Mode == cmdgen.ModeAwait {
 			if !replyPending(ops[:i], o.Conn) {
 				continue // the command that it waits for was dropped

@@ -45,8 +45,14 @@ func (e *Engine) prepare(ctx context.Context) error {
 	if err := e.reuse(ctx, t, nil); err != nil {
 		return err
 	}
-	if err := e.bed.probeDirectives(); err != nil {
+	disputed, err := e.bed.probeDirectives()
+	if err != nil {
 		return fmt.Errorf("%w; use --without config to leave the configuration alone", err)
+	}
+	for _, d := range disputed {
+		if e.opts.OnlyNew {
+			e.queueSetting(t, d[0], d[1])
+		}
 	}
 	if err := e.probeExecution(ctx, t); err != nil {
 		return err

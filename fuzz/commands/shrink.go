@@ -43,13 +43,13 @@ type shrinker struct {
 }
 
 // shrink drops commands for as long as the stream shows the same difference: first those unrelated to the last command's slots, then
-// shorter and shorter runs (ddmin). Then it tries a simpler topology, and drops settings and arguments.
+// shorter and shorter runs (ddmin). Then it tries a simpler topology, and drops settings, arguments and pipelines.
 func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) *shrinker {
 	s := &shrinker{e: e, ctx: ctx, deadline: campaign.ShrinkUntil(ctx, e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
 	if d.fault == faultReport {
 		e.bed.sides[d.side].stop() // a process reports once
 	}
-	// One try at a hang takes most of the budget. A case finds the command at once, because it sends one at a time.
+	// One try at a hang takes most of the budget. A case that sends one command at a time finds it at once.
 	if d.fault == faultHang || !s.findCrash() && !s.try(t, ops) {
 		s.ops, s.agreed = tail(ops, d), d.fault == faultDiffers && s.err == nil && ctx.Err() == nil && time.Now().Before(s.deadline)
 		return s
@@ -61,6 +61,7 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 	}
 	s.settings()
 	s.arguments()
+	s.try(s.topo, oneAtATime(s.ops))
 	s.minimal = time.Now().Before(s.deadline)
 	return s
 }

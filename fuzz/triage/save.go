@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -37,6 +38,9 @@ func (t *Triage) save(f *finding) (*Group, error) {
 func (t *Triage) describe(f *finding) Group {
 	g := Ruled(f.tally, f.class())
 	g.Rule(f.ruled)
+	if f.class() == judge.Fatal && f.tally.Hits == 0 && !f.once && !f.cause.Kind.OfOracle() {
+		t.withoutReplay(&g)
+	}
 	switch asked := f.candidate.Asked; {
 	case f.cause.Kind.OfOracle():
 		g.Survival = f.survival
@@ -74,6 +78,14 @@ func (t *Triage) describe(f *finding) Group {
 	}
 	t.excuseBug(&g)
 	return g
+}
+
+// withoutReplay takes the proof from a failure of the target that no input shows again, if only what is new counts. Nothing then says that
+// the reference lacks it: a corrupt heap has another signature each time.
+func (t *Triage) withoutReplay(g *Group) {
+	if t.opts.OnlyNew && !g.Ruling.IsInherited() {
+		g.Confirmed = 0
+	}
 }
 
 // learns reports whether a baseline that is being updated gets an entry for a group.

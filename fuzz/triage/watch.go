@@ -163,6 +163,7 @@ func (t *Triage) Close() error {
 		if HasFailed(t.opts.Oracle, f.signature) { // there is no input to ask with
 			g.Rule(outcome.InheritedUnsafe)
 		}
+		t.withoutReplay(&g)
 		_, err := t.saveSubject(Candidate{Episode: noEpisode}, f.Cause, &Investigation{
 			Group: g, Result: &verdict.Result{Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: time.Now()},
 			Files: []evidence.File{{Name: "target.log", Data: []byte(f.log)}}, Replay: func(string) string { return "" },
@@ -175,10 +176,11 @@ func (t *Triage) Close() error {
 // noEpisode is the episode of a failure that no episode has reported.
 const noEpisode = -1
 
-// shows reports whether a confirmed finding of a kind names a crash report. Any such finding does if report is empty.
+// shows reports whether a confirmed finding of a kind names a crash report. Any such finding does if report is empty. If only what is new
+// counts, a second finding without a replay would add nothing to an unconfirmed one.
 func (t *Triage) shows(kind Kind, report string) bool {
 	return slices.ContainsFunc(t.Groups(), func(g *Group) bool {
-		return g.Kind == kind && g.Reproducible() && strings.Contains(g.Cause, report)
+		return g.Kind == kind && (g.Reproducible() || t.opts.OnlyNew && report != "") && strings.Contains(g.Cause, report)
 	})
 }
 

@@ -12,14 +12,15 @@ import (
 )
 
 // BindForFuzzing is [Baseline.Bind] for a campaign. The built-in lists say how a server differs from Redis 8.6, so they apply only if that
-// is the reference ([Baseline.Against]). The list of the target's version then applies without being named.
+// is the reference ([Baseline.Against]). The list of the target's version then applies without being named, unless it is empty or the
+// sides are two builds.
 func (b *Baseline) BindForFuzzing(id oracle.Identity) {
 	againstRedis := b.reference.SameSeries(oracle.RecordedRelease())
 	for _, d := range b.builtIn {
 		switch named := slices.Index(b.lists, d); {
 		case named >= 0 && !againstRedis:
 			b.lists = slices.Delete(b.lists, named, named+1)
-		case named < 0 && againstRedis && d.Covers(id.Product, id.Version):
+		case named < 0 && againstRedis && !b.onlyNew && len(d.Entries) > 0 && d.Covers(id.Product, id.Version):
 			b.lists = append(b.lists, d)
 		}
 	}

@@ -141,6 +141,22 @@ func TestFuzzEntriesAreAsNarrowAsTheirReasons(t *testing.T) {
 	}
 }
 
+// A list that nobody has named turns no check off if it is empty, or between two builds.
+func TestUnaskedList(t *testing.T) {
+	for target, onlyNew := range map[string]bool{"redis 8.6.3": false, "redis 8.0.6": true} {
+		b, err := baseline.Load(nil, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if onlyNew {
+			b.OnlyNew()
+		}
+		if b.BindForFuzzing(oracle.ParseShort(target)); !b.Current() {
+			t.Errorf("%s has format %d", target, b.Format())
+		}
+	}
+}
+
 // Holding back what breaks the reference turns no check off. A built-in list does.
 func TestCurrentWithoutAFile(t *testing.T) {
 	for reference, want := range map[string]bool{"redis 8.6.3": false, "valkey 9.1.2": true} {

@@ -47,6 +47,7 @@ func (r *run) execution(ctx context.Context) execute.Config {
 	out := execute.Config{
 		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, Pair: cfg.OnlyNew, RetryPing: cfg.Again != nil,
 		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil && !cfg.OldChecks,
+		LeftOut: cfg.leftOut,
 	}
 	if matrix.IsSheet(r.c.Case) {
 		out.ReferenceBugs = cfg.referenceBugs(ctx, r.c.Case)

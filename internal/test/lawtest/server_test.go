@@ -40,6 +40,8 @@ type build struct {
 	Swaps map[string]string
 	// Rewrites replaces texts in replies.
 	Rewrites map[string]string
+	// Piped is a command that runs as EXISTS if it arrives in one piece with another.
+	Piped string
 	// NewPackets sends peers a packet of an unknown type before each PONG, and gives that an unknown extension with random bytes.
 	NewPackets bool
 	// Lacks are the commands that the build does not know.
@@ -187,8 +189,8 @@ func (b *build) relayClient(client, node net.Conn) {
 			_, _ = client.Write(v.Append(nil)) // the other direction ends too
 		}
 	}()
-	isOperator := false
-	for r := resp.NewReader(client, resp.Limits{}); ; {
+	isOperator, in := false, &pieces{Reader: client}
+	for r := resp.NewReader(in, resp.Limits{}); ; {
 		v, err := r.Read()
 		if err != nil || len(v.Elems) == 0 {
 			return
@@ -200,6 +202,9 @@ func (b *build) relayClient(client, node net.Conn) {
 		if slices.Equal(words, []string{"AUTH", operator, "any"}) {
 			isOperator, words = true, []string{"SELECT", "0"}
 		}
+		if in.several && strings.EqualFold(words[0], b.Piped) {
+			words[0] = "EXISTS"
+		}
 		if !isOperator {
 			words = b.request(words)
 		}
@@ -207,6 +212,18 @@ func (b *build) relayClient(client, node net.Conn) {
 			_, _ = node.Write(encode(words...)) // the other direction ends too
 		}
 	}
+}
+
+// pieces notes whether the last read has brought several commands.
+type pieces struct {
+	io.Reader
+	several bool
+}
+
+func (p *pieces) Read(b []byte) (int, error) {
+	n, err := p.Reader.Read(b)
+	p.several = bytes.Contains(b[:n], []byte("\r\n*"))
+	return n, err
 }
 
 func encode(words ...string) []byte {

@@ -47,6 +47,8 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 		return c.sendCommands(ctx, op)
 	case *verb.Recv:
 		return c.recvReplies(ctx, op)
+	case *verb.Window:
+		return c.window(ctx, op)
 	case *verb.Columns:
 		return c.columns(ctx)
 	case *verb.Row:

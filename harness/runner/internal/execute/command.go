@@ -26,7 +26,7 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 		return Output{Lines: []string{"not sent"}, lacks: lacks}, nil
 	}
 	defer c.side.clock.accelerate(blockThreshold)()
-	out, err := c.node.command(ctx, c.Conn, args, op.Fields)
+	out, err := c.exchange(ctx, args, op.Fields)
 	if err == nil && out.replyPending && len(out.Lines) == 1 && c.outlasts(ctx) {
 		out, err = c.node.answer(ctx, c.node.conns[c.Conn], args, op.Fields)
 	}
@@ -34,7 +34,7 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 		c.node.conns[c.Conn].Close() // later commands would wait as long, or take this one's reply
 	}
 	c.node.followPort(ctx, args, out)
-	if conn := c.node.conns[c.Conn]; err == nil && !conn.Closed() && !out.replyPending {
+	if conn := c.node.conns[c.Conn]; err == nil && !conn.Closed() && !out.replyPending && c.node.unread[conn] == 0 {
 		// A stray reply mostly comes in one segment with the one before it. Looking for a later one takes time, so it needs a reason.
 		out.surplus = conn.Surplus(c.side.underTest() && !slices.Equal(c.side.canonical(out).Lines, c.Step.Expect))
 	}

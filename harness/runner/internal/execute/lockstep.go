@@ -39,6 +39,8 @@ type Config struct {
 	Foreign bool
 	// Pair is set if the sides are two builds, of which neither leads. One of them may run alone.
 	Pair bool
+	// LeftOut are the lines of the steps that the case runs without.
+	LeftOut []int
 	// RetryPing pings a node that hangs once more, to tell a slow machine from a hang.
 	RetryPing bool
 	// FinalSnapshot is set if a full snapshot may follow the last step.

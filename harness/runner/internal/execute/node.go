@@ -36,7 +36,8 @@ type node struct {
 	login    []string     // see scenario.Header.Login
 	peer     bool         // it stands in for a puppet
 
-	lastSent map[string]string // by connection, the name of the last command that the verb send has sent
+	lastSent map[string]string    // by connection, the name of the last command that the verb send has sent
+	unread   map[*client.Conn]int // how many replies to the last window are still to be read
 
 	stopTraffic func() error // nil unless a client of the verb traffic runs
 

@@ -47,6 +47,7 @@ type side struct {
 	oracle    oracle.Driver  // starts nodes with make=oracle; equals driver on the oracle side
 	ofOracle  feature.Server // what the probe found of that driver
 	pair      bool
+	leftOut   []int
 	seed      uint64
 	starts    suite.Gate
 	lag       lag
@@ -102,7 +103,7 @@ func newSide(c *verb.Case, traits *plan.Traits, cfg Config, own SideConfig) *sid
 	s := &side{
 		role: own.Role, driver: own.Driver, dialect: own.Dialect, trusted: own.Trusted, hardened: own.Hardened, injected: own.Lie,
 		server: own.Server, builder: own.Builder, waits: own.Waits,
-		pair: cfg.Pair, seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag), retryPing: cfg.RetryPing, proven: cfg.Proofs,
+		pair: cfg.Pair, leftOut: cfg.LeftOut, seed: cfg.Seed, starts: cfg.Starts, lag: lag(cfg.Lag), retryPing: cfg.RetryPing, proven: cfg.Proofs,
 		traits: traits, omit: c.Header.Omit, probeAtEnd: c.Header.ProbeAtEnd, targetOnly: c.Header.TargetOnly, needsX86: c.Declared.X86,
 		snapshots: cfg.FinalSnapshot || traits.Snapshots, strict: cfg.Strict, bothLinks: c.Header.BothLinks,
 		login: c.Header.Login, smallBuffers: c.Header.SmallBuffers,

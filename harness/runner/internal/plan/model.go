@@ -103,7 +103,8 @@ func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 		if m.checkIDs(st); readinessQuery(st) != 0 {
 			return RoleReady, ""
 		}
-	case *verb.Send, *verb.Recv, *verb.CloseConn, *verb.Snapshot, *verb.FullSnapshot, *verb.Agree, *verb.Columns, *verb.Row, *verb.Traffic:
+	case *verb.Send, *verb.Recv, *verb.CloseConn, *verb.Snapshot, *verb.FullSnapshot, *verb.Agree, *verb.Columns, *verb.Row,
+		*verb.Traffic, *verb.Window:
 		m.checkIDs(st)
 	default:
 		m.exact = true

@@ -55,6 +55,7 @@ func Read(c *scenario.Case) []*Reading {
 		}
 		out = append(out, r)
 	}
+	fillWindows(out)
 	return out
 }
 

@@ -32,8 +32,8 @@ type Verb struct {
 // Verbs lists every verb in the order of the documentation.
 func Verbs() []*Verb {
 	return []*Verb{
-		verbNode, verbCommand, verbSend, verbRecv, verbConnect, verbCloseConn, verbDisk, verbExits, verbHandover, verbTraffic,
-		verbColumns, verbRow,
+		verbNode, verbCommand, verbSend, verbRecv, verbWindow, verbConnect, verbCloseConn, verbDisk, verbExits, verbHandover,
+		verbTraffic, verbColumns, verbRow,
 		verbPuppet, verbSet, verbDial, verbPuppetSend, verbPuppetRecv, verbReply, verbFence, verbClose,
 		verbListen, verbAccept, verbClientRecv, verbClientSend, verbClientAnswer, verbClientClose,
 		verbWait, verbHold, verbAgree, verbSnapshot,

@@ -1,0 +1,30 @@
+package execute
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+)
+
+func (c *call) window(ctx context.Context, op *verb.Window) (Output, error) {
+	steps := slices.DeleteFunc(slices.Clone(op.Steps), func(st *verb.Reading) bool { return slices.Contains(c.side.leftOut, st.Step.Line) })
+	all := &verb.Send{}
+	for _, st := range steps {
+		all.Commands = append(all.Commands, verb.Commands(st.Op)...)
+	}
+	out, err := c.sendCommands(ctx, all)
+	c.node.unread = map[*client.Conn]int{c.node.conns[c.Conn]: len(steps)}
+	return out, err
+}
+
+// exchange is [node.command], unless a window has sent the command already.
+func (c *call) exchange(ctx context.Context, args, fields []string) (Output, error) {
+	conn := c.node.conns[c.Conn]
+	if c.node.unread[conn] == 0 || conn.Closed() {
+		return c.node.command(ctx, c.Conn, args, fields)
+	}
+	c.node.unread[conn]--
+	return c.node.answer(ctx, conn, args, fields)
+}
