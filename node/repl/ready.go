@@ -3,6 +3,8 @@ package repl
 // Ready lists the effects that the caller must perform, in field order.
 type Ready struct {
 	Log []Line
+	// Last and LastBeside come with Close. They are what the replica had to send before it read the line that made it give up.
+	Last, LastBeside []byte
 	// Reset and ResetBeside come with Close. They say that the main connection or the RDB channel is to end with a TCP reset.
 	Reset, ResetBeside bool
 

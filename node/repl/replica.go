@@ -315,7 +315,10 @@ func (r *Replica) sync(now int64, b []byte) {
 			line := strings.TrimSuffix(string(append(r.line, b[:i]...)), "\r")
 			r.line, b = nil, b[i+1:]
 			if line != "" || r.step < psyncReply { // an empty line is a keepalive
-				r.reply(now, line)
+				unsent := r.ready
+				if r.reply(now, line); r.state == Connect { // Redis has written them by now
+					r.ready.Last, r.ready.LastBeside = unsent.Send, unsent.SendBeside
+				}
 			}
 		}
 	}

@@ -63,6 +63,8 @@ func (s *server) driveReplica() {
 			}
 			s.log.Log(level, l.Text)
 		}
+		s.master.write(r.Last)
+		s.rdbChannel.write(r.LastBeside)
 		if r.Reset {
 			s.master.armReset()
 		}
@@ -87,12 +89,8 @@ func (s *server) driveReplica() {
 		if r.DialBeside {
 			s.rdbChannel = s.dialMaster(f.Host, f.Port, true)
 		}
-		if len(r.Send) > 0 && s.master != nil && s.master.out != nil {
-			s.master.out.write(r.Send)
-		}
-		if len(r.SendBeside) > 0 && s.rdbChannel != nil && s.rdbChannel.out != nil {
-			s.rdbChannel.out.write(r.SendBeside)
-		}
+		s.master.write(r.Send)
+		s.rdbChannel.write(r.SendBeside)
 		if err := s.receiveRDB(r.Snapshot, r.Whole); err != nil {
 			f.Lost(s.now, err.Error())
 			continue
@@ -116,6 +114,13 @@ func (s *server) driveReplica() {
 	if s.core.FailoverDue() && s.engine.ReplOffset() != s.reportedOffset {
 		s.report()
 		s.performReady()
+	}
+}
+
+// write sends b if the link, which may be nil, is connected.
+func (m *masterLink) write(b []byte) {
+	if len(b) > 0 && m != nil && m.out != nil {
+		m.out.write(b)
 	}
 }
 
