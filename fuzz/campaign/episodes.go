@@ -29,7 +29,8 @@ type episode struct {
 // distance makes what an episode sends independent of which one happens to end first. It also bounds how many overlap.
 const corpusLag = 16
 
-// runEpisodes runs episodes until ctx ends or enough have run. Candidates are filed under filing, which outlasts ctx.
+// runEpisodes runs episodes until ctx ends or enough have run. None begins while triage is behind, so little is left to confirm when the
+// time is up. Candidates are filed under filing, which outlasts ctx.
 func (r *runner) runEpisodes(ctx, filing context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -53,9 +54,12 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 		report := func(c triage.Candidate) { r.report(filing, i, c) }
 		eng, overlaps := r.eng.(Overlapping)
 		if !overlaps {
-			if slots <- struct{}{}; ctx.Err() != nil {
-				return
-			}
+			slots <- struct{}{}
+		}
+		if r.queue.catchUp(ctx); ctx.Err() != nil {
+			return
+		}
+		if !overlaps {
 			r.begin(i)
 			running.Go(func() {
 				defer func() { <-slots }()

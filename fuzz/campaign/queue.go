@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"context"
 	"slices"
 	"sync"
 
@@ -18,6 +19,7 @@ type queue struct {
 	changed sync.Cond
 	waiting []job
 	taken   map[string]bool // the texts that workers have
+	filed   map[string]bool // the texts that they have had
 	closed  bool
 }
 
@@ -36,7 +38,7 @@ func (j *job) before(other *job) bool {
 }
 
 func newQueue() *queue {
-	q := &queue{taken: map[string]bool{}}
+	q := &queue{taken: map[string]bool{}, filed: map[string]bool{}}
 	q.changed.L = &q.mu
 	return q
 }
@@ -61,6 +63,17 @@ func (q *queue) put(c triage.Candidate) {
 		}
 		q.waiting = slices.Insert(q.waiting, at, j)
 	})
+}
+
+// behind reports whether candidates wait that will cost time. Further hits of the first candidate with a text are likely to be only counted.
+func (q *queue) behind() bool {
+	return slices.ContainsFunc(q.waiting, func(w job) bool { return !q.taken[w.text] || q.filed[w.text] })
+}
+
+// catchUp waits until the workers are not behind, or ctx ends.
+func (q *queue) catchUp(ctx context.Context) {
+	defer context.AfterFunc(ctx, func() { q.update(nil, func() {}) })()
+	q.update(func() bool { return !q.behind() || ctx.Err() != nil }, func() {})
 }
 
 func (q *queue) close() { q.update(nil, func() { q.closed = true }) }
@@ -88,6 +101,9 @@ func (q *queue) work(file func(c triage.Candidate, behind int)) {
 			return
 		}
 		file(c.Candidate, len(behind))
-		q.update(nil, func() { delete(q.taken, c.text) })
+		q.update(nil, func() {
+			delete(q.taken, c.text)
+			q.filed[c.text] = true
+		})
 	}
 }
