@@ -99,6 +99,28 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+// The tests that the page on verdicts names for its promises exist.
+func TestPromisesNameTheirTests(t *testing.T) {
+	var tests strings.Builder
+	err := filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
+		if strings.HasSuffix(name, "_test.go") {
+			tests.Write(setuptest.Read(t, name))
+		} else if strings.HasSuffix(name, ".txtar") {
+			tests.WriteString("func " + filepath.Base(name) + "(")
+		}
+		return err
+	})
+	names := regexp.MustCompile("`(Test\\w+|\\w+\\.txtar)`").FindAllStringSubmatch(read(t, "docs/reference/verdicts.md"), -1)
+	if err != nil || len(names) == 0 {
+		t.Fatalf("the page names %d tests: %v", len(names), err)
+	}
+	for _, m := range names {
+		if !strings.Contains(tests.String(), "func "+m[1]+"(") {
+			t.Errorf("docs/reference/verdicts.md names %s, which does not exist", m[1])
+		}
+	}
+}
+
 // The pages that are written for users stay short enough to be read. Whatever stands between blanks counts as a word, as in wc -w.
 func TestManualIsShort(t *testing.T) {
 	const limit = 16_000
