@@ -17,7 +17,7 @@ func calibrateFuzzCommand() *cobra.Command {
 	o := new(calibrate.Fuzzing)
 	cmd := (&calibration{fuzzing: o}).command("fuzz [PATTERN...]", "Count the faults that the fuzzers find and the cases miss",
 		"slotdiff calibrate fuzz tuning --fuzzers bus,cases --max-time 2m",
-		`Injects faults into the bundled node, runs each fuzzer against Redis, and traces every finding to its fault. Prints the
+		`Injects faults into the bundled node, runs each fuzzer alone against Redis, and traces every finding to its fault. Prints the
 faults found against processor time, and exits with 1 if any were missed.
 
 The sets tuning, held-out and data-loss have faults that no case catches. The default is tuning.`)

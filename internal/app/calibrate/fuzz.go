@@ -47,10 +47,13 @@ type Yield struct {
 	Missed []string `json:"missed"`
 }
 
-// Turn is the part of one fuzzer. It looks only for the faults that the earlier ones have missed.
+// Turn is the part of one fuzzer, which looks for every fault.
 type Turn struct {
-	Fuzzer string   `json:"fuzzer"`
-	Found  []string `json:"found"`
+	Fuzzer string `json:"fuzzer"`
+	// Alone are the faults that it finds. Found are those of them that the earlier fuzzers miss, and Only those that all others miss.
+	Alone []string `json:"alone"`
+	Found []string `json:"found"`
+	Only  []string `json:"only"`
 	// CPUSeconds is the mean processor time of its campaigns, with their servers.
 	CPUSeconds float64 `json:"cpu_seconds"`
 	Campaigns  int     `json:"campaigns"`
@@ -64,11 +67,12 @@ type Turn struct {
 // WriteText prints the faults found against processor time.
 func (y *Yield) WriteText(w io.Writer) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(tw, "fuzzer\tCPU time so far\tfaults so far\tfindings that replay\tuntraced")
+	fmt.Fprintln(tw, "fuzzer\tCPU time so far\tfaults so far\tfindings that replay\tuntraced\tfaults alone\tthat no other finds")
 	cpu, found := 0.0, 0
 	for _, t := range y.Turns {
 		cpu, found = cpu+t.CPUSeconds, found+len(t.Found)
-		fmt.Fprintf(tw, "%s\t%.0f s\t%d of %d\t%d of %d\t%d\n", t.Fuzzer, cpu, found, y.Faults, t.Replayed, t.Findings, len(t.Untraced))
+		fmt.Fprintf(tw, "%s\t%.0f s\t%d of %d\t%d of %d\t%d\t%d\t%d\n", t.Fuzzer, cpu, found, y.Faults, t.Replayed, t.Findings,
+			len(t.Untraced), len(t.Alone), len(t.Only))
 	}
 	if len(y.Missed) > 0 {
 		fmt.Fprintln(tw, "missed:", strings.Join(y.Missed, ", "))
@@ -143,37 +147,59 @@ func (s *fuzzSearch) run(ctx context.Context, engines []string, groups [][]int) 
 	y = &Yield{Faults: len(s.names)}
 	for _, engine := range engines {
 		y.Turns = append(y.Turns, Turn{Fuzzer: engine})
-		for i := range groups {
-			if groups[i], err = s.exhaust(ctx, &y.Turns[len(y.Turns)-1], groups[i]); err != nil {
+		for _, group := range groups {
+			if err = s.exhaust(ctx, &y.Turns[len(y.Turns)-1], group); err != nil {
+				y.compare()
 				return y, err
 			}
 		}
 	}
-	for _, number := range slices.Concat(groups...) {
-		y.Missed = append(y.Missed, s.names[number-1])
+	finders := y.compare()
+	for _, name := range s.names {
+		if finders[name] == 0 {
+			y.Missed = append(y.Missed, name)
+		}
 	}
 	return y, nil
 }
 
-// exhaust runs a campaign with all the faults, and returns those that it misses. One fault can hide another or use up the time, so it
+// compare sets Found and Only of each turn, and returns how many fuzzers find each fault.
+func (y *Yield) compare() (finders map[string]int) {
+	finders = map[string]int{}
+	for i := range y.Turns {
+		t := &y.Turns[i]
+		for _, name := range t.Alone {
+			if finders[name]++; finders[name] == 1 {
+				t.Found = append(t.Found, name)
+			}
+		}
+	}
+	for i := range y.Turns {
+		t := &y.Turns[i]
+		t.Only = slices.DeleteFunc(slices.Clone(t.Found), func(name string) bool { return finders[name] > 1 })
+	}
+	return finders
+}
+
+// exhaust runs a campaign with all the faults. One fault can hide another or use up the time, so it
 // repeats the campaign without those that were found. The seed stays, so no fault gets more inputs than it would alone.
-func (s *fuzzSearch) exhaust(ctx context.Context, t *Turn, left []int) ([]int, error) {
+func (s *fuzzSearch) exhaust(ctx context.Context, t *Turn, left []int) error {
 	for len(left) > 0 {
 		on := left
 		fmt.Fprintf(s.progress, "fuzz %s, faults: %d\n", t.Fuzzer, len(on))
 		found, cpu, err := s.fuzz(ctx, t.Fuzzer, on)
 		if err != nil {
-			return left, err
+			return err
 		}
 		t.Campaigns++
 		t.CPUSeconds += (cpu.Seconds() - t.CPUSeconds) / float64(t.Campaigns)
 		for _, f := range found {
 			number, err := s.trace(ctx, t, f, on, left)
 			if err != nil {
-				return left, err
+				return err
 			}
 			if i := slices.Index(left, number); i >= 0 {
-				left, t.Found = slices.Concat(left[:i], left[i+1:]), append(t.Found, s.names[number-1])
+				left, t.Alone = slices.Concat(left[:i], left[i+1:]), append(t.Alone, s.names[number-1])
 				fmt.Fprintf(s.progress, "  found %s: %s\n", s.names[number-1], f.cause)
 			}
 		}
@@ -181,7 +207,7 @@ func (s *fuzzSearch) exhaust(ctx context.Context, t *Turn, left []int) ([]int, e
 			break
 		}
 	}
-	return left, nil
+	return nil
 }
 
 // trace returns the fault among left with which a finding fails, provided that it passes without any. Otherwise it returns 0.

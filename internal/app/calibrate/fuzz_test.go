@@ -3,12 +3,14 @@ package calibrate
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -41,12 +43,43 @@ func TestFindingsAreTracedToFaults(t *testing.T) {
 		names:  []string{"one", "two", "three", "four", "five"}, progress: io.Discard,
 	}
 	got, err := s.run(t.Context(), []string{"cases"}, [][]int{{1, 2, 3, 4, 5}})
+	found := []string{"two", "four"}
 	want := &Yield{Faults: 5, Missed: []string{"one", "three", "five"}, Turns: []Turn{{
-		Fuzzer: "cases", Found: []string{"two", "four"}, CPUSeconds: 4, Campaigns: 3, Findings: 7, Replayed: 7,
+		Fuzzer: "cases", Alone: found, Found: found, Only: found, CPUSeconds: 4, Campaigns: 3, Findings: 7, Replayed: 7,
 		Untraced: []string{"of the plain node", "of a pair", "of the plain node", "of the plain node"},
 	}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
+	}
+}
+
+// specialists are fuzzers, each of which finds the faults that are listed under its name.
+type specialists map[string][]int
+
+func (s specialists) fuzz(_ context.Context, engine string, on []int) (found []finding, _ time.Duration, _ error) {
+	for _, number := range s[engine] {
+		if slices.Contains(on, number) {
+			found = append(found, finding{cause: strconv.Itoa(number)})
+		}
+	}
+	return found, time.Second, nil
+}
+
+func (specialists) fails(_ context.Context, f finding, on []int) (bool, error) {
+	number, err := strconv.Atoi(f.cause)
+	return slices.Contains(on, number), err
+}
+
+func TestEachFuzzerIsMeasuredAlone(t *testing.T) {
+	s := &fuzzSearch{fuzzer: specialists{"bus": {1, 2}, "cases": {2, 3}}, names: []string{"a", "b", "c", "d"}, progress: io.Discard}
+	y, err := s.run(t.Context(), []string{"bus", "cases"}, [][]int{{1, 2, 4}, {3}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	bus, cases := y.Turns[0], y.Turns[1]
+	got := fmt.Sprint(bus.Alone, bus.Found, bus.Only, cases.Alone, cases.Found, cases.Only, y.Missed)
+	if want := "[a b] [a b] [a] [b c] [c] [c] [d]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
