@@ -105,8 +105,13 @@ func TestTurnsAreResumedAndMerged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ran := slices.ContainsFunc(sum.Shares, func(s campaign.Share) bool { return s.Engine == "finds" && s.Episodes == 4 })
-	if !ran || sum.Seed != 5 || sum.Totals.Episodes != 6 || sum.Missing != nil || len(sum.Findings) != 1 || sum.ExitCode != 1 {
-		t.Errorf("%+v", sum)
+	if !slices.ContainsFunc(sum.Shares, func(s campaign.Share) bool { return s.Engine == "finds" && s.Episodes == 4 }) || sum.Totals.Episodes != 6 {
+		t.Errorf("%d episodes, want 6, of which 4 are of the engine that was not named again: %+v", sum.Totals.Episodes, sum.Shares)
+	}
+	if sum.Seed != 5 || sum.Missing != nil {
+		t.Errorf("the resumed shards have lost their seed or their numbers: seed %d, missing %v", sum.Seed, sum.Missing)
+	}
+	if len(sum.Findings) != 1 || sum.ExitCode != 1 {
+		t.Errorf("%d findings and exit code %d, want 1 and 1", len(sum.Findings), sum.ExitCode)
 	}
 }

@@ -32,7 +32,9 @@ func TestFirstShardIDIsUnknownOnlyWhileAPongIsOnItsWay(t *testing.T) {
 	}
 }
 
-func TestEarlyElectionIsCounted(t *testing.T) {
+// A replica may have sent packets before it was first asked, so its counters count from zero. Those of a master, which may have been reused,
+// count from that first reading.
+func TestCountersOfAReplicaCountFromZero(t *testing.T) {
 	for role, want := range map[string]string{"slave": "6", "master": "0"} {
 		info := Info{"role": role, "sent": "6"}
 		v := reading{Node: Node{Origin: Origin{info: info}}, Topology: Topology{Info: info}}
