@@ -3,6 +3,7 @@ package matrix
 import (
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // These values stand for the bounds that the server has named when it refused an earlier value.
@@ -14,24 +15,29 @@ var boundaries = []string{
 	"1kb", "yes", "no", "", lowest, highest,
 }
 
-// heldDirectives are not set. They are matched by the words of their names, so that those of other servers are too.
+// heldDirectives are not set. They are matched by the words of their names, joined by hyphens, so that those of other servers are too.
 var heldDirectives = []struct {
 	name   *regexp.Regexp
 	reason string
 }{
-	{regexp.MustCompile(`(^|-)(port|bind|addr|ip|ipv[46]|rdma|mptcp|unixsocket|replicaof|slaveof)(-|$)`), "it makes the server listen or connect elsewhere"},
+	{
+		regexp.MustCompile(`(^|-)(ports?|bind|addr|ips?|ipv[46]|ur[il]s?|rdma|mptcp|unixsocket|replicaof|slaveof)(-|$)|(host|addr|address|endpoint)(e?s)?$`),
+		"it makes the server listen or connect elsewhere",
+	},
 	{regexp.MustCompile(`(^|-)tls(-|$)`), "it depends on how the server was built; --profile tls covers it"},
-	{regexp.MustCompile(`^(dir|appendonly)$|file(name)?$|dirname$`), "it makes the server write files"},
+	{regexp.MustCompile(`^appendonly$|(^|-)(dir|directory|folder|path)(-|$)|(file|dir|path)(name)?$`), "it makes the server write files"},
 	{regexp.MustCompile(`^(maxclients|locale-collate|activedefrag)$|^(oom-score|jemalloc)`), "it depends on the machine or the allocator"},
 	{regexp.MustCompile(`^watchdog-period$|threads$`), "it starts signals or threads"},
-	{regexp.MustCompile(`^(vset|search|ts|bf|cf|json|lua)[-.][a-z]+[-.]`), "a module provides it"},
+	{regexp.MustCompile(`^(vset|search|ts|bf|cf|json|lua)-[a-z]+-`), "a module provides it"},
 }
+
+var hyphens = strings.NewReplacer("_", "-", ".", "-")
 
 // Directive returns the row that sets a directive to each boundary, and reads it back.
 func Directive(name string) *Row {
 	r := &Row{Name: name, Options: 1, Traits: directive}
 	for _, held := range heldDirectives {
-		if held.name.MatchString(name) {
+		if held.name.MatchString(hyphens.Replace(strings.ToLower(name))) {
 			r.Held = held.reason
 			return r
 		}
