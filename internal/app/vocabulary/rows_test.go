@@ -1,6 +1,7 @@
 package vocabulary
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -53,6 +55,57 @@ func TestRowsOfTheReference(t *testing.T) {
 	for _, want := range []string{"a row DELIFEQ\n", "a row slot-migration-max-failover-repl-bytes"} {
 		if !slices.ContainsFunc(rows, func(row string) bool { return strings.HasPrefix(row, want) }) {
 			t.Errorf("no row begins with %q", want)
+		}
+	}
+}
+
+// wire returns a reply of strings, integers and lists.
+func wire(v any) string {
+	switch v := v.(type) {
+	case int:
+		return fmt.Sprintf(":%d\r\n", v)
+	case list:
+		out := fmt.Sprintf("*%d\r\n", len(v))
+		for _, e := range v {
+			out += wire(e)
+		}
+		return out
+	}
+	return fmt.Sprintf("+%s\r\n", v)
+}
+
+type list = []any
+
+func TestKeySpecificationIsRead(t *testing.T) {
+	counted := list{list{
+		"begin_search", list{"type", "index", "spec", list{"index", 1}},
+		"find_keys", list{"type", "keynum", "spec", list{"keynumidx", 0, "firstkey", 1, "keystep", 1}},
+	}}
+	movable := func(name string) list { return list{name, -3, list{"movablekeys"}, 0, 0, 0, list{}, list{}, counted} }
+	target := faketest.New(map[string]string{
+		"COMMAND": wire(list{list{"ids.add", -3, list{"write"}, 1, 1, 1}, movable("common"), movable("stray")}),
+		"COMMAND DOCS": wire(list{"common", list{"arguments", list{
+			list{"name", "count", "type", "integer"}, list{"name", "key", "type", "key", "flags", list{"multiple"}},
+		}}}),
+	})
+	var calls []string
+	for _, row := range added(t, nil, target, "matrix/foreign_slot") {
+		calls = append(calls, strings.Split(row, "\n")[2])
+	}
+	if diff := cmp.Diff([]string{"COMMON 2 @k @k", "IDS.ADD @k 2130706433", "STRAY 2 @k @k"}, calls); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestDirectivesOfAddressesAndFilesAreHeldInAnySpelling(t *testing.T) {
+	for _, name := range strings.Fields("announce_port cluster_announce_ip tls_ca_cert_dir backup-dir rocksdb.wal_dir log_path masterhost Pid_File") {
+		if r := matrix.Directive(name); r.Held == "" {
+			t.Errorf("%s is set", name)
+		}
+	}
+	for _, name := range strings.Fields("import-mode max_redirects direct_io") {
+		if r := matrix.Directive(name); r.Held != "" {
+			t.Errorf("%s is held: %s", name, r.Held)
 		}
 	}
 }

@@ -37,12 +37,27 @@ func readTable(entries []resp.Value) (table []commands.Info) {
 		table = append(table, commands.Info{
 			Name: strings.ToLower(string(e[atName].Str)), Arity: int(e[atArity].Int), Flags: texts(e[atFlags]),
 			FirstKey: int(e[atFirstKey].Int), LastKey: int(e[atLastKey].Int), KeyStep: int(e[atKeyStep].Int),
-			Categories: texts(e[atCategories]), Tips: texts(e[atTips]), KeySpecs: make([]commands.KeySpec, len(e[atKeySpecs].Elems)),
+			Categories: texts(e[atCategories]), Tips: texts(e[atTips]), KeySpecs: readKeySpecs(e[atKeySpecs]),
 			Container: len(e[atSubcommands].Elems) > 0,
 		})
 		table = append(table, readTable(e[atSubcommands].Elems)...)
 	}
 	return table
+}
+
+func readKeySpecs(list resp.Value) (specs []commands.KeySpec) {
+	for _, entry := range list.Elems {
+		m := members(entry)
+		search, find := members(m["begin_search"]), members(m["find_keys"])
+		from, keys := members(search["spec"]), members(find["spec"])
+		specs = append(specs, commands.KeySpec{
+			Flags: texts(m["flags"]), BeginSearch: string(search["type"].Str), FindKeys: string(find["type"].Str),
+			Index: int(from["index"].Int), Keyword: string(from["keyword"].Str), StartFrom: int(from["startfrom"].Int),
+			LastKey: int(keys["lastkey"].Int), KeyStep: int(keys["keystep"].Int), Limit: int(keys["limit"].Int),
+			KeyNumIdx: int(keys["keynumidx"].Int), FirstKey: int(keys["firstkey"].Int),
+		})
+	}
+	return specs
 }
 
 func texts(list resp.Value) (out []string) {

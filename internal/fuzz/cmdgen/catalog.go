@@ -80,6 +80,7 @@ func NewCatalog(table []commands.Info, documented []commands.Doc) *Catalog {
 		cmd.Words = Texts(strings.Split(strings.ToUpper(info.Name), "|")...)
 		cmd.family = familyOf(info.Name, d.Group)
 		cmd.args = compile(d.Arguments, d.Group)
+		cmd.markKeyCounts()
 		cmd.Keyed = len(info.KeySpecs) > 0
 		cmd.Write = slices.Contains(info.Flags, "write")
 		cmd.Blocks = slices.Contains(info.Flags, "blocking")

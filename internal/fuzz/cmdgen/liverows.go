@@ -8,8 +8,8 @@ import (
 
 // This file makes rows for the commands of a live server, of which only its table says anything.
 
-// maxNewCalls limits the calls of such a row, and maxWords those of a call that an arity asks for.
-const maxNewCalls, maxWords = 300, 32
+// maxNewCalls limits the calls of such a row.
+const maxNewCalls = 300
 
 // NewRow returns the calls of a command with keys that the recorded row does not have, or nil if there are none. Nobody has checked what
 // varies in their replies, so only errors and types are compared.
@@ -45,36 +45,11 @@ func (c *Command) NewRow() *matrix.Row {
 // SpecifiedRow returns the row that holds a command to its key specification, or nil if that names no key.
 func (c *Command) SpecifiedRow() *matrix.Row {
 	call := c.call()
-	if matrix.CountKeys(call) == 0 || !c.ArityOK(len(call)) || namesAddress(c.args) {
-		call = c.callByRange()
+	if !c.agreesWithSpecs(call) || namesAddress(c.args) {
+		call = c.callBySpecs()
 	}
 	if matrix.CountKeys(call) == 0 || !c.ArityOK(len(call)) {
 		return nil
 	}
 	return &matrix.Row{Name: c.MaskName(), Calls: [][]string{call}, Options: 1, Type: "string", Traits: matrix.Specified | matrix.Writes}
-}
-
-// callByRange returns a call with keys where the first key, the last and the step in COMMAND say.
-func (c *Command) callByRange() (call []string) {
-	words, last := max(c.Arity, -c.Arity), c.LastKey
-	if c.FirstKey < len(c.Words) || c.KeyStep < 1 || words > maxWords || c.KeyStep > maxWords || slices.Contains(c.Flags, "movablekeys") {
-		return nil
-	}
-	if last < 0 && c.Arity < 0 {
-		words += c.KeyStep // a second key
-	}
-	if last < 0 {
-		last += words
-	}
-	for i := range words {
-		switch {
-		case i < len(c.Words):
-			call = append(call, string(c.Words[i]))
-		case c.FirstKey <= i && i <= last && (i-c.FirstKey)%c.KeyStep == 0:
-			call = append(call, matrix.Key)
-		default:
-			call = append(call, "127.0.0.1") // the server may take it for a host
-		}
-	}
-	return call
 }

@@ -1,0 +1,33 @@
+package cmdgen
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+)
+
+func TestCallsFromTheTableAlone(t *testing.T) {
+	undocumented := NewCatalog(commands.Table(), nil)
+	for name, want := range map[string]string{
+		"get":         "GET @k",
+		"mset":        "MSET @k 2130706433 @k 2130706433",
+		"blpop":       "BLPOP @k @k 2130706433",
+		"zunionstore": "ZUNIONSTORE @k 2 @k @k",
+		"eval":        "EVAL 2130706433 2 @k @k",
+		"xread":       "XREAD STREAMS @k @k 2130706433 2130706433",
+		"object|freq": "OBJECT FREQ @k",
+	} {
+		if got := matrix.Spell(undocumented.ByName[name].SpecifiedRow().Calls[0]); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestDocumentedCallsAgreeWithTheirSpecifications(t *testing.T) {
+	for _, c := range LoadCatalog().All {
+		if r := c.Row(); r.Held == "" && matrix.CountKeys(r.Calls[0]) > 0 && !c.agreesWithSpecs(r.Calls[0]) {
+			t.Errorf("%s has its keys at %v", matrix.Spell(r.Calls[0]), c.keysOf(r.Calls[0]))
+		}
+	}
+}
