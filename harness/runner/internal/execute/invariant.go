@@ -144,8 +144,12 @@ func (s *side) checkDeferred(ctx context.Context) *verdict.Fault {
 			continue
 		}
 		if n.unprobed {
-			if _, err := s.probe(ctx, n); err != nil {
+			id, err := s.probe(ctx, n)
+			if err != nil {
 				return s.fault(err)
+			}
+			if id != "" {
+				s.names.Rename(name, id)
 			}
 		}
 		if err := n.checkFresh(ctx); err != nil {

@@ -110,6 +110,11 @@ func (s *side) startSaved(ctx context.Context, files []saved, proven *Proofs) *v
 func (s *side) startFrom(ctx context.Context, f saved) error {
 	spec := f.node.spec
 	spec.Files = map[string][]byte{"nodes.conf": f.conf}
+	for _, d := range spec.Directives {
+		if acl := f.node.spec.Files[d[1]]; d[0] == "aclfile" && acl != nil { // no server starts without it
+			spec.Files[d[1]] = acl
+		}
+	}
 	spec.Shared = true
 	spec.Port = nil // the port may have been reused
 	if err := addModule(ctx, f.node.driver, &spec); err != nil {
