@@ -150,7 +150,8 @@ var situations = map[string]string{
 	"two-slots": "the keys are in two slots of this shard", "two-nodes": "the keys are in the slots of two shards",
 	"keys": "the keys exist", "first-key": "only the first key exists", "asking": "after ASKING", "readonly": "after READONLY",
 	"resp3": "in RESP3", "multi": "between MULTI and EXEC", "script": "called by a script",
-	"beside": "one other client is subscribed and one is blocked",
+	"beside": "one other client is subscribed and one is blocked", "expired": "the keys have expired",
+	"paused": "writes are paused", "follow": "the cursor is followed to its end",
 }
 
 // situation puts the name of a column into words.
@@ -159,6 +160,8 @@ func situation(name string) string {
 	for part := range strings.SplitSeq(name, "+") {
 		if situations[part] != "" {
 			words = append(words, situations[part])
+		} else if strings.HasPrefix(part, "after ") {
+			words = append(words, part)
 		}
 	}
 	return strings.Join(words, "; ")

@@ -60,7 +60,7 @@ func markRow(g *verdict.Grid, cells []matrix.Cell, want, got []string, differing
 			o = outcome.Held
 		case matrix.IsUnreached(got[i]):
 			o = outcome.AfterFailure
-		case cells[i].Row.Has(matrix.Varies):
+		case cells[i].Row.Has(matrix.Varies | matrix.Measures):
 			o = outcome.Masked
 		}
 		g.Cells.Add(o, 1)

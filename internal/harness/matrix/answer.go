@@ -130,6 +130,14 @@ func AllHeld(block []string) bool {
 // IsHeld reports whether an answer says that its cell was not sent on purpose.
 func IsHeld(answer string) bool { return strings.HasPrefix(answer, notSent) || answer == noBounds }
 
+// Accepted reports whether a block has a cell that was sent and not refused.
+func Accepted(block []string) bool {
+	return slices.ContainsFunc(block, func(line string) bool {
+		_, answer, _ := strings.Cut(line, " ")
+		return strings.IndexAny(answer, `+:"$*%~>,#(=_|`) == 0
+	})
+}
+
 // IsUnreached reports whether an answer says that an earlier cell got no reply.
 func IsUnreached(answer string) bool { return answer == notReached }
 

@@ -37,7 +37,7 @@ func newCell(r *Row, c *Column, index, id int) Cell {
 	cell := Cell{Row: r, Column: c, Number: index + 1, Call: slices.Clone(r.Calls[index])}
 	stem := "none"
 	switch {
-	case r.Has(Writes) || c.has(beside):
+	case r.Has(Writes) || c.has(beside|expired):
 		stem = strconv.Itoa(id) + cell.Name()
 	case c.has(allKeys):
 		stem = r.Type
@@ -97,7 +97,14 @@ func (c *Cell) Existing() []string {
 
 // Fill returns the commands that create one of the keys. A slot must be importing already, and not migrating yet.
 func (c *Cell) Fill(key string) (out []Helper) {
-	for _, h := range values[c.Row.Type] {
+	helpers := values[c.Row.Type]
+	switch {
+	case c.Column.has(expired):
+		helpers = append(slices.Clip(helpers), Helper{[]string{"PEXPIRE", Key, "1"}, ":1"})
+	case c.Column.has(follows):
+		helpers = withManyMembers(helpers[0])
+	}
+	for _, h := range helpers {
 		if c.Column.tag == places["importing"][0] {
 			out = append(out, askingHelper)
 		}
@@ -109,7 +116,7 @@ func (c *Cell) Fill(key string) (out []Helper) {
 }
 
 // Alone reports whether the cell needs a new connection. Other cells share that of their column.
-func (c *Cell) Alone() bool { return c.Row.Has(Alone) || c.Column.has(beside) }
+func (c *Cell) Alone() bool { return c.Row.Has(Alone|Disrupts) || c.Column.has(beside) }
 
 // Greeting returns what a new connection sends first. A reply that has several lines is left empty.
 func (c *Cell) Greeting() (out []Helper) {
@@ -118,6 +125,9 @@ func (c *Cell) Greeting() (out []Helper) {
 	}
 	if c.Column.has(readOnly) {
 		out = append(out, Helper{[]string{"READONLY"}, "+OK"})
+	}
+	if c.Column.After != nil {
+		out = append(out, Helper{Command: c.Column.After})
 	}
 	return out
 }

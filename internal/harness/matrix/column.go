@@ -15,6 +15,8 @@ type Column struct {
 
 	tag, lastTag string // the hash tags of the keys, and of the last of several
 	modifiers    modifiers
+	// After is a command that each connection sends first. The name has it as a modifier: "own+after CLIENT NO-TOUCH ON".
+	After []string
 }
 
 const ownTag, otherOwnTag = "{b}", "{c}"
@@ -26,7 +28,7 @@ var places = map[string][2]string{
 	"two-slots": {ownTag, otherOwnTag}, "two-nodes": {ownTag, "{a}"},
 }
 
-type modifiers uint16
+type modifiers uint32
 
 // The modifiers, in the order of modifierNames.
 const (
@@ -40,9 +42,19 @@ const (
 	beside      // another client has subscribed to a shard channel, and a third is blocked on the first key
 	onlyPlain   // only the call without options is sent
 	onlyOptions // only the complete calls with at most one option are
+	// The others are for [Live] rows.
+	expired  // the keys have expired, and are not deleted yet
+	paused   // writes are paused until the call has returned or waits
+	follows  // there are many keys and members, and a cursor is followed to its end
+	counts   // the answer has what the call adds to the statistics,
+	stream   // what a replica receives,
+	topology // and the role and the slots that the node has afterwards
 )
 
-var modifierNames = []string{"keys", "first-key", "asking", "readonly", "resp3", "multi", "script", "beside", "plain", "options"}
+var modifierNames = []string{
+	"keys", "first-key", "asking", "readonly", "resp3", "multi", "script", "beside", "plain", "options",
+	"expired", "paused", "follow", "counts", "stream", "topology",
+}
 
 func (c *Column) has(m modifiers) bool { return c.modifiers&m != 0 }
 
@@ -65,6 +77,10 @@ func ParseColumns(words []string) ([]*Column, error) {
 		}
 		c.tag, c.lastTag = tags[0], tags[1]
 		for _, part := range parts[1:] {
+			if command, is := strings.CutPrefix(part, "after "); is {
+				c.After = strings.Split(command, " ")
+				continue
+			}
 			if !slices.Contains(modifierNames, part) {
 				return nil, fmt.Errorf("%s: %q is not one of: %s", word, part, strings.Join(modifierNames, " "))
 			}
@@ -81,6 +97,10 @@ func (c *Column) takes(r *Row, index int) bool {
 	keys := CountKeys(call)
 	switch {
 	case c.has(onlyPlain) && index > 0, c.has(onlyOptions) && index >= r.Options, r.Has(Kills) && !c.has(beside):
+		return false
+	case c.has(paused) && strings.HasPrefix(call[0], "WAIT"): // it waits for a moment in any case
+		return false
+	case !c.has(follows) && slices.Contains(call, Cursor) && slices.Contains(call, "COUNT"): // where it stops is random
 		return false
 	case keys < 2 && (c.tag != c.lastTag || c.has(firstKey)), keys == 0 && c.tag != ownTag:
 		return false // another column has the same cell

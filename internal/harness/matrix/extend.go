@@ -16,7 +16,7 @@ func Extend(sheet *scenario.Case, rows []*Row) *scenario.Case {
 	s := SheetOf(sheet)
 	last := s.steps[len(s.steps)-1]
 	lastCells, columns := s.Cells(last.Line), s.Columns(last.Line)
-	if lastCells == nil {
+	if lastCells == nil || lastCells[0].Row.Has(Live) {
 		return sheet
 	}
 	section, line := scenario.Section{Title: "from the tables of the live servers"}, last.Line+len(last.Input)+len(last.Expect)+5

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -21,6 +23,12 @@ type Server interface {
 	Text(call []string, reply resp.Value) []string
 	// Lacks reports whether a reply is this server's own way to refuse a command that it does not have.
 	Lacks(call, reply []string) bool
+	// Dial returns a new connection to the node of the case that has a name, or to this one if the name is empty.
+	Dial(node string) (*client.Conn, error)
+	// Lookup returns the value of a reference such as $p.id. This node stands in for an actor that the case does not have.
+	Lookup(ref scenario.Ref) (string, error)
+	// Kept holds connections to this node by name, and closes them when the case ends.
+	Kept() map[string]*client.Conn
 }
 
 // These begin the answers of cells that have no reply.
@@ -35,6 +43,8 @@ const queued, aborted = "+QUEUED", "-EXECABORT"
 // Play sends the cells of a row, one after another, and returns an answer for each. Nothing is sent that triggers a bug of the reference.
 // After an error, the answers end before the cell that had it; see [Abort].
 func Play(s Server, cells []Cell, reference bugs.Detectors) (answers []string, err error) {
+	w := &watcher{Server: s}
+	defer w.leave()
 	for i := range cells {
 		c := cells[i]
 		if why := c.held(reference); why != "" {
@@ -45,7 +55,7 @@ func Play(s Server, cells []Cell, reference bugs.Detectors) (answers []string, e
 			answers = append(answers, noBounds)
 			continue
 		}
-		lines, err := c.play(s)
+		lines, err := w.play(&c)
 		if err != nil {
 			return answers, err
 		}
@@ -143,6 +153,9 @@ func (c *Cell) ofTransaction(call, exec resp.Value) []resp.Value {
 func (c *Cell) text(s Server, reply resp.Value) []string {
 	if c.Row.Has(Varies) && !reply.IsError() && !reply.IsNull() && (reply.Kind != resp.SimpleString || len(reply.Str) > len(queued)) {
 		return []string{string(reply.Kind) + mask.Any}
+	}
+	if c.Row.Has(Live) {
+		return liveText(s, c.Call, c.Row.Traits, reply)
 	}
 	return s.Text(c.Call, reply)
 }

@@ -28,7 +28,7 @@ type Row struct {
 }
 
 // Traits say how the calls of a row are sent and compared.
-type Traits uint8
+type Traits uint16
 
 // The traits, in the order of traitNames.
 const (
@@ -42,11 +42,19 @@ const (
 	Kills
 	// Specified holds the target to the expected block, which follows from its key specification. The reference's answer is not used.
 	Specified
+	// Live marks a row that is made for two builds. Its calls may have the words of argument.go, and its columns may compare effects.
+	Live
+	// Disrupts marks a call that may change the situation, close its connection or get no reply. Only its first reply is read.
+	Disrupts
+	// Measures compares a reply without its numbers, which depend on the build or the clock.
+	Measures
+	// Unordered sorts the lists in a reply, which come out of hash tables.
+	Unordered
 	// directive marks a row of [Directive].
 	directive
 )
 
-var traitNames = []string{"writes", "varies", "alone", "kills", "specified"}
+var traitNames = []string{"writes", "varies", "alone", "kills", "specified", "live", "disrupts", "measures", "unordered"}
 
 // Has reports whether t has any of the other traits.
 func (t Traits) Has(other Traits) bool { return t&other != 0 }

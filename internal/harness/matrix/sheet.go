@@ -94,6 +94,9 @@ func (s *Sheet) cells(index int, columns []*Column) []Cell {
 // Fill returns the commands that create the keys for all rows of a step "columns".
 func (s *Sheet) Fill(line int) (commands [][]string) {
 	columns := slices.DeleteFunc(s.Columns(line), func(c *Column) bool { return !c.has(allKeys | firstKey) })
+	if slices.ContainsFunc(columns, func(c *Column) bool { return c.has(follows) }) {
+		commands = manyKeys()
+	}
 	exists := map[string]bool{}
 	for i := s.index(line) + 1; i < len(s.steps) && !isVerb(s.steps[i], ColumnsVerb); i++ {
 		if !IsRow(s.steps[i]) {

@@ -10,15 +10,19 @@ import (
 )
 
 // Single returns one cell of the row on a line as an ordinary case: the set-up of the sheet, the keys of the cell, and its commands. wanted
-// has the reference's answer for each cell of the row, from which the expected blocks come.
+// has the reference's answer for each cell of the row, from which the expected blocks come. No ordinary steps do what a [Live]
+// row does, so that is kept as it is.
 func Single(sheet *scenario.Case, line, index int, wanted []string) *scenario.Case {
 	s := SheetOf(sheet)
 	at := s.index(line)
 	cell, head := s.Cells(line)[index], s.head(at)
 	cell.resolve(wanted[:index])
+	live := cell.Row.Has(Live)
 	var setUp []scenario.Step
 	for i, st := range s.steps[:at] {
 		switch {
+		case live && isVerb(st, ColumnsVerb):
+			setUp = append(setUp, st.Clone())
 		case i == head:
 			for _, key := range cell.Existing() {
 				setUp = append(setUp, helperSteps(st.Actor, cell.Fill(key))...)
@@ -27,13 +31,19 @@ func Single(sheet *scenario.Case, line, index int, wanted []string) *scenario.Ca
 			setUp = append(setUp, st.Clone())
 		}
 	}
+	steps := []scenario.Step{s.steps[at].Clone()}
+	if live {
+		steps[0].Expect = Encode(s.Cells(line), wanted)
+	} else {
+		steps = cell.steps(s.steps[at].Actor, wanted[index])
+	}
 	out := &scenario.Case{
 		Path:     strings.ToLower(strings.ReplaceAll(cell.Row.Name, " ", "_")) + "." + cell.Name() + scenario.Ext,
 		Comments: []string{fmt.Sprintf("%s in the situation %s: cell %s of %s.", cell.Row.Name, cell.Column.Name, cell.Name(), sheet.Name())},
 		Header:   sheet.Header,
 		Sections: []scenario.Section{
 			{Title: "the situation", Steps: setUp},
-			{Title: "the cell", Steps: cell.steps(s.steps[at].Actor, wanted[index])},
+			{Title: "the cell", Steps: steps},
 		},
 	}
 	out.Header.Since, out.Header.Deadline = 0, 0

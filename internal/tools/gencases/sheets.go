@@ -2,14 +2,10 @@ package main
 
 import (
 	_ "embed" // the sheets
-	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
@@ -41,69 +37,30 @@ deadline: 3m
 
 // sheets returns the cases of the matrix.
 func sheets(rows []*matrix.Row) (out []*scenario.Case) {
-	shared := map[string]string{}
-	for _, block := range strings.Split(sheetsText, "\n== ")[1:] {
-		name, text, _ := strings.Cut(block, "\n")
-		for other, steps := range shared {
-			text = strings.ReplaceAll(text, other+"\n", steps)
+	kinds := map[string][]*matrix.Row{}
+	for _, name := range commands.Directives() {
+		kinds["directives"] = append(kinds["directives"], matrix.Directive(name))
+	}
+	for _, r := range rows {
+		kind := "keyless"
+		if r.Held != "" {
+			kind = "held"
+		} else if r.MostKeys() > 0 {
+			kind = "keyed"
 		}
-		if strings.HasPrefix(name, "+") {
-			shared[name] = text
-			continue
-		}
-		c, err := scenario.Parse("matrix/"+name+scenario.Ext, []byte(strings.Replace(text, "\n\n", "\n"+sheetHeader, 1)))
+		kinds[kind] = append(kinds[kind], r)
+	}
+	for _, t := range matrix.Templates(sheetsText, sheetHeader) {
+		c, err := t.Sheet(func(kind string) []*matrix.Row {
+			if kinds[kind] == nil {
+				panic("sheets.txt: " + t.Name + ": unknown kind of rows " + kind)
+			}
+			return kinds[kind]
+		})
 		if err != nil {
 			panic(err) // it is embedded
-		}
-		var columns []*matrix.Column
-		for i := range c.Sections {
-			var steps []scenario.Step
-			for _, st := range c.Sections[i].Steps {
-				switch {
-				case matrix.IsRow(&st):
-					steps = append(steps, expand(&st, rows, columns)...)
-					continue
-				case len(st.Words) > 0 && st.Words[0].String() == matrix.ColumnsVerb:
-					if columns, err = matrix.ColumnsOf(&st); err != nil {
-						panic(err)
-					}
-				}
-				steps = append(steps, st)
-			}
-			c.Sections[i].Steps = steps
 		}
 		out = append(out, c)
 	}
 	return out
-}
-
-// expand returns a step for each row of a kind that has cells in the columns.
-func expand(kind *scenario.Step, rows []*matrix.Row, columns []*matrix.Column) (steps []scenario.Step) {
-	if kind.Words[1].String() == "directives" {
-		rows = nil
-		for _, name := range commands.Directives() {
-			rows = append(rows, matrix.Directive(name))
-		}
-	}
-	for _, r := range rows {
-		wanted, known := map[string]bool{
-			"directives": true, "held": r.Held != "", "keyed": r.MostKeys() > 0, "keyless": r.Held == "" && r.MostKeys() == 0,
-		}[kind.Words[1].String()]
-		if !known {
-			panic(fmt.Sprintf("sheets.txt: %s: unknown kind of rows", kind.Text()))
-		}
-		if !wanted || matrix.Cells(r, columns, 0) == nil {
-			continue
-		}
-		words := strings.Fields(r.Name)
-		st := scenario.Step{Conds: slices.Clone(kind.Conds), Actor: kind.Actor, Words: scenario.Words(append([]string{matrix.RowVerb}, words...)...)}
-		// A missing feature is one cause already. Data is not named, because a sheet needs it as a whole.
-		for f := range (feature.OfCommand(words[0], words[len(words)-1]) &^ feature.Data).Each() {
-			if cond := (scenario.Cond{Name: f.String()}); !slices.Contains(st.Conds, cond) {
-				st.Conds = append(st.Conds, cond)
-			}
-		}
-		steps = append(steps, st)
-	}
-	return steps
 }

@@ -48,7 +48,7 @@ func (j *Judge) judgeRow(row *verb.Row, step *verdict.Step) {
 	case step.Verdict != verdict.Pass:
 	case matrix.AllHeld(step.Want):
 		step.Outcome = outcome.Held
-	case row.Has(matrix.Varies):
+	case row.Has(matrix.Varies | matrix.Measures):
 		step.Outcome = outcome.Masked
 	}
 }

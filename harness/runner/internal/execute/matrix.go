@@ -1,6 +1,7 @@
 package execute
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -24,7 +26,7 @@ const fillBatch = 256
 func (c *call) columns(ctx context.Context) (Output, error) {
 	c.node.closeColumns()
 	r := &rowServer{ctx: ctx, side: c.side, node: c.node}
-	conn, err := r.dial()
+	conn, err := r.Dial("")
 	if err != nil {
 		return Output{}, c.node.explain(ctx, err)
 	}
@@ -78,16 +80,32 @@ type rowServer struct {
 	received [2]matrix.Received
 }
 
-func (r *rowServer) dial() (*client.Conn, error) {
-	timeout := slowdown.Limit(r.ctx, replyTimeout)
-	nc, err := client.Open(r.ctx, r.node.listening().Addr(), timeout)
+// Dial implements [matrix.Server].
+func (r *rowServer) Dial(name string) (*client.Conn, error) {
+	n, err := r.side.node(cmp.Or(name, r.node.name))
 	if err != nil {
 		return nil, err
 	}
-	conn := client.New(r.node.injected.Client(nc), timeout)
-	conn.Serial = r.node.missing&client.NoPipelines != 0
-	return conn, r.node.logIn(conn)
+	timeout := slowdown.Limit(r.ctx, replyTimeout)
+	nc, err := client.Open(r.ctx, n.listening().Addr(), timeout)
+	if err != nil {
+		return nil, err
+	}
+	conn := client.New(n.injected.Client(nc), timeout)
+	conn.Serial = n.missing&client.NoPipelines != 0
+	return conn, n.logIn(conn)
 }
+
+// Lookup implements [matrix.Server].
+func (r *rowServer) Lookup(ref scenario.Ref) (string, error) {
+	if _, started := r.side.names.Get(ref.Name); !started {
+		ref.Name = r.node.name
+	}
+	return r.side.names.Lookup(ref)
+}
+
+// Kept implements [matrix.Server].
+func (r *rowServer) Kept() map[string]*client.Conn { return r.node.conns }
 
 // open returns a connection that has sent the greeting of a cell.
 func (r *rowServer) open(cell *matrix.Cell) (*client.Conn, error) {
@@ -97,7 +115,7 @@ func (r *rowServer) open(cell *matrix.Cell) (*client.Conn, error) {
 	} else if conn := r.node.conns[name]; !conn.Closed() {
 		return conn, nil
 	}
-	conn, err := r.dial()
+	conn, err := r.Dial("")
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +161,7 @@ func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]re
 	}
 	var others [2]*client.Conn
 	for i, first := range [][][]string{{subscribe}, {{"PING"}, block}} {
-		conn, err := r.dial()
+		conn, err := r.Dial("")
 		if err != nil {
 			return nil, err
 		}
@@ -168,7 +186,7 @@ func (r *rowServer) Received() [2]matrix.Received { return r.received }
 
 // release gives the subscriber and the blocked client of a cell a reason for a reply, and reads their next ones.
 func (r *rowServer) release(cell *matrix.Cell, others [2]*client.Conn) error {
-	conn, err := r.dial()
+	conn, err := r.Dial("")
 	if err != nil {
 		return err
 	}
@@ -204,17 +222,7 @@ func (r *rowServer) send(cell *matrix.Cell, commands [][]string, last int) ([]re
 	if cell.Alone() {
 		defer r.leave(conn)
 	}
-	replies, err := conn.Pipeline(commands...)
-	for ; err == nil && last > 1 && !replies[len(replies)-1].IsError(); last-- {
-		var more resp.Value
-		more, err = conn.Read(conn.Timeout)
-		replies = append(replies, more)
-	}
-	if err == nil && conn.Surplus(false) {
-		replies = append(replies, resp.Value{Kind: resp.Error, Str: []byte("SURPLUS a further reply followed")})
-		conn.Close()
-	}
-	return replies, err
+	return cell.Exchange(r, conn, commands, last)
 }
 
 // Text implements [matrix.Server]. Most replies of a sheet are the same few errors.

@@ -6,21 +6,32 @@ import (
 )
 
 // Columns is the op of columns.
-type Columns struct{}
+type Columns struct{ columns []*matrix.Column }
 
 func (*Columns) isOp() {}
+
+func (op *Columns) allowed(_ *dryRun, _ string, g loopback.Guard) error {
+	for _, c := range op.columns {
+		if err := g.Command(c.After...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 var verbColumns = &Verb{
 	Name: matrix.ColumnsVerb, Where: OnNode,
 	Usage: "NODE columns A=SITUATION B=SITUATION ...",
 	Doc: "Names the situations of the rows that follow, and creates on this node the keys that they need. A situation is the place of the " +
 		"keys (own, foreign, migrating, importing, unassigned, two-slots, two-nodes), followed by any of +keys, +first-key, +asking, " +
-		"+readonly, +resp3, +multi, +script, +beside, and +plain or +options for fewer calls. The steps before must have set those slots up.",
+		"+readonly, +resp3, +multi, +script, +beside, and +plain or +options for fewer calls. The steps before must have set those slots up. " +
+		"The [sheets for two builds](../dev/matrix.md) also use +expired, +paused, +follow, +counts, +stream, +topology and `+after COMMAND`.",
 	read: func(r *reader) Op {
-		if _, err := matrix.ColumnsOf(r.step); err != nil {
+		columns, err := matrix.ColumnsOf(r.step)
+		if err != nil {
 			r.fail("%w", err)
 		}
-		return &Columns{}
+		return &Columns{columns}
 	},
 	fixed: -1,
 }
@@ -50,7 +61,7 @@ func (op *Row) describe() string { return matrix.RowVerb + " " + op.Name }
 
 func (op *Row) allowed(_ *dryRun, _ string, g loopback.Guard) error {
 	for _, call := range op.Calls {
-		if err := g.Command(call...); err != nil {
+		if err := g.Command(op.Guarded(call)...); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,120 @@
+package matrix
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// These words in the call of a [Live] row stand for a value that is only known when it is sent.
+const (
+	// Big is a string of 100 KB, and Cursor the start of a scan.
+	Big, Cursor = "@big", "@cursor"
+	// The case has another master p, and a replica q in the shard of the node.
+	PeerIP, PeerPort, PeerBusPort, PeerAddr, PeerID, ReplicaID = "@p.ip", "@p.port", "@p.cport", "@p.addr", "@p.id", "@q.id"
+	// The node is asked for the rest.
+	OwnID, MasterID, ClientID, User, Job, Payload, Libraries = "@self", "@master", "@client", "@user", "@job", "@dump", "@libraries"
+	// Offset may be followed by +1 or -1.
+	ReplicationID, Offset = "@replid", "@offset"
+)
+
+const bigSize = 100 << 10
+
+// question finds a value in the strings of a reply.
+type question struct {
+	commands []string
+	value    *regexp.Regexp
+}
+
+var whole = regexp.MustCompile(`(?s)^(.+)$`)
+
+// questions has the commands that may show each value. The first that does counts.
+var questions = map[string]question{
+	OwnID:         {[]string{"CLUSTER MYID"}, whole},
+	MasterID:      {[]string{"CLUSTER NODES"}, regexp.MustCompile(`myself\S* (\w{40}) `)},
+	ClientID:      {[]string{"CLIENT LIST"}, regexp.MustCompile(`(?m)^id=(\d+) .* flags=b`)}, // one that is blocked
+	User:          {[]string{"ACL WHOAMI"}, whole},
+	Job:           {[]string{"CLUSTER GETSLOTMIGRATIONS", "CLUSTER MIGRATION STATUS ALL"}, regexp.MustCompile(`^(\w{40})$`)},
+	Payload:       {[]string{"SET " + ownTag + "dumped 1", "DUMP " + ownTag + "dumped"}, regexp.MustCompile(`(?s)^(.{10,})$`)},
+	Libraries:     {[]string{"FUNCTION DUMP"}, whole},
+	ReplicationID: {[]string{"INFO replication"}, regexp.MustCompile(`master_replid:(\w+)`)},
+	Offset:        {[]string{"INFO replication"}, regexp.MustCompile(`master_repl_offset:(\d+)`)},
+}
+
+// noValue is sent if the node has no such value. No node, job or client has it.
+var noValue = strings.Repeat("0", 40)
+
+var (
+	ofActor  = regexp.MustCompile(`^@(\w+)\.(id|ip|port|cport|addr)$`)
+	neighbor = regexp.MustCompile(`^(@\w+)([-+]1)?$`)
+)
+
+// Guarded returns a call as the guard of addresses must see it. An address of an actor is allowed, because the case has started that.
+func (r *Row) Guarded(call []string) []string {
+	call = slices.Clone(call)
+	for i, word := range call {
+		if word == PeerIP && r.Has(Live) {
+			call[i] = "127.0.0.1"
+		}
+	}
+	return call
+}
+
+// withValues returns a command with the values that its words stand for.
+func withValues(s Server, command []string) (out []string, err error) {
+	out = slices.Clone(command)
+	for i, word := range command {
+		if !strings.HasPrefix(word, "@") {
+			continue
+		}
+		if out[i], err = valueOf(s, word); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+func valueOf(s Server, word string) (string, error) {
+	switch word {
+	case Big:
+		return strings.Repeat("0123456789", bigSize/10), nil
+	case Cursor:
+		return "0", nil
+	}
+	if m := ofActor.FindStringSubmatch(word); m != nil {
+		return s.Lookup(scenario.Ref{Name: m[1], Field: m[2]})
+	}
+	m := neighbor.FindStringSubmatch(word)
+	if m == nil || questions[m[1]].value == nil {
+		return word, nil
+	}
+	value, err := questions[m[1]].ask(s)
+	if n, notNumber := strconv.Atoi(value); notNumber == nil && m[2] != "" {
+		step, _ := strconv.Atoi(m[2]) // the pattern admits only numbers
+		value = strconv.Itoa(n + step)
+	}
+	return value, err
+}
+
+func (q question) ask(s Server) (string, error) {
+	conn, err := s.Dial("")
+	if err != nil {
+		return "", err
+	}
+	defer conn.Leave(conn.Timeout)
+	for _, command := range q.commands {
+		reply, err := conn.Do(strings.Fields(command)...)
+		if err != nil {
+			return "", err
+		}
+		for _, text := range stringsOf(reply) {
+			if m := q.value.FindStringSubmatch(text); m != nil && !reply.IsError() {
+				return m[1], nil
+			}
+		}
+	}
+	return noValue, nil
+}
