@@ -41,11 +41,13 @@ func (c *Command) Calls() (calls [][]string, complete int) {
 	for _, o := range options {
 		add(c.call(o))
 	}
-	complete = len(calls)
-	options = slices.DeleteFunc(options, func(o option) bool { return !c.given(o.position).optional })
+	if complete = len(calls); c.style != nil && c.style.onlyComplete {
+		return calls, complete
+	}
+	options = slices.DeleteFunc(options, func(o option) bool { return !c.given(o.position).optional && c.style == nil })
 	for i, first := range options {
 		for j, second := range options {
-			if i != j {
+			if i != j && (c.given(first.position).optional && c.given(second.position).optional || first.position < second.position) {
 				add(c.call(first, second))
 			}
 		}
@@ -55,7 +57,9 @@ func (c *Command) Calls() (calls [][]string, complete int) {
 			add(call[:n])
 		}
 	}
-	c.addAwkward(calls[:complete], add)
+	if c.style == nil || !c.style.mayDial {
+		c.addAwkward(calls[:complete], add)
+	}
 	return calls, complete
 }
 
@@ -111,14 +115,14 @@ func (c *Command) call(options ...option) (call []string) {
 func (c *Command) forms(a *arg) (out [][]string) {
 	times := 1
 	if a.multiple && a.kind != kindOneOf {
-		times = repeats
+		times = c.style.repeats(a)
 	}
 	for n := range times {
 		for i, words := range c.once(a, n) {
 			if n == 0 {
 				out = append(out, nil)
 			}
-			if len(a.token) > 0 && (n == 0 || a.repeat) {
+			if a.token != nil && (n == 0 || a.repeat) {
 				out[i] = append(out[i], strings.Replace(string(a.token), "*", "7-*", 1)) // "*" would be a time
 			}
 			out[i] = append(out[i], words...)
@@ -138,15 +142,21 @@ func (c *Command) once(a *arg, n int) (out [][]string) {
 		}
 		return out
 	case kindBlock:
-		block := Command{args: a.kids, Blocks: c.Blocks, Keyed: c.Keyed}
+		block := Command{args: a.kids, Blocks: c.Blocks, Keyed: c.Keyed, style: c.style.inRepetition(n)}
 		out = append(out, block.call())
 		for i := range a.kids {
-			for j, words := range c.forms(&a.kids[i]) {
+			for j, words := range block.forms(&a.kids[i]) {
 				if j > 0 || a.kids[i].optional {
 					out = append(out, block.call(option{i, words}))
 				}
 			}
 		}
+		return out
+	}
+	for _, value := range c.style.values(c, a, n) {
+		out = append(out, []string{value})
+	}
+	if out != nil {
 		return out
 	}
 	if a.use == useDB {
@@ -157,7 +167,7 @@ func (c *Command) once(a *arg, n int) (out [][]string) {
 
 // plainValues are valid, and make no reply depend on the clock. Any other value is 1, which the keys of the matrix have too.
 var plainValues = map[use]string{
-	useCount: strconv.Itoa(repeats), useDuration: "100000000", useUnixTime: "4102444800", useTimeout: "0.001", useCursor: "0",
+	useCount: strconv.Itoa(repeats), useDuration: strconv.Itoa(matrix.Duration), useUnixTime: "4102444800", useTimeout: "0.001", useCursor: "0",
 	useEncoding: "u8", useProtocol: "3", useScript: "return 1", useDigest: strings.Repeat("0", 40), useHash: "0123456789abcdef",
 	useCommand: "GET", usePattern: "nosuch*", useIdle: "0",
 }

@@ -53,6 +53,7 @@ type Command struct {
 	Write    bool
 	Blocks   bool
 	Handling Handling
+	style    *style // nil unless its calls are for two builds
 }
 
 // Catalog holds the commands and subcommands of the recorded table, in its order. Containers are left out.

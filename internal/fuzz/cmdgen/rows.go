@@ -14,24 +14,18 @@ var varyingValues = []string{"hello", "role", "acl|cat", "acl|users", "command|c
 
 // Row returns the row of a command in the matrix.
 func (c *Command) Row() *matrix.Row {
-	r := &matrix.Row{Name: c.MaskName(), Type: "string", Held: c.held()}
+	r := &matrix.Row{Name: c.MaskName(), Type: c.valueType(), Held: c.held()}
 	if r.Held != "" {
 		return r
 	}
 	r.Calls, r.Options = c.Calls()
-	if matrix.HasType(c.group) {
-		r.Type = c.group
-	} else if c.family == FamList {
-		r.Type = "list"
-	}
 	container, _, _ := strings.Cut(c.Name, "|")
 	for trait, has := range map[matrix.Traits]bool{
 		matrix.Writes: !slices.Contains(c.Flags, "readonly"),
 		// The last digits of a coordinate depend on the processor.
 		matrix.Varies: c.Handling.Reason != "" || slices.Contains(c.Tips, "nondeterministic_output") || c.group == "geo" && !c.Write ||
 			slices.Contains(varyingValues, c.Name) || slices.Contains(varyingValues, container),
-		matrix.Alone: c.group == "connection" || c.group == "transactions" || strings.HasSuffix(c.Name, "subscribe") ||
-			c.group == "cluster" && len(c.Words) == 1,
+		matrix.Alone: c.changesConnection(),
 		matrix.Kills: c.Name == "client|kill",
 	} {
 		if has {
@@ -39,6 +33,20 @@ func (c *Command) Row() *matrix.Row {
 		}
 	}
 	return r
+}
+
+// valueType names the value that the command's keys get.
+func (c *Command) valueType() string {
+	if matrix.HasType(c.group) {
+		return c.group
+	} else if c.family == FamList {
+		return "list"
+	}
+	return "string"
+}
+
+func (c *Command) changesConnection() bool {
+	return c.group == "connection" || c.group == "transactions" || strings.HasSuffix(c.Name, "subscribe") || c.group == "cluster" && len(c.Words) == 1
 }
 
 // held returns why the matrix does not send a command, or "". Unlike a stream, it can send one whose reply varies.
