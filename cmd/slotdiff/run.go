@@ -66,12 +66,10 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 			if err := opt.checkValues(); err != nil {
 				return err
 			}
-			cases, invalid, err := validCases(patternsFor(args, profiles), m)
+			live := liveSelection{wanted: opt.gate.New, patterns: args, profiles: profiles}
+			cases, invalid, err := live.storedCases(m)
 			if err != nil {
 				return err
-			}
-			if cases, err = catalog.InProfiles(cases, profiles); err != nil {
-				return fmt.Errorf("--profile: %w", err)
 			}
 			cases = opt.ofShard(cases)
 			everyProfile := len(args) == 0 && len(profiles) == 0
@@ -82,7 +80,7 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 				}
 				cases, everyProfile = append(cases, own...), false
 			}
-			if cases, err = notRunIn(restOf, cases); err != nil {
+			if cases, err = live.notRunIn(restOf, cases); err != nil {
 				return err
 			}
 			if list {
@@ -93,7 +91,7 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 			}
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
-			s.everyProfile = everyProfile
+			s.everyProfile, s.live = everyProfile, live
 			s.untested = notTested
 			s.untested.names = everyProfile
 			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
@@ -156,7 +154,7 @@ is too short.
 }
 
 // notRunIn returns the cases that an earlier run, which was stopped, has left. Without a run directory it returns them all.
-func notRunIn(dir string, cases []*scenario.Case) ([]*scenario.Case, error) {
+func (l *liveSelection) notRunIn(dir string, cases []*scenario.Case) ([]*scenario.Case, error) {
 	if dir == "" {
 		return cases, nil
 	}
@@ -168,7 +166,7 @@ func notRunIn(dir string, cases []*scenario.Case) ([]*scenario.Case, error) {
 		return nil, fmt.Errorf("--rest-of %s: that run got to all its cases", dir)
 	}
 	cases = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return !slices.Contains(sum.NotRun, c.Name()) })
-	if len(cases) == 0 {
+	if l.rest = sum.NotRun; len(cases) == 0 && !(l.wanted && slices.ContainsFunc(l.rest, isLive)) {
 		return nil, fmt.Errorf("--rest-of %s: none of the cases that it left, such as %s, is selected; repeat that run's arguments",
 			dir, sum.NotRun[0])
 	}

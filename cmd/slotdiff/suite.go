@@ -40,6 +40,7 @@ type session struct {
 	everyProfile bool // neither a pattern nor a profile narrows the selection
 	incomplete   bool // some selected files were left out because they have errors
 	untested     untested
+	live         liveSelection
 	stdout       io.Writer
 	stderr       io.Writer
 	// before runs once the sides are open, and after once the cases have run. Both return notes, and either may be nil.
@@ -100,7 +101,11 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if err != nil {
 		return err
 	}
-	list = append(list, more...)
+	sheets, err := s.liveSheets(ctx, suite)
+	if err != nil {
+		return err
+	}
+	list = slices.Concat(list, more, sheets)
 	dir, err := evidence.Create(s.evidenceOptions(ctx, suite.Sides))
 	if err != nil {
 		return err

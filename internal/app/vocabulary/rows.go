@@ -22,13 +22,13 @@ func Extend(ctx context.Context, reference, target oracle.Driver, cases []*scena
 	}
 	known, added := cmdgen.LoadCatalog(), []*matrix.Row(nil)
 	if reference != nil {
-		if theirs := ask(ctx, reference, true); theirs.commands.err == nil {
+		if theirs := ask(ctx, reference, withCatalog); theirs.commands.err == nil {
 			known = theirs.catalog
 			added = append(newCalls(known), newDirectives(theirs.directives.names)...)
 		}
 	}
 	if target != reference {
-		if ours := ask(ctx, target, true); ours.commands.err == nil {
+		if ours := ask(ctx, target, withCatalog); ours.commands.err == nil {
 			added = append(added, specified(ours.catalog, known)...)
 		}
 	}

@@ -1,5 +1,5 @@
 // Package vocabulary asks servers for their commands and directives, and finds those that are new against the reference or that no case
-// uses. It adds those of the live servers to the matrix. It reads the text of the cases, and runs none.
+// uses. It adds those of the live servers to the matrix, and makes the sheets for two builds. It runs no case.
 package vocabulary
 
 import (
@@ -35,15 +35,30 @@ type listing struct {
 type tables struct {
 	commands, directives listing
 	catalog              *cmdgen.Catalog // nil unless it was asked for
+	// These are what withHabits adds.
+	hints   map[string][]string
+	modes   []string
+	choices map[string]choice
+	// keepsExpired is set if the server can be kept from deleting expired keys by itself.
+	keepsExpired bool
 }
+
+// detail says how much a server is asked. Each level includes those before it.
+type detail int
+
+const (
+	onlyNames detail = iota
+	withCatalog
+	withHabits
+)
 
 // Compare starts a node of each server. reference is nil if a recording stands in for it.
 func Compare(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) (commands, directives *evidence.Names) {
 	var theirs tables
 	if reference != nil {
-		theirs = ask(ctx, reference, false)
+		theirs = ask(ctx, reference, onlyNames)
 	}
-	ours := ask(ctx, target, false)
+	ours := ask(ctx, target, onlyNames)
 	sent, configured := used(cases)
 	return compare(theirs.commands, ours.commands, sent), compare(theirs.directives, ours.directives, configured)
 }
@@ -65,10 +80,10 @@ func compare(theirs, ours listing, used set) *evidence.Names {
 	return n
 }
 
-func ask(ctx context.Context, d oracle.Driver, withCatalog bool) (t tables) {
+func ask(ctx context.Context, d oracle.Driver, level detail) (t tables) {
 	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
-		return tables{commands: listing{err: err}, directives: listing{err: err}}
+		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: cmdgen.NewCatalog(nil, nil)}
 	}
 	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
 	list := func(collect func(set, []resp.Value), request ...string) listing {
@@ -89,9 +104,16 @@ func ask(ctx context.Context, d oracle.Driver, withCatalog bool) (t tables) {
 		return listing{names: names, reply: reply}
 	}
 	t.commands, t.directives = list(addCommands, "COMMAND"), list(addKeys, "CONFIG", "GET", "*")
-	if withCatalog {
+	if level >= withCatalog {
 		docs := list(addKeys, "COMMAND", "DOCS") // without it, the table alone says where the keys are
 		t.catalog = cmdgen.NewCatalog(readTable(t.commands.reply.Elems), readDocs(docs.reply))
+	}
+	if level >= withHabits {
+		do := sessionOf(ctx, n)
+		t.hints = hintsOf(do, t.catalog)
+		t.modes = modesOf(do, t)
+		t.keepsExpired = string(do([]string{"DEBUG", "SET-ACTIVE-EXPIRE", "0"})[0].Str) == "OK"
+		t.choices = choicesOf(do, t.directives.reply)
 	}
 	return t
 }
@@ -119,27 +141,33 @@ func used(cases []*scenario.Case) (commands, directives set) {
 	for _, c := range cases {
 		puppets := set{}
 		for _, step := range c.Steps() {
-			switch {
-			case step.Actor == "puppet" && len(step.Words) > 0:
+			if step.Actor == "puppet" && len(step.Words) > 0 {
 				puppets[step.Words[0].String()] = true
-			case step.Actor == "node":
-				for _, w := range step.Words {
-					if key, _, ok := w.KeyValue(); ok {
-						directives[strings.ToLower(key)] = true
-					}
-				}
-			case matrix.IsRow(step):
-				if r, err := matrix.RowOf(step); err == nil && r.Held == "" {
-					note(scenario.Words(r.Calls[0]...), commands, directives)
-				}
-			case !puppets[step.Actor]: // a puppet sends packets, and commands only on a named connection
-				for _, request := range requests(step) {
-					note(request, commands, directives)
-				}
+			} else if !puppets[step.Actor] { // a puppet sends packets, and commands only on a named connection
+				noteStep(step, commands, directives)
 			}
 		}
 	}
 	return commands, directives
+}
+
+func noteStep(step *scenario.Step, commands, directives set) {
+	switch {
+	case step.Actor == "node":
+		for _, w := range step.Words {
+			if key, _, ok := w.KeyValue(); ok {
+				directives[strings.ToLower(key)] = true
+			}
+		}
+	case matrix.IsRow(step):
+		if r, err := matrix.RowOf(step); err == nil && r.Held == "" {
+			note(scenario.Words(r.Calls[0]...), commands, directives)
+		}
+	default:
+		for _, request := range requests(step) {
+			note(request, commands, directives)
+		}
+	}
 }
 
 // requests returns the lines of a step that are commands.

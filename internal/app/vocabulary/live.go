@@ -1,0 +1,244 @@
+package vocabulary
+
+import (
+	"context"
+	_ "embed" // the sheets
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// LivePrefix begins the names of the sheets that [Sheets] makes.
+const LivePrefix = "matrix/live_"
+
+//go:embed sheets.txt
+var sheetsText string
+
+const sheetHeader = `#
+# Made from the tables of both builds.
+
+scenario: FR-P2C-007-E027
+class:    normal
+conf:     native
+probe:    end
+since:    4
+deadline: 3m
+`
+
+// Sheets returns the cases that send what either of two builds lists. It does not matter which of them is which. lacks has the features
+// that one lacks. There are no cases for a server that slotdiff does not start, or if neither lists its commands.
+func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (cases []*scenario.Case, err error) {
+	var both [2]tables
+	for i, d := range builds {
+		if !d.Capabilities().Has(oracle.CapFresh) {
+			return nil, nil
+		}
+		both[i] = ask(ctx, d, withHabits)
+	}
+	if both[0].commands.err != nil && both[1].commands.err != nil {
+		return nil, nil
+	}
+	kinds := kindsOf(both)
+	for _, t := range matrix.Templates(sheetsText, sheetHeader) {
+		for _, v := range variantsOf(t, both, kinds, lacks) {
+			c, err := v.sheet(t, kinds)
+			if err != nil {
+				return nil, fmt.Errorf("making %s from the tables of the servers: %w", t.Name, err)
+			}
+			cases = append(cases, c)
+		}
+	}
+	return cases, nil
+}
+
+// kindsOf returns the rows of each kind that sheets.txt names.
+func kindsOf(both [2]tables) map[string][]*matrix.Row {
+	kinds, names := map[string][]*matrix.Row{}, maps.Clone(both[0].catalog.ByName)
+	maps.Copy(names, both[1].catalog.ByName)
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		kind, r, long := rowsOf(name, both)
+		add := func(kind string, r *matrix.Row, wanted bool) {
+			if wanted && (r.Calls != nil || r.Held != "") {
+				kinds[kind] = append(kinds[kind], r)
+			}
+		}
+		if name == "config|get" {
+			r.Calls = append(r.Calls, readDirectives(both)...)
+		}
+		if kind == cmdgen.KindAdmin {
+			r.Calls = slices.Concat(long.Calls, r.Calls) // they name slots of their own, which later calls may have taken away
+			r.Options += long.Options
+		}
+		add(kind, r, true)
+		if kind == cmdgen.KindHeld {
+			continue
+		}
+		add("long-"+kind, long, true)
+		add("cursor", r, slices.Contains(r.Calls[0], matrix.Cursor))
+		add("cluster-report", r, kind == cmdgen.KindReport && (strings.HasPrefix(name, "cluster|") || name == "role" || name == "info"))
+		add("job-report", r, kind == cmdgen.KindReport && strings.Contains(name, "migration"))
+		add("write", only(r, 0), kind == cmdgen.KindKeyed && names[name].Write)
+	}
+	return kinds
+}
+
+// rowsOf is [cmdgen.Command.PairRows] with the calls of both builds. Where they disagree about the kind, the more careful one counts.
+func rowsOf(name string, both [2]tables) (kind string, r, long *matrix.Row) {
+	care := []string{cmdgen.KindKeyless, cmdgen.KindKeyed, cmdgen.KindReport, cmdgen.KindAdmin, cmdgen.KindExit, cmdgen.KindHeld}
+	for _, t := range both {
+		c := t.catalog.ByName[name]
+		if c == nil {
+			continue
+		}
+		ownKind, own, ownLong := c.PairRows(t.hints[name])
+		switch {
+		case r == nil || slices.Index(care, ownKind) > slices.Index(care, kind):
+			kind, r, long = ownKind, own, ownLong
+		case ownKind == kind:
+			r, long = union(r, own), union(long, ownLong)
+		}
+	}
+	return kind, r, long
+}
+
+// union returns a row with the calls of two, in an order that does not depend on which is first.
+func union(a, b *matrix.Row) *matrix.Row {
+	if slices.CompareFunc(a.Calls, b.Calls, slices.Compare) > 0 {
+		a, b = b, a
+	}
+	out, seen := *a, map[string]bool{}
+	out.Calls, out.Traits = nil, a.Traits|b.Traits
+	for i, calls := range [][][]string{a.Calls[:a.Options], b.Calls[:b.Options], a.Calls, b.Calls} {
+		for _, call := range calls {
+			if key := strings.Join(call, "\x01"); !seen[key] {
+				seen[key], out.Calls = true, append(out.Calls, call)
+			}
+		}
+		if i == 1 {
+			out.Options = len(out.Calls)
+		}
+	}
+	return &out
+}
+
+// only returns a row with one of its calls.
+func only(r *matrix.Row, index int) *matrix.Row {
+	out := *r
+	out.Calls, out.Options = r.Calls[index:index+1], 1
+	return &out
+}
+
+// variant is one of the sheets that a template stands for.
+type variant struct {
+	this []*matrix.Row
+	// texts replace {{KEY}}. A missing one is empty.
+	texts map[string]string
+}
+
+var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+
+func named(name string, this ...*matrix.Row) variant {
+	return variant{this, map[string]string{"name": notInName.ReplaceAllString(strings.ToLower(name), "_")}}
+}
+
+// forPuppets is what the sheets need that start a node among puppets.
+const forPuppets = feature.Bus | feature.NodesConf | feature.RedisConf | feature.Replication | feature.PubSub
+
+// ofClients matches the commands whose answers do not depend on the cluster, so that one node is enough.
+var ofClients = regexp.MustCompile(`^(CLIENT|COMMANDLOG|LATENCY|MODULE|SCRIPT|SLOWLOG) `)
+
+// variantsOf returns the sheets of a template. There are none if the builds lack what it is about.
+func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Row, lacks feature.Set) (out []variant) {
+	switch family := strings.TrimSuffix(t.Name, "_{{name}}"); family {
+	case "live_reports":
+		groups := map[string][]*matrix.Row{}
+		for _, r := range kinds[cmdgen.KindReport] {
+			groups[reportGroup(r)] = append(groups[reportGroup(r)], r)
+		}
+		for _, name := range slices.Sorted(maps.Keys(groups)) {
+			out = append(out, named(name, groups[name]...))
+		}
+	case "live_alone", "live_admin", "live_busy":
+		for _, r := range kinds[cmdgen.KindAdmin] {
+			alone := lacks&forPuppets != 0 || ofClients.MatchString(r.Name)
+			if alone == (family == "live_alone") && (family != "live_busy" || strings.HasPrefix(r.Name, "CLUSTER ")) {
+				out = append(out, named(r.Name, r))
+			}
+		}
+	case "live_exit":
+		for _, r := range kinds[cmdgen.KindExit] {
+			for i, call := range r.Calls[:r.Options] {
+				out = append(out, named(strings.Join(call, " "), only(r, i)))
+			}
+		}
+	case "live_directives":
+		out = directiveVariants(both, lacks)
+	case "live_expired":
+		if both[0].keepsExpired && both[1].keepsExpired {
+			out = []variant{named("")}
+		}
+	default:
+		out = []variant{named("")}
+	}
+	own := migrationOf(both)
+	if strings.Contains(t.Text, "{{start migration}}") && own == nil {
+		return nil
+	}
+	for _, v := range out {
+		v.texts["migrate"] = own.steps()
+		if own != nil {
+			v.texts["start migration"] = own.withPuppet
+		}
+		for _, m := range modesMark.FindAllStringSubmatch(t.Text, -1) {
+			v.texts["modes "+m[1]] = modeColumns(m[1], both)
+		}
+	}
+	return out
+}
+
+// reportGroup names the sheet of a report. A sheet whose answers vary is repeated, so what is long or may vary is kept apart.
+func reportGroup(r *matrix.Row) string {
+	switch container, _, _ := strings.Cut(r.Name, " "); {
+	case strings.HasSuffix(r.Name, " HELP"), container == "COMMAND", container == "CONFIG":
+		return "tables"
+	case r.Has(matrix.Measures | matrix.Varies):
+		return "measures"
+	}
+	return "other"
+}
+
+var mark, modesMark = regexp.MustCompile(`\{\{[^}]+\}\}`), regexp.MustCompile(`\{\{modes (\S+)\}\}`)
+
+// modeColumns returns a situation as it is, and after the command of each mode.
+func modeColumns(situation string, both [2]tables) string {
+	modes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(both[0].modes, both[1].modes))))
+	words := []string{"A=" + situation}
+	for i, mode := range modes[:min(len(modes), 'Z'-'A')] {
+		words = append(words, strconv.Quote(fmt.Sprintf("%c=%s+after %s", 'B'+i, situation, mode)))
+	}
+	return strings.Join(words, " ")
+}
+
+func (v variant) sheet(t matrix.Template, kinds map[string][]*matrix.Row) (*scenario.Case, error) {
+	text := func(mark string) string { return v.texts[strings.Trim(mark, "{}")] }
+	t.Name, t.Text = mark.ReplaceAllStringFunc(t.Name, text), mark.ReplaceAllStringFunc(t.Text, text)
+	c, err := t.Sheet(func(kind string) []*matrix.Row {
+		if kind == "this" {
+			return v.this
+		}
+		return kinds[kind]
+	})
+	if err != nil {
+		return nil, err
+	}
+	return c.Reparse() // the rows get their lines
+}

@@ -1,0 +1,95 @@
+package vocabulary
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+// sheetsOf returns the text of each sheet by its name without the prefix.
+func sheetsOf(t *testing.T, a, b oracle.Driver) map[string]string {
+	t.Helper()
+	cases, err := Sheets(t.Context(), [2]oracle.Driver{a, b}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	texts := map[string]string{}
+	for _, c := range cases {
+		if err := runner.Check(c); err != nil {
+			t.Error(err)
+		}
+		texts[strings.TrimPrefix(c.Name(), LivePrefix)] = string(scenario.Format(c))
+	}
+	return texts
+}
+
+func TestSheetsOfRealServers(t *testing.T) {
+	redis, valkey := oracletest.Redis(t), oracletest.Server(t, "valkey", "9")
+	sheets := sheetsOf(t, redis, valkey)
+	if diff := cmp.Diff(sheets, sheetsOf(t, valkey, redis)); diff != "" {
+		t.Errorf("the sides are not treated alike:\n%s", diff)
+	}
+	for name, parts := range map[string][]string{
+		"calls":   {"a row VADD\n", "a row DELIFEQ\n"},
+		"cursors": {"CLUSTERSCAN @cursor MATCH"},
+		"modes":   {"after CLIENT CAPA REDIRECT", "after CLIENT TRACKING ON BCAST", "after READONLY"},
+		"directives_dual_channel_replication_enabled_yes": {"r CONFIG SET dual-channel-replication-enabled yes\n"},
+	} {
+		for _, part := range parts {
+			if !strings.Contains(sheets[name], part) {
+				t.Errorf("%s lacks %q", name, part)
+			}
+		}
+	}
+	var mixtures string
+	for name, text := range sheets {
+		if strings.HasPrefix(name, "directives_mix") {
+			mixtures += text
+		}
+	}
+	for _, part := range []string{"io-threads=2", "rdbchecksum=no", "a CONFIG SET appendonly yes", "a CONFIG SET appendfsync always", "a CONFIG SET appendfsync no"} {
+		if !strings.Contains(mixtures, part) {
+			t.Errorf("no mixture has %q", part)
+		}
+	}
+}
+
+func withDefault(value string) *faketest.Driver {
+	d := faketest.New(map[string]string{
+		"COMMAND":      wire(list{list{"get", 2, list{"readonly"}, 1, 1, 1}}),
+		"CONFIG GET *": wire(list{"fast", value, "same", "no", "backup_dir", "no"}),
+	})
+	d.Caps |= oracle.CapFresh
+	return d
+}
+
+func TestChangedDefaultGetsSheetsOfItsOwn(t *testing.T) {
+	var own []string
+	for name, text := range sheetsOf(t, withDefault("yes"), withDefault("no")) {
+		if strings.Contains(text, "CONFIG SET fast") {
+			own = append(own, name)
+		}
+		if strings.Contains(text, "backup_dir") {
+			t.Errorf("%s sets a directory", name)
+		}
+	}
+	if slices.Sort(own); !slices.Equal(own, []string{"directives_fast_no", "directives_fast_yes"}) {
+		t.Errorf("it is set in %v", own)
+	}
+}
+
+func TestRunningServerGetsNoSheets(t *testing.T) {
+	running := withDefault("no")
+	running.Caps &^= oracle.CapFresh
+	if n := len(sheetsOf(t, withDefault("no"), running)) + len(sheetsOf(t, running, withDefault("no"))); n > 0 {
+		t.Errorf("got %d sheets", n)
+	}
+}
