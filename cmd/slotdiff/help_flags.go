@@ -19,10 +19,10 @@ type flagGroup struct {
 var flagGroups = []flagGroup{
 	{"Common", []string{"target", "oracle", "profile", "baseline", "update-baseline", "max-time", "fail-fast", "verbose"}},
 	{"Selection", []string{"list", "shard", "rest-of", "mixes", "resume", "corpus", "execs", "seed"}},
-	{"Verdict", []string{"mode", "retries", "fail-flaky", "fail-stale", "prune-baseline", "control", "max-reduce-time"}},
+	{"Verdict", []string{"mode", "retries", "fail-flaky", "fail-stale", "fail-unreached", "control", "max-reduce-time"}},
 	{"Server", []string{"topology-hook", "without", "tls", "slowdown", "allow-net"}},
 	{"Timing", []string{"parallel", "workers", "pace", "lag"}},
-	{"Output", []string{"format", "junit", "out", "help"}},
+	{"Output", []string{"format", "junit", "out", "prune-baseline", "help"}},
 }
 
 // manyFlags is the most flags that a help text lists without groups.

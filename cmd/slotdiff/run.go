@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -65,6 +66,9 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 			}
 			if err := opt.checkValues(); err != nil {
 				return err
+			}
+			if notTested.failUnreached && (opt.shard != "" || restOf != "") {
+				return errors.New("--fail-unreached needs all its cases in one run; leave out --shard and --rest-of")
 			}
 			live := liveSelection{wanted: opt.gate.New, patterns: args, profiles: profiles}
 			cases, invalid, err := live.storedCases(m)

@@ -144,7 +144,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
 		sum.Untested = notTested
-		problems = errors.Join(problems, suite.Summarize(sum, outcome, fullRun))
+		problems = errors.Join(problems, suite.Summarize(sum, outcome, fullRun), s.untested.judge(sum, outcome))
 		var unsaved error
 		notes, unsaved = suite.Save(sum, fullRun)
 		problems = errors.Join(problems, unsaved)

@@ -7,15 +7,18 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/linecov"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/counters"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -29,6 +32,8 @@ type untested struct {
 	coverage bool
 	since    string
 	names    bool // the commands and directives are listed even without coverage
+	// failUnreached fails a run in which the target has accepted no call of a new command or directive.
+	failUnreached bool
 
 	base  *linecov.Base   // nil without --changed-since
 	store *counters.Store // nil without coverage
@@ -37,6 +42,7 @@ type untested struct {
 func (u *untested) flags(f *pflag.FlagSet) {
 	f.BoolVar(&u.coverage, "coverage", false, "write the coverage of an instrumented target to "+evidence.LcovFile+" in the run directory")
 	f.StringVar(&u.since, "changed-since", "", "list the lines changed since this git `revision` that did not run; implies --coverage")
+	f.BoolVar(&u.failUnreached, "fail-unreached", false, "fail if the target has a new command or directive that no input reached")
 }
 
 func (u *untested) flag() string {
@@ -84,7 +90,7 @@ func (u *untested) check(ctx context.Context, target oracle.Driver) error {
 
 // find is called after the cases. It returns nil if there is nothing to look for, or if the run was interrupted.
 func (u *untested) find(ctx context.Context, s *gate.Suite, selected []*scenario.Case, dir *evidence.Run) (*evidence.Untested, error) {
-	if !u.names && u.store == nil || errors.Is(ctx.Err(), context.Canceled) {
+	if !u.names && !u.failUnreached && u.store == nil || errors.Is(ctx.Err(), context.Canceled) {
 		return nil, nil
 	}
 	found := &evidence.Untested{}
@@ -101,6 +107,25 @@ func (u *untested) find(ctx context.Context, s *gate.Suite, selected []*scenario
 	cases := slices.Concat(all, valkey, tls, selected)
 	found.Commands, found.Directives = vocabulary.Compare(slowdown.With(ctx, s.Slowdown()), s.Oracle, s.Target, cases)
 	return found, prefixed(u.flag(), err)
+}
+
+// judge applies --fail-unreached to a run that has finished.
+func (u *untested) judge(sum *evidence.Summary, out gate.Outcome) error {
+	found := sum.Untested
+	if !u.failUnreached || found == nil || out.NotRun != nil {
+		return nil
+	}
+	if !found.Commands.Compared && !found.Directives.Compared {
+		return errors.New("--fail-unreached: the target and a live reference must list their commands or directives")
+	}
+	names := vocabulary.Unreached(found, out.Results)
+	if len(names) == 0 {
+		return nil
+	}
+	if sum.ExitCode == verdict.ExitOK {
+		sum.ExitCode = verdict.ExitDivergence
+	}
+	return fmt.Errorf("--fail-unreached: the target accepted no input with %s; add a case that uses each", safetext.Line(strings.Join(names, ", ")))
 }
 
 func (u *untested) measure(ctx context.Context, dir *evidence.Run, c *evidence.Coverage) error {

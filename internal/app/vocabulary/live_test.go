@@ -7,8 +7,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -91,5 +93,26 @@ func TestRunningServerGetsNoSheets(t *testing.T) {
 	running.Caps &^= oracle.CapFresh
 	if n := len(sheetsOf(t, withDefault("no"), running)) + len(sheetsOf(t, running, withDefault("no"))); n > 0 {
 		t.Errorf("got %d sheets", n)
+	}
+}
+
+func TestOnlyAnAcceptedInputReaches(t *testing.T) {
+	var res verdict.Result
+	for text, answer := range map[string][]string{
+		"[acl] a row NEW ONE\noptions=1 type=string live\nNEW ONE": {"A2 !arity", "* :1"},
+		"a row REFUSED\noptions=1 type=string live\nREFUSED":       {"A2 !arity", "* -ERR no"},
+		"a row HELD\nheld it loads code":                           {"* not sent: it loads code"},
+		"a row accepted":                                           {"A1 +OK", "* -ERR no"},
+		"a row immutable":                                          {"A14-15 no bounds", "* -ERR can't set immutable config"},
+		"node a at-start=yes":                                      {"ok"},
+	} {
+		res.Steps = append(res.Steps, verdict.Step{Text: text, Target: &verdict.Answer{Lines: answer}})
+	}
+	got := Unreached(&evidence.Untested{
+		Commands:   &evidence.Names{New: []string{"HELD", "NEW", "NEW ONE", "REFUSED"}},
+		Directives: &evidence.Names{New: []string{"accepted", "at-start", "immutable"}},
+	}, []*verdict.Result{&res})
+	if diff := cmp.Diff([]string{"HELD", "REFUSED", "immutable"}, got); diff != "" {
+		t.Error(diff)
 	}
 }

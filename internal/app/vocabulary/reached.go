@@ -1,0 +1,42 @@
+package vocabulary
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+)
+
+// Unreached returns the new commands and directives of the target that it has accepted in no step. One that it only refused was not reached.
+func Unreached(found *evidence.Untested, results []*verdict.Result) (names []string) {
+	commands, directives := set{}, set{}
+	for _, r := range results {
+		for _, step := range r.Steps {
+			if step.Target == nil || len(step.Target.Lines) == 0 {
+				continue
+			}
+			st := stepOf(step.Text)
+			if matrix.IsRow(st) && matrix.Accepted(step.Target.Lines) || !matrix.IsRow(st) && !strings.HasPrefix(step.Target.Lines[0], "-") {
+				noteStep(st, commands, directives)
+			}
+		}
+	}
+	return slices.Concat(
+		slices.DeleteFunc(slices.Clone(found.Commands.New), func(name string) bool { return commands[name] }),
+		slices.DeleteFunc(slices.Clone(found.Directives.New), func(name string) bool { return directives[name] }))
+}
+
+// stepOf returns the step that a result names by its text, without the conditions.
+func stepOf(text string) *scenario.Step {
+	lines := strings.Split(text, "\n")
+	first := lines[0]
+	for strings.HasPrefix(first, "[") {
+		_, first, _ = strings.Cut(first, " ")
+	}
+	actor, rest, _ := strings.Cut(first, " ")
+	words, _, _ := scenario.ParseWords(rest) // a check of the harness's has none
+	return &scenario.Step{Actor: actor, Words: words, Input: lines[1:]}
+}
