@@ -91,6 +91,7 @@ type replayer struct {
 	control bool                    // the case was recorded in a control run
 	servers []string                // the recorded flags that name a server, as "--target"
 	inputs  map[string]replay.Input // by the file name of the case that sends each
+	live    liveSelection
 
 	confirmation *replay.Confirmation // nil unless the case is a finding
 	results      []*verdict.Result
@@ -108,8 +109,7 @@ func (r *replayer) replay(args []string, bisect bool) error {
 			return err
 		}
 	}
-	c, err := r.find(args)
-	cases := []*scenario.Case{c}
+	cases, err := r.findAll(args)
 	if errors.Is(err, replay.ErrNoEvidence) && len(args) == 1 {
 		if files := replay.InputFiles(args[0]); files != nil {
 			cases, err = r.ofFolder(files)
@@ -129,6 +129,17 @@ func (r *replayer) replay(args []string, bisect bool) error {
 
 func (r *replayer) note(format string, args ...any) {
 	fmt.Fprintln(r.cmd.ErrOrStderr(), safetext.Line(fmt.Sprintf(format, args...)))
+}
+
+// findAll is find, except that it leaves a sheet for two builds to the session, which makes it.
+func (r *replayer) findAll(args []string) ([]*scenario.Case, error) {
+	if len(args) == 1 && isLive(args[0]) && !scenario.IsFile(args[0]) {
+		r.live = liveSelection{wanted: r.opt.gate.New, patterns: args}
+		cases, _, err := r.live.storedCases(scenario.MixesListed)
+		return cases, err
+	}
+	c, err := r.find(args)
+	return []*scenario.Case{c}, err
 }
 
 func (r *replayer) find(args []string) (*scenario.Case, error) {

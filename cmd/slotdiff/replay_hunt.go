@@ -24,7 +24,12 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 	if r.control {
 		s.command, s.control, s.target = "control", true, ""
 	}
-	if finding := replay.FindingOf(filepath.FromSlash(cases[0].Path)); finding != nil {
+	s.live = r.live
+	var finding *replay.Finding
+	if len(cases) > 0 {
+		finding = replay.FindingOf(filepath.FromSlash(cases[0].Path))
+	}
+	if finding != nil {
 		s.before = func(ctx context.Context, suite *gate.Suite) string {
 			r.confirmation = new(finding.Confirm(ctx, suite, cases[0], s.seed, s.times))
 			return r.confirmation.String()

@@ -54,6 +54,9 @@ func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (ca
 			if err != nil {
 				return nil, fmt.Errorf("making %s from the tables of the servers: %w", t.Name, err)
 			}
+			for slices.ContainsFunc(cases, func(o *scenario.Case) bool { return o.Path == c.Path }) { // a-b and a_b are named alike
+				c.Path = c.Name() + "_" + scenario.Ext
+			}
 			cases = append(cases, c)
 		}
 	}
@@ -62,7 +65,7 @@ func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (ca
 
 // kindsOf returns the rows of each kind that sheets.txt names.
 func kindsOf(both [2]tables) map[string][]*matrix.Row {
-	kinds, names := map[string][]*matrix.Row{}, maps.Clone(both[0].catalog.ByName)
+	kinds, names := map[string][]*matrix.Row{"text": textRows(both)}, maps.Clone(both[0].catalog.ByName)
 	maps.Copy(names, both[1].catalog.ByName)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		kind, r, long := rowsOf(name, both)
@@ -72,7 +75,9 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 			}
 		}
 		if name == "config|get" {
-			r.Calls = append(r.Calls, readDirectives(both)...)
+			for _, directive := range harmless(both) {
+				r.Calls = append(r.Calls, []string{"CONFIG", "GET", directive})
+			}
 		}
 		if kind == cmdgen.KindAdmin {
 			r.Calls = slices.Concat(long.Calls, r.Calls) // they name slots of their own, which later calls may have taken away
@@ -86,7 +91,7 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 		add("cursor", r, slices.Contains(r.Calls[0], matrix.Cursor))
 		add("cluster-report", r, kind == cmdgen.KindReport && (strings.HasPrefix(name, "cluster|") || name == "role" || name == "info"))
 		add("job-report", r, kind == cmdgen.KindReport && strings.Contains(name, "migration"))
-		add("write", only(r, 0), kind == cmdgen.KindKeyed && names[name].Write)
+		add("write", only(r, 0), kind == cmdgen.KindKeyed && r.Has(matrix.Writes) && !r.Has(matrix.Alone))
 	}
 	return kinds
 }

@@ -105,17 +105,27 @@ func (v variant) set(name, value string, atStart bool) {
 	}
 }
 
-// readDirectives returns a call of CONFIG GET for each directive that names no address, file or trait of the machine.
-func readDirectives(both [2]tables) (calls [][]string) {
+// harmless returns the directives of both builds that name no address, file or trait of the machine.
+func harmless(both [2]tables) []string {
 	names := set{}
 	maps.Copy(names, both[0].directives.names)
 	maps.Copy(names, both[1].directives.names)
-	for _, name := range slices.Sorted(maps.Keys(names)) {
-		if plainName.MatchString(name) && matrix.Directive(name).Held == "" {
-			calls = append(calls, []string{"CONFIG", "GET", name})
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool {
+		return !plainName.MatchString(name) || matrix.Directive(name).Held != ""
+	})
+}
+
+var numberOrSwitch = regexp.MustCompile(`^(-?\d+|yes|no)$`)
+
+// textRows returns a row for each directive that may take a text.
+func textRows(both [2]tables) (rows []*matrix.Row) {
+	a, b := members(both[0].directives.reply), members(both[1].directives.reply)
+	for _, name := range harmless(both) {
+		if !numberOrSwitch.Match(a[name].Str) && !numberOrSwitch.Match(b[name].Str) {
+			rows = append(rows, matrix.TextDirective(name))
 		}
 	}
-	return calls
+	return rows
 }
 
 // migration is a server's own way to migrate a slot.

@@ -33,12 +33,16 @@ func (s *style) repeats(a *arg) int {
 	switch {
 	case s == nil:
 		return repeats
-	case slices.ContainsFunc(a.kids, func(kid arg) bool { return kid.multiple }):
+	case hasRepeatable(a.kids):
 		return 1
 	case s.long:
 		return manyRepeats
 	}
 	return repeats
+}
+
+func hasRepeatable(args []arg) bool {
+	return slices.ContainsFunc(args, func(a arg) bool { return a.multiple || hasRepeatable(a.kids) })
 }
 
 func (s *style) inRepetition(n int) *style {

@@ -80,5 +80,8 @@ func (c *Cell) Blame(wanted, given string) (command string, want, got []string) 
 			return name, wantOthers[i], gotOthers[i]
 		}
 	}
+	if name, wantEffect, gotEffect := blameEffect(want, got); name != "" && c.Row.Has(Live) {
+		return name, wantEffect, gotEffect
+	}
 	return c.Row.Command(), want, got
 }

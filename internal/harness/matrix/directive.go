@@ -48,6 +48,19 @@ func Directive(name string) *Row {
 	return r
 }
 
+// texts are values that a file, a line of CLUSTER NODES or a C string cannot hold as they are.
+var texts = []string{"x\r\n\xffy", "x\x00y", "x\x01y", "x,y=z", "x y", `x"y\`, strings.Repeat("x", 300)}
+
+// TextDirective is [Directive] with awkward texts in place of the boundaries, for two builds.
+func TextDirective(name string) *Row {
+	r := Directive(name)
+	r.Calls, r.Traits = nil, r.Traits|Live
+	for _, text := range texts {
+		r.Calls = append(r.Calls, []string{"CONFIG", "SET", name, text})
+	}
+	return r
+}
+
 var bounds = regexp.MustCompile(`between (-?\d+) and (-?\d+)`)
 
 // resolve puts a bound into the call of a directive. earlier are the answers of the cells before it. It reports whether there is a call.

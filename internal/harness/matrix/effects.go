@@ -11,6 +11,25 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
+// These begin the lines of an answer that are effects.
+const counted, replicated, afterwards = "counted: ", "replicated: ", "afterwards: "
+
+// blameEffect returns the lines that only one of two answers has, if all are of one kind of effect, and the command that shows those.
+// A change in what many commands replicate or count is then one cause.
+func blameEffect(wanted, given []string) (command string, want, got []string) {
+	without := func(lines, others []string) []string {
+		return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return slices.Contains(others, line) })
+	}
+	want, got = without(wanted, given), without(given, wanted)
+	for prefix, command := range map[string]string{counted: "INFO", replicated: "PSYNC"} {
+		other := func(line string) bool { return !strings.HasPrefix(line, prefix) }
+		if lines := slices.Concat(want, got); len(lines) > 0 && !slices.ContainsFunc(lines, other) {
+			return command, want, got
+		}
+	}
+	return "", nil, nil
+}
+
 // watcher plays the cells of one row, and adds to each answer the effects that its column compares.
 type watcher struct {
 	Server
@@ -69,10 +88,10 @@ func (w *watcher) effects(c *Cell) (lines []string, err error) {
 		name   string
 		lines  func() ([]string, error)
 	}{
-		{c.Column.has(counts), "counted", func() ([]string, error) { return w.counted(c) }},
+		{c.Column.has(counts), counted, func() ([]string, error) { return w.counted(c) }},
 		// A replica that acknowledges nothing would delay changes of the topology.
-		{c.Column.has(stream) && (!c.Row.Has(Disrupts) || c.Row.Has(Writes)), "replicated", w.replicated},
-		{c.Column.has(topology), "afterwards", w.ownLine},
+		{c.Column.has(stream) && (!c.Row.Has(Disrupts) || c.Row.Has(Writes)), replicated, w.replicated},
+		{c.Column.has(topology), afterwards, w.ownLine},
 	} {
 		if !observe.wanted {
 			continue
@@ -82,7 +101,7 @@ func (w *watcher) effects(c *Cell) (lines []string, err error) {
 			return nil, err
 		}
 		for _, line := range seen {
-			lines = append(lines, observe.name+": "+line)
+			lines = append(lines, observe.name+line)
 		}
 	}
 	if c.Column.has(counts) {

@@ -55,3 +55,18 @@ func TestTimesInTheStream(t *testing.T) {
 		}
 	}
 }
+
+func TestEffectAloneIsBlamed(t *testing.T) {
+	c := Cell{Row: &Row{Name: "GET", Traits: Live}, Column: &Column{}}
+	const want = "$-1\tcounted: hits:1\treplicated: DEL k"
+	for got, blamed := range map[string]string{
+		"$-1\tcounted: hits:1\treplicated: UNLINK k": "PSYNC",
+		"$-1\treplicated: DEL k":                     "INFO",
+		":0\tcounted: hits:1\treplicated: UNLINK k":  "GET",
+		"$-1\treplicated: DEL k\tcounted: hits:1":    "GET",
+	} {
+		if name, _, _ := c.Blame(want, got); name != blamed {
+			t.Errorf("%q: got %s, want %s", got, name, blamed)
+		}
+	}
+}

@@ -54,7 +54,7 @@ const (
 	directive
 )
 
-var traitNames = []string{"writes", "varies", "alone", "kills", "specified", "live", "disrupts", "measures", "unordered"}
+var traitNames = []string{"writes", "varies", "alone", "kills", "specified", "live", "disrupts", "measures", "unordered", "directive"}
 
 // Has reports whether t has any of the other traits.
 func (t Traits) Has(other Traits) bool { return t&other != 0 }
