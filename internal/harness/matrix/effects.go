@@ -34,9 +34,10 @@ func blameEffect(wanted, given []string) (command string, want, got []string) {
 type watcher struct {
 	Server
 	conn *client.Conn // nil until it is needed
-	// fresh is set while the statistics and the replica have nothing that was not looked at.
-	fresh   bool
-	tracked int // how many keys the server tracked after the last cell
+	// drained has the effects that were read after the last cell, so that they show only what the next one does.
+	drained      modifiers
+	acknowledged bool // the replica has sent a sign of life during this row
+	tracked      int  // how many keys the server tracked after the last cell
 }
 
 // leave ends the watcher's connection, so that no call meets it.
@@ -60,11 +61,9 @@ func (w *watcher) play(c *Cell) ([]string, error) {
 	if c.Column.has(follows) && slices.Contains(c.Call, Cursor) {
 		return c.follow(w)
 	}
-	if !c.Column.has(counts | stream | topology) {
-		w.fresh = false
-		return c.play(w)
-	}
-	if !w.fresh || c.Number == 1 {
+	wanted := c.Column.modifiers & (counts | stream | topology)
+	stale := wanted &^ w.drained
+	if w.drained = wanted; stale != 0 {
 		if _, err := w.effects(c); err != nil {
 			return nil, err
 		}
@@ -79,7 +78,6 @@ func (w *watcher) play(c *Cell) ([]string, error) {
 
 // effects returns what has happened since it was last called.
 func (w *watcher) effects(c *Cell) (lines []string, err error) {
-	w.fresh = true
 	if c.Row.Has(Disrupts) {
 		defer w.leave()
 	}
@@ -118,7 +116,7 @@ var (
 
 // counted returns the counters that are not zero, without those of the harness's own commands.
 func (w *watcher) counted(c *Cell) (lines []string, err error) {
-	own := []string{"config|resetstat", "info", "echo"}
+	own := []string{"config|resetstat", "info", "echo", "replconf"}
 	if c.Column.has(beside) {
 		own = append(own, "ping", "del", "rpush")
 	}
@@ -178,6 +176,10 @@ func (w *watcher) replicated() (lines []string, err error) {
 	replica, err := w.replica()
 	if err != nil || replica.Closed() {
 		return []string{"no replica is connected"}, err
+	}
+	if !w.acknowledged { // a master drops a replica that is silent for a minute
+		w.acknowledged = true
+		_ = replica.Write(resp.AppendCommandStrings(nil, "REPLCONF", "ACK", "0")) // the read shows a closed connection
 	}
 	mark := []string{"SET", ownTag + "mark", "1"}
 	replies, err := w.send(mark, []string{"TIME"})
