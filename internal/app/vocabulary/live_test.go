@@ -1,6 +1,7 @@
 package vocabulary
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -85,6 +86,14 @@ func TestChangedDefaultGetsSheetsOfItsOwn(t *testing.T) {
 	}
 	if slices.Sort(own); !slices.Equal(own, []string{"directives_fast_no", "directives_fast_yes"}) {
 		t.Errorf("it is set in %v", own)
+	}
+}
+
+func TestContainerWithoutSubcommandsGetsTheRecordedOnes(t *testing.T) {
+	young := faketest.New(map[string]string{"COMMAND": wire(list{list{"cluster", -2, list{}, 0, 0, 0}})})
+	young.Caps |= oracle.CapFresh
+	if sheets := sheetsOf(t, young, young); !strings.Contains(sheets["admin_cluster_forget"], "CLUSTER FORGET @p.id") || sheets["admin_acl_load"] != "" {
+		t.Errorf("got %v", slices.Sorted(maps.Keys(sheets)))
 	}
 }
 

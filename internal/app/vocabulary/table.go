@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -43,6 +44,19 @@ func readTable(entries []resp.Value) (table []commands.Info) {
 		table = append(table, readTable(e[atSubcommands].Elems)...)
 	}
 	return table
+}
+
+// withSubcommands adds the recorded subcommands of each command for which a server lists none, as Redis did before 7.0.
+func withSubcommands(table []commands.Info) []commands.Info {
+	out := slices.Clone(table)
+	for _, sub := range cmdgen.LoadCatalog().All {
+		container, _, isSub := strings.Cut(sub.Name, "|")
+		if at := slices.IndexFunc(table, func(c commands.Info) bool { return c.Name == container && !c.Container }); isSub && at >= 0 {
+			out[at].Container = true
+			out = append(out, sub.Info)
+		}
+	}
+	return out
 }
 
 func readKeySpecs(list resp.Value) (specs []commands.KeySpec) {

@@ -106,7 +106,11 @@ func ask(ctx context.Context, d oracle.Driver, level detail) (t tables) {
 	t.commands, t.directives = list(addCommands, "COMMAND"), list(addKeys, "CONFIG", "GET", "*")
 	if level >= withCatalog {
 		docs := list(addKeys, "COMMAND", "DOCS") // without it, the table alone says where the keys are
-		t.catalog = cmdgen.NewCatalog(readTable(t.commands.reply.Elems), readDocs(docs.reply))
+		table := readTable(t.commands.reply.Elems)
+		if level >= withHabits {
+			table = withSubcommands(table)
+		}
+		t.catalog = cmdgen.NewCatalog(table, readDocs(docs.reply))
 	}
 	if level >= withHabits {
 		do := sessionOf(ctx, n)

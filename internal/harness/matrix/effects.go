@@ -24,7 +24,8 @@ func blameEffect(wanted, given []string) (command string, want, got []string) {
 	for prefix, command := range map[string]string{counted: "INFO", replicated: "PSYNC"} {
 		other := func(line string) bool { return !strings.HasPrefix(line, prefix) }
 		if lines := slices.Concat(want, got); len(lines) > 0 && !slices.ContainsFunc(lines, other) {
-			return command, want, got
+			orNothing := func(lines []string) []string { return append(lines, prefix+"nothing more")[:max(1, len(lines))] }
+			return command, orNothing(want), orNothing(got)
 		}
 	}
 	return "", nil, nil
