@@ -100,7 +100,8 @@ func (c *Cell) Fill(key string) (out []Helper) {
 	helpers := values[c.Row.Type]
 	switch {
 	case c.Column.has(expired):
-		helpers = append(slices.Clip(helpers), Helper{[]string{"PEXPIRE", Key, "1"}, ":1"})
+		// A shorter time may end within the command, which then deletes the key. The sheet must wait for longer.
+		helpers = append(slices.Clip(helpers), Helper{[]string{"PEXPIRE", Key, "500"}, ":1"})
 	case c.Column.has(follows):
 		helpers = withManyMembers(helpers[0])
 	}
