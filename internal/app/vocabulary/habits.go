@@ -31,7 +31,9 @@ func sessionOf(ctx context.Context, n oracle.Node) session {
 			return replies
 		}
 		conn, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, 5*time.Second))
-		defer conn.Close()
+		if err == nil {
+			defer conn.Close()
+		}
 		for i := 0; err == nil && i < len(commands); i++ {
 			replies[i], err = conn.Do(commands[i]...)
 		}

@@ -44,7 +44,7 @@ func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (ca
 		}
 		both[i] = ask(ctx, d, withHabits)
 	}
-	if both[0].commands.err != nil && both[1].commands.err != nil {
+	if len(both[0].catalog.All)+len(both[1].catalog.All) == 0 {
 		return nil, nil
 	}
 	kinds := kindsOf(both)

@@ -77,10 +77,9 @@ func wire(v any) string {
 type list = []any
 
 func TestKeySpecificationIsRead(t *testing.T) {
-	counted := list{list{
-		"begin_search", list{"type", "index", "spec", list{"index", 1}},
-		"find_keys", list{"type", "keynum", "spec", list{"keynumidx", 0, "firstkey", 1, "keystep", 1}},
-	}}
+	search := list{"type", "index", "spec", list{"index", 1}}
+	find := list{"type", "keynum", "spec", list{"keynumidx", 0, "firstkey", 1, "keystep", 1}}
+	counted := list{list{"begin_search", search, "find_keys", find}}
 	movable := func(name string) list { return list{name, -3, list{"movablekeys"}, 0, 0, 0, list{}, list{}, counted} }
 	target := faketest.New(map[string]string{
 		"COMMAND": wire(list{list{"ids.add", -3, list{"write"}, 1, 1, 1}, movable("common"), movable("stray")}),
@@ -98,12 +97,12 @@ func TestKeySpecificationIsRead(t *testing.T) {
 }
 
 func TestDirectivesOfAddressesAndFilesAreHeldInAnySpelling(t *testing.T) {
-	for _, name := range strings.Fields("announce_port cluster_announce_ip tls_ca_cert_dir backup-dir rocksdb.wal_dir log_path masterhost Pid_File") {
+	for name := range strings.FieldsSeq("announce_port cluster_announce_ip tls_ca_cert_dir backup-dir rocksdb.wal_dir log_path masterhost Pid_File") {
 		if r := matrix.Directive(name); r.Held == "" {
 			t.Errorf("%s is set", name)
 		}
 	}
-	for _, name := range strings.Fields("import-mode max_redirects direct_io") {
+	for name := range strings.FieldsSeq("import-mode max_redirects direct_io") {
 		if r := matrix.Directive(name); r.Held != "" {
 			t.Errorf("%s is held: %s", name, r.Held)
 		}

@@ -19,7 +19,8 @@ const (
 	// KindReport has the commands that describe the server. Their replies are long, or may vary.
 	KindReport = "report"
 	// KindAdmin needs servers for each row, and KindExit for each call.
-	KindAdmin, KindExit = "admin", "exit"
+	KindAdmin = "admin"
+	KindExit  = "exit"
 )
 
 // heldForPairs has the reasons for what two builds are not sent.

@@ -11,14 +11,27 @@ import (
 
 // These words in the call of a [Live] row stand for a value that is only known when it is sent.
 const (
-	// Big is a string of 100 KB, and Cursor the start of a scan.
-	Big, Cursor = "@big", "@cursor"
+	Big    = "@big"    // a string of 100 KB
+	Cursor = "@cursor" // the start of a scan
+
 	// The case has another master p, and a replica q in the shard of the node.
-	PeerIP, PeerPort, PeerBusPort, PeerAddr, PeerID, ReplicaID = "@p.ip", "@p.port", "@p.cport", "@p.addr", "@p.id", "@q.id"
+	PeerIP      = "@p.ip"
+	PeerPort    = "@p.port"
+	PeerBusPort = "@p.cport"
+	PeerAddr    = "@p.addr"
+	PeerID      = "@p.id"
+	ReplicaID   = "@q.id"
+
 	// The node is asked for the rest.
-	OwnID, MasterID, ClientID, User, Job, Payload, Libraries = "@self", "@master", "@client", "@user", "@job", "@dump", "@libraries"
-	// Offset may be followed by +1 or -1.
-	ReplicationID, Offset = "@replid", "@offset"
+	OwnID         = "@self"
+	MasterID      = "@master"
+	ClientID      = "@client"
+	User          = "@user"
+	Job           = "@job"
+	Payload       = "@dump"
+	Libraries     = "@libraries"
+	ReplicationID = "@replid"
+	Offset        = "@offset" // +1 or -1 may follow
 )
 
 const bigSize = 100 << 10

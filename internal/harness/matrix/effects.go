@@ -225,7 +225,6 @@ var busy = regexp.MustCompile(`_(in_progress|scheduled):1`)
 
 // ownLine waits for the end of a save in the background, and returns the flags, the master and the slots of the node.
 func (w *watcher) ownLine() ([]string, error) {
-
 	for start := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 		replies, err := w.send([]string{"INFO", "persistence"}, []string{"CLUSTER", "NODES"})
 		if err != nil {

@@ -119,7 +119,7 @@ func whilePaused(s Server, conn *client.Conn, call []string) (replies []resp.Val
 	if _, err := admin.Do("CLIENT", "PAUSE", "60000", "WRITE"); err != nil {
 		return nil, err
 	}
-	replies = make([]resp.Value, 1)
+	replies = []resp.Value{{}}
 	err = conn.Write(resp.AppendCommandStrings(nil, call...))
 	for end := time.Now().Add(conn.Timeout); err == nil && len(replies) == 1 && !conn.Waiting() && !conn.Closed(); {
 		var info resp.Value
