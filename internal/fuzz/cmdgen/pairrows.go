@@ -32,9 +32,9 @@ var heldForPairs = map[string]string{
 var (
 	// reports matches the commands that only describe the server, whatever their flags say.
 	reports = regexp.MustCompile(`^(command|info|time|lolwut|role|lastsave)$|^(command|memory)\||` +
-		`\|(list|get\w*|users|len|log|cat|genpass|dryrun|doctor|graph|histogram|history|latest|replicas|slaves|count-failure-reports|id|idletime|help)$`)
+		`\|(list|get\w*|users|len|log|cat|genpass|dryrun|doctor|graph|histogram|history|latest|replicas|slaves|count-failure-reports|id|idletime|freq|help)$`)
 	// measures matches those whose numbers are times or sizes, and shapeless those whose form depends on such numbers or on chance.
-	measures  = regexp.MustCompile(`^((cluster\|)?info|time|lastsave|acl\|log|client\|(id|info|list)|object\|idletime|xinfo\|consumers|xpending)$|^(memory|hotkeys)\|`)
+	measures  = regexp.MustCompile(`^((cluster\|)?info|time|lastsave|acl\|log|client\|(id|info|list)|object\|(idletime|freq)|xinfo\|consumers|xpending)$|^(memory|hotkeys)\|`)
 	shapeless = regexp.MustCompile(`^(lolwut|memory\|(doctor|malloc-stats)|latency\|histogram)$`)
 	// takesOver matches the commands without the flag admin that leave a connection without replies.
 	takesOver = regexp.MustCompile(`^(quit|client\|reply|script\|debug)$`)
