@@ -159,13 +159,14 @@ func (b *build) relayBus(peer, node net.Conn) {
 
 func addToPackets(peer io.Writer, node io.Reader) {
 	for {
-		frame := make(bus.View, bus.HeaderLen)
-		if _, err := io.ReadFull(node, frame); err != nil {
+		header := make(bus.View, bus.HeaderLen)
+		if _, err := io.ReadFull(node, header); err != nil {
 			return
 		}
-		body, _ := io.ReadAll(io.LimitReader(node, int64(frame.TotLen())-bus.HeaderLen)) // the next read fails too
-		if frame = append(frame, body...); frame.Type() == bus.TypePong {
-			other := slices.Clone(frame[:bus.HeaderLen])
+		body, _ := io.ReadAll(io.LimitReader(node, int64(header.TotLen())-bus.HeaderLen)) // the next read fails too
+		frame := slices.Concat(header, body)
+		if frame.Type() == bus.TypePong {
+			other := slices.Clone(header)
 			other.SetType(77)
 			other.SetTotLen(len(other))
 			frame = append(append(frame, 0, 0, 0, 16, 0, 99, 0, 0), rand.Text()[:8]...)
