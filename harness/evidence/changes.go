@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -59,12 +61,6 @@ func (all survey) gain(h *Hit) string {
 // commonError matches the errors that many checks give.
 var commonError = regexp.MustCompile(`syntax error$|not an integer|not a valid|out of range|no such key|unknown command`)
 
-// These match the errors of a server that executes no command at all, and those of a request that names none.
-var (
-	earlyRefusal  = regexp.MustCompile(`^-(NOAUTH|LOADING|BUSY|MASTERDOWN) `)
-	notDispatched = regexp.MustCompile(`^-"?ERR (unknown (sub)?command '|wrong number of arguments for)`)
-)
-
 // checks names the checks that refuse a hit's request in the old and in the new release. A name is empty unless the error shows which
 // check it is.
 func (d *Difference) checks() (names [2]string) {
@@ -91,13 +87,9 @@ func (h *Hit) withChecks(marks []string, all survey) []string {
 }
 
 // changeMarks returns the marks of a hit; see [joinMarked]. id is the one that its key gives it.
-func (h *Hit) changeMarks(id string, vague bool, all survey) []string {
-	k, args := causekey.Parse(h.Cause), h.arguments()
-	common := len(all.swaps[k.Swap()]) > maxVague // it is routing itself that has changed
-	isScript, isConfig := strings.HasPrefix(k.Command(), "EVAL"), strings.HasPrefix(h.Subject, "CONFIG ")
-	if swapped := all.swaps[k.Swap()]; k.Reroutes() && len(swapped) == 2 && slices.Contains(swapped, "EXEC") {
-		id = k.Swap() // EXEC is routed as one command with all the keys
-	}
+func (h *Hit) changeMarks(id string, all survey) []string {
+	k, args := h.key(), h.arguments()
+	common := len(all.swaps[k.Swap()]) > many // it is routing itself that has changed
 	switch {
 	case common && h.Cell.Call != "": // a cell has two replies in a transaction
 		row := fmt.Sprint(h.In.Case, h.Line)
@@ -106,60 +98,70 @@ func (h *Hit) changeMarks(id string, vague bool, all survey) []string {
 		return []string{k.Swap()}
 	case all.gain(h) != "":
 		return []string{all.gain(h)}
-	case isConfig && len(args) > 0: // each directive is a command of its own
+	case strings.HasPrefix(h.Subject, "CONFIG ") && len(args) > 0: // each directive is a command of its own
 		return []string{"CONFIG " + args[0]}
-	case strings.HasPrefix(k.Got, causekey.ExtraFields) || h.Want == "the end" && strings.Contains(h.Got, ":"):
-		return []string{id, "the field " + h.Got[:strings.IndexAny(h.Got+",", ",:")]}
+	case k.OfFields() || h.Want == "the end" && strings.Contains(h.Got, ":"):
+		names := h.Got
+		if strings.HasPrefix(k.Got, causekey.LacksFields) {
+			names = h.Want
+		}
+		return []string{id, "the field " + names[:strings.IndexAny(names+",", ",:")]}
 	case k.Subject == causekey.AnyError:
 		return h.wordingMarks(id, all)
-	case earlyRefusal.MatchString(h.Got) && notDispatched.MatchString(h.Want):
-		return []string{id, h.Got + " before the command is looked up"}
-	case h.flagMarks() != nil && (k.Anywhere() || strings.HasPrefix(k.Subject, "recv ")):
-		return append(h.flagMarks(), id)
 	case k.InView():
-		_, w, g := edit(h.Want, h.Got)
-		return []string{id + whose.ReplaceAllString(fmt.Sprint(w, g), "")}
-	case vague && isScript && len(args) > 0:
-		script := fmt.Sprint(args, h.trend())
-		if strings.Contains(args[0], "redis.call('") { // the script itself says what it asks
-			script = fmt.Sprint(args[0], h.trend())
-		}
-		return []string{id, script + " answered " + h.Want, script + " answers " + h.Got}
-	case vague && h.trend() != 0 && h.scene().event != "":
-		return []string{id, fmt.Sprintf("%s after %s, %d", k.Command(), h.scene().event, h.trend())}
-	case vague || isScript || args == nil:
-		return []string{id}
+		return h.stateMarks(id + h.edit())
+	case k.IsVague() && runsScript(k.Command()) && len(args) > 0:
+		return h.stateMarks(fmt.Sprint(id, args[0], h.trend()))
+	case k.IsVague():
+		return h.stateMarks(fmt.Sprint(id, h.trend()))
+	case k.OfState() || k.Anywhere() || k.Kind != causekey.Divergence || runsScript(k.Command()):
+		return h.stateMarks(id)
 	}
-	return append(formMarks(k, args), id)
+	return append(h.stateMarks(id), fmt.Sprint(k.Command(), causekey.Options(args)))
 }
 
-// formMarks returns the marks of a form of a call that one release refuses. It gets another error, or another value, in each situation.
-func formMarks(k causekey.Key, args []string) (marks []string) {
-	form := fmt.Sprint(k.Command(), causekey.Options(args), len(args))
-	byTarget, byReference := k.Refusals()
-	if byTarget {
-		marks = append(marks, form+" is refused with "+k.Got)
+// stateMarks adds to a mark those by which two steps show one change of the state: the same words change, the same fact moves the same
+// way, or the same unusual packet came before.
+func (h *Hit) stateMarks(id string) []string {
+	k, marks := h.key(), []string{id}
+	if words := h.edit(); words != "" && k.Want == "" && k.Kind == causekey.Divergence {
+		marks = append(marks, words)
 	}
-	if byTarget && !k.Reroutes() {
-		marks = append(marks, form+" is refused")
+	if k.AfterUnusual() {
+		marks = append(marks, "after "+k.After)
 	}
-	if byReference && !k.Reroutes() {
-		marks = append(marks, form+" was refused")
+	if k.Subject = cmp.Or(h.Calls(), k.Subject); k.Fact() != "" {
+		marks = append(marks, fmt.Sprint(k.Fact(), h.trend()))
 	}
 	return marks
 }
 
 // whose matches numbers and the names of nodes. It leaves "port" of "$a.port".
-var whose = regexp.MustCompile(`\$\w+\.|\b[0-9a-f]{40}\b|[0-9]+`)
+var whose = regexp.MustCompile(`\$\w+\.|\b[0-9a-f]{40}\b|-?[0-9]+`)
 
-// flagMarks returns the mark of the flags that a packet has lost and gained, if a hit is about those.
-func (h *Hit) flagMarks() []string {
-	_, want, got := edit(h.Want, h.Got)
-	if len(want) != 1 || len(got) != 1 || !strings.HasPrefix(want[0], "flags=") || !strings.HasPrefix(got[0], "flags=") {
-		return nil
+// edit names the words that a line has lost and gained. It is empty if only numbers and nodes differ.
+func (h *Hit) edit() string {
+	words := func(line string) string { return strings.ReplaceAll(whose.ReplaceAllString(line, ""), ",", " ") }
+	_, lost, gained := edit(words(h.Want), words(h.Got))
+	if text := fmt.Sprint(lost, gained); strings.ContainsFunc(text, unicode.IsLetter) {
+		return text
 	}
-	_, lost, gained := edit(strings.ReplaceAll(want[0], ",", " "), strings.ReplaceAll(got[0], ",", " "))
-	return []string{fmt.Sprint("the flags of a packet", lost, gained)}
+	return ""
+}
+
+func runsScript(command string) bool {
+	return strings.HasPrefix(command, "EVAL") || strings.HasPrefix(command, "FCALL")
+}
+
+var callsCluster = regexp.MustCompile(`(?i)redis\.call\('cluster', '([\w-]+)'`)
+
+// Calls returns the subcommand of CLUSTER that a hit's script calls, if there is just one. It is empty for any other step.
+func (h *Hit) Calls() string {
+	calls := callsCluster.FindAllStringSubmatch(h.step().Text, -1)
+	if len(calls) != 1 || !runsScript(h.key().Command()) {
+		return ""
+	}
+	return "CLUSTER " + strings.ToUpper(calls[0][1])
 }
 
 // step returns the step that shows a hit, or an empty one if the summary does not have it.
@@ -173,10 +175,18 @@ func (h *Hit) step() *StepEntry {
 }
 
 // arguments returns those of the command that shows a hit. It is nil if there are none, or if the step does not name that command.
-func (h *Hit) arguments() []string {
-	text := cmp.Or(h.Cell.Call, h.step().Text)
-	_, rest, _ := strings.Cut(text, causekey.Key{Subject: h.Subject}.Command()+" ")
-	return wordsOf(rest)
+func (h *Hit) arguments() (out []string) {
+	_, rest, _ := strings.Cut(cmp.Or(h.Cell.Call, h.step().Text), causekey.Key{Subject: h.Subject}.Command()+" ")
+	line, _, _ := strings.Cut(rest, "\n")
+	words, _, _ := scenario.ParseWords(line) // a line that was cut inside a word has none
+	for _, w := range words {
+		literal, ok := w.Literal()
+		if !ok {
+			literal = w.String()
+		}
+		out = append(out, literal)
+	}
+	return out
 }
 
 // Request names what a hit has asked: the call of a cell, CONFIG with its directive, or else the command or verb.
@@ -188,13 +198,11 @@ func (h *Hit) Request() string {
 }
 
 // trend is 1 if a number has grown, -1 if it has fallen, and 0 for other answers.
-func (h *Hit) trend() int { return cmp.Compare(h.growth(), 0) }
-
-func (h *Hit) growth() int {
+func (h *Hit) trend() int {
 	want, wantErr := strconv.Atoi(strings.Trim(h.Want, `:"`))
 	got, gotErr := strconv.Atoi(strings.Trim(h.Got, `:"`))
 	if wantErr != nil || gotErr != nil {
 		return 0
 	}
-	return got - want
+	return cmp.Compare(got, want)
 }

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,14 +17,14 @@ type Hit struct {
 	Difference
 	Of *CauseEntry
 	In *CaseEntry
-	// Later is set if it is in its entry only because the sides were in different states after an earlier hit of that entry.
+	// Later is set if it is in its entry only as the effect of an earlier hit.
 	Later bool
 }
 
 // Caption is the title of a hit, which says so if it is only an effect.
 func (h *Hit) Caption() string {
 	if h.Later {
-		return "probably as an effect, " + h.Title
+		return "as an effect, " + h.Title
 	}
 	return h.Title
 }
@@ -40,18 +41,10 @@ func (s *Summary) BetweenReleases() bool {
 	return s.Policy.OnlyNew || s.Oracle.Product == s.Target.Product
 }
 
-// maxVague is the most places in which a vague cause is taken for as many changes. In more, it is the command itself that has changed.
-const maxVague = 8
+// many is the most commands, or cases, that an entry lists or tells apart one by one.
+const many = 8
 
-// place is where a hit shows: its script, or else its case. One script in many cases says nothing about other scripts.
-func (h *Hit) place() string {
-	if strings.HasPrefix(causekey.Parse(h.Cause).Command(), "EVAL") {
-		if args := h.arguments(); len(args) > 0 {
-			return args[0]
-		}
-	}
-	return h.In.Case
-}
+func (d *Difference) key() causekey.Key { return causekey.Parse(d.Cause) }
 
 // Entries joins the hits that keep selects into entries, in the order of their causes.
 func (s *Summary) Entries(keep func(Hit) bool) []Hits {
@@ -60,32 +53,14 @@ func (s *Summary) Entries(keep func(Hit) bool) []Hits {
 	for i := range s.Causes {
 		all = append(all, slices.DeleteFunc(byCause[s.Causes[i].Cause], func(h Hit) bool { return !keep(h) })...)
 	}
-	var origin map[int]int
-	if releases {
-		origin = origins(all)
-	}
-	places := map[string][]string{}
-	for i, h := range all {
-		if _, follows := origin[i]; !follows && !slices.Contains(places[h.Cause], h.place()) {
-			places[h.Cause] = append(places[h.Cause], h.place())
-		}
-	}
 	marks, survey := make([][]string, len(all)), s.survey()
 	for i, h := range all {
-		id, vague := causekey.EntryID(h.Cause, releases), causekey.IsVague(h.Cause, releases) && len(places[h.Cause]) <= maxVague
-		if vague && h.Cell.Call == "" {
-			name, _ := scenario.SplitMix(h.In.Case)
-			id += " in " + name
-		}
-		marks[i] = []string{id}
+		marks[i] = []string{causekey.EntryID(h.Cause, releases)}
 		if releases && !h.Follows {
-			marks[i] = h.withChecks(h.changeMarks(id, vague, survey), survey)
+			marks[i] = h.withChecks(h.changeMarks(marks[i][0], survey), survey)
 		}
 	}
-	if releases {
-		markEffects(all, marks, origin)
-		all, marks = followOrigins(all, marks, origin)
-	}
+	all, marks = followOrigins(all, marks)
 	return joinParts(joinMarked(all, marks))
 }
 
@@ -116,22 +91,40 @@ func joinMarked(hits Hits, marks [][]string) (out []Hits) {
 	return out
 }
 
-// joinParts merges the entries that are parts of one answer, and that show in the same cases.
-func joinParts(entries []Hits) (out []Hits) {
-	for _, e := range entries {
-		at := slices.IndexFunc(out, func(o Hits) bool {
-			if e[0].In != o[0].In || !slices.Equal(e.Cases(), o.Cases()) {
+// joinParts merges two entries if one shows only in steps in which the other does: they are parts of one answer. A field that is new or
+// gone, and what differs in every answer of its kind, stay apart.
+func joinParts(entries []Hits) []Hits {
+	type step struct {
+		in              *CaseEntry
+		line            int
+		call, situation string
+	}
+	steps := make([]map[step]bool, len(entries))
+	for i, e := range entries {
+		if k := e[0].key(); k.Kind == causekey.Divergence && !k.OfFields() && !k.Anywhere() && !e[0].Follows {
+			steps[i] = map[step]bool{}
+			for _, h := range e {
+				steps[i][step{h.In, h.Line, h.Cell.Call, h.Cell.Situation}] = true
+			}
+		}
+	}
+	within := func(part, whole map[step]bool) bool {
+		for s := range part {
+			if !whole[s] {
 				return false
 			}
-			oneStep := len(e.Cases()) == 1 && e[0].Line == o[0].Line
-			return causekey.SameAnswer(e[0].Cause, o[0].Cause) || oneStep && causekey.SamePacket(e[0].Cause, o[0].Cause)
-		})
-		if at < 0 {
-			at, out = len(out), append(out, nil)
 		}
-		out[at] = append(out[at], e...)
+		return part != nil
 	}
-	return out
+	for i := range entries {
+		for j := i + 1; j < len(entries); j++ {
+			if within(steps[i], steps[j]) || within(steps[j], steps[i]) {
+				maps.Copy(steps[i], steps[j])
+				entries[i], entries[j], steps[j], j = append(entries[i], entries[j]...), nil, nil, i
+			}
+		}
+	}
+	return slices.DeleteFunc(entries, func(e Hits) bool { return e == nil })
 }
 
 // hits lists the hits of each cause, the one that the cause names first.
@@ -231,10 +224,10 @@ func (e Hits) Others() (out []Hit) {
 	}
 	for i, h := range e {
 		id := h.Cause
-		switch k := causekey.Parse(h.Cause); {
+		switch k := h.key(); {
 		case k.Subject == causekey.AnyError:
 			id += particular.ReplaceAllString(h.Got, "")
-		case causekey.IsVague(h.Cause, true) && h.Cell.Call == "" && count[h.Cause] <= maxVague: // only its case says what it is
+		case k.IsVague() && h.Cell.Call == "" && count[h.Cause] <= many: // only its case says what it is
 			name, _ := scenario.SplitMix(h.In.Case)
 			id = name + particular.ReplaceAllString(h.Title, "")
 		case k.Kind == causekey.Divergence && !k.Anywhere() && k.Subject != causekey.Snapshot && k.Got != causekey.UnknownCommand:

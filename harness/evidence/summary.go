@@ -175,6 +175,7 @@ type Difference struct {
 	Ruling  outcome.Outcome `json:"ruling,omitempty"`
 	Title   string          `json:"title,omitempty"`
 	Line    int             `json:"line,omitempty"`
+	Origin  int             `json:"effect_of_line,omitempty"`
 	Subject string          `json:"subject,omitempty"`
 	Want    string          `json:"want,omitempty"`
 	Got     string          `json:"got,omitempty"`
@@ -187,7 +188,7 @@ func differences(causes []verdict.Cause) (out []Difference) {
 	for _, c := range causes {
 		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value}
 		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
-		d.Title, d.Line, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Subject, c.Want, c.Got, c.Cell
+		d.Title, d.Line, d.Origin, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Origin, c.Subject, c.Want, c.Got, c.Cell
 		if isRuledFailure(c) {
 			d.Ruling = c.Outcome
 		}

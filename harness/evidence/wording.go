@@ -6,7 +6,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -37,6 +39,19 @@ func (s *Summary) generalRewordings() map[string]bool {
 		}
 	}
 	return general
+}
+
+// commandInfo is the table of commands, by names such as "CONFIG SET".
+var commandInfo = sync.OnceValue(func() map[string]commands.Info {
+	byName := map[string]commands.Info{}
+	for _, info := range commands.Table() {
+		byName[strings.ToUpper(strings.Replace(info.Name, "|", " ", 1))] = info
+	}
+	return byName
+})
+
+func (d *Difference) info() commands.Info {
+	return commandInfo()[causekey.Key{Subject: d.Subject}.Command()]
 }
 
 var dataTypes = []string{"@string", "@bitmap", "@hyperloglog", "@list", "@hash", "@set", "@sortedset", "@geo", "@stream"}

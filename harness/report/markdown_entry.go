@@ -114,8 +114,8 @@ func (f *finding) others() (lines []string) {
 		}
 		line := fmt.Sprintf("%s (%s)", sentence(h, f.change), code(h.In.Place(h.Line, "")))
 		if h.Later {
-			line += ", probably as an effect"
-		} else if h.Cell.Call == "" && h.In != f.first && causekey.IsVague(h.Cause, f.change) {
+			line += ", as an effect"
+		} else if h.Cell.Call == "" && h.In != f.first && k.IsVague() {
 			line += ". " + prose(h.In.About)
 		}
 		lines = append(lines, line)

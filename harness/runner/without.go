@@ -3,7 +3,9 @@ package runner
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -76,4 +78,37 @@ func (cfg Config) trigger(steps []*Reading) int {
 		}
 	}
 	return steps[len(steps)-1].Step.Line
+}
+
+// omit is [judge.Pair].Omit. The input before a step is never a part of the set-up, without which nothing would differ.
+func (cfg Config) omit(ctx context.Context, c *scenario.Case, line int, before bool) *verdict.Result {
+	parsed := verb.Parse(c)
+	at := slices.IndexFunc(parsed.Steps, func(st *Reading) bool { return st.Step.Line == line })
+	if before {
+		for at--; at >= 0 && !acts(parsed.Steps[at]); {
+			at--
+		}
+	}
+	if at < 0 || cfg.FailFast {
+		return nil
+	}
+	st := parsed.Steps[at]
+	if !acts(st) && !verb.Has[*Command](st) || verb.Has[*StartNode](st) || verb.Has[*StartPuppet](st) || before && plan.New(parsed).Of(st).Setup {
+		return nil
+	}
+	cfg.leftOut = append(slices.Clone(cfg.leftOut), st.Step.Line)
+	cfg.Proven, cfg.retry, cfg.Snapshot, cfg.SkipEnd = nil, true, false, true
+	return Run(ctx, c, cfg)
+}
+
+// acts reports whether a step is sure to do more than look. A command is if it expects a status.
+func acts(st *Reading) bool {
+	switch st.Op.(type) {
+	case *Wait, *Agree, *Recv, *RecvPacket, *ClientRecv, *Accept, *Fence, *verb.Snapshot, *FullSnapshot, *verb.Exits:
+		return false
+	case *Command:
+		expected := st.Step.Original()
+		return len(expected) > 0 && strings.HasPrefix(expected[0], "+")
+	}
+	return true
 }

@@ -180,6 +180,9 @@ type Cause struct {
 	Exact string
 	// Follows is set if the difference only follows from an earlier step, whose cause Key is.
 	Follows bool
+	// Origin is the line of an earlier step that differs, if two builds lose this difference without that step, or lose both without
+	// the input before it. It is zero otherwise.
+	Origin int
 	// Replaced is set for a missing feature or a topology that the server does without by design, as its topology hook shows.
 	Replaced bool
 	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.

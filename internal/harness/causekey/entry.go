@@ -70,11 +70,6 @@ func (k Key) Swap() string {
 	return Instead(name(k.Got), name(k.Want))
 }
 
-// Reroutes reports whether both sides refuse the keys of a command, for different reasons.
-func (k Key) Reroutes() bool { return isRouting(k.Got) && isRouting(k.Want) }
-
-func isRouting(class string) bool { return routingError.MatchString(class) || class == "-CROSSSLOT" }
-
 var option = regexp.MustCompile(`^[A-Z][A-Z0-9-]+$`)
 
 // Options returns the words of a call that are keywords.
@@ -93,25 +88,40 @@ func (k Key) InView() bool {
 		(view.MatchString(k.Command()) || k.Command() == "INFO" && strings.HasSuffix(k.Got, "word 1"))
 }
 
-// IsVague reports whether two cases with this cause may well show two changes: it says only that a stream or some data differs, or
-// that a node does not start.
-func IsVague(key string, betweenReleases bool) bool {
-	k := Parse(key)
+// IsVague reports whether the key says only that a stream or some data differs, or that a node does not start. Its case says the rest.
+func (k Key) IsVague() bool {
 	return k.Kind == Divergence && !k.IsMisrouted() && !k.swapsRedirects() && k.Got != UnknownCommand &&
-		(k.Subject == "recv" || betweenReleases && (observer.MatchString(k.Command()) || k.Subject == "node" && k.Want == "ok"))
+		(k.Subject == "recv" || observer.MatchString(k.Command()) || k.Subject == "node" && k.Want == "ok")
 }
 
-// SameAnswer reports whether two causes are unnamed values in the answer to one command. If they always come together, they are one change.
-func SameAnswer(a, b string) bool {
-	unnamed := func(k Key) bool {
-		return k.Kind == Divergence && k.Command() != "recv" && strings.HasSuffix(k.Got, Another) && !strings.HasPrefix(k.Got, "field ")
+// OfState reports whether the key is about what a node knows or sends, and not about the result of a command.
+func (k Key) OfState() bool {
+	return k.Kind == Divergence && !k.Anywhere() && !k.OfFields() &&
+		(k.InView() || strings.HasSuffix(k.Subject, "INFO") || !isCommand(k.Subject) && !strings.Contains(k.Subject, " of ") || k.After != "" && k.After != "MULTI")
+}
+
+// AfterUnusual reports whether the difference follows a packet other than those with which nearly every case greets a node.
+func (k Key) AfterUnusual() bool { return unusualPacket.MatchString(k.After) && !k.OfFields() }
+
+var unusualPacket = regexp.MustCompile(`^(light )?((PING|PONG|MEET) .*|(FAIL|UPDATE|MFSTART|\w*AUTH_\w+)( .*)?)$`)
+
+// facts match the names of the keys that show one part of a node's state, whether a command, a packet or a snapshot has read it.
+var facts = []*regexp.Regexp{
+	regexp.MustCompile(`(DBSIZE|KEYSINSLOT): \w+ of|snapshot keys:|snapshot: (slot-)?keys$`),
+	regexp.MustCompile(`CLUSTER SHARDS: (in array )?array of|snapshot: shard(-order|-slots)?$`),
+	regexp.MustCompile(`slots of a node|CLUSTER SLOTS: (node id|\w+ slot|array) of|snapshot: slots$`),
+	regexp.MustCompile(`master of a node|^(wait )?ROLE: |snapshot: (master|role)$`),
+	regexp.MustCompile(`(?i): .*epoch`),
+	regexp.MustCompile(`cluster_state|snapshot: state$`),
+	regexp.MustCompile(`(?i)failure-reports`),
+	regexp.MustCompile(`(?i)shard-?id`),
+}
+
+// Fact is the same for the keys that show one part of a node's state. It is empty if the part is not known.
+func (k Key) Fact() string {
+	k.After = ""
+	if i := slices.IndexFunc(facts, func(f *regexp.Regexp) bool { return f.MatchString(k.Name()) }); i >= 0 && k.Want == "" {
+		return facts[i].String()
 	}
-	x, y := Parse(a), Parse(b)
-	return x.Command() == y.Command() && unnamed(x) && unnamed(y)
-}
-
-// SamePacket reports whether two causes are about what one verb has received. In one step of one case, they are one change.
-func SamePacket(a, b string) bool {
-	x, y := Parse(a), Parse(b)
-	return x.Kind == Divergence && y.Kind == Divergence && strings.HasPrefix(x.Subject, "recv ") && x.Subject == y.Subject
+	return ""
 }

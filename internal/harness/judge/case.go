@@ -51,6 +51,8 @@ type Pair struct {
 	// Learn returns the mask for the reference's answers to the step on a line, and Masked the means to run the case with masks, by line.
 	Learn  func(line int, answers [][]string) noise.Mask
 	Masked func(map[int]noise.Mask) *Case
+	// Omit runs the case once without the step on a line, or without the input before it. It returns nil if there is none to leave out.
+	Omit func(ctx context.Context, line int, before bool) *verdict.Result
 	// Settle derives the verdict of a result from its steps.
 	Settle func(*verdict.Result)
 }
@@ -110,7 +112,9 @@ func observations(r *verdict.Result) (out []observation) {
 // hides behind what is excused.
 func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Result {
 	if c.Pair != nil {
-		return c.decideRest(ctx, c.decide(ctx, first))
+		res := c.decideRest(ctx, c.decide(ctx, first))
+		c.traceEffects(ctx, res)
+		return res
 	}
 	return c.decide(ctx, first)
 }
