@@ -106,6 +106,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	list = slices.Concat(list, more, sheets)
+	builds := s.builds(ctx, suite.Sides)
 	dir, err := evidence.Create(s.evidenceOptions(ctx, suite.Sides))
 	if err != nil {
 		return err
@@ -139,7 +140,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	notTested, problems := s.untested.find(ctx, suite, list, dir)
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
-		sum.Shard, sum.Selection = s.shard, s.divided
+		sum.Shard, sum.Selection, sum.Builds = s.shard, s.divided, builds
 		if len(list) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}

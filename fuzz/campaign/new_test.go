@@ -42,8 +42,8 @@ func wantSections(t *testing.T, sum *campaign.Summary, isNew, fixed, inherited b
 	if err != nil {
 		t.Fatal(err)
 	}
-	for section, want := range map[string]bool{"New": isNew, "Fixed": fixed, "Inherited": inherited} {
-		if strings.Contains(string(text), "\n### "+section+"\n") != want {
+	for section, want := range map[string]bool{"1. **CRASH** ": isNew, "### Fixed\n": fixed, "### Inherited\n": inherited} {
+		if strings.Contains(string(text), "\n"+section) != want {
 			t.Errorf("section %s: want %v in\n%s", section, want, text)
 		}
 	}

@@ -296,7 +296,7 @@ func sumUp(s *Summary, shards []*shard) {
 		finished[s.Cases[i].Case] = true
 	}
 	s.DurationMS, s.Live, s.Pipeline = 0, true, shards[0].Pipeline
-	s.BaselineFormat = shards[0].BaselineFormat
+	s.BaselineFormat, s.Builds = shards[0].BaselineFormat, shards[0].Builds
 	var stopped, parts []string
 	stoppedSteps := 0
 	var causes []CauseEntry

@@ -83,6 +83,13 @@ type Summary struct {
 	OtherServers []string `json:"other_servers,omitempty"`
 	// Untested is what the run says nothing about.
 	Untested *Untested `json:"untested,omitempty"`
+	Builds   Builds    `json:"builds,omitzero"`
+}
+
+// Builds names the sides by command and commit, where product and version do not tell them apart. Either may be empty.
+type Builds struct {
+	Reference string `json:"reference,omitempty"`
+	Target    string `json:"target,omitempty"`
 }
 
 // CauseEntry is one cause with all cases that show it.

@@ -38,7 +38,7 @@ func TestOneFault(t *testing.T) {
 		"data 1 GET: nil, not bulk redirect/e, line 53 data 1 HGET: nil, not bulk", "missing 2 missing options: HGET, SET",
 		"5 new differences, in 8 of 8 cases",
 	)
-	contains(t, string(must(Markdown(s))), "### Wrong routing\n", "- `SET: +OK, not -MOVED` (", "- `DEL: integer, not -MOVED` (")
+	contains(t, string(must(Markdown(s))), "- `SET: +OK, not -MOVED` (", "- `DEL: integer, not -MOVED` (")
 }
 
 // The causes of one step share a block on the terminal. On the page each row shows its own field.

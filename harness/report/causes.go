@@ -30,6 +30,7 @@ type finding struct {
 	hits   evidence.Hits // nil for a case without a cause
 	causes []string      // their keys
 	change bool          // it is a change between two releases
+	apart  string        // where it first shows, if another finding has the same title
 }
 
 // ofEntries returns a finding for each entry.
@@ -71,7 +72,33 @@ func findings(s *evidence.Summary) []finding {
 			}
 		}
 	}
-	return out
+	return tellApart(out)
+}
+
+// tellApart marks the findings that some report would give the same title.
+func tellApart(list []finding) []finding {
+	count, titles := map[string]int{}, make([][]string, len(list))
+	for i := range list {
+		f := &list[i]
+		titles[i] = slices.Compact([]string{firstLine(f.title), f.summary(), f.claim()})
+		for _, title := range titles[i] {
+			count[title]++
+		}
+	}
+	for i := range list {
+		if slices.ContainsFunc(titles[i], func(title string) bool { return count[title] > 1 }) {
+			list[i].apart = list[i].at()
+		}
+	}
+	return list
+}
+
+// titled adds to a title what tells the finding from others.
+func (f *finding) titled(title string) string {
+	if f.apart == "" {
+		return title
+	}
+	return fmt.Sprintf("%s (%s)", title, f.apart)
 }
 
 // step returns the step that shows the finding, and its phase. They are nil if the case did not run.

@@ -30,7 +30,7 @@ func written(s *evidence.Summary) []finding {
 
 // headline is "CRASH in 7 cases: signal 11 ...".
 func (f *finding) headline() string {
-	return fmt.Sprintf("%s in %s: %s", f.label, plural(f.count, "case"), visible(firstLine(f.title)))
+	return fmt.Sprintf("%s in %s: %s", f.label, plural(f.count, "case"), visible(f.titled(firstLine(f.title))))
 }
 
 // at locates the first occurrence by case name, for users who do not have the file: "redirect/moved, line 53".

@@ -89,7 +89,7 @@ func TestGitHubWithoutCauses(t *testing.T) {
 	if len(got) != 4 {
 		t.Errorf("%d annotations: %q", len(got), got)
 	}
-	if want := "::error title=FAIL in 1 case%3A line 53%3A target says otherwise::"; !strings.HasPrefix(got[0], want) {
+	if want := "::error title=FAIL in 1 case%3A line 53%3A target says otherwise (redirect/fail%2C line 53)::"; !strings.HasPrefix(got[0], want) {
 		t.Errorf("first %q, want %q", got[0], want)
 	}
 	s.Unsteady = map[string]string{"redirect/pass": "fail: it was late"}

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // These limit the Markdown summary. GitHub rejects a summary of more than a megabyte.
@@ -20,47 +21,107 @@ const (
 	maxChanged = 24  // lines of a difference
 )
 
-// Markdown renders a run for a pull request or a CI job summary: the result, and then what is new, fixed, inherited and not compared.
-// Accepted causes are collapsed.
+// maxWords is how many words a summary shows besides its entries before anything is unfolded.
+const maxWords = 80
+
+// Markdown renders a run for a pull request or a CI job summary: the result, what fails the run, and what was compared. The rest is folded.
 func Markdown(s *evidence.Summary) ([]byte, error) {
 	m := &markdown{Summary: s}
-	fmt.Fprintf(m, "## slotdiff %s: %s\n\n%s\n\n%s\n", s.Command, summaryTitle(s), prose(s.Meaning), ansi.Strip(Tally(s)))
-	m.WriteString(scoreMarkdown(s))
-	if s.Shard != "" {
-		fmt.Fprintf(m, "\nShard %s.\n", s.Shard)
-	}
-	for _, line := range append([]string{unfinished(s), switchAdvice(s)}, s.OtherServers...) {
-		if line != "" {
-			fmt.Fprintf(m, "\n**%s**\n", prose(line))
-		}
-	}
-	if hint := hint(s); hint != "" {
-		fmt.Fprintf(m, "\n%s\n", prose(hint))
-	}
+	fmt.Fprintf(m, "## slotdiff %s: %s\n", s.Command, summaryTitle(s))
 	var fresh, open []finding
 	for _, f := range findings(s) {
 		switch {
 		case f.isRuled():
-		case f.class == verdict.Fail && !f.notRun:
+		case f.class == verdict.Fail:
 			fresh = append(fresh, f)
 		default:
 			open = append(open, f)
 		}
 	}
+	if fresh == nil && s.ExitCode != verdict.ExitOK {
+		fresh, open = open, nil
+	}
+	m.list(fresh, maxFull)
+	m.overview()
+	fmt.Fprintf(m, "\n<details><summary>Details</summary>\n\n%s\n\n%s\n%s", prose(s.Meaning), ansi.Strip(Tally(s)), scoreMarkdown(s))
 	if fresh != nil {
-		fmt.Fprintf(m, "\n### New\n\n%s\n", notation)
-		m.list(fresh, true)
+		fmt.Fprintf(m, "\n%s\n", notation)
 	}
 	m.ruled("Fixed", "Only the reference fails here.", true)
 	m.ruled("Inherited", "Both servers fail here in the same way.", false)
 	m.notCompared(open)
 	if known := accepted(s); len(known) > 0 {
-		fmt.Fprintf(m, "\n<details><summary>%s known</summary>\n", plural(len(known), "cause"))
-		m.list(known, false)
-		m.WriteString("\n</details>\n")
+		m.WriteString("\n### Known\n")
+		m.list(known, 0)
 	}
-	m.WriteString(untestedMarkdown(s))
+	m.WriteString(untestedMarkdown(s) + "\n</details>\n")
 	return []byte(m.String()), nil
+}
+
+// overview says what was compared, and what keeps the run from proving more. The less urgent lines come only if there is room.
+func (m *markdown) overview() {
+	lines := []string{m.compared()}
+	for _, line := range []string{unfinished(m.Summary), switchAdvice(m.Summary)} {
+		if line != "" {
+			lines = append(lines, "**"+prose(line)+"**")
+		}
+	}
+	urgent, more := untestedInShort(m.Summary)
+	lines = append(lines, urgent...)
+	for _, line := range m.OtherServers {
+		more = append(more, "**"+prose(line)+"**")
+	}
+	const frame = 6 // the words of the heading and of the fold
+	for _, line := range append(more, m.excused(), prose(hint(m.Summary))) {
+		if line != "" && frame+len(strings.Fields(strings.Join(lines, " ")+" "+line)) <= maxWords {
+			lines = append(lines, line)
+		}
+	}
+	fmt.Fprintf(m, "\n%s\n", strings.Join(lines, "\n\n"))
+}
+
+// compared names the two sides, and says how much of the run was compared.
+func (m *markdown) compared() string {
+	steps := m.Outcomes.Steps
+	if m.Target == nil || steps == nil { // a campaign, or a run of an earlier release
+		return prose(m.Meaning)
+	}
+	target, against := sides(m.Summary)
+	text := fmt.Sprintf("%s against %s", code(target), code(against))
+	if !m.Live {
+		text += ", as recorded"
+	}
+	text += fmt.Sprintf(": %d of %s compared, in %s", steps.Total()-steps.Of(outcome.KindNotCompared), plural(steps.Total(), "step"),
+		plural(len(m.Cases), "case"))
+	if m.Shard != "" {
+		text += " of shard " + m.Shard
+	}
+	return text + "."
+}
+
+// excused counts the cases that pass although something went wrong in them. It is empty if there are none.
+func (m *markdown) excused() string {
+	counts := map[string]int{"flaky": len(m.Unsteady)}
+	for i := range m.Cases {
+		switch c := &m.Cases[i]; {
+		case c.Ruling.IsFixed():
+			counts["with a fixed fault"]++
+		case c.Ruling.IsInherited():
+			counts["with an inherited fault"]++
+		case c.Outcomes.Has(outcome.Accepted):
+			counts["with an accepted difference"]++
+		}
+	}
+	var parts []string
+	for _, what := range slices.Sorted(maps.Keys(counts)) {
+		if counts[what] > 0 {
+			parts = append(parts, fmt.Sprint(counts[what], " ", what))
+		}
+	}
+	if parts == nil {
+		return ""
+	}
+	return "Cases: " + strings.Join(parts, ", ") + "."
 }
 
 // notation explains the transcripts to a reader who has never seen a case.
@@ -102,7 +163,7 @@ func (m *markdown) notCompared(open []finding) {
 		return
 	}
 	m.WriteString("\n### Not compared\n")
-	m.list(open, false)
+	m.list(open, 0)
 	if len(m.Unsteady) > 0 {
 		fmt.Fprintf(m, "\n%d flaky, which passed only when retried:\n\n", len(m.Unsteady))
 		for _, name := range slices.Sorted(maps.Keys(m.Unsteady)) {

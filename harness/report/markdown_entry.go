@@ -17,39 +17,56 @@ import (
 // 65,536 characters.
 const maxFullSize, maxEntriesSize = 44 << 10, 56 << 10
 
-// list writes findings as a numbered list. With headings, each severity has one.
-func (m *markdown) list(all []finding, headings bool) {
+// list writes findings as a numbered list. The first few, as many as open says, show their situation and both answers unfolded.
+func (m *markdown) list(all []finding, open int) {
 	brief := false
 	for i := range all {
 		f := &all[i]
-		if i == maxListed && !(headings && f.change) || m.Len() > maxEntriesSize {
+		if i == maxListed && !(open > 0 && f.change) || m.Len() > maxEntriesSize {
 			fmt.Fprintf(m, "\n%d more are in report.html.\n", len(all)-i)
 			break
 		}
-		if !brief && headings && m.Len() > maxFullSize {
+		if !brief && m.Len() > maxFullSize {
 			brief = true
 			m.WriteString("\nThe steps and answers of the other entries are in report.html.\n")
-		}
-		if headings && f.severity != 0 && (i == 0 || all[i-1].severity != f.severity) {
-			fmt.Fprintf(m, "\n#### %s\n", f.severityTitle())
 		}
 		if brief {
 			fmt.Fprintf(m, "\n%d. %s (%s)\n", i+1, f.heading(), code(f.at()))
 		} else {
-			m.entry(fmt.Sprintf("%d. ", i+1), f)
+			m.entry(fmt.Sprintf("%d. ", i+1), f, i < open)
 		}
 	}
 }
 
-// entry writes what differs, the situation, the steps that lead to it, both answers, and the replay command.
-func (m *markdown) entry(number string, f *finding) {
+// entry writes what differs, the situation and both answers. The steps that lead to it, its other differences and the replay command
+// are always folded.
+func (m *markdown) entry(number string, f *finding, open bool) {
 	indent := strings.Repeat(" ", len(number))
-	fmt.Fprintf(m, "\n%s%s, in %s\n\n%s", number, f.heading(), plural(f.count, "case"), indent)
+	fmt.Fprintf(m, "\n%s%s, in %s\n", number, f.heading(), plural(f.count, "case"))
 	phase, step := f.step()
-	if f.first.About != "" {
-		m.WriteString(prose(f.first.About) + " ")
+	others, fold := f.others(), "Steps and replay"
+	if others != nil {
+		fold = fmt.Sprintf("Steps, replay and %s", plural(len(others), "related difference"))
 	}
-	m.WriteString("First in " + code(f.at()))
+	fold = fmt.Sprintf("\n%s<details><summary>%s</summary>\n", indent, fold)
+	if !open {
+		m.WriteString(fold)
+	}
+	if f.first.About != "" && !f.isCell() {
+		fmt.Fprintf(m, "\n%s%s\n", indent, prose(f.first.About))
+	} else if f.isCell() && situation(f.hits[0].Cell.Situation) != "" {
+		fmt.Fprintf(m, "\n%sSituation: %s.\n", indent, situation(f.hits[0].Cell.Situation))
+	}
+	if step != nil && f.known == "" {
+		block(&m.Builder, indent, "diff", f.changed(m.Summary, step))
+		if remark := f.remark(); remark != "" {
+			fmt.Fprintf(m, "\n%s%s\n", indent, prose(remark))
+		}
+	}
+	if open {
+		m.WriteString(fold)
+	}
+	fmt.Fprintf(m, "\n%sFirst in %s", indent, code(f.at()))
 	if step != nil && step.Line > 0 && phase.Title != "" {
 		m.WriteString(": " + prose(phase.Title))
 	}
@@ -60,22 +77,26 @@ func (m *markdown) entry(number string, f *finding) {
 	m.WriteString("\n")
 	if step != nil && f.known == "" {
 		block(&m.Builder, indent, "", f.leadUp(step))
-		block(&m.Builder, indent, "diff", f.changed(m.Summary, step))
-		if remark := f.remark(); remark != "" {
-			fmt.Fprintf(m, "\n%s%s\n", indent, prose(remark))
-		}
 	}
-	if others := f.others(); others != nil {
+	if others != nil {
 		fmt.Fprintf(m, "\n%sAlso:\n", indent)
 		for _, line := range firstItems(others, 2*maxAlso, func(s string) string { return s }) {
 			fmt.Fprintf(m, "%s- %s\n", indent, line)
 		}
 	}
 	block(&m.Builder, indent, "sh", []string{f.first.ReplayCmd})
+	fmt.Fprintf(m, "\n%s</details>\n", indent)
 }
 
 // heading says what the finding is.
 func (f *finding) heading() string {
+	if f.apart != "" {
+		return fmt.Sprintf("%s (%s)", f.claim(), code(f.apart))
+	}
+	return f.claim()
+}
+
+func (f *finding) claim() string {
 	if f.hits == nil || f.class != verdict.Fail || f.fatal || f.notRun {
 		return fmt.Sprintf("**%s** %s", f.label, code(f.title))
 	}

@@ -1,12 +1,14 @@
 package report
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -48,6 +50,39 @@ func TestMarkdownOutcome(t *testing.T) {
 		got := must(Markdown(s))
 		if first := firstLine(string(got)); first != "## slotdiff run: "+tc.want {
 			t.Errorf("%s, want %s", first, tc.want)
+		}
+	}
+}
+
+// However much there is to say about a green run, little of it shows before the fold, and no doubt about the coverage is left out.
+func TestGreenSummaryIsShort(t *testing.T) {
+	s := caused()
+	s.Causes, s.Cases, s.ExitCode, s.Shard = s.Causes[2:], s.Cases[3:4], 0, "2/4"
+	s.Builds = evidence.Builds{Reference: "../base/server at 0123456ab", Target: "./server at ba6543210"}
+	s.Outcomes.Steps, s.Unsteady = outcome.Tally{outcome.Equal: 90, outcome.ReferenceLacks: 10}, map[string]string{"x/y": "late"}
+	names := strings.Fields(strings.Repeat("name ", 40))
+	gaps := slices.Repeat([]evidence.Gap{{File: "a.c", Function: "vote", Lines: []int{3}}}, 40)
+	s.Untested = &evidence.Untested{
+		Commands: &evidence.Names{Compared: true, New: names, Unused: names},
+		Coverage: &evidence.Coverage{
+			Servers: 9, Lost: 1, Changes: &evidence.Changes{Since: "abc", Lines: 50, Gaps: gaps, Uncounted: gaps, Stale: names, Unmeasured: names},
+		},
+	}
+	shown, folded, _ := strings.Cut(string(must(Markdown(s))), "</summary>")
+	if n := len(strings.Fields(shown)); n > maxWords {
+		t.Errorf("%d words:\n%s", n, shown)
+	}
+	contains(t, shown, "passed", "`./server at ba6543210` against `../base/server at 0123456ab`: 90 of 100 steps compared",
+		"lacks the coverage of 1 of 9 servers", "only that of shard 2/4", "40 may not have run: `a.c:3 vote`")
+	contains(t, folded, "Changed, but on lines without a counter", "reference-lacks")
+}
+
+func TestHarnessErrorIsNoChange(t *testing.T) {
+	s := &evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), ExitCode: verdict.ExitUnknown}
+	s.Cases = []evidence.CaseEntry{{Case: "x/y", Verdict: verdict.Unknown, Cause: "no free port"}}
+	for _, page := range []string{string(must(Markdown(s))), string(must(HTML(s)))} {
+		if !strings.Contains(page, "no free port") || strings.Contains(page, "Changes<") || strings.Contains(page, "1 change") {
+			t.Error(page)
 		}
 	}
 }

@@ -24,6 +24,7 @@ type pageData struct {
 	Verdicts []verdict.Verdict // those that occur
 	Causes   []causeView       // the most severe first
 	More     []causeView       // causes that do not fit on the first screen
+	Open     []causeView       // faults of the reference and of the harness, which say nothing about the target
 	Accepted []causeView
 	Flaky    []flakyView
 	Areas    []areaView
@@ -99,13 +100,15 @@ func newPage(s *evidence.Summary) *pageData {
 		switch {
 		case c.Known != "":
 			p.Accepted = append(p.Accepted, *c)
+		case c.Rank() == evidence.OfOracle || c.Kind == string(verdict.Unknown) || c.Kind == string(verdict.OracleFault):
+			p.Open = append(p.Open, *c)
 		case len(p.Causes) < maxCauses:
 			p.Causes = append(p.Causes, *c)
 		default:
 			p.More = append(p.More, *c)
 		}
 	}
-	if len(p.Causes) == 1 && p.Causes[0].First != nil { // expand the only cause
+	if len(p.Causes) == 1 && p.Open == nil && p.Causes[0].First != nil { // expand the only cause
 		p.Causes[0].Open, p.Causes[0].First.Open = true, true
 	}
 	for _, c := range cases {

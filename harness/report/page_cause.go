@@ -17,6 +17,7 @@ type causeView struct {
 	Anchor anchor
 	Mark   string // "crash", "hang" and other kinds that cannot be accepted
 	Title  string
+	Apart  string // where it first shows, if another cause has the same title
 	Where  string // the location of a crash, from the server's report
 	Short  short  // the first difference of the first case, if any
 	Key    string // its key in a baseline; empty if it cannot be accepted
@@ -86,7 +87,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			e.Title = e.Cause + ": " + e.Title
 		}
 		v := add(e.Cause, e)
-		if v.Mark == "" {
+		if v.Apart = visible(f.apart); v.Mark == "" {
 			v.Key = e.Cause
 		}
 		if _, step := f.step(); step != nil && f.known == "" {

@@ -19,8 +19,8 @@ func sides(s *evidence.Summary) (target, against string) {
 		}
 		return id.Short()
 	}
-	target = name(s.Target, "the target")
-	if against = name(s.Oracle, strings.TrimPrefix(s.Witness, "recorded ")); target == against {
+	target = cmp.Or(s.Builds.Target, name(s.Target, "the target"))
+	if against = cmp.Or(s.Builds.Reference, name(s.Oracle, strings.TrimPrefix(s.Witness, "recorded "))); target == against {
 		target += ", as the target"
 	}
 	return target, against

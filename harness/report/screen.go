@@ -75,7 +75,7 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 	b.WriteString("\n" + row("", "severity", "cases", "cause", "first in"))
 	for i := range shown {
 		f := &shown[i]
-		b.WriteString(row(f.class, f.rank(), f.count, visible(f.summary()), visible(f.at())))
+		b.WriteString(row(f.class, f.rank(), f.count, visible(f.titled(f.summary())), visible(f.at())))
 	}
 	if rest := list[len(shown):]; len(rest) > 0 {
 		fmt.Fprintf(b, "%d more in the report: %s\n", len(rest), byRank(rest))

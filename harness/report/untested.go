@@ -17,6 +17,8 @@ type untestedPart struct {
 	Rows bool
 	// Minor is set for what is much the same in every run. The terminal leaves it out, and the pages collapse it.
 	Minor bool
+	// Urgent is set for the changed lines that did not run, and for a doubt about that list. The shortest summary has it.
+	Urgent bool
 }
 
 func untested(s *evidence.Summary) (parts []untestedPart) {
@@ -55,6 +57,9 @@ func coverageDoubts(s *evidence.Summary) (parts []untestedPart) {
 
 func coverageParts(s *evidence.Summary) []untestedPart {
 	c, parts, never := s.Untested.Coverage, coverageDoubts(s), "may not have run"
+	for i := range parts {
+		parts[i].Urgent = true
+	}
 	if parts == nil {
 		parts, never = []untestedPart{{Text: fmt.Sprintf("%s has the coverage of all %s.", evidence.LcovFile, plural(c.Servers, "server"))}}, "never ran"
 	}
@@ -62,7 +67,7 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 	if changes == nil {
 		return parts
 	}
-	gaps, missed := untestedPart{Rows: true}, 0
+	gaps, missed := untestedPart{Rows: true, Urgent: true}, 0
 	for _, g := range changes.Gaps {
 		missed += len(g.Lines)
 		gaps.Items = append(gaps.Items, strings.TrimSpace(g.File+":"+g.Ranges()+" "+g.Function))
@@ -124,6 +129,29 @@ func Untested(s *evidence.Summary) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// untestedInShort returns the Markdown of the urgent parts, and of the others that have something to name.
+func untestedInShort(s *evidence.Summary) (urgent, more []string) {
+	const maxItems, maxItemWords = 3, 6
+	for _, p := range untested(s) {
+		line := prose(p.Text)
+		for i, item := range p.Items[:min(maxItems, len(p.Items))] {
+			if words := strings.Fields(item); len(words) > maxItemWords {
+				item = strings.Join(words[:maxItemWords], " ") + "…"
+			}
+			line += strings.Repeat(",", min(i, 1)) + " " + code(item)
+		}
+		if n := len(p.Items) - maxItems; n > 0 {
+			line += fmt.Sprintf(" and %d more", n)
+		}
+		if p.Urgent {
+			urgent = append(urgent, line)
+		} else if !p.Minor && p.Items != nil {
+			more = append(more, line)
+		}
+	}
+	return urgent, more
 }
 
 func untestedMarkdown(s *evidence.Summary) string {

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/app/linecov"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// This file finds out which commits two builds were made from.
+
+// builds names the sides that were given as commands, unless their versions tell them apart.
+func (s *session) builds(ctx context.Context, opened *sides.Sides) (b evidence.Builds) {
+	if opened.Oracle == nil || s.control || !s.gate.New && !opened.Oracle.Identity().SameRelease(opened.Target.Identity()) {
+		return b
+	}
+	b.Reference = buildName(s.oracle, referenceCommit(ctx, s.oracle))
+	b.Target = buildName(s.target, checkoutOf(ctx, s.target))
+	return b
+}
+
+// commandOf returns the words of a cmd: server, and nil for any other.
+func commandOf(spec string) []string {
+	parsed, _ := oracle.ParseSpec(spec) // the flags have been checked
+	if parsed.Kind != oracle.SpecCmd {
+		return nil
+	}
+	return parsed.Command
+}
+
+// buildName is the beginning of a server's command with its commit, which may be nil. It is empty if the server is no command.
+func buildName(spec string, commit *linecov.Base) string {
+	const maxWords = 3
+	words := commandOf(spec)
+	if at := slices.IndexFunc(words, func(w string) bool { return strings.HasPrefix(w, "-") || strings.Contains(w, "{") }); at > 0 {
+		words = words[:at]
+	}
+	name := strings.Join(words[:min(maxWords, len(words))], " ")
+	if name != "" && commit != nil {
+		name += fmt.Sprintf(" at %.9s", commit.Commit)
+	}
+	return name
+}
+
+// checkoutOf returns the commit of the checkout that holds a server's program. It is nil unless the current repository has that commit.
+func checkoutOf(ctx context.Context, spec string) *linecov.Base {
+	words := commandOf(spec)
+	if len(words) == 0 || !strings.Contains(words[0], "/") {
+		return nil
+	}
+	head, err := linecov.Resolve(ctx, filepath.Dir(words[0]), "HEAD")
+	if err == nil {
+		_, err = linecov.Resolve(ctx, ".", head.Commit)
+	}
+	if err != nil {
+		return nil
+	}
+	return head
+}
+
+// referenceCommit is [checkoutOf] for the reference. One that lies in the current checkout was not built from it.
+func referenceCommit(ctx context.Context, spec string) *linecov.Base {
+	commit := checkoutOf(ctx, spec)
+	if root, _ := linecov.Root(ctx, "."); commit == nil || commit.Root == root {
+		return nil
+	}
+	return commit
+}
