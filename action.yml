@@ -14,6 +14,9 @@ inputs:
     description: A file of accepted differences.
   args:
     description: More arguments of slotdiff run, separated by blanks, such as --shard 1/4.
+  shipped-crashes:
+    description: With show, the crashes and hangs that the reference has too are published. By default they are only counted.
+    default: omit
   artifact:
     description: The name under which the evidence is uploaded. It must be unique in the workflow's run.
     default: slotdiff
@@ -57,6 +60,7 @@ runs:
         CHANGED_SINCE: ${{ inputs.changed-since }}
         BASELINE: ${{ inputs.baseline }}
         ARGS: ${{ inputs.args }}
+        SLOTDIFF_SHIPPED_CRASHES: ${{ inputs.shipped-crashes }}
       run: |
         # GitHub does not enforce required inputs.
         : "${TARGET:?the input target is missing}" "${REFERENCE:?the input reference is missing}"

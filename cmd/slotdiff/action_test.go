@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -63,7 +64,7 @@ case "%s $*" in "go1.20 "*" https://go.dev/dl/go1.26.0.%s-%s.tar.gz") tar -czf -
 			if _, declared := action.Inputs[name]; !declared {
 				t.Errorf("%s is no input", expression)
 			}
-			w.env = append(w.env, variable+"="+inputs[name])
+			w.env = append(w.env, variable+"="+cmp.Or(inputs[name], action.Inputs[name].Default))
 		}
 		if step.Run != "" && code == 0 {
 			code, out = w.run(t, "bash", step.Run)

@@ -59,6 +59,9 @@ func writeStepSummary(sum *evidence.Summary) error {
 	if name == "" {
 		return nil
 	}
+	if evidence.HidesShipped(true) {
+		sum = sum.WithoutShipped()
+	}
 	text, err := report.Markdown(sum)
 	if err != nil {
 		return err

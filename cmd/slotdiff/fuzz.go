@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -87,7 +88,7 @@ func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) error {
 	if sum == nil {
 		return f.recordFailure(campaign.Combined, shard, err)
 	}
-	return exitWith(sum.ExitCode, err)
+	return exitWith(sum.ExitCode, errors.Join(err, sum.OmitShipped()))
 }
 
 // runTurn runs the command of one fuzzer with the flags that slotdiff fuzz was given.

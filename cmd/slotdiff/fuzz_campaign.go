@@ -294,6 +294,9 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
 		err = errors.Join(err, f.writeLists(s, rules.Baseline, target, sum))
 	}
+	if sum != nil && !f.inTurn {
+		err = errors.Join(err, sum.OmitShipped())
+	}
 	return sum, err
 }
 

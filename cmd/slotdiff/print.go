@@ -7,6 +7,7 @@ import (
 	"os"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
@@ -17,6 +18,7 @@ func newPrinter(w io.Writer, format string, verbose bool) report.Printer {
 		opts = report.Terminal(f)
 	}
 	opts.Verbose, opts.RepoFile = verbose, repoFile
+	opts.HideShipped = evidence.HidesShipped(report.Format(format) == report.GitHub)
 	return report.New(report.Format(format), w, opts)
 }
 

@@ -119,7 +119,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	var writeErr error // is the first error in writing the run directory
 	outcome := suite.Run(ctx, list, gate.Run{
 		Seed: s.seed, Parallel: s.parallel, Lag: s.lag, FailFast: s.failFast, MaxTime: s.maxTime, SkipSlow: s.unnamed, Skip: held,
-		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out),
+		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, evidence.HidesShipped(s.format == "github")),
 		Finished: func(r *verdict.Result) {
 			entry, err := dir.Add(r)
 			if err != nil && writeErr == nil {
@@ -202,11 +202,15 @@ func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario
 }
 
 // announceRetries returns a callback that prints one line for each of the first few causes. The end of the run lists them all.
-func announceRetries(out report.Printer) func(*verdict.Result) {
+// With hideCrashes it leaves out every crash, because only the retries show whether that has shipped.
+func announceRetries(out report.Printer, hideCrashes bool) func(*verdict.Result) {
 	const maxLines, maxCause = 5, 120
 	announced := map[string]bool{}
 	return func(r *verdict.Result) {
 		report.Pending(out, r.Case, r.Mode)
+		if hideCrashes && slices.ContainsFunc(r.Steps, func(st verdict.Step) bool { return st.Faulty() }) {
+			return
+		}
 		if key := cause.Shown(r); !announced[key] && len(announced) < maxLines {
 			announced[key] = true
 			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried: %s", "retry", r.Case, r.Mode,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -84,6 +85,24 @@ func TestOnlyWhatIsNewFails(t *testing.T) {
 				t.Errorf("%s: %s for %d commands", tc.what, n, sum.Totals.Commands)
 			}
 		}
+	}
+}
+
+// In a CI job, neither the output nor the directory names an inherited crash. A new one stays.
+func TestShippedCrashesAreOmitted(t *testing.T) {
+	t.Setenv(evidence.ShippedVariable, "omit")
+	out := quiet()
+	o := options(t, out)
+	o.Triage.Oracle, o.Triage.Target, o.Triage.OnlyNew = triage.Watch(dying("FOO")), triage.Watch(dying("FOO", "BAR")), true
+	o.Triage.ReduceBudget, o.UntilFinding, o.Serial = time.Nanosecond, true, true
+	sum := run(t, &crashing{fake{t: t}}, o)
+	if err := sum.OmitShipped(); err != nil {
+		t.Fatal(err)
+	}
+	wantSections(t, sum, true, false, false)
+	left, err := os.ReadDir(filepath.Join(sum.Dir, "findings"))
+	if text := out.String(); len(left) != 1 || strings.Contains(text, "\ninherited ") || !strings.Contains(text, "\nwithheld ") {
+		t.Errorf("findings: %v, %v\n%s", left, err, text)
 	}
 }
 

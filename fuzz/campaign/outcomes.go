@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
@@ -59,10 +60,14 @@ func verdictOf(g *triage.Group, p outcome.Policy) verdict.Verdict {
 
 // writeRulings prints a line for each inherited or fixed fault that is not shown as a finding.
 func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
+	withheld := 0
 	listed := map[string]bool{} // an invariant that both sides break may have a group for each
 	for _, g := range s.Findings {
 		word := "inherited"
 		switch {
+		case hidden(g):
+			withheld++
+			continue
 		case slices.Contains(shown, g):
 			continue
 		case g.Ruling.IsFixed():
@@ -82,4 +87,12 @@ func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
 		}
 		fmt.Fprintf(b, "%-10s %s (%d times)\n", word, safetext.Cut(what, maxShown), g.Count)
 	}
+	if withheld > 0 {
+		fmt.Fprintf(b, "withheld   findings with %s: %d\n", evidence.Withheld, withheld)
+	}
+}
+
+// hidden reports whether a finding is only counted in the output.
+func hidden(g *triage.Group) bool {
+	return evidence.HidesShipped(false) && evidence.Shipped(g.Cause, g.Ruling)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
@@ -202,7 +203,7 @@ func (p *progress) found(g *triage.Group) {
 func (p *progress) seen(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.json {
+	if !p.json && !evidence.HidesShipped(false) { // it may turn out to have shipped
 		p.line("reducing", what)
 	}
 }

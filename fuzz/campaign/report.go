@@ -2,11 +2,13 @@ package campaign
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
@@ -29,6 +31,32 @@ func (s *Summary) write(shards ...*Summary) (*evidence.Summary, error) {
 		err = cmp.Or(err, pageErr, os.WriteFile(filepath.Join(s.Dir, name), text, 0o644))
 	}
 	return run, cmp.Or(err, logErr)
+}
+
+// OmitShipped removes the crashes that have shipped from the directory of a finished campaign, if [evidence.OmitsShipped] and they do not
+// fail it. The outcomes still count them. The state that a resume needs goes with them.
+func (s *Summary) OmitShipped() error {
+	lines, err := readLog(s.Dir)
+	var log []byte
+	var kept []*triage.Group
+	remove := []string{enginesDir, stateFile}
+	for _, g := range s.Findings {
+		if slug := filepath.Base(g.Dir); evidence.Shipped(g.Cause, g.Ruling) && verdictOf(g, s.Policy) == verdict.Known {
+			remove = append(remove, filepath.Join("findings", slug))
+		} else {
+			kept, log = append(kept, g), lines[slug].Append(log)
+		}
+	}
+	if err != nil || !evidence.OmitsShipped() || len(kept) == len(s.Findings) {
+		return err
+	}
+	for _, name := range remove {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(s.Dir, name)))
+	}
+	s.Findings = append([]*triage.Group{}, kept...)
+	err = errors.Join(err, os.WriteFile(filepath.Join(s.Dir, "log.jsonl"), log, 0o644))
+	_, writeErr := s.write(s)
+	return errors.Join(err, writeErr)
 }
 
 // asRun shows a campaign as a run: a case that passes for each shard, and one for each finding.

@@ -88,6 +88,8 @@ func (s *Summary) WriteText(w io.Writer) error {
 		b.WriteString("a missing feature fails the campaign until a baseline accepts it: use --baseline FILE --update-baseline\n")
 	}
 	open := slices.DeleteFunc(slices.Clone(s.Findings), func(g *triage.Group) bool { return verdictOf(g, s.Policy) == verdict.Known })
+	quiet := len(open) == 0
+	open = slices.DeleteFunc(open, hidden)
 	s.writeRulings(&b, open[:min(len(open), findingsShown)])
 	if s.Outcomes.Steps != nil { // summaries of earlier releases have none
 		fmt.Fprintf(&b, "inputs: %s\n", s.Outcomes.Steps)
@@ -98,7 +100,7 @@ func (s *Summary) WriteText(w io.Writer) error {
 	switch why := s.incomplete(); {
 	case why != "":
 		b.WriteString("inconclusive: " + why + "\n")
-	case len(open) > 0:
+	case !quiet:
 	case len(t.Accepted)+len(s.Findings) > 0 || s.lacksUnaccepted():
 		b.WriteString("nothing else was found\n")
 	default:
@@ -133,6 +135,7 @@ func (s *Summary) writeExcuses(b *strings.Builder) {
 		switch n := uint64(g.Count); {
 		case g.Bug != "" && g.Known != "":
 			bugs[g.Bug] += n
+		case hidden(g):
 		case g.Known != "":
 			accepted[g.Cause] += n
 		case g.Noise > 0:

@@ -102,6 +102,9 @@ func (c *CaseEntry) ruled() (out []Ruled) {
 
 // faultTitle names a fault without the side that it was seen on, and without the input before it.
 func faultTitle(d Difference) string {
+	if d.Cause == Withheld {
+		return Withheld
+	}
 	key := causekey.Parse(d.Cause)
 	switch key.Kind = strings.TrimPrefix(strings.TrimPrefix(key.Kind, "oracle-"), "target-"); key.Kind {
 	case "hang":

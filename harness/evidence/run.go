@@ -18,6 +18,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -171,13 +172,14 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := r.failed
-	logged := *res
-	if entry.forgive(r.opts.Policy) {
-		logged.Verdict, logged.NotRun = entry.Verdict, false
-	} else {
-		entry.Causes = r.causes.add(res, entry.ReplayCmd)
-	}
-	if why := res.Flaky(); why != "" {
+	logged, forgiven := *res, entry.forgive(r.opts.Policy)
+	if OmitsShipped() && entry.Withhold() {
+		logged.Case, logged.Scenario, logged.InputDigest, logged.OutputDigest = entry.Case, entry.Scenario, entry.InputDigest, entry.OutputDigest
+		logged.Causes = slices.DeleteFunc(slices.Clone(res.Causes), func(v verdict.Cause) bool {
+			return !slices.ContainsFunc(entry.Differences, func(d Difference) bool { return d.Cause == v.Key })
+		})
+		logged.Reason = entry.Reason
+	} else if why := res.Flaky(); why != "" {
 		if r.summary.Unsteady == nil {
 			r.summary.Unsteady = map[string]string{}
 		}
@@ -186,6 +188,11 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 		entry.Artifacts = r.writeCase(res.Again.First, &first)
 	} else if res.Verdict != verdict.Pass && res.Verdict != verdict.Skip || res.SetupFailed() {
 		entry.Artifacts = r.writeCase(res, &entry)
+	}
+	if forgiven {
+		logged.Verdict, logged.NotRun = entry.Verdict, false
+	} else {
+		entry.Causes = r.causes.add(&logged, entry.ReplayCmd)
 	}
 	l := NewLine(&logged, r.summary.Witness, entry.ReplayCmd, entry.Artifacts)
 	if _, err := r.log.Write(l.Append(nil)); err != nil {

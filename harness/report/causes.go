@@ -67,7 +67,7 @@ func findings(s *evidence.Summary) []finding {
 	}))
 	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown} {
 		for i := range s.Cases {
-			if c := &s.Cases[i]; c.Verdict == v && len(c.Causes) == 0 {
+			if c := &s.Cases[i]; c.Verdict == v && len(c.Causes) == 0 && (c.Cause != evidence.Withheld || c.Ruling == "") {
 				out = append(out, finding{label: strings.ToUpper(string(v)), class: v, title: firstLine(c.Cause), count: 1, first: c})
 			}
 		}

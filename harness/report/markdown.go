@@ -147,6 +147,10 @@ func (m *markdown) ruled(title, meaning string, fixed bool) {
 			fmt.Fprintf(m, "- %d more are in report.html.\n", len(list)-i)
 			break
 		}
+		if r.Title == evidence.Withheld {
+			fmt.Fprintf(m, "- In %s, %s; %s.\n", plural(len(r.Cases), "case"), r.Title, prose(howToShow))
+			continue
+		}
 		c := r.Cases[0]
 		fmt.Fprintf(m, "- %s, in %s. %s", code(r.Title), plural(len(r.Cases), "case"), prose(c.About))
 		if _, step := c.FirstBad(); step != nil && step.Line > 0 {

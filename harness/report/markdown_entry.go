@@ -84,7 +84,9 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 			fmt.Fprintf(m, "%s- %s\n", indent, line)
 		}
 	}
-	block(&m.Builder, indent, "sh", []string{f.first.ReplayCmd})
+	if f.first.ReplayCmd != "" {
+		block(&m.Builder, indent, "sh", []string{f.first.ReplayCmd})
+	}
 	fmt.Fprintf(m, "\n%s</details>\n", indent)
 }
 

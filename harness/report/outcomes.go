@@ -27,6 +27,8 @@ func counted(s *evidence.Summary) (out []fact) {
 	return out
 }
 
+const howToShow = "a local run shows it, or " + evidence.ShippedVariable + "=show"
+
 // ruled has a line for each inherited or fixed fault.
 func ruled(s *evidence.Summary) (out []fact) {
 	for _, r := range s.Ruled() {
@@ -34,7 +36,9 @@ func ruled(s *evidence.Summary) (out []fact) {
 		if r.Fixed {
 			name = "fixed"
 		}
-		if n := len(r.Cases); n > 1 {
+		if n := len(r.Cases); r.Title == evidence.Withheld {
+			where = plural(n, "case") + "; " + howToShow
+		} else if n > 1 {
 			where += fmt.Sprintf(" and %d more", n-1)
 		}
 		out = append(out, fact{name, fmt.Sprintf("%s (%s)", safetext.Ellipsis(visible(r.Title), maxCause), where)})

@@ -40,6 +40,8 @@ type Options struct {
 	Now func() time.Time
 	// RepoFile returns a file's path in the user's repository, for annotations, or "" if it is not there. If RepoFile is nil, no file is.
 	RepoFile func(file string) string
+	// HideShipped only counts the crashes that have shipped; see [evidence.Withheld].
+	HideShipped bool
 }
 
 // Terminal returns options for a file: Live with its width if it is a terminal.
@@ -163,6 +165,9 @@ func (t *terminal) Done(e evidence.CaseEntry) {
 	} else if e.Bad() {
 		t.bad++
 	}
+	if t.opts.HideShipped {
+		e.Withhold()
+	}
 	reported := t.reported(&e)
 	if t.opts.Verbose || t.worthALine(&e, reported) {
 		t.println(caseLine(&e, reported))
@@ -248,6 +253,7 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	defer t.mu.Unlock()
 	t.erase()
 	var b strings.Builder
+	s = t.shown(s)
 	list := findings(s)
 	if why := doubt(s); why != "" {
 		b.WriteString(why + "\n")
@@ -267,6 +273,14 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	}
 	_, err := io.WriteString(t.w, styledOnly(b.String()))
 	return err
+}
+
+// shown returns what may be printed of a summary.
+func (t *terminal) shown(s *evidence.Summary) *evidence.Summary {
+	if t.opts.HideShipped {
+		return s.WithoutShipped()
+	}
+	return s
 }
 
 // Tally is one line of counts: "12 pass, 1 fail, 3 skip in 4.2s".
