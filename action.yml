@@ -11,7 +11,7 @@ inputs:
   changed-since:
     description: A git revision. The summary lists the lines changed since then that did not run. The target must be built with coverage.
   baseline:
-    description: A file of accepted differences.
+    description: A file of accepted differences. The default is slotdiff-baseline.txt, if there is one.
   args:
     description: More arguments of slotdiff run, separated by blanks, such as --shard 1/4.
   shipped-crashes:
@@ -69,6 +69,7 @@ runs:
         set -- --target "$TARGET" --oracle "$REFERENCE" --format github --out "$out"
         case $REFERENCE in recorded | recorded:*) ;; *) set -- "$@" --new ;; esac
         if [ -n "$CHANGED_SINCE" ]; then set -- "$@" --changed-since "$CHANGED_SINCE"; fi
+        if [ -z "$BASELINE" ] && [ -f slotdiff-baseline.txt ]; then BASELINE=slotdiff-baseline.txt; fi
         if [ -n "$BASELINE" ]; then set -- "$@" --baseline "$BASELINE"; fi
         set -f # patterns are for slotdiff
         "$RUNNER_TEMP/slotdiff-bin/slotdiff" run "$@" $ARGS

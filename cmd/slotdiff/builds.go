@@ -15,12 +15,21 @@ import (
 
 // This file finds out which commits two builds were made from.
 
+// baseCommit returns the commit that the reference was built from, or nil if that is not known.
+func (s *session) baseCommit(ctx context.Context) (*linecov.Base, error) {
+	if s.base == "" {
+		return referenceCommit(ctx, s.oracle), nil
+	}
+	commit, err := linecov.Resolve(ctx, ".", s.base)
+	return commit, prefixed("--base "+s.base, err)
+}
+
 // builds names the sides that were given as commands, unless their versions tell them apart.
-func (s *session) builds(ctx context.Context, opened *sides.Sides) (b evidence.Builds) {
+func (s *session) builds(ctx context.Context, opened *sides.Sides, base *linecov.Base) (b evidence.Builds) {
 	if opened.Oracle == nil || s.control || !s.gate.New && !opened.Oracle.Identity().SameRelease(opened.Target.Identity()) {
 		return b
 	}
-	b.Reference = buildName(s.oracle, referenceCommit(ctx, s.oracle))
+	b.Reference = buildName(s.oracle, base)
 	b.Target = buildName(s.target, checkoutOf(ctx, s.target))
 	return b
 }

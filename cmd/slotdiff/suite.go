@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -80,6 +81,13 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if err != nil {
 		return err
 	}
+	base, err := s.baseCommit(ctx)
+	if err != nil {
+		return err
+	}
+	if base != nil && s.gate.New {
+		rules.Baseline.MadeAgainst(base.Commit, func(file string) []byte { return base.Read(ctx, file) })
+	}
 	measured, end, err := s.untested.begin(ctx)
 	if err != nil {
 		return err
@@ -106,7 +114,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	list = slices.Concat(list, more, sheets)
-	builds := s.builds(ctx, suite.Sides)
+	builds := s.builds(ctx, suite.Sides, base)
 	dir, err := evidence.Create(s.evidenceOptions(ctx, suite.Sides))
 	if err != nil {
 		return err
@@ -117,7 +125,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		out.Note(s.before(ctx, suite))
 	}
 	var writeErr error // is the first error in writing the run directory
-	outcome := suite.Run(ctx, list, gate.Run{
+	began, run := time.Now(), gate.Run{
 		Seed: s.seed, Parallel: s.parallel, Lag: s.lag, FailFast: s.failFast, MaxTime: s.maxTime, SkipSlow: s.unnamed, Skip: held,
 		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, evidence.HidesShipped(s.format == "github")),
 		Finished: func(r *verdict.Result) {
@@ -131,7 +139,12 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 				r.Sides = nil // nothing shows the traffic and logs of a case that passed, and they would fill the heap
 			}
 		},
-	})
+	}
+	outcome := suite.Run(ctx, list, run)
+	var accepting []*verdict.Result
+	if s.command == "run" && (evidence.Pipeline() != "" || s.format == "github") {
+		accepting = suite.Accepting(ctx, list, run, outcome, time.Since(began))
+	}
 	short := resources.Short(ctx)
 	if short != nil {
 		outcome.StoppedBy = "slotdiff ran out of " + short.Of
@@ -144,7 +157,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		if len(list) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
-		sum.Untested = notTested
+		sum.Untested, sum.Offer = notTested, rules.Baseline.Offered(sum.With(accepting))
 		problems = errors.Join(problems, suite.Summarize(sum, outcome, fullRun), s.untested.judge(sum, outcome))
 		var unsaved error
 		notes, unsaved = suite.Save(sum, fullRun)

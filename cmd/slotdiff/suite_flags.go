@@ -19,6 +19,7 @@ import (
 type suiteOptions struct {
 	selection
 	oracle, target string
+	base           string // the revision of the reference
 	gate           gateFlags
 	seed           uint64
 	parallel       int

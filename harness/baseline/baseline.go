@@ -36,6 +36,8 @@ type Baseline struct {
 	builtIn []*known.Differences // for other servers, whether in use or not
 	ofNode  *known.Differences   // for the bundled node
 	file    string               // receives new entries; empty unless the run updates a baseline
+	once    string               // see [Baseline.MadeAgainst]
+	offers  bool                 // see [Baseline.Offer]
 	pruned  bool                 // what is fixed has been removed from the user's files
 	onlyNew bool                 // see [Baseline.OnlyNew]
 	unheld  bool                 // see [Baseline.SendKnownBugs]
@@ -116,6 +118,9 @@ func Load(names []string, update bool) (*Baseline, error) {
 func (b *Baseline) Bind(id oracle.Identity, mode string) {
 	b.target = id
 	b.Set = known.NewSet(b.lists, id.Product, id.Version, mode, time.Now())
+	if b.file != "" {
+		b.Pin()
+	}
 	if id.OnceRedis {
 		b.OnceRedis(id.RedisVersion)
 	}
@@ -187,11 +192,12 @@ func (b *Baseline) Current() bool {
 // Migrate says that an update runs every case, so that it can bring the file to the latest format.
 func (b *Baseline) Migrate() { b.migrate = b.file != "" }
 
-// OnlyNew says that the sides are two builds. The fix of a known bug then needs no entry, and an empty file turns no check off.
+// OnlyNew says that the sides are two builds. The fix of a known bug then needs no entry, and a file without lasting entries turns no
+// check off.
 func (b *Baseline) OnlyNew() {
 	b.onlyNew = true
 	for _, d := range b.own {
-		if len(d.Entries)+len(d.Omits)+len(d.Holds) == 0 {
+		if len(d.Omits)+len(d.Holds) == 0 && !slices.ContainsFunc(d.Entries, func(e known.Difference) bool { return e.Once == "" }) {
 			d.Format, d.BeforeProbe = known.LatestFormat, false
 		}
 	}
@@ -232,7 +238,7 @@ func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause 
 	v.Known, v.Ends = cmp.Or(v.Known, recorded.Known), v.Ends || recorded.Ends
 	if v.Known != "" {
 		v.Outcome = ""
-	} else if b.file != "" && (v.Outcome == "" || !b.onlyNew) {
+	} else if (b.file != "" || b.offers) && (v.Outcome == "" || !b.onlyNew) {
 		v.Known, v.New, v.Outcome = "new for "+b.file, true, "" // [Baseline.Write] says what became of it
 	}
 	return v

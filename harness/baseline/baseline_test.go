@@ -213,7 +213,7 @@ func TestEntryOfSeveralCauses(t *testing.T) {
 			Phases: []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a SET k v NX"}, {Line: 2, Text: "a GET k"}}}},
 			Differences: []evidence.Difference{
 				{Cause: refused, Title: "the write", Line: 1, Subject: "SET", Want: "+OK", Step: "aaaaaa", Value: "11111111", New: true},
-				{Cause: wrongType, Title: "the read", Line: 2, Subject: "GET", Step: "bbbbbb", Value: "22222222", New: true},
+				{Cause: wrongType, Title: "the read", Line: 2, Origin: 1, Subject: "GET", Step: "bbbbbb", Value: "22222222", New: true},
 			},
 		}},
 	})

@@ -98,7 +98,7 @@ func (b *Baseline) Unlisted(sum *evidence.Summary) {
 }
 
 func hitOf(c *evidence.CaseEntry, d evidence.Difference) known.Hit {
-	return known.Hit{Cause: d.Cause, Case: c.Case, General: d.General, Exact: d.Exact, Follows: d.Follows, Step: d.Step, Value: d.Value}
+	return known.Hit{Cause: d.Cause, Case: c.Case, General: d.General, Exact: d.Exact, Follows: d.Follows, Step: d.Step, Value: d.Value, Parts: d.Parts}
 }
 
 // causeOf is the text of the entry for a group of keys.
@@ -128,7 +128,7 @@ func (b *Baseline) entries(hits evidence.Hits) (out []known.Difference) {
 		if len(own) == 0 {
 			continue
 		}
-		e := known.Difference{Cause: causeOf(hits.Keys()), Reason: describe(own[0])}
+		e := known.Difference{Cause: causeOf(hits.Keys()), Reason: describe(own[0]), Once: b.once}
 		if known.OfServer(e.Cause) {
 			return []known.Difference{e}
 		}
@@ -170,12 +170,13 @@ func (b *Baseline) listing(cause string, hits evidence.Hits) *known.Listing {
 	var cases []known.Listed
 	for i, h := range hits {
 		if i == 0 || hits[i-1].In.Case != h.In.Case {
-			cases = append(cases, known.Listed{Case: known.NameIn(b.file, h.In.Case)})
+			cases = append(cases, known.Listed{Case: known.NameIn(b.lastFile(), h.In.Case)})
 		}
-		hit := hitOf(h.In, h.Difference)
-		step := known.Step{ID: hit.StepUnder(cause), Value: value(h)}
-		if last := &cases[len(cases)-1]; h.Step != "" && !slices.Contains(last.Steps, step) {
-			last.Steps = append(last.Steps, step)
+		hit, last := hitOf(h.In, h.Difference), &cases[len(cases)-1]
+		for _, step := range hit.Steps(cause, h.Varies) {
+			if h.Step != "" && !slices.Contains(last.Steps, step) {
+				last.Steps = append(last.Steps, step)
+			}
 		}
 	}
 	return &known.Listing{Cases: cases}

@@ -48,7 +48,7 @@ func cellParts(c *scenario.Case, step *verdict.Step) (out []part) {
 			p.name, p.want, p.got = cells[i].Blame(want[i], got[i])
 			out = append(out, p)
 		}
-		out[at].cells += cells[i].Name()
+		out[at].cells = append(out[at].cells, cells[i].Name())
 	}
 	return out
 }

@@ -19,7 +19,7 @@ type part struct {
 	index     int // in the transaction
 	// cell is the first of the cells of a row that differ in this way, and cells has the names of all. They are zero for other steps.
 	cell  *matrix.Cell
-	cells string
+	cells []string
 	// options are those that the command has gained, if they make the cells differ. Blanks separate them.
 	options string
 	// filtered is set for a field that the step has not asked for.

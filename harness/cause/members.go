@@ -74,7 +74,7 @@ func separate(causes []verdict.Cause, byExact map[string][]verdict.Cause) (out [
 		seen := map[string]bool{}
 		for _, v := range parts {
 			if !seen[v.Key] {
-				seen[v.Key], v.Value = true, whole.Value
+				seen[v.Key], v.Value, v.Parts = true, whole.Value, whole.Parts
 				out = append(out, v)
 			}
 		}

@@ -101,7 +101,8 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 			if name := step.Target.Unexecuted; name != "" {
 				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+unknown, true
 			}
-			v.Value = fingerprint(fmt.Sprint(a.index)+a.cells, p.value)
+			v.Value = fingerprint(fmt.Sprint(a.index)+strings.Join(a.cells, ""), p.value)
+			v.Parts = a.partsOf(&p, v)
 			if a.cell != nil {
 				v.Cell = a.shownCell()
 				v.Title += fmt.Sprintf("; for %s in the situation %s", v.Cell.Call, v.Cell.Situation)
@@ -122,6 +123,49 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 	return out
 }
 
+// partsOf returns [verdict.Cause].Parts for a piece of an answer, whose cause is v.
+func (a *part) partsOf(p *piece, v verdict.Cause) string {
+	parts, k := p.parts(), causekey.Parse(v.Key)
+	if parts[0].Size != causekey.Slight && p.subject == "" && len(a.want) > 0 && len(a.got) > 0 && a.want[0] != a.got[0] {
+		parts[0].Size = causekey.Whole
+	}
+	if !v.Follows && (causekey.SeverityOf(v.Key) == causekey.Missing && !k.OfFields() || p.reworded == unknown) {
+		if parts[0].Value = causekey.Absent; k.Subject != causekey.AnyError {
+			parts[0].Size = causekey.Whole
+		}
+	}
+	var b strings.Builder
+	for cell := range strings.SplitSeq(strings.Join(a.cells, " "), " ") { // once if it has no cells
+		for _, part := range parts {
+			part.Place = fingerprint(v.Step, fmt.Sprint(a.index), cell)
+			b.WriteString(part.String() + " ")
+		}
+	}
+	return b.String()
+}
+
+// parts takes a piece apart into its fields and their values.
+func (p *piece) parts() (out []causekey.Part) {
+	k := causekey.Key{Got: cmp.Or(p.joined.Got, p.class)}
+	switch {
+	case p.reworded != "" || p.joined.Subject == causekey.AnyAddress:
+		return []causekey.Part{{Size: causekey.Slight, Value: fingerprint(p.value)}}
+	case !k.OfFields():
+		return []causekey.Part{{Size: causekey.Inner, Value: fingerprint(p.value)}}
+	}
+	names, side := p.want, causekey.LacksFields
+	if names == noSuchFields {
+		names, side = p.got, causekey.ExtraFields
+	}
+	for name := range strings.SplitSeq(names, ",") {
+		out = append(out, causekey.Part{Size: causekey.Slight, Value: fingerprint(side, name)})
+	}
+	for i := range p.members {
+		out = append(out, p.members[i].parts()...)
+	}
+	return out
+}
+
 // addPart adds a cause, or merges its value into an earlier one with the same exact key and step.
 func addPart(list []verdict.Cause, v verdict.Cause) []verdict.Cause {
 	i := slices.IndexFunc(list, func(old verdict.Cause) bool { return old.Exact == v.Exact && old.Step == v.Step })
@@ -132,6 +176,7 @@ func addPart(list []verdict.Cause, v verdict.Cause) []verdict.Cause {
 		i = len(list) - 1
 	}
 	list[i].Value = fingerprint(list[i].Value, v.Exact, v.Value)
+	list[i].Parts += v.Parts
 	if list[i].Key != v.Key { // it stands for more than wording now
 		list[i].Key = list[i].Exact
 	}

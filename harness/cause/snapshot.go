@@ -36,9 +36,13 @@ func partsOfSnapshot(c *scenario.Case, step *verdict.Step) (out []verdict.Cause)
 		values[core] = append(values[core], d.Got.String())
 	}
 	for _, found := range ofSnapshot(step) {
+		parts := ""
+		for _, value := range values[found.Core] {
+			parts += causekey.Part{Place: stepID(c, step), Size: causekey.Inner, Value: fingerprint(value)}.String() + " "
+		}
 		out = append(out, verdict.Cause{
 			Key: found.Key(), Kind: string(Divergence), Title: found.Title, Line: step.Line, General: found.Key(),
-			Step: stepID(c, step), Value: fingerprint(values[found.Core]...),
+			Step: stepID(c, step), Value: fingerprint(values[found.Core]...), Parts: parts,
 			Subject: causekey.Snapshot, Want: first[found.Core].Want.Value, Got: first[found.Core].Got.Value,
 		})
 	}

@@ -2,6 +2,7 @@ package cause
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -74,8 +75,17 @@ func split(what string, want, got []string) []piece {
 	return s.pieces
 }
 
+// A node of Redis has no address until it meets a peer, and clients then use the one that they dialed. Naming it misroutes nothing.
+var (
+	namesHost = regexp.MustCompile(`^(host|field (ip|endpoint)) of`)
+	namedHost = causekey.Key{Kind: causekey.Divergence, Subject: causekey.AnyAddress, Got: "named before the node has met a peer"}
+)
+
 func (s *splitter) add(path []int, p piece) {
 	p.value = fmt.Sprint(path, p.value)
+	if p.want == `""` && p.got == `"127.0.0.1"` && namesHost.MatchString(p.class) {
+		p.joined = namedHost
+	}
 	s.pieces = append(s.pieces, p)
 }
 

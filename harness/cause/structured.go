@@ -99,6 +99,9 @@ func (s *splitter) words(want, got string, path []int) {
 		switch {
 		case node:
 			p.class = nodeColumns[i] + " of a node"
+			if rest, noHost := strings.CutPrefix(w[i], ":"); noHost && g[i] == strings.Replace(rest, ".port@", ".addr@", 1) {
+				p.joined = namedHost
+			}
 		case name != "" && name == key(g[i]):
 			p.class = lead(w) + name
 			if len(p.want) > maxValue/2 {

@@ -311,6 +311,12 @@ func sumUp(s *Summary, shards []*shard) {
 		s.Hurried = sh.add(s.Hurried, sh.Summary.Hurried)
 		s.Changed = sh.add(s.Changed, sh.Summary.Changed)
 		parts = append(parts, sh.Shard)
+		if o := sh.Offer; o != nil {
+			s.Offer = cmp.Or(s.Offer, &Offer{File: o.File, InUse: o.InUse})
+			s.Offer.Paragraphs = append(s.Offer.Paragraphs, slices.DeleteFunc(o.Paragraphs, func(p string) bool {
+				return slices.Contains(s.Offer.Paragraphs, p)
+			})...)
+		}
 		left := slices.DeleteFunc(slices.Clone(sh.NotRun), func(name string) bool { return finished[name] })
 		if sh.Interrupted && (len(sh.NotRun) == 0 || len(left) > 0) {
 			s.Interrupted, s.NotRun = true, append(s.NotRun, left...)

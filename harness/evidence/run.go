@@ -322,6 +322,9 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 	})
 	r.render("report.html", r.opts.Render)
 	r.render("summary.md", r.opts.Markdown)
+	if s.Offer != nil {
+		r.write(OfferFile, []byte(s.Offer.Text()))
+	}
 	r.writeJSON("env.json", environment(r.opts))
 	r.writeJSON("repro.lock", r.lock())
 	r.writeManifest()

@@ -84,6 +84,35 @@ type Summary struct {
 	// Untested is what the run says nothing about.
 	Untested *Untested `json:"untested,omitempty"`
 	Builds   Builds    `json:"builds,omitzero"`
+	// Offer is nil unless a CI job has found changes that a baseline can accept.
+	Offer *Offer `json:"offer,omitempty"`
+}
+
+// OfferFile has the lines of an [Offer] in a run directory.
+const OfferFile = "accept.txt"
+
+// Offer has the entries that accept the changes of a run.
+type Offer struct {
+	// File is the baseline to add them to, and InUse says whether the run has read it.
+	File       string   `json:"file"`
+	InUse      bool     `json:"in_use"`
+	Paragraphs []string `json:"paragraphs"`
+}
+
+// Text is what to add to the file.
+func (o *Offer) Text() string { return "\n" + strings.Join(o.Paragraphs, "\n\n") + "\n" }
+
+// With returns a summary of other results of the same servers, which has only their cases and causes.
+func (s *Summary) With(results []*verdict.Result) *Summary {
+	out := Summary{Command: s.Command, Live: s.Live, Oracle: s.Oracle, Target: s.Target, Policy: s.Policy}
+	var found causes
+	for _, res := range results {
+		entry := Entry(res, "", nil)
+		entry.Causes = found.add(res, "")
+		out.Cases = append(out.Cases, entry)
+	}
+	out.Causes = MergeCauses(found)
+	return &out
 }
 
 // Builds names the sides by command and commit, where product and version do not tell them apart. Either may be empty.
@@ -170,6 +199,7 @@ type Difference struct {
 	General  string `json:"general,omitempty"` // left out if it equals Cause
 	Step     string `json:"step,omitempty"`
 	Value    string `json:"value,omitempty"`
+	Parts    string `json:"parts,omitempty"`
 	// Bug is the known bug of a real server that the target has here, or has fixed, and Remark says which of the two.
 	Bug    string `json:"bug,omitempty"`
 	Remark string `json:"remark,omitempty"`
@@ -193,7 +223,7 @@ type Difference struct {
 func differences(causes []verdict.Cause) (out []Difference) {
 	seen := map[Difference]bool{}
 	for _, c := range causes {
-		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value}
+		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value, Parts: c.Parts}
 		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
 		d.Title, d.Line, d.Origin, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Origin, c.Subject, c.Want, c.Got, c.Cell
 		if isRuledFailure(c) {

@@ -37,6 +37,10 @@ type Difference struct {
 	With             string    // words, separated by commas, of which the input must contain one; empty is any
 	Mode             string    // of the run; empty is any
 	Expires          time.Time // from this day on it accepts nothing; zero is never
+	// Once is set for an intended change: it is the commit that the change was made against. Spent is set once the reference has the entry,
+	// which then accepts nothing.
+	Once  string
+	Spent bool
 	// Listing limits the entry to some cases, steps and values, and its Cause is then matched exactly. It is nil if there is no such limit.
 	Listing *Listing
 }

@@ -105,7 +105,7 @@ func (l *Listed) accepts(cause string, h *Hit) (step int, ok bool) {
 		return 0, h.isNamedBy(cause)
 	}
 	id := h.StepUnder(cause)
-	step = slices.IndexFunc(l.Steps, func(s Step) bool { return s.ID == id && (s.Value == "" || s.Value == h.Value) })
+	step = slices.IndexFunc(l.Steps, func(s Step) bool { return s.ID == id && (s.Value == "" || s.Value == h.Value || h.lacksCommand()) })
 	return step, step >= 0
 }
 

@@ -2,6 +2,7 @@ package known
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -18,8 +19,8 @@ type Hit struct {
 	Mode             string
 	At               time.Time // zero: no entry has expired
 	// These are the fields of [verdict.Cause]. They may be empty.
-	General, Exact, Step, Value, Input string
-	Follows                            bool
+	General, Exact, Step, Value, Parts, Input string
+	Follows                                   bool
 
 	// onceRedis is the version under which earlier releases knew the target as redis, or empty.
 	onceRedis string
@@ -27,7 +28,9 @@ type Hit struct {
 
 // HitOf returns the hit of a cause in a case.
 func HitOf(v verdict.Cause, name string) Hit {
-	return Hit{Cause: v.Key, Case: name, General: v.General, Exact: v.Exact, Step: v.Step, Value: v.Value, Input: v.Input, Follows: v.Follows}
+	return Hit{
+		Cause: v.Key, Case: name, General: v.General, Exact: v.Exact, Step: v.Step, Value: v.Value, Parts: v.Parts, Input: v.Input, Follows: v.Follows,
+	}
 }
 
 // exact is the key of the difference alone.
@@ -81,7 +84,7 @@ func (s server) covers(product, version string) bool {
 
 // applies reports whether an entry's qualifiers match a hit, and it has not expired. It ignores the cause.
 func (d *Differences) applies(e *Difference, h *Hit) bool {
-	return !e.Expired(h.At) && e.isAbout(h.Product, h.Version, h.onceRedis) && (e.Mode == "" || e.Mode == h.Mode) &&
+	return !e.Spent && !e.Expired(h.At) && e.isAbout(h.Product, h.Version, h.onceRedis) && (e.Mode == "" || e.Mode == h.Mode) &&
 		(e.Case == "" || d.matchesCase(e.Case, h.Case)) && (e.With == "" || hasAny(h.Input, e.With))
 }
 
@@ -99,6 +102,14 @@ func (e *Difference) isAbout(product, version, onceRedis string) bool {
 
 // Expired reports whether the entry has expired at that time.
 func (e *Difference) Expired(at time.Time) bool { return !e.Expires.IsZero() && at.After(e.Expires) }
+
+// Spend marks the entries for one change that the list had in the reference's commit already.
+func (d *Differences) Spend(then *Differences) {
+	for i := range d.Entries {
+		e := &d.Entries[i]
+		e.Spent = e.Once != "" && slices.ContainsFunc(then.Entries, func(o Difference) bool { return o.Once == e.Once && o.Cause == e.Cause })
+	}
+}
 
 // Match is [Differences.Find] for a cause alone.
 func (d *Differences) Match(cause string) *Difference { return d.Find(Hit{Cause: cause}) }
@@ -139,20 +150,29 @@ func (d *Differences) find(h *Hit) use {
 	return use{}
 }
 
-// listed finds an entry whose listing has the hit.
-func (d *Differences) listed(h *Hit) use {
-	id := caseID(".", h.Case)
-	for i := range d.Entries {
-		e := &d.Entries[i]
-		if e.Listing == nil || e.Cause != h.exact() && e.Listing.ID == "" || !d.applies(e, h) {
-			continue
-		}
-		for j := range e.Listing.Cases {
-			if l := &e.Listing.Cases[j]; l.Case == h.Case || slices.Contains(l.ids, id) {
-				if step, ok := l.accepts(e.Cause, h); ok {
-					return use{e, l, step}
+// listings yields the entries that apply to a hit and list its case, each with the line of that case.
+func (d *Differences) listings(h *Hit) iter.Seq2[*Difference, *Listed] {
+	return func(yield func(*Difference, *Listed) bool) {
+		id := caseID(".", h.Case)
+		for i := range d.Entries {
+			e := &d.Entries[i]
+			if e.Listing == nil || e.Cause != h.exact() && e.Listing.ID == "" || !d.applies(e, h) {
+				continue
+			}
+			for j := range e.Listing.Cases {
+				if l := &e.Listing.Cases[j]; (l.Case == h.Case || slices.Contains(l.ids, id)) && !yield(e, l) {
+					return
 				}
 			}
+		}
+	}
+}
+
+// listed finds an entry whose listing has the hit.
+func (d *Differences) listed(h *Hit) use {
+	for e, l := range d.listings(h) {
+		if step, ok := l.accepts(e.Cause, h); ok {
+			return use{e, l, step}
 		}
 	}
 	return use{}

@@ -236,13 +236,18 @@ func (e *Difference) limit(words string) error {
 			e.Listing = &Listing{ID: strings.TrimPrefix(value, listedBelow)}
 		case "mode":
 			e.Mode = value
+		case "once":
+			if value == "" {
+				return fmt.Errorf("%s: want the commit that the change was made against", word)
+			}
+			e.Once = value
 		case "with":
 			if slices.Contains(strings.Split(value, ","), "") {
 				return fmt.Errorf("%s: want words that the command must contain, such as with=IFEQ,IFNE", word)
 			}
 			e.With = value
 		default:
-			return fmt.Errorf("%q: want expires=DATE, for=PRODUCT-VERSION, case=PATTERN, cases=below, mode=MODE or with=WORDS", word)
+			return fmt.Errorf("%q: want expires=DATE, for=PRODUCT-VERSION, case=PATTERN, cases=below, mode=MODE, once=COMMIT or with=WORDS", word)
 		}
 	}
 	return nil
@@ -267,6 +272,7 @@ func (e *Difference) limits() string {
 	add("case", e.Case)
 	add("mode", e.Mode)
 	add("with", e.With)
+	add("once", e.Once)
 	if e.Listing != nil {
 		add("cases", cmp.Or(e.Listing.ID, listedBelow))
 	}

@@ -62,6 +62,15 @@ func AddInFormat(file, head string, sections []Section, now time.Time, format in
 	})
 }
 
+// Paragraph is an entry with its listing, as lines that can be added to the end of any file.
+func (e Difference) Paragraph() string {
+	if e.Listing == nil {
+		return e.String()
+	}
+	e.Listing = &Listing{ID: shortHash(e.String() + e.Listing.block()), Cases: e.Listing.Cases}
+	return e.String() + "\n" + e.Listing.block()
+}
+
 // newBlock returns the listing of an entry with an id that the file does not have.
 func (d *Differences) newBlock(e *Difference) *Listing {
 	id := shortHash(e.Cause)

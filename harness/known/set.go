@@ -20,6 +20,7 @@ type Set struct {
 	modes                  []string // in which the server has run
 	now                    time.Time
 	onceRedis              string // see [Hit]
+	pinned                 bool   // see [Set.Pin]
 
 	mu   sync.Mutex // guards what follows
 	used map[use]bool
@@ -41,6 +42,9 @@ func NewSet(lists []*Differences, product, version, mode string, now time.Time) 
 
 // OnceRedis makes entries for Redis in this version apply too, because earlier releases gave the server that name.
 func (s *Set) OnceRedis(version string) { s.onceRedis = version }
+
+// Pin stops accepting a slight difference in the place of a worse one, so that an update writes it.
+func (s *Set) Pin() { s.pinned = true }
 
 // Disprove records that a cause about the server as a whole does not hold, whichever cases run.
 func (s *Set) Disprove(cause string) {
@@ -66,7 +70,15 @@ func (s *Set) Accept(cause, name string) (reason string, ends bool) {
 func (s *Set) AcceptHit(h Hit) (reason string, ends bool) {
 	h.Product, h.Version, h.Mode, h.At, h.onceRedis = s.product, s.version, s.mode, s.now, s.onceRedis
 	for _, d := range s.lists {
-		if u := d.find(&h); u.entry != nil {
+		u := d.find(&h)
+		parts, all := d.listedParts(&h, u.entry == nil && !s.pinned)
+		if u.entry == nil && all {
+			u = parts[0]
+		}
+		if u.entry != nil {
+			for _, part := range parts {
+				s.use(d, part)
+			}
 			s.noteMembers(u.entry, h.groups())
 			return s.use(d, u), u.entry.Ends
 		}
@@ -170,7 +182,7 @@ func isWording(cause string) bool {
 // Unreviewed counts the entries that are still marked new.
 func (d *Differences) Unreviewed() (n int) {
 	for i := range d.Entries {
-		if !d.Entries[i].Reviewed {
+		if e := &d.Entries[i]; !e.Reviewed && !e.Spent {
 			n++
 		}
 	}

@@ -23,6 +23,8 @@ func (s *Set) fixes(d *Differences, fullRun bool) (out []fix) {
 		e := &d.Entries[i]
 		f := fix{entry: e}
 		switch {
+		case e.Spent:
+			f.whole = true
 		case !s.about(e) || s.void(e) != "" || e.aboutBugs():
 		case e.Listing != nil:
 			f = s.fixOfListing(d, e, fullRun)
@@ -105,7 +107,9 @@ func (s *Set) Unneeded(d *Differences, fullRun bool) (void, fixed []string) {
 		}
 	}
 	for _, f := range s.fixes(d, fullRun) {
-		fixed = append(fixed, describe(f.entry, f.String()))
+		if f.entry.Once == "" { // it was meant to be needed only once
+			fixed = append(fixed, describe(f.entry, f.String()))
+		}
 	}
 	return void, fixed
 }

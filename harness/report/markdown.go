@@ -42,6 +42,7 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 		fresh, open = open, nil
 	}
 	m.list(fresh, maxFull)
+	m.offer()
 	m.overview()
 	fmt.Fprintf(m, "\n<details><summary>Details</summary>\n\n%s\n\n%s\n%s", prose(s.Meaning), ansi.Strip(Tally(s)), scoreMarkdown(s))
 	if fresh != nil {
@@ -56,6 +57,23 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	m.WriteString(untestedMarkdown(s) + "\n</details>\n")
 	return []byte(m.String()), nil
+}
+
+// offer shows the lines that accept the run's changes, if they fit.
+func (m *markdown) offer() {
+	o := m.Offer
+	if o == nil {
+		return
+	}
+	fmt.Fprintf(m, "\n<details><summary>Intended? Commit these lines to accept it</summary>\n\nAdd them to the end of %s.", code(o.File))
+	if !o.InUse {
+		m.WriteString(" The Action reads that file; any other job needs `--baseline`.")
+	}
+	fmt.Fprintf(m, " They are in %s in the job's artifact.\n", code(evidence.OfferFile))
+	if text := o.Text(); len(text) <= maxMessage {
+		block(&m.Builder, "", "", strings.Split(strings.TrimSpace(text), "\n"))
+	}
+	m.WriteString("\n</details>\n")
 }
 
 // overview says what was compared, and what keeps the run from proving more. The less urgent lines come only if there is room.

@@ -15,7 +15,7 @@ import (
 
 // These are the sizes of a summary from which an entry gets only its heading, and from which it is only counted. A comment on GitHub holds
 // 65,536 characters.
-const maxFullSize, maxEntriesSize = 44 << 10, 56 << 10
+const maxFullSize, maxEntriesSize = 40 << 10, 50 << 10
 
 // list writes findings as a numbered list. The first few, as many as open says, show their situation and both answers unfolded.
 func (m *markdown) list(all []finding, open int) {

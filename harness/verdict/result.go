@@ -187,6 +187,8 @@ type Cause struct {
 	Replaced bool
 	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.
 	Step, Value string
+	// Parts has a fingerprint for each cell, field or value that Value stands for, so that a baseline can accept fewer of them.
+	Parts string
 	// Outcome is set if something other than a baseline excuses the difference, or if it was not confirmed.
 	Outcome outcome.Outcome
 	// New is set if it is accepted only because the run updates a baseline. Varies then says that Value is not the same in every run.

@@ -42,6 +42,8 @@ const (
 	AnyError = "any error"
 	// AnyPayload is the subject of a difference in how values are serialized.
 	AnyPayload = "any payload"
+	// AnyAddress is the subject of an address that the target names where the reference leaves it to the client.
+	AnyAddress = "any address"
 	// LacksFields precedes the names of the fields that only the reference has in an answer.
 	LacksFields = "lacks fields "
 	// ExtraFields precedes those that only the target has.

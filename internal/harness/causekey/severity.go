@@ -123,7 +123,7 @@ func (k Key) ofAnswers() Severity {
 	wantCode, wantError := ErrorCode(want)
 	gotRouting, wantRouting := slices.Contains(routingCodes, gotCode), slices.Contains(routingCodes, wantCode)
 	switch {
-	case k.Subject == AnyError || strings.HasSuffix(k.Subject, " HELP") && !gotError || strings.HasPrefix(got, ExtraFields):
+	case k.Subject == AnyError || k.Subject == AnyAddress || strings.HasSuffix(k.Subject, " HELP") && !gotError || strings.HasPrefix(got, ExtraFields):
 		return Wording
 	case got == UnknownCommand && want == "" || strings.HasPrefix(got, LacksFields):
 		return Missing

@@ -1,0 +1,36 @@
+package gate
+
+import (
+	"context"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
+
+// Accepting repeats the cases in which two builds differ, as an update of the baseline would run them: a case that is accepted can show
+// more than one that fails. The results decide nothing. They are nil if the run, which has taken that long, leaves no time for them all.
+func (s *Suite) Accepting(ctx context.Context, cases []*scenario.Case, r Run, out Outcome, took time.Duration) []*verdict.Result {
+	differs := map[string]bool{}
+	for _, res := range out.Results {
+		for _, v := range res.Causes {
+			if v.Known == "" && v.Outcome == "" && !causekey.Fatal(v.Kind) && !causekey.OfOracle(v.Kind) {
+				differs[res.Case] = true
+			}
+		}
+	}
+	if !s.opts.New || len(differs) == 0 || out.NotRun != nil || r.FailFast || r.MaxTime > 0 && r.MaxTime <= took {
+		return nil
+	}
+	again := Run{Seed: r.Seed, Parallel: r.Parallel, MaxTime: max(0, r.MaxTime-took), Extend: r.Extend, Skip: func(c *scenario.Case) string {
+		if differs[c.Name()] {
+			return ""
+		}
+		return "it has nothing to accept"
+	}}
+	if s.Baseline.Offer(func() { out = s.Run(ctx, cases, again) }); out.NotRun != nil {
+		return nil
+	}
+	return out.Results
+}
