@@ -56,6 +56,9 @@ func TestParts(t *testing.T) {
 		{"a CLUSTER SLOTS", slots, strings.NewReplacer(":99", ":98", ":$p.port", `"0"`).Replace(slots), []string{
 			"CLUSTER SLOTS: last slot of another value", "CLUSTER SLOTS: port is bulk, not integer",
 		}},
+		{"a CLUSTER SLOTS", strings.Replace(slots, "127.0.0.1", "", 1), slots, []string{"any address: named before the node has met a peer"}},
+		{"a CLUSTER SLOTS", slots, strings.Replace(slots, "127.0.0.1", "", 1), []string{"CLUSTER SLOTS: host of another value"}},
+		{"snapshot a nodes", strings.Replace(node, "$a.addr", ":$a.port", 1), node, []string{"any address: named before the node has met a peer"}},
 		{"a CLUSTER SHARDS", "*1\n  *2\n    \"role\"\n    \"master\"", "*1\n  *2\n    \"role\"\n    \"primary\"", []string{"CLUSTER SHARDS: field role of another value"}},
 		{"snapshot a nodes", node, strings.Replace(node, "4 connected 0-4095", "5 connected 0-7 9-4095", 1), []string{
 			"snapshot nodes: config epoch of a node", "snapshot nodes: slots of a node",

@@ -91,7 +91,7 @@ func TestReadErrors(t *testing.T) {
 		"\n\nmaybe | x | y":                            `mine.txt:3: status "maybe": want ok, new, end, skip, omit, hold`,
 		"ok | divergence GET: nil":                     `mine.txt:1: want STATUS | CAUSE | REASON, got "ok | divergence GET: nil"`,
 		"ok expires=tomorrow | d x | y":                "mine.txt:1: d x: expires=tomorrow: want a date such as expires=2027-01-31",
-		"ok until=2027-01-31 | d x | y":                `mine.txt:1: d x: "until=2027-01-31": want expires=DATE, for=PRODUCT-VERSION, case=PATTERN, cases=below, mode=MODE or with=WORDS`,
+		"ok until=2027-01-31 | d x | y":                `mine.txt:1: d x: "until=2027-01-31": want expires=DATE, for=PRODUCT-VERSION, case=PATTERN, cases=below, mode=MODE, once=COMMIT or with=WORDS`,
 		"ok case=[ | d x | y":                          "mine.txt:1: d x: case=[: syntax error",
 		"skip | [ | y":                                 `mine.txt:1: "[": want a pattern of cases`,
 		"ok | * | y":                                   "mine.txt:1: * accepts any difference, so it must name its cases",

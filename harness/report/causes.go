@@ -30,6 +30,7 @@ type finding struct {
 	hits   evidence.Hits // nil for a case without a cause
 	causes []string      // their keys
 	change bool          // it is a change between two releases
+	lead   [2]int        // its precedence and the cases that it blocks; zero leaves it in the order of its severity
 	apart  string        // where it first shows, if another finding has the same title
 }
 
@@ -71,6 +72,9 @@ func findings(s *evidence.Summary) []finding {
 				out = append(out, finding{label: strings.ToUpper(string(v)), class: v, title: firstLine(c.Cause), count: 1, first: c})
 			}
 		}
+	}
+	if !s.BetweenReleases() {
+		leadWithWorst(out)
 	}
 	return tellApart(out)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -99,6 +100,9 @@ func (f *finding) heading() string {
 }
 
 func (f *finding) claim() string {
+	if text := f.plainly(); text != "" {
+		return "**" + prose(safetext.Ellipsis(text, maxCode)) + "**"
+	}
 	if f.hits == nil || f.class != verdict.Fail || f.fatal || f.notRun {
 		return fmt.Sprintf("**%s** %s", f.label, code(f.title))
 	}

@@ -77,6 +77,17 @@ func TestGreenSummaryIsShort(t *testing.T) {
 	contains(t, folded, "Changed, but on lines without a counter", "reference-lacks")
 }
 
+func TestNoTwoEntriesHaveOneTitle(t *testing.T) {
+	s := &evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
+	d := evidence.Difference{Cause: "divergence EVAL: integer of another value", Title: "EVAL: :0, not :1", Line: 1, Subject: "EVAL", Want: ":1", Got: ":0"}
+	s.Causes = []evidence.CauseEntry{{Cause: d.Cause}}
+	for _, script := range []string{"x", "y"} {
+		steps := []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a EVAL " + script + " 0"}}}}
+		s.Cases = append(s.Cases, evidence.CaseEntry{Case: "a/" + script, Differences: []evidence.Difference{d}, Phases: steps})
+	}
+	contains(t, string(must(Markdown(s))), "before `:1`** (`a/x, line 1`)", "before `:1`** (`a/y, line 1`)")
+}
+
 func TestHarnessErrorIsNoChange(t *testing.T) {
 	s := &evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), ExitCode: verdict.ExitUnknown}
 	s.Cases = []evidence.CaseEntry{{Case: "x/y", Verdict: verdict.Unknown, Cause: "no free port"}}

@@ -101,6 +101,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		if f.change && !f.isCell() {
 			v.About = visible(f.first.About)
 		}
+		v.About = cmp.Or(visible(f.plainly()), v.About)
 		if h := f.hits[0]; f.isCell() {
 			want, got := marks(visible(h.Want), visible(h.Got))
 			v.Title, v.Short = visible(h.Cell.Call), short{Label: h.Cell.Situation, Want: excerpt(want), Got: excerpt(got)}

@@ -92,10 +92,14 @@ func sentence(h evidence.Hit, change bool) string {
 	return fmt.Sprintf("%s: %s%s%s%s", subject, now, spoken(got), before, spoken(want))
 }
 
-// differingWords reduces two lines of key=value words to those that differ.
+// differingWords reduces two lines of key=value words to those that differ, and other long lines to where they begin to differ.
 func differingWords(want, got string) (_, _ string) {
 	w, g := strings.Fields(want), strings.Fields(got)
 	if len(w) != len(g) || want == got || slices.ContainsFunc(w, func(word string) bool { return !strings.Contains(word, "=") }) {
+		if min(len(want), len(got)) > longLine*2/3 {
+			w, g := marks(readable(want), readable(got))
+			return text(excerpt(w)), text(excerpt(g))
+		}
 		return want, got
 	}
 	for i := len(w) - 1; i >= 0; i-- {

@@ -31,7 +31,7 @@ func next(sum *evidence.Summary, s evidence.Score) string {
 		return ""
 	}
 	key := causekey.Parse(visible(s.Next))
-	if key.Kind == verdict.Lacks || key.Kind == causekey.Divergence {
+	if key.Kind == verdict.Lacks || key.Kind == causekey.Divergence || key.Kind == causekey.TargetHang { // the subject says "hang"
 		key.Kind = ""
 	}
 	what := strings.TrimPrefix(strings.TrimSpace(key.String()), "target-")
@@ -81,7 +81,7 @@ func (p *pageData) Scores() (rows []scoreView) {
 
 // markNotRun relabels a finding that kept its first case from running.
 func (f *finding) markNotRun(e *evidence.CauseEntry) {
-	if !f.first.NotRun || f.fatal || !stopped(f.first, e) {
+	if !f.first.NotRun || f.fatal || !stopped(f.first, e.Line) {
 		return
 	}
 	if f.notRun = true; f.known == "" {
@@ -94,15 +94,15 @@ func (f *finding) markNotRun(e *evidence.CauseEntry) {
 	}
 }
 
-// stopped reports whether a cause is what ended a case that was not run. The steps before a later part of the set-up may have others.
-func stopped(c *evidence.CaseEntry, e *evidence.CauseEntry) bool {
+// stopped reports whether the step on a line is what ended a case that was not run. The steps before a later part of the set-up may have others.
+func stopped(c *evidence.CaseEntry, line int) bool {
 	last := 0
 	for _, p := range c.Phases {
 		for _, step := range p.Bad {
 			last = max(last, step.Line)
 		}
 	}
-	return e.Line >= last
+	return line >= last
 }
 
 // writeLacking prints a line for each missing feature, with what the probe saw.

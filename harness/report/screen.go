@@ -51,7 +51,7 @@ func writeFindings(b *strings.Builder, s *evidence.Summary, bad []finding, opts 
 // writeTable prints a line for each of the most severe findings, and counts the others. What keeps cases from running by design or for
 // want of a feature shares one line.
 func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Options) {
-	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.notRun && f.severity == causekey.Missing })
+	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.notRun && f.severity == causekey.Missing && f.lead[0] == 0 })
 	rows, width := maxLines, logWidth
 	if opts.Live {
 		rows, width = min(maxLines, max(minLines, cmp.Or(opts.Height, 100)-otherLines)), opts.Width-1
@@ -105,6 +105,9 @@ func (f *finding) rank() string {
 func (f *finding) summary() string {
 	if len(f.causes) == 0 {
 		return f.title
+	}
+	if text := f.plainly(); text != "" {
+		return text
 	}
 	g, grouped := causekey.GroupOf(f.causes[0])
 	switch key := causekey.Parse(f.causes[0]); {

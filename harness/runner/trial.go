@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
@@ -39,6 +40,12 @@ func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
 		return []verdict.Cause{{Known: "only the set-up is tried"}}
 	}
 	res := Run(ctx, s.c, cfg)
+	for _, st := range res.Steps {
+		if t := st.Target; t != nil && t.Fault != nil && (t.Fault.Kind == verdict.FaultCrash || t.Fault.Kind == verdict.FaultHang) {
+			step, _, _ := strings.Cut(st.Text, "\n")
+			return fmt.Sprint(t.Fault.Kind, " at ", step)
+		}
+	}
 	if res.Verdict != verdict.Skip || len(res.Steps) == 0 { // a case that is skipped at once lacks something of ours
 		return ""
 	}
@@ -48,6 +55,9 @@ func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
 	}
 	if !res.NotRun {
 		return res.Cause
+	}
+	if _, why, _ := strings.Cut(res.Cause, ": "); strings.HasPrefix(last.Text, "node ") { // it has the server's last words
+		return why
 	}
 	return strings.ReplaceAll(last.Text, "\n", " ") + " " + compare.FirstDifference(last.Want, last.Target.Lines)
 }

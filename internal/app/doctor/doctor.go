@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -29,13 +30,15 @@ type census struct {
 	needing, unlocks map[feature.Set]int
 	// withHook counts the cases that would run if only a topology hook were added.
 	withHook int
-	// kinds is the number of set-ups that were tried, and failing counts the cases by why theirs failed.
-	kinds   int
+	trials
+	// failing counts the cases by why their set-up failed.
 	failing map[string]int
 }
 
 func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case, progress *Progress) census {
 	target, probed := cfg.Target, cfg.Probed
+	shown := probed.Server // has only what the probe has seen
+	shown.Lacks |= probed.Untried & feature.Commands
 	var setUps [][]runner.SetUp // of the cases that need no missing feature
 	var profiles []string       // of the same cases
 	n := census{all: map[string]int{}, runnable: map[string]int{}, needing: map[feature.Set]int{}, unlocks: map[feature.Set]int{}}
@@ -48,7 +51,9 @@ func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case, progr
 		n.all[demand.Profile]++
 		blocking := demand.Blocking(probed.Server, probed.Hook != "", target)
 		if blocking == 0 {
-			setUps, profiles = append(setUps, demand.SetUps(probed, target)), append(profiles, demand.Profile)
+			if demand.Blocking(shown, probed.Hook != "", target) == 0 {
+				setUps, profiles = append(setUps, demand.SetUps(probed, target)), append(profiles, demand.Profile)
+			}
 			continue
 		}
 		for f := range probed.Lacks.Each() {
@@ -65,12 +70,11 @@ func count(ctx context.Context, cfg runner.Config, cases []*scenario.Case, progr
 			n.withHook++
 		}
 	}
-	var failed map[string]string
-	n.kinds, failed = try(ctx, cfg, slices.Concat(setUps...), progress)
+	n.trials = try(ctx, cfg, slices.Concat(setUps...), progress)
 	n.failing = map[string]int{}
 	for i, own := range setUps {
-		if at := slices.IndexFunc(own, func(s runner.SetUp) bool { return failed[s.Kind] != "" }); at >= 0 {
-			n.failing[failed[own[at].Kind]]++
+		if at := slices.IndexFunc(own, func(s runner.SetUp) bool { return n.failed[s.Kind] != "" }); at >= 0 {
+			n.failing[n.failed[own[at].Kind]]++
 		} else {
 			n.runnable[profiles[i]]++
 		}
@@ -135,6 +139,10 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 	for _, line := range Problems(probed) {
 		fmt.Fprintln(w, line)
 	}
+	late, err := probed.AskWithSlots(ctx, target)
+	if err != nil {
+		return err
+	}
 	n := count(ctx, cfg, cases, p)
 	if err := ctx.Err(); err != nil {
 		return err
@@ -145,7 +153,7 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 		fmt.Fprintf(tw, "It has: %s.\n", has.Title())
 	}
 	if untried := probed.Untried &^ (probed.Lacks | feature.Meet); untried != 0 { // the set-ups try MEET where a case needs it
-		fmt.Fprintf(tw, "The probe could not try, and takes for granted: %s.\n", untried.Title())
+		fmt.Fprintf(tw, "The probe could not try, and does not count on: %s.\n", untried.Title())
 	}
 	if probed.Lacks != 0 {
 		fmt.Fprint(tw, "\nit lacks\tname\tblocks\tunlocks\tthe probe saw\n")
@@ -169,6 +177,13 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 	advice, reference := recommendReference(target.Identity(), probed.Lacks)
 	if advice != "" {
 		fmt.Fprintf(tw, "\n%s\n", advice)
+	}
+	if late != 0 { // the probe of a run does not find them
+		reference = append(reference, "--without", late.String())
+	}
+	if n.slowdown > 0 {
+		fmt.Fprintf(tw, "\nIt is slow: some set-ups work only with --slowdown %d.\n", n.slowdown)
+		reference = append(reference, "--slowdown", strconv.Itoa(n.slowdown))
 	}
 	if probed.ClusterOff {
 		fmt.Fprintf(tw, "\nNext: turn cluster mode on, and run doctor again. Until then: %s\n", run(append(reference, "--profile", profile.Server)...))

@@ -55,3 +55,24 @@ func TestClusterModeIsOff(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// A server that routes even unknown commands has not shown a feature by routing its command.
+func TestTakesNoFeatureForGranted(t *testing.T) {
+	const down = "-CLUSTERDOWN Hash slot not served\r\n"
+	got := examine(t, map[string]string{"CLUSTER ADDSLOTS 0": "+OK\r\n", "SLOTDIFFNOSUCH SLOTDIFF:PROBE": down, "ACL WHOAMI": down})
+	if !strings.Contains(got, "could not try, and does not count on: ACL.") {
+		t.Error(got)
+	}
+	server := feature.Server{Untried: feature.ACL | feature.Scripts}
+	lacks, err := server.AskWithSlots(t.Context(), faketest.New(nil))
+	if lacks != feature.ACL || server.Lacks != lacks || server.Untried != 0 || err != nil {
+		t.Errorf("it lacks %q and %q, and %q is untried: %v", lacks, server.Lacks, server.Untried, err)
+	}
+}
+
+func TestCrashIsNoSetUp(t *testing.T) {
+	got := examine(t, map[string]string{"CLUSTER ADDSLOTS 0": "+OK\r\n", "CLUSTER ADDSLOTSRANGE 1 16383": "+OK\r\n", "CLUSTER ADDSLOTSRANGE 0 16383": "die"})
+	if !strings.Contains(got, "2 crash at a CLUSTER ADDSLOTSRANGE") || !strings.Contains(got, "routing 4 2") {
+		t.Error(got)
+	}
+}

@@ -5,24 +5,43 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// try builds one set-up of each kind, the simplest, and returns how many kinds there are and why those that failed did so.
-func try(ctx context.Context, cfg runner.Config, all []runner.SetUp, progress *Progress) (kinds int, failed map[string]string) {
+// trials is what became of one set-up of each kind.
+type trials struct {
+	kinds  int
+	failed map[string]string // why, by kind
+	// slowdown is the factor with which a set-up has worked after it had timed out, or zero.
+	slowdown int
+}
+
+var (
+	// particular matches what differs between two runs in a line of a server's log.
+	particular = regexp.MustCompile(`\b[0-9a-f]{40}\b|[0-9]{2,}`)
+	timedOut   = regexp.MustCompile(`^hang at |says "nothing"|no reply|timeout$|timed out`)
+)
+
+// try builds one set-up of each kind, the simplest. One that fails is tried again, so that a race does not decide, and with more patience
+// if the server did not answer in time.
+func try(ctx context.Context, cfg runner.Config, all []runner.SetUp, progress *Progress) trials {
+	const patience = 5
 	simplest := map[string]runner.SetUp{}
 	for _, s := range all {
 		if old, seen := simplest[s.Kind]; !seen || s.Cost < old.Cost {
 			simplest[s.Kind] = s
 		}
 	}
-	ctx, failed = slowdown.With(ctx, cfg.Probed.Slowdown), map[string]string{}
+	out := trials{kinds: len(simplest), failed: map[string]string{}}
 	places := make(chan struct{}, parallel(cfg.Target))
 	progress.Stage(fmt.Sprintf("trying %d kinds of set-up", len(simplest)))
 	var mu sync.Mutex
@@ -32,15 +51,28 @@ func try(ctx context.Context, cfg runner.Config, all []runner.SetUp, progress *P
 		wg.Go(func() {
 			defer func() { <-places }()
 			defer progress.step()
-			if why := s.Try(ctx, cfg); why != "" {
-				mu.Lock()
-				defer mu.Unlock()
-				failed[s.Kind] = why
+			factor := cfg.Probed.Slowdown
+			why := s.Try(slowdown.With(ctx, factor), cfg)
+			if timedOut.MatchString(why) {
+				factor = max(patience, 2*factor)
+			}
+			if why != "" {
+				why = s.Try(slowdown.With(ctx, factor), cfg)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if answer, log, found := strings.Cut(why, `": `); found {
+				why = answer + `": ` + cause.Stable(particular.ReplaceAllString(log, "N"))
+			}
+			if why != "" {
+				out.failed[s.Kind] = why
+			} else if factor > cfg.Probed.Slowdown {
+				out.slowdown = factor
 			}
 		})
 	}
 	wg.Wait()
-	return len(simplest), failed
+	return out
 }
 
 // parallel is how many set-ups are built at once. They mostly wait.

@@ -14,6 +14,10 @@ func EntryID(key string, betweenReleases bool) string {
 	k := Parse(key)
 	g, grouped := GroupOf(key)
 	switch {
+	case !betweenReleases && k.ShowsWhereKeysAre() && !k.Anywhere() && SeverityOf(key) == Routing:
+		return k.Command()
+	case !betweenReleases && g.Misrouting() != "":
+		return g.Misrouting()
 	case !grouped || k.Subject == "recv" || betweenReleases && g.Theme == AnyWording:
 		return key
 	case k.Anywhere() || k.Subject == Snapshot || g.Theme == MissingCommands:
@@ -28,6 +32,26 @@ func EntryID(key string, betweenReleases bool) string {
 		return Key{Subject: k.Command(), Got: k.Got, Want: k.Want}.String()
 	}
 	return g.Theme
+}
+
+// Misrouting says whether the commands of a group are executed where they should be redirected, or the other way round. The state of the
+// slot decides which error that shows as. It is empty for any other group.
+func (g Group) Misrouting() string {
+	got, want, _ := strings.Cut(g.Theme, beforeWant)
+	routed, answered := []string{"-MOVED", "-ASK", "-CLUSTERDOWN"}, []string{aValue, anError}
+	switch {
+	case slices.Contains(answered, got) && slices.Contains(routed, want):
+		return "executed on a node that does not serve their keys"
+	case slices.Contains(routed, got) && slices.Contains(answered, want):
+		return "routed where the reference answers them"
+	}
+	return ""
+}
+
+// ShowsWhereKeysAre reports whether the key is about an answer from which clients learn which node to ask.
+func (k Key) ShowsWhereKeysAre() bool {
+	return k.Kind == Divergence && k.Want == "" && (k.Command() == "CLUSTER SLOTS" || k.Command() == "CLUSTER SHARDS") ||
+		k.Subject == "any redirect" && k.Got != "slot" || k.Kind == Divergence && k.stopsClients()
 }
 
 // AfterMalformed reports whether the difference follows a malformed packet. The answer to that has reasons of its own.

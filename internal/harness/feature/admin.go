@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/slot"
 )
 
 // This file judges the commands for operators by their effect, because a young server may answer OK and do nothing.
@@ -37,6 +38,33 @@ func (p *prober) askAdmin(ctx context.Context) {
 		// Nearly every case begins with this, and it is the most work of any set-up, so its time counts for the slowdown.
 		p.try(patient(ctx), "CLUSTER", "ADDSLOTSRANGE", "1", "16383")
 	}
+}
+
+// AskWithSlots settles the features that the probe could not try because the server routes even the commands that it does not have. It asks
+// a node that has every slot, and returns those that turn out to be missing.
+func (s *Server) AskWithSlots(ctx context.Context, d oracle.Driver) (Set, error) {
+	open := s.Untried & Commands
+	if open == 0 || s.Lacks.Has(Admin) {
+		return 0, nil
+	}
+	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
+	if err != nil {
+		return 0, err
+	}
+	p, add := &prober{driver: d, node: n}, []string{"CLUSTER", "ADDSLOTS"}
+	for i := range slot.Count {
+		add = append(add, strconv.Itoa(i))
+	}
+	ctx = slowdown.With(ctx, s.Slowdown)
+	p.try(patient(ctx), add...)
+	for i, row := range table {
+		if f := Set(1) << i; open.Has(f) && row.probe != nil {
+			p.require(ctx, f, row.probe...)
+			s.Without(p.found.Lacks&f, p.found.Evidence[f])
+			s.Untried &^= f &^ (p.found.Untried | p.byRouting)
+		}
+	}
+	return p.found.Lacks, n.Stop()
 }
 
 // lineOf returns the first line of a node's CLUSTER NODES that has a text, other than that of a handshake.

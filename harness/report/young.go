@@ -1,0 +1,149 @@
+package report
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// This file puts first, and into sentences, what the author of a young server must fix first.
+
+// maxBlockers is how many failed set-ups come before the differences.
+const maxBlockers = 3
+
+// leadWithWorst moves up, behind the crashes, what stops clients and then the set-ups that keep most cases from running.
+func leadWithWorst(list []finding) {
+	var counts []int
+	for i := range list {
+		_, n := list[i].blocks()
+		counts = append(counts, n)
+	}
+	least := 2
+	if n := len(counts) - maxBlockers; n > 0 {
+		least = max(least, slices.Sorted(slices.Values(counts))[n])
+	}
+	for i := range list {
+		switch f, n := &list[i], counts[i]; {
+		case f.fatal:
+			f.lead = [2]int{3}
+		case f.severity == causekey.Routing && f.count > 1 && causekey.Parse(f.causes[0]).ShowsWhereKeysAre(): // one case may be an odd one
+			f.lead = [2]int{2}
+		case n >= least:
+			f.lead = [2]int{1, n}
+		}
+	}
+	slices.SortStableFunc(list, func(a, b finding) int { return slices.Compare(b.lead[:], a.lead[:]) })
+}
+
+// blocks returns the failed step of the finding that keeps most cases from running, and their number. Each reason why a node does not
+// start counts by itself.
+func (f *finding) blocks() (worst evidence.Hit, most int) {
+	byReason := map[string][]*evidence.CaseEntry{}
+	for _, h := range slices.Backward(f.hits) {
+		reason := h.Subject
+		if h.Subject == "node" {
+			reason = digits.ReplaceAllString(lastWords(h.Title), "")
+		}
+		if f.fatal || reason == "" || !h.In.NotRun || h.Follows || !stopped(h.In, h.Line) || slices.Contains(byReason[reason], h.In) {
+			continue
+		}
+		if byReason[reason] = append(byReason[reason], h.In); len(byReason[reason]) >= most {
+			worst, most = h, len(byReason[reason])
+		}
+	}
+	return worst, most
+}
+
+var digits = regexp.MustCompile(`[0-9]+`)
+
+// lastWords returns what the title of a refused start quotes from the server's log, or else the title.
+func lastWords(title string) string {
+	if _, said, found := strings.Cut(title, `": `); found {
+		return said
+	}
+	return title
+}
+
+// plainly says in a sentence what is wrong. It is empty for a change between releases, and if both answers say it better.
+func (f *finding) plainly() string {
+	if f.change || f.hits == nil || f.fatal || f.evidence != "" || f.hits[0].Follows {
+		return ""
+	}
+	if h, n := f.blocks(); f.lead[0] == 1 {
+		what, answer := causekey.Parse(h.Cause).Command()+" is wrong", h.Got+", not "+h.Want
+		if _, step := badStep(h.In, h.Line); h.Subject == "node" {
+			what, answer = "A node does not start", lastWords(h.Title)
+		} else if step != nil && strings.HasPrefix(h.Got, "-") {
+			what, answer = strings.Join(causekey.Options(strings.Fields(firstLine(step.Text))), " ")+" is refused", h.Got
+		}
+		return fmt.Sprintf("%s, which stops %s: %s", what, plural(n, "case"), answer)
+	}
+	h, k := f.hits[0], causekey.Parse(f.causes[0])
+	switch first, _ := causekey.GroupOf(h.Cause); {
+	case first.Misrouting() != "" && slices.ContainsFunc(f.causes, func(key string) bool {
+		g, _ := causekey.GroupOf(key)
+		return g.Theme != first.Theme
+	}):
+		return causekey.List("Commands are "+first.Misrouting(), f.members())
+	case k.Subject == "any redirect":
+		return fmt.Sprintf("A redirect names the wrong %s: %s, not %s", k.Got, h.Got, h.Want)
+	case k.Command() == "CLUSTER SLOTS":
+		for _, h := range f.hits {
+			if _, step := badStep(h.In, h.Line); step != nil && h.Cell.Call == "" {
+				if _, _, want, got := step.Sides(); wrongMap(want, got) != "" {
+					return "CLUSTER SLOTS " + wrongMap(want, got)
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// wrongMap says how the owners in two answers to CLUSTER SLOTS differ, or returns "".
+func wrongMap(want, got []string) string {
+	exceeds := func(a, b map[string]slot.Set) bool {
+		for id, set := range a {
+			other := b[id]
+			if extra := set.Minus(&other); !extra.Empty() {
+				return true
+			}
+		}
+		return false
+	}
+	switch w, g := owners(want), owners(got); {
+	case w == nil || g == nil:
+	case exceeds(g, w):
+		return "lists slots that the node does not own"
+	case exceeds(w, g):
+		return "leaves out slots that have an owner"
+	}
+	return ""
+}
+
+// owners reads an answer to CLUSTER SLOTS as the slots of each master, by its id. It is nil for any other answer.
+func owners(lines []string) map[string]slot.Set {
+	if len(lines) == 0 || !strings.HasPrefix(lines[0], "*") {
+		return nil
+	}
+	out := map[string]slot.Set{}
+	const first, last, id = 1, 2, 6 // lines after the head of a range
+	for i, line := range lines[:max(0, len(lines)-id)] {
+		if !strings.HasPrefix(line, "  *") {
+			continue
+		}
+		number := func(at int) string { return strings.TrimPrefix(strings.TrimSpace(lines[i+at]), ":") }
+		lo, hi, err := slot.ParseRange(number(first) + "-" + number(last))
+		if err != nil {
+			return nil
+		}
+		set := out[lines[i+id]]
+		set.AddRange(lo, hi)
+		out[lines[i+id]] = set
+	}
+	return out
+}

@@ -1,0 +1,48 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
+
+func TestFirstScreenOfAYoungServer(t *testing.T) {
+	const everySlot = "*1\n  *3\n    :0\n    :16383\n    *3\n      \"h\"\n      :$a.port\n      \"$a.id\""
+	s := new(evidence.Summary)
+	add := func(cases int, notRun bool, name, step, want, got string) {
+		k := causekey.Parse("divergence " + name)
+		for range cases {
+			bad := evidence.StepEntry{Line: 1, Text: step, Want: strings.Split(want, "\n"), Target: &evidence.AnswerEntry{Lines: strings.Split(got, "\n")}}
+			s.Cases = append(s.Cases, evidence.CaseEntry{
+				Case: fmt.Sprint("x/", len(s.Cases)), Verdict: verdict.Fail, NotRun: notRun, Causes: []string{k.String()},
+				Differences: []evidence.Difference{{Cause: k.String(), Title: name, Line: 1, Subject: k.Subject, Want: firstLine(want), Got: firstLine(got)}},
+				Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{bad}}},
+			})
+			s.Causes = evidence.MergeCauses(s.Causes, []evidence.CauseEntry{{Cause: k.String(), Kind: k.Kind, Count: 1, Line: 1}})
+		}
+	}
+	add(9, false, "GET: nil, not -MOVED", "a GET k", "-MOVED 1 $p.addr", "$-1")
+	add(9, false, "DEL: integer, not -CLUSTERDOWN", "a DEL k", "-CLUSTERDOWN", ":0")
+	add(3, true, "CLUSTER MEET: -ERR no, not +OK", "a CLUSTER MEET h 1", "+OK", "-ERR no")
+	add(5, true, "CLUSTER SETSLOT: -ERR syntax error, not +OK", "a CLUSTER SETSLOT 1 IMPORTING $p.id", "+OK", "-ERR syntax error")
+	add(1, false, "CLUSTER SLOTS: array of another value", "a CLUSTER SLOTS", "*0", everySlot)
+	add(1, false, "CLUSTER SLOTS: last slot of another value", "a CLUSTER SLOTS", strings.Replace(everySlot, "16383", "99", 1), everySlot)
+	var got []string
+	for _, f := range findings(s) {
+		got = append(got, f.summary())
+	}
+	want := "CLUSTER SLOTS lists slots that the node does not own\n" +
+		"CLUSTER SETSLOT IMPORTING is refused, which stops 5 cases: -ERR syntax error\n" +
+		"CLUSTER MEET is refused, which stops 3 cases: -ERR no\n" +
+		"Commands are executed on a node that does not serve their keys: DEL, GET"
+	if text := strings.Join(got, "\n"); text != want {
+		t.Errorf("got\n%s\nwant\n%s", text, want)
+	}
+	if text := wrongMap(strings.Split(everySlot, "\n"), []string{"*0"}); !strings.HasPrefix(text, "leaves out") {
+		t.Errorf("an empty map %s", text)
+	}
+}
