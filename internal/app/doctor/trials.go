@@ -54,7 +54,7 @@ func try(ctx context.Context, cfg runner.Config, all []runner.SetUp, progress *P
 			factor := cfg.Probed.Slowdown
 			why := s.Try(slowdown.With(ctx, factor), cfg)
 			if timedOut.MatchString(why) {
-				factor = max(patience, 2*factor)
+				factor = max(patience, factor)
 			}
 			if why != "" {
 				why = s.Try(slowdown.With(ctx, factor), cfg)
