@@ -61,11 +61,11 @@ func TestGreenSummaryIsShort(t *testing.T) {
 	s.Builds = evidence.Builds{Reference: "../base/server at 0123456ab", Target: "./server at ba6543210"}
 	s.Outcomes.Steps, s.Unsteady = outcome.Tally{outcome.Equal: 90, outcome.ReferenceLacks: 10}, map[string]string{"x/y": "late"}
 	names := strings.Fields(strings.Repeat("name ", 40))
-	gaps := slices.Repeat([]evidence.Gap{{File: "a.c", Function: "vote", Lines: []int{3}}}, 40)
+	gaps := slices.Repeat([]evidence.Gap{{File: "a.c", Function: "vote", Lines: []int{3, 5, 7}}}, 40)
 	s.Untested = &evidence.Untested{
 		Commands: &evidence.Names{Compared: true, New: names, Unused: names},
 		Coverage: &evidence.Coverage{
-			Servers: 9, Lost: 1, Changes: &evidence.Changes{Since: "abc", Lines: 50, Gaps: gaps, Uncounted: gaps, Stale: names, Unmeasured: names},
+			Servers: 9, Lost: 1, Changes: &evidence.Changes{Since: "abc", Lines: 150, Gaps: gaps, Uncounted: gaps, Stale: names, Unmeasured: names},
 		},
 	}
 	shown, folded, _ := strings.Cut(string(must(Markdown(s))), "</summary>")
@@ -73,7 +73,7 @@ func TestGreenSummaryIsShort(t *testing.T) {
 		t.Errorf("%d words:\n%s", n, shown)
 	}
 	contains(t, shown, "passed", "`./server at ba6543210` against `../base/server at 0123456ab`: 90 of 100 steps compared",
-		"lacks the coverage of 1 of 9 servers", "only that of shard 2/4", "40 may not have run: `a.c:3 vote`")
+		"lacks the coverage of 1 of 9 servers", "only that of shard 2/4", "120 may not have run: `a.c:3,5,… vote`")
 	contains(t, folded, "Changed, but on lines without a counter", "reference-lacks")
 }
 

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -131,12 +132,16 @@ func Untested(s *evidence.Summary) (lines []string) {
 	return lines
 }
 
+// longRanges matches a list of more than two ranges of lines.
+var longRanges = regexp.MustCompile(`(:[0-9-]+,[0-9-]+)(,[0-9-]+)+`)
+
 // untestedInShort returns the Markdown of the urgent parts, and of the others that have something to name.
 func untestedInShort(s *evidence.Summary) (urgent, more []string) {
 	const maxItems, maxItemWords = 3, 6
 	for _, p := range untested(s) {
 		line := prose(p.Text)
 		for i, item := range p.Items[:min(maxItems, len(p.Items))] {
+			item = longRanges.ReplaceAllString(item, "$1,…")
 			if words := strings.Fields(item); len(words) > maxItemWords {
 				item = strings.Join(words[:maxItemWords], " ") + "…"
 			}
