@@ -102,7 +102,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+unknown, true
 			}
 			v.Value = fingerprint(fmt.Sprint(a.index)+strings.Join(a.cells, ""), p.value)
-			v.Parts = a.partsOf(&p, v)
+			v.Parts = a.partsOf(&p, v, step.Target.NoCommand)
 			if a.cell != nil {
 				v.Cell = a.shownCell()
 				v.Title += fmt.Sprintf("; for %s in the situation %s", v.Cell.Call, v.Cell.Situation)
@@ -123,16 +123,16 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 	return out
 }
 
-// partsOf returns [verdict.Cause].Parts for a piece of an answer, whose cause is v.
-func (a *part) partsOf(p *piece, v verdict.Cause) string {
-	parts, k := p.parts(), causekey.Parse(v.Key)
-	if parts[0].Size != causekey.Slight && p.subject == "" && len(a.want) > 0 && len(a.got) > 0 && a.want[0] != a.got[0] {
+// partsOf returns [verdict.Cause].Parts for a piece of an answer, whose cause is v. noCommand says that the target has answered with its
+// sentence for what it does not have.
+func (a *part) partsOf(p *piece, v verdict.Cause, noCommand bool) string {
+	parts := p.parts()
+	switch {
+	case len(a.want) == 0 || len(a.got) == 0:
+	case noCommand || lineClass(a.got[0]) == unknown || !v.Follows && strings.HasPrefix(a.got[0], "-") && causekey.SeverityOf(v.Key) == causekey.Missing:
+		parts = []causekey.Part{{Size: causekey.Whole, Value: causekey.Absent}}
+	case parts[0].Size != causekey.Slight && p.subject == "" && a.want[0] != a.got[0]:
 		parts[0].Size = causekey.Whole
-	}
-	if !v.Follows && (causekey.SeverityOf(v.Key) == causekey.Missing && !k.OfFields() || p.reworded == unknown) {
-		if parts[0].Value = causekey.Absent; k.Subject != causekey.AnyError {
-			parts[0].Size = causekey.Whole
-		}
 	}
 	var b strings.Builder
 	for cell := range strings.SplitSeq(strings.Join(a.cells, " "), " ") { // once if it has no cells
@@ -150,6 +150,8 @@ func (p *piece) parts() (out []causekey.Part) {
 	switch {
 	case p.reworded != "" || p.joined.Subject == causekey.AnyAddress:
 		return []causekey.Part{{Size: causekey.Slight, Value: fingerprint(p.value)}}
+	case !k.OfFields() && p.elements != nil:
+		return slices.Clone(p.elements)
 	case !k.OfFields():
 		return []causekey.Part{{Size: causekey.Inner, Value: fingerprint(p.value)}}
 	}

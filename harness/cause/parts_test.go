@@ -132,3 +132,33 @@ func TestPartsOfAHugeAnswerAreSmall(t *testing.T) {
 		}
 	}
 }
+
+// An answer that comes closer has only parts that the earlier one had. One that goes wrong elsewhere has another.
+func TestPartsOfACloserAnswer(t *testing.T) {
+	const want = "*3\n  :1\n  :2\n  :3"
+	of := func(want, got string) (all []string) {
+		for _, v := range parts(t, "a MGET a b c", want, got) {
+			all = append(all, strings.Fields(v.Parts)...)
+		}
+		return all
+	}
+	for _, tc := range []struct {
+		want, before, after string
+		closer              bool
+	}{
+		{want, "*1\n  :1", "*2\n  :1\n  :2", true},
+		{want, "*1\n  :1", "*2\n  :1\n  :9", false},
+		{want, "*2\n  :1\n  :2", "*1\n  :1", false},
+		{want, "*2\n  :9\n  :2", "*3\n  :9\n  :2\n  :3", true},
+		{want, "*2\n  :9\n  :2", "*3\n  :8\n  :2\n  :3", false},
+		{"*0", "*2\n  :1\n  :2", "*1\n  :1", true},
+		{"$text\n| a:1\n| b:1\n| c:1", "$text\n| a:1", "$text\n| a:1\n| b:1", true},
+		{"-ERR no such slot", "-ERR unknown command 'x'", "-ERR unknown subcommand 'x'", true},
+		{"-ERR no such slot", "-ERR no slot", "-ERR unknown command 'x'", false},
+	} {
+		before := of(tc.want, tc.before)
+		if closer := !slices.ContainsFunc(of(tc.want, tc.after), func(p string) bool { return !slices.Contains(before, p) }); closer != tc.closer {
+			t.Errorf("%q after %q: closer is %t", tc.after, tc.before, closer)
+		}
+	}
+}

@@ -23,6 +23,8 @@ type piece struct {
 	joined causekey.Key
 	// members has the differences among the members that both answers have, if joined is about those that only one has.
 	members []piece
+	// elements has the parts of two aggregates of different lengths: each position that only one has, and what differs at the others.
+	elements []causekey.Part
 }
 
 // item is a line of an answer with the lines that belong to it: the members of an aggregate, or the lines of a text.
@@ -141,7 +143,33 @@ func (s *splitter) rest(want, got []string, path []int, name string) {
 	}
 	versionOfEmpty(&p)
 	s.otherMembers(&p, want, got, path)
+	p.elements = s.elements(want, got, path, name)
 	s.add(path, p)
+}
+
+// elements returns [piece].elements, or nil for other lines and for too many parts. The first is the last to go as the lengths converge.
+func (s *splitter) elements(want, got []string, path []int, name string) (out []causekey.Part) {
+	const maxElements = 32
+	if len(path) > maxDepth || len(items(want)) != 1 || len(items(got)) != 1 || !isArray(want) || !isArray(got) || want[0] == got[0] {
+		return nil
+	}
+	w, g := items(want[1:]), items(got[1:])
+	if max(len(w), len(g)) > maxElements {
+		return nil
+	}
+	common := min(len(w), len(g))
+	for i := len(w) - 1; i >= common; i-- {
+		out = append(out, causekey.Part{Size: causekey.Inner, Value: fingerprint(fmt.Sprint(path, "lacks", i))})
+	}
+	for i := common; i < len(g); i++ {
+		out = append(out, causekey.Part{Size: causekey.Inner, Value: fingerprint(fmt.Sprint(path, "extra", i))})
+	}
+	inner := &splitter{command: s.command, packet: s.packet}
+	inner.list(w[:common], g[:common], path, name)
+	for i := range inner.pieces {
+		out = append(out, inner.pieces[i].parts()...)
+	}
+	return out
 }
 
 // another ends the class of two values of one type.
