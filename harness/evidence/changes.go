@@ -149,6 +149,29 @@ func (h *Hit) edit() string {
 	return ""
 }
 
+// compound matches the name of a field, a flag or a directive, which is too particular to show by chance.
+var compound = regexp.MustCompile(`[a-z]{2,}([-_][a-z]{2,})+`)
+
+// nameMarks returns a mark for each such name that only one answer has in the part that a hit is about. An error only quotes names.
+func (h *Hit) nameMarks() (marks []string) {
+	want, got := h.Want, h.Got
+	if strings.HasPrefix(want, "*") && strings.HasPrefix(got, "*") { // the difference is among the elements
+		_, _, w, g := h.step().Sides()
+		want, got = strings.Join(w, " "), strings.Join(g, " ")
+	}
+	for side, texts := range map[string][2]string{"lost ": {want, got}, "gained ": {got, want}} {
+		for _, name := range compound.FindAllString(texts[0], -1) {
+			if !strings.Contains(texts[1], name) && !slices.Contains(marks, side+name) {
+				marks = append(marks, side+name)
+			}
+		}
+	}
+	if len(marks) > 2 || h.Cell.Call != "" || strings.HasPrefix(want, "-") || strings.HasPrefix(got, "-") {
+		return nil
+	}
+	return marks
+}
+
 func runsScript(command string) bool {
 	return strings.HasPrefix(command, "EVAL") || strings.HasPrefix(command, "FCALL")
 }

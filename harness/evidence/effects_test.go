@@ -63,6 +63,10 @@ func TestOneEffectReadInTwoWays(t *testing.T) {
 			[]string{"myshardid>myid"},
 		},
 		{
+			"one name", `a ACL LIST|"on skip-it"|"on"|ACL LIST: bulk of another value & a HELLO|"a" "skip-it"|"a" "b"|HELLO: bulk of another value`,
+			[]string{"skip-it>skip-that", `"on skip-it"|"on">"on"|"on skip-it"`},
+		},
+		{
 			"an unusual packet", "p recv PONG|offset=1|offset=2|recv PONG: offset after UPDATE & a CLUSTER INFO|x:1|x:2|CLUSTER INFO: x after UPDATE",
 			[]string{"UPDATE>FAIL"},
 		},

@@ -57,7 +57,7 @@ func (s *Summary) Entries(keep func(Hit) bool) []Hits {
 	for i, h := range all {
 		marks[i] = []string{causekey.EntryID(h.Cause, releases)}
 		if releases && !h.Follows {
-			marks[i] = h.withChecks(h.changeMarks(marks[i][0], survey), survey)
+			marks[i] = append(h.withChecks(h.changeMarks(marks[i][0], survey), survey), h.nameMarks()...)
 		}
 	}
 	all, marks = followOrigins(all, marks)
