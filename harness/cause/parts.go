@@ -102,7 +102,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+unknown, true
 			}
 			v.Value = fingerprint(fmt.Sprint(a.index)+strings.Join(a.cells, ""), p.value)
-			v.Parts = a.partsOf(&p, v, step.Target.NoCommand)
+			v.Parts = a.partsOf(&p, v, step.Target.NoCommand || step.Target.Unexecuted != "")
 			if a.cell != nil {
 				v.Cell = a.shownCell()
 				v.Title += fmt.Sprintf("; for %s in the situation %s", v.Cell.Call, v.Cell.Situation)
@@ -126,12 +126,15 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 // partsOf returns [verdict.Cause].Parts for a piece of an answer, whose cause is v. noCommand says that the target has answered with its
 // sentence for what it does not have.
 func (a *part) partsOf(p *piece, v verdict.Cause, noCommand bool) string {
-	parts := p.parts()
+	parts, first := p.parts(), strings.Join(a.got[:min(1, len(a.got))], "")
+	code, refuses := causekey.ErrorCode(errorText(first))
 	switch {
-	case len(a.want) == 0 || len(a.got) == 0:
-	case noCommand || lineClass(a.got[0]) == unknown || !v.Follows && strings.HasPrefix(a.got[0], "-") && causekey.SeverityOf(v.Key) == causekey.Missing:
+	case refuses && (noCommand || lineClass(first) == unknown || !v.Follows && causekey.SeverityOf(v.Key) == causekey.Missing):
 		parts = []causekey.Part{{Size: causekey.Whole, Value: causekey.Absent}}
-	case parts[0].Size != causekey.Slight && p.subject == "" && a.want[0] != a.got[0]:
+	case parts[0].Size == causekey.Slight || p.subject != "" || len(a.want) == 0 || a.want[0] == first:
+	case code != "" && len(a.got) == 1: // a wrong error is no worse in other words
+		parts[0] = causekey.Part{Size: causekey.Whole, Value: fingerprint(fingerprint(a.want...), code, fmt.Sprint(quotedRedirect.FindAllString(first, -1)))}
+	default:
 		parts[0].Size = causekey.Whole
 	}
 	var b strings.Builder

@@ -154,6 +154,9 @@ func TestPartsOfACloserAnswer(t *testing.T) {
 		{"*0", "*2\n  :1\n  :2", "*1\n  :1", true},
 		{"$text\n| a:1\n| b:1\n| c:1", "$text\n| a:1", "$text\n| a:1\n| b:1", true},
 		{"-ERR no such slot", "-ERR unknown command 'x'", "-ERR unknown subcommand 'x'", true},
+		{want, "-ERR bad typ", "-ERR bad type", true},
+		{want, "-ERR bad type", "-WRONGTYPE bad type", false},
+		{want, "-MOVED 1 $p.addr", "-MOVED 2 $p.addr", false},
 		{"-ERR no such slot", "-ERR no slot", "-ERR unknown command 'x'", false},
 	} {
 		before := of(tc.want, tc.before)
