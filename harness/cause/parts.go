@@ -151,7 +151,9 @@ func (a *part) partsOf(p *piece, v verdict.Cause, noCommand bool) string {
 func (p *piece) parts() (out []causekey.Part) {
 	k := causekey.Key{Got: cmp.Or(p.joined.Got, p.class)}
 	switch {
-	case p.reworded != "" || p.joined.Subject == causekey.AnyAddress:
+	case p.reworded != "": // one wrong sentence is as good as another
+		return []causekey.Part{{Size: causekey.Slight, Value: fingerprint(p.want)}}
+	case p.joined.Subject == causekey.AnyAddress:
 		return []causekey.Part{{Size: causekey.Slight, Value: fingerprint(p.value)}}
 	case !k.OfFields() && p.elements != nil:
 		return slices.Clone(p.elements)

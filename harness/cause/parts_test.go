@@ -157,6 +157,7 @@ func TestPartsOfACloserAnswer(t *testing.T) {
 		{want, "-ERR bad typ", "-ERR bad type", true},
 		{want, "-ERR bad type", "-WRONGTYPE bad type", false},
 		{want, "-MOVED 1 $p.addr", "-MOVED 2 $p.addr", false},
+		{"-ERR no such slot", "-ERR bad typ", "-ERR bad type", true},
 		{"-ERR no such slot", "-ERR no slot", "-ERR unknown command 'x'", false},
 	} {
 		before := of(tc.want, tc.before)
