@@ -102,7 +102,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+unknown, true
 			}
 			v.Value = fingerprint(fmt.Sprint(a.index)+strings.Join(a.cells, ""), p.value)
-			v.Parts = a.partsOf(&p, v, step.Target.NoCommand || step.Target.Unexecuted != "")
+			v.Parts = partsOf(&a, &p, v, step.Target.NoCommand || step.Target.Unexecuted != "")
 			if a.cell != nil {
 				v.Cell = a.shownCell()
 				v.Title += fmt.Sprintf("; for %s in the situation %s", v.Cell.Call, v.Cell.Situation)
@@ -125,7 +125,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 
 // partsOf returns [verdict.Cause].Parts for a piece of an answer, whose cause is v. noCommand says that the target has answered with its
 // sentence for what it does not have.
-func (a *part) partsOf(p *piece, v verdict.Cause, noCommand bool) string {
+func partsOf(a *part, p *piece, v verdict.Cause, noCommand bool) string {
 	parts, first := p.parts(), strings.Join(a.got[:min(1, len(a.got))], "")
 	code, refuses := causekey.ErrorCode(errorText(first))
 	switch {

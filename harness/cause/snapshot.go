@@ -3,6 +3,7 @@ package cause
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -36,13 +37,13 @@ func partsOfSnapshot(c *scenario.Case, step *verdict.Step) (out []verdict.Cause)
 		values[core] = append(values[core], d.Got.String())
 	}
 	for _, found := range ofSnapshot(step) {
-		parts := ""
+		var parts []string
 		for _, value := range values[found.Core] {
-			parts += causekey.Part{Place: stepID(c, step), Size: causekey.Inner, Value: fingerprint(value)}.String() + " "
+			parts = append(parts, causekey.Part{Place: stepID(c, step), Size: causekey.Inner, Value: fingerprint(value)}.String())
 		}
 		out = append(out, verdict.Cause{
 			Key: found.Key(), Kind: string(Divergence), Title: found.Title, Line: step.Line, General: found.Key(),
-			Step: stepID(c, step), Value: fingerprint(values[found.Core]...), Parts: parts,
+			Step: stepID(c, step), Value: fingerprint(values[found.Core]...), Parts: strings.Join(parts, " "),
 			Subject: causekey.Snapshot, Want: first[found.Core].Want.Value, Got: first[found.Core].Got.Value,
 		})
 	}

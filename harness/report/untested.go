@@ -139,14 +139,15 @@ var longRanges = regexp.MustCompile(`(:[0-9-]+,[0-9-]+)(,[0-9-]+)+`)
 func untestedInShort(s *evidence.Summary) (urgent, more []string) {
 	const maxItems, maxItemWords = 3, 6
 	for _, p := range untested(s) {
-		line := prose(p.Text)
-		for i, item := range p.Items[:min(maxItems, len(p.Items))] {
+		var items []string
+		for _, item := range p.Items[:min(maxItems, len(p.Items))] {
 			item = longRanges.ReplaceAllString(item, "$1,…")
 			if words := strings.Fields(item); len(words) > maxItemWords {
 				item = strings.Join(words[:maxItemWords], " ") + "…"
 			}
-			line += strings.Repeat(",", min(i, 1)) + " " + code(item)
+			items = append(items, code(item))
 		}
+		line := strings.TrimSpace(prose(p.Text) + " " + strings.Join(items, ", "))
 		if n := len(p.Items) - maxItems; n > 0 {
 			line += fmt.Sprintf(" and %d more", n)
 		}
