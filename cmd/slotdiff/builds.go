@@ -24,7 +24,7 @@ func (s *session) baseCommit(ctx context.Context) (*linecov.Base, error) {
 	return commit, prefixed("--base "+s.base, err)
 }
 
-// builds names the sides that were given as commands, unless their versions tell them apart.
+// builds names the sides that were given as commands, unless their versions differ.
 func (s *session) builds(ctx context.Context, opened *sides.Sides, base *linecov.Base) (b evidence.Builds) {
 	if opened.Oracle == nil || s.control || !s.gate.New && !opened.Oracle.Identity().SameRelease(opened.Target.Identity()) {
 		return b

@@ -41,7 +41,7 @@ func (s *Summary) BetweenReleases() bool {
 	return s.Policy.OnlyNew || s.Oracle.Product == s.Target.Product
 }
 
-// many is the most commands, or cases, that an entry lists or tells apart one by one.
+// many is the most commands, or cases, that an entry lists or distinguishes one by one.
 const many = 8
 
 func (d *Difference) key() causekey.Key { return causekey.Parse(d.Cause) }

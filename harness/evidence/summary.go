@@ -115,7 +115,7 @@ func (s *Summary) With(results []*verdict.Result) *Summary {
 	return &out
 }
 
-// Builds names the sides by command and commit, where product and version do not tell them apart. Either may be empty.
+// Builds names the sides by command and commit, if their product and version are the same. Either may be empty.
 type Builds struct {
 	Reference string `json:"reference,omitempty"`
 	Target    string `json:"target,omitempty"`

@@ -97,7 +97,7 @@ func tellApart(list []finding) []finding {
 	return list
 }
 
-// titled adds to a title what tells the finding from others.
+// titled adds to a title what distinguishes the finding from others.
 func (f *finding) titled(title string) string {
 	if f.apart == "" {
 		return title

@@ -31,7 +31,7 @@ func blameEffect(wanted, given []string) (command string, want, got []string) {
 	return "", nil, nil
 }
 
-// watcher plays the cells of one row, and adds to each answer the effects that its column compares.
+// watcher runs the cells of one row, and adds to each answer the effects that its column compares.
 type watcher struct {
 	Server
 	conn *client.Conn // nil until it is needed

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	// ownKeys matches the part of a key's name that tells cells apart. It depends on the other rows of the sheet.
+	// ownKeys matches the part of a key's name that distinguishes cells. It depends on the other rows of the sheet.
 	ownKeys = regexp.MustCompile(`\}\d+[A-Z]\d+\.`)
 	// randomID matches the id of a history, a job or a shard. Those of nodes are folded before.
 	randomID = regexp.MustCompile(`\b[0-9a-f]{40}\b`)
