@@ -28,7 +28,7 @@ func TestTopologiesAfterEvents(t *testing.T) {
 		"topology/dead_peer_keeps_its_slots":            {"a=0-8191 b=8192-16383"},
 		"topology/dead_master_returns_as_a_replica":     {"b=0-16383", "a->b b=0-16383"},
 		"topology/restarted_node_remembers_the_cluster": nil,
-		"topology/second_replica_follows_a_promotion":   {"a->b b=0-16383 c->b"},
+		"topology/second_replica_follows_a_promotion":   {"b=0-16383 c->b", "a->b b=0-16383 c->b"},
 		"topology/promotion_as_clients_see_it":          {"a->b b=0-16383"},
 	}
 	if !maps.EqualFunc(got, want, slices.Equal) {
