@@ -239,7 +239,8 @@ func (c *call) sendCommands(ctx context.Context, op *verb.Send) (Output, error) 
 // allow returns until when to wait for something due within d, and accelerates the nodes' clock until restore is called. If the step
 // expects nothing, d on the nodes' clock is enough. Otherwise d is a real-time limit, which allows for a slow machine.
 func (c *call) allow(ctx context.Context, d time.Duration) (end time.Time, restore func()) {
-	if slices.Contains(c.Step.Expect, verb.Nothing) {
+	forbidden := !c.side.adrift || slices.Contains(c.Step.Original(), verb.Nothing) // otherwise only a recording has the silence
+	if forbidden && slices.Contains(c.Step.Expect, verb.Nothing) {
 		restore = c.side.clock.accelerate(0)
 		return time.Now().Add(c.side.clock.real(d)), restore
 	}

@@ -3,6 +3,7 @@ package execute
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
@@ -72,5 +73,26 @@ func TestPatience(t *testing.T) {
 	}
 	if newRendezvous(much, 1, recv) != nil {
 		t.Error("one side has peers")
+	}
+}
+
+func TestOnlyTheCaseKeepsAWaitForSilenceLong(t *testing.T) {
+	silence := []string{verb.Nothing}
+	for name, row := range map[string]struct {
+		written []string // nil if the case itself expects silence
+		adrift  bool
+		want    time.Duration
+	}{
+		"the first silence of a recording": {[]string{"closed"}, false, time.Hour},
+		"a later one":                      {[]string{"closed"}, true, minWait},
+		"an event that the case forbids":   {nil, true, time.Hour},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &call{Reading: &verb.Reading{Step: &scenario.Step{Expect: silence, Replaced: row.written}}, side: &side{adrift: row.adrift}}
+			c.side.clock.speed = 1
+			if end, _ := c.allow(t.Context(), time.Hour); time.Until(end) != row.want {
+				t.Errorf("%s gets %v, want %v", name, time.Until(end), row.want)
+			}
+		})
 	}
 }
