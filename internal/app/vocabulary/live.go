@@ -91,6 +91,7 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 		add("cursor", r, slices.Contains(r.Calls[0], matrix.Cursor))
 		add("cluster-report", r, kind == cmdgen.KindReport && (strings.HasPrefix(name, "cluster|") || name == "role" || name == "info"))
 		add("job-report", r, kind == cmdgen.KindReport && strings.Contains(name, "migration"))
+		add("keyless-read", r, kind == cmdgen.KindKeyless && !r.Has(matrix.Writes))
 		add("write", only(r, 0), kind == cmdgen.KindKeyed && r.Has(matrix.Writes) && !r.Has(matrix.Alone))
 	}
 	return kinds
@@ -172,10 +173,10 @@ func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Ro
 		for _, name := range slices.Sorted(maps.Keys(groups)) {
 			out = append(out, named(name, groups[name]...))
 		}
-	case "live_alone", "live_admin", "live_busy":
+	case "live_alone", "live_admin", "live_busy", "live_flushing":
 		for _, r := range kinds[cmdgen.KindAdmin] {
 			alone := lacks&forPuppets != 0 || ofClients.MatchString(r.Name)
-			if alone == (family == "live_alone") && (family != "live_busy" || strings.HasPrefix(r.Name, "CLUSTER ")) {
+			if alone == (family == "live_alone") && (alone || family == "live_admin" || strings.HasPrefix(r.Name, "CLUSTER ")) {
 				out = append(out, named(r.Name, r))
 			}
 		}
@@ -187,6 +188,9 @@ func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Ro
 		}
 	case "live_directives":
 		out = directiveVariants(both, lacks)
+	case "live_switches":
+		out = []variant{named("")}
+		out[0].texts["switch each"] = switchEach(both)
 	case "live_expired":
 		if both[0].keepsExpired && both[1].keepsExpired {
 			out = []variant{named("")}
@@ -195,13 +199,13 @@ func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Ro
 		out = []variant{named("")}
 	}
 	own := migrationOf(both)
-	if strings.Contains(t.Text, "{{start migration}}") && own == nil {
+	if strings.Contains(t.Text, "{{start ") && own == nil {
 		return nil
 	}
 	for _, v := range out {
 		v.texts["migrate"] = own.steps()
 		if own != nil {
-			v.texts["start migration"] = own.withPuppet
+			v.texts["start migration"], v.texts["start transfer"] = own.withPuppet, own.toB
 		}
 		for _, m := range modesMark.FindAllStringSubmatch(t.Text, -1) {
 			v.texts["modes "+m[1]] = modeColumns(m[1], both)
@@ -246,4 +250,19 @@ func (v variant) sheet(t matrix.Template, kinds map[string][]*matrix.Row) (*scen
 		return nil, err
 	}
 	return c.Reparse() // the rows get their lines
+}
+
+// switchEach returns steps that give each choice of the cluster each position, and look at the node at once.
+func switchEach(both [2]tables) (steps string) {
+	const look = "a CLUSTER INFO | cluster_state\n----\n\na CLUSTER SLOTS\n----\n\na GET {a}foreign\n----\n\n"
+	for _, name := range slices.Sorted(maps.Keys(both[0].choices)) {
+		a, b := both[0].choices[name], both[1].choices[name]
+		if !strings.HasPrefix(name, "cluster") || a.atStart || b.atStart || a.standard != b.standard {
+			continue
+		}
+		for _, value := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.others, b.others, []string{a.standard})))) {
+			steps += fmt.Sprintf("a CONFIG SET %s %s\n----\n\n", name, value) + look
+		}
+	}
+	return steps
 }

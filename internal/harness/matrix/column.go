@@ -45,6 +45,7 @@ const (
 	// The others are for [Live] rows.
 	expired  // the keys have expired, and are not deleted yet
 	paused   // writes are paused until the call has returned or waits
+	flushing // another client waits for FLUSHALL
 	follows  // there are many keys and members, and a cursor is followed to its end
 	counts   // the answer has what the call adds to the statistics,
 	stream   // what a replica receives,
@@ -53,7 +54,7 @@ const (
 
 var modifierNames = []string{
 	"keys", "first-key", "asking", "readonly", "resp3", "multi", "script", "beside", "plain", "options",
-	"expired", "paused", "follow", "counts", "stream", "topology",
+	"expired", "paused", "flushing", "follow", "counts", "stream", "topology",
 }
 
 func (c *Column) has(m modifiers) bool { return c.modifiers&m != 0 }

@@ -22,6 +22,8 @@ func (c *Cell) Exchange(s Server, conn *client.Conn, commands [][]string, last i
 		}
 	}
 	switch {
+	case c.Column.has(flushing):
+		return whileFlushing(s, conn, commands)
 	case c.Row.Has(Disrupts):
 		return firstReplies(conn, commands)
 	case c.Column.After != nil && c.Column.has(resp3) && len(commands) == 1:
@@ -134,4 +136,29 @@ func whilePaused(s Server, conn *client.Conn, call []string) (replies []resp.Val
 	}
 	replies[0], err = conn.Read(conn.Timeout)
 	return replies, err
+}
+
+// whileFlushing sends commands right behind another client's FLUSHALL. The server sleeps while they arrive, so it reads them before a flush
+// in the background can end. The reply to FLUSHALL follows theirs.
+func whileFlushing(s Server, conn *client.Conn, commands [][]string) ([]resp.Value, error) {
+	other, err := s.Dial("")
+	if err != nil {
+		return nil, err
+	}
+	defer other.Close()
+	if _, err := other.Do("PING"); err != nil { // the server has now accepted both connections
+		return nil, err
+	}
+	if err := other.Write(resp.AppendCommandStrings(resp.AppendCommandStrings(nil, "DEBUG", "SLEEP", "0.01"), "FLUSHALL")); err != nil {
+		return nil, err
+	}
+	replies, err := firstReplies(conn, commands)
+	var flushed resp.Value
+	for i := 0; i < 2 && err == nil; i++ {
+		flushed, err = other.Read(other.Timeout)
+	}
+	if errors.Is(err, client.ErrClosed) && replies != nil {
+		flushed, err = remark("CLOSED by the server"), nil
+	}
+	return append(replies, flushed), err
 }
