@@ -168,25 +168,9 @@ func (b *Baseline) ListsAll(c *scenario.Case, res *verdict.Result, step *verdict
 	})
 }
 
-// PredatesProbe reports whether all the user's baselines say that they come from a release which did not probe for features.
-func (b *Baseline) PredatesProbe() bool {
-	return len(b.own) > 0 && !slices.ContainsFunc(b.own, func(d *known.Differences) bool { return !d.BeforeProbe })
-}
-
-// CoversSnapshots reports whether the lists can accept a difference in the final snapshot of a case. A built-in list is made of recorded
-// answers, which have none.
-func (b *Baseline) CoversSnapshots() bool {
-	return !b.usesBuiltIn() && (b.file != "" || !slices.ContainsFunc(b.own, predatesSnapshots))
-}
-
 // usesBuiltIn reports whether the list of another server is in use. The packets that are held back from the reference are no such list.
 func (b *Baseline) usesBuiltIn() bool {
 	return slices.ContainsFunc(b.lists, func(d *known.Differences) bool { return slices.Contains(b.builtIn, d) })
-}
-
-// Current reports whether the lists can accept what any check of the fuzzers finds. b may be nil.
-func (b *Baseline) Current() bool {
-	return b == nil || b.CoversSnapshots() && b.Format() >= known.StrictFormat
 }
 
 // Migrate says that an update runs every case, so that it can bring the file to the latest format.
@@ -203,32 +187,12 @@ func (b *Baseline) OnlyNew() {
 	}
 }
 
-// Format returns the format whose checks and set-ups a run uses, and which an update writes. Entries keep their meaning only with those
-// that they were made with. The last file decides. A built-in list alone keeps the meaning that it had when it was released.
-func (b *Baseline) Format() int {
-	if b.usesBuiltIn() && len(b.own) == 0 {
-		return known.Format
-	}
-	if len(b.own) == 0 || b.migrate {
-		return known.LatestFormat
-	}
-	last := b.own[len(b.own)-1]
-	if last.Format == 0 && (b.file != "" || last.NamesBugs()) {
-		return known.LatestFormat
-	}
-	return max(last.Format, known.Format)
-}
-
 // Confirm does nothing, and returns "".
 //
 // Deprecated: [runner.RunAll] confirms new differences.
 func (b *Baseline) Confirm(context.Context, []*scenario.Case, runner.Config, int) (note string) {
 	return ""
 }
-
-// predatesSnapshots reports whether a file may be of a release that took no snapshots: it has no format line, and no line about bugs, which
-// those releases could not read.
-func predatesSnapshots(d *known.Differences) bool { return d.Format == 0 && !d.NamesBugs() }
 
 // AcceptCause returns a cause of a case with the reason why it is accepted, if it is. A run that updates a baseline accepts what is new.
 func (b *Baseline) AcceptCause(c *scenario.Case, v verdict.Cause) verdict.Cause {

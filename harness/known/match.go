@@ -124,30 +124,32 @@ type use struct {
 	step   int
 }
 
-// find prefers an entry that lists the hit, then one for its cause, then one for its step as a whole, then one for its group.
+// find returns the narrowest entry for a hit, so that a wide one is stale once narrow ones cover all that it did. An entry may list the hit,
+// have its key, have that key with parts left open, or name its group.
 func (d *Differences) find(h *Hit) use {
 	if fatal(h.Cause) {
 		return use{}
 	}
-	group := h.groups()
 	if u := d.listed(h); u.entry != nil {
 		return u
 	}
-	for _, key := range []string{h.exact(), h.General} {
-		if key == "" {
-			continue
-		}
-		if e := d.unlisted(h, key); e != nil {
+	for _, key := range slices.Concat(h.widenings(h.exact()), h.widenings(h.General)) {
+		if e := d.named(h, key.String()); e != nil {
 			return use{entry: e}
 		}
 	}
+	return use{entry: d.ofGroup(h)}
+}
+
+// ofGroup finds an entry without a listing for the hit's group, or for the bug that it shares with others unless it only follows from that.
+func (d *Differences) ofGroup(h *Hit) *Difference {
+	group := h.groups()
 	for i := range d.Entries {
-		// The entry for a key has never accepted what follows from that difference.
 		if e := &d.Entries[i]; e.Listing == nil && (group.In(e.Cause) || e.Cause == h.Cause && !h.Follows) && d.applies(e, h) {
-			return use{entry: e}
+			return e
 		}
 	}
-	return use{}
+	return nil
 }
 
 // listings yields the entries that apply to a hit and list its case, each with the line of that case.
@@ -178,26 +180,24 @@ func (d *Differences) listed(h *Hit) use {
 	return use{}
 }
 
-// unlisted finds an entry without a listing. The cause's own entry comes before one with a *, and both come before an entry that does
-// not say what the difference follows. An entry for a command also applies when a later step reads its answer.
-func (d *Differences) unlisted(h *Hit, cause string) *Difference {
+// widenings returns the keys that accept a cause of the hit, the narrowest first: its own forms, those that do not say what the difference
+// follows, and "*". The key of a command also applies when a later step reads its answer.
+func (h *Hit) widenings(cause string) []causekey.Key {
+	if cause == "" {
+		return nil
+	}
 	key := causekey.Parse(cause)
 	alone := key
 	alone.After = ""
 	own := forms(key)
-	if h.Case == Fuzzing && key.After != "" {
+	if h.Case == Fuzzing && key.After != "" { // a fuzzer's entry may name the packet that has closed the episode
 		key.After = causekey.ClosingPacket
 		own = append(own, forms(key)...)
 	}
-	for _, k := range slices.Concat(own, []causekey.Key{alone}, forms(alone.Direct()), forms(alone), []causekey.Key{{Kind: anything}}) {
-		if e := d.named(h, k.String()); e != nil {
-			return e
-		}
-	}
-	return nil
+	return slices.Concat(own, []causekey.Key{alone}, forms(alone.Direct()), forms(alone), []causekey.Key{{Kind: anything}})
 }
 
-// forms returns a key and the forms of it with a *, in the order of their precedence.
+// forms returns a key and the forms of it with a *, the narrowest first.
 func forms(k causekey.Key) []causekey.Key {
 	if k.Got == "" {
 		return []causekey.Key{k}

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
@@ -28,7 +28,7 @@ func (s *Suite) probePair(ctx context.Context) (err error) {
 	s.Probed.Lacks, theirs.Lacks = s.Probed.Lacks&^refused, theirs.Lacks&^refused
 	theirs.Without(s.opts.Without, "left out with --without")
 	s.Probed.Reference = &runner.Probed{Server: *theirs}
-	if s.Baseline.Format() > known.StrictFormat {
+	if !s.Baseline.Predates().Has(checks.Fields) {
 		s.Probed.Fields = new(noise.Fields)
 	}
 	s.Probed.Slowdown = max(s.Probed.Slowdown, theirs.Slowdown)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/liar"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -18,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
@@ -208,7 +208,7 @@ func withoutCase(f func(*verdict.Result)) func(*scenario.Case, *verdict.Result) 
 
 // Lay returns the cases as they run: with the set-ups that the baseline was made with, and the oracle's answers as their expected blocks.
 func (s *Suite) Lay(cases []*scenario.Case) []*scenario.Case {
-	if s.Baseline.Format() < known.StrictFormat {
+	if s.Baseline.Predates().Has(checks.NativeConf) {
 		cases = slices.Clone(cases)
 		for i, c := range cases {
 			cases[i] = c.AsWritten()
@@ -224,7 +224,7 @@ func (s *Suite) config(r Run) runner.Config {
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,
-		OldChecks: s.Baseline.Format() < known.StrictFormat, OnlyNew: s.opts.New, Beyond: s.beyondReference,
+		OldChecks: s.Baseline.Predates().Has(checks.Strict), OnlyNew: s.opts.New, Beyond: s.beyondReference,
 		Skip: func(c *scenario.Case) string {
 			why := s.Baseline.Skip(c.Name())
 			if beyond, _ := s.beyondReference(c); beyond != "" {

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -104,7 +104,7 @@ func newCasesNote(results []*verdict.Result) string {
 // noSnapshotsNote says what an old baseline has turned off. It is empty if nothing is.
 func (s *Suite) noSnapshotsNote() string {
 	switch {
-	case s.Oracle == nil || s.Baseline.Format() == known.LatestFormat && s.Baseline.CoversSnapshots():
+	case s.Oracle == nil || s.Baseline.Predates()&^checks.Debug == 0:
 		return ""
 	case s.Baseline.CoversSnapshots():
 		return "the baseline is of an earlier release, so its checks and set-ups were used; --update-baseline on all cases brings it up to date"

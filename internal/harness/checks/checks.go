@@ -1,0 +1,41 @@
+// Package checks says which checks a baseline of each format predates. Its entries cannot accept what those find, so a run leaves them out.
+// Cases have their own mark, the header "since".
+package checks
+
+// Set holds checks.
+type Set uint8
+
+// These are the checks that came after the first baselines.
+const (
+	// Debug is the probe for DEBUG. Without it, the cases that need DEBUG run on a server that lacks it.
+	Debug Set = 1 << iota
+	// Snapshots compares the state at the end of each case.
+	Snapshots
+	// NativeConf gives each server the form of nodes.conf that it writes itself.
+	NativeConf
+	// Strict takes a fact, a directive or a reply that only the target lacks for a difference.
+	Strict
+	// FuzzFacts has the snapshots at the end of the fuzzers' episodes, and the long histories.
+	FuzzFacts
+	// Fields compares what the steps of two builds filter out of their replies.
+	Fields
+)
+
+// added has the checks that came with each format. Files without a format line are of format 1, or older.
+var added = []Set{
+	1: Debug,
+	2: Snapshots,
+	3: NativeConf | Strict | FuzzFacts,
+	4: Fields,
+}
+
+// After returns the checks that came after a format.
+func After(format int) (s Set) {
+	for _, checks := range added[min(format+1, len(added)):] {
+		s |= checks
+	}
+	return s
+}
+
+// Has reports whether a check is in the set.
+func (s Set) Has(check Set) bool { return s&check != 0 }

@@ -1,0 +1,16 @@
+package checks
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/known"
+)
+
+func TestEveryFormatHasItsRow(t *testing.T) {
+	if After(known.LatestFormat) != 0 || After(known.LatestFormat-1) == 0 {
+		t.Errorf("the table does not end at format %d", known.LatestFormat)
+	}
+	if got := After(known.Format); got != NativeConf|Strict|FuzzFacts|Fields {
+		t.Errorf("format %d predates %b", known.Format, got)
+	}
+}
