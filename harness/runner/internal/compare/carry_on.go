@@ -11,27 +11,46 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// carryOn lets a case that has just failed go on, so that a reworded error or a missing command does not hide a worse difference in a later
-// step. It goes on only past a difference that leaves the rest of the case meaningful, and only through commands, which do not wait.
-// The case has failed whatever follows. rest are the steps after st.
+// carryOn decides whether a case that has failed is over. It goes on while that is cheap and means something, so that a reworded error or a
+// missing command does not hide a worse difference in a later step. The case has failed whatever follows. rest are the steps after st.
 func (j *Judge) carryOn(st *verb.Reading, rest []*verb.Reading, step *verdict.Step, seen Observed) {
-	if j.cfg.Plan == nil || j.cfg.Causes == nil || j.cfg.Explore || j.cfg.FailFast || j.res.Verdict != verdict.Fail || j.sheet != nil {
+	if j.res.Verdict != verdict.Fail || !j.looksFurther() {
 		return
 	}
 	command, isCommand := st.Op.(*verb.Command)
-	if !isCommand || len(rest) == 0 || !verb.Has[*verb.Command](rest[0]) || j.cfg.Plan.Of(rest[0]).Role != plan.RoleNone || step.Faulty() {
+	switch {
+	case !isCommand || step.Faulty() || !j.beginsWithCommand(rest):
 		j.over = true
-		return
+	case step.Verdict == verdict.Fail:
+		j.over = unaligned(step.Target, seen) || !changesNothing(command, step.Want) && j.differsInSubstance(step.Line)
 	}
-	if step.Verdict != verdict.Fail {
-		return
-	}
-	// The reference changes nothing if it refuses a command, or is only asked about one.
-	inert := len(step.Want) == 1 && strings.HasPrefix(step.Want[0], "-") || isSubcommandOf("COMMAND", command.Words)
-	j.over = noReply(step.Target.Lines) || seen.Unreadable || step.Target.Surplus ||
-		slices.ContainsFunc(j.res.Causes, func(c verdict.Cause) bool {
-			return c.Line == step.Line && c.Known == "" && !inert && causekey.SeverityOf(c.Key) < causekey.Missing
-		})
+}
+
+// looksFurther reports whether the run wants more than the first difference of a case. A sheet goes on by its own rules.
+func (j *Judge) looksFurther() bool {
+	return j.cfg.Plan != nil && j.cfg.Causes != nil && !j.cfg.Explore && !j.cfg.FailFast && j.sheet == nil
+}
+
+// beginsWithCommand reports whether the next step is a command, which does not wait, and is no part of a set-up.
+func (j *Judge) beginsWithCommand(rest []*verb.Reading) bool {
+	return len(rest) > 0 && verb.Has[*verb.Command](rest[0]) && j.cfg.Plan.Of(rest[0]).Role == plan.RoleNone
+}
+
+// unaligned reports whether the next reply on the connection may belong to another command.
+func unaligned(a *verdict.Answer, seen Observed) bool {
+	return noReply(a.Lines) || seen.Unreadable || a.Surplus
+}
+
+// changesNothing reports whether the reference has refused a command, or was only asked about one.
+func changesNothing(command *verb.Command, want []string) bool {
+	return len(want) == 1 && strings.HasPrefix(want[0], "-") || isSubcommandOf("COMMAND", command.Words)
+}
+
+// differsInSubstance reports whether a step has a difference that is not accepted, and is worse than a missing command.
+func (j *Judge) differsInSubstance(line int) bool {
+	return slices.ContainsFunc(j.res.Causes, func(c verdict.Cause) bool {
+		return c.Line == line && c.Known == "" && causekey.SeverityOf(c.Key) < causekey.Missing
+	})
 }
 
 // isSubcommandOf reports whether words are a subcommand of a container command.
