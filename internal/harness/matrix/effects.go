@@ -58,7 +58,7 @@ func (w *watcher) send(commands ...[]string) (replies []resp.Value, err error) {
 	return w.conn.Pipeline(commands...)
 }
 
-func (w *watcher) play(c *Cell) ([]string, error) {
+func (w *watcher) answer(c *Cell) ([]string, error) {
 	if c.Column.has(follows) && slices.Contains(c.Call, Cursor) {
 		return c.follow(w)
 	}
@@ -69,7 +69,7 @@ func (w *watcher) play(c *Cell) ([]string, error) {
 			return nil, err
 		}
 	}
-	lines, err := c.play(w)
+	lines, err := c.send(w)
 	if err != nil {
 		return nil, err
 	}

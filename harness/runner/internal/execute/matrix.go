@@ -46,7 +46,7 @@ func (c *call) row(ctx context.Context) (Output, error) {
 	c.side.expect = nil // a line of the block is not a line of a reply, so it has no placeholders
 	cells := c.side.sheet.Cells(c.Step.Line)
 	r := &rowServer{ctx: ctx, side: c.side, node: c.node}
-	answers, err := matrix.Play(r, cells, c.side.referenceBugs)
+	answers, err := matrix.Send(r, cells, c.side.referenceBugs)
 	if err != nil {
 		c.node.closeColumns() // a late reply would answer the next cell
 		var out Output

@@ -40,9 +40,9 @@ const (
 
 const queued, aborted = "+QUEUED", "-EXECABORT"
 
-// Play sends the cells of a row, one after another, and returns an answer for each. Nothing is sent that triggers a bug of the reference.
+// Send sends the cells of a row, one after another, and returns an answer for each. Nothing is sent that triggers a bug of the reference.
 // After an error, the answers end before the cell that had it; see [Abort].
-func Play(s Server, cells []Cell, reference bugs.Detectors) (answers []string, err error) {
+func Send(s Server, cells []Cell, reference bugs.Detectors) (answers []string, err error) {
 	w := &watcher{Server: s}
 	defer w.leave()
 	for i := range cells {
@@ -55,7 +55,7 @@ func Play(s Server, cells []Cell, reference bugs.Detectors) (answers []string, e
 			answers = append(answers, noBounds)
 			continue
 		}
-		lines, err := w.play(&c)
+		lines, err := w.answer(&c)
 		if err != nil {
 			return answers, err
 		}
@@ -102,7 +102,7 @@ func bytesOf(words []string) [][]byte {
 	return argv
 }
 
-func (c *Cell) play(s Server) (lines []string, err error) {
+func (c *Cell) send(s Server) (lines []string, err error) {
 	if c.Row.Has(directive) {
 		return c.configure(s)
 	}
