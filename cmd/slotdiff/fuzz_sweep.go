@@ -9,7 +9,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func fuzzSweepCommand() *cobra.Command {
@@ -21,7 +23,10 @@ func fuzzSweepCommand() *cobra.Command {
 extreme timeouts, keys, functions, users, subscribers, small socket buffers, a pause,
 a master or a real replica. Where a setting makes the answers depend on timing, the target
 runs alone and must survive. The first episodes also try every command with too few and
-too many arguments.`,
+too many arguments.
+
+With --new, episodes also have the sheets that are made from both builds' tables, and
+mixtures of their switches that together cover every pair of positions.`,
 		example:  "slotdiff fuzz sweep --max-time 5m",
 		features: feature.All &^ feature.Debug,
 		parallel: "variants to run at once (default: by the processors)",
@@ -30,7 +35,16 @@ too many arguments.`,
 			if refused != nil {
 				fmt.Fprintln(cmd.ErrOrStderr(), "left out, because a side does not start with them:", strings.Join(refused, ", "))
 			}
-			return engine, err
+			if err != nil || !env.OnlyNew {
+				return engine, err
+			}
+			reference, err := feature.Probe(ctx, env.Oracle, nil)
+			if err != nil {
+				return nil, fmt.Errorf("fuzz sweep: probing the reference: %w", err)
+			}
+			reference.Lacks = reference.Lacks&^feature.Commands | env.Server.Lacks // the sheets compare how it refuses a command
+			engine.DrawFrom(vocabulary.ForSweep(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks), *reference)
+			return engine, nil
 		},
 	})
 	return cmd

@@ -116,6 +116,8 @@ type Stats struct {
 	Stopped uint64
 	// Facts has the outcomes of the facts and measurements that do not differ. One that differs is a candidate.
 	Facts outcome.Tally
+	// Ruled has the outcomes of the inputs on which the judge has ruled already, and that are neither equal, masked nor candidates.
+	Ruled outcome.Tally
 	// Held counts the inputs that were not sent because they are unsafe for the oracle, by reason.
 	Held map[string]uint64
 	// Bugs counts the answers that a bug of the reference excuses, by its name.
@@ -154,6 +156,7 @@ func (s *Stats) Add(part *Stats) {
 	s.Stopped += part.Stopped
 	s.Cut += part.Cut
 	s.Facts.Merge(part.Facts)
+	s.Ruled.Merge(part.Ruled)
 	addCounts(&s.Held, part.Held)
 	addCounts(&s.Bugs, part.Bugs)
 	addCounts(&s.Accepted, part.Accepted)

@@ -28,7 +28,8 @@ func (s *Summary) count() outcome.Counts {
 	for _, g := range s.Findings {
 		steps.Add(g.Outcome(), max(1, g.Count))
 	}
-	steps.Add(outcome.Equal, max(0, int(t.Commands+t.Packets)-steps.Total()))
+	steps.Add(outcome.Equal, max(0, int(t.Commands+t.Packets)-steps.Total()-t.Ruled.Of(outcome.KindExcused)))
+	steps.Merge(t.Ruled)
 	steps.Add(outcome.Held, total(t.Held))
 	steps.Add(outcome.Unmodeled, int(t.Cut))
 	steps.Add(outcome.Busy, int(t.Abandoned))

@@ -63,6 +63,7 @@ type Totals struct {
 	LinkClosed  uint64             `json:"link_closed,omitempty"`
 	Stopped     uint64             `json:"stopped,omitempty"`
 	Facts       outcome.Tally      `json:"facts,omitempty"`
+	Ruled       outcome.Tally      `json:"ruled,omitempty"`
 	Cut         uint64             `json:"cut"`
 	Held        map[string]uint64  `json:"held"`                     // inputs not sent because of a quirk, by quirk
 	Bugs        map[string]uint64  `json:"reference_bugs,omitempty"` // answers that a bug of the reference excuses, by its name
@@ -77,7 +78,7 @@ func (t *Totals) add(s *Stats) {
 	one := Totals{
 		Episodes: 1, Cases: s.Cases, Commands: s.Commands, Packets: s.Packets, Windows: s.Windows, Restarts: s.Restarts, Masked: s.Masked,
 		Unconfirmed: s.Flaky + s.Unconfirmed, Abandoned: s.Abandoned, Cut: s.Cut, Held: s.Held, Bugs: s.Bugs, Accepted: s.Accepted,
-		Undecided: s.Undecided, LinkClosed: s.LinkClosed, Stopped: s.Stopped, Facts: s.Facts,
+		Undecided: s.Undecided, LinkClosed: s.LinkClosed, Stopped: s.Stopped, Facts: s.Facts, Ruled: s.Ruled,
 		Measures: map[string]Measure{}, Tokens: map[string]uint64{}, Remarks: map[string]uint64{},
 	}
 	for _, token := range s.Tokens {
@@ -109,6 +110,7 @@ func (t *Totals) join(o *Totals) {
 	t.Stopped += o.Stopped
 	t.Cut += o.Cut
 	t.Facts.Merge(o.Facts)
+	t.Ruled.Merge(o.Ruled)
 	addCounts(&t.Held, o.Held)
 	addCounts(&t.Bugs, o.Bugs)
 	addCounts(&t.Accepted, o.Accepted)
@@ -135,7 +137,7 @@ func addCounts(to *map[string]uint64, counts map[string]uint64) {
 
 // clone returns a deep copy.
 func (t Totals) clone() Totals {
-	t.Held, t.Accepted, t.Tokens = maps.Clone(t.Held), maps.Clone(t.Accepted), maps.Clone(t.Tokens)
+	t.Held, t.Accepted, t.Tokens, t.Ruled = maps.Clone(t.Held), maps.Clone(t.Accepted), maps.Clone(t.Tokens), maps.Clone(t.Ruled)
 	t.Measures, t.Remarks, t.Bugs, t.Facts = maps.Clone(t.Measures), maps.Clone(t.Remarks), maps.Clone(t.Bugs), maps.Clone(t.Facts)
 	return t
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -194,7 +195,40 @@ func coverage(reached map[string]uint64, wanted []string, totals map[string]int)
 	}
 	out := []Coverage{}
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		out = append(out, Coverage{name, counts[name], totals[name], missing[name]})
+		c := Coverage{name, counts[name], totals[name], missing[name]}
+		if name == pairsClass {
+			c.Reached, c.Total = pairsIn(reached)
+		}
+		out = append(out, c)
 	}
 	return out
+}
+
+const pairsClass = "pairs"
+
+// PairsToken returns the token of an input in which each of some choices has one of its positions, of which there are fewer than 36. The
+// summary counts the pairs of positions that such tokens have together.
+func PairsToken(at, positions []int) string {
+	b := []byte(pairsClass + ":")
+	for i := range at {
+		b = strconv.AppendInt(strconv.AppendInt(b, int64(at[i]), 36), int64(positions[i]), 36)
+	}
+	return string(b)
+}
+
+func pairsIn(tokens map[string]uint64) (reached, total int) {
+	seen := map[[4]int]bool{}
+	for token := range tokens {
+		row, ok := strings.CutPrefix(token, pairsClass+":")
+		all, before := 0, 0
+		for i := 0; ok && i+1 < len(row); i += 2 {
+			for j := 0; j < i; j += 2 {
+				seen[[4]int{i, int(row[i]), j, int(row[j])}] = true
+			}
+			n, _ := strconv.ParseInt(row[i+1:i+2], 36, 0) // zero if the file is damaged
+			all, before = all+before*int(n), before+int(n)
+		}
+		total = max(total, all)
+	}
+	return len(seen), total
 }

@@ -55,8 +55,12 @@ func (s *Summary) WriteText(w io.Writer) error {
 	s.writeExcuses(&b)
 	t.writeMeasures(&b)
 	for _, c := range s.Coverage {
-		if c.Total == 0 {
+		switch {
+		case c.Total == 0:
 			fmt.Fprintf(&b, "covered %d %s\n", c.Reached, c.Class)
+			continue
+		case c.Class == pairsClass:
+			fmt.Fprintf(&b, "covered %d of %d pairs of directives' positions (%d %%)\n", c.Reached, c.Total, 100*c.Reached/c.Total)
 			continue
 		}
 		fmt.Fprintf(&b, "covered %d of %d %s", c.Total-len(c.Missing), c.Total, c.Class)

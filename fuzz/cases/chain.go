@@ -16,6 +16,10 @@ type chain struct {
 	setup   int  // how many steps the mutants share
 	flush   bool // the keys are deleted between two mutants
 	resumes bool // after a difference, the remaining mutants run on new servers
+	// sheet is set if the only mutant is a sheet for two builds. token is reached if all of it is compared, and may be empty.
+	sheet bool
+	token string
+	err   error // why it could not be made
 }
 
 // joined is a chain as one case.

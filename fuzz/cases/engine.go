@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
@@ -54,6 +55,9 @@ type Engine struct {
 	pool      *pool
 	// recorded returns the tokens that the seeds reach.
 	recorded func() map[string]bool
+
+	settings []setting    // those of the sweep with which both sides start
+	pair     *triage.Pair // judges its sheets
 
 	admission *suite.Admission
 	slots     chan struct{} // bounds the chains that run at once

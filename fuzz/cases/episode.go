@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -39,11 +40,14 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	parts, errs := make([]campaign.Stats, len(chains)), make([]error, len(chains))
 	var running sync.WaitGroup
 	for i, ch := range chains {
-		if errs[i] = ctx.Err(); errs[i] != nil {
+		if errs[i] = cmp.Or(ctx.Err(), ch.err); errs[i] != nil {
 			break
 		}
 		ch.mutants = slices.DeleteFunc(ch.mutants, func(c *scenario.Case) bool {
 			fmt.Fprintf(digest, "%s\n", scenario.Format(c))
+			if ch.sheet { // the matrix holds back single cells
+				return false
+			}
 			why := e.held(ctx, c)
 			if why != "" {
 				stats.Held[why]++
@@ -96,6 +100,9 @@ const patience = 10 * time.Second
 
 // runChain runs a chain, which j is as one case.
 func (e *Engine) runChain(ctx context.Context, ep campaign.Episode, ch *chain, j *joined) (campaign.Stats, error) {
+	if ch.sheet {
+		return e.runSheet(ctx, ep, ch)
+	}
 	stats, err := e.run(ctx, ep, j)
 	for begun := stats.Cases; ch.resumes && err == nil && begun > 0 && begun < uint64(len(ch.mutants)); {
 		ch.mutants = ch.mutants[begun:]

@@ -19,10 +19,9 @@ import (
 // sweep draws the episodes of `slotdiff fuzz sweep`: the cases as they are written, under other settings.
 type sweep struct {
 	*Engine
-	cases    []*scenario.Case
-	settings []setting
-	limits   []limit
-	arity    []*chain
+	cases  []*scenario.Case
+	limits []limit
+	arity  []*chain
 }
 
 // sweepBatch is how many cases an episode of the sweep has.

@@ -1,7 +1,6 @@
 package triage
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -71,11 +70,9 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 		}
 		return true
 	}
-	t.mu.Lock()
-	opts := reduce.Options{Budget: t.budget, Parallel: t.opts.Parallel}
-	t.mu.Unlock()
+	opts := t.reduceOptions()
 	if f.candidate.Small {
-		opts.Budget = min(SmallBudget, cmp.Or(opts.Budget, reduce.DefaultBudget))
+		opts.Budget = min(SmallBudget, opts.Budget)
 	}
 	reducing, stop := until(ctx, t.reducing)
 	defer stop()

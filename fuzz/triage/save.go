@@ -284,6 +284,9 @@ func (t *Triage) replay(g *Group, f *finding) string {
 		Target: t.opts.TargetFlag,
 		Flags:  evidence.Flags(nil, t.opts.AllowNet) + strings.TrimPrefix(evidence.CommandLine(t.opts.Flags...), evidence.CommandLine()),
 	}
+	if f.candidate.judged != nil {
+		r.Flags += " --new"
+	}
 	if f.reduced.Header.TargetOnly && t.opts.Command == "" { // the replay needs no Redis
 		r.Oracle = string(oracle.SpecRecorded)
 	}

@@ -1,14 +1,12 @@
 package triage
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -47,12 +45,9 @@ func ResultOf(s Subject, input [sha256.Size]byte, began time.Time) *verdict.Resu
 
 // addSubject investigates a subject.
 func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Group, error) {
-	t.mu.Lock()
-	budget := cmp.Or(t.budget, reduce.DefaultBudget)
-	t.mu.Unlock()
 	reducing, stop := until(ctx, t.reducing)
 	defer stop()
-	defer time.AfterFunc(budget, stop).Stop()
+	defer time.AfterFunc(t.reduceOptions().Budget, stop).Stop()
 	found, err := c.Subject.Investigate(ctx, reducing, t.opts.Times)
 	if err != nil {
 		return nil, err

@@ -82,6 +82,8 @@ type Candidate struct {
 	Asked *inquiry.Answer
 	// Subject, if not nil, is a candidate that is not a case. Then only Seed and Episode are used besides it.
 	Subject Subject
+	// judged is set by a [Pair].
+	judged *judged
 }
 
 // SmallBudget bounds the reduction of a case that is small.
@@ -188,6 +190,12 @@ func (t *Triage) LimitReductions(budget time.Duration) {
 	t.budget = min(budget, cmp.Or(t.opts.ReduceBudget, reduce.DefaultBudget))
 }
 
+func (t *Triage) reduceOptions() reduce.Options {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return reduce.Options{Budget: cmp.Or(t.budget, reduce.DefaultBudget), Parallel: t.opts.Parallel}
+}
+
 // Runs returns how many cases have been run so far.
 func (t *Triage) Runs() int {
 	t.mu.Lock()
@@ -246,8 +254,11 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 	defer cancel()
 	t.noteAnswer(c)
 	try := func() (*Group, error) {
-		if c.Subject != nil {
+		switch {
+		case c.Subject != nil:
 			return t.addSubject(ctx, c)
+		case c.judged != nil:
+			return t.addJudged(ctx, c)
 		}
 		return t.add(ctx, c)
 	}

@@ -1,0 +1,153 @@
+package triage
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Pair judges the sheets for two builds as `run --new` does: it learns their noise, and repeats them without a step that has ended them.
+// It is safe for concurrent use.
+type Pair struct {
+	cfg       runner.Config
+	baseline  *baseline.Baseline
+	confirmed sync.Map // by the key of a cause
+}
+
+// NewPair takes the sides and their features from cfg. b may be nil, and unrecorded is [Options].Unrecorded.
+func NewPair(cfg runner.Config, b *baseline.Baseline, unrecorded bool) *Pair {
+	cfg.OnlyNew, cfg.Mode, cfg.Proven = true, mode, new(runner.Proven)
+	if unrecorded {
+		cfg.Unrecorded = new(runner.ShownBugs)
+	}
+	cfg.Causes = func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
+		parts := cause.Parts(c, res, step)
+		for i, p := range parts {
+			if b != nil && (Kind(p.Kind) == Divergence || Kind(p.Kind) == Invariant) {
+				parts[i].Known = b.AcceptFinding(p)
+			}
+		}
+		return parts
+	}
+	return &Pair{cfg: cfg, baseline: b}
+}
+
+// judged is what a [Pair] has ruled on the last step of a candidate's result.
+type judged struct {
+	*Pair
+	cause   named
+	outcome outcome.Outcome
+}
+
+// Judge runs a sheet and rules on it. It returns a candidate for each step in which a side has failed or that bears on the exit code, and
+// counts the other steps.
+func (p *Pair) Judge(ctx context.Context, c *scenario.Case, seed uint64) (counts outcome.Counts, found []Candidate) {
+	res := runner.Decide(ctx, c, p.seeded(seed), func(key string) bool {
+		_, ok := p.confirmed.Load(key)
+		return ok
+	})
+	counts = res.Counts()
+	for i := range res.Steps {
+		st := &res.Steps[i]
+		o := res.OutcomeOf(st)
+		if !fails(o) && !(st.Faulty() && (o.IsInherited() || o.IsFixed())) {
+			continue
+		}
+		own, n := p.narrow(c, res, i)
+		candidate := Candidate{Case: c, Result: own, Kind: n.Kind, Key: n.Key(), Note: n.Key(), Again: true, judged: &judged{p, n, o}}
+		if at := slices.IndexFunc(res.Singles, func(s verdict.Single) bool { return s.Line == st.Line }); at >= 0 {
+			candidate.Part, _ = scenario.Parse(c.Path, res.Singles[at].Text) // without it, the reduction begins with the sheet
+		}
+		for _, v := range own.Causes {
+			if o == outcome.Different {
+				p.confirmed.Store(v.Key, true)
+			}
+		}
+		if found = append(found, candidate); st.Line > 0 {
+			counts.Steps.Add(o, -1)
+		}
+	}
+	if fails(res.End) { // another run has shown it
+		counts.Steps.Add(res.End, 1)
+	}
+	return counts, found
+}
+
+func fails(o outcome.Outcome) bool {
+	return o != "" && outcome.Policy{OnlyNew: true}.Exit(o) != outcome.ExitOK
+}
+
+func (p *Pair) seeded(seed uint64) runner.Config {
+	cfg := p.cfg
+	cfg.Seed = seed
+	return cfg
+}
+
+// narrow returns a result that ends with one of its steps and shows nothing else, and the cause of that step.
+func (p *Pair) narrow(c *scenario.Case, res *verdict.Result, at int) (*verdict.Result, named) {
+	out := *res
+	out.Steps, out.Singles, out.Verdict = slices.Clone(res.Steps[:at+1]), nil, verdict.Fail
+	for i := range at {
+		out.Steps[i].Verdict = verdict.Pass
+	}
+	st := &out.Steps[at]
+	out.Causes = slices.DeleteFunc(slices.Clone(res.Causes), func(v verdict.Cause) bool { return v.Line != st.Line })
+	if st.Verdict == verdict.Unknown && !slices.Equal(st.Oracle.Given(), st.Target.Given()) { // it was not confirmed
+		st.Verdict = verdict.Fail
+	}
+	if causes := name(p.baseline, c, &out); causes != nil {
+		return &out, causes[len(causes)-1]
+	}
+	text, _, _ := strings.Cut(st.Text, "\n")
+	return &out, named{Cause: cause.Cause{Kind: Divergence, Core: "at " + cause.Fold(text), Title: string(res.OutcomeOf(st)) + " at " + text}}
+}
+
+// addJudged files a candidate of a [Pair]. What stands is reduced, and the result is kept if it stands too.
+func (t *Triage) addJudged(ctx context.Context, c Candidate) (*Group, error) {
+	j := c.judged
+	f := &finding{cause: j.cause, candidate: c, original: c.Case, result: c.Result, once: j.outcome == outcome.Different || !fails(j.outcome)}
+	f.reduced, _ = cut(c.Case, c.Result)
+	if t.explain(j.cause.signature); j.outcome != outcome.Different {
+		if f.tally.OutOfTime = ctx.Err() != nil; f.once {
+			f.ruled = j.outcome
+		}
+		return t.save(f)
+	}
+	cfg, took := j.seeded(c.runSeed()), waitsOf(c.Result)
+	shown := func(c *scenario.Case, res *verdict.Result) *verdict.Result {
+		for i := range res.Steps {
+			if res.OutcomeOf(&res.Steps[i]) == outcome.Different {
+				if own, n := j.narrow(c, res, i); n.Same(f.cause.Cause) {
+					return own
+				}
+			}
+		}
+		return nil
+	}
+	shows := func(ctx context.Context, c *scenario.Case) bool {
+		c = took.limit(c)
+		return shown(c, runner.Run(ctx, c, cfg)) != nil && ctx.Err() == nil
+	}
+	reducing, stop := until(ctx, t.reducing)
+	defer stop()
+	from := f.reduced
+	if c.Part != nil && shows(reducing, c.Part) {
+		from = c.Part
+	}
+	if reducing.Err() == nil || from == c.Part {
+		small, report := reduce.Case(reducing, from, t.reduceOptions(), shows)
+		if res := shown(small, runner.Decide(ctx, small, cfg, nil)); res != nil && ctx.Err() == nil {
+			f.reduced, f.result, f.report = small, res, report
+		}
+	}
+	return t.save(f)
+}

@@ -1,0 +1,60 @@
+package vocabulary
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// ForSweep returns the [Sheets] as the sweep draws them. Its own mixtures take the place of the fixed ones.
+func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (m cases.Matrix) {
+	if !builds[0].Capabilities().Has(oracle.CapFresh) || !builds[1].Capabilities().Has(oracle.CapFresh) {
+		return m
+	}
+	both := [2]tables{ask(ctx, builds[0], withHabits), ask(ctx, builds[1], withHabits)}
+	if len(both[0].catalog.All)+len(both[1].catalog.All) == 0 {
+		return m
+	}
+	kinds := kindsOf(both)
+	for _, t := range matrix.Templates(sheetsText, sheetHeader) {
+		for _, v := range variantsOf(t, both, kinds, lacks) {
+			if !strings.HasPrefix(v.texts["name"], "mix_") {
+				m.Sheets = append(m.Sheets, func() (*scenario.Case, error) { return v.sheet(t, kinds) })
+				continue
+			}
+			m.Choices = sharedChoices(both, lacks)
+			m.Mixture = func(at []int) (*scenario.Case, error) {
+				own := variant{texts: maps.Clone(v.texts)}
+				own.texts["name"], own.texts["at start"], own.texts["set"] = "mix", "", ""
+				for i, c := range m.Choices {
+					if a, b, value := both[0].choices[c.Name], both[1].choices[c.Name], c.Positions[at[i]]; value != a.standard || value != b.standard {
+						own.set(c.Name, value, a.atStart || b.atStart)
+					}
+				}
+				return own.sheet(t, kinds)
+			}
+		}
+	}
+	return m
+}
+
+// sharedChoices returns the choices that both builds have, with the positions that both have. The others have sheets of their own.
+func sharedChoices(both [2]tables, lacks feature.Set) (out []cases.Choice) {
+	for _, name := range slices.Sorted(maps.Keys(both[0].choices)) {
+		a, b := both[0].choices[name], both[1].choices[name]
+		shared := slices.DeleteFunc(slices.Concat([]string{a.standard}, a.others), func(p string) bool {
+			return p != b.standard && !slices.Contains(b.others, p)
+		})
+		if len(shared) > 1 && !((a.atStart || b.atStart) && lacks.Has(feature.RedisConf)) {
+			out = append(out, cases.Choice{Name: name, Positions: shared, Costly: name == ioThreads})
+		}
+	}
+	return out
+}
