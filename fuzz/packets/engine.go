@@ -68,6 +68,7 @@ type Engine struct {
 	greeted bool
 	// underway counts the packets of the running campaign episodes.
 	underway atomic.Uint64
+	corrupts atomic.Bool // see [lane]
 
 	mu sync.Mutex
 	// omit is left out of packet comparisons. It comes from the baselines and from persistent differences that were reported.
@@ -134,7 +135,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	}
 	if compares {
 		for range e.parallel {
-			ln, err := newLane(env.Oracle, env.Target, &e.gaps, &e.proven, e.quirks)
+			ln, err := newLane(env.Oracle, env.Target, &e.gaps, &e.proven, &e.corrupts, e.quirks)
 			if err != nil {
 				return err
 			}

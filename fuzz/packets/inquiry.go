@@ -96,6 +96,9 @@ func (e *Engine) inquire(ctx context.Context, b *batch, out *outcome) *triage.Ca
 		}
 	}
 	if out.asked != nil && out.asked.Inherited {
+		if out.compared != nil && out.signature.OfMemory() { // the oracle may have shown it only when it was asked
+			e.corrupts.Store(true)
+		}
 		return e.inherit(ctx, out)
 	}
 	e.announce(b, out)

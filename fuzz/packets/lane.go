@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
@@ -38,8 +39,8 @@ type lane struct {
 	masked       uint64 // answers that differ and are equal under a mask
 	dropped      uint64 // answers of the oracle that were not compared
 	messages     int    // received by the oracle's subscriber
-	// clean is set if both nodes have been reset since the last run.
-	clean bool
+	// clean is set if both nodes have been reset since the last run, and spoiled if the oracle has failed in it.
+	clean, spoiled bool
 	// unlike has the bits in which the headers of the nodes differed when they were new. It is nil until their first handshake.
 	unlike []byte
 	// hasty uses new nodes at once, although for two seconds they show no cluster size. That suits only an episode without slots.
@@ -51,10 +52,13 @@ type lane struct {
 	// witnessed, if not nil, gets what the oracle last showed in each place; see [difference].
 	witnessed map[string]string
 	proven    *proven
-	quirks    *quirks.List
-	omit      bus.Omit // left out of packet comparisons
-	hidden    state.Hidden
-	gaps      *gaps
+	// corrupts is shared by all lanes, and set once the oracle has shown corrupt memory in an episode. The model then misses such an input,
+	// and any episode may have it, so no server gets a second one.
+	corrupts *atomic.Bool
+	quirks   *quirks.List
+	omit     bus.Omit // left out of packet comparisons
+	hidden   state.Hidden
+	gaps     *gaps
 	// noFacts says why an episode does not end with the facts of a snapshot. It is empty if it does.
 	noFacts outcomes.Outcome
 	facts   outcomes.Tally
@@ -62,8 +66,8 @@ type lane struct {
 
 var sideNames = [2]string{"oracle", "target"}
 
-func newLane(o, t oracle.Driver, g *gaps, p *proven, known *quirks.List) (*lane, error) {
-	ln := &lane{proven: p, quirks: known, gaps: g}
+func newLane(o, t oracle.Driver, g *gaps, p *proven, corrupts *atomic.Bool, known *quirks.List) (*lane, error) {
+	ln := &lane{proven: p, corrupts: corrupts, quirks: known, gaps: g}
 	for i, d := range []oracle.Driver{o, t} {
 		ln.sides[i] = &side{name: sideNames[i], driver: d, gaps: g, newLink: make(chan struct{}), Bindings: busgen.Bindings{Ports: &ln.ports}}
 	}
@@ -266,6 +270,17 @@ func (ln *lane) health(op int, note string) *failure {
 		f.log, failed[i] = s.node.Log(), f
 		s.stop()
 	}
+	return ln.ofBoth(failed)
+}
+
+// ofBoth is [ofBoth] for the lane's own servers. If the oracle is among those that have failed, neither is used again.
+func (ln *lane) ofBoth(failed [2]*failure) *failure {
+	if f := failed[0]; f != nil {
+		ln.spoiled = true
+		if f.failed.OfMemory() {
+			ln.corrupts.Store(true)
+		}
+	}
 	return ofBoth(failed)
 }
 
@@ -318,7 +333,7 @@ func (ln *lane) corruption(op int) *failure {
 			failed[i] = &failure{kind, s.broke(": ", s.fold(s.broken.Error())), op}
 		}
 	}
-	return ofBoth(failed)
+	return ln.ofBoth(failed)
 }
 
 // broke describes an invariant that a side has broken. sep joins the side's name to the message.
@@ -373,7 +388,7 @@ func (ln *lane) explain(op int, note string, err error) (*failure, error) {
 				failed[i] = &failure{kind, s.broke(": ", "a reply about its state is not RESP"), op}
 			}
 		}
-		return ofBoth(failed), nil
+		return ln.ofBoth(failed), nil
 	}
 	return nil, err
 }

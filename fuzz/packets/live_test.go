@@ -81,6 +81,31 @@ func TestCrashDuringReset(t *testing.T) {
 	}
 }
 
+// Once the oracle has died of its memory on one lane, no lane uses a server twice. A crash of the target alone changes nothing.
+func TestServersAreNotReusedAfterCorruption(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	lanes := openEngine(t, campaign.Env{Oracle: d, Target: d}, 2).lanes
+	prepare := func(ln *lane) (starts int) {
+		t.Helper()
+		ln.hasty, starts = true, ln.started
+		if err := ln.prepare(t.Context(), false); err != nil {
+			t.Fatal(err)
+		}
+		return ln.started - starts
+	}
+	prepare(lanes[1])
+	for _, tc := range []struct{ side, starts int }{{1, 0}, {0, 2}} {
+		prepare(lanes[0])
+		s := lanes[0].sides[tc.side]
+		_, _ = s.pipeline([]string{"DEBUG", "SEGFAULT"})
+		<-s.node.Done()
+		if f := lanes[0].cleanUp(0); f == nil || prepare(lanes[1]) != tc.starts || prepare(lanes[1]) != tc.starts {
+			t.Errorf("after a crash of the %s: %+v; want %d starts for each episode of the other lane", s.name, f, tc.starts)
+		}
+	}
+}
+
 // A master that gets its first slot while another has a replica gains the flag migrate_to, and CLUSTER RESET HARD keeps it.
 func TestStateThatSurvivesAReset(t *testing.T) {
 	longtest.Slow(t)

@@ -23,6 +23,7 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 		}
 		return nil
 	}
+	fresh, ln.spoiled = fresh || ln.spoiled || ln.corrupts.Load(), false
 	for _, s := range ln.sides {
 		fresh = fresh || s.node == nil || client.Ended(s.node) != nil || !ln.clean && s.reset() != nil
 	}

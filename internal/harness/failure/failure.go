@@ -117,6 +117,12 @@ func (s Signature) fatal() bool {
 	return s.is(crashed) || s == Hang || strings.Contains(string(s), ": resp: ")
 }
 
+// ofMemory matches a crash on a signal, a sanitizer's or the allocator's report, and a reply that is not RESP.
+var ofMemory = regexp.MustCompile(`signal:? (7|11|bus|segm)|after-free|double.free|buffer-overflow|corrupted (size|top|double)|: resp: |not RESP`)
+
+// OfMemory reports whether a failure shows that a server's memory is corrupt.
+func (s Signature) OfMemory() bool { return ofMemory.MatchString(string(s)) }
+
 func (s Signature) is(kind Signature) bool { return strings.HasPrefix(string(s), string(kind)) }
 
 // String is "lives" for a server that has not failed.
