@@ -96,8 +96,8 @@ first, and what it lacks is left out.
 A failure of the target is tried on the reference too. With --new, what both have (inherited)
 or only the reference has (fixed) is listed and does not fail.
 
-Confirming a finding can extend the campaign by half of --max-time, up to five minutes. With
---new it may always take two minutes.
+Findings are confirmed within --max-time, the worst first. The last ones may take up to 15
+seconds more, and what is left then counts as not confirmed.
 
 Exit codes:
   0  no findings, or only what a mask, a known bug of Redis or the baseline excuses
@@ -281,6 +281,9 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	if target.How == oracle.Command && target.Digest == "" {
 		target.Digest = commandDigest(target.Argv)
 	}
+	if env.Oracle != nil {
+		opts.Triage.Memory = triage.Memory{Build: buildOf(env.Oracle.Identity()), Inherited: seeds.inherited}
+	}
 	opts.Target, opts.Triage.AllowNet = target, loopback.In(ctx).Nets()
 	opts.Triage.Flags = append(opts.Triage.Flags, transport.Flags(ctx)...)
 	opts.Command = strings.Join(os.Args[min(1, len(os.Args)):], " ")
@@ -330,8 +333,23 @@ func (f *campaignFlags) writeLists(s *session, b *baseline.Baseline, target orac
 	return err
 }
 
-// seeds are the digests of all seed cases, and of those from --corpus.
-type seeds struct{ all, own string }
+// buildOf identifies a server's program and its arguments. It is empty unless both the server and a file say which build it is: the file may
+// be a script that starts any, and a server may report any id.
+func buildOf(id oracle.Identity) string {
+	if id.How == oracle.Command && id.Digest == "" {
+		id.Digest = commandDigest(id.Argv)
+	}
+	if id.BuildID == "" || id.Digest == "" {
+		return ""
+	}
+	return fmt.Sprint(evidence.Build(&id), id.Argv[min(1, len(id.Argv)):])
+}
+
+// seeds has the digests of all seed cases and of those from --corpus, and what that corpus remembers.
+type seeds struct {
+	all, own  string
+	inherited map[string]bool
+}
 
 // env returns the engine's configuration: the cases of the suite and the corpus, the baseline, and what the target lacks.
 func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate.Gate) (env campaign.Env, seeds seeds, err error) {
@@ -354,6 +372,9 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	ours := len(cases)
 	if f.corpus != "" {
 		entries, err := corpus.Read(f.corpus)
+		if err == nil {
+			seeds.inherited, err = corpus.ReadInherited(f.corpus)
+		}
 		if err != nil {
 			return env, seeds, err
 		}

@@ -63,8 +63,10 @@ func (ep Episode) Notify(what string) {
 	}
 }
 
-// The context of an episode has when the campaign's time is up, and the context in which findings are confirmed.
+// The context of an episode has when reductions end, and the context in which findings are confirmed. That of a turn has when
+// all turns must have ended.
 type (
+	endKey      struct{}
 	timeUpKey   struct{}
 	overtimeKey struct{}
 )
@@ -78,7 +80,7 @@ func Overtime(ctx context.Context) context.Context {
 	return ctx
 }
 
-// ShrinkUntil returns when an engine has to stop shrinking: after its budget, or when the campaign's time is up. An episode may go on for
+// ShrinkUntil returns when an engine has to stop shrinking: after its budget, or shortly before the time is up. An episode may go on for
 // longer than that. ctx is the episode's.
 func ShrinkUntil(ctx context.Context, budget time.Duration) time.Time {
 	end := time.Now().Add(budget)

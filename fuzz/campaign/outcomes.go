@@ -86,6 +86,9 @@ func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
 		if g.Bug != "" {
 			what += "; " + g.Bug
 		}
+		if g.Remembered {
+			what += "; remembered"
+		}
 		fmt.Fprintf(b, "%-10s %s (%d times)\n", word, safetext.Cut(what, maxShown), g.Count)
 	}
 	if withheld > 0 {

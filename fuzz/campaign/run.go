@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,13 +22,15 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// overtime is how long findings are still confirmed after the campaign's time is up. Reduction ends with the time. While the exit code
-// depends on a confirmation, or on the end of the first episode, those get half of the duration, up to maxOvertime. To find out
-// whether a failure is new, they get at least askTime, in which a cluster can run a schedule a few times.
+// After its time, a campaign may go on for half as long, between minOvertime and maxOvertime, or for all of that if only what is new counts.
+// Confirming leaves stopTime of it for the runs that it has begun. Nothing is reduced in the last of reserveShare parts of the time, up to
+// maxReserve, so that little is left by then.
 const (
-	askTime     = 2 * time.Minute
-	overtime    = 5 * time.Second
-	maxOvertime = 5 * time.Minute
+	minOvertime  = 5 * time.Second
+	maxOvertime  = 15 * time.Second
+	stopTime     = 3 * time.Second
+	reserveShare = 12
+	maxReserve   = 2 * time.Minute
 )
 
 // noOracle stands for the oracle of a campaign that has none.
@@ -84,22 +87,24 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	defer stopFiling()
 	defer context.AfterFunc(filing, r.tri.Stop)()
 	if d := r.opts.Duration; d > 0 {
-		more := min(d/2, maxOvertime)
+		now, more := time.Now(), min(d/2, maxOvertime)
 		if r.policy().OnlyNew {
-			more = max(more, askTime)
+			more = maxOvertime
 		}
+		last, confirming := d+more, d+max(0, max(minOvertime, more-stopTime)-r.opts.SetUp)
+		if end, inTurn := ctx.Value(endKey{}).(time.Time); inTurn {
+			last, confirming = min(last, end.Sub(now)), min(confirming, end.Sub(now))
+		}
+		reducing := d - min(d/reserveShare, maxReserve)
 		var release context.CancelFunc
-		running, release = context.WithTimeout(context.WithValue(running, timeUpKey{}, time.Now().Add(d)), d+more)
+		running, release = context.WithTimeout(context.WithValue(running, timeUpKey{}, now.Add(reducing)), last)
 		defer release()
-		defer time.AfterFunc(d, func() {
-			r.tri.StopReducing()
+		defer time.AfterFunc(reducing, r.tri.StopReducing).Stop()
+		defer time.AfterFunc(d, func() { // the first episode may go on
 			context.AfterFunc(r.completed, stop)
 			context.AfterFunc(r.decided, stop)
 		}).Stop()
-		if !r.policy().OnlyNew { // otherwise what is left has to be asked about, or it would be listed with what is new
-			defer time.AfterFunc(d+max(0, overtime-r.opts.SetUp), func() { context.AfterFunc(r.decided, stopFiling) }).Stop()
-		}
-		defer time.AfterFunc(d+max(0, max(overtime, more)-r.opts.SetUp), stopFiling).Stop()
+		defer time.AfterFunc(confirming, stopFiling).Stop()
 	}
 
 	var workers sync.WaitGroup
@@ -110,7 +115,7 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	r.runEpisodes(context.WithValue(running, overtimeKey{}, filing), filing)
 	r.queue.close()
 	workers.Wait()
-	if err := r.tri.Close(); err != nil {
+	if err := errors.Join(r.tri.Close(), corpus.AddInherited(filepath.Join(r.dir, "corpus"), r.tri.Learned())); err != nil {
 		r.fail(err)
 	}
 	shown()
@@ -165,6 +170,13 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	r.progress = newProgress(opts)
 	t := opts.Triage
 	t.Dir, t.OnGroup = filepath.Join(r.dir, "findings"), r.found
+	earlier, err := corpus.ReadInherited(filepath.Join(r.dir, "corpus")) // from before a resume
+	if err != nil {
+		return nil, errors.Join(err, r.log.Close())
+	}
+	t.Memory.Inherited = map[string]bool{}
+	maps.Copy(t.Memory.Inherited, opts.Triage.Memory.Inherited)
+	maps.Copy(t.Memory.Inherited, earlier)
 	r.tri = triage.New(t)
 	r.tri.Restore(r.state.Groups)
 	return r, nil

@@ -67,6 +67,9 @@ func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) 
 		return nil, err
 	}
 	out := newProgress(opts)
+	if opts.Duration > 0 {
+		ctx = context.WithValue(ctx, endKey{}, time.Now().Add(opts.Duration+maxOvertime-stopTime))
+	}
 	failed := takeTurns(ctx, all, opts, func(c *contender, d time.Duration) (*Summary, error) {
 		own := opts
 		own.Duration, own.Dir, own.Resume = d, filepath.Join(dir, enginesDir, c.name), ""

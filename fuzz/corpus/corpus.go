@@ -17,7 +17,6 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 // Entry is one case of a corpus.
@@ -82,16 +81,10 @@ func Read(dir string) ([]*Entry, error) {
 
 // Write puts an entry into a directory. An entry with the same steps is replaced.
 func Write(dir string, e *Entry) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("corpus: %w", err)
-	}
-	if err := fileutil.Replace(filepath.Join(dir, e.Name+scenario.Ext), scenario.Format(e.Case)); err != nil {
-		return fmt.Errorf("corpus: %w", err)
-	}
-	return nil
+	return write(dir, e.Name+scenario.Ext, scenario.Format(e.Case))
 }
 
-// Merge adds the entries of the other directories to dir, and returns how many were new.
+// Merge adds the entries of the other directories to dir, with what they remember, and returns how many were new.
 func Merge(dir string, folders ...string) (added int, err error) {
 	have, err := Read(dir)
 	if err != nil {
@@ -106,7 +99,8 @@ func Merge(dir string, folders ...string) (added int, err error) {
 			return added, fmt.Errorf("corpus: %w", err)
 		}
 		entries, err := Read(folder)
-		if err != nil {
+		inherited, other := ReadInherited(folder)
+		if err := cmp.Or(err, other, AddInherited(dir, inherited)); err != nil {
 			return added, err
 		}
 		for _, e := range entries {

@@ -28,6 +28,8 @@ type finding struct {
 	survival string
 	// once is set if the cause needs no confirmation, because it cannot fail the campaign.
 	once bool
+	// remembered is set if the [Memory] has ruled on it.
+	remembered bool
 	// whoever is set if it is to be reduced even if the reference has it too.
 	whoever bool
 }
@@ -90,7 +92,7 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 			small.reduced, _ = cut(small.reduced, res) // the budget may have left steps after the difference
 		}
 		t.together(ctx, &small, end)
-		if small = t.confirm(ctx, small, end, false); small.ruling() != judge.Confirmed || small.tally.Hits == 0 {
+		if small = t.confirm(ctx, small, end, false); small.ruling() != judge.Confirmed || small.tally.Hits == 0 || small.tally.OutOfTime {
 			continue
 		}
 		// The reduction may have slipped from a new crash to an old one in the same function.

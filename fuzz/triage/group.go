@@ -45,6 +45,8 @@ type Group struct {
 	// Ruling is what the other side has shown on the same input, such as "inherited". It is empty if the failure is the target's own, and for
 	// most differences. See [Group.Outcome].
 	Ruling outcome.Outcome `json:"ruling,omitempty"`
+	// Remembered is set if the first hit is inherited because the reference has failed on that very input in an earlier campaign.
+	Remembered bool `json:"remembered,omitempty"`
 	// Known is the reason why the difference is accepted, if it is.
 	Known string `json:"known,omitempty"`
 	// Bug names the bug of the reference that excuses the group, if one does. Known is then set too.

@@ -38,8 +38,8 @@ func (t *Triage) save(f *finding) (*Group, error) {
 func (t *Triage) describe(f *finding) Group {
 	g := Ruled(f.tally, f.class())
 	g.Rule(f.ruled)
-	if f.class() == judge.Fatal && f.tally.Hits == 0 && !f.once && !f.cause.Kind.OfOracle() {
-		t.withoutReplay(&g)
+	if f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime) && !f.once && !f.cause.Kind.OfOracle() {
+		t.withoutReplay(&g, f.tally.OutOfTime)
 	}
 	switch asked := f.candidate.Asked; {
 	case f.cause.Kind.OfOracle():
@@ -51,7 +51,7 @@ func (t *Triage) describe(f *finding) Group {
 	}
 	g.Kind, g.Cause, g.Title, g.Digest = f.cause.Kind, g.named(f.cause.Cause).Key(), f.cause.Title, f.result.OutputDigest
 	g.Note, g.Seed, g.Episode = f.candidate.Note, f.candidate.Seed, f.candidate.Episode
-	g.Inherited = f.candidate.Inherited()
+	g.Inherited, g.Remembered = f.candidate.Inherited(), f.remembered
 	if f.report.Tries > 0 {
 		g.Reduction = f.report.String()
 	}
@@ -80,11 +80,11 @@ func (t *Triage) describe(f *finding) Group {
 	return g
 }
 
-// withoutReplay takes the proof from a failure of the target that no input shows again, if only what is new counts. Nothing then says that
-// the reference lacks it: a corrupt heap has another signature each time.
-func (t *Triage) withoutReplay(g *Group) {
+// withoutReplay takes the proof from a failure of the target that no input shows again or whose trial was cut short, if only what is new
+// counts. Nothing then says that the reference lacks it: a corrupt heap has another signature each time.
+func (t *Triage) withoutReplay(g *Group, outOfTime bool) {
 	if t.opts.OnlyNew && !g.Ruling.IsInherited() {
-		g.Confirmed = 0
+		g.Confirmed, g.OutOfTime = 0, outOfTime
 	}
 }
 

@@ -99,6 +99,7 @@ type Options struct {
 	OnlyNew bool
 	// Unrecorded is set if the oracle is not one of the builds that were recorded. The table of bugs then only names its failures.
 	Unrecorded bool
+	Memory     Memory
 	// Dir gets one directory per group. If it is empty, nothing is saved.
 	Dir string
 	// ReduceBudget limits the reduction of one finding. Zero means [reduce.DefaultBudget].
@@ -147,6 +148,7 @@ type Triage struct {
 	incidents []*finding
 	hits      map[*Group]map[int]int // since the start or Restore, by episode
 	saved     map[*Group]Group       // as finding.json has it
+	learned   map[string]bool        // see Learned
 	runs      int
 	budget    time.Duration // of a reduction
 }
@@ -156,7 +158,7 @@ func New(opts Options) *Triage {
 	opts.Times = cmp.Or(opts.Times, DefaultTimes)
 	t := &Triage{
 		opts: opts, budget: opts.ReduceBudget,
-		byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
+		byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{}, learned: map[string]bool{},
 	}
 	t.running, t.stop = context.WithCancel(context.Background())
 	t.reducing, t.stopReducing = context.WithCancel(t.running)
@@ -389,11 +391,13 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 
 // file rules on a finding, reduces it if it may count, and returns its group.
 func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
+	digest := t.digestOf(f)
+	f.remembered = t.recalls(digest, f.candidate.Seed)
 	if f.cause.Kind.OfOracle() {
 		if err := t.askTarget(ctx, f); err != nil {
 			return nil, err
 		}
-	} else if f.candidate.shared() {
+	} else if f.candidate.shared() || f.remembered {
 		f.ruled = outcome.InheritedUnsafe
 	}
 	accepted := f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" // reduction could change only the trigger
@@ -402,6 +406,7 @@ func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
 		f.once = true
 	} else {
 		t.reduce(ctx, f)
+		t.remember(digest, f)
 	}
 	return t.save(f)
 }

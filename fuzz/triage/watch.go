@@ -163,7 +163,7 @@ func (t *Triage) Close() error {
 		if HasFailed(t.opts.Oracle, f.signature) { // there is no input to ask with
 			g.Rule(outcome.InheritedUnsafe)
 		}
-		t.withoutReplay(&g)
+		t.withoutReplay(&g, false)
 		_, err := t.saveSubject(Candidate{Episode: noEpisode}, f.Cause, &Investigation{
 			Group: g, Result: &verdict.Result{Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: time.Now()},
 			Files: []evidence.File{{Name: "target.log", Data: []byte(f.log)}}, Replay: func(string) string { return "" },

@@ -1,0 +1,79 @@
+package campaign_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// suspect takes a time to be dismissed as noise.
+type suspect time.Duration
+
+func (suspect) Cause() cause.Cause { return cause.Cause{Kind: cause.Invariant, Core: "suspect"} }
+
+func (s suspect) Investigate(ctx, _ context.Context, _ int) (*triage.Investigation, error) {
+	tally := judge.Tally{Noise: 1}
+	select {
+	case <-time.After(time.Duration(s)):
+	case <-ctx.Done():
+		tally = judge.Tally{OutOfTime: true}
+	}
+	return &triage.Investigation{
+		Group: triage.Ruled(tally, judge.Broken), Result: triage.ResultOf(s, [32]byte{}, time.Now()),
+		Files: []evidence.File{{Name: "input"}}, Replay: func(string) string { return "replay" },
+	}, nil
+}
+
+// lateEngine has episodes of a second, and reports a suspect when it is stopped.
+type lateEngine struct{ suspect }
+
+func (lateEngine) Name() string { return "late" }
+
+func (e lateEngine) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	select {
+	case <-time.After(time.Second + time.Microsecond):
+		return campaign.Stats{Commands: 1}, nil, nil
+	case <-ctx.Done():
+		return campaign.Stats{}, []triage.Candidate{{Subject: e.suspect}}, ctx.Err()
+	}
+}
+
+// Three minutes end within 200 s on the bubble's clock, for one fuzzer and for five. What could not be confirmed by then is counted.
+func TestMaxTimeIsTheTime(t *testing.T) {
+	for _, tc := range []struct {
+		engines []string
+		needs   time.Duration
+		took    time.Duration
+		want    outcome.Outcome
+	}{
+		{nil, 10 * time.Second, 190 * time.Second, outcome.Varies},
+		{nil, time.Hour, 192 * time.Second, outcome.Unconfirmed},
+		{[]string{"a", "b", "c", "d", "e"}, time.Hour, 192 * time.Second, outcome.Unconfirmed},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o, began := options(t, quiet()), time.Now()
+			o.Execs, o.Duration, o.Triage.OnlyNew = 0, 3*time.Minute, true
+			turn := func(ctx context.Context, _ string, o campaign.Options) (*campaign.Summary, error) {
+				return campaign.Run(ctx, lateEngine{suspect(tc.needs)}, o)
+			}
+			var sum *campaign.Summary
+			var err error
+			if tc.engines == nil {
+				sum, err = turn(t.Context(), "", o)
+			} else {
+				sum, err = campaign.RunInTurns(t.Context(), tc.engines, turn, o)
+			}
+			if took := time.Since(began); err != nil || took != tc.took || sum.Outcomes.Steps[tc.want] != max(1, len(tc.engines)) {
+				t.Errorf("%+v: after %v: %v, %v", tc, took, sum.Outcomes, err)
+			}
+		})
+	}
+}

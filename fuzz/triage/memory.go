@@ -1,0 +1,56 @@
+package triage
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"hash/crc32"
+	"maps"
+)
+
+// Memory says on which inputs a reference is known to fail as the target does. It spares the reference those runs, and nothing else: the
+// target still gets every input, and another input, an earlier step or another signature is another failure.
+type Memory struct {
+	// Build identifies the reference. If it is empty, nothing is remembered.
+	Build string
+	// Inherited is by the digest of a failure. It is not changed.
+	Inherited map[string]bool
+}
+
+// recheckEvery is how many remembered failures there are for each about which a campaign asks again. Its seed chooses them.
+const recheckEvery = 8
+
+// digestOf identifies the failure of a finding, with the steps that lead to it. It is empty if that cannot be remembered.
+func (t *Triage) digestOf(f *finding) string {
+	if t.opts.Memory.Build == "" || !t.asksReference(f) || f.cause.busy {
+		return ""
+	}
+	c, _ := cut(f.original, f.result)
+	h := sha256.New()
+	fmt.Fprintln(h, t.opts.Memory.Build, t.opts.Flags, f.cause.signature, f.candidate.runSeed(), c.Header.Login, c.Header.TargetOnly)
+	for _, st := range c.Steps() {
+		fmt.Fprintln(h, st.Text())
+	}
+	return fmt.Sprintf("%x", h.Sum(nil)[:16])
+}
+
+// recalls reports whether a failure is known to be inherited, and is not due to be checked again.
+func (t *Triage) recalls(digest string, seed uint64) bool {
+	return t.opts.Memory.Inherited[digest] && (uint64(crc32.ChecksumIEEE([]byte(digest)))+seed)%recheckEvery != 0
+}
+
+// remember notes what the reference has done with the input of a failure.
+func (t *Triage) remember(digest string, f *finding) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	shared := f.ruled.IsInherited() && f.tally.Shared > 0
+	if digest != "" && (shared || t.opts.Memory.Inherited[digest] && !f.tally.OutOfTime) {
+		t.learned[digest] = shared
+	}
+}
+
+// Learned returns what is to be added to [Memory].Inherited.
+func (t *Triage) Learned() map[string]bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.learned)
+}
