@@ -63,8 +63,10 @@ func (ep Episode) Notify(what string) {
 	}
 }
 
-// The context of an episode has when the campaign's time is up, and the context in which findings are confirmed.
+// The context of an episode has when reductions end, and the context in which findings are confirmed. That of a turn has when
+// all turns must have ended.
 type (
+	endKey      struct{}
 	timeUpKey   struct{}
 	overtimeKey struct{}
 )
@@ -78,7 +80,7 @@ func Overtime(ctx context.Context) context.Context {
 	return ctx
 }
 
-// ShrinkUntil returns when an engine has to stop shrinking: after its budget, or when the campaign's time is up. An episode may go on for
+// ShrinkUntil returns when an engine has to stop shrinking: after its budget, or shortly before the time is up. An episode may go on for
 // longer than that. ctx is the episode's.
 func ShrinkUntil(ctx context.Context, budget time.Duration) time.Time {
 	end := time.Now().Add(budget)
@@ -116,6 +118,8 @@ type Stats struct {
 	Stopped uint64
 	// Facts has the outcomes of the facts and measurements that do not differ. One that differs is a candidate.
 	Facts outcome.Tally
+	// Ruled has the outcomes of the inputs on which the judge has ruled already, and that are neither equal, masked nor candidates.
+	Ruled outcome.Tally
 	// Held counts the inputs that were not sent because they are unsafe for the oracle, by reason.
 	Held map[string]uint64
 	// Bugs counts the answers that a bug of the reference excuses, by its name.
@@ -154,6 +158,7 @@ func (s *Stats) Add(part *Stats) {
 	s.Stopped += part.Stopped
 	s.Cut += part.Cut
 	s.Facts.Merge(part.Facts)
+	s.Ruled.Merge(part.Ruled)
 	addCounts(&s.Held, part.Held)
 	addCounts(&s.Bugs, part.Bugs)
 	addCounts(&s.Accepted, part.Accepted)
