@@ -37,14 +37,8 @@ deadline: 3m
 // Sheets returns the cases that send what either of two builds lists. It does not matter which of them is which. lacks has the features
 // that one lacks. There are no cases for a server that slotdiff does not start, or if neither lists its commands.
 func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (cases []*scenario.Case, err error) {
-	var both [2]tables
-	for i, d := range builds {
-		if !d.Capabilities().Has(oracle.CapFresh) {
-			return nil, nil
-		}
-		both[i] = ask(ctx, d, withHabits)
-	}
-	if len(both[0].catalog.All)+len(both[1].catalog.All) == 0 {
+	both, ok := askBoth(ctx, builds)
+	if !ok {
 		return nil, nil
 	}
 	kinds := kindsOf(both)

@@ -15,11 +15,8 @@ import (
 
 // ForSweep returns the [Sheets] as the sweep draws them. Its own mixtures take the place of the fixed ones.
 func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (m cases.Matrix) {
-	if !builds[0].Capabilities().Has(oracle.CapFresh) || !builds[1].Capabilities().Has(oracle.CapFresh) {
-		return m
-	}
-	both := [2]tables{ask(ctx, builds[0], withHabits), ask(ctx, builds[1], withHabits)}
-	if len(both[0].catalog.All)+len(both[1].catalog.All) == 0 {
+	both, ok := askBoth(ctx, builds)
+	if !ok {
 		return m
 	}
 	kinds := kindsOf(both)

@@ -84,10 +84,14 @@ func directiveVariants(both [2]tables, lacks feature.Set) (out []variant) {
 			}
 			continue
 		}
-		hash := int(crc32.ChecksumIEEE([]byte(name)) >> 1)
+		family := name
+		if strings.HasPrefix(name, ioThreads) { // the switches of the threads do nothing without them
+			family = ioThreads
+		}
+		hash := int(crc32.ChecksumIEEE([]byte(family)) >> 1)
 		for i := range mixtures {
 			// Each position has one mixture for sure, and a choice about half of the others. Threads spin, so they get no more.
-			if at := (hash + i) % mixtures; at < len(a.others) || hash>>(8+i)&1 == 1 && name != ioThreads {
+			if at := (hash + i) % mixtures; at < len(a.others) || hash>>(8+i)&1 == 1 && family != ioThreads {
 				out[i].set(name, a.others[at%len(a.others)], atStart)
 			}
 		}

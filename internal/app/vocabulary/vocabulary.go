@@ -80,7 +80,8 @@ func compare(theirs, ours listing, used set) *evidence.Names {
 	return n
 }
 
-func ask(ctx context.Context, d oracle.Driver, level detail) (t tables) {
+// ask starts a node. guesses are names of directives that it may hide.
+func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) (t tables) {
 	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
 		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: cmdgen.NewCatalog(nil, nil)}
@@ -114,6 +115,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail) (t tables) {
 	}
 	if level >= withHabits {
 		do := sessionOf(ctx, n)
+		t.directives.addHidden(do, guesses)
 		t.hints = hintsOf(do, t.catalog)
 		t.modes = modesOf(do, t)
 		t.keepsExpired = string(do([]string{"DEBUG", "SET-ACTIVE-EXPIRE", "0"})[0].Str) == "OK"

@@ -1,0 +1,62 @@
+package vocabulary
+
+import (
+	"context"
+	"debug/elf"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// CONFIG GET * leaves out the directives that a server hides, but it answers for each by name. The names are among its program's strings.
+
+// askBoth returns the tables of two builds. Each is asked for the names in both programs, so it is enough if one of them can be read.
+// ok is false if slotdiff does not start one of them, or if neither lists its commands.
+func askBoth(ctx context.Context, builds [2]oracle.Driver) (both [2]tables, ok bool) {
+	if !builds[0].Capabilities().Has(oracle.CapFresh) || !builds[1].Capabilities().Has(oracle.CapFresh) {
+		return both, false
+	}
+	names := set{}
+	for _, word := range slices.Concat(builds[0].Identity().Argv, builds[1].Identity().Argv) {
+		for _, name := range compoundNames(word) {
+			names[name] = true
+		}
+	}
+	guesses := slices.Sorted(maps.Keys(names))
+	both = [2]tables{ask(ctx, builds[0], withHabits, guesses...), ask(ctx, builds[1], withHabits, guesses...)}
+	return both, len(both[0].catalog.All)+len(both[1].catalog.All) > 0
+}
+
+var compoundName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)+$`)
+
+// compoundNames returns the constant C strings of a program that could name a directive. A file that is no ELF program has none.
+func compoundNames(path string) []string {
+	f, err := elf.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	var constants []byte
+	if section := f.Section(".rodata"); section != nil {
+		constants, _ = section.Data() // what cannot be read has no names
+	}
+	return slices.DeleteFunc(strings.Split(string(constants), "\x00"), func(s string) bool { return !compoundName.MatchString(s) })
+}
+
+// addHidden adds the guesses that the server knows to its listed directives.
+func (l *listing) addHidden(do session, guesses []string) {
+	var questions [][]string
+	for _, name := range guesses {
+		if l.err == nil && !l.names[name] {
+			questions = append(questions, []string{"CONFIG", "GET", name})
+		}
+	}
+	for i, reply := range do(questions...) {
+		if name := questions[i][2]; len(reply.Elems) == 2 && string(reply.Elems[0].Str) == name {
+			l.names[name], l.reply.Elems = true, append(l.reply.Elems, reply.Elems...)
+		}
+	}
+}
