@@ -1,18 +1,43 @@
 package doctor
 
 import (
+	"context"
+	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // examine returns what doctor says of a scripted server, for two cases that it can set up and two that wait for its cluster to be up.
 func examine(t *testing.T, answers map[string]string) string {
+	t.Helper()
+	return examineSlow(t, answers, 0)
+}
+
+// slow is a server that does not start in time unless the limits are stretched by a factor.
+type slow struct {
+	oracle.Driver
+	factor int
+}
+
+func (s slow) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
+	if slowdown.Factor(ctx) < s.factor {
+		addr := netip.MustParseAddrPort("127.0.0.1:16400") // it says that the server was launched, and is never dialed
+		return nil, &oracle.StartError{Node: spec.Name, Stage: "wait for readiness", Cause: context.DeadlineExceeded, Addr: addr}
+	}
+	return s.Driver.Start(ctx, spec)
+}
+
+// examineSlow is examine for a server that has become slow by a factor after the probe.
+func examineSlow(t *testing.T, answers map[string]string, factor int) string {
 	t.Helper()
 	const (
 		start = "node a\n----\nok\n\n"
@@ -33,7 +58,7 @@ func examine(t *testing.T, answers map[string]string) string {
 	run := func(flags ...string) string { return "run " + strings.Join(flags, " ") }
 	progress := NewProgress(func(string) {})
 	defer progress.Stop()
-	if err := Write(t.Context(), &out, runner.Config{Target: target, Probed: &runner.Probed{Server: *server}}, cases, run, progress); err != nil {
+	if err := Write(t.Context(), &out, runner.Config{Target: slow{target, factor}, Probed: &runner.Probed{Server: *server}}, cases, run, progress); err != nil {
 		t.Fatal(err)
 	}
 	return strings.Join(strings.Fields(out.String()), " ")
@@ -74,5 +99,16 @@ func TestCrashIsNoSetUp(t *testing.T) {
 	got := examine(t, map[string]string{"CLUSTER ADDSLOTS 0": "+OK\r\n", "CLUSTER ADDSLOTSRANGE 1 16383": "+OK\r\n", "CLUSTER ADDSLOTSRANGE 0 16383": "die"})
 	if !strings.Contains(got, "2 crash at a CLUSTER ADDSLOTSRANGE") || !strings.Contains(got, "routing 4 2") {
 		t.Error(got)
+	}
+}
+
+// Only a server that more patience helps is called slow, and the next command then has the flag.
+func TestNamesSlowdownForASlowServer(t *testing.T) {
+	answers := map[string]string{"CLUSTER ADDSLOTS 0": "+OK\r\n", "CLUSTER ADDSLOTSRANGE 0 16383": "+OK\r\n", "CLUSTER INFO": "$18\r\ncluster_state:ok\r\n\r\n"}
+	named := regexp.MustCompile(`all were built.* It is slow: some set-ups work only with --slowdown 5\. Next: run .*--slowdown 5`)
+	for factor, helps := range map[int]bool{0: false, 3: true, 100: false} {
+		if got := examineSlow(t, answers, factor); named.MatchString(got) != helps || strings.Contains(got, "--slowdown") != helps {
+			t.Errorf("%d times slower: %s", factor, got)
+		}
 	}
 }
