@@ -82,7 +82,7 @@ func (u *untested) check(ctx context.Context, target oracle.Driver) error {
 	if u.store == nil {
 		return nil
 	}
-	if servers, _ := u.store.Servers(); servers == 0 {
+	if servers, _, _ := u.store.Servers(); servers == 0 {
 		return fmt.Errorf("%s needs a target that slotdiff starts as a process, such as cmd:./my-server", u.flag())
 	}
 	return prefixed(u.flag()+": "+target.Identity().Short(), linecov.Check(ctx, u.store))
@@ -135,7 +135,8 @@ func (u *untested) measure(ctx context.Context, dir *evidence.Run, c *evidence.C
 	}
 	root, _ := linecov.Root(ctx, ".") // outside a repository the paths stay absolute
 	dir.AddLcov(profile.Lcov(root))
-	c.Servers, c.Lost = u.store.Servers()
+	c.Servers, c.Crashed, c.Unexplained = u.store.Servers()
+	c.Lost = c.Crashed + c.Unexplained
 	if u.base == nil {
 		return nil
 	}

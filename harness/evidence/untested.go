@@ -24,6 +24,9 @@ type Coverage struct {
 	// Servers is how many of the target's servers ran. What Lost of them ran is not counted.
 	Servers int `json:"servers"`
 	Lost    int `json:"lost"`
+	// Crashed of those could write no counters, because they crashed. Unexplained are the others.
+	Crashed     int `json:"crashed"`
+	Unexplained int `json:"unexplained"`
 	// Error says why the counters or the changes could not be read. Missing names the shards of a merged run that are not counted,
 	// with blanks between them.
 	Error   string `json:"error,omitempty"`
@@ -130,7 +133,8 @@ func better(a, b *Names) *Names {
 
 // add leaves out the changes of a shard that was compared with another commit, and reports whether all of the shard counts.
 func (c *Coverage) add(other *Coverage) bool {
-	c.Servers, c.Lost = c.Servers+other.Servers, c.Lost+other.Lost
+	c.Servers, c.Lost, c.Crashed = c.Servers+other.Servers, c.Lost+other.Lost, c.Crashed+other.Crashed
+	c.Unexplained = c.Lost - c.Crashed // a shard of an earlier release has only Lost
 	c.Error, c.Missing = cmp.Or(c.Error, other.Error), c.Missing+" "+other.Missing
 	if c.Changes == nil {
 		c.Changes = other.Changes

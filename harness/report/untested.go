@@ -41,9 +41,9 @@ func coverageDoubts(s *evidence.Summary) (parts []untestedPart) {
 	if c.Error != "" {
 		parts = append(parts, untestedPart{Text: "Measuring the coverage failed:", Items: []string{c.Error}})
 	}
-	if c.Lost > 0 {
-		parts = append(parts, untestedPart{Text: fmt.Sprintf("%s lacks the coverage of %d of %s, whose counters were lost in a crash or could not be read.",
-			evidence.LcovFile, c.Lost, plural(c.Servers, "server"))})
+	if lost := c.Lost - c.Crashed; lost > 0 {
+		parts = append(parts, untestedPart{Text: fmt.Sprintf("%s lacks the coverage of %d of %s, whose counters were not written or could not be read.",
+			evidence.LcovFile, lost, plural(c.Servers, "server"))})
 	}
 	switch missing := strings.Fields(c.Missing); {
 	case len(missing) > 0:
@@ -63,6 +63,10 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 	}
 	if parts == nil {
 		parts, never = []untestedPart{{Text: fmt.Sprintf("%s has the coverage of all %s.", evidence.LcovFile, plural(c.Servers, "server"))}}, "never ran"
+		if c.Crashed > 0 {
+			parts[0].Text = fmt.Sprintf("%s has the coverage of %s, and not of %d that crashed.", evidence.LcovFile, plural(c.Servers-c.Crashed, "server"), c.Crashed)
+			never = "never ran, crashes aside"
+		}
 	}
 	changes := c.Changes
 	if changes == nil {

@@ -34,9 +34,19 @@ func TestUntested(t *testing.T) {
 	}
 }
 
+func TestCrashesAreNoLossOfCounters(t *testing.T) {
+	changes := &evidence.Changes{Lines: 2, Gaps: []evidence.Gap{{File: "a.c", Lines: []int{3}}}}
+	c := &evidence.Coverage{Servers: 5, Lost: 2, Crashed: 2, Changes: changes}
+	parts := coverageParts(&evidence.Summary{Untested: &evidence.Untested{Coverage: c}})
+	if len(parts) != 2 || parts[0].Urgent || !strings.HasSuffix(parts[0].Text, "of 3 servers, and not of 2 that crashed.") ||
+		!strings.HasSuffix(parts[1].Text, "1 never ran, crashes aside:") {
+		t.Errorf("%+v", parts)
+	}
+}
+
 func TestIncompleteCoverageSaysSo(t *testing.T) {
 	for want, spoil := range map[string]func(*evidence.Summary, *evidence.Coverage){
-		"lacks the coverage of 1 of 2 servers":      func(_ *evidence.Summary, c *evidence.Coverage) { c.Lost = 1 },
+		"lacks the coverage of 1 of 2 servers":      func(_ *evidence.Summary, c *evidence.Coverage) { c.Lost, c.Crashed = 2, 1 },
 		"Measuring the coverage failed: `gcov: no`": func(_ *evidence.Summary, c *evidence.Coverage) { c.Error = "gcov: no" },
 		"coverage of 1 shard is missing: `2/4`":     func(_ *evidence.Summary, c *evidence.Coverage) { c.Missing = "2/4" },
 		"lacks the cases that did not run":          func(s *evidence.Summary, _ *evidence.Coverage) { s.Interrupted = true },

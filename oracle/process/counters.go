@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/internal/base/counters"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // keepCounters chooses the store for the servers' coverage counters, if there is one, and points their environment to it.
@@ -26,7 +27,7 @@ func (d *Driver) flushCounters() error {
 		return nil
 	}
 	d.ownsCounters = false
-	if all, lost := d.counters.Servers(); lost > 0 && d.opt.Progress != nil {
+	if all, _, lost := d.counters.Servers(); lost > 0 && d.opt.Progress != nil {
 		d.opt.Progress(fmt.Sprintf("the coverage counters of %d of %d servers were lost", lost, all))
 	}
 	if _, err := d.counters.Flush(context.Background()); !errors.Is(err, counters.ErrNone) {
@@ -35,24 +36,37 @@ func (d *Driver) flushCounters() error {
 	return nil
 }
 
-// saveCounters is called before the server is killed, also if it has ended by itself. The caller holds the node's Ops.
-func (inc *incarnation) saveCounters() {
+// saveCounters is called before the server is killed, also if it has ended by itself. The caller holds the node's Ops, and calls count
+// after the kill: only then is it known how a server ended that was just about to.
+func (inc *incarnation) saveCounters() (count func()) {
 	store := inc.node.d.counters
 	if store == nil || inc.counted {
-		return
+		return func() {}
 	}
 	inc.counted = true
-	survived := false
+	saved := false
 	switch {
 	case inc.host == nil && inc.hasEnded():
-		// Other codes are those of a Go panic, or of a shell whose server got a signal.
-		survived = inc.status == "exit status 0" || inc.status == "exit status 1"
 	case inc.family != nil:
 		for _, p := range inc.family.Members() {
-			survived = store.Save(p.PID) || survived
+			saved = store.Save(p.PID) || saved
 		}
 	default:
-		survived = store.Save(inc.cmd.Process.Pid)
+		saved = store.Save(inc.cmd.Process.Pid)
 	}
-	store.Ended(survived)
+	return func() { store.Ended(inc.fate(saved)) }
+}
+
+func (inc *incarnation) fate(saved bool) counters.Fate {
+	switch {
+	case saved:
+		return counters.Kept
+	case inc.host != nil || !inc.hasEnded() || inc.status == "signal: killed": // no crash sends that, whatever the log says
+		return counters.Lost
+	case inc.status == "exit status 0" || inc.status == "exit status 1": // other codes are those of a Go panic, or of a shell whose server got a signal
+		return counters.Kept
+	case oracle.NewExitError(inc.node.Name(), inc.status, inc.log()).Crashed:
+		return counters.Crashed
+	}
+	return counters.Lost
 }

@@ -88,7 +88,8 @@ func (n *node) kill() error {
 	if inc == nil {
 		return nil
 	}
-	inc.saveCounters()
+	count := inc.saveCounters()
+	defer count()
 	if err := inc.kill(); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name(), err)
 	}

@@ -38,7 +38,8 @@ func (n *node) KillParent() error {
 		return slices.ContainsFunc(children, func(c proc.Status) bool { return c.PID == p.PID })
 	})
 	n.hasOrphans = true
-	inc.saveCounters()
+	count := inc.saveCounters()
+	defer count()
 	inc.mu.Lock()
 	inc.wanted, inc.sparesChildren = true, true
 	inc.mu.Unlock()

@@ -23,11 +23,11 @@ import (
 type Store struct {
 	dir string
 
-	mu            sync.Mutex
-	programs      map[string]*program // by path; nil for one without counters
-	servers, lost int
-	problem       error // the first reason why a program's counters could not be read
-	uncollected   error // the first failure of Collect
+	mu          sync.Mutex
+	programs    map[string]*program // by path; nil for one without counters
+	ended       [Lost + 1]int       // servers, by what became of their counters
+	problem     error               // the first reason why a program's counters could not be read
+	uncollected error               // the first failure of Collect
 }
 
 // New returns a store that adds to the files in dir, which must be an absolute path.
@@ -113,21 +113,28 @@ func (s *Store) program(path string) (p *program, err error) {
 	return p, err
 }
 
-// Ended records that a server has ended, and whether its counters were saved or written.
-func (s *Store) Ended(survived bool) {
+// Fate says what became of a server's counters.
+type Fate int
+
+// The fates.
+const (
+	Kept    Fate = iota // they were saved, or the server wrote them
+	Crashed             // the server crashed, and so wrote none
+	Lost                // they are missing for any other reason
+)
+
+// Ended records that a server has ended.
+func (s *Store) Ended(f Fate) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.servers++
-	if !survived {
-		s.lost++
-	}
+	s.ended[f]++
 }
 
-// Servers returns how many servers have ended, and how many of them took their counters along.
-func (s *Store) Servers() (all, lost int) {
+// Servers returns how many servers have ended, how many of them crashed, and how many others took their counters along.
+func (s *Store) Servers() (all, crashed, lost int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.servers, s.lost
+	return s.ended[Kept] + s.ended[Crashed] + s.ended[Lost], s.ended[Crashed], s.ended[Lost]
 }
 
 // ErrNone means that no process had counters.
