@@ -30,7 +30,7 @@ type finding struct {
 	hits   evidence.Hits // nil for a case without a cause
 	causes []string      // their keys
 	change bool          // it is a change between two releases
-	lead   [2]int        // its precedence and the cases that it blocks; zero leaves it in the order of its severity
+	lead   [3]int        // its precedence, 1 for a set-up that stops clients too, and the cases that it blocks; zero leaves it in place
 	apart  string        // where it first shows, if another finding has the same title
 }
 

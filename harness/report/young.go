@@ -16,7 +16,11 @@ import (
 // maxBlockers is how many failed set-ups come before the differences.
 const maxBlockers = 3
 
-// leadWithWorst moves up, behind the crashes, what stops clients and then the set-ups that keep most cases from running.
+// formsClusters matches the commands without which a client such as redis-cli cannot form a cluster or migrate a slot.
+var formsClusters = regexp.MustCompile(`^CLUSTER (ADDSLOTS|ADDSLOTSRANGE|MEET|REPLICATE|SETSLOT)$`)
+
+// leadWithWorst moves up, behind the crashes, what stops clients and then the set-ups that keep most cases from running. A set-up in
+// which one of [formsClusters] is refused does both, so it precedes those that stop only cases.
 func leadWithWorst(list []finding) {
 	var counts []int
 	for i := range list {
@@ -30,11 +34,14 @@ func leadWithWorst(list []finding) {
 	for i := range list {
 		switch f, n := &list[i], counts[i]; {
 		case f.fatal:
-			f.lead = [2]int{3}
+			f.lead = [3]int{3}
 		case f.severity == causekey.Routing && f.count > 1 && causekey.Parse(f.causes[0]).ShowsWhereKeysAre(): // one case may be an odd one
-			f.lead = [2]int{2}
+			f.lead = [3]int{2}
 		case n >= least:
-			f.lead = [2]int{1, n}
+			f.lead = [3]int{1, 0, n}
+			if h, _ := f.blocks(); formsClusters.MatchString(h.Subject) && strings.HasPrefix(h.Got, "-") {
+				f.lead[1] = 1
+			}
 		}
 	}
 	slices.SortStableFunc(list, func(a, b finding) int { return slices.Compare(b.lead[:], a.lead[:]) })

@@ -29,6 +29,7 @@ func TestFirstScreenOfAYoungServer(t *testing.T) {
 	add(9, false, "DEL: integer, not -CLUSTERDOWN", "a DEL k", "-CLUSTERDOWN", ":0")
 	add(3, true, "CLUSTER MEET: -ERR no, not +OK", "a CLUSTER MEET h 1", "+OK", "-ERR no")
 	add(5, true, "CLUSTER SETSLOT: -ERR syntax error, not +OK", "a CLUSTER SETSLOT 1 IMPORTING $p.id", "+OK", "-ERR syntax error")
+	add(7, true, "wait CLUSTER INFO: cluster_size", "wait a", "cluster_size:2", "cluster_size:3")
 	add(1, false, "CLUSTER SLOTS: array of another value", "a CLUSTER SLOTS", "*0", everySlot)
 	add(1, false, "CLUSTER SLOTS: last slot of another value", "a CLUSTER SLOTS", strings.Replace(everySlot, "16383", "99", 1), everySlot)
 	var got []string
@@ -38,6 +39,7 @@ func TestFirstScreenOfAYoungServer(t *testing.T) {
 	want := "CLUSTER SLOTS lists slots that the node does not own\n" +
 		"CLUSTER SETSLOT IMPORTING is refused, which stops 5 cases: -ERR syntax error\n" +
 		"CLUSTER MEET is refused, which stops 3 cases: -ERR no\n" +
+		"CLUSTER INFO is wrong, which stops 7 cases: cluster_size:3, not cluster_size:2\n" +
 		"Commands are executed on a node that does not serve their keys: DEL, GET"
 	if text := strings.Join(got, "\n"); text != want {
 		t.Errorf("got\n%s\nwant\n%s", text, want)
