@@ -28,22 +28,32 @@ type member struct{ name, value string }
 // otherMembers names a piece by the members that one answer has in addition. What differs in the others is named too.
 func (s *splitter) otherMembers(p *piece, want, got []string, path []int) {
 	command := cmp.Or(shownBy[s.command], s.command)
-	w, g, lacks, extra := partition(members(command, want, path), members(command, got, path), func(m member) string { return m.name })
+	all := members(command, want, path)
+	w, g, lacks, extra := partition(all, members(command, got, path), func(m member) string { return m.name })
 	if len(w) == 0 || !slices.EqualFunc(w, g, func(a, b member) bool { return a.name == b.name }) || (lacks == nil) == (extra == nil) {
 		return
+	}
+	named, common := new(splitter), &splitter{command: command, refusals: s.refusals}
+	named.fields(nil, "", lacks, extra)
+	p.elements = named.pieces[0].parts()
+	for at, m := range all {
+		if command != "CLUSTER SLOTS" { // a member has the path that it has once both answers have all
+			at = 2*at + 1
+		}
+		lines, own := strings.Split(m.value, "\n"), append(slices.Clip(path), at)
+		if i := slices.Index(w, m); i < 0 {
+			p.elements = append(p.elements, s.emptied(lines, own)...)
+		} else if m != g[i] {
+			common.item(lines, strings.Split(g[i].value, "\n"), own, "field "+m.name)
+		}
+	}
+	for i := range common.pieces {
+		p.elements = append(p.elements, common.pieces[i].parts()...)
 	}
 	if !slices.Equal(w, g) && !slices.Contains(namedFields, command) {
 		return
 	}
-	common := &splitter{command: command}
-	for i := range w {
-		if w[i] != g[i] {
-			common.item(strings.Split(w[i].value, "\n"), strings.Split(g[i].value, "\n"), append(slices.Clip(path), 2*i+1), "field "+w[i].name)
-		}
-	}
 	p.members = common.pieces
-	named := new(splitter)
-	named.fields(nil, "", lacks, extra)
 	p.want, p.got = named.pieces[0].want, named.pieces[0].got
 	p.joined = causekey.Key{Kind: causekey.Divergence, Subject: command, Got: named.pieces[0].class}
 }

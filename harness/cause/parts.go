@@ -76,7 +76,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 	byMember := map[string][]verdict.Cause{}
 	for _, a := range differingParts(c, res, step) {
 		after := sync.OnceValue(func() string { return trigger(c, cmp.Or(a.multi, step.Line)) })
-		for _, p := range split(a.name, a.want, a.got) {
+		for _, p := range split(a.name, a.want, a.got, step.Target.Refusals) {
 			v := general
 			key := causekey.Key{Kind: string(Divergence), Subject: a.name, Got: p.class}
 			switch {
@@ -102,7 +102,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+unknown, true
 			}
 			v.Value = fingerprint(fmt.Sprint(a.index)+strings.Join(a.cells, ""), p.value)
-			v.Parts = partsOf(&a, &p, v, step.Target.NoCommand || step.Target.Unexecuted != "")
+			v.Parts = partsOf(&a, &p, v, step.Target)
 			if a.cell != nil {
 				v.Cell = a.shownCell()
 				v.Title += fmt.Sprintf("; for %s in the situation %s", v.Cell.Call, v.Cell.Situation)
@@ -123,17 +123,16 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 	return out
 }
 
-// partsOf returns [verdict.Cause].Parts for a piece of an answer, whose cause is v. noCommand says that the target has answered with its
-// sentence for what it does not have.
-func partsOf(a *part, p *piece, v verdict.Cause, noCommand bool) string {
+// partsOf returns [verdict.Cause].Parts for a piece of an answer, whose cause is v.
+func partsOf(a *part, p *piece, v verdict.Cause, target *verdict.Answer) string {
+	noCommand := target.NoCommand || target.Unexecuted != ""
 	parts, first := p.parts(), strings.Join(a.got[:min(1, len(a.got))], "")
-	code, refuses := causekey.ErrorCode(errorText(first))
+	_, refuses := causekey.ErrorCode(errorText(first))
+	lacksOption := !v.Follows && causekey.SeverityOf(v.Key) == causekey.Missing && !unknownValue(first)
 	switch {
-	case refuses && (noCommand || lineClass(first) == unknown || !v.Follows && causekey.SeverityOf(v.Key) == causekey.Missing):
+	case refuses && (noCommand || lacksOption || saysMissing(first, target.Refusals)):
 		parts = []causekey.Part{{Size: causekey.Whole, Value: causekey.Absent}}
 	case parts[0].Size == causekey.Slight || p.subject != "" || len(a.want) == 0 || a.want[0] == first:
-	case code != "" && len(a.got) == 1: // a wrong error is no worse in other words
-		parts[0] = causekey.Part{Size: causekey.Whole, Value: fingerprint(fingerprint(a.want...), code, fmt.Sprint(quotedRedirect.FindAllString(first, -1)))}
 	default:
 		parts[0].Size = causekey.Whole
 	}
@@ -147,16 +146,14 @@ func partsOf(a *part, p *piece, v verdict.Cause, noCommand bool) string {
 	return b.String()
 }
 
-// parts takes a piece apart into its fields and their values.
+// parts takes a piece apart into its fields, words and values.
 func (p *piece) parts() (out []causekey.Part) {
 	k := causekey.Key{Got: cmp.Or(p.joined.Got, p.class)}
 	switch {
-	case p.reworded != "": // one wrong sentence is as good as another
-		return []causekey.Part{{Size: causekey.Slight, Value: fingerprint(p.want)}}
-	case p.joined.Subject == causekey.AnyAddress:
-		return []causekey.Part{{Size: causekey.Slight, Value: fingerprint(p.value)}}
-	case !k.OfFields() && p.elements != nil:
+	case p.elements != nil:
 		return slices.Clone(p.elements)
+	case p.reworded != "" || p.joined.Subject == causekey.AnyAddress:
+		return []causekey.Part{{Size: causekey.Slight, Value: fingerprint(p.value)}}
 	case !k.OfFields():
 		return []causekey.Part{{Size: causekey.Inner, Value: fingerprint(p.value)}}
 	}
@@ -166,9 +163,6 @@ func (p *piece) parts() (out []causekey.Part) {
 	}
 	for name := range strings.SplitSeq(names, ",") {
 		out = append(out, causekey.Part{Size: causekey.Slight, Value: fingerprint(side, name)})
-	}
-	for i := range p.members {
-		out = append(out, p.members[i].parts()...)
 	}
 	return out
 }

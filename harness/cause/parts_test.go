@@ -154,11 +154,67 @@ func TestPartsOfACloserAnswer(t *testing.T) {
 		{"*0", "*2\n  :1\n  :2", "*1\n  :1", true},
 		{"$text\n| a:1\n| b:1\n| c:1", "$text\n| a:1", "$text\n| a:1\n| b:1", true},
 		{"-ERR no such slot", "-ERR unknown command 'x'", "-ERR unknown subcommand 'x'", true},
-		{want, "-ERR bad typ", "-ERR bad type", true},
+		{want, "-ERR bad typ", "-ERR bad type", false},
+		{want, "-ERR unknown command 'x'", "-ERR unknown subcommand 'x'", true},
+		{want, "-ERR syntax error", "-ERR unknown option", true},
+		{want, "-ERR syntax error", "-ERR Unknown node", false},
+		{want, "-ERR unknown command 'x'", "-ERR out of memory", false},
+		{"-WRONGTYPE no list", "-ERR bad value", "-ERR out of memory", false},
 		{want, "-ERR bad type", "-WRONGTYPE bad type", false},
 		{want, "-MOVED 1 $p.addr", "-MOVED 2 $p.addr", false},
-		{"-ERR no such slot", "-ERR bad typ", "-ERR bad type", true},
+		{"-ERR no such slot", "-ERR bad typ", "-ERR bad type", false},
+		{"-ERR no such slot", "-ERR bad slot", "-ERR no slot", true},
+		{"-ERR no such slot", "-ERR no such slot here, sorry", "-ERR no such slot here,", true},
+		{"-ERR no such slot", "-ERR no slot", "-ERR slot", false},
+		{"-ERR no such slot", "-ERR no slot", "-ERR no such key", false},
+		{"-ERR no such slot", "-ERR no slot", "-ERR slot no", false},
+		{"-ERR no such slot", "-ERR no slot", "-ERR no no slot", false},
+		{"*2\n  -ERR no slot\n  -ERR no slot", "*2\n  -ERR slot\n  -ERR no slot", "*2\n  -ERR no slot\n  -ERR slot", false},
+		{want, "*3\n  :1\n  -ERR unknown command 'x'\n  :3", "*3\n  :1\n  -ERR unknown command x\n  :3", true},
+		{want, "*3\n  :1\n  -ERR unknown command 'x'\n  :3", "*3\n  -ERR unknown command 'x'\n  :2\n  :3", false},
+		{"*2\n  :1\n  *2\n    :2\n    :3", "*1\n  :1", "*2\n  :1\n  *1\n    :2", true},
+		{"*2\n  :1\n  *2\n    :2\n    :3", "*1\n  :1", "*2\n  :1\n  *1\n    :9", false},
 		{"-ERR no such slot", "-ERR no slot", "-ERR unknown command 'x'", false},
+	} {
+		before := of(tc.want, tc.before)
+		if closer := !slices.ContainsFunc(of(tc.want, tc.after), func(p string) bool { return !slices.Contains(before, p) }); closer != tc.closer {
+			t.Errorf("%q after %q: closer is %t", tc.after, tc.before, closer)
+		}
+	}
+}
+
+// A member that was missing may come as an empty aggregate, and what is wrong with the others stays the same part.
+func TestPartsOfAnAddedMember(t *testing.T) {
+	const (
+		hostname = "*2\n        \"hostname\"\n        \"h\""
+		asMap    = "%1\n        \"hostname\"\n        \"h\""
+	)
+	slots := func(port, metadata string) string {
+		node := "\n      \"h\"\n      :" + port + "\n      \"$p.id\""
+		if metadata == "" {
+			return "*1\n  *3\n    :0\n    :99\n    *3" + node
+		}
+		return "*1\n  *3\n    :0\n    :99\n    *4" + node + "\n      " + metadata
+	}
+	of := func(want, got string) (all []string) {
+		for _, v := range parts(t, "a CLUSTER SLOTS", want, got) {
+			all = append(all, strings.Fields(v.Parts)...)
+		}
+		return all
+	}
+	for _, tc := range []struct {
+		want, before, after string
+		closer              bool
+	}{
+		{slots("1", hostname), slots("1", ""), slots("1", "*0"), true},
+		{slots("1", asMap), slots("1", ""), slots("1", "%0"), true},
+		{slots("1", hostname), slots("2", ""), slots("2", "*0"), true},
+		{slots("1", "*0"), slots("2", ""), slots("1", ""), true},
+		{slots("1", hostname), slots("1", "*0"), slots("1", ""), false},
+		{slots("1", hostname), slots("2", ""), slots("3", "*0"), false},
+		{slots("1", hostname), slots("1", ""), slots("1", strings.Replace(hostname, `"h"`, `"x"`, 1)), false},
+		{slots("1", asMap), slots("1", ""), slots("1", "*0"), false},
+		{slots("1", "*0"), slots("1", ""), slots("1", hostname), false},
 	} {
 		before := of(tc.want, tc.before)
 		if closer := !slices.ContainsFunc(of(tc.want, tc.after), func(p string) bool { return !slices.Contains(before, p) }); closer != tc.closer {

@@ -23,7 +23,8 @@ type piece struct {
 	joined causekey.Key
 	// members has the differences among the members that both answers have, if joined is about those that only one has.
 	members []piece
-	// elements has the parts of two aggregates of different lengths: each position that only one has, and what differs at the others.
+	// elements has its parts, if there are several: the words of a sentence, or the members and positions that only one of two aggregates
+	// has, and what differs at the others.
 	elements []causekey.Part
 }
 
@@ -55,10 +56,11 @@ func isTextHeader(line string) bool {
 
 // splitter collects the pieces of one pair of answers.
 type splitter struct {
-	command string // without the verb that repeats or reads it
-	packet  bool
-	inside  string // "in array ", for everything below the first line
-	pieces  []piece
+	command  string // without the verb that repeats or reads it
+	packet   bool
+	inside   string   // "in array ", for everything below the first line
+	refusals []string // see [saysMissing]
+	pieces   []piece
 }
 
 // Limits that keep a huge answer cheap. Beyond them the rest is one piece.
@@ -68,8 +70,8 @@ const (
 )
 
 // split lists the parts in which two answers to a command differ.
-func split(what string, want, got []string) []piece {
-	s := &splitter{command: causekey.Key{Subject: what}.Command(), packet: packetVerb(what)}
+func split(what string, want, got, refusals []string) []piece {
+	s := &splitter{command: causekey.Key{Subject: what}.Command(), packet: packetVerb(what), refusals: refusals}
 	if len(want) > 0 {
 		s.inside = within(want)
 	}
@@ -143,14 +145,45 @@ func (s *splitter) rest(want, got []string, path []int, name string) {
 	}
 	versionOfEmpty(&p)
 	s.otherMembers(&p, want, got, path)
-	p.elements = s.elements(want, got, path, name)
+	if p.elements == nil {
+		p.elements = s.elements(want, got, path, name)
+	}
+	if p.elements == nil {
+		p.elements = s.refused(want, got, path)
+	}
+	if p.elements == nil && p.reworded != "" {
+		p.elements = wrongWords(want[0], got[0], path)
+	}
 	s.add(path, p)
+}
+
+// refused returns the parts of lines among which one says that a command is missing, without its words. It returns nil if none does.
+func (s *splitter) refused(want, got []string, path []int) []causekey.Part {
+	plain := slices.Clone(got)
+	for i, line := range got {
+		if saysMissing(line, s.refusals) && !slices.Contains(want, line) {
+			plain[i] = line[:indentOf(line)+1]
+		}
+	}
+	if slices.Equal(plain, got) {
+		return nil
+	}
+	value := fingerprint(fmt.Sprint(path), fingerprint(want...), fingerprint(plain...))
+	return []causekey.Part{{Size: causekey.Inner, Value: value}, {Size: causekey.Inner, Value: causekey.Absent}}
+}
+
+// emptied returns the parts that a missing item would have as an empty aggregate, which is closer.
+func (s *splitter) emptied(want item, path []int) []causekey.Part {
+	return s.elements(want, []string{want[0][:min(len(want[0]), indentOf(want[0])+1)] + "0"}, path, "")
 }
 
 // elements returns [piece].elements, or nil for other lines and for too many parts. The first is the last to go as the lengths converge.
 func (s *splitter) elements(want, got []string, path []int, name string) (out []causekey.Part) {
 	const maxElements = 32
-	if len(path) > maxDepth || len(items(want)) != 1 || len(items(got)) != 1 || !isArray(want) || !isArray(got) || want[0] == got[0] {
+	if len(path) > maxDepth || len(items(want)) != 1 || len(items(got)) != 1 || want[0] == got[0] {
+		return nil
+	}
+	if class := lineClass(want[0]); class != lineClass(got[0]) || class != "array" && class != "map" {
 		return nil
 	}
 	w, g := items(want[1:]), items(got[1:])
@@ -160,11 +193,12 @@ func (s *splitter) elements(want, got []string, path []int, name string) (out []
 	common := min(len(w), len(g))
 	for i := len(w) - 1; i >= common; i-- {
 		out = append(out, causekey.Part{Size: causekey.Inner, Value: fingerprint(fmt.Sprint(path, "lacks", i))})
+		out = append(out, s.emptied(w[i], append(slices.Clip(path), i))...)
 	}
 	for i := common; i < len(g); i++ {
 		out = append(out, causekey.Part{Size: causekey.Inner, Value: fingerprint(fmt.Sprint(path, "extra", i))})
 	}
-	inner := &splitter{command: s.command, packet: s.packet}
+	inner := &splitter{command: s.command, packet: s.packet, refusals: s.refusals}
 	inner.list(w[:common], g[:common], path, name)
 	for i := range inner.pieces {
 		out = append(out, inner.pieces[i].parts()...)

@@ -1,12 +1,14 @@
 package cause
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -25,6 +27,43 @@ func sameError(want, got string) bool {
 	return wantCode != "" && wantCode == gotCode &&
 		slices.Equal(quotedRedirect.FindAllString(want, -1), quotedRedirect.FindAllString(got, -1))
 }
+
+// wrongWords returns the parts of a reworded error: each word that only one sentence has, and the order of the others if that differs. So
+// a sentence has only parts of another if it is closer to the reference's. The end of a long sentence is one word.
+func wrongWords(want, got string, path []int) (out []causekey.Part) {
+	const maxWords = 48
+	numbered := func(line string) (words []string) {
+		seen := map[string]int{}
+		for _, word := range strings.SplitN(errorText(line), " ", maxWords) {
+			seen[word]++
+			words = append(words, word+" "+strconv.Itoa(seen[word]))
+		}
+		return words
+	}
+	w, g, lacks, extra := partition(numbered(want), numbered(got), func(word string) string { return word })
+	if !slices.Equal(w, g) {
+		extra = append(extra, strings.Join(g, " "))
+	}
+	for _, word := range append(lacks, extra...) {
+		out = append(out, causekey.Part{Size: causekey.Slight, Value: fingerprint(fmt.Sprint(path), want, word)})
+	}
+	return out
+}
+
+// saysMissing reports whether a line is the refusal of an unknown command, or quotes one, as a script does. refusals is
+// [verdict.Answer].Refusals.
+func saysMissing(line string, refusals []string) bool {
+	lower := strings.ToLower(safetext.Prefix(line, maxLine))
+	return lineClass(line) == unknown || slices.ContainsFunc(refusals, func(phrase string) bool { return strings.Contains(lower, phrase) })
+}
+
+// unknownValue reports whether an error calls something unknown that is no part of the syntax, such as a node.
+func unknownValue(line string) bool {
+	line = strings.ToLower(line)
+	return strings.Contains(line, "unknown") && !ofSyntax.MatchString(line)
+}
+
+var ofSyntax = regexp.MustCompile(`command|option|argument|parameter|syntax|supported|implemented`)
 
 // errorText returns a line without its indentation, and without the quotes that the text form puts around unusual errors.
 func errorText(line string) string {

@@ -34,6 +34,8 @@ type Answer struct {
 	Lacks string
 	// NoCommand is set if Lines is the error that this server gives for any command or subcommand that it does not have.
 	NoCommand bool
+	// Refusals are the lower-case phrases of those errors, by which a reply that quotes one is recognized.
+	Refusals []string
 	// Unexecuted names the command that a wait was for, if the server does not have it. Its refusal is still unread.
 	Unexecuted string
 	// Surplus is set if the connection held a further reply, although only one command had been sent.

@@ -45,6 +45,8 @@ type Server struct {
 	Problems []string
 	// Slowdown is how many times longer than usual to wait for the server, going by the probe's own timings. It is at least 1.
 	Slowdown int
+	// Refusals are the lower-case phrases with which the server refuses unknown commands and subcommands.
+	Refusals []string
 
 	// unknown has the server's refusal of an unknown subcommand, by command, and under "" that of an unknown command.
 	unknown map[string]sentence

@@ -53,6 +53,13 @@ func (p *prober) askUnknown(ctx context.Context) {
 		}
 		before, after, named := strings.Cut(text, madeUp)
 		p.found.unknown[containers[i]] = sentence{before, after, named}
+		_, bare, _ := strings.Cut(before, " ") // a script may leave out the code
+		for _, phrase := range []string{bare, before, after} {
+			if phrase = strings.TrimFunc(phrase, separates); strings.Contains(phrase, " ") {
+				p.found.Refusals = append(p.found.Refusals, phrase)
+				break
+			}
+		}
 	}
 }
 

@@ -169,7 +169,7 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 	}
 	remarks := Remarks{Unreadable: out.unreadable, LastLogLine: s.lastLogLine}
 	a.Lacks, a.Surplus, a.NoCommand = out.lacks, out.surplus, s.server.NoCommand(out.Kind, out.Lines)
-	a.Unexecuted, a.Filtered = out.unexecuted, s.filtered(st, out)
+	a.Refusals, a.Unexecuted, a.Filtered = s.server.Refusals, out.unexecuted, s.filtered(st, out)
 	var need *oracle.NeedError
 	switch {
 	case errors.As(err, &need):
