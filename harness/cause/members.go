@@ -94,17 +94,13 @@ func separate(causes []verdict.Cause, byExact map[string][]verdict.Cause) (out [
 
 // members reads lines as a node of CLUSTER SLOTS, as pairs of names and values, or as name:value lines. It returns nil for anything else.
 func members(command string, lines []string, path []int) (out []member) {
-	list := items(lines)
-	isAggregate := len(list) == 1 && (isArray(lines) || lineClass(lines[0]) == "map")
-	if isAggregate {
-		list = items(lines[1:])
-	}
+	list := items(lines[min(1, len(lines)):])
 	switch {
-	case isAggregate && command == "CLUSTER SLOTS" && len(path) == 3 && len(list) <= len(slotsNode):
+	case isAggregate(lines) && command == "CLUSTER SLOTS" && len(path) == 3 && len(list) <= len(slotsNode):
 		for i, it := range list {
 			out = append(out, member{slotsNode[i], strings.Join(it, "\n")})
 		}
-	case isAggregate && slices.Contains(namedFields, command) && len(list)%2 == 0:
+	case isAggregate(lines) && slices.Contains(namedFields, command) && len(list)%2 == 0:
 		for pair := range slices.Chunk(list, 2) {
 			out = append(out, member{strings.Trim(pair[0][0], ` "+`), strings.Join(pair[1], "\n")})
 		}

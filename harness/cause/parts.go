@@ -125,12 +125,12 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 
 // partsOf returns [verdict.Cause].Parts for a piece of an answer, whose cause is v.
 func partsOf(a *part, p *piece, v verdict.Cause, target *verdict.Answer) string {
-	noCommand := target.NoCommand || target.Unexecuted != ""
 	parts, first := p.parts(), strings.Join(a.got[:min(1, len(a.got))], "")
 	_, refuses := causekey.ErrorCode(errorText(first))
-	lacksOption := !v.Follows && causekey.SeverityOf(v.Key) == causekey.Missing && !unknownValue(first)
+	unknownValue := strings.Contains(strings.ToLower(first), "unknown") && !ofSyntax.MatchString(first)
+	lacksOption := !v.Follows && causekey.SeverityOf(v.Key) == causekey.Missing && !unknownValue
 	switch {
-	case refuses && (noCommand || lacksOption || saysMissing(first, target.Refusals)):
+	case refuses && (target.NoCommand || target.Unexecuted != "" || lacksOption || saysMissing(first, target.Refusals)):
 		parts = []causekey.Part{{Size: causekey.Whole, Value: causekey.Absent}}
 	case parts[0].Size == causekey.Slight || p.subject != "" || len(a.want) == 0 || a.want[0] == first:
 	default:

@@ -213,7 +213,10 @@ func TestPartsOfAnAddedMember(t *testing.T) {
 		{slots("1", hostname), slots("1", "*0"), slots("1", ""), false},
 		{slots("1", hostname), slots("2", ""), slots("3", "*0"), false},
 		{slots("1", hostname), slots("1", ""), slots("1", strings.Replace(hostname, `"h"`, `"x"`, 1)), false},
-		{slots("1", asMap), slots("1", ""), slots("1", "*0"), false},
+		{slots("1", "%0"), slots("1", ""), slots("1", "*0"), true},
+		{slots("1", asMap), slots("1", "%0"), slots("1", "*0"), false},
+		{slots("1", "*0"), slots("1", ""), slots("1", "%0"), false},
+		{slots("1", "*0"), slots("1", ""), slots("1", ":0"), false},
 		{slots("1", "*0"), slots("1", ""), slots("1", hostname), false},
 	} {
 		before := of(tc.want, tc.before)

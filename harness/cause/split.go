@@ -59,7 +59,7 @@ type splitter struct {
 	command  string // without the verb that repeats or reads it
 	packet   bool
 	inside   string   // "in array ", for everything below the first line
-	refusals []string // see [saysMissing]
+	refusals []string // [verdict.Answer].Refusals
 	pieces   []piece
 }
 
@@ -144,10 +144,8 @@ func (s *splitter) rest(want, got []string, path []int, name string) {
 		p.class = s.inside + d.class
 	}
 	versionOfEmpty(&p)
+	p.elements = s.elements(want, got, path, name)
 	s.otherMembers(&p, want, got, path)
-	if p.elements == nil {
-		p.elements = s.elements(want, got, path, name)
-	}
 	if p.elements == nil {
 		p.elements = s.refused(want, got, path)
 	}
@@ -172,18 +170,15 @@ func (s *splitter) refused(want, got []string, path []int) []causekey.Part {
 	return []causekey.Part{{Size: causekey.Inner, Value: value}, {Size: causekey.Inner, Value: causekey.Absent}}
 }
 
-// emptied returns the parts that a missing item would have as an empty aggregate, which is closer.
+// emptied returns the parts that a missing item would have as an empty array, which is closer. That is also a map's form in RESP2.
 func (s *splitter) emptied(want item, path []int) []causekey.Part {
-	return s.elements(want, []string{want[0][:min(len(want[0]), indentOf(want[0])+1)] + "0"}, path, "")
+	return s.elements(want, []string{"*0"}, path, "")
 }
 
 // elements returns [piece].elements, or nil for other lines and for too many parts. The first is the last to go as the lengths converge.
 func (s *splitter) elements(want, got []string, path []int, name string) (out []causekey.Part) {
 	const maxElements = 32
-	if len(path) > maxDepth || len(items(want)) != 1 || len(items(got)) != 1 || want[0] == got[0] {
-		return nil
-	}
-	if class := lineClass(want[0]); class != lineClass(got[0]) || class != "array" && class != "map" {
+	if len(path) > maxDepth || !isAggregate(want) || !isAggregate(got) || want[0] == got[0] {
 		return nil
 	}
 	w, g := items(want[1:]), items(got[1:])
@@ -198,12 +193,19 @@ func (s *splitter) elements(want, got []string, path []int, name string) (out []
 	for i := common; i < len(g); i++ {
 		out = append(out, causekey.Part{Size: causekey.Inner, Value: fingerprint(fmt.Sprint(path, "extra", i))})
 	}
+	if isArray(want) != isArray(got) {
+		out = append(out, causekey.Part{Size: causekey.Inner, Value: fingerprint(fmt.Sprint(path, "type"))})
+	}
 	inner := &splitter{command: s.command, packet: s.packet, refusals: s.refusals}
 	inner.list(w[:common], g[:common], path, name)
 	for i := range inner.pieces {
 		out = append(out, inner.pieces[i].parts()...)
 	}
 	return out
+}
+
+func isAggregate(l []string) bool {
+	return len(items(l)) == 1 && (isArray(l) || lineClass(l[0]) == "map")
 }
 
 // another ends the class of two values of one type.

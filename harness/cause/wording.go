@@ -50,20 +50,14 @@ func wrongWords(want, got string, path []int) (out []causekey.Part) {
 	return out
 }
 
-// saysMissing reports whether a line is the refusal of an unknown command, or quotes one, as a script does. refusals is
-// [verdict.Answer].Refusals.
-func saysMissing(line string, refusals []string) bool {
+// saysMissing reports whether a line is the refusal of an unknown command, or quotes one, as a script does, in one of the phrases.
+func saysMissing(line string, phrases []string) bool {
 	lower := strings.ToLower(safetext.Prefix(line, maxLine))
-	return lineClass(line) == unknown || slices.ContainsFunc(refusals, func(phrase string) bool { return strings.Contains(lower, phrase) })
+	return lineClass(line) == unknown || slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(lower, phrase) })
 }
 
-// unknownValue reports whether an error calls something unknown that is no part of the syntax, such as a node.
-func unknownValue(line string) bool {
-	line = strings.ToLower(line)
-	return strings.Contains(line, "unknown") && !ofSyntax.MatchString(line)
-}
-
-var ofSyntax = regexp.MustCompile(`command|option|argument|parameter|syntax|supported|implemented`)
+// ofSyntax matches an error about the form of a call. One that calls anything else unknown, such as a node, refuses no option.
+var ofSyntax = regexp.MustCompile(`(?i)command|option|argument|parameter|syntax|supported|implemented`)
 
 // errorText returns a line without its indentation, and without the quotes that the text form puts around unusual errors.
 func errorText(line string) string {

@@ -64,7 +64,8 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 	if parts == nil {
 		parts, never = []untestedPart{{Text: fmt.Sprintf("%s has the coverage of all %s.", evidence.LcovFile, plural(c.Servers, "server"))}}, "never ran"
 		if c.Crashed > 0 {
-			parts[0].Text = fmt.Sprintf("%s has the coverage of %s, and not of %d that crashed.", evidence.LcovFile, plural(c.Servers-c.Crashed, "server"), c.Crashed)
+			kept := plural(c.Servers-c.Crashed, "server")
+			parts[0].Text = fmt.Sprintf("%s has the coverage of %s, and not of %d that crashed.", evidence.LcovFile, kept, c.Crashed)
 			never = "never ran, crashes aside"
 		}
 	}

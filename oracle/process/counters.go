@@ -63,7 +63,7 @@ func (inc *incarnation) fate(saved bool) counters.Fate {
 		return counters.Kept
 	case inc.host != nil || !inc.hasEnded() || inc.status == "signal: killed": // no crash sends that, whatever the log says
 		return counters.Lost
-	case inc.status == "exit status 0" || inc.status == "exit status 1": // other codes are those of a Go panic, or of a shell whose server got a signal
+	case inc.status == "exit status 0" || inc.status == "exit status 1": // a Go panic, or a signal behind a shell, has another code
 		return counters.Kept
 	case oracle.NewExitError(inc.node.Name(), inc.status, inc.log()).Crashed:
 		return counters.Crashed
