@@ -13,7 +13,7 @@ import (
 func TestMergeKeepsWhatNoShardTested(t *testing.T) {
 	shard := func(name string, commands *Names, gaps ...Gap) string {
 		dir := shardDir(t, at, name+"/2", func(s *Summary) {
-			s.Untested = &Untested{Coverage: &Coverage{Servers: 3, Lost: 1, Changes: &Changes{Since: "abc", Lines: 9, Gaps: gaps}}, Commands: commands}
+			s.Untested = &Untested{Coverage: &Coverage{Servers: 3, Lost: 2, Crashed: 1, Changes: &Changes{Since: "abc", Lines: 9, Gaps: gaps}}, Commands: commands}
 		}, result(verdict.Pass, "redirect/"+name))
 		setuptest.Write(t, filepath.Join(dir, LcovFile), "end_of_record\n")
 		return dir
@@ -23,7 +23,9 @@ func TestMergeKeepsWhatNoShardTested(t *testing.T) {
 		shard("1", &Names{Error: "timeout"}, Gap{"a.c", "f", []int{1, 2, 3, 5, 6}}, Gap{"b.c", "g", []int{7}}),
 		shard("2", listed, Gap{"a.c", "f", []int{2, 3, 4, 6, 7}}))
 	want := &Untested{
-		Coverage: &Coverage{Servers: 6, Lost: 2, Changes: &Changes{Since: "abc", Lines: 9, Gaps: []Gap{{"a.c", "f", []int{2, 3, 6}}}}},
+		Coverage: &Coverage{
+			Servers: 6, Lost: 4, Crashed: 2, Unexplained: 2, Changes: &Changes{Since: "abc", Lines: 9, Gaps: []Gap{{"a.c", "f", []int{2, 3, 6}}}},
+		},
 		Commands: listed,
 	}
 	if diff := cmp.Diff(want, s.Untested); diff != "" {
