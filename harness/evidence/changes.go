@@ -105,7 +105,7 @@ func (h *Hit) changeMarks(id string, all survey) []string {
 		if strings.HasPrefix(k.Got, causekey.LacksFields) {
 			names = h.Want
 		}
-		return []string{id, "the field " + names[:strings.IndexAny(names+",", ",:")]}
+		return []string{id, fieldMark(names)}
 	case k.Subject == causekey.AnyError:
 		return h.wordingMarks(id, all)
 	case k.InView():
@@ -118,6 +118,14 @@ func (h *Hit) changeMarks(id string, all survey) []string {
 		return h.stateMarks(id)
 	}
 	return append(h.stateMarks(id), fmt.Sprint(k.Command(), causekey.Options(args)))
+}
+
+// family matches the first two words of a longer name.
+var family = regexp.MustCompile(`^[a-z]+[-_][a-z]+[-_]`)
+
+// fieldMark returns the mark of the first field in a line or a list, which it shares with the others of its family.
+func fieldMark(text string) string {
+	return "the field " + cmp.Or(family.FindString(text), text[:strings.IndexAny(text+",", ",:")])
 }
 
 // stateMarks adds to a mark those by which two steps show one change of the state: the same words change, the same fact moves the same
@@ -155,6 +163,11 @@ var compound = regexp.MustCompile(`[a-z]{2,}([-_][a-z]{2,})+`)
 // nameMarks returns a mark for each such name that only one answer has in the part that a hit is about. An error only quotes names.
 func (h *Hit) nameMarks() (marks []string) {
 	want, got := h.Want, h.Got
+	for _, text := range []string{want, got} {
+		if name, missing := strings.CutSuffix(text, " is missing"); missing { // a filter has asked for the field
+			return []string{fieldMark(name)}
+		}
+	}
 	if strings.HasPrefix(want, "*") && strings.HasPrefix(got, "*") { // the difference is among the elements
 		_, _, w, g := h.step().Sides()
 		want, got = strings.Join(w, " "), strings.Join(g, " ")

@@ -78,6 +78,11 @@ func TestChangesBetweenReleases(t *testing.T) {
 		{"one script", []string{script + `x')" 0|"0"|"5"`, script + `x')" 0|"0"|"7"`}, 1},
 		{"two scripts", []string{script + `x')" 0|"0"|"5"`, script + `y')" 0|"0"|"5"`}, 2},
 		{"another node, and another port", []string{port + ":$q.port|:$r.port", port + ":$a.port|:$a.freeport"}, 2},
+		{"fields of one family", []string{
+			"INFO: extra fields io_bytes_in|INFO||io_bytes_in:0", "INFO: extra fields io_bytes_out|INFO||io_bytes_out:0",
+			"INFO: word 1 after PING|INFO|io_bytes_all is missing|io_bytes_all:3",
+		}, 1},
+		{"and of two", []string{"INFO: extra fields io_bytes_in|INFO||io_bytes_in:0", "INFO: extra fields io_calls_in|INFO||io_calls_in:0"}, 2},
 		{"one edit", []string{"any error: wording of -ERR a||a in Redis|a in Valkey", "any error: wording of -ERR b||b in Redis|b in Valkey"}, 1},
 		{"two edits", []string{"any error: wording of -ERR a||-ERR a|-ERR b", "any error: wording of -ERR a||-ERR a|-ERR c"}, 2},
 	} {

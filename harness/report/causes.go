@@ -66,11 +66,21 @@ func findings(s *evidence.Summary) []finding {
 	out := ofEntries(s, s.Entries(func(h evidence.Hit) bool {
 		return h.Of.Rank() != evidence.KnownCause && (!h.Known || h.Of.Known != "")
 	}))
+	shown := map[*evidence.CaseEntry]bool{}
+	for _, f := range out {
+		for _, h := range f.hits {
+			shown[h.In] = true
+		}
+	}
 	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown} {
 		for i := range s.Cases {
-			if c := &s.Cases[i]; c.Verdict == v && len(c.Causes) == 0 && (c.Cause != evidence.Withheld || c.Ruling == "") {
-				out = append(out, finding{label: strings.ToUpper(string(v)), class: v, title: firstLine(c.Cause), count: 1, first: c})
+			c := &s.Cases[i]
+			// What follows from an accepted difference has its cause, but can still be new.
+			newEffect := slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Follows && !d.Known })
+			if c.Verdict != v || shown[c] || len(c.Causes) > 0 && !newEffect || c.Cause == evidence.Withheld && c.Ruling != "" {
+				continue
 			}
+			out = append(out, finding{label: strings.ToUpper(string(v)), class: v, title: firstLine(c.Cause), count: 1, first: c})
 		}
 	}
 	if !s.BetweenReleases() {
@@ -109,6 +119,9 @@ func (f *finding) titled(title string) string {
 // Of a row, it returns the cell as if that were the step.
 func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 	phase, step := badStep(f.first, f.line)
+	if f.hits != nil && f.line == 0 && f.hits[0].Subject == causekey.Snapshot {
+		phase, step = finalSnapshot(f.first)
+	}
 	if step == nil || !f.isCell() {
 		return phase, step
 	}
@@ -131,6 +144,17 @@ func badStep(c *evidence.CaseEntry, line int) (*evidence.Phase, *evidence.StepEn
 			if line > 0 && p.Bad[j].Line == line {
 				return p, &p.Bad[j]
 			}
+		}
+	}
+	return c.FirstBad()
+}
+
+// finalSnapshot returns the snapshot at the end of a case, which has no line, or else the step that decided the case.
+func finalSnapshot(c *evidence.CaseEntry) (*evidence.Phase, *evidence.StepEntry) {
+	for i := range c.Phases {
+		p := &c.Phases[i]
+		if j := slices.IndexFunc(p.Bad, func(s evidence.StepEntry) bool { return s.Line == 0 && s.Text == causekey.Snapshot }); j >= 0 {
+			return p, &p.Bad[j]
 		}
 	}
 	return c.FirstBad()

@@ -48,3 +48,28 @@ func TestFirstScreenOfAYoungServer(t *testing.T) {
 		t.Errorf("an empty map %s", text)
 	}
 }
+
+func TestNewEffectOfAnAcceptedDifferenceIsShown(t *testing.T) {
+	const key = "divergence CLUSTER SETSLOT: -ERR unknown command"
+	got := findings(&evidence.Summary{
+		Causes: []evidence.CauseEntry{{Cause: key, Case: "x/y", Known: "not written yet"}},
+		Cases: []evidence.CaseEntry{{
+			Case: "x/y", Verdict: verdict.Fail, Cause: "line 9: the state is fail", Causes: []string{key},
+			Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 2, Known: true}, {Cause: key, Title: "t", Line: 9, Follows: true}},
+		}},
+	})
+	if len(got) != 1 || got[0].title != "line 9: the state is fail" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestFinalSnapshotIsShownAfterAnotherDifference(t *testing.T) {
+	bad := []evidence.StepEntry{{Line: 4, Text: "a PING", Verdict: verdict.Fail}, {Text: causekey.Snapshot, Verdict: verdict.Fail}}
+	f := finding{
+		first: &evidence.CaseEntry{Verdict: verdict.Fail, Phases: []evidence.Phase{{Bad: bad}}},
+		hits:  evidence.Hits{{Difference: evidence.Difference{Subject: causekey.Snapshot}}},
+	}
+	if _, step := f.step(); step.Text != causekey.Snapshot {
+		t.Errorf("got %+v", step)
+	}
+}
