@@ -63,6 +63,23 @@ func ofBoth(f [2]*failure) *failure {
 	return target
 }
 
+// ofBoth is [ofBoth] for the lane's own servers. If the oracle is among those that have failed, neither is used again.
+func (ln *lane) ofBoth(failed [2]*failure) *failure {
+	if f := failed[0]; f != nil {
+		ln.spoiled = true
+		if f.failed.OfMemory() {
+			ln.corrupts.Store(true)
+		}
+	}
+	return ofBoth(failed)
+}
+
+// broke describes an invariant that a side has broken. sep joins the side's name to the message.
+func (s *side) broke(sep, message string) difference {
+	first, _, _ := strings.Cut(message, "\n") // the rest is a file
+	return difference{text: s.name + sep + message, failed: failures.Invariant(first)}
+}
+
 // how is the key of an inherited failure: its text without its side and its values.
 func (f *failure) how() string {
 	first, _, _ := strings.Cut(f.text, "\n")

@@ -273,17 +273,6 @@ func (ln *lane) health(op int, note string) *failure {
 	return ln.ofBoth(failed)
 }
 
-// ofBoth is [ofBoth] for the lane's own servers. If the oracle is among those that have failed, neither is used again.
-func (ln *lane) ofBoth(failed [2]*failure) *failure {
-	if f := failed[0]; f != nil {
-		ln.spoiled = true
-		if f.failed.OfMemory() {
-			ln.corrupts.Store(true)
-		}
-	}
-	return ofBoth(failed)
-}
-
 // settleTime is how long two states may take to converge.
 const settleTime = 2 * time.Second
 
@@ -334,12 +323,6 @@ func (ln *lane) corruption(op int) *failure {
 		}
 	}
 	return ln.ofBoth(failed)
-}
-
-// broke describes an invariant that a side has broken. sep joins the side's name to the message.
-func (s *side) broke(sep, message string) difference {
-	first, _, _ := strings.Cut(message, "\n") // the rest is a file
-	return difference{text: s.name + sep + message, failed: failures.Invariant(first)}
 }
 
 // look compares the views in the middle of an episode.
