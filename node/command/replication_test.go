@@ -1,6 +1,7 @@
 package command
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -38,6 +39,47 @@ func TestReplicaInTrouble(t *testing.T) {
 		}()
 		if text, _ := ends.(FatalReplay); string(text) != tc.ends || !strings.Contains(strings.Join(r.host.log, "\n"), tc.log) {
 			t.Errorf("%q with the disk error %q: it ends with %v and logs %q", tc.directive, tc.logError, ends, r.host.log)
+		}
+	}
+}
+
+// The replies are those of Redis 8.6.3, whose cron runs once a second and so starts the transfer up to a second earlier or later.
+func TestDisklessSyncDelay(t *testing.T) {
+	const eof, full = "REPLCONF capa eof", "+FULLRESYNC "
+	for name, tc := range map[string]struct {
+		directive, capa string
+		waits           int64 // in ms
+		then            []string
+	}{
+		"default":        {"", eof, 5000, nil},
+		"without eof":    {"", "REPLCONF capa psync2", 0, nil},
+		"from disk":      {"repl-diskless-sync no", eof, 0, nil},
+		"no delay":       {"repl-diskless-sync-delay 0", eof, 0, nil},
+		"lowered":        {"repl-diskless-sync-delay 100", eof, 2500, []string{"CONFIG SET repl-diskless-sync-delay 0"}},
+		"enough of them": {"repl-diskless-sync-max-replicas 2", eof, 2500, []string{eof, "PSYNC ? -1"}},
+	} {
+		r := newRig(t, tc.directive)
+		r.e.downstream.CanSnapshot = true
+		send := func(who string, commands ...string) {
+			for _, command := range commands {
+				r.take(who)
+				r.execute(who, bytesOf(strings.Fields(command)))
+			}
+		}
+		send("replica", tc.capa, "PSYNC ? -1")
+		if tc.waits > 0 {
+			r.run("a SET b v => +OK")
+			r.advance(tc.waits - 100)
+			r.expect("INFO replication stats", "connected_slaves:1\r", ",state=wait_bgsave,offset=0,lag=0,", "sync_full:1\r")
+			if got, want := r.take("replica"), strings.Repeat("\n", int(tc.waits-100)/1000); got != want {
+				t.Errorf("%s: while it waits, the replica gets %q, want %q", name, got, want)
+			}
+			send("other", tc.then...)
+			r.advance(100)
+		}
+		if got, want := r.take("replica"), fmt.Sprint(full, r.e.downstream.Backlog.ID, " ", r.e.downstream.Backlog.Offset, "\r\n"); got != want ||
+			r.client("replica").Repl.Pending != nil {
+			t.Errorf("%s: after %d ms, the replica gets %q, want %q and no earlier write", name, tc.waits, got, want)
 		}
 	}
 }

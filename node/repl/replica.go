@@ -114,8 +114,13 @@ const (
 // NewReplica returns a Replica that has no master.
 func NewReplica(h *Backlog) *Replica { return &Replica{backlog: h, Synced: -1} }
 
-// State returns the state of the link.
-func (r *Replica) State() State { return r.state }
+// State returns the state of the link. The handshake lasts until the RDB channel has had its +FULLRESYNC.
+func (r *Replica) State() State {
+	if r.state == Sync && r.rdbChannel && r.step <= psyncReply {
+		return Handshake
+	}
+	return r.state
+}
 
 // Receiving reports whether a snapshot is arriving.
 func (r *Replica) Receiving() bool { return r.state == Sync && r.step == snapshotBody }

@@ -41,7 +41,7 @@ func launch(t testing.TB, main func(ctx context.Context, args []string, stdout, 
 	done := make(chan int, 1)
 	args = append([]string{
 		"--port", strconv.Itoa(n.port), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
-		"--dir", dir, "--cluster-node-timeout", "2000", "--enable-debug-command", "yes",
+		"--dir", dir, "--cluster-node-timeout", "2000", "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0",
 	}, args...)
 	go func() { done <- main(ctx, args, n.log, n.log) }()
 	n.stop = sync.OnceValue(func() int {

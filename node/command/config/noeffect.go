@@ -14,14 +14,13 @@ var noEffect = map[string]string{
 	"Go manages the memory": "activedefrag active-defrag-cycle-max active-defrag-cycle-min active-defrag-ignore-bytes active-defrag-max-scan-fields " +
 		"active-defrag-threshold-lower active-defrag-threshold-upper activerehashing crash-memcheck-enabled disable-thp jemalloc-bg-thread " +
 		"lazyfree-lazy-user-del replica-lazy-flush",
-	"one thread runs all commands":                          "bio-cpulist io-threads lookahead prefetch-batch-max-size",
-	"slotnode does not throttle this work":                  "active-expire-effort dynamic-hz max-new-connections-per-cycle maxmemory-eviction-tenacity",
-	"every replica gets an RDB transfer of its own at once": "repl-diskless-sync-delay repl-diskless-sync-max-replicas",
-	"a crash always ends the process with exit code 1":      "use-exit-on-panic",
-	"every payload is checked":                              "sanitize-dump-payload",
-	"there are no vector sets":                              "vset-force-single-threaded-execution",
-	"commands are not sampled":                              "cluster-compatibility-sample-ratio",
-	"the warning that it silences does not exist":           "ignore-warnings",
+	"one thread runs all commands":                     "bio-cpulist io-threads lookahead prefetch-batch-max-size",
+	"slotnode does not throttle this work":             "active-expire-effort dynamic-hz max-new-connections-per-cycle maxmemory-eviction-tenacity",
+	"a crash always ends the process with exit code 1": "use-exit-on-panic",
+	"every payload is checked":                         "sanitize-dump-payload",
+	"there are no vector sets":                         "vset-force-single-threaded-execution",
+	"commands are not sampled":                         "cluster-compatibility-sample-ratio",
+	"the warning that it silences does not exist":      "ignore-warnings",
 }
 
 // noEffectReason maps each directive in noEffect to its reason.

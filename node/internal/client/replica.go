@@ -23,6 +23,7 @@ type Replica struct {
 	Acked    int64  // the offset that it has acknowledged
 	AckedAOF int64  // the offset that it has synced to its append-only file
 	LastAck  clock.Mono
+	Newlines int64 // how many it has got in WaitSnapshot
 }
 
 // Snapshot has the fields of command.Snapshot, which documents them.
@@ -39,6 +40,7 @@ const (
 	WaitAck               // the snapshot is sent, and the stream follows the first acknowledgment
 	SendSnapshotAndStream // the stream flows while the RDB channel carries the snapshot
 	Online
+	WaitSnapshot // for repl-diskless-sync-delay, before SendSnapshot
 )
 
 // IsReplica reports whether the client receives the replication stream.
@@ -61,5 +63,5 @@ func (c *Conn) Pending() int64 {
 }
 
 func (s ReplicaState) String() string {
-	return [...]string{"", "wait_bgsave", "send_bulk", "send_bulk", "send_bulk_and_stream", "online"}[s]
+	return [...]string{"", "wait_bgsave", "send_bulk", "send_bulk", "send_bulk_and_stream", "online", "wait_bgsave"}[s]
 }

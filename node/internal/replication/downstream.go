@@ -207,7 +207,7 @@ func (d *Downstream) Feed(b []byte) {
 				c.Out = append(c.Out, b...)
 			}
 			d.Clients.Touch(c)
-		case r.State != client.WaitRDBChannel && !r.RDBOnly:
+		case r.State != client.WaitRDBChannel && r.State != client.WaitSnapshot && !r.RDBOnly:
 			r.Pending = append(r.Pending, b...)
 			d.Clients.Touch(c) // so that the driver checks the output limit
 		}
@@ -242,6 +242,7 @@ func (d *Downstream) Cron(mayPing bool) {
 	if d.upstream.Following() == nil && d.Clock.Mono >= d.lastFed.Add(d.Settings.ReplPingReplicaPeriod*1000) && mayPing {
 		d.Feed(resp.AppendCommandStrings(nil, "PING"))
 	}
+	d.serveWaiting()
 	for _, c := range d.Replicas {
 		if r := c.Repl; (r.State == client.Online || r.State == client.WaitRDBChannel) && !r.Legacy && d.Clock.Mono.Sub(r.LastAck) > d.Settings.ReplTimeout*1000 {
 			d.Logf(cluster.LevelWarning, "Disconnecting timedout replica (streaming sync): %s", c.Peer)

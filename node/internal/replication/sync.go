@@ -98,11 +98,50 @@ func (d *Downstream) maySync(c *client.Conn) bool {
 	return false
 }
 
-// fullSync sends a snapshot, followed by the stream from the current offset.
+// fullSync sends a snapshot, at once or after repl-diskless-sync-delay.
 func (d *Downstream) fullSync(c *client.Conn) {
 	d.propagation.Commit()
 	d.BeginStream()
 	d.stats.FullSyncs++
+	c.Repl.State, c.Repl.LastAck = client.WaitSnapshot, d.Clock.Mono
+	d.Replicas = append(d.Replicas, c)
+	if d.Settings.ReplDisklessSync && c.Repl.Want.EOF && d.Settings.ReplDisklessSyncDelay > 0 {
+		d.Logf(cluster.LevelNotice, "Delay next BGSAVE for diskless SYNC")
+		return
+	}
+	d.startSnapshot(c)
+}
+
+// serveWaiting starts the snapshots of all waiting replicas once one has waited long enough, or enough of them wait. Until then they get a
+// newline every second. Mirrors replication.c:shouldStartChildReplication.
+func (d *Downstream) serveWaiting() {
+	var waiting []*client.Conn
+	due := !d.Settings.ReplDisklessSync
+	for _, c := range d.Replicas {
+		if c.Repl.State == client.WaitSnapshot {
+			waiting, due = append(waiting, c), due || d.Clock.Mono.Sub(c.Repl.LastAck) >= d.Settings.ReplDisklessSyncDelay*1000
+		}
+	}
+	if enough := d.Settings.ReplDisklessSyncMaxReplicas; enough > 0 && int64(len(waiting)) >= enough {
+		due = true
+	}
+	for _, c := range waiting {
+		if m := c.Repl.Main; m != nil {
+			m.Repl.LastAck = d.Clock.Mono // the main connection does not time out meanwhile
+		}
+		if due {
+			d.propagation.Commit()
+			d.BeginStream()
+			d.startSnapshot(c)
+		} else if seconds := d.Clock.Mono.Sub(c.Repl.LastAck) / 1000; seconds > c.Repl.Newlines {
+			c.Out, c.Repl.Newlines = append(c.Out, '\n'), seconds
+			d.Clients.Touch(c)
+		}
+	}
+}
+
+// startSnapshot sends a snapshot, followed by the stream from the current offset.
+func (d *Downstream) startSnapshot(c *client.Conn) {
 	d.Selected = false       // the stream repeats its SELECT
 	d.lastFed = d.Clock.Mono // and does not start with a PING
 	if !c.Repl.Legacy {
@@ -112,7 +151,6 @@ func (d *Downstream) fullSync(c *client.Conn) {
 		m.Repl.State = client.SendSnapshotAndStream
 	}
 	c.Repl.State, c.Repl.LastAck = client.SendSnapshot, d.Clock.Mono
-	d.Replicas = append(d.Replicas, c)
 	d.server.SendSnapshot(c)
 	d.Clients.Touch(c) // even without a reply: the snapshot starts once the output is flushed
 }

@@ -60,6 +60,8 @@ type Settings struct {
 	ReplBacklogTTL                  int64  `conf:"repl-backlog-ttl"`
 	ReplDisklessLoad                string `conf:"repl-diskless-load"`
 	ReplDisklessSync                bool   `conf:"repl-diskless-sync"`
+	ReplDisklessSyncDelay           int64  `conf:"repl-diskless-sync-delay"`
+	ReplDisklessSyncMaxReplicas     int64  `conf:"repl-diskless-sync-max-replicas"`
 	ReplicaAnnounced                bool   `conf:"replica-announced"`
 	ReplicaAnnounceIP               string `conf:"replica-announce-ip"`
 	ReplicaAnnouncePort             int64  `conf:"replica-announce-port"`
