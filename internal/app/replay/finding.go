@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -31,6 +32,7 @@ func FindingOf(file string) *Finding {
 	if err != nil || json.Unmarshal(text, &f) != nil || f.Cause == "" {
 		return nil
 	}
+	f.Cause = strings.Replace(f.Cause, f.Kind+" unconfirmed ", f.Kind+" ", 1) // the word is the campaign's ruling, and no part of a run's key
 	return &f
 }
 
