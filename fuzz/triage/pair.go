@@ -72,7 +72,8 @@ func (p *Pair) Judge(ctx context.Context, c *scenario.Case, seed uint64) (counts
 				p.confirmed.Store(v.Key, true)
 			}
 		}
-		if found = append(found, candidate); st.Line > 0 {
+		found = append(found, candidate)
+		if st.Line > 0 {
 			counts.Steps.Add(o, -1)
 		}
 	}
@@ -116,8 +117,10 @@ func (t *Triage) addJudged(ctx context.Context, c Candidate) (*Group, error) {
 	j := c.judged
 	f := &finding{cause: j.cause, candidate: c, original: c.Case, result: c.Result, once: j.outcome == outcome.Different || !fails(j.outcome)}
 	f.reduced, _ = cut(c.Case, c.Result)
-	if t.explain(j.cause.signature); j.outcome != outcome.Different {
-		if f.tally.OutOfTime = ctx.Err() != nil; f.once {
+	t.explain(j.cause.signature)
+	if j.outcome != outcome.Different {
+		f.tally.OutOfTime = ctx.Err() != nil
+		if f.once {
 			f.ruled = j.outcome
 		}
 		return t.save(f)
