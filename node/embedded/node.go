@@ -45,7 +45,7 @@ func (n *node) start(dir string, conf []byte, directives []string) error {
 		return err
 	}
 	cfg := config.New()
-	text := fmt.Sprintf("cluster-enabled yes\nbind 127.0.0.1\nport %d\ncluster-port %d\nsave \"\"\n%s\n",
+	text := fmt.Sprintf("cluster-enabled yes\nbind 127.0.0.1\nport %d\ncluster-port %d\nsave \"\"\nrepl-diskless-sync-delay 0\n%s\n",
 		n.port, n.busPort, strings.Join(directives, "\n"))
 	if err := cfg.Load(text, nil); err != nil {
 		return err
