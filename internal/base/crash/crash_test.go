@@ -204,3 +204,15 @@ func TestTruncatedReports(t *testing.T) {
 		}
 	}
 }
+
+func TestRedisReportWithoutItsStack(t *testing.T) {
+	const head = "=== VALKEY BUG REPORT START ===\n# crashed by signal: 8, si_code: 1\n\n------ STACK TRACE ------\nEIP:\nserver(divide+0x1ec)[0x1]\n"
+	for _, rest := range []string{
+		"\n7 server *\nlibc.so.6(+0x3c050)[0x2]\nserver(invalidFunctionWasCalled+0x0)[0x3]\n",
+		"7:signal-handler (1) Crashed running signal handler.\n------ STACK TRACE ------\nserver(runOnThreads+0x9)[0x4]\n",
+	} {
+		if got := firstKey(head + rest); got != "signal 8 in divide" {
+			t.Errorf("got %q for\n%s", got, rest)
+		}
+	}
+}

@@ -19,6 +19,8 @@ var (
 	redisFrame   = regexp.MustCompile(`^(.*)\((\w+)\+0x[0-9a-f]+\)`)
 	sharedObject = regexp.MustCompile(`\.so[.\d]*$`)
 
+	redisLostStack = regexp.MustCompile(`\(invalidFunctionWasCalled\+|Crashed running signal handler`)
+
 	// redisHandlers write the report, so they are on top of the stack.
 	redisHandlers = []string{"sigsegvHandler", "logStackTrace", "_serverAssert", "_serverPanic"}
 )
@@ -68,6 +70,13 @@ func crashedThread(lines []string) []string {
 		lines = lines[:end]
 	}
 	star := slices.IndexFunc(lines, func(l string) bool { return strings.HasSuffix(l, " *") })
+	// After a division by zero or a wild jump the server points its stack at a dummy, and the report itself may crash. Only the
+	// instruction that it has named first is then the place.
+	if at := slices.IndexFunc(lines, func(l string) bool { return redisFunction(l) != "" }); at > 0 && lines[at-1] == "EIP:" {
+		if slices.ContainsFunc(lines[at:min(at+5, len(lines))], redisLostStack.MatchString) {
+			return lines[at : at+1]
+		}
+	}
 	if star < 0 {
 		return lines
 	}
