@@ -182,6 +182,8 @@ func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Ro
 		}
 	case "live_directives":
 		out = directiveVariants(both, lacks)
+	case "live_bounds":
+		out = boundVariants(both)
 	case "live_switches":
 		out = []variant{named("")}
 		out[0].texts["switch each"] = switchEach(both)
@@ -244,19 +246,4 @@ func (v variant) sheet(t matrix.Template, kinds map[string][]*matrix.Row) (*scen
 		return nil, err
 	}
 	return c.Reparse() // the rows get their lines
-}
-
-// switchEach returns steps that give each choice of the cluster each position, and look at the node at once.
-func switchEach(both [2]tables) (steps string) {
-	const look = "a CLUSTER INFO | cluster_state\n----\n\na CLUSTER SLOTS\n----\n\na GET {a}foreign\n----\n\n"
-	for _, name := range slices.Sorted(maps.Keys(both[0].choices)) {
-		a, b := both[0].choices[name], both[1].choices[name]
-		if !strings.HasPrefix(name, "cluster") || a.atStart || b.atStart || a.standard != b.standard {
-			continue
-		}
-		for _, value := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.others, b.others, []string{a.standard})))) {
-			steps += fmt.Sprintf("a CONFIG SET %s %s\n----\n\n", name, value) + look
-		}
-	}
-	return steps
 }

@@ -41,10 +41,13 @@ func TestSheetsOfRealServers(t *testing.T) {
 		t.Errorf("the sides are not treated alike:\n%s", diff)
 	}
 	for name, parts := range map[string][]string{
-		"calls":          {"a row VADD\n", "a row DELIFEQ\n"},
-		"reports_tables": {"CONFIG GET cluster-message-gossip-perc\n"}, // Valkey hides it
-		"cursors":        {"CLUSTERSCAN @cursor MATCH"},
-		"modes":          {"after CLIENT CAPA REDIRECT", "after CLIENT TRACKING ON BCAST", "after READONLY"},
+		"calls":                      {"a row VADD\n", "a row DELIFEQ\n"},
+		"reports_tables":             {"CONFIG GET cluster-message-gossip-perc\n"}, // Valkey hides it
+		"bounds_0":                   {"r CONFIG SET cluster-node-timeout 0\n"},
+		"switches":                   {"a CONFIG SET cluster-require-full-coverage yes\n"},
+		"flushing_cluster_replicate": {"CLUSTER REPLICATE @p.id"},
+		"cursors":                    {"CLUSTERSCAN @cursor MATCH"},
+		"modes":                      {"after CLIENT CAPA REDIRECT", "after CLIENT TRACKING ON BCAST", "after READONLY"},
 		"directives_dual_channel_replication_enabled_yes": {"r CONFIG SET dual-channel-replication-enabled yes\n"},
 	} {
 		for _, part := range parts {

@@ -162,3 +162,35 @@ func (m *migration) steps() string {
 	writes := "hold a for=100ms\nPING\n----\n+PONG\n\na/writer send SET {f}moved 1\n" + strings.Repeat("SET {f}moved 1\n", 20) + "----\nok\n\n"
 	return "a CONFIG SET rdb-key-save-delay 3000\n----\n\n" + m.toB + "\n----\n\n" + strings.Repeat(writes, 4) + "a CONFIG SET rdb-key-save-delay 0\n----\n"
 }
+
+// switchEach returns steps that give each choice of the cluster each position, and look at the node at once.
+func switchEach(both [2]tables) (steps string) {
+	const look = "a CLUSTER INFO | cluster_state\n----\n\na CLUSTER SLOTS\n----\n\na GET {a}foreign\n----\n\n"
+	for _, name := range slices.Sorted(maps.Keys(both[0].choices)) {
+		a, b := both[0].choices[name], both[1].choices[name]
+		if !strings.HasPrefix(name, "cluster") || a.atStart || b.atStart || a.standard != b.standard {
+			continue
+		}
+		for _, value := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.others, b.others, []string{a.standard})))) {
+			steps += fmt.Sprintf("a CONFIG SET %s %s\n----\n\n", name, value) + look
+		}
+	}
+	return steps
+}
+
+var number = regexp.MustCompile(`^-?\d+$`)
+
+// boundVariants returns a sheet for each bound, in which node r has it for every number of the cluster that accepts it.
+func boundVariants(both [2]tables) (out []variant) {
+	a, b := members(both[0].directives.reply), members(both[1].directives.reply)
+	for _, bound := range []string{"0", "2147483647"} {
+		v := named(bound)
+		for _, name := range harmless(both) {
+			if strings.HasPrefix(name, "cluster") && number.Match(a[name].Str) && number.Match(b[name].Str) {
+				v.texts["set"] += fmt.Sprintf("r CONFIG SET %s %s\n----\n\n", name, bound)
+			}
+		}
+		out = append(out, v)
+	}
+	return out
+}
