@@ -21,12 +21,16 @@ type survey struct {
 	oneSided map[string]bool     // the checks that refuse a request which the other release lets pass
 	gained   map[string]string   // the mark of each command and option that cells show to be new
 	general  map[string]bool     // the rewordings that are not confined to the commands of one data type
+	oneHas   map[string]bool     // the commands that only one release has
 }
 
 func (s *Summary) survey() survey {
-	out := survey{map[string][]string{}, map[string]bool{}, map[string]string{}, s.generalRewordings()}
+	out := survey{map[string][]string{}, map[string]bool{}, map[string]string{}, s.generalRewordings(), map[string]bool{}}
 	for i := range s.Causes {
 		k := causekey.Parse(s.Causes[i].Cause)
+		if k.Got == causekey.UnknownCommand || k.Want == causekey.UnknownCommand {
+			out.oneHas[k.Command()] = true
+		}
 		if swap := k.Swap(); swap != "" && !slices.Contains(out.swaps[swap], k.Command()) {
 			out.swaps[swap] = append(out.swaps[swap], k.Command())
 		}
@@ -91,6 +95,8 @@ func (h *Hit) changeMarks(id string, all survey) []string {
 	k, args := h.key(), h.arguments()
 	common := len(all.swaps[k.Swap()]) > many // it is routing itself that has changed
 	switch {
+	case h.ofTable(), len(all.oneHas) == 1 && all.oneHas[k.Command()]: // a single new command explains the table
+		return []string{"the table of commands"}
 	case common && h.Cell.Call != "": // a cell has two replies in a transaction
 		row := fmt.Sprint(h.In.Case, h.Line)
 		return []string{k.Swap(), row + h.Cell.Situation + h.Cell.Call, row + k.Got}
@@ -126,6 +132,14 @@ var family = regexp.MustCompile(`^[a-z]+[-_][a-z]+[-_]`)
 // fieldMark returns the mark of the first field in a line or a list, which it shares with the others of its family.
 func fieldMark(text string) string {
 	return "the field " + cmp.Or(family.FindString(text), text[:strings.IndexAny(text+",", ",:")])
+}
+
+var wholeTable = regexp.MustCompile(`^COMMAND( COUNT| DOCS| INFO| LIST)?$`)
+
+// ofTable reports whether a hit is in the list of all commands, and not in the entry of one that both releases have.
+func (h *Hit) ofTable() bool {
+	longer := strings.HasPrefix(h.Got, "*") || strings.HasPrefix(h.Got, "%") || strings.HasPrefix(h.Got, ":")
+	return wholeTable.MatchString(h.Subject) && (longer && h.Cell.Call == h.Subject || h.key().OfFields() && strings.Contains(h.Want+h.Got, ".arity"))
 }
 
 // stateMarks adds to a mark those by which two steps show one change of the state: the same words change, the same fact moves the same

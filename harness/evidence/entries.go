@@ -53,6 +53,10 @@ func (s *Summary) Entries(keep func(Hit) bool) []Hits {
 	for i := range s.Causes {
 		all = append(all, slices.DeleteFunc(byCause[s.Causes[i].Cause], func(h Hit) bool { return !keep(h) })...)
 	}
+	if releases { // a command says more than the table that lists it, so it stands for their entry
+		tables := slices.DeleteFunc(slices.Clone(all), func(h Hit) bool { return !h.ofTable() })
+		all = append(slices.DeleteFunc(all, func(h Hit) bool { return h.ofTable() }), tables...)
+	}
 	marks, survey := make([][]string, len(all)), s.survey()
 	for i, h := range all {
 		marks[i] = []string{causekey.EntryID(h.Cause, releases)}

@@ -122,3 +122,27 @@ func TestGainedOptions(t *testing.T) {
 		t.Errorf("entries %q, want %q", got, want)
 	}
 }
+
+func TestNewCommandExplainsTheTable(t *testing.T) {
+	for commands, want := range map[string]string{"NEW": "[NEW]", "NEW OTHER": "[NEW OTHER COMMAND COUNT]"} {
+		s := evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
+		add := func(subject, class, want, got string) {
+			d := evidence.Difference{Cause: "divergence " + subject + ": " + class, Title: "t", Line: 1, Subject: subject, Want: want, Got: got}
+			d.Cell.Call = subject
+			s.Cases = append(s.Cases, evidence.CaseEntry{Case: subject, Differences: []evidence.Difference{d}})
+			s.Causes = append(s.Causes, evidence.CauseEntry{Cause: d.Cause, Case: subject})
+		}
+		add("COMMAND COUNT", "integer of another value", ":255", ":256")
+		add("COMMAND LIST", "array of another value", "*397", "*398")
+		for name := range strings.FieldsSeq(commands) {
+			add(name, "an answer, not -ERR unknown command", "-ERR unknown command '"+name+"'", "+OK")
+		}
+		var got []string
+		for _, e := range s.Entries(func(evidence.Hit) bool { return true }) {
+			got = append(got, e[0].Subject)
+		}
+		if fmt.Sprint(got) != want {
+			t.Errorf("with %s: %v, want %s", commands, got, want)
+		}
+	}
+}

@@ -33,6 +33,8 @@ func TestSheetsForTwoBuilds(t *testing.T) {
 		{"reports_other", "ACL USERS", "ACL GENPASS"}, // the types are the same, and the other row is noise
 		{"alone_client_unblock", "CLIENT UNBLOCK", ""},
 		{"admin_cluster_forget", "CLUSTER FORGET", ""},
+		{"flushing_cluster_forget", "CLUSTER FORGET", ""},
+		{"transfer", "GETBIT", "GET"},
 	} {
 		t.Run(tt.sheet, func(t *testing.T) {
 			t.Parallel()
