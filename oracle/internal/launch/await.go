@@ -15,6 +15,9 @@ var ErrEnded = errors.New("the server ended")
 // patience is how long Await waits before it diagnoses the delay.
 const patience = 1500 * time.Millisecond
 
+// maxRefusals is how often a server must call PING unknown before that is its answer. It may listen before it has registered its commands.
+const maxRefusals = 30
+
 // Wait describes the wait for one server.
 type Wait struct {
 	Addr        netip.AddrPort
@@ -63,7 +66,7 @@ func (w Wait) Await(ctx context.Context) error {
 
 // poll pings the server until the outcome is final, and keeps the reason why it is not ready in reason.
 func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
-	likely := w.Likely
+	likely, refusals := w.Likely, 0
 	for pause := 4 * time.Millisecond; ; pause = min(pause*5/4, 50*time.Millisecond) {
 		select {
 		case <-likely:
@@ -73,8 +76,13 @@ func (w Wait) poll(ctx context.Context, reason *atomic.Pointer[error]) error {
 			return fmt.Errorf("%w: %w", *reason.Load(), ctx.Err())
 		}
 		before := reason.Swap(&errSilent) // for as long as the PING takes
-		err := Ping(ctx, w.Addr, w.HasPassword)
+		err := ping(ctx, w.Addr, w.HasPassword)
+		if errors.Is(err, errUnknown) {
+			refusals++
+		}
 		switch {
+		case refusals == maxRefusals:
+			return nil
 		case err == nil || errors.Is(err, ErrUnusable):
 			return err
 		case errors.Is(err, errNoConnection) || ctx.Err() != nil && !errors.Is(err, errSilent): // it was interrupted, which proves nothing

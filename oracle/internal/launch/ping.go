@@ -63,6 +63,7 @@ var (
 	errNoConnection = errors.New("no connection was made in time")
 	errCloses       = errors.New("it closes the connection instead of answering PING")
 	errLoading      = errors.New("it answers PING with LOADING")
+	errUnknown      = errors.New("it does not know PING")
 )
 
 // ErrUnusable marks an answer to PING that waiting will not change.
@@ -71,6 +72,14 @@ var ErrUnusable = errors.New("it answers PING")
 // Ping returns nil if the server is ready, and otherwise the reason, without addresses. Any reply but LOADING counts, unless
 // it demands a password and the node was not given one.
 func Ping(ctx context.Context, addr netip.AddrPort, hasPassword bool) error {
+	if err := ping(ctx, addr, hasPassword); !errors.Is(err, errUnknown) {
+		return err
+	}
+	return nil
+}
+
+// ping is [Ping], and also says if the server does not know the command.
+func ping(ctx context.Context, addr netip.AddrPort, hasPassword bool) error {
 	v, err := Ask(ctx, addr, "PING")
 	if bad, ok := errors.AsType[*resp.FormatError](err); ok {
 		return fmt.Errorf("%w with something other than RESP: %s", ErrUnusable, bad.Reason)
@@ -93,6 +102,8 @@ func Ping(ctx context.Context, addr netip.AddrPort, hasPassword bool) error {
 	switch code, _, _ := strings.Cut(string(v.Str), " "); {
 	case code == "LOADING":
 		return errLoading
+	case strings.Contains(string(v.Str), "unknown command"):
+		return errUnknown
 	case code == "NOAUTH" && !hasPassword:
 		return fmt.Errorf("%w with %.100q: it wants AUTH; start it without a password", ErrUnusable, v.Str)
 	case code == "DENIED":
