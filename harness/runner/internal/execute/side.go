@@ -164,7 +164,7 @@ func (s *side) perform(ctx context.Context, st *verb.Reading) (*verdict.Answer, 
 		out, err = Output{Kind: out.Kind, Lines: []string{client.ErrTooLarge.Error() + limit}, unreadable: true}, nil
 	}
 	a := s.canonical(out)
-	if err == nil {
+	if err == nil && !s.inWindow(st) {
 		err = s.checkInvariants(ctx, out)
 	}
 	remarks := Remarks{Unreadable: out.unreadable, LastLogLine: s.lastLogLine}

@@ -19,6 +19,17 @@ func (c *call) window(ctx context.Context, op *verb.Window) (Output, error) {
 	return out, err
 }
 
+// inWindow reports whether replies of the step's window are still to be read. The node is then ahead of the step: what an invariant
+// found, or a crash, could be due to a later command.
+func (s *side) inWindow(st *verb.Reading) bool {
+	n := s.nodes[st.Actor]
+	if n == nil {
+		return false
+	}
+	conn := n.conns[st.Conn]
+	return n.unread[conn] > 0 && !conn.Closed()
+}
+
 // exchange is [node.command], unless a window has sent the command already.
 func (c *call) exchange(ctx context.Context, args, fields []string) (Output, error) {
 	conn := c.node.conns[c.Conn]

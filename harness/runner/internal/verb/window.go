@@ -11,7 +11,7 @@ func (*Window) isOp() {}
 var verbWindow = &Verb{
 	Name: "window", Where: OnNode, Usage: "NODE[/CONN] window", fixed: -1,
 	Doc: "Sends the commands of the next steps as one pipeline, in a single write. Each of those steps then only reads its reply. The " +
-		"window ends at the first step that is no command on this connection, or that has a condition.",
+		"window ends at the first step that is no command on this connection, or that has a condition. Invariants are checked after its last reply.",
 	read: func(r *reader) Op {
 		r.end()
 		return &Window{}
