@@ -51,15 +51,20 @@ var configureLibrary = sync.OnceValue(func() error {
 	)
 })
 
-// answerTime is how long an engine may take to answer the first request.
-const answerTime = 5 * time.Second
+const (
+	// connectTime bounds the search for an engine. To name its version, an engine runs three programs, which is slow on a busy machine.
+	// Where there is none, the search fails at once.
+	connectTime = 30 * time.Second
+	// answerTime bounds a request for a container's output or files.
+	answerTime = 5 * time.Second
+)
 
 // connect finds the container engine. The error explains why there is none.
 func connect(ctx context.Context) (*engine, error) {
 	if err := configureLibrary(); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
 	// The library falls back to the default socket when DOCKER_HOST does not answer, but a user who sets it wants that engine.
 	if host := os.Getenv("DOCKER_HOST"); host != "" {
@@ -129,8 +134,7 @@ func isLocal(host string) error {
 	return fmt.Errorf("engine %s: not on this machine; slotdiff reaches its nodes over loopback", host)
 }
 
-// Available describes the engine that answers on this machine, or returns why none does. It takes a few seconds at most and changes
-// nothing.
+// Available describes the engine that answers on this machine, or returns why none does. It changes nothing.
 func Available(ctx context.Context) (about string, err error) {
 	e, err := connect(ctx)
 	if err != nil {
