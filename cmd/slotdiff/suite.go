@@ -150,7 +150,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		outcome.StoppedBy = "slotdiff ran out of " + short.Of
 	}
 	fullRun := s.allCases && outcome.NotRun == nil
-	notTested, problems := s.untested.find(ctx, suite, list, dir)
+	notTested, problems := s.untested.find(ctx, suite, list, outcome.Results, dir)
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		sum.Shard, sum.Selection, sum.Builds = s.shard, s.divided, builds

@@ -89,7 +89,9 @@ func (u *untested) check(ctx context.Context, target oracle.Driver) error {
 }
 
 // find is called after the cases. It returns nil if there is nothing to look for, or if the run was interrupted.
-func (u *untested) find(ctx context.Context, s *gate.Suite, selected []*scenario.Case, dir *evidence.Run) (*evidence.Untested, error) {
+func (u *untested) find(ctx context.Context, s *gate.Suite, selected []*scenario.Case, results []*verdict.Result,
+	dir *evidence.Run,
+) (*evidence.Untested, error) {
 	if !u.names && !u.failUnreached && u.store == nil || errors.Is(ctx.Err(), context.Canceled) {
 		return nil, nil
 	}
@@ -105,7 +107,7 @@ func (u *untested) find(ctx context.Context, s *gate.Suite, selected []*scenario
 	valkey, _ := catalog.Valkey()
 	tls, _ := catalog.TLS()
 	cases := slices.Concat(all, valkey, tls, selected)
-	found.Commands, found.Directives = vocabulary.Compare(slowdown.With(ctx, s.Slowdown()), s.Oracle, s.Target, cases)
+	found.Commands, found.Directives = vocabulary.Compare(slowdown.With(ctx, s.Slowdown()), s.Oracle, s.Target, cases, results)
 	return found, prefixed(u.flag(), err)
 }
 

@@ -54,7 +54,7 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 		m.WriteString(fold)
 	}
 	if f.first.About != "" && !f.isCell() {
-		fmt.Fprintf(m, "\n%s%s\n", indent, prose(f.first.About))
+		fmt.Fprintf(m, "\n%sWhat the case is for: %s\n", indent, prose(f.first.About))
 	} else if f.isCell() && situation(f.hits[0].Cell.Situation) != "" {
 		fmt.Fprintf(m, "\n%sSituation: %s.\n", indent, situation(f.hits[0].Cell.Situation))
 	}
@@ -114,7 +114,8 @@ func (f *finding) claim() string {
 
 // gained lists the options that a command has gained between two releases, if that is the finding. One that is always refused is no gain.
 func (f *finding) gained() string {
-	if !f.change || !slices.ContainsFunc(f.hits, func(h evidence.Hit) bool { return !strings.HasPrefix(h.Got, "-") }) {
+	accepted := func(h evidence.Hit) bool { return h.Cell.Options != "" && !strings.HasPrefix(h.Got, "-") }
+	if !f.change || !slices.ContainsFunc(f.hits, accepted) {
 		return ""
 	}
 	return strings.Join(f.hits.Options(), ", ")
@@ -143,7 +144,7 @@ func (f *finding) others() (lines []string) {
 		if h.Later {
 			line += ", as an effect"
 		} else if h.Cell.Call == "" && h.In != f.first && k.IsVague() {
-			line += ". " + prose(h.In.About)
+			line += ". What that case is for: " + prose(h.In.About)
 		}
 		lines = append(lines, line)
 	}

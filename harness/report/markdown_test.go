@@ -154,6 +154,28 @@ func TestHeadingsNameTheRequest(t *testing.T) {
 	}
 }
 
+// What follows the reply in a cell is no answer, and a command that only the target has is new.
+func TestHeadingsNameEffectsAndNewCommands(t *testing.T) {
+	for _, tc := range []struct{ classes, want, got, heading string }{
+		{"text", "counted: keyspace_hits:1", "counted: nothing more", "What `DEL k` adds to the counts in `INFO`: now nothing more, before `keyspace_hits:1`"},
+		{"text", "replicated: DEL k", "replicated: UNLINK k", "What a replica receives for `DEL k`: now `UNLINK k`, before `DEL k`"},
+		{"text", "afterwards: myself,master -", "afterwards: myself,slave $p.id", "The node's flags, master and slots after `DEL k`"},
+		{"integer, not -ERR unknown command", "-ERR unknown command", ":1", "`DEL` is a new command"},
+	} {
+		key := "divergence DEL: " + tc.classes
+		got := string(must(Markdown(&evidence.Summary{
+			Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), Causes: []evidence.CauseEntry{{Cause: key}},
+			Cases: []evidence.CaseEntry{{
+				Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 1, Subject: "DEL", Want: tc.want, Got: tc.got, Cell: verdict.Cell{Call: "DEL k"}}},
+				Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a row DEL", Oracle: new(evidence.AnswerEntry)}}}},
+			}},
+		})))
+		if !strings.Contains(got, tc.heading) {
+			t.Errorf("no %q in\n%s", tc.heading, got)
+		}
+	}
+}
+
 // A long line that only one side has is often the reason for a failure, such as a server's last words.
 func TestLongLineOfOneSideIsShown(t *testing.T) {
 	line := "Unrecoverable error: corrupted cluster config file " + strings.Repeat("x", 3*longLine)

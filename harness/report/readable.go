@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/payload"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -55,6 +56,13 @@ func shortIDs(text string) string {
 	})
 }
 
+// effects says what the lines of a cell are that follow the reply.
+var effects = map[string]string{
+	matrix.Counted:    "What %s adds to the counts in `INFO`",
+	matrix.Replicated: "What a replica receives for %s",
+	matrix.Afterwards: "The node's flags, master and slots after %s",
+}
+
 // sentence says in Markdown what differs in a hit. With change, it speaks of an old and a new release.
 func sentence(h evidence.Hit, change bool) string {
 	k := causekey.Parse(h.Cause)
@@ -66,7 +74,15 @@ func sentence(h evidence.Hit, change bool) string {
 		now, before = "", "; the command is new, and its own key specification calls for "
 	}
 	subject := code(h.Request())
+	for prefix, effect := range effects {
+		if strings.HasPrefix(h.Want, prefix) && strings.HasPrefix(h.Got, prefix) && !h.Follows {
+			want, got := differingWords(h.Want[len(prefix):], h.Got[len(prefix):])
+			return fmt.Sprintf(effect+": %s%s%s%s", subject, now, spoken(got), before, spoken(want))
+		}
+	}
 	switch {
+	case k.Want == causekey.UnknownCommand && change:
+		return code(k.Command()) + " is a new command"
 	case k.Got == causekey.UnknownCommand && k.Want == "":
 		return fmt.Sprintf("%s is %san unknown command", code(k.Command()), now)
 	case h.Subject == "" || h.Follows:
@@ -132,7 +148,7 @@ func spoken(line string) string {
 		return "nil"
 	case line == "the end":
 		return "no further line"
-	case line == "nothing":
+	case line == "nothing" || line == "nothing more":
 		return line
 	case line == "closed":
 		return "a closed connection"
@@ -149,7 +165,7 @@ func spoken(line string) string {
 
 // situations explains the words in the name of a column of the matrix. Those that only select calls have none.
 var situations = map[string]string{
-	"own": "any keys are in a slot of this shard", "foreign": "the keys are in a slot of another shard",
+	"own": "the keys, if any, are in a slot of this shard", "foreign": "the keys are in a slot of another shard",
 	"migrating": "the slot is migrating", "importing": "the slot is being imported", "unassigned": "the slot has no owner",
 	"two-slots": "the keys are in two slots of this shard", "two-nodes": "the keys are in the slots of two shards",
 	"keys": "the keys exist", "first-key": "only the first key exists", "asking": "after ASKING", "readonly": "after READONLY",

@@ -1,6 +1,7 @@
 package vocabulary
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -13,20 +14,27 @@ import (
 // Unreached returns the new commands and directives of the target that it has accepted in no step. One that it only refused was not reached.
 func Unreached(found *evidence.Untested, results []*verdict.Result) (names []string) {
 	commands, directives := set{}, set{}
-	for _, r := range results {
-		for _, step := range r.Steps {
-			if step.Target == nil || len(step.Target.Lines) == 0 {
-				continue
-			}
-			st := stepOf(step.Text)
-			if matrix.IsRow(st) && matrix.Accepted(step.Target.Lines) || !matrix.IsRow(st) && !strings.HasPrefix(step.Target.Lines[0], "-") {
-				noteStep(st, commands, directives)
-			}
+	for st, lines := range answered(results) {
+		if matrix.IsRow(st) && matrix.Accepted(lines) || !matrix.IsRow(st) && !strings.HasPrefix(lines[0], "-") {
+			noteStep(st, commands, directives)
 		}
 	}
 	return slices.Concat(
 		slices.DeleteFunc(slices.Clone(found.Commands.New), func(name string) bool { return commands[name] }),
 		slices.DeleteFunc(slices.Clone(found.Directives.New), func(name string) bool { return directives[name] }))
+}
+
+// answered yields each step that the target has answered, with the lines of the answer.
+func answered(results []*verdict.Result) iter.Seq2[*scenario.Step, []string] {
+	return func(yield func(*scenario.Step, []string) bool) {
+		for _, r := range results {
+			for _, step := range r.Steps {
+				if step.Target != nil && len(step.Target.Lines) > 0 && !yield(stepOf(step.Text), step.Target.Lines) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // stepOf returns the step that a result names by its text, without the conditions.

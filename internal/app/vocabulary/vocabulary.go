@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
@@ -52,14 +53,20 @@ const (
 	withHabits
 )
 
-// Compare starts a node of each server. reference is nil if a recording stands in for it.
-func Compare(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) (commands, directives *evidence.Names) {
+// Compare starts a node of each server. reference is nil if a recording stands in for it. The results have the rows that the run has added
+// to the cases.
+func Compare(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case, results []*verdict.Result) (commands, directives *evidence.Names) {
 	var theirs tables
 	if reference != nil {
 		theirs = ask(ctx, reference, onlyNames)
 	}
 	ours := ask(ctx, target, onlyNames)
 	sent, configured := used(cases)
+	for st := range answered(results) {
+		if matrix.IsRow(st) {
+			noteStep(st, sent, configured)
+		}
+	}
 	return compare(theirs.commands, ours.commands, sent), compare(theirs.directives, ours.directives, configured)
 }
 

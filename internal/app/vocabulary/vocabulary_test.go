@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -49,9 +50,10 @@ func TestCompare(t *testing.T) {
 		"CONFIG GET *": "*8\r\n+hz\r\n+1\r\n+port\r\n+1\r\n+timeout\r\n+1\r\n+dir\r\n+x\r\n",
 	})
 	cases := []*scenario.Case{casetest.Parse(t, "x.case", steps)}
+	var results []*verdict.Result
 	check := func(reference, target oracle.Driver, want ...*evidence.Names) {
 		t.Helper()
-		commands, directives := Compare(t.Context(), reference, target, cases)
+		commands, directives := Compare(t.Context(), reference, target, cases, results)
 		if diff := cmp.Diff(want, []*evidence.Names{commands, directives}); diff != "" {
 			t.Error(diff)
 		}
@@ -60,4 +62,10 @@ func TestCompare(t *testing.T) {
 		&evidence.Names{Compared: true, New: []string{"DEL", "UPDATE"}, Unused: []string{"CLUSTER LINKS", "UPDATE"}},
 		&evidence.Names{Unused: []string{"dir"}})
 	check(nil, reference, &evidence.Names{Unused: []string{"CLUSTER LINKS"}}, &evidence.Names{Error: "CONFIG GET * answers -ERR no"})
+
+	// The run adds a row for a directive that only the live servers have.
+	target = faketest.New(map[string]string{"COMMAND": "*1\r\n" + entry("get"), "CONFIG GET *": "*2\r\n+brand-new\r\n+1\r\n"})
+	check(nil, target, &evidence.Names{}, &evidence.Names{Unused: []string{"brand-new"}})
+	results = []*verdict.Result{{Steps: []verdict.Step{{Text: "a row brand-new", Target: &verdict.Answer{Lines: []string{"+OK"}}}}}}
+	check(nil, target, &evidence.Names{}, &evidence.Names{})
 }
