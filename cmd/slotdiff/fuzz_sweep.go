@@ -38,14 +38,23 @@ mixtures of their switches that together cover every pair of positions.`,
 			if err != nil || !env.OnlyNew {
 				return engine, err
 			}
-			reference, err := feature.Probe(ctx, env.Oracle, nil)
+			reference, err := probeReference(ctx, env)
 			if err != nil {
-				return nil, fmt.Errorf("fuzz sweep: probing the reference: %w", err)
+				return nil, fmt.Errorf("fuzz sweep: %w", err)
 			}
-			reference.Lacks = reference.Lacks&^feature.Commands | env.Server.Lacks // the sheets compare how it refuses a command
 			engine.DrawFrom(vocabulary.ForSweep(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks), *reference)
 			return engine, nil
 		},
 	})
 	return cmd
+}
+
+// probeReference returns the features of the first of two builds, for the cases that are made from their tables.
+func probeReference(ctx context.Context, env campaign.Env) (*feature.Server, error) {
+	reference, err := feature.Probe(ctx, env.Oracle, nil)
+	if err != nil {
+		return nil, fmt.Errorf("probing the reference: %w", err)
+	}
+	reference.Lacks = reference.Lacks&^feature.Commands | env.Server.Lacks // those cases compare how it refuses a command
+	return reference, nil
 }

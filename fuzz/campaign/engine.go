@@ -10,6 +10,7 @@ package campaign
 import (
 	"context"
 	"crypto/sha256"
+	"maps"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
@@ -142,6 +143,17 @@ type Stats struct {
 	Offers []Offer
 }
 
+// StatsOf returns the statistics of a case that a [triage.Pair] has judged, and in which it has found so many candidates.
+func StatsOf(counts outcome.Counts, found int) Stats {
+	ruled := maps.Clone(counts.Steps)
+	delete(ruled, outcome.Equal)
+	delete(ruled, outcome.Masked)
+	return Stats{
+		Cases: 1, Commands: uint64(counts.Steps.Total() - counts.Steps.Of(outcome.KindNotCompared) + found),
+		Masked: uint64(counts.Steps[outcome.Masked]), Facts: counts.Facts, Ruled: ruled,
+	}
+}
+
 // Add adds the counts of a part of an episode. It leaves out what is not a count, such as tokens.
 func (s *Stats) Add(part *Stats) {
 	s.Cases += part.Cases
@@ -225,6 +237,12 @@ func (env *Env) Probed() *caserunner.Probed {
 		return nil
 	}
 	return &caserunner.Probed{Server: env.Server, Hook: env.Hook}
+}
+
+// Pair returns the runner's configuration for two builds. reference is what the probe has found out about that side.
+func (env *Env) Pair(reference feature.Server) caserunner.Config {
+	probed := &caserunner.Probed{Server: env.Server, Reference: &caserunner.Probed{Server: reference}}
+	return caserunner.Config{Oracle: env.Oracle, Target: env.Target, Probed: probed}
 }
 
 // SendsKnownBugs reports whether the inputs that trigger a known bug of the oracle's series are sent like any others. A build that was not

@@ -8,7 +8,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -31,9 +30,7 @@ const (
 // DrawFrom adds sheets to the episodes of a sweep of two builds. reference is what the probe has found out about that side. It must be
 // called before the first episode.
 func (e *Engine) DrawFrom(m Matrix, reference feature.Server) {
-	e.pair = triage.NewPair(runner.Config{
-		Oracle: e.env.Oracle, Target: e.env.Target, Probed: &runner.Probed{Server: e.env.Server, Reference: &runner.Probed{Server: reference}},
-	}.StartingThrough(e.admission.Starts()), e.env.Baseline, e.env.Unrecorded)
+	e.pair = triage.NewPair(e.env.Pair(reference).StartingThrough(e.admission.Starts()), e.env.Baseline, e.env.Unrecorded)
 	var rows [][]int // they depend on the campaign's seed alone
 	others := e.draw
 	e.draw = func(ep campaign.Episode) (out []*chain) {
@@ -96,14 +93,10 @@ func (e *Engine) runSheet(ctx context.Context, ep campaign.Episode, ch *chain) (
 	for _, candidate := range found {
 		ep.Report(candidate)
 	}
-	stats.Cases, stats.Facts, stats.Masked = 1, counts.Facts, uint64(counts.Steps[outcome.Masked])
-	stats.Commands = uint64(counts.Steps.Total() - counts.Steps.Of(outcome.KindNotCompared) + len(found))
+	stats = campaign.StatsOf(counts, len(found))
 	e.commands.Add(int64(stats.Commands))
 	if ch.token != "" && counts.Steps.Of(outcome.KindNotCompared) == counts.Steps[outcome.Unavailable] { // those have a condition
 		stats.Tokens = []string{ch.token}
 	}
-	delete(counts.Steps, outcome.Equal)
-	delete(counts.Steps, outcome.Masked)
-	stats.Ruled = counts.Steps
 	return stats, ctx.Err()
 }

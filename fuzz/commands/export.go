@@ -31,19 +31,23 @@ func pipelinedCase(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64
 	if t.Layout != cmdgen.LayoutPuppets {
 		c.Header.Scenario = contract.Full("E003") // the runner replaces puppets only in a scenario that is visible to clients
 	}
-	c.Sections = append(c.Sections, scenario.Section{Steps: setupSteps(t)})
-	sec := scenario.Section{Title: "the stream"}
 	words := map[string]scenario.Word{}
 	for _, n := range append(cmdgen.PuppetNames[:], cmdgen.NodeName) {
 		words[nodeID(n)] = refWord("$" + n + ".id")
 	}
+	c.Sections = []scenario.Section{{Steps: setupSteps(t)}, {Title: "the stream", Steps: streamSteps(ops, actorOf, words)}}
+	return c
+}
+
+// streamSteps returns the steps that send ops. An argument that is in words is replaced.
+func streamSteps(ops []cmdgen.Op, actorOf func(conn int) string, words map[string]scenario.Word) (steps []scenario.Step) {
 	first := 0 // of the current window
 	for i, o := range ops {
 		s := scenario.Step{Actor: actorOf(o.Conn)}
 		if i == 0 || !joins(ops, first, i-first) {
 			endsOne := i-first > 1 && o.Conn == ops[first].Conn && o.Mode == cmdgen.ModeCount
 			if first = i; endsOne || i+1 < len(ops) && joins(ops, i, 1) {
-				sec.Steps = append(sec.Steps, scenario.Step{Actor: s.Actor, Words: scenario.Words("window")})
+				steps = append(steps, scenario.Step{Actor: s.Actor, Words: scenario.Words("window")})
 			}
 		}
 		if o.Mode == cmdgen.ModeAwait {
@@ -51,7 +55,7 @@ func pipelinedCase(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64
 				continue // the command that it waits for was dropped
 			}
 			s.Words = scenario.Words("recv", "within=500ms")
-			sec.Steps = append(sec.Steps, s)
+			steps = append(steps, s)
 			continue
 		}
 		if o.Mode == cmdgen.ModeSend {
@@ -64,16 +68,15 @@ func pipelinedCase(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64
 			}
 			s.Words = append(s.Words, w)
 		}
-		sec.Steps = append(sec.Steps, s)
+		steps = append(steps, s)
 		if o.Blocked {
-			sec.Steps = append(sec.Steps, scenario.Step{
+			steps = append(steps, scenario.Step{
 				Actor: "wait", Words: scenario.Words(cmdgen.NodeName, "within=3s"),
 				Input: []string{"INFO clients | blocked_clients"}, Expect: []string{"blocked_clients:1"},
 			})
 		}
 	}
-	c.Sections = append(c.Sections, sec)
-	return c
+	return steps
 }
 
 // replyPending reports whether some reply on a connection has not been awaited yet.

@@ -28,18 +28,23 @@ func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (
 			}
 			m.Choices = sharedChoices(both, lacks)
 			m.Mixture = func(at []int) (*scenario.Case, error) {
-				own := variant{texts: maps.Clone(v.texts)}
-				own.texts["name"], own.texts["at start"], own.texts["set"] = "mix", "", ""
-				for i, c := range m.Choices {
-					if a, b, value := both[0].choices[c.Name], both[1].choices[c.Name], c.Positions[at[i]]; value != a.standard || value != b.standard {
-						own.set(c.Name, value, a.atStart || b.atStart)
-					}
-				}
-				return own.sheet(t, kinds)
+				return v.mixed(both, m.Choices, at).sheet(t, kinds)
 			}
 		}
 	}
 	return m
+}
+
+// mixed returns a variant in which each choice has the position with an index.
+func (v variant) mixed(both [2]tables, choices []cases.Choice, at []int) variant {
+	own := variant{texts: maps.Clone(v.texts)}
+	own.texts["name"], own.texts["at start"], own.texts["set"] = "mix", "", ""
+	for i, c := range choices {
+		if a, b, value := both[0].choices[c.Name], both[1].choices[c.Name], c.Positions[at[i]]; value != a.standard || value != b.standard {
+			own.set(c.Name, value, a.atStart || b.atStart)
+		}
+	}
+	return own
 }
 
 // sharedChoices returns the choices that both builds have, with the positions that both have. The others have sheets of their own.

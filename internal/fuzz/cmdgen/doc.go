@@ -7,7 +7,8 @@
 // up. Streams also have transactions, scripts, RESP3, blocked clients, subscribers, CLUSTER SETSLOT and snippets of recorded cases. A
 // [Support] says what they leave out for a target.
 //
-// It also enumerates the calls of each command for the matrix (calls.go, rows.go).
+// It also enumerates the calls of each command for the matrix (calls.go, rows.go), and draws streams from the tables of two builds
+// (pairstream.go).
 //
 // The package opens no socket. Probing the target, building the topology, sending the windows and comparing the replies is left to package
 // commands.

@@ -198,7 +198,7 @@ func (f *filler) value(u use) []byte {
 		}
 	case useCommand:
 		if f.r.IntN(2) == 0 {
-			all := LoadCatalog().All
+			all := f.target.Catalog.All
 			return all[f.r.IntN(len(all))].Words[0]
 		}
 	}

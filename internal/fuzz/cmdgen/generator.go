@@ -49,7 +49,7 @@ func NewGenerator(seed uint64, t *Topology, nodes [][]byte, target *Support, max
 		target = NewSupport()
 	}
 	g := &Generator{
-		r: rand.New(rand.NewPCG(seed, 2)), cat: LoadCatalog(), topo: t, target: target, maxLen: maxLen,
+		r: rand.New(rand.NewPCG(seed, 2)), cat: target.Catalog, topo: t, target: target, maxLen: maxLen,
 		vals: newValues(seed, t, nodes), Held: map[string]uint64{}, lua: rand.New(rand.NewPCG(seed, 51)),
 	}
 	g.f = filler{r: g.r, topo: t, vals: g.vals, target: target, optionalPercent: 10 + g.r.IntN(40)}

@@ -11,6 +11,7 @@ import (
 // Support says what streams leave out for a target. The probe fills it before the first episode and it never changes afterward, so that
 // a stream depends only on its seed. The slices are indexed by command id.
 type Support struct {
+	Catalog *Catalog
 	// Lacks holds the features whose commands are not sent.
 	Lacks feature.Set
 	// Absent marks the commands that are never sent.
@@ -32,10 +33,12 @@ type Support struct {
 }
 
 // NewSupport returns the support of a target that has every command.
-func NewSupport() *Support {
-	n := len(LoadCatalog().All)
+func NewSupport() *Support { return supportOf(LoadCatalog()) }
+
+func supportOf(cat *Catalog) *Support {
+	n := len(cat.All)
 	return &Support{
-		Absent: make([]bool, n), Skipped: make([]bool, n), Forbidden: make([][]string, n), Unread: make([]bool, n),
+		Catalog: cat, Absent: make([]bool, n), Skipped: make([]bool, n), Forbidden: make([][]string, n), Unread: make([]bool, n),
 		Reference: bugs.Detect(oracle.Identity{Product: "redis", Version: oracle.BaselineVersion}),
 	}
 }
@@ -44,7 +47,7 @@ func NewSupport() *Support {
 func (sup *Support) Omit(c *Command) { sup.Absent[c.ID], sup.Skipped[c.ID] = true, true }
 
 // Has reports whether the command with a name such as "cluster|info" may be sent.
-func (sup *Support) Has(name string) bool { return !sup.Absent[LoadCatalog().ByName[name].ID] }
+func (sup *Support) Has(name string) bool { return !sup.Absent[sup.Catalog.ByName[name].ID] }
 
 // omits reports whether a call must not be sent. id may be NoCommand.
 func (sup *Support) omits(id uint16, argv [][]byte) bool {

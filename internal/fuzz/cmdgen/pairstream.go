@@ -1,0 +1,103 @@
+package cmdgen
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// This file makes the streams that become steps of a case for two builds. Their commands come from the builds' own tables.
+
+// notInCases has the commands whose replies depend on when a replica or a migration has taken its snapshot, or that would end the migration.
+var notInCases = []string{"flushall", "flushdb", "object|encoding"}
+
+// PairSupport returns what such a stream may send: the commands and options that both builds list, as far as they leave the situation as it
+// is. What only one has would make all later replies differ, and the sheets report it.
+func PairSupport(builds [2]*Catalog, lacks feature.Set) *Support {
+	recorded := LoadCatalog()
+	cat := &Catalog{All: slices.Clone(recorded.All), ByName: map[string]*Command{}}
+	for _, name := range slices.Sorted(maps.Keys(builds[0].ByName)) {
+		if builds[1].ByName[name] == nil {
+			continue
+		}
+		live := narrower(builds[0].ByName[name].documented(), builds[1].ByName[name].documented())
+		kind := live.pairKind(live.Keyed)
+		if kind != KindKeyed && kind != KindKeyless || live.Blocks || live.changesConnection() {
+			continue
+		}
+		if old := recorded.ByName[name]; old == nil && live.Handling.Run {
+			live.ID = uint16(len(cat.All))
+			cat.All = append(cat.All, *live)
+		} else if old != nil && hasNewOption(live, old) {
+			cat.All[old.ID].args = live.args
+		}
+	}
+	sup := supportOf(cat)
+	sup.Lacks, sup.ActiveExpiry = lacks&feature.Commands|feature.Admin, true
+	for i := range cat.All {
+		c := &cat.All[i]
+		name := c.LowerName()
+		cat.ByName[name] = c
+		sup.Skipped[i] = c.Handling.Reason != ""
+		switch {
+		case builds[0].ByName[name] == nil || builds[1].ByName[name] == nil:
+			sup.Omit(c)
+		case name == "xreadgroup": // only this option adds times to its reply
+			sup.Forbidden[i] = []string{"CLAIM"}
+		case mask.ForFuzzing(c.MaskName()) != nil, slices.Contains(notInCases, name): // a case has none of those masks
+			sup.Omit(c)
+		case strings.HasPrefix(name, "cluster|") && !strings.HasSuffix(name, "keysinslot"):
+			sup.Omit(c)
+		}
+	}
+	return sup
+}
+
+// narrower returns the form of a command that has fewer options. It does not matter which is first.
+func narrower(a, b *Command) *Command {
+	x, y := tokensOf(a.args), tokensOf(b.args)
+	if len(y) < len(x) || len(y) == len(x) && slices.Compare(y, x) < 0 {
+		return b
+	}
+	return a
+}
+
+func hasNewOption(live, old *Command) bool {
+	known := tokensOf(old.args)
+	return slices.ContainsFunc(tokensOf(live.args), func(token string) bool { return !slices.Contains(known, token) })
+}
+
+// TopologyOf returns a topology whose keys have the given hash tags, and seldom one more. It takes every slot to be served, so a stream
+// has no command that is safe only if it is redirected.
+func TopologyOf(tags ...string) *Topology {
+	t := OwnsAll()
+	group := func(tag string) Group { return newGroup(tag, slot.Of([]byte(tag))) }
+	for p := range t.Groups {
+		for _, tag := range tags {
+			t.Groups[p] = append(t.Groups[p], group(tag))
+		}
+	}
+	t.Groups[PlaceForeign] = []Group{group("a")}
+	return t
+}
+
+// Ops returns at least n commands of a stream that depends on no reply. It has windows of assorted commands, and clients that block.
+func (g *Generator) Ops(n int) (ops []Op) {
+	for len(ops) < n || len(g.pending) > 0 {
+		w := &Window{Target: g.target}
+		switch {
+		case len(g.pending) > 0:
+			g.Next(w)
+		case g.r.IntN(12) == 0:
+			g.blocking(w)
+		default:
+			g.common(w)
+		}
+		ops = append(ops, w.Ops()...)
+	}
+	return ops
+}
