@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/harness/diff"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
@@ -117,8 +118,30 @@ func argumentOf(command, option string) string {
 
 // shownCell returns the first cell of a part.
 func (p *part) shownCell() verdict.Cell {
-	text := func(lines []string) string { return safetext.Cut(strings.Join(lines, "\n"), maxTitle) }
-	return verdict.Cell{
-		Call: matrix.Spell(p.cell.Call), Situation: p.cell.Column.Name, Want: text(p.want), Got: text(p.got), Options: p.options,
+	want, got := strings.Join(p.want, "\n"), strings.Join(p.got, "\n")
+	if max(len(want), len(got)) > maxTitle {
+		want, got = aroundDifferences(p.want, p.got)
 	}
+	return verdict.Cell{
+		Call: matrix.Spell(p.cell.Call), Situation: p.cell.Column.Name, Want: safetext.Cut(want, maxTitle), Got: safetext.Cut(got, maxTitle),
+		Options: p.options,
+	}
+}
+
+// aroundDifferences returns two answers without the lines that are far from any difference.
+func aroundDifferences(want, got []string) (_, _ string) {
+	var w, g []string
+	for _, r := range diff.Compare(want, got).Rows(2) {
+		line := r.Text()
+		if r.Side == diff.Gap {
+			line = "…"
+		}
+		if r.Side != diff.Got {
+			w = append(w, line)
+		}
+		if r.Side != diff.Want {
+			g = append(g, line)
+		}
+	}
+	return strings.Join(w, "\n"), strings.Join(g, "\n")
 }

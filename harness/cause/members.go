@@ -110,7 +110,8 @@ func members(command string, lines []string, path []int) (out []member) {
 			out = append(out, member{name, value})
 		}
 	}
-	if command != "CLUSTER SLOTS" && slices.ContainsFunc(out, func(m member) bool { return !fieldName.MatchString(m.name) }) {
+	unnamed := func(m member) bool { return !fieldName.MatchString(strings.TrimSuffix(m.name, "<n>")) } // the matrix hides the 0 of db.0
+	if command != "CLUSTER SLOTS" && slices.ContainsFunc(out, unnamed) {
 		return nil
 	}
 	return out
