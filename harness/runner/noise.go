@@ -2,8 +2,11 @@ package runner
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
@@ -26,9 +29,12 @@ func (r *run) judgeFiltered(ctx context.Context) {
 		return
 	}
 	if !r.cfg.asked && r.cfg.Target != nil {
-		r.cfg.Probed.Fields.Confirm(r.res, func(line int) *verdict.Result {
+		r.cfg.Probed.Fields.Confirm(r.res, func(lines []int, late bool) *verdict.Result {
 			both := r.cfg.referenceAlone(r.c.Case)
-			both.Target, both.Lie, both.SkipEnd, both.until = r.cfg.Target, r.cfg.Lie, true, line
+			both.Target, both.Lie, both.SkipEnd, both.until = r.cfg.Target, r.cfg.Lie, true, lines[len(lines)-1]
+			if late {
+				both.OnStep = pauseBefore(ctx, r.res, lines)
+			}
 			if res := Run(ctx, r.c.Case, both); ctx.Err() == nil {
 				return res
 			}
@@ -38,6 +44,22 @@ func (r *run) judgeFiltered(ctx context.Context) {
 	if r.cfg.until == 0 {
 		for _, step := range r.cfg.Probed.Fields.Show(r.res) {
 			r.judge.Check(step)
+		}
+	}
+}
+
+// lateBy is the sum of the pauses in a late repetition.
+const lateBy = 2 * time.Second
+
+// pauseBefore returns the [Config].OnStep that delays the steps on some lines, in a repetition of a run.
+func pauseBefore(ctx context.Context, first *verdict.Result, lines []int) func(*verdict.Step) {
+	return func(done *verdict.Step) {
+		next := slices.IndexFunc(first.Steps, func(st verdict.Step) bool { return st.Line > done.Line })
+		if next >= 0 && slices.Contains(lines, first.Steps[next].Line) {
+			select {
+			case <-ctx.Done():
+			case <-time.After(slowdown.Limit(ctx, lateBy) / time.Duration(len(lines))):
+			}
 		}
 	}
 }

@@ -37,16 +37,24 @@ var (
 // repeats is how often a difference must come again before the judge sees it. A run has dozens of fields that chance decides.
 const repeats = 4
 
-// Confirm finds out whether the fields in which the builds differ in a run are noise. rerun repeats the case up to a line, and returns nil
-// if there is no time for that.
-func (f *Fields) Confirm(res *verdict.Result, rerun func(line int) *verdict.Result) {
+// Confirm finds out whether the fields in which the builds differ in a run are noise. rerun repeats the case up to the last of some lines,
+// and returns nil if there is no time for that. The last repetition is late: it pauses before each of those lines, because the slower build
+// is always caught in a state that both only pass through.
+func (f *Fields) Confirm(res *verdict.Result, rerun func(lines []int, late bool) *verdict.Result) {
 	open := f.differences(res)
 	for n := 0; n < repeats && len(open) > 0; n++ {
-		again := rerun(open[len(open)-1].line)
+		var lines []int
+		for _, d := range open {
+			lines = append(lines, d.line)
+		}
+		late := n == repeats-1
+		again := rerun(slices.Compact(lines), late)
 		if again == nil {
 			return
 		}
-		f.learn(res, again)
+		if !late { // what changes with time alone is no noise for the other cases
+			f.learn(res, again)
+		}
 		theirs, ours := f.differences(again), f.differences(res)
 		open = slices.DeleteFunc(ours, func(d difference) bool { return !slices.Contains(open, d) || !slices.Contains(theirs, d) })
 	}
