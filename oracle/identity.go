@@ -27,7 +27,7 @@ type Identity struct {
 	Version string `json:"version"` // "8.6.3"
 	// RedisVersion is the version of Redis that the server claims to be compatible with, redis_version of INFO. It may be empty.
 	RedisVersion string `json:"redis_version,omitempty"`
-	// OnceRedis is set for a server that earlier releases called redis, with RedisVersion as its version. Baselines may still do so.
+	// OnceRedis is set for a server that a baseline may also call redis, with RedisVersion as its version.
 	OnceRedis bool     `json:"-"`
 	BuildID   string   `json:"build_id,omitempty"` // redis_build_id of INFO server, or the like
 	How       How      `json:"how"`

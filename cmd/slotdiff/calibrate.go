@@ -44,7 +44,7 @@ Without a pattern, everything is tried.`)
 	f := cmd.Flags()
 	f.BoolVar(&c.Exhaustive, "all", false, "run every case that a fault can affect instead of stopping at the first failure")
 
-	// Earlier releases selected the subcommands with flags.
+	// These hidden flags are aliases of the subcommands.
 	for name, mode := range map[string]*bool{
 		"mutate": &c.mutate, "relay": &c.relay, "baseline": &c.baseline, "any": &c.anyServer, "hardened": &c.hardened,
 	} {

@@ -69,7 +69,7 @@ code the cases really run.`,
 	cmd.AddCommand(coverageRedisCommand(), coverageCommandsCommand())
 	f := cmd.Flags()
 	f.BoolVar(&commands, "commands", false, "")
-	hide(f, "commands") // the former way to say coverage commands
+	hide(f, "commands") // an alias of coverage commands
 	jsonFlag(f, &asJSON)
 	f.BoolVarP(&verbose, "verbose", "v", false, "list the cases for each line")
 	f.BoolVar(&check, "check", false, "exit with 1 if anything is not covered")

@@ -7,7 +7,7 @@ import (
 )
 
 // A meaning has one flag in every command: --max-time limits the time, --parallel says how much runs at once, --fail-fast stops early,
-// and --format selects JSON. Names that earlier releases had stay as hidden aliases.
+// and --format selects JSON. Any other name for such a flag is a hidden alias.
 
 // alias adds a hidden name for a flag.
 func alias(f *pflag.FlagSet, old, name string) {

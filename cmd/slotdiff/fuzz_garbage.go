@@ -30,7 +30,7 @@ as scripts for earlier releases expect. Name a server with --target to send it g
 		example:    `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m`,
 		targetOnly: true,
 	}
-	// Earlier releases ran the leak check under this name: with --socket, or without any flag of a campaign.
+	// This command is an alias of fuzz leaks with --socket, or without any flag of a campaign.
 	leaks := &simfuzz.Leaks{}
 	use.inProcess = func() bool { return leaks.Socket || otherFlag(cmd, "seed", "execs") == "" }
 	use.adjust = func(_ campaign.Env, opts *campaign.Options) {

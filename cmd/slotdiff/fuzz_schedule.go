@@ -55,7 +55,7 @@ the violation. No baseline accepts a panic.`,
 			return f, prefixed("fuzz schedule", f.open())
 		},
 		adjust: func(_ campaign.Env, opts *campaign.Options) {
-			// --resume compares this text with what an earlier release has saved, so it keeps the flag's old name.
+			// --resume compares this text with the one in the saved state, so its words are fixed.
 			opts.Serial, opts.Corpus = true, fmt.Sprintf("%d nodes, plant=%s", f.Nodes, f.fault)
 			if f.Only != nil {
 				opts.Execs, opts.Duration = 1, 0
@@ -119,7 +119,7 @@ func replaySimulated(from *cobra.Command, args []string) (done bool, err error) 
 }
 
 // findSchedule returns the schedule for the simulator that the arguments of replay select, or "" if they are about something else. A file
-// that names no engine is one if real clusters cannot run it, unless a target is named. Earlier releases saved findings next to the
+// that names no engine is one if real clusters cannot run it, unless a target is named. A finding may also lie next to the
 // campaigns, which come first.
 func findSchedule(args []string, hasTarget bool) (string, error) {
 	dir, name := args[0], strings.Join(args[1:], "")

@@ -27,7 +27,7 @@ type State struct {
 	Seed          uint64 `json:"seed"`
 	Shard         Shard  `json:"shard"`
 	Corpus        string `json:"corpus_digest"`
-	Own           string `json:"own_corpus_digest,omitempty"` // see Options; states of the first release have none
+	Own           string `json:"own_corpus_digest,omitempty"` // see Options; a stored state may have none
 	Oracle        string `json:"oracle"`
 	Target        string `json:"target"`
 	Next          uint64 `json:"next_episode"` // the first index that does not count yet
@@ -57,7 +57,7 @@ type Totals struct {
 	Restarts    uint64             `json:"restarts"`
 	Masked      uint64             `json:"masked"`
 	Abandoned   uint64             `json:"abandoned,omitempty"`
-	Flaky       uint64             `json:"flaky"` // differences that an earlier release ignored
+	Flaky       uint64             `json:"flaky"` // ignored differences; only stored states have any
 	Unconfirmed uint64             `json:"unconfirmed,omitempty"`
 	Undecided   uint64             `json:"undecided,omitempty"`
 	LinkClosed  uint64             `json:"link_closed,omitempty"`

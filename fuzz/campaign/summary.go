@@ -36,7 +36,7 @@ type Summary struct {
 	Target        string   `json:"target"`
 	// Control is set if the oracle was run against itself, and must find nothing.
 	Control bool `json:"control,omitempty"`
-	// Build identifies the target's executable. Summaries of earlier releases have none.
+	// Build identifies the target's executable. A stored summary may have none.
 	Build       string          `json:"target_build,omitempty"`
 	Pipeline    string          `json:"pipeline,omitempty"` // see evidence.Pipeline
 	Error       string          `json:"error,omitempty"`    // what ended the campaign or kept it from starting

@@ -95,7 +95,7 @@ func (s *Summary) WriteText(w io.Writer) error {
 	quiet := len(open) == 0
 	open = slices.DeleteFunc(open, hidden)
 	s.writeRulings(&b, open[:min(len(open), findingsShown)])
-	if s.Outcomes.Steps != nil { // summaries of earlier releases have none
+	if s.Outcomes.Steps != nil { // a stored summary may have none
 		fmt.Fprintf(&b, "inputs: %s\n", s.Outcomes.Steps)
 	}
 	if s.Outcomes.Facts != nil {

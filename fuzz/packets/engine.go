@@ -117,7 +117,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	} else {
 		e.gaps.Dialect = feature.DialectOf(env.Oracle.Identity())
 	}
-	if compares && env.OnlyNew && len(e.gaps.commands) > 0 { // without the switch, released exit codes allow only a note
+	if compares && env.OnlyNew && len(e.gaps.commands) > 0 { // without --new, a gap is only a note
 		if err := e.findLost(ctx); err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// This file keeps the generator's released API, which the engine does not use. Its types are not aliases, because every name that package
+// This file has the generator's exported API, which the engine does not use. Its types are not aliases, because every name that package
 // busgen exports to the engine would then become a promise.
 
 // MaxPackets bounds the number of packets in an episode.

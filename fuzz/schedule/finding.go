@@ -45,7 +45,7 @@ func Save(ctx context.Context, s *sim.Schedule, fault sim.Fault, violation *sim.
 }
 
 var (
-	// releasedHead is the comment by which the findings of earlier releases are recognized. They name no engine.
+	// releasedHead is the comment by which a finding that names no engine is recognized.
 	releasedHead = regexp.MustCompile(`^# seed \d+, reduced from \d+ events to`)
 	faultLine    = regexp.MustCompile(`(?m)^# plant: (\S+)`)
 )

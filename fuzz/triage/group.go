@@ -71,7 +71,7 @@ func Ruled(t judge.Tally, class judge.Class) Group {
 	return Group{Confirmed: t.Hits, Times: t.Runs, Noise: t.Noise, OutOfTime: t.OutOfTime, Flaky: unconfirmed && t.Hits > 0}
 }
 
-// Rule sets the ruling of a group. One that says nothing against either side is noise to the readers of earlier releases.
+// Rule sets the ruling of a group. One that says nothing against either side is also marked as noise, for readers that know no rulings.
 func (g *Group) Rule(o outcome.Outcome) {
 	g.Ruling = o
 	if o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier {
@@ -101,7 +101,7 @@ func (g *Group) Outcome() outcome.Outcome {
 // Reproducible reports whether the bug reproduced as often as the judge demands of its kind.
 func (g *Group) Reproducible() bool {
 	class := judge.Broken
-	if g.Kind == Divergence { // campaigns of earlier releases did not set Flaky for it
+	if g.Kind == Divergence { // a stored group of this kind may be flaky without the mark
 		class = judge.Difference
 	}
 	return !g.Flaky && judge.Tally{Runs: g.Times, Hits: g.Confirmed}.Rule(class) == judge.Confirmed
@@ -152,7 +152,7 @@ func (g *Group) named(c cause.Cause) cause.Cause {
 	return c
 }
 
-// key identifies a group. It has the ruling, because earlier releases did not mark every cause.
+// key identifies a group. It has the ruling, because the cause of a stored group may not show it.
 func (g *Group) key() string { return fmt.Sprint(g.ruling(), g.Cause) }
 
 // folder names the directory of a group with a cause. A new failure may have the same cause as an inherited one.

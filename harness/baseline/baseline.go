@@ -222,7 +222,7 @@ func (b *Baseline) Account(sum *evidence.Summary) {
 		for _, d := range c.Differences {
 			b.AcceptHit(hitOf(c, d))
 		}
-		if len(c.Differences) == 0 { // older summaries have only the keys
+		if len(c.Differences) == 0 { // a stored summary may have only the keys
 			for _, key := range c.Causes {
 				b.Accept(key, c.Case)
 			}

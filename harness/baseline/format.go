@@ -8,7 +8,7 @@ import (
 )
 
 // Format returns the format whose checks and set-ups a run uses, and which an update writes. Entries keep their meaning only with those
-// that they were made with. The last file decides. A built-in list alone keeps the meaning that it had when it was released.
+// that they were made with. The last file decides. A built-in list alone has [known.Format].
 func (b *Baseline) Format() int {
 	if b.usesBuiltIn() && len(b.own) == 0 {
 		return known.Format

@@ -58,7 +58,7 @@ var builtin = sync.OnceValue(func() (d Dictionary) {
 
 // Match is a fault that shares failures with a run.
 type Match struct {
-	*Mistake // the field keeps its released name
+	*Mistake // the fault
 	// Similarity is the Jaccard index of the two sets of symptoms: 1 if the same cases fail in the same way,
 	// 1/3 if the same cases fail differently.
 	Similarity float64

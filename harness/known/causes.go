@@ -52,7 +52,7 @@ type Differences struct {
 	Product, Version string
 	// Format is the number on the file's format line. It is zero without one.
 	Format int
-	// BeforeProbe is set if the file says that a release wrote it which did not probe for features.
+	// BeforeProbe is set if the file shows that it was written without a probe for features.
 	BeforeProbe bool
 	Entries     []Difference
 	Omits       []Omit

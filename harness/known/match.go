@@ -22,7 +22,7 @@ type Hit struct {
 	General, Exact, Step, Value, Parts, Input string
 	Follows                                   bool
 
-	// onceRedis is the version under which earlier releases knew the target as redis, or empty.
+	// onceRedis is the version under which an entry may also call the target redis, or empty.
 	onceRedis string
 }
 
@@ -36,7 +36,7 @@ func HitOf(v verdict.Cause, name string) Hit {
 // exact is the key of the difference alone.
 func (h *Hit) exact() string { return cmp.Or(h.Exact, h.Cause) }
 
-// groups are those of a hit's cause and of its exact key, under which earlier releases may have written it.
+// groups are those of a hit's cause and of its exact key, either of which an entry may name.
 type groups [2]causekey.Group
 
 func (h *Hit) groups() (g groups) {

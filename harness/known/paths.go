@@ -34,8 +34,8 @@ func realPath(dir string) string {
 	return dir
 }
 
-// caseIDs returns the cases that a name in the list may mean. Updates write paths from the list's directory. Earlier releases wrote them
-// as they were typed, which is from the current one.
+// caseIDs returns the cases that a name in the list may mean. A path starts at the list's directory, as updates write it, or at the
+// current one.
 func (d *Differences) caseIDs(name string) []string {
 	return slices.Compact([]string{caseID(filepath.Dir(d.File), name), caseID(".", name)})
 }

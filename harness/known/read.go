@@ -74,8 +74,8 @@ const (
 
 const formatWord = "format"
 
-// headBeforeProbe is in the first comment of a file that the second release created. Its successor changed the comment, and may also have
-// added its own kinds of entries to such a file.
+// headBeforeProbe is in the first comment of a file that was created without a probe for features. A run with a probe may have added
+// its own kinds of entries since.
 const headBeforeProbe = "and change new to ok.\n# An entry can expire:"
 
 // MaxSize is the size of the largest list, in bytes.
@@ -88,7 +88,7 @@ type reader struct {
 	*Differences
 	lines   map[string]int // the line of each entry, by cause and qualifiers
 	listing *Listing       // of the entry above, until a blank line
-	// firstFormat is set if an entry has the format of the first release.
+	// firstFormat is set if an entry has the format of [Parse].
 	firstFormat bool
 }
 

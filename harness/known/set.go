@@ -40,7 +40,7 @@ func NewSet(lists []*Differences, product, version, mode string, now time.Time) 
 	}
 }
 
-// OnceRedis makes entries for Redis in this version apply too, because earlier releases gave the server that name.
+// OnceRedis makes entries for Redis in this version apply too, for a server that a list may call redis.
 func (s *Set) OnceRedis(version string) { s.onceRedis = version }
 
 // Pin stops accepting a slight difference in the place of a worse one, so that an update writes it.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The first release had its own line format, which [Read] still accepts.
+// This file has the deprecated line format. [Read] converts such a line to a [Difference].
 
 // Entry is one accepted case.
 //

@@ -51,7 +51,7 @@ func (p *Probed) HasBehaviorOf(c *scenario.Case, target oracle.Identity) bool {
 	case p == nil || p.Dialect != bus.Valkey || !plan.ForValkey(c):
 		return false
 	case target.Product == bus.Valkey.String() && !HasBehaviorOf(c, target):
-		return false // an earlier release
+		return false // this version of Valkey predates the behavior
 	}
 	return p.MigratesSlots || !slices.ContainsFunc(verb.Read(c), func(st *verb.Reading) bool {
 		op, ok := st.Op.(*verb.Command)

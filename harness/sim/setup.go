@@ -16,7 +16,7 @@ const clientPort = 6379
 // Setup describes the cluster that a run begins with. The masters own equal ranges of slots and have distinct config epochs from 1. The
 // other hosts replicate them in turn.
 type Setup struct {
-	// Engine is what the schedule is meant for. It is empty if the text does not say, as in the files of earlier releases.
+	// Engine is what the schedule is meant for. It is empty if the text does not say.
 	Engine  Engine
 	Seed    uint64
 	Nodes   int

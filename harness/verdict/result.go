@@ -177,8 +177,8 @@ type Cause struct {
 	Input string
 	// General is the key of the step as a whole, which names only its first difference. An entry for it accepts all causes of the step.
 	General string
-	// Exact is the key of this difference alone, if Key joins it with others of the same bug, and otherwise empty. Earlier releases
-	// wrote it into baselines.
+	// Exact is the key of this difference alone, if Key joins it with others of the same bug, and otherwise empty. A baseline may
+	// name the difference by either.
 	Exact string
 	// Follows is set if the difference only follows from an earlier step, whose cause Key is.
 	Follows bool

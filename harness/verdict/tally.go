@@ -32,7 +32,7 @@ func (r *Result) Counts() (c outcome.Counts) {
 	return c
 }
 
-// Outcome is what a verdict says when nothing more is known, as in the summary of an earlier release.
+// Outcome is what a verdict says when nothing more is known, as in a stored summary without outcomes.
 func (v Verdict) Outcome() outcome.Outcome {
 	return map[Verdict]outcome.Outcome{
 		Pass: outcome.Equal, Known: outcome.Accepted, Skip: outcome.Skipped,

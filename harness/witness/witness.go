@@ -179,7 +179,7 @@ func (s *Set) Lay(c *scenario.Case) *scenario.Case {
 	return out
 }
 
-// inconsistent reads the reason that a file gives for missing answers. Earlier releases stored no kind, and put other words before it.
+// inconsistent reads the reason that a file gives for missing answers. Only its end counts, because the words before that vary.
 func inconsistent(reason string) bool { return strings.HasSuffix(reason, panel.Inconsistent) }
 
 // Load reads the set in a directory in order to add answers of the same server. If there is none, it returns an empty set.

@@ -116,7 +116,7 @@ func (r release) cached() (*Server, error) {
 	if want, err := os.ReadFile(filepath.Join(dir, digestName)); err != nil || string(want) != digest {
 		return nil, fmt.Errorf("%s has changed since it was built", path)
 	}
-	outcome, _ := os.ReadFile(filepath.Join(dir, tlsName)) // an earlier release of slotdiff wrote none, and never asked for TLS
+	outcome, _ := os.ReadFile(filepath.Join(dir, tlsName)) // a build without this file has no TLS
 	source := "built from redis-" + r.version + ".tar.gz" + cmp.Or(string(outcome), noHeaders)
 	return &Server{Product: "redis", Version: r.version, Argv: []string{path}, Source: source, Digest: digest}, nil
 }

@@ -40,7 +40,7 @@ func sameInBoth(b []byte) bool {
 }
 
 // forCore returns a frame that has the effect on the core which a frame has on a node of the model's dialect. Where the core reads beyond
-// a frame and Valkey does not, the frame stays as it is: earlier releases of Valkey do too.
+// a frame and Valkey does not, the frame stays as it is: older versions of Valkey read beyond it too.
 func (t *model) forCore(frame []byte) []byte {
 	if t.dialect == bus.Redis {
 		return frame

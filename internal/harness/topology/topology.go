@@ -73,7 +73,7 @@ type Error struct {
 	Cause string
 	// Detail is for people, and may be empty.
 	Detail string
-	// Former is the cause that earlier releases gave for this failure, if that was another one. Baselines may have it.
+	// Former is a second cause under which a baseline may accept this failure. It may be empty.
 	Former string
 	// Refused is set if a server or the hook said no, so that a simpler topology may work. It is not set for a failure or a timeout.
 	Refused bool

@@ -53,7 +53,7 @@ func (r *reader) partition() *Partition {
 			r.fail("%s is not the name of a node", w)
 		case !isOption:
 			names = append(names, text)
-		case key == "by": // released cases may repeat it; the last one counts
+		case key == "by": // a case may repeat it; the last one counts
 			r.opts = map[string]word{key: value}
 			p.By = r.duration(key)
 		case text == "way=out":
