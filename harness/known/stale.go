@@ -96,7 +96,9 @@ func (s *Set) Unneeded(d *Differences, fullRun bool) (void, fixed []string) {
 	defer s.mu.Unlock()
 	describe := func(e *Difference, why string) string {
 		what := e.Cause
-		if what == anything || e.Skips {
+		if e.Skips {
+			what = e.skipped()
+		} else if what == anything {
 			what = e.Case
 		}
 		return fmt.Sprintf("%s:%d: %s: %s", d.File, e.Line, what, why)
