@@ -171,19 +171,37 @@ func TestFinalSnapshot(t *testing.T) {
 	}
 }
 
-// The target always shows a state that the reference shows only once in a while. The retry asks the reference often enough to see it.
+// The target always shows a state that the reference shows at one start only. The retry asks the reference often enough to see it, and
+// excuses that very state and no other. The excuse is a known limit: a state that has only become more frequent does not fail the run.
 func TestRareStateOfTheReference(t *testing.T) {
 	t.Parallel()
 	redis := oracletest.Redis(t)
-	var starts atomic.Int32
-	cfg := runner.Config{
-		Oracle:   &named{redis, func() string { return map[bool]string{false: "one", true: "two"}[starts.Add(1) == 24] }},
-		Target:   &named{redis, func() string { return "two" }},
-		Snapshot: true, Mode: runner.Strict, SkipEnd: true, Again: &suite.Retry{Plays: 3},
-	}
-	res := runner.RunAll(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", reported)}, cfg, 1, runner.Events{})[0]
-	if counts := res.Counts(); !counts.Has(outcome.Varies) || counts.ExitCode(outcome.Policy{}) != 0 {
-		t.Errorf("%s: %s; %+v", res.Verdict, res.Cause, counts)
+	const rareStart = 24
+	for name, tc := range map[string]struct {
+		rare      string // the reference's host name at that start
+		want, not outcome.Outcome
+		exit      int
+	}{
+		"the target's state": {"two", outcome.Varies, outcome.Different, verdict.ExitOK},
+		"a third state":      {"three", outcome.Different, outcome.Varies, verdict.ExitDivergence},
+		"no rare state":      {"one", outcome.Different, outcome.Varies, verdict.ExitDivergence},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var starts atomic.Int32
+			cfg := runner.Config{
+				Oracle:   &named{redis, func() string { return map[bool]string{false: "one", true: tc.rare}[starts.Add(1) == rareStart] }},
+				Target:   &named{redis, func() string { return "two" }},
+				Snapshot: true, Mode: runner.Strict, SkipEnd: true, Again: &suite.Retry{Plays: 3},
+			}
+			res := runner.RunAll(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", reported)}, cfg, 1, runner.Events{})[0]
+			if n := starts.Load(); n < rareStart {
+				t.Errorf("the reference was started %d times, want at least %d", n, rareStart)
+			}
+			if counts := res.Counts(); !counts.Has(tc.want) || counts.Has(tc.not) || counts.ExitCode(outcome.Policy{}) != tc.exit {
+				t.Errorf("%s: %s; %+v, want %s and exit code %d", res.Verdict, res.Cause, counts, tc.want, tc.exit)
+			}
+		})
 	}
 }
 
