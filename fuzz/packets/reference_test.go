@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -227,14 +229,43 @@ func TestStatesSettleWhenTheTimeIsUp(t *testing.T) {
 	}
 }
 
-// A later comparison of a link must not replace what the oracle showed in an earlier one.
+// A later comparison of a link must not replace what the oracle showed in an earlier one. The last window is compared again at the end.
 func TestEveryComparisonHasItsOwnPlace(t *testing.T) {
-	ln, l := &lane{sides: [2]*side{{}, {}}, witnessed: map[string]string{}}, busgen.Link{}
-	ln.sides[0].links[l.Index()], ln.sides[1].links[l.Index()] = &conn{}, &conn{closed: true}
-	first := ln.compareAnswers(l)
-	ln.sides[0].links[l.Index()].closed = true
-	if last := ln.compareAnswers(l); first.none() || !last.none() || ln.witnessed[first.place] != first.whole[0] {
-		t.Errorf("%+v, then %+v; witnessed %q", first, last, ln.witnessed)
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	out, h := busgen.Link{Actor: busgen.ActorP, Which: busgen.Out}, busgen.Template(busgen.ActorP)
+	h.Type = bus.TypePing
+	episode := &busgen.Episode{
+		Met: []int{busgen.ActorP},
+		Ops: []busgen.Op{{Do: busgen.DoDial, Link: out}, {Do: busgen.DoSend, Link: out, Frame: (&bus.Packet{Header: h}).Seal().Append(nil)}},
+	}
+	run := func(target oracle.Driver) (*failure, map[string]string) {
+		ln := openEngine(t, campaign.Env{Oracle: d, Target: target}, 1).lanes[0]
+		ln.witnessed = map[string]string{}
+		f, err := ln.run(t.Context(), episode, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return f, ln.witnessed
+	}
+	f, witnessed := run(d)
+	if f != nil {
+		t.Fatalf("Redis differs from itself: %+v", f)
+	}
+	var shown []string
+	for _, place := range slices.Sorted(maps.Keys(witnessed)) {
+		if strings.HasPrefix(place, out.String()+" answers ") {
+			shown = append(shown, witnessed[place])
+		}
+	}
+	if want := []string{"PONG, open", ", closed"}; !slices.Equal(shown, want) {
+		t.Errorf("the comparisons of %s showed %q, want %q", out, shown, want)
+	}
+	// A run that ends at a difference names the place in which the complete run has the oracle's answer.
+	f, _ = run(fuzztest.Configured(d, [2]string{"cluster-announce-tls-port", "1"})) // the PONG has it, and a reset keeps it
+	if f == nil || f.answers == nil || witnessed[f.place] != f.whole[0] {
+		t.Errorf("the difference %+v is not in its place among %q", f, slices.Sorted(maps.Keys(witnessed)))
 	}
 }
 
