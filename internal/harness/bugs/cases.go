@@ -2,6 +2,7 @@ package bugs
 
 import (
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -31,37 +32,26 @@ func Met(c *scenario.Case) []*Bug {
 
 // FixCases returns the cases of the fixes profile. Each demands the behavior of a reference that does not have one bug.
 func FixCases() ([]*scenario.Case, error) {
-	var cases []*scenario.Case
-	for _, b := range All() {
-		if !strings.HasPrefix(b.Case, profile.Fixes+"/") {
-			continue
-		}
-		path := b.Case + scenario.Ext
-		text, err := fixtures.Fixes.ReadFile(path)
-		if err != nil {
-			return nil, fmt.Errorf("%s:%d: the case of %s: %w", File, b.Line, b.Name, err)
-		}
-		c, err := scenario.Parse(path, text)
-		if err != nil {
-			return nil, err
-		}
-		cases = append(cases, c)
-	}
-	return cases, nil
+	return casesIn(fixtures.Fixes, "fixes", profile.Fixes)
 }
 
 // CommandCases returns the cases of the unsafe profile other than the packets that break Redis 8.6.3.
-func CommandCases() (cases []*scenario.Case, err error) {
+func CommandCases() ([]*scenario.Case, error) {
+	return casesIn(fixtures.CommandFindings, "command-findings", profile.Unsafe)
+}
+
+// casesIn returns the cases that the table names in a directory of fixtures. Their names begin with area.
+func casesIn(files fs.FS, dir, area string) (cases []*scenario.Case, err error) {
 	for _, b := range All() {
-		name, ok := strings.CutPrefix(b.Case, "fixtures/command-findings/")
+		name, ok := strings.CutPrefix(b.CaseFile(), "fixtures/"+dir+"/")
 		if !ok {
 			continue
 		}
-		text, err := fixtures.CommandFindings.ReadFile("command-findings/" + name)
+		text, err := fs.ReadFile(files, dir+"/"+name)
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: the case of %s: %w", File, b.Line, b.Name, err)
 		}
-		c, err := scenario.Parse(profile.Unsafe+"/"+name, text)
+		c, err := scenario.Parse(area+"/"+name, text)
 		if err != nil {
 			return nil, err
 		}
