@@ -7,12 +7,8 @@ import (
 
 // Member returns the value of a map, or of an array of names and values. It is zero if there is none.
 func Member(v resp.Value, name string) resp.Value {
-	for i := 0; i+1 < len(v.Elems); i += 2 {
-		if string(v.Elems[i].Str) == name {
-			return v.Elems[i+1]
-		}
-	}
-	return resp.Value{}
+	member, _ := v.Lookup(name)
+	return member
 }
 
 // Owners returns the slots of each master, by id, in the reply to CLUSTER with the subcommand NODES, SLOTS or SHARDS. It leaves out what
