@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -63,11 +64,7 @@ func ByCause(inputs map[string]Input, results []*verdict.Result) (lines []string
 			groups[key], failed[in] = append(groups[key], in), true
 		}
 	}
-	keys := make([]string, 0, len(groups))
-	for key := range groups {
-		keys = append(keys, key)
-	}
-	slices.SortFunc(keys, func(a, b string) int { return cmp.Or(len(groups[b])-len(groups[a]), strings.Compare(a, b)) })
+	keys := slices.SortedFunc(maps.Keys(groups), func(a, b string) int { return cmp.Or(len(groups[b])-len(groups[a]), strings.Compare(a, b)) })
 	lines = append(lines, fmt.Sprintf("%d of %d inputs fail; causes: %d", len(failed), len(inputs), len(keys)))
 	for _, key := range keys {
 		smallest := slices.MinFunc(groups[key], func(a, b Input) int { return cmp.Or(a.Size-b.Size, strings.Compare(a.File, b.File)) })
