@@ -26,7 +26,7 @@ type Probed struct {
 	// TryAnyway runs a case that needs missing commands which the baseline does not list, because it may list the differences that they
 	// cause instead. The result is kept if all its differences are listed, or if the target crashed, hung or broke an invariant.
 	TryAnyway bool
-	// SkipDebug skips the cases that need DEBUG if the target lacks it, as the release that wrote the baseline did.
+	// SkipDebug skips the cases that need DEBUG if the target lacks it. It is for a baseline that was written without a probe.
 	SkipDebug bool
 	// Reference is what is known about the other of two builds. Only its Server is set. It is nil for any other reference.
 	Reference *Probed

@@ -35,7 +35,7 @@ const Ext = ".answers"
 // Set is what one server answered.
 type Set struct {
 	Server string // "valkey 9.1.2"
-	// Lacks lists the features whose commands the server does not have, as flags take them. Older sets do not say.
+	// Lacks lists the features whose commands the server does not have, as flags take them. A stored set may not say.
 	Lacks string
 	// Overrides are read with the set, and never saved.
 	Overrides []Override

@@ -153,6 +153,7 @@ func (n *node) noReply(ctx context.Context, out Output, err error) (Output, erro
 	}
 }
 
+// errNoFields becomes a line of the target's answer. Baselines hold fingerprints of such lines, so its words are fixed.
 var errNoFields = errors.New("a pipe takes the fields of a text or of a list of maps")
 
 // keyPlaces turns the reply to COMMAND, whose order is each server's own, into field:value lines with what clients route by.
