@@ -22,7 +22,7 @@ type Hit struct {
 	General, Exact, Step, Value, Parts, Input string
 	Follows                                   bool
 
-	// onceRedis is the version under which earlier releases knew the target as redis, or empty.
+	// onceRedis is the version under which an entry may also call the target redis, or empty.
 	onceRedis string
 }
 
@@ -36,7 +36,7 @@ func HitOf(v verdict.Cause, name string) Hit {
 // exact is the key of the difference alone.
 func (h *Hit) exact() string { return cmp.Or(h.Exact, h.Cause) }
 
-// groups are those of a hit's cause and of its exact key, under which earlier releases may have written it.
+// groups are those of a hit's cause and of its exact key, either of which an entry may name.
 type groups [2]causekey.Group
 
 func (h *Hit) groups() (g groups) {
@@ -82,9 +82,10 @@ func (s server) covers(product, version string) bool {
 	return (s.product == "" || s.product == product) && (s.version == "" || version == s.version || strings.HasPrefix(version, s.version+"."))
 }
 
-// applies reports whether an entry's qualifiers match a hit, and it has not expired. It ignores the cause.
+// applies reports whether an entry's qualifiers match a hit, and it has not expired. It ignores the cause. An entry that skips known
+// bugs is for no hit; see [Set.skipForBug].
 func (d *Differences) applies(e *Difference, h *Hit) bool {
-	return !e.Spent && !e.Expired(h.At) && e.isAbout(h.Product, h.Version, h.onceRedis) && (e.Mode == "" || e.Mode == h.Mode) &&
+	return e.Bugs == "" && !e.Spent && !e.Expired(h.At) && e.isAbout(h.Product, h.Version, h.onceRedis) && (e.Mode == "" || e.Mode == h.Mode) &&
 		(e.Case == "" || d.matchesCase(e.Case, h.Case)) && (e.With == "" || hasAny(h.Input, e.With))
 }
 
