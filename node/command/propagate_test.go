@@ -44,6 +44,14 @@ func (m mirror) check(t testing.TB, after string) {
 	}
 }
 
+// Only the option GET is left out of a propagated SET.
+func TestSetOfTheWordGet(t *testing.T) {
+	r := newRig(t)
+	m := newMirror(t, r)
+	r.run("a SET {b}k get GET => $-1")
+	m.check(t, "SET {b}k get GET")
+}
+
 // command parses one propagated command.
 func command(t testing.TB, b []byte) ([][]byte, int) {
 	t.Helper()

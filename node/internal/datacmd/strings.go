@@ -195,7 +195,8 @@ func set(ks *Keyspace, c *client.Conn) {
 		}
 		ks.Notify(event.Generic, "expire", key)
 	case o.get:
-		ks.propagation.Replace("SET", slices.DeleteFunc(slices.Clone(c.Argv[1:]), func(a []byte) bool { return table.IsOption(a, "get") })...)
+		options := slices.DeleteFunc(slices.Clone(c.Argv[3:]), func(a []byte) bool { return table.IsOption(a, "get") })
+		ks.propagation.Replace("SET", slices.Concat(c.Argv[1:3], options)...)
 	}
 	if !o.get {
 		c.OK()
