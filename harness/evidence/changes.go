@@ -28,15 +28,15 @@ func (s *Summary) survey() survey {
 	out := survey{map[string][]string{}, map[string]bool{}, map[string]string{}, s.generalRewordings(), map[string]bool{}}
 	for i := range s.Causes {
 		k := causekey.Parse(s.Causes[i].Cause)
-		if k.Got == causekey.UnknownCommand || k.Want == causekey.UnknownCommand {
-			out.oneHas[k.Command()] = true
-		}
 		if swap := k.Swap(); swap != "" && !slices.Contains(out.swaps[swap], k.Command()) {
 			out.swaps[swap] = append(out.swaps[swap], k.Command())
 		}
 	}
 	for i := range s.Cases {
 		for _, d := range s.Cases[i].Differences {
+			if name := d.OneSided(); name != "" {
+				out.oneHas[name] = true
+			}
 			for side, name := range d.checks() {
 				out.oneSided[name] = out.oneSided[name] || !strings.Contains([]string{d.Got, d.Want}[side], "ERR ")
 			}
@@ -46,6 +46,31 @@ func (s *Summary) survey() survey {
 		}
 	}
 	return out
+}
+
+var quotesCommand = regexp.MustCompile(`unknown command '([^']+)'`)
+
+// OneSided returns the command that only one side knows, if that is the difference. In a pipeline, only the error says which it is.
+func (d *Difference) OneSided() string {
+	want, got := quotesCommand.FindStringSubmatch(d.Want), quotesCommand.FindStringSubmatch(d.Got)
+	switch k := d.key(); {
+	case (want == nil) != (got == nil):
+		return strings.ToUpper(append(want, got...)[1])
+	case k.Got == causekey.UnknownCommand || k.Want == causekey.UnknownCommand:
+		return k.Command()
+	}
+	return ""
+}
+
+// about returns the command that only one release has, if a hit sends it or asks about it.
+func (all survey) about(h *Hit) string {
+	if name := h.OneSided(); name != "" || !strings.HasPrefix(h.Subject, "COMMAND ") {
+		return name
+	}
+	if args := h.arguments(); len(args) > 0 && all.oneHas[strings.ToUpper(args[0])] {
+		return strings.ToUpper(args[0])
+	}
+	return ""
 }
 
 // gain returns the mark of the new option that makes a hit differ, or "".
@@ -80,7 +105,7 @@ func (d *Difference) checks() (names [2]string) {
 // check hides whatever else has changed for the request, so it is then the only mark.
 func (h *Hit) withChecks(marks []string, all survey) []string {
 	switch checks := h.checks(); {
-	case all.gain(h) != "" || h.Subject == "CONFIG SET":
+	case all.gain(h) != "" || all.about(h) != "" || h.Subject == "CONFIG SET":
 	case causekey.Parse(h.Cause).Subject == causekey.AnyPayload: // a wrong checksum gets the same error as a later version
 	case checks[1] != "" && all.oneSided[checks[1]]:
 		return checks[1:]
@@ -95,8 +120,10 @@ func (h *Hit) changeMarks(id string, all survey) []string {
 	k, args := h.key(), h.arguments()
 	common := len(all.swaps[k.Swap()]) > many // it is routing itself that has changed
 	switch {
-	case h.ofTable(), len(all.oneHas) == 1 && all.oneHas[k.Command()]: // a single new command explains the table
+	case h.ofTable(), len(all.oneHas) == 1 && all.about(h) != "": // a single new command explains the table
 		return []string{"the table of commands"}
+	case all.about(h) != "":
+		return []string{id, all.about(h) + " is one-sided"}
 	case common && h.Cell.Call != "": // a cell has two replies in a transaction
 		row := fmt.Sprint(h.In.Case, h.Line)
 		return []string{k.Swap(), row + h.Cell.Situation + h.Cell.Call, row + k.Got}

@@ -229,6 +229,8 @@ func (e Hits) Others() (out []Hit) {
 	for i, h := range e {
 		id := h.Cause
 		switch k := h.key(); {
+		case h.OneSided() != "" && k.Got != causekey.UnknownCommand:
+			id = h.OneSided()
 		case k.Subject == causekey.AnyError:
 			id += particular.ReplaceAllString(h.Got, "")
 		case k.IsVague() && h.Cell.Call == "" && count[h.Cause] <= many: // only its case says what it is

@@ -123,6 +123,29 @@ func TestGainedOptions(t *testing.T) {
 	}
 }
 
+// A new command is one change: where it is refused for another reason, is part of a pipeline, or is asked about.
+func TestNewCommandIsOneEntry(t *testing.T) {
+	const unknown = "-ERR unknown command 'NEW', with args beginning with:"
+	s := evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
+	for i, h := range [][4]string{
+		{"NEW: an answer, not -ERR unknown command", "NEW k", unknown, "+OK"},
+		{"any error: wording of -ERR unknown command", "NEW", unknown, "-ERR invalid numkeys"},
+		{"GETEX: an answer, not -ERR unknown command", "GETEX k", unknown, ":1"},
+		{"COMMAND GETKEYS: array, not -ERR Invalid command", "COMMAND GETKEYS new k", "-ERR Invalid command specified", "*1"},
+		{"COMMAND COUNT: integer of another value", "COMMAND COUNT", ":1", ":2"},
+		{"GET: nil, not bulk", "GET k", `"v"`, "$-1"},
+	} {
+		subject := strings.TrimSuffix(strings.TrimSuffix(h[1], " k"), " new")
+		d := evidence.Difference{Cause: "divergence " + h[0], Title: "t", Line: 1, Subject: subject, Want: h[2], Got: h[3]}
+		d.Cell.Call = h[1]
+		s.Cases = append(s.Cases, evidence.CaseEntry{Case: fmt.Sprint(i), Differences: []evidence.Difference{d}})
+		s.Causes = append(s.Causes, evidence.CauseEntry{Cause: d.Cause, Case: fmt.Sprint(i)})
+	}
+	if got := s.Entries(func(evidence.Hit) bool { return true }); len(got) != 2 || len(got[0]) != 5 || got[1][0].Subject != "GET" {
+		t.Errorf("%d entries, and %d hits in the first", len(got), len(got[0]))
+	}
+}
+
 func TestNewCommandExplainsTheTable(t *testing.T) {
 	for commands, want := range map[string]string{"NEW": "[NEW]", "NEW OTHER": "[NEW OTHER COMMAND COUNT]"} {
 		s := evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}

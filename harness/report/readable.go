@@ -81,8 +81,8 @@ func sentence(h evidence.Hit, change bool) string {
 		}
 	}
 	switch {
-	case k.Want == causekey.UnknownCommand && change:
-		return code(k.Command()) + " is a new command"
+	case change && h.OneSided() != "" && (k.Want == causekey.UnknownCommand || strings.Contains(h.Want, "unknown command")):
+		return code(h.OneSided()) + " is a new command"
 	case k.Got == causekey.UnknownCommand && k.Want == "":
 		return fmt.Sprintf("%s is %san unknown command", code(k.Command()), now)
 	case h.Subject == "" || h.Follows:
