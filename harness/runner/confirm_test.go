@@ -101,6 +101,33 @@ func TestRulings(t *testing.T) {
 	}
 }
 
+// An input that makes both builds read out of bounds crashes them in changing places. A crash that is always another one is new.
+func TestCrashInChangingPlaces(t *testing.T) {
+	t.Parallel()
+	crashes := func(places ...string) *lives {
+		d := &lives{Driver: faketest.New(nil), cycle: true}
+		for _, place := range places {
+			d.answers = append(d.answers, dies("GET X", place))
+		}
+		return d
+	}
+	for _, tc := range []struct {
+		reference, target *lives
+		exit              int
+	}{
+		{crashes("one"), living(dies("GET X", "two"), dies("GET X", "one")), 0},
+		{crashes("one", "two"), crashes("three"), 0},
+		{crashes("one"), crashes("two"), 1},
+		{living(dies("GET Y", "one")), crashes("one", "two"), 1},
+	} {
+		cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: runner.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
+		res := runner.RunAll(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", twoGets)}, cfg, 1, runner.Events{})[0]
+		if counts := res.Counts(); counts.ExitCode(outcome.Policy{OnlyNew: true}) != tc.exit {
+			t.Errorf("%s: %s; %+v, want exit code %d", res.Verdict, res.Cause, counts, tc.exit)
+		}
+	}
+}
+
 // An update writes what comes again. A difference that does not, and that has cut the first run short, hides nothing and is not a pass.
 func TestUpdateRepeatsACase(t *testing.T) {
 	t.Parallel()

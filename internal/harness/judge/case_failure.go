@@ -59,6 +59,27 @@ func (o observation) failure(side verdict.Source) incident {
 // line is where the failure came. The checks at the end come after every line.
 func (f incident) line() int { return cmp.Or(f.step.Line, math.MaxInt) }
 
+// wanders reports whether two builds both crash at the step of a failure, and one of them in changing places. The input then makes them
+// read memory that is not theirs, and chance decides where they notice.
+func (c *Case) wanders(f incident) bool {
+	changes := false
+	for _, side := range []verdict.Source{verdict.Oracle, verdict.Target} {
+		seen := map[failure.Signature]bool{}
+		for _, r := range c.reruns.all() {
+			for _, other := range failures(r, side) {
+				if other.step.Line == f.step.Line && other.fault.Kind == verdict.FaultCrash {
+					seen[other.signature] = true
+				}
+			}
+		}
+		if len(seen) == 0 {
+			return false
+		}
+		changes = changes || len(seen) > 1
+	}
+	return changes && c.Pair != nil && f.fault.Kind == verdict.FaultCrash
+}
+
 // ruleOnTarget rules on a failure of the target. It is inherited if the reference fails in the same way, and no later than the target ever
 // does: a new crash may look just like an old one that needs more input. A race that spares the target in every retry has no fixed place.
 func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) outcome.Outcome {
@@ -79,7 +100,7 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) outc
 	}
 	shared := func(r *verdict.Result) bool {
 		theirs := find(r, verdict.Oracle, f.signature)
-		return theirs.step != nil && slices.ContainsFunc(append(c.reruns.all(), o.run), func(r *verdict.Result) bool {
+		return c.wanders(f) || theirs.step != nil && slices.ContainsFunc(append(c.reruns.all(), o.run), func(r *verdict.Result) bool {
 			ours := find(r, verdict.Target, f.signature)
 			return ours.step != nil && (!comes || theirs.line() <= ours.line())
 		})
@@ -120,7 +141,7 @@ func (c *Case) ruleOnReference(ctx context.Context, o observation, f incident) o
 	if c.Target == nil || o.step.Target == nil {
 		return ""
 	}
-	shared := func(r *verdict.Result) bool { return find(r, verdict.Target, f.signature).step != nil }
+	shared := func(r *verdict.Result) bool { return find(r, verdict.Target, f.signature).step != nil || c.wanders(f) }
 	control := c.targets.series(nil)
 	trial := Trial{
 		Class: Fatal, OfReference: true, EvenHanded: c.Pair != nil, Runs: roundSize, Parallel: c.Parallel,
