@@ -35,8 +35,8 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 			Without: func(steps []*verdict.Step) *judge.Case { return cfg.without(c, steps) },
 			Masked:  func(learned map[int]noise.Mask) *judge.Case { return cfg.masked(c, learned) },
 			Learn:   func(line int, answers [][]string) noise.Mask { return matrix.Learn(c, line, answers) },
-			Omit: func(ctx context.Context, line int, before bool) *verdict.Result {
-				return cfg.omit(ctx, c, line, before)
+			Omit: func(ctx context.Context, lines []int, before bool) *verdict.Result {
+				return cfg.omit(ctx, c, lines, before)
 			},
 		}
 	}

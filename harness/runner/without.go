@@ -97,9 +97,9 @@ func (cfg Config) trigger(steps []*Reading) int {
 }
 
 // omit is [judge.Pair].Omit. The input before a step is never a part of the set-up, without which nothing would differ.
-func (cfg Config) omit(ctx context.Context, c *scenario.Case, line int, before bool) *verdict.Result {
+func (cfg Config) omit(ctx context.Context, c *scenario.Case, lines []int, before bool) *verdict.Result {
 	parsed := verb.Parse(c)
-	at := slices.IndexFunc(parsed.Steps, func(st *Reading) bool { return st.Step.Line == line })
+	at := slices.IndexFunc(parsed.Steps, func(st *Reading) bool { return st.Step.Line == lines[0] })
 	if before {
 		for at--; at >= 0 && !acts(parsed.Steps[at]); {
 			at--
@@ -113,6 +113,11 @@ func (cfg Config) omit(ctx context.Context, c *scenario.Case, line int, before b
 		return nil
 	}
 	cfg.leftOut = append(slices.Clone(cfg.leftOut), st.Step.Line)
+	for _, later := range parsed.Steps[at+1:] {
+		if !before && later.Verb == st.Verb && slices.Contains(lines, later.Step.Line) {
+			cfg.leftOut = append(cfg.leftOut, later.Step.Line)
+		}
+	}
 	cfg.Proven, cfg.retry, cfg.Snapshot, cfg.SkipEnd = nil, true, false, true
 	return Run(ctx, c, cfg)
 }

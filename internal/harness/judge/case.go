@@ -51,8 +51,9 @@ type Pair struct {
 	// Learn returns the mask for the reference's answers to the step on a line, and Masked the means to run the case with masks, by line.
 	Learn  func(line int, answers [][]string) noise.Mask
 	Masked func(map[int]noise.Mask) *Case
-	// Omit runs the case once without the step on a line, or without the input before it. It returns nil if there is none to leave out.
-	Omit func(ctx context.Context, line int, before bool) *verdict.Result
+	// Omit runs the case once without the steps on some lines, or without the input before the first. It returns nil if there is none to
+	// leave out.
+	Omit func(ctx context.Context, lines []int, before bool) *verdict.Result
 	// Settle derives the verdict of a result from its steps.
 	Settle func(*verdict.Result)
 }

@@ -13,30 +13,40 @@ import (
 const maxOrigins = 4
 
 // traceEffects finds the differences of a case that come from the same input as an earlier one, and sets their Origin. That changes no
-// outcome. The case runs without the first step that differs, and then without the input before that step, which counts only if the
-// step's own difference goes with it.
+// outcome. The case runs without the first step that differs and the others in which its command does. It then runs without the input
+// before that step, which counts only if the step's own difference goes with it. A cell has keys of its own, so it is no effect.
 func (c *Case) traceEffects(ctx context.Context, res *verdict.Result) {
 	var open []*verdict.Cause
 	for i := range res.Causes {
 		v := &res.Causes[i]
-		if v.Kind == causekey.Divergence && v.Line > 0 && v.Cell.Call == "" && !v.Follows && v.Outcome == "" && (v.Known == "" || v.New) {
+		if v.Kind == causekey.Divergence && v.Line > 0 && !v.Follows && v.Outcome == "" && (v.Known == "" || v.New) {
 			open = append(open, v)
 		}
 	}
 	slices.SortStableFunc(open, func(a, b *verdict.Cause) int { return cmp.Compare(a.Line, b.Line) })
+	noCell := func(v *verdict.Cause) bool { return v.Cell.Call == "" }
 	for n := 0; n < maxOrigins && len(open) > 0; n++ {
 		first := open[0]
+		var lines []int
+		for _, v := range open {
+			if v.Subject == first.Subject {
+				lines = append(lines, v.Line)
+			}
+		}
 		open = slices.DeleteFunc(open, func(v *verdict.Cause) bool { return v.Line == first.Line || v.Key == first.Key })
 		for _, before := range []bool{false, true} {
-			if len(open) == 0 || ctx.Err() != nil {
+			if !slices.ContainsFunc(open, noCell) || ctx.Err() != nil {
 				return
 			}
-			run := c.Pair.Omit(ctx, first.Line, before)
+			if before && !noCell(first) {
+				break
+			}
+			run := c.Pair.Omit(ctx, lines, before)
 			if run == nil || before && !gone(run, first) {
 				continue
 			}
 			open = slices.DeleteFunc(open, func(v *verdict.Cause) bool {
-				if gone(run, v) {
+				if noCell(v) && gone(run, v) {
 					v.Origin = first.Line
 				}
 				return v.Origin != 0
