@@ -144,7 +144,7 @@ func (s *Summary) hits() map[string][]Hit {
 			if e == nil {
 				continue
 			}
-			if d.Title == "" { // the summary of an earlier release
+			if d.Title == "" { // a stored summary may have only the key
 				d.Title, d.Line, d.Known = e.Title, e.Line, e.Known != ""
 			}
 			out[d.Cause] = append(out[d.Cause], Hit{Difference: d, Of: e, In: c})
@@ -174,7 +174,7 @@ func (s *Summary) hits() map[string][]Hit {
 	return out
 }
 
-// shown returns the differences that count for a case. The first release listed only their keys.
+// shown returns the differences that count for a case. A stored summary may list only their keys.
 func (c *CaseEntry) shown() (out []Difference) {
 	if c.Ruling != "" && c.Causes == nil { // forgiven
 		return nil

@@ -17,7 +17,7 @@ func (s *Summary) outcomes() (sum outcome.Counts) {
 	return sum
 }
 
-// outcomes falls back on the verdict in the summary of an earlier release.
+// outcomes falls back on the verdict if a stored summary has no counts.
 func (c *CaseEntry) outcomes() outcome.Counts {
 	switch {
 	case c.Outcomes.Ends != nil:

@@ -21,7 +21,7 @@ func Pipeline() string {
 }
 
 // OfPipeline returns the results that belong to this process's pipeline, or all of them outside of one. Results that name no pipeline
-// count only if no result names one and the pipeline was not set explicitly: earlier releases wrote such results.
+// count only if no result names one and the pipeline was not set explicitly.
 func OfPipeline[T any](results []T, pipelineOf func(T) string) ([]T, error) {
 	own := Pipeline()
 	labeled := slices.ContainsFunc(results, func(r T) bool { return pipelineOf(r) != "" })

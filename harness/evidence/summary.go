@@ -39,7 +39,7 @@ type Summary struct {
 	NotRun []string `json:"not_run,omitempty"`
 	// Shard is the run's share of the selected cases, such as "2/4". It is empty for an unsharded run.
 	Shard string `json:"shard,omitempty"`
-	// Selection identifies the cases of which Shard is a share. Earlier releases did not write it.
+	// Selection identifies the cases of which Shard is a share. A stored summary may lack it.
 	Selection string `json:"selection,omitempty"`
 	// Pipeline identifies the CI pipeline of the run; see [Pipeline].
 	Pipeline string `json:"pipeline,omitempty"`
@@ -153,7 +153,7 @@ type CaseEntry struct {
 	Seed     uint64          `json:"seed"`
 	Verdict  verdict.Verdict `json:"verdict"`
 	Profile  string          `json:"profile,omitempty"`
-	// Outcomes counts what became of each step, of the final state and of its facts. Earlier releases did not write it.
+	// Outcomes counts what became of each step, of the final state and of its facts. A stored summary may lack it.
 	Outcomes outcome.Counts `json:"outcomes,omitzero"`
 	// Ruling is the outcome by which the case is inherited or fixed, if it is. Under --new its verdict is then known.
 	Ruling outcome.Outcome `json:"ruling,omitempty"`
@@ -207,7 +207,7 @@ type Difference struct {
 	Known  bool `json:"known,omitempty"`
 	New    bool `json:"new,omitempty"`
 	Varies bool `json:"varies,omitempty"`
-	// Earlier releases did not write the rest.
+	// A stored summary may lack the rest.
 	// Ruling is set for a crash, a hang or a broken invariant that two builds have shown to be inherited or fixed.
 	Ruling  outcome.Outcome `json:"ruling,omitempty"`
 	Title   string          `json:"title,omitempty"`

@@ -134,7 +134,7 @@ func better(a, b *Names) *Names {
 // add leaves out the changes of a shard that was compared with another commit, and reports whether all of the shard counts.
 func (c *Coverage) add(other *Coverage) bool {
 	c.Servers, c.Lost, c.Crashed = c.Servers+other.Servers, c.Lost+other.Lost, c.Crashed+other.Crashed
-	c.Unexplained = c.Lost - c.Crashed // a shard of an earlier release has only Lost
+	c.Unexplained = c.Lost - c.Crashed // a stored shard may have only Lost
 	c.Error, c.Missing = cmp.Or(c.Error, other.Error), c.Missing+" "+other.Missing
 	if c.Changes == nil {
 		c.Changes = other.Changes

@@ -40,7 +40,7 @@ func ofEntries(s *evidence.Summary, entries []evidence.Hits) (out []finding) {
 	for _, hits := range entries {
 		h, e := hits[0], *hits[0].Of
 		e.Title, e.Line, e.Count = h.Title, h.Line, len(hits.Cases())
-		if s.Outcomes.Steps == nil { // an earlier release, whose merges may count cases that they do not hold
+		if s.Outcomes.Steps == nil { // such a summary may be a merge that counts cases which it does not hold
 			e.Count = max(e.Count, h.Of.Count)
 		}
 		f := finding{

@@ -101,7 +101,7 @@ func (m *markdown) overview() {
 // compared names the two sides, and says how much of the run was compared.
 func (m *markdown) compared() string {
 	steps := m.Outcomes.Steps
-	if m.Target == nil || steps == nil { // a campaign, or a run of an earlier release
+	if m.Target == nil || steps == nil { // a campaign, or a stored run without counts
 		return prose(m.Meaning)
 	}
 	target, against := sides(m.Summary)

@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// counted says what became of the steps, the final states and their facts. Summaries of earlier releases have no such counts.
+// counted says what became of the steps, the final states and their facts. A stored summary may lack these counts.
 func counted(s *evidence.Summary) (out []fact) {
 	if s.Outcomes.Steps == nil {
 		return nil

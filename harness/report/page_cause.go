@@ -46,14 +46,14 @@ var kindMarks = map[string]string{
 	"oracle-crash": "oracle crash", "oracle-hang": "oracle hang", "oracle-corrupt": "oracle broken state",
 }
 
-// causes returns the entries of the run, the most severe first, each with its cases. In the summary of an earlier release, failed cases
+// causes returns the entries of the run, the most severe first, each with its cases. In a summary without causes, failed cases
 // without a cause are grouped by their output.
 func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 	var out []*causeView
 	byKey := map[string]*causeView{}
 	add := func(key string, e evidence.CauseEntry) *causeView {
 		c := &causeView{CauseEntry: e, Anchor: ids.add("cause", slug(key)), Mark: kindMarks[e.Kind], Title: visible(e.Title)}
-		if c.Severity == "" && len(s.Causes) > 0 { // earlier releases did not store it
+		if c.Severity == "" && len(s.Causes) > 0 { // a stored summary may lack it
 			c.Severity = causekey.SeverityOf(e.Cause).String()
 		}
 		if c.Mark != "" {

@@ -142,7 +142,7 @@ func cutLast(s, separator string) (before, after string) {
 }
 
 // A case whose source is BusEpisode ends each link with a ClosingPacket, which proves that the node has processed the rest. A later
-// difference is named after the packet before that one. Baselines of earlier releases name the closing packet instead.
+// difference is named after the packet before that one. A baseline may name the closing packet instead.
 const (
 	BusEpisode    = "slotdiff fuzz bus, a compared episode"
 	ClosingPacket = "PING length-below-header"
