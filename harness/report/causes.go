@@ -126,7 +126,10 @@ func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 		return phase, step
 	}
 	cell, single := f.hits[0].Cell, *step
-	single.Text, single.References = cell.Call+"\n("+situation(cell.Situation)+")", nil
+	single.Text, single.References = cell.Call, nil
+	if words := situation(cell); words != "" {
+		single.Text += "\n(" + words + ")"
+	}
 	single.Want, single.Target = strings.Split(cell.Want, "\n"), &evidence.AnswerEntry{Lines: strings.Split(cell.Got, "\n")}
 	if step.Oracle != nil {
 		single.Oracle = &evidence.AnswerEntry{Lines: single.Want}

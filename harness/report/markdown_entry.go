@@ -55,8 +55,8 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 	}
 	if f.first.About != "" && !f.isCell() {
 		fmt.Fprintf(m, "\n%sWhat the case is for: %s\n", indent, prose(f.first.About))
-	} else if f.isCell() && situation(f.hits[0].Cell.Situation) != "" {
-		fmt.Fprintf(m, "\n%sSituation: %s.\n", indent, situation(f.hits[0].Cell.Situation))
+	} else if f.isCell() && situation(f.hits[0].Cell) != "" {
+		fmt.Fprintf(m, "\n%sSituation: %s.\n", indent, situation(f.hits[0].Cell))
 	}
 	if step != nil && f.known == "" {
 		block(&m.Builder, indent, "diff", f.changed(m.Summary, step))

@@ -154,6 +154,21 @@ func TestHeadingsNameTheRequest(t *testing.T) {
 	}
 }
 
+func TestNewDirectiveIsNamed(t *testing.T) {
+	const key = "divergence CONFIG GET: array of another value"
+	cell := verdict.Cell{Call: "CONFIG GET fast", Situation: "own+keys"}
+	got := string(must(Markdown(&evidence.Summary{
+		Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), Causes: []evidence.CauseEntry{{Cause: key}},
+		Cases: []evidence.CaseEntry{{
+			Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 1, Subject: "CONFIG GET", Want: "*0", Got: "*2", Cell: cell}},
+			Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a row CONFIG GET", Oracle: new(evidence.AnswerEntry)}}}},
+		}},
+	})))
+	if !strings.Contains(got, "`fast` is a new directive") || strings.Contains(got, "the keys") {
+		t.Error(got)
+	}
+}
+
 // What follows the reply in a cell is no answer, and a command that only the target has is new.
 func TestHeadingsNameEffectsAndNewCommands(t *testing.T) {
 	for _, tc := range []struct{ classes, want, got, heading string }{

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
@@ -83,6 +84,8 @@ func sentence(h evidence.Hit, change bool) string {
 	switch {
 	case change && h.OneSided() != "" && (k.Want == causekey.UnknownCommand || strings.Contains(h.Want, "unknown command")):
 		return code(h.OneSided()) + " is a new command"
+	case change && h.Subject == "CONFIG GET" && h.Want == "*0" && h.Got == "*2" && !strings.ContainsAny(h.Request(), "*?["):
+		return code(strings.TrimPrefix(h.Request(), "CONFIG GET ")) + " is a new directive"
 	case k.Got == causekey.UnknownCommand && k.Want == "":
 		return fmt.Sprintf("%s is %san unknown command", code(k.Command()), now)
 	case h.Subject == "" || h.Follows:
@@ -165,7 +168,7 @@ func spoken(line string) string {
 
 // situations explains the words in the name of a column of the matrix. Those that only select calls have none.
 var situations = map[string]string{
-	"own": "the keys, if any, are in a slot of this shard", "foreign": "the keys are in a slot of another shard",
+	"own": "the keys are in a slot of this shard", "foreign": "the keys are in a slot of another shard",
 	"migrating": "the slot is migrating", "importing": "the slot is being imported", "unassigned": "the slot has no owner",
 	"two-slots": "the keys are in two slots of this shard", "two-nodes": "the keys are in the slots of two shards",
 	"keys": "the keys exist", "first-key": "only the first key exists", "asking": "after ASKING", "readonly": "after READONLY",
@@ -174,10 +177,13 @@ var situations = map[string]string{
 	"paused": "writes are paused", "follow": "the cursor is followed to its end",
 }
 
-// situation puts the name of a column into words.
-func situation(name string) string {
+// situation puts the name of a cell's column into words. It is silent about keys if the call has none: they all have a hash tag.
+func situation(c verdict.Cell) string {
 	var words []string
-	for part := range strings.SplitSeq(name, "+") {
+	for part := range strings.SplitSeq(c.Situation, "+") {
+		if (part == "own" || part == "keys") && !strings.Contains(c.Call, "{") {
+			continue
+		}
 		if situations[part] != "" {
 			words = append(words, situations[part])
 		} else if strings.HasPrefix(part, "after ") {
