@@ -21,11 +21,12 @@ type survey struct {
 	oneSided map[string]bool     // the checks that refuse a request which the other release lets pass
 	gained   map[string]string   // the mark of each command and option that cells show to be new
 	general  map[string]bool     // the rewordings that are not confined to the commands of one data type
-	oneHas   map[string]bool     // the commands that only one release has
+	inTable  map[string]bool     // the commands that only one release has, or whose number of arguments has changed
+	codes    map[string][]string // the commands that gain or lose each error code in a situation
 }
 
 func (s *Summary) survey() survey {
-	out := survey{map[string][]string{}, map[string]bool{}, map[string]string{}, s.generalRewordings(), map[string]bool{}}
+	out := survey{map[string][]string{}, map[string]bool{}, map[string]string{}, s.generalRewordings(), map[string]bool{}, map[string][]string{}}
 	for i := range s.Causes {
 		k := causekey.Parse(s.Causes[i].Cause)
 		if swap := k.Swap(); swap != "" && !slices.Contains(out.swaps[swap], k.Command()) {
@@ -34,8 +35,13 @@ func (s *Summary) survey() survey {
 	}
 	for i := range s.Cases {
 		for _, d := range s.Cases[i].Differences {
-			if name := d.OneSided(); name != "" {
-				out.oneHas[name] = true
+			if name := d.inTable(); name != "" {
+				out.inTable[name] = true
+			}
+			for _, mark := range d.codeMarks() {
+				if !slices.Contains(out.codes[mark], d.Subject) {
+					out.codes[mark] = append(out.codes[mark], d.Subject)
+				}
 			}
 			for side, name := range d.checks() {
 				out.oneSided[name] = out.oneSided[name] || !strings.Contains([]string{d.Got, d.Want}[side], "ERR ")
@@ -62,15 +68,37 @@ func (d *Difference) OneSided() string {
 	return ""
 }
 
-// about returns the command that only one release has, if a hit sends it or asks about it.
+var arityLine = regexp.MustCompile(`^\W*(\w+)\.arity:(-?\d+)`)
+
+// inTable returns the command that only one side knows, or to which the sides give different numbers of arguments.
+func (d *Difference) inTable() string {
+	want, got := arityLine.FindStringSubmatch(d.Want), arityLine.FindStringSubmatch(d.Got)
+	if want != nil && got != nil && want[1] == got[1] && want[2] != got[2] {
+		return strings.ToUpper(got[1])
+	}
+	return d.OneSided()
+}
+
+// about returns such a command, if a hit sends it or asks about it.
 func (all survey) about(h *Hit) string {
-	if name := h.OneSided(); name != "" || !strings.HasPrefix(h.Subject, "COMMAND ") {
-		return name
+	called, _, _ := strings.Cut(h.Cell.Call, " ")
+	names := []string{h.inTable(), h.Subject, called}
+	if args := h.arguments(); len(args) > 0 && strings.HasPrefix(h.Subject, "COMMAND ") {
+		names = append(names, strings.ToUpper(args[0]))
 	}
-	if args := h.arguments(); len(args) > 0 && all.oneHas[strings.ToUpper(args[0])] {
-		return strings.ToUpper(args[0])
+	return cmp.Or(slices.DeleteFunc(names, func(name string) bool { return !all.inTable[name] })...)
+}
+
+// codeMarks names the error codes that only one answer of a cell has, with its situation. ERR says too little.
+func (d *Difference) codeMarks() (marks []string) {
+	want, _ := causekey.ErrorCode(d.Want)
+	got, _ := causekey.ErrorCode(d.Got)
+	for i, code := range []string{want, got} {
+		if code != "" && code != "ERR" && want != got && d.Cell.Call != "" {
+			marks = append(marks, fmt.Sprint([]string{"lost ", "gained "}[i], code, " in ", d.Cell.Situation))
+		}
 	}
-	return ""
+	return marks
 }
 
 // gain returns the mark of the new option that makes a hit differ, or "".
@@ -119,16 +147,19 @@ func (h *Hit) withChecks(marks []string, all survey) []string {
 func (h *Hit) changeMarks(id string, all survey) []string {
 	k, args := h.key(), h.arguments()
 	common := len(all.swaps[k.Swap()]) > many // it is routing itself that has changed
+	codes := slices.DeleteFunc(h.codeMarks(), func(mark string) bool { return len(all.codes[mark]) <= many })
 	switch {
-	case h.ofTable(), len(all.oneHas) == 1 && all.about(h) != "": // a single new command explains the table
+	case h.ofTable(), len(all.inTable) == 1 && all.about(h) != "": // a single command explains the table
 		return []string{"the table of commands"}
 	case all.about(h) != "":
-		return []string{id, all.about(h) + " is one-sided"}
+		return []string{id, "the command " + all.about(h)}
 	case common && h.Cell.Call != "": // a cell has two replies in a transaction
 		row := fmt.Sprint(h.In.Case, h.Line)
 		return []string{k.Swap(), row + h.Cell.Situation + h.Cell.Call, row + k.Got}
 	case common:
 		return []string{k.Swap()}
+	case len(codes) > 0:
+		return append(codes, id)
 	case all.gain(h) != "":
 		return []string{all.gain(h)}
 	case strings.HasPrefix(h.Subject, "CONFIG ") && len(args) > 0: // each directive is a command of its own
@@ -166,7 +197,7 @@ var wholeTable = regexp.MustCompile(`^COMMAND( COUNT| DOCS| INFO| LIST)?$`)
 // ofTable reports whether a hit is in the list of all commands, and not in the entry of one that both releases have.
 func (h *Hit) ofTable() bool {
 	longer := strings.HasPrefix(h.Got, "*") || strings.HasPrefix(h.Got, "%") || strings.HasPrefix(h.Got, ":")
-	return wholeTable.MatchString(h.Subject) && (longer && h.Cell.Call == h.Subject || h.key().OfFields() && strings.Contains(h.Want+h.Got, ".arity"))
+	return wholeTable.MatchString(h.Subject) && (longer && h.Cell.Call == h.Subject || strings.Contains(h.Want+h.Got, ".arity"))
 }
 
 // stateMarks adds to a mark those by which two steps show one change of the state: the same words change, the same fact moves the same
@@ -253,8 +284,11 @@ func (h *Hit) step() *StepEntry {
 
 // arguments returns those of the command that shows a hit. It is nil if there are none, or if the step does not name that command.
 func (h *Hit) arguments() (out []string) {
-	_, rest, _ := strings.Cut(cmp.Or(h.Cell.Call, h.step().Text), causekey.Key{Subject: h.Subject}.Command()+" ")
-	line, _, _ := strings.Cut(rest, "\n")
+	text, name := cmp.Or(h.Cell.Call, h.step().Text), causekey.Key{Subject: h.Subject}.Command()+" "
+	for len(text) >= len(name) && !strings.EqualFold(text[:len(name)], name) {
+		text = text[1:]
+	}
+	line, _, _ := strings.Cut(text[min(len(name), len(text)):], "\n")
 	words, _, _ := scenario.ParseWords(line) // a line that was cut inside a word has none
 	for _, w := range words {
 		literal, ok := w.Literal()

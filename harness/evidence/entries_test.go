@@ -126,23 +126,61 @@ func TestGainedOptions(t *testing.T) {
 // A new command is one change: where it is refused for another reason, is part of a pipeline, or is asked about.
 func TestNewCommandIsOneEntry(t *testing.T) {
 	const unknown = "-ERR unknown command 'NEW', with args beginning with:"
+	got := entriesOfCells(
+		[5]string{"NEW: an answer, not -ERR unknown command", "NEW k", "own", unknown, "+OK"},
+		[5]string{"any error: wording of -ERR unknown command", "NEW", "own", unknown, "-ERR invalid numkeys"},
+		[5]string{"GETEX: an answer, not -ERR unknown command", "GETEX k", "own", unknown, ":1"},
+		[5]string{"COMMAND GETKEYS: array, not -ERR Invalid command", "command GETKEYS new k", "own", "-ERR Invalid command specified", "*1"},
+		[5]string{"COMMAND COUNT: integer of another value", "COMMAND COUNT", "own", ":1", ":2"},
+		[5]string{"GET: nil, not bulk", "GET k", "own", `"v"`, "$-1"},
+	)
+	if !slices.Equal(got, []int{5, 1}) {
+		t.Error(got)
+	}
+}
+
+// entriesOfCells returns how many hits each entry has. A cell is its cause, call, situation and both answers.
+func entriesOfCells(cells ...[5]string) (sizes []int) {
 	s := evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
-	for i, h := range [][4]string{
-		{"NEW: an answer, not -ERR unknown command", "NEW k", unknown, "+OK"},
-		{"any error: wording of -ERR unknown command", "NEW", unknown, "-ERR invalid numkeys"},
-		{"GETEX: an answer, not -ERR unknown command", "GETEX k", unknown, ":1"},
-		{"COMMAND GETKEYS: array, not -ERR Invalid command", "COMMAND GETKEYS new k", "-ERR Invalid command specified", "*1"},
-		{"COMMAND COUNT: integer of another value", "COMMAND COUNT", ":1", ":2"},
-		{"GET: nil, not bulk", "GET k", `"v"`, "$-1"},
-	} {
-		subject := strings.TrimSuffix(strings.TrimSuffix(h[1], " k"), " new")
-		d := evidence.Difference{Cause: "divergence " + h[0], Title: "t", Line: 1, Subject: subject, Want: h[2], Got: h[3]}
-		d.Cell.Call = h[1]
+	for i, c := range cells {
+		subject, _, _ := strings.Cut(c[0], ":")
+		d := evidence.Difference{Cause: "divergence " + c[0], Title: "t", Line: 1, Subject: subject, Want: c[3], Got: c[4]}
+		d.Cell.Call, d.Cell.Situation = c[1], c[2]
 		s.Cases = append(s.Cases, evidence.CaseEntry{Case: fmt.Sprint(i), Differences: []evidence.Difference{d}})
 		s.Causes = append(s.Causes, evidence.CauseEntry{Cause: d.Cause, Case: fmt.Sprint(i)})
 	}
-	if got := s.Entries(func(evidence.Hit) bool { return true }); len(got) != 2 || len(got[0]) != 5 || got[1][0].Subject != "GET" {
-		t.Errorf("%d entries, and %d hits in the first", len(got), len(got[0]))
+	for _, e := range s.Entries(func(evidence.Hit) bool { return true }) {
+		sizes = append(sizes, len(e))
+	}
+	return sizes
+}
+
+func TestAnotherNumberOfArgumentsIsOneEntry(t *testing.T) {
+	got := entriesOfCells(
+		[5]string{"MOVE: an answer, not -ERR wrong number of arguments", "MOVE k 0 x", "own", "-ERR wrong number of arguments", "-CLUSTERDOWN"},
+		[5]string{"INFO: word 2", "MOVE k 0 x", "own", "counted: rejected_calls=1", "counted: rejected_calls=0"},
+		[5]string{"COMMAND: in text word 1", "", "", "| move.arity:3 first=1", "| move.arity:-3 first=1"},
+		[5]string{"COMMAND DOCS: in array array of another value", "COMMAND DOCS", "own", "*10", "*12"},
+		[5]string{"COPY: integer of another value", "COPY k l", "own", ":0", ":1"},
+	)
+	if !slices.Equal(got, []int{4, 1}) {
+		t.Error(got)
+	}
+}
+
+// Many commands that gain one error code in one situation have changed together. A few may not have, nor has one in another situation.
+func TestManyCommandsGainOneCode(t *testing.T) {
+	var cells [][5]string
+	for i := range 9 {
+		name, want := "READ"+string(rune('A'+i)), []string{":0", "-READONLY no"}[i%2]
+		cells = append(cells, [5]string{name + ": -REDIRECT $, not " + want, name, "after CAPA", want, "-REDIRECT $m.addr"})
+	}
+	if got := entriesOfCells(cells[:8]...); len(got) != 8 {
+		t.Errorf("of eight: %v", got)
+	}
+	cells = append(cells, [5]string{"GET: -REDIRECT $, not nil", "GET k", "own", "$-1", "-REDIRECT $m.addr"})
+	if got := entriesOfCells(cells...); !slices.Equal(got, []int{9, 1}) {
+		t.Errorf("of ten: %v", got)
 	}
 }
 
