@@ -138,6 +138,8 @@ func TestHeadingsNameTheRequest(t *testing.T) {
 		{"CONFIG GET", "a CONFIG GET databases", ":4", verdict.Cell{}, "The answer to `CONFIG GET databases`"},
 		{"EVAL", `a EVAL "redis.call('cluster', 'myshardid')" 0`, ":4", verdict.Cell{}, "a script that reads `CLUSTER MYSHARDID`"},
 		{"COPY", "a row COPY", ":1", option, "New or changed options of `COPY`: `DB`"},
+		{"SCAN", "a row SCAN", "end", verdict.Cell{Call: "SCAN 0", Want: "*2\n-ERR\nend", Got: "*2\nend"}, "`SCAN 0` lacks the line `-ERR`"},
+		{"SCAN", "a row SCAN", "new", verdict.Cell{Call: "SCAN 0", Want: "*2\n-ERR", Got: "*2\nnew\n-ERR"}, "`SCAN 0` also has the line `new`"},
 		{"COPY", "a row COPY", "-TRYAGAIN", option, "The answer to `COPY k l DB 1`"},
 	} {
 		key := "divergence " + tc.subject + ": another, not -ERR"

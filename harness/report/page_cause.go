@@ -106,6 +106,9 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			want, got := marks(visible(h.Want), visible(h.Got))
 			v.Title, v.Short = visible(h.Cell.Call), short{Label: h.Cell.Situation, Want: excerpt(want), Got: excerpt(got)}
 		}
+		if name, kind := novelty(f.hits[0]); f.change && name != "" {
+			v.About = visible(name + " is a new " + kind + ".")
+		}
 		if options := f.gained(); options != "" {
 			v.About = visible("New or changed options: " + options)
 		}

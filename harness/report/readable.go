@@ -64,6 +64,17 @@ var effects = map[string]string{
 	matrix.Afterwards: "The node's flags, master and slots after %s",
 }
 
+// novelty returns the command or directive that only the target has, if a hit shows that, and which of the two it is.
+func novelty(h evidence.Hit) (name, kind string) {
+	switch {
+	case causekey.Parse(h.Cause).Want == causekey.UnknownCommand || strings.Contains(h.Want, "unknown command"):
+		return h.OneSided(), "command"
+	case h.Subject == "CONFIG GET" && h.Want == "*0" && h.Got == "*2" && !strings.ContainsAny(h.Request(), "*?["):
+		return strings.TrimPrefix(h.Request(), "CONFIG GET "), "directive"
+	}
+	return "", ""
+}
+
 // sentence says in Markdown what differs in a hit. With change, it speaks of an old and a new release.
 func sentence(h evidence.Hit, change bool) string {
 	k := causekey.Parse(h.Cause)
@@ -74,6 +85,9 @@ func sentence(h evidence.Hit, change bool) string {
 	if _, step := badStep(h.In, h.Line); change && h.Cell.Call != "" && step != nil && step.Oracle == nil {
 		now, before = "", "; the command is new, and its own key specification calls for "
 	}
+	if name, kind := novelty(h); change && name != "" {
+		return code(name) + " is a new " + kind
+	}
 	subject := code(h.Request())
 	for prefix, effect := range effects {
 		if strings.HasPrefix(h.Want, prefix) && strings.HasPrefix(h.Got, prefix) && !h.Follows {
@@ -82,10 +96,6 @@ func sentence(h evidence.Hit, change bool) string {
 		}
 	}
 	switch {
-	case change && h.OneSided() != "" && (k.Want == causekey.UnknownCommand || strings.Contains(h.Want, "unknown command")):
-		return code(h.OneSided()) + " is a new command"
-	case change && h.Subject == "CONFIG GET" && h.Want == "*0" && h.Got == "*2" && !strings.ContainsAny(h.Request(), "*?["):
-		return code(strings.TrimPrefix(h.Request(), "CONFIG GET ")) + " is a new directive"
 	case k.Got == causekey.UnknownCommand && k.Want == "":
 		return fmt.Sprintf("%s is %san unknown command", code(k.Command()), now)
 	case h.Subject == "" || h.Follows:
@@ -106,6 +116,12 @@ func sentence(h evidence.Hit, change bool) string {
 		subject = "What arrives at " + subject
 	default:
 		subject = "The answer to " + subject
+	}
+	switch wanted, given := strings.Split(h.Cell.Want, "\n"), strings.Split(h.Cell.Got, "\n"); { // later lines have only moved
+	case len(given) < len(wanted) && slices.Contains(wanted, h.Got) && slices.Index(wanted, h.Want) > 0 && !slices.Contains(given, h.Want):
+		return fmt.Sprintf("%s %slacks the line %s", subject, now, spoken(h.Want))
+	case len(given) > len(wanted) && slices.Contains(given, h.Want) && slices.Index(given, h.Got) > 0 && !slices.Contains(wanted, h.Got):
+		return fmt.Sprintf("%s %salso has the line %s", subject, now, spoken(h.Got))
 	}
 	want, got := differingWords(h.Want, h.Got)
 	return fmt.Sprintf("%s: %s%s%s%s", subject, now, spoken(got), before, spoken(want))
