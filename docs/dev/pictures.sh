@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Makes the pictures of the README from real runs: Redis 7.0 against the recording, and one episode of fuzz cluster.
+# Makes the pictures of the README: the report of a run with --new, and one episode of fuzz cluster.
 set -euo pipefail
+run=$(realpath "${1:?usage: pictures.sh RUN-DIRECTORY}")
 cd "$(dirname "$0")/../.."
 browser=$(.ci/browser)
 work=$(mktemp -d)
@@ -14,8 +15,8 @@ shoot() { # PAGE PICTURE HEIGHT
 
 (
     cd "$work"
-    ./slotdiff run 'keys/mixed_*' 'redirect/*' --oracle recorded --target debian:redis@7.0 --out runs || [ $? -eq 1 ] # it differs
+    ./slotdiff report "$run"
     ./slotdiff fuzz cluster --oracle process --seed 1 --execs 1 --replicas 1 --faults kill,failover --out fuzz
 )
-shoot "$work/runs/latest/report.html" report.png 760
+shoot "$run/report.html" report.png 590
 shoot "$work/fuzz/latest/timeline.html" timeline.png 620
