@@ -265,6 +265,10 @@ func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *cmdgen.Topolog
 		e.bugHits[bug]++
 	} else {
 		e.queue(s.topo, s.ops, cmp.Or(s.last, d), seed, s.minimal)
+		if s.varies {
+			e.queued[len(e.queued)-1].Asked = &inquiry.Answer{Varies: true}
+			delete(e.notes, d.cause()) // the next hit is tried too
+		}
 	}
 	if ctx.Err() != nil {
 		e.lastSent = nil // a server that hangs now is likely to hang for the reason that was just queued

@@ -134,10 +134,13 @@ func failureReason(err error) string {
 // errBothSilent means that both servers are alive and fail to answer in the same way.
 var errBothSilent = errors.New("neither side answers")
 
+// anyReply stands for the answer of a side if the other has none.
+const anyReply = "a reply"
+
 // explain completes d, which names a command, with the meaning of the errors from reading its reply. At least one of them is not nil.
 func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (*difference, error) {
 	for i, err := range errs {
-		if d.answers[i] = "a reply"; err == nil {
+		if d.answers[i] = anyReply; err == nil {
 			continue
 		}
 		if ctx.Err() == nil {
@@ -155,6 +158,7 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 		switch d.side = i; {
 		case client.IsTimeout(err):
 			d.answers[i] = "nothing"
+			bed.sides[i].silences++
 		case malformed:
 			d.answers[i] = "malformed reply"
 		default:

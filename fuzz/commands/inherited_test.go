@@ -8,7 +8,9 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
@@ -18,20 +20,20 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// garbled is a server behind a proxy that puts a line feed into the errors about a wrong number of arguments, as old releases of Redis do
-// with the errors of scripts.
+// garbled is a server behind a proxy that edits its replies.
 type garbled struct {
 	oracle.Node
 	proxy net.Listener
+	edit  func([]byte) []byte
 }
 
 func (n garbled) Addr() netip.AddrPort { return n.proxy.Addr().(*net.TCPAddr).AddrPort() }
 
-func garble(to, from net.Conn) {
+func (n garbled) garble(to, from net.Conn) {
 	defer to.Close()
 	buf := make([]byte, 1<<16)
 	for size, err := from.Read(buf); err == nil; size, err = from.Read(buf) {
-		_, _ = to.Write(bytes.ReplaceAll(buf[:size], []byte("wrong number"), []byte("wrong\nnumber")))
+		_, _ = to.Write(n.edit(buf[:size]))
 	}
 }
 
@@ -42,7 +44,7 @@ func (n garbled) serve() {
 			client.Close()
 			continue
 		}
-		go garble(client, server)
+		go n.garble(client, server)
 		go func() {
 			defer server.Close()
 			_, _ = io.Copy(server, client)
@@ -50,14 +52,19 @@ func (n garbled) serve() {
 	}
 }
 
+// garbling puts a line feed into the errors about a wrong number of arguments, as old releases of Redis do with the errors of scripts.
 func garbling(t *testing.T, d oracle.Driver) oracle.Driver {
+	return editing(t, d, func(b []byte) []byte { return bytes.ReplaceAll(b, []byte("wrong number"), []byte("wrong\nnumber")) })
+}
+
+func editing(t *testing.T, d oracle.Driver, edit func([]byte) []byte) oracle.Driver {
 	return fuzztest.StartWith(d, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
 		proxy, err := net.Listen("tcp4", "127.0.0.1:0")
 		if err != nil {
 			return nil, err
 		}
 		t.Cleanup(func() { proxy.Close() })
-		n := garbled{proxy: proxy}
+		n := garbled{proxy: proxy, edit: edit}
 		spec.Directives = append(slices.Clip(spec.Directives), [2]string{"cluster-announce-port", strconv.Itoa(int(n.Addr().Port()))})
 		if n.Node, err = d.Start(ctx, spec); err != nil {
 			return nil, err
@@ -76,6 +83,51 @@ func TestBothSidesFailToAnswer(t *testing.T) {
 		if stats, found, err := e.Episode(t.Context(), seed); err != nil || stats.Cut != 1 || found != nil {
 			t.Fatalf("seed %d: %d streams were cut: %v, %+v", seed, stats.Cut, err, found)
 		}
+	}
+}
+
+// A reply that fails to come once is noise if the reference is the one, or has it too in a replay. The target's alone is not.
+func TestStallOfTheReferenceVaries(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	// stalling drops the next replies that have an error about arguments, if stalls says so.
+	stalling := func(t *testing.T, stalls func() bool) oracle.Driver {
+		return editing(t, d, func(b []byte) []byte {
+			if bytes.Contains(b, []byte("wrong number")) && stalls() {
+				return nil
+			}
+			return b
+		})
+	}
+	for name, tc := range map[string]struct{ reference, referenceLater, varies bool }{
+		"reference": {true, false, true}, "target, then reference": {false, true, true}, "target": {false, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var replaying, referenceHas, targetHas atomic.Bool
+			e := unprobedEngine(t, Options{
+				Oracle: stalling(t, func() bool {
+					return (tc.reference || tc.referenceLater && replaying.Load()) && !referenceHas.Swap(true)
+				}),
+				Target:   stalling(t, func() bool { return !tc.reference && !targetHas.Swap(true) }),
+				Commands: 500, Window: 8, ShrinkBudget: time.Minute, Progress: func(string) { replaying.Store(true) },
+			})
+			_, found, err := e.Episode(t.Context(), 0)
+			if err != nil || len(found) != 1 || (found[0].Asked != nil && found[0].Asked.Varies) != tc.varies {
+				t.Fatalf("%d candidates, %v: %+v", len(found), err, found[:min(1, len(found))])
+			}
+		})
+	}
+}
+
+// A saved stream begins with a complete window.
+func TestTailKeepsWindows(t *testing.T) {
+	ops := make([]cmdgen.Op, 2*maxTail)
+	start := maxTail - 10
+	ops[start-1].Last = true
+	if got := tail(ops, &difference{fault: faultDiffers}); len(got) != len(ops)-start {
+		t.Errorf("%d commands, want %d", len(got), len(ops)-start)
 	}
 }
 

@@ -21,7 +21,11 @@ func tail(ops []cmdgen.Op, d *difference) []cmdgen.Op {
 	if d.fault != faultDiffers {
 		n += DefaultWindow
 	}
-	return ops[max(0, len(ops)-n):]
+	first := max(0, len(ops)-n)
+	for first > 0 && joins(ops, first-1, 1) && len(ops)-first < n+DefaultWindow { // a part of a window would reach the server in other reads
+		first--
+	}
+	return ops[first:]
 }
 
 // shrinker reduces a stream to a short one that shows the same difference. It runs on the live nodes, in windows, so a try with
@@ -37,6 +41,8 @@ type shrinker struct {
 	last *difference
 	// agreed is set if the stream was replayed and did not show the difference.
 	agreed bool
+	// varies is set if the reference has been seen to give both answers.
+	varies bool
 	// minimal is set if the shrinker finished within its budget.
 	minimal bool
 	err     error
@@ -49,9 +55,12 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 	if d.fault == faultReport {
 		e.bed.sides[d.side].stop() // a process reports once
 	}
+	silences := e.bed.sides[oracleSide].silences
 	// One try at a hang takes most of the budget. A case that sends one command at a time finds it at once.
 	if d.fault == faultHang || !s.findCrash() && !s.try(t, ops) {
-		s.ops, s.agreed = tail(ops, d), d.fault == faultDiffers && s.err == nil && ctx.Err() == nil && time.Now().Before(s.deadline)
+		s.agreed = d.fault == faultDiffers && s.err == nil && ctx.Err() == nil && time.Now().Before(s.deadline)
+		s.varies = d.fault == faultDiffers && s.referenceVaries(ops, silences)
+		s.ops = tail(ops, d)
 		return s
 	}
 	s.ends()
@@ -64,6 +73,23 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 	s.try(s.topo, oneAtATime(s.ops))
 	s.minimal = time.Now().Before(s.deadline)
 	return s
+}
+
+// referenceVaries is called after a replay that has not shown the difference. It reports whether that is a reply which never came, and the
+// reference leaves the same stream unanswered only now and then. silences is its count before the replay.
+func (s *shrinker) referenceVaries(ops []cmdgen.Op, silences int) bool {
+	const replays = 8
+	silent := func() bool { return s.e.bed.sides[oracleSide].silences > silences }
+	switch s.want.answers {
+	case [2]string{oracleSide: "nothing", targetSide: anyReply}:
+		return s.agreed // the reference has answered, or the target has its stall too
+	case [2]string{oracleSide: anyReply, targetSide: "nothing"}:
+		for n := 0; n < replays && !silent() && !s.try(s.topo, ops); {
+			n++
+		}
+		return silent()
+	}
+	return false
 }
 
 // try runs ops, and keeps them if they show the difference.

@@ -30,6 +30,8 @@ type side struct {
 	ctx context.Context
 	// stalled is set if a read had waited for stallTime when ctx ended.
 	stalled atomic.Bool
+	// silences counts the commands that it has left unanswered although it was alive.
+	silences int
 
 	node oracle.Node // nil: it has to be started
 	// peers are the real nodes that take the place of the puppets, and builder gives the cluster its topology.
