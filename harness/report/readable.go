@@ -11,7 +11,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/payload"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -59,9 +58,9 @@ func shortIDs(text string) string {
 
 // effects says what the lines of a cell are that follow the reply.
 var effects = map[string]string{
-	matrix.Counted:    "What %s adds to the counts in `INFO`",
-	matrix.Replicated: "What a replica receives for %s",
-	matrix.Afterwards: "The node's flags, master and slots after %s",
+	causekey.Counted:    "What %s adds to the counts in `INFO`",
+	causekey.Replicated: "What a replica receives for %s",
+	causekey.Afterwards: "The node's flags, master and slots after %s",
 }
 
 // novelty returns the command or directive that only the target has, if a hit shows that, and which of the two it is.

@@ -34,3 +34,6 @@ func ParseParts(text string) (out []Part) {
 	}
 	return out
 }
+
+// These begin the lines of a cell that follow its reply, and show what else the call has done.
+const Counted, Replicated, Afterwards = "counted: ", "replicated: ", "afterwards: "

@@ -8,11 +8,9 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
-
-// These begin the lines of an answer that are effects.
-const Counted, Replicated, Afterwards = "counted: ", "replicated: ", "afterwards: "
 
 // blameEffect returns the lines that only one of two answers has, if all are of one kind of effect, and the command that shows those.
 // A change in what many commands replicate or count is then one cause.
@@ -21,7 +19,7 @@ func blameEffect(wanted, given []string) (command string, want, got []string) {
 		return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return slices.Contains(others, line) })
 	}
 	want, got = without(wanted, given), without(given, wanted)
-	for prefix, command := range map[string]string{Counted: "INFO", Replicated: "PSYNC"} {
+	for prefix, command := range map[string]string{causekey.Counted: "INFO", causekey.Replicated: "PSYNC"} {
 		other := func(line string) bool { return !strings.HasPrefix(line, prefix) }
 		if lines := slices.Concat(want, got); len(lines) > 0 && !slices.ContainsFunc(lines, other) {
 			orNothing := func(lines []string) []string { return append(lines, prefix+"nothing more")[:max(1, len(lines))] }
@@ -87,10 +85,10 @@ func (w *watcher) effects(c *Cell) (lines []string, err error) {
 		name   string
 		lines  func() ([]string, error)
 	}{
-		{c.Column.has(counts), Counted, func() ([]string, error) { return w.counted(c) }},
+		{c.Column.has(counts), causekey.Counted, func() ([]string, error) { return w.counted(c) }},
 		// A replica that acknowledges nothing would delay changes of the topology.
-		{c.Column.has(stream) && (!c.Row.Has(Disrupts) || c.Row.Has(Writes)), Replicated, w.replicated},
-		{c.Column.has(topology), Afterwards, w.ownLine},
+		{c.Column.has(stream) && (!c.Row.Has(Disrupts) || c.Row.Has(Writes)), causekey.Replicated, w.replicated},
+		{c.Column.has(topology), causekey.Afterwards, w.ownLine},
 	} {
 		if !observe.wanted {
 			continue
