@@ -54,7 +54,7 @@ type Options struct {
 	ShrinkBudget time.Duration
 	// Corpus holds cases whose commands are mixed into streams.
 	Corpus []*scenario.Case
-	// Situations get some of the episodes. There are none unless the sides are two builds.
+	// Situations follow the stream in some episodes. There are none unless the sides are two builds.
 	Situations Situations
 	// Progress receives one line about each slow step, and one about what is left out for the target. It may be nil.
 	Progress func(line string)
@@ -121,10 +121,10 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 	case err != nil:
 	case e.isLarge(seed):
 		stats, err = e.largeEpisode(ctx, seed)
-	case e.hasSituations(seed):
-		stats, err = e.situationsEpisode(ctx, seed)
 	default:
-		stats, err = e.streamEpisode(ctx, seed)
+		if stats, err = e.streamEpisode(ctx, seed); err == nil && e.hasSituations(seed) {
+			err = e.addSituations(ctx, seed, &stats)
+		}
 	}
 	if errors.Is(err, errBothSilent) && e.target != nil {
 		e.bed.close()

@@ -24,7 +24,7 @@ type Situations struct {
 	Pair    *triage.Pair
 }
 
-// One episode in situationsEvery has casesPerEpisode cases, which mostly wait for their servers and so run at once. A stream in a case is
+// One episode in situationsEvery also has casesPerEpisode cases, which mostly wait for their servers and so run at once. A stream in a case is
 // short, because every try of a reduction starts servers.
 const (
 	situationsEvery = 8
@@ -37,19 +37,20 @@ func (e *Engine) hasSituations(seed uint64) bool {
 	return len(e.opts.Situations.Draw) > 0 && seed%situationsEvery == 1
 }
 
-// situationsEpisode has the cases of a seed judged. They may take the campaign's last seconds, because their differences say nothing until
-// the noise is learned.
-func (e *Engine) situationsEpisode(ctx context.Context, seed uint64) (stats campaign.Stats, err error) {
+// addSituations has the cases of a seed judged, and counts them. They may take the campaign's last seconds, because their
+// differences say nothing until the noise is learned.
+func (e *Engine) addSituations(ctx context.Context, seed uint64, stats *campaign.Stats) error {
 	r, sum := rand.New(rand.NewPCG(seed, 4)), sha256.New()
+	sum.Write(stats.Digest[:])
 	var cases []*scenario.Case
 	order := r.Perm(len(e.opts.Situations.Draw))
 	for _, i := range order[:min(casesPerEpisode, len(order))] {
 		c, err := e.opts.Situations.Draw[i](r)
 		if err == nil {
-			c, err = e.withStreams(c, r, &stats)
+			c, err = e.withStreams(c, r, stats)
 		}
 		if err != nil {
-			return stats, fmt.Errorf("seed %d: %w", seed, err)
+			return fmt.Errorf("seed %d: %w", seed, err)
 		}
 		for _, st := range c.StepList() {
 			sum.Write([]byte(st.Text()))
@@ -69,7 +70,7 @@ func (e *Engine) situationsEpisode(ctx context.Context, seed uint64) (stats camp
 		e.queued = append(e.queued, j.found...)
 	}
 	sum.Sum(stats.Digest[:0])
-	return stats, ctx.Err()
+	return ctx.Err()
 }
 
 // withStreams returns a case in which each step "stream" is replaced by drawn encoding limits and commands.

@@ -65,9 +65,11 @@ func TestStreamsInSituations(t *testing.T) {
 			lone := func(c *scenario.Case) bool { return !want || c.Name() == "matrix/stream_lone" }
 			s := vocabulary.ForStreams(t.Context(), [2]oracle.Driver{p.Oracle, p.Target}, 0, lone)
 			s.Pair = triage.NewPair(runner.Config{Oracle: p.Oracle, Target: p.Target}, nil, true)
-			e := commands.New(commands.Options{Oracle: p.Oracle, Target: p.Target, OnlyNew: true, Only: []string{"append", "strlen"}, Situations: s})
+			e := commands.New(commands.Options{
+				Oracle: p.Oracle, Target: p.Target, OnlyNew: true, Commands: 100, ShrinkBudget: -1, Only: []string{"append", "strlen"}, Situations: s,
+			})
 			stats, found, err := setuptest.CloseAtEnd(t, e).Episode(t.Context(), 1)
-			found = slices.DeleteFunc(found, func(c triage.Candidate) bool { return c.Result == nil }) // those are the probe's
+			found = slices.DeleteFunc(found, func(c triage.Candidate) bool { return c.Result == nil }) // those are not of a case
 			blamed := slices.ContainsFunc(found, func(c triage.Candidate) bool { return strings.Contains(c.Key, "STRLEN") })
 			if err != nil || stats.Cases == 0 || stats.Commands == 0 || blamed != want || !want && len(found) > 0 {
 				t.Errorf("%d cases, %d commands, %d candidates, STRLEN blamed: %v, %v", stats.Cases, stats.Commands, len(found), blamed, err)
