@@ -42,9 +42,15 @@ func (e *Engine) newEpisode(seed uint64) *episode {
 	ep.gen = cmdgen.NewGenerator(seed, ep.topo, nodeIDs(), ep.support, e.opts.Window)
 	ep.gen.Snippets = e.snippets
 	ep.gen.Only(e.opts.Only)
+	if isFocused(seed) {
+		ep.gen.Focus()
+	}
 	ep.p = &session{bed: e.bed, coverage: newCoverage(), gen: ep.gen, lockstep: e.opts.Lockstep, pass: ep.pass}
 	return ep
 }
+
+// isFocused reports whether the stream of a seed stays on a few keys. Half of them do.
+func isFocused(seed uint64) bool { return seed>>32&1 == 1 }
 
 // pass records a difference and lets the stream continue if both sides still hold the same data. Whether the cause is new must not
 // matter for that, because a stream must not depend on earlier episodes.

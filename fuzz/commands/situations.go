@@ -90,8 +90,12 @@ func (e *Engine) withStreams(c *scenario.Case, r *rand.Rand, stats *campaign.Sta
 					steps = append(steps, scenario.Step{Actor: st.Actor, Words: scenario.Words("CONFIG", "SET", d[0], d[1])})
 				}
 			}
-			g := cmdgen.NewGenerator(r.Uint64(), cmdgen.TopologyOf(words[2:]...), nil, &sup, caseWindow)
+			seed := r.Uint64()
+			g := cmdgen.NewGenerator(seed, cmdgen.TopologyOf(words[2:]...), nil, &sup, caseWindow)
 			g.Only(e.opts.Only)
+			if isFocused(seed) {
+				g.Focus()
+			}
 			steps = append(steps, e.stepsOn(st.Actor, g.Ops(caseCommands))...)
 			stats.Add(&campaign.Stats{Held: g.Held})
 		}

@@ -2,6 +2,7 @@ package cmdgen
 
 import (
 	"bytes"
+	"cmp"
 	"math/rand/v2"
 	"slices"
 )
@@ -23,6 +24,10 @@ type filler struct {
 	noBlock         bool     // the option BLOCK is left out
 	time            bool     // some argument is a time, which a mutation could bring close to the present
 	optionalPercent int      // the probability of each optional argument
+
+	// home is the one slot of a focused stream, and focus the family of its keys. home is nil for another stream.
+	home  *Group
+	focus Family
 }
 
 // placeWeights is the percentage of commands whose keys are in each place.
@@ -39,12 +44,12 @@ func (f *filler) chooseSlot() {
 		p++
 	}
 	f.at(p)
-	f.mix = f.r.IntN(8) == 0
+	f.mix = f.r.IntN(8) == 0 && f.home == nil
 }
 
 func (f *filler) at(p Place) {
 	groups := f.topo.Groups[p]
-	f.main = &groups[f.r.IntN(len(groups))]
+	f.main = cmp.Or(f.home, &groups[f.r.IntN(len(groups))])
 	f.mix = false
 }
 
@@ -56,6 +61,9 @@ func (f *filler) key() []byte {
 		g = &groups[f.r.IntN(len(groups))]
 	}
 	fam := f.fam
+	if f.home != nil && fam == FamAny {
+		fam = f.focus
+	}
 	if n := f.r.IntN(16); n == 0 {
 		fam = FamAny
 	} else if n == 1 || fam == FamAny {

@@ -158,6 +158,10 @@ func (g *Generator) common(w *Window) {
 
 // item adds one command, or a few that belong together.
 func (g *Generator) item(w *Window) {
+	if g.f.home != nil {
+		g.focusedItem(w)
+		return
+	}
 	switch n := g.r.IntN(1000); {
 	case n < 525:
 		g.plain(w)
