@@ -28,27 +28,21 @@ func selects(word string, b *bugs.Bug) bool {
 }
 
 // fixedBugs returns the words of an entry "ok | fixes=...", or nil for any other.
-func (e *Difference) fixedBugs() []string {
-	if words, ok := strings.CutPrefix(e.Cause, fixesKey); ok {
+func (e *Difference) fixedBugs() []string { return wordsAfter(fixesKey, e.Cause) }
+
+// skippedBugs returns the words of an entry "skip | bugs=...", or nil for any other. They stand where other such entries have their cases.
+func (e *Difference) skippedBugs() []string {
+	if !e.Skips {
+		return nil
+	}
+	return wordsAfter(bugsKey, e.Case)
+}
+
+func wordsAfter(key, text string) []string {
+	if words, ok := strings.CutPrefix(text, key); ok {
 		return strings.Split(words, ",")
 	}
 	return nil
-}
-
-// skippedBugs returns the words of an entry "skip | bugs=...", or nil for any other.
-func (e *Difference) skippedBugs() []string {
-	if e.Bugs == "" {
-		return nil
-	}
-	return strings.Split(e.Bugs, ",")
-}
-
-// skipped is what an entry that skips has in the place of a cause.
-func (e *Difference) skipped() string {
-	if e.Bugs != "" {
-		return bugsKey + e.Bugs
-	}
-	return e.Case
 }
 
 // namesBug reports whether one of the words stands for the bug.
@@ -74,7 +68,7 @@ func (e *Difference) checkBugs() error {
 
 // aboutBugs reports whether an entry names bugs. Such an entry is neither wide nor stale: the table limits it, and may grow.
 func (e *Difference) aboutBugs() bool {
-	return e.fixedBugs() != nil || e.Bugs != ""
+	return e.fixedBugs() != nil || e.skippedBugs() != nil
 }
 
 // NamesBugs reports whether the list has an entry that names bugs.

@@ -27,10 +27,8 @@ type Difference struct {
 	Also string
 	// Ends stops the case, because its later differences would only follow from this one.
 	Ends bool
-	// Skips skips the cases that match Case, or those in which one of Bugs makes a server fail. Cause is then empty.
+	// Skips skips the cases that match Case, or those of the known bugs that it names as "bugs=...". Cause is then empty.
 	Skips bool
-	// Bugs has names of known bugs, releases, or all, separated by commas. Only an entry that skips has any, and it has no Case then.
-	Bugs string
 	// Offered makes [Update] write the entry as a comment, for the user to enable.
 	Offered bool
 

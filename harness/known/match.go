@@ -82,10 +82,9 @@ func (s server) covers(product, version string) bool {
 	return (s.product == "" || s.product == product) && (s.version == "" || version == s.version || strings.HasPrefix(version, s.version+"."))
 }
 
-// applies reports whether an entry's qualifiers match a hit, and it has not expired. It ignores the cause. An entry that skips known
-// bugs is for no hit; see [Set.skipForBug].
+// applies reports whether an entry's qualifiers match a hit, and it has not expired. It ignores the cause.
 func (d *Differences) applies(e *Difference, h *Hit) bool {
-	return e.Bugs == "" && !e.Spent && !e.Expired(h.At) && e.isAbout(h.Product, h.Version, h.onceRedis) && (e.Mode == "" || e.Mode == h.Mode) &&
+	return !e.Spent && !e.Expired(h.At) && e.isAbout(h.Product, h.Version, h.onceRedis) && (e.Mode == "" || e.Mode == h.Mode) &&
 		(e.Case == "" || d.matchesCase(e.Case, h.Case)) && (e.With == "" || hasAny(h.Input, e.With))
 }
 

@@ -63,9 +63,14 @@ func Read(file string, text []byte) (*Differences, error) {
 // Format is the least number that a changed file states on a line of its own. It has groups of causes, and listings at the end.
 const Format = 2
 
-// LatestFormat is that of this release. The formats after [Format] have its syntax. Each says which checks, set-ups and cases the entries
-// were made with, so only a run may state it.
-const LatestFormat = 4
+// The later formats have the syntax of [Format]. Each says which checks, set-ups and cases the entries were made with, so only a run may
+// state it.
+const (
+	// StrictFormat is the first in which a fact, a directive or a reply that only the target lacks is a difference.
+	StrictFormat = 3
+	// LatestFormat is that of this release.
+	LatestFormat = 4
+)
 
 const formatWord = "format"
 
@@ -148,9 +153,10 @@ func (d *reader) read(n int, line string) error {
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	if e.Skips {
-		if err := e.skip(what); err != nil {
-			return err
+		if _, err := path.Match(what, ""); err != nil || e.Case != "" || e.Listing != nil {
+			return fmt.Errorf("%q: want a pattern of cases, such as redirect/*", what)
 		}
+		e.Case, e.Cause = what, ""
 	}
 	if err := e.checkBugs(); err != nil {
 		return err
@@ -159,20 +165,6 @@ func (d *reader) read(n int, line string) error {
 		return errors.New("* accepts any difference, so it must name its cases, as in ok case=redirect/* | * | REASON")
 	}
 	return d.add(n, e)
-}
-
-// skip reads what an entry skips: a pattern of cases, or known bugs.
-func (e *Difference) skip(what string) error {
-	if _, err := path.Match(what, ""); err != nil || e.Case != "" || e.Listing != nil || what == bugsKey {
-		return fmt.Errorf("%q: want a pattern of cases, such as redirect/*, or known bugs, such as bugs=all", what)
-	}
-	e.Cause = ""
-	if words, ok := strings.CutPrefix(what, bugsKey); ok {
-		e.Bugs = words
-	} else {
-		e.Case = what
-	}
-	return nil
 }
 
 func (d *reader) readFormat(words []string) (err error) {
@@ -209,9 +201,9 @@ func (d *reader) beginBlock(n int, words []string) error {
 func (d *reader) add(n int, e Difference) error {
 	e.Line = n
 	if e.Listing == nil { // a cause may be listed again, with other cases and another reason
-		key := e.Cause + "\n" + e.Bugs + "\n" + e.limits()
+		key := e.Cause + "\n" + e.limits()
 		if twin := d.lines[key]; twin != 0 {
-			return fmt.Errorf("%q is already on line %d", cmp.Or(e.Cause, e.skipped()), twin)
+			return fmt.Errorf("%q is already on line %d", e.Cause, twin)
 		}
 		d.lines[key] = n
 	}
@@ -292,7 +284,7 @@ func (e Difference) String() string {
 	status, what := statusNew, e.Cause
 	switch {
 	case e.Skips:
-		status, what, e.Case = statusSkip, e.skipped(), ""
+		status, what, e.Case = statusSkip, e.Case, ""
 	case e.Ends:
 		status = statusEnd
 	case e.Reviewed:

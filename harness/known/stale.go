@@ -96,9 +96,7 @@ func (s *Set) Unneeded(d *Differences, fullRun bool) (void, fixed []string) {
 	defer s.mu.Unlock()
 	describe := func(e *Difference, why string) string {
 		what := e.Cause
-		if e.Skips {
-			what = e.skipped()
-		} else if what == anything {
+		if what == anything || e.Skips {
 			what = e.Case
 		}
 		return fmt.Sprintf("%s:%d: %s: %s", d.File, e.Line, what, why)

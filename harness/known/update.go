@@ -64,7 +64,7 @@ func (d *Differences) append(t *layout, entries []Difference, now time.Time) {
 func (d *Differences) unwritten(t *layout, entries []Difference, now time.Time) (out []Difference) {
 	for _, e := range entries {
 		i := slices.IndexFunc(d.Entries, func(old Difference) bool {
-			return old.Cause == e.Cause && old.Case == e.Case && old.Bugs == e.Bugs && old.Listing == nil && e.Listing == nil && old.Expired(now)
+			return old.Cause == e.Cause && old.Case == e.Case && old.Listing == nil && e.Listing == nil && old.Expired(now)
 		})
 		switch {
 		case e.Offered && offered(t.lines, e):
