@@ -36,4 +36,8 @@ func ParseParts(text string) (out []Part) {
 }
 
 // These begin the lines of a cell that follow its reply, and show what else the call has done.
-const Counted, Replicated, Afterwards = "counted: ", "replicated: ", "afterwards: "
+const (
+	Counted    = "counted: "
+	Replicated = "replicated: "
+	Afterwards = "afterwards: "
+)
