@@ -104,8 +104,8 @@ func (e *Engine) withStreams(c *scenario.Case, r *rand.Rand, stats *campaign.Sta
 	return runner.Validate(c)
 }
 
-// stepsOn returns the steps that send ops to a node. It is not known whether a client will block, so a reply on another connection shows that
-// the node has read its command, and the client is disconnected afterward.
+// stepsOn returns the steps that send ops to a node. It is not known whether a client will block, so a reply on another connection shows
+// that the node has read its command, and the client is disconnected afterward.
 func (e *Engine) stepsOn(node string, ops []cmdgen.Op) (steps []scenario.Step) {
 	if e.opts.Lockstep {
 		ops = oneAtATime(ops)
