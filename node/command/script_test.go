@@ -23,6 +23,10 @@ func TestScriptCommands(t *testing.T) {
 		{[]string{"EVAL", "return 1", "1", "world"}, "-MOVED 9059 127.0.0.1:7001"},
 		{[]string{"EVAL", "return redis.pcall('get', 'world')", "0"}, "-ERR Script attempted to access a non local key in a cluster node"},
 		{[]string{"EVAL", "return redis.pcall('mget', 'b', 'c')", "0"}, "-ERR Command 'mget' in script attempted to access keys that don't hash to the same slot"},
+		{
+			[]string{"EVAL", "return redis.pcall('xread', 'streams', 'b', 'c', 0, 0, 0)", "0"},
+			"-ERR Unbalanced 'xread' list of streams: for each stream key an ID, '+', or '$' must be specified.",
+		},
 		{[]string{"EVAL", "#!lua\nredis.call('get', 'b') return redis.pcall('get', '{hello}1')", "0"}, "-ERR Script attempted to access a non local key in a cluster node"},
 		{[]string{"EVAL", "#!lua\nredis.call('get', 'b') return redis.pcall('get', 'c')", "0"}, "-ERR Script attempted to access keys that do not hash to the same slot"},
 		{[]string{"EVAL", "#!lua flags=allow-cross-slot-keys\nredis.call('get', 'b') return redis.pcall('get', 'c')", "0"}, "$-1"},

@@ -224,7 +224,7 @@ func (r *scriptRun) misrouted(cmd *table.Command) string {
 	if !cmd.Routed() || r.e.env.Standalone {
 		return ""
 	}
-	c.KeyBuf = cmd.RoutingKeys(c.Argv, c.KeyBuf)
+	c.KeyBuf = cmd.ScriptKeys(c.Argv, c.KeyBuf)
 	route := r.e.route(c, cmd, cmd.Flags, c.KeyBuf)
 	switch route.Kind {
 	case cluster.RouteServe:

@@ -112,6 +112,14 @@ func (c *Command) RoutingKeys(argv [][]byte, buf []Key) []Key {
 	return buf
 }
 
+// ScriptKeys is RoutingKeys for a call from a script, which prefers the command's own function. Mirrors db.c:getKeysFromCommand.
+func (c *Command) ScriptKeys(argv [][]byte, buf []Key) []Key {
+	if c.getKeys != nil {
+		return c.getKeys(argv, buf[:0])
+	}
+	return c.RoutingKeys(argv, buf)
+}
+
 // keysBySpecs mirrors db.c:getKeysUsingKeySpecs; false means that some spec did not apply or is incomplete.
 func (c *Command) keysBySpecs(argv [][]byte, keys []Key) ([]Key, bool) {
 	argc := len(argv)
