@@ -22,6 +22,7 @@ import (
 	registry "github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/oracle/rundir"
 )
 
@@ -193,38 +194,54 @@ func (s *fuzzSearch) exhaust(ctx context.Context, t *Turn, left []int) error {
 		}
 		t.Campaigns++
 		t.CPUSeconds += (cpu.Seconds() - t.CPUSeconds) / float64(t.Campaigns)
-		for _, f := range found {
-			number, err := s.trace(ctx, t, f, on, left)
-			if err != nil {
-				return err
-			}
-			if i := slices.Index(left, number); i >= 0 {
-				left, t.Alone = slices.Concat(left[:i], left[i+1:]), append(t.Alone, s.names[number-1])
-				fmt.Fprintf(s.progress, "  found %s: %s\n", s.names[number-1], f.cause)
+		for some := range slices.Chunk(found, tracedAtOnce) {
+			for _, tr := range judge.Repeat(ctx, len(some), len(some), func(i int) traced { return s.trace(ctx, some[i], on, left) }) {
+				if tr.err != nil {
+					return tr.err
+				}
+				t.Findings++
+				if tr.replays {
+					t.Replayed++
+				}
+				if tr.untraced {
+					t.Untraced = append(t.Untraced, tr.cause)
+				}
+				if i := slices.Index(left, tr.fault); i >= 0 {
+					left, t.Alone = slices.Concat(left[:i], left[i+1:]), append(t.Alone, s.names[tr.fault-1])
+					fmt.Fprintf(s.progress, "  found %s: %s\n", s.names[tr.fault-1], tr.cause)
+				}
 			}
 		}
-		if len(left) == len(on) {
+		if len(left) == len(on) || ctx.Err() != nil {
 			break
 		}
 	}
-	return nil
+	return ctx.Err()
 }
 
-// trace returns the fault among left with which a finding fails, provided that it passes without any. Otherwise it returns 0.
-func (s *fuzzSearch) trace(ctx context.Context, t *Turn, f finding, on, left []int) (number int, err error) {
+// tracedAtOnce is how many findings are replayed in parallel. A replay mostly waits for its servers.
+const tracedAtOnce = 4
+
+// traced is what the replays of a finding have shown.
+type traced struct {
+	cause string
+	// fault is the one with which it fails, provided that it passes without any. Otherwise it is 0.
+	fault             int
+	replays, untraced bool
+	err               error
+}
+
+// trace looks for the fault of a finding among left.
+func (s *fuzzSearch) trace(ctx context.Context, f finding, on, left []int) (tr traced) {
 	fails := func(on []int) (failed bool) {
-		if err == nil {
-			failed, err = s.fails(ctx, f, on)
+		if tr.err == nil {
+			failed, tr.err = s.fails(ctx, f, on)
 		}
 		return failed
 	}
-	t.Findings++
-	if !fails(on) {
-		return 0, err
-	}
-	t.Replayed++
-	if len(left) == 0 || len(left) < len(on) && !fails(left) { // it is of a fault that has been found
-		return 0, err
+	tr.cause, tr.replays = f.cause, fails(on)
+	if !tr.replays || len(left) == 0 || len(left) < len(on) && !fails(left) { // it may be of a fault that has been found
+		return tr
 	}
 	shown := true // the finding is known to fail with left
 	for len(left) > 1 {
@@ -236,10 +253,10 @@ func (s *fuzzSearch) trace(ctx context.Context, t *Turn, f finding, on, left []i
 		}
 	}
 	if (shown || fails(left)) && !fails(nil) {
-		return left[0], err
+		tr.fault = left[0]
 	}
-	t.Untraced = append(t.Untraced, f.cause)
-	return 0, err
+	tr.untraced = tr.fault == 0
+	return tr
 }
 
 // fuzzProgram is a fuzzer that runs slotdiff. node is the executable that contains the faults.
@@ -285,6 +302,6 @@ func (p *fuzzProgram) fuzz(ctx context.Context, engine string, on []int) (found 
 }
 
 func (p *fuzzProgram) fails(ctx context.Context, f finding, on []int) (bool, error) {
-	state, err := p.run(ctx, on, "replay", f.dir, "--out", filepath.Join(p.Dir, "replays"))
+	state, err := p.run(ctx, on, "replay", f.dir, "--out", filepath.Join(p.Dir, "replays", filepath.Base(f.dir)))
 	return err == nil && state.ExitCode() == verdict.ExitDivergence, err
 }
