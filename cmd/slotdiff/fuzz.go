@@ -13,12 +13,13 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 )
 
-// fuzzers are those that slotdiff fuzz runs in turns, and fuzzerOrder is their order: the quickest to find something comes first.
+// fuzzers are those that slotdiff fuzz runs in turns, and fuzzerOrder is their order. The quickest to find something comes first. The
+// others follow by the time that they need to confirm a finding, of which the last has least.
 var (
 	fuzzers = map[string]func() *cobra.Command{
 		"commands": fuzzCommandsCommand, "bus": fuzzBusCommand, "cases": fuzzCasesCommand, "sweep": fuzzSweepCommand, "cluster": fuzzClusterCommand,
 	}
-	fuzzerOrder = []string{"commands", "bus", "cases", "sweep", "cluster"}
+	fuzzerOrder = []string{"bus", "cluster", "cases", "sweep", "commands"}
 )
 
 // combinedDuration applies to slotdiff fuzz without --max-time or --execs.

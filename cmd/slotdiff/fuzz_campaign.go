@@ -177,7 +177,7 @@ func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 		f.gate.withoutFlag(fl)
 	}
 	fl.StringVar(&f.corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
-	fl.IntVar(&f.workers, "workers", 2, "candidates to confirm and reduce in parallel")
+	fl.IntVar(&f.workers, "workers", 6, "candidates to confirm and reduce in parallel") // they mostly wait
 }
 
 func (f *campaignFlags) check() (campaign.Shard, error) {

@@ -9,7 +9,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // A long history takes up to half a minute, so a shorter campaign than historyTime would complete no episode with them. An episode has one
@@ -29,8 +31,8 @@ func fuzzCasesCommand() *cobra.Command {
 and from a corpus, then runs the mutants on Redis and on the target. This explores states
 that a generator rarely reaches.
 
-With a --max-time of 45s or more, it also runs long histories of failovers, replication
-and slot migration.`,
+With a --max-time of 45s or more, it also runs long histories of failovers, replication,
+blocked clients and slot migration.`,
 		example:  "slotdiff fuzz cases --seed 1 --max-time 60s",
 		features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
 		parallel: "mutants to run at once (default: by the processors)",
@@ -38,8 +40,10 @@ and slot migration.`,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants per episode")
 		},
-		engine: func(_ context.Context, env campaign.Env) (_ campaign.Engine, err error) {
-			engine, err = cases.New(env, batch)
+		engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+			if engine, err = cases.New(env, batch); err == nil && env.Baseline.Current() {
+				engine.Support = vocabulary.ForHistories(ctx, [2]oracle.Driver{env.Oracle, env.Target}, env.Server.Lacks)
+			}
 			return engine, err
 		},
 		adjust: func(env campaign.Env, opts *campaign.Options) {

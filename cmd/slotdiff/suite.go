@@ -162,8 +162,11 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		var unsaved error
 		notes, unsaved = suite.Save(sum, fullRun)
 		problems = errors.Join(problems, unsaved)
-		if short != nil || (problems != nil || writeErr != nil || s.incomplete) && sum.ExitCode == verdict.ExitOK {
+		switch {
+		case short != nil: // what has differed may be due to it
 			sum.ExitCode = verdict.ExitUsage
+		case problems != nil || writeErr != nil || s.incomplete:
+			sum.Fail(verdict.ExitUsage)
 		}
 	})
 	writeErr = errors.Join(cmp.Or(writeErr, err), writeForCI(s.junit, sum))

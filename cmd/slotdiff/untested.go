@@ -124,9 +124,7 @@ func (u *untested) judge(sum *evidence.Summary, out gate.Outcome) error {
 	if len(names) == 0 {
 		return nil
 	}
-	if sum.ExitCode == verdict.ExitOK {
-		sum.ExitCode = verdict.ExitDivergence
-	}
+	sum.Fail(verdict.ExitDivergence)
 	return fmt.Errorf("--fail-unreached: the target accepted no input with %s; add a case that uses each", safetext.Line(strings.Join(names, ", ")))
 }
 

@@ -64,10 +64,10 @@ func (ep Episode) Notify(what string) {
 	}
 }
 
-// The context of an episode has when reductions end, and the context in which findings are confirmed. That of a turn has when
-// all turns must have ended.
+// The context of an episode has when reductions end, and the context in which findings are confirmed. That of a turn has its
+// limits.
 type (
-	endKey      struct{}
+	turnKey     struct{}
 	timeUpKey   struct{}
 	overtimeKey struct{}
 )

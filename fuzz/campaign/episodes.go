@@ -56,7 +56,7 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 		if !overlaps {
 			slots <- struct{}{}
 		}
-		if r.queue.catchUp(ctx); ctx.Err() != nil {
+		if r.queue.catchUp(ctx); ctx.Err() != nil || filing.Err() != nil {
 			return
 		}
 		if !overlaps {
@@ -157,7 +157,7 @@ func (r *runner) report(ctx context.Context, i uint64, c triage.Candidate) {
 // finish records the result of an episode. One that failed or was cut off does not advance the sequence, but its statistics and findings
 // are reported.
 func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []triage.Candidate, err error, report func(triage.Candidate)) {
-	if err != nil && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil && Overtime(ctx).Err() == nil {
 		r.fail(fmt.Errorf("%s: episode %d: %w", r.eng.Name(), i, err))
 	} else if err == nil && stats.Abandoned == 0 {
 		r.complete()

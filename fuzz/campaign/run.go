@@ -92,8 +92,14 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 			more = maxOvertime
 		}
 		last, confirming := d+more, d+max(0, max(minOvertime, more-stopTime)-r.opts.SetUp)
-		if end, inTurn := ctx.Value(endKey{}).(time.Time); inTurn {
-			last, confirming = min(last, end.Sub(now)), min(confirming, end.Sub(now))
+		if limits, inTurn := ctx.Value(turnKey{}).(turnLimits); inTurn {
+			if _, long := eng.(Overlapping); long || limits.failing { // no episode has to be completed, and later turns need the time
+				last = max(d, minOvertime)
+			} else {
+				last = max(last, d+min(2*d, maxFirstEpisode))
+			}
+			confirming = limits.end.Sub(now)
+			last = min(last, confirming)
 		}
 		reducing := d - min(d/reserveShare, maxReserve)
 		var release context.CancelFunc

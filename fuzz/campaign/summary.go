@@ -36,6 +36,9 @@ type Summary struct {
 	Target        string   `json:"target"`
 	// Control is set if the oracle was run against itself, and must find nothing.
 	Control bool `json:"control,omitempty"`
+	// ByInput is set for a turn of an engine that judges its inputs one by one. The user has not chosen the turn's time, so it need not
+	// complete an episode.
+	ByInput bool `json:"judged_by_input,omitempty"`
 	// Build identifies the target's executable. A stored summary may have none.
 	Build       string          `json:"target_build,omitempty"`
 	Pipeline    string          `json:"pipeline,omitempty"` // see evidence.Pipeline
@@ -89,7 +92,8 @@ func (r *runner) summary(interrupted bool) *Summary {
 	if eng, ok := r.eng.(Lacking); ok {
 		s.Lacks = slices.Concat(s.Lacks, eng.Lacks())
 	}
-	s.Pipeline = evidence.Pipeline()
+	_, overlaps := r.eng.(Overlapping)
+	s.Pipeline, s.ByInput = evidence.Pipeline(), overlaps && r.opts.NoSummary
 	s.Control = r.opts.Triage.Oracle != nil && r.opts.Triage.Oracle == r.opts.Triage.Target
 	if r.failed != nil {
 		s.Error = r.failed.Error()
@@ -132,6 +136,7 @@ func (s *Summary) incomplete() string {
 		return "missing shards: " + strings.Join(s.Missing, ", ")
 	case t.Unconfirmed > 0:
 		return fmt.Sprintf("%d differences were seen and not confirmed; run longer, or use --resume", t.Unconfirmed)
+	case t.Episodes == 0 && s.ByInput && !nothing:
 	case t.Episodes == 0 && nothing:
 		return "nothing was compared: the time ran out while the servers were started and probed; use a longer --max-time, or --execs"
 	case t.Episodes == 0:

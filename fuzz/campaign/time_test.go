@@ -56,6 +56,7 @@ func TestMaxTimeIsTheTime(t *testing.T) {
 	}{
 		{nil, 10 * time.Second, 190 * time.Second, outcome.Varies},
 		{nil, time.Hour, 192 * time.Second, outcome.Unconfirmed},
+		{[]string{"a", "b", "c", "d", "e"}, 10 * time.Second, 190 * time.Second, outcome.Varies},
 		{[]string{"a", "b", "c", "d", "e"}, time.Hour, 192 * time.Second, outcome.Unconfirmed},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -76,4 +77,41 @@ func TestMaxTimeIsTheTime(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A finding that takes a minute to dismiss takes that from the later turns.
+func TestTurnConfirmsAtTheExpenseOfLaterOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, began := options(t, quiet()), time.Now()
+		o.Execs, o.Duration, o.Triage.OnlyNew = 0, 3*time.Minute, true
+		needs := map[string]time.Duration{"a": time.Minute}
+		sum, err := campaign.RunInTurns(t.Context(), []string{"a", "b", "c", "d", "e"},
+			func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
+				return campaign.Run(ctx, lateEngine{suspect(needs[name])}, o)
+			}, o)
+		if took := time.Since(began); err != nil || took != o.Duration || sum.ExitCode != 0 {
+			t.Errorf("after %v: %v, %v", took, sum.Outcomes, err)
+		}
+	})
+}
+
+// overtimeEngine has episodes that go on for as long as they may.
+type overtimeEngine struct{}
+
+func (overtimeEngine) Name() string { return "overtime" }
+
+func (overtimeEngine) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	ctx = campaign.Overtime(ctx)
+	<-ctx.Done()
+	return campaign.Stats{Commands: 1}, nil, ctx.Err()
+}
+
+func TestEndOfOvertimeIsNoError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := options(t, quiet())
+		o.Execs, o.Duration, o.Triage.OnlyNew = 0, time.Minute, true
+		if sum, err := campaign.Run(t.Context(), overtimeEngine{}, o); err != nil || sum.Partial.Commands != 1 {
+			t.Errorf("%+v, %v", sum, err)
+		}
+	})
 }

@@ -46,12 +46,18 @@ const (
 	usualTurn = time.Minute
 )
 
+// worths are the engines' shares of the time until they have found something. They follow the faults that each finds alone
+// (docs/dev/figures.md). An engine that is not listed has one share.
+var worths = map[string]float64{"bus": 2, "cases": 3}
+
+func worth(engine string) float64 { return max(1, worths[engine]) }
+
 // contender is an engine that takes turns.
 type contender struct {
 	name string
 	// last is the summary of all its turns so far, or nil.
 	last *Summary
-	// weight is from 1, for an engine whose last turn found nothing, to 4.
+	// weight is from its worth, if its last turn found nothing, to four times that.
 	weight  float64
 	leftOut string
 }
@@ -67,10 +73,7 @@ func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) 
 		return nil, err
 	}
 	out := newProgress(opts)
-	if opts.Duration > 0 {
-		ctx = context.WithValue(ctx, endKey{}, time.Now().Add(opts.Duration+maxOvertime-stopTime))
-	}
-	failed := takeTurns(ctx, all, opts, func(c *contender, d time.Duration) (*Summary, error) {
+	failed := takeTurns(ctx, all, opts, func(ctx context.Context, c *contender, d time.Duration) (*Summary, error) {
 		own := opts
 		own.Duration, own.Dir, own.Resume = d, filepath.Join(dir, enginesDir, c.name), ""
 		if c.last != nil {
@@ -109,7 +112,7 @@ func openTurns(engines []string, opts *Options) (dir string, all []*contender, e
 		return "", nil, err
 	}
 	for _, name := range engines {
-		c := &contender{name: name, weight: 1}
+		c := &contender{name: name, weight: worth(name)}
 		all = append(all, c)
 		_, state, err := readState(filepath.Join(dir, enginesDir, name, "latest"))
 		if errors.Is(err, fs.ErrNotExist) {
@@ -123,12 +126,28 @@ func openTurns(engines []string, opts *Options) (dir string, all []*contender, e
 	return dir, all, nil
 }
 
-// takeTurns runs the rounds. What a turn takes too long is taken from the later ones, but every engine gets at least half of its first.
-func takeTurns(ctx context.Context, all []*contender, opts Options, run func(*contender, time.Duration) (*Summary, error)) error {
-	end, each := opts.Now().Add(opts.Duration), opts.Duration/time.Duration(len(all))
-	rounds := min(max(1, each/usualTurn), maxRounds)
+// turnLimits says when a turn must have ended, and whether an earlier one has found something.
+type turnLimits struct {
+	end     time.Time
+	failing bool
+}
+
+// maxFirstEpisode is how much of the later turns' time an engine may take to complete its first episode.
+const maxFirstEpisode = 40 * time.Second
+
+// takeTurns runs the rounds. A turn may confirm its findings at the expense of the later ones. Until something is found, it leaves
+// them half of their first turns, and every engine runs. After that, none begins that would have no time to confirm what it finds.
+func takeTurns(ctx context.Context, all []*contender, opts Options, run func(context.Context, *contender, time.Duration) (*Summary, error)) error {
+	const overtime = maxOvertime - stopTime
+	end := opts.Now().Add(opts.Duration)
+	rounds := min(max(1, opts.Duration/time.Duration(len(all))/usualTurn), maxRounds)
 	if opts.Execs > 0 {
 		rounds = 1
+	}
+	least, reserved := make([]time.Duration, len(all)), time.Duration(0)
+	for i, c := range all {
+		least[i] = c.shareOf(opts.Duration/rounds/2, all)
+		reserved += least[i]
 	}
 	for round := range rounds {
 		roundEnd := opts.Now().Add(end.Sub(opts.Now()) / (rounds - round))
@@ -136,13 +155,22 @@ func takeTurns(ctx context.Context, all []*contender, opts Options, run func(*co
 			if c.leftOut != "" {
 				continue
 			}
-			d := c.shareOf(roundEnd.Sub(opts.Now()), all[i:])
+			d, spare := c.shareOf(roundEnd.Sub(opts.Now()), all[i:]), end.Sub(opts.Now())
 			if round == 0 {
-				d = max(d, each/rounds/2)
-			} else if d < usualTurn/4 {
+				d, reserved = max(d, least[i]/2), reserved-least[i]
+			}
+			failing := slices.ContainsFunc(all, (*contender).hasFound)
+			if round > 0 && d < usualTurn/4 || failing && spare < least[i] && opts.Execs == 0 {
 				continue
 			}
-			s, err := run(c, d)
+			if !failing {
+				spare -= reserved
+			}
+			turn := ctx
+			if opts.Duration > 0 {
+				turn = context.WithValue(ctx, turnKey{}, turnLimits{time.Now().Add(max(d, spare, min(d, spare)+overtime)), failing})
+			}
+			s, err := run(turn, c, d)
 			if why, unsuited := errors.AsType[UnsuitedError](err); unsuited {
 				c.leftOut, c.weight = "left out: "+string(why), 0
 				continue
@@ -175,8 +203,11 @@ func (c *contender) weigh(s *Summary) {
 	if s.against() > c.last.against() {
 		c.weight *= 2
 	}
+	c.weight *= worth(c.name)
 	c.last = s
 }
+
+func (c *contender) hasFound() bool { return c.last.against() > 0 }
 
 // against counts the findings that only the target has. s may be nil.
 func (s *Summary) against() (n int) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -114,4 +115,44 @@ func TestTurnsAreResumedAndMerged(t *testing.T) {
 	if len(sum.Findings) != 1 || sum.ExitCode != 1 {
 		t.Errorf("%d findings and exit code %d, want 1 and 1", len(sum.Findings), sum.ExitCode)
 	}
+}
+
+// Once the campaign fails, no engine begins that would have no time to confirm what it finds. The summary says so.
+func TestNoTurnWithoutTimeAfterAFinding(t *testing.T) {
+	out := quiet()
+	ts, o := &turns{t: t}, options(t, out)
+	o.Duration, o.Execs = time.Minute, 0
+	sum, err := ts.run(o, "finds", "slow", "quiet")
+	if err != nil || sum.ExitCode != 1 || ts.given["quiet"] != nil || !strings.Contains(out.String(), "the campaign ended before its turn") {
+		t.Errorf("%v, %v\n%s", ts.given, err, out)
+	}
+}
+
+func TestSharesFollowTheYields(t *testing.T) {
+	ts, o := &turns{t: t}, options(t, quiet())
+	o.Duration, o.Execs = 2*time.Minute, 0
+	if _, err := ts.run(o, "bus", "cases", "sweep"); err != nil || fmt.Sprint(ts.given) != "map[bus:[40s] cases:[1m0s] sweep:[20s]]" {
+		t.Errorf("%v, %v", ts.given, err)
+	}
+}
+
+// unending compares something in an episode that it never completes.
+type unending struct{ *fake }
+
+func (e unending) Begin(ctx context.Context, _ campaign.Episode) func() (campaign.Stats, error) {
+	<-ctx.Done()
+	return func() (campaign.Stats, error) { return campaign.Stats{Commands: 1}, ctx.Err() }
+}
+
+// Only in a turn are the inputs of an unfinished episode enough.
+func TestTurnNeedsNoCompleteEpisode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for inTurn, want := range map[bool]int{true: 0, false: 3} {
+			o := options(t, quiet())
+			o.Duration, o.Execs, o.NoSummary = time.Minute, 0, inTurn
+			if sum := run(t, unending{&fake{t: t}}, o); sum.ExitCode != want {
+				t.Errorf("in a turn: %v: exit code %d, want %d", inTurn, sum.ExitCode, want)
+			}
+		}
+	})
 }

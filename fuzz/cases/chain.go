@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -16,6 +17,8 @@ type chain struct {
 	setup   int  // how many steps the mutants share
 	flush   bool // the keys are deleted between two mutants
 	resumes bool // after a difference, the remaining mutants run on new servers
+	// held counts what was left out when the mutants were drawn.
+	held campaign.Stats
 	// sheet is set if the only mutant is a sheet for two builds. token is reached if all of it is compared, and may be empty.
 	sheet bool
 	token string

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -40,6 +41,8 @@ const (
 type Engine struct {
 	// Histories is how many long histories an episode has besides its mutants. It must be set before the first episode.
 	Histories int
+	// Support has what both servers list. Without it, no history is drawn from their commands.
+	Support *cmdgen.Support
 
 	name   string
 	draw   func(campaign.Episode) []*chain

@@ -43,6 +43,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 		if errs[i] = cmp.Or(ctx.Err(), ch.err); errs[i] != nil {
 			break
 		}
+		stats.Add(&ch.held)
 		ch.mutants = slices.DeleteFunc(ch.mutants, func(c *scenario.Case) bool {
 			fmt.Fprintf(digest, "%s\n", scenario.Format(c))
 			if ch.sheet { // the matrix holds back single cells

@@ -18,11 +18,14 @@ func (e *Engine) longHistories(episodeSeed uint64) (out []*chain) {
 	for n := range e.Histories {
 		c := &scenario.Case{Path: "history" + scenario.Ext, Loose: true, Sections: []scenario.Section{{}}}
 		c.Header = scenario.Header{Source: "slotdiff fuzz cases", Deadline: longDeadline, ProbeAtEnd: true, NativeConf: true}
-		switch steps := &c.Sections[0].Steps; n % 10 {
-		case 1, 5, 8:
+		ch := &chain{}
+		switch steps, kind := &c.Sections[0].Steps, n%10; {
+		case kind == 1 || kind == 8:
 			*steps = streamHistory(r)
-		case 2:
+		case kind == 2:
 			*steps = transferHistory(r, e.env.Server.Lacks)
+		case (kind == 3 || kind == 5) && e.Support != nil:
+			*steps = e.drawnHistory(r, &ch.held)
 		default:
 			*steps = newContest(r)
 		}
@@ -32,7 +35,8 @@ func (e *Engine) longHistories(episodeSeed uint64) (out []*chain) {
 			panic("cases: a generated history is invalid: " + err.Error())
 		}
 		if e.runs(c) && e.asWritten(c) {
-			out = append(out, &chain{mutants: []*scenario.Case{c}})
+			ch.mutants = []*scenario.Case{c}
+			out = append(out, ch)
 		}
 	}
 	return out

@@ -118,10 +118,7 @@ func streamHistory(r *rand.Rand) []scenario.Step {
 func transferHistory(r *rand.Rand, lacks feature.Set) []scenario.Step {
 	t := newTransfer(r)
 	t.form()
-	moves := []func(){t.interrupt, t.interrupt, t.failOver, t.handOver}
-	if !lacks.Has(feature.AtomicMigration) {
-		moves = append(moves, t.migrate, t.migrate)
-	}
+	moves := append([]func(){t.interrupt, t.interrupt}, t.moves(lacks)...)
 	for range transferRounds {
 		for range roundWrites {
 			t.write("ALL")
@@ -131,6 +128,14 @@ func transferHistory(r *rand.Rand, lacks feature.Set) []scenario.Step {
 		t.readBack()
 	}
 	return t.steps
+}
+
+// moves returns the ways to give the slot to another node.
+func (t *transfer) moves(lacks feature.Set) []func() {
+	if lacks.Has(feature.AtomicMigration) {
+		return []func(){t.failOver, t.handOver}
+	}
+	return []func(){t.failOver, t.handOver, t.migrate, t.migrate}
 }
 
 var transferSlot = slot.Of([]byte(transferTag))
@@ -206,22 +211,29 @@ func (t *transfer) movedTo(owner string) {
 	}
 }
 
-// digestScript describes each key by its type, its expiry time and a digest of its content, which does not depend on the order of a hash table.
-// The time is rounded, because MIGRATE sends a time to live.
-const digestScript = `local out = {} for _, k in ipairs(KEYS) do local function r(c, ...) return redis.pcall(c, k, ...) end ` +
+// describeScript gives the type, the expiry time and the content of each key, in an order that does not depend on a hash table. Long
+// content is replaced by a digest. The time is rounded, because MIGRATE sends a time to live.
+const describeScript = `local out = {} for _, k in ipairs(KEYS) do local function r(c, ...) return redis.pcall(c, k, ...) end ` +
 	`local t, v = r('type').ok, '' ` +
 	`if t == 'string' then v = r('get') elseif t == 'list' then v = r('lrange', 0, -1) ` +
 	`elseif t == 'set' then v = r('smembers') table.sort(v) elseif t == 'zset' then v = r('zrange', 0, -1, 'withscores') ` +
-	`elseif t == 'hash' then v = r('hkeys') table.sort(v) v = {v, r('hmget', unpack(v)), r('hpexpiretime', 'fields', 1, 'f1')[1] or -1} ` +
-	`elseif t == 'stream' then v = {r('xrange', '-', '+'), redis.pcall('xinfo', 'groups', k), unpack(redis.call('xinfo', 'stream', k), 7, 12)} end ` +
-	`out[#out+1] = table.concat({k, t, math.floor(r('pexpiretime') / 1e5), redis.sha1hex(cjson.encode(v)):sub(1, 8)}, ' ') end return out`
+	`elseif t == 'hash' then v = r('hkeys') table.sort(v) v = {v, r('hmget', unpack(v)), {unpack(r('hpexpiretime', 'fields', #v, unpack(v)))}} ` +
+	`elseif t == 'stream' then v = {r('xrange', '-', '+'), redis.pcall('xinfo', 'groups', k), unpack(redis.call('xinfo', 'stream', k), 7, 12)} ` +
+	`for _, g in ipairs(v[2]) do for _, p in ipairs(r('xpending', g[2], '-', '+', 99)) do v[#v+1] = {p[1], p[2], p[4]} end end end ` +
+	`v = cjson.encode(v) if #v > 600 then v = redis.sha1hex(v):sub(1, 8) end ` +
+	`out[#out+1] = table.concat({k, t, math.floor(r('pexpiretime') / 1e5), v}, ' ') end return out`
+
+// describe returns the command that describes some keys of one slot.
+func describe(keys []string) string {
+	return fmt.Sprintf("EVAL_RO %q %d %s", describeScript, len(keys), strings.Join(keys, " "))
+}
 
 func (t *transfer) readBack() {
 	var keys []string
 	for _, kind := range keyTypes {
-		keys = append(keys, fmt.Sprintf("%s%c0 %[1]s%[2]c1", transferTag, kind))
+		keys = append(keys, fmt.Sprintf("%s%c0", transferTag, kind), fmt.Sprintf("%s%c1", transferTag, kind))
 	}
-	read := fmt.Sprintf("EVAL_RO %q %d %s", digestScript, 2*len(keys), strings.Join(keys, " "))
+	read := describe(keys)
 	t.add(step("%s %s", t.owner, read), awaitLong(t.replica, "INFO replication | master_link_status", "master_link_status:up"))
 	if t.owner == "b" {
 		t.add(awaitLong(t.replica, "DBSIZE", ":0"))

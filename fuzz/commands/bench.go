@@ -94,7 +94,7 @@ func (p *session) resend(ctx context.Context) (time.Duration, error) {
 // raw exchanges a window of cmdgen.ModeCount.
 func (p *session) raw(w *cmdgen.Window) error {
 	if w.Waits {
-		defer p.bed.keepAwake()()
+		defer p.bed.keepAwake(w.Conn)()
 	}
 	if !p.lockstep {
 		return p.exchange(w.Conn, w.Buf, w.Len())

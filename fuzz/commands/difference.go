@@ -25,6 +25,8 @@ type difference struct {
 	after   []cmdgen.Op // the state queries that show it after the stream
 	// inSnapshot is set if a snapshot after the stream shows it.
 	inSnapshot bool
+	// behindBlock is set if its window has a command that may block for a moment.
+	behindBlock bool
 	// harmless is set if both sides still have the same data and connections.
 	harmless bool
 	// signature is set for a crash, a broken invariant and a report.

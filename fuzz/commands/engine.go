@@ -265,8 +265,8 @@ func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *cmdgen.Topolog
 		e.bugHits[bug]++
 	} else {
 		e.queue(s.topo, s.ops, cmp.Or(s.last, d), seed, s.minimal)
-		if s.varies {
-			e.queued[len(e.queued)-1].Asked = &inquiry.Answer{Varies: true}
+		if s.varies || s.inherited {
+			e.queued[len(e.queued)-1].Asked = &inquiry.Answer{Varies: s.varies, Inherited: s.inherited}
 			delete(e.notes, d.cause()) // the next hit is tried too
 		}
 	}

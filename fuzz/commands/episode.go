@@ -40,6 +40,7 @@ func (e *Engine) newEpisode(seed uint64) *episode {
 	ep.topo.Config = cmdgen.DrawConfig(seed, e.bed.support.Directives)
 	ep.support = e.steer.support(e.target, seed)
 	ep.gen = cmdgen.NewGenerator(seed, ep.topo, nodeIDs(), ep.support, e.opts.Window)
+	ep.gen.NoWaits = e.bed.sides[oracleSide].stallsBehindBlock
 	ep.gen.Snippets = e.snippets
 	ep.gen.Only(e.opts.Only)
 	if isFocused(seed) {

@@ -80,6 +80,7 @@ func (s *side) crash() *difference {
 	if err == nil {
 		return nil
 	}
+	s.crashed = true
 	// Any command of the window may be the cause, so none is named.
 	return &difference{
 		window: -1, fault: faultCrash, side: s.index, what: s.name + ": " + failureReason(err), log: s.node.Log(), signature: failure.Exit(err),

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -109,7 +110,7 @@ func (p *session) receive(ctx context.Context) (*difference, error) {
 func (p *session) compare(ctx context.Context, w *cmdgen.Window, first, n int, mark []byte) (*difference, error) {
 	oc, tc := p.bed.sides[oracleSide].conns[w.Conn], p.bed.sides[targetSide].conns[w.Conn]
 	if w.Waits && (n != 1 || p.coverage.cat.Blocks(p.idOf(w, first))) {
-		defer p.bed.keepAwake()()
+		defer p.bed.keepAwake(w.Conn)()
 	}
 	var raw [2][]byte
 	var errs [2]error
@@ -122,6 +123,9 @@ func (p *session) compare(ctx context.Context, w *cmdgen.Window, first, n int, m
 		_ = oc.Wait(replyTimeout) // the target may have used up the time of both; if this fails, the read does too
 	}
 	raw[oracleSide], p.ends[oracleSide], errs[oracleSide] = oc.Frames(n, mark, p.ends[oracleSide][:0])
+	if w.Waits && client.IsTimeout(errs[oracleSide]) {
+		p.bed.sides[oracleSide].stallsBehindBlock = true
+	}
 	return p.compareFrames(ctx, w, first, raw, errs)
 }
 
@@ -303,7 +307,7 @@ func (p *session) answer(id uint16, v resp.Value, fold folder) string {
 
 // differenceAt returns a difference, without answers, in reply i of the last window.
 func (p *session) differenceAt(w *cmdgen.Window, i int) *difference {
-	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: "mark"}
+	d := &difference{window: len(p.sent) - 1, command: i, id: p.idOf(w, i), what: "mark", behindBlock: w.Waits}
 	if c := p.coverage.cat.ByID(d.id); c != nil {
 		d.what = c.LowerName()
 	} else if i < w.Len() {

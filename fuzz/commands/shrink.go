@@ -43,6 +43,8 @@ type shrinker struct {
 	agreed bool
 	// varies is set if the reference has been seen to give both answers.
 	varies bool
+	// inherited is set if the target's crash has not come again, and the same stream has crashed the reference.
+	inherited bool
 	// minimal is set if the shrinker finished within its budget.
 	minimal bool
 	err     error
@@ -55,11 +57,19 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 	if d.fault == faultReport {
 		e.bed.sides[d.side].stop() // a process reports once
 	}
-	silences := e.bed.sides[oracleSide].silences
+	reference := e.bed.sides[oracleSide]
+	silences := reference.silences
+	reference.crashed = false
+	if s.varies = s.stallVaries(); s.varies {
+		s.ops = tail(ops, d)
+		return s
+	}
+	s.ops = ops
 	// One try at a hang takes most of the budget. A case that sends one command at a time finds it at once.
 	if d.fault == faultHang || !s.findCrash() && !s.try(t, ops) {
 		s.agreed = d.fault == faultDiffers && s.err == nil && ctx.Err() == nil && time.Now().Before(s.deadline)
 		s.varies = d.fault == faultDiffers && s.referenceVaries(ops, silences)
+		s.inherited = d.fault == faultCrash && d.side == targetSide && reference.crashed && e.opts.Oracle != e.opts.Target
 		s.ops = tail(ops, d)
 		return s
 	}
@@ -73,6 +83,25 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 	s.try(s.topo, oneAtATime(s.ops))
 	s.minimal = time.Now().Before(s.deadline)
 	return s
+}
+
+// stallVaries reports whether the target has stalled behind a blocking command, and the reference does so too in a replay. Such a stall
+// is seen within a second, so the replays go on until it would be a rare accident that only the target has had it.
+func (s *shrinker) stallVaries() bool {
+	const replays, stalls = 32, 7
+	if !s.want.behindBlock || s.want.answers[targetSide] != "nothing" {
+		return false
+	}
+	ops, reference := s.ops, s.e.bed.sides[oracleSide]
+	for n, hits, before := 0, 0, reference.silences; n < replays && hits < stalls; n++ {
+		if s.try(s.topo, ops) {
+			hits++
+		}
+		if reference.silences > before {
+			return true
+		}
+	}
+	return false
 }
 
 // referenceVaries is called after a replay that has not shown the difference. It reports whether that is a reply which never came, and the
@@ -269,7 +298,9 @@ func (e *Engine) execute(ctx context.Context, p *session, t *cmdgen.Topology, op
 				}
 			}
 			if o.Mode != cmdgen.ModeAwait {
-				w.Add(p.coverage.cat.IDOf(o.Argv), o.Argv...)
+				id := p.coverage.cat.IDOf(o.Argv)
+				w.Add(id, o.Argv...)
+				w.Waits = w.Waits || o.Mode == cmdgen.ModeCount && p.coverage.cat.Blocks(id)
 			}
 			n++
 		}

@@ -30,8 +30,14 @@ type side struct {
 	ctx context.Context
 	// stalled is set if a read had waited for stallTime when ctx ended.
 	stalled atomic.Bool
-	// silences counts the commands that it has left unanswered although it was alive.
-	silences int
+	// silences counts the commands that it has left unanswered although it was alive, and stallsBehindBlock is set once it has done so in a
+	// window with a blocking command.
+	silences          int
+	stallsBehindBlock bool
+	// crashed is set when its server is seen to have ended.
+	crashed bool
+	// reads grows when a read on one of conns begins, and when it ends.
+	reads atomic.Uint64
 
 	node oracle.Node // nil: it has to be started
 	// peers are the real nodes that take the place of the puppets, and builder gives the cluster its topology.
@@ -62,11 +68,14 @@ type boundConn struct {
 	side    *side
 	ctx     context.Context
 	release func() bool
+	reads   *atomic.Uint64
 }
 
 func (c *boundConn) Read(b []byte) (int, error) {
 	start := time.Now()
+	c.reads.Add(1)
 	n, err := c.Conn.Read(b)
+	c.reads.Add(1)
 	if err != nil && c.ctx.Err() != nil && time.Since(start) >= stallTime {
 		c.side.stalled.Store(true)
 	}
@@ -78,13 +87,15 @@ func (c *boundConn) Close() error {
 	return c.Conn.Close()
 }
 
-func (s *side) dial() (*client.Conn, error) {
+func (s *side) dial() (*client.Conn, error) { return s.open(new(atomic.Uint64)) }
+
+func (s *side) open(reads *atomic.Uint64) (*client.Conn, error) {
 	nc, err := client.Open(s.ctx, s.node.Addr(), replyTimeout)
 	if err != nil {
 		return nil, err
 	}
 	release := context.AfterFunc(s.ctx, func() { _ = nc.Close() }) // nothing is buffered
-	c := client.New(&boundConn{nc, s, s.ctx, release}, replyTimeout)
+	c := client.New(&boundConn{nc, s, s.ctx, release, reads}, replyTimeout)
 	c.Reserve(64 << 10) // the replies to a window
 	return c, nil
 }
@@ -92,7 +103,7 @@ func (s *side) dial() (*client.Conn, error) {
 // conn returns connection i of the stream, and opens it if necessary.
 func (s *side) conn(i int) (c *client.Conn, err error) {
 	if s.conns[i] == nil {
-		s.conns[i], err = s.dial()
+		s.conns[i], err = s.open(&s.reads)
 	}
 	return s.conns[i], err
 }

@@ -425,6 +425,13 @@ func (s *Summary) count() {
 	s.ExitCode, s.Profiles = s.Outcomes.RunExitCode(s.Policy), scores(s.Cases)
 }
 
+// Fail gives a run that has passed another exit code, for a reason other than its outcomes.
+func (s *Summary) Fail(code int) {
+	if s.ExitCode == verdict.ExitOK {
+		s.ExitCode = code
+	}
+}
+
 // sort orders the cases by name and mode, independently of when they finished.
 func (s *Summary) sort() {
 	slices.SortFunc(s.Cases, func(a, b CaseEntry) int {

@@ -115,6 +115,9 @@ func ForFuzzing(kind string) (masks []Mask) {
 	return masks
 }
 
+// AllFuzzing returns the masks that apply only to what a fuzzer sends.
+func AllFuzzing() []Mask { return slices.Clone(fuzzingMasks) }
+
 // ApplyFuzzing applies the masks of [ForFuzzing] that hide a value. lines itself is left as it was.
 func ApplyFuzzing(kind string, lines []string) []string {
 	for _, m := range ForFuzzing(kind) {

@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/bits"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"text/tabwriter"
 	"time"
 
@@ -112,7 +114,7 @@ func Fuzz(ctx context.Context, o Fuzzing, faults []registry.Fault, progress io.W
 	if err != nil {
 		return nil, err
 	}
-	s := &fuzzSearch{fuzzer: &fuzzProgram{o, node}, progress: progress}
+	s := &fuzzSearch{fuzzer: &fuzzProgram{Fuzzing: o, node: node}, progress: progress}
 	groups := [][]int{nil}
 	for i, f := range faults {
 		s.names = append(s.names, f.Name)
@@ -219,7 +221,7 @@ func (s *fuzzSearch) exhaust(ctx context.Context, t *Turn, left []int) error {
 	return ctx.Err()
 }
 
-// tracedAtOnce is how many findings are replayed in parallel. A replay mostly waits for its servers.
+// tracedAtOnce is how many findings are traced in parallel.
 const tracedAtOnce = 4
 
 // traced is what the replays of a finding have shown.
@@ -231,38 +233,64 @@ type traced struct {
 	err               error
 }
 
-// trace looks for the fault of a finding among left.
+// trace looks for the fault of a finding among left. The replays of one round run at once, because each may take half a minute.
 func (s *fuzzSearch) trace(ctx context.Context, f finding, on, left []int) (tr traced) {
-	fails := func(on []int) (failed bool) {
-		if tr.err == nil {
-			failed, tr.err = s.fails(ctx, f, on)
-		}
+	fails := func(sets ...[]int) []bool {
+		failed, errs := make([]bool, len(sets)), make([]error, len(sets))
+		judge.Repeat(ctx, len(sets), len(sets), func(i int) bool {
+			failed[i], errs[i] = s.fails(ctx, f, sets[i])
+			return true
+		})
+		tr.err = cmp.Or(tr.err, errors.Join(errs...))
 		return failed
 	}
-	tr.cause, tr.replays = f.cause, fails(on)
-	if !tr.replays || len(left) == 0 || len(left) < len(on) && !fails(left) { // it may be of a fault that has been found
+	// Set n has the faults whose position in left has bit n. If just one fault shows the finding, the sets that fail spell its position.
+	sets := make([][]int, bits.Len(uint(len(left))))
+	for n := range sets {
+		for i, fault := range left {
+			if (i+1)>>n&1 == 1 {
+				sets[n] = append(sets[n], fault)
+			}
+		}
+	}
+	failed, position := fails(append(sets, on)...), 0
+	for n := range sets {
+		if failed[n] {
+			position |= 1 << n
+		}
+	}
+	tr.cause, tr.replays = f.cause, failed[len(sets)]
+	if !tr.replays || position == 0 && len(left) < len(on) { // it may be of a fault that has been found
 		return tr
 	}
-	shown := true // the finding is known to fail with left
-	for len(left) > 1 {
-		half := len(left) / 2
-		if shown = fails(left[:half]); shown {
+	if position > 0 && position <= len(left) {
+		switch failed := fails(left[position-1:position], nil); {
+		case failed[1]:
+			tr.untraced = true
+			return tr
+		case failed[0]:
+			tr.fault = left[position-1]
+			return tr
+		}
+	}
+	for len(left) > 1 { // several faults show it, or it needs several
+		if half := len(left) / 2; fails(left[:half])[0] {
 			left = left[:half]
 		} else {
 			left = left[half:]
 		}
 	}
-	if (shown || fails(left)) && !fails(nil) {
+	if tr.untraced = !slices.Equal(fails(left, nil), []bool{true, false}); !tr.untraced {
 		tr.fault = left[0]
 	}
-	tr.untraced = tr.fault == 0
 	return tr
 }
 
 // fuzzProgram is a fuzzer that runs slotdiff. node is the executable that contains the faults.
 type fuzzProgram struct {
 	Fuzzing
-	node string
+	node    string
+	replays atomic.Int64 // each has its own folder
 }
 
 // run runs the program. An exit code that is no verdict is an error. Of the drivers, only cmd: passes the environment on.
@@ -302,6 +330,6 @@ func (p *fuzzProgram) fuzz(ctx context.Context, engine string, on []int) (found 
 }
 
 func (p *fuzzProgram) fails(ctx context.Context, f finding, on []int) (bool, error) {
-	state, err := p.run(ctx, on, "replay", f.dir, "--out", filepath.Join(p.Dir, "replays", filepath.Base(f.dir)))
+	state, err := p.run(ctx, on, "replay", f.dir, "--out", filepath.Join(p.Dir, "replays", strconv.FormatInt(p.replays.Add(1), 10)))
 	return err == nil && state.ExitCode() == verdict.ExitDivergence, err
 }

@@ -93,7 +93,7 @@ func TestProgramRunsOutsideTheCheckout(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &fuzzProgram{Fuzzing{Program: program}, filepath.Join(t.TempDir(), "slotnode")}
+	p := &fuzzProgram{Fuzzing: Fuzzing{Program: program}, node: filepath.Join(t.TempDir(), "slotnode")}
 	if _, err := p.run(t.Context(), nil, "fuzz"); err != nil {
 		t.Error(err)
 	}

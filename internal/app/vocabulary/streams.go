@@ -18,6 +18,26 @@ import (
 //go:embed streams.txt
 var streamsText string
 
+// ForHistories returns the commands and encoding limits that both servers list, or nil if one does not say.
+func ForHistories(ctx context.Context, servers [2]oracle.Driver, lacks feature.Set) *cmdgen.Support {
+	var both [2]tables
+	for i, d := range servers {
+		if !d.Capabilities().Has(oracle.CapFresh) {
+			return nil
+		}
+		if both[i] = ask(ctx, d, withCatalog); both[i].commands.err != nil {
+			return nil
+		}
+	}
+	sup := cmdgen.PairSupport([2]*cmdgen.Catalog{both[0].catalog, both[1].catalog}, lacks)
+	for _, d := range cmdgen.Directives {
+		if both[0].directives.names[d.Name] && both[1].directives.names[d.Name] && d.Name != "appendonly" { // it forks, as a migration does
+			sup.Directives = append(sup.Directives, d)
+		}
+	}
+	return sup
+}
+
 // ForStreams returns the situations of fuzz commands, without their judge. It leaves out those for which runs is false.
 func ForStreams(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, runs func(*scenario.Case) bool) (s commands.Situations) {
 	both, ok := askBoth(ctx, builds)

@@ -1,6 +1,7 @@
 package cmdgen
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 )
@@ -10,7 +11,7 @@ import (
 
 // readBacks show all of a key of each family. "-" stands for the key.
 var readBacks = [families][]string{
-	FamString: {"GET -"}, FamHash: {"HGETALL -"}, FamList: {"LRANGE - 0 -1"}, FamSet: {"SMEMBERS -"},
+	FamString: {"GET -"}, FamHash: {"HGETALL -", "HPEXPIRETIME - FIELDS 3 a b c"}, FamList: {"LRANGE - 0 -1"}, FamSet: {"SMEMBERS -"},
 	FamZset: {"ZRANGE - 0 -1 WITHSCORES"}, FamStream: {"XINFO STREAM - FULL COUNT 0", "XRANGE - 0 +"},
 }
 
@@ -22,7 +23,7 @@ func (g *Generator) Focus() {
 	family := Family(g.r.IntN(int(families)))
 	run := slices.DeleteFunc(slices.Clone(g.run), func(id uint16) bool {
 		c := &g.cat.All[id]
-		return !c.Keyed || c.family != family && c.family != FamAny
+		return !c.Keyed || c.family != family && c.family != FamAny || c.group == "module" // those have types of their own
 	})
 	first := slices.IndexFunc(run, func(id uint16) bool { return g.cat.All[id].family == family && !g.cat.Blocks(id) })
 	if g.topo.Replica || g.topo.State() != "ok" || first < 0 {
@@ -39,6 +40,12 @@ func (g *Generator) Focus() {
 		}
 		g.vals[u] = pool
 	}
+}
+
+// isOrdered reports whether a key cannot hold a set: a stream that is focused on another type makes none.
+func (g *Generator) isOrdered(key []byte) bool {
+	return g.f.home != nil && g.f.focus != FamSet &&
+		slices.ContainsFunc(g.f.home.Keys[g.f.focus], func(k []byte) bool { return bytes.Equal(k, key) })
 }
 
 // focusedItem is [Generator.item] for a focused stream. It often reads a key back, before a later command overwrites what is wrong with it.

@@ -29,6 +29,9 @@ type Generator struct {
 	unserved []*Group // the slots that the node never serves, whatever the stream does
 	hot      []uint16 // the commands that recently reached new coverage, oldest first
 
+	// NoWaits leaves out the commands that would block in the middle of a window.
+	NoWaits bool
+
 	Held    map[string]uint64 // counts the inputs that were left out or made harmless, by quirk
 	inMulti [Conns]bool
 	maxLen  int // the maximum number of commands in a window
@@ -270,7 +273,7 @@ func (g *Generator) Put(w *Window, c *Command, argv [][]byte) {
 		if len(argv) < 2 {
 			break
 		}
-		if by := sortPattern(argv); by != nil && !bytes.Contains(by, []byte("*")) {
+		if by := sortPattern(argv); by != nil && !bytes.Contains(by, []byte("*")) && !g.isOrdered(argv[1]) {
 			return // the result would be in hash table order
 		}
 		if !g.target.Reference.Has(bugs.SortStaleErrno) {
@@ -290,6 +293,10 @@ func (g *Generator) Put(w *Window, c *Command, argv [][]byte) {
 		g.first(w, "ZUNIONSTORE", key, []byte("1"), key, []byte("WEIGHTS"), []byte("0"))
 	}
 	if comparesTTLs(c, argv) || expiresSoon(argv) || large(c, argv) {
+		return
+	}
+	if g.NoWaits && c.Blocks && !g.f.noBlock && !g.inMulti[w.Conn] {
+		g.Held["stalls-the-reference"]++
 		return
 	}
 	w.Waits = w.Waits || c.Blocks

@@ -21,7 +21,9 @@ func (g *Generator) transaction(w *Window) {
 		case 0:
 			g.f.chooseSlot()
 		case 1:
-			g.unservedCommand(w)
+			if g.f.home == nil { // it would be served
+				g.unservedCommand(w)
+			}
 			continue
 		case 2:
 			g.arity(w)

@@ -207,7 +207,7 @@ func wordsOf(st *scenario.Step) string { return strings.TrimPrefix(st.Text(), st
 var (
 	// outOfRange matches a number that can set ERANGE.
 	outOfRange = regexp.MustCompile(`(?i)\de[-+]?\d{3}|\b\d{20}\b`)
-	sorts      = regexp.MustCompile(`(?i)\bSORT(_RO)?\b`)
+	sorts      = regexp.MustCompile(`(?i)(^|[^.])\bSORT(_RO)?\b`) // not Lua's table.sort
 	syncSlots  = regexp.MustCompile(`(?i)\bSYNCSLOTS SYNC (\S+)`)
 	nodeID     = regexp.MustCompile(`(?i)\bSYNCSLOTS CONF\b.* NODE-ID\b`)
 )

@@ -46,7 +46,8 @@ func TestCase(t *testing.T) {
 		"": {
 			"a SET k w IFDEQ x", "a SET k w IFDEQ 0123456789abcdef GET", "a PFMERGE k l", "a HSETEX k FIELDS 2 f 1 f 2",
 			"a HSETEX k PX 100000000 FIELDS 2 f 1 g 1", "a MULTI; a EXEC; a AUTH x y", "a MULTI; a/b AUTH x y", "a RPUSH l 1e30; a SORT l",
-			"a SORT l; a RPUSH l 1e400", "a MULTI; a RANDOMKEY; a EXEC", main + "; a/m recv; a PING", main + "; " + snapshot + "; a/m PING",
+			"a SORT l; a RPUSH l 1e400", `a RPUSH l 1e400; a EVAL "table.sort(ARGV)" 0`,
+			"a MULTI; a RANDOMKEY; a EXEC", main + "; a/m recv; a PING", main + "; " + snapshot + "; a/m PING",
 			main + "; a/m send CLUSTER SYNCSLOTS ACK streaming-buffer 0", stream + "; p/r answer SET k v; p/m answer +OK",
 		},
 	} {

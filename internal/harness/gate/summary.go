@@ -142,9 +142,7 @@ func (g *Gate) checkBaseline(sum *evidence.Summary, fullRun bool) error {
 	if !g.opts.FailStale || g.opts.Prune || n == 0 {
 		return nil
 	}
-	if sum.ExitCode == verdict.ExitOK {
-		sum.ExitCode = verdict.ExitDivergence
-	}
+	sum.Fail(verdict.ExitDivergence)
 	return fmt.Errorf("--fail-stale: stale baseline entries: %d", n)
 }
 

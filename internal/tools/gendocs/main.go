@@ -131,6 +131,11 @@ func masks(b *bytes.Buffer) error {
 			m.Name, m.Field, strings.TrimSuffix(m.Reason, "."), strings.Join(m.Kinds, ", "), indent(m.Before), indent(m.After),
 			indent(m.Leaves))
 	}
+	fmt.Fprint(b, "\n## In the fuzzers\n\nA recorded case avoids these replies, or waits until they are exact. A fuzzer cannot, so it has "+
+		"further masks.\n\n| mask | hides | reason | applies to |\n|---|---|---|---|\n")
+	for _, m := range mask.AllFuzzing() {
+		fmt.Fprintf(b, "| `%s` | %s | %s | %s |\n", m.Name, m.Field, m.Reason, strings.Join(m.Kinds, ", "))
+	}
 	return nil
 }
 
