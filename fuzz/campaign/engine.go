@@ -64,12 +64,13 @@ func (ep Episode) Notify(what string) {
 	}
 }
 
-// The context of an episode has when reductions end, and the context in which findings are confirmed. That of a turn has its
-// limits.
+// The context of an episode has when reductions and confirmations end, and the context in which findings are confirmed. That of a turn
+// has its limits.
 type (
-	turnKey     struct{}
-	timeUpKey   struct{}
-	overtimeKey struct{}
+	turnKey       struct{}
+	timeUpKey     struct{}
+	overtimeKey   struct{}
+	confirmingKey struct{}
 )
 
 // Overtime returns the context in which to ask the reference about a failure. It outlasts ctx, which is the episode's, for as long as the
@@ -79,6 +80,12 @@ func Overtime(ctx context.Context) context.Context {
 		return overtime
 	}
 	return ctx
+}
+
+// Allows reports whether the campaign still confirms findings after a time. ctx is the episode's.
+func Allows(ctx context.Context, d time.Duration) bool {
+	end, ok := ctx.Value(confirmingKey{}).(time.Time)
+	return !ok || time.Until(end) >= d
 }
 
 // ShrinkUntil returns when an engine has to stop shrinking: after its budget, or shortly before the time is up. An episode may go on for

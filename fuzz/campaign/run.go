@@ -103,6 +103,7 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 		}
 		reducing := d - min(d/reserveShare, maxReserve)
 		var release context.CancelFunc
+		running = context.WithValue(running, confirmingKey{}, now.Add(confirming))
 		running, release = context.WithTimeout(context.WithValue(running, timeUpKey{}, now.Add(reducing)), last)
 		defer release()
 		defer time.AfterFunc(reducing, r.tri.StopReducing).Stop()

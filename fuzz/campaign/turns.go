@@ -168,7 +168,7 @@ func takeTurns(ctx context.Context, all []*contender, opts Options, run func(con
 			}
 			turn := ctx
 			if opts.Duration > 0 {
-				turn = context.WithValue(ctx, turnKey{}, turnLimits{time.Now().Add(max(d, spare, min(d, spare)+overtime)), failing})
+				turn = context.WithValue(ctx, turnKey{}, turnLimits{time.Now().Add(max(d, spare+overtime)), failing})
 			}
 			s, err := run(turn, c, d)
 			if why, unsuited := errors.AsType[UnsuitedError](err); unsuited {

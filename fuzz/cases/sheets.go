@@ -88,6 +88,10 @@ func (e *Engine) runSheet(ctx context.Context, ep campaign.Episode, ch *chain) (
 		stats.Ruled.Add(outcome.Skipped, 1)
 		return stats, nil
 	}
+	if !campaign.Allows(ctx, e.pair.Needs()) {
+		stats.Ruled.Add(outcome.Stopped, 1)
+		return stats, nil
+	}
 	ctx = campaign.Overtime(ctx)
 	counts, found := e.pair.Judge(ctx, c, ep.Seed)
 	for _, candidate := range found {

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Situations are the busy nodes of the matrix for two builds. Episodes send streams to them, as cases.
@@ -40,6 +41,10 @@ func (e *Engine) hasSituations(seed uint64) bool {
 // addSituations has the cases of a seed judged, and counts them. They may take the campaign's last seconds, because their
 // differences say nothing until the noise is learned.
 func (e *Engine) addSituations(ctx context.Context, seed uint64, stats *campaign.Stats) error {
+	if !campaign.Allows(ctx, e.opts.Situations.Pair.Needs()) {
+		stats.Ruled.Add(outcome.Stopped, casesPerEpisode)
+		return nil
+	}
 	r, sum := rand.New(rand.NewPCG(seed, 4)), sha256.New()
 	sum.Write(stats.Digest[:])
 	var cases []*scenario.Case

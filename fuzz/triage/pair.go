@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/baseline"
@@ -21,6 +22,9 @@ type Pair struct {
 	cfg       runner.Config
 	baseline  *baseline.Baseline
 	confirmed sync.Map // by the key of a cause
+
+	mu      sync.Mutex
+	longest time.Duration // of the sheets so far
 }
 
 // NewPair takes the sides and their features from cfg. b may be nil, and unrecorded is [Options].Unrecorded.
@@ -51,10 +55,14 @@ type judged struct {
 // Judge runs a sheet and rules on it. It returns a candidate for each step in which a side has failed or that bears on the exit code, and
 // counts the other steps.
 func (p *Pair) Judge(ctx context.Context, c *scenario.Case, seed uint64) (counts outcome.Counts, found []Candidate) {
+	began := time.Now()
 	res := runner.Decide(ctx, c, p.seeded(seed), func(key string) bool {
 		_, ok := p.confirmed.Load(key)
 		return ok
 	})
+	p.mu.Lock()
+	p.longest = max(p.longest, time.Since(began))
+	p.mu.Unlock()
 	counts = res.Counts()
 	for i := range res.Steps {
 		st := &res.Steps[i]
@@ -81,6 +89,14 @@ func (p *Pair) Judge(ctx context.Context, c *scenario.Case, seed uint64) (counts
 		counts.Steps.Add(res.End, 1)
 	}
 	return counts, found
+}
+
+// Needs returns how much time must be left for a sheet to begin. One that is cut short has differences whose noise is not learned yet.
+func (p *Pair) Needs() time.Duration {
+	const least, most = 12 * time.Second, 30 * time.Second
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return min(max(least, p.longest), most)
 }
 
 func fails(o outcome.Outcome) bool {

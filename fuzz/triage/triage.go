@@ -369,12 +369,15 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 			return res, causes, false, missed
 		}
 	}
-	ofOracle := c.Kind.OfOracle()
+	ofOracle, rounds := c.Kind.OfOracle(), t.opts.Times
+	if ofOracle && t.opts.OnlyNew { // one run may name it, and only the target's answer counts
+		rounds = 1
+	}
 	for _, alone := range []bool{true, false} {
-		if alone && !ofOracle || !alone && ofOracle && c.Undefined {
+		if alone && !ofOracle || !alone && ofOracle && (c.Undefined || t.opts.OnlyNew) {
 			continue
 		}
-		trial := judge.Trial{Class: judge.Broken, Runs: 1, Rounds: t.opts.Times, Rerun: func(ctx context.Context) judge.Run {
+		trial := judge.Trial{Class: judge.Broken, Runs: 1, Rounds: rounds, Rerun: func(ctx context.Context) judge.Run {
 			res, causes = t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone, onTrial: true})
 			return judge.Run{Hit: causes != nil}
 		}}

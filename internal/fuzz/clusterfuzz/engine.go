@@ -89,6 +89,9 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		return nil, err
 	}
 	e.oracle, e.target = live.Side{Old: judge, New: judge, Reference: true}, live.Side{Old: judge, New: judge}
+	if spacesNoVotes(ctx, env) {
+		e.waivers.Add(&record.Violation{Check: record.Votes, Cause: check.VotesTooSoon})
+	}
 	e.lost = nil // what the oracle cannot do is not the target's lack
 	if env.Target != env.Oracle {
 		if e.target.New, err = e.probe(ctx, env.Target, &env.Server, opts.Hook); err != nil {

@@ -9,6 +9,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
+// VotesTooSoon is the cause of a violation of the spacing of votes.
+const VotesTooSoon = "a master votes on one failed master twice within two node timeouts"
+
 // request is one candidate's request to one node, and the vote that answered it.
 type request struct {
 	candidate, voter, voterID string
@@ -89,7 +92,7 @@ func (b *Bus) checkVote(ev relay.TraceEvent, packet bus.View) *record.Violation 
 		// Both votes were cast between the earlier request and now. Servers count whole milliseconds.
 		first := slices.MinFunc([]time.Time{old.at, vote.at}, time.Time.Compare)
 		if old.master == vote.master && old.known && vote.known && first.After(started) && ev.At.Sub(first) < 2*b.timeout*9/10 {
-			tooSoon = violated("a master votes on one failed master twice within two node timeouts").AsPolicy()
+			tooSoon = violated(VotesTooSoon).AsPolicy()
 		}
 	}
 	vote.voterID, vote.granted, b.voted[id] = id, ev.At, max(b.voted[id], epoch)

@@ -138,7 +138,7 @@ func (c *cluster) locked(f func()) {
 // violate records a violation, if v is one, and ends the run. A policy that the reference breaks is waived instead. c.mu is held.
 func (c *cluster) violate(v *record.Violation) {
 	if v != nil && v.Policy && c.Reference {
-		c.waivers.add(v)
+		c.waivers.Add(v)
 	} else if v != nil && !c.waivers.Has(v) && c.run.Find(v) == nil {
 		v.At, v.Steps = cmp.Or(v.At, c.now()), c.steps
 		c.run.Violations = append(c.run.Violations, v)

@@ -11,7 +11,8 @@ type Waivers struct {
 	keys sync.Map
 }
 
-func (w *Waivers) add(v *record.Violation) {
+// Add waives the policy of a violation.
+func (w *Waivers) Add(v *record.Violation) {
 	if w != nil {
 		w.keys.Store(v.Key(), true)
 	}
