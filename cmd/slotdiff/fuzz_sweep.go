@@ -22,8 +22,7 @@ func fuzzSweepCommand() *cobra.Command {
 		long: `Runs each case with drawn settings: slot statistics, an append-only file, host names,
 extreme timeouts, keys, functions, users, subscribers, small socket buffers, a pause,
 a master or a real replica. Where a setting makes the answers depend on timing, the target
-runs alone and must survive. The first episodes also try every command with too few and
-too many arguments.
+runs alone and must survive.
 
 With --new, episodes also have the sheets that are made from both builds' tables, and
 mixtures of their switches that together cover every pair of positions.`,

@@ -2,6 +2,7 @@ package cases
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -16,7 +17,7 @@ type chain struct {
 	mutants []*scenario.Case
 	setup   int  // how many steps the mutants share
 	flush   bool // the keys are deleted between two mutants
-	resumes bool // after a difference, the remaining mutants run on new servers
+	early   bool // the set-up does not wait until the node serves its slots
 	// held counts what was left out when the mutants were drawn.
 	held campaign.Stats
 	// sheet is set if the only mutant is a sheet for two builds. token is reached if all of it is compared, and may be empty.
@@ -24,6 +25,9 @@ type chain struct {
 	token string
 	err   error // why it could not be made
 }
+
+// startUp outlasts the two seconds for which a new master refuses clients. A chain takes long enough to see them end, on one side first.
+const startUp = "2200ms"
 
 // joined is a chain as one case.
 type joined struct {
@@ -41,6 +45,10 @@ func (ch *chain) join() (*joined, error) {
 	}
 	c := ch.mutants[0].Clone()
 	c.Header.Deadline = maxDeadline
+	if first := &c.Sections[0]; ch.early {
+		node, _ := first.Steps[ch.setup].Conn()
+		first.Steps = slices.Insert(first.Steps, ch.setup, idle(node, startUp))
+	}
 	for n, m := range ch.mutants[1:] {
 		sec := scenario.Section{Title: fmt.Sprintf("mutant %d", n+2)}
 		tail := m.Sections[0].Steps[ch.setup:]

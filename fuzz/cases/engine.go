@@ -186,7 +186,7 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 	left, tries := e.batch, triesPerMutant*e.batch
 	for left > alone && tries > 0 {
 		first := pick(e.tails, func(s *seed) bool { return s.key != "" })
-		ch := &chain{setup: first.setup, flush: !first.writes}
+		ch := &chain{setup: first.setup, flush: !first.writes, early: !strings.Contains(first.key, stateOK)}
 		same := append(slices.Clip(e.bySetup[first.key]), first)
 		for s, failed := first, 0; len(ch.mutants) < chainLength && left > alone && failed < triesPerMutant; s = same[r.IntN(len(same))] {
 			if c := e.mutate(r, s, s.setup, (*mutation).apply); c != nil {

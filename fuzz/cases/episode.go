@@ -104,18 +104,7 @@ func (e *Engine) runChain(ctx context.Context, ep campaign.Episode, ch *chain, j
 	if ch.sheet {
 		return e.runSheet(ctx, ep, ch)
 	}
-	stats, err := e.run(ctx, ep, j)
-	for begun := stats.Cases; ch.resumes && err == nil && begun > 0 && begun < uint64(len(ch.mutants)); {
-		ch.mutants = ch.mutants[begun:]
-		if j, err = ch.join(); err != nil {
-			break
-		}
-		var rest campaign.Stats
-		rest, err = e.run(ctx, ep, j)
-		stats.Add(&rest)
-		stats.Tokens, begun = append(stats.Tokens, rest.Tokens...), rest.Cases
-	}
-	return stats, err
+	return e.run(ctx, ep, j)
 }
 
 // run runs a chain as one case, and reports what it shows unless a mask or the baseline excuses that.

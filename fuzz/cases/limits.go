@@ -2,14 +2,17 @@ package cases
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // limit is a directive of the reference, with the values at which code tends to break.
@@ -83,4 +86,19 @@ func isNodeID(w scenario.Word) bool {
 		return len(s) == nodeIDLength
 	}
 	return len(w.Parts) == 1 && w.Parts[0].Ref.Field == "id"
+}
+
+// ask sends one command to a new node.
+func ask(ctx context.Context, d oracle.Driver, command ...string) (reply resp.Value, err error) {
+	node, err := d.Start(ctx, oracle.NodeSpec{Name: "a"})
+	if err != nil {
+		return reply, err
+	}
+	defer func() { err = errors.Join(err, node.Stop()) }()
+	conn, err := client.Dial(ctx, node.Addr(), patience)
+	if err != nil {
+		return reply, err
+	}
+	defer conn.Close()
+	return conn.Do(command...)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
@@ -66,6 +67,18 @@ func TestContestFencesEveryPacket(t *testing.T) {
 			if verb := strings.Fields(st.Text() + " -")[1]; (verb == "send" || verb == "reply") && !strings.Contains(steps[i+1].Text(), " fence ") {
 				t.Fatalf("seed %d: %s is followed by %s", seed, st.Text(), steps[i+1].Text())
 			}
+		}
+	}
+}
+
+// A chain whose set-up does not wait for the node would see its start-up delay end.
+func TestChainOutlastsTheStartUp(t *testing.T) {
+	t.Parallel()
+	c := &scenario.Case{Path: "x.case", Loose: true, Sections: []scenario.Section{{Steps: []scenario.Step{step("node a"), step("a GET k")}}}}
+	for _, early := range []bool{true, false} {
+		j, err := (&chain{mutants: []*scenario.Case{c, c}, setup: 1, early: early}).join()
+		if err != nil || (j.StepList()[1].Actor == "hold") != early {
+			t.Errorf("early: %v: %v, %v", early, j, err)
 		}
 	}
 }

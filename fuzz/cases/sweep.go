@@ -21,7 +21,6 @@ type sweep struct {
 	*Engine
 	cases  []*scenario.Case
 	limits []limit
-	arity  []*chain
 }
 
 // sweepBatch is how many cases an episode of the sweep has.
@@ -57,9 +56,6 @@ func NewSweep(ctx context.Context, env campaign.Env) (e *Engine, refused []strin
 	if s.limits, err = limitsOf(ctx, env.Oracle); err != nil {
 		return nil, nil, err
 	}
-	if s.arity, err = e.arityChains(ctx); err != nil {
-		return nil, nil, err
-	}
 	e.draw = s.chains
 	return e, refused, nil
 }
@@ -92,14 +88,8 @@ func (e *Engine) startsWith(ctx context.Context, set setting) bool {
 		(slices.Equal(res.Steps[0].Target.Given(), ok) || res.TargetFailed()) // the sweep reports the failure
 }
 
-// chains returns the variants of an episode. The episodes of a campaign go through all cases, in an order that its seed decides. The first
-// ones also try the numbers of arguments.
+// chains returns the variants of an episode. The episodes of a campaign go through all cases, in an order that its seed decides.
 func (s *sweep) chains(ep campaign.Episode) (out []*chain) {
-	if ep.Index < uint64(len(s.arity)) {
-		ch := *s.arity[ep.Index]
-		ch.mutants = slices.Clone(ch.mutants)
-		out = append(out, &ch)
-	}
 	order := rand.New(rand.NewPCG(ep.CampaignSeed, 0x7377656570)).Perm(len(s.cases))
 	r := rand.New(rand.NewPCG(ep.Seed, 0x7377656570))
 	for i := range uint64(sweepBatch) {

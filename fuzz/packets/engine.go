@@ -429,6 +429,9 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 		case inherited:
 			r.candidate = report(false)
 			r.candidate.Asked, r.candidate.Key = &inquiry.Answer{Inherited: true}, f.how()
+		case f.bothHang && e.env.OnlyNew: // it is not new, whether the input or the machine is to blame
+			r.candidate = report(false)
+			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, &inquiry.Answer{Inherited: true}, "hang of both sides"
 		case f.kind.OfOracle() && e.env.OnlyNew:
 			r.candidate = report(false)
 		default:

@@ -48,6 +48,8 @@ type difference struct {
 	overdue bool
 	// shared is set for a failure of the target that the oracle has had too, in the same way and in the same run.
 	shared bool
+	// bothHang is set for a hang of the oracle if the target hangs too.
+	bothHang bool
 }
 
 func (d difference) none() bool { return d.text == "" }
@@ -56,8 +58,12 @@ func (d difference) none() bool { return d.text == "" }
 // first, so that the oracle's hides nothing. A busy machine can make both sides hang, so triage asks about that.
 func ofBoth(f [2]*failure) *failure {
 	oracle, target := f[0], f[1]
-	if oracle == nil || target == nil || oracle.kind == triage.OracleHang && target.kind == triage.TargetHang {
+	if oracle == nil || target == nil {
 		return cmp.Or(oracle, target)
+	}
+	if oracle.kind == triage.OracleHang && target.kind == triage.TargetHang {
+		oracle.bothHang = true
+		return oracle
 	}
 	target.shared = oracle.failed == target.failed
 	return target

@@ -83,7 +83,8 @@ func (t *Triage) askReference(ctx context.Context, f *finding, trial judge.Trial
 	}
 	tally, ruling := q.Confirm(ctx, trial)
 	if ruling == "" {
-		f.survival = cmp.Or(failed.Load(), new(failure.Signature)).String()
+		f.onReference = *cmp.Or(failed.Load(), new(failure.Signature))
+		f.survival = f.onReference.String()
 	}
 	return tally, ruling
 }

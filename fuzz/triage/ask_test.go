@@ -70,3 +70,22 @@ func TestReferenceIsAskedAgainAboutAHang(t *testing.T) {
 		t.Errorf("%+v", g)
 	}
 }
+
+// An input that corrupts memory may crash one build and hang the other, every time. A reference that only aborts excuses nothing.
+func TestCorruptionOfBothBuilds(t *testing.T) {
+	t.Parallel()
+	longtest.Slow(t)
+	for sides, want := range map[[2]string]outcome.Outcome{
+		{"hang", "segv"}: outcome.InheritedUnsafe, {"segv", "die"}: outcome.InheritedUnsafe, {"die", "segv"}: outcome.Different,
+	} {
+		t.Run(sides[0]+","+sides[1], func(t *testing.T) {
+			t.Parallel()
+			c := triage.Candidate{Case: steps("node a", "a PING"), Kind: triage.TargetCrash, Note: "gone"}
+			c.Case.Header.TargetOnly = true
+			tri := newTriage(t, map[string]string{"PING": sides[0]}, map[string]string{"PING": sides[1]}, func(o *triage.Options) { o.OnlyNew = true })
+			if g := add(t, tri, c); g.Outcome() != want {
+				t.Errorf("%+v", g)
+			}
+		})
+	}
+}

@@ -93,7 +93,7 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 	default:
 		out.tally = trial.Confirm(ctx)
 	}
-	out.survival = f.survival
+	out.survival, out.onReference = f.survival, f.onReference
 	for _, other := range others {
 		if out.ruled.IsInherited() {
 			t.explain(other.cause.signature)

@@ -1,12 +1,14 @@
 package triage
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -26,6 +28,8 @@ type finding struct {
 	// ruled is [Group.Ruling], and survival says how the other side handled the case.
 	ruled    outcome.Outcome
 	survival string
+	// onReference is how the reference has failed on the case instead, if it has.
+	onReference failure.Signature
 	// once is set if the cause needs no confirmation, because it cannot fail the campaign.
 	once bool
 	// remembered is set if the [Memory] has ruled on it.
@@ -56,7 +60,14 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 		f.reduced, end = f.original, true
 		*f = t.confirm(ctx, *f, end, true)
 	}
-	if f.ruling() != judge.Confirmed || f.tally.Hits == 0 || f.candidate.Small && f.candidate.Result != nil {
+	if c := f.candidate; c.Small && c.Result != nil {
+		if c.Asked != nil {
+			f.onReference = cmp.Or(f.onReference, c.Asked.Reference)
+		}
+		t.inheritCorruption(f)
+		return
+	}
+	if f.ruling() != judge.Confirmed || f.tally.Hits == 0 {
 		return
 	}
 	first, took := *f, waitsOf(f.result)
@@ -96,10 +107,24 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 			continue
 		}
 		// The reduction may have slipped from a new crash to an old one in the same function.
-		if !t.asksReference(&small) || t.onReference(ctx, &small, 0) != small.cause.signature {
+		small.onReference = ""
+		if t.asksReference(&small) {
+			small.onReference = t.onReference(ctx, &small, 0)
+		}
+		if small.onReference == "" || small.onReference != small.cause.signature {
 			*f = small
+			t.inheritCorruption(f)
 		}
 		return
+	}
+}
+
+// inheritCorruption rules on a reduced input that corrupts the memory of both builds. How that shows depends on the layout of each, so the
+// signatures may differ in every run. Before the reduction, another part of the input could be what breaks the reference.
+func (t *Triage) inheritCorruption(f *finding) {
+	ofTarget := f.cause.fault != nil && !f.cause.Kind.OfOracle()
+	if t.opts.OnlyNew && ofTarget && (f.onReference.OfMemory() || f.onReference == failure.Hang && f.cause.signature.OfMemory()) {
+		f.ruled, f.survival = outcome.InheritedUnsafe, ""
 	}
 }
 

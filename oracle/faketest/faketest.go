@@ -26,8 +26,8 @@ import (
 type Driver struct {
 	Product string
 	// Answers maps an upper-case command line to its raw reply, overriding the built-in ones. Some values are special: "close" closes the
-	// connection, "die" ends the server, "report" ends it half a second after it has closed its port, "hang" never replies, and the text
-	// after "late:" is sent when the server gets its next PING.
+	// connection, "die" ends the server and "segv" does so with a memory error, "report" ends it half a second after it has closed its port,
+	// "hang" never replies, and the text after "late:" is sent when the server gets its next PING.
 	Answers map[string]string
 	Caps    oracle.Capabilities
 	// Log is the log of every server.
@@ -129,6 +129,9 @@ func (n *node) serve(c net.Conn) {
 			return
 		case "die":
 			n.crash()
+			return
+		case "segv":
+			n.end(&oracle.ExitError{Node: n.name, Status: "signal: segmentation fault", Crashed: true})
 			return
 		case "report":
 			n.l.Close()
