@@ -19,7 +19,7 @@ var (
 	fuzzers = map[string]func() *cobra.Command{
 		"commands": fuzzCommandsCommand, "bus": fuzzBusCommand, "cases": fuzzCasesCommand, "sweep": fuzzSweepCommand, "cluster": fuzzClusterCommand,
 	}
-	fuzzerOrder = []string{"bus", "cluster", "cases", "sweep", "commands"}
+	fuzzerOrder = []string{"bus", "cluster", "sweep", "cases", "commands"}
 )
 
 // combinedDuration applies to slotdiff fuzz without --max-time or --execs.

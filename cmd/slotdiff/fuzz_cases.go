@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// A long history takes up to half a minute, so a shorter campaign than historyTime would complete no episode with them. An episode has one
-// for every mutantsPerHistory mutants.
+// A long history takes up to half a minute, so a shorter campaign than historyTime would complete no episode with them. A turn need not,
+// so half of that is enough. An episode has one for every mutantsPerHistory mutants.
 const (
 	historyTime       = 45 * time.Second
 	mutantsPerHistory = 3
@@ -47,7 +47,7 @@ blocked clients and slot migration.`,
 			return engine, err
 		},
 		adjust: func(env campaign.Env, opts *campaign.Options) {
-			if opts.Duration >= historyTime && env.Baseline.Current() {
+			if (opts.Duration >= historyTime || opts.NoSummary && opts.Duration >= historyTime/2) && env.Baseline.Current() {
 				engine.Histories = batch / mutantsPerHistory
 			}
 		},

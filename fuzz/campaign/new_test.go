@@ -151,3 +151,36 @@ func (f engineFunc) Episode(ctx context.Context, _ uint64) (campaign.Stats, []tr
 	f(ctx)
 	return campaign.Stats{}, nil, nil
 }
+
+// seeing reports a difference with each note in its first episode. No run of its case shows one.
+type seeing struct {
+	fake
+	notes []string
+}
+
+func (s *seeing) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
+	stats, found, err := s.fake.Episode(ctx, seed)
+	for _, note := range s.notes {
+		found = append(found, triage.Candidate{Case: parse(s.t, getFoo), Kind: triage.Divergence, Note: note})
+	}
+	s.notes = nil
+	return stats, found, err
+}
+
+// Between two builds, a race of both can strike the target alone. Few such differences pass, and none that is seen twice.
+func TestRareDifferences(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		notes   string
+		onlyNew bool
+		want    int
+	}{{"GET", true, 0}, {"GET SET", true, 0}, {"GET", false, 2}, {"GET GET", true, 2}, {"GET SET DEL", true, 2}} {
+		out := quiet()
+		o := options(t, out)
+		o.Triage.Target, o.Triage.OnlyNew = faketest.New(nil), tc.onlyNew
+		sum := run(t, &seeing{fake{t: t}, strings.Fields(tc.notes)}, o)
+		if sum.ExitCode != tc.want || tc.want == 0 && !strings.Contains(out.String(), "\nrare ") {
+			t.Errorf("%+v: exit code %d\n%s", tc, sum.ExitCode, out)
+		}
+	}
+}

@@ -13,6 +13,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
+// maxRare is how many differences that do not repeat a shard may have, each seen once.
+const maxRare = 2
+
 // count returns the outcome of each input of a campaign. A missing feature, an engine that was left out, a stream that was cut and an
 // unfinished campaign count as one input each, because it is not known how many they stand for.
 func (s *Summary) count() outcome.Counts {
@@ -27,6 +30,10 @@ func (s *Summary) count() outcome.Counts {
 	steps.Add(outcome.Stopped, int(t.Stopped))
 	for _, g := range s.Findings {
 		steps.Add(g.Outcome(), max(1, g.Count))
+	}
+	if rare := steps[outcome.Rare]; rare > maxRare*max(1, s.Merged) {
+		steps.Add(outcome.Rare, -rare)
+		steps.Add(outcome.Unconfirmed, rare)
 	}
 	steps.Add(outcome.Equal, max(0, int(t.Commands+t.Packets)-steps.Total()-t.Ruled.Of(outcome.KindExcused)))
 	steps.Merge(t.Ruled)
@@ -59,7 +66,7 @@ func verdictOf(g *triage.Group, p outcome.Policy) verdict.Verdict {
 	return g.Verdict()
 }
 
-// writeRulings prints a line for each inherited or fixed fault that is not shown as a finding.
+// writeRulings prints a line for each inherited, fixed or rare fault that is not shown as a finding.
 func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
 	withheld := 0
 	listed := map[string]bool{} // an invariant that both sides break may have a group for each
@@ -70,6 +77,9 @@ func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
 			withheld++
 			continue
 		case slices.Contains(shown, g):
+			continue
+		case g.Outcome() == outcome.Rare:
+			fmt.Fprintf(b, "rare       %s; a campaign may have %d\n  replay   %s\n", safetext.Cut(g.Title, maxShown), maxRare, g.Replay)
 			continue
 		case g.Ruling.IsFixed():
 			word = "fixed"

@@ -48,7 +48,7 @@ const (
 
 // worths are the engines' shares of the time until they have found something. They follow the faults that each finds alone
 // (docs/dev/figures.md). An engine that is not listed has one share.
-var worths = map[string]float64{"bus": 2, "cases": 3}
+var worths = map[string]float64{"bus": 3, "cases": 4, "commands": 2}
 
 func worth(engine string) float64 { return max(1, worths[engine]) }
 

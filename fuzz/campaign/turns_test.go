@@ -131,7 +131,7 @@ func TestNoTurnWithoutTimeAfterAFinding(t *testing.T) {
 func TestSharesFollowTheYields(t *testing.T) {
 	ts, o := &turns{t: t}, options(t, quiet())
 	o.Duration, o.Execs = 2*time.Minute, 0
-	if _, err := ts.run(o, "bus", "cases", "sweep"); err != nil || fmt.Sprint(ts.given) != "map[bus:[40s] cases:[1m0s] sweep:[20s]]" {
+	if _, err := ts.run(o, "bus", "cases", "sweep"); err != nil || fmt.Sprint(ts.given) != "map[bus:[45s] cases:[1m0s] sweep:[15s]]" {
 		t.Errorf("%v, %v", ts.given, err)
 	}
 }

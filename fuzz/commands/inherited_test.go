@@ -121,6 +121,29 @@ func TestStallOfTheReferenceVaries(t *testing.T) {
 	}
 }
 
+// Once the reference has stalled in a window with a blocking command, later streams have no such window.
+func TestStallBehindABlockingCommand(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	var stalled atomic.Bool
+	reference := editing(t, d, func(b []byte) []byte {
+		if bytes.Contains(b, []byte("timeout is")) && !stalled.Swap(true) {
+			return nil
+		}
+		return b
+	})
+	e := unprobedEngine(t, Options{
+		Oracle: reference, Target: editing(t, d, bytes.Clone), Commands: 5000, Window: 8, Only: []string{"blpop"}, ShrinkBudget: -1,
+	})
+	for n, want := range []bool{false, true} {
+		stats, _, err := e.Episode(t.Context(), 4) // the node of this seed serves its slots
+		if held := stats.Held["stalls-the-reference"]; err != nil || !stalled.Load() || (held > 0) != want {
+			t.Errorf("episode %d: %d commands were held back; stalled: %v, %v", n, held, stalled.Load(), err)
+		}
+	}
+}
+
 // A saved stream begins with a complete window.
 func TestTailKeepsWindows(t *testing.T) {
 	ops := make([]cmdgen.Op, 2*maxTail)

@@ -79,6 +79,13 @@ func (g *Group) Rule(o outcome.Outcome) {
 	}
 }
 
+// Doubt rules on a difference between two builds that has no other ruling, as a run does: it is rare if it has come at most once more.
+func (g *Group) Doubt(t judge.Tally) {
+	if g.Ruling == "" && g.ruling() == judge.Unconfirmed && t.Unconfirmed(true) == outcome.Rare {
+		g.Ruling = outcome.Rare
+	}
+}
+
 // Outcome returns what each hit of the group counts as.
 func (g *Group) Outcome() outcome.Outcome {
 	switch ruling := g.ruling(); {
@@ -86,6 +93,8 @@ func (g *Group) Outcome() outcome.Outcome {
 		return outcome.ReferenceBug
 	case g.Known != "":
 		return outcome.Accepted
+	case g.Ruling == outcome.Rare && g.Count > 1:
+		return outcome.Unconfirmed
 	case g.Ruling != "" && g.Ruling != outcome.Unasked:
 		return g.Ruling
 	case ruling == judge.Noise:

@@ -41,6 +41,9 @@ func (t *Triage) describe(f *finding) Group {
 	if f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime) && !f.once && !f.cause.Kind.OfOracle() {
 		t.withoutReplay(&g, f.tally.OutOfTime)
 	}
+	if c := f.candidate; t.opts.OnlyNew && f.cause.fault == nil && !c.Late && !c.Small && !c.Stable { // the engine has repeated those
+		g.Doubt(f.tally)
+	}
 	switch asked := f.candidate.Asked; {
 	case f.cause.Kind.OfOracle():
 		g.Survival = f.survival

@@ -147,6 +147,9 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *tria
 	}
 	g := triage.Ruled(p.Tally, class)
 	g.Rule(ruling)
+	if s.onlyNew && class == judge.Difference {
+		g.Doubt(p.Tally)
+	}
 	g.Steps, g.Reduction = len(p.schedule.Events), reduction
 	// A race of the reference excuses a target that has it now and then, and not one that has it as a rule. A replay sets nothing aside.
 	if s.ofOracle || p.Rule(class) == judge.Noise || p.Rule(class) == judge.Unconfirmed && !p.OutOfTime && s.trustsTable() {
