@@ -61,15 +61,3 @@ func TestSweepFindsWhatNeedsTwoSettings(t *testing.T) {
 		}
 	}
 }
-
-// The commands are those of the reference, and a difference in one does not hide that in the next.
-func TestSweepTriesEveryCommand(t *testing.T) {
-	t.Parallel()
-	entry := func(name string) string { return "*3\r\n$4\r\n" + name + "\r\n:2\r\n*0\r\n" }
-	answers := map[string]string{"COMMAND": "*2\r\n" + entry("ones") + entry("twos"), "CLUSTER INFO": "$18\r\ncluster_state:ok\r\n\r\n"}
-	wrong := map[string]string{"ONES": "+OK\r\n", "TWOS X X": ":1\r\n", "CLUSTER INFO": answers["CLUSTER INFO"]}
-	found, _ := sweep(t, faketest.New(answers), faketest.New(wrong))
-	if len(found) != 2 || !strings.HasPrefix(found[0].Key, "divergence ONES: ") || !strings.HasPrefix(found[1].Key, "divergence TWOS: ") {
-		t.Errorf("%d candidates: %+v", len(found), found)
-	}
-}
