@@ -253,7 +253,7 @@ func (s *fuzzSearch) trace(ctx context.Context, f finding, on, left []int) (tr t
 			}
 		}
 	}
-	failed, position := fails(append(sets, on)...), 0
+	failed, position := fails(slices.Concat(sets, [][]int{on})...), 0
 	for n := range sets {
 		if failed[n] {
 			position |= 1 << n
