@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,6 +31,42 @@ func noisy(first int, wrong func(oracle.NodeSpec) bool) oracle.Driver {
 		}
 		return faketest.New(answers).Start(ctx, spec)
 	})
+}
+
+// A sheet is not begun in a campaign too short to learn its noise. It is counted, and its noise is not reported.
+func TestSheetWithoutTimeIsCounted(t *testing.T) {
+	t.Parallel()
+	var started atomic.Int32
+	build := func(first int) oracle.Driver {
+		return noisy(first, func(spec oracle.NodeSpec) bool {
+			if slices.Contains(spec.Directives, [2]string{"one", "yes"}) {
+				started.Add(1)
+			}
+			return false
+		})
+	}
+	reference, target := build(1000), build(5000)
+	e, _, err := cases.NewSweep(t.Context(), campaign.Env{
+		Oracle: reference, Target: target, OnlyNew: true, Corpus: []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n")},
+		Quirks: fuzztest.Quirks(t),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	e.DrawFrom(cases.Matrix{
+		Choices: []cases.Choice{{Name: "one", Positions: []string{"no", "yes"}}, {Name: "two", Positions: []string{"no", "yes"}}},
+		Mixture: func([]int) (*scenario.Case, error) {
+			return scenario.Parse("mix.case", []byte("# A mixture.\n\n"+casetest.RedirectHeader+"\nnode a one=yes\n----\nok\n\na UPTIME\n----\n"))
+		},
+	}, feature.Server{})
+	var out strings.Builder
+	sum, err := campaign.Run(t.Context(), e, campaign.Options{
+		Seed: 1, Execs: 1, Duration: 10 * time.Second, SetUp: time.Minute, Dir: t.TempDir(), Out: &out, Every: time.Hour,
+		Triage: triage.Options{Oracle: reference, Target: target, OnlyNew: true},
+	})
+	if err != nil || started.Load() > 0 || len(sum.Findings) > 0 || !sum.Outcomes.Has(outcome.Stopped) {
+		t.Fatalf("%d servers were started for sheets, %v\n%s", started.Load(), err, &out)
+	}
 }
 
 // The mixtures find what needs two positions, behind a reply that varies. The finding keeps only those two.

@@ -144,6 +144,72 @@ func TestStallBehindABlockingCommand(t *testing.T) {
 	}
 }
 
+// A stall behind a blocking command is noise if the reference has it in a later replay, even though the target had it in the first ones.
+func TestStallThatTheReferenceHasLater(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	for name, referenceStalls := range map[string]bool{"both": true, "target": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var targetStalls atomic.Int32
+			stalling := func(stalls func() bool) oracle.Driver {
+				return editing(t, d, func(b []byte) []byte {
+					_, rest, _ := bytes.Cut(b, []byte("timeout is"))
+					if _, behind, _ := bytes.Cut(rest, []byte("\r\n")); len(behind) > 0 && stalls() {
+						return b[:len(b)-len(behind)]
+					}
+					return b
+				})
+			}
+			e := unprobedEngine(t, Options{
+				Oracle:   stalling(func() bool { return referenceStalls && targetStalls.Load() > 2 }),
+				Target:   stalling(func() bool { return targetStalls.Add(1) > 0 }),
+				Commands: 5000, Window: 8, Only: []string{"blpop"}, ShrinkBudget: 15 * time.Second,
+			})
+			_, found, err := e.Episode(t.Context(), 4) // the node of this seed serves its slots
+			if err != nil || len(found) != 1 || (found[0].Asked != nil && found[0].Asked.Varies) != referenceStalls {
+				t.Fatalf("%d candidates, %v: %+v", len(found), err, found[:min(1, len(found))])
+			}
+		})
+	}
+}
+
+// A crash of the target that does not come again is inherited only if the same stream then crashes the reference.
+func TestIrregularCrashThatTheReferenceHasInAReplay(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	// crashing kills one server, at the first error about arguments for which now is true.
+	crashing := func(t *testing.T, now func() bool) oracle.Driver {
+		var running atomic.Pointer[oracle.Node]
+		var crashed atomic.Bool
+		return editing(t, fuzztest.Wrapping(d, func(n oracle.Node) oracle.Node { running.Store(&n); return n }), func(b []byte) []byte {
+			if bytes.Contains(b, []byte("wrong number")) && now() && !crashed.Swap(true) {
+				_ = (*running.Load()).Kill()
+				return nil
+			}
+			return b
+		})
+	}
+	for name, referenceCrashes := range map[string]bool{"both": true, "target": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var replaying atomic.Bool
+			e := unprobedEngine(t, Options{
+				Oracle:   crashing(t, func() bool { return referenceCrashes && replaying.Load() }),
+				Target:   crashing(t, func() bool { return true }),
+				Commands: 500, Window: 8, ShrinkBudget: time.Minute, Progress: func(string) { replaying.Store(true) },
+			})
+			_, found, err := e.Episode(t.Context(), 0)
+			i := slices.IndexFunc(found, func(c triage.Candidate) bool { return c.Kind == triage.TargetCrash })
+			if err != nil || i < 0 || (found[i].Asked != nil && found[i].Asked.Inherited) != referenceCrashes {
+				t.Fatalf("%v: %+v", err, found)
+			}
+		})
+	}
+}
+
 // A saved stream begins with a complete window.
 func TestTailKeepsWindows(t *testing.T) {
 	ops := make([]cmdgen.Op, 2*maxTail)

@@ -175,6 +175,33 @@ func TestSilenceOfBothSidesIsNoDifference(t *testing.T) {
 	}
 }
 
+// With --new, a hang of both sides is inherited. Without it, the reference has failed.
+func TestHangOfBothSides(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	for onlyNew, want := range map[bool]triage.Kind{true: triage.TargetHang, false: triage.OracleHang} {
+		t.Run(fmt.Sprint("new=", onlyNew), func(t *testing.T) {
+			t.Parallel()
+			e := openEngine(t, campaign.Env{Oracle: d, Target: fuzztest.Configured(d), OnlyNew: onlyNew}, 1)
+			ln := e.lanes[0]
+			if err := ln.prepare(t.Context(), true); err != nil {
+				t.Fatal(err)
+			}
+			ln.clean = true // as after an episode, so that these servers are used
+			for _, s := range ln.sides {
+				if err := s.node.Pause(); err != nil {
+					t.Fatal(err)
+				}
+			}
+			r := e.compareOn(t.Context(), ln, &busgen.Episode{})
+			if c := r.candidate; r.err != nil || c == nil || c.Kind != want || (c.Asked != nil && c.Asked.Inherited) != onlyNew {
+				t.Errorf("%+v, %v", c, r.err)
+			}
+		})
+	}
+}
+
 // Every run gives the actors other IDs. If those showed, the oracle could never be seen to give the target's answer.
 func TestRunsOfAnEpisodeCanBeCompared(t *testing.T) {
 	longtest.Slow(t)

@@ -1,6 +1,7 @@
 package triage_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -84,6 +85,26 @@ func TestCorruptionOfBothBuilds(t *testing.T) {
 			c.Case.Header.TargetOnly = true
 			tri := newTriage(t, map[string]string{"PING": sides[0]}, map[string]string{"PING": sides[1]}, func(o *triage.Options) { o.OnlyNew = true })
 			if g := add(t, tri, c); g.Outcome() != want {
+				t.Errorf("%+v", g)
+			}
+		})
+	}
+}
+
+// Only the reduction can separate a new crash from a step that corrupts the reference. Without it, the crash is neither blamed nor excused.
+func TestNewCrashBesideOldCorruption(t *testing.T) {
+	t.Parallel()
+	longtest.Slow(t)
+	for reduces, want := range map[bool]outcome.Outcome{true: outcome.Different, false: outcome.Unconfirmed} {
+		t.Run(fmt.Sprint("reduces=", reduces), func(t *testing.T) {
+			t.Parallel()
+			c := triage.Candidate{Case: steps("node a", "a GET foo", "a GET bar"), Kind: triage.TargetCrash, Note: "gone"}
+			c.Case.Header.TargetOnly = true
+			tri := newTriage(t, map[string]string{"GET FOO": "segv"}, map[string]string{"GET BAR": "die"}, func(o *triage.Options) { o.OnlyNew = true })
+			if !reduces {
+				tri.StopReducing()
+			}
+			if g := add(t, tri, c); g.Outcome() != want || reduces && g.Steps != 2 {
 				t.Errorf("%+v", g)
 			}
 		})

@@ -30,6 +30,8 @@ type finding struct {
 	survival string
 	// onReference is how the reference has failed on the case instead, if it has.
 	onReference failure.Signature
+	// entangled is set if the case also corrupts the reference's memory, and has not been reduced far enough to show whether that is the cause.
+	entangled bool
 	// once is set if the cause needs no confirmation, because it cannot fail the campaign.
 	once bool
 	// remembered is set if the [Memory] has ruled on it.
@@ -64,12 +66,18 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 		if c.Asked != nil {
 			f.onReference = cmp.Or(f.onReference, c.Asked.Reference)
 		}
-		t.inheritCorruption(f)
+		t.inheritCorruption(f, true)
 		return
 	}
 	if f.ruling() != judge.Confirmed || f.tally.Hits == 0 {
 		return
 	}
+	minimal := t.minimize(ctx, f, end)
+	t.inheritCorruption(f, minimal)
+}
+
+// minimize replaces a confirmed finding with its reduced form, if that is confirmed too. It reports whether the reduction was complete.
+func (t *Triage) minimize(ctx context.Context, f *finding, end bool) bool {
 	first, took := *f, waitsOf(f.result)
 	shows := func(ctx context.Context, c *scenario.Case) bool {
 		_, causes := t.run(ctx, took.limit(c), first.runOptions(end))
@@ -95,7 +103,7 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 	}
 	for _, test := range []reduce.Shows{shows, always} {
 		if reducing.Err() != nil {
-			return
+			break
 		}
 		small := first
 		small.reduced, small.report = reduce.Case(reducing, from, opts, test)
@@ -113,18 +121,23 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 		}
 		if small.onReference == "" || small.onReference != small.cause.signature {
 			*f = small
-			t.inheritCorruption(f)
 		}
-		return
+		return !small.report.OutOfTime
 	}
+	return false
 }
 
-// inheritCorruption rules on a reduced input that corrupts the memory of both builds. How that shows depends on the layout of each, so the
-// signatures may differ in every run. Before the reduction, another part of the input could be what breaks the reference.
-func (t *Triage) inheritCorruption(f *finding) {
+// inheritCorruption rules on an input that corrupts the memory of both builds. How that shows depends on the layout of each, so the
+// signatures may differ in every run. Unless the input is minimal, another part of it could be what breaks the reference.
+func (t *Triage) inheritCorruption(f *finding, minimal bool) {
 	ofTarget := f.cause.fault != nil && !f.cause.Kind.OfOracle()
-	if t.opts.OnlyNew && ofTarget && (f.onReference.OfMemory() || f.onReference == failure.Hang && f.cause.signature.OfMemory()) {
+	corrupts := f.onReference.OfMemory() || f.onReference == failure.Hang && f.cause.signature.OfMemory()
+	switch {
+	case !t.opts.OnlyNew || !ofTarget || !corrupts:
+	case minimal:
 		f.ruled, f.survival = outcome.InheritedUnsafe, ""
+	default:
+		f.entangled = true
 	}
 }
 

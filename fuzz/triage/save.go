@@ -38,8 +38,8 @@ func (t *Triage) save(f *finding) (*Group, error) {
 func (t *Triage) describe(f *finding) Group {
 	g := Ruled(f.tally, f.class())
 	g.Rule(f.ruled)
-	if f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime) && !f.once && !f.cause.Kind.OfOracle() {
-		t.withoutReplay(&g, f.tally.OutOfTime)
+	if f.entangled || f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime) && !f.once && !f.cause.Kind.OfOracle() {
+		t.withoutReplay(&g, f.tally.OutOfTime || f.entangled)
 	}
 	if c := f.candidate; t.opts.OnlyNew && f.cause.fault == nil && !c.Late && !c.Small && !c.Stable { // the engine has repeated those
 		g.Doubt(f.tally)

@@ -270,3 +270,32 @@ func TestWhoOverloadsTheMachine(t *testing.T) {
 		}
 	}
 }
+
+// Between two builds, a violation that no rerun shows is rare. One that comes twice more is not, and neither is any against another server.
+func TestRareViolation(t *testing.T) {
+	for _, c := range []struct {
+		check    record.Check
+		failures int32
+		onlyNew  bool
+		want     outcome.Outcome
+	}{
+		{record.Converges, 1, true, outcome.Rare},
+		{record.Converges, 3, true, outcome.Unconfirmed},
+		{record.Converges, 1, false, outcome.Unconfirmed},
+		{record.Integrity, 1, true, outcome.Unconfirmed},
+	} {
+		e := fakeEngine(0)
+		e.onlyNew = c.onlyNew
+		var runs atomic.Int32
+		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
+			run := &record.Run{Complete: true}
+			if side.New != nil && runs.Add(1) <= c.failures {
+				run.Violations = append(run.Violations, record.Violated(c.check, "broken", ""))
+			}
+			return run, nil
+		}
+		if g := investigate(t, e); g.Outcome() != c.want {
+			t.Errorf("%+v: %s, %+v", c, g.Outcome(), g)
+		}
+	}
+}
