@@ -50,6 +50,9 @@ const (
 // (docs/dev/figures.md). An engine that is not listed has one share.
 var worths = map[string]float64{"bus": 3, "cases": 4, "commands": 2}
 
+// firstEpisodes are the times that are kept for engines whose turn proves nothing without a complete episode, and whose episodes are long.
+var firstEpisodes = map[string]time.Duration{"cluster": 30 * time.Second}
+
 func worth(engine string) float64 { return max(1, worths[engine]) }
 
 // contender is an engine that takes turns.
@@ -146,7 +149,7 @@ func takeTurns(ctx context.Context, all []*contender, opts Options, run func(con
 	}
 	least, reserved := make([]time.Duration, len(all)), time.Duration(0)
 	for i, c := range all {
-		least[i] = c.shareOf(opts.Duration/rounds/2, all)
+		least[i] = max(c.shareOf(opts.Duration/rounds/2, all), min(firstEpisodes[c.name], opts.Duration/6))
 		reserved += least[i]
 	}
 	for round := range rounds {

@@ -136,6 +136,16 @@ func TestSharesFollowTheYields(t *testing.T) {
 	}
 }
 
+// However long an earlier turn takes, more is kept for the long episodes of fuzz cluster than for an engine with the same share.
+func TestTimeIsKeptForACluster(t *testing.T) {
+	ts, o := &turns{t: t}, options(t, quiet())
+	o.Duration, o.Execs = 3*time.Minute, 0
+	if _, err := ts.run(o, "slow", "cluster", "sweep", "cases", "commands"); err != nil ||
+		fmt.Sprint(ts.given["cluster"], ts.given["sweep"]) != "[15s] [5s]" {
+		t.Errorf("%v, %v", ts.given, err)
+	}
+}
+
 // unending compares something in an episode that it never completes.
 type unending struct{ *fake }
 

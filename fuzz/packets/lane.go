@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -76,6 +77,20 @@ func newLane(o, t oracle.Driver, g *gaps, p *proven, corrupts *atomic.Bool, know
 		return nil, err
 	}
 	return ln, nil
+}
+
+// sibling returns another lane that compares the same.
+func (ln *lane) sibling() (*lane, error) {
+	for _, s := range ln.sides {
+		if _, limited := s.driver.(oracle.Limited); limited {
+			return nil, errors.ErrUnsupported
+		}
+	}
+	other, err := newLane(ln.sides[0].driver, ln.sides[1].driver, ln.gaps, ln.proven, ln.corrupts, ln.quirks)
+	if err == nil {
+		other.omit, other.hidden, other.noFacts = ln.omit, ln.hidden, ln.noFacts
+	}
+	return other, err
 }
 
 // errNoHandshake means that freshly started nodes did not complete the handshake with the actors, so no episode can start.
@@ -252,12 +267,17 @@ func (ln *lane) command(args []string) difference {
 func (ln *lane) health(op int, note string) *failure {
 	crashed := [2]triage.Kind{triage.OracleCrash, triage.TargetCrash}
 	hang := [2]triage.Kind{triage.OracleHang, triage.TargetHang}
+	var errs [2]error
+	var wg sync.WaitGroup
+	for i, s := range ln.sides {
+		if !isClosed(s.quit) { // otherwise the wait was interrupted
+			wg.Go(func() { errs[i] = client.Health(s.background(), s.node) }) // triage checks again with a longer timeout
+		}
+	}
+	wg.Wait()
 	var failed [2]*failure
 	for i, s := range ln.sides {
-		if isClosed(s.quit) {
-			break // the wait was interrupted
-		}
-		err := client.Health(s.background(), s.node) // triage checks again with a longer timeout
+		err := errs[i]
 		if err == nil {
 			continue
 		}

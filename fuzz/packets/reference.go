@@ -94,13 +94,26 @@ func (ln *lane) unmark(f *failure) {
 }
 
 // varies reports whether the oracle gives the target's answer too, in the place of a difference. It asks on the lane, because a case sends
-// its packets at another pace and may not have the race.
+// its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a round
+// get lanes of their own.
 func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure) bool {
 	if f.place == "" {
 		return false
 	}
+	lanes := make(chan *lane, triage.DefaultTimes)
+	lanes <- ln
 	defer func() { ln.witnessed = nil }()
+	for ln.corrupts.Load() && len(lanes) < cap(lanes) {
+		other, err := ln.sibling()
+		if err != nil {
+			break // fewer lanes only take longer
+		}
+		defer other.close()
+		lanes <- other
+	}
 	run := func(ctx context.Context) (r judge.Run) {
+		ln := <-lanes
+		defer func() { lanes <- ln }()
 		ln.witnessed = map[string]string{}
 		got, err := ln.run(ctx, e, false)
 		if r.Hit = got != nil && got.place == f.place; r.Hit {
@@ -113,7 +126,8 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure) bool 
 		return r
 	}
 	trial := judge.Trial{
-		Seen: judge.Run{Hit: true, Reference: f.whole[:1], Target: f.whole[1:]}, Exact: true, Runs: triage.DefaultTimes, Rerun: run,
+		Seen: judge.Run{Hit: true, Reference: f.whole[:1], Target: f.whole[1:]}, Exact: true,
+		Runs: triage.DefaultTimes, Parallel: len(lanes), Rerun: run,
 		Control: func(ctx context.Context, _ int, _ bool) judge.Run { return judge.Run{Reference: run(ctx).Reference} },
 	}
 	return trial.Confirm(ctx).Rule(judge.Difference) == judge.Noise

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -256,17 +257,23 @@ func TestStatesSettleWhenTheTimeIsUp(t *testing.T) {
 	}
 }
 
+// onePing returns an episode in which a known actor dials the node and pings it.
+func onePing() *busgen.Episode {
+	out, h := busgen.Link{Actor: busgen.ActorP, Which: busgen.Out}, busgen.Template(busgen.ActorP)
+	h.Type = bus.TypePing
+	return &busgen.Episode{
+		Met: []int{busgen.ActorP},
+		Ops: []busgen.Op{{Do: busgen.DoDial, Link: out}, {Do: busgen.DoSend, Link: out, Frame: (&bus.Packet{Header: h}).Seal().Append(nil)}},
+	}
+}
+
 // A later comparison of a link must not replace what the oracle showed in an earlier one. The last window is compared again at the end.
 func TestEveryComparisonHasItsOwnPlace(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
-	out, h := busgen.Link{Actor: busgen.ActorP, Which: busgen.Out}, busgen.Template(busgen.ActorP)
-	h.Type = bus.TypePing
-	episode := &busgen.Episode{
-		Met: []int{busgen.ActorP},
-		Ops: []busgen.Op{{Do: busgen.DoDial, Link: out}, {Do: busgen.DoSend, Link: out, Frame: (&bus.Packet{Header: h}).Seal().Append(nil)}},
-	}
+	episode := onePing()
+	out := episode.Ops[0].Link
 	run := func(target oracle.Driver) (*failure, map[string]string) {
 		ln := openEngine(t, campaign.Env{Oracle: d, Target: target}, 1).lanes[0]
 		ln.witnessed = map[string]string{}
@@ -293,6 +300,36 @@ func TestEveryComparisonHasItsOwnPlace(t *testing.T) {
 	f, _ = run(fuzztest.Configured(d, [2]string{"cluster-announce-tls-port", "1"})) // the PONG has it, and a reset keeps it
 	if f == nil || f.answers == nil || witnessed[f.place] != f.whole[0] {
 		t.Errorf("the difference %+v is not in its place among %q", f, slices.Sorted(maps.Keys(witnessed)))
+	}
+}
+
+// After corrupt memory, the question whether the reference varies is asked on several lanes, and each of their answers counts.
+func TestVariesOnNewServers(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d, tlsPort := oracletest.Redis(t), [2]string{"cluster-announce-tls-port", "1"} // the PONG has it
+	for name, want := range map[string]bool{"varies": true, "stable": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var asked atomic.Int32
+			var asking atomic.Bool
+			reference := fuzztest.StartWith(d, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
+				if asking.Load() && asked.Add(1) == 3 && want {
+					spec.Directives = append(slices.Clip(spec.Directives), tlsPort)
+				}
+				return d.Start(ctx, spec)
+			})
+			ln := openEngine(t, campaign.Env{Oracle: reference, Target: fuzztest.Configured(d, tlsPort)}, 1).lanes[0]
+			ln.corrupts.Store(true)
+			f, err := ln.run(t.Context(), onePing(), false)
+			if err != nil || f == nil {
+				t.Fatalf("%+v, %v", f, err)
+			}
+			asking.Store(true)
+			if got := ln.varies(t.Context(), onePing(), f); got != want || asked.Load() < 3 {
+				t.Errorf("varies is %t after %d starts of the reference", got, asked.Load())
+			}
+		})
 	}
 }
 

@@ -45,6 +45,7 @@ func (q Inquiry) Confirm(ctx context.Context, trial judge.Trial) (judge.Tally, o
 		asked = ctx.Err() == nil
 		trial.Seen.Shared = asked && first == q.Seen
 	}
+	trial.OfMemory = !trial.OfReference && q.Seen.OfMemory()
 	if q.SlowReruns && first == "" {
 		trial.Rerun = nil
 	}

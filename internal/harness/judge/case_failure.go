@@ -108,7 +108,8 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) outc
 	rerun, control := c.reruns.series(o.run), c.references.series(nil)
 	trial := Trial{
 		Class: Fatal, Runs: roundSize, Parallel: c.Parallel, Seen: Run{Hit: true, Shared: slices.ContainsFunc(c.reruns.all(), shared)},
-		Control: func(ctx context.Context, _ int, _ bool) Run { return Run{Shared: shared(control(ctx))} },
+		Control:  func(ctx context.Context, _ int, _ bool) Run { return Run{Shared: shared(control(ctx))} },
+		OfMemory: c.Pair != nil && f.signature.OfMemory(),
 	}
 	if c.Retries > 0 {
 		trial.Rerun = func(ctx context.Context) Run {

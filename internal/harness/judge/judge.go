@@ -76,6 +76,9 @@ type Trial struct {
 	// EvenHanded is set for two builds, which must pass against themselves. An irregular failure of the reference is then looked for on
 	// the target just as long.
 	EvenHanded bool
+	// OfMemory is set if the observation is a memory error. Whether one shows depends on the layout of the process, so the other side is
+	// asked for longer even if every rerun has shown it.
+	OfMemory bool
 	// Learn is set if only the fields in which the reference's answers differ are noise. It returns their mask.
 	Learn func(answers [][]string) noise.Mask
 	// Runs is the number of reruns in a round, and Parallel how many of them run at once.
@@ -196,7 +199,7 @@ func (tr *Trial) needsControl(t Tally, round int, runs []Run) bool {
 	case round == 0 || t.Hits < t.Runs && (!tr.OfReference || tr.EvenHanded):
 		return true
 	}
-	return round < rounds && noise.Varies(undisturbed(runs))
+	return round < rounds && (tr.OfMemory || noise.Varies(undisturbed(runs)))
 }
 
 // Repeat calls run n times, at most parallel at once, and returns the results in order. It leaves out the calls during which ctx ended,

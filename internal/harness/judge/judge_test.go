@@ -80,6 +80,7 @@ func TestFailures(t *testing.T) {
 	for _, tc := range []struct {
 		what        string
 		ofReference bool
+		ofMemory    bool
 		// The accused side fails in every rerun or in none. The other one fails in the control with that number, from 1, or never.
 		always  bool
 		sharing int
@@ -88,12 +89,15 @@ func TestFailures(t *testing.T) {
 		{what: "only the target", always: true, want: judge.Confirmed},
 		{what: "only the target, once", want: judge.Confirmed},
 		{what: "both", always: true, sharing: 1, want: judge.Inherited},
+		{what: "the reference too late", always: true, sharing: 4, want: judge.Confirmed},
+		{what: "a memory error that spares the reference at first", ofMemory: true, always: true, sharing: 9, want: judge.Inherited},
+		{what: "a memory error of the target", ofMemory: true, always: true, want: judge.Confirmed},
 		{what: "both, rarely", sharing: 20, want: judge.Inherited},
 		{what: "only the reference", ofReference: true, always: true, want: judge.Fixed},
 		{what: "the reference first", ofReference: true, sharing: 3, want: judge.Inherited},
 	} {
 		trial := judge.Trial{
-			Class: judge.Fatal, OfReference: tc.ofReference, Runs: 3, Seen: judge.Run{Hit: true},
+			Class: judge.Fatal, OfReference: tc.ofReference, OfMemory: tc.ofMemory, Runs: 3, Seen: judge.Run{Hit: true},
 			Rerun:   func(context.Context) judge.Run { return judge.Run{Hit: tc.always} },
 			Control: func(_ context.Context, n int, _ bool) judge.Run { return judge.Run{Shared: n+1 == tc.sharing} },
 		}
@@ -116,7 +120,7 @@ func TestErrorRates(t *testing.T) {
 			return r
 		}
 		crash := func(context.Context) judge.Run { return judge.Run{Hit: toss(), Shared: toss()} }
-		races, crashes := map[judge.Ruling]int{}, map[judge.Ruling]int{}
+		races, crashes, ofMemory := map[judge.Ruling]int{}, map[judge.Ruling]int{}, 0
 		for range inputs {
 			if seen := differ(t.Context()); seen.Hit {
 				control := func(context.Context, int, bool) judge.Run { return judge.Run{Reference: answer()} }
@@ -128,6 +132,22 @@ func TestErrorRates(t *testing.T) {
 				trial := judge.Trial{Class: judge.Fatal, Runs: 3, Seen: seen, Rerun: crash, Control: control}
 				crashes[trial.Confirm(t.Context()).Rule(judge.Fatal)]++
 			}
+		}
+		for range inputs { // only the target gets these, so the reference is asked in the controls alone
+			trial := judge.Trial{
+				Class: judge.Fatal, OfMemory: true, Runs: 3, Seen: judge.Run{Hit: true},
+				Rerun:   func(context.Context) judge.Run { return judge.Run{Hit: toss()} },
+				Control: func(context.Context, int, bool) judge.Run { return judge.Run{Shared: toss()} },
+			}
+			if !toss() {
+				continue
+			}
+			if tally := trial.Confirm(t.Context()); tally.Hits == tally.Runs && tally.Rule(judge.Fatal) == judge.Confirmed {
+				ofMemory++
+			}
+		}
+		if ofMemory >= inputs/1000 {
+			t.Errorf("frequency %g: %d memory errors in %d inputs come in every rerun and are blamed on the target", p, ofMemory, inputs)
 		}
 		if races[judge.Confirmed] >= 3*inputs/1000 || races[judge.Unconfirmed] >= 16*inputs/1000 || crashes[judge.Confirmed] >= 16*inputs/1000 {
 			t.Errorf("frequency %g: rulings on races %v and on crashes %v in %d inputs", p, races, crashes, inputs)
