@@ -376,7 +376,9 @@ type result struct {
 	// candidate is ready to be reported. failure is one of the target that has yet to be reduced.
 	candidate *triage.Candidate
 	failure   *outcome
-	err       error
+	// strays are the crashes of the target that have come while the candidate was reduced.
+	strays []*outcome
+	err    error
 }
 
 // compareOn runs an episode on a lane. A difference is shrunk there, if it comes again, and reported in any case. A crash or hang of the
@@ -399,7 +401,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 		report := func(shrink bool) *triage.Candidate {
 			small, last := upTo(ep, f), f
 			if shrink {
-				small, last = ln.shrink(ctx, small, f)
+				small, last, r.strays = ln.shrink(ctx, small, f)
 			}
 			c := caseOf(small, last, ln.hidden, ln.gaps)
 			c.Header.Omit = ln.omit.String()
@@ -417,11 +419,11 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
 			}
 		}
-		out := &outcome{kind: f.kind, signature: f.failed, name: cmp.Or(f.exit, noAnswer), log: f.log, seed: ep.Seed}
+		out := f.outcome(ep)
 		inherited := f.shared && e.env.Oracle != e.env.Target
 		switch {
 		case out.fatal() && e.inspectors.all != nil && (inherited || !e.steer.needsLane(out)):
-			out.trial, out.compared = trial{met: ep.Met, steps: upTo(ep, f).Script().Steps}, report(false)
+			out.compared = report(false)
 			if inherited {
 				out.asked = &inquiry.Answer{Inherited: true}
 			}

@@ -56,22 +56,28 @@ type batch struct {
 // submit reports what a result has found. A failure of the target is looked into in the background. done is called when the
 // result's frames are no longer needed.
 func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
-	out := r.failure
-	r.failure = nil
-	if out == nil {
-		if r.candidate != nil {
-			b.Report(*r.candidate)
+	var todo []*outcome
+	if out := r.failure; out != nil {
+		e.steer.hit(out)
+		if e.references == nil {
+			e.announce(b, out)
 		}
+		todo = append(todo, out)
+	} else if r.candidate != nil {
+		b.Report(*r.candidate)
+	}
+	todo = append(todo, e.steer.unseen(r.strays)...)
+	r.failure, r.strays = nil, nil
+	if len(todo) == 0 {
 		done()
 		return
 	}
-	e.steer.hit(out)
-	if e.references == nil {
-		e.announce(b, out)
-	}
 	b.inquiries.Go(func() {
 		defer done()
-		b.Report(*e.inquire(ctx, b, out))
+		for ; len(todo) > 0; todo = todo[1:] {
+			b.Report(*e.inquire(ctx, b, todo[0]))
+			todo = append(todo, e.steer.unseen(todo[0].strays)...)
+		}
 	})
 	if e.inspectors.all == nil {
 		b.inquiries.Wait()

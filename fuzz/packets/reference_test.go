@@ -60,6 +60,34 @@ func TestReferenceGetsTheSamePackets(t *testing.T) {
 	}
 }
 
+// A crash that only a part of the packets causes is a candidate of its own, and the reference is asked about it with that part.
+func TestCrashDuringAReductionHasItsInput(t *testing.T) {
+	t.Parallel()
+	const stray = "assertion first packet"
+	target := minimal{fatal: bus.RulePublishLengthWraps, alone: stray}
+	server, err := feature.Probe(t.Context(), target, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := openEngine(t, campaign.Env{Oracle: fuzztest.Configured(minimal{fatal: bus.RuleDebugDrop}), Target: target, Server: *server}, 1)
+	ping := onePing().Ops[1]
+	steps, _ := busgen.Sweep(bus.Redis, fuzztest.Quirks(t))
+	fatal := steps[slices.IndexFunc(steps, func(st busgen.Step) bool { return bus.Check(st.Frame).Rule == target.fatal })]
+	out, err := e.solos[0].run(t.Context(), trial{steps: []busgen.Step{
+		{Do: busgen.DoSend, Link: ping.Link, Frame: ping.Frame}, {Do: busgen.DoSend, Link: ping.Link, Frame: fatal.Frame},
+	}})
+	if err != nil || out.kind != triage.TargetCrash {
+		t.Fatalf("%+v, %v", out, err)
+	}
+	var found []triage.Candidate
+	b := &batch{Episode: campaign.Episode{Report: func(c triage.Candidate) { found = append(found, c) }}}
+	e.submit(t.Context(), b, &result{failure: out}, func() {})
+	b.inquiries.Wait()
+	if len(found) != 2 || !strings.Contains(found[1].Note, stray) || found[1].Case == nil || found[1].Asked == nil || found[1].Asked.Inherited {
+		t.Errorf("%+v", found)
+	}
+}
+
 // Redis fails dozens of the unsafe cases. None is new against itself, and a campaign says so.
 func TestRedisHasNothingNew(t *testing.T) {
 	longtest.Slow(t)

@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -25,9 +26,18 @@ func upTo(e *busgen.Episode, f *failure) *busgen.Episode {
 	return e.With(slices.Clone(e.Ops[:min(len(e.Ops), f.op+1)]), e.Met)
 }
 
+// outcome returns a failure as one that the target may have alone, on the steps of the episode that lead to it.
+func (f *failure) outcome(e *busgen.Episode) *outcome {
+	out := &outcome{kind: f.kind, signature: f.failed, name: cmp.Or(f.exit, noAnswer), log: f.log, seed: e.Seed}
+	if out.fatal() {
+		out.trial = trial{met: e.Met, steps: upTo(e, f).Script().Steps}
+	}
+	return out
+}
+
 // shrink removes the ops that a failure does not need. It runs on the same lane, where an episode costs only a tick. It returns the
-// smallest episode and its failure, or its arguments if the episode does not reproduce it.
-func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (*busgen.Episode, *failure) {
+// smallest episode and its failure, or its arguments if the episode does not reproduce it. strays are the target's other crashes.
+func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (_ *busgen.Episode, _ *failure, strays []*outcome) {
 	deadline := campaign.ShrinkUntil(ctx, shrinkTime)
 	best, last := *e, f
 	ln.settle = retrySettleTime
@@ -46,6 +56,9 @@ func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (*bus
 			return false
 		}
 		got, err := ln.run(ctx, c, false)
+		if got != nil && got.kind == triage.TargetCrash && got.failed != f.failed {
+			strays = append(strays, got.outcome(c))
+		}
 		if err != nil || got == nil || !sameFailure(got, f) {
 			return false
 		}
@@ -58,7 +71,7 @@ func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (*bus
 		reproduced = try(best.Ops, best.Met)
 	}
 	if !reproduced {
-		return e, f
+		return e, f, strays
 	}
 	for lo, hi := range shrink.Spans(ctx, func() int { return len(best.Ops) }) {
 		try(slices.Concat(best.Ops[:lo], best.Ops[hi:]), best.Met)
@@ -75,7 +88,7 @@ func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (*bus
 			try(ops, best.Met)
 		}
 	}
-	return &best, last
+	return &best, last, strays
 }
 
 func without(actors []int, a int) []int {

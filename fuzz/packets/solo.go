@@ -76,6 +76,8 @@ type outcome struct {
 	compared *triage.Candidate
 	// asked is what the reference does with the same steps. It is nil if that is not known.
 	asked *inquiry.Answer
+	// strays are the crashes and reports with other signatures that parts of the steps have caused during the reduction.
+	strays []*outcome
 }
 
 const (

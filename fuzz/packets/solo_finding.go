@@ -101,6 +101,9 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 	ln.impatient = out.kind == triage.TargetHang
 	defer func() { ln.impatient = false }()
 	best := out
+	defer func() {
+		out.strays = slices.DeleteFunc(out.strays, func(o *outcome) bool { return triggerOnly || o.signature == best.signature })
+	}()
 	try := func(t trial) bool {
 		if ctx.Err() != nil {
 			return false
@@ -111,6 +114,11 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 		// The place of a crash varies after a hazard, which may have corrupted memory.
 		got.reduced = true
 		same := got.kind == out.kind && (got.signature == out.signature || got.lastHazards() != nil)
+		if got.signature != out.signature && (got.kind == triage.TargetCrash || got.report != "") {
+			stray := *got
+			stray.seed, stray.reduced = out.seed, false
+			out.strays = append(out.strays, &stray)
+		}
 		if err != nil || !same || !smaller && best != out {
 			return false
 		}

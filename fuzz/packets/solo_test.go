@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -34,6 +35,8 @@ type minimal struct {
 	fatal bus.Rule
 	// late puts the crash off until the link ends, so that PING is still answered, as by a server with a busy thread.
 	late bool
+	// alone, if set, names the crash if the fatal packet is the first that the server gets.
+	alone string
 }
 
 func (minimal) Identity() oracle.Identity { return oracle.Identity{Product: "minimal"} }
@@ -47,6 +50,7 @@ type minimalNode struct {
 	life           context.Context
 	end            context.CancelCauseFunc
 	wg             sync.WaitGroup
+	packets        atomic.Int32
 }
 
 func (d minimal) Start(context.Context, oracle.NodeSpec) (_ oracle.Node, err error) {
@@ -63,11 +67,15 @@ func (d minimal) Start(context.Context, oracle.NodeSpec) (_ oracle.Node, err err
 			if _, short := io.ReadFull(r, frame); err != nil || short != nil || size == 0 {
 				return
 			}
+			exit := &oracle.ExitError{Status: "signal: aborted", Crashed: true}
+			if n.packets.Add(1) == 1 {
+				exit.Cause = d.alone
+			}
 			if v := bus.Check(frame); v.Rule == d.fatal {
 				if d.late {
 					_, _ = io.Copy(io.Discard, r)
 				}
-				n.end(&oracle.ExitError{Status: "signal: aborted", Crashed: true})
+				n.end(exit)
 			} else if v.Action != bus.Accept {
 				return
 			}

@@ -103,6 +103,15 @@ func (s *steering) hit(out *outcome) {
 	}
 }
 
+// unseen counts the failures that a reduction has met on its way, and returns those with a new signature. Unless they are looked into,
+// they are filed at the end, without an input to ask the reference about.
+func (s *steering) unseen(strays []*outcome) []*outcome {
+	return slices.DeleteFunc(strays, func(out *outcome) bool {
+		s.hit(out)
+		return out.hit > 1
+	})
+}
+
 // announces reports whether a failure is the first with its signature to be shown.
 func (s *steering) announces(out *outcome) bool {
 	s.mu.Lock()
