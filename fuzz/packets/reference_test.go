@@ -389,6 +389,28 @@ func TestWaitAtTheTimeLimit(t *testing.T) {
 	}
 }
 
+// The time may run out in a wait for the reference, long after the target has crashed. That crash is still a failure of the episode.
+func TestCrashBeforeTheTimeLimit(t *testing.T) {
+	t.Parallel()
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	ln := openEngine(t, campaign.Env{Oracle: faketest.New(nil), Target: faketest.New(map[string]string{"GET FOO": "segv"})}, 1).lanes[0]
+	for _, s := range ln.sides {
+		if err := s.launch(t.Context(), "a"); err != nil {
+			t.Fatal(err)
+		}
+		s.quit = over.Done()
+	}
+	if f, _ := ln.explain(0, "", over.Err()); f != nil {
+		t.Errorf("before the crash: %+v", f)
+	}
+	_, _ = ln.sides[1].client.Do("GET", "foo")
+	<-ln.sides[1].node.Done()
+	if f, err := ln.explain(0, "", over.Err()); f == nil || f.kind != triage.TargetCrash {
+		t.Errorf("%+v, %v", f, err)
+	}
+}
+
 func TestPacketsOfAnUnfinishedEpisodeAreNotEqual(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()

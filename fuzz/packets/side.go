@@ -149,6 +149,15 @@ func (s *side) stop() {
 	}
 }
 
+// hasCrashed reports whether the node has ended without being stopped.
+func (s *side) hasCrashed() bool {
+	if s.node == nil {
+		return false
+	}
+	exit, ok := errors.AsType[*oracle.ExitError](client.Ended(s.node))
+	return ok && exit.Crashed
+}
+
 // closeLinks closes all links. From now on only links that the node dials under id are accepted.
 func (s *side) closeLinks(id bus.ID) {
 	s.mu.Lock()

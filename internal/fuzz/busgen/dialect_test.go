@@ -45,6 +45,31 @@ func TestEpisodesInValkeysDialect(t *testing.T) {
 	}
 }
 
+// Valkey may know a sender that the model has dropped. No compared packet forgets its own sender, and some still forget another actor.
+func TestNoSenderForgetsItselfInValkeysDialect(t *testing.T) {
+	ops, _ := framesOf(Options{Dialect: bus.Valkey}, 40)
+	var own, others int
+	for _, op := range ops {
+		p, err := bus.Valkey.Parse(op.Frame)
+		if err != nil || p.Light || !p.Type.Gossips() {
+			continue
+		}
+		ping := p.Body.(*bus.Ping)
+		for i, ext := range ping.Exts {
+			switch id, _, ok := ping.ExtForgotten(i); {
+			case !ok || ext.Type != bus.ExtForgotten || actorOf(id) < 0:
+			case id == p.Sender || actorOf(id) == op.Link.Actor:
+				own++
+			default:
+				others++
+			}
+		}
+	}
+	if own > 0 || others == 0 {
+		t.Errorf("%d packets forget their sender, and %d another actor", own, others)
+	}
+}
+
 func TestWhatDialectsShare(t *testing.T) {
 	for text, want := range map[[2]string]bool{
 		{"PING", "ext shardid a"}:     true,

@@ -2,7 +2,9 @@ package busgen
 
 import (
 	"bytes"
+	"encoding/binary"
 	"iter"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/loopback"
@@ -74,6 +76,9 @@ func (g *generator) bannedRule(l Link, b []byte, circumstances string) string {
 		if rule := g.Dialect.Check(frame).Rule; g.Dialect != bus.Redis && rule.Unsafe() && g.bans(rule.String()) {
 			return rule.String()
 		}
+		if g.Dialect != bus.Redis && !g.Solo && g.forgetsOwnSender(l, frame) {
+			return cluster.UnsafeForgetsItself.String()
+		}
 		frame = g.sched.forCore(frame)
 		for u := range g.sched.n.Foresee(tl.id, frame).All() {
 			name := u.String()
@@ -89,6 +94,35 @@ func (g *generator) bannedRule(l Link, b []byte, circumstances string) string {
 		}
 	}
 	return ""
+}
+
+// forgetsOwnSender reports whether a frame has an extension that forgets an actor who has sent on its link. The model follows Redis, so in
+// another dialect it may be wrong about whom the node knows, and about whose link this is. This hazard corrupts memory, which shows in
+// another way on each side, so it must not depend on that.
+func (g *generator) forgetsOwnSender(l Link, frame []byte) bool {
+	if !bus.View(frame).Whole() {
+		return false
+	}
+	for a, id := range ActorIDs {
+		sends := func(b []byte) bool { return bus.View(b).Whole() && bus.View(b).Sender() == id }
+		if forgets(frame[bus.HeaderLen:], id) &&
+			(a == l.Actor || sends(frame) || slices.ContainsFunc(g.e.Ops, func(op Op) bool { return op.Link == l && sends(op.Frame) })) {
+			return true
+		}
+	}
+	return false
+}
+
+// forgets reports whether a body has the bytes of an extension that forgets a node, wherever a parser may take its extensions to begin.
+func forgets(body []byte, id bus.ID) bool {
+	const typeBefore = 4 // the type and two unused bytes precede the payload
+	for {
+		before, after, found := bytes.Cut(body, id[:])
+		if n := len(before) - typeBefore; !found || n >= 0 && bus.ExtType(binary.BigEndian.Uint16(before[n:])) == bus.ExtForgotten {
+			return found
+		}
+		body = after
+	}
 }
 
 // idAsSlots holds back a packet whose slot bitmap contains the node's ID, which differs between the sides. That can happen after a
