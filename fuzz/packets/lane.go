@@ -8,16 +8,13 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
-	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -263,38 +260,6 @@ func (ln *lane) command(args []string) difference {
 	return difference{}
 }
 
-// health returns a crash or hang of either side, or nil.
-func (ln *lane) health(op int, note string) *failure {
-	crashed := [2]triage.Kind{triage.OracleCrash, triage.TargetCrash}
-	hang := [2]triage.Kind{triage.OracleHang, triage.TargetHang}
-	var errs [2]error
-	var wg sync.WaitGroup
-	for i, s := range ln.sides {
-		if !isClosed(s.quit) {
-			wg.Go(func() { errs[i] = client.Health(s.background(), s.node) }) // triage checks again with a longer timeout
-		} else if s.hasCrashed() { // the wait was interrupted, perhaps for the other side
-			errs[i] = client.Ended(s.node)
-		}
-	}
-	wg.Wait()
-	var failed [2]*failure
-	for i, s := range ln.sides {
-		err := errs[i]
-		if err == nil {
-			continue
-		}
-		f := &failure{hang[i], difference{text: fmt.Sprintf("%s: hang: %s", s.name, note), failed: failures.Hang}, op}
-		if errors.Is(err, client.ErrEnded) {
-			end := s.node.Err()
-			text := fmt.Sprintf("%s: crash: %v", s.name, cmp.Or(end, errors.New(note)))
-			f = &failure{crashed[i], difference{text: text, exit: crashName(end), failed: failures.Exit(end)}, op}
-		}
-		f.log, failed[i] = s.node.Log(), f
-		s.stop()
-	}
-	return ln.ofBoth(failed)
-}
-
 // settleTime is how long two states may take to converge.
 const settleTime = 2 * time.Second
 
@@ -329,22 +294,6 @@ func (ln *lane) judge(ctx context.Context, op int, open busgen.LinkSet, dials *[
 		d, last, err = ln.compareFacts()
 		return d, err
 	})
-}
-
-// corruption returns a sanitizer's report or a broken invariant of either side, or nil.
-func (ln *lane) corruption(op int) *failure {
-	var failed [2]*failure
-	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
-		s := ln.sides[i]
-		if report := crash.Survived(s.node); report != nil {
-			d := difference{text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log(), failed: failures.Logged(report.Key())}
-			s.stop() // a process reports each place once
-			failed[i] = &failure{kind, d, op}
-		} else if s.broken != nil {
-			failed[i] = &failure{kind, s.broke(": ", s.fold(s.broken.Error())), op}
-		}
-	}
-	return ln.ofBoth(failed)
 }
 
 // look compares the views in the middle of an episode.
