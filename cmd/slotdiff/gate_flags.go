@@ -30,7 +30,7 @@ func (g *gateFlags) updateFlag(f *pflag.FlagSet) {
 }
 
 func (g *gateFlags) pruneFlag(f *pflag.FlagSet) {
-	f.BoolVar(&g.Prune, "prune-baseline", false, "remove from the --baseline files what this run shows to be fixed")
+	f.BoolVar(&g.Prune, "prune-baseline", false, "remove fixed and spent entries from the --baseline files")
 }
 
 func (g *gateFlags) staleFlag(f *pflag.FlagSet) {
