@@ -121,6 +121,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	}
 	list = slices.Repeat(list, max(1, s.times))
 	out := s.begin(ctx, suite, list)
+	if builds.Target != "" && builds.Reference != "" {
+		out.Note("builds: " + builds.Target + " against " + builds.Reference)
+	}
 	if s.before != nil {
 		out.Note(s.before(ctx, suite))
 	}

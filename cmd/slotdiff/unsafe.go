@@ -70,7 +70,7 @@ func unsafeNote() string {
 	if err != nil {
 		return err.Error()
 	}
-	return fmt.Sprintf("left out: %d cases with packets and commands that break Redis; --profile unsafe sends them to the target alone", len(cases))
+	return fmt.Sprintf("%d unsafe cases are not part of this run, because they break Redis itself; --profile unsafe runs them on the target alone", len(cases))
 }
 
 // needNoOracle reports whether every case runs on the target alone or against its own expected blocks.

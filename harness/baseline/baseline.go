@@ -258,6 +258,9 @@ func (b *Baseline) Notes(fullRun bool) (out []string) {
 				"to narrow one, delete it and run --update-baseline",
 				d.File, count(len(wide), "wide entry accepts", "wide entries accept"), lines))
 		}
+		if b.once == "" && slices.ContainsFunc(d.Entries, func(e known.Difference) bool { return e.Once != "" }) {
+			out = append(out, d.File+": once= entries stay in force, because the reference's commit is unknown; give it with --new --base REV")
+		}
 		if n := d.Unreviewed(); n > 0 && b.file == "" {
 			out = append(out, fmt.Sprintf("%s: %s still marked new: %s", d.File, count(n, "entry is", "entries are"), howToReview))
 		}

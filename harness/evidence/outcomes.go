@@ -112,6 +112,9 @@ func faultTitle(d Difference) string {
 	case "corrupt":
 		key.Kind = "invariant"
 	}
+	if strings.HasPrefix(key.Subject, key.Kind+" ") { // as in "crash in f", of a report that names no signal
+		key.Kind = ""
+	}
 	key.After = ""
 	return strings.TrimSpace(key.String())
 }

@@ -28,7 +28,7 @@ const (
 // hints are the comments below the headings.
 var hints = map[string]string{
 	causekey.Crash.Title():   "# No entry accepts these. To leave a case out until it is fixed, remove the # from its line.",
-	causekey.Wording.Title(): "# This line would accept any sentence after the right error code:  ok | " + causekey.AnyWording + " | REASON",
+	causekey.Wording.Title(): "# To accept any wording of an error that has the right code, add:  ok | " + causekey.AnyWording + " | REASON",
 }
 
 // Add is [Update] for a file with sections. It puts each entry at the end of its section and each listing at the end of the file, which

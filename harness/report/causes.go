@@ -206,7 +206,7 @@ func advice(s *evidence.Summary, list []finding) string {
 		b.WriteString("slotdiff doctor shows what each missing feature would unlock. A baseline accepts one like a difference.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.fatal }) {
-		b.WriteString("To accept differences, run again with --baseline FILE --update-baseline, then review the new entries in FILE.\n")
+		b.WriteString("To accept differences, repeat this command with --baseline FILE --update-baseline, then review the new entries in FILE.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal && f.answeredLater() }) {
 		b.WriteString("The server answered after it seemed to hang. If it is only slow, wait longer for it, as with --slowdown 5.\n")

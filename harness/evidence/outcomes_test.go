@@ -1,0 +1,20 @@
+package evidence
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
+
+// The title of a fault says once what kind it is.
+func TestFaultTitle(t *testing.T) {
+	for subject, want := range map[string]string{
+		"signal 11 in getNodeByQuery": "crash signal 11 in getNodeByQuery",
+		"crash in getNodeByQuery":     "crash in getNodeByQuery",
+	} {
+		key := causekey.Key{Kind: causekey.TargetCrash, Subject: subject}
+		if got := faultTitle(Difference{Cause: key.String()}); got != want {
+			t.Errorf("%s: title %q, want %q", key, got, want)
+		}
+	}
+}
