@@ -32,12 +32,14 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// The test executable is also the server.
+// program is the server.
+var program string
+
 func TestMain(m *testing.M) {
-	if len(os.Args) == 4 && os.Args[1] == "faulty" {
-		serve(os.Args[2], os.Args[3])
-	}
-	os.Exit(m.Run())
+	var remove func()
+	program, remove = setuptest.CompileAlone("server_test.go")
+	defer remove()
+	m.Run()
 }
 
 // fuzzer is a real engine, with the place where a fault meets it.
@@ -132,11 +134,7 @@ func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	command := shellquote.Join(self, "faulty", setuptest.Write(t, filepath.Join(dir, "settings"), text))
+	command := shellquote.Join(program, "faulty", setuptest.Write(t, filepath.Join(dir, "settings"), text))
 	server, err := sides.OpenSpec(t.Context(), "--target", "cmd:"+command, func(string) {})
 	if err != nil {
 		t.Fatal(err)

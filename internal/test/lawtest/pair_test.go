@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,13 +44,9 @@ func TestMain(m *testing.M) {
 		check(topology.Commands{Login: []string{operator, "any"}}.Build(context.Background(), doc.Topology()))
 		return
 	}
-	dir, err := os.MkdirTemp("", "lawtest")
-	check(err)
-	defer os.RemoveAll(dir)
-	program = filepath.Join(dir, "build")
-	compile := exec.CommandContext(context.Background(), "go", "test", "-c", "-vet=off", "-ldflags=-s", "-o", program, "server_test.go")
-	compile.Stderr = os.Stderr
-	check(compile.Run())
+	var remove func()
+	program, remove = setuptest.CompileAlone("server_test.go")
+	defer remove()
 	setuptest.MostlyWaiting(m)
 }
 

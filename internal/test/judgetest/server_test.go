@@ -21,6 +21,13 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
+// This file alone is compiled into the server, which then starts several times as fast as an executable with the harness in it.
+func init() {
+	if len(os.Args) == 4 && os.Args[1] == "faulty" {
+		serve(os.Args[2], os.Args[3])
+	}
+}
+
 // kind is a kind of fault.
 type kind string
 
