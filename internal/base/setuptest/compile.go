@@ -8,18 +8,19 @@ import (
 	"path/filepath"
 )
 
-// CompileAlone compiles one test file of the current package into a program, which starts much faster than the whole test executable.
+// CompileAlone compiles some files of the current package into a program, which starts much faster than the whole test executable.
 // It is for TestMain, and panics if it fails.
-func CompileAlone(file string) (program string, remove func()) {
+func CompileAlone(files ...string) (program string, remove func()) {
 	dir, err := os.MkdirTemp("", "setuptest")
 	if err != nil {
 		panic(err)
 	}
 	program, remove = filepath.Join(dir, "server"), func() { _ = os.RemoveAll(dir) }
-	compile := exec.CommandContext(context.Background(), "go", "test", "-c", "-vet=off", "-ldflags=-s", "-o", program, file)
+	args := append([]string{"test", "-c", "-vet=off", "-ldflags=-s", "-o", program}, files...)
+	compile := exec.CommandContext(context.Background(), "go", args...)
 	if out, err := compile.CombinedOutput(); err != nil {
 		remove()
-		panic(fmt.Sprintf("compile %s: %v\n%s", file, err, out))
+		panic(fmt.Sprintf("compile %s: %v\n%s", files, err, out))
 	}
 	return program, remove
 }

@@ -37,7 +37,7 @@ var program string
 
 func TestMain(m *testing.M) {
 	var remove func()
-	program, remove = setuptest.CompileAlone("server_test.go")
+	program, remove = setuptest.CompileAlone("server_test.go", "faulty.go")
 	defer remove()
 	m.Run()
 }
