@@ -58,7 +58,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits},
 	}
 	testscript.Run(t, params)
-	// These wait for time limits, run campaigns, repeat crashes, or have doctor build a hundred clusters.
+	// These wait for time limits, run campaigns, repeat crashes, follow a project through many runs, or have doctor build a hundred clusters.
 	t.Run("slow", func(t *testing.T) {
 		longtest.Slow(t)
 		t.Parallel()
