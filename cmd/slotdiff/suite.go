@@ -87,6 +87,8 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	}
 	if base != nil && s.gate.New {
 		rules.Baseline.MadeAgainst(base.Commit, func(file string) []byte { return base.Read(ctx, file) })
+	} else {
+		rules.Baseline.MadeAgainst("", nil)
 	}
 	measured, end, err := s.untested.begin(ctx)
 	if err != nil {

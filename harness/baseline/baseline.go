@@ -37,6 +37,7 @@ type Baseline struct {
 	ofNode  *known.Differences   // for the bundled node
 	file    string               // receives new entries; empty unless the run updates a baseline
 	once    string               // see [Baseline.MadeAgainst]
+	noBase  bool                 // the run has no commit to spend entries by
 	offers  bool                 // see [Baseline.Offer]
 	pruned  bool                 // what is fixed has been removed from the user's files
 	onlyNew bool                 // see [Baseline.OnlyNew]
@@ -258,8 +259,8 @@ func (b *Baseline) Notes(fullRun bool) (out []string) {
 				"to narrow one, delete it and run --update-baseline",
 				d.File, count(len(wide), "wide entry accepts", "wide entries accept"), lines))
 		}
-		if b.once == "" && slices.ContainsFunc(d.Entries, func(e known.Difference) bool { return e.Once != "" }) {
-			out = append(out, d.File+": once= entries stay in force, because the reference's commit is unknown; give it with --new --base REV")
+		if b.noBase && slices.ContainsFunc(d.Entries, func(e known.Difference) bool { return e.Once != "" }) {
+			out = append(out, d.File+": once= entries stay in force; to spend them, name the reference's commit with --new --base REV")
 		}
 		if n := d.Unreviewed(); n > 0 && b.file == "" {
 			out = append(out, fmt.Sprintf("%s: %s still marked new: %s", d.File, count(n, "entry is", "entries are"), howToReview))

@@ -13,7 +13,11 @@ import (
 const defaultFile = "slotdiff-baseline.txt"
 
 // MadeAgainst says which commit the reference was built from, and how to read a file as it was then. New entries are then for one change.
+// An empty commit means that the run has none, which [Baseline.Notes] then reports.
 func (b *Baseline) MadeAgainst(commit string, read func(file string) []byte) {
+	if b.noBase = commit == ""; b.noBase {
+		return
+	}
 	b.once = fmt.Sprintf("%.12s", commit)
 	for _, d := range b.own {
 		if then, _ := known.Read(d.File, read(d.File)); then != nil { // what can be read of it counts
