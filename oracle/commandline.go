@@ -3,10 +3,11 @@ package oracle
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 
 	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // splitCommand splits a command line into words as a shell does, without expanding anything. If the only quotes and
@@ -29,7 +30,7 @@ func splitCommand(line string) ([]string, error) {
 	return fields, nil
 }
 
-var plainWord = regexp.MustCompile(`^[^\s'"\\]+$`)
+var plainWord = lazyre.New(`^[^\s'"\\]+$`)
 
 // joinCommand is the inverse of splitCommand. It quotes only what that function would otherwise split or unquote.
 func joinCommand(words []string) string {

@@ -14,10 +14,11 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Driver starts nodes of one product and version. It is safe for concurrent use.
@@ -217,7 +218,7 @@ func (e *StartError) Error() string {
 	})
 }
 
-var digits = regexp.MustCompile(`\d+`)
+var digits = lazyre.New(`\d+`)
 
 func (e *StartError) Unwrap() error { return e.Cause }
 

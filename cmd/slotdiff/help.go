@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -63,7 +63,7 @@ const helpTemplate = `{{with description .}}{{wrap .}}
 {{end}}{{if or .Runnable .HasSubCommands}}{{.UsageString}}{{end}}`
 
 // entry is a line of a table in a help text: indented, with a blank column between its two cells.
-var entry = regexp.MustCompile(`^( +\S.*? {2,})(\S.*)$`)
+var entry = lazyre.New(`^( +\S.*? {2,})(\S.*)$`)
 
 // wrap fills the paragraphs of a help text to the width of the terminal. A table entry that does not fit continues below its last cell.
 func wrap(text string) string {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -130,7 +130,7 @@ func (r *replayer) ofInput(file string) (*scenario.Case, error) {
 	return c, err
 }
 
-var oddInName = regexp.MustCompile(`[^\w-]+`)
+var oddInName = lazyre.New(`[^\w-]+`)
 
 func (r *replayer) saveInput(file string, input []byte) (*scenario.Case, error) {
 	name := filepath.Base(file)

@@ -2,7 +2,6 @@ package cases
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 )
 
@@ -37,18 +37,18 @@ func hazard(c *scenario.Case, reference bugs.Detectors) string {
 // endlessSample holds back a request for ten million random members or more, with repetition. Any server would use up its memory.
 const endlessSample = "endless-sample"
 
-var hugeSample = regexp.MustCompile(`(?i)\b(SRANDMEMBER|HRANDFIELD|ZRANDMEMBER) \S+ -\d{8}`)
+var hugeSample = lazyre.New(`(?i)\b(SRANDMEMBER|HRANDFIELD|ZRANDMEMBER) \S+ -\d{8}`)
 
 // movesDirectory holds back a change of the working directory. A server that cannot write there fails the checks of nodes.conf by design.
 const movesDirectory = "moves-directory"
 
-var setsDirectory = regexp.MustCompile(`(?i)\bCONFIG SET\b.* dir `)
+var setsDirectory = lazyre.New(`(?i)\bCONFIG SET\b.* dir `)
 
 // linkClosedByTimer holds back a packet for a node whose cluster-link-sendbuf-limit even an empty queue exceeds. Each tick of its timer
 // closes every link, before or after the packet.
 const linkClosedByTimer = "link-closed-by-timer"
 
-var setsLinkLimit = regexp.MustCompile(`(?i)\bcluster-link-sendbuf-limit[ =](\S+)`)
+var setsLinkLimit = lazyre.New(`(?i)\bcluster-link-sendbuf-limit[ =](\S+)`)
 
 func sendsUnderTinyLimit(c *scenario.Case) bool {
 	const emptyQueue = 48 // bytes

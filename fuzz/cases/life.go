@@ -10,17 +10,18 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // These settings give the empty nodes of a case what nodes have in production.
 
 // mentions reports whether a step from an index on matches a pattern.
-func (v *variant) mentions(from int, pattern *regexp.Regexp) bool {
+func (v *variant) mentions(from int, pattern *lazyre.Regexp) bool {
 	return slices.ContainsFunc(v.steps()[from:], func(st scenario.Step) bool { return pattern.MatchString(st.Text()) })
 }
 
 // forget removes the conditions that a setting makes false, from an index on. Such a wait then takes the answer at rest.
-func (v *variant) forget(from int, pattern *regexp.Regexp) {
+func (v *variant) forget(from int, pattern *lazyre.Regexp) {
 	for i := from; i < len(v.steps()); i++ {
 		if st := &v.steps()[i]; slices.ContainsFunc(slices.Concat(st.Input, st.Expect), pattern.MatchString) {
 			st.Expect = nil
@@ -38,7 +39,7 @@ func pipeline(conn string, lines ...string) []scenario.Step {
 const library = `#!lua name=life
 redis.register_function{function_name='alive', callback=function() return 1 end, flags={'no-writes'}}`
 
-var limitsClients = regexp.MustCompile(`maxclients`)
+var limitsClients = lazyre.New(`maxclients`)
 
 // addLibrary loads the same function library into every node, as a deployment does.
 func (v *variant) addLibrary() bool {
@@ -59,9 +60,9 @@ func (v *variant) addLibrary() bool {
 
 var (
 	// hindersLogin matches a step that manages users itself, or after which a node does not answer AUTH.
-	hindersLogin = regexp.MustCompile(`(?i)^pause |\b(ACL|AUTH2?|requirepass|masterauth|aclfile|maxclients)\b`)
+	hindersLogin = lazyre.New(`(?i)^pause |\b(ACL|AUTH2?|requirepass|masterauth|aclfile|maxclients)\b`)
 	// scriptsTransfer matches a step of a scripted master, replica or end of a migration, which expects certain commands in a certain order.
-	scriptsTransfer = regexp.MustCompile(`(?i)^\w+ listen| (P?SYNC|SYNCSLOTS)\b`)
+	scriptsTransfer = lazyre.New(`(?i)^\w+ listen| (P?SYNC|SYNCSLOTS)\b`)
 )
 
 // logIn makes clients and nodes authenticate as a user.
@@ -102,7 +103,7 @@ var types = [][2]string{
 	{"XADD %s 1-1 f v", "XRANGE %s - +"},
 }
 
-var countsKeys = regexp.MustCompile(`DBSIZE|COUNTKEYSINSLOT|INFO keyspace`)
+var countsKeys = lazyre.New(`DBSIZE|COUNTKEYSINSLOT|INFO keyspace`)
 
 // addTypes writes a key of each type, with an expiry time in the year 2286, into the slot that the case names last.
 func (v *variant) addTypes() bool {
@@ -150,7 +151,7 @@ func (v *variant) addSmallBuffers() bool {
 	return true
 }
 
-var showsOwnRole = regexp.MustCompile(`myself|cluster_(slots_|size|my_epoch)`)
+var showsOwnRole = lazyre.New(`myself|cluster_(slots_|size|my_epoch)`)
 
 // followPeer makes the node a replica of a puppet, so that what the case does to that puppet happens to its master.
 func (v *variant) followPeer() bool {
@@ -170,7 +171,7 @@ func (v *variant) followPeer() bool {
 }
 
 // seesReplica matches a step whose answer would depend on how far a replica has got, or that would hold the replica up.
-var seesReplica = regexp.MustCompile(`(?i)\b(CLUSTER (NODES|SHARDS|SLOTS?|LINKS|RESET|MEET|FORGET|(DEL|FLUSH)SLOTS\w*)|` +
+var seesReplica = lazyre.New(`(?i)\b(CLUSTER (NODES|SHARDS|SLOTS?|LINKS|RESET|MEET|FORGET|(DEL|FLUSH)SLOTS\w*)|` +
 	`INFO|ROLE|WAIT(AOF)? \d+|REPL\w*(OF|CONF|CATE)|P?SYNC\w*|DEBUG|CONFIG|CLIENT|SHUTDOWN|snapshot)\b`)
 
 // stableReads holds the commands that read keys and always give the same reply.
@@ -218,7 +219,7 @@ func (v *variant) mayBeSyncing() bool {
 		!strings.Contains(text, "master_link_status:up")
 }
 
-var endsSync = regexp.MustCompile(`^(kill|pause|cut) |FAILOVER (FORCE|TAKEOVER)`)
+var endsSync = lazyre.New(`^(kill|pause|cut) |FAILOVER (FORCE|TAKEOVER)`)
 
 // awaitSync waits until the node's replicas have the added keys, before the first step that may take their master away. Timers would
 // otherwise decide which keys survive.

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
@@ -28,7 +28,7 @@ type pool struct {
 }
 
 // readsPastMasks matches a script that returns what masks hide, such as a time or an amount of memory. Only its own case makes that exact.
-var readsPastMasks = regexp.MustCompile(`(?i)redis\.p?call\('(info', ?'(memory|stats)|time|cluster', ?'(nodes|info|links))'`)
+var readsPastMasks = lazyre.New(`(?i)redis\.p?call\('(info', ?'(memory|stats)|time|cluster', ?'(nodes|info|links))'`)
 
 // newPool collects the steps of cases, without those that need a missing feature.
 func newPool(cases []*scenario.Case, lacks feature.Set) *pool {

@@ -1,7 +1,6 @@
 package cases
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -10,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // maxNodes limits the nodes of a seed, because the traffic between more nodes depends on timing.
@@ -50,7 +50,7 @@ type seed struct {
 	hasRoles bool
 }
 
-var replicates = regexp.MustCompile(`myself,slave|CLUSTER REPLICATE `)
+var replicates = lazyre.New(`myself,slave|CLUSTER REPLICATE `)
 
 // leastTail is how many commands a tail needs to be worth mutating by itself.
 const leastTail = 2

@@ -2,7 +2,6 @@ package cases
 
 import (
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -164,7 +164,7 @@ var keyOfSlot = sync.OnceValue(func() (keys *[slot.Count]string) {
 })
 
 // namedSlot matches the first slot that a packet claims or a command changes.
-var namedSlot = regexp.MustCompile(`(?i)(?:slots=|SETSLOT |DELSLOTS(?:RANGE)? |IMPORT |SLOTSRANGE )(\d{1,5})\b`)
+var namedSlot = lazyre.New(`(?i)(?:slots=|SETSLOT |DELSLOTS(?:RANGE)? |IMPORT |SLOTSRANGE )(\d{1,5})\b`)
 
 // maxKeys is in how many slots a variant has keys.
 const maxKeys = 6
@@ -282,7 +282,7 @@ func (v *variant) addPause() bool {
 	return true
 }
 
-var notPaused = regexp.MustCompile(`^(wait |hold )?(CLUSTER|INFO|PING|DBSIZE|ROLE|GET|CONFIG|snapshot)\b`)
+var notPaused = lazyre.New(`^(wait |hold )?(CLUSTER|INFO|PING|DBSIZE|ROLE|GET|CONFIG|snapshot)\b`)
 
 // goesOnInPause reports whether a step ends although writes are paused.
 func (v *variant) goesOnInPause(st *runner.Reading) bool {

@@ -4,12 +4,12 @@ import (
 	_ "embed"
 	"fmt"
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -47,7 +47,7 @@ func newTransfer(r *rand.Rand) *transfer {
 
 func (t *transfer) add(steps ...scenario.Step) { t.steps = append(t.steps, steps...) }
 
-var placeholder = regexp.MustCompile(`@[a-z]`)
+var placeholder = lazyre.New(`@[a-z]`)
 
 // fill returns a line of writes.txt as a command, with counter in the place of @i.
 func (t *transfer) fill(line, counter string) string {

@@ -1,11 +1,11 @@
 package commands
 
-import "regexp"
+import "github.com/slotdiff/slotdiff/internal/base/lazyre"
 
 // folder maps the ids and ports of one side to names. It replaces only entire words, because the digits of a port may be part of a time.
 type folder map[string]string
 
-var words = regexp.MustCompile(`\w+`)
+var words = lazyre.New(`\w+`)
 
 func (f folder) replace(text string) string {
 	return words.ReplaceAllStringFunc(text, func(w string) string {

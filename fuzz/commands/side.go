@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	cluster "github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -203,7 +203,7 @@ func (s *side) do(args ...string) error {
 	return s.refusal(args, reply)
 }
 
-var unknownCommand = regexp.MustCompile(`(?i)(unknown|unsupported|unrecognized) (sub)?command|not (supported|implemented)|does not execute`)
+var unknownCommand = lazyre.New(`(?i)(unknown|unsupported|unrecognized) (sub)?command|not (supported|implemented)|does not execute`)
 
 // isUnknown reports whether a reply says that the server does not have the command.
 func isUnknown(v resp.Value) bool {

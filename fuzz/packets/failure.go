@@ -3,12 +3,12 @@ package packets
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -135,7 +135,7 @@ func (c contrast) fields() (names []string) {
 	return names
 }
 
-var linkName = regexp.MustCompile(`\b[pqru]/(out2?|in)\b`)
+var linkName = lazyre.New(`\b[pqru]/(out2?|in)\b`)
 
 // sameFailure reports whether two failures probably have the same cause.
 func sameFailure(a, b *failure) bool {

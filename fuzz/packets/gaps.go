@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
@@ -51,7 +51,7 @@ var surveyed = [][]string{
 	{"SSUBSCRIBE", "c"},
 }
 
-var unknownCommand = regexp.MustCompile(`(?i)unknown (\w+ )?(sub)?command|unsupported|not (yet )?(implemented|supported)|wrong number of arg|^NOPERM`)
+var unknownCommand = lazyre.New(`(?i)unknown (\w+ )?(sub)?command|unsupported|not (yet )?(implemented|supported)|wrong number of arg|^NOPERM`)
 
 // commandName returns a name such as "CLUSTER MEET" or "PSUBSCRIBE".
 func commandName(args []string) string {

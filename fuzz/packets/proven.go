@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -35,9 +35,9 @@ func (p *proven) add(side string, shapes []string) {
 }
 
 var (
-	hexID  = regexp.MustCompile(`[0-9a-z]{40}`)
-	number = regexp.MustCompile(`\d+`)
-	word   = regexp.MustCompile(`\b[a-z]{1,20}\b`)
+	hexID  = lazyre.New(`[0-9a-z]{40}`)
+	number = lazyre.New(`\d+`)
+	word   = lazyre.New(`\b[a-z]{1,20}\b`)
 )
 
 // shapes returns the features of a file without its numbers and IDs: the forms of addresses, each flag, and each line's combination of

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Ext is the extension of a saved finding.
@@ -46,8 +46,8 @@ func Save(ctx context.Context, s *sim.Schedule, fault sim.Fault, violation *sim.
 
 var (
 	// releasedHead is the comment by which a finding that names no engine is recognized.
-	releasedHead = regexp.MustCompile(`^# seed \d+, reduced from \d+ events to`)
-	faultLine    = regexp.MustCompile(`(?m)^# plant: (\S+)`)
+	releasedHead = lazyre.New(`^# seed \d+, reduced from \d+ events to`)
+	faultLine    = lazyre.New(`(?m)^# plant: (\S+)`)
 )
 
 // IsFinding reports whether a file is a schedule for the simulator, as fuzz schedule saves them. Those of fuzz cluster have the same

@@ -7,9 +7,10 @@ import (
 	"go/ast"
 	"go/token"
 	"maps"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Mutated are the directories and files in which a case should catch every small change: slot ownership, routing and saved state.
@@ -286,7 +287,7 @@ func (m *mutator) condition(e ast.Expr) {
 }
 
 // aboutTime matches comparisons of times and durations, in which no case could see a difference of one millisecond.
-var aboutTime = regexp.MustCompile(`\b(now|age|timeout|[a-z]+Time|[a-z]+Delay)\b`)
+var aboutTime = lazyre.New(`\b(now|age|timeout|[a-z]+Time|[a-z]+Delay)\b`)
 
 // other maps an operator to the kind of its mutant and its replacement.
 var other = map[token.Token][2]string{

@@ -2,7 +2,6 @@ package cause
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
@@ -81,7 +81,7 @@ func hasStrayReply(c *scenario.Case, step *verdict.Step, st *scenario.Step) bool
 }
 
 // endless matches the commands that the reference answers with more than one reply.
-var endless = regexp.MustCompile(`SUBSCRIBE$|^(MONITOR|P?SYNC)$`)
+var endless = lazyre.New(`SUBSCRIBE$|^(MONITOR|P?SYNC)$`)
 
 func stepsBefore(res *verdict.Result, step *verdict.Step) (out []*verdict.Step) {
 	for i := range res.Steps {
@@ -112,11 +112,11 @@ func missingBefore(c *scenario.Case, res *verdict.Result, st *scenario.Step, key
 
 var (
 	// ofConnection matches the commands that change how later ones on their connection are answered.
-	ofConnection = regexp.MustCompile(`^(READONLY|READWRITE|SELECT|HELLO|RESET|AUTH|MULTI|DISCARD|(UN)?WATCH|CLIENT .*)$`)
+	ofConnection = lazyre.New(`^(READONLY|READWRITE|SELECT|HELLO|RESET|AUTH|MULTI|DISCARD|(UN)?WATCH|CLIENT .*)$`)
 	// reaches matches the commands that others depend on although their reply is not +OK.
-	reaches = regexp.MustCompile(`SUBSCRIBE$|PUBLISH$|^(SCRIPT LOAD|FUNCTION LOAD|EXEC|send .*)$`)
+	reaches = lazyre.New(`SUBSCRIBE$|PUBLISH$|^(SCRIPT LOAD|FUNCTION LOAD|EXEC|send .*)$`)
 	// readsEveryKey matches the steps that show keys without naming them.
-	readsEveryKey = regexp.MustCompile(`DBSIZE|KEYS$|SCAN$|RANDOMKEY|KEYSINSLOT|EXEC$|^recv|snapshot (keys|state)`)
+	readsEveryKey = lazyre.New(`DBSIZE|KEYS$|SCAN$|RANDOMKEY|KEYSINSLOT|EXEC$|^recv|snapshot (keys|state)`)
 )
 
 // affects reports whether a step that the target did not execute would have changed the answer to a later one. misrouted says that the

@@ -1,10 +1,10 @@
 package cause
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -29,14 +29,14 @@ func headerDifference(key, want, got string) string {
 }
 
 // capability matches a flag that announces a capability. Flags without a name are newer than Redis 8.6.
-var capability = regexp.MustCompile(`^(extensions|0x[0-9a-f]+)$`)
+var capability = lazyre.New(`^(extensions|0x[0-9a-f]+)$`)
 
 // flagLists reports whether two words are lists of flags, as in a line of CLUSTER NODES.
 func flagLists(a, b string) bool {
 	return flagList.MatchString(a) && flagList.MatchString(b) && (strings.Contains(a, ",") || strings.Contains(b, ","))
 }
 
-var flagList = regexp.MustCompile(`^[a-z]+\??(,[a-z]+\??)*$`)
+var flagList = lazyre.New(`^[a-z]+\??(,[a-z]+\??)*$`)
 
 // flagDifference names the flags that got has in addition to want, and those that it lacks.
 func flagDifference(want, got string) string {

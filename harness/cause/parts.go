@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
@@ -208,14 +208,14 @@ func fingerprint(texts ...string) string {
 
 // varying matches what [Fold] leaves of paths, dates, durations and hexadecimal ports or addresses.
 var varying = []struct {
-	pattern *regexp.Regexp
+	pattern *lazyre.Regexp
 	with    string
 }{
-	{regexp.MustCompile(`(^|[\s=(\[:])(?:\.{0,2}/[^\s/,;:)\]]+){2,}/?`), "${1}PATH"},
-	{regexp.MustCompile(`\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(?:N )?(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) N`), "N"},
-	{regexp.MustCompile(`N:N?[0-9a-f]{1,4}\b`), "N:N"},
-	{regexp.MustCompile(`\bN[A-Za-z]{1,2}\d[0-9A-Za-z.]*`), "N"},
-	{regexp.MustCompile(`\bN(?:ns|us|µs|ms|s)\b`), "N"},
+	{lazyre.New(`(^|[\s=(\[:])(?:\.{0,2}/[^\s/,;:)\]]+){2,}/?`), "${1}PATH"},
+	{lazyre.New(`\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(?:N )?(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) N`), "N"},
+	{lazyre.New(`N:N?[0-9a-f]{1,4}\b`), "N:N"},
+	{lazyre.New(`\bN[A-Za-z]{1,2}\d[0-9A-Za-z.]*`), "N"},
+	{lazyre.New(`\bN(?:ns|us|µs|ms|s)\b`), "N"},
 }
 
 // Stable returns a key that is the same in every run and that fits into a baseline: it has no temporary paths, ports or times, no

@@ -2,10 +2,10 @@ package cause
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -81,7 +81,7 @@ func split(what string, want, got, refusals []string) []piece {
 
 // A node of Redis has no address until it meets a peer, and clients then use the one that they dialed. Naming it misroutes nothing.
 var (
-	namesHost = regexp.MustCompile(`^(host|field (ip|endpoint)) of`)
+	namesHost = lazyre.New(`^(host|field (ip|endpoint)) of`)
 	namedHost = causekey.Key{Kind: causekey.Divergence, Subject: causekey.AnyAddress, Got: "named before the node has met a peer"}
 )
 

@@ -3,19 +3,20 @@ package cause
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // This file names the parts of single lines: redirects and lines of words.
 
 var (
-	redirectLine = regexp.MustCompile(`^( *-(?:.* )?(?:MOVED|ASK)) (\S+) (\S+)(.*)$`)
-	foldedAddr   = regexp.MustCompile(`^\$\{?(\w+)\.addr\}?$`)
-	fieldName    = regexp.MustCompile(`^[A-Za-z][\w.|-]{0,63}$`)
+	redirectLine = lazyre.New(`^( *-(?:.* )?(?:MOVED|ASK)) (\S+) (\S+)(.*)$`)
+	foldedAddr   = lazyre.New(`^\$\{?(\w+)\.addr\}?$`)
+	fieldName    = lazyre.New(`^[A-Za-z][\w.|-]{0,63}$`)
 	// wordOrString matches a quoted string, which may contain spaces, or a word.
-	wordOrString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\S+`)
+	wordOrString = lazyre.New(`"(?:[^"\\]|\\.)*"|\S+`)
 )
 
 // maxLine is the longest line that is taken apart.

@@ -2,18 +2,18 @@ package cause
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
 // quotedRedirect matches a redirect with its slot and address, wherever in an error it is.
-var quotedRedirect = regexp.MustCompile(`\b(?:MOVED|ASK)\b(?: \S+){0,2}`)
+var quotedRedirect = lazyre.New(`\b(?:MOVED|ASK)\b(?: \S+){0,2}`)
 
 // sameError reports whether two lines are errors that a client cannot tell apart unless it reads their sentences: they have the same code,
 // and the same slot and address in any redirect that they hold.
@@ -57,7 +57,7 @@ func saysMissing(line string, phrases []string) bool {
 }
 
 // ofSyntax matches an error about the form of a call. One that calls anything else unknown, such as a node, refuses no option.
-var ofSyntax = regexp.MustCompile(`(?i)command|option|argument|parameter|syntax|supported|implemented`)
+var ofSyntax = lazyre.New(`(?i)command|option|argument|parameter|syntax|supported|implemented`)
 
 // errorText returns a line without its indentation, and without the quotes that the text form puts around unusual errors.
 func errorText(line string) string {

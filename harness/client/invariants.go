@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -63,7 +63,7 @@ func (c *Conn) denies(reply resp.Value) bool {
 
 // excusable matches the generic errors that a case can bring about: by renaming a command, or by limiting clients. Other states, such as
 // loading or a password, have error codes of their own.
-var excusable = regexp.MustCompile(`(?i)unknown|max number of clients`)
+var excusable = lazyre.New(`(?i)unknown|max number of clients`)
 
 var errRefused = errors.New("the server has refused a query")
 

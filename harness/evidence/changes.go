@@ -3,13 +3,13 @@ package evidence
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -54,7 +54,7 @@ func (s *Summary) survey() survey {
 	return out
 }
 
-var quotesCommand = regexp.MustCompile(`unknown command '([^']+)'`)
+var quotesCommand = lazyre.New(`unknown command '([^']+)'`)
 
 // OneSided returns the command that only one side knows, if that is the difference. In a pipeline, only the error says which it is.
 func (d *Difference) OneSided() string {
@@ -68,7 +68,7 @@ func (d *Difference) OneSided() string {
 	return ""
 }
 
-var arityLine = regexp.MustCompile(`^\W*(\w+)\.arity:(-?\d+)`)
+var arityLine = lazyre.New(`^\W*(\w+)\.arity:(-?\d+)`)
 
 // inTable returns the command that only one side knows, or to which the sides give different numbers of arguments.
 func (d *Difference) inTable() string {
@@ -116,7 +116,7 @@ func (all survey) gain(h *Hit) string {
 }
 
 // commonError matches the errors that many checks give.
-var commonError = regexp.MustCompile(`syntax error$|not an integer|not a valid|out of range|no such key|unknown command`)
+var commonError = lazyre.New(`syntax error$|not an integer|not a valid|out of range|no such key|unknown command`)
 
 // checks names the checks that refuse a hit's request in the old and in the new release. A name is empty unless the error shows which
 // check it is.
@@ -185,14 +185,14 @@ func (h *Hit) changeMarks(id string, all survey) []string {
 }
 
 // family matches the first two words of a longer name.
-var family = regexp.MustCompile(`^[a-z]+[-_][a-z]+[-_]`)
+var family = lazyre.New(`^[a-z]+[-_][a-z]+[-_]`)
 
 // fieldMark returns the mark of the first field in a line or a list, which it shares with the others of its family.
 func fieldMark(text string) string {
 	return "the field " + cmp.Or(family.FindString(text), text[:strings.IndexAny(text+",", ",:")])
 }
 
-var wholeTable = regexp.MustCompile(`^COMMAND( COUNT| DOCS| INFO| LIST)?$`)
+var wholeTable = lazyre.New(`^COMMAND( COUNT| DOCS| INFO| LIST)?$`)
 
 // ofTable reports whether a hit is in the list of all commands, and not in the entry of one that both releases have.
 func (h *Hit) ofTable() bool {
@@ -217,7 +217,7 @@ func (h *Hit) stateMarks(id string) []string {
 }
 
 // whose matches numbers and the names of nodes. It leaves "port" of "$a.port".
-var whose = regexp.MustCompile(`\$\w+\.|\b[0-9a-f]{40}\b|-?[0-9]+`)
+var whose = lazyre.New(`\$\w+\.|\b[0-9a-f]{40}\b|-?[0-9]+`)
 
 // edit names the words that a line has lost and gained. It is empty if only numbers and nodes differ.
 func (h *Hit) edit() string {
@@ -230,7 +230,7 @@ func (h *Hit) edit() string {
 }
 
 // compound matches the name of a field, a flag or a directive, which is too particular to show by chance.
-var compound = regexp.MustCompile(`[a-z]{2,}([-_][a-z]{2,})+`)
+var compound = lazyre.New(`[a-z]{2,}([-_][a-z]{2,})+`)
 
 // nameMarks returns a mark for each such name that only one answer has in the part that a hit is about. An error only quotes names.
 func (h *Hit) nameMarks() (marks []string) {
@@ -261,7 +261,7 @@ func runsScript(command string) bool {
 	return strings.HasPrefix(command, "EVAL") || strings.HasPrefix(command, "FCALL")
 }
 
-var callsCluster = regexp.MustCompile(`(?i)redis\.call\('cluster', '([\w-]+)'`)
+var callsCluster = lazyre.New(`(?i)redis\.call\('cluster', '([\w-]+)'`)
 
 // Calls returns the subcommand of CLUSTER that a hit's script calls, if there is just one. It is empty for any other step.
 func (h *Hit) Calls() string {

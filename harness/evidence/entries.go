@@ -3,12 +3,12 @@ package evidence
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -218,7 +218,7 @@ func (e Hits) Options() (out []string) {
 }
 
 // particular matches the numbers and names in which two hits of one fault differ.
-var particular = regexp.MustCompile(`\$[\w.]+|\b[0-9a-f]{40}\b|[0-9]+`)
+var particular = lazyre.New(`\$[\w.]+|\b[0-9a-f]{40}\b|[0-9]+`)
 
 // Others returns a hit for each further thing that the entry stands for: another command, or other words in an answer.
 func (e Hits) Others() (out []Hit) {

@@ -3,10 +3,11 @@ package evidence
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime/debug"
 	"strings"
 	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // module is this module's path, and tool is the directory of its main command.
@@ -34,7 +35,7 @@ var Program = sync.OnceValue(func() string {
 })
 
 // goRun matches the paths where go run puts a program: a temporary build directory, or Go's build cache.
-var goRun = regexp.MustCompile(`/go-build[0-9]+/b[0-9]+/exe/[^/]+$|/[0-9a-f]{2}/[0-9a-f]{64}-d/[^/]+$`)
+var goRun = lazyre.New(`/go-build[0-9]+/b[0-9]+/exe/[^/]+$|/[0-9a-f]{2}/[0-9a-f]{64}-d/[^/]+$`)
 
 // program infers how a process was started from its argv[0], executable, working directory and module version.
 func program(argv0, exe, workDir, version string) string {

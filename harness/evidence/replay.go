@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -54,9 +54,9 @@ func Absolute(file string) string {
 	return filepath.ToSlash(file)
 }
 
-var aroundCase = regexp.MustCompile(`^(.*? (?:replay|control) ).*?( --mode .*)$`)
+var aroundCase = lazyre.New(`^(.*? (?:replay|control) ).*?( --mode .*)$`)
 
-var aroundSchedule = regexp.MustCompile(`^(.*? (?:--)?replay ).*?\.schedule'?( .*|)$`)
+var aroundSchedule = lazyre.New(`^(.*? (?:--)?replay ).*?\.schedule'?( .*|)$`)
 
 // WithCase returns a line of [ReplayCommand], or one that replays a schedule, with another file in it. Any other line is returned as it is.
 func WithCase(line, name string) string {

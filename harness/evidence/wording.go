@@ -3,12 +3,12 @@ package evidence
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -65,7 +65,7 @@ func (d *Difference) dataType() string {
 	return ""
 }
 
-var quoted = regexp.MustCompile(`'[^']*'`)
+var quoted = lazyre.New(`'[^']*'`)
 
 // rewording names the edit between two sentences. It is empty if only names and numbers differ. The place in a script, which ends the
 // sentence, counts only if the rest is the same.

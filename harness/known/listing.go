@@ -5,11 +5,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -50,9 +50,9 @@ const (
 	blockWord   = "cases"
 )
 
-var blockID = regexp.MustCompile(`^[0-9a-f]{6}$`)
+var blockID = lazyre.New(`^[0-9a-f]{6}$`)
 
-var stepWord = regexp.MustCompile(`^([0-9a-f]{6})(?:=([0-9a-f]{8}))?$`)
+var stepWord = lazyre.New(`^([0-9a-f]{6})(?:=([0-9a-f]{8}))?$`)
 
 // listedName makes "./a.case" and "a.case" one name.
 func listedName(name string) string { return strings.TrimPrefix(name, "./") }

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
@@ -93,7 +93,7 @@ type reader struct {
 }
 
 // bar separates the fields of a line.
-var bar = regexp.MustCompile(`[ \t]\|[ \t]`)
+var bar = lazyre.New(`[ \t]\|[ \t]`)
 
 func (d *reader) read(n int, line string) error {
 	words := strings.Fields(line)

@@ -10,10 +10,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // File is the ledger's name in the directory of a node.
@@ -69,7 +70,7 @@ func Parse(text []byte) ([]Record, error) {
 	return out, nil
 }
 
-var decision = regexp.MustCompile(`hardened mode, decision (\d+):`)
+var decision = lazyre.New(`hardened mode, decision (\d+):`)
 
 // Whole is the old name of [CheckComplete].
 //

@@ -3,8 +3,9 @@ package loopback
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // hosts maps each command that makes a server dial to the index of its host argument.
@@ -93,10 +94,10 @@ func lower(word string) string {
 }
 
 // dialing matches the words in a script that are followed by a host, and captures the host if it is a string literal.
-var dialing = regexp.MustCompile(`(?i)["'](meet|migrate|replicaof|slaveof|[a-z-]+-announce-ip|bind-source-addr)["']\s*,\s*(?:"([^"]*)"|'([^']*)'|\S)`)
+var dialing = lazyre.New(`(?i)["'](meet|migrate|replicaof|slaveof|[a-z-]+-announce-ip|bind-source-addr)["']\s*,\s*(?:"([^"]*)"|'([^']*)'|\S)`)
 
 // calling matches a call whose command name is not a literal.
-var calling = regexp.MustCompile(`call\s*\(\s*[^"'\s]`)
+var calling = lazyre.New(`call\s*\(\s*[^"'\s]`)
 
 // script checks the calls of a script, which is one of args. If it can call a command that its arguments name, they are checked as
 // commands.

@@ -1,9 +1,10 @@
 package mask
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 const (
@@ -134,8 +135,8 @@ const (
 )
 
 var (
-	moduleLine = regexp.MustCompile(`^\| module:name=[^,]+,ver=\d+(,|$)`)
-	tlsRefusal = regexp.MustCompile(`^refused to start( at tls-(cluster|replication) yes` +
+	moduleLine = lazyre.New(`^\| module:name=[^,]+,ver=\d+(,|$)`)
+	tlsRefusal = lazyre.New(`^refused to start( at tls-(cluster|replication) yes` +
 		`|\nFailed to configure TLS\. Check logs for more info\.|\nFailed finding TLS support\.)$`)
 )
 
@@ -153,13 +154,13 @@ func Expected(ctx Context, lines []string) []string {
 
 // replaceText replaces every text line that matches pattern from start to end.
 func replaceText(pattern, template string) func([]string) []string {
-	re := regexp.MustCompile(`^(?:` + pattern + `)$`)
+	re := lazyre.New(`^(?:` + pattern + `)$`)
 	return eachText(func(text string) string { return re.ReplaceAllString(text, template) })
 }
 
 // memberString hides the string under a key of a reply if it matches pattern.
 func memberString(key, pattern, placeholder string) func([]string) []string {
-	re := regexp.MustCompile(`^"(?:` + pattern + `)"$`)
+	re := lazyre.New(`^"(?:` + pattern + `)"$`)
 	return eachTree(func(reply *block) {
 		if v := reply.member(key); v != nil && re.MatchString(v.head()) {
 			v.replace(`"` + placeholder + `"`)

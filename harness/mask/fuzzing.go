@@ -1,10 +1,11 @@
 package mask
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // clockSlack is how many seconds later one side may run a command than the other.
@@ -170,4 +171,4 @@ func hideStreamTimes(b *block) {
 }
 
 // busCounter matches the lines of CLUSTER INFO that count packets, and those in which Valkey counts their bytes.
-var busCounter = regexp.MustCompile(`cluster_stats_(messages|(\w+_)?bytes)_`)
+var busCounter = lazyre.New(`cluster_stats_(messages|(\w+_)?bytes)_`)

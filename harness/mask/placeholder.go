@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Placeholders mask one step only. They appear in its expected block, in place of what varies.
@@ -60,7 +62,7 @@ func Generalize(answers [][]string) []string {
 	return out
 }
 
-var token = regexp.MustCompile(Number + `|` + Any + `|[[:alnum:]]+|.`)
+var token = lazyre.New(Number + `|` + Any + `|[[:alnum:]]+|.`)
 
 func generalizeLine(a, b string) string {
 	x, y := token.FindAllString(a, -1), token.FindAllString(b, -1)

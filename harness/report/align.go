@@ -1,11 +1,11 @@
 package report
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/sergi/go-diff/diffmatchpatch"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -128,7 +128,7 @@ func marks(want, got string) (a, b []Span) {
 }
 
 // word matches the unit of comparison: a run of letters and digits, or any other single character.
-var word = regexp.MustCompile(`\\x[0-9a-f]{2}|[\pL\pN_$.]+|(?s:.)`)
+var word = lazyre.New(`\\x[0-9a-f]{2}|[\pL\pN_$.]+|(?s:.)`)
 
 // tokens encodes each word as one rune, because go-diff compares runes.
 type tokens struct {

@@ -2,11 +2,11 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
@@ -26,7 +26,7 @@ func casesWith(s *evidence.Summary, causes []string) (n int) {
 }
 
 // keyword matches an option of a command.
-var keyword = regexp.MustCompile(`^[A-Z]{2,}$`)
+var keyword = lazyre.New(`^[A-Z]{2,}$`)
 
 // member names what shows a hit: the command, with its first option if that follows an argument, as in "SORT STORE".
 func member(h evidence.Hit) string {

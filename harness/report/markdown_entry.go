@@ -3,12 +3,12 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/slot"
@@ -231,7 +231,7 @@ func reconfigures(steps []evidence.Brief) bool {
 	})
 }
 
-var setKey = regexp.MustCompile(`(CONFIG )?\bSET ([\w{}:.-]+) `)
+var setKey = lazyre.New(`(CONFIG )?\bSET ([\w{}:.-]+) `)
 
 // withSlots adds the slots of the keys that a transcript sets, which no reader can work out.
 func withSlots(lines []string) []string {

@@ -1,14 +1,14 @@
 package report
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // packetLine matches the first line of a packet's text form.
-var packetLine = regexp.MustCompile(`^[A-Z_]+[0-9]* sender=`)
+var packetLine = lazyre.New(`^[A-Z_]+[0-9]* sender=`)
 
 // isPacket reports whether an answer is the text form of a packet.
 func isPacket(lines []string) bool { return len(lines) > 0 && packetLine.MatchString(lines[0]) }

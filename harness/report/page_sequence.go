@@ -2,11 +2,11 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // sequence is the sequence diagram of a case, up to the difference. Each actor has a lane, and each message is a labeled arrow between
@@ -122,10 +122,10 @@ func (d *drawing) phase(p *evidence.Phase) {
 }
 
 // within matches the timeout of a step, which the diagram omits.
-var within = regexp.MustCompile(` within=\S+`)
+var within = lazyre.New(` within=\S+`)
 
 // sentBy extracts the sender from the first line of a packet's text form.
-var sentBy = regexp.MustCompile(`^[A-Z_]+[0-9]* sender=\$(\w+)\.`)
+var sentBy = lazyre.New(`^[A-Z_]+[0-9]* sender=\$(\w+)\.`)
 
 // step draws one step. An unknown step becomes a mark on the client's lane.
 func (d *drawing) step(text string, e event) {

@@ -2,13 +2,13 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/payload"
@@ -17,11 +17,11 @@ import (
 )
 
 var (
-	quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	nodeID = regexp.MustCompile(`\b[0-9a-f]{40}\b`)
+	quoted = lazyre.New(`"(?:[^"\\]|\\.)*"`)
+	nodeID = lazyre.New(`\b[0-9a-f]{40}\b`)
 	// otherFlags matches node flags that end in bits for which Redis has no name.
-	otherFlags = regexp.MustCompile(`\bflags=(?:\w+,)*0x([0-9a-f]{1,4})\b`)
-	mflags     = regexp.MustCompile(`\bmflags=(0[1-9a-f]|[1-9a-f][0-9a-f])0000\b`)
+	otherFlags = lazyre.New(`\bflags=(?:\w+,)*0x([0-9a-f]{1,4})\b`)
+	mflags     = lazyre.New(`\bmflags=(0[1-9a-f]|[1-9a-f][0-9a-f])0000\b`)
 )
 
 // readable decodes the payloads and flags in a text, and shortens its node ids.

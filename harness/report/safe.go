@@ -2,14 +2,14 @@ package report
 
 import (
 	"io"
-	"regexp"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // styleCode matches the escape sequences that set colors and weights.
-var styleCode = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+var styleCode = lazyre.New(`\x1b\[[0-9;]*m`)
 
 // styledOnly escapes every control character but newlines and styles. It backs up the callers, which escape a server's text themselves.
 func styledOnly(s string) string {

@@ -2,11 +2,11 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -138,7 +138,7 @@ func Untested(s *evidence.Summary) (lines []string) {
 }
 
 // longRanges matches a list of more than two ranges of lines.
-var longRanges = regexp.MustCompile(`(:[0-9-]+,[0-9-]+)(,[0-9-]+)+`)
+var longRanges = lazyre.New(`(:[0-9-]+,[0-9-]+)(,[0-9-]+)+`)
 
 // untestedInShort returns the Markdown of the urgent parts, and of the others that have something to name.
 func untestedInShort(s *evidence.Summary) (urgent, more []string) {

@@ -2,11 +2,11 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -17,7 +17,7 @@ import (
 const maxBlockers = 3
 
 // formsClusters matches the commands without which a client such as redis-cli cannot form a cluster or migrate a slot.
-var formsClusters = regexp.MustCompile(`^CLUSTER (ADDSLOTS|ADDSLOTSRANGE|MEET|REPLICATE|SETSLOT)$`)
+var formsClusters = lazyre.New(`^CLUSTER (ADDSLOTS|ADDSLOTSRANGE|MEET|REPLICATE|SETSLOT)$`)
 
 // leadWithWorst moves up, behind the crashes, what stops clients and then the set-ups that keep most cases from running. A set-up in
 // which one of [formsClusters] is refused does both, so it precedes those that stop only cases.
@@ -66,7 +66,7 @@ func (f *finding) blocks() (worst evidence.Hit, most int) {
 	return worst, most
 }
 
-var digits = regexp.MustCompile(`[0-9]+`)
+var digits = lazyre.New(`[0-9]+`)
 
 // lastWords returns what the title of a refused start quotes from the server's log, or else the title.
 func lastWords(title string) string {

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // OverridesFile is the one file of a set that people write. Each line takes the answer to one step out of the comparison. It has the case
@@ -26,7 +26,7 @@ type Override struct {
 	Reason       string
 }
 
-var overrideLine = regexp.MustCompile(`^(\S.*?) +([0-9a-f]{12}) *\| *step +([1-9]\d{0,8}) *\| *(\S.*)$`)
+var overrideLine = lazyre.New(`^(\S.*?) +([0-9a-f]{12}) *\| *step +([1-9]\d{0,8}) *\| *(\S.*)$`)
 
 // readOverrides reads the overrides of the set that has this name, if there are any.
 func readOverrides(fsys fs.FS, name string) (out []Override, err error) {

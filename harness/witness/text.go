@@ -6,12 +6,12 @@ import (
 	"io/fs"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 )
 
@@ -195,10 +195,10 @@ func (s *Set) parse(src string) error {
 	return nil
 }
 
-var endLine = regexp.MustCompile(`^end +([1-9]\d{0,8}) +(lacks|varies|fails) +(\S.*)$`)
+var endLine = lazyre.New(`^end +([1-9]\d{0,8}) +(lacks|varies|fails) +(\S.*)$`)
 
 // unchanged matches an edit that keeps some lines as recorded.
-var unchanged = regexp.MustCompile(`^=(\d+)\s*$`)
+var unchanged = lazyre.New(`^=(\d+)\s*$`)
 
 // edits encodes an answer as changes to the recorded one, line by line.
 func edits(recorded, answer []string) (out []string) {

@@ -7,12 +7,12 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/containerd/errdefs"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -69,9 +69,9 @@ func (d *Driver) learnRedis(ctx context.Context) (info probe.Info, err error) {
 }
 
 var (
-	redisProgram = regexp.MustCompile(`(^|[ /])(redis|valkey)-server( |$)`)
+	redisProgram = lazyre.New(`(^|[ /])(redis|valkey)-server( |$)`)
 	// noProgram matches what a base image runs.
-	noProgram = regexp.MustCompile(`^(/bin/)?(bash|sh|)$`)
+	noProgram = lazyre.New(`^(/bin/)?(bash|sh|)$`)
 )
 
 // entries returns the paths at which an image may have Redis or Valkey. A server can re-execute itself only if it was started by its full

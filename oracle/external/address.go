@@ -8,13 +8,13 @@ import (
 	"math"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -124,7 +124,7 @@ func countKeys(ctx context.Context, a netip.AddrPort) (keys int64, err error) {
 	return 0, errors.New("it answers neither DBSIZE nor KEYS")
 }
 
-var keyspaceLine = regexp.MustCompile(`(?m)^db\d+:keys=(\d{1,15})`)
+var keyspaceLine = lazyre.New(`(?m)^db\d+:keys=(\d{1,15})`)
 
 // Identity implements oracle.Driver.
 func (d *Addresses) Identity() oracle.Identity { return d.id }
@@ -225,7 +225,7 @@ func (n *node) prepare(ctx context.Context, spec oracle.NodeSpec) error {
 }
 
 // ownBusPort captures the port after the "@" in the myself line of CLUSTER NODES.
-var ownBusPort = regexp.MustCompile(`(?m)^\S+ +[^\s@]*@(\d+)\S* +\S*\bmyself\b`)
+var ownBusPort = lazyre.New(`(?m)^\S+ +[^\s@]*@(\d+)\S* +\S*\bmyself\b`)
 
 // busPort returns the bus port that a server reports. If there is none, it returns the usual one, although the server may not listen there.
 func busPort(nodes string, client uint16) uint16 {

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 )
@@ -138,7 +138,7 @@ func wipe(ctx context.Context, c *redis.Conn) error {
 }
 
 // lacksCommand matches the errors of a server that does not have a command. Any other error means that the command failed.
-var lacksCommand = regexp.MustCompile(
+var lacksCommand = lazyre.New(
 	`(?i)unknown|unsupported|not (supported|implemented|allowed)|disabled|invalid|syntax|wrong number|^NOPERM`,
 )
 

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -151,7 +151,7 @@ func parseInfo(text, name string) (Info, error) {
 }
 
 // versionPrefix matches what precedes the numbers of a version such as "df-v1.40.0".
-var versionPrefix = regexp.MustCompile(`^(?:\w+-)?v(\d)`)
+var versionPrefix = lazyre.New(`^(?:\w+-)?v(\d)`)
 
 // components are the names in fields NAME_version that say what a server is built with or compatible with.
 var components = strings.Fields(`redis valkey gcc clang msvc rust rustc go golang java jvm jdk python node dotnet runtime compiler os kernel

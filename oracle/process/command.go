@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -15,6 +14,7 @@ import (
 	"github.com/kballard/go-shellquote"
 
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 )
@@ -33,7 +33,7 @@ type command struct {
 	name    string   // the product's name if the server gives none
 }
 
-var assignment = regexp.MustCompile(`^[A-Za-z_]\w*=`)
+var assignment = lazyre.New(`^[A-Za-z_]\w*=`)
 
 func newCommand(words, env []string) (*command, error) {
 	here, err := os.Getwd()
@@ -86,7 +86,7 @@ func findProgram(name string) (string, error) {
 	return "", fmt.Errorf("%s: %w", name, errors.Unwrap(statErr))
 }
 
-var interpreter = regexp.MustCompile(`^(env|exec|(ba|da|z)?sh|python[\d.]*|node|ruby|perl|java|dotnet)$`)
+var interpreter = lazyre.New(`^(env|exec|(ba|da|z)?sh|python[\d.]*|node|ruby|perl|java|dotnet)$`)
 
 // programName is the name of the program, or of the script that it interprets.
 func programName(argv []string) string {
@@ -103,11 +103,11 @@ func programName(argv []string) string {
 
 var (
 	// searchPath matches the variables that hold lists of directories.
-	searchPath = regexp.MustCompile(`^\w*PATH=`)
+	searchPath = lazyre.New(`^\w*PATH=`)
 	// dotPath matches a path such as ./server in a script for sh -c.
-	dotPath = regexp.MustCompile(`(^|[\s=;&|(])\.\.?/[^\s;&|()<>'"]*`)
+	dotPath = lazyre.New(`(^|[\s=;&|(])\.\.?/[^\s;&|()<>'"]*`)
 	// nodeFile matches the files that a server writes. Each node needs its own.
-	nodeFile = regexp.MustCompile(`^nodes.*\.conf$|\.(rdb|aof|db|log|pid)$`)
+	nodeFile = lazyre.New(`^nodes.*\.conf$|\.(rdb|aof|db|log|pid)$`)
 )
 
 // resolvePaths makes the relative paths of existing files work from another directory. A word without a slash may also be a
@@ -208,7 +208,7 @@ func explainSpawn(err error) error {
 	return err
 }
 
-var missingFile = regexp.MustCompile(`(?i)no such file|not found|cannot find|could not find|no module named`)
+var missingFile = lazyre.New(`(?i)no such file|not found|cannot find|could not find|no module named`)
 
 // hint returns advice for a command that exited with the given output at its first start, or "". words is the line as the
 // user wrote it.

@@ -14,11 +14,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -103,7 +103,7 @@ func At(ctx context.Context, path string) (*Server, error) {
 
 // versionLine matches what --version prints: "Redis server v=8.6.3 sha=...",
 // "Valkey server v=9.1.2 sha=...".
-var versionLine = regexp.MustCompile(`(?m)^(\w+) server v=(\d+(?:\.\d+)+)`)
+var versionLine = lazyre.New(`(?m)^(\w+) server v=(\d+(?:\.\d+)+)`)
 
 func askVersion(ctx context.Context, argv []string) (product, version string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)

@@ -3,9 +3,10 @@ package hexdump
 import (
 	"bytes"
 	"encoding/hex"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // dump is a text whose lines begin with offsets.
@@ -23,13 +24,13 @@ type dumpLine struct {
 }
 
 var (
-	colonOffset = regexp.MustCompile(`^(\s*)(?:0[xX])?([0-9a-fA-F]{3,16}):(?:\s+(.*))?$`)
-	bareOffset  = regexp.MustCompile(`^(\s*)([0-9a-fA-F]{4,16})(?:\s+(.*))?$`)
+	colonOffset = lazyre.New(`^(\s*)(?:0[xX])?([0-9a-fA-F]{3,16}):(?:\s+(.*))?$`)
+	bareOffset  = lazyre.New(`^(\s*)([0-9a-fA-F]{4,16})(?:\s+(.*))?$`)
 )
 
 // findDump returns the dump in a text, or nil if there is none. It ignores other lines in between, such as tcpdump's summaries.
 func findDump(lines []string) *dump {
-	for _, form := range []*regexp.Regexp{colonOffset, bareOffset} {
+	for _, form := range []*lazyre.Regexp{colonOffset, bareOffset} {
 		d := &dump{weak: form == bareOffset}
 		for i, l := range lines {
 			l = strings.TrimRight(l, " \t")

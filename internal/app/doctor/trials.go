@@ -5,13 +5,13 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -27,8 +27,8 @@ type trials struct {
 
 var (
 	// particular matches what differs between two runs in a line of a server's log.
-	particular = regexp.MustCompile(`\b[0-9a-f]{40}\b|[0-9]{2,}`)
-	timedOut   = regexp.MustCompile(`^hang at |says "nothing"|no reply|timeout$|timed out`)
+	particular = lazyre.New(`\b[0-9a-f]{40}\b|[0-9]{2,}`)
+	timedOut   = lazyre.New(`^hang at |says "nothing"|no reply|timeout$|timed out`)
 )
 
 // try builds one set-up of each kind, the simplest. One that fails is tried again, so that a race does not decide, and with more patience

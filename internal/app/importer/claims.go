@@ -1,11 +1,11 @@
 package importer
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/app/reported"
 	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // claim is what one reply says about the cluster at that time.
@@ -42,7 +42,7 @@ func newWitness(d *directory) *witness {
 }
 
 // beforeRouting matches the errors that a node gives whether or not it has the slot.
-var beforeRouting = regexp.MustCompile(`^(NOAUTH|NOPERM|CROSSSLOT|LOADING|MASTERDOWN|ERR (unknown|wrong number|Can't execute))`)
+var beforeRouting = lazyre.New(`^(NOAUTH|NOPERM|CROSSSLOT|LOADING|MASTERDOWN|ERR (unknown|wrong number|Can't execute))`)
 
 // claim returns what an action says. Its kind is zero if that is nothing.
 func (w *witness) claim(a *session.Action) claim {
@@ -121,7 +121,7 @@ func connectionWasLost(a *session.Action) bool {
 }
 
 // clusterError matches the errors that only a node in cluster mode gives.
-var clusterError = regexp.MustCompile(`^(ERR )?(MOVED|ASK|CROSSSLOT|CLUSTERDOWN|TRYAGAIN)\b|in cluster mode`)
+var clusterError = lazyre.New(`^(ERR )?(MOVED|ASK|CROSSSLOT|CLUSTERDOWN|TRYAGAIN)\b|in cluster mode`)
 
 // detectStandalone sets standalone if an action could not have happened in a cluster, and nothing else speaks for one.
 func detectStandalone(s *session.Session) {

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/node/command/glob"
 )
 
@@ -132,7 +132,7 @@ func (b *builder) perform(a *session.Action) {
 }
 
 // expiring matches the arguments that give a key a time to live.
-var expiring = regexp.MustCompile(`(?i)^(h?p?expire|p?setex|ex|px)$`)
+var expiring = lazyre.New(`(?i)^(h?p?expire|p?setex|ex|px)$`)
 
 // maxPause is the longest sleep of a shell that a case repeats.
 const maxPause = 10 * time.Second
@@ -155,7 +155,7 @@ func isAutomatic(a *session.Action) bool {
 }
 
 // machineDirective matches the directives that would let a stranger's report write files or listen anywhere.
-var machineDirective = regexp.MustCompile(
+var machineDirective = lazyre.New(
 	`(?i)^(dir|dbfilename|append(file|dir)name|(log|pid|acl)file|cluster-config-file|unixsocket.*|bind|port|tls-.*|protected-mode)$`)
 
 const noteDatabase = "a cluster has only database 0, which is used instead"

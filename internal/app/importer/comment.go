@@ -2,18 +2,18 @@ package importer
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/app/reported"
 	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // comparableField matches the fields of INFO and CLUSTER INFO that the commands of a report decide, rather than its machine or its history.
-var comparableField = regexp.MustCompile(`^(cluster_slots_p?fail|connected_slaves|db\d+)$`)
+var comparableField = lazyre.New(`^(cluster_slots_p?fail|connected_slaves|db\d+)$`)
 
 // maxFiltered is the number of fields up to which a reply counts as the result of a search, so that all of them matter.
 const maxFiltered = 3

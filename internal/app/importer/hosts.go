@@ -2,13 +2,13 @@ package importer
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -138,7 +138,7 @@ func (d *directory) nameHosts() {
 }
 
 // idOrAddress matches what may be a node's id or address within a text.
-var idOrAddress = regexp.MustCompile(`\b[0-9a-f]{40}\b|[\w.-]*:\d{1,5}\b`)
+var idOrAddress = lazyre.New(`\b[0-9a-f]{40}\b|[\w.-]*:\d{1,5}\b`)
 
 // fold replaces the ids and addresses of hosts in a text with references.
 func (d *directory) fold(text string) (w scenario.Word) {

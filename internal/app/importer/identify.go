@@ -2,18 +2,18 @@ package importer
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 const idLength = 40
 
 var (
-	unknownNode = regexp.MustCompile(`(?i)unknown node|don't know about node`)
-	nodeID      = regexp.MustCompile(`^"?(\w{40})"?$`)
+	unknownNode = lazyre.New(`(?i)unknown node|don't know about node`)
+	nodeID      = lazyre.New(`^"?(\w{40})"?$`)
 )
 
 // addressesIn returns those that an action is sent to, dials or shows in its reply. The first may be empty.

@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/reported"
 	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // shownRole returns the role that a reply to INFO or ROLE shows, and the address of the master. Either may be empty.
@@ -31,8 +31,8 @@ func shownRole(a *session.Action) (role, master string) {
 }
 
 var (
-	replicaField = regexp.MustCompile(`^slave\d+$`)
-	replicaValue = regexp.MustCompile(`^ip=([^,]+),port=(\d+)`)
+	replicaField = lazyre.New(`^slave\d+$`)
+	replicaValue = lazyre.New(`^ip=([^,]+),port=(\d+)`)
 )
 
 // shownReplicas returns the addresses of the replicas that a reply to INFO or ROLE shows, and their number, which may be larger.
@@ -260,7 +260,7 @@ func (b *builder) foldFields(a *session.Action) map[string]string {
 }
 
 // roleAddress captures the host and the port of a node in a reply to ROLE, each with what follows it.
-var roleAddress = regexp.MustCompile(`([\w.:-]+)("? \d\) (?:\(integer\) |")?)(\d+)("| |$)`)
+var roleAddress = lazyre.New(`([\w.:-]+)("? \d\) (?:\(integer\) |")?)(\d+)("| |$)`)
 
 // foldRole returns a reply to ROLE with the addresses that its nodes have in the case.
 func (b *builder) foldRole(a *session.Action) string {

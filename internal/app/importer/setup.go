@@ -1,12 +1,12 @@
 package importer
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/session"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -138,12 +138,12 @@ func (b *builder) wait(h *host, query string, condition ...string) {
 }
 
 // behavior matches the directives of a server's command line that are kept. Others concern files, ports or the machine.
-var behavior = regexp.MustCompile(`^(cluster-(allow-.*|require-full-coverage|node-timeout|(replica|slave)-(no-failover|validity-factor)|` +
+var behavior = lazyre.New(`^(cluster-(allow-.*|require-full-coverage|node-timeout|(replica|slave)-(no-failover|validity-factor)|` +
 	`migration-barrier|slot-stats-enabled|preferred-endpoint-type|announce-(hostname|human-nodename))|appendonly|maxmemory(-policy)?|` +
 	`notify-keyspace-events|repl-diskless-.*|lazyfree-.*|replica-(read-only|serve-stale-data)|min-replicas-.*)$`)
 
 // given matches the directives that the harness sets, so that leaving them out needs no note.
-var given = regexp.MustCompile(
+var given = lazyre.New(
 	`^(port|bind|dir|save|daemonize|logfile|loglevel|pidfile|protected-mode|cluster-(enabled|config-file)|enable-.*)$`)
 
 func (b *builder) startNode(h *host) {

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/ianlancetaylor/demangle"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // readLLVM adds the counts of the programs to p.
@@ -83,7 +84,7 @@ func count(text string) int64 {
 }
 
 // decoration matches what is left out of a demangled name: Rust's closures and type arguments.
-var decoration = regexp.MustCompile(`::\{closure#\d+\}|::\{\{closure\}\}|::<>`)
+var decoration = lazyre.New(`::\{closure#\d+\}|::\{\{closure\}\}|::<>`)
 
 // readable returns a function's name as in the source. LLVM writes the file and a colon before the name of a static function.
 func readable(symbol string) string {

@@ -1,10 +1,11 @@
 package linecov
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // source is a file with its text. It finds the counter that stands for a change by indentation, which all the languages have in common.
@@ -14,10 +15,10 @@ type source struct {
 }
 
 var (
-	hunk = regexp.MustCompile(`(?m)^@@ -\S+ \+(\d+)(?:,(\d+))? @@.*\n((?:-.*\n)*)`)
+	hunk = lazyre.New(`(?m)^@@ -\S+ \+(\d+)(?:,(\d+))? @@.*\n((?:-.*\n)*)`)
 	// noCode matches a line of brackets and comments, and opensBlock one whose counter says nothing about the lines below it.
-	noCode     = regexp.MustCompile(`^(?:[\s{}()\[\];,]|/\*.*?\*/)*(?:$|//|/\*(?:[^*]|\*+[^*/])*\**$)|^\s*\*+(?:\s|/|$)`)
-	opensBlock = regexp.MustCompile(`[{}:]\s*(?:$|//|/\*)`)
+	noCode     = lazyre.New(`^(?:[\s{}()\[\];,]|/\*.*?\*/)*(?:$|//|/\*(?:[^*]|\*+[^*/])*\**$)|^\s*\*+(?:\s|/|$)`)
+	opensBlock = lazyre.New(`[{}:]\s*(?:$|//|/\*)`)
 )
 
 // changedLines reads a diff without context. It returns the lines with counters that stand for its code, and the first line of each hunk

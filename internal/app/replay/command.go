@@ -2,19 +2,20 @@ package replay
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Flag is one flag of a recorded command, with its value.
 type Flag struct{ Name, Value string }
 
 // printfWord is how evidence quotes a word with control characters.
-var printfWord = regexp.MustCompile(`^\$\(printf '(.*)'\)$`)
+var printfWord = lazyre.New(`^\$\(printf '(.*)'\)$`)
 
 // Flags returns the flags of the recorded command, and whether that compares the oracle with itself. No shell sees the command.
 func (r Record) Flags() (flags []Flag, control bool, err error) {

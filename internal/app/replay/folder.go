@@ -8,18 +8,18 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // crashFile matches the inputs that AFL++, libFuzzer, cargo-fuzz and go test -fuzz save when a program fails. It does not match their
 // queues and corpora.
-var crashFile = regexp.MustCompile(
+var crashFile = lazyre.New(
 	`/(crashes|hangs)(\.[^/]+)?/id[:_][^/]*$|[/-](crash|timeout|oom|leak)-[0-9a-f]{4,}$|/testdata/fuzz/Fuzz[^/]*/[^/]+$`)
 
 // InputFiles returns the crashing inputs in and below a directory. If no fuzzer has left any, it returns the directory's own files,

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 const (
@@ -134,7 +134,7 @@ func readRecords(file string, only int) (records []Record, err error) {
 	return records, nil
 }
 
-var withLine = regexp.MustCompile(`^(.*\.jsonl):([1-9]\d{0,8})$`)
+var withLine = lazyre.New(`^(.*\.jsonl):([1-9]\d{0,8})$`)
 
 // IsLine reports whether an argument is itself a line of log.jsonl.
 func IsLine(arg string) bool { return strings.HasPrefix(strings.TrimSpace(arg), "{") }

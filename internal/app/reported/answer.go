@@ -7,10 +7,10 @@
 package reported
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -44,11 +44,11 @@ type Token struct {
 
 var (
 	// marker captures the index before a member of an array, a map or a set.
-	marker     = regexp.MustCompile(`^(?:(\d+)[)#~]|=>)(?: +|$)`)
-	nextMarker = regexp.MustCompile(` \d+[)#~] | => `)
-	quoted     = regexp.MustCompile(`^"(?:[^"\\]|\\.)*"`)
-	typed      = regexp.MustCompile(`^\((integer|double|big number|error|nil|true|false|empty [a-z ]+)\) *`)
-	rawError   = regexp.MustCompile(`^-?((?:ERR|MOVED|ASK|CROSSSLOT|CLUSTERDOWN|TRYAGAIN|WRONGTYPE|EXECABORT|MASTERDOWN|READONLY|` +
+	marker     = lazyre.New(`^(?:(\d+)[)#~]|=>)(?: +|$)`)
+	nextMarker = lazyre.New(` \d+[)#~] | => `)
+	quoted     = lazyre.New(`^"(?:[^"\\]|\\.)*"`)
+	typed      = lazyre.New(`^\((integer|double|big number|error|nil|true|false|empty [a-z ]+)\) *`)
+	rawError   = lazyre.New(`^-?((?:ERR|MOVED|ASK|CROSSSLOT|CLUSTERDOWN|TRYAGAIN|WRONGTYPE|EXECABORT|MASTERDOWN|READONLY|` +
 		`BUSY[A-Z]*|OOM|LOADING|IOERR|UNBLOCKED|NO(?:AUTH|PERM|SCRIPT|GROUP|REPLICAS|PROTO)) .*)`)
 )
 
@@ -127,7 +127,7 @@ func Scalars(tokens []Token) []Token {
 }
 
 // textHeader matches the line before the lines of a text in an expected block.
-var textHeader = regexp.MustCompile(`^(\$|=\w+ )(text|crlf)$`)
+var textHeader = lazyre.New(`^(\$|=\w+ )(text|crlf)$`)
 
 // ofBlock reads an expected block. It is not parsed as RESP, because it has names and masks in place of values.
 func ofBlock(lines []string) (tokens []Token) {
@@ -171,7 +171,7 @@ func ofBlock(lines []string) (tokens []Token) {
 }
 
 // masked matches what a mask or a placeholder leaves of a value.
-var masked = regexp.MustCompile(`<[a-z][\w -]*>`)
+var masked = lazyre.New(`<[a-z][\w -]*>`)
 
 // matches reports whether a recorded token is the reported one. With isStart, only the start of the reported one is known.
 func (t Token) matches(recorded Token, isStart bool) bool {
@@ -186,7 +186,7 @@ func (t Token) matches(recorded Token, isStart bool) bool {
 }
 
 // unordered matches the commands whose members come in any order.
-var unordered = regexp.MustCompile(`^(KEYS|[HS]?SCAN|SMEMBERS|SINTER|SUNION|SDIFF|HKEYS|HVALS|HGETALL|CONFIG GET|CLUSTER GETKEYSINSLOT|` +
+var unordered = lazyre.New(`^(KEYS|[HS]?SCAN|SMEMBERS|SINTER|SUNION|SDIFF|HKEYS|HVALS|HGETALL|CONFIG GET|CLUSTER GETKEYSINSLOT|` +
 	`PUBSUB (SHARD)?CHANNELS)( |$)`)
 
 // sameValue compares a reported answer with a recorded one. command is in upper case.
@@ -213,7 +213,7 @@ func sameValue(command string, want []Token, partial bool, got []Token) bool {
 	return true
 }
 
-var field = regexp.MustCompile(`^([a-z][a-z0-9]*(?:_[\w|-]+)?):(\S*)$`)
+var field = lazyre.New(`^([a-z][a-z0-9]*(?:_[\w|-]+)?):(\S*)$`)
 
 // Fields returns the lines of the form name:value, as in INFO.
 func Fields(lines []string) map[string]string {

@@ -2,11 +2,11 @@ package reported
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -92,12 +92,12 @@ func commandOf(s *scenario.Step) string {
 
 var (
 	// routing matches the errors that depend on the cluster and its set-up rather than on the command. It captures a redirect's target.
-	routing = regexp.MustCompile(`^-(?:ERR )?(?:(MOVED|ASK)\b(?: \d+ (\S+))?|(CLUSTERDOWN|TRYAGAIN|READONLY|MASTERDOWN|NOSCRIPT|NOAUTH)|` +
+	routing = lazyre.New(`^-(?:ERR )?(?:(MOVED|ASK)\b(?: \d+ (\S+))?|(CLUSTERDOWN|TRYAGAIN|READONLY|MASTERDOWN|NOSCRIPT|NOAUTH)|` +
 		`(?i:(unknown node|I don't know about node|unknown command|Function not found|.* cluster support disabled)|.* (in cluster mode)))`)
-	listingCommand = regexp.MustCompile(`^CLUSTER (NODES|SLOTS|SHARDS|REPLICAS|SLAVES)$`)
-	fieldsCommand  = regexp.MustCompile(`^(CLUSTER INFO|INFO)( |$)`)
+	listingCommand = lazyre.New(`^CLUSTER (NODES|SLOTS|SHARDS|REPLICAS|SLAVES)$`)
+	fieldsCommand  = lazyre.New(`^(CLUSTER INFO|INFO)( |$)`)
 	// ClusterField matches the fields of INFO and CLUSTER INFO that describe the topology.
-	ClusterField = regexp.MustCompile(`^(cluster_(state|slots_(assigned|ok)|known_nodes|size|enabled)|role|master_link_status)$`)
+	ClusterField = lazyre.New(`^(cluster_(state|slots_(assigned|ok)|known_nodes|size|enabled)|role|master_link_status)$`)
 )
 
 // compare sets the outcome of a step, and shortens the two answers to what differs where it can.

@@ -2,12 +2,12 @@ package reported
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -69,8 +69,8 @@ func Members(tokens []Token) []*Member {
 }
 
 var (
-	number = regexp.MustCompile(`^(\d{1,5}|\$\w+\.port)$`)
-	nodeID = regexp.MustCompile(`^(\w{40}|\$\w+\.id)$`)
+	number = lazyre.New(`^(\d{1,5}|\$\w+\.port)$`)
+	nodeID = lazyre.New(`^(\w{40}|\$\w+\.id)$`)
 )
 
 // ofSlots reads two slots, then a host, a port and perhaps an id for each node.

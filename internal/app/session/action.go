@@ -1,7 +1,6 @@
 package session
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/app/reported"
 	"github.com/slotdiff/slotdiff/internal/app/shell"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -107,7 +107,7 @@ func (a *Action) Tokens() []reported.Token {
 }
 
 // redirectError captures the kind, the slot and the target. People shorten the last two.
-var redirectError = regexp.MustCompile(`^(?:ERR )?(MOVED|ASK)\b(?: (\d+))?(?: (\S*:\d+))?`)
+var redirectError = lazyre.New(`^(?:ERR )?(MOVED|ASK)\b(?: (\d+))?(?: (\S*:\d+))?`)
 
 // Redirect returns the redirect that the input shows as the reply. kind is empty if there is none, and addr if it was shortened.
 func (a *Action) Redirect() (kind string, s uint16, addr string) {

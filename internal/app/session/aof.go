@@ -6,21 +6,21 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/node/aof"
 	"github.com/slotdiff/slotdiff/node/rdb"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 var (
-	rdbStart = regexp.MustCompile(`^(REDIS\d{4}|VALKEY\d{3})`)
-	aofStart = regexp.MustCompile(`^(#[^\n]*\r\n|#TS:\d+\n)*\*\d+\r?\n\$\d+\r?\n`)
+	rdbStart = lazyre.New(`^(REDIS\d{4}|VALKEY\d{3})`)
+	aofStart = lazyre.New(`^(#[^\n]*\r\n|#TS:\d+\n)*\*\d+\r?\n\$\d+\r?\n`)
 	// bareLineEnd matches a command that has lost its CRLF.
-	bareLineEnd = regexp.MustCompile(`^\*\d+\n`)
+	bareLineEnd = lazyre.New(`^\*\d+\n`)
 )
 
 // IsAOF reports whether data begins like an append-only file or an RDB file.

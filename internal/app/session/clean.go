@@ -2,11 +2,12 @@ package session
 
 import (
 	"html"
-	"regexp"
 	"strings"
 	"unicode"
 
 	"github.com/charmbracelet/x/ansi"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // line is a line of text without the markup around it.
@@ -20,11 +21,11 @@ type line struct {
 }
 
 var (
-	fence      = regexp.MustCompile("^(```+|~~~+)\\s*[\\w-]*$|^</?pre>(</?code>)?$")
-	quoteMarks = regexp.MustCompile(`^(>\s+)+|^>$`)
-	listMark   = regexp.MustCompile(`^([-*+]|\d+\.)\s+`)
-	inlineCode = regexp.MustCompile("^`+([^`]+)`+[.,;]?$")
-	escapedTag = regexp.MustCompile(`(?m)(\d|\]|\)|^)&gt; `)
+	fence      = lazyre.New("^(```+|~~~+)\\s*[\\w-]*$|^</?pre>(</?code>)?$")
+	quoteMarks = lazyre.New(`^(>\s+)+|^>$`)
+	listMark   = lazyre.New(`^([-*+]|\d+\.)\s+`)
+	inlineCode = lazyre.New("^`+([^`]+)`+[.,;]?$")
+	escapedTag = lazyre.New(`(?m)(\d|\]|\)|^)&gt; `)
 )
 
 // cleanLines undoes what terminals, browsers and Markdown add to pasted text.

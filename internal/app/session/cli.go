@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"net"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/app/shell"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // invocation is a command line of redis-cli.
@@ -33,7 +33,7 @@ var valued = []string{
 }
 
 // otherModes are the options with which redis-cli does not send the command of its line.
-var otherModes = regexp.MustCompile(`^(-X|-v|--(eval|scan|rdb|stat|latency.*|.*keys|keystats|replica|slave|version|help))$`)
+var otherModes = lazyre.New(`^(-X|-v|--(eval|scan|rdb|stat|latency.*|.*keys|keystats|replica|slave|version|help))$`)
 
 func parseInvocation(words []string) (in invocation) {
 	in.times = 1

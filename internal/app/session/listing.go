@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/app/reported"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -66,13 +66,13 @@ func created(addrs []string, replicas int) *Listing {
 }
 
 var (
-	checkedNode   = regexp.MustCompile(`^[MS]: (\w{40}) (\S+:\d+)$`)
-	checkedSlots  = regexp.MustCompile(`^slots:(\S*) \(\d+ slots\)`)
-	checkedMaster = regexp.MustCompile(`^replicates (\w{40})$`)
+	checkedNode   = lazyre.New(`^[MS]: (\w{40}) (\S+:\d+)$`)
+	checkedSlots  = lazyre.New(`^slots:(\S*) \(\d+ slots\)`)
+	checkedMaster = lazyre.New(`^replicates (\w{40})$`)
 	// decoration matches the list marks, indexes and quotes around a line of CLUSTER NODES.
-	decoration = regexp.MustCompile("^([-*+•|]|\\d+[.)])\\s+\"?|^[\"`]|\\s*[\"`|]$")
+	decoration = lazyre.New("^([-*+•|]|\\d+[.)])\\s+\"?|^[\"`]|\\s*[\"`|]$")
 	// shortened captures the id, the address, the flags, the master and the slots of a line from which other fields were cut.
-	shortened = regexp.MustCompile(`^(?:(\S+) +)?(\S*:\d+\S*) +((?:myself,)?(?:master|slave)\S*)(?: +(\w{6,}\.*|-))?.*?connected(.*)$`)
+	shortened = lazyre.New(`^(?:(\S+) +)?(\S*:\d+\S*) +((?:myself,)?(?:master|slave)\S*)(?: +(\w{6,}\.*|-))?.*?connected(.*)$`)
 )
 
 // ListingReader collects the lines of listings, wherever a text has them.

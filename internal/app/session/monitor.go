@@ -3,13 +3,14 @@ package session
 import (
 	"crypto/sha1" //nolint:gosec // Redis names scripts by it
 	"encoding/hex"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-var monitorLine = regexp.MustCompile(`^\+?\d{9,}\.\d+ (?:\[(\d+) (\S+)\] )?(".*)$`)
+var monitorLine = lazyre.New(`^\+?\d{9,}\.\d+ (?:\[(\d+) (\S+)\] )?(".*)$`)
 
 // monitorReader follows the scripts of a MONITOR log, which shows the commands that a script runs but often not its text.
 type monitorReader struct {

@@ -1,33 +1,33 @@
 package session
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/app/reported"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 var (
 	// marked matches a line that only redis-cli writes, apart from errors.
-	marked = regexp.MustCompile(
+	marked = lazyre.New(
 		`^(\+?(OK|PONG|QUEUED|RESET|NOKEY)$|\((integer|nil|empty|error|double|true|false|big number)|\d+[)#~]( |$)|".*"$|-?\d+$|BUMPED |STILL )`)
-	member  = regexp.MustCompile(`^\d+[)#~]( |$)`)
-	elapsed = regexp.MustCompile(`^\((\d+\.\d+s)\)$`)
+	member  = lazyre.New(`^\d+[)#~]( |$)`)
+	elapsed = lazyre.New(`^\((\d+\.\d+s)\)$`)
 	// status matches what redis-cli prints without a mark at a prompt.
-	status   = regexp.MustCompile(`^([\pL\d_.:+-]*[\pL\d]|Background .*(started|scheduled)|OK .*)$`)
-	infoLine = regexp.MustCompile(`^(# [A-Z][A-Za-z]*|[a-z][\w|.-]*:\S.*|[a-z]\w*_\w+:)$`)
+	status   = lazyre.New(`^([\pL\d_.:+-]*[\pL\d]|Background .*(started|scheduled)|OK .*)$`)
+	infoLine = lazyre.New(`^(# [A-Z][A-Za-z]*|[a-z][\w|.-]*:\S.*|[a-z]\w*_\w+:)$`)
 	// LostConnection matches what redis-cli prints in place of a reply.
-	LostConnection = regexp.MustCompile(`^(Error: (Server closed|Connection reset)|Could not connect to )`)
-	ellipsis       = regexp.MustCompile(`^[(\[<]?(\.{3,}|…)[)\]>]?$`)
+	LostConnection = lazyre.New(`^(Error: (Server closed|Connection reset)|Could not connect to )`)
+	ellipsis       = lazyre.New(`^[(\[<]?(\.{3,}|…)[)\]>]?$`)
 	// afterReply matches what people write after a reply.
-	afterReply = regexp.MustCompile(`\s+(<-+|<=+|←|//|#\s|--\s|-+>)[^"]*$|\s\s+#\s.*$`)
+	afterReply = lazyre.New(`\s+(<-+|<=+|←|//|#\s|--\s|-+>)[^"]*$|\s\s+#\s.*$`)
 	// bold matches the marks of Markdown's emphasis at either end of a line.
-	bold = regexp.MustCompile(`^\*\*\b|^\*\*(\()|(\w|\))\*\*$`)
+	bold = lazyre.New(`^\*\*\b|^\*\*(\()|(\w|\))\*\*$`)
 	// certainReply matches a line that no prose looks like.
-	certainReply = regexp.MustCompile(`^(\d+\) +)*(\((integer|nil|error|empty)\b)|^(\d+\) +)+"|^cluster_state:`)
+	certainReply = lazyre.New(`^(\d+\) +)*(\((integer|nil|error|empty)\b)|^(\d+\) +)+"|^cluster_state:`)
 )
 
 func isReply(text string) bool { return marked.MatchString(text) || reported.ErrorText(text) != "" }

@@ -2,9 +2,9 @@ package session
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -27,15 +27,15 @@ type Mention struct {
 
 var hintWords = []struct {
 	Hint
-	*regexp.Regexp
+	*lazyre.Regexp
 }{
-	{HintFailOver, regexp.MustCompile(`(?i)fail(s|ed|ing)?[ -]?over|promot|t(akes?|ook) over|\belect|bec[ao]mes? (the |a )?(new )?(master|primary)`)},
-	{HintStop, regexp.MustCompile(`(?i)\b(kill|shut(s|ting)? ?down|stop|(go|goes|went|is|was|brought|take|took|bring)( \w+){0,3} down\b)`)},
-	{HintStart, regexp.MustCompile(`(?i)restart|start.* again|c[ao]mes? back|br(ing|ought).* (up|back)\b|rejoin`)},
-	{HintMove, regexp.MustCompile(`(?i:migrat|reshard|rebalanc)|[Mm]ov(e|es|ed|ing) .*slot|[Ss]lot.* mov`)},
+	{HintFailOver, lazyre.New(`(?i)fail(s|ed|ing)?[ -]?over|promot|t(akes?|ook) over|\belect|bec[ao]mes? (the |a )?(new )?(master|primary)`)},
+	{HintStop, lazyre.New(`(?i)\b(kill|shut(s|ting)? ?down|stop|(go|goes|went|is|was|brought|take|took|bring)( \w+){0,3} down\b)`)},
+	{HintStart, lazyre.New(`(?i)restart|start.* again|c[ao]mes? back|br(ing|ought).* (up|back)\b|rejoin`)},
+	{HintMove, lazyre.New(`(?i:migrat|reshard|rebalanc)|[Mm]ov(e|es|ed|ing) .*slot|[Ss]lot.* mov`)},
 }
 
-var aboutReplica = regexp.MustCompile(`(?i)\b(replica|slave)s?\b`)
+var aboutReplica = lazyre.New(`(?i)\b(replica|slave)s?\b`)
 
 // prose reads a line that is neither a command nor a reply. plain says that it could have been a command without a prompt, and follows that it
 // stands where a reply would.
@@ -61,7 +61,7 @@ func (r *textReader) prose(l line, plain, follows bool) {
 	}
 }
 
-var codeSpan = regexp.MustCompile("`([^`]+)`")
+var codeSpan = lazyre.New("`([^`]+)`")
 
 // inlineCommands adds the commands with arguments that a sentence has in backticks, and reports whether there are any.
 func (r *textReader) inlineCommands(text string) (found bool) {
@@ -90,14 +90,14 @@ func (r *textReader) hint(h Hint) {
 }
 
 var (
-	heading = regexp.MustCompile(`^(#{1,6} +\S.*|\*\*.+\*\*:?|[A-Z][\w ]{3,30}:)$`)
+	heading = lazyre.New(`^(#{1,6} +\S.*|\*\*.+\*\*:?|[A-Z][\w ]{3,30}:)$`)
 	// wish matches the start of a section on the expected behavior, and mayWish one that needs the form of a heading. "Expected OK, but it
 	// fails" is only a sentence.
-	wish = regexp.MustCompile(
+	wish = lazyre.New(
 		`(?i)^[\W\d_]*(expected\W*$|(the )?(expected|desired)( \w+){0,2} (behaviou?r|result|output|outcome)|what (did you|i|you) expect)`)
-	mayWish = regexp.MustCompile(`(?i)^[\W\d_]*(expect(ed|ation)|desired|what should)`)
+	mayWish = lazyre.New(`(?i)^[\W\d_]*(expect(ed|ation)|desired|what should)`)
 	// fact matches the start of a section on what did happen.
-	fact = regexp.MustCompile(`(?i)^[\W\d_]*(the )?(actual|observed|current (behaviou?r|result|output)|(steps )?to reproduce)\b`)
+	fact = lazyre.New(`(?i)^[\W\d_]*(the )?(actual|observed|current (behaviou?r|result|output)|(steps )?to reproduce)\b`)
 )
 
 // rank orders the forms of a heading, the highest first: the six levels of Markdown, bold text, and plain text.
@@ -160,7 +160,7 @@ const (
 const InstructionPrefix = "slotdiff:"
 
 // instructionText captures the verb, its slots and the node.
-var instructionText = regexp.MustCompile(`^(?:(start|stop)|(fail over) to|(move|start moving) slots? (\S+) to) (\S+)$`)
+var instructionText = lazyre.New(`^(?:(start|stop)|(fail over) to|(move|start moving) slots? (\S+) to) (\S+)$`)
 
 func (r *textReader) instruction(text string) error {
 	r.closeOutput()

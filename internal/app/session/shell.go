@@ -5,28 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/app/shell"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 var (
 	// program captures which of the programs of Redis or a fork a name is.
-	program = regexp.MustCompile(`^(?:redis|valkey|keydb)-(cli|server|trib\.rb)$|^(create-cluster)$`)
+	program = lazyre.New(`^(?:redis|valkey|keydb)-(cli|server|trib\.rb)$|^(create-cluster)$`)
 	// promptEnd matches where the prompt of a shell may end.
-	promptEnd = regexp.MustCompile(`[$#%>❯✗»λ]\s*|^➜\s+\S+\s+(git:\S+\s+)?`)
+	promptEnd = lazyre.New(`[$#%>❯✗»λ]\s*|^➜\s+\S+\s+(git:\S+\s+)?`)
 	// shellPrompt matches a prompt that no prose starts with, and captures its machine.
-	shellPrompt = regexp.MustCompile(`^(?:[$%❯]|➜\s+\S+|(?:\(\w+\) )?\[?[\w .!-]+@([\w.-]+)\S*(?: \S+)?\s?[$#%])(?:\s|$)`)
+	shellPrompt = lazyre.New(`^(?:[$%❯]|➜\s+\S+|(?:\(\w+\) )?\[?[\w .!-]+@([\w.-]+)\S*(?: \S+)?\s?[$#%])(?:\s|$)`)
 	// construct matches the start of a statement that may hold or prepare a call of redis-cli.
-	construct = regexp.MustCompile(`^(for (\w+ in |\(\()|while \S.*; *do\b|(export +)?[A-Za-z_]\w*=|(function +)?\w+ *\(\) *\{|sleep [\d.]+$|` +
+	construct = lazyre.New(`^(for (\w+ in |\(\()|while \S.*; *do\b|(export +)?[A-Za-z_]\w*=|(function +)?\w+ *\(\) *\{|sleep [\d.]+$|` +
 		`(echo|printf|cat|seq) .*(\||<<)|[({] )`)
 	// Commands of the shell that stop or start a server.
-	stopper = regexp.MustCompile(`^(p?kill(all)?|(docker|podman|docker-compose|systemctl|service|kubectl) .*\b(stop|kill|pause|delete|restart))\b`)
-	starter = regexp.MustCompile(`^(docker|podman|docker-compose|systemctl|service) .*\b((re)?start|unpause)\b`)
+	stopper = lazyre.New(`^(p?kill(all)?|(docker|podman|docker-compose|systemctl|service|kubectl) .*\b(stop|kill|pause|delete|restart))\b`)
+	starter = lazyre.New(`^(docker|podman|docker-compose|systemctl|service) .*\b((re)?start|unpause)\b`)
 )
 
 // cutShellPrompt returns the command of a line that was typed into a shell. ok is false if no part of the line concerns Redis.
@@ -56,7 +56,7 @@ func mentionsProgram(text string) bool {
 }
 
 // cliCall captures the arguments of redis-cli, wherever a line has it.
-var cliCall = regexp.MustCompile(`\b(?:redis|valkey|keydb)-cli(?:\.exe)?\s+(.*)`)
+var cliCall = lazyre.New(`\b(?:redis|valkey|keydb)-cli(?:\.exe)?\s+(.*)`)
 
 // hasCLICommand reports whether a line runs redis-cli with a command other than MONITOR.
 func hasCLICommand(text string) bool {
@@ -171,7 +171,7 @@ func (r *textReader) run(run shell.Run) {
 }
 
 // askedPort captures the port by which a line of CLUSTER NODES is selected.
-var askedPort = regexp.MustCompile(`\|.*?\b(\d{4,5})\b`)
+var askedPort = lazyre.New(`\|.*?\b(\d{4,5})\b`)
 
 // substitute returns a name for the output of a command substitution.
 func (r *textReader) substitute(source string, runs []shell.Run) (output string, ok bool) {

@@ -1,10 +1,11 @@
 package session
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // terminal is a window in which somebody types. If the text names no terminals, one stands for all.
@@ -47,12 +48,12 @@ const terminalWord = `(?:client|terminal|session|connection|window|shell|console
 
 var (
 	// numbered captures the name in "Client 2:", and counted the word in "then, in another terminal".
-	numbered = regexp.MustCompile(`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )` + terminalWord + `[ _#-]*(\d+|one|two|three|(?-i:[A-Z])|[a-d])\b`)
-	counted  = regexp.MustCompile(
+	numbered = lazyre.New(`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )` + terminalWord + `[ _#-]*(\d+|one|two|three|(?-i:[A-Z])|[a-d])\b`)
+	counted  = lazyre.New(
 		`(?i)(?:^\W*|\b(?:in|on|from|to|open|using|with) )(?:the |an? )?(first|original|second|third|another|other|new|separate|different) ` +
 			`(?:redis )?` + terminalWord + `\b`)
 	// clientPrompt captures the name in a prompt such as "client1>".
-	clientPrompt = regexp.MustCompile(`(?i)^(?:` + terminalWord + `|conn|c|t)[_-]?(\d|[a-d])$`)
+	clientPrompt = lazyre.New(`(?i)^(?:` + terminalWord + `|conn|c|t)[_-]?(\d|[a-d])$`)
 )
 
 // label follows a line that says which terminal comes next, and reports whether it is one.

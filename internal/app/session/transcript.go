@@ -3,7 +3,6 @@ package session
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,18 +12,19 @@ import (
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/app/reported"
 	"github.com/slotdiff/slotdiff/internal/app/shell"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 var (
 	// prompt captures the node, the database, the mode and the command of a line that was typed into redis-cli.
-	prompt = regexp.MustCompile(
+	prompt = lazyre.New(
 		`^(?:(?:redis|valkey) )?(not connected|[\w.:/*<>\[\]%-]*?[\w>\]])(?:\[(\d+)\])?((?:\([\w ]+\))*) ?>(?:\s*(.*))$`)
-	hostAndPort = regexp.MustCompile(`^\S*:\d{1,5}$|^/\S+\.sock(et)?$`)
-	redirection = regexp.MustCompile(`^-> Redirected to slot \[(\d+)\] located at (\S+)`)
+	hostAndPort = lazyre.New(`^\S*:\d{1,5}$|^/\S+\.sock(et)?$`)
+	redirection = lazyre.New(`^-> Redirected to slot \[(\d+)\] located at (\S+)`)
 	// remark matches what people write after a command, where it cannot be an argument.
-	remark = regexp.MustCompile(`\s+(<-+|<=+|←)\s.*$|\s+(#|//)\s+[^\s"'][^"']*$|\s\s+(#|//|--\s)[^"']+$`)
+	remark = lazyre.New(`\s+(<-+|<=+|←)\s.*$|\s+(#|//)\s+[^\s"'][^"']*$|\s\s+(#|//|--\s)[^"']+$`)
 )
 
 // textReader reads a transcript, a file of commands or a MONITOR log.

@@ -2,13 +2,14 @@ package shell
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 func (sh *Shell) call(c *syntax.CallExpr, s streams) error {
@@ -88,7 +89,7 @@ func ProgramName(path string) string {
 	return strings.TrimSuffix(path[strings.LastIndexAny(path, `/\`)+1:], ".exe")
 }
 
-var echoOption = regexp.MustCompile(`^-[neE]+$`)
+var echoOption = lazyre.New(`^-[neE]+$`)
 
 // builtIn returns the output of a command that only makes text.
 func builtIn(r Run, in Input) (output string, known bool) {
@@ -140,7 +141,7 @@ var Wrappers = []string{
 }
 
 // wrapped matches the programs that are looked for among a wrapper's arguments.
-var wrapped = regexp.MustCompile(`^((redis|valkey|keydb)-(cli|server)|sh|bash)$`)
+var wrapped = lazyre.New(`^((redis|valkey|keydb)-(cli|server)|sh|bash)$`)
 
 // valued are the options of wrappers that take a value and may precede the name of a machine.
 var valued = []string{"-n", "--namespace", "-c", "--container", "-u", "--user", "-e", "--env", "-w", "-p", "-l"}

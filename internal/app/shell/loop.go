@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"iter"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 func (sh *Shell) loop(c *syntax.ForClause, s streams) error {
@@ -146,8 +147,8 @@ func (r numbers) lines() string {
 
 var (
 	// braceRange captures the five parts of "key:{1..9..2}:x".
-	braceRange = regexp.MustCompile(`^([\w:.-]*)\{(-?\d{1,18})\.\.(-?\d{1,18})(?:\.\.-?(\d{1,18}))?\}([\w:.-]*)$`)
-	padded     = regexp.MustCompile(`^-?0\d`)
+	braceRange = lazyre.New(`^([\w:.-]*)\{(-?\d{1,18})\.\.(-?\d{1,18})(?:\.\.-?(\d{1,18}))?\}([\w:.-]*)$`)
+	padded     = lazyre.New(`^-?0\d`)
 )
 
 // rangeOf returns the numbers of a word such as {1..9} or $(seq $n).

@@ -6,12 +6,13 @@ import (
 	"errors"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Run is one start of a program.
@@ -65,7 +66,7 @@ const maxSteps, maxDepth = 250_000, 16
 var errTooLong = errors.New("the rest of a long loop was left out")
 
 // placeholder matches "<node-id>", which people write for a value. It is no redirection.
-var placeholder = regexp.MustCompile(`<[\w-]+>`)
+var placeholder = lazyre.New(`<[\w-]+>`)
 
 // IsPlaceholder reports whether a word starts with a placeholder, such as "<port>".
 func IsPlaceholder(word string) bool {
@@ -289,7 +290,7 @@ func (sh *Shell) Unset(word string) string {
 	return ""
 }
 
-var reference = regexp.MustCompile(`\$\w+`)
+var reference = lazyre.New(`\$\w+`)
 
 func (sh *Shell) config() *expand.Config {
 	return &expand.Config{

@@ -4,17 +4,17 @@ import (
 	"bytes"
 	"errors"
 	"net/netip"
-	"regexp"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/capture"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/lru"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // commandStart matches the start of a command, as an array or inline, and captures its name.
-var commandStart = regexp.MustCompile(`^(?:\*\d+\r\n\$\d+\r\n)?([A-Za-z_-]+)[ \r\n]`)
+var commandStart = lazyre.New(`^(?:\*\d+\r\n\$\d+\r\n)?([A-Za-z_-]+)[ \r\n]`)
 
 func startsCommand(segment []byte) bool {
 	name := commandStart.FindSubmatch(segment[:min(len(segment), 64)])

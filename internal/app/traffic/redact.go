@@ -2,10 +2,10 @@ package traffic
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -13,7 +13,7 @@ import (
 const redacted = "(redacted)"
 
 // passwordDirective matches the directives whose value is a password.
-var passwordDirective = regexp.MustCompile(`(?i)^(requirepass|masterauth|primaryauth|tls-(client-)?key-file-pass)$`)
+var passwordDirective = lazyre.New(`(?i)^(requirepass|masterauth|primaryauth|tls-(client-)?key-file-pass)$`)
 
 // passwordsIn returns the indexes of the arguments of a command that are passwords or their hashes.
 func passwordsIn(args []string) (at []int) {
@@ -40,7 +40,7 @@ func redactCommand(args []string) []string {
 }
 
 // revealing matches the commands whose complete reply is hidden.
-var revealing = regexp.MustCompile(`(?i)^(ACL (LIST|GETUSER|GENPASS)|DEBUG INTERNAL_SECRET)$`)
+var revealing = lazyre.New(`(?i)^(ACL (LIST|GETUSER|GENPASS)|DEBUG INTERNAL_SECRET)$`)
 
 // redactReply hides passwords in a reply. It reports whether there were any.
 func redactReply(e *Event) (v resp.Value, found bool) {
@@ -65,9 +65,9 @@ func redactReply(e *Event) (v resp.Value, found bool) {
 
 // Lines of a packet's text that hold the internal secret, or bytes that may contain it.
 var (
-	secretLine = regexp.MustCompile(`(?m)^  ext secret .*$`)
-	rawLines   = regexp.MustCompile(`(?m)(^  raw [0-9a-f]+\n)+`)
-	rawPayload = regexp.MustCompile(`(?m)^(  ext \S+ payload=)[0-9a-f]+`)
+	secretLine = lazyre.New(`(?m)^  ext secret .*$`)
+	rawLines   = lazyre.New(`(?m)(^  raw [0-9a-f]+\n)+`)
+	rawPayload = lazyre.New(`(?m)^(  ext \S+ payload=)[0-9a-f]+`)
 )
 
 func redactPacket(text string) string {

@@ -2,12 +2,12 @@ package vocabulary
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
@@ -44,7 +44,7 @@ func sessionOf(ctx context.Context, n oracle.Node) session {
 	}
 }
 
-var bullet = regexp.MustCompile(`^\s+\* ([A-Z][A-Z-]+)$`)
+var bullet = lazyre.New(`^\s+\* ([A-Z][A-Z-]+)$`)
 
 // hintsOf returns the words that HELP lists below each subcommand.
 func hintsOf(do session, catalog *cmdgen.Catalog) map[string][]string {
@@ -68,9 +68,9 @@ func hintsOf(do session, catalog *cmdgen.Catalog) map[string][]string {
 
 var (
 	// plainCall matches the calls that the name of a column can hold.
-	plainCall = regexp.MustCompile(`^[\w .-]+$`)
+	plainCall = lazyre.New(`^[\w .-]+$`)
 	// traffic matches the fields of CLIENT INFO that any command changes.
-	traffic = regexp.MustCompile(`^(age|idle|cmd|events|rb[sp]|o[bl]l|(tot|qbuf|argv|avg|read|io)[\w-]*|[\w-]*mem)=`)
+	traffic = lazyre.New(`^(age|idle|cmd|events|rb[sp]|o[bl]l|(tot|qbuf|argv|avg|read|io)[\w-]*|[\w-]*mem)=`)
 )
 
 // modesOf returns a call for each state into which one command can bring a connection, as CLIENT INFO shows it.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"debug/elf"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -30,7 +30,7 @@ func askBoth(ctx context.Context, builds [2]oracle.Driver) (both [2]tables, ok b
 	return both, len(both[0].catalog.All)+len(both[1].catalog.All) > 0
 }
 
-var compoundName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)+$`)
+var compoundName = lazyre.New(`^[a-z][a-z0-9]*(-[a-z0-9]+)+$`)
 
 // compoundNames returns the constant C strings of a program that could name a directive. A file that is no ELF program has none.
 func compoundNames(path string) []string {

@@ -5,12 +5,12 @@ import (
 	_ "embed" // the sheets
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
@@ -144,7 +144,7 @@ type variant struct {
 	texts map[string]string
 }
 
-var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+var notInName = lazyre.New(`[^a-z0-9]+`)
 
 func named(name string, this ...*matrix.Row) variant {
 	return variant{this, map[string]string{"name": notInName.ReplaceAllString(strings.ToLower(name), "_")}}
@@ -154,7 +154,7 @@ func named(name string, this ...*matrix.Row) variant {
 const forPuppets = feature.Bus | feature.NodesConf | feature.RedisConf | feature.Replication | feature.PubSub
 
 // ofClients matches the commands whose answers do not depend on the cluster, so that one node is enough.
-var ofClients = regexp.MustCompile(`^(CLIENT|COMMANDLOG|LATENCY|MODULE|SCRIPT|SLOWLOG) `)
+var ofClients = lazyre.New(`^(CLIENT|COMMANDLOG|LATENCY|MODULE|SCRIPT|SLOWLOG) `)
 
 // variantsOf returns the sheets of a template. There are none if the builds lack what it is about.
 func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Row, lacks feature.Set) (out []variant) {
@@ -221,7 +221,7 @@ func reportGroup(r *matrix.Row) string {
 	return "other"
 }
 
-var mark, modesMark = regexp.MustCompile(`\{\{[^}]+\}\}`), regexp.MustCompile(`\{\{modes (\S+)\}\}`)
+var mark, modesMark = lazyre.New(`\{\{[^}]+\}\}`), lazyre.New(`\{\{modes (\S+)\}\}`)
 
 // modeColumns returns a situation as it is, and after the command of each mode.
 func modeColumns(situation string, both [2]tables) string {

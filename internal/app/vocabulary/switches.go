@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"hash/crc32"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -23,10 +23,10 @@ type choice struct {
 }
 
 var (
-	word      = regexp.MustCompile(`^[a-z][a-z-]*$`)
-	positions = regexp.MustCompile(`one of the following: ([a-z, -]+)$`)
+	word      = lazyre.New(`^[a-z][a-z-]*$`)
+	positions = lazyre.New(`one of the following: ([a-z, -]+)$`)
 	// ofProcess matches the directives by which the harness starts a node and reads its log.
-	ofProcess = regexp.MustCompile(`^(cluster.enabled|daemonize|supervised)$|^(crash|log|syslog|enable)[-_]`)
+	ofProcess = lazyre.New(`^(cluster.enabled|daemonize|supervised)$|^(crash|log|syslog|enable)[-_]`)
 )
 
 const ioThreads = "io-threads"
@@ -119,7 +119,7 @@ func harmless(both [2]tables) []string {
 	})
 }
 
-var numberOrSwitch = regexp.MustCompile(`^(-?\d+|yes|no)$`)
+var numberOrSwitch = lazyre.New(`^(-?\d+|yes|no)$`)
 
 // textRows returns a row for each directive that may take a text.
 func textRows(both [2]tables) (rows []*matrix.Row) {
@@ -178,7 +178,7 @@ func switchEach(both [2]tables) (steps string) {
 	return steps
 }
 
-var number = regexp.MustCompile(`^-?\d+$`)
+var number = lazyre.New(`^-?\d+$`)
 
 // boundVariants returns a sheet for each bound, in which node r has it for every number of the cluster that accepts it.
 func boundVariants(both [2]tables) (out []variant) {

@@ -1,11 +1,11 @@
 package vocabulary
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -13,7 +13,7 @@ import (
 // This file reads the replies to COMMAND and COMMAND DOCS in RESP2. It keeps what calls are enumerated from, and skips what is malformed.
 
 // plainName matches the names that a step can have.
-var plainName = regexp.MustCompile(`^[A-Za-z][\w.-]{0,63}(\|[A-Za-z][\w.-]{0,63})?$`)
+var plainName = lazyre.New(`^[A-Za-z][\w.-]{0,63}(\|[A-Za-z][\w.-]{0,63})?$`)
 
 // The indexes in an entry of COMMAND. The last three exist since Redis 7.
 const (

@@ -3,9 +3,10 @@
 package crash
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Class says what a report implies about the process that wrote it.
@@ -107,7 +108,7 @@ var formats = []format{
 	{[]string{"Fatal error.", "Stack overflow.", "Process terminated."}, readDotNetFatal},
 }
 
-var color = regexp.MustCompile("\x1b\\[[0-9;]*m")
+var color = lazyre.New("\x1b\\[[0-9;]*m")
 
 func splitLines(log string) []string {
 	if strings.IndexByte(log, '\x1b') >= 0 {

@@ -2,19 +2,19 @@ package crash
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 var (
-	goPanic = regexp.MustCompile(`^(?:panic|fatal error): (.*)`)
+	goPanic = lazyre.New(`^(?:panic|fatal error): (.*)`)
 	// nodePanic is how the bundled node logs a panic that it has recovered to end only one of the nodes in its process.
-	nodePanic = regexp.MustCompile(`crashed by panic: (.*?)(?: goroutine \d+ \[running\]:)?$`)
-	goSignal  = regexp.MustCompile(`^(SIG(?:ABRT|SEGV|BUS|FPE|ILL)): [a-z -]+$`)
-	goCall    = regexp.MustCompile(`^\s*(\S+)\(.*\)$`)
+	nodePanic = lazyre.New(`crashed by panic: (.*?)(?: goroutine \d+ \[running\]:)?$`)
+	goSignal  = lazyre.New(`^(SIG(?:ABRT|SEGV|BUS|FPE|ILL)): [a-z -]+$`)
+	goCall    = lazyre.New(`^\s*(\S+)\(.*\)$`)
 
 	// goStandard are the top directories of the standard library. A module's path need not contain a dot, so that is no test.
 	goStandard = strings.Fields(`archive bufio bytes cmp compress container context crypto encoding errors fmt hash internal io iter log maps

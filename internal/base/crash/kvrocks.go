@@ -1,14 +1,15 @@
 package crash
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 var (
-	kvrocksHead = regexp.MustCompile(`Ooops! .* got signal: .*\((\d+)\)`)
+	kvrocksHead = lazyre.New(`Ooops! .* got signal: .*\((\d+)\)`)
 	// cpptraceFrame matches "#1 0x562e in Cluster::Read(int) at cluster.cc:10". The function and the place may each be missing.
-	cpptraceFrame = regexp.MustCompile(`^#\d+ +(?:0x[0-9a-f]+|\(inlined\))(?: +in (.*?))?(?: at (\S+))?\s*$`)
+	cpptraceFrame = lazyre.New(`^#\d+ +(?:0x[0-9a-f]+|\(inlined\))(?: +in (.*?))?(?: at (\S+))?\s*$`)
 )
 
 // readKvrocks reads what the signal handler of Kvrocks logs.

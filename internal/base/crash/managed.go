@@ -1,22 +1,23 @@
 package crash
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 var (
-	javaHead  = regexp.MustCompile(`^Exception in thread ".*?" ([\w.$]+)`)
-	javaCause = regexp.MustCompile(`^Caused by: ([\w.$]+)`)
+	javaHead  = lazyre.New(`^Exception in thread ".*?" ([\w.$]+)`)
+	javaCause = lazyre.New(`^Caused by: ([\w.$]+)`)
 	// javaFrame skips the class loader and the module, as in app//org.example.Bus.read or java.base/java.nio.Buffer.get.
-	javaFrame = regexp.MustCompile(`^\tat (?:[\w.@-]*/)*([\w.$<>]+)\(`)
-	jvmSignal = regexp.MustCompile(`^#\s+(SIG[A-Z]+|Internal Error)`)
-	jvmFrame  = regexp.MustCompile(`^# \w+ +(?:\[([^+\]]+).*?\] *([^+( ]*)|(?:\d+%? +)?(?:[cC]\d +)?([\w.$]+))`)
+	javaFrame = lazyre.New(`^\tat (?:[\w.@-]*/)*([\w.$<>]+)\(`)
+	jvmSignal = lazyre.New(`^#\s+(SIG[A-Z]+|Internal Error)`)
+	jvmFrame  = lazyre.New(`^# \w+ +(?:\[([^+\]]+).*?\] *([^+( ]*)|(?:\d+%? +)?(?:[cC]\d +)?([\w.$]+))`)
 
-	dotNetHead  = regexp.MustCompile(`^Unhandled [eE]xception[.:]\s*(.*)`)
-	dotNetFatal = regexp.MustCompile(`^(Fatal error|Stack overflow|Process terminated)\.(?: (.*))?$`)
-	dotNetType  = regexp.MustCompile(`(?:^|---> )([\w.+]+(?:Exception|Error))\b`)
-	dotNetFrame = regexp.MustCompile(`^ +at (?:\(wrapper [^)]*\) )?([^\s(\[]+)`)
+	dotNetHead  = lazyre.New(`^Unhandled [eE]xception[.:]\s*(.*)`)
+	dotNetFatal = lazyre.New(`^(Fatal error|Stack overflow|Process terminated)\.(?: (.*))?$`)
+	dotNetType  = lazyre.New(`(?:^|---> )([\w.+]+(?:Exception|Error))\b`)
+	dotNetFrame = lazyre.New(`^ +at (?:\(wrapper [^)]*\) )?([^\s(\[]+)`)
 )
 
 // managedMessageLines is how many lines the message of an exception may have.

@@ -2,17 +2,17 @@ package crash
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 var (
-	systemLibrary = regexp.MustCompile(`\b(?:lib(?:c|m|pthread|gcc_s|stdc\+\+|c\+\+\w*|[a-z]+san|clang_rt)|ld-linux|ld-musl|linux-vdso)[.-]`)
+	systemLibrary = lazyre.New(`\b(?:lib(?:c|m|pthread|gcc_s|stdc\+\+|c\+\+\w*|[a-z]+san|clang_rt)|ld-linux|ld-musl|linux-vdso)[.-]`)
 	// rustHashes are the parts of a Rust symbol that change from build to build.
-	rustHashes = regexp.MustCompile(`::h[0-9a-f]{16}$|\[[0-9a-f]{8,16}\]`)
+	rustHashes = lazyre.New(`::h[0-9a-f]{16}$|\[[0-9a-f]{8,16}\]`)
 
 	runtimePrefixes = []string{
 		"__", "_start", "(unknown)", "<unknown>", "operator new", "operator delete", "pthread_", "_int_", "_IO_",
@@ -68,15 +68,15 @@ func withoutBrackets(s string) string {
 }
 
 var (
-	terminateHead = regexp.MustCompile(`^terminate called (?:after throwing an instance of '(.*)'|without an active exception)` +
+	terminateHead = lazyre.New(`^terminate called (?:after throwing an instance of '(.*)'|without an active exception)` +
 		`|^libc\+\+abi\S*: terminating (?:with|due to) uncaught exception of type (\S+?):?(?: |$)`)
 
-	glogFatal  = regexp.MustCompile(`^F\d{4,8} [\d:.]+ +\w+ (\S+?):(\d+)\] (.*)`)
-	glogSignal = regexp.MustCompile(`^\*\*\* (SIG[A-Z]+) .*received `)
-	glogFrame  = regexp.MustCompile(`^\s+@\s+0x[0-9a-f]+\s+(?:(?:\d+|\(unknown\))\s+)?(.*)`)
+	glogFatal  = lazyre.New(`^F\d{4,8} [\d:.]+ +\w+ (\S+?):(\d+)\] (.*)`)
+	glogSignal = lazyre.New(`^\*\*\* (SIG[A-Z]+) .*received `)
+	glogFrame  = lazyre.New(`^\s+@\s+0x[0-9a-f]+\s+(?:(?:\d+|\(unknown\))\s+)?(.*)`)
 
-	libcAssertion = regexp.MustCompile("^\\S+: (\\S+?):\\d+: .*: Assertion [`'](.*)' failed\\.$")
-	libcAbort     = regexp.MustCompile(`^(?:(?:free|malloc|realloc|munmap_chunk|malloc_consolidate)\(\): [a-z].*|double free or corruption.*` +
+	libcAssertion = lazyre.New("^\\S+: (\\S+?):\\d+: .*: Assertion [`'](.*)' failed\\.$")
+	libcAbort     = lazyre.New(`^(?:(?:free|malloc|realloc|munmap_chunk|malloc_consolidate)\(\): [a-z].*|double free or corruption.*` +
 		`|corrupted (?:size|double-linked).*)|^\*\*\* ((?:stack smashing|buffer overflow) detected) \*\*\*`)
 )
 

@@ -2,24 +2,24 @@ package crash
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 // The keys of Redis's reports are stored in baselines and campaigns, so their form is fixed.
 
 var (
-	redisAssertion = regexp.MustCompile(`==> (\S+?):\d+ '(.*)' is not true`)
-	redisPanic     = regexp.MustCompile(`Guru Meditation: ([^"#]*)[^#]*#(\S+?):\d+`) // a quoted text may be cut off
-	redisSignal    = regexp.MustCompile(`crashed by signal: (\d+)`)
+	redisAssertion = lazyre.New(`==> (\S+?):\d+ '(.*)' is not true`)
+	redisPanic     = lazyre.New(`Guru Meditation: ([^"#]*)[^#]*#(\S+?):\d+`) // a quoted text may be cut off
+	redisSignal    = lazyre.New(`crashed by signal: (\d+)`)
 	// redisFrame is a line of backtrace_symbols. The program's name may be a process title, with blanks.
-	redisFrame   = regexp.MustCompile(`^(.*)\((\w+)\+0x[0-9a-f]+\)`)
-	sharedObject = regexp.MustCompile(`\.so[.\d]*$`)
+	redisFrame   = lazyre.New(`^(.*)\((\w+)\+0x[0-9a-f]+\)`)
+	sharedObject = lazyre.New(`\.so[.\d]*$`)
 
-	redisLostStack = regexp.MustCompile(`\(invalidFunctionWasCalled\+|Crashed running signal handler`)
+	redisLostStack = lazyre.New(`\(invalidFunctionWasCalled\+|Crashed running signal handler`)
 
 	// redisHandlers write the report, so they are on top of the stack.
 	redisHandlers = []string{"sigsegvHandler", "logStackTrace", "_serverAssert", "_serverPanic"}

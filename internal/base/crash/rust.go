@@ -1,18 +1,18 @@
 package crash
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 var (
 	// Before Rust 1.73 the message stood in quotes before the position. Now it follows on the next line.
-	rustPanic      = regexp.MustCompile(`thread '.*?'(?: \(\d+\))? panicked at (?:'(.*)', (\S+?:\d+):\d+|(\S+?:\d+):\d+:|'(.*))$`)
-	rustOverflow   = regexp.MustCompile(`^thread '.*' (?:\(\d+\) )?has overflowed its stack$`)
-	rustAllocation = regexp.MustCompile(`^memory allocation of \d+ bytes failed$`)
-	rustFrame      = regexp.MustCompile(`^ +\d+: +(?:0x[0-9a-f]+ - )?(.*)`)
+	rustPanic      = lazyre.New(`thread '.*?'(?: \(\d+\))? panicked at (?:'(.*)', (\S+?:\d+):\d+|(\S+?:\d+):\d+:|'(.*))$`)
+	rustOverflow   = lazyre.New(`^thread '.*' (?:\(\d+\) )?has overflowed its stack$`)
+	rustAllocation = lazyre.New(`^memory allocation of \d+ bytes failed$`)
+	rustFrame      = lazyre.New(`^ +\d+: +(?:0x[0-9a-f]+ - )?(.*)`)
 )
 
 // rustMessageLines is how long the message of a panic may be.

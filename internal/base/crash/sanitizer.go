@@ -2,21 +2,21 @@ package crash
 
 import (
 	"path"
-	"regexp"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
 var (
-	sanitizerHead = regexp.MustCompile(`^(?:==\d+== ?)?(?:ERROR|WARNING): (\w+)Sanitizer: (.*)`)
+	sanitizerHead = lazyre.New(`^(?:==\d+== ?)?(?:ERROR|WARNING): (\w+)Sanitizer: (.*)`)
 	// sanitizerKind is the start of a message, up to the first address, size or detail.
-	sanitizerKind  = regexp.MustCompile(`^(?:attempting )?(.*?)(?: on | \(|:| 0x|$)`)
-	sanitizerFrame = regexp.MustCompile(`^\s+#\d+ (?:0x[0-9a-f]+ +)?(?:in )?(.*)`)
+	sanitizerKind  = lazyre.New(`^(?:attempting )?(.*?)(?: on | \(|:| 0x|$)`)
+	sanitizerFrame = lazyre.New(`^\s+#\d+ (?:0x[0-9a-f]+ +)?(?:in )?(.*)`)
 	// frameSuffix is what follows the function: a source position, a module with an offset, a build id.
-	frameSuffix = regexp.MustCompile(`( \S*[./]\S*:\d+(:\d+)?| \S*/\S+| <null>| \S+\.\w+)?( ?\((\S+\+0x[0-9a-f]+)\))?( \(BuildId: \w+\))?$`)
+	frameSuffix = lazyre.New(`( \S*[./]\S*:\d+(:\d+)?| \S*/\S+| <null>| \S+\.\w+)?( ?\((\S+\+0x[0-9a-f]+)\))?( \(BuildId: \w+\))?$`)
 
-	undefinedHead = regexp.MustCompile(`^(\S+?:\d+)(?::\d+)?: runtime error: (.*)`)
+	undefinedHead = lazyre.New(`^(\S+?:\d+)(?::\d+)?: runtime error: (.*)`)
 )
 
 // readSanitizer reads a report of AddressSanitizer, LeakSanitizer, MemorySanitizer or ThreadSanitizer.

@@ -1,13 +1,14 @@
 package safetext
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 var (
-	folded = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\$\{?\w+\.\w+\}?|\b[0-9a-f]{40}\b|0x[0-9a-f]+|-?\b\d+(?:\.\d+)*`)
-	blanks = regexp.MustCompile(`\s+`)
+	folded = lazyre.New(`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\$\{?\w+\.\w+\}?|\b[0-9a-f]{40}\b|0x[0-9a-f]+|-?\b\d+(?:\.\d+)*`)
+	blanks = lazyre.New(`\s+`)
 )
 
 // Fold replaces what differs between two hits of one fault: quoted texts, names, ids and numbers.

@@ -5,17 +5,18 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 var (
 	// inlineCommand is obeyed anywhere in a line: "##[error]" by GitHub, "##vso[" by Azure, "##teamcity[" by TeamCity.
-	inlineCommand = regexp.MustCompile(`##(\w*)\[`)
+	inlineCommand = lazyre.New(`##(\w*)\[`)
 	// lineCommand is obeyed by GitHub at the start of a line, after any white space.
-	lineCommand = regexp.MustCompile(`(?m)^([\t\p{Z}]*)::`)
+	lineCommand = lazyre.New(`(?m)^([\t\p{Z}]*)::`)
 )
 
 // Line escapes the control characters in s, including line ends, and defuses CI commands. Escaping twice changes nothing more.

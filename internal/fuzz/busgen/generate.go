@@ -2,11 +2,11 @@ package busgen
 
 import (
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/vectors"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/slot"
@@ -481,4 +481,4 @@ func (g *generator) command() []string {
 }
 
 // plain matches an ID that needs no quotes in a case.
-var plain = regexp.MustCompile(`^[0-9a-zA-Z]+$`)
+var plain = lazyre.New(`^[0-9a-zA-Z]+$`)

@@ -1,11 +1,11 @@
 package cmdgen
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
@@ -31,13 +31,13 @@ var heldForPairs = map[string]string{
 
 var (
 	// reports matches the commands that only describe the server, whatever their flags say.
-	reports = regexp.MustCompile(`^(command|info|time|lolwut|role|lastsave)$|^(command|memory)\||` +
+	reports = lazyre.New(`^(command|info|time|lolwut|role|lastsave)$|^(command|memory)\||` +
 		`\|(list|get\w*|users|len|log|cat|genpass|dryrun|doctor|graph|histogram|history|latest|replicas|slaves|count-failure-reports|id|idletime|freq|help)$`)
 	// measures matches those whose numbers are times or sizes, and shapeless those whose form depends on such numbers or on chance.
-	measures  = regexp.MustCompile(`^((cluster\|)?info|time|lastsave|acl\|log|client\|(id|info|list)|object\|(idletime|freq)|xinfo\|consumers|xpending)$|^(memory|hotkeys)\|`)
-	shapeless = regexp.MustCompile(`^(lolwut|memory\|(doctor|malloc-stats)|latency\|histogram)$`)
+	measures  = lazyre.New(`^((cluster\|)?info|time|lastsave|acl\|log|client\|(id|info|list)|object\|(idletime|freq)|xinfo\|consumers|xpending)$|^(memory|hotkeys)\|`)
+	shapeless = lazyre.New(`^(lolwut|memory\|(doctor|malloc-stats)|latency\|histogram)$`)
 	// takesOver matches the commands without the flag admin that leave a connection without replies.
-	takesOver = regexp.MustCompile(`^(quit|client\|reply|script\|debug)$`)
+	takesOver = lazyre.New(`^(quit|client\|reply|script\|debug)$`)
 )
 
 // pairKind returns the kind of a command's row. A command without keys that nobody has classified is taken to change the situation.

@@ -1,11 +1,11 @@
 package cmdgen
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/varies"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
@@ -69,7 +69,7 @@ func (c *Command) held() string {
 	return ""
 }
 
-var address = regexp.MustCompile(`(?i)(^|[-_])(host|hostname|ip|addr|address|port|ur[il]|endpoint)($|[-_:])`)
+var address = lazyre.New(`(?i)(^|[-_])(host|hostname|ip|addr|address|port|ur[il]|endpoint)($|[-_:])`)
 
 // namesAddress reports whether an argument may be an address that the server connects to.
 func namesAddress(args []arg) bool {

@@ -9,10 +9,11 @@ import (
 	_ "embed"
 	"fmt"
 	"math/rand/v2"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 //go:embed grammar.txt
@@ -45,8 +46,8 @@ type part struct {
 }
 
 var (
-	symbol  = regexp.MustCompile(`\$([A-Z]+)`)
-	options = regexp.MustCompile(`^(\d*)([!vl]*): `)
+	symbol  = lazyre.New(`\$([A-Z]+)`)
+	options = lazyre.New(`^(\d*)([!vl]*): `)
 )
 
 // grammar returns the start symbol. An error in the embedded file is a bug.

@@ -4,15 +4,16 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // goHeader is the first line of a corpus file of go test -fuzz. Each further line is one argument of the fuzz target.
 const goHeader = "go test fuzz v1"
 
-var goBytes = regexp.MustCompile(`^(?:\[\]byte|string)\(\s*(.*?)\s*\)$`)
+var goBytes = lazyre.New(`^(?:\[\]byte|string)\(\s*(.*?)\s*\)$`)
 
 // goCorpus returns the corpus file for a fuzz target that takes one []byte.
 func goCorpus(data []byte) []byte { return fmt.Appendf(nil, "%s\n[]byte(%q)\n", goHeader, data) }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -19,13 +20,13 @@ type detector struct {
 	// cell is the same for the cells of the matrix, by their command and situation.
 	cell func(command, situation string) bool
 	// shows matches the reference's wrong reply, or the key of its crash.
-	shows *regexp.Regexp
+	shows *lazyre.Regexp
 }
 
 // detectors has the predicates by the names of their rows.
 var detectors = map[string]detector{
-	"replicate-with-slots":            {shows: regexp.MustCompile(`numslots.*clusterSetMaster`)},
-	"hsetex-field-twice":              {command: setsFieldTwice, shows: regexp.MustCompile(`expireMeta\.trash`)},
+	"replicate-with-slots":            {shows: lazyre.New(`numslots.*clusterSetMaster`)},
+	"hsetex-field-twice":              {command: setsFieldTwice, shows: lazyre.New(`expireMeta\.trash`)},
 	"auth-behind-unwritten-reply":     {steps: queues(`AUTH|HELLO .* AUTH`, ``)},
 	"set-get-hash-ill-formed":         {command: getsWithMalformedDigest},
 	"msetex-in-a-script":              {command: func(argv [][]byte) bool { return is(argv[0], "EVAL") && index(argv, "MSETEX") > 0 }},
@@ -33,7 +34,7 @@ var detectors = map[string]detector{
 	"script-keeps-cross-slot-mark":    {cell: func(_, situation string) bool { return strings.HasPrefix(situation, "two-slots+script") }},
 	"subcommand-by-full-name":         {command: func(argv [][]byte) bool { return bytes.ContainsRune(argv[0], '|') }},
 	"pfmerge-without-sources":         {command: func(argv [][]byte) bool { return len(argv) == 2 && is(argv[0], "PFMERGE") }},
-	SortStaleErrno:                    {steps: sortsAfterRangeError, shows: regexp.MustCompile(`^-ERR One or more scores can't be converted`)},
+	SortStaleErrno:                    {steps: sortsAfterRangeError, shows: lazyre.New(`^-ERR One or more scores can't be converted`)},
 	"syncslots-retry-without-node-id": {steps: retriesSync},
 	"client-kill-in-a-transaction":    {steps: queues(`CLIENT KILL|ACL (DELUSER|SETUSER)`, `SSUBSCRIBE`)},
 	"randomkey-in-a-transaction":      {steps: queues(`RANDOMKEY`, `PX|PEXPIRE|PSETEX`)},
@@ -41,13 +42,13 @@ var detectors = map[string]detector{
 	"reply-on-main-channel":           {steps: repliesOnMainChannel},
 	"full-socket-closes-link":         {steps: publishesBurst},
 	"reply-in-stream":                 {steps: repliesInStream},
-	"slot-lost-during-a-pause":        {shows: regexp.MustCompile(`isPausedActions`)},
-	"continue-without-history":        {shows: regexp.MustCompile(`signal 11 in .*replicaProcessPsyncReply`)},
-	"setslot-in-a-transaction":        {shows: regexp.MustCompile(`assertion multi\.c .*flag\.blocked`)},
-	"import-into-a-slot-with-keys":    {shows: regexp.MustCompile(`assertion kvstore\.c .*hashtableSize\(ht\)`)},
-	"roleless-node-claims-slots":      {shows: regexp.MustCompile(`assertion .*nodeIsPrimary\(sender\)`)},
-	ShardsWithoutShardIDs:             {shows: regexp.MustCompile(`assertion .*slot_info_pairs_count`)},
-	"spublish-without-shard-ids":      {shows: regexp.MustCompile(`assertion cluster_legacy\.c nodes(_for_slot)? != NULL`)},
+	"slot-lost-during-a-pause":        {shows: lazyre.New(`isPausedActions`)},
+	"continue-without-history":        {shows: lazyre.New(`signal 11 in .*replicaProcessPsyncReply`)},
+	"setslot-in-a-transaction":        {shows: lazyre.New(`assertion multi\.c .*flag\.blocked`)},
+	"import-into-a-slot-with-keys":    {shows: lazyre.New(`assertion kvstore\.c .*hashtableSize\(ht\)`)},
+	"roleless-node-claims-slots":      {shows: lazyre.New(`assertion .*nodeIsPrimary\(sender\)`)},
+	ShardsWithoutShardIDs:             {shows: lazyre.New(`assertion .*slot_info_pairs_count`)},
+	"spublish-without-shard-ids":      {shows: lazyre.New(`assertion cluster_legacy\.c nodes(_for_slot)? != NULL`)},
 	// A check of a running cluster names these itself.
 	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
 }
@@ -206,10 +207,10 @@ func wordsOf(st *scenario.Step) string { return strings.TrimPrefix(st.Text(), st
 
 var (
 	// outOfRange matches a number that can set ERANGE.
-	outOfRange = regexp.MustCompile(`(?i)\de[-+]?\d{3}|\b\d{20}\b`)
-	sorts      = regexp.MustCompile(`(?i)(^|[^.])\bSORT(_RO)?\b`) // not Lua's table.sort
-	syncSlots  = regexp.MustCompile(`(?i)\bSYNCSLOTS SYNC (\S+)`)
-	nodeID     = regexp.MustCompile(`(?i)\bSYNCSLOTS CONF\b.* NODE-ID\b`)
+	outOfRange = lazyre.New(`(?i)\de[-+]?\d{3}|\b\d{20}\b`)
+	sorts      = lazyre.New(`(?i)(^|[^.])\bSORT(_RO)?\b`) // not Lua's table.sort
+	syncSlots  = lazyre.New(`(?i)\bSYNCSLOTS SYNC (\S+)`)
+	nodeID     = lazyre.New(`(?i)\bSYNCSLOTS CONF\b.* NODE-ID\b`)
 )
 
 func sortsAfterRangeError(steps []*scenario.Step) bool {

@@ -4,17 +4,17 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 var (
-	validName    = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
-	validRelease = regexp.MustCompile(`^[a-z]+-\d+(\.\d+)+$`)
+	validName    = lazyre.New(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+	validRelease = lazyre.New(`^[a-z]+-\d+(\.\d+)+$`)
 )
 
 // Parse reads a table. It reports every invalid row with its file and line.

@@ -3,13 +3,14 @@ package catalog
 import (
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // literalStart matches the start of a pattern that every path it selects begins with: an area and a part of a name.
-var literalStart = regexp.MustCompile(`^(\w+)/\w*`)
+var literalStart = lazyre.New(`^(\w+)/\w*`)
 
 // narrowed returns the cases without the files that no pattern can match. Parsing all cases takes longer than running a short one.
 func narrowed(cases fs.FS, patterns []string) fs.FS {

@@ -1,9 +1,10 @@
 package causekey
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // EntryID is equal for the keys of causes that reports and baselines show as one entry.
@@ -57,9 +58,9 @@ func (k Key) ShowsWhereKeysAre() bool {
 // AfterMalformed reports whether the difference follows a malformed packet. The answer to that has reasons of its own.
 func (k Key) AfterMalformed() bool { return brokenRule.MatchString(k.After) }
 
-var brokenRule = regexp.MustCompile(`^(light )?[A-Z_]+ [a-z]+-`)
+var brokenRule = lazyre.New(`^(light )?[A-Z_]+ [a-z]+-`)
 
-var routingError = regexp.MustCompile(`^-(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\b`)
+var routingError = lazyre.New(`^-(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\b`)
 
 // swapsRedirects reports whether both answers are errors of routing, which no command makes itself.
 func (k Key) swapsRedirects() bool {
@@ -94,7 +95,7 @@ func (k Key) Swap() string {
 	return Instead(name(k.Got), name(k.Want))
 }
 
-var option = regexp.MustCompile(`^[A-Z][A-Z0-9-]+$`)
+var option = lazyre.New(`^[A-Z][A-Z0-9-]+$`)
 
 // Options returns the words of a call that are keywords.
 func Options(call []string) []string {
@@ -102,9 +103,9 @@ func Options(call []string) []string {
 }
 
 // observer matches the commands whose answers mostly show what earlier steps have done.
-var observer = regexp.MustCompile(`^(GET|EXISTS|TYPE|DBSIZE|KEYS|SCAN|EXEC|(EVAL|FCALL)\w*|CLUSTER \w+KEYSINSLOT|snapshot keys)$`)
+var observer = lazyre.New(`^(GET|EXISTS|TYPE|DBSIZE|KEYS|SCAN|EXEC|(EVAL|FCALL)\w*|CLUSTER \w+KEYSINSLOT|snapshot keys)$`)
 
-var view = regexp.MustCompile(`^(CLUSTER (SLOTS|SHARDS|NODES|REPLICAS)|snapshot (slots|shards|nodes))$`)
+var view = lazyre.New(`^(CLUSTER (SLOTS|SHARDS|NODES|REPLICAS)|snapshot (slots|shards|nodes))$`)
 
 // InView reports whether the key names only a place in a listing, which any change of the state may affect.
 func (k Key) InView() bool {
@@ -127,24 +128,24 @@ func (k Key) OfState() bool {
 // AfterUnusual reports whether the difference follows a packet other than those with which nearly every case greets a node.
 func (k Key) AfterUnusual() bool { return unusualPacket.MatchString(k.After) && !k.OfFields() }
 
-var unusualPacket = regexp.MustCompile(`^(light )?((PING|PONG|MEET) .*|(FAIL|UPDATE|MFSTART|\w*AUTH_\w+)( .*)?)$`)
+var unusualPacket = lazyre.New(`^(light )?((PING|PONG|MEET) .*|(FAIL|UPDATE|MFSTART|\w*AUTH_\w+)( .*)?)$`)
 
 // facts match the names of the keys that show one part of a node's state, whether a command, a packet or a snapshot has read it.
-var facts = []*regexp.Regexp{
-	regexp.MustCompile(`(DBSIZE|KEYSINSLOT): \w+ of|snapshot keys:|snapshot: (slot-)?keys$`),
-	regexp.MustCompile(`CLUSTER SHARDS: (in array )?array of|snapshot: shard(-order|-slots)?$`),
-	regexp.MustCompile(`slots of a node|CLUSTER SLOTS: (node id|\w+ slot|array) of|snapshot: slots$`),
-	regexp.MustCompile(`master of a node|^(wait )?ROLE: |snapshot: (master|role)$`),
-	regexp.MustCompile(`(?i): .*epoch`),
-	regexp.MustCompile(`cluster_state|snapshot: state$`),
-	regexp.MustCompile(`(?i)failure-reports`),
-	regexp.MustCompile(`(?i)shard-?id`),
+var facts = []*lazyre.Regexp{
+	lazyre.New(`(DBSIZE|KEYSINSLOT): \w+ of|snapshot keys:|snapshot: (slot-)?keys$`),
+	lazyre.New(`CLUSTER SHARDS: (in array )?array of|snapshot: shard(-order|-slots)?$`),
+	lazyre.New(`slots of a node|CLUSTER SLOTS: (node id|\w+ slot|array) of|snapshot: slots$`),
+	lazyre.New(`master of a node|^(wait )?ROLE: |snapshot: (master|role)$`),
+	lazyre.New(`(?i): .*epoch`),
+	lazyre.New(`cluster_state|snapshot: state$`),
+	lazyre.New(`(?i)failure-reports`),
+	lazyre.New(`(?i)shard-?id`),
 }
 
 // Fact is the same for the keys that show one part of a node's state. It is empty if the part is not known.
 func (k Key) Fact() string {
 	k.After = ""
-	if i := slices.IndexFunc(facts, func(f *regexp.Regexp) bool { return f.MatchString(k.Name()) }); i >= 0 && k.Want == "" {
+	if i := slices.IndexFunc(facts, func(f *lazyre.Regexp) bool { return f.MatchString(k.Name()) }); i >= 0 && k.Want == "" {
 		return facts[i].String()
 	}
 	return ""

@@ -2,9 +2,10 @@ package causekey
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Severity ranks a cause by its effect on a client. A lower value is more severe. It orders reports, and never decides a verdict.
@@ -76,11 +77,11 @@ func SeverityOf(text string) Severity {
 
 var (
 	// inside precedes the class of an element of an aggregate.
-	inside = regexp.MustCompile(`^(in (array|map|set|push|text) |(field \S+|host|port|node id|metadata|first slot|last slot) is )`)
+	inside = lazyre.New(`^(in (array|map|set|push|text) |(field \S+|host|port|node id|metadata|first slot|last slot) is )`)
 	// lacksOption matches the errors with which servers commonly refuse what they do not implement.
-	lacksOption = regexp.MustCompile(`(?i)syntax|unknown|unsupported|not (yet )?(supported|implemented)|number of arguments|invalid.* option`)
+	lacksOption = lazyre.New(`(?i)syntax|unknown|unsupported|not (yet )?(supported|implemented)|number of arguments|invalid.* option`)
 	// placesSlots matches the keys that are about which node has which slot.
-	placesSlots = regexp.MustCompile(`any redirect|CLUSTER KEYSLOT|COMMAND GETKEYS|GETKEYSINSLOT N lists|two owners` +
+	placesSlots = lazyre.New(`any redirect|CLUSTER KEYSLOT|COMMAND GETKEYS|GETKEYSINSLOT N lists|two owners` +
 		`|(slots|address|master) of a node|snapshot (slots|shards)` +
 		`|CLUSTER (SLOTS|SHARDS): (host|port|first slot|last slot|field (slots|ip|endpoint|port|role)\b|(in array )?array of)`)
 )
@@ -101,7 +102,7 @@ func (k Key) classes() (got, want string) {
 }
 
 // routesBy matches a list of fields that includes one by which clients route. A truncated list may include one.
-var routesBy = regexp.MustCompile(`(^|,)(slots|nodes|host|ip|endpoint|port|(node )?id|role|health|\.\.\.)(,|$)`)
+var routesBy = lazyre.New(`(^|,)(slots|nodes|host|ip|endpoint|port|(node )?id|role|health|\.\.\.)(,|$)`)
 
 // stopsClients reports whether a cluster client cannot use an answer from which it learns the topology.
 func (k Key) stopsClients() bool {

@@ -6,11 +6,11 @@ package failure
 import (
 	"cmp"
 	"errors"
-	"regexp"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -69,11 +69,11 @@ func Invariant(message string) Signature {
 
 var (
 	// status finds how a process ended, unless that is only a remark in parentheses after the cause.
-	status = regexp.MustCompile(`(?:^|: )(exit status \d+|signal: \w+(?: [a-z]+)*)`)
+	status = lazyre.New(`(?:^|: )(exit status \d+|signal: \w+(?: [a-z]+)*)`)
 	// lastWarning finds a warning in Redis's format that ends a log.
-	lastWarning = regexp.MustCompile(`\.\d{3} # (.*)\s*$`)
+	lastWarning = lazyre.New(`\.\d{3} # (.*)\s*$`)
 	// values finds quotations, which may be open because they contain a line break, and the names of actors, ids and numbers.
-	values = regexp.MustCompile(`"(?:[^"\\]|\\.)*"?|\$\{?\w+\.\w+\}?|\b[0-9a-f]{40}\b|0x[0-9a-f]+|-?\d+(?:\.\d+)*`)
+	values = lazyre.New(`"(?:[^"\\]|\\.)*"?|\$\{?\w+\.\w+\}?|\b[0-9a-f]{40}\b|0x[0-9a-f]+|-?\d+(?:\.\d+)*`)
 )
 
 // ended names a crash by its report, or else by its exit status or signal. Numbers in either are kept: they tell crashes apart.
@@ -118,7 +118,7 @@ func (s Signature) fatal() bool {
 }
 
 // ofMemory matches a crash on a signal, a sanitizer's or the allocator's report, and a reply that is not RESP.
-var ofMemory = regexp.MustCompile(`signal:? (7|11|bus|segm)|after-free|double.free|buffer-overflow|corrupted (size|top|double)|: resp: |not RESP`)
+var ofMemory = lazyre.New(`signal:? (7|11|bus|segm)|after-free|double.free|buffer-overflow|corrupted (size|top|double)|: resp: |not RESP`)
 
 // OfMemory reports whether a failure shows that a server's memory is corrupt.
 func (s Signature) OfMemory() bool { return ofMemory.MatchString(string(s)) }

@@ -3,12 +3,12 @@ package feature
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/slot"
@@ -82,7 +82,7 @@ func (p *prober) lineOf(ctx context.Context, n oracle.Node, text string) (line s
 const meetTimeout = 4 * time.Second
 
 // notAReplica matches how most servers refuse CLUSTER FAILOVER on a master. It only saves trying the command on a replica.
-var notAReplica = regexp.MustCompile(`(?i)\b(replica|slave|master|primary)\b`)
+var notAReplica = lazyre.New(`(?i)\b(replica|slave|master|primary)\b`)
 
 // askPair joins a second node to the first, and has it fail over. refusal is what the first has said to CLUSTER FAILOVER.
 // A server that has answered a MEET packet is not kept waiting for it unless its failover is in doubt.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -234,7 +234,7 @@ func (p *prober) ask(ctx context.Context) {
 }
 
 // routed matches the errors that a server gives for a command whose keys it has found.
-var routed = regexp.MustCompile(`^(ERR )?(CLUSTERDOWN|MOVED|ASK) `)
+var routed = lazyre.New(`^(ERR )?(CLUSTERDOWN|MOVED|ASK) `)
 
 // require notes a feature as missing if the server refuses a command for another reason than where its key is.
 func (p *prober) require(ctx context.Context, f Set, args ...string) {

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
@@ -43,7 +43,7 @@ func (p *prober) problem(format string, args ...any) {
 }
 
 // inClusterMode matches the fields of INFO by which a server says so.
-var inClusterMode = regexp.MustCompile(`(?m)^(cluster_enabled:1|\w+_mode:cluster)\r?$`)
+var inClusterMode = lazyre.New(`(?m)^(cluster_enabled:1|\w+_mode:cluster)\r?$`)
 
 func (p *prober) askClusterMode(ctx context.Context) {
 	const basics = client.NoClusterInfo | client.NoClusterNodes | client.NoClusterMyID

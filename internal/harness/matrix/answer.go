@@ -1,10 +1,11 @@
 package matrix
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // The block of a row has one line for each different answer: the cells that have it, a blank, and the answer. "AC1-3,5,B" stands for calls
@@ -85,7 +86,7 @@ func spellCalls(cells []Cell, indexes []int) string {
 	return strings.Join(ranges, ",")
 }
 
-var span = regexp.MustCompile(`^([A-Z]*)(?:(\d{1,4})(?:-(\d{1,4}))?)?$`)
+var span = lazyre.New(`^([A-Z]*)(?:(\d{1,4})(?:-(\d{1,4}))?)?$`)
 
 // Decode returns the answer of each cell in a block. It is empty for a cell that the block does not name.
 func Decode(cells []Cell, block []string) []string {

@@ -1,12 +1,12 @@
 package matrix
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // These words in the call of a [Live] row stand for a value that is only known when it is sent.
@@ -39,30 +39,30 @@ const bigSize = 100 << 10
 // question finds a value in the strings of a reply.
 type question struct {
 	commands []string
-	value    *regexp.Regexp
+	value    *lazyre.Regexp
 }
 
-var whole = regexp.MustCompile(`(?s)^(.+)$`)
+var whole = lazyre.New(`(?s)^(.+)$`)
 
 // questions has the commands that may show each value. The first that does counts.
 var questions = map[string]question{
 	OwnID:         {[]string{"CLUSTER MYID"}, whole},
-	MasterID:      {[]string{"CLUSTER NODES"}, regexp.MustCompile(`myself\S* (\w{40}) `)},
-	ClientID:      {[]string{"CLIENT LIST"}, regexp.MustCompile(`(?m)^id=(\d+) .* flags=b`)}, // one that is blocked
+	MasterID:      {[]string{"CLUSTER NODES"}, lazyre.New(`myself\S* (\w{40}) `)},
+	ClientID:      {[]string{"CLIENT LIST"}, lazyre.New(`(?m)^id=(\d+) .* flags=b`)}, // one that is blocked
 	User:          {[]string{"ACL WHOAMI"}, whole},
-	Job:           {[]string{"CLUSTER GETSLOTMIGRATIONS", "CLUSTER MIGRATION STATUS ALL"}, regexp.MustCompile(`^(\w{40})$`)},
-	Payload:       {[]string{"SET " + ownTag + "dumped 1", "DUMP " + ownTag + "dumped"}, regexp.MustCompile(`(?s)^(.{10,})$`)},
+	Job:           {[]string{"CLUSTER GETSLOTMIGRATIONS", "CLUSTER MIGRATION STATUS ALL"}, lazyre.New(`^(\w{40})$`)},
+	Payload:       {[]string{"SET " + ownTag + "dumped 1", "DUMP " + ownTag + "dumped"}, lazyre.New(`(?s)^(.{10,})$`)},
 	Libraries:     {[]string{"FUNCTION DUMP"}, whole},
-	ReplicationID: {[]string{"INFO replication"}, regexp.MustCompile(`master_replid:(\w+)`)},
-	Offset:        {[]string{"INFO replication"}, regexp.MustCompile(`master_repl_offset:(\d+)`)},
+	ReplicationID: {[]string{"INFO replication"}, lazyre.New(`master_replid:(\w+)`)},
+	Offset:        {[]string{"INFO replication"}, lazyre.New(`master_repl_offset:(\d+)`)},
 }
 
 // noValue is sent if the node has no such value. No node, job or client has it.
 var noValue = strings.Repeat("0", 40)
 
 var (
-	ofActor  = regexp.MustCompile(`^@(\w+)\.(id|ip|port|cport|addr)$`)
-	neighbor = regexp.MustCompile(`^(@\w+)([-+]1)?$`)
+	ofActor  = lazyre.New(`^@(\w+)\.(id|ip|port|cport|addr)$`)
+	neighbor = lazyre.New(`^(@\w+)([-+]1)?$`)
 )
 
 // Guarded returns a call as the guard of addresses must see it. An address of an actor is allowed, because the case has started that.

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"hash/crc32"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -43,7 +43,7 @@ const otherMaster = "b"
 // maxRounds allows for a scan that visits one slot at a time.
 const maxRounds = 20_000
 
-var movedTo = regexp.MustCompile(`^-MOVED \d+ \$(\w+)\.addr$`)
+var movedTo = lazyre.New(`^-MOVED \d+ \$(\w+)\.addr$`)
 
 // follow repeats a call with each cursor that it returns, and follows redirects to the nodes of the case. Where a hash table puts an
 // element is random, so the answer has what was found as a set, and the errors on the way.

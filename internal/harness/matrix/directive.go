@@ -1,9 +1,10 @@
 package matrix
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // These values stand for the bounds that the server has named when it refused an earlier value.
@@ -17,18 +18,18 @@ var boundaries = []string{
 
 // heldDirectives are not set. They are matched by the words of their names, joined by hyphens, so that those of other servers are too.
 var heldDirectives = []struct {
-	name   *regexp.Regexp
+	name   *lazyre.Regexp
 	reason string
 }{
 	{
-		regexp.MustCompile(`(^|-)(ports?|bind|addr|ips?|ipv[46]|ur[il]s?|rdma|mptcp|unixsocket|replicaof|slaveof)(-|$)|(host|addr|address|endpoint)(e?s)?$`),
+		lazyre.New(`(^|-)(ports?|bind|addr|ips?|ipv[46]|ur[il]s?|rdma|mptcp|unixsocket|replicaof|slaveof)(-|$)|(host|addr|address|endpoint)(e?s)?$`),
 		"it makes the server listen or connect elsewhere",
 	},
-	{regexp.MustCompile(`(^|-)tls(-|$)`), "it depends on how the server was built; --profile tls covers it"},
-	{regexp.MustCompile(`^appendonly$|(^|-)(dir|directory|folder|path)(-|$)|(file|dir|path)(name)?$`), "it makes the server write files"},
-	{regexp.MustCompile(`^(maxclients|locale-collate|activedefrag)$|^(oom-score|jemalloc)`), "it depends on the machine or the allocator"},
-	{regexp.MustCompile(`^watchdog-period$|threads$`), "it starts signals or threads"},
-	{regexp.MustCompile(`^(vset|search|ts|bf|cf|json|lua)-[a-z]+-`), "a module provides it"},
+	{lazyre.New(`(^|-)tls(-|$)`), "it depends on how the server was built; --profile tls covers it"},
+	{lazyre.New(`^appendonly$|(^|-)(dir|directory|folder|path)(-|$)|(file|dir|path)(name)?$`), "it makes the server write files"},
+	{lazyre.New(`^(maxclients|locale-collate|activedefrag)$|^(oom-score|jemalloc)`), "it depends on the machine or the allocator"},
+	{lazyre.New(`^watchdog-period$|threads$`), "it starts signals or threads"},
+	{lazyre.New(`^(vset|search|ts|bf|cf|json|lua)-[a-z]+-`), "a module provides it"},
 }
 
 var hyphens = strings.NewReplacer("_", "-", ".", "-")
@@ -61,7 +62,7 @@ func TextDirective(name string) *Row {
 	return r
 }
 
-var bounds = regexp.MustCompile(`between (-?\d+) and (-?\d+)`)
+var bounds = lazyre.New(`between (-?\d+) and (-?\d+)`)
 
 // resolve puts a bound into the call of a directive. earlier are the answers of the cells before it. It reports whether there is a call.
 func (c *Cell) resolve(earlier []string) bool {

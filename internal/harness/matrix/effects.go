@@ -1,13 +1,13 @@
 package matrix
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -110,7 +110,7 @@ func (w *watcher) effects(c *Cell) (lines []string, err error) {
 var (
 	// counters begin the fields of INFO that only commands change.
 	counters = []string{"cmdstat_", "errorstat_", "keyspace_", "expired_keys:", "expired_subkeys:", "expired_fields:", "total_error_replies:"}
-	duration = regexp.MustCompile(`,usec\w*=[^,]*`)
+	duration = lazyre.New(`,usec\w*=[^,]*`)
 )
 
 // counted returns the counters that are not zero, without those of the harness's own commands.
@@ -219,7 +219,7 @@ func relative(word string, now int64) string {
 	return word
 }
 
-var busy = regexp.MustCompile(`_(in_progress|scheduled):1`)
+var busy = lazyre.New(`_(in_progress|scheduled):1`)
 
 // ownLine waits for the end of a save in the background, and returns the flags, the master and the slots of the node.
 func (w *watcher) ownLine() ([]string, error) {

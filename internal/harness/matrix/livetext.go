@@ -4,22 +4,22 @@ import (
 	"bytes"
 	"fmt"
 	"hash/crc32"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 var (
 	// ownKeys matches the part of a key's name that distinguishes cells. It depends on the other rows of the sheet.
-	ownKeys = regexp.MustCompile(`\}\d+[A-Z]\d+\.`)
+	ownKeys = lazyre.New(`\}\d+[A-Z]\d+\.`)
 	// randomID matches the id of a history, a job or a shard. Those of nodes are folded before.
-	randomID = regexp.MustCompile(`\b[0-9a-f]{40}\b`)
+	randomID = lazyre.New(`\b[0-9a-f]{40}\b`)
 	// measurement matches a number with its unit, and what a build calls itself.
-	measurement = regexp.MustCompile(`(^|[^\w<*%~>])-?\d[\w.]*|(_(?:version|stage):).*`)
+	measurement = lazyre.New(`(^|[^\w<*%~>])-?\d[\w.]*|(_(?:version|stage):).*`)
 )
 
 const anyKey = "}k."

@@ -2,13 +2,13 @@ package matrix
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -73,7 +73,7 @@ func Abort(cells []Cell, answers []string, what string) []string {
 }
 
 // unknown matches how Redis and its forks refuse a command that they do not have.
-var unknown = regexp.MustCompile(`(?i)^-"?ERR (unknown command|unknown subcommand '|Unknown \w+ command called from script)`)
+var unknown = lazyre.New(`(?i)^-"?ERR (unknown command|unknown subcommand '|Unknown \w+ command called from script)`)
 
 // held returns why a cell is not sent, or "".
 func (c *Cell) held(reference bugs.Detectors) string {

@@ -3,12 +3,12 @@ package noise
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -30,8 +30,8 @@ type fieldState struct {
 // No two instances show these fields to be noise. ofBuild matches those that say which build a server is or how much memory it takes, and
 // ofDriver, after the command, those that count the connections and commands with which each kind of driver awaits its servers.
 var (
-	ofBuild  = regexp.MustCompile(`(^|_)(version|server|server_name|modules|git_dirty|release_stage|mem|memory)($|_)`)
-	ofDriver = regexp.MustCompile(`^(HELLO id$|INFO (cmdstat|latency_percentiles_usec)_(hello|ping|info)\b)`)
+	ofBuild  = lazyre.New(`(^|_)(version|server|server_name|modules|git_dirty|release_stage|mem|memory)($|_)`)
+	ofDriver = lazyre.New(`^(HELLO id$|INFO (cmdstat|latency_percentiles_usec)_(hello|ping|info)\b)`)
 )
 
 // repeats is how often a difference must come again before the judge sees it. A run has dozens of fields that chance decides.

@@ -4,11 +4,11 @@
 package noise
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Name stands for a learned mask among the masks of an answer.
@@ -115,7 +115,7 @@ func split(lines, others []string) (shared, rest []string) {
 	return shared, rest
 }
 
-var numeric = regexp.MustCompile(mask.Number + `|` + mask.Any + `|[[:alnum:]]*\d[[:alnum:]]*`)
+var numeric = lazyre.New(mask.Number + `|` + mask.Any + `|[[:alnum:]]*\d[[:alnum:]]*`)
 
 // outline returns a line without the words that have digits. Lines with one outline are mostly the same field.
 func outline(line string) string { return numeric.ReplaceAllString(line, "#") }
@@ -190,7 +190,7 @@ func matches(pattern, line string) bool {
 	return masked[0] == pattern
 }
 
-var word = regexp.MustCompile(mask.Number + `|` + mask.Any + `|[[:alnum:]]+|.`)
+var word = lazyre.New(mask.Number + `|` + mask.Any + `|[[:alnum:]]+|.`)
 
 // maskWords hides the words that vary in a line which differs from an unused pattern in other words, so that only those show.
 func (b *block) maskWords(line string, used []bool) string {

@@ -3,11 +3,11 @@
 package panel
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -80,10 +80,10 @@ func (r *Recording) Silence() string {
 
 // An error that ends with a blank, as that for an unknown command does, is written in quotes.
 var (
-	unknownCommand = regexp.MustCompile("(?i)^ *-\"?ERR (?:unknown command(?: ['`]([^'`]*))?|Invalid command specified)")
+	unknownCommand = lazyre.New("(?i)^ *-\"?ERR (?:unknown command(?: ['`]([^'`]*))?|Invalid command specified)")
 	// unknownSubcommand does not match "unknown subcommand or wrong number of arguments", which also answers a malformed call.
-	unknownSubcommand = regexp.MustCompile(`(?i)^ *-"?ERR unknown subcommand '([^']*)'(?:\. Try (\S+) HELP)?`)
-	eitherError       = regexp.MustCompile(`(?i)^-ERR unknown subcommand or wrong number of arguments for '([^']*)'(?:\. Try (\S+) HELP)?`)
+	unknownSubcommand = lazyre.New(`(?i)^ *-"?ERR unknown subcommand '([^']*)'(?:\. Try (\S+) HELP)?`)
+	eitherError       = lazyre.New(`(?i)^-ERR unknown subcommand or wrong number of arguments for '([^']*)'(?:\. Try (\S+) HELP)?`)
 )
 
 // MissingCommand names a command that an answer calls unknown although the expected block shows that Redis knows it. It returns "" if there

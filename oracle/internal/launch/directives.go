@@ -3,9 +3,9 @@ package launch
 import (
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -40,7 +40,7 @@ func (ds Directives) LeftOut() []string {
 	return slices.DeleteFunc(defaultNames(), func(name string) bool { return ds[name] })
 }
 
-var plainPath = regexp.MustCompile(`^[\w/.-]+$`)
+var plainPath = lazyre.New(`^[\w/.-]+$`)
 
 // quotePath quotes a path only if it must, because a new server's parser may not support quotes.
 func quotePath(path string) string {
@@ -154,7 +154,7 @@ func refusal(err error) (output string, ok bool) {
 	return exit.Log, true
 }
 
-var directiveName = regexp.MustCompile(`[\w-]+`)
+var directiveName = lazyre.New(`[\w-]+`)
 
 func mentions(output, name string) bool {
 	return slices.Contains(directiveName.FindAllString(output, -1), name)

@@ -7,11 +7,11 @@ package launch
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -19,7 +19,7 @@ import (
 // ConfName is the name of the configuration file in a node's directory.
 const ConfName = "redis.conf"
 
-var placeholder = regexp.MustCompile(`\{(port|busport|dir|conf)\}`)
+var placeholder = lazyre.New(`\{(port|busport|dir|conf)\}`)
 
 // Place is where one node listens and keeps its files. Its fields are the values of the placeholders.
 type Place struct {

@@ -1,7 +1,6 @@
 package build
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -9,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // builtMask is the name under which answers list what [Builder.Mask] hid.
@@ -16,9 +16,9 @@ const builtMask = "built-topology"
 
 var (
 	// epochField matches the epochs in CLUSTER INFO.
-	epochField = regexp.MustCompile(`^((?:\| )?cluster_(?:current|my)_epoch:)\d+`)
-	ownAddress = regexp.MustCompile(`^\$(\w+)\.addr@`)
-	portLine   = regexp.MustCompile(`^ *:\$(\w+)\.port$`)
+	epochField = lazyre.New(`^((?:\| )?cluster_(?:current|my)_epoch:)\d+`)
+	ownAddress = lazyre.New(`^\$(\w+)\.addr@`)
+	portLine   = lazyre.New(`^ *:\$(\w+)\.port$`)
 )
 
 // Mask hides what depends on how the topology was built: epochs, link states, and whether a node has learned its own IP address. A line

@@ -3,13 +3,13 @@ package compare
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -35,7 +35,7 @@ func (j *Judge) judgeSurvival(op *verb.Reading, step *verdict.Step, seen Observe
 }
 
 // withholding are the commands that may rightly leave a client without a reply: by blocking, by pausing it, or by turning replies off.
-var withholding = regexp.MustCompile(`(?i)\b(B[LRZ](M?POP\w*|MOVE)|BLOCK|WAIT(AOF)?|PAUSE|REPLY|FAILOVER|P?SYNC|REPLCONF|SLEEP|MIGRAT\w+|SETSLOT|SHUTDOWN|MFSTART)\b`)
+var withholding = lazyre.New(`(?i)\b(B[LRZ](M?POP\w*|MOVE)|BLOCK|WAIT(AOF)?|PAUSE|REPLY|FAILOVER|P?SYNC|REPLCONF|SLEEP|MIGRAT\w+|SETSLOT|SHUTDOWN|MFSTART)\b`)
 
 // mayBlock reports whether a command may rightly go unanswered, after the steps up to it.
 func (j *Judge) mayBlock(op *verb.Reading) bool {

@@ -2,7 +2,6 @@ package execute
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -10,10 +9,11 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // permanentError matches the errors of Redis that do not go away with time. The probe knows another server's word for a missing command.
-var permanentError = regexp.MustCompile(`(?i)^-(ERR unknown (sub)?command|NOPERM )`)
+var permanentError = lazyre.New(`(?i)^-(ERR unknown (sub)?command|NOPERM )`)
 
 // WaitRecord remembers how the waits of a run ended, so that hundreds of cases need not time out on the same hopeless wait. It is safe for
 // concurrent use.
@@ -83,7 +83,7 @@ func (c *call) noteSent(op *verb.Send) {
 }
 
 // aboutClients matches the queries by which a case waits until a command has blocked or subscribed.
-var aboutClients = regexp.MustCompile(`(?i)clients|^(CLIENT|PUBSUB) `)
+var aboutClients = lazyre.New(`(?i)clients|^(CLIENT|PUBSUB) `)
 
 // unexecuted returns the command that a wait on the target is for, if the target has already answered that it does not have it. n may be nil.
 func (c *call) unexecuted(n *node) string {
@@ -100,4 +100,4 @@ func (c *call) unexecuted(n *node) string {
 	return ""
 }
 
-var unknownCommand = regexp.MustCompile(`(?i)^-ERR unknown (sub)?command`)
+var unknownCommand = lazyre.New(`(?i)^-ERR unknown (sub)?command`)

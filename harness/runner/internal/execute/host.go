@@ -2,14 +2,15 @@ package execute
 
 import (
 	"context"
-	"regexp"
 	"runtime"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // osField captures the machine in INFO's "os:Linux 6.1.0 x86_64".
-var osField = regexp.MustCompile(`(?m)^os:\S+ \S+ (\S+)\r?$`)
+var osField = lazyre.New(`(?m)^os:\S+ \S+ (\S+)\r?$`)
 
-var x86Machine = regexp.MustCompile(`^(x86_64|amd64|i?[3-6]86)$`)
+var x86Machine = lazyre.New(`^(x86_64|amd64|i?[3-6]86)$`)
 
 // otherProcessor returns the node's processor if it is not x86, or "". The node is asked, because it may run in an emulator.
 func (n *node) otherProcessor(ctx context.Context) string {

@@ -2,9 +2,9 @@ package execute
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -36,9 +36,9 @@ func refusal(id oracle.Identity, log string) Output {
 }
 
 // unknownDirective matches the message for an unknown directive in Redis 7 and earlier, Valkey, and Redis 8.
-var unknownDirective = regexp.MustCompile("^(Bad directive or wrong number of arguments|Module Configuration detected without loadmodule)")
+var unknownDirective = lazyre.New("^(Bad directive or wrong number of arguments|Module Configuration detected without loadmodule)")
 
 // logStamp is what precedes a message in a log: process, role, time and level.
-var logStamp = regexp.MustCompile(`^\d+:[A-Z] \d+ \w+ \d{4} [0-9:.]+ [.\-*#] `)
+var logStamp = lazyre.New(`^\d+:[A-Z] \d+ \w+ \d{4} [0-9:.]+ [.\-*#] `)
 
 func logMessage(line string) string { return strings.TrimSpace(logStamp.ReplaceAllString(line, "")) }

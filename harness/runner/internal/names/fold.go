@@ -3,12 +3,12 @@ package names
 import (
 	"iter"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -55,17 +55,17 @@ func (n *Table) FoldLines(lines []string) []string {
 
 var (
 	// scalar matches a line that is only a number: a reply, an element of one, or a line of a text.
-	scalar = regexp.MustCompile(`^ *(:|\+|"|\| )?(\d{1,5})"?$`)
+	scalar = lazyre.New(`^ *(:|\+|"|\| )?(\d{1,5})"?$`)
 	// atPort matches the text that precedes a port.
-	atPort = regexp.MustCompile(`(?:` +
+	atPort = lazyre.New(`(?:` +
 		`\d\.\d+:` + // 127.0.0.1:7000
 		`|@` + // :7000@17000
 		`|(?i:port)(?:=|: ?| )` + // port=7000, tcp_port:7000, on port 7000
 		`|(?:MOVED|ASK) \S+ \S*:` + // -MOVED 866 a.example:7000
 		`)$`)
 	// hostLine and idLine match the reply elements before and after a port.
-	hostLine = regexp.MustCompile(`^ *"(?:\d+\.\d+\.\d+\.\d+|[\w-]*port)"$`)
-	idLine   = regexp.MustCompile(`^ *"(?:\$\w+\.\w+|[0-9a-f]{40})"$`)
+	hostLine = lazyre.New(`^ *"(?:\d+\.\d+\.\d+\.\d+|[\w-]*port)"$`)
+	idLine   = lazyre.New(`^ *"(?:\$\w+\.\w+|[0-9a-f]{40})"$`)
 )
 
 // isNodePort reports whether the number on line i is the port of a node in a reply.

@@ -7,13 +7,13 @@ package names
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -121,7 +121,7 @@ func (n *Table) Lookup(ref scenario.Ref) (string, error) {
 }
 
 // freePortField matches the fields of $a.freeport, $a.freeport2 and so on.
-var freePortField = regexp.MustCompile(`^freeport[2-9]?$`)
+var freePortField = lazyre.New(`^freeport[2-9]?$`)
 
 // IsFreePort reports whether a reference stands for an unused port.
 func IsFreePort(ref scenario.Ref) bool { return freePortField.MatchString(ref.Field) }

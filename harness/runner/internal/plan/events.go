@@ -1,10 +1,10 @@
 package plan
 
 import (
-	"regexp"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/slot"
@@ -23,7 +23,7 @@ const (
 )
 
 // shownByDetection matches the replies that need nodes which watch each other.
-var shownByDetection = regexp.MustCompile(`disconnected|CLUSTERDOWN|cluster_state:fail|` + shownByPuppets.String())
+var shownByDetection = lazyre.New(`disconnected|CLUSTERDOWN|cluster_state:fail|` + shownByPuppets.String())
 
 // followEvents finds the events of a case. It reports whether there are any, and a hook can take the place of every operator's command.
 func (p *Plan) followEvents() bool {

@@ -1,12 +1,12 @@
 package plan
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -55,7 +55,7 @@ func stepFeatures(st *verb.Reading) (needs, asWritten feature.Set) {
 	return needs &^ feature.Admin, needs & feature.Admin
 }
 
-var unknownToReference = regexp.MustCompile(`^-ERR unknown (sub)?command '`)
+var unknownToReference = lazyre.New(`^-ERR unknown (sub)?command '`)
 
 // nodeFeatures is [stepFeatures] for the start of a node.
 func nodeFeatures(op *verb.StartNode) (needs, asWritten feature.Set) {

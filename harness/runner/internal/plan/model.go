@@ -2,7 +2,6 @@ package plan
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -113,7 +113,7 @@ func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 }
 
 // clusterFormed matches the lines of CLUSTER INFO for which a case waits until its cluster is formed.
-var clusterFormed = regexp.MustCompile(`^cluster_(state:ok|known_nodes:|size:)`)
+var clusterFormed = lazyre.New(`^cluster_(state:ok|known_nodes:|size:)`)
 
 // readinessQuery returns the command with which a step waits for the cluster to be formed or for a node to be a replica, or 0.
 func readinessQuery(st *verb.Reading) client.Missing {
@@ -229,7 +229,7 @@ func (m *model) assign(slots slot.Set, owner *topology.Node) {
 }
 
 // puppetAddress matches the address by which a nodes.conf line names an actor, without a host name.
-var puppetAddress = regexp.MustCompile(`^\$\w+\.(addr|ip:\$\w+\.port)@\$\w+\.cport(,,.*)?$`)
+var puppetAddress = lazyre.New(`^\$\w+\.(addr|ip:\$\w+\.port)@\$\w+\.cport(,,.*)?$`)
 
 // startNode adds a node, with the members of its nodes.conf.
 func (m *model) startNode(op *verb.StartNode) {

@@ -1,11 +1,11 @@
 package plan
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -67,7 +67,7 @@ func stepCapabilities(st *verb.Reading) (needs oracle.Capabilities) {
 
 // neverExtended matches the flags of a packet whose sender has never met a peer that supports extensions. Once it has, Redis sets the flag
 // until it exits; CLUSTER RESET does not clear it (cluster_legacy.c:clusterProcessPingExtensions).
-var neverExtended = regexp.MustCompile(`^  flags=master,myself state=`)
+var neverExtended = lazyre.New(`^  flags=master,myself state=`)
 
 // neverReplicated matches the replication offset of a server that never had a replica. The offset is never reset to 0.
-var neverReplicated = regexp.MustCompile(`"replication-offset"\n *:0(?m:$)|_repl_offset:0(?m:$)`)
+var neverReplicated = lazyre.New(`"replication-offset"\n *:0(?m:$)|_repl_offset:0(?m:$)`)

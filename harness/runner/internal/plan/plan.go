@@ -5,13 +5,13 @@
 package plan
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 )
@@ -168,7 +168,7 @@ func showsTopology(st *verb.Reading) bool {
 }
 
 // shownByPuppets matches the replies that only puppets bring about: a peer that is silent, and a master that sends no data.
-var shownByPuppets = regexp.MustCompile(`[ ,](fail\??|handshake|noaddr)[ ,]|_p?fail:[1-9]|master_link_status:down|MASTERDOWN|"(connect|connecting|loading|fail)"`)
+var shownByPuppets = lazyre.New(`[ ,](fail\??|handshake|noaddr)[ ,]|_p?fail:[1-9]|master_link_status:down|MASTERDOWN|"(connect|connecting|loading|fail)"`)
 
 // dependsOnPuppets reports whether a step would be answered differently if real nodes took the place of the puppets. A case that depends
 // on them in another way, such as inside a script, says so with `needs: bus nodes-conf`.

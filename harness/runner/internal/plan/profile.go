@@ -1,11 +1,11 @@
 package plan
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
@@ -42,7 +42,7 @@ func (p *Plan) Profile() string {
 }
 
 // answersCluster matches the replies that only a server in cluster mode gives.
-var answersCluster = regexp.MustCompile(`(?i)cross.?slot|cluster`)
+var answersCluster = lazyre.New(`(?i)cross.?slot|cluster`)
 
 // concernsCluster reports whether a step after the set-up would mean something else on a server without cluster mode.
 func (p *Plan) concernsCluster(st *verb.Reading) bool {

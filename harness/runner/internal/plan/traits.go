@@ -1,13 +1,13 @@
 package plan
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // Traits are what a side must know about the later steps of a case before it runs the first.
@@ -72,7 +72,7 @@ func TraitsOf(c *verb.Case) *Traits {
 	return t
 }
 
-var changesDefaultUser = regexp.MustCompile(`(?i)\b(ACL SETUSER |user[ =]"?)default\b`)
+var changesDefaultUser = lazyre.New(`(?i)\b(ACL SETUSER |user[ =]"?)default\b`)
 
 // minTimeout is the shortest real time that an accelerated cluster-node-timeout may last. A machine that runs many cases at once has
 // delays, which must not look like a node failure.

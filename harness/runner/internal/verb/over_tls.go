@@ -1,12 +1,12 @@
 package verb
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/names"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // A node has a plain client port and a TLS one, and Redis treats them alike. A case that was written for the first holds for the second if
@@ -53,9 +53,9 @@ func wordsOverTLS(st *scenario.Step) []word {
 var (
 	// confAddress matches the address of a node without a TLS port in nodes.conf: its host, its port or else the actor of $a.addr, and
 	// what lies between the port and the value of tls-port.
-	confAddress = regexp.MustCompile(` (?:(\S*):([^\s:@]+)|(\$\w+)\.addr)(@\S*,tls-port=)0\b`)
+	confAddress = lazyre.New(` (?:(\S*):([^\s:@]+)|(\$\w+)\.addr)(@\S*,tls-port=)0\b`)
 	// portName matches the name of the plain port as an element of a reply, and the directive that announces it anywhere.
-	portName = regexp.MustCompile(`(^ +"|cluster-announce-)(port\b)`)
+	portName = lazyre.New(`(^ +"|cluster-announce-)(port\b)`)
 )
 
 // linesOverTLS converts the lines of nodes.conf, CLUSTER SHARDS and CONFIG.
