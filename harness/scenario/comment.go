@@ -2,14 +2,13 @@ package scenario
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // passwordHash matches the rule of ACL SETUSER that adds a hashed password.
-var passwordHash = lazyre.New(`^#[0-9a-fA-F]{64}(\s|$)`)
+var passwordHash = regexp.MustCompile(`^#[0-9a-fA-F]{64}(\s|$)`)
 
 // hashIsArgument reports whether the # at line[i], which follows these words, is an argument and not the start of a comment.
 func hashIsArgument(line string, i int, words []Word) bool {

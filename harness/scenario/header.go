@@ -2,13 +2,13 @@ package scenario
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/suggest"
 )
 
@@ -109,7 +109,7 @@ func HeaderKeys() []string {
 }
 
 // headerLine matches the start of a "key: value" line. No step starts like that.
-var headerLine = lazyre.New(`^\s*[\w-]+\s*:`)
+var headerLine = regexp.MustCompile(`^\s*[\w-]+\s*:`)
 
 // header reads the key: value lines up to the blank line that ends them. Every key is optional.
 func (p *parser) header() {
@@ -237,7 +237,7 @@ func formatCompare(h *Header) string {
 	return ""
 }
 
-var referenceName = lazyre.New(`^[a-z][a-z0-9_]*(-\d+(\.\d+)*)?$`)
+var referenceName = regexp.MustCompile(`^[a-z][a-z0-9_]*(-\d+(\.\d+)*)?$`)
 
 func setReference(p *parser, h *Header, v string, col int) {
 	h.Reference = v

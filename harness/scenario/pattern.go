@@ -8,12 +8,11 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/suggest"
 )
 
 // idPattern matches a short or full contract id, case-insensitively.
-var idPattern = lazyre.New(`^(?i:` + contract.Packet + `-)?([abeuABEU][0-9]{2,3})$`)
+var idPattern = regexp.MustCompile(`^(?i:` + contract.Packet + `-)?([abeuABEU][0-9]{2,3})$`)
 
 // Select returns the cases that any of the patterns matches, in their order. No
 // pattern selects every case. An argument may hold several patterns separated

@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -70,16 +69,16 @@ type injector struct {
 }
 
 var (
-	lastVote = lazyre.New(`lastVoteEpoch \d+`)
-	current  = lazyre.New(`currentEpoch (\d+)`)
-	mySlots  = lazyre.New(`(myself,master - .* connected)[^\n]*`)
-	myMaster = lazyre.New(`(myself,slave) [0-9a-f]{40}`)
-	others   = lazyre.New(`(?m)^[0-9a-f]{40} \S+ master .*\n`)
-	myEpoch  = lazyre.New(`(myself,master - \d+ \d+ )(\d+)`)
+	lastVote = regexp.MustCompile(`lastVoteEpoch \d+`)
+	current  = regexp.MustCompile(`currentEpoch (\d+)`)
+	mySlots  = regexp.MustCompile(`(myself,master - .* connected)[^\n]*`)
+	myMaster = regexp.MustCompile(`(myself,slave) [0-9a-f]{40}`)
+	others   = regexp.MustCompile(`(?m)^[0-9a-f]{40} \S+ master .*\n`)
+	myEpoch  = regexp.MustCompile(`(myself,master - \d+ \d+ )(\d+)`)
 )
 
 // lower subtracts one from the number in the last group that re matches.
-func lower(re *lazyre.Regexp, text []byte, by uint64) []byte {
+func lower(re *regexp.Regexp, text []byte, by uint64) []byte {
 	m := re.FindSubmatchIndex(text)
 	if m == nil {
 		return text

@@ -2,19 +2,18 @@ package aof
 
 import (
 	"errors"
+	"regexp"
 	"slices"
 	"strconv"
-
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // The manifest records the replication offsets at which an incremental file begins and, after a clean stop, ends.
 var (
-	startOffset = lazyre.New(` startoffset (\d{1,18})\b`)
-	endOffset   = lazyre.New(` endoffset (\d{1,18})\b`)
+	startOffset = regexp.MustCompile(` startoffset (\d{1,18})\b`)
+	endOffset   = regexp.MustCompile(` endoffset (\d{1,18})\b`)
 )
 
-func (p part) offset(field *lazyre.Regexp) (int64, bool) {
+func (p part) offset(field *regexp.Regexp) (int64, bool) {
 	m := field.FindStringSubmatch(p.rest)
 	if m == nil {
 		return 0, false
