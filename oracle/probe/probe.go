@@ -71,13 +71,20 @@ func ClientOver(t *transport.TLS, addr netip.AddrPort) *redis.Client {
 func Ask(ctx context.Context, addr netip.AddrPort) (Info, error) {
 	c := ClientOver(transport.In(ctx), addr)
 	defer c.Close()
+	defer closeWith(ctx, c)()
 	return AskOver(ctx, c)
+}
+
+// closeWith closes the client when the context ends, because go-redis would go on waiting for a reply.
+func closeWith(ctx context.Context, c *redis.Client) (stop func() bool) {
+	return context.AfterFunc(ctx, func() { _ = c.Close() })
 }
 
 // AskServing is like Ask, but requires the server to answer PING. A server that is still loading answers INFO, and may yet fail to start.
 func AskServing(ctx context.Context, addr netip.AddrPort) (Info, error) {
 	c := ClientOver(transport.In(ctx), addr)
 	defer c.Close()
+	defer closeWith(ctx, c)()
 	if err := c.Ping(ctx).Err(); err != nil && strings.HasPrefix(err.Error(), "LOADING ") {
 		return Info{}, fmt.Errorf("PING of %s: %w", addr, err)
 	}
@@ -92,7 +99,7 @@ func AskOver(ctx context.Context, c *redis.Client) (Info, error) {
 		info, err = ParseInfo(text)
 	}
 	if err != nil {
-		return Info{}, fmt.Errorf("INFO server of %s: %w", c.Options().Addr, err)
+		return Info{}, fmt.Errorf("INFO server of %s: %w", c.Options().Addr, cmp.Or(ctx.Err(), err))
 	}
 	return info, nil
 }

@@ -1,6 +1,11 @@
 package probe_test
 
 import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -21,6 +26,30 @@ func TestAskServing(t *testing.T) {
 		info, err := probe.AskServing(t.Context(), n.Addr())
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("PING %q: %+v, %v; want the error %q", c.ping, info, err, c.want)
+		}
+	}
+}
+
+func TestAskEndsWithItsContext(t *testing.T) {
+	type asker func(context.Context, netip.AddrPort) (probe.Info, error)
+	for name, ask := range map[string]asker{"Ask": probe.Ask, "AskServing": probe.AskServing} {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go func() { // a server that takes the request and never answers
+			if c, err := l.Accept(); err == nil {
+				defer c.Close()
+				c.Read(make([]byte, 1))
+				cancel()
+				io.Copy(io.Discard, c)
+			}
+		}()
+		if _, err := ask(ctx, l.Addr().(*net.TCPAddr).AddrPort()); !errors.Is(err, context.Canceled) {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
