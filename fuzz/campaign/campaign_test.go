@@ -178,6 +178,7 @@ func TestResume(t *testing.T) {
 
 // Equal seeds give equal streams and digests of findings, byte for byte.
 func TestSameSeedSameStream(t *testing.T) {
+	t.Parallel()
 	list := seeds(t)
 	var texts, streams []string
 	for range 2 {
@@ -262,6 +263,7 @@ func TestEvidence(t *testing.T) {
 
 // Every way in which a campaign ends has its exit code.
 func TestEnds(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		what     string
 		engine   *fake
@@ -369,6 +371,7 @@ func TestJSON(t *testing.T) {
 
 // The most severe causes are confirmed first, and the summary shows only the first of them.
 func TestMostSevereFirst(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	o := options(t, &out)
 	o.Execs, o.Serial = 1, true

@@ -43,6 +43,7 @@ func gated(t *testing.T, file string, update bool, answer string, lacks feature.
 }
 
 func TestBaselineAcceptsWhatWasWrittenAndNoMore(t *testing.T) {
+	t.Parallel()
 	const otherSlot, otherPortToo = "-MOVED 1 127.0.0.1:7000\r\n", "-MOVED 1 127.0.0.1:7001\r\n"
 	file := setuptest.Write(t, filepath.Join(t.TempDir(), "baseline.txt"), "")
 	first := gated(t, file, false, otherSlot, 0, "")

@@ -79,6 +79,7 @@ func TestEveryDifferenceIsReported(t *testing.T) {
 
 // Redis answers twice to SET with GET and a malformed digest. A mutant that sends it is held back only from a reference with that bug.
 func TestBugOfTheReferenceIsHeldBack(t *testing.T) {
+	t.Parallel()
 	steps := "node a\n----\n" + strings.Repeat("\na SET s x IFDNE other GET\n----\n", 8)
 	for product, held := range map[string]bool{"redis": true, "other": false} {
 		reference := faketest.New(nil)
@@ -105,6 +106,7 @@ func TestKeptCasesAreMutated(t *testing.T) {
 
 // Mutants that change only plain commands share their servers.
 func TestChainsShareServers(t *testing.T) {
+	t.Parallel()
 	var starts atomic.Int32
 	target := fuzztest.BeforeStart(faketest.New(nil), func(context.Context, int) { starts.Add(1) })
 	stats, _, err := engine(t, gets, 24, campaign.Env{Oracle: faketest.New(nil), Target: target}).Episode(t.Context(), 1)

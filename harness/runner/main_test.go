@@ -6,4 +6,5 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
-func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }
+// Many tests spend seconds on repeated plays and hardly use the processor.
+func TestMain(m *testing.M) { setuptest.AtOnce(m, 16) }

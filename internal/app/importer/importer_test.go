@@ -190,6 +190,7 @@ func TestPacketsBecomePuppets(t *testing.T) {
 
 // Damaged and shuffled reports give a valid case or an error about the input.
 func TestMutatedInputs(t *testing.T) {
+	t.Parallel()
 	var lines []string
 	for _, name := range []string{"report.md", "failover.sh", "monitor.log", "commands.txt"} {
 		text := setuptest.Read(t, filepath.Join("testdata", name))

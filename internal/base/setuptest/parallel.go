@@ -11,11 +11,13 @@ import (
 	"testing"
 )
 
-// MostlyWaiting runs the tests of a package that mostly wait for servers. It lets at least eight run at once, even on two cores.
-// A -parallel on the command line still wins, because it is parsed later.
-func MostlyWaiting(m *testing.M) {
-	atOnce := max(8, runtime.GOMAXPROCS(0))
-	if err := flag.Set("test.parallel", strconv.Itoa(atOnce)); err != nil {
+// MostlyWaiting runs the tests of a package that mostly wait for servers, at least eight at once.
+func MostlyWaiting(m *testing.M) { AtOnce(m, 8) }
+
+// AtOnce runs the tests of a package, at least n at once even on two cores. A -parallel on the command line still wins, because it is
+// parsed later.
+func AtOnce(m *testing.M, n int) {
+	if err := flag.Set("test.parallel", strconv.Itoa(max(n, runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
 	}
 	m.Run()
