@@ -134,11 +134,16 @@ func (e *Engine) OnDrift(observe func(cluster.Time, cluster.Drift)) { e.onDrift 
 // back. Keys and clients use real time; the cluster, replication and slot migration use monotonic time.
 func (e *Engine) SetStep(us int64) { e.clock.Step = us }
 
-// SetNow advances the engine's clock, in Unix microseconds. It never goes back. All commands of one event loop iteration see the same time.
+// SetNow begins an iteration of the event loop at a time in Unix microseconds. It never goes back.
 func (e *Engine) SetNow(us int64) {
+	e.stats.Cycles++
+	e.AdvanceClock(us)
+}
+
+// AdvanceClock is SetNow between two commands of one iteration.
+func (e *Engine) AdvanceClock(us int64) {
 	e.clock.Set(us)
 	e.DB.Access.Now = uint32(e.clock.Now.Seconds())
-	e.stats.Cycles++
 	e.keepExpired()
 }
 

@@ -74,9 +74,11 @@ const smallestStep = 10_000
 // stepped returns how far the system clock has been stepped forward since startup, in microseconds, including time spent suspended. Only
 // the event loop may call it.
 func (c *clock) stepped() int64 {
-	ahead := c.unix() - c.start.UnixMicro() - time.Since(c.start).Microseconds()
-	if d := ahead - c.step; d > smallestStep || d < -smallestStep {
-		c.step = ahead
+	ahead := func() int64 { return c.unix() - c.start.UnixMicro() - time.Since(c.start).Microseconds() }
+	apart := func(a, b int64) bool { return max(a-b, b-a) > smallestStep }
+	// A stall between the readings of the two clocks looks like a step, but does not show again.
+	if us := ahead(); apart(us, c.step) && !apart(us, ahead()) {
+		c.step = us
 	}
 	return c.step
 }

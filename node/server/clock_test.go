@@ -59,19 +59,24 @@ func TestParseRate(t *testing.T) {
 	}
 }
 
+func startWithClock(t *testing.T, c *clock, args ...string) *testNode {
+	t.Helper()
+	return startAs(t, func(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+		cfg, file, err := loadConfig(args)
+		if err == nil {
+			err = run(ctx, cfg, file, stdout, c, false)
+		}
+		return exitCode(stderr, err)
+	}, t.TempDir(), args...)
+}
+
 // When the system clock is stepped, keys and clients follow the new time. The cluster is not affected.
 func TestSystemClockStep(t *testing.T) {
 	t.Parallel()
 	var step atomic.Int64 // microseconds
 	c := newClock(realTimeRate)
 	c.unix = func() int64 { return time.Now().UnixMicro() + step.Load() }
-	n := startAs(t, func(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-		cfg, file, err := loadConfig(args)
-		if err == nil {
-			err = run(ctx, cfg, file, stdout, c, false)
-		}
-		return exitCode(stderr, err)
-	}, t.TempDir())
+	n := startWithClock(t, c)
 	own(t, n)
 	ask := func(words ...string) resp.Value {
 		v, _, err := resp.Parse([]byte(n.do(words...)))

@@ -109,6 +109,7 @@ func (s *server) readClient(c *conn) {
 		c.in.Leave()
 		return
 	}
+	s.inputArrived()
 	n := c.in.Offset() + int64(len(c.in.Buffered())) - before
 	s.traffic.Received += n
 	s.traffic.Reads++

@@ -49,7 +49,11 @@ func (l *dataLink) rearm() {
 
 // listen has the event loop call data with each read of up to size bytes, and lost at the end.
 func (l *dataLink) listen(s *server, size int, data func(b []byte), lost func(err error)) {
-	l.buf, l.data, l.lost = make([]byte, size), data, lost
+	l.buf, l.lost = make([]byte, size), lost
+	l.data = func(b []byte) {
+		s.inputArrived()
+		data(b)
+	}
 	raw := l.out.raw
 	wake := func() {
 		l.woken = true

@@ -184,6 +184,7 @@ func (s *server) sendFrames(list []cluster.Send) {
 }
 
 func (s *server) handleFrames(ev frames) {
+	s.inputArrived()
 	if s.engine.ReplOffset() != s.reportedOffset {
 		// The reply to MFSTART must carry the current offset. With the offset of the last tick, a replica would wait for an offset that it
 		// has already passed, and the manual failover would time out.

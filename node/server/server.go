@@ -266,6 +266,14 @@ func (s *server) setNow() {
 	s.engine.SetNow(us)
 }
 
+// inputArrived must be called after input is read and before it is handled. The process may have been stopped or descheduled since the
+// iteration began, and no command or packet may see a time before it was sent.
+func (s *server) inputArrived() {
+	us := s.clock.micros()
+	s.now = us / 1000
+	s.engine.AdvanceClock(us)
+}
+
 // eventLoop runs until the node stops. A panic is a bug in the node: it is logged in the form in which scripts look for a crash of
 // redis-server, and returned as an error.
 func (s *server) eventLoop() (err error) {

@@ -11,7 +11,7 @@ import (
 
 // loopState is the state of the event loop itself.
 type loopState struct {
-	now       int64    // the node's clock at the start of this iteration, in ms
+	now       int64    // the node's clock when this iteration began or input last arrived, in ms
 	woke      int64    // when the last wait ended, on the scale of host.Micros
 	yielded   int64    // when the loop last yielded to other goroutines, in ms
 	postponed []any    // events that wait for the end of a long command or of loading

@@ -30,7 +30,7 @@ func (t Mono) Sub(earlier Mono) int64 { return int64(t - earlier) }
 // Ms returns the time as the state machines in node/cluster, node/repl and node/asm take it.
 func (t Mono) Ms() int64 { return int64(t) }
 
-// Clock is the cached time of one iteration of the event loop.
+// Clock is the time that the event loop last read: when it woke, or when input arrived.
 type Clock struct {
 	Now       Real
 	NowMicros int64 // Now, in microseconds
@@ -41,7 +41,7 @@ type Clock struct {
 	spent int64
 }
 
-// Set starts an iteration at a time of the monotonic clock, in microseconds.
+// Set sets both times from the monotonic clock, in microseconds.
 func (c *Clock) Set(micros int64) {
 	c.Mono, c.spent = Mono(micros/1000), 0
 	c.SetReal(micros + c.Step)
@@ -53,8 +53,8 @@ func (c *Clock) SetReal(micros int64) { c.NowMicros, c.Now = micros, Real(micros
 // Spend records the execution time of a command, in microseconds.
 func (c *Clock) Spend(micros int64) { c.spent += micros }
 
-// CatchUp advances real time once commands have run for a millisecond, and reports whether it did. The monotonic clock only moves between
-// iterations.
+// CatchUp advances real time once commands have run for a millisecond, and reports whether it did. The monotonic clock only moves
+// with Set.
 func (c *Clock) CatchUp() bool {
 	if c.spent < 1000 {
 		return false
