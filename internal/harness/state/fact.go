@@ -124,6 +124,8 @@ type Comparison struct {
 	Lenient bool
 	// Redials is set if a timer may replace the link to a silent peer. A request for votes skips a peer that has no link at that moment.
 	Redials bool
+	// Timed names the counters of packets whose values timing decides.
+	Timed []string
 
 	shown  [2]map[string]bool // every line, by side
 	latest [2]map[string]Fact
@@ -198,7 +200,7 @@ func (c *Comparison) pair(key string) (want, got Fact, left outcome.Outcome) {
 		return want, got, outcome.Unavailable // a mask has replaced the mark of this kind
 	case c.Masked():
 		return want, got, outcome.Masked
-	case c.Redials && want.About == "auth-req_sent" && oneApart(want.Value, got.Value):
+	case c.Redials && want.About == "auth-req_sent" && oneApart(want.Value, got.Value), shown && slices.Contains(c.Timed, want.About):
 		return want, got, outcome.Timers
 	case shown && !(c.Lenient && slices.Contains(newerKinds, want.Kind)):
 		return want, got, ""

@@ -65,6 +65,26 @@ func TestOldBaselineMeetsNoNewKind(t *testing.T) {
 	}
 }
 
+func TestTimedCounters(t *testing.T) {
+	for _, tc := range []struct {
+		key, want, got string
+		outcome        outcome.Outcome
+	}{
+		{"b packets publish_received", "11", "8", outcome.Timers},
+		{"b packets publish_received", "8", "8", outcome.Equal},
+		{"b packets publish_received", "8", "", ""},
+		{"b packets publish_sent", "11", "8", ""},
+	} {
+		c, got := state.Comparison{Timed: []string{"publish_received"}}, []string{tc.key + ": " + tc.got}
+		if tc.got == "" {
+			got = nil
+		}
+		if agree := c.Add([]string{tc.key + ": " + tc.want}, got); agree != (tc.outcome != "") || agree && c.Tally()[tc.outcome] != 1 {
+			t.Errorf("%+v: agree is %t; %s", tc, agree, c.Tally())
+		}
+	}
+}
+
 func TestRequestThatFoundNoLink(t *testing.T) {
 	for _, tc := range []struct {
 		counter, want, got string

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
@@ -94,6 +95,33 @@ func (t *Traits) MaxSpeed(limit int) int {
 // (cluster_legacy.c:clusterCron).
 func (t *Traits) Redials() bool {
 	return len(t.timeouts) > 0 && slices.Min(t.timeouts) <= 5*time.Second
+}
+
+// TimedCounters returns the counters of PUBLISH packets that timing decides in the case. A packet for a dead peer counts as sent if a dial
+// happens to be in progress. Of a link that is dropped for its backlog, the peer reads some part of what the kernel has taken.
+func (t *Traits) TimedCounters() (counters []string) {
+	var dead, limited, publishes, toDead bool
+	for _, st := range t.steps {
+		switch op := st.Op.(type) {
+		case *verb.Kill, *verb.Exits:
+			dead = true
+		case *verb.Partition:
+			dead = dead || op.How == relay.Reset
+		}
+		limited = limited || slices.ContainsFunc(configured(st), func(d verb.Directive) bool {
+			return strings.EqualFold(d.Key, "cluster-link-sendbuf-limit") && d.Value.String() != "0"
+		})
+		if mentions(st, "PUBLISH", "SPUBLISH") {
+			publishes, toDead = true, dead
+		}
+	}
+	if toDead {
+		counters = append(counters, "publish_sent", "publishshard_sent")
+	}
+	if publishes && limited {
+		counters = append(counters, "publish_received", "publishshard_received")
+	}
+	return counters
 }
 
 func goesDownAgain(c *verb.Case) bool {

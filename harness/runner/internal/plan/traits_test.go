@@ -29,6 +29,30 @@ func TestMaxSpeed(t *testing.T) {
 	}
 }
 
+func TestTimedCounters(t *testing.T) {
+	t.Parallel()
+	const sent, received = "publish_sent publishshard_sent", "publish_received publishshard_received"
+	for steps, want := range map[string]string{
+		"a PUBLISH c m":                    "",
+		"kill b":                           "",
+		"a PUBLISH c m; kill b":            "",
+		"pause b; a PUBLISH c m":           "",
+		"cut a b; a PUBLISH c m":           "",
+		"kill b; a SPUBLISH c m":           sent,
+		"b exits within=1s; a PUBLISH c m": sent,
+		"cut a b how=reset; a PUBLISH c m": sent,
+
+		"a CONFIG SET cluster-link-sendbuf-limit 1mb":                                     "",
+		"a CONFIG SET cluster-link-sendbuf-limit 0; a PUBLISH c m":                        "",
+		`node c cluster-link-sendbuf-limit=1mb; c EVAL "redis.call('publish', 'c', 1)" 0`: received,
+	} {
+		c := parseCase(t, strings.ReplaceAll("node a; node b; "+steps+"; ", "; ", "\n----\nok\n\n"))
+		if got := strings.Join(TraitsOf(c).TimedCounters(), " "); got != want {
+			t.Errorf("%s: timing decides %q, want %q", steps, got, want)
+		}
+	}
+}
+
 func TestHostWithOneAddress(t *testing.T) {
 	onlyOne := func(ip netip.Addr) bool { return ip.String() == "127.0.0.1" }
 	for text, want := range map[string]string{
