@@ -121,7 +121,7 @@ func (r *replayer) replay(args []string, bisect bool) error {
 	if err := r.opt.check(); err != nil {
 		return r.explain(err)
 	}
-	if r.opt.gate.New && r.opt.times == 1 { // two builds need the retries to tell a change from what varies
+	if r.opt.gate.New { // two builds need the retries to tell a change from what varies
 		r.opt.gate.Retries = gate.DefaultRetries
 	}
 	return r.run(r.cmd.Context(), cases)

@@ -79,7 +79,8 @@ func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
 		case slices.Contains(shown, g):
 			continue
 		case g.Outcome() == outcome.Rare:
-			fmt.Fprintf(b, "rare       %s; a campaign may have %d\n  replay   %s\n", safetext.Cut(g.Title, maxShown), maxRare, g.Replay)
+			seen := strings.TrimSuffix(safetext.Cut(g.Title, maxShown)+"; "+g.Rates, "; ")
+			fmt.Fprintf(b, "rare       %s; a campaign may have %d\n  replay   %s\n", seen, maxRare, g.Replay)
 			continue
 		case g.Ruling.IsFixed():
 			word = "fixed"

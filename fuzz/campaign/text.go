@@ -184,7 +184,7 @@ const (
 
 func writeGroup(b *strings.Builder, g *triage.Group) {
 	fmt.Fprintf(b, "%s, %d times: %s\n", strings.ToUpper(string(g.Kind)), g.Count, safetext.Cut(g.Title, maxShown))
-	proof := fmt.Sprintf("reproduced %d of %d", g.Confirmed, g.Times)
+	proof := cmp.Or(g.Rates, fmt.Sprintf("reproduced %d of %d", g.Confirmed, g.Times))
 	switch {
 	case g.Ruling.IsInherited():
 		proof = "inherited: both sides fail in this way"

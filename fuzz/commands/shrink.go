@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -88,35 +89,34 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 // stallVaries reports whether the target has stalled behind a blocking command, and the reference does so too in a replay. Such a stall
 // is seen within a second, so the replays go on until it would be a rare accident that only the target has had it.
 func (s *shrinker) stallVaries() bool {
-	const replays, stalls = 32, 7
-	if !s.want.behindBlock || s.want.answers[targetSide] != "nothing" {
-		return false
-	}
-	ops, reference := s.ops, s.e.bed.sides[oracleSide]
-	for n, hits, before := 0, 0, reference.silences; n < replays && hits < stalls; n++ {
-		if s.try(s.topo, ops) {
-			hits++
+	const replays = 32
+	policy := judge.PolicyFor(true, 1)
+	policy.Limit = replays
+	return s.want.behindBlock && s.want.answers[targetSide] == "nothing" && s.referenceIsSilentToo(s.ops, policy)
+}
+
+// referenceIsSilentToo has the judge replay a stream to which a reply of the target has not come.
+func (s *shrinker) referenceIsSilentToo(ops []cmdgen.Op, policy judge.Policy) bool {
+	silent, reference := judge.Shown{Failure: "no reply"}, s.e.bed.sides[oracleSide]
+	in := judge.Input{Rerun: func(context.Context) (run judge.Sample) {
+		before := reference.silences
+		if run.Hit = s.try(s.topo, ops); reference.silences > before {
+			run.Reference = silent
 		}
-		if reference.silences > before {
-			return true
-		}
-	}
-	return false
+		return run
+	}}
+	return judge.Try(s.ctx, in, judge.Observation{Class: judge.Broken, Seen: judge.Sample{Target: silent}}, policy).Ruling == judge.Inherited
 }
 
 // referenceVaries is called after a replay that has not shown the difference. It reports whether that is a reply which never came, and the
 // reference leaves the same stream unanswered only now and then. silences is its count before the replay.
 func (s *shrinker) referenceVaries(ops []cmdgen.Op, silences int) bool {
 	const replays = 8
-	silent := func() bool { return s.e.bed.sides[oracleSide].silences > silences }
 	switch s.want.answers {
 	case [2]string{oracleSide: "nothing", targetSide: anyReply}:
 		return s.agreed // the reference has answered, or the target has its stall too
 	case [2]string{oracleSide: anyReply, targetSide: "nothing"}:
-		for n := 0; n < replays && !silent() && !s.try(s.topo, ops); {
-			n++
-		}
-		return silent()
+		return s.e.bed.sides[oracleSide].silences > silences || s.referenceIsSilentToo(ops, judge.Retrying(replays))
 	}
 	return false
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -58,8 +59,9 @@ type Engine struct {
 	// references get the steps on which the target has failed. It is nil if the oracle cannot be asked.
 	references chan *solo
 	// locating is held while the trigger of an inherited failure is looked for.
-	locating sync.Mutex
-	steer    steering
+	locating  sync.Mutex
+	steer     steering
+	inherited judge.Failures
 	// restarted is shared by the cases that run on the target alone.
 	restarted runner.Proven
 	// swept is set once the sweep and the known bugs of Redis have been tried.
@@ -410,8 +412,8 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			}
 			var asked *inquiry.Answer
 			lasting := last != f && !last.persistent.IsZero()
-			if shrink && !lasting && ln.varies(campaign.Overtime(ctx), small, last) {
-				asked = &inquiry.Answer{Varies: true}
+			if shrink && !lasting {
+				asked = ln.varies(campaign.Overtime(ctx), small, last, e.env.OnlyNew)
 			}
 			return &triage.Candidate{
 				Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report, Asked: asked,

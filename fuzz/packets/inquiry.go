@@ -107,7 +107,9 @@ func (e *Engine) inquire(ctx context.Context, b *batch, out *outcome) *triage.Ca
 		}
 		return e.inherit(ctx, out)
 	}
-	e.announce(b, out)
+	if out.asked == nil || out.asked.Reference == "" { // otherwise its reduction may yet show it to be inherited
+		e.announce(b, out)
+	}
 	var ln *solo
 	if pool != nil && e.steer.repeated(d, out) == nil {
 		ln = <-pool

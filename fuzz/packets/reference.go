@@ -1,7 +1,6 @@
 package packets
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // referenceLanes is how many servers of the reference may run for questions about the target's failures.
@@ -30,29 +28,35 @@ func onLane(ctx context.Context, pool chan *solo, out *outcome) failures.Signatu
 	}
 }
 
-// ask gives the reference the steps on which the target has failed. It returns nil if the time ran out first.
+// ask gives both sides the steps on which the target has failed. They end where the failure came, because a new crash may look just like
+// an old one that needs more. It returns nil if the question is still open, so that triage asks it with the case.
 func (e *Engine) ask(ctx context.Context, out *outcome) *inquiry.Answer {
-	var answer inquiry.Answer
-	q := inquiry.Inquiry{
-		Seen: out.signature,
-		Other: func(ctx context.Context) failures.Signature {
-			got := onLane(ctx, e.references, out)
-			answer.Reference = cmp.Or(answer.Reference, got)
-			return got
-		},
-		SlowReruns: out.kind == triage.TargetHang,
-		Elsewhere:  func(f failures.Signature) bool { return triage.HasFailed(e.env.Oracle, f) },
-	}
-	trial := judge.Trial{Class: judge.Fatal, Runs: triage.DefaultTimes, Seen: judge.Run{Hit: true}, Rerun: func(ctx context.Context) judge.Run {
-		got := onLane(ctx, e.inspectors.pools[out.kind], out)
-		answer.Also = append(answer.Also, got)
-		return judge.Run{Hit: got == q.Seen}
+	in := judge.Input{Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
+		return judge.Sample{Reference: judge.Shown{Failure: onLane(ctx, e.references, out)}}
 	}}
-	_, ruling := q.Confirm(ctx, trial)
-	if ruling == outcomes.Unasked {
+	in.Rerun = func(ctx context.Context) (s judge.Sample) {
+		if e.env.OnlyNew {
+			s = in.Control(ctx, 0, false)
+		}
+		s.Target.Failure = onLane(ctx, e.inspectors.pools[out.kind], out)
+		return s
+	}
+	policy := judge.PolicyFor(e.env.OnlyNew, triage.DefaultTimes)
+	if out.kind == triage.TargetHang { // each rerun would take seconds, and triage asks again
+		policy = judge.Retrying(0)
+	}
+	trial := judge.Try(ctx, in, judge.Observation{
+		Place: out.name, Class: judge.Fatal, Seen: judge.Sample{Target: judge.Shown{Failure: out.signature}}, Fuzzed: true,
+		Examined: e.inherited.Examined(out.signature), Elsewhere: triage.HasFailed(e.env.Oracle, out.signature),
+	}, policy)
+	e.inherited.Note(trial)
+	answer := inquiry.Answer{Inherited: trial.Ruling == judge.Inherited, Reference: trial.OfOtherSide(), Rates: trial.Rates, Trials: trial.Saved()}
+	if trial.Unasked() || trial.Ruling == judge.Unconfirmed {
 		return nil
 	}
-	answer.Inherited = ruling.IsInherited()
+	for _, s := range trial.Table.Reruns {
+		answer.Also = append(answer.Also, s.Target.Failure)
+	}
 	return &answer
 }
 
@@ -93,12 +97,12 @@ func (ln *lane) unmark(f *failure) {
 	}
 }
 
-// varies reports whether the oracle gives the target's answer too, in the place of a difference. It asks on the lane, because a case sends
+// varies returns nil unless the oracle gives the target's answer too, in the place of a difference. It asks on the lane, because a case sends
 // its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a round
 // get lanes of their own.
-func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure) bool {
+func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBuilds bool) *inquiry.Answer {
 	if f.place == "" {
-		return false
+		return nil
 	}
 	lanes := make(chan *lane, triage.DefaultTimes)
 	lanes <- ln
@@ -111,24 +115,29 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure) bool 
 		defer other.close()
 		lanes <- other
 	}
-	run := func(ctx context.Context) (r judge.Run) {
+	run := func(ctx context.Context) (r judge.Sample) {
 		ln := <-lanes
 		defer func() { lanes <- ln }()
 		ln.witnessed = map[string]string{}
 		got, err := ln.run(ctx, e, false)
 		if r.Hit = got != nil && got.place == f.place; r.Hit {
-			r.Target = got.whole[1:]
+			r.Target.Answer = got.whole[1:]
 		}
 		// A view has one place for all looks, so it counts only if the run got as far.
 		if answer, ok := ln.witnessed[f.place]; ok && err == nil && (f.view == "" || got == nil && ln.cut == "" || r.Hit) {
-			r.Reference = []string{answer}
+			if r.Reference.Answer = []string{answer}; !r.Hit {
+				r.Target = r.Reference
+			}
 		}
 		return r
 	}
-	trial := judge.Trial{
-		Seen: judge.Run{Hit: true, Reference: f.whole[:1], Target: f.whole[1:]}, Exact: true,
-		Runs: triage.DefaultTimes, Parallel: len(lanes), Rerun: run,
-		Control: func(ctx context.Context, _ int, _ bool) judge.Run { return judge.Run{Reference: run(ctx).Reference} },
+	in := judge.Input{Parallel: len(lanes), Rerun: run, Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
+		return judge.Sample{Reference: run(ctx).Reference}
+	}}
+	seen := judge.Sample{Hit: true, Reference: judge.Shown{Answer: f.whole[:1]}, Target: judge.Shown{Answer: f.whole[1:]}}
+	o := judge.Observation{Place: f.place, Class: judge.Difference, Seen: seen, Exact: true}
+	if trial := judge.Try(ctx, in, o, judge.PolicyFor(twoBuilds, triage.DefaultTimes)); trial.Ruling == judge.Noise {
+		return &inquiry.Answer{Varies: true, Trials: trial.Saved()}
 	}
-	return trial.Confirm(ctx).Rule(judge.Difference) == judge.Noise
+	return nil
 }

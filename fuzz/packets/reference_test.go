@@ -354,7 +354,7 @@ func TestVariesOnNewServers(t *testing.T) {
 				t.Fatalf("%+v, %v", f, err)
 			}
 			asking.Store(true)
-			if got := ln.varies(t.Context(), onePing(), f); got != want || asked.Load() < 3 {
+			if got := ln.varies(t.Context(), onePing(), f, false) != nil; got != want || asked.Load() < 3 {
 				t.Errorf("varies is %t after %d starts of the reference", got, asked.Load())
 			}
 		})

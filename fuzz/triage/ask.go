@@ -5,10 +5,8 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
@@ -26,12 +24,12 @@ func CanAsk(reference, target oracle.Driver) bool {
 }
 
 // failureAmong returns the failure of one side among the causes of a run.
-func failureAmong(causes []named, ofOracle bool) failure.Signature {
+func failureAmong(causes []named, ofOracle bool) judge.Shown {
 	at := slices.IndexFunc(causes, func(n named) bool { return n.fault != nil && n.Kind.OfOracle() == ofOracle })
 	if at < 0 {
-		return ""
+		return judge.Shown{}
 	}
-	return causes[at].signature
+	return judge.Shown{Failure: causes[at].signature, Step: causes[at].step}
 }
 
 // asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked. An engine does not
@@ -41,18 +39,13 @@ func (t *Triage) asksReference(f *finding) bool {
 	return f.cause.fault != nil && !f.cause.Kind.OfOracle() && !asked && !f.whoever && CanAsk(t.opts.Oracle, t.opts.Target)
 }
 
-// sharedInRun reports whether both sides have failed in the same way in one run. If both were only slow, the machine may be to blame.
-func (f *finding) sharedInRun(causes []named) bool {
-	return !f.cause.busy && failureAmong(causes, true) == f.cause.signature && failureAmong(causes, false) == f.cause.signature
-}
-
 // crashTime is how long after an input a server may still crash from it: its timers run twice.
 const crashTime = 250 * time.Millisecond
 
 // onReference runs the case of a finding on the reference alone, for the nth time. Every second run waits for a late crash, or for a
 // last packet that the checks have overtaken. The others are exactly what the target got, because even one more connection changes
 // what a freed block of memory holds.
-func (t *Triage) onReference(ctx context.Context, f *finding, n int) failure.Signature {
+func (t *Triage) onReference(ctx context.Context, f *finding, n int) judge.Shown {
 	c, opts := f.reduced, f.runOptions(true)
 	opts.alone, opts.asTarget = true, n%2 == 0 && c.Header.TargetOnly
 	if n%2 == 1 {
@@ -60,33 +53,19 @@ func (t *Triage) onReference(ctx context.Context, f *finding, n int) failure.Sig
 	}
 	opts.onTrial = true
 	_, causes := t.run(ctx, c, opts)
-	return failureAmong(causes, !opts.asTarget)
+	return placed(c, f.reduced, failureAmong(causes, !opts.asTarget))
 }
 
-// askReference conducts the trial of a failure of the target, with the reference as its control.
-func (t *Triage) askReference(ctx context.Context, f *finding, trial judge.Trial) (judge.Tally, outcome.Outcome) {
-	var calls atomic.Int32
-	var failed atomic.Pointer[failure.Signature]
-	q := inquiry.Inquiry{
-		Seen: f.cause.signature,
-		Other: func(ctx context.Context) failure.Signature {
-			got := t.onReference(ctx, f, int(calls.Add(1))-1)
-			if got != "" {
-				failed.Store(&got)
-			}
-			return got
-		},
-		// A case that was cut may end before a late crash, which is then no race.
-		Elsewhere: func(s failure.Signature) bool {
-			return f.reduced == f.original && HasFailed(t.opts.Oracle, s)
-		},
+// placed numbers the step of a failure in a run of c, which begins with the steps of input. Whatever comes after the input's last step is
+// an effect of that step.
+func placed(c, input *scenario.Case, s judge.Shown) judge.Shown {
+	at := slices.IndexFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == s.Step })
+	if last := len(input.StepList()); s.Failure != "" {
+		if s.Step = min(at+1, last); at < 0 {
+			s.Step = last
+		}
 	}
-	tally, ruling := q.Confirm(ctx, trial)
-	if ruling == "" {
-		f.onReference = *cmp.Or(failed.Load(), new(failure.Signature))
-		f.survival = f.onReference.String()
-	}
-	return tally, ruling
+	return s
 }
 
 // explain notes the ways in which the target has failed on an input that breaks the reference too, so that [Triage.Close] does not take
@@ -103,10 +82,6 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	if f.cause.busy {
 		return nil
 	}
-	trial := judge.Trial{
-		Class: judge.Fatal, OfReference: true, Runs: t.opts.Times, Parallel: cmp.Or(t.opts.Parallel, reduce.DefaultParallel),
-		Seen: judge.Run{Hit: true, Shared: f.sharedInRun(f.runCauses)},
-	}
 	if f.cause.Kind == OracleCorrupt && len(f.runCauses) == 1 && f.result.TargetFailed() { // package cause names it once for both sides
 		f.ruled, f.survival = outcome.Inherited, "shows the same"
 		return nil
@@ -119,21 +94,25 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	}
 	var mu sync.Mutex
 	var own *finding
-	q := inquiry.Inquiry{Seen: f.cause.signature, Other: func(ctx context.Context) failure.Signature {
+	in := judge.Input{Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
 		res, causes := t.run(ctx, alone, runOptions{seed: f.candidate.runSeed(), end: true, onTrial: true})
 		if causes == nil || causes[0].fault == nil || causes[0].fault.Timing && !reached(f.result, deciding(res)) {
-			return ""
+			return judge.Sample{}
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		if own == nil || causes[0].signature == f.cause.signature {
 			own = &finding{cause: causes[0], candidate: f.candidate, original: alone, result: res}
 		}
-		return causes[0].signature
+		return judge.Sample{Target: placed(alone, alone, failureAmong(causes, false))}
 	}}
-	_, f.ruled = q.Confirm(ctx, trial)
-	switch {
-	case trial.Seen.Shared: // the target's cause in that run is filed too
+	trial := t.try(ctx, f, in, judge.Observation{Class: judge.Fatal, OfReference: true, Reduced: t.opts.OnlyNew, Seen: judge.Sample{
+		Reference: placed(f.original, alone, judge.Shown{Failure: f.cause.signature, Step: f.cause.step}),
+		Target:    placed(f.original, alone, failureAmong(f.runCauses, false)),
+	}}, judge.Retrying(0))
+	rulings := map[judge.Ruling]outcome.Outcome{judge.Inherited: outcome.Inherited, judge.Fixed: outcome.Fixed}
+	switch f.ruled = cmp.Or(rulings[trial.Ruling], outcome.ReferenceFails); {
+	case trial.Shared > 0 && trial.Controls == 0: // the target's cause in that run is filed too
 		f.survival = f.runCauses[len(f.runCauses)-1].Key()
 	case own == nil && f.ruled == outcome.ReferenceFails:
 		f.survival = "not tried: the time ran out"
@@ -143,7 +122,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		f.survival = "shows the same" // strict mode imitates Redis, so this is not a finding
 	default:
 		f.survival = own.cause.Key()
-		if f.ruled.IsInherited() {
+		if own.cause.signature == f.cause.signature {
 			own.candidate.Asked = &inquiry.Answer{Inherited: true}
 		}
 		_, err = t.file(ctx, own)
@@ -166,14 +145,8 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	case f.cause.Kind.OfOracle():
 		return t.askTarget(ctx, f)
 	case t.asksReference(f):
-		trial := judge.Trial{Class: f.class(), Runs: t.opts.Times, Rounds: 1, Parallel: cmp.Or(t.opts.Parallel, reduce.DefaultParallel)}
-		trial.Rerun = func(ctx context.Context) judge.Run {
-			_, causes := t.run(ctx, f.original, runOptions{seed: f.candidate.runSeed(), end: true, onTrial: true})
-			got := failureAmong(causes, false)
-			t.explain(got) // the finding stands for whatever this input does to the target
-			return judge.Run{Hit: got == f.cause.signature}
-		}
-		_, f.ruled = t.askReference(ctx, f, trial)
+		f.unshown = true
+		*f = t.confirm(ctx, *f, true, true)
 	}
 	return nil
 }

@@ -72,12 +72,14 @@ func TestReferenceIsAskedAgainAboutAHang(t *testing.T) {
 	}
 }
 
-// An input that corrupts memory may crash one build and hang the other, every time. A reference that only aborts excuses nothing.
+// An input that corrupts memory may crash one build and hang the other, every time. Two crashes at one step are the same. A hang
+// excuses only a memory error.
 func TestCorruptionOfBothBuilds(t *testing.T) {
 	t.Parallel()
 	longtest.Slow(t)
 	for sides, want := range map[[2]string]outcome.Outcome{
-		{"hang", "segv"}: outcome.InheritedUnsafe, {"segv", "die"}: outcome.InheritedUnsafe, {"die", "segv"}: outcome.Different,
+		{"hang", "segv"}: outcome.InheritedUnsafe, {"segv", "die"}: outcome.InheritedUnsafe, {"die", "segv"}: outcome.InheritedUnsafe,
+		{"hang", "die"}: outcome.Different,
 	} {
 		t.Run(sides[0]+","+sides[1], func(t *testing.T) {
 			t.Parallel()
@@ -108,5 +110,19 @@ func TestNewCrashBesideOldCorruption(t *testing.T) {
 				t.Errorf("%+v", g)
 			}
 		})
+	}
+}
+
+// A crash under another name is reduced and examined once. Each later hit costs one run of each side, and is not saved again.
+func TestRenamedCrashIsExaminedOnce(t *testing.T) {
+	t.Parallel()
+	longtest.Slow(t)
+	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"GET FOO": "segv"}, func(o *triage.Options) { o.OnlyNew = true })
+	for i, before := range []string{"a PING", "a CLUSTER RESET", "a CLUSTER BUMPEPOCH"} {
+		c, runs := triage.Candidate{Case: steps("node a", before, "a GET foo"), Kind: triage.TargetCrash, Note: "gone"}, tri.Runs()
+		c.Case.Header.TargetOnly = true
+		if g := add(t, tri, c); g.Outcome() != outcome.InheritedUnsafe || len(tri.Groups()) != 1 || i > 0 && tri.Runs()-runs > 3 {
+			t.Errorf("%d runs, %d groups: %+v", tri.Runs()-runs, len(tri.Groups()), g)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
@@ -40,62 +41,72 @@ func (f *finding) ruling() judge.Ruling {
 	case f.ruled == outcome.Busy:
 		return judge.Noise
 	}
-	return f.tally.Rule(f.class())
+	return f.tally.Ruling
+}
+
+// try puts an observation to the judge, and keeps the table for the finding's directory.
+func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Observation, p judge.Policy) judge.Trial {
+	in.Parallel, o.Place = cmp.Or(t.opts.Parallel, reduce.DefaultParallel), f.cause.Key()
+	trial := judge.Try(ctx, in, o, p)
+	f.trials = slices.Concat(f.trials, trial.Saved())
+	return trial
 }
 
 // confirm lets the judge try a finding's case. It returns the finding with the tally, and with the result of a run that reproduced it.
-// A difference must be in the last step. seen says that f.result is of this very case; the reference is then asked about a failure.
+// A difference must be in the last step. seen says that f.result is of this very case. Otherwise the question is only whether the case
+// reproduces what has been ruled on already.
 func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding {
 	var mu sync.Mutex
-	out, last := f, lastStep(f.reduced)
-	relevant := f.relevant()
-	asks := seen && t.asksReference(&f)
 	var others []*finding // the target's other failures in the reruns
-	trial := judge.Trial{
-		Class: f.class(), Runs: t.opts.Times, Parallel: cmp.Or(t.opts.Parallel, reduce.DefaultParallel),
-		Exact: mask.Slack(runner.Describe(f.reduced, last)) > 0,
-		Rerun: func(ctx context.Context) judge.Run {
-			opts := f.runOptions(end)
-			opts.onTrial = asks
-			res, causes := t.run(ctx, f.reduced, opts)
-			i := f.shownBy(causes)
-			// The same cause at an earlier step is another observation. It is what a race looks like.
-			hit := i >= 0 && (f.cause.Kind != Divergence || deciding(res).Line == last.Line)
-			mu.Lock()
-			defer mu.Unlock()
-			if hit {
-				out.result, out.cause = res, causes[i]
-			} else if other := incident(f.reduced, res, causes, opts.seed); asks && other != nil {
-				others = append(others, other)
-			}
-			r := relevant(answersAt(res, last, hit))
-			r.Shared = asks && f.sharedInRun(causes)
-			return r
-		},
+	out, last, relevant := f, lastStep(f.reduced), f.relevant()
+	asks, compares := seen && t.asksReference(&f), f.cause.Kind == Divergence && !f.reduced.Header.TargetOnly
+	policy := judge.PolicyFor(t.opts.OnlyNew && (asks || seen && f.cause.fault == nil), t.opts.Times)
+	o, in := judge.Observation{Class: f.class(), Exact: mask.Slack(runner.Describe(f.reduced, last)) > 0}, judge.Input{}
+	switch {
+	case asks:
+		o = t.failureOf(&f)
+		in.Control = func(ctx context.Context, n int, _ bool) judge.Sample {
+			return judge.Sample{Reference: t.onReference(ctx, &f, n)}
+		}
+	case seen:
+		o.Seen = relevant(answersAt(f.result, last, true))
 	}
-	if seen {
-		trial.Seen = relevant(answersAt(f.result, last, true))
-	}
-	if f.cause.Kind == Divergence && !f.reduced.Header.TargetOnly {
-		trial.Control = func(ctx context.Context, n int, unstable bool) judge.Run {
+	if compares {
+		in.Control = func(ctx context.Context, n int, unstable bool) judge.Sample {
 			return relevant(t.control(ctx, &f, n, unstable))
 		}
 	}
-	switch {
-	case asks && f.cause.busy: // both sides were slow, so there is nothing to ask about unless it comes again
-		if out.tally = trial.Confirm(ctx); out.tally.Hits > 0 {
-			trial.Rerun = nil
-			_, out.ruled = t.askReference(ctx, &f, trial)
+	var controls atomic.Int32
+	in.Rerun = func(ctx context.Context) judge.Sample {
+		opts := f.runOptions(end)
+		opts.onTrial = asks
+		res, causes := t.run(ctx, f.reduced, opts)
+		i := f.shownBy(causes)
+		// The same cause at an earlier step is another observation. It is what a race looks like.
+		s := relevant(answersAt(res, last, i >= 0 && (f.cause.Kind != Divergence || deciding(res).Line == last.Line)))
+		if asks {
+			s.Reference, s.Target = placed(f.reduced, f.reduced, failureAmong(causes, true)), placed(f.reduced, f.reduced, failureAmong(causes, false))
 		}
-	case asks:
-		trial.Seen.Shared = f.sharedInRun(f.runCauses)
-		out.tally, out.ruled = t.askReference(ctx, &f, trial)
-	default:
-		out.tally = trial.Confirm(ctx)
+		// The reference has not run, or was stopped with the target before its own failure could show.
+		if asks && policy.TwoBuilds && s.Reference.Failure == "" && (f.reduced.Header.TargetOnly || s.Target.Failure != "") {
+			s.Reference = t.onReference(ctx, &f, int(controls.Add(1))-1)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if s.Hit {
+			out.result, out.cause = res, causes[i]
+		} else if other := incident(f.reduced, res, causes, opts.seed); asks && other != nil {
+			others = append(others, other)
+		}
+		return s
 	}
-	out.survival, out.onReference = f.survival, f.onReference
+	trial := t.try(ctx, &out, in, o, policy)
+	if out.tally, out.rates = trial.Tally, cmp.Or(trial.Rates, f.rates); asks {
+		t.inherited.Note(trial)
+		out.noteReference(trial)
+	}
 	for _, other := range others {
-		if out.ruled.IsInherited() {
+		if out.ruled.IsInherited() || f.unshown { // the finding stands for whatever this input does to the target
 			t.explain(other.cause.signature)
 		} else {
 			t.noteIncident(other)
@@ -107,9 +118,36 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 	return out
 }
 
+// failureOf describes a failure of the target for the judge.
+func (t *Triage) failureOf(f *finding) judge.Observation {
+	own, examined := f.cause.signature, t.opts.OnlyNew && t.inherited.Examined(f.cause.signature)
+	return judge.Observation{
+		Class: f.class(), Fuzzed: true, MustReturn: f.cause.busy, Examined: examined, Reduced: f.minimal || examined,
+		// A case that was cut may end before a late crash, which is then no race.
+		Elsewhere: f.reduced == f.original && HasFailed(t.opts.Oracle, own),
+		Seen: judge.Sample{
+			Hit: true, Target: placed(f.reduced, f.reduced, judge.Shown{Failure: own, Step: f.cause.step}),
+			Reference: placed(f.reduced, f.reduced, failureAmong(f.runCauses, true)),
+		},
+	}
+}
+
+// noteReference takes from a trial what the reference has done with the input on which the target failed.
+func (f *finding) noteReference(trial judge.Trial) {
+	switch f.ruled, f.survival = "", ""; {
+	case trial.Ruling == judge.Inherited:
+		f.ruled = outcome.InheritedUnsafe
+	case trial.Unasked():
+		f.ruled = outcome.Unasked
+	default:
+		f.onReference = trial.OfOtherSide()
+		f.survival = f.onReference.String()
+	}
+}
+
 // relevant returns a function that narrows the answers of a run to what the finding is about. In a full snapshot that is one fact, whatever
 // else varies.
-func (f *finding) relevant() func(judge.Run) judge.Run {
+func (f *finding) relevant() func(judge.Sample) judge.Sample {
 	var differences []state.Difference
 	key := causekey.Parse(f.cause.Key())
 	if key.Subject == causekey.Snapshot && key.Got != "" {
@@ -117,9 +155,10 @@ func (f *finding) relevant() func(judge.Run) judge.Run {
 		differences = state.Differences(step.Want, step.Target.Lines)
 	}
 	at := slices.IndexFunc(differences, func(d state.Difference) bool { return d.Want.Kind == key.Got })
-	return func(r judge.Run) judge.Run {
+	return func(r judge.Sample) judge.Sample {
 		if at >= 0 {
-			r.Reference, r.Target = state.Select(r.Reference, differences[at:at+1]), state.Select(r.Target, differences[at:at+1])
+			one := differences[at : at+1]
+			r.Reference.Answer, r.Target.Answer = state.Select(r.Reference.Answer, one), state.Select(r.Target.Answer, one)
 		}
 		return r
 	}
@@ -131,10 +170,10 @@ func lastStep(c *scenario.Case) *scenario.Step {
 }
 
 // answersAt returns the answers to a step.
-func answersAt(res *verdict.Result, step *scenario.Step, hit bool) judge.Run {
-	r := judge.Run{Hit: hit}
+func answersAt(res *verdict.Result, step *scenario.Step, hit bool) judge.Sample {
+	r := judge.Sample{Hit: hit}
 	if at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Line == step.Line }); at >= 0 {
-		r.Reference, r.Target = res.Steps[at].Oracle.Given(), res.Steps[at].Target.Given()
+		r.Reference.Answer, r.Target.Answer = res.Steps[at].Oracle.Given(), res.Steps[at].Target.Given()
 	}
 	return r
 }
@@ -157,7 +196,7 @@ const passingState = 300 * time.Millisecond
 // control runs a finding's case without the target, and returns the oracle's answer to the last step. Some controls give the oracle the
 // handicaps that the target had: real nodes in place of puppets, a look at a passing state a moment later, and delays. A delay of the
 // harness lets the oracle's timers run ahead, and shorter holds leave them behind.
-func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) judge.Run {
+func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) judge.Sample {
 	cfg := runner.Config{Oracle: t.opts.Oracle, Seed: f.candidate.runSeed(), Mode: mode, Explore: true, SkipEnd: true}
 	c, shifted := f.reduced, true
 	switch steps := c.StepList(); {
@@ -180,7 +219,7 @@ func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) 
 	if cfg.Target != nil {
 		r.Reference = r.Target
 	}
-	return judge.Run{Reference: r.Reference, Shifted: shifted}
+	return judge.Sample{Reference: r.Reference, Shifted: shifted}
 }
 
 // withPause returns a case that pauses before its last step.

@@ -39,7 +39,7 @@ func (t *Triage) tryOrCount(text string, c Candidate, try func() (*Group, error)
 	s.hits++
 	old := t.copy(s.group)
 	g, err := try()
-	if g != nil && (old == nil || t.copy(g).ruling() <= old.ruling()) {
+	if g != nil && (old == nil || !old.ruling().Outweighs(t.copy(g).ruling())) {
 		s.group = g
 	}
 	return g, err

@@ -22,6 +22,8 @@ type finding struct {
 	result    *verdict.Result // of the smallest case that was seen to show the cause
 	report    reduce.Report
 	tally     judge.Tally
+	rates     string // of the last trial of two builds
+	trials    outcome.Trials
 	alone     bool // the cause was seen on the oracle alone
 	// runCauses are all causes of the run that first showed this one.
 	runCauses []named
@@ -30,8 +32,10 @@ type finding struct {
 	survival string
 	// onReference is how the reference has failed on the case instead, if it has.
 	onReference failure.Signature
-	// entangled is set if the case also corrupts the reference's memory, and has not been reduced far enough to show whether that is the cause.
-	entangled bool
+	// If the case also crashes the reference or corrupts its memory, minimal says that it is fully reduced, and entangled that it is not.
+	minimal, entangled bool
+	// unshown is set if only the engine has seen it, and no run of its case.
+	unshown bool
 	// once is set if the cause needs no confirmation, because it cannot fail the campaign.
 	once bool
 	// remembered is set if the [Memory] has ruled on it.
@@ -66,14 +70,14 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 		if c.Asked != nil {
 			f.onReference = cmp.Or(f.onReference, c.Asked.Reference)
 		}
-		t.inheritCorruption(f, true)
+		t.compareByInput(ctx, f, true)
 		return
 	}
 	if f.ruling() != judge.Confirmed || f.tally.Hits == 0 {
 		return
 	}
 	minimal := t.minimize(ctx, f, end)
-	t.inheritCorruption(f, minimal)
+	t.compareByInput(ctx, f, minimal)
 }
 
 // minimize replaces a confirmed finding with its reduced form, if that is confirmed too. It reports whether the reduction was complete.
@@ -117,7 +121,7 @@ func (t *Triage) minimize(ctx context.Context, f *finding, end bool) bool {
 		// The reduction may have slipped from a new crash to an old one in the same function.
 		small.onReference = ""
 		if t.asksReference(&small) {
-			small.onReference = t.onReference(ctx, &small, 0)
+			small.onReference = t.onReference(ctx, &small, 0).Failure
 		}
 		if small.onReference == "" || small.onReference != small.cause.signature {
 			*f = small
@@ -127,15 +131,16 @@ func (t *Triage) minimize(ctx context.Context, f *finding, end bool) bool {
 	return false
 }
 
-// inheritCorruption rules on an input that corrupts the memory of both builds. How that shows depends on the layout of each, so the
-// signatures may differ in every run. Unless the input is minimal, another part of it could be what breaks the reference.
-func (t *Triage) inheritCorruption(f *finding, minimal bool) {
-	ofTarget := f.cause.fault != nil && !f.cause.Kind.OfOracle()
-	corrupts := f.onReference.OfMemory() || f.onReference == failure.Hang && f.cause.signature.OfMemory()
+// compareByInput is for an input on which two builds fail under different names. A function may have been renamed, and the layout of each
+// build decides how corrupt memory shows. Unless the input is minimal, another part of it could be what breaks the reference.
+func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
+	ours, theirs := f.cause.signature, f.onReference
 	switch {
-	case !t.opts.OnlyNew || !ofTarget || !corrupts:
+	case !t.opts.OnlyNew || ours == "" || f.cause.Kind.OfOracle() || f.ruled.IsInherited() || ours == theirs:
+	case !theirs.MayCause(ours) && !(theirs.Crashed() && ours.Crashed()):
 	case minimal:
-		f.ruled, f.survival = outcome.InheritedUnsafe, ""
+		f.minimal, f.runCauses, f.candidate.Asked = true, nil, nil
+		*f = t.confirm(ctx, *f, true, true)
 	default:
 		f.entangled = true
 	}

@@ -29,6 +29,8 @@ type Group struct {
 	Confirmed int `json:"confirmed"`
 	Times     int `json:"times"`
 	Steps     int `json:"steps"` // of the reduced case
+	// Rates says how often each of two builds has shown it. It is empty in other campaigns.
+	Rates string `json:"rates,omitempty"`
 	// OutOfTime is set if the campaign ended before the hit could be confirmed or dismissed.
 	OutOfTime bool `json:"not_confirmed_in_time,omitempty"`
 	// Flaky is set if the bug reproduced too rarely to tell the target from the oracle.
@@ -59,16 +61,20 @@ type Group struct {
 	Note    string `json:"note,omitempty"` // of the first hit
 }
 
-// Ruled returns a group with the counts of a trial. What is fatal counts as reproduced by the run in which it was seen.
+// Ruled returns a group with the counts of a trial. Unless the trial has left it open, what is fatal counts as reproduced by the run in which
+// it was seen.
 func Ruled(t judge.Tally, class judge.Class) Group {
-	switch {
-	case class == judge.Fatal && t.Hits == 0:
-		return Group{Confirmed: 1, Times: t.Runs + 1}
-	case class == judge.Fatal:
-		return Group{Confirmed: t.Hits, Times: t.Runs}
+	g := Group{Confirmed: t.Hits, Times: t.Runs, Rates: t.Rates}
+	switch open := t.Ruling == judge.Unconfirmed || t.Ruling == judge.Rare; {
+	case open || class != judge.Fatal:
+		g.OutOfTime, g.Flaky = t.OutOfTime && t.Ruling != judge.Rare, open && t.Hits > 0
+	case t.Hits == 0:
+		g.Confirmed, g.Times = 1, t.Runs+1
 	}
-	unconfirmed := t.Rule(class) == judge.Unconfirmed
-	return Group{Confirmed: t.Hits, Times: t.Runs, Noise: t.Noise, OutOfTime: t.OutOfTime, Flaky: unconfirmed && t.Hits > 0}
+	if t.Ruling != judge.Confirmed {
+		g.Noise = t.Noise
+	}
+	return g
 }
 
 // Rule sets the ruling of a group. One that says nothing against either side is also marked as noise, for readers that know no rulings.
@@ -79,9 +85,9 @@ func (g *Group) Rule(o outcome.Outcome) {
 	}
 }
 
-// Doubt rules on a difference between two builds that has no other ruling, as a run does: it is rare if it has come at most once more.
+// Doubt marks a difference between two builds as rare, if its trial says so and it has no other ruling.
 func (g *Group) Doubt(t judge.Tally) {
-	if g.Ruling == "" && g.ruling() == judge.Unconfirmed && t.Unconfirmed(true) == outcome.Rare {
+	if g.Ruling == "" && g.ruling() == judge.Unconfirmed && t.Ruling == judge.Rare {
 		g.Ruling = outcome.Rare
 	}
 }
@@ -113,7 +119,7 @@ func (g *Group) Reproducible() bool {
 	if g.Kind == Divergence { // a stored group of this kind may be flaky without the mark
 		class = judge.Difference
 	}
-	return !g.Flaky && judge.Tally{Runs: g.Times, Hits: g.Confirmed}.Rule(class) == judge.Confirmed
+	return !g.Flaky && judge.Reproduces(class, g.Confirmed, g.Times)
 }
 
 // ruling returns the judge's decision. A race that the reference is known to have counts as noise.

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // named is a cause under the name that its finding gets.
@@ -25,6 +26,8 @@ type named struct {
 	fault *verdict.Fault
 	// signature is empty for a difference.
 	signature failure.Signature
+	// step is [judge.Shown].Step, or zero if it is not known.
+	step int
 	// busy is set if it is a timeout, and the other side was slow as well.
 	busy bool
 }
@@ -37,7 +40,7 @@ func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []na
 	}
 	for _, ca := range cause.Of(c, res) {
 		step := deciding(res)
-		n := named{Cause: ca, general: ca, busy: slowOnBothSides(step)}
+		n := named{Cause: ca, general: ca, step: judge.StepOf(step), busy: slowOnBothSides(step)}
 		switch {
 		case ca.Kind.OfOracle():
 			n.setFault(step.Oracle.Fault, res.Sides[verdict.Oracle])

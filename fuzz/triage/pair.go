@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -134,6 +135,9 @@ func (t *Triage) addJudged(ctx context.Context, c Candidate) (*Group, error) {
 	f := &finding{cause: j.cause, candidate: c, original: c.Case, result: c.Result, once: j.outcome == outcome.Different || !fails(j.outcome)}
 	f.reduced, _ = cut(c.Case, c.Result)
 	t.explain(j.cause.signature)
+	for _, v := range c.Result.Causes {
+		f.rates = cmp.Or(f.rates, v.Rates)
+	}
 	if j.outcome != outcome.Different {
 		f.tally.OutOfTime = ctx.Err() != nil
 		if f.once {

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
@@ -26,6 +28,9 @@ import (
 
 // save adds a finding that was tried to the group of its cause, which it creates if necessary.
 func (t *Triage) save(f *finding) (*Group, error) {
+	if t.opts.OnlyNew && f.ruled.IsInherited() && f.cause.signature.Crashed() { // it is saved once, whatever has led to it
+		f.cause.Trigger = ""
+	}
 	full := t.describe(f)
 	g, old := t.reserve(full)
 	if old {
@@ -38,6 +43,7 @@ func (t *Triage) save(f *finding) (*Group, error) {
 func (t *Triage) describe(f *finding) Group {
 	g := Ruled(f.tally, f.class())
 	g.Rule(f.ruled)
+	g.Rates = cmp.Or(f.rates, g.Rates, cmp.Or(f.candidate.Asked, new(inquiry.Answer)).Rates)
 	if f.entangled || f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime) && !f.once && !f.cause.Kind.OfOracle() {
 		t.withoutReplay(&g, f.tally.OutOfTime || f.entangled)
 	}
@@ -213,6 +219,7 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
 	small.Path, small.Loose = filepath.ToSlash(g.Path), true
 	res := *f.result
 	res.Case, res.CaseText = small.Path, scenario.Format(small)
+	res.Trials = slices.Concat(cmp.Or(f.candidate.Asked, new(inquiry.Answer)).Trials, res.Trials, f.trials)
 	entry := evidence.Entry(&res, g.Replay, nil)
 	files, err := evidence.CaseFiles(&res, &entry)
 	if err != nil {

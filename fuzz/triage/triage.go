@@ -139,7 +139,8 @@ type Triage struct {
 
 	announcing sync.Mutex // orders the calls of OnGroup
 	byText     sync.Map   // *seen by the text of a note or a cause
-	explained  sync.Map   // by failure.Signature; see explain
+	inherited  judge.Failures
+	explained  sync.Map // by failure.Signature; see explain
 
 	mu     sync.Mutex
 	groups []*Group
@@ -324,7 +325,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	}
 	res, causes, alone, missed := t.reproduce(ctx, original, c)
 	if !slices.ContainsFunc(causes, func(n named) bool { return t.standsFor(n, c) }) {
-		once := finding{candidate: c, original: original, reduced: original, result: res, tally: missed}
+		once := finding{candidate: c, original: original, reduced: original, result: res, tally: missed.Tally, trials: missed.Saved()}
 		once.tally.OutOfTime = ctx.Err() != nil
 		if first, err = t.saveOnce(ctx, &once); err != nil {
 			return nil, err
@@ -358,10 +359,11 @@ func (t *Triage) standsFor(n named, c Candidate) bool {
 	return n.accepted(t.opts.Baseline) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
 }
 
-// reproduce runs a case until it fails, at most Times times. A suspected failure of the oracle is tried on the oracle alone first, because
-// an earlier difference would end a run of both sides. If no run fails, missed is their tally. res is nil if ctx ended first.
+// reproduce runs a case until it fails: at most Times times, or as often as two builds need to call a difference rare. A suspected failure of
+// the oracle is tried on the oracle alone first, because an earlier difference would end a run of both sides. If no run fails, missed is
+// their trial. res is nil if ctx ended first.
 func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candidate) (
-	res *verdict.Result, causes []named, alone bool, missed judge.Tally,
+	res *verdict.Result, causes []named, alone bool, missed judge.Trial,
 ) {
 	if c.Result != nil {
 		res = renumbered(c.Result, c.Case, original)
@@ -369,21 +371,30 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 			return res, causes, false, missed
 		}
 	}
-	ofOracle, rounds := c.Kind.OfOracle(), t.opts.Times
-	if ofOracle && t.opts.OnlyNew { // one run may name it, and only the target's answer counts
-		rounds = 1
+	ofOracle, policy := c.Kind.OfOracle(), judge.Retrying(t.opts.Times)
+	switch {
+	case t.opts.OnlyNew && ofOracle: // one run may name it, and only the target's answer counts
+		policy = judge.Retrying(1)
+	case t.opts.OnlyNew && c.Kind == Divergence:
+		policy = judge.PolicyFor(true, 1)
 	}
 	for _, alone := range []bool{true, false} {
 		if alone && !ofOracle || !alone && ofOracle && (c.Undefined || t.opts.OnlyNew) {
 			continue
 		}
-		trial := judge.Trial{Class: judge.Broken, Runs: 1, Rounds: rounds, Rerun: func(ctx context.Context) judge.Run {
-			res, causes = t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone, onTrial: true})
-			return judge.Run{Hit: causes != nil}
+		var mu sync.Mutex
+		in := judge.Input{Settled: func() bool { return causes != nil }, Rerun: func(ctx context.Context) judge.Sample {
+			run, shown := t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone, onTrial: true})
+			mu.Lock()
+			defer mu.Unlock()
+			if causes == nil {
+				res, causes = run, shown
+			}
+			return judge.Sample{Hit: shown != nil}
 		}}
-		missed = trial.Confirm(ctx)
-		if causes != nil {
-			return res, causes, alone, judge.Tally{}
+		sought := finding{cause: named{Cause: cause.Cause{Kind: c.Kind, Core: c.Note}}}
+		if missed = t.try(ctx, &sought, in, judge.Observation{Class: judge.Difference}, policy); causes != nil {
+			return res, causes, alone, judge.Trial{}
 		}
 		if missed.OutOfTime {
 			return nil, nil, false, missed

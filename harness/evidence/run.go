@@ -185,9 +185,15 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 		}
 		r.summary.Unsteady[res.Case] = why
 		first := Entry(res.Again.First, entry.ReplayCmd, nil)
-		entry.Artifacts = r.writeCase(res.Again.First, &first)
+		attempt := *res.Again.First
+		attempt.Trials = res.Trials
+		entry.Artifacts = r.writeCase(&attempt, &first)
 	} else if res.Verdict != verdict.Pass && res.Verdict != verdict.Skip || res.SetupFailed() {
 		entry.Artifacts = r.writeCase(res, &entry)
+	} else if samples := res.Trials.Text(OmitsShipped()); samples != nil {
+		if name := path.Join(r.caseDir(CaseFolder(res.Case, res.Mode)), outcome.TrialsFile); r.write(name, samples) {
+			entry.Artifacts = []string{name}
+		}
 	}
 	if forgiven {
 		logged.Verdict, logged.NotRun = entry.Verdict, false
@@ -254,6 +260,7 @@ func CaseFiles(res *verdict.Result, entry *CaseEntry) ([]File, error) {
 		add(safeName(s.Name), s.Text)
 	}
 	add("diff.txt", []byte(DiffText(entry)+singlesText(res.Singles)))
+	add(outcome.TrialsFile, res.Trials.Text(OmitsShipped()))
 	for _, w := range []verdict.Source{verdict.Oracle, verdict.Target} {
 		side := res.Sides[w]
 		if side == nil {

@@ -52,10 +52,22 @@ func (f *finding) full() string {
 		text += labeled("bug", c.Differences[i].Remark)
 	}
 	text += optional("also", f.alike())
-	if c.Again != "" {
+	if rates := f.rates(); rates != "" {
+		text += labeled("seen", rates)
+	} else if c.Again != "" {
 		text += labeled("retry", "failed "+c.Again+" retries")
 	}
 	return text + labeled("replay", bold.Render(c.ReplayCmd))
+}
+
+// rates says how often each of two builds has shown the finding, in the case that has confirmed it. It is empty in other runs.
+func (f *finding) rates() string {
+	for _, h := range f.hits {
+		if h.Rates != "" && h.Cause == f.hits[0].Cause {
+			return h.Rates
+		}
+	}
+	return ""
 }
 
 // effect names the severity, unless the label of the block says it.

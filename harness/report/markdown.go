@@ -42,6 +42,7 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 		fresh, open = open, nil
 	}
 	m.list(fresh, maxFull)
+	m.unconfirmed()
 	m.offer()
 	m.overview()
 	fmt.Fprintf(m, "\n<details><summary>Details</summary>\n\n%s\n\n%s\n%s", prose(s.Meaning), ansi.Strip(Tally(s)), scoreMarkdown(s))
@@ -57,6 +58,18 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	m.WriteString(untestedMarkdown(s) + "\n</details>\n")
 	return []byte(m.String()), nil
+}
+
+// unconfirmed lists the flaky cases that make a run inconclusive.
+func (m *markdown) unconfirmed() {
+	listed := 0
+	for i := range m.Cases {
+		c := &m.Cases[i]
+		if why := m.Unsteady[c.Case]; why != "" && c.Outcomes.Has(outcome.Unconfirmed) && m.ExitCode == verdict.ExitUnknown && listed < maxFull {
+			listed++
+			fmt.Fprintf(m, "\n**Neither confirmed nor excused**, in %s: %s\n", code(c.Case), prose(why))
+		}
+	}
 }
 
 // offer shows the lines that accept the run's changes, if they fit.

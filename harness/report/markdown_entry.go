@@ -60,6 +60,9 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 	}
 	if step != nil && f.known == "" {
 		block(&m.Builder, indent, "diff", f.changed(m.Summary, step))
+		if rates := f.rates(); rates != "" {
+			fmt.Fprintf(m, "\n%sSeen %s.\n", indent, prose(rates))
+		}
 		if remark := f.remark(); remark != "" {
 			fmt.Fprintf(m, "\n%s%s\n", indent, prose(remark))
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // sampleRuns is how many runs a round of the judge has.
@@ -33,11 +34,17 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 		trial.Pair = &judge.Pair{
 			Settle:  compare.Settle,
 			Without: func(steps []*verdict.Step) *judge.Case { return cfg.without(c, steps) },
-			Masked:  func(learned map[int]noise.Mask) *judge.Case { return cfg.masked(c, learned) },
+			Hide:    func(res *verdict.Result, line int, mask noise.Mask) { cfg.hide(c, res, line, mask) },
 			Learn:   func(line int, answers [][]string) noise.Mask { return matrix.Learn(c, line, answers) },
 			Omit: func(ctx context.Context, lines []int, before bool) *verdict.Result {
 				return cfg.omit(ctx, c, lines, before)
 			},
+		}
+		if matrix.IsSheet(c) {
+			trial.Pair.Cells = matrix.SheetOf(c).Split
+		}
+		if cfg.Proven != nil {
+			trial.Inherited = &cfg.Proven.inherited
 		}
 	}
 	trial.AsRecorded = !trial.Own && !cfg.OnlyNew && !isForeign(c, cfg.Oracle)
@@ -57,7 +64,7 @@ func (r *run) snapshotTrial() *judge.Case {
 	both := alone
 	both.Target, both.Probed, both.Lie = r.cfg.Target, r.cfg.Probed, r.cfg.Lie
 	trial := &judge.Case{
-		Parallel:  sampleRuns,
+		Retries: sampleRuns, Parallel: r.cfg.copies(),
 		Rerun:     func(ctx context.Context) *verdict.Result { return Run(ctx, c, both) },
 		Reference: func(ctx context.Context) *verdict.Result { return Run(ctx, c, alone) },
 	}
@@ -65,6 +72,33 @@ func (r *run) snapshotTrial() *judge.Case {
 		trial.Pair = new(judge.Pair)
 	}
 	return trial
+}
+
+// copies returns how many reruns of a case may go on at once. Servers that slotdiff does not start are there only once.
+func (cfg Config) copies() int {
+	for _, d := range []oracle.Driver{cfg.Oracle, cfg.Target} {
+		if _, limited := d.(oracle.Limited); limited {
+			return 1
+		}
+	}
+	return sampleRuns
+}
+
+// adoptFailure puts a failure of the target into the result, if a rerun for a fact or a field has had one, and reports whether it did.
+// A crash or a lost write gets its trial whenever it is seen.
+func (r *run) adoptFailure(trial *judge.Case) bool {
+	failed, step := trial.OtherFailure(r.res)
+	if failed == nil {
+		return false
+	}
+	r.res.Sides = failed.Sides
+	r.judge.Check(step)
+	if at := slices.IndexFunc(r.res.Steps, func(st verdict.Step) bool { return st.Line == step.Line }); at >= 0 {
+		r.res.Steps[at] = *step
+	} else {
+		r.res.Steps = append(r.res.Steps, *step)
+	}
+	return true
 }
 
 // whole returns a copy of a case that sends all that a run on both sides does, the queries of the final snapshot too. Any of its waits may
@@ -88,7 +122,7 @@ func (cfg Config) referenceAlone(c *scenario.Case) Config {
 	alone := Config{Oracle: cfg.Oracle, Seed: cfg.Seed, Mode: Strict, Omit: cfg.Omit, OldChecks: cfg.OldChecks, starts: cfg.starts}
 	alone.Unrecorded, alone.SkipEnd, alone.asked = cfg.Unrecorded, cfg.SkipEnd, true
 	if cfg.OnlyNew {
-		alone.OnlyNew, alone.Probed, alone.leftOut, alone.learned = true, cfg.Probed, cfg.leftOut, cfg.learned
+		alone.OnlyNew, alone.Probed, alone.leftOut = true, cfg.Probed, cfg.leftOut
 	}
 	if cfg.OmitIn != nil {
 		alone.Omit = cfg.OmitIn(c)

@@ -3,6 +3,8 @@ package runner_test
 import (
 	"cmp"
 	"context"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -10,6 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -101,7 +105,8 @@ func TestRulings(t *testing.T) {
 	}
 }
 
-// An input that makes both builds read out of bounds crashes them in changing places. A crash that is always another one is new.
+// An input that makes both builds read out of bounds crashes them in changing places, and a function may have been renamed. Only a crash
+// at another step is new.
 func TestCrashInChangingPlaces(t *testing.T) {
 	t.Parallel()
 	crashes := func(places ...string) *lives {
@@ -117,7 +122,7 @@ func TestCrashInChangingPlaces(t *testing.T) {
 	}{
 		{crashes("one"), living(dies("GET X", "two"), dies("GET X", "one")), 0},
 		{crashes("one", "two"), crashes("three"), 0},
-		{crashes("one"), crashes("two"), 1},
+		{crashes("one"), crashes("two"), 0},
 		{living(dies("GET Y", "one")), crashes("one", "two"), 1},
 	} {
 		cfg := runner.Config{Oracle: tc.reference, Target: tc.target, Mode: runner.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
@@ -141,5 +146,53 @@ func TestUpdateRepeatsACase(t *testing.T) {
 	}
 	if counts := res.Counts(); counts.ExitCode(outcome.Policy{}) != outcome.ExitInconclusive || res.Flaky() == "" {
 		t.Errorf("%+v, flaky: %q", counts, res.Flaky())
+	}
+}
+
+// The first case examines a crash of both builds. Later ones take its word, and at last stop trying to get past it, which is counted.
+func TestInheritedCrashIsExaminedOnce(t *testing.T) {
+	t.Parallel()
+	const n, repeated = 60, 50
+	target := living(dies("GET X", "renamed"))
+	cfg := runner.Config{Oracle: living(dies("GET X", "one")), Target: target, Mode: runner.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
+	var counts outcome.Counts
+	for _, res := range runner.RunAll(t.Context(), slices.Repeat([]*scenario.Case{casetest.Parse(t, "x.case", twoGets)}, n), cfg, 1, runner.Events{}) {
+		counts.Merge(res.Counts())
+	}
+	if starts := target.starts.Load(); starts != n+3+repeated || counts.Steps[outcome.Inherited] != n || counts.Steps[outcome.ReferenceStops] != n-repeated {
+		t.Errorf("%d starts of the target; %+v", starts, counts)
+	}
+}
+
+// Nothing pings a node between the steps of a case with "probe: end". It has hung all the same, unless the case may have paused it.
+func TestFrozenServerHasHung(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	for later, hangs := range map[string]bool{"DBSIZE": true, "CLIENT PAUSE 1": false} {
+		t.Run(later, func(t *testing.T) {
+			t.Parallel()
+			c := casetest.Parse(t, "x.case", "probe: end\n\nnode a\n----\nok\n\na GET x\n----\n$-1\n\na "+later+"\n----\n")
+			res := runner.Run(t.Context(), c, runner.Config{Target: living(map[string]string{"GET X": "hang", "PING": "hang"}), Mode: runner.Strict})
+			if len(res.Steps) != 2 || res.Verdict != verdict.Fail || strings.Contains(res.Cause, "hang of a") != hangs {
+				t.Errorf("%s: %s", res.Verdict, res.Cause)
+			}
+		})
+	}
+}
+
+// A crash in a run that was made for another reason is not dropped.
+func TestCrashDuringTheTrialOfAField(t *testing.T) {
+	t.Parallel()
+	stats := func(n string) map[string]string {
+		return map[string]string{"INFO STATS": "$10\r\na:1\r\nb:" + n + "\r\n\r\n"}
+	}
+	cfg := runner.Config{
+		Oracle: living(stats("1")), Target: living(stats("2"), dies("INFO STATS", "one"), stats("1")), Mode: runner.Strict, OnlyNew: true,
+		Probed: &runner.Probed{Reference: new(runner.Probed), Fields: new(noise.Fields)}, OldChecks: true, Again: &suite.Retry{Plays: 3},
+	}
+	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na INFO stats | a\n----\na:1\n")
+	res := runner.RunAll(t.Context(), []*scenario.Case{c}, cfg, 1, runner.Events{})[0]
+	if !res.Counts().Has(outcome.Unconfirmed) || !strings.Contains(res.Flaky(), "crash of a") {
+		t.Errorf("%s: %s; %+v; flaky: %s", res.Verdict, res.Cause, res.Counts(), res.Flaky())
 	}
 }

@@ -63,6 +63,7 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 	if step == nil || r.res.Verdict != verdict.Pass && !r.cfg.OnlyNew {
 		return
 	}
+	var tally judge.Tally
 	if !step.Faulty() {
 		all := state.Differences(step.Want, step.Target.Lines)
 		if all == nil {
@@ -86,11 +87,12 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 			r.res.Changed = "not judged, because it has no recording: " + compare.Explain(narrow(step, all...))
 			return
 		}
-		if step = r.confirmSnapshot(ctx, step, all); step == nil {
+		if step, tally = r.confirmSnapshot(ctx, step, all); step == nil {
 			return
 		}
 	}
 	r.judge.Check(step)
+	tally.NoteRates(r.res, 0)
 	r.res.Steps = append(r.res.Steps, *step)
 	for _, d := range state.Differences(step.Want, step.Target.Given()) {
 		accepted := slices.ContainsFunc(r.res.Causes, func(c verdict.Cause) bool {
@@ -104,27 +106,26 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 	}
 }
 
-// confirmSnapshot returns the step with the differences that count. It returns nil if it has marked the case as flaky instead. What the
-// baseline accepts needs no proof.
-func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []state.Difference) *verdict.Step {
+// confirmSnapshot returns the step with the differences that count. It returns nil if it has marked the case as flaky or failed instead.
+// What the baseline accepts needs no proof.
+func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []state.Difference) (_ *verdict.Step, tally judge.Tally) {
 	open := slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool {
 		kind := slices.DeleteFunc(slices.Clone(all), func(e state.Difference) bool { return e.Want.Kind != d.Want.Kind })
 		return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, narrow(step, kind...))
 	})
 	var noise []state.Difference
 	if len(open) > 0 && !r.cfg.Proven.differsEverywhere(narrow(step, open...)) {
-		tally, varying, failed := r.snapshotTrial().Facts(ctx, step, open)
-		if noise = varying; failed != nil { // a crash counts whenever it is seen
-			r.res.Steps, r.res.Sides = failed.Steps[:len(failed.Steps)-1], failed.Sides
-			return &failed.Steps[len(failed.Steps)-1]
+		trial := r.snapshotTrial()
+		if tally, noise = trial.Facts(ctx, r.res, step, open); r.adoptFailure(trial) {
+			r.res.End = ""
+			return nil, tally
 		}
-		if tally.Rule(judge.Difference) == judge.Unconfirmed && !tally.OutOfTime {
+		if (tally.Ruling == judge.Unconfirmed || tally.Ruling == judge.Rare) && !tally.OutOfTime {
 			first, step := *r.res, narrow(step, without(open, noise)...)
 			first.Verdict, first.Cause, first.Steps = verdict.Fail, compare.Explain(step), append(slices.Clip(first.Steps), *step)
-			r.res.Again = &verdict.Retries{Plays: tally.Runs, Came: tally.Hits, First: &first}
-			r.res.End = tally.Unconfirmed(r.cfg.OnlyNew)
+			r.res.Again, r.res.End = tally.Retries(&first), tally.Doubt()
 			r.res.Facts.Add(r.res.End, len(all))
-			return nil
+			return nil, tally
 		}
 	}
 	all = without(all, noise)
@@ -133,7 +134,7 @@ func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []sta
 	if step = narrow(step, all...); noise != nil {
 		step.Target.Masks = append(step.Target.Masks, mask.SnapshotVaries)
 	}
-	return step
+	return step, tally
 }
 
 func without(all, some []state.Difference) []state.Difference {

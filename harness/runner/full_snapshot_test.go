@@ -183,6 +183,7 @@ func TestRareStateOfTheReference(t *testing.T) {
 		exit      int
 	}{
 		"the target's state": {"two", outcome.Varies, outcome.Different, verdict.ExitOK},
+		"in a replay":        {"two", outcome.Varies, outcome.Different, verdict.ExitOK},
 		"a third state":      {"three", outcome.Different, outcome.Varies, verdict.ExitDivergence},
 		"no rare state":      {"one", outcome.Different, outcome.Varies, verdict.ExitDivergence},
 	} {
@@ -193,6 +194,9 @@ func TestRareStateOfTheReference(t *testing.T) {
 				Oracle:   &named{redis, func() string { return map[bool]string{false: "one", true: tc.rare}[starts.Add(1) == rareStart] }},
 				Target:   &named{redis, func() string { return "two" }},
 				Snapshot: true, Mode: runner.Strict, SkipEnd: true, Again: &suite.Retry{Plays: 3},
+			}
+			if name == "in a replay" {
+				cfg.Again = nil
 			}
 			res := runner.RunAll(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", reported)}, cfg, 1, runner.Events{})[0]
 			if n := starts.Load(); n < rareStart {

@@ -5,21 +5,50 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
-// applyLearned hides the versions of two builds, and what the reference has been seen to vary in at a step.
-func (r *run) applyLearned(step *verdict.Step) {
+// maskVersions hides the versions of two builds.
+func (r *run) maskVersions(step *verdict.Step) {
 	if r.cfg.OnlyNew && step.Oracle != nil && step.Target != nil {
 		noise.MaskVersions(step.Oracle, step.Target, r.cfg.Oracle.Identity().Version, r.cfg.Target.Identity().Version)
 	}
-	for _, a := range []*verdict.Answer{step.Oracle, step.Target} {
-		if hide := r.cfg.learned[step.Line]; hide != nil && a != nil && a.Fault == nil {
-			a.Lines, a.Masks = hide(a.Lines), append(a.Masks, noise.Name)
+}
+
+// hide is [judge.Pair].Hide. It names the step's differences again.
+func (cfg Config) hide(c *scenario.Case, res *verdict.Result, line int, mask noise.Mask) {
+	at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Line == line })
+	if at < 0 || res.Steps[at].Faulty() || res.Steps[at].Verdict != verdict.Fail && res.Steps[at].Verdict != verdict.Known {
+		return
+	}
+	st := &res.Steps[at]
+	for _, a := range []*verdict.Answer{st.Oracle, st.Target} {
+		a.Lines, a.Masks = mask(a.Lines), append(a.Masks, noise.Name)
+	}
+	before := *res
+	before.Steps, before.Causes = res.Steps[:at], nil
+	var own, later []verdict.Cause
+	for _, v := range res.Causes {
+		if v.Line == 0 || v.Line > line {
+			later = append(later, v)
+		} else if v.Line < line {
+			before.Causes = append(before.Causes, v)
 		}
 	}
+	if st.Want, st.Verdict = st.Oracle.Lines, verdict.Fail; slices.Equal(st.Want, st.Target.Lines) {
+		st.Verdict = verdict.Pass
+	} else if cfg.Causes != nil {
+		own = cfg.Causes(c, &before, st)
+	}
+	if res.Causes = slices.Concat(before.Causes, own, later); compare.Accepted(own) {
+		st.Verdict = verdict.Known
+	}
+	compare.Settle(res)
 }
 
 // judgeFiltered compares what the steps have filtered out of their replies. The case has ended by then, so a new field keeps no wait from
@@ -29,22 +58,34 @@ func (r *run) judgeFiltered(ctx context.Context) {
 		return
 	}
 	if !r.cfg.asked && r.cfg.Target != nil {
-		r.cfg.Probed.Fields.Confirm(r.res, func(lines []int, late bool) *verdict.Result {
-			both := r.cfg.referenceAlone(r.c.Case)
-			both.Target, both.Lie, both.SkipEnd, both.until = r.cfg.Target, r.cfg.Lie, true, lines[len(lines)-1]
-			if late {
-				both.OnStep = pauseBefore(ctx, r.res, lines)
-			}
-			if res := Run(ctx, r.c.Case, both); ctx.Err() == nil {
-				return res
-			}
-			return nil
-		})
+		r.tryFields(ctx, r.cfg.Probed.Fields)
 	}
 	if r.cfg.until == 0 {
 		for _, step := range r.cfg.Probed.Fields.Show(r.res) {
 			r.judge.Check(step)
 		}
+	}
+}
+
+// tryFields gives the judge the means to repeat the case up to the last step in which a filtered field differs.
+func (r *run) tryFields(ctx context.Context, fields *noise.Fields) {
+	var lines []int
+	for _, d := range fields.Differences(r.res) {
+		lines = append(lines, d.Line)
+	}
+	if lines == nil {
+		return
+	}
+	repeat := func(onStep func(*verdict.Step)) *judge.Case {
+		both := r.cfg.referenceAlone(r.c.Case)
+		both.Target, both.Lie, both.SkipEnd, both.until, both.OnStep = r.cfg.Target, r.cfg.Lie, true, slices.Max(lines), onStep
+		return &judge.Case{Parallel: r.cfg.copies(), Rerun: func(ctx context.Context) *verdict.Result { return Run(ctx, r.c.Case, both) }}
+	}
+	lines = slices.Compact(lines)
+	trial, late := repeat(nil), repeat(pauseBefore(ctx, r.res, lines))
+	trial.Fields(ctx, r.res, fields, late)
+	if r.res.Verdict != verdict.Fail && !r.adoptFailure(trial) {
+		r.adoptFailure(late)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -47,7 +48,7 @@ func (r *run) execution(ctx context.Context) execute.Config {
 	out := execute.Config{
 		Sides: r.setUp, Seed: cfg.Seed, Pace: cfg.Pace, Lag: cfg.Lag, Foreign: r.foreign, Pair: cfg.OnlyNew, RetryPing: cfg.Again != nil,
 		FinalSnapshot: cfg.Snapshot && cfg.Oracle != nil, TLS: cfg.tls, Starts: cfg.starts, Strict: cfg.Probed != nil && !cfg.OldChecks,
-		LeftOut: cfg.leftOut,
+		LeftOut: cfg.leftOut, TargetFirst: judge.TargetFirst(ctx),
 	}
 	if matrix.IsSheet(r.c.Case) {
 		out.ReferenceBugs = cfg.referenceBugs(ctx, r.c.Case)

@@ -51,10 +51,8 @@ func confirmEnd(ctx context.Context, c *scenario.Case, cfg Config, first *verdic
 		return isCut
 	}
 	note(first)
-	trial := judge.Trial{Class: judge.Broken, Runs: sampleRuns, Parallel: parallel, Rerun: func(ctx context.Context) judge.Run {
-		return judge.Run{Hit: note(Run(ctx, c, cfg))}
-	}}
-	if trial.Confirm(ctx).Rule(trial.Class) != judge.Confirmed && len(whole) > 0 {
+	in := judge.Input{Parallel: parallel, Rerun: func(ctx context.Context) judge.Sample { return judge.Sample{Hit: note(Run(ctx, c, cfg))} }}
+	if judge.Try(ctx, in, judge.Observation{Class: judge.Broken}, judge.PolicyFor(false, sampleRuns)).Ruling != judge.Confirmed && len(whole) > 0 {
 		return whole[0]
 	}
 	slices.SortStableFunc(cut, func(a, b *verdict.Result) int { return EndOf(c, a).Step - EndOf(c, b).Step })

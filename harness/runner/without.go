@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -67,15 +66,10 @@ func Decide(ctx context.Context, c *scenario.Case, cfg Config, confirmed func(ke
 	return trial.Decide(ctx, first)
 }
 
-// masked is [judge.Pair].Masked.
-func (cfg Config) masked(c *scenario.Case, learned map[int]noise.Mask) *judge.Case {
-	cfg.learned = learned
-	return cfg.repetition(c)
-}
-
 func (cfg Config) repetition(c *scenario.Case) *judge.Case {
-	cfg.Proven, cfg.retry = nil, true
-	trial := &judge.Case{Rerun: func(ctx context.Context) *verdict.Result { return Run(ctx, c, cfg) }}
+	own := cfg
+	own.Proven, own.retry = nil, true
+	trial := &judge.Case{Rerun: func(ctx context.Context) *verdict.Result { return Run(ctx, c, own) }}
 	cfg.equip(trial, c, cfg.starts)
 	return trial
 }

@@ -152,9 +152,6 @@ func (s *suite) decide(ctx context.Context, c *scenario.Case, first *verdict.Res
 	if s.Equip != nil {
 		s.Equip(trial, c, starts)
 	}
-	if !s.OnlyNew {
-		return trial.Decide(ctx, first)
-	}
 	trial.Confirmed = func(key string) bool {
 		_, ok := s.confirmed.Load(key)
 		return ok

@@ -69,7 +69,7 @@ type suite struct {
 	results   []*verdict.Result // by index of the case; nil until it has one
 	admission *Admission
 	events    sync.Mutex // serializes the calls of Events
-	confirmed sync.Map   // has the keys of the causes that stand between two builds
+	confirmed sync.Map   // has the keys of the causes that stand
 }
 
 func (s *suite) notifyStart(i int) {

@@ -136,6 +136,8 @@ type Result struct {
 	Changed string
 	// Again counts the retries of a case that did not pass. It is nil if there were none.
 	Again *Retries
+	// Trials are the samples on which the judge has ruled.
+	Trials outcome.Trials
 	// Planned counts the steps of the case, and Inapplicable those that a condition has left out.
 	Planned, Inapplicable int
 	// Unreached is why the case was skipped or ended early, if its verdict does not say.
@@ -193,6 +195,8 @@ type Cause struct {
 	Parts string
 	// Outcome is set if something other than a baseline excuses the difference, or if it was not confirmed.
 	Outcome outcome.Outcome
+	// Rates says how often each of two builds has shown it. It is empty unless this case has confirmed it.
+	Rates string
 	// New is set if it is accepted only because the run updates a baseline. Varies then says that Value is not the same in every run.
 	New, Varies bool
 }

@@ -6,6 +6,8 @@ import "fmt"
 type Retries struct {
 	Plays int // the number of retries
 	Came  int // the retries that did not pass either
+	// Rates says how often each of two builds has shown it. It is empty in other runs.
+	Rates string
 	// First is the first result of a flaky case. It does not count; the result that holds these counts is that of the last retry. First is
 	// nil if the first result counts.
 	First *Result
@@ -27,6 +29,9 @@ func (r *Result) Unsteady() string { return r.Flaky() }
 func (r *Result) Flaky() string {
 	if r.Again == nil || r.Again.First == nil {
 		return ""
+	}
+	if r.Again.Rates != "" {
+		return fmt.Sprintf("%s: %s; %s", r.Again.First.Verdict, r.Again.First.Cause, r.Again.Rates)
 	}
 	return fmt.Sprintf("%s: %s; reproduced in %s retries", r.Again.First.Verdict, r.Again.First.Cause, r.Again)
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -65,6 +64,7 @@ func (s *suspect) options() live.Options {
 // proof is the result of running one schedule several times on both sides.
 type proof struct {
 	judge.Tally
+	trials   outcome.Trials
 	schedule *sim.Schedule
 	// failed is a run with the violation, and other the one of the other side.
 	failed, other *record.Run
@@ -96,38 +96,54 @@ func (s *suspect) reached() *sim.Schedule {
 	return &sim.Schedule{Setup: s.schedule.Setup, Events: s.schedule.Events[:n]}
 }
 
-// shownIn returns whether a pair of runs has the violation, as the answers of a trial.
-func (s *suspect) shownIn(accused, other *record.Run) judge.Run {
-	answer := func(r *record.Run) []string { return []string{strconv.FormatBool(r.Find(s.violation) != nil)} }
-	return judge.Run{
-		Hit: accused.Find(s.violation) != nil, Target: answer(accused), Reference: answer(other),
-		Shared: s.class() == judge.Fatal && other.Find(s.violation) != nil,
+// shownIn returns a pair of runs as a sample. A schedule does not fix the timing, so the very same violation counts at any event.
+func (s *suspect) shownIn(accused, other *record.Run) judge.Sample {
+	shown := func(r *record.Run) judge.Shown {
+		switch found := r.Find(s.violation) != nil; {
+		case s.class() != judge.Fatal:
+			return judge.Shown{Answer: []string{map[bool]string{true: "violated", false: "holds"}[found]}}
+		case found:
+			return judge.Shown{Failure: s.violation.Signature(), Step: s.violation.Steps}
+		}
+		for _, v := range r.Violations {
+			if v.Check == s.violation.Check {
+				return judge.Shown{Failure: v.Signature(), Step: v.Steps}
+			}
+		}
+		return judge.Shown{}
 	}
+	return judge.Sample{Hit: accused.Find(s.violation) != nil, Target: shown(accused), Reference: shown(other)}
 }
 
 // prove lets the judge try a schedule. The error is the harness's own.
-func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, times int) (p proof, failure error) {
+func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, policy judge.Policy) (p proof, failed error) {
 	var mu sync.Mutex
 	p = proof{schedule: sched, failed: s.failed, other: s.other}
-	trial := judge.Trial{
-		Class: s.class(), Seen: s.shownIn(s.failed, s.other), Exact: true, Runs: times, Parallel: times,
-		Rerun: func(ctx context.Context) judge.Run {
-			own, others, err := s.runOn(ctx, sched, s.options(), s.sides()...)
-			r := s.shownIn(own, others)
-			mu.Lock()
-			defer mu.Unlock()
-			if ctx.Err() == nil {
-				failure = cmp.Or(failure, err)
-			}
-			if r.Hit {
-				p.failed, p.other = own, others
-			}
-			return r
-		},
-	}
-	tally := trial.Confirm(ctx)
-	p.Tally = tally
-	return p, failure
+	in := judge.Input{Parallel: policy.Round, Rerun: func(ctx context.Context) judge.Sample {
+		own, others, err := s.runOn(ctx, sched, s.options(), s.sides()...)
+		r := s.shownIn(own, others)
+		mu.Lock()
+		defer mu.Unlock()
+		if ctx.Err() == nil {
+			failed = cmp.Or(failed, err)
+		}
+		if r.Hit {
+			p.failed, p.other = own, others
+		}
+		return r
+	}}
+	trial := judge.Try(ctx, in, judge.Observation{
+		Place: s.violation.Key(), Class: s.class(), Seen: s.shownIn(s.failed, s.other), Exact: true,
+		Reduced: s.onlyNew, Elsewhere: s.elsewhere(),
+	}, policy)
+	p.Tally, p.trials = trial.Tally, trial.Saved()
+	return p, failed
+}
+
+// elsewhere reports whether the reference has had the target's violation under another schedule.
+func (s *suspect) elsewhere() bool {
+	_, seen := s.ofReference.Load(s.violation.Signature())
+	return seen && !s.ofOracle
 }
 
 // Investigate implements [triage.Subject]. It confirms first, so that a finding survives a reduction that runs out of time.
@@ -135,24 +151,22 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *tria
 	began, reduction := time.Now(), ""
 	p, class := proof{schedule: s.schedule, failed: s.failed, other: s.other}, judge.Fatal // the run that showed it is all the proof
 	if s.needsProof() {
-		if p, err = s.prove(ctx, s.reached(), times); err != nil {
+		if p, err = s.prove(ctx, s.reached(), judge.PolicyFor(s.onlyNew, times)); err != nil {
 			return nil, err
 		}
 		class = s.class()
 	}
 	ruling := s.ruling(&p)
 	counts := ruling == "" || ruling.IsFixed() && !s.onlyNew
-	if counts && p.Hits > 0 && p.Rule(class) == judge.Confirmed && s.opts.Schedule == nil && reducing.Err() == nil {
+	if counts && p.Hits > 0 && p.Ruling == judge.Confirmed && s.opts.Schedule == nil && reducing.Err() == nil {
 		p, reduction = s.smallest(ctx, reducing, p, times)
 	}
 	g := triage.Ruled(p.Tally, class)
 	g.Rule(ruling)
-	if s.onlyNew && class == judge.Difference {
-		g.Doubt(p.Tally)
-	}
+	g.Doubt(p.Tally)
 	g.Steps, g.Reduction = len(p.schedule.Events), reduction
 	// A race of the reference excuses a target that has it now and then, and not one that has it as a rule. A replay sets nothing aside.
-	if s.ofOracle || p.Rule(class) == judge.Noise || p.Rule(class) == judge.Unconfirmed && !p.OutOfTime && s.trustsTable() {
+	if seldom := p.Ruling == judge.Rare || p.Ruling == judge.Unconfirmed && !p.OutOfTime; s.ofOracle || p.Ruling == judge.Noise || seldom && s.trustsTable() {
 		g.Bug = s.knownBug(s.violation)
 	}
 	return &triage.Investigation{
@@ -180,9 +194,9 @@ func (s *suspect) trustsTable() bool { return !s.unrecorded && s.opts.Schedule =
 
 // ruling returns what the other side says about the violation. It is empty if the proof alone decides.
 func (s *suspect) ruling(p *proof) outcome.Outcome {
-	fatal, shared := s.class() == judge.Fatal, s.onBothSides() || p.Shared > 0
+	fatal, shared := s.class() == judge.Fatal, s.onBothSides() || p.Ruling == judge.Inherited
 	// A schedule does not fix the timing, so a race may come on each side under another one.
-	_, elsewhere := s.ofReference.Load(s.violation.Signature())
+	elsewhere := s.elsewhere()
 	rare := p.Runs > 0 && p.Hits < p.Runs && p.Hits < judge.OftenEnough
 	switch {
 	case s.ofOracle && (shared || s.control):
@@ -205,7 +219,8 @@ func (s *suspect) ruling(p *proof) outcome.Outcome {
 func (s *suspect) smallest(ctx, reducing context.Context, p proof, times int) (_ proof, reduction string) {
 	small, tries := s.reduce(reducing)
 	if len(small.Events) < len(p.schedule.Events) {
-		if reduced, err := s.prove(ctx, small, times); err == nil && reduced.Hits > 0 && reduced.Rule(s.class()) == judge.Confirmed {
+		if reduced, err := s.prove(ctx, small, judge.PolicyFor(false, times)); err == nil && reduced.Hits > 0 && reduced.Ruling == judge.Confirmed {
+			reduced.Rates, reduced.trials = p.Rates, append(p.trials, reduced.trials...)
 			p = reduced
 		}
 	}
@@ -272,6 +287,9 @@ func (s *suspect) files(p *proof) []evidence.File {
 		{Name: "original.schedule", Data: saved(s.schedule)},
 		{Name: "timeline.html", Data: timeline.Page(v.Key(), marshal(p.schedule), target, reference)},
 		{Name: "history.txt", Data: p.failed.History},
+	}
+	if samples := p.trials.Text(evidence.OmitsShipped()); samples != nil {
+		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: samples})
 	}
 	for _, lane := range p.failed.Lanes {
 		files = append(files,

@@ -21,6 +21,9 @@ type Signature string
 // Hang is the signature of every hang. The request that goes unanswered need not be the one that caused it.
 const Hang Signature = "hang"
 
+// SetUp is the signature of a topology that could not be built.
+const SetUp Signature = "set-up"
+
 const crashed, broken Signature = "crash ", "invariant "
 
 // Of returns the signature of a fault, which may be nil. log is that of its node, if there is one.
@@ -72,8 +75,8 @@ var (
 	status = lazyre.New(`(?:^|: )(exit status \d+|signal: \w+(?: [a-z]+)*)`)
 	// lastWarning finds a warning in Redis's format that ends a log.
 	lastWarning = lazyre.New(`\.\d{3} # (.*)\s*$`)
-	// values finds quotations, which may be open because they contain a line break, and the names of actors, ids and numbers.
-	values = lazyre.New(`"(?:[^"\\]|\\.)*"?|\$\{?\w+\.\w+\}?|\b[0-9a-f]{40}\b|0x[0-9a-f]+|-?\d+(?:\.\d+)*`)
+	// values finds quotations, which may be open because they contain a line break, and the names of actors, ids, times and numbers.
+	values = lazyre.New(`"(?:[^"\\]|\\.)*"?|\$\{?\w+\.\w+\}?|\b[0-9a-f]{40}\b|0x[[:xdigit:]]+|\b(?:[\d.]+(?:[nµum]?s|[mh]))+\b|-?\d+(?:\.\d+)*`)
 )
 
 // ended names a crash by its report, or else by its exit status or signal. Numbers in either are kept: they tell crashes apart.
@@ -85,7 +88,7 @@ func ended(detail, log string) Signature {
 	first, rest, _ := strings.Cut(detail, "\n")
 	how := status.FindStringSubmatch(first)
 	if how == nil {
-		return crashed + Signature(first)
+		return crashed + fold(first)
 	}
 	// Redis logs why it gives up, and exits with 1. Before any other end, the last line is there by chance.
 	if why := lastWarning.FindStringSubmatch(cmp.Or(rest, log)); why != nil && how[1] == "exit status 1" {
@@ -110,6 +113,16 @@ func fold(line string) Signature {
 // now there, hang, or send garbage, or else it breaks now one invariant and now another.
 func (s Signature) Resembles(other Signature) bool {
 	return s.fatal() && other.fatal() || s.is(broken) && other.is(broken)
+}
+
+// Crashed reports whether a failure is named after a place in the code or a signal: a crash, also at a restart, or a logged report.
+func (s Signature) Crashed() bool {
+	return s.is(crashed) || s.is(broken+"it crashes: ") || s.is(Logged(""))
+}
+
+// MayCause reports whether an input on which one build fails in this way has corrupted memory, and so explains another build's failure.
+func (s Signature) MayCause(other Signature) bool {
+	return s.OfMemory() || s == Hang && other.OfMemory()
 }
 
 // fatal reports whether a server is beyond use: it has crashed, hangs, or sends bytes that package resp cannot read.

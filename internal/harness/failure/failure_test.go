@@ -40,6 +40,8 @@ func TestSameFailure(t *testing.T) {
 		{Invariant("it has the id " + strings.Repeat("a1", 20)), Invariant("it has the id $a.id")},
 		{Invariant(`line "a \" b" is short`), Invariant(`line "c" is short`)},
 		{Invariant(`line "c" is long`)},
+		{Invariant("at 0x7F1A after 980ms"), Invariant("at 0x2b after 1m2.5s")},
+		{fault(verdict.FaultCrash, "gone at offset 12 after 3s", ""), fault(verdict.FaultCrash, "gone at offset 977 after 20ms", "")},
 		{restart(warning + "Unrecoverable error: corrupted file \"a\n\"."), restart(warning + "Unrecoverable error: corrupted file \"b\n\".")},
 		{restart(warning + "Unrecoverable error: no myself")},
 		{restart(assertion("crc16(k)"))},

@@ -15,25 +15,30 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 		return res
 	}
 	defer func(retries int) { c.Retries = retries }(c.Retries)
-	c.Retries = max(c.Retries, rounds)
+	c.Retries = max(c.Retries, roundSize)
 	var confirmed []verdict.Cause
 	var dropped []observation
 	for next := 0; next < len(c.reruns.results); { // a trial appends further runs
 		run := c.reruns.results[next]
 		next++
-		for j := range run.Causes {
+		for j := 0; j < len(run.Causes); j++ {
 			v := &run.Causes[j]
 			if !v.New || indexOf(confirmed, *v) >= 0 {
 				continue
 			}
+			masks := len(c.masks)
 			shows := func(r *verdict.Result) bool { return indexOf(r.Causes, *v) >= 0 }
 			o := observation{run: run, step: stepAt(run, v.Line)}
 			// What comes again at once needs no more proof: the user reviews it. A missing feature has no step.
 			again := func(r *verdict.Result) bool {
 				return shows(r) && (c.Pair == nil || slices.Equal(stepAt(r, v.Line).Want, o.step.Want))
 			}
-			if o.step != nil && len(run.Steps) > 0 && !c.comesAgain(ctx, o, 1, again) {
-				o.ruled = c.ruleOnAnswer(ctx, o, shows)
+			if o.step != nil && len(run.Steps) > 0 && c.retry(ctx, o, 1, again).Ruling != Confirmed {
+				o.ruled, o.tally = c.ruleOnAnswer(ctx, o, shows)
+			}
+			if len(c.masks) > masks { // the step has other causes without its noise
+				j, confirmed = -1, slices.DeleteFunc(confirmed, func(old verdict.Cause) bool { return old.Line == o.step.Line })
+				continue
 			}
 			if o.ruled == "" {
 				confirmed = append(confirmed, *v)
@@ -61,7 +66,7 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 	}
 	for _, o := range dropped {
 		if mark(res, o); o.run != res && res.Flaky() == "" && flaky(o.ruled) {
-			res.Again = &verdict.Retries{Plays: len(c.reruns.results) - 1, First: o.run}
+			res.Again = o.tally.Retries(o.run)
 		}
 	}
 	return res

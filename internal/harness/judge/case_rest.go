@@ -3,32 +3,29 @@ package judge
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // A ruling covers one step. If that step has kept two builds from comparing the rest of a case, the case is repeated without it.
 
+// frequentFailure is how often an inherited failure may end a case or a repetition before cases stop trying to get past it.
+const frequentFailure = 50
+
 // decideRest repeats a case until nothing is left of it, and returns its result with what the repetitions add.
 func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Result {
-	var alone []*verdict.Result
-	for last := res; ctx.Err() == nil; {
-		alone = append(alone, c.targets.results...)
-		var next *Case
-		if c.unmasked {
-			next = c.Pair.Masked(c.learned)
-		} else if next = c.Pair.Without(obstacles(last)); next == nil {
+	cases := []*Case{c}
+	for last := res; ctx.Err() == nil && !c.endsAsUsual(last); {
+		next := c.Pair.Without(obstacles(last))
+		if next == nil {
 			break
 		}
-		next.learned = maps.Clone(c.learned)
-		next.Retries, next.Parallel, next.Confirmed, next.failed, next.repeated = c.Retries, c.Parallel, c.Confirmed, c.failed, true
-		if c, last = next, next.decide(ctx, next.Rerun(ctx)); ctx.Err() == nil {
-			res = join(fixedAfterAll(res, last), last)
+		c = c.passOn(next)
+		if cases, last = append(cases, c), c.decide(ctx, c.Rerun(ctx)); ctx.Err() == nil {
+			res = join(res, last)
 			c.Pair.Settle(res)
 		}
 	}
@@ -39,34 +36,50 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 	case c.failed:
 	case left != nil && res.End == "" && left[0].Verdict != verdict.Known, left == nil && res.Ruling() != "" && missesSteps(res):
 		res.Unreached = outcome.ReferenceStops
-	case left == nil: // a failure that has gone with a step needs that step, on which the reference fails in another way
-		for _, r := range alone {
-			for _, f := range failures(r, verdict.Target) {
-				if !f.fault.Timing && find(res, verdict.Target, f.signature).step == nil && find(res, verdict.Oracle, f.signature).step == nil {
-					return r
-				}
+	case left == nil:
+		for _, c := range cases {
+			if own := c.decideAlone(ctx, res); own != nil {
+				return own
 			}
 		}
 	}
 	return res
 }
 
-// learn reports whether the answers of one of two builds vary at a step that has no mask yet. If so, the case is to be repeated with one.
-func (c *Case) learn(line int) bool {
-	var answers [][]string
-	for _, r := range slices.Concat(c.reruns.all(), c.references.all()) {
-		if st := stepAt(r, line); st != nil && st.Oracle.Given() != nil {
-			answers = append(answers, st.Oracle.Given())
+// passOn gives another form of the case the settings of this one.
+func (c *Case) passOn(next *Case) *Case {
+	next.Retries, next.Parallel, next.Confirmed, next.Inherited, next.failed = c.Retries, c.Parallel, c.Confirmed, c.Inherited, c.failed
+	return next
+}
+
+// endsAsUsual reports whether a run has ended with a crash or a hang that both builds have all the time. A sheet goes on regardless,
+// because it does not repeat its earlier rows.
+func (c *Case) endsAsUsual(r *verdict.Result) bool {
+	return r.Grids == nil && slices.ContainsFunc(slices.Concat(failures(r, verdict.Target), failures(r, verdict.Oracle)), func(f incident) bool {
+		return f.step == &r.Steps[len(r.Steps)-1] && f.step.Outcome.IsInherited() && c.Inherited.add(f.Failure, 0) > frequentFailure
+	})
+}
+
+// decideAlone rules on what the target has done alone, after a step on which the reference fails. A failure there may need that step, so no
+// repetition shows it. It returns nil unless such a failure counts.
+func (c *Case) decideAlone(ctx context.Context, res *verdict.Result) *verdict.Result {
+	for _, r := range c.targets.results {
+		for _, f := range failures(r, verdict.Target) {
+			switch theirs := find(res, verdict.Oracle, f.Failure).step; {
+			case f.timing || find(res, verdict.Target, f.Failure).step != nil:
+			case theirs != nil: // it only comes later
+				theirs.Outcome = outcome.Inherited
+				nameRuling(res, theirs)
+			default:
+				own := c.passOn(&Case{Rerun: c.Target, Reference: c.Reference, Pair: c.Pair}).decide(ctx, r)
+				if stands(own) || own.Counts().Has(outcome.Unconfirmed) {
+					return own
+				}
+				return nil
+			}
 		}
 	}
-	if c.Pair == nil || c.learned[line] != nil || !noise.Varies(answers) {
-		return false
-	}
-	if c.learned == nil {
-		c.learned = map[int]noise.Mask{}
-	}
-	c.learned[line], c.unmasked = c.Pair.Learn(line, answers), true
-	return true
+	return nil
 }
 
 // obstacles returns the step that has ended a run, or else the excused differences because of which its final state was not judged.
@@ -88,18 +101,6 @@ func obstacles(r *verdict.Result) (out []*verdict.Step) {
 	return []*verdict.Step{&r.Steps[len(r.Steps)-1]}
 }
 
-// fixedAfterAll corrects a result in which a failure of the reference was called inherited because the target, alone, failed like that
-// later. The repetition has shown that to be a new failure.
-func fixedAfterAll(res, next *verdict.Result) *verdict.Result {
-	for _, f := range failures(res, verdict.Oracle) {
-		if own := find(next, verdict.Target, f.signature).step; own != nil && own.Outcome == "" && f.step.Target.Given() != nil {
-			f.step.Outcome = outcome.Fixed
-			nameRuling(res, f.step)
-		}
-	}
-	return res
-}
-
 // nameRuling marks the causes of a failure that is inherited or fixed, so that they stay apart from those that stand.
 func nameRuling(res *verdict.Result, st *verdict.Step) {
 	for i := range res.Causes {
@@ -116,15 +117,21 @@ func join(first, next *verdict.Result) *verdict.Result {
 	if stands(first) || !stands(next) {
 		out.Sides, out.Reason, out.Again = first.Sides, first.Reason, cmp.Or(first.Again, next.Again)
 	}
+	if first.End == outcome.Unconfirmed {
+		out.End = first.End
+	}
 	out.Started, out.Duration = first.Started, first.Duration+next.Duration
 	out.Grids, out.Singles = verdict.JoinGrids(first.Grids, next.Grids), slices.Concat(first.Singles, next.Singles)
-	out.Steps, out.Causes = slices.Clone(first.Steps), slices.Clone(first.Causes)
+	out.Steps, out.Causes, out.Trials = slices.Clone(first.Steps), slices.Clone(first.Causes), slices.Concat(first.Trials, next.Trials)
 	for _, st := range next.Steps {
 		switch old := stepAt(&out, st.Line); {
 		case old == nil || st.Line == 0:
 			out.Steps = append(out.Steps, st)
 		case (old.Verdict == verdict.Pass || old.Outcome == outcome.Varies) && (st.Verdict == verdict.Fail || st.Verdict == verdict.Known):
 			*old, out.Causes = st, slices.DeleteFunc(out.Causes, func(v verdict.Cause) bool { return v.Line == st.Line })
+		case flaky(st.Outcome):
+			mark(&out, observation{step: &st, ruled: st.Outcome})
+			continue
 		default:
 			continue
 		}

@@ -12,9 +12,9 @@ import (
 
 // excuse returns the result of a case in which nothing stands. An inherited or fixed failure keeps its evidence. Otherwise the run that
 // got furthest counts, with a mark at each step in which another one went wrong.
-func (c *Case) excuse(first *verdict.Result, excused []observation) *verdict.Result {
+func (c *Case) excuse(excused []observation) *verdict.Result {
 	if excused == nil {
-		return first
+		return c.reruns.results[0]
 	}
 	res := c.reruns.furthest()
 	for _, o := range slices.Backward(excused) {
@@ -22,14 +22,40 @@ func (c *Case) excuse(first *verdict.Result, excused []observation) *verdict.Res
 			res = o.run
 		}
 	}
+	rare, shown := map[*verdict.Result]bool{}, outcome.Outcome("")
 	for _, o := range excused {
+		if o.ruled == outcome.Rare && rare[o.run] { // one race makes many steps differ
+			continue
+		}
+		rare[o.run] = rare[o.run] || o.ruled == outcome.Rare
 		mark(res, o)
-		if flaky(o.ruled) && o.run != res && res.Flaky() == "" {
-			res.Again = new(*cmp.Or(c.retries, new(verdict.Retries)))
-			res.Again.First = o.run
+		if flaky(o.ruled) && o.run != res && (res.Flaky() == "" || o.ruled == outcome.Unconfirmed && shown != o.ruled) {
+			res.Again, shown = o.tally.Retries(o.run), o.ruled
 		}
 	}
 	return c.reword(res)
+}
+
+// Retries returns the counts of a trial for a result. first is nil unless the case is flaky.
+func (t Tally) Retries(first *verdict.Result) *verdict.Retries {
+	return &verdict.Retries{Plays: t.Runs, Came: t.Hits, Rates: t.Rates, First: first}
+}
+
+// NoteRates adds the rates of a trial to the causes on a line of a result.
+func (t Tally) NoteRates(res *verdict.Result, line int) {
+	for i := range res.Causes {
+		if v := &res.Causes[i]; v.Line == line && t.Ruling == Confirmed {
+			v.Rates = cmp.Or(v.Rates, t.Rates)
+		}
+	}
+}
+
+// Doubt returns the outcome of an observation that is neither confirmed nor explained.
+func (t Tally) Doubt() outcome.Outcome {
+	if t.Ruling == Rare {
+		return outcome.Rare
+	}
+	return outcome.Unconfirmed
 }
 
 func flaky(o outcome.Outcome) bool {
@@ -38,7 +64,9 @@ func flaky(o outcome.Outcome) bool {
 
 // mark notes in one run what became of an observation in another. If that run has no such step, it notes it for the final state.
 func mark(res *verdict.Result, o observation) {
-	worse := func(old outcome.Outcome) bool { return old == "" || o.ruled.Rule().Exit > old.Rule().Exit }
+	worse := func(old outcome.Outcome) bool {
+		return old == "" || o.ruled.Rule().Exit > old.Rule().Exit || o.ruled == outcome.Unconfirmed && old.Rule().NotNew
+	}
 	switch st := stepAt(res, o.step.Line); {
 	case o.run == res:
 	case st != nil && worse(st.Outcome):
@@ -54,6 +82,10 @@ func (c *Case) reword(res *verdict.Result) *verdict.Result {
 		st := &res.Steps[i]
 		if c.Pair != nil {
 			nameRuling(res, st)
+		}
+		if c.Pair != nil && res.NotRun && st.Verdict == verdict.Skip && st.Outcome != "" { // an excused set-up
+			res.NotRun, res.Unreached = false, outcome.ReferenceStops
+			res.Causes = slices.DeleteFunc(res.Causes, func(cause verdict.Cause) bool { return cause.Kind == verdict.SetUp })
 		}
 		if st.Verdict != verdict.Fail || c.Pair != nil && st.Outcome == "" || st.Outcome.IsInherited() {
 			continue

@@ -1,37 +1,116 @@
 package judge
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
+
+// question is an observation of a case, with the way to read a run as a sample of it.
+type question struct {
+	Observation
+	policy Policy
+	// read is called for one run at a time.
+	read func(*verdict.Result) Sample
+	// control is the side that may be run alone, if any.
+	control verdict.Source
+	// settled is [Input].Settled.
+	settled func() bool
+}
+
+// laterReruns limits the trials in a case that has failed. They decide nothing, and are often about racy effects of the first difference.
+const laterReruns = 12
+
+// policy returns the policy for a question. Two builds get at least so many reruns.
+func (c *Case) policy(least int) Policy {
+	if c.Pair == nil || c.Retries == 0 {
+		return Retrying(c.Retries)
+	}
+	p := PolicyFor(true, max(least, len(c.reruns.results)-1)) // the runs so far cost nothing
+	if c.failed {
+		p.Limit = laterReruns
+	}
+	return p
+}
+
+// try puts a question to the judge. All questions about a case share its runs.
+func (c *Case) try(ctx context.Context, o observation, q question) Trial {
+	var reading sync.Mutex
+	read := func(r *verdict.Result) Sample {
+		reading.Lock()
+		defer reading.Unlock()
+		return q.read(r)
+	}
+	text, _, _ := strings.Cut(o.step.Text, "\n")
+	q.Place, q.Seen = cmp.Or(q.Place, fmt.Sprintf("line %d: %s", o.step.Line, safetext.Cut(text, 200))), read(o.run)
+	in, rerun := Input{Parallel: c.Parallel, Settled: q.settled}, c.reruns.series(c.rerun, o.run)
+	alone, runs := c.Reference, &c.references
+	if q.control == verdict.Target {
+		alone, runs = c.Target, &c.targets
+	}
+	if control := runs.series(alone, nil); alone != nil && q.control != "" {
+		in.Control = func(ctx context.Context, _ int, _ bool) Sample { return read(control(ctx)) }
+	}
+	in.Rerun = func(ctx context.Context) Sample {
+		r := rerun(ctx)
+		// A few runs that end before the answer are passed over, because they say nothing about it.
+		for left := roundSize; left > 0 && c.asks(o.step) && !o.step.Faulty() && ctx.Err() == nil && stepAt(r, o.step.Line) == nil; left-- {
+			r = rerun(ctx)
+		}
+		s := read(r)
+		if q.policy.TwoBuilds && o.step.Oracle == nil && in.Control != nil { // the case is for the target alone
+			s.Reference = in.Control(ctx, 0, false).Reference
+		}
+		return s
+	}
+	if c.Pair != nil && in.Settled == nil {
+		in.Settled = func() bool { return c.confirmedElsewhere(o) }
+	}
+	return Try(ctx, in, q.Observation, q.policy)
+}
+
+// retry repeats the case until a run shows an observation again, at most limit times.
+func (c *Case) retry(ctx context.Context, o observation, limit int, shows func(*verdict.Result) bool) Tally {
+	read := func(r *verdict.Result) Sample { return Sample{Hit: shows(r)} }
+	return c.keep(c.try(ctx, o, question{Observation: Observation{Class: Broken}, policy: Retrying(limit), read: read}))
+}
+
+// keep saves a trial for the result.
+func (c *Case) keep(t Trial) Tally {
+	c.trials = append(c.trials, t.Saved()...)
+	return t.Tally
+}
+
+func (c *Case) rerun(ctx context.Context) *verdict.Result {
+	res := c.Rerun(ctx)
+	for line, mask := range c.masks {
+		c.Pair.Hide(res, line, mask)
+	}
+	return res
+}
 
 // pool keeps the runs of a case under one configuration, so that every trial can use them.
 type pool struct {
-	run func(context.Context) *verdict.Result
-
-	mu      sync.Mutex
+	mu      sync.Mutex // held while a trial adds a result
 	results []*verdict.Result
 }
 
-func (p *pool) all() []*verdict.Result {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Clone(p.results)
-}
-
 // series returns a function that gives another run with each call, but never the observed one. It uses up the earlier runs first.
-func (p *pool) series(observed *verdict.Result) func(context.Context) *verdict.Result {
-	earlier := slices.DeleteFunc(p.all(), func(r *verdict.Result) bool { return r == observed })
+func (p *pool) series(run func(context.Context) *verdict.Result, observed *verdict.Result) func(context.Context) *verdict.Result {
+	earlier := slices.DeleteFunc(slices.Clone(p.results), func(r *verdict.Result) bool { return r == observed })
 	var calls atomic.Int64
 	return func(ctx context.Context) *verdict.Result {
 		if i := int(calls.Add(1)) - 1; i < len(earlier) {
 			return earlier[i]
 		}
-		res := p.run(ctx)
+		res := run(ctx)
 		if ctx.Err() == nil {
 			p.mu.Lock()
 			defer p.mu.Unlock()
@@ -43,7 +122,7 @@ func (p *pool) series(observed *verdict.Result) func(context.Context) *verdict.R
 
 // furthest returns a run that passed if there is one, and of those the last with the most steps.
 func (p *pool) furthest() (best *verdict.Result) {
-	for _, r := range p.all() {
+	for _, r := range p.results {
 		if best == nil || NotPassed(best) && !NotPassed(r) || NotPassed(best) == NotPassed(r) && len(r.Steps) >= len(best.Steps) {
 			best = r
 		}

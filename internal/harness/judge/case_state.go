@@ -10,45 +10,38 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
-// Facts rules on the differences of a final snapshot. The case's runs must end with one. It returns the differences that are noise, and a
-// run in which the target crashed or hung, if there was one.
-//
-// A fact that always differs must not bring others with it that chance decides, such as the winner of an election, so those are also
-// judged on their own.
-func (c *Case) Facts(ctx context.Context, step *verdict.Step, all []state.Difference) (t Tally, varying []state.Difference, failed *verdict.Result) {
-	c.reruns.run, c.references.run = c.Rerun, c.Reference
-	try := func(differences []state.Difference) Tally {
-		both, alone := c.reruns.series(nil), c.references.series(nil)
-		trial := Trial{
-			Seen: shownIn(step, differences), Runs: roundSize, Parallel: c.Parallel, EvenHanded: c.Pair != nil,
-			Rerun:   func(ctx context.Context) Run { return shownIn(endOf(both(ctx)), differences) },
-			Control: func(ctx context.Context, _ int, _ bool) Run { return shownIn(endOf(alone(ctx)), differences) },
+// Facts rules on each difference of a final snapshot, so that a fact which always differs brings none with it that chance decides. The
+// case's runs must end with a snapshot. It returns the most serious ruling and the differences that are noise, and adds the trials to res.
+func (c *Case) Facts(ctx context.Context, res *verdict.Result, step *verdict.Step, all []state.Difference) (worst Tally, varying []state.Difference) {
+	o := observation{run: &verdict.Result{Steps: []verdict.Step{*step}}, step: step}
+	for i, d := range all {
+		q := question{Observation: Observation{Place: "final state: " + d.Want.Key(), Class: Difference}, control: verdict.Oracle}
+		if q.policy, q.read = PolicyFor(false, roundSize), factsIn(all[i:i+1]); c.Pair != nil {
+			q.policy = c.policy(roundSize)
 		}
-		if c.Pair != nil {
-			trial.Learn = noise.Learn
+		t := c.keep(c.try(ctx, o, q))
+		if t.Ruling == Noise {
+			varying = append(varying, d)
 		}
-		return trial.Confirm(ctx)
-	}
-	if t = try(all); t.Rule(Difference) == Noise {
-		varying = all
-	} else if others := slices.DeleteFunc(slices.Clone(all), c.steady); len(others) > 0 && len(others) < len(all) && try(others).Rule(Difference) == Noise {
-		varying = others
-	}
-	for _, r := range c.reruns.all() {
-		if r.TargetFailed() && r.Steps[len(r.Steps)-1].Faulty() {
-			failed = r
+		if t.Ruling.Outweighs(worst.Ruling) {
+			worst, c.failed = t, t.Ruling == Confirmed
 		}
 	}
-	return t, varying, failed
+	res.Trials = append(res.Trials, c.trials...)
+	return worst, varying
 }
 
-// steady reports whether the reference has shown the same value for a fact in every run, and the target never that value.
-func (c *Case) steady(d state.Difference) bool {
-	want := []string{d.Want.String()}
-	return !slices.ContainsFunc(slices.Concat(c.reruns.all(), c.references.all()), func(r *verdict.Result) bool {
-		run := shownIn(endOf(r), []state.Difference{d})
-		return run.Reference != nil && !slices.Equal(run.Reference, want) || slices.Equal(run.Target, want)
-	})
+// OtherFailure returns a rerun in which only the target has failed, at a step that has no such failure in res, and that step. It is nil if
+// there is none.
+func (c *Case) OtherFailure(res *verdict.Result) (*verdict.Result, *verdict.Step) {
+	for _, r := range c.reruns.results {
+		for _, f := range failures(r, verdict.Target) {
+			if own := stepAt(res, f.step.Line); !f.timing && f.step.Verdict == verdict.Fail && (own == nil || !own.Faulty()) {
+				return r, f.step
+			}
+		}
+	}
+	return nil, nil
 }
 
 // endOf returns the final snapshot of a run, or nil if it did not get there.
@@ -61,28 +54,52 @@ func endOf(r *verdict.Result) *verdict.Step {
 	return nil
 }
 
-// shownIn returns what a snapshot, which may be nil, says about the facts of some differences.
-func shownIn(end *verdict.Step, differences []state.Difference) (run Run) {
-	if end != nil {
-		run.Reference, run.Target = state.Select(end.Oracle.Given(), differences), state.Select(end.Target.Given(), differences)
-		run.Hit = state.Differences(run.Reference, run.Target) != nil
+// factsIn reads what the final snapshot of a run says about the facts of some differences.
+func factsIn(differences []state.Difference) func(*verdict.Result) Sample {
+	return func(r *verdict.Result) (s Sample) {
+		if end := endOf(r); end != nil {
+			s.Reference.Answer, s.Target.Answer = state.Select(end.Oracle.Given(), differences), state.Select(end.Target.Given(), differences)
+			s.Hit = state.Differences(s.Reference.Answer, s.Target.Answer) != nil
+		}
+		return s
 	}
-	return run
 }
 
-// endVaries reports whether a step is a final snapshot with facts that the reference shows too, now and then. [Case.Facts] stops after
-// one round if the target always gives one side of the reference's coin toss. This is longer, because only one case of each cause gets it.
-func (c *Case) endVaries(ctx context.Context, st *verdict.Step) bool {
-	if c.Reference == nil || c.Retries == 0 || st.Line != 0 || st.Target == nil {
-		return false
+// tryEnd is for a final snapshot that has failed in its run. Two builds have had their whole test there. An authority has had one round, which
+// is too little if the target always gives one side of its coin toss. It gets the rest here, once for each cause.
+func (c *Case) tryEnd(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
+	if slices.ContainsFunc(o.run.Causes, func(v verdict.Cause) bool { return v.Line == 0 && v.Rates != "" }) {
+		return Tally{Ruling: Confirmed}
 	}
-	differences := state.Differences(st.Want, st.Target.Given())
-	seen, control := state.Select(st.Target.Given(), differences), c.references.series(nil)
-	for round := 0; round < controlRounds && seen != nil; round++ {
-		ends := Repeat(ctx, roundSize, c.Parallel, func(int) []string { return shownIn(endOf(control(ctx)), differences).Reference })
-		if among(ends, seen) {
-			return true
+	retried := c.retry(ctx, o, c.Retries, shows)
+	t := c.keep(c.try(ctx, o, question{
+		Observation: Observation{Class: Difference, Exact: true}, policy: Policy{Thorough: true}, control: verdict.Oracle,
+		read: factsIn(state.Differences(o.step.Want, o.step.Target.Given())), settled: func() bool { return c.confirmedElsewhere(o) },
+	}))
+	if t.Ruling == Noise {
+		return t
+	}
+	return retried
+}
+
+// Fields rules on the filtered fields in which two builds differ in a result, and notes in known what has changed and what varies. The slower
+// build is always caught in a state that both only pass through, so a change must also show in late, which pauses before it looks.
+func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fields, late *Case) {
+	for _, d := range known.Differences(res) {
+		o := observation{run: res, step: stepAt(res, d.Line)}
+		q := question{Observation: Observation{Place: d.String(), Class: Difference}, policy: PolicyFor(true, 1)}
+		q.settled = func() bool { return known.Settled(d) }
+		q.read = func(r *verdict.Result) (s Sample) {
+			s.Reference.Answer, s.Target.Answer = d.In(r)
+			s.Hit = !slices.Equal(s.Reference.Answer, s.Target.Answer)
+			return s
+		}
+		if c.keep(c.try(ctx, o, q)).Ruling == Confirmed && c.keep(late.try(ctx, o, q)).Ruling == Confirmed {
+			known.Change(d)
 		}
 	}
-	return false
+	for _, r := range c.reruns.results { // what changes with time alone is no noise for the other cases
+		known.Learn(res, r)
+	}
+	res.Trials = append(res.Trials, c.trials...)
 }

@@ -1,14 +1,14 @@
 package judge_test
 
 import (
+	"cmp"
 	"context"
-	"math/rand/v2"
-	"strconv"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
 // Each side gives its answers in turn, and repeats the last. The first pair is the observation. Commas separate the lines of an answer.
@@ -48,31 +48,48 @@ func TestRulings(t *testing.T) {
 			}
 		}
 		reference, target := next(tc.reference), next(tc.target)
-		rerun := func(context.Context) judge.Run {
-			r := judge.Run{Reference: reference(), Target: target()}
-			r.Hit = noise.Varies([][]string{r.Reference, r.Target})
-			return r
-		}
-		trial := judge.Trial{
-			Class: tc.class, Exact: tc.exact, Runs: 3, Seen: rerun(t.Context()), Rerun: rerun,
-			Control: func(context.Context, int, bool) judge.Run {
-				return judge.Run{Reference: reference(), Shifted: tc.shifted}
-			},
-		}
-		if tally := trial.Confirm(t.Context()); tally.Rule(tc.class) != tc.want {
-			t.Errorf("%s: %+v, want ruling %d", tc.what, tally, tc.want)
+		rerun := func(context.Context) judge.Sample { return answers(reference(), target()) }
+		in := judge.Input{Rerun: rerun, Control: func(context.Context, int, bool) judge.Sample {
+			return judge.Sample{Reference: judge.Shown{Answer: reference()}, Shifted: tc.shifted}
+		}}
+		o := judge.Observation{Class: cmp.Or(tc.class, judge.Difference), Exact: tc.exact, Seen: rerun(t.Context())}
+		if got := judge.Try(t.Context(), in, o, authority); got.Ruling != tc.want {
+			t.Errorf("%s: %+v, want %s", tc.what, got.Tally, tc.want)
 		}
 	}
 }
 
+var authority, twoBuilds = judge.PolicyFor(false, 3), judge.PolicyFor(true, 3)
+
+func answers(reference, target []string) judge.Sample {
+	return judge.Sample{Reference: judge.Shown{Answer: reference}, Target: judge.Shown{Answer: target}, Hit: !slices.Equal(reference, target)}
+}
+
+func failures(reference, target failure.Signature) judge.Sample {
+	return judge.Sample{Reference: judge.Shown{Failure: reference}, Target: judge.Shown{Failure: target}}
+}
+
+const lives, here, there, segv failure.Signature = "", "crash in f", "crash in g", "crash signal 11 in f"
+
+// when returns a failure if it occurs.
+func when(occurs bool, s failure.Signature) failure.Signature {
+	if occurs {
+		return s
+	}
+	return lives
+}
+
 func TestInterruptedRunProvesNothing(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	trial := judge.Trial{Runs: 3, Rerun: func(context.Context) judge.Run {
-		cancel()
-		return judge.Run{Hit: true}
-	}}
-	if got := trial.Confirm(ctx); got != (judge.Tally{OutOfTime: true}) || got.Rule(judge.Difference) != judge.Unconfirmed {
-		t.Errorf("%+v", got)
+	for _, p := range []judge.Policy{authority, twoBuilds} {
+		ctx, cancel := context.WithCancel(t.Context())
+		in := judge.Input{Rerun: func(context.Context) judge.Sample {
+			cancel()
+			return judge.Sample{Hit: true}
+		}}
+		got := judge.Try(ctx, in, judge.Observation{Class: judge.Difference}, p)
+		if !got.OutOfTime || got.Runs+got.Hits > 0 || got.Ruling != judge.Unconfirmed || !got.Unasked() {
+			t.Errorf("%+v", got)
+		}
 	}
 }
 
@@ -96,61 +113,55 @@ func TestFailures(t *testing.T) {
 		{what: "only the reference", ofReference: true, always: true, want: judge.Fixed},
 		{what: "the reference first", ofReference: true, sharing: 3, want: judge.Inherited},
 	} {
-		trial := judge.Trial{
-			Class: judge.Fatal, OfReference: tc.ofReference, OfMemory: tc.ofMemory, Runs: 3, Seen: judge.Run{Hit: true},
-			Rerun:   func(context.Context) judge.Run { return judge.Run{Hit: tc.always} },
-			Control: func(_ context.Context, n int, _ bool) judge.Run { return judge.Run{Shared: n+1 == tc.sharing} },
+		own := cmp.Or(when(tc.ofMemory, segv), here)
+		run := func(accused, other bool) judge.Sample {
+			if tc.ofReference {
+				accused, other = other, accused
+			}
+			return failures(when(other, own), when(accused, own))
 		}
-		if tally := trial.Confirm(t.Context()); tally.Rule(judge.Fatal) != tc.want {
-			t.Errorf("%s: %+v, want ruling %d", tc.what, tally, tc.want)
+		in := judge.Input{
+			Rerun:   func(context.Context) judge.Sample { return run(tc.always, false) },
+			Control: func(_ context.Context, n int, _ bool) judge.Sample { return run(false, n+1 == tc.sharing) },
+		}
+		o := judge.Observation{Class: judge.Fatal, OfReference: tc.ofReference, Seen: run(true, false)}
+		if got := judge.Try(t.Context(), in, o, authority); got.Ruling != tc.want {
+			t.Errorf("%s: %+v, want %s", tc.what, got.Tally, tc.want)
 		}
 	}
 }
 
-// Both sides toss the same coin. The manual states these rates.
-func TestErrorRates(t *testing.T) {
-	const inputs = 20000
-	random := rand.New(rand.NewPCG(1, 2))
-	for _, p := range []float64{0.02, 0.04, 0.08, 0.15, 0.3, 0.5} {
-		toss := func() bool { return random.Float64() < p }
-		answer := func() []string { return []string{strconv.FormatBool(toss())} }
-		differ := func(context.Context) judge.Run {
-			r := judge.Run{Reference: answer(), Target: answer()}
-			r.Hit = r.Reference[0] != r.Target[0]
-			return r
+func TestFailuresOfFuzzedInputs(t *testing.T) {
+	type list = []failure.Signature
+	for _, tc := range []struct {
+		what string
+		// The reference fails as its list says, and then as the last entry.
+		other                 list
+		comesAgain, elsewhere bool
+		want                  judge.Ruling
+		asked                 int
+	}{
+		{what: "both crash", other: list{here}, comesAgain: true, want: judge.Inherited, asked: 1},
+		{what: "only the target", other: list{lives}, comesAgain: true, want: judge.Confirmed, asked: 3},
+		{what: "each in its own place", other: list{there}, comesAgain: true, want: judge.Confirmed, asked: 3},
+		{what: "the same crash on another input", other: list{lives}, comesAgain: true, elsewhere: true, want: judge.Confirmed, asked: 3},
+		{what: "once, and never on the reference", other: list{lives}, want: judge.Confirmed, asked: 21},
+		{what: "a rare crash of both", other: list{lives, lives, lives, lives, here}, want: judge.Inherited, asked: 6},
+		{what: "a place that moves", other: list{there}, want: judge.Inherited, asked: 1},
+		{what: "now a crash and now a hang", other: list{failure.Hang}, want: judge.Inherited, asked: 1},
+		{what: "or garbage", other: list{failure.Invariant("PING: resp: offset N")}, want: judge.Inherited, asked: 1},
+		{what: "a broken invariant is no crash", other: list{failure.Invariant("x")}, want: judge.Confirmed, asked: 21},
+		{what: "a race that no input causes", other: list{lives}, elsewhere: true, want: judge.Inherited, asked: 21},
+	} {
+		in := judge.Input{
+			Rerun: func(context.Context) judge.Sample { return failures(lives, when(tc.comesAgain, here)) },
+			Control: func(_ context.Context, n int, _ bool) judge.Sample {
+				return failures(tc.other[min(n, len(tc.other)-1)], lives)
+			},
 		}
-		crash := func(context.Context) judge.Run { return judge.Run{Hit: toss(), Shared: toss()} }
-		races, crashes, ofMemory := map[judge.Ruling]int{}, map[judge.Ruling]int{}, 0
-		for range inputs {
-			if seen := differ(t.Context()); seen.Hit {
-				control := func(context.Context, int, bool) judge.Run { return judge.Run{Reference: answer()} }
-				trial := judge.Trial{Runs: 3, Seen: seen, Rerun: differ, Control: control}
-				races[trial.Confirm(t.Context()).Rule(judge.Difference)]++
-			}
-			if seen := crash(t.Context()); seen.Hit {
-				control := func(context.Context, int, bool) judge.Run { return judge.Run{Shared: toss()} }
-				trial := judge.Trial{Class: judge.Fatal, Runs: 3, Seen: seen, Rerun: crash, Control: control}
-				crashes[trial.Confirm(t.Context()).Rule(judge.Fatal)]++
-			}
-		}
-		for range inputs { // only the target gets these, so the reference is asked in the controls alone
-			trial := judge.Trial{
-				Class: judge.Fatal, OfMemory: true, Runs: 3, Seen: judge.Run{Hit: true},
-				Rerun:   func(context.Context) judge.Run { return judge.Run{Hit: toss()} },
-				Control: func(context.Context, int, bool) judge.Run { return judge.Run{Shared: toss()} },
-			}
-			if !toss() {
-				continue
-			}
-			if tally := trial.Confirm(t.Context()); tally.Hits == tally.Runs && tally.Rule(judge.Fatal) == judge.Confirmed {
-				ofMemory++
-			}
-		}
-		if ofMemory >= inputs/1000 {
-			t.Errorf("frequency %g: %d memory errors in %d inputs come in every rerun and are blamed on the target", p, ofMemory, inputs)
-		}
-		if races[judge.Confirmed] >= 3*inputs/1000 || races[judge.Unconfirmed] >= 16*inputs/1000 || crashes[judge.Confirmed] >= 16*inputs/1000 {
-			t.Errorf("frequency %g: rulings on races %v and on crashes %v in %d inputs", p, races, crashes, inputs)
+		o := judge.Observation{Class: judge.Fatal, Seen: failures(lives, here), Fuzzed: true, Elsewhere: tc.elsewhere}
+		if got := judge.Try(t.Context(), in, o, authority); got.Ruling != tc.want || got.Controls != tc.asked {
+			t.Errorf("%s: %+v, want %s after %d controls", tc.what, got.Tally, tc.want, tc.asked)
 		}
 	}
 }

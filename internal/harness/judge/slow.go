@@ -24,7 +24,7 @@ var expired = []string{"nothing", "running"}
 // onlyLate reports whether a busy machine explains a step that the target failed: something had not happened yet, and the reference was
 // slow too. Something that happened although the step forbids it is a wrong answer, however busy the machine was.
 func (c *Case) onlyLate(st *verdict.Step) bool {
-	if st.Target == nil || st.Oracle != nil && Slow(st.Target.Duration, st.Oracle.Duration) {
+	if st.Target == nil || st.Verdict == verdict.Skip || st.Oracle != nil && Slow(st.Target.Duration, st.Oracle.Duration) {
 		return false
 	}
 	if st.Oracle == nil && !st.Faulty() && c.Sends != nil && c.Sends(st.Line) { // the node has answered PING since

@@ -31,3 +31,13 @@ func Learn(c *scenario.Case, line int, blocks [][]string) noise.Mask {
 		return Encode(cells, own)
 	}
 }
+
+// Split returns the lines of each cell in the block of a row. It returns nil for any other step.
+func (s *Sheet) Split(line int, block []string) (answers [][]string) {
+	if cells := s.Cells(line); len(cells) > 0 {
+		for _, answer := range Decode(cells, block) {
+			answers = append(answers, append([]string{}, Lines(answer)...))
+		}
+	}
+	return answers
+}

@@ -12,27 +12,16 @@ func Explains(answers [][]string, got []string) bool {
 	return !sameLength(answers) || slices.Equal(hide(got), hide(answers[0]))
 }
 
-// Covers reports whether a mask explains several answers of another server: they have the type of want, and no two of them differ from it
-// in the same place. A reply may have dozens of fields that seldom vary, so a few samples of either server do not show them all.
-func (hide Mask) Covers(want []string, got [][]string) bool {
-	want = hide(want)
-	seen := map[string]bool{}
-	for _, answer := range got {
-		answer = hide(answer)
-		_, places := split(want, answer)
-		_, extra := split(answer, want)
-		for _, line := range extra {
-			places = append(places, "+"+outline(line))
-		}
-		if places == nil && !slices.Equal(answer, want) {
-			places = []string{"the order"}
-		}
-		if shape(answer) != shape(want) || slices.ContainsFunc(places, func(p string) bool { return seen[p] }) {
-			return false
-		}
-		for _, p := range places {
-			seen[p] = true
-		}
+// Places names the places in which an answer differs from want under a mask. A line that has another value each time is one place.
+func (hide Mask) Places(want, got []string) []string {
+	want, got = hide(want), hide(got)
+	_, places := split(want, got)
+	_, extra := split(got, want)
+	if len(extra) > len(places) {
+		places = append(places, "more lines")
 	}
-	return true
+	if places == nil && !slices.Equal(got, want) {
+		return []string{"the order"}
+	}
+	return slices.Compact(places)
 }

@@ -2,6 +2,7 @@ package noise
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -25,6 +26,7 @@ type field struct{ command, name string }
 type fieldState struct {
 	valueVaries, comesAndGoes bool // between instances of the reference
 	changed                   bool // the builds differ in it
+	valueChanged              bool // they do although both have it, so its value is compared even if it varies
 }
 
 // No two instances show these fields to be noise. ofBuild matches those that say which build a server is or how much memory it takes, and
@@ -33,35 +35,6 @@ var (
 	ofBuild  = lazyre.New(`(^|_)(version|server|server_name|modules|git_dirty|release_stage|mem|memory)($|_)`)
 	ofDriver = lazyre.New(`^(HELLO id$|INFO (cmdstat|latency_percentiles_usec)_(hello|ping|info)\b)`)
 )
-
-// repeats is how often a difference must come again before the judge sees it. A run has dozens of fields that chance decides.
-const repeats = 4
-
-// Confirm finds out whether the fields in which the builds differ in a run are noise. rerun repeats the case up to the last of some lines,
-// and returns nil if there is no time for that. The last repetition is late: it pauses before each of those lines, because the slower build
-// is always caught in a state that both only pass through.
-func (f *Fields) Confirm(res *verdict.Result, rerun func(lines []int, late bool) *verdict.Result) {
-	open := f.differences(res)
-	for n := 0; n < repeats && len(open) > 0; n++ {
-		var lines []int
-		for _, d := range open {
-			lines = append(lines, d.line)
-		}
-		late := n == repeats-1
-		again := rerun(slices.Compact(lines), late)
-		if again == nil {
-			return
-		}
-		if !late { // what changes with time alone is no noise for the other cases
-			f.learn(res, again)
-		}
-		theirs, ours := f.differences(again), f.differences(res)
-		open = slices.DeleteFunc(ours, func(d difference) bool { return !slices.Contains(open, d) || !slices.Contains(theirs, d) })
-	}
-	for _, d := range open {
-		f.update(d.field, func(s *fieldState) { s.changed = true })
-	}
-}
 
 // Show adds the changed fields to the answers of the steps that have passed, and counts the others as facts. It returns the steps whose
 // answers now differ.
@@ -151,7 +124,7 @@ func (s fieldState) line(at field, values map[string]string) string {
 	switch {
 	case !has && !s.comesAndGoes:
 		return ""
-	case s.valueVaries:
+	case s.valueVaries && !s.valueChanged:
 		return at.name + ":<varies>"
 	}
 	return at.name + value
@@ -181,31 +154,56 @@ func (f *Fields) update(at field, change func(*fieldState)) {
 	f.known[at] = state
 }
 
-// difference is a field in which the builds differ at a step. If one of them lacks it, the other's value does not matter.
-type difference struct {
+// Difference is a field in which the builds differ at the step on a line.
+type Difference struct {
 	field
-	line      int
-	want, got string
+	Line int
+	// missing is set if one of them lacks it. The other's value then does not matter.
+	missing bool
 }
 
-// differences lists those of a run that are known neither as noise nor as changes, in the order of its steps.
-func (f *Fields) differences(res *verdict.Result) (out []difference) {
+func (d Difference) String() string {
+	return fmt.Sprintf("line %d: %s, field %s", d.Line, d.command, d.name)
+}
+
+// In returns the field as each side has shown it in a run, or nil if the step has not passed.
+func (d Difference) In(res *verdict.Result) (want, got []string) {
+	for _, st := range filtered(res) {
+		if state := (fieldState{valueVaries: d.missing}); st.Line == d.Line {
+			return []string{state.line(d.field, fieldsOf(st.Oracle))}, []string{state.line(d.field, fieldsOf(st.Target))}
+		}
+	}
+	return nil, nil
+}
+
+// Differences lists those of a run that are not settled, in the order of its steps.
+func (f *Fields) Differences(res *verdict.Result) (out []Difference) {
 	for _, st := range filtered(res) {
 		want, got := fieldsOf(st.Oracle), fieldsOf(st.Target)
 		for _, at := range f.fieldsIn(st.Oracle.Filtered.Command, want, got) {
-			state := f.state(at)
-			state.valueVaries = state.valueVaries || want[at.name] == "" || got[at.name] == ""
-			if a, b := state.line(at, want), state.line(at, got); a != b && !state.changed {
-				out = append(out, difference{at, st.Line, a, b})
+			a, b := want[at.name], got[at.name]
+			if d := (Difference{at, st.Line, a == "" || b == ""}); a != b && !f.Settled(d) {
+				out = append(out, d)
 			}
 		}
 	}
 	return out
 }
 
-// learn notes the fields in which the reference differs from itself in two runs of a case. A field that only the target has can vary only
+// Settled reports whether a difference is known as noise or as a change.
+func (f *Fields) Settled(d Difference) bool {
+	state := f.state(d.field)
+	return state.changed || state.comesAndGoes || state.valueVaries && !d.missing
+}
+
+// Change notes that a difference is confirmed.
+func (f *Fields) Change(d Difference) {
+	f.update(d.field, func(s *fieldState) { s.changed, s.valueChanged = true, !d.missing })
+}
+
+// Learn notes the fields in which the reference differs from itself in two runs of a case. A field that only the target has can vary only
 // there.
-func (f *Fields) learn(first, second *verdict.Result) {
+func (f *Fields) Learn(first, second *verdict.Result) {
 	for _, st := range filtered(first) {
 		others := filtered(second)
 		n := slices.IndexFunc(others, func(o *verdict.Step) bool { return o.Line == st.Line })

@@ -87,26 +87,25 @@ func TestNeighboringFieldShows(t *testing.T) {
 			reference = append(reference, reply(""))
 		}
 		hide := noise.Learn(reference)
-		if !hide.Covers(reference[0], [][]string{reply(""), reply("")}) {
+		if hide.Places(reference[0], reply("")) != nil {
 			t.Errorf("seed %d: the reference differs from itself, %q", seed, hide(reference[0]))
 		}
 		for _, change := range []string{"| %c_field:8", "| %c_renamed:7"} {
-			if hide.Covers(reference[0], [][]string{reply(change), reply(change)}) {
+			if a, b := hide.Places(reference[0], reply(change)), hide.Places(reference[0], reply(change)); a == nil || !slices.Equal(a, b) {
 				t.Errorf("seed %d: %q is hidden by %q", seed, change, hide(reference[0]))
 			}
 		}
 	}
 }
 
-func TestCovers(t *testing.T) {
+func TestPlaces(t *testing.T) {
 	reference := answers("$,t:1,a:0,b:0 $,t:2,a:0,b:0")
-	for target, want := range map[string]bool{
-		"$,t:3,a:1,b:0 $,t:4,a:0,b:1": true,
-		"$,t:3,a:1,b:0 $,t:4,a:2,b:0": false,
-		"$,t:3,a:0,b:0 -ERR":          false,
+	for target, want := range map[string]string{
+		"$,t:3,a:0,b:0": "", "$,t:3,a:1,b:0": "a:0", "$,t:4,a:2,b:1": "a:0 b:0", "$,t:3,b:0,a:0": "the order",
+		"$,t:3,a:0,b:0,c:0": "more lines", "-ERR": "$ a:0 b:0 t:<number>",
 	} {
-		if got := noise.Learn(reference).Covers(reference[0], answers(target)); got != want {
-			t.Errorf("%s: got %t", target, got)
+		if got := noise.Learn(reference).Places(reference[0], answers(target)[0]); strings.Join(got, " ") != want {
+			t.Errorf("%s: got %q, want %q", target, got, want)
 		}
 	}
 }

@@ -6,10 +6,8 @@ import "fmt"
 const (
 	// leastCompared is the percentage of steps that must be compared, of those that the reference's features allow.
 	leastCompared = 90
-	// A run may have one rare outcome for each stepsPerRare compared steps, rounded up, and one for each time that the reference has
-	// varied. Under leastForRare steps, it gets only the latter.
-	stepsPerRare = 10_000
-	leastForRare = 1_000
+	// mostRare is how many rare outcomes a run of any size may have. More are the mark of a race that strikes in changing places.
+	mostRare = 5
 )
 
 // Doubt says why a run of cases is inconclusive as a whole. It is empty if it is not.
@@ -21,11 +19,7 @@ func (c Counts) Doubt(p Policy) string {
 	if compared*100 < (compared+lost)*leastCompared {
 		return fmt.Sprintf("failures of the reference left only %d of %d steps to compare, less than %d %%", compared, compared+lost, leastCompared)
 	}
-	allowed := c.Steps[Varies] + c.Steps[Retried]
-	if compared >= leastForRare {
-		allowed += (compared + stepsPerRare - 1) / stepsPerRare
-	}
-	if rare := c.Steps[Rare] + c.Ends[Rare]; rare > allowed {
+	if rare := c.Steps[Rare] + c.Ends[Rare]; rare > mostRare {
 		return fmt.Sprintf("the target is less stable than the reference: differences that did not repeat: %d, in %d steps", rare, compared)
 	}
 	return ""

@@ -21,13 +21,10 @@ func TestDoubt(t *testing.T) {
 		"missing features do not hurt": {steps{equal: 90, lost: 10, outcome.ReferenceLacks: 500}, 0, "", outcome.ExitOK},
 		"missing features do not help": {steps{equal: 89, lost: 11, outcome.ReferenceLacks: 500}, 0, floor, outcome.ExitInconclusive},
 		"a difference outweighs it":    {steps{outcome.Different: 1, lost: 99}, 0, floor, outcome.ExitDifferent},
-		"rare in a small run":          {steps{equal: 998, rare: 1}, 0, unstable, outcome.ExitInconclusive},
-		"rare in a thousand steps":     {steps{equal: 999, rare: 1}, 0, "", outcome.ExitOK},
-		"two in ten thousand":          {steps{equal: 9998, rare: 2}, 0, unstable, outcome.ExitInconclusive},
-		"two in more":                  {steps{equal: 9999, rare: 2}, 0, "", outcome.ExitOK},
-		"final states count":           {steps{equal: 999, rare: 1}, 1, unstable, outcome.ExitInconclusive},
-		"as the reference varies":      {steps{equal: 9, rare: 2, outcome.Varies: 1, outcome.Retried: 1}, 0, "", outcome.ExitOK},
-		"more than it varies":          {steps{equal: 9, rare: 2, outcome.Varies: 1}, 0, unstable, outcome.ExitInconclusive},
+		"five rare in a small run":     {steps{equal: 9, rare: 5}, 0, "", outcome.ExitOK},
+		"six in a large one":           {steps{equal: 99999, rare: 6}, 0, unstable, outcome.ExitInconclusive},
+		"final states count":           {steps{equal: 999, rare: 5}, 1, unstable, outcome.ExitInconclusive},
+		"other noise allows no more":   {steps{equal: 9, rare: 6, outcome.Varies: 9, outcome.Retried: 9}, 0, unstable, outcome.ExitInconclusive},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, p := outcome.Counts{Steps: row.steps}, outcome.Policy{OnlyNew: true}

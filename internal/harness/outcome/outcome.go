@@ -114,13 +114,13 @@ var rules = []Rule{
 		Meaning: "The target missed a time limit once, was not much slower than the reference, and passed every retry.",
 	},
 	{Outcome: Settled, Kind: KindExcused, Meaning: "Both sides showed the same value for a fact, but not at the first look."},
-	{Outcome: Transient, Kind: KindExcused, Meaning: "A field that a step filters out differed between two builds, but not in the same way in a retry."},
+	{Outcome: Transient, Kind: KindExcused, Meaning: "A field that a step filters out differed between two builds, but too seldom to count, or only for a moment."},
 	{Outcome: FastClock, Kind: KindExcused, Meaning: "The bundled node failed with an accelerated clock, and passed in real time."},
 	{
 		Outcome: Retried, Kind: KindExcused, FlakyExit: ExitInconclusive,
-		Meaning: "The reference or the harness failed once, and the case passed every retry.",
+		Meaning: "The reference or the harness failed, and the case passed when it was retried.",
 	},
-	{Outcome: Varies, Kind: KindExcused, Meaning: "The reference disagrees with itself here, and gives the target's answer too."},
+	{Outcome: Varies, Kind: KindExcused, Meaning: "The reference's answer varies here, and the target differs from it only in what varies."},
 	{
 		Outcome: UnstableCase, Kind: KindExcused, Exit: ExitInconclusive, NotNew: true,
 		Meaning: "The same, in a case of your own, which needs a mask or a wait.",
@@ -139,12 +139,12 @@ var rules = []Rule{
 	{Outcome: Outlier, Kind: KindExcused, Meaning: "A measurement was much worse than the reference's once, and in no rerun."},
 	{
 		Outcome: Rare, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
-		Meaning: "With --new, the target was wrong or slow once or twice in ten runs, as a race in both builds can be. A run may have only a few.",
+		Meaning: "With --new, the target was wrong or slow once in 19 runs or twice in 61, which does not tell the builds apart. A run may have five, and a campaign two.",
 	},
 
 	{
 		Outcome: Unconfirmed, Kind: KindNotCompared, Exit: ExitInconclusive, FlakyExit: ExitDifferent,
-		Meaning: "The target was wrong or slow, but too rarely to confirm it, and the reference does not explain it.",
+		Meaning: "The target was wrong, was slow or failed, but too rarely to confirm it, and the reference does not explain it.",
 	},
 	{
 		Outcome: ReferenceFails, Kind: KindNotCompared, Exit: ExitInconclusive,

@@ -19,7 +19,7 @@ const (
 var ExitMeanings = [...]string{
 	ExitOK:           "something was compared, and nothing differs but what is accepted",
 	ExitDifferent:    "the target differs, crashes, hangs or lacks a feature",
-	ExitInconclusive: "inconclusive: the target gave a wrong answer that did not repeat, or the reference differs from its own recording, crashes or hangs",
+	ExitInconclusive: "inconclusive: a fault of the target could be neither confirmed nor excused, or the reference differs from its own recording, crashes or hangs",
 	ExitNothing:      "usage or internal error, an incomplete run, or nothing was compared",
 }
 

@@ -6,6 +6,7 @@ package traffic
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -27,6 +28,9 @@ type Client struct {
 	conns  map[netip.AddrPort]*client.Conn
 	writes int64
 }
+
+// ErrLost ends the error for a write that was acknowledged and is gone.
+var ErrLost = errors.New("was lost")
 
 const (
 	pause = 2 * time.Millisecond
@@ -100,7 +104,7 @@ func (c *Client) increment(ctx context.Context) error {
 	case reply.Int > c.writes:
 		return fmt.Errorf("a write to %s was applied more than once", c.Key)
 	case reply.Int < c.writes:
-		return fmt.Errorf("an acknowledged write to %s was lost", c.Key)
+		return fmt.Errorf("an acknowledged write to %s %w", c.Key, ErrLost)
 	}
 	return nil
 }

@@ -127,9 +127,9 @@ func resultOf(out gate.Outcome) (r result) {
 				r.blamed = append(r.blamed, st.Text)
 			}
 		}
-		r.text += fmt.Sprintf("\n%s: %s: %s", res.Case, res.Verdict, res.Cause)
+		r.text += fmt.Sprintf("\n%s: %s: %s %s", res.Case, res.Verdict, res.Cause, res.Flaky())
 		for _, v := range res.Causes {
-			r.text += fmt.Sprintf("\n  line %d: %s (%s)", v.Line, v.Key, v.Outcome)
+			r.text += fmt.Sprintf("\n  line %d: %s (%s) %s", v.Line, v.Key, v.Outcome, v.Rates)
 		}
 	}
 	return r

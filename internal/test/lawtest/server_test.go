@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/node/server"
@@ -38,7 +39,7 @@ type build struct {
 	Label string
 	// Swaps replaces the first words of a request. The replacements "crash" and "vary" are those faults.
 	Swaps map[string]string
-	// Rewrites replaces texts in replies.
+	// Rewrites replaces texts in replies. RANDOM in a replacement is another text each time.
 	Rewrites map[string]string
 	// Piped is a command that runs as EXISTS if it arrives in one piece with another.
 	Piped string
@@ -54,10 +55,15 @@ type build struct {
 	Fixed bool
 	// NoReplication leaves that section out of INFO.
 	NoReplication bool
+	// LosesEvery makes the first server that gets an INCR, and then every nth, acknowledge those writes without applying them.
+	LosesEvery int
+	// FailedSetUps is how many servers with the directive "maxclients 777" refuse their slots.
+	FailedSetUps int
 	// Dir is shared by all starts of the build.
 	Dir string
 
 	backend string
+	loses   func() bool
 }
 
 // The faults that an input can carry.
@@ -70,6 +76,7 @@ const (
 	drop   = "drop"   // no reply, the first time
 	stall  = "stall"  // a random reply the first time, and none after that
 	noisy  = "noisy"  // a reply with a random field on every build, and another value in its neighbor on the named ones
+	racy   = "racy"   // noisy, but the neighbor has its other value one time out of five
 	often  = "often"  // another reply two times out of three
 )
 
@@ -89,6 +96,7 @@ func check(err error) {
 // serve is the program "build SETTINGS CONF".
 func serve(settings, conf string) {
 	b := &build{}
+	b.loses = sync.OnceValue(func() bool { return b.LosesEvery > 0 && b.count()%b.LosesEvery == 0 })
 	text, err := os.ReadFile(settings)
 	check(err)
 	check(json.Unmarshal(text, b))
@@ -96,6 +104,9 @@ func serve(settings, conf string) {
 	check(err)
 	if b.Refuses != "" && bytes.Contains(text, []byte(b.Refuses)) {
 		check(fmt.Errorf("*** FATAL CONFIG FILE ERROR ***\n>>> '%s'\nBad directive or wrong number of arguments", b.Refuses))
+	}
+	if directive(text, "maxclients", 0) == 777 && b.count() < b.FailedSetUps {
+		b.Lacks = append(b.Lacks, "CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE")
 	}
 	args := []string{conf, "--bind", "127.0.0.2"}
 	if b.OwnBus {
@@ -262,6 +273,9 @@ func (b *build) request(words []string) []string {
 	if args, ok := rest("CLUSTER"); ok && b.Fixed && len(args) > 0 && !slices.Contains(readOnly, strings.ToUpper(args[0])) {
 		words[1] += unknown
 	}
+	if _, ok := rest("INCR bar"); ok && b.loses() {
+		return []string{"INCRBY", "bar", "0"}
+	}
 	if args, ok := rest("ECHO"); ok && len(args) == 1 {
 		if parts := strings.Split(args[0], ":"); len(parts) == 3 {
 			return b.fault(parts[0], strings.Contains(parts[1], b.Name), words)
@@ -276,6 +290,8 @@ func (b *build) fault(kind string, named bool, words []string) []string {
 		return []string{"TYPE"}
 	case kind == reword:
 		return []string{"ECHO"}
+	case kind == racy:
+		return b.fault(noisy, named && b.count()%5 == 0, words)
 	case kind == noisy:
 		return []string{"ECHO", fmt.Sprintf("id=%s ok=%t", rand.Text(), !named)}
 	case !named:
@@ -320,7 +336,7 @@ func (b *build) reply(text []byte) []byte {
 		text = version.ReplaceAll(buildID.ReplaceAll(text, []byte("redis_build_id:0123456789abcdef\r\n")), []byte(b.Label+"\r\n"))
 	}
 	for from, to := range b.Rewrites {
-		text = bytes.ReplaceAll(text, []byte(from), []byte(to))
+		text = bytes.ReplaceAll(text, []byte(from), []byte(strings.ReplaceAll(to, "RANDOM", rand.Text())))
 	}
 	if b.NoReplication {
 		text = replication.ReplaceAll(text, nil)

@@ -14,11 +14,11 @@ import (
 
 // judgeUnbuilt ends the case if the topology could not be built in this step, and reports whether it did.
 func (j *Judge) judgeUnbuilt(step *verdict.Step, seen Observed) bool {
-	failure := cmp.Or(seen.Unbuilt, seen.ReferenceUnbuilt)
+	failure := cmp.Or(seen.ReferenceUnbuilt, seen.Unbuilt)
 	if failure == nil || step.Faulty() {
 		return false
 	}
-	if theirs := seen.ReferenceUnbuilt; theirs != nil && seen.Unbuilt != nil && theirs.Cause == failure.Cause {
+	if seen.ReferenceUnbuilt != nil && seen.Unbuilt != nil {
 		step.Verdict = verdict.Skip
 		reason := map[bool]outcome.Outcome{true: outcome.ReferenceLacks, false: outcome.ReferenceStops}[failure.Refused]
 		j.stopEarly(fmt.Sprintf("set-up failed on both sides at line %d: %s", step.Line, failure), reason)

@@ -3,6 +3,7 @@ package execute
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -33,7 +34,18 @@ func (c *call) run(ctx context.Context) (_ Output, err error) {
 			return Output{}, err
 		}
 	}
-	return c.dispatch(ctx)
+	out, err := c.dispatch(ctx)
+	if err == nil && out.replyPending && c.mayHang() {
+		err = c.node.ping(ctx)
+	}
+	return out, err
+}
+
+// mayHang reports whether a missing reply is reason to ping a node that is otherwise checked only when the case ends.
+func (c *call) mayHang() bool {
+	n := c.node
+	return n != nil && n.unprobed && !n.down && !n.frozen && (c.side.underTest() || verb.Has[*verb.Command](c.Reading)) &&
+		!slices.Contains(slices.Concat(c.Step.Expect, c.Step.Original()), verb.Nothing) && !c.side.traits.Stalls()
 }
 
 // dispatch runs the op of the step. Each verb has a file here, and one of the same name in package verb.

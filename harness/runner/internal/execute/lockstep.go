@@ -39,6 +39,8 @@ type Config struct {
 	Foreign bool
 	// Pair is set if the sides are two builds, of which neither leads. One of them may run alone.
 	Pair bool
+	// TargetFirst lets the target begin each step, and start its servers, before the oracle.
+	TargetFirst bool
 	// LeftOut are the lines of the steps that the case runs without.
 	LeftOut []int
 	// RetryPing pings a node that hangs once more, to tell a slow machine from a hang.
@@ -150,7 +152,11 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	if l.cfg.Pair {
 		seen = &sightings{last: map[*side][]string{}}
 	}
-	for _, s := range l.sides {
+	order := l.sides
+	if l.cfg.TargetFirst && len(order) == 2 {
+		order = []*side{order[1], order[0]}
+	}
+	for i, s := range order {
 		over := make(chan struct{})
 		s.turn, before = turn{before, sync.OnceFunc(func() { close(over) }), &leaveGate}, over
 		s.waiter, s.reference, s.sightings = together.waiter(), reference, seen
@@ -164,7 +170,7 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 			s.waiter.answer(a)
 			reference.publish(s.role, a)
 		}
-		if s == l.last() {
+		if i == len(order)-1 {
 			perform() // a new goroutine would have to grow its stack in every step
 		} else {
 			wg.Go(perform)

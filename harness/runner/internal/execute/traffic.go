@@ -1,6 +1,7 @@
 package execute
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -17,7 +18,11 @@ func (c *call) traffic(ctx context.Context, op *verb.Traffic) (Output, error) {
 	}
 	if op.Key == "" {
 		err := n.stopTraffic()
-		if n.stopTraffic = nil; err != nil && ctx.Err() == nil {
+		n.stopTraffic = nil
+		if errors.Is(err, traffic.ErrLost) {
+			return ok, cmp.Or[error](n.explain(ctx, nil), n.broken("%v", err))
+		}
+		if err != nil && ctx.Err() == nil {
 			return status(err.Error()), n.explain(ctx, nil)
 		}
 		return ok, ctx.Err()

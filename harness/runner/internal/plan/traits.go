@@ -97,6 +97,15 @@ func (t *Traits) Redials() bool {
 	return len(t.timeouts) > 0 && slices.Min(t.timeouts) <= 5*time.Second
 }
 
+// Stalls reports whether a step may keep a healthy node from answering PING: it pauses all clients, sleeps, or gives MIGRATE a peer
+// that need not answer.
+func (t *Traits) Stalls() bool {
+	silentPeer := slices.ContainsFunc(t.steps, verb.Has[*verb.Listen]) || slices.ContainsFunc(t.steps, verb.Has[*verb.Pause])
+	return slices.ContainsFunc(t.steps, func(st *verb.Reading) bool {
+		return mentions(st, "PAUSE", "SLEEP") || silentPeer && mentions(st, "MIGRATE")
+	})
+}
+
 // TimedCounters returns the counters of PUBLISH packets that timing decides in the case. A packet for a dead peer counts as sent if a dial
 // happens to be in progress. Of a link that is dropped for its backlog, the peer reads some part of what the kernel has taken.
 func (t *Traits) TimedCounters() (counters []string) {

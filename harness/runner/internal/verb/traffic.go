@@ -10,7 +10,7 @@ var verbTraffic = &Verb{
 	Doc: "Starts a cluster client that increments a counter in the background, beginning each write at this node. It follows redirects " +
 		"to the nodes that have started, and retries after TRYAGAIN, CLUSTERDOWN and LOADING. `stop` sets the counter back to zero. It " +
 		"answers `ok` if every write was applied once, the node always answered CLUSTER SLOTS, and it was never online in CLUSTER SHARDS " +
-		"while it was loading.",
+		"while it was loading. A lost write is a broken invariant.",
 	read: func(r *reader) Op {
 		switch words := Spell(r.words); {
 		case len(words) == 2 && words[0] == "start" && words[1] != "":

@@ -1,0 +1,24 @@
+package runner
+
+import (
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/traffic"
+)
+
+// keepAcceptedLoss makes a lost write the target's answer, and no broken invariant, if a baseline lists it in that form. Released versions
+// wrote such entries.
+func (r *run) keepAcceptedLoss(st *Reading, step *verdict.Step) {
+	if r.cfg.Listed == nil || !verb.Has[*verb.Traffic](st) || step.Target == nil || step.Target.Fault == nil ||
+		!strings.HasSuffix(step.Target.Fault.Detail, traffic.ErrLost.Error()) {
+		return
+	}
+	listed, answer := *step, *step.Target
+	answer.Lines, answer.Fault = []string{answer.Fault.Detail}, nil
+	answer.Raw, listed.Verdict, listed.Target = answer.Lines, verdict.Fail, &answer
+	if r.cfg.Listed(r.c.Case, r.res, &listed) {
+		step.Target = &answer
+	}
+}

@@ -1,0 +1,173 @@
+package judge
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// asks reports whether the reference is asked about a different answer. One that has just answered as recorded need not be, and a final
+// snapshot has had its own trial.
+func (c *Case) asks(st *verdict.Step) bool {
+	return c.Reference != nil && st.Line != 0 && (st.Oracle == nil || !c.AsRecorded)
+}
+
+// showsAgain returns the test of whether a rerun confirms a failure of the target. If the case is known to be stable, any failure does.
+func (c *Case) showsAgain(o observation) func(*verdict.Result) bool {
+	if !c.asks(o.step) {
+		return failed
+	}
+	return func(r *verdict.Result) bool {
+		st := stepAt(r, o.step.Line)
+		return st != nil && st.Verdict == o.step.Verdict
+	}
+}
+
+// ruleOnAnswer rules on a different answer of the target. shows says whether another run has it too.
+func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verdict.Result) bool) (outcome.Outcome, Tally) {
+	var t Tally
+	switch st := o.step; {
+	case c.asks(st) && st.Oracle == nil:
+		t = c.tryRecorded(ctx, o, shows)
+	case c.asks(st):
+		t = c.tryAnswer(ctx, o, shows)
+	case st == endOf(o.run) && c.Reference != nil:
+		t = c.tryEnd(ctx, o, shows)
+	default:
+		t = c.retry(ctx, o, c.Retries, shows)
+	}
+	switch {
+	case t.Ruling == Inherited:
+		return outcome.InheritedUnsafe, t
+	case t.Ruling == Noise && c.Own && c.Pair == nil && o.step.Line != 0:
+		return outcome.UnstableCase, t
+	case t.Ruling == Noise:
+		return outcome.Varies, t
+	}
+	return c.outcomeOf(o, t), t
+}
+
+// outcomeOf returns what becomes of an observation that the reference does not explain. Against an authority, one whose retries were cut
+// off stands.
+func (c *Case) outcomeOf(o observation, t Tally) outcome.Outcome {
+	switch {
+	case t.OutOfTime && c.Pair != nil:
+		if c.confirmedElsewhere(o) {
+			return ""
+		}
+	case t.Ruling == Confirmed, t.OutOfTime && (t.Hits > 0 || t.Runs < max(1, c.Retries)):
+		return ""
+	case (t.Ruling == Rare || c.Pair == nil) && t.Hits == 0 && c.onlyLate(o.step):
+		return outcome.Late
+	}
+	return t.Doubt()
+}
+
+// tryAnswer tries each cell in which the sides differ, or the whole answer, and returns the most serious ruling.
+func (c *Case) tryAnswer(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
+	line := o.step.Line
+	split := map[*verdict.Answer][][]string{}
+	parts := func(a *verdict.Answer) [][]string {
+		if split[a] == nil && a.Given() != nil {
+			if split[a] = c.cells(line, a); split[a] == nil {
+				split[a] = [][]string{a.Given()}
+			}
+		}
+		return split[a]
+	}
+	var worst Trial
+	want, got := parts(o.step.Oracle), parts(o.step.Target)
+	for i := range max(1, len(want)) {
+		part := func(a *verdict.Answer) (s Shown) {
+			if own := parts(a); i < len(own) {
+				s.Answer = own[i]
+			}
+			return s
+		}
+		if slices.Equal(part(o.step.Oracle).Answer, part(o.step.Target).Answer) && (i > 0 || !slices.EqualFunc(want, got, slices.Equal)) {
+			continue
+		}
+		q := c.aboutAnswer(o)
+		q.read = func(r *verdict.Result) (s Sample) {
+			if st := stepAt(r, line); st != nil {
+				s = Sample{Reference: part(st.Oracle), Target: part(st.Target), Hit: st.Target != nil && shows(r)}
+			}
+			return s
+		}
+		if t := c.try(ctx, o, q); t.Ruling.Outweighs(worst.Ruling) {
+			worst = t
+		}
+		if worst.Ruling == Confirmed {
+			break
+		}
+	}
+	if c.Pair != nil && worst.Ruling == Confirmed && worst.Noise == 0 {
+		c.hideNoise(line)
+	}
+	return c.keep(worst)
+}
+
+// aboutAnswer returns the question about a step's answer, without its reader. It takes as many reruns to excuse one as to blame it, because
+// the fields beside the noise are compared in those runs only.
+func (c *Case) aboutAnswer(o observation) question {
+	about := Observation{Class: c.answerClass(), MustReturn: c.onlyLate(o.step)}
+	about.Exact = c.Pair != nil && c.Retries == 0 // the learned mask then decides, in hideNoise
+	return question{Observation: about, policy: c.policy(laterRound), control: verdict.Oracle}
+}
+
+// answerClass returns that of a different answer. Against an authority, a case's answer only has to come again.
+func (c *Case) answerClass() Class {
+	if c.Pair == nil {
+		return Broken
+	}
+	return Difference
+}
+
+func (c *Case) cells(line int, a *verdict.Answer) [][]string {
+	if c.Pair == nil || c.Pair.Cells == nil {
+		return nil
+	}
+	return c.Pair.Cells(line, a.Lines)
+}
+
+// tryRecorded is for a step in which the target was held to the recording. To miss that is a failure, which the reference may share.
+func (c *Case) tryRecorded(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
+	shown := func(a *verdict.Answer) (s Shown) {
+		if got := a.Given(); got != nil && slices.Equal(got, o.step.Target.Given()) {
+			s = Shown{Answer: got, Failure: "not as recorded"}
+		}
+		return s
+	}
+	q := c.aboutAnswer(o)
+	q.read = func(r *verdict.Result) (s Sample) {
+		if st := stepAt(r, o.step.Line); st != nil {
+			s = Sample{Reference: shown(st.Oracle), Target: shown(st.Target), Hit: st.Target != nil && shows(r)}
+		}
+		return s
+	}
+	return c.keep(c.try(ctx, o, q))
+}
+
+// hideNoise masks what varies on the reference at a step, in all runs. The rest of the difference then reads the same each time, so that
+// a baseline can accept it.
+func (c *Case) hideNoise(line int) {
+	var answers [][]string
+	for _, r := range slices.Concat(c.reruns.results, c.references.results) {
+		if st := stepAt(r, line); st != nil && st.Oracle.Given() != nil {
+			answers = append(answers, st.Oracle.Given())
+		}
+	}
+	if c.masks[line] != nil || !noise.Varies(answers) {
+		return
+	}
+	if c.masks == nil {
+		c.masks = map[int]noise.Mask{}
+	}
+	c.masks[line] = c.Pair.Learn(line, answers)
+	for _, r := range c.reruns.results {
+		c.Pair.Hide(r, line, c.masks[line])
+	}
+}

@@ -1,0 +1,165 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
+)
+
+// Ruling is the judge's decision.
+type Ruling string
+
+// The rulings, the most serious first.
+const (
+	Confirmed   Ruling = "new"         // only the target has it, or has it clearly more often
+	Unconfirmed Ruling = "unconfirmed" // it is neither blamed nor excused, and never a pass
+	Rare        Ruling = "rare"        // it has hardly come again, so the samples cannot tell the sides apart
+	Noise       Ruling = "noise"       // the reference varies in the same way
+	Inherited   Ruling = "inherited"   // both sides fail on the input in the same way
+	Fixed       Ruling = "fixed"       // only the reference fails, or fails clearly more often
+)
+
+// Outweighs reports whether a ruling is more serious than another, which may be empty.
+func (r Ruling) Outweighs(other Ruling) bool {
+	rising := []Ruling{Fixed, Inherited, Noise, Rare, Unconfirmed, Confirmed}
+	return slices.Index(rising, r) > slices.Index(rising, other)
+}
+
+// Policy says how much is sampled, and what counts as proof.
+type Policy struct {
+	// TwoBuilds selects the sequential test. Otherwise the reference is the authority, and the target is only retried.
+	TwoBuilds bool `json:"two_builds,omitempty"`
+	// Round is the number of reruns before the first ruling, and Limit that of all.
+	Round int `json:"round"`
+	Limit int `json:"limit"`
+	// Thorough gives an authority all its controls even if the target always answers the same.
+	Thorough bool `json:"thorough,omitempty"`
+}
+
+const (
+	roundSize = 3
+	// Against an authority, a difference must come in every rerun, or in OftenEnough of them. The reference gets up to maxControls runs.
+	OftenEnough = 5
+	maxControls = 21
+)
+
+// Retrying is the policy that repeats an input until it shows the observation again, at most n times.
+func Retrying(n int) Policy { return Policy{Round: 1, Limit: n} }
+
+// PolicyFor returns the policy for two builds, or else up to three rounds of reruns.
+func PolicyFor(twoBuilds bool, round int) Policy {
+	if twoBuilds {
+		return Policy{TwoBuilds: true, Round: round, Limit: maxReruns}
+	}
+	return Policy{Round: round, Limit: 3 * round}
+}
+
+// Request is the samples that a ruling still needs. It is zero if the ruling is final.
+type Request struct{ Reruns, Controls int }
+
+// Tally is a ruling with the counts that it rests on.
+type Tally struct {
+	Ruling Ruling `json:"ruling"`
+	// Rates says how often each of two builds has shown the observation, the first run included.
+	Rates string `json:"rates,omitempty"`
+	// Runs counts the reruns, and Hits those in which the accused side showed it.
+	Runs int `json:"reruns"`
+	Hits int `json:"hits"`
+	// Controls counts the runs of the other side alone, and Shared the runs of any kind in which that side showed it.
+	Controls int `json:"controls,omitempty"`
+	Shared   int `json:"shared,omitempty"`
+	// Noise counts the reference's answers that differ from its first, if they explain the target's. Otherwise it is zero.
+	Noise int `json:"noise,omitempty"`
+	// OutOfTime is set if the table was closed before the ruling was clear.
+	OutOfTime bool `json:"out_of_time,omitempty"`
+}
+
+// Rule returns the ruling on the samples so far, and those that could still change it. It runs nothing and changes nothing.
+func Rule(t Table, p Policy) (tally Tally, more Request) {
+	if p.TwoBuilds {
+		tally, more = t.compareBuilds(p)
+	} else {
+		tally, more = t.askAuthority(p)
+	}
+	// This input does not cause it, and the other side has it too.
+	if t.Elsewhere && tally.Runs > 0 && tally.Hits == 0 {
+		if tally.Ruling = Inherited; tally.Runs >= LoneReruns {
+			more = Request{}
+		}
+	}
+	if t.Closed && more != (Request{}) {
+		tally.OutOfTime, more = true, Request{}
+	}
+	return tally, more
+}
+
+// Reproduces reports whether hits in a number of reruns are what an observation of a class needs against an authority.
+func Reproduces(c Class, hits, runs int) bool {
+	return hits > 0 && (c != Difference || hits == runs || hits >= OftenEnough)
+}
+
+// askAuthority is [Rule] if the reference is right by definition: whatever it shows even once is excused.
+func (t *Table) askAuthority(p Policy) (tally Tally, more Request) {
+	s := t.failureSymptom()
+	tally = Tally{Runs: len(t.Reruns), Hits: s.hits, Controls: len(t.Controls), Shared: s.shared + s.sharedAtFirst}
+	seen, _ := t.sides(t.Seen)
+	if seen.Failure == "" {
+		tally.Noise = t.explainedNoise()
+	}
+	proved := p.Limit == 0 || Reproduces(t.Class, tally.Hits, tally.Runs)
+	switch {
+	case p.Limit > 0 && t.HasControl && tally.Runs < roundSize && tally.Hits > 0 && p.Round == 1: // the controls depend on how steady it is
+		more.Reruns = roundSize - tally.Runs
+	case proved, tally.Runs >= p.Limit:
+	case tally.Runs == 0, tally.Hits > 0, t.Class == Broken, p.Round == 1:
+		more.Reruns = p.Round
+	}
+	switch {
+	case t.MustReturn && !proved && tally.Hits == 0:
+		tally.Ruling = Unconfirmed
+		return tally, more
+	case tally.Shared > 0:
+		tally.Ruling = Inherited
+		return tally, Request{}
+	case tally.Noise > 0:
+		tally.Ruling = Noise
+		return tally, Request{}
+	case t.HasControl && seen.Failure != "" && tally.Controls == 0: // an inherited failure then costs one run
+		more = Request{Controls: 1}
+	case t.HasControl && more.Reruns == 0 && tally.Controls < t.controlsNeeded(tally, p):
+		more.Controls = roundSize - tally.Controls%roundSize
+	}
+	switch tally.Ruling = Unconfirmed; {
+	case t.OfReference && tally.Controls > 0:
+		tally.Ruling = Fixed
+	case !t.OfReference && (t.Class == Fatal || proved && more == Request{}):
+		tally.Ruling = Confirmed
+	}
+	return tally, more
+}
+
+// controlsNeeded returns how often the other side is asked. What comes only now and then on one side may be as rare on the other. The layout
+// of a process decides whether a memory error shows, and a reference that varies needs more runs to show all that it may answer.
+func (t *Table) controlsNeeded(tally Tally, p Policy) int {
+	switch {
+	case t.OfReference:
+	case p.Thorough || tally.Hits < tally.Runs:
+		return maxControls
+	case t.Seen.Target.Failure.OfMemory() || noise.Varies(t.referenceAnswers(false)):
+		return 3 * roundSize
+	}
+	return roundSize
+}
+
+// explainedNoise returns [Tally].Noise for an authority, whose answers must explain the target's in every hit.
+func (t *Table) explainedNoise() int {
+	all, plain, hits := t.referenceAnswers(true), t.referenceAnswers(false), 0
+	for _, s := range t.all() {
+		if got := s.Target.Answer; s.Hit {
+			if hits++; !among(all, got) && (t.Exact || !noise.Explains(plain, got)) {
+				return 0
+			}
+		}
+	}
+	return min(hits, 1) * changes(all)
+}

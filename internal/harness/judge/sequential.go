@@ -1,0 +1,116 @@
+package judge
+
+import (
+	"fmt"
+	"math"
+)
+
+// Two builds get the same number of reruns, in rounds. After each round, Fisher's exact test asks whether the accused side shows a symptom
+// more often than the other. The first run is left out, because it was picked for its difference. TestErrorRates bounds both errors.
+const (
+	// levelAlone is the significance level for what the other side has never shown: six hits in six reruns, or nine in any number.
+	levelAlone = 0.002
+	// levelShared is that for what it shows too. A run has many such places, and most of them are noise.
+	levelShared = 0.0001
+
+	// A difference is given up if it has not returned in LoneReruns, or only once in manyReruns. A crash or a broken invariant gets
+	// manyReruns to return. Everything else is sampled until the test decides, up to maxReruns.
+	LoneReruns = 18
+	manyReruns = 60
+	maxReruns  = 300
+	// laterRound is the size of a round after the first ones.
+	laterRound = 6
+)
+
+// compareBuilds is [Rule] for two builds. The most serious symptom decides.
+func (t *Table) compareBuilds(p Policy) (tally Tally, more Request) {
+	runs, undecided := len(t.Reruns), false
+	for _, s := range t.symptoms() {
+		ruling, open := t.test(s)
+		undecided = undecided || open
+		if ruling.Outweighs(tally.Ruling) || ruling == tally.Ruling && s.hits > tally.Hits {
+			tally = Tally{Ruling: ruling, Rates: t.rates(s), Runs: runs, Hits: s.hits, Shared: s.shared + s.sharedAtFirst, Noise: s.noise}
+		}
+	}
+	switch {
+	case !undecided || tally.Ruling == Confirmed || runs >= p.Limit:
+	case runs == 0 && t.Examined:
+		more.Reruns = 1
+	case runs == 0:
+		more.Reruns = p.Round
+	case runs < roundSize:
+		more.Reruns = roundSize - runs
+	default:
+		more.Reruns = laterRound - runs%laterRound
+	}
+	return tally, more
+}
+
+// test rules on one symptom, and reports whether more samples could change that.
+func (t *Table) test(s symptom) (_ Ruling, open bool) {
+	runs, blame := len(t.Reruns), Confirmed
+	if t.OfReference {
+		blame = Fixed
+	}
+	if s.shared+s.sharedAtFirst+s.noise > 0 {
+		return t.testShared(s)
+	}
+	switch {
+	case fisher(s.hits, 0, s.of) <= levelAlone:
+		return blame, false
+	case s.of < roundSize: // a rerun may end before it gets there
+		return Unconfirmed, runs < LoneReruns
+	case t.OfReference && s.hits > 0: // no exit code depends on this
+		return Fixed, runs < LoneReruns
+	case t.OfReference:
+		return Rare, false
+	case t.Class != Difference:
+		return Unconfirmed, s.hits > 0 || runs < manyReruns
+	case s.hits == 0:
+		return Rare, runs < LoneReruns
+	case s.hits == 1:
+		return Rare, runs < manyReruns
+	}
+	return Unconfirmed, true
+}
+
+// testShared is [Table.test] for a symptom that the other side has too. It goes on only while the accused side is far ahead.
+func (t *Table) testShared(s symptom) (_ Ruling, open bool) {
+	excuse := Noise
+	if seen, _ := t.sides(t.Seen); seen.Failure != "" {
+		if excuse = Inherited; t.Examined || t.OfReference || s.corrupts {
+			return excuse, false
+		}
+	}
+	switch {
+	case len(t.Reruns) == 0:
+		return excuse, true
+	case t.MustReturn && excuse == Inherited && s.hits+s.shared == 0:
+		return Rare, false
+	case fisher(s.hits, s.shared, s.of) <= levelShared:
+		return Confirmed, false
+	}
+	always := s.hits == s.of && s.hits > 0
+	return excuse, always && 3*s.shared <= 2*s.hits || s.hits >= roundSize && s.hits > 3*s.shared
+}
+
+// fisher returns the chance that one of two equal sides, with n runs each, gets a or more of their a+b hits.
+func fisher(a, b, n int) (p float64) {
+	logFactorial := func(k int) float64 {
+		v, _ := math.Lgamma(float64(k + 1))
+		return v
+	}
+	logChoose := func(n, k int) float64 { return logFactorial(n) - logFactorial(k) - logFactorial(n-k) }
+	for k := a; k <= min(n, a+b); k++ {
+		p += math.Exp(logChoose(n, k) + logChoose(n, a+b-k) - logChoose(2*n, a+b))
+	}
+	return p
+}
+
+func (t *Table) rates(s symptom) string {
+	target, reference := s.hits+1, s.shared+s.sharedAtFirst
+	if t.OfReference {
+		target, reference = reference, target
+	}
+	return fmt.Sprintf("in %d of %d runs of the target, and %d of %[2]d of the reference", target, s.of+1, reference)
+}

@@ -1,0 +1,154 @@
+package judge
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
+)
+
+// symptom counts the runs that show one trait of an observation: the failure, a wrong field, or one value of a field that varies.
+type symptom struct {
+	// hits counts the further runs of the accused side that show it, and shared those of the other side. Each side had of such runs.
+	hits, shared, of int
+	// sharedAtFirst is 1 if the other side showed it in the first run too.
+	sharedAtFirst int
+	// noise is [Tally].Noise.
+	noise int
+	// corrupts is set if the input corrupts memory, so that the layout of each build decides how often that shows.
+	corrupts bool
+}
+
+// symptoms returns at least one.
+func (t *Table) symptoms() []symptom {
+	seen, other := t.sides(t.Seen)
+	if seen.Failure != "" || seen.Answer == nil || other.Answer == nil || slices.Equal(seen.Answer, other.Answer) {
+		return []symptom{t.failureSymptom()}
+	}
+	reached := slices.DeleteFunc(t.all(), func(s Sample) bool { return s.Reference.Answer == nil || s.Target.Answer == nil })
+	reference := t.referenceAnswers(false)
+	if wrong := t.wrongFields(reached, reference); wrong != nil {
+		return wrong
+	}
+	return frequentValues(reached, reference)
+}
+
+// failureSymptom counts the runs with the observed failure, or those with a hit if there is none.
+func (t *Table) failureSymptom() symptom {
+	seen, _ := t.sides(t.Seen)
+	s, latest := symptom{of: len(t.Reruns)}, seen.Step
+	for _, run := range t.Reruns {
+		if own, _ := t.sides(run); run.Hit || t.same(seen, own) {
+			s.hits, latest = s.hits+1, max(latest, own.Step)
+		}
+	}
+	// A new crash may look just like an old one that needs more input. One that does not return has no fixed place.
+	inTime := t.OfReference || s.of >= roundSize && s.hits == 0
+	for i, run := range t.all() {
+		_, other := t.sides(run)
+		corrupts := t.Fuzzed && t.corruptsBoth(seen.Failure, other.Failure, s.hits < s.of)
+		switch {
+		case !corrupts && !t.same(seen, other):
+			continue
+		case i == 0:
+			s.sharedAtFirst++
+		default:
+			s.shared++
+		}
+		inTime, s.corrupts = inTime || corrupts || other.Step <= latest, s.corrupts || corrupts
+	}
+	if !inTime {
+		s.shared, s.sharedAtFirst = 0, 0
+	}
+	return s
+}
+
+// same reports whether a side shows the observed failure. The input decides before the name, which changes with the code and the compiler.
+func (t *Table) same(seen, got Shown) bool {
+	byInput := t.Reduced && got.Step == seen.Step && slices.Equal(got.Answer, seen.Answer) && got.Failure.Crashed() && seen.Failure.Crashed()
+	return byInput || seen.Failure != "" && got.Failure == seen.Failure
+}
+
+// corruptsBoth reports whether two failures may come from the same corrupt memory. Unless the input is reduced, another part of it could
+// be what breaks the other side.
+func (t *Table) corruptsBoth(seen, other failure.Signature, irregular bool) bool {
+	return seen != "" && other != "" &&
+		(irregular && other.Resembles(seen) || other == seen && seen.OfMemory() || t.Reduced && other.MayCause(seen))
+}
+
+// wrongFields has a symptom for each place in which an answer of the target differs, apart from those in which the reference varies.
+func (t *Table) wrongFields(runs []Sample, reference [][]string) (out []symptom) {
+	hits, hide := map[string]int{}, noise.Learn(reference)
+	for _, run := range runs {
+		switch got := run.Target.Answer; {
+		case !run.Hit || among(reference, got):
+		case t.Exact:
+			hits["the answer"]++
+		default:
+			for _, place := range hide.Places(reference[0], got) {
+				hits[place]++
+			}
+		}
+	}
+	for _, n := range slices.Compact(slices.Sorted(maps.Values(hits))) {
+		out = append(out, symptom{hits: n - 1, of: len(runs) - 1})
+	}
+	return out
+}
+
+// frequentValues is for an answer that is within the reference's noise. The target may still be stuck at it. Its symptoms are that answer,
+// each of its lines that the reference does not always have, and the lack of each line that the reference mostly has.
+func frequentValues(runs []Sample, reference [][]string) (out []symptom) {
+	traits := func(answer []string) map[string]int {
+		set := map[string]int{"\n" + strings.Join(answer, "\n"): 1}
+		for _, line := range answer {
+			set[line] = 1
+		}
+		return set
+	}
+	ours, theirs, of := map[string]int{}, map[string]int{}, len(runs)-1
+	for _, run := range runs[1:] {
+		if !run.Hit { // the engine takes the answers for equal
+			run.Target = run.Reference
+		}
+		for trait := range traits(run.Target.Answer) {
+			ours[trait]++
+		}
+		for trait := range traits(run.Reference.Answer) {
+			theirs[trait]++
+		}
+	}
+	seen, first, varied := traits(runs[0].Target.Answer), traits(runs[0].Reference.Answer), max(1, changes(reference))
+	for _, trait := range slices.Sorted(maps.Keys(seen)) {
+		if theirs[trait]+first[trait] <= of {
+			out = append(out, symptom{hits: ours[trait], shared: theirs[trait], sharedAtFirst: first[trait], of: of, noise: varied})
+		}
+	}
+	for _, trait := range slices.Sorted(maps.Keys(theirs)) {
+		if seen[trait] == 0 && 2*(theirs[trait]+first[trait]) > of+1 {
+			out = append(out, symptom{hits: of - ours[trait], shared: of - theirs[trait], sharedAtFirst: 1 - first[trait], of: of, noise: varied})
+		}
+	}
+	return out
+}
+
+// referenceAnswers lists them, with those of shifted runs or without.
+func (t *Table) referenceAnswers(shifted bool) (answers [][]string) {
+	for _, s := range t.all() {
+		if s.Reference.Answer != nil && (shifted || !s.Shifted) {
+			answers = append(answers, s.Reference.Answer)
+		}
+	}
+	return answers
+}
+
+func among(answers [][]string, got []string) bool {
+	return got != nil && slices.ContainsFunc(answers, func(a []string) bool { return slices.Equal(a, got) })
+}
+
+// changes counts the answers that differ from the first.
+func changes(answers [][]string) int {
+	return len(slices.DeleteFunc(slices.Clone(answers), func(a []string) bool { return slices.Equal(a, answers[0]) }))
+}

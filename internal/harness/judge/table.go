@@ -1,0 +1,122 @@
+package judge
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Class says how much proof an observation needs.
+type Class string
+
+// The classes.
+const (
+	Difference Class = "difference" // an answer, a state or a timeout that timing could explain
+	Broken     Class = "broken"     // what no timing excuses, such as a broken invariant
+	Fatal      Class = "fatal"      // a crash, a hang or a sanitizer's report
+)
+
+// Shown is what one side showed in one run. It is zero if the side did not run, did not get to the answer, or did not fail.
+type Shown struct {
+	// Answer has the lines of an answer. With a failure, it says how far the side got within the step, if that is known.
+	Answer  []string          `json:"answer,omitzero"`
+	Failure failure.Signature `json:"failure,omitempty"`
+	// Step is where the failure came. Later steps have larger numbers.
+	Step int `json:"step,omitempty"`
+}
+
+// Sample is one run of an input.
+type Sample struct {
+	Reference Shown `json:"reference"`
+	Target    Shown `json:"target"`
+	// Hit is set if the engine's own comparison, with its masks and its baseline, finds the observation in this run.
+	Hit bool `json:"hit,omitempty"`
+	// Shifted is set if the reference was delayed or set up in another way. Its answer then excuses only the very same answer.
+	Shifted bool `json:"shifted,omitempty"`
+}
+
+// Observation is what an engine has seen: a failure of one side, or else different answers.
+type Observation struct {
+	// Place names the step, the field or the check, for the reader of a table.
+	Place string `json:"place"`
+	Class Class  `json:"class"`
+	// Seen is the run that showed it. If that has neither answers nor a failure, only [Sample].Hit is counted.
+	Seen Sample `json:"seen"`
+	// OfReference is set if the reference is the accused side.
+	OfReference bool `json:"of_reference,omitempty"`
+	// Exact is set if a mask says how far the answer may vary, so that no variation of the reference excuses more.
+	Exact bool `json:"exact,omitempty"`
+	// MustReturn is set if the other side does not matter unless the observation comes again, as with a timeout.
+	MustReturn bool `json:"must_return,omitempty"`
+	// Reduced is set if a step of the input is one thing that a server can crash on. Crashes at the same step are then the same failure.
+	Reduced bool `json:"reduced,omitempty"`
+	// Fuzzed is set if the input may corrupt memory, which shows in another way in each run and each build.
+	Fuzzed bool `json:"fuzzed,omitempty"`
+	// Examined is set if the failure has been ruled inherited on another input, and Elsewhere if the other side has had it on one.
+	Examined  bool `json:"examined,omitempty"`
+	Elsewhere bool `json:"elsewhere,omitempty"`
+}
+
+// Table is an observation with all its samples.
+type Table struct {
+	Observation
+	// Reruns are runs of both sides, and Controls of the side that is not accused. Only an input with HasControl gets the latter.
+	Reruns     []Sample `json:"reruns"`
+	Controls   []Sample `json:"controls,omitempty"`
+	HasControl bool     `json:"has_control,omitempty"`
+	// Closed is set if no more samples can be taken.
+	Closed bool `json:"closed,omitempty"`
+}
+
+func (t *Table) all() []Sample { return slices.Concat([]Sample{t.Seen}, t.Reruns, t.Controls) }
+
+// sides returns the accused side of a sample first.
+func (t *Table) sides(s Sample) (accused, other Shown) {
+	if t.OfReference {
+		return s.Reference, s.Target
+	}
+	return s.Target, s.Reference
+}
+
+// Trial is a table with its ruling. It is a line of samples.jsonl.
+type Trial struct {
+	Tally
+	Policy Policy `json:"policy"`
+	Table  Table  `json:"table"`
+}
+
+// Unasked reports whether the time ran out before the side that is not accused got the input again.
+func (t Trial) Unasked() bool {
+	return t.OutOfTime && t.Controls == 0 && (t.Runs == 0 || !t.Policy.TwoBuilds)
+}
+
+// OfOtherSide returns the first failure of that side, if it had any.
+func (t Trial) OfOtherSide() (first failure.Signature) {
+	for _, s := range t.Table.all() {
+		_, other := t.Table.sides(s)
+		first = cmp.Or(first, other.Failure)
+	}
+	return first
+}
+
+// maxSaved is the size of the largest table that is saved. Of a larger one, only the place and the counts are.
+const maxSaved = 1 << 20
+
+// Saved returns the trial as evidence. It is empty if nothing was run for it.
+func (t Trial) Saved() outcome.Trials {
+	if t.Runs+t.Controls == 0 {
+		return nil
+	}
+	failed := slices.ContainsFunc(t.Table.all(), func(s Sample) bool { return s.Reference.Failure != "" })
+	line, _ := json.Marshal(t) // it has only strings, numbers and flags
+	if len(line) > maxSaved {
+		line, _ = json.Marshal(struct {
+			Tally
+			Place string `json:"table_too_large"`
+		}{t.Tally, t.Table.Place})
+	}
+	return outcome.Trials{{JSON: line, ReferenceFailed: failed}}
+}

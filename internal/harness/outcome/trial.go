@@ -1,0 +1,21 @@
+package outcome
+
+// TrialsFile is the name under which the trials of a case or a finding are saved.
+const TrialsFile = "samples.jsonl"
+
+// Trials are the tables from which the judge has derived outcomes.
+type Trials []struct {
+	JSON []byte
+	// ReferenceFailed is set if the table names a failure of the reference, which may have to stay private.
+	ReferenceFailed bool
+}
+
+// Text returns a line for each trial. If public is set, it leaves out those in which the reference has failed.
+func (trials Trials) Text(public bool) (text []byte) {
+	for _, t := range trials {
+		if !public || !t.ReferenceFailed {
+			text = append(append(text, t.JSON...), '\n')
+		}
+	}
+	return text
+}
