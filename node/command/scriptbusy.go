@@ -11,6 +11,8 @@ type scriptWatch struct {
 	name     string // the script's SHA-1, or the function's name
 	function bool
 	since    int64 // when it began, by Gauges.Micros
+	// attended is the real time at which other clients were last served, in microseconds. It is zero until the script is slow.
+	attended int64
 	looks    int
 	slow     bool // it has exceeded busy-reply-threshold, so other clients are served meanwhile
 	killed   bool
@@ -39,7 +41,10 @@ func (r *scriptRun) Interrupted() (why string) {
 		e.env.Logf(cluster.LevelWarning, "Slow script detected: still in execution after %d milliseconds. You can try killing the script using the %s command. Script name is: %s.",
 			ms, w.killCommand(), w.name)
 	}
-	e.serveOthers(host.Attend)
+	e.serveOthers(func() {
+		host.Attend()
+		w.attended = e.clock.NowMicros
+	})
 	switch {
 	case e.shutdown.done:
 		e.propagation.Discard() // a partial script is not propagated

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/node/cluster"
@@ -8,10 +9,15 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/client"
 )
 
+// timeCmd answers with a time that stands still in a script, until that is slow (networking.c:processEventsWhileBlocked).
 func timeCmd(e *Engine, c *client.Conn) {
+	now := e.clock.NowMicros
+	if r := e.lua.running; r != nil {
+		now = cmp.Or(r.watch.attended, now)
+	}
 	c.Array(2)
-	c.Text(strconv.FormatInt(e.clock.NowMicros/1e6, 10))
-	c.Text(strconv.FormatInt(e.clock.NowMicros%1e6, 10))
+	c.Text(strconv.FormatInt(now/1e6, 10))
+	c.Text(strconv.FormatInt(now%1e6, 10))
 }
 
 // lolwut replies with the version only. Redis also draws random art.

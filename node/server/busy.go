@@ -1,5 +1,11 @@
 package server
 
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
 // Attend implements command.Attendant. It serves clients and the cluster bus during a long command, and postpones all other events until
 // the command ends. Mirrors networking.c:processEventsWhileBlocked.
 func (h *host) Attend() {
@@ -8,7 +14,13 @@ func (h *host) Attend() {
 	s.attendSockets()
 	for n := len(s.events); n > 0; n-- {
 		switch ev := (<-s.events).(type) {
-		case clientData, accepted, clientClosed, frames, busAccepted, dialed, linkLost:
+		case frames:
+			if slices.ContainsFunc(ev.list, startsFailover) {
+				s.postponed = append(s.postponed, ev)
+			} else {
+				s.handle(ev)
+			}
+		case clientData, accepted, clientClosed, busAccepted, dialed, linkLost:
 			s.handle(ev)
 		default:
 			s.postponed = append(s.postponed, ev)
@@ -44,4 +56,11 @@ func (s *server) attendSockets() {
 	s.readBuf = s.spareBuf
 	s.sockets.attend(s)
 	s.readBuf = outer
+}
+
+// startsFailover reports whether a frame is MFSTART. Its reply promises a final offset, which a running script may still raise. Redis
+// replies at once, and loses the script's writes.
+func startsFailover(frame []byte) bool {
+	v := bus.View(frame)
+	return v.Whole() && v.Type() == bus.TypeMFStart
 }

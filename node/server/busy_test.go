@@ -39,3 +39,15 @@ func TestBusyScriptPushes(t *testing.T) {
 	expectReply(t, over, "$4\r\ndone\r\n")
 	expectReply(t, popped, "*2\r\n$4\r\nlist\r\n$1\r\nx\r\n")
 }
+
+// TIME advances once a script is slow, and its keys still do not expire.
+func TestBusyScriptSeesTheTime(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), "--busy-reply-threshold", "1")
+	own(t, n)
+	c, r := n.dialClient()
+	const waits = `local function ms() local t = redis.call('TIME') return t[1] * 1000 + t[2] / 1000 end
+redis.call('SET', KEYS[1], 'v', 'PX', 5) local stop = ms() + 20 while ms() < stop do end return redis.call('PTTL', KEYS[1])`
+	c.Write(resp.AppendCommandStrings(nil, "EVAL", waits, "1", "k"))
+	expectReply(t, r, ":5\r\n")
+}

@@ -34,6 +34,7 @@ var detectors = map[string]detector{
 	"script-keeps-cross-slot-mark":    {cell: func(_, situation string) bool { return strings.HasPrefix(situation, "two-slots+script") }},
 	"subcommand-by-full-name":         {command: func(argv [][]byte) bool { return bytes.ContainsRune(argv[0], '|') }},
 	"pfmerge-without-sources":         {command: func(argv [][]byte) bool { return len(argv) == 2 && is(argv[0], "PFMERGE") }},
+	"store-twice":                     {command: storesTwice},
 	SortStaleErrno:                    {steps: sortsAfterRangeError, shows: lazyre.New(`^-ERR One or more scores can't be converted`)},
 	"syncslots-retry-without-node-id": {steps: retriesSync},
 	"client-kill-in-a-transaction":    {steps: queues(`CLIENT KILL|ACL (DELUSER|SETUSER)`, `SSUBSCRIBE`)},
@@ -277,4 +278,12 @@ func repliesInStream(steps []*scenario.Step) bool {
 		}
 	}
 	return false
+}
+
+// storesTwice reports whether SORT or GEORADIUS repeats the word that names its destination.
+func storesTwice(argv [][]byte) bool {
+	twice := func(word string) bool {
+		return len(slices.DeleteFunc(slices.Clone(argv), func(arg []byte) bool { return !is(arg, word) })) > 1
+	}
+	return is(argv[0], "SORT", "GEORADIUS", "GEORADIUSBYMEMBER") && (twice("STORE") || twice("STOREDIST"))
 }

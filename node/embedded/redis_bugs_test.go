@@ -1,0 +1,74 @@
+package embedded_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/slotdiff/slotdiff/node/embedded"
+)
+
+// The node does not copy these bugs of Redis, so no recorded case can hold them.
+
+func connect(t *testing.T, addr string) *redis.Client {
+	t.Helper()
+	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: time.Minute, MaxRetries: -1})
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func await(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	for look, end := time.Tick(5*time.Millisecond), time.After(time.Minute); !holds(); {
+		select {
+		case <-look:
+		case <-end:
+			t.Fatal("waited in vain until " + what)
+		}
+	}
+}
+
+func TestFailoverDuringAScriptLosesNoWrite(t *testing.T) {
+	t.Parallel()
+	ctx, addrs := t.Context(), embedded.Start(t, 1, 1, "busy-reply-threshold 1").Addrs()
+	master, replica := connect(t, addrs[0]), connect(t, addrs[1])
+	const script = `redis.call('SET', KEYS[1], 'v') local stop = redis.call('TIME')[1] + 2
+while redis.call('TIME')[1] + 0 < stop do end return 1`
+	done := make(chan error, 1)
+	go func() { done <- master.Eval(ctx, script, []string{"k"}).Err() }()
+	await(t, "the script is slow", func() bool { return len(done) > 0 || redis.HasErrorPrefix(master.Ping(ctx).Err(), "BUSY") })
+	if err := errors.Join(replica.ClusterFailover(ctx).Err(), <-done); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "the replica is a master", func() bool { return strings.Contains(replica.Info(ctx, "replication").Val(), "role:master") })
+	if got, err := replica.Get(ctx, "k").Result(); got != "v" {
+		t.Errorf("the new master has %q, %v", got, err)
+	}
+}
+
+func TestUncheckedDestinationIsNotWritten(t *testing.T) {
+	t.Parallel()
+	ctx, c := t.Context(), connect(t, embedded.Start(t, 1, 0).Addrs()[0])
+	if err := errors.Join(c.Do(ctx, "GEOADD", "{a}g", 13, 38, "p").Err(), c.RPush(ctx, "{BY}l", 1).Err()); err != nil {
+		t.Fatal(err)
+	}
+	for command, written := range map[string]bool{
+		"GEORADIUS {a}g 13 38 1 km STORE {a}x STORE k1":             false,
+		"GEORADIUSBYMEMBER {a}g p 1 km STOREDIST {a}x STOREDIST k2": false,
+		"SORT {BY}l STORE BY STORE k3":                              false,
+		"GEORADIUS {a}g 13 38 1 km STORE {a}x STOREDIST {a}y":       true,
+		"SORT {BY}l STORE x STORE {BY}y":                            true,
+	} {
+		var args []any
+		for word := range strings.FieldsSeq(command) {
+			args = append(args, word)
+		}
+		err := c.Do(ctx, args...).Err()
+		if exists, _ := c.Do(ctx, "EXISTS", args[len(args)-1]).Bool(); exists != written || (err == nil) != written {
+			t.Errorf("%s: %v; its last key exists: %t", command, err, exists)
+		}
+	}
+}
