@@ -21,6 +21,9 @@ func TestHelp(t *testing.T) {
 			return // cobra's own
 		}
 		t.Run(cmd.CommandPath(), func(t *testing.T) {
+			if first, _, _ := strings.Cut(cmd.Long, "\n\n"); grouped(cmd) != nil && first != "" && !strings.HasSuffix(first, ".") {
+				t.Errorf("the brief help ends within a sentence: %s", first)
+			}
 			var out bytes.Buffer
 			cmd.SetOut(&out)
 			if err := cmd.Help(); err != nil {

@@ -32,7 +32,9 @@ func replayCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replay CASE|DIR|INPUT [NAME]",
 		Short: "Replay a case, a finding or crashing inputs",
-		Long: `Runs one case, which is given as:
+		Long: `Runs one case again: by its name, from a file, or from the directory of a run or a finding.
+
+The arguments are one of:
 
   CASE          its name, or a .case file
   DIR           a finding's folder, or a run with one failure
