@@ -137,3 +137,15 @@ func TestBuildsTakeTurns(t *testing.T) {
 		t.Errorf("%+v", got.Tally)
 	}
 }
+
+// The cells of a row are separate inputs, unless one of the crashes is a memory error. A new crash in such a row is missed.
+func TestCrashesInOneRow(t *testing.T) {
+	for old, want := range map[failure.Signature]judge.Ruling{there: judge.Confirmed, segv: judge.Inherited} {
+		run := failures(old, here)
+		run.Reference.Answer, run.Target.Answer = []string{"A7 closed"}, []string{"A3 closed"}
+		got := fill(judge.Observation{Class: judge.Fatal, Reduced: true, Seen: run}, twoBuilds, func(int) judge.Sample { return run })
+		if got.Ruling != want {
+			t.Errorf("%s: %+v, want %s", old, got.Tally, want)
+		}
+	}
+}

@@ -67,8 +67,12 @@ func (t *Table) failureSymptom() symptom {
 
 // same reports whether a side shows the observed failure. The input decides before the name, which changes with the code and the compiler.
 func (t *Table) same(seen, got Shown) bool {
-	byInput := t.Reduced && got.Step == seen.Step && slices.Equal(got.Answer, seen.Answer) && got.Failure.Crashed() && seen.Failure.Crashed()
-	return byInput || seen.Failure != "" && got.Failure == seen.Failure
+	if got.Failure == seen.Failure {
+		return seen.Failure != ""
+	}
+	// Chance decides how far a server gets within a step that reads memory which is not its own.
+	return t.Reduced && got.Step == seen.Step && got.Failure.Crashed() && seen.Failure.Crashed() &&
+		(slices.Equal(got.Answer, seen.Answer) || got.Failure.OfMemory() || seen.Failure.OfMemory())
 }
 
 // corruptsBoth reports whether two failures may come from the same corrupt memory. Unless the input is reduced, another part of it could
