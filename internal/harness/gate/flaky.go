@@ -18,7 +18,7 @@ func (g *Gate) Decisive(r *verdict.Result) *verdict.Result {
 }
 
 // unstableNote counts the cases in which the target was unstable. It is empty if there are none.
-func unstableNote(out Outcome) string {
+func (g *Gate) unstableNote(out Outcome) string {
 	changed := 0
 	for _, r := range out.Results {
 		if r.Counts().Has(outcome.Unconfirmed) {
@@ -27,6 +27,9 @@ func unstableNote(out Outcome) string {
 	}
 	if changed == 0 {
 		return ""
+	}
+	if g.opts.New {
+		return "inconclusive: in " + countCases(changed) + " only the target went wrong, but too rarely to tell the builds apart"
 	}
 	return "inconclusive: in " + countCases(changed) + " the target was wrong or slow once, and right when retried"
 }

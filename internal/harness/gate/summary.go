@@ -78,7 +78,7 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 	}
 	for _, note := range []string{
 		knownFaultsNote(s.reference(), s.bugsSkippedFor(out.Results)), ownFaultsNote(s.Target.Identity(), out.Results),
-		closestNote(out.Results), s.notRetried(out.Results), s.noSnapshotsNote(), newCasesNote(out.Results), unstableNote(out),
+		closestNote(out.Results), s.notRetried(out.Results), s.noSnapshotsNote(), newCasesNote(out.Results), s.unstableNote(out),
 	} {
 		if note != "" {
 			notes = append(notes, note)

@@ -15,7 +15,7 @@ const (
 
 	// A difference is given up if it has not returned in LoneReruns, or only once in manyReruns. A crash or a broken invariant gets
 	// manyReruns to return. Everything else is sampled until the test decides, up to maxReruns.
-	LoneReruns = 18
+	LoneReruns = 24
 	manyReruns = 60
 	maxReruns  = 300
 	// laterRound is the size of a round after the first ones.

@@ -46,7 +46,7 @@ func TestAnswersOfTwoBuilds(t *testing.T) {
 	}{
 		{"always", ":1", ":2", judge.Confirmed, 6},
 		{"one in five", ":1", ":2 :1 :1 :1 :1", judge.Confirmed, 48},
-		{"once", ":1", ":2; :1", judge.Rare, 18},
+		{"once", ":1", ":2; :1", judge.Rare, 24},
 		{"twice", ":1", ":2 :2; :1", judge.Rare, 60},
 		{"three times", ":1", ":2 :2 :2; :1", judge.Unconfirmed, 300},
 		{"the reference once", ":2; :1", ":1", judge.Noise, 3},
@@ -60,7 +60,7 @@ func TestAnswersOfTwoBuilds(t *testing.T) {
 		{"a race beside noise", "$,a:#,ok", "$,a:#,bad $,a:#,ok $,a:#,ok", judge.Confirmed, 24},
 		{"one that only a rerun shows", "$,a:#,ok", "$,a:#,ok $,a:#,ok $,a:#,bad", judge.Confirmed, 30},
 		{"another type beside noise", ":#", "-ERR", judge.Confirmed, 6},
-		{"no rerun gets there", ":1; none", ":2; none", judge.Unconfirmed, 18},
+		{"no rerun gets there", ":1; none", ":2; none", judge.Unconfirmed, 24},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
 			run := func(n int) judge.Sample {
@@ -90,7 +90,7 @@ func TestFailuresOfTwoBuilds(t *testing.T) {
 		{"always", "-", "f1", about{}, judge.Confirmed, [3]int{7, 0, 7}},
 		{"one in five", "-", "f1 - - - -", about{}, judge.Confirmed, [3]int{10, 0, 49}},
 		{"once", "-", "f1; -", about{}, judge.Unconfirmed, [3]int{1, 0, 61}},
-		{"once, and elsewhere on the reference", "-", "f1; -", about{Elsewhere: true}, judge.Inherited, [3]int{1, 0, 19}},
+		{"once, and elsewhere on the reference", "-", "f1; -", about{Elsewhere: true}, judge.Inherited, [3]int{1, 0, 25}},
 		{"often, and elsewhere on the reference", "-", "f1 - - - -", about{Elsewhere: true}, judge.Confirmed, [3]int{10, 0, 49}},
 		{"both", "f1", "f1", about{}, judge.Inherited, [3]int{4, 4, 4}},
 		{"from a fifth to always", "f1 - - - -", "f1", about{}, judge.Confirmed, [3]int{13, 3, 13}},

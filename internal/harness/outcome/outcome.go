@@ -139,7 +139,7 @@ var rules = []Rule{
 	{Outcome: Outlier, Kind: KindExcused, Meaning: "A measurement was much worse than the reference's once, and in no rerun."},
 	{
 		Outcome: Rare, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
-		Meaning: "With --new, the target was wrong or slow once in 19 runs or twice in 61, which does not tell the builds apart. A run may have five, and a campaign two.",
+		Meaning: "With --new, the target was wrong or slow once in 25 runs or twice in 61, which does not tell the builds apart. A run may have five, and a campaign two.",
 	},
 
 	{
