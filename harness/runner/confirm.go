@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
@@ -10,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
@@ -31,6 +33,7 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 		return
 	}
 	if cfg.OnlyNew {
+		trial.Parallel = cfg.copies(c)
 		trial.Pair = &judge.Pair{
 			Settle:  compare.Settle,
 			Without: func(steps []*verdict.Step) *judge.Case { return cfg.without(c, steps) },
@@ -64,7 +67,7 @@ func (r *run) snapshotTrial() *judge.Case {
 	both := alone
 	both.Target, both.Probed, both.Lie = r.cfg.Target, r.cfg.Probed, r.cfg.Lie
 	trial := &judge.Case{
-		Retries: sampleRuns, Parallel: r.cfg.copies(),
+		Retries: sampleRuns, Parallel: r.cfg.copies(c),
 		Rerun:     func(ctx context.Context) *verdict.Result { return Run(ctx, c, both) },
 		Reference: func(ctx context.Context) *verdict.Result { return Run(ctx, c, alone) },
 	}
@@ -74,14 +77,22 @@ func (r *run) snapshotTrial() *judge.Case {
 	return trial
 }
 
-// copies returns how many reruns of a case may go on at once. Servers that slotdiff does not start are there only once.
-func (cfg Config) copies() int {
+// copies returns how many reruns of a case may go on at once. Servers that slotdiff does not start are there only once. Two
+// builds may need dozens of reruns, and apart from the sheets, cases mostly wait.
+func (cfg Config) copies(c *scenario.Case) int {
 	for _, d := range []oracle.Driver{cfg.Oracle, cfg.Target} {
 		if _, limited := d.(oracle.Limited); limited {
 			return 1
 		}
 	}
-	return sampleRuns
+	const plentyOfFiles, longWait = 1 << 14, 20 * time.Second
+	switch {
+	case !cfg.OnlyNew || matrix.IsSheet(c) || resources.Files() < plentyOfFiles:
+		return sampleRuns
+	case suite.Waits(c) >= longWait:
+		return judge.LoneReruns
+	}
+	return 2 * sampleRuns
 }
 
 // adoptFailure puts a failure of the target into the result, if a rerun for a fact or a field has had one, and reports whether it did.

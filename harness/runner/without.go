@@ -62,7 +62,7 @@ func Decide(ctx context.Context, c *scenario.Case, cfg Config, confirmed func(ke
 		compare.Settle(first)
 	}
 	trial := cfg.repetition(c)
-	trial.Retries, trial.Parallel, trial.Confirmed = sampleRuns, sampleRuns, confirmed
+	trial.Retries, trial.Confirmed = sampleRuns, confirmed
 	return trial.Decide(ctx, first)
 }
 

@@ -50,7 +50,7 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 	}
 	text, _, _ := strings.Cut(o.step.Text, "\n")
 	q.Place, q.Seen = cmp.Or(q.Place, fmt.Sprintf("line %d: %s", o.step.Line, safetext.Cut(text, 200))), read(o.run)
-	in, rerun := Input{Parallel: c.Parallel, Settled: q.settled}, c.reruns.series(c.rerun, o.run)
+	in, rerun := Input{Parallel: c.Parallel, Slow: c.Parallel > laterRound, Settled: q.settled}, c.reruns.series(c.rerun, o.run)
 	alone, runs := c.Reference, &c.references
 	if q.control == verdict.Target {
 		alone, runs = c.Target, &c.targets

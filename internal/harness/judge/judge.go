@@ -19,6 +19,8 @@ type Input struct {
 	Control func(ctx context.Context, n int, unstable bool) Sample
 	// Parallel is how many runs may go on at once.
 	Parallel int
+	// Slow is set if a run spends a long time waiting. Each round of two builds but the first then has at least Parallel runs.
+	Slow bool
 	// Settled, if not nil, reports whether another trial has made further runs needless.
 	Settled func() bool
 }
@@ -31,6 +33,9 @@ func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 		tally, more := Rule(table, p)
 		if more == (Request{}) {
 			return Trial{Tally: tally, Policy: p, Table: table}
+		}
+		if in.Slow && p.TwoBuilds && tally.Runs > 0 {
+			more.Reruns = max(more.Reruns, in.Parallel)
 		}
 		table.Reruns = append(table.Reruns, Repeat(ctx, more.Reruns, in.Parallel, func(i int) Sample {
 			return in.Rerun(context.WithValue(ctx, targetFirst{}, p.TwoBuilds && (tally.Runs+i)%2 == 0))

@@ -149,3 +149,16 @@ func TestCrashesInOneRow(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowInputNeedsTwoRounds(t *testing.T) {
+	looks := 0
+	in := judge.Input{Parallel: judge.LoneReruns, Slow: true, Rerun: func(context.Context) judge.Sample { return wrongAnswer(nil, false, false) }}
+	in.Settled = func() bool {
+		looks++
+		return false
+	}
+	got := judge.Try(t.Context(), in, judge.Observation{Class: judge.Difference, Seen: wrongAnswer(nil, false, true)}, twoBuilds)
+	if rounds := looks - 1; got.Ruling != judge.Rare || rounds != 2 {
+		t.Errorf("%+v after %d rounds", got.Tally, rounds)
+	}
+}
