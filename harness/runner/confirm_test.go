@@ -168,7 +168,7 @@ func TestInheritedCrashIsExaminedOnce(t *testing.T) {
 func TestFrozenServerHasHung(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	for later, hangs := range map[string]bool{"DBSIZE": true, "CLIENT PAUSE 1": false} {
+	for later, hangs := range map[string]bool{"DBSIZE": true, "CLIENT PAUSE 1 WRITE": true, "CLIENT PAUSE 1": false} {
 		t.Run(later, func(t *testing.T) {
 			t.Parallel()
 			c := casetest.Parse(t, "x.case", "probe: end\n\nnode a\n----\nok\n\na GET x\n----\n$-1\n\na "+later+"\n----\n")

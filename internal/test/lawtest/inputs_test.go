@@ -2,6 +2,7 @@ package lawtest
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -260,5 +261,16 @@ func TestLostReplyIsNotLate(t *testing.T) {
 	r := openWith(t, gate.Options{}, gate.Recorded, build{}.spec(t, "B")).run(t, c)
 	if code := r.ExitCode(outcome.Policy{}); r.Has(outcome.Late) || code != outcome.ExitDifferent && code != outcome.ExitInconclusive {
 		t.Errorf("exit %d without --new; with it, %s", code, r)
+	}
+}
+
+// A node that the other build replaces keeps the same files on both sides.
+func TestOtherBuildTakesOverAlike(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	steps := []string{"node a", "node b make=oracle", "a DEBUG POPULATE 1", "a SAVE", "restart a make=other", "a DBSIZE", ""}
+	r := open(t, build{}, build{}).run(t, casetest.Parse(t, "x.case", strings.Join(steps, "\n----\n\n")))
+	if r.exit() != outcome.ExitOK || r.Steps[outcome.Equal] != 6 {
+		t.Error(r)
 	}
 }

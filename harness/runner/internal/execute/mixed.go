@@ -12,7 +12,7 @@ func (s *side) replace(ctx context.Context, n *node) error {
 	if n.driver == s.driver {
 		next = s.oracle
 	}
-	if next == n.driver {
+	if next == n.driver && !s.pair { // two builds must keep the same files
 		return n.live.Restart(ctx)
 	}
 	if err := n.live.Kill(); err != nil {

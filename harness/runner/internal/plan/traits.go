@@ -102,7 +102,7 @@ func (t *Traits) Redials() bool {
 func (t *Traits) Stalls() bool {
 	silentPeer := slices.ContainsFunc(t.steps, verb.Has[*verb.Listen]) || slices.ContainsFunc(t.steps, verb.Has[*verb.Pause])
 	return slices.ContainsFunc(t.steps, func(st *verb.Reading) bool {
-		return mentions(st, "PAUSE", "SLEEP") || silentPeer && mentions(st, "MIGRATE")
+		return mentions(st, "PAUSE") && !mentions(st, "WRITE") || mentions(st, "SLEEP") || silentPeer && mentions(st, "MIGRATE")
 	})
 }
 
