@@ -48,7 +48,8 @@ type Case struct {
 type Pair struct {
 	// Without returns the means to run the case without the input of some steps, or nil if that would not get any further.
 	Without func(steps []*verdict.Step) *Case
-	// Cells splits an answer to the step on a line into its cells. It returns nil unless the step is a row of a matrix.
+	// Cells splits an answer to the step on a line into its cells. It is nil unless the case is a sheet, and returns nil unless
+	// the step is a row.
 	Cells func(line int, answer []string) [][]string
 	// Learn returns the mask for the reference's answers to the step on a line, and Hide applies it to that step of a result.
 	Learn func(line int, answers [][]string) noise.Mask

@@ -111,11 +111,15 @@ func (c *Case) tryAnswer(ctx context.Context, o observation, shows func(*verdict
 }
 
 // aboutAnswer returns the question about a step's answer, without its reader. It takes as many reruns to excuse one as to blame it, because
-// the fields beside the noise are compared in those runs only.
+// the fields beside the noise are compared in those runs only. A sheet costs too much for that.
 func (c *Case) aboutAnswer(o observation) question {
 	about := Observation{Class: c.answerClass(), MustReturn: c.onlyLate(o.step)}
 	about.Exact = c.Pair != nil && c.Retries == 0 // the learned mask then decides, in hideNoise
-	return question{Observation: about, policy: c.policy(laterRound), control: verdict.Oracle}
+	least := laterRound
+	if c.Pair != nil && c.Pair.Cells != nil {
+		least = roundSize
+	}
+	return question{Observation: about, policy: c.policy(least), control: verdict.Oracle}
 }
 
 // answerClass returns that of a different answer. Against an authority, a case's answer only has to come again.

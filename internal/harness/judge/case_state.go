@@ -85,16 +85,21 @@ func (c *Case) tryEnd(ctx context.Context, o observation, shows func(*verdict.Re
 // Fields rules on the filtered fields in which two builds differ in a result, and notes in known what has changed and what varies. The slower
 // build is always caught in a state that both only pass through, so a change must also show in late, which pauses before it looks.
 func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fields, late *Case) {
+	varies := map[noise.Difference]bool{} // without their lines
 	for _, d := range known.Differences(res) {
+		anywhere := d
+		anywhere.Line = 0
 		o := observation{run: res, step: stepAt(res, d.Line)}
 		q := question{Observation: Observation{Place: d.String(), Class: Difference}, policy: PolicyFor(true, 1)}
-		q.settled = func() bool { return known.Settled(d) }
+		q.settled = func() bool { return varies[anywhere] || known.Settled(d) }
 		q.read = func(r *verdict.Result) (s Sample) {
 			s.Reference.Answer, s.Target.Answer = d.In(r)
 			s.Hit = !slices.Equal(s.Reference.Answer, s.Target.Answer)
 			return s
 		}
-		if c.keep(c.try(ctx, o, q)).Ruling == Confirmed && c.keep(late.try(ctx, o, q)).Ruling == Confirmed {
+		if ruling := c.keep(c.try(ctx, o, q)).Ruling; ruling == Noise {
+			varies[anywhere] = true
+		} else if ruling == Confirmed && c.keep(late.try(ctx, o, q)).Ruling == Confirmed {
 			known.Change(d)
 		}
 	}

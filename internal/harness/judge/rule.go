@@ -25,7 +25,7 @@ func (r Ruling) Outweighs(other Ruling) bool {
 	return slices.Index(rising, r) > slices.Index(rising, other)
 }
 
-// Policy says how much is sampled, and what counts as proof.
+// Policy says how much is sampled, and what counts as proof. An authority is a reference that is right by definition.
 type Policy struct {
 	// TwoBuilds selects the sequential test. Otherwise the reference is the authority, and the target is only retried.
 	TwoBuilds bool `json:"two_builds,omitempty"`
@@ -37,9 +37,11 @@ type Policy struct {
 }
 
 const (
+	// roundSize is how many runs a round usually has.
 	roundSize = 3
-	// Against an authority, a difference must come in every rerun, or in OftenEnough of them. The reference gets up to maxControls runs.
+	// OftenEnough is in how many reruns a difference from an authority must come, unless it comes in all.
 	OftenEnough = 5
+	// maxControls is how often an authority runs alone at most.
 	maxControls = 21
 )
 
