@@ -1,6 +1,7 @@
 package embedded_test
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -22,10 +23,12 @@ func connect(t *testing.T, addr string) *redis.Client {
 
 func await(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for look, end := time.Tick(5*time.Millisecond), time.After(time.Minute); !holds(); {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for look := time.Tick(5 * time.Millisecond); !holds(); {
 		select {
 		case <-look:
-		case <-end:
+		case <-ctx.Done():
 			t.Fatal("waited in vain until " + what)
 		}
 	}
