@@ -104,9 +104,9 @@ func TestKeptCasesAreMutated(t *testing.T) {
 	}
 }
 
-// Mutants that change only plain commands share their servers.
+// Mutants that change only plain commands share their servers. The test is not parallel: the fake servers run in this process, where the
+// tests that only compute can starve a chain until its deadline.
 func TestChainsShareServers(t *testing.T) {
-	t.Parallel()
 	var starts atomic.Int32
 	target := fuzztest.BeforeStart(faketest.New(nil), func(context.Context, int) { starts.Add(1) })
 	stats, _, err := engine(t, gets, 24, campaign.Env{Oracle: faketest.New(nil), Target: target}).Episode(t.Context(), 1)
