@@ -69,7 +69,7 @@ const (
 	// StrictFormat is the first in which a fact, a directive or a reply that only the target lacks is a difference.
 	StrictFormat = 3
 	// LatestFormat is that of this release.
-	LatestFormat = 4
+	LatestFormat = 5
 )
 
 const formatWord = "format"

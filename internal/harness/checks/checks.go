@@ -3,7 +3,7 @@
 package checks
 
 // Set holds checks.
-type Set uint8
+type Set uint16
 
 // These are the checks that came after the first baselines.
 const (
@@ -19,6 +19,14 @@ const (
 	FuzzFacts
 	// Fields compares what the steps of two builds filter out of their replies.
 	Fields
+	// Counts compares what a case adds to the counters of two builds.
+	Counts
+	// Leaks ends the servers of a sanitizer build cleanly, so that they report their leaks.
+	Leaks
+	// Inputs gives two builds the TLS cases, the default of every directive and every value of a choice.
+	Inputs
+	// Swarm is the swarm phase of a complete run of two builds.
+	Swarm
 )
 
 // added has the checks that came with each format. Files without a format line are of format 1, or older.
@@ -27,6 +35,7 @@ var added = []Set{
 	2: Snapshots,
 	3: NativeConf | Strict | FuzzFacts,
 	4: Fields,
+	5: Counts | Leaks | Inputs | Swarm,
 }
 
 // After returns the checks that came after a format.
