@@ -86,6 +86,9 @@ func (n *Node) handleReplicaFailover() {
 			n.logf(LevelNotice, "configEpoch set to %d after successful failover", v.epoch)
 		}
 		n.replaceMaster()
+		// Redis keeps the votes. If it is soon a replica again, they win its next failover under the old epoch, and the writes that it
+		// then acknowledges are lost (votes-are-used-again).
+		*v = election{}
 	default:
 		n.logCannotFailover(cannotWaitingVotes)
 	}

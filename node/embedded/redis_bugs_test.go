@@ -75,3 +75,32 @@ func TestUncheckedDestinationIsNotWritten(t *testing.T) {
 		}
 	}
 }
+
+func TestSortIsLoadedWhateverTheDefaultUserMayRead(t *testing.T) {
+	t.Parallel()
+	ctx, c := t.Context(), connect(t, embedded.Start(t, 1, 0, "appendonly yes", "enable-debug-command yes").Addrs()[0])
+	for _, command := range [][]any{
+		{"RPUSH", "{s}l", 1}, {"SORT", "{s}l", "GET", "{s}*", "STORE", "{s}d"}, {"ACL", "SETUSER", "default", "resetkeys", "~{s}d"}, {"DEBUG", "LOADAOF"},
+	} {
+		if err := c.Do(ctx, command...).Err(); err != nil {
+			t.Fatal(command, err)
+		}
+	}
+	if n, err := c.Exists(ctx, "{s}d").Result(); n != 1 {
+		t.Errorf("the result of SORT is lost: %v", err)
+	}
+}
+
+func TestEachFailoverAsksForNewVotes(t *testing.T) {
+	t.Parallel()
+	ctx, addrs := t.Context(), embedded.Start(t, 1, 1).Addrs()
+	nodes := []*redis.Client{connect(t, addrs[1]), connect(t, addrs[0])}
+	for i, epoch := range []string{"2", "3", "4"} {
+		replica, master := nodes[i%2], nodes[1-i%2]
+		await(t, "the master knows its replica", func() bool {
+			return strings.Contains(replica.Info(ctx, "replication").Val(), "link_status:up") && strings.Contains(master.ClusterNodes(ctx).Val(), "slave")
+		})
+		await(t, "the failover is accepted", func() bool { return replica.ClusterFailover(ctx).Err() == nil })
+		await(t, "epoch "+epoch+" begins", func() bool { return strings.Contains(replica.ClusterInfo(ctx).Val(), "current_epoch:"+epoch) })
+	}
+}

@@ -143,7 +143,7 @@ func (ks *Keyspace) patternAllowed(c *client.Conn, option string, pattern []byte
 		c.Err("ERR " + option + " option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.")
 		return false
 	}
-	if !c.User.ReadsAll(c.Cmd, c.Argv) {
+	if !c.MustObey() && !c.User.ReadsAll(c.Cmd, c.Argv) { // Redis checks its append-only file too, and loses the result
 		c.Err("ERR " + option + " option of SORT denied due to insufficient ACL permissions.")
 		return false
 	}
