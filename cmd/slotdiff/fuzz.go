@@ -18,8 +18,9 @@ import (
 var (
 	fuzzers = map[string]func() *cobra.Command{
 		"commands": fuzzCommandsCommand, "bus": fuzzBusCommand, "cases": fuzzCasesCommand, "sweep": fuzzSweepCommand, "cluster": fuzzClusterCommand,
+		"swarm": fuzzSwarmCommand,
 	}
-	fuzzerOrder = []string{"bus", "cluster", "sweep", "cases", "commands"}
+	fuzzerOrder = []string{"swarm", "bus", "cluster", "sweep", "cases", "commands"}
 )
 
 // combinedDuration applies to slotdiff fuzz without --max-time or --execs.
@@ -52,7 +53,7 @@ See docs/reference/fuzzing.md.`,
 	fl.Lookup("max-time").Usage = "stop after this time (5m if --execs is not given either)"
 	fl.Lookup("execs").Usage = "stop each fuzzer after this many episodes"
 	addGroup(cmd, "Test a server",
-		fuzzCommandsCommand(), fuzzCasesCommand(), fuzzSweepCommand(), fuzzBusCommand(), fuzzGarbageCommand(), fuzzClusterCommand())
+		fuzzSwarmCommand(), fuzzCommandsCommand(), fuzzCasesCommand(), fuzzSweepCommand(), fuzzBusCommand(), fuzzGarbageCommand(), fuzzClusterCommand())
 	addGroup(cmd, "Keep inputs", fuzzCorpusCommand())
 	addGroup(cmd, "Test the bundled node", fuzzScheduleCommand(), fuzzLeaksCommand())
 	return cmd

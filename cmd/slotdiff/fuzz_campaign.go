@@ -55,6 +55,8 @@ type campaignUse struct {
 	hook bool
 	// targetOnly is set for an engine that needs no oracle.
 	targetOnly bool
+	// selfChecking is set for an engine that can do without an oracle, and that reports every crash of its servers itself.
+	selfChecking bool
 	// inProcess, if not nil, reports whether the engine tests the bundled node inside this process, and needs no server. Unless targetOnly
 	// is set it always does, and the command has no flags for servers.
 	inProcess func() bool
@@ -167,6 +169,7 @@ func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 		fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 		fl.BoolVar(&f.control, "control", false, "use a second instance of the reference as the target, which must find nothing")
 		f.gate.newFlag(fl)
+		fl.BoolVar(&f.gate.FailFlaky, "fail-flaky", false, "exit with 1 also for a fault of the target that did not come again")
 		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
 		hide(fl, "learn") // it is for maintainers; users have --update-baseline
 	}
@@ -251,11 +254,14 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 		defer func() { err = errors.Join(err, sides.Close()) }()
 		if target, header = sides.Target.Identity(), sides.Details(); use.targetOnly {
 			header = "target " + target.String()
-		} else if sides.Oracle == nil {
+		} else if sides.Oracle == nil && (!use.selfChecking || f.gate.New) {
 			return nil, fmt.Errorf("fuzz %s: needs a live reference. %s", use.name, strings.Join(sides.Why, "\n"))
 		}
 		if env, seeds, err = f.env(ctx, sides, rules); err != nil {
 			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
+		}
+		if use.selfChecking {
+			env.Oracle, env.Target = sides.Oracle, sides.Target
 		}
 	}
 	if f.inTurn && use.unsuited != nil {
@@ -415,7 +421,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 
 func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 	opts := campaign.Options{
-		Seed: f.seed, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding,
+		Seed: f.seed, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding, FailFlaky: f.gate.FailFlaky,
 		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json", NoSummary: f.inTurn,
 		Triage: triage.Options{
 			Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), Baseline: env.Baseline, Quirks: env.Quirks,

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -85,8 +87,13 @@ func (c *clusterFuzz) flags(fl *pflag.FlagSet) {
 	fl.Lookup("max-time").Usage = "stop after this time (2m if --execs is not given either)"
 	fl.IntVar(&c.opts.Workers, "parallel", 0, "episodes to run at once (default: by the processors and the size of the clusters)")
 	hide(fl, "corpus", "workers") // --workers is the former name of --parallel here
+	reduceFor(fl, clusterReduceBudget)
+}
+
+// reduceFor changes the default of --max-reduce-time.
+func reduceFor(fl *pflag.FlagSet, d time.Duration) {
 	budget := fl.Lookup("max-reduce-time")
-	budget.DefValue = clusterReduceBudget.String()
+	budget.DefValue = d.String()
 	if err := budget.Value.Set(budget.DefValue); err != nil {
 		panic(err) // it is a duration
 	}
@@ -172,16 +179,20 @@ func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
 	}
 }
 
-// replayCluster runs fuzz cluster --replay if the arguments of replay name a schedule or a finding that has one. The user's flags override
-// the recorded ones.
-func replayCluster(from *cobra.Command, args []string) (done bool, err error) {
+// replayLive runs fuzz cluster or fuzz swarm with --replay, if the arguments of replay name a schedule, a trace, or a finding that has one.
+// The user's flags override the recorded ones.
+func replayLive(from *cobra.Command, args []string) (done bool, err error) {
+	fuzzerOf := map[string]func() *cobra.Command{".schedule": fuzzClusterCommand, trace.Ext: fuzzSwarmCommand}
 	file, flags := args[0], []replay.Flag(nil)
-	if len(args) > 1 || !strings.HasSuffix(file, ".schedule") {
+	if len(args) > 1 || fuzzerOf[filepath.Ext(file)] == nil {
 		if !replay.IsEvidence(file) {
 			return false, nil
 		}
 		record, _ := replay.Find(file, strings.Join(args[1:], "")) // replay reports the error
 		if file, flags, done = record.Schedule(); !done {
+			file, flags, done = record.Trace()
+		}
+		if !done {
 			return false, nil
 		}
 	}
@@ -196,7 +207,7 @@ func replayCluster(from *cobra.Command, args []string) (done bool, err error) {
 	for _, f := range flags {
 		words = append(words, "--"+f.Name+"="+f.Value)
 	}
-	return true, replayWith(fuzzClusterCommand(), from, words)
+	return true, replayWith(fuzzerOf[filepath.Ext(file)](), from, words)
 }
 
 // replayWith runs a fuzzer on words and the flags of the command replay. If only is not empty, other flags do not concern the fuzzer.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -10,11 +9,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func fuzzCommandsCommand() *cobra.Command {
@@ -32,10 +26,7 @@ notifications, as far as the target accepts them with CONFIG SET.
 
 The two peers are scripted. For a target without Redis's bus they are real
 nodes, joined by CLUSTER commands or by --topology-hook. A target that allows
-neither is fuzzed as one node that owns every slot.
-
-With --new, some episodes draw their commands and directives from both builds'
-tables, and send them to nodes that replicate or migrate slots.`,
+neither is fuzzed as one node that owns every slot.`,
 		example:  "slotdiff fuzz commands --seed 1 --max-time 60s",
 		features: commands.Features,
 		parallel: "episodes to run at once, each on servers of its own (default 1)",
@@ -49,30 +40,12 @@ tables, and send them to nodes that replicate or migrate slots.`,
 			f.IntVar(&opts.Large, "large", commands.DefaultLarge, "use sizes around 2^16 and 2^20 in one of `N` episodes (0: never)")
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},
-		engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
 			opts.Oracle, opts.Target, opts.Corpus = env.Oracle, env.Target, env.Corpus
 			opts.Probed, opts.Baseline, opts.OnlyNew = env.Probed(), env.Baseline, env.OnlyNew
 			opts.SendKnownBugs = env.SendsKnownBugs()
 			opts.Progress = lineWriter(os.Stderr)
-			if env.OnlyNew && env.Baseline.Current() {
-				if opts.Situations, err = situations(ctx, env); err != nil {
-					return nil, fmt.Errorf("fuzz commands: %w", err)
-				}
-			}
 			return commands.NewParallel(opts, env.Parallel), nil
 		},
 	})
-}
-
-// situations returns the busy nodes that both builds allow.
-func situations(ctx context.Context, env campaign.Env) (s commands.Situations, err error) {
-	reference, err := probeReference(ctx, env)
-	if err != nil {
-		return s, err
-	}
-	s = vocabulary.ForStreams(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks, func(c *scenario.Case) bool {
-		return runner.DemandOf(c).Blocking(*reference, false, env.Target) == 0
-	})
-	s.Pair = triage.NewPair(env.Pair(*reference), env.Baseline, env.Unrecorded)
-	return s, nil
 }

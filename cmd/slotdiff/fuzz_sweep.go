@@ -20,9 +20,8 @@ func fuzzSweepCommand() *cobra.Command {
 		name:  "sweep",
 		short: "Run the recorded cases under other settings",
 		long: `Runs each case with drawn settings: slot statistics, an append-only file, host names,
-extreme timeouts, keys, functions, users, subscribers, small socket buffers, a pause,
-a master or a real replica. Where a setting makes the answers depend on timing, the target
-runs alone and must survive.
+a long timeout, keys, functions, users, subscribers, small socket buffers, a pause,
+a master or a real replica.
 
 With --new, episodes also have the sheets that are made from both builds' tables, and
 mixtures of their switches that together cover every pair of positions.`,

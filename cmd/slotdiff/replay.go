@@ -41,7 +41,7 @@ The arguments are one of:
   DIR NAME      a run or campaign, and a case or finding in it
   log.jsonl:N   line N of a run's log
   [DIR] LINE    a line of log.jsonl, or - for standard input
-  SCHEDULE      a .schedule file, or a DIR [NAME] with one
+  SCHEDULE      a .schedule or .trace file, or a DIR [NAME] with one
   INPUT         bus bytes from libFuzzer, AFL++, cargo-fuzz or go test -fuzz
   FOLDER        their crashing inputs, which are then grouped by cause
 
@@ -100,14 +100,14 @@ type replayer struct {
 }
 
 func (r *replayer) replay(args []string, bisect bool) error {
-	if bisect && strings.HasSuffix(args[0], ".schedule") {
-		return errors.New("--bisect takes a case or an input, not a schedule")
+	if bisect && (strings.HasSuffix(args[0], ".schedule") || strings.HasSuffix(args[0], ".trace")) {
+		return errors.New("--bisect takes a case or an input, not a schedule or a trace")
 	}
 	if !bisect {
 		if done, err := replaySimulated(r.cmd, args); done {
 			return err
 		}
-		if done, err := replayCluster(r.cmd, args); done {
+		if done, err := replayLive(r.cmd, args); done {
 			return err
 		}
 	}

@@ -30,7 +30,9 @@ type Options struct {
 	Lacks []Lack
 	// UntilFinding ends the campaign at the first confirmed finding that is not known.
 	UntilFinding bool
-	Shard        Shard
+	// FailFlaky is that of [outcome.Policy].
+	FailFlaky bool
+	Shard     Shard
 	// Dir holds the directories of campaigns. It defaults to DefaultDir.
 	Dir string
 	// Resume is the directory or state.json of a campaign to continue. That campaign's seed and shard apply.

@@ -82,6 +82,9 @@ func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
 			seen := strings.TrimSuffix(safetext.Cut(g.Title, maxShown)+"; "+g.Rates, "; ")
 			fmt.Fprintf(b, "rare       %s; a campaign may have %d\n  replay   %s\n", seen, maxRare, g.Replay)
 			continue
+		case g.Outcome() == outcome.Sighted:
+			fmt.Fprintf(b, "sighted    %s; %s\n  replay   %s\n", safetext.Cut(g.Title, maxShown), g.Rates, g.Replay)
+			continue
 		case g.Ruling.IsFixed():
 			word = "fixed"
 		case !g.Ruling.IsInherited():

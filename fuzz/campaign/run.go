@@ -263,7 +263,9 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 	}
 }
 
-func (r *runner) policy() outcome.Policy { return outcome.Policy{OnlyNew: r.opts.Triage.OnlyNew} }
+func (r *runner) policy() outcome.Policy {
+	return outcome.Policy{OnlyNew: r.opts.Triage.OnlyNew, FailFlaky: r.opts.FailFlaky}
+}
 
 // stateEvery is the least time between two writes of the state.
 const stateEvery = 5 * time.Second

@@ -48,7 +48,7 @@ const (
 
 // worths are the engines' shares of the time until they have found something. They follow the faults that each finds alone
 // (docs/dev/figures.md). An engine that is not listed has one share.
-var worths = map[string]float64{"bus": 3, "cases": 4, "commands": 2}
+var worths = map[string]float64{"swarm": 9, "bus": 3, "cases": 4, "commands": 2}
 
 // firstEpisodes are the times that are kept for engines whose turn proves nothing without a complete episode, and whose episodes are long.
 var firstEpisodes = map[string]time.Duration{"cluster": 30 * time.Second}

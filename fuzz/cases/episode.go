@@ -82,7 +82,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 
 // held names why a mutant is not sent, or is empty.
 func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
-	if name := hazard(c, e.reference); name != "" && !c.Header.TargetOnly {
+	if name := hazard(c, e.reference); name != "" {
 		return name
 	}
 	if e.env.Quirks.Holds() { // hazard covers what breaks Redis, not what the baselines hold back
@@ -126,8 +126,6 @@ func (e *Engine) run(ctx context.Context, ep campaign.Episode, j *joined) (campa
 		stats.Masked++
 	case accepted:
 		stats.Accepted = map[string]uint64{key: 1}
-	case key != "" && j.Header.TargetOnly && cause.Of(j.Case, res)[0].Kind == cause.Divergence:
-		// The target has refused a directive of the case. The oracle was not asked, and may refuse it too.
 	case key != "":
 		c := triage.Candidate{Case: j.Case, Kind: cause.Of(j.Case, res)[0].Kind, Note: key, Key: key, Result: res}
 		if i, within := j.reached(res); within && i > 0 {

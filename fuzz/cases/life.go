@@ -72,16 +72,16 @@ func (v *variant) logIn(user string) bool {
 	}
 	v.c.Header.Login = []string{user, "secret"}
 	if !v.mentions(0, scriptsTransfer) {
-		v.configure("masterauth=secret", false)
+		v.configure("masterauth=secret")
 		if user != "default" {
-			v.configure("masteruser="+user, false)
+			v.configure("masteruser=" + user)
 		}
 	}
 	return true
 }
 
 func (v *variant) addPassword() bool {
-	return v.logIn("default") && v.configure("requirepass=secret", false)
+	return v.logIn("default") && v.configure("requirepass=secret")
 }
 
 // addUsers leaves the default user, which a server may use for its internal clients by mistake, without any access to data.
@@ -235,7 +235,7 @@ func (v *variant) awaitSync() {
 			replicas++
 		}
 		if replicas > 0 && i >= v.served && endsSync.MatchString(st.Text()) {
-			v.configure("repl-diskless-sync-delay=0", false)
+			v.configure("repl-diskless-sync-delay=0")
 			v.insert(i, awaitLong(v.node+"/sweep", fmt.Sprintf("WAIT %d 100", replicas), fmt.Sprintf(":%d", replicas)))
 			v.synced = true
 			return

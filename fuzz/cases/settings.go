@@ -21,7 +21,8 @@ type setting struct {
 	directives string
 	// add inserts steps, and reports whether the case has a place for them. It may be nil.
 	add func(*variant) bool
-	// racy is set if answers then depend on timing. The case runs on the target alone, which must survive it.
+	// racy is set if answers then depend on timing. The target then only has to survive, so the sweep leaves the setting to
+	// fuzz swarm, and only [Variant] offers it.
 	racy  bool
 	oneIn int // how rarely it is drawn
 }
@@ -44,10 +45,6 @@ var settings = []setting{
 	{directives: "lazyfree-lazy-server-del=yes lazyfree-lazy-user-del=yes", oneIn: 8},
 	{directives: "repl-diskless-load=swapdb", oneIn: 8},
 	{directives: "cluster-node-timeout=2147483647", oneIn: 24},
-	{directives: "cluster-node-timeout=9223372036854775807", racy: true, oneIn: 48},
-	{directives: "cluster-node-timeout=1", racy: true, oneIn: 32},
-	{directives: "cluster-link-sendbuf-limit=1", racy: true, oneIn: 48},
-	{directives: "io-threads=2", racy: true, oneIn: 32},
 	{name: "a function library", add: (*variant).addLibrary, oneIn: 4},
 	{name: "a password", add: (*variant).addPassword, oneIn: 8},
 	{name: "a restricted default user", add: (*variant).addUsers, oneIn: 5},
@@ -59,10 +56,9 @@ var settings = []setting{
 	{name: "subscribers", add: (*variant).addSubscribers, oneIn: 4},
 	{name: "a blocked client", add: (*variant).addBlockedClient, oneIn: 6},
 	{name: "a pause", add: (*variant).addPause, oneIn: 3},
-	{name: "a real replica", add: (*variant).addReplica, racy: true, oneIn: 6},
+	{name: "a real replica", add: (*variant).addReplica, racy: true},
 	{name: "ids that are almost right", add: (*variant).addNearMisses, oneIn: 2},
-	{name: "directives at their limits", add: (*variant).addLimits, racy: true, oneIn: 8},
-	{name: "a shutdown", add: (*variant).addShutdown, racy: true, oneIn: 8},
+	{name: "a shutdown", add: (*variant).addShutdown, racy: true},
 }
 
 // variant is a case that is being put under settings. Their steps go to its first node.
@@ -78,7 +74,6 @@ type variant struct {
 	wrote, paused bool
 	replica       bool
 	shutsDown     bool
-	limits        []limit
 
 	follows  bool            // the node has become a replica of a puppet
 	synced   bool            // a step waits until its replicas have the added keys
@@ -124,14 +119,14 @@ func (v *variant) apply(set setting) bool {
 	}
 	changed := set.add != nil
 	for directive := range strings.FieldsSeq(set.directives) {
-		changed = v.configure(directive, set.racy) || changed
+		changed = v.configure(directive) || changed
 	}
 	v.c.Header.TargetOnly = v.c.Header.TargetOnly || set.racy
 	return changed
 }
 
-// configure gives a directive to the nodes. One that sets it itself keeps its value, unless override is set.
-func (v *variant) configure(directive string, override bool) (changed bool) {
+// configure gives a directive to the nodes. One that sets it itself keeps its value.
+func (v *variant) configure(directive string) (changed bool) {
 	v.directives = append(v.directives, directive)
 	key, value, _ := strings.Cut(directive, "=")
 	for i := range v.steps() {
@@ -140,12 +135,8 @@ func (v *variant) configure(directive string, override bool) (changed bool) {
 			continue
 		}
 		own := strings.ReplaceAll(value, nodeName, st.Words[0].String())
-		switch _, set := st.Option(key); {
-		case !set:
+		if _, set := st.Option(key); !set {
 			st.Words, changed = append(st.Words, scenario.Lit(key+"="+own)), true
-		case override:
-			st.SetOption(key, own)
-			changed = true
 		}
 	}
 	return changed
@@ -203,7 +194,7 @@ func (v *variant) serve() bool {
 	if own.Slots.Len() == 0 || hurried {
 		return false
 	}
-	v.configure("cluster-require-full-coverage=no", false)
+	v.configure("cluster-require-full-coverage=no")
 	v.served = 1 + slices.IndexFunc(v.steps(), func(st scenario.Step) bool { return st.Actor == "node" })
 	v.insert(v.served, await(v.node, "CLUSTER INFO | cluster_state", stateOK))
 	v.served++
@@ -296,7 +287,7 @@ func (v *variant) startReplica(first ...scenario.Step) bool {
 	if own, _ := ownLine(v.start); own.Master != "" || v.replica || !v.serve() {
 		return false
 	}
-	v.configure("repl-diskless-sync-delay=0", false)
+	v.configure("repl-diskless-sync-delay=0")
 	replica := step("node %s", extraReplica)
 	for _, directive := range v.directives {
 		if key, _, _ := strings.Cut(directive, "="); !strings.Contains(replica.Text(), key+"=") {
@@ -314,7 +305,7 @@ func (v *variant) startReplica(first ...scenario.Step) bool {
 
 const extraReplica = "extra"
 
-// addShutdown ends the nodes cleanly after the last step. Only then does LeakSanitizer look for leaks.
+// addShutdown ends the nodes cleanly after the last step.
 func (v *variant) addShutdown() bool {
 	v.shutsDown = true
 	return true
@@ -350,12 +341,8 @@ func (v *variant) finish(of *scenario.Case, names []string) {
 }
 
 func (v *variant) limitWaits() {
-	limit := maxSweepWait
-	if v.c.Header.TargetOnly {
-		limit = maxWait
-	}
 	for i := range v.steps() {
-		capWaits(&v.steps()[i], limit)
+		capWaits(&v.steps()[i], maxSweepWait)
 	}
 }
 

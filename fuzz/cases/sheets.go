@@ -67,9 +67,9 @@ func (e *Engine) underDirectives(r *rand.Rand, c *scenario.Case) (*scenario.Case
 		v.insert(len(v.steps()), st.Clone())
 	}
 	for _, set := range e.settings {
-		if set.add == nil && !set.racy && r.IntN(set.oneIn) == 0 {
+		if set.add == nil && r.IntN(set.oneIn) == 0 {
 			for directive := range strings.FieldsSeq(set.directives) {
-				v.configure(directive, false)
+				v.configure(directive)
 			}
 		}
 	}

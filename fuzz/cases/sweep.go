@@ -19,8 +19,7 @@ import (
 // sweep draws the episodes of `slotdiff fuzz sweep`: the cases as they are written, under other settings.
 type sweep struct {
 	*Engine
-	cases  []*scenario.Case
-	limits []limit
+	cases []*scenario.Case
 }
 
 // sweepBatch is how many cases an episode of the sweep has.
@@ -49,12 +48,9 @@ func NewSweep(ctx context.Context, env campaign.Env) (e *Engine, refused []strin
 		switch {
 		case !starts[i]:
 			refused = append(refused, set.directives)
-		case !set.racy || env.Oracle != env.Target: // a control has no target to run alone
+		case !set.racy:
 			s.settings = append(s.settings, set)
 		}
-	}
-	if s.limits, err = limitsOf(ctx, env.Oracle); err != nil {
-		return nil, nil, err
 	}
 	e.draw = s.chains
 	return e, refused, nil
@@ -107,7 +103,6 @@ func (s *sweep) chains(ep campaign.Episode) (out []*chain) {
 // vary returns a case under drawn settings, or nil if none applies or the target cannot run the result.
 func (s *sweep) vary(r *rand.Rand, c *scenario.Case) *scenario.Case {
 	v := newVariant(r, c)
-	v.limits = s.limits
 	var names []string
 	for _, set := range s.settings {
 		if r.IntN(set.oneIn) == 0 && v.apply(set) {
@@ -125,8 +120,6 @@ func (s *sweep) vary(r *rand.Rand, c *scenario.Case) *scenario.Case {
 	switch {
 	case err != nil || !s.runs(out):
 		return nil
-	case out.Header.TargetOnly:
-		return out
 	case v.paused:
 		out = cmp.Or(fenced(out), out)
 	}

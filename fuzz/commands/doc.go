@@ -12,8 +12,7 @@
 // replies are sorted, times may differ slightly, and masks apply. The number of keys in each slot is compared after each window; key
 // contents, expiry times, the snapshot and invariants less often.
 //
-// Some episodes instead write one large value, command or reply, which real nodes replicate or migrate (large.go). Between two builds,
-// some also have cases that send streams from the builds' own tables to busy nodes, and are judged as in a run (situations.go).
+// Some episodes instead write one large value, command or reply, which real nodes replicate or migrate (large.go).
 //
 // A difference that leaves the same data on both sides does not end an episode. New differences are shrunk on the live nodes afterward.
 // What an episode sends never depends on earlier episodes.

@@ -54,7 +54,7 @@ type Options struct {
 	ShrinkBudget time.Duration
 	// Corpus holds cases whose commands are mixed into streams.
 	Corpus []*scenario.Case
-	// Situations follow the stream in some episodes. There are none unless the sides are two builds.
+	// Deprecated: Situations are ignored.
 	Situations Situations
 	// Progress receives one line about each slow step, and one about what is left out for the target. It may be nil.
 	Progress func(line string)
@@ -122,9 +122,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 	case e.isLarge(seed):
 		stats, err = e.largeEpisode(ctx, seed)
 	default:
-		if stats, err = e.streamEpisode(ctx, seed); err == nil && e.hasSituations(seed) {
-			err = e.addSituations(ctx, seed, &stats)
-		}
+		stats, err = e.streamEpisode(ctx, seed)
 	}
 	if errors.Is(err, errBothSilent) && e.target != nil {
 		e.bed.close()

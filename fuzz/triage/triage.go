@@ -209,7 +209,9 @@ func (t *Triage) Runs() int {
 // Text is equal for the candidates that count as hits of one bug, and empty for one that is always run. Add takes those with one text in
 // turn.
 func (c *Candidate) Text() string {
-	switch {
+	switch _, judged := c.Subject.(interface{ Judged() }); {
+	case judged: // filing it takes no time, and its ruling may differ from that of earlier hits
+		return ""
 	case c.Subject != nil:
 		return "subject " + c.Subject.Cause().Key()
 	case c.settled():

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 )
 
 // scheduleFile is the reduced schedule in the folder of a finding of fuzz cluster.
@@ -19,4 +21,15 @@ func (r Record) Schedule() (file string, flags []Flag, ok bool) {
 	}
 	flags, err = parseFlags(words[at+2:])
 	return filepath.Join(filepath.Dir(r.File), scheduleFile), flags, err == nil
+}
+
+// Trace returns the trace of a finding of fuzz swarm that has no case, and the flags of its command. ok is false for any other record.
+func (r Record) Trace() (file string, flags []Flag, ok bool) {
+	words, err := shellquote.Split(r.Command)
+	at := slices.Index(words, "replay") + 1
+	if err != nil || at == 0 || at == len(words) || filepath.Ext(words[at]) != trace.Ext || r.File == "" {
+		return "", nil, false
+	}
+	flags, err = parseFlags(words[at+1:])
+	return filepath.Join(filepath.Dir(r.File), filepath.Base(words[at])), flags, err == nil
 }

@@ -3,7 +3,6 @@ package vocabulary
 import (
 	"context"
 	"debug/elf"
-	"maps"
 	"slices"
 	"strings"
 
@@ -19,15 +18,20 @@ func askBoth(ctx context.Context, builds [2]oracle.Driver) (both [2]tables, ok b
 	if !builds[0].Capabilities().Has(oracle.CapFresh) || !builds[1].Capabilities().Has(oracle.CapFresh) {
 		return both, false
 	}
-	names := set{}
-	for _, word := range slices.Concat(builds[0].Identity().Argv, builds[1].Identity().Argv) {
-		for _, name := range compoundNames(word) {
-			names[name] = true
-		}
-	}
-	guesses := slices.Sorted(maps.Keys(names))
+	guesses := hiddenNames(builds[:]...)
 	both = [2]tables{ask(ctx, builds[0], withHabits, guesses...), ask(ctx, builds[1], withHabits, guesses...)}
 	return both, len(both[0].catalog.All)+len(both[1].catalog.All) > 0
+}
+
+// hiddenNames returns the names that may be directives of the programs on some servers' command lines.
+func hiddenNames(servers ...oracle.Driver) (names []string) {
+	for _, d := range servers {
+		for _, word := range d.Identity().Argv {
+			names = append(names, compoundNames(word)...)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 var compoundName = lazyre.New(`^[a-z][a-z0-9]*(-[a-z0-9]+)+$`)

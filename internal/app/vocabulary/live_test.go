@@ -2,7 +2,6 @@ package vocabulary
 
 import (
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -66,34 +65,6 @@ func TestSheetsOfRealServers(t *testing.T) {
 	for _, part := range []string{"io-threads=2", "rdbchecksum=no", "a CONFIG SET appendonly yes", "a CONFIG SET appendfsync always", "a CONFIG SET appendfsync no"} {
 		if !strings.Contains(mixtures, part) {
 			t.Errorf("no mixture has %q", part)
-		}
-	}
-}
-
-// Every situation of fuzz commands is a valid case once its streams are taken out, and has the server's own commands and directives.
-func TestSituationsOfARealServer(t *testing.T) {
-	valkey := oracletest.Server(t, "valkey", "9")
-	s := ForStreams(t.Context(), [2]oracle.Driver{valkey, valkey}, 0, func(*scenario.Case) bool { return true })
-	if len(s.Draw) != strings.Count(streamsText, "\n== ") || !s.Support.Has("delifeq") || s.Support.Has("delex") {
-		t.Fatalf("%d situations, DELIFEQ %v, DELEX %v", len(s.Draw), s.Support.Has("delifeq"), s.Support.Has("delex"))
-	}
-	r, text := rand.New(rand.NewPCG(1, 1)), ""
-	for _, draw := range slices.Repeat(s.Draw, 8) {
-		c, err := draw(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text += string(scenario.Format(c))
-		for i := range c.Sections {
-			c.Sections[i].Steps = slices.DeleteFunc(c.Sections[i].Steps, func(st scenario.Step) bool { return strings.Contains(st.Text(), " stream ") })
-		}
-		if _, err := runner.Validate(c); err != nil {
-			t.Error(err)
-		}
-	}
-	for _, part := range []string{"a CLUSTER MIGRATESLOTS", "CONFIG SET dual-channel-replication-enabled yes", "a row "} {
-		if !strings.Contains(text, part) {
-			t.Errorf("no case has %q", part)
 		}
 	}
 }

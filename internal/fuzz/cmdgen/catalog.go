@@ -158,3 +158,8 @@ func (c *Catalog) Lookup(argv [][]byte) *Command {
 	}
 	return c.ByName[name]
 }
+
+// Named is [Catalog.Lookup] for strings.
+func (c *Catalog) Named(args []string) *Command {
+	return c.Lookup(Texts(args[:min(2, len(args))]...))
+}

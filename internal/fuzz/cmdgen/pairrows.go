@@ -68,8 +68,7 @@ func (c *Command) pairKind(keyed bool) string {
 // words that its help lists.
 func (c *Command) PairRows(hints []string) (kind string, r, long *matrix.Row) {
 	own := c.documented()
-	blind := LoadCatalog().ByName[c.Name] == nil && (len(c.args) == 0 || slices.Contains(c.Flags, "admin"))
-	s := style{hints: hints, mayDial: blind || namesAddress(own.args)}
+	s := style{hints: hints, mayDial: c.MayDial()}
 	calls, complete := own.callsIn(s)
 	r = &matrix.Row{Name: c.MaskName(), Type: own.valueType(), Calls: calls[:min(maxNewCalls, len(calls))], Options: min(maxNewCalls, complete)}
 	kind = own.pairKind(r.MostKeys() > 0)

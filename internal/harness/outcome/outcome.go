@@ -43,6 +43,7 @@ const (
 	Waived          Outcome = "waived"
 	Outlier         Outcome = "outlier"
 	Rare            Outcome = "rare"
+	Sighted         Outcome = "sighted"
 
 	Unconfirmed      Outcome = "unconfirmed"
 	ReferenceFails   Outcome = "reference-fails"
@@ -71,6 +72,8 @@ const (
 	InvariantsOnly   Outcome = "invariants-only"
 	AfterReset       Outcome = "after-reset"
 	Undecided        Outcome = "undecided"
+	NotPromised      Outcome = "not-promised"
+	Duplicate        Outcome = "duplicate"
 	Held             Outcome = "held-back"
 	Busy             Outcome = "busy-machine"
 	Unmodeled        Outcome = "unmodeled"
@@ -141,6 +144,10 @@ var rules = []Rule{
 		Outcome: Rare, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
 		Meaning: "With --new, the target was wrong or slow once in 25 runs or twice in 61, which does not tell the builds apart. A run may have five, and a campaign two.",
 	},
+	{
+		Outcome: Sighted, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
+		Meaning: "With --new, a check of fuzz swarm failed, and its trace showed that too seldom again to compare the builds.",
+	},
 
 	{
 		Outcome: Unconfirmed, Kind: KindNotCompared, Exit: ExitInconclusive, FlakyExit: ExitDifferent,
@@ -190,6 +197,8 @@ var rules = []Rule{
 	{Outcome: InvariantsOnly, Kind: KindNotCompared, Meaning: "Invariants decide this kind of episode, so the reference did not run."},
 	{Outcome: AfterReset, Kind: KindNotCompared, Meaning: "CLUSTER RESET left some state of an earlier episode, so a fuzzer started new servers."},
 	{Outcome: Undecided, Kind: KindNotCompared, Meaning: "A checker ran out of time."},
+	{Outcome: NotPromised, Kind: KindNotCompared, Meaning: "A step of fuzz swarm, such as FLUSHALL or CLUSTER RESET, has released the server from this check."},
+	{Outcome: Duplicate, Kind: KindNotCompared, Meaning: "A check of fuzz swarm failed in a way that was being investigated, or on a trigger that is known to cause that."},
 	{Outcome: Held, Kind: KindNotCompared, Meaning: "A fuzzer or a case in matrix/ did not send an input that is unsafe, undefined, or has failed before."},
 	{Outcome: Busy, Kind: KindNotCompared, Meaning: "The machine was too busy for the reference as well."},
 	{Outcome: LinkClosed, Kind: KindNotCompared, Meaning: "The reference's answer came on a bus link that was closed or replaced, where answers can get lost."},

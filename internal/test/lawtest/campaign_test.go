@@ -1,21 +1,17 @@
 package lawtest
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/commands"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func (p pair) triage() *triage.Triage {
@@ -49,30 +45,6 @@ func TestFindingsOfFuzzCommands(t *testing.T) {
 			g, err := p.triage().Add(t.Context(), found[0])
 			if text := string(scenario.Format(found[0].Case)); err != nil || g.Outcome() != outcome.Different || !strings.Contains(text, row.step) {
 				t.Errorf("%+v, %v, from\n%s", g, err, text)
-			}
-		})
-	}
-}
-
-// The streams on busy nodes are silent about a build and itself, and blame a command that is wrong only in a pipeline.
-func TestStreamsInSituations(t *testing.T) {
-	longtest.Slow(t)
-	t.Parallel()
-	for piped, want := range map[string]bool{"": false, "STRLEN": true} {
-		t.Run(piped, func(t *testing.T) {
-			t.Parallel()
-			p := open(t, build{}, build{Piped: piped})
-			lone := func(c *scenario.Case) bool { return !want || c.Name() == "matrix/stream_lone" }
-			s := vocabulary.ForStreams(t.Context(), [2]oracle.Driver{p.Oracle, p.Target}, 0, lone)
-			s.Pair = triage.NewPair(runner.Config{Oracle: p.Oracle, Target: p.Target}, nil, true)
-			e := commands.New(commands.Options{
-				Oracle: p.Oracle, Target: p.Target, OnlyNew: true, Commands: 100, ShrinkBudget: -1, Only: []string{"append", "strlen"}, Situations: s,
-			})
-			stats, found, err := setuptest.CloseAtEnd(t, e).Episode(t.Context(), 1)
-			found = slices.DeleteFunc(found, func(c triage.Candidate) bool { return c.Result == nil }) // those are not of a case
-			blamed := slices.ContainsFunc(found, func(c triage.Candidate) bool { return strings.Contains(c.Key, "STRLEN") })
-			if err != nil || stats.Cases == 0 || stats.Commands == 0 || blamed != want || !want && len(found) > 0 {
-				t.Errorf("%d cases, %d commands, %d candidates, STRLEN blamed: %v, %v", stats.Cases, stats.Commands, len(found), blamed, err)
 			}
 		})
 	}

@@ -15,7 +15,7 @@ func TestOnePlaceSetsUpATrial(t *testing.T) {
 		"Rule":  {dir + "/judge.go"},
 		"Try": {
 			"fuzz/commands/shrink.go", "fuzz/packets/reference.go", "fuzz/triage/confirm.go", "harness/runner/record_trial.go",
-			"internal/fuzz/clusterfuzz/suspect.go", dir + "/case_runs.go",
+			"internal/fuzz/clusterfuzz/suspect.go", "internal/fuzz/swarm/verdict.go", dir + "/case_runs.go",
 		},
 	}
 	got := map[string][]string{}

@@ -75,6 +75,8 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 		return c.handover(ctx, op)
 	case *verb.Traffic:
 		return c.traffic(ctx, op)
+	case *verb.Dataset:
+		return c.dataset(ctx, op)
 	case *verb.Exits:
 		return c.exits(ctx, op)
 	case *verb.StartPuppet:

@@ -23,6 +23,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/dataset"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -42,6 +43,9 @@ type side struct {
 	server   feature.Server
 	builder  Builder
 	waits    *WaitRecord
+
+	// noted is nil until a step "dataset note".
+	noted dataset.Data
 
 	// These come from the Config.
 	oracle    oracle.Driver  // starts nodes with make=oracle; equals driver on the oracle side

@@ -28,7 +28,7 @@ func stepFeatures(st *verb.Reading) (needs, asWritten feature.Set) {
 		return 0, feature.Bus
 	case *verb.Handover:
 		return 0, feature.Admin
-	case *verb.Traffic:
+	case *verb.Traffic, *verb.Dataset:
 		return feature.Data, 0
 	case *verb.Partition:
 		return feature.Bus, 0 // the relay reads the packets

@@ -1,0 +1,147 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+const (
+	swarmDuration     = time.Minute
+	swarmReduceBudget = 75 * time.Second
+	// swarmReplays is how often --replay runs a trace that shows nothing, swarmReplaysAtOnce at a time.
+	swarmReplays       = 24
+	swarmReplaysAtOnce = 6
+)
+
+func fuzzSwarmCommand() *cobra.Command {
+	var cmd *cobra.Command
+	var file string
+	var engine *swarm.Engine
+	cmd = campaignCommand(campaignUse{
+		name:  "swarm",
+		short: "Use many features at once on a real cluster, and check it against itself",
+		long: `Each episode draws a few of the target's own commands and directives, some modes of a
+connection, and events such as failovers, migrations and pauses. Many clients then work on
+a few keys. No node may crash or hang, each request must get one reply, and the data must
+be the same on a replica, after a restart and after a migration.
+
+A violation is reduced to a few steps, which later episodes leave out. The reference only
+says whether it has the same fault. With --oracle recorded there is none, and every
+violation counts.`,
+		help: `
+
+--new, --shard, --resume, --baseline and the exit codes work as for the other fuzzers.
+See docs/reference/swarm.md.`,
+		example: `slotdiff fuzz swarm --oracle recorded --target cmd:./my-server --max-time 5m
+slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
+		parallel: "episodes to run at once (default: by the processors)",
+		hook:     true, selfChecking: true,
+		flags: func(fl *pflag.FlagSet) {
+			fl.StringVar(&file, "replay", "", "run only the trace in this `file`")
+			fl.Lookup("max-time").Usage = "stop after this time (1m if --execs is not given either)"
+			hide(fl, "corpus", "workers")
+			reduceFor(fl, swarmReduceBudget)
+		},
+		unsuited: func(env campaign.Env) error {
+			switch {
+			case env.Oracle == env.Target:
+				return errors.New("it compares no answers, so a control has no noise to measure")
+			case env.Baseline.Predates().Has(checks.Swarm):
+				return errors.New("the baseline is built in, or older than this fuzzer")
+			}
+			return nil
+		},
+		engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+			if engine, err = newSwarm(ctx, env, file); err != nil {
+				return nil, fmt.Errorf("fuzz swarm: %w", err)
+			}
+			for _, line := range engine.LeftOut {
+				fmt.Fprintln(cmd.ErrOrStderr(), safetext.Line("left out: "+line))
+			}
+			return engine, nil
+		},
+		adjust: func(_ campaign.Env, opts *campaign.Options) {
+			adjustSwarm(engine, opts)
+			switch {
+			case file != "":
+				opts.Execs, opts.Concurrency, opts.UntilFinding = cmp.Or(opts.Execs, swarmReplays), swarmReplaysAtOnce, true
+			case opts.Execs == 0:
+				opts.Duration = cmp.Or(opts.Duration, swarmDuration)
+			}
+		},
+	})
+	return cmd
+}
+
+// newSwarm returns the engine for the servers of env. file is a trace to replay, or empty.
+func newSwarm(ctx context.Context, env campaign.Env, file string) (_ *swarm.Engine, err error) {
+	var opts swarm.Options
+	if file != "" {
+		if opts.Trace, err = trace.Read(file); err != nil {
+			return nil, err
+		}
+		if err := loopback.In(ctx).Start(opts.Trace.Start, nil); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+	}
+	if err := cmp.Or(swarm.Unsuited(env.Target), swarm.Unsuited(env.Oracle)); err != nil {
+		return nil, err
+	}
+	servers := vocabulary.ForSwarm(ctx, slices.DeleteFunc([]oracle.Driver{env.Target, env.Oracle}, func(d oracle.Driver) bool { return d == nil })...)
+	opts.Target = servers[0]
+	opts.Target.Server, opts.Target.Hook = env.Server, env.Hook
+	if env.Oracle != nil {
+		found, err := feature.Probe(ctx, env.Oracle, nil)
+		if err != nil {
+			return nil, fmt.Errorf("probing the reference: %w", err)
+		}
+		opts.Reference = servers[1]
+		if opts.Reference.Server = *found; env.OnlyNew {
+			opts.Reference.Hook = env.Hook
+			opts.Target.Lacks |= found.Lacks // the target's probe leaves out what both lack
+			opts.Reference.Lacks = opts.Target.Lacks
+		}
+	}
+	return swarm.New(ctx, env, opts)
+}
+
+// adjustSwarm fits an engine and the options of its campaign to each other.
+func adjustSwarm(engine *swarm.Engine, opts *campaign.Options) {
+	opts.Serial, opts.Concurrency, opts.Corpus, opts.Own = true, 8*engine.Parallel, "", ""
+	if engine.ReduceBudget = opts.Triage.ReduceBudget; opts.Resume != "" {
+		engine.Recall(strings.TrimSuffix(opts.Resume, "state.json"))
+	}
+	t := opts.Triage
+	flags := slices.Clone(t.Flags)
+	if t.OracleFlag != "" {
+		flags = append(flags, "--oracle", t.OracleFlag)
+	}
+	if t.Oracle == t.Target {
+		flags = append(flags, "--target", cmp.Or(t.OracleFlag, defaultOracle))
+	} else if t.TargetFlag != "" {
+		flags = append(flags, "--target", t.TargetFlag)
+	}
+	if t.OnlyNew && !slices.Contains(flags, "--new") {
+		flags = append(flags, "--new")
+	}
+	engine.Replay = func(path string) string { return evidence.CommandLine(append([]string{"replay", path}, flags...)...) }
+}

@@ -1,0 +1,35 @@
+package vocabulary
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// ForSwarm returns what each server says about itself, for fuzz swarm. One that lists no commands gets those of Redis 8.6.
+func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*drive.Server) {
+	guesses := append(hiddenNames(drivers...), "rdb-key-save-delay")
+	for _, d := range drivers {
+		t := ask(ctx, d, withHabits, guesses...)
+		s := &drive.Server{Driver: d, Catalog: t.catalog, Hints: t.hints, Directives: map[string]drive.Directive{}}
+		if len(s.Catalog.All) == 0 {
+			s.Catalog = cmdgen.LoadCatalog()
+		}
+		for name, value := range members(t.directives.reply) {
+			if c := t.choices[name]; plainName.MatchString(name) {
+				s.Directives[name] = drive.Directive{Default: string(value.Str), Others: c.others, AtStart: c.atStart}
+			}
+		}
+		for _, mode := range t.modes {
+			if words := strings.Fields(mode); !slices.Contains(words, "MULTI") && !strings.HasSuffix(words[0], "SUBSCRIBE") {
+				s.Modes = append(s.Modes, words)
+			}
+		}
+		servers = append(servers, s)
+	}
+	return servers
+}

@@ -1,0 +1,185 @@
+package draw
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+)
+
+// client is a connection to a node.
+type client struct {
+	node trace.Role
+	name string
+}
+
+// form adds a few commands of a client.
+type form func(*episode, client)
+
+func (e *episode) add(c client, verb trace.Verb, args ...string) {
+	e.Steps = append(e.Steps, trace.Step{Node: c.node, Conn: c.name, Verb: verb, Args: args})
+}
+
+// addN adds a step with a number. The client may be only a node, or zero.
+func (e *episode) addN(c client, verb trace.Verb, n int, args ...string) {
+	e.add(c, verb, args...)
+	e.Steps[len(e.Steps)-1].N = n
+}
+
+// operate sends a command on a connection that has no mode and never blocks.
+func (e *episode) operate(n trace.Role, args ...string) { e.add(client{n, "op"}, trace.Do, args...) }
+
+func (e *episode) sleep(ms ...int) { e.addN(client{}, trace.Sleep, pick(e, ms...)) }
+
+// anyClient returns a client, mostly one of the node that serves the keys.
+func (e *episode) anyClient() client {
+	if e.Chance(0.15) {
+		return e.open(client{pick(e, e.Setup.Nodes...), pick(e, e.Conns[:2]...)})
+	}
+	return e.open(client{e.serving, pick(e, e.Conns...)})
+}
+
+// open gives a new connection its modes.
+func (e *episode) open(c client) client {
+	if !e.opened[c] {
+		e.opened[c] = true
+		if c.node != e.serving {
+			e.add(c, trace.Queue, "READONLY")
+		}
+		for _, mode := range some(e, 0.4, e.modes) {
+			e.add(c, trace.Do, mode...)
+		}
+	}
+	return c
+}
+
+// traffic adds batches of commands.
+func (e *episode) traffic(batches int) {
+	for range batches {
+		if e.Tag = trace.HotTag; e.Chance(0.04) {
+			e.Tag = trace.WarmTag
+		}
+		if e.sent["fill"] == 0 || e.Chance(0.1) {
+			e.fill()
+		}
+		if e.counts && e.Chance(0.1) {
+			e.add(client{e.serving, "counter"}, trace.Do, "INCR", trace.Counter)
+		}
+		pick(e, e.forms...)(e, e.anyClient())
+	}
+	e.Tag = trace.HotTag
+}
+
+// makers have the command that makes a key of each group, which a small subset of the commands often lacks.
+var makers = map[string]string{
+	"string": "set", "bitmap": "setbit", "hyperloglog": "pfadd", "hash": "hset", "list": "rpush", "set": "sadd", "sorted-set": "zadd", "geo": "geoadd",
+}
+
+// fill adds to a key, from a client that is not blocked.
+func (e *episode) fill() {
+	e.sent["fill"]++
+	c, group := client{e.serving, "writer"}, pick(e, e.Groups...)
+	if e.Chance(0.3) {
+		c = e.anyClient()
+	}
+	if maker, ok := e.byName[makers[group]]; ok {
+		optional := e.Optional
+		e.Optional = 0
+		e.add(c, trace.Do, e.Call(maker)...)
+		e.Optional = optional
+		return
+	}
+	switch key := e.Key(group); {
+	case group == "stream":
+		e.add(c, trace.Queue, "XGROUP", "CREATE", key, "g", "0", "MKSTREAM")
+		for range 1 + e.IntN(3) {
+			e.sent[key]++
+			e.add(c, trace.Queue, "XADD", key, pick(e, strconv.Itoa(e.sent[key])+"-0", strconv.Itoa(e.sent[key])+"-*"), "a", "1")
+		}
+		if e.Chance(0.5) {
+			e.add(c, trace.Queue, "XREADGROUP", "GROUP", "g", "g", "COUNT", "2", "STREAMS", key, ">")
+		}
+		e.flush()
+	case group == "module" && e.Target.Has("vadd"):
+		e.add(c, trace.Do, "VADD", key, "VALUES", "2", "1", strconv.Itoa(e.IntN(3)), pick(e, "a", "b", "c"))
+	}
+}
+
+// costly matches the commands that take a thousand times as long as GET, or that undo the work of the others.
+var costly = lazyre.New(`flush|save|rewrite|^(command|memory|config|latency)\||^(info|lolwut|migrate|quit|client\|(kill|pause|reply)|` +
+	`cluster\|(failover|migrat.*|shards|nodes|slots|slot-stats))$`)
+
+const maxCostly = 3
+
+// command returns a call of one of the episode's commands.
+func (e *episode) command() []string {
+	for range 8 {
+		from := e.keyed
+		if from == nil || e.side != nil && e.Chance(e.sideShare) {
+			from = e.side
+		}
+		c := pick(e, from...)
+		if e.sent[c.Name] == maxCostly && costly.MatchString(c.Name) {
+			continue
+		}
+		if e.sent[c.Name]++; e.sent[c.Name] == 1 {
+			e.tokens["command:"+c.MaskName()] = true
+		}
+		return e.Call(c)
+	}
+	return []string{"PING"}
+}
+
+// flush makes the last step end a pipeline.
+func (e *episode) flush() {
+	last := &e.Steps[len(e.Steps)-1]
+	if last.Verb = trace.Do; e.Chance(0.1) {
+		last.Verb = trace.Send
+	}
+}
+
+func (e *episode) plain(c client) {
+	for range 1 + e.IntN(e.depth) {
+		if c.node != e.serving && e.tokens["event:migration"] {
+			e.add(c, trace.Queue, "ASKING")
+		}
+		e.add(c, trace.Queue, e.command()...)
+	}
+	e.flush()
+}
+
+func (e *episode) transaction(c client) {
+	e.begin(c)
+	e.add(c, trace.Do, pick(e, "EXEC", "EXEC", "EXEC", "EXEC", "DISCARD"))
+}
+
+// begin queues a transaction without its end.
+func (e *episode) begin(c client) {
+	e.add(c, trace.Queue, "MULTI")
+	for range 1 + e.IntN(5) {
+		e.add(c, trace.Queue, e.command()...)
+	}
+}
+
+func (e *episode) script(c client) { e.busyScript(c, 0) }
+
+// busyScript adds a script that takes some milliseconds.
+func (e *episode) busyScript(c client, ms int) {
+	for range 1 + e.IntN(4) {
+		e.add(c, trace.Call, e.command()...)
+	}
+	if e.counts && ms > 0 {
+		e.add(c, trace.Call, "INCR", trace.Counter)
+	}
+	first := pick(e, "", "", "", "#!lua", "#!lua flags=allow-oom,allow-stale", "#!lua flags=no-writes", "redis.setresp(3)")
+	e.addN(c, trace.Eval, ms, slices.Collect(strings.Lines(first))...)
+}
+
+func (e *episode) torn(c client) { e.addN(c, trace.Tear, 1+e.IntN(99), e.command()...) }
+
+// large returns a write of a value that fills several buffers.
+func (e *episode) large() []string {
+	return []string{"SET", trace.HotTag + "large", trace.Bytes.Of(pick(e, 20000, 40000, 100000, 500000))}
+}

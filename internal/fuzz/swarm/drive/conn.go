@@ -1,0 +1,262 @@
+package drive
+
+import (
+	"bytes"
+	"errors"
+	"net"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// manner says how a connection's replies relate to its requests. It only ever gets looser.
+type manner int
+
+const (
+	counted   manner = iota // each request has one reply
+	streaming               // messages come between the replies, and a request may have several
+	unframed                // replies may be missing, or need not be RESP
+)
+
+// request is a command that waits for its reply.
+type request struct {
+	args []string
+	// counts is set if an integer in reply acknowledges an increment of [trace.Counter].
+	counts bool
+}
+
+// progress is what the reader of a connection has seen.
+type progress struct {
+	manner manner
+	// open are the requests without a reply, the oldest first.
+	open                   []request
+	answered, acknowledged int
+	// id is the server's id of the connection, or empty.
+	id string
+	// unblocked is the number of the last reply that says UNBLOCKED.
+	unblocked int
+	// ended is set once the reply to an end marker has come, and closed once nothing more can be read.
+	ended, closed bool
+	violation     *Violation
+}
+
+// conn is a client of a trace. One goroutine sends on it and never blocks. Another reads its replies.
+type conn struct {
+	actor string
+	node  *node
+	nc    net.Conn
+	// unsent goes out with the next write, and calls with the next script.
+	unsent        []byte
+	calls         [][]string
+	inTransaction bool
+	// drained says that every request had its reply when unsent was last empty.
+	drained bool
+	// written is closed when all that was flushed is in the socket. idle signals that no request is open any more.
+	written, idle chan struct{}
+	// reading is held while the connection is muted.
+	reading sync.Mutex
+	muted   bool
+
+	mu sync.Mutex
+	progress
+}
+
+const malformedReply = "a reply is not well formed"
+
+// endMarkers are the last requests of every connection. The second is refused by name in any state in which ECHO is not answered.
+var endMarkers = [][]string{{"ECHO", "end-of-trace"}, {"end-of-trace"}}
+
+// connect returns nil if the node does not listen.
+func (r *run) connect(n *node, actor string) *conn {
+	nc, err := client.Open(r.ctx, n.Addr(), r.patience)
+	if err != nil {
+		return nil
+	}
+	c := &conn{actor: actor, node: n, nc: nc, written: make(chan struct{}), idle: make(chan struct{}, 1)}
+	close(c.written)
+	r.conns[actor], r.all = c, append(r.all, c)
+	go c.read(&r.lastReplies)
+	return c
+}
+
+func (c *conn) state() progress {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.progress
+}
+
+// queue adds a request to the next write, and returns its length.
+func (c *conn) queue(q request) int {
+	c.mu.Lock()
+	c.open, c.manner = append(c.open, q), max(c.manner, c.mannerAfter(q.args))
+	c.mu.Unlock()
+	before := len(c.unsent)
+	c.unsent = resp.AppendCommandStrings(c.unsent, q.args...)
+	return len(c.unsent) - before
+}
+
+func (c *conn) mannerAfter(args []string) manner {
+	switch name := strings.ToUpper(args[0]); {
+	case name == "MULTI" || name == "EXEC" || name == "DISCARD":
+		c.inTransaction = name == "MULTI"
+	case name == "SYNC" || name == "PSYNC" || name == "REPLCONF",
+		len(args) > 1 && (name == "CLIENT" && strings.EqualFold(args[1], "REPLY") || name == "CLUSTER" && strings.EqualFold(args[1], "SYNCSLOTS")):
+		return unframed
+	case name != "MONITOR" && !strings.HasSuffix(name, "SUBSCRIBE"):
+	case c.inTransaction: // the reply to EXEC then has more members than it announces
+		return unframed
+	default:
+		return streaming
+	}
+	return counted
+}
+
+// MayNotAnswer reports whether a command may get anything but one reply at once. c is its entry in the table, or nil.
+func MayNotAnswer(c *cmdgen.Command, args []string) bool {
+	return new(conn).mannerAfter(args) != counted || c != nil && (c.Blocks || c.Name == "shutdown" || strings.HasPrefix(c.Name, "wait"))
+}
+
+// flush writes what is queued, except for some bytes at the end. drained says that the node has read all that came before, so that a short
+// write cannot block. A write that fails also ends the reader.
+func (c *conn) flush(keep int, drained bool) {
+	const short = 8 << 10
+	out := c.unsent[:len(c.unsent)-keep]
+	if c.unsent = c.unsent[len(out):]; drained && len(out) < short && isClosed(c.written) {
+		_, _ = c.nc.Write(out)
+		return
+	}
+	before, done := c.written, make(chan struct{})
+	c.written = done
+	go func() {
+		defer close(done)
+		<-before
+		_, _ = c.nc.Write(out)
+	}()
+}
+
+// await waits until no request is open, or the timer fires.
+func (c *conn) await(limit *time.Timer) bool {
+	for {
+		if s := c.state(); len(s.open) == 0 || s.closed || s.ended {
+			return true
+		}
+		select {
+		case <-c.idle:
+		case <-limit.C:
+			return false
+		}
+	}
+}
+
+func (c *conn) mute(on bool) {
+	if on && !c.muted {
+		c.reading.Lock()
+	} else if !on && c.muted {
+		c.reading.Unlock()
+	}
+	c.muted = on
+}
+
+func (c *conn) close() {
+	c.mu.Lock()
+	c.closed = true
+	c.mu.Unlock()
+	c.nc.Close()
+	c.mute(false)
+}
+
+// Read implements io.Reader for the goroutine that reads replies.
+func (c *conn) Read(p []byte) (int, error) {
+	c.reading.Lock()
+	c.reading.Unlock() //nolint:staticcheck // it only waits for the end of a mute
+	return c.nc.Read(p)
+}
+
+func (c *conn) read(lastReplies *sync.Map) {
+	const most = 128 << 20 // more than the limit of a client's output buffer
+	in := resp.NewReader(c, resp.Limits{MaxBulk: most, MaxLine: most, MaxElems: most})
+	for {
+		raw, err := in.ReadRaw()
+		c.mu.Lock()
+		if _, malformed := errors.AsType[*resp.FormatError](err); malformed && c.manner != unframed {
+			c.violate(violated(Replies, malformedReply, "%s: %v in %.80q", c.actor, err, in.Buffered()))
+		} else if err == nil && raw[0] != byte(resp.Push) {
+			c.take(raw, lastReplies)
+		}
+		c.closed = c.closed || err != nil
+		idle := c.closed || c.ended || len(c.open) == 0
+		c.mu.Unlock()
+		if idle {
+			select {
+			case c.idle <- struct{}{}:
+			default:
+			}
+		}
+		if err != nil {
+			return
+		}
+	}
+}
+
+// violate keeps the first violation. c.mu is held.
+func (c *conn) violate(v *Violation) {
+	if c.violation == nil {
+		c.violation = v
+	}
+}
+
+// take pairs a reply with the oldest open request. c.mu is held.
+func (c *conn) take(raw []byte, lastReplies *sync.Map) {
+	if c.ended {
+		return
+	}
+	// after is how many requests are still open if this is the reply to an end marker.
+	after := -1
+	switch {
+	case string(raw) == "$12\r\nend-of-trace\r\n":
+		after = 1
+	case raw[0] != byte(resp.Error):
+	case bytes.Contains(raw, []byte("end-of-trace")):
+		after = 0
+	case bytes.HasPrefix(raw, []byte("-UNBLOCKED")):
+		c.unblocked = c.answered + 1
+	case bytes.HasPrefix(raw, []byte("-ERR Protocol error")):
+		c.violate(violated(Replies, "a well-formed request gets a protocol error", "%s: %q", c.actor, raw))
+	}
+	switch c.ended = after >= 0; {
+	case c.manner != counted:
+	case len(c.open) == 0 || c.ended && len(c.open)-1 < after:
+		c.violate(violated(Replies, "a request has more than one reply", "%s: reply %d is %.80q", c.actor, c.answered+1, raw))
+	case c.ended && len(c.open)-1 > after:
+		c.violate(violated(Replies, "a request has no reply", "%s: %d of %d replies are missing", c.actor, len(c.open)-1-after, c.answered+len(c.open)))
+	}
+	if len(c.open) == 0 {
+		return
+	}
+	q := c.open[0]
+	c.open, c.answered = c.open[1:], c.answered+1
+	switch kind := resp.Kind(raw[0]); {
+	case kind == resp.Integer && c.answered == 1 && strings.Join(q.args, " ") == "CLIENT ID":
+		c.id = string(raw[1 : len(raw)-2])
+	case c.manner != counted:
+	case kind == resp.Integer && q.counts:
+		c.acknowledged++
+	case kind == resp.Bulk && raw[1] != '-' && len(raw) < maxKeptReply:
+		if _, wanted := lastReplies.Load(q.args[0]); wanted {
+			lastReplies.Store(q.args[0], string(raw[bytes.IndexByte(raw, '\n')+1:len(raw)-2]))
+		}
+	}
+}
+
+// maxKeptReply bounds the value of [trace.Reply], so that it is below the smallest limit of a request's size.
+const maxKeptReply = 512 << 10
+
+// counts reports whether a command increments the counter.
+func counts(args []string) bool {
+	return len(args) == 2 && args[0] == "INCR" && args[1] == trace.Counter
+}

@@ -1,0 +1,86 @@
+package drive
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+)
+
+// promises says what the steps of a trace release a cluster from, and what they leave behind.
+type promises struct {
+	// reshaped is set if an operator may have broken the cluster. It then only has to survive and to answer.
+	reshaped bool
+	// mayLose is set if acknowledged writes may be lost.
+	mayLose bool
+	// mayExit is set if a node is asked to shut down, and migrates if one is asked to begin an atomic migration.
+	mayExit, migrates bool
+	// elects is set if a failover is asked for.
+	elects bool
+	// directives are those that are set, and commands has the first word of each command, in upper case.
+	directives []string
+	commands   map[string]bool
+}
+
+var (
+	// unsettling matches the directives under which nodes may fail over, lose each other, or let a replica differ from its master.
+	unsettling = lazyre.New(`node-timeout|read-only|ignore-maxmemory|announce|sendbuf|allow-replica-migration|^debug|ping-interval`)
+	// formats matches those that decide how data is stored. They stay in force during the checks.
+	formats = lazyre.New(`^(append|aof-|lazyfree|stream-)|listpack|intset|compress|checksum|sparse|sanitize`)
+)
+
+// Unsettles reports whether a cluster only has to survive a directive's value.
+func Unsettles(name, value string) bool {
+	n, _ := strconv.ParseInt(value, 10, 64) // zero for a word
+	return unsettling.MatchString(name) || n >= 1<<31-1
+}
+
+func promisesOf(t *trace.Trace, catalog *cmdgen.Catalog) (p promises) {
+	p.commands = map[string]bool{}
+	opened := false
+	killed := map[trace.Role]bool{}
+	for i := range t.Steps {
+		switch s := &t.Steps[i]; {
+		case s.Verb == trace.Kill || s.Verb == trace.Truncate:
+			for _, n := range t.NodesOf(s) {
+				killed[n], p.mayLose = true, p.mayLose || s.Verb == trace.Truncate && n == trace.Master
+			}
+		case s.Verb == trace.Open || s.Verb == trace.Handover:
+			opened = true
+		case s.Is("CLUSTER", "FAILOVER"):
+			p.elects, p.mayLose = true, p.mayLose || len(s.Args) > 2
+		case s.IsCommand():
+			p.note(s, catalog)
+		}
+	}
+	changesFile := slices.ContainsFunc(p.directives, func(name string) bool { return strings.Contains(name, "append") })
+	moves := opened || p.migrates
+	p.mayLose = p.mayLose || p.mayExit || killed[trace.Master] && (!t.AppendOnly() || changesFile) ||
+		len(killed) > 0 && (p.elects || moves) || p.elects && moves || opened && p.migrates
+	return p
+}
+
+func (p *promises) note(s *trace.Step, catalog *cmdgen.Catalog) {
+	p.commands[strings.ToUpper(s.Args[0])] = true
+	switch c := catalog.Named(s.Args); {
+	case s.Is("CONFIG", "SET"):
+		for i := 2; i+1 < len(s.Args); i += 2 {
+			name := strings.ToLower(s.Args[i])
+			p.directives = append(p.directives, name)
+			p.reshaped, p.mayLose = p.reshaped || Unsettles(name, s.Args[i+1]), p.mayLose || name == "maxmemory"
+		}
+	case s.Is("SHUTDOWN"):
+		p.mayExit = true
+	case s.Is("CLUSTER", "MIGRATION") || s.Is("CLUSTER", "MIGRATESLOTS"):
+		p.migrates = true
+	case c == nil || c.Keyed:
+	case s.Node == trace.Spare && s.Is("CLUSTER", "REPLICATE", trace.NodeID.Of(trace.Master)):
+	case c.Reshapes():
+		p.reshaped = true
+	case c.Write && !s.Is("FUNCTION"): // such as FLUSHALL
+		p.mayLose = true
+	}
+}

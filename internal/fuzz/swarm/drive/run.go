@@ -1,0 +1,200 @@
+// Package drive runs the traces of `slotdiff fuzz swarm` on clusters of real servers, and checks each cluster against itself.
+//
+// A run has four phases: the steps (steps.go), the end of every connection (drain.go), the checks of the quiet cluster (verify.go), and a
+// reset, after which the cluster serves the next trace (pool.go). What a cluster must still do follows from the steps alone (promise.go).
+// Who is to blame for a violation is left to package swarm.
+package drive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Check names what a cluster must do.
+type Check string
+
+// The checks. docs/reference/swarm.md explains each.
+const (
+	Crash     Check = "crash"
+	Hang      Check = "hang"
+	Logged    Check = "logged"
+	Replies   Check = "replies"
+	Blocked   Check = "blocked"
+	Clients   Check = "clients"
+	Converges Check = "converges"
+	Replicas  Check = "replicas"
+	Restarts  Check = "restarts"
+	Migrates  Check = "migrates"
+	Placement Check = "placement"
+	Durable   Check = "lost-writes"
+)
+
+// Violation is a check that has failed.
+type Violation struct {
+	Check Check
+	// Cause is the same whenever the check fails in this way, and Detail has the values.
+	Cause, Detail string
+	// Aspect is that in which two copies of the data differ. It is empty for other checks.
+	Aspect string
+	// Located is set if Cause names a place in the server's code. Otherwise different bugs may share it.
+	Located bool
+	// Waited is set if it takes the run's patience to see it.
+	Waited bool
+
+	crash failure.Signature
+}
+
+func violated(check Check, cause, format string, args ...any) *Violation {
+	return &Violation{Check: check, Cause: cause, Detail: fmt.Sprintf(format, args...)}
+}
+
+func (v *Violation) Error() string { return v.Cause + ": " + v.Detail }
+
+// Fatal reports whether a server has crashed, hangs, or has logged a sanitizer's report.
+func (v *Violation) Fatal() bool { return v.Check == Crash || v.Check == Hang || v.Check == Logged }
+
+// Signature is the same for violations that look alike.
+func (v *Violation) Signature() failure.Signature {
+	switch v.Check {
+	case Crash:
+		return v.crash
+	case Hang:
+		return failure.Hang
+	case Logged:
+		return failure.Logged(v.Cause)
+	}
+	return failure.Invariant(string(v.Check) + " " + v.Cause)
+}
+
+// mild matches the signatures of wrong data and of a wrong number of replies.
+var mild = lazyre.New(`^invariant (replicas|blocked|(restarts|migrates) .* changes|replies a request has) `)
+
+// IsMild reports whether a run goes on at once after a violation, and leaves a cluster that can be used again.
+func IsMild(s failure.Signature) bool { return mild.MatchString(string(s)) }
+
+// Result is what one run has shown.
+type Result struct {
+	// Trace has the steps that were run.
+	Trace      *trace.Trace
+	Violations []*Violation
+	// Replies counts those that clients have read, and Facts the checks that have passed or did not apply.
+	Replies int
+	Facts   outcome.Tally
+	// Spent is set if the cluster could not be used again.
+	Spent bool
+	// Logs is nil unless there is a violation.
+	Logs map[trace.Role]string
+}
+
+// Find returns the violation with a signature, or nil.
+func (r *Result) Find(s failure.Signature) *Violation {
+	if i := slices.IndexFunc(r.Violations, func(v *Violation) bool { return v.Signature() == s }); i >= 0 {
+		return r.Violations[i]
+	}
+	return nil
+}
+
+func (r *Result) add(v *Violation) {
+	if v != nil && r.Find(v.Signature()) == nil {
+		r.Violations = append(r.Violations, v)
+	}
+}
+
+// record takes the result of a check, which is nil if it has passed.
+func (r *Result) record(v *Violation) {
+	if r.add(v); v == nil {
+		r.Facts.Add(outcome.Equal, 1)
+	}
+}
+
+// Patience is how long a node may take to answer, and a cluster to converge. A manual failover that is abandoned pauses writes for five seconds.
+const Patience = 9 * time.Second
+
+// Options say how a trace is run.
+type Options struct {
+	// Queued is set for a run that waits for its turn on a cluster, behind all that are not.
+	Queued bool
+	// Fresh demands a cluster that has run no trace.
+	Fresh bool
+	// Spares is how many more such clusters to have ready, because forming one takes seconds.
+	Spares int
+	// Patience replaces [Patience] unless it is zero. With less, a violation that is [Violation].Waited proves nothing.
+	Patience time.Duration
+	// Only, if not empty, is the check in question. Once it has failed, the slow ones are left out.
+	Only Check
+}
+
+// run is a trace in progress.
+type run struct {
+	*cluster
+	Result
+	promises
+	options Options
+	// conns are the open connections by their actors, and all has every one that there has been.
+	conns map[string]*conn
+	all   []*conn
+	// lastReplies has a string for each operand of [trace.Reply].
+	lastReplies sync.Map
+	// open is set while the hot slot is being migrated by hand.
+	open bool
+	// layout is nil until the checks have found one.
+	layout *layout
+}
+
+// Run runs a trace on a cluster of the pool. The error is that of ctx, or the harness's own.
+func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
+	c, err := p.take(ctx, &t.Setup, o)
+	if c == nil {
+		return &Result{Trace: t}, err
+	}
+	r := &run{cluster: c, Result: Result{Trace: t}, options: o, conns: map[string]*conn{}}
+	interruptible := context.AfterFunc(ctx, c.abort)
+	if err == nil {
+		c.patience = slowdown.Limit(c.ctx, cmp.Or(o.Patience, Patience))
+		err = r.execute()
+	} else {
+		r.Trace = t.With(nil)
+	}
+	for _, c := range r.all {
+		c.close()
+		r.Replies += c.state().answered
+	}
+	if !interruptible() {
+		err = ctx.Err()
+	}
+	v, ended := errors.AsType[*Violation](err)
+	c.spent = c.spent || err != nil
+	if crashed := c.crashed(); crashed != nil || ended {
+		r.add(cmp.Or(crashed, v)) // a crash explains why the other nodes do not converge
+		err, c.spent = nil, true
+	}
+	if r.Violations != nil {
+		r.Logs = c.logs()
+	}
+	c.last, r.Spent = t, c.spent
+	p.release(c, o)
+	return new(r.Result), err
+}
+
+// execute returns the violation that has ended the run, if any. Others are only recorded.
+func (r *run) execute() error {
+	r.promises = promisesOf(r.Trace, r.server.Catalog)
+	for _, phase := range []func() error{r.steps, r.drain, r.verify, r.reset} {
+		if err := phase(); err != nil {
+			return err
+		}
+	}
+	r.record(r.logged())
+	return nil
+}

@@ -1,0 +1,123 @@
+// Package swarm is the engine of `slotdiff fuzz swarm`. An episode runs one trace on a cluster of the target, which is checked against
+// itself. A reference is needed only to say whether a violation is new.
+//
+// The packages below it define traces (trace), draw them (draw) and run them (drive). This one has each violation judged (verdict.go),
+// reduces its trace (reduce.go), saves it (finding.go), and leaves its trigger out of later episodes (trigger.go).
+package swarm
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/draw"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Options say what an engine runs.
+type Options struct {
+	// Target is the server under test. Reference may be nil, and every violation then counts.
+	Target, Reference *drive.Server
+	// Trace, if not nil, is run in every episode, and is not reduced.
+	Trace *trace.Trace
+}
+
+// runner runs traces on one build. It is a [drive.Pool], except in tests.
+type runner interface {
+	Run(context.Context, *trace.Trace, drive.Options) (*drive.Result, error)
+	Late() []*drive.Result
+	Close() error
+}
+
+// Engine is a [campaign.Engine]. Its episodes may run concurrently.
+type Engine struct {
+	// ReduceBudget limits the reduction of one trace.
+	ReduceBudget time.Duration
+	// Replay returns the command that runs the trace or the case in a file. It must be set if findings are saved.
+	Replay func(path string) string
+	// LeftOut has a line for each kind of input that the servers do not allow.
+	LeftOut []string
+	// Parallel is how many traces of episodes run at once. More episodes wait for their clusters, or investigate what they have seen.
+	Parallel int
+
+	opts Options
+	env  campaign.Env
+	menu *draw.Menu
+	// reference is nil if there is none.
+	target, reference runner
+	lacks             []campaign.Lack
+	// running has a unit for each episode's trace, and reducing one for each reduction.
+	running, reducing *semaphore.Weighted
+	triggers          *triggers
+	// histories has a *history for each signature of the target, and ofReference the signatures that the reference has shown.
+	histories, ofReference sync.Map
+}
+
+// Name implements [campaign.Engine].
+func (*Engine) Name() string { return "swarm" }
+
+// Period implements [campaign.Rotating].
+func (*Engine) Period() uint64 { return draw.Period }
+
+// AllTokens implements [campaign.Total].
+func (e *Engine) AllTokens() (tokens []string) {
+	if e.menu != nil {
+		for _, name := range e.menu.Events() {
+			tokens = append(tokens, "event:"+name)
+		}
+	}
+	return tokens
+}
+
+// Lacks implements [campaign.Lacking].
+func (e *Engine) Lacks() []campaign.Lack {
+	return campaign.AcceptLacks(e.env.Baseline, e.Name(), e.lacks)
+}
+
+// Close stops the clusters.
+func (e *Engine) Close() error {
+	if e.reference == nil {
+		return e.target.Close()
+	}
+	return errors.Join(e.target.Close(), e.reference.Close())
+}
+
+// Episode implements [campaign.Engine]. It investigates its own violations, because their causes are known only once they are reduced.
+func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats, _ []triage.Candidate, _ error) {
+	if err := e.running.Acquire(ctx, 1); err != nil {
+		return stats, nil, err
+	}
+	t := e.opts.Trace
+	var expected []failure.Signature
+	if t == nil {
+		t, stats.Tokens = e.menu.Trace(seed)
+		t, stats.Held, expected = e.triggers.avoid(t, seed)
+	}
+	res, err := e.target.Run(ctx, t, drive.Options{Fresh: e.opts.Trace != nil, Queued: e.opts.Trace == nil})
+	e.running.Release(1)
+	stats.Commands, stats.Facts, stats.Digest = uint64(res.Replies), res.Facts, sha256.Sum256(t.Text())
+
+	in := &inquiry{Engine: e, ctx: campaign.Overtime(ctx), episode: ctx}
+	for _, seen := range append(e.target.Late(), res) {
+		for _, v := range seen.Violations {
+			if slices.Contains(expected, v.Signature()) {
+				stats.Ruled.Add(outcome.Duplicate, 1)
+			} else {
+				in.open(seen, v)
+			}
+		}
+	}
+	in.wait.Wait()
+	stats.Ruled.Merge(in.ruled)
+	return stats, in.found, errors.Join(err, in.err)
+}

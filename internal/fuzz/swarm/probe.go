@@ -1,0 +1,141 @@
+package swarm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/draw"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Episodes mostly wait for their servers' timers, so each processor gets tracesPerCPU. filesPerTrace includes the clusters that wait.
+const (
+	tracesPerCPU  = 4
+	filesPerTrace = 150
+)
+
+// Unsuited says why the engine cannot run on a driver's servers, or returns nil. d may be nil.
+func Unsuited(d oracle.Driver) error {
+	if d != nil && !d.Capabilities().Has(oracle.CapMany|oracle.CapFresh|oracle.CapKill|oracle.CapRestart) {
+		return campaign.UnsuitedError(d.Identity().Short() + ": slotdiff must start and kill the nodes itself; name a cmd:, process: or container: server")
+	}
+	return nil
+}
+
+// New finds out what the servers allow. Its clusters last until ctx ends or the engine is closed.
+func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
+	opts.Target.Prepare(ctx)
+	target := drive.NewPool(ctx, opts.Target, opts.Reference)
+	e := newEngine(env, opts, target)
+	if opts.Reference != nil {
+		opts.Reference.Prepare(ctx)
+		e.reference = drive.NewPool(ctx, opts.Reference, nil)
+	}
+	if opts.Trace != nil {
+		return e, nil
+	}
+	offer := draw.Offer{Target: opts.Target}
+	if env.OnlyNew {
+		offer.Reference = opts.Reference
+	}
+	refused := e.probeStarts(ctx, &offer)
+	shapes, err := e.probeShapes(ctx, target, offer.Usual())
+	offer.Shapes = shapes
+	if e.menu = draw.NewMenu(offer); err == nil && !e.menu.HasData() {
+		err = campaign.UnsuitedError("the target lists no command that works on keys")
+	}
+	if err != nil {
+		return nil, errors.Join(err, e.Close())
+	}
+	if refused != nil {
+		e.LeftOut = append(e.LeftOut, "what a server does not start with: "+strings.Join(refused, ", "))
+	}
+	e.LeftOut = append(e.LeftOut, e.menu.LeftOut...)
+	return e, nil
+}
+
+func newEngine(env campaign.Env, opts Options, target runner) *Engine {
+	e := &Engine{opts: opts, env: env, target: target, triggers: newTriggers(opts.Target.Catalog)}
+	e.Parallel = cmp.Or(env.Parallel, max(1, min(tracesPerCPU*resources.CPUs(), resources.Files()/filesPerTrace)))
+	e.running, e.reducing = semaphore.NewWeighted(int64(drive.Queue*e.Parallel)), semaphore.NewWeighted(int64(1+e.Parallel/2))
+	return e
+}
+
+// probeStarts offers what is chosen when a node starts, and returns the rest.
+func (e *Engine) probeStarts(ctx context.Context, offer *draw.Offer) (refused []string) {
+	for _, directives := range draw.Starts(offer.Target) {
+		if offer.Target.StartsWith(ctx, directives...) {
+			offer.Starts = append(offer.Starts, directives)
+		} else {
+			refused = append(refused, directives[0][0])
+		}
+	}
+	if transport.In(ctx) != nil { // every cluster has TLS
+		return refused
+	}
+	lacksTLS := func(s *drive.Server) bool {
+		return s != nil && (s.Lacks.Has(feature.TLS) || s.Hook != "" || s.Directives["tls-port"].Default == "" || feature.ProbeTLS(ctx, s.Driver) != "")
+	}
+	if offer.TLS = !lacksTLS(offer.Target) && !lacksTLS(e.opts.Reference); !offer.TLS {
+		refused = append(refused, "TLS")
+	}
+	return refused
+}
+
+// probeShapes returns the clusters that form. Of two builds the reference decides, so that a cluster which only the target cannot form is a finding.
+func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, start [][2]string) (shapes [][]trace.Role, _ error) {
+	s, pool := e.opts.Target, e.target
+	if e.env.OnlyNew {
+		s, pool = e.opts.Reference, e.reference
+	}
+	wanted := slices.Clone(trace.Shapes)
+	if why := live.Unsuited(s.Driver, s.Server, s.Hook); why != nil {
+		wanted, e.LeftOut = wanted[:1], append(e.LeftOut, "all nodes but one: "+why.Error())
+	} else if s.Lacks.Has(feature.Replication) {
+		wanted = slices.DeleteFunc(wanted, func(shape []trace.Role) bool { return slices.Contains(shape, trace.Replica) })
+		e.LeftOut = append(e.LeftOut, "replicas, because the server lacks "+feature.Replication.Title())
+	}
+	// The clusters of the first episodes form meanwhile.
+	small, large := draw.UsualShapes(wanted)
+	target.Warm(trace.Setup{Nodes: small, Start: start}, e.Parallel/2)
+	target.Warm(trace.Setup{Nodes: large, Start: start}, e.Parallel/4)
+	failures := judge.Repeat(ctx, len(wanted), len(wanted), func(i int) error {
+		res, err := pool.Run(ctx, &trace.Trace{Setup: trace.Setup{Nodes: wanted[i], Start: start}}, drive.Options{})
+		if at := slices.IndexFunc(res.Violations, func(v *drive.Violation) bool { return v.Check == drive.Converges }); at >= 0 {
+			return errors.New(res.Violations[at].Cause)
+		}
+		return err
+	})
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	for i, why := range failures {
+		if why == nil {
+			shapes = append(shapes, wanted[i])
+			continue
+		}
+		what := fmt.Sprintf("clusters of %v", wanted[i])
+		if e.LeftOut = append(e.LeftOut, what+": "+why.Error()); !e.env.OnlyNew {
+			e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " " + what, Evidence: why.Error()})
+		}
+	}
+	if shapes == nil {
+		return nil, campaign.UnsuitedError("not even one node serves keys (" + failures[0].Error() + "); see slotdiff doctor")
+	}
+	return shapes, nil
+}

@@ -1,0 +1,95 @@
+package trace
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Placeholder is a kind of argument whose value is known only when its step runs. It is written as "@kind:operand".
+type Placeholder string
+
+// The placeholders, with their operands.
+const (
+	NodeID   Placeholder = "id"      // a role
+	Port     Placeholder = "port"    // a role
+	BusPort  Placeholder = "busport" // a role
+	Addr     Placeholder = "addr"    // a role
+	ClientID Placeholder = "client"  // a connection to the same node
+	Reply    Placeholder = "reply"   // a command, such as DUMP, whose last string reply this is
+	Millis   Placeholder = "ms"      // milliseconds from now, as a Unix time in milliseconds
+	Seconds  Placeholder = "s"       // seconds from now, as a Unix time in seconds
+	Bytes    Placeholder = "bytes"   // the length of a value
+)
+
+// Host is the address of every node.
+const Host = "127.0.0.1"
+
+// maxBytes bounds the operand of [Bytes].
+const maxBytes = 16 << 20
+
+// Of returns the argument that has the placeholder with an operand.
+func (p Placeholder) Of(operand any) string { return fmt.Sprint("@", p, ":", operand) }
+
+// Cut returns the placeholder that an argument is. It is empty for a plain argument.
+func Cut(arg string) (p Placeholder, operand string) {
+	if !strings.HasPrefix(arg, "@") {
+		return "", ""
+	}
+	kind, operand, ok := strings.Cut(arg[1:], ":")
+	if !ok {
+		return "", ""
+	}
+	return Placeholder(kind), operand
+}
+
+func checkPlaceholder(arg string) error {
+	switch p, operand := Cut(arg); p {
+	case "", ClientID, Reply:
+	case NodeID, Port, BusPort, Addr:
+		if !slices.Contains(Shapes[len(Shapes)-1], Role(operand)) {
+			return fmt.Errorf("%s: want master, replica, other or spare after the colon", arg)
+		}
+	case Millis, Seconds, Bytes:
+		if n, err := strconv.Atoi(operand); err != nil || p == Bytes && (n < 0 || n > maxBytes) {
+			return fmt.Errorf("%s: want a number after the colon, and for a length one from 0 to %d", arg, maxBytes)
+		}
+	default:
+		return fmt.Errorf("%s: there is no such placeholder", arg)
+	}
+	return nil
+}
+
+// Value returns the value of [Bytes]. Its period is a prime, so that a part which is lost or repeated shows.
+func Value(length int) string {
+	const period = "abcdefghijklmnopqrstuvw"
+	return strings.Repeat(period, length/len(period)+1)[:length]
+}
+
+// spin keeps a script busy for some milliseconds. It also ends on a server whose clock stands still in scripts.
+const spin = "local function now() local t = redis.call('TIME') return t[1] * 1000 + t[2] / 1000 end local stop = now() + %d " +
+	"for i = 1, %d do for j = 1, 20000 do end if now() >= stop then break end end "
+
+// Script returns the EVAL of an [Eval] step. It runs the calls, and returns the reply of the last.
+func Script(eval *Step, calls [][]string) []string {
+	var text strings.Builder
+	for _, line := range eval.Args {
+		text.WriteString(line + "\n")
+	}
+	if len(calls) == 0 {
+		calls = [][]string{{"PING"}}
+	}
+	var args []string
+	for i, call := range calls {
+		if i == len(calls)-1 {
+			if eval.N > 0 {
+				fmt.Fprintf(&text, spin, eval.N, 20*eval.N)
+			}
+			text.WriteString("return ")
+		}
+		fmt.Fprintf(&text, "redis.pcall(unpack(ARGV, %d, %d)) ", len(args)+1, len(args)+len(call))
+		args = append(args, call...)
+	}
+	return append([]string{"EVAL", strings.TrimSpace(text.String()), "1", HotTag}, args...)
+}
