@@ -59,9 +59,9 @@ func (m *Menu) Trace(seed uint64) (_ *trace.Trace, tokens []string) {
 	e.reshapes, e.counts = e.Chance(0.08), e.Chance(0.5)
 	e.drawCommands()
 	e.drawClients()
-	e.drawDirectives()
 	e.drawEvents()
-	rounds := pick(e, 1, 2, 4) * min(2, len(e.happenings))
+	e.drawDirectives()
+	rounds := pick(e, 1, 3, 6) * min(2, len(e.happenings))
 	batches := pick(e, 40, 80, 160) / (rounds + 1)
 	for range rounds {
 		e.traffic(1 + e.IntN(2*batches+1))
@@ -177,6 +177,9 @@ func (e *episode) drawClients() {
 	if e.Chance(0.2) {
 		e.forms = append(e.forms, (*episode).torn)
 	}
+	if e.Chance(0.25) {
+		e.forms = append(e.forms, (*episode).bulk)
+	}
 }
 
 func (e *episode) has(command string, f feature.Set) bool {
@@ -185,9 +188,12 @@ func (e *episode) has(command string, f feature.Set) bool {
 
 func (e *episode) drawDirectives() {
 	e.settings = some(e, pick(e, 0, 0.02, 0.08, 0.2), e.directives)
-	// Directives whose names share a word work together, such as those of a type or of the append-only file.
+	// Directives whose names share a word work together, such as those of a type or of an event.
 	words := pick(e, []string{"listpack", "intset", "node-max", "compress-depth", "sparse"}, []string{"maxmemory", "lfu"}, []string{"lazyfree", "notify"},
 		[]string{"append", "aof"}, []string{"repl", "rdb"}, []string{"log", "latency", "stats", "tracking"}, nil, nil)
+	for _, v := range some(e, 0.5, e.happenings) {
+		words = append(words, strings.Fields(v.directives)...)
+	}
 	for _, d := range e.directives {
 		if e.Chance(0.6) && slices.ContainsFunc(words, func(w string) bool { return strings.Contains(d.name, w) }) {
 			e.settings = append(e.settings, d)

@@ -1,6 +1,7 @@
 package draw
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
@@ -14,12 +15,16 @@ type event struct {
 	name string
 	// weight is how often it is drawn. Those that take seconds have less.
 	weight int
+	// most is how often it happens in an episode. Zero means its weight.
+	most int
 	// It needs a node with this role, a command, features and capabilities. Each may be zero.
 	node     trace.Role
 	command  string
 	features feature.Set
 	caps     oracle.Capabilities
-	add      func(*episode)
+	// directives has parts of the names of those that bear on it.
+	directives string
+	add        func(*episode)
 }
 
 const atomicMigration = "atomic-migration"
@@ -27,7 +32,7 @@ const atomicMigration = "atomic-migration"
 var events = []event{
 	{name: "idle", weight: 6, add: func(e *episode) { e.sleep(5, 40, 130) }},
 	{name: "hang-up", weight: 6, add: (*episode).hangUp},
-	{name: "slow-reader", weight: 3, add: (*episode).slowReader},
+	{name: "slow-reader", weight: 3, add: (*episode).slowReader, directives: "buffer-limit maxmemory-clients"},
 	{name: "large-request", weight: 6, add: func(e *episode) { e.add(e.anyClient(), trace.Do, e.large()...) }},
 	{name: "half-sent-request", weight: 1, add: (*episode).halfSent},
 	{name: "open-transaction", weight: 4, command: "multi", features: feature.Transactions, add: (*episode).openTransaction},
@@ -35,17 +40,32 @@ var events = []event{
 	{name: "directive", weight: 6, command: "config|set", features: feature.Config, add: (*episode).changeDirective},
 	{name: "client-pause", weight: 6, command: "client|unpause", add: (*episode).pauseClients},
 	{name: "freeze", weight: 6, caps: oracle.CapPause, add: (*episode).freeze},
-	{name: "save", weight: 4, command: "bgsave", add: (*episode).save},
+	{name: "save", weight: 4, command: "bgsave", add: (*episode).save, directives: "append aof rdb"},
 	{name: "kill", weight: 2, add: (*episode).kill},
-	{name: "shutdown", weight: 1, command: "shutdown", add: (*episode).shutDown},
-	{name: "cancelled-shutdown", weight: 3, node: trace.Replica, command: "shutdown", caps: oracle.CapPause, add: (*episode).cancelShutdown},
-	{name: "failover", weight: 6, node: trace.Replica, features: feature.Failover, add: (*episode).failover},
-	{name: "partial-sync", weight: 6, node: trace.Replica, command: "client|kill", caps: oracle.CapPause, add: (*episode).cutReplication},
-	{name: "full-sync", weight: 4, node: trace.Replica, command: "debug", features: feature.Debug, add: (*episode).fullSync},
+	{name: "shutdown", weight: 1, command: "shutdown", add: (*episode).shutDown, directives: "shutdown"},
+	{
+		name: "cancelled-shutdown", weight: 3, node: trace.Replica, command: "shutdown", caps: oracle.CapPause,
+		add: (*episode).cancelShutdown,
+	},
+	{name: "failover", weight: 6, most: 3, node: trace.Replica, features: feature.Failover, add: (*episode).failover},
+	{
+		name: "partial-sync", weight: 6, node: trace.Replica, command: "client|kill", caps: oracle.CapPause,
+		add: (*episode).cutReplication, directives: "backlog",
+	},
+	{
+		name: "full-sync", weight: 4, node: trace.Replica, command: "debug", features: feature.Debug,
+		add: (*episode).fullSync, directives: "diskless channel flush",
+	},
 	{name: "cut-bus", weight: 1, node: trace.Replica, command: "debug", features: feature.Debug | feature.Bus, add: (*episode).cutBus},
-	{name: "second-replica", weight: 4, node: trace.Spare, features: feature.Admin, add: (*episode).secondReplica},
-	{name: "migration", weight: 12, node: trace.Other, command: "migrate", features: feature.Admin | feature.Dump | feature.SlotKeys, add: (*episode).migrate},
-	{name: atomicMigration, weight: 12, node: trace.Other, add: (*episode).migrateAtomically},
+	{
+		name: "second-replica", weight: 4, node: trace.Spare, features: feature.Admin,
+		add: (*episode).secondReplica, directives: "diskless channel",
+	},
+	{
+		name: "migration", weight: 12, most: 2, node: trace.Other, command: "migrate", features: feature.Admin | feature.Dump | feature.SlotKeys,
+		add: (*episode).migrate,
+	},
+	{name: atomicMigration, weight: 12, most: 2, node: trace.Other, add: (*episode).migrateAtomically, directives: "migration"},
 }
 
 func (v event) fits(shape []trace.Role) bool { return v.node == "" || slices.Contains(shape, v.node) }
@@ -75,7 +95,7 @@ func (e *episode) drawEvents() {
 // happen adds one of the episode's events. The rare ones, which are slow, come only once or twice.
 func (e *episode) happen() {
 	v := pick(e, e.happenings...)
-	if token := "event:" + v.name; e.sent[token] < min(3, v.weight) {
+	if token := "event:" + v.name; e.sent[token] < cmp.Or(v.most, v.weight) {
 		e.sent[token]++
 		e.tokens[token] = true
 		e.nested++

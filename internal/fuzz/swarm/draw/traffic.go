@@ -179,7 +179,16 @@ func (e *episode) busyScript(c client, ms int) {
 
 func (e *episode) torn(c client) { e.addN(c, trace.Tear, 1+e.IntN(99), e.command()...) }
 
-// large returns a write of a value that fills several buffers.
+// large returns a write of a value that fills several buffers. It may replace a key of any type.
 func (e *episode) large() []string {
-	return []string{"SET", trace.HotTag + "large", trace.Bytes.Of(pick(e, 20000, 40000, 100000, 500000))}
+	return []string{"SET", pick(e, trace.HotTag+"large", e.Key("")), trace.Bytes.Of(pick(e, 20000, 40000, 40000, 100000, 500000))}
+}
+
+// bulk adds such a write, unless the episode has had many.
+func (e *episode) bulk(c client) {
+	const most = 8
+	if part := "bulk" + strconv.Itoa(min(1, e.nested)); e.sent[part] < most { // events have their own allowance
+		e.sent[part]++
+		e.add(c, trace.Do, e.large()...)
+	}
 }
