@@ -229,7 +229,7 @@ func announceRetries(out report.Printer, hideCrashes bool) func(*verdict.Result)
 	announced := map[string]bool{}
 	return func(r *verdict.Result) {
 		report.Pending(out, r.Case, r.Mode)
-		if hideCrashes && slices.ContainsFunc(r.Steps, func(st verdict.Step) bool { return st.Faulty() }) {
+		if r.Verdict == verdict.Pass || hideCrashes && slices.ContainsFunc(r.Steps, func(st verdict.Step) bool { return st.Faulty() }) {
 			return
 		}
 		if key := cause.Shown(r); !announced[key] && len(announced) < maxLines {

@@ -117,8 +117,22 @@ func causeOf(keys []string) string {
 	return causekey.List(first.Theme, slices.Compact(members))
 }
 
-// entries returns the lines of an entry: one, and a second for what only hardened mode shows.
-func (b *Baseline) entries(hits evidence.Hits) (out []known.Difference) {
+// entries returns the lines of an entry: one, and a second for what only hardened mode shows. Each counter gets a line without cases,
+// because the next run may show it in another.
+func (b *Baseline) entries(hits evidence.Hits) []known.Difference {
+	var others evidence.Hits
+	var counters []known.Difference
+	for _, h := range hits {
+		if h.Subject != causekey.Counter {
+			others = append(others, h)
+		} else if !slices.ContainsFunc(counters, func(e known.Difference) bool { return e.Cause == h.Cause }) {
+			counters = append(counters, known.Difference{Cause: h.Cause, Reason: describe(h), Once: b.once})
+		}
+	}
+	return append(b.listedEntries(others), counters...)
+}
+
+func (b *Baseline) listedEntries(hits evidence.Hits) (out []known.Difference) {
 	for _, mode := range []string{runner.Strict, runner.Hardened} {
 		own := slices.DeleteFunc(slices.Clone(hits), func(h evidence.Hit) bool {
 			return h.In.Mode != mode || mode == runner.Hardened && slices.ContainsFunc(hits, func(s evidence.Hit) bool {

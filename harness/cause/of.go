@@ -146,7 +146,7 @@ func invariant(detail string) string {
 }
 
 func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause {
-	if runner.IsFullSnapshot(step) {
+	if hasFacts(step) {
 		return ofSnapshot(step)[0]
 	}
 	first := differingParts(c, res, step)[0]

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
@@ -39,7 +38,7 @@ func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []ver
 			out = append(out, general)
 		case found.Kind != Divergence:
 			out = append(out, general)
-		case runner.IsFullSnapshot(step):
+		case hasFacts(step):
 			out = append(out, partsOfSnapshot(c, step)...)
 		default:
 			out = append(out, partsOfAnswers(c, res, step, general)...)

@@ -11,17 +11,20 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
+// hasFacts reports whether a step is a full snapshot, or shows counters in the same form. Its text is then the subject of its causes.
+func hasFacts(step *verdict.Step) bool { return causekey.Key{Subject: step.Text}.OfFacts() }
+
 // ofSnapshot returns a cause for each kind of fact in which a full snapshot differs. It is not empty.
 func ofSnapshot(step *verdict.Step) (out []Cause) {
 	for _, d := range state.Differences(step.Want, step.Target.Lines) {
-		core := coreOf(causekey.Snapshot, d.Want.Kind)
+		core := coreOf(step.Text, d.Want.Kind)
 		if !slices.ContainsFunc(out, func(c Cause) bool { return c.Core == core }) {
-			title := fmt.Sprintf("%s: %s: %s, not %s", causekey.Snapshot, d.Want.Key(), d.Got.Value, d.Want.Value)
+			title := fmt.Sprintf("%s: %s: %s, not %s", step.Text, d.Want.Key(), d.Got.Value, d.Want.Value)
 			out = append(out, Cause{Kind: Divergence, Core: core, Mirror: core, Title: title})
 		}
 	}
 	if out == nil {
-		return []Cause{{Kind: Divergence, Core: coreOf(causekey.Snapshot, "no facts"), Title: causekey.Snapshot + ": the answer has no facts"}}
+		return []Cause{{Kind: Divergence, Core: coreOf(step.Text, "no facts"), Title: step.Text + ": the answer has no facts"}}
 	}
 	return out
 }
@@ -30,7 +33,7 @@ func ofSnapshot(step *verdict.Step) (out []Cause) {
 func partsOfSnapshot(c *scenario.Case, step *verdict.Step) (out []verdict.Cause) {
 	values, first := map[string][]string{}, map[string]state.Difference{}
 	for _, d := range state.Differences(step.Want, step.Target.Lines) {
-		core := coreOf(causekey.Snapshot, d.Want.Kind)
+		core := coreOf(step.Text, d.Want.Kind)
 		if values[core] == nil {
 			first[core] = d
 		}
@@ -44,7 +47,7 @@ func partsOfSnapshot(c *scenario.Case, step *verdict.Step) (out []verdict.Cause)
 		out = append(out, verdict.Cause{
 			Key: found.Key(), Kind: string(Divergence), Title: found.Title, Line: step.Line, General: found.Key(),
 			Step: stepID(c, step), Value: fingerprint(values[found.Core]...), Parts: strings.Join(parts, " "),
-			Subject: causekey.Snapshot, Want: first[found.Core].Want.Value, Got: first[found.Core].Got.Value,
+			Subject: step.Text, Want: first[found.Core].Want.Value, Got: first[found.Core].Got.Value,
 		})
 	}
 	return out

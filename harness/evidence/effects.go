@@ -21,6 +21,17 @@ func origins(hits Hits) map[int]int {
 			out[i] = at
 		}
 	}
+	for i, h := range hits {
+		if h.EffectOf == "" {
+			continue
+		}
+		if at := slices.IndexFunc(hits, func(o Hit) bool { return o.Cause == h.EffectOf }); at >= 0 {
+			out[i] = at
+			if root, follows := out[at]; follows {
+				out[i] = root
+			}
+		}
+	}
 	return out
 }
 

@@ -60,7 +60,7 @@ func (s *Summary) Entries(keep func(Hit) bool) []Hits {
 	marks, survey := make([][]string, len(all)), s.survey()
 	for i, h := range all {
 		marks[i] = []string{causekey.EntryID(h.Cause, releases)}
-		if releases && !h.Follows {
+		if releases && !h.Follows && h.Subject != causekey.Counter {
 			marks[i] = append(h.withChecks(h.changeMarks(marks[i][0], survey), survey), h.nameMarks()...)
 		}
 	}
@@ -105,7 +105,7 @@ func joinParts(entries []Hits) []Hits {
 	}
 	steps := make([]map[step]bool, len(entries))
 	for i, e := range entries {
-		if k := e[0].key(); k.Kind == causekey.Divergence && !k.OfFields() && !k.Anywhere() && !e[0].Follows {
+		if k := e[0].key(); k.Kind == causekey.Divergence && !k.OfFields() && !k.Anywhere() && k.Subject != causekey.Counter && !e[0].Follows {
 			steps[i] = map[step]bool{}
 			for _, h := range e {
 				steps[i][step{h.In, h.Line, h.Cell.Call, h.Cell.Situation}] = true
@@ -236,7 +236,7 @@ func (e Hits) Others() (out []Hit) {
 		case k.IsVague() && h.Cell.Call == "" && count[h.Cause] <= many: // only its case says what it is
 			name, _ := scenario.SplitMix(h.In.Case)
 			id = name + particular.ReplaceAllString(h.Title, "")
-		case k.Kind == causekey.Divergence && !k.Anywhere() && k.Subject != causekey.Snapshot && k.Got != causekey.UnknownCommand:
+		case k.Kind == causekey.Divergence && !k.Anywhere() && !k.OfFacts() && k.Got != causekey.UnknownCommand:
 			id = k.Command() + particular.ReplaceAllString(cmp.Or(h.Got+h.Want, h.Title), "")
 			if k.InView() {
 				id += k.Got

@@ -216,6 +216,8 @@ type Difference struct {
 	Subject string          `json:"subject,omitempty"`
 	Want    string          `json:"want,omitempty"`
 	Got     string          `json:"got,omitempty"`
+	// EffectOf is the cause from which a counter follows.
+	EffectOf string `json:"effect_of,omitempty"`
 	// Rates says how often each of two builds has shown it, if this case has confirmed it.
 	Rates string `json:"rates,omitempty"`
 	// Cell is zero unless the step is a row of a matrix.
@@ -228,7 +230,7 @@ func differences(causes []verdict.Cause) (out []Difference) {
 		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value, Parts: c.Parts}
 		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
 		d.Title, d.Line, d.Origin, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Origin, c.Subject, c.Want, c.Got, c.Cell
-		d.Rates = c.Rates
+		d.Rates, d.EffectOf = c.Rates, c.EffectOf
 		if isRuledFailure(c) {
 			d.Ruling = c.Outcome
 		}

@@ -119,8 +119,8 @@ func (f *finding) titled(title string) string {
 // Of a row, it returns the cell as if that were the step.
 func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 	phase, step := badStep(f.first, f.line)
-	if f.hits != nil && f.line == 0 && f.hits[0].Subject == causekey.Snapshot {
-		phase, step = finalSnapshot(f.first)
+	if f.hits != nil && f.line == 0 && causekey.Parse(f.hits[0].Cause).OfFacts() {
+		phase, step = finalSnapshot(f.first, f.hits[0].Subject)
 	}
 	if step == nil || !f.isCell() {
 		return phase, step
@@ -152,11 +152,11 @@ func badStep(c *evidence.CaseEntry, line int) (*evidence.Phase, *evidence.StepEn
 	return c.FirstBad()
 }
 
-// finalSnapshot returns the snapshot at the end of a case, which has no line, or else the step that decided the case.
-func finalSnapshot(c *evidence.CaseEntry) (*evidence.Phase, *evidence.StepEntry) {
+// finalSnapshot returns the snapshot or the counters at the end of a case, which have no line, or else the step that decided the case.
+func finalSnapshot(c *evidence.CaseEntry, text string) (*evidence.Phase, *evidence.StepEntry) {
 	for i := range c.Phases {
 		p := &c.Phases[i]
-		if j := slices.IndexFunc(p.Bad, func(s evidence.StepEntry) bool { return s.Line == 0 && s.Text == causekey.Snapshot }); j >= 0 {
+		if j := slices.IndexFunc(p.Bad, func(s evidence.StepEntry) bool { return s.Line == 0 && s.Text == text }); j >= 0 {
 			return p, &p.Bad[j]
 		}
 	}

@@ -327,7 +327,7 @@ func (f *finding) ownRows(rows []Row) []Row {
 func (f *finding) ownFacts(lines []string) (out []string) {
 	var kinds []string
 	for _, key := range f.causes {
-		if k := causekey.Parse(key); k.Subject == causekey.Snapshot && causekey.Parse(f.causes[0]).Subject == k.Subject {
+		if k := causekey.Parse(key); k.OfFacts() && causekey.Parse(f.causes[0]).Subject == k.Subject {
 			kinds = append(kinds, k.Got)
 		}
 	}

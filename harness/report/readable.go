@@ -105,6 +105,8 @@ func sentence(h evidence.Hit, change bool) string {
 		return fmt.Sprintf("%s %salso has %s", subject, now, code(h.Got))
 	case k.Subject == causekey.AnyPayload && k.Want != "":
 		return fmt.Sprintf("Payloads %shave %s%s%s", now, prose(k.Got), before, prose(k.Want))
+	case k.Subject == causekey.Counter:
+		subject = "At the end of a case, the counter " + code(k.Got)
 	case k.Subject == causekey.Snapshot:
 		subject = fmt.Sprintf("At the end of a case, %s", factMeaning(k.Got))
 	case strings.Contains(h.Cell.Situation, "multi") && strings.HasSuffix(h.Cell.Want, "\n"+h.Want):

@@ -29,10 +29,19 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 		}
 		return Run(ctx, c, own)
 	}
-	return suite.Run(ctx, cases, suite.Config{
+	var counters *counting
+	if cfg.Probed != nil && cfg.Probed.Counts != nil {
+		counters = newCounting(cfg, ev)
+		ev.Finished = counters.finished
+	}
+	results := suite.Run(ctx, cases, suite.Config{
 		Play: attempt, Equip: cfg.equip, OnlyNew: cfg.OnlyNew, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
 		FailFast: cfg.FailFast, Events: suite.Events(ev),
 	})
+	if counters != nil {
+		counters.conclude(ctx, results, parallel)
+	}
+	return results
 }
 
 // StartingThrough returns a copy of cfg whose servers start through a gate shared with other cases.

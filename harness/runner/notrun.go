@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -32,6 +33,9 @@ type Probed struct {
 	Reference *Probed
 	// Fields compares what the steps of two builds filter out of their replies. If it is nil, that is not compared.
 	Fields *noise.Fields
+	// Counts lets [RunAll] compare the counters of two builds. If it is nil, NoCounts may say why.
+	Counts   *counts.Builds
+	NoCounts outcome.Outcome
 
 	waits    execute.WaitRecord
 	failures topology.Failures

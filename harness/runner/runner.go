@@ -240,7 +240,7 @@ func (r *run) close(ctx context.Context, healthy bool) {
 	passing := r.res.Verdict == verdict.Pass || r.res.Verdict == verdict.Known || r.res.Verdict == verdict.Unknown && r.cfg.asked || r.cfg.OnlyNew
 	var step *verdict.Step
 	step, r.res.Sides = r.sides.Close(ctx, execute.Ending{
-		Check: healthy && passing && !r.judge.Over() && !r.cfg.SkipEnd, KillOracle: r.suspectsReused(),
+		Check: healthy && passing && !r.judge.Over() && !r.cfg.SkipEnd, KillOracle: r.suspectsReused(), Count: healthy && r.readsCounts(ctx),
 	})
 	r.judge.Check(step)
 	if step.Verdict != verdict.Pass {

@@ -187,6 +187,8 @@ type Cause struct {
 	// Origin is the line of an earlier step that differs, if two builds lose this difference without that step, or lose both without
 	// the input before it. It is zero otherwise.
 	Origin int
+	// EffectOf is the key of the cause, in any case of the run, from which a counter follows. It may be empty.
+	EffectOf string
 	// Replaced is set for a missing feature or a topology that the server does without by design, as its topology hook shows.
 	Replaced bool
 	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.
@@ -223,6 +225,8 @@ type Side struct {
 	Ledgers map[string][]byte
 	// Makes maps each node to the server that it ran. It is nil unless the cluster was mixed.
 	Makes map[string]string
+	// Counts has the counters of each node at the end. It is nil unless the sides are two builds.
+	Counts map[string]map[string]int64
 }
 
 // Frame is one chunk of traffic between the harness and a node.

@@ -50,6 +50,8 @@ const (
 	ExtraFields = "extra fields "
 	// Snapshot is the subject of a fact in a full snapshot.
 	Snapshot = "snapshot"
+	// Counter is the subject of a number that two builds count differently, and the text of its step.
+	Counter = "counter"
 	// HookDeclines begins the set-up failure for a topology that the server cannot have.
 	HookDeclines = "the topology hook declines"
 	// InReference ends the key of a missing feature or a failed set-up, if of two builds only the reference has that.
@@ -66,6 +68,9 @@ func OfOracle(kind string) bool {
 
 // Anywhere reports whether the difference does not depend on the command that shows it: its subject is "any redirect" or the like.
 func (k Key) Anywhere() bool { return strings.HasPrefix(k.Subject, "any ") }
+
+// OfFacts reports whether the difference is one kind of fact about a node, which Got names.
+func (k Key) OfFacts() bool { return k.Subject == Snapshot || k.Subject == Counter }
 
 // OfFields reports whether one answer has fields that the other lacks.
 func (k Key) OfFields() bool {

@@ -78,7 +78,7 @@ func GroupOf(text string) (g Group, ok bool) {
 		return Group{"shards in a snapshot", k.Got}, true
 	}
 	g.Member, _, _ = strings.Cut(k.Command(), " of ")
-	if k.Kind != Divergence || k.Anywhere() || k.Subject == Snapshot || g.Member == "" || strings.Contains(g.Member, ",") {
+	if k.Kind != Divergence || k.Anywhere() || k.OfFacts() || g.Member == "" || strings.Contains(g.Member, ",") {
 		return Group{}, false
 	}
 	got, want := k.classes()

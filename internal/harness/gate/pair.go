@@ -9,10 +9,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // probePair probes two builds alike, and lets the reference's answers choose the recording. Its name and version play no part.
@@ -32,8 +35,23 @@ func (s *Suite) probePair(ctx context.Context) (err error) {
 		s.Probed.Fields = new(noise.Fields)
 	}
 	s.Probed.Slowdown = max(s.Probed.Slowdown, theirs.Slowdown)
+	s.probeCounts(slowdown.With(ctx, s.Probed.Slowdown))
 	s.Set, err = s.closestRecording(ctx)
 	return err
+}
+
+// probeCounts reads the counters of both builds before any case, or notes why they are not compared.
+func (s *Suite) probeCounts(ctx context.Context) {
+	if s.Baseline.Predates().Has(checks.Counts) {
+		s.Probed.NoCounts = outcome.OldBaseline
+		return
+	}
+	idle := counts.Builds{counts.Idle(ctx, s.Oracle), counts.Idle(ctx, s.Target)}
+	if idle[0] == nil || idle[1] == nil {
+		s.Probed.NoCounts = outcome.Unavailable
+		return
+	}
+	s.Probed.Counts = &idle
 }
 
 // telltale is a quick case that no two recorded servers answer alike.

@@ -34,7 +34,7 @@ func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 		if more == (Request{}) {
 			return Trial{Tally: tally, Policy: p, Table: table}
 		}
-		if in.Slow && p.TwoBuilds && tally.Runs > 0 {
+		if in.Slow && !o.Number && p.TwoBuilds && tally.Runs > 0 {
 			more.Reruns = max(more.Reruns, in.Parallel)
 		}
 		table.Reruns = append(table.Reruns, Repeat(ctx, more.Reruns, in.Parallel, func(i int) Sample {

@@ -78,9 +78,12 @@ type Tally struct {
 
 // Rule returns the ruling on the samples so far, and those that could still change it. It runs nothing and changes nothing.
 func Rule(t Table, p Policy) (tally Tally, more Request) {
-	if p.TwoBuilds {
+	switch {
+	case t.Number:
+		tally, more = t.compareCounts()
+	case p.TwoBuilds:
 		tally, more = t.compareBuilds(p)
-	} else {
+	default:
 		tally, more = t.askAuthority(p)
 	}
 	// This input does not cause it, and the other side has it too.

@@ -49,6 +49,8 @@ type Observation struct {
 	OfReference bool `json:"of_reference,omitempty"`
 	// Exact is set if a mask says how far the answer may vary, so that no variation of the reference excuses more.
 	Exact bool `json:"exact,omitempty"`
+	// Number is set if each answer is the value of a counter.
+	Number bool `json:"number,omitempty"`
 	// MustReturn is set if the other side does not matter unless the observation comes again, as with a timeout.
 	MustReturn bool `json:"must_return,omitempty"`
 	// Reduced is set if a step of the input is one thing that a server can crash on. Crashes at the same step are then the same failure.

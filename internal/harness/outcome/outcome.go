@@ -114,7 +114,7 @@ var rules = []Rule{
 		Meaning: "The target missed a time limit once, was not much slower than the reference, and passed every retry.",
 	},
 	{Outcome: Settled, Kind: KindExcused, Meaning: "Both sides showed the same value for a fact, but not at the first look."},
-	{Outcome: Transient, Kind: KindExcused, Meaning: "A field that a step filters out differed between two builds, but too seldom to count, or only for a moment."},
+	{Outcome: Transient, Kind: KindExcused, Meaning: "A counter or a filtered field differed between two builds, but too seldom to count, or only for a moment."},
 	{Outcome: FastClock, Kind: KindExcused, Meaning: "The bundled node failed with an accelerated clock, and passed in real time."},
 	{
 		Outcome: Retried, Kind: KindExcused, FlakyExit: ExitInconclusive,

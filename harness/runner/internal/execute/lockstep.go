@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -190,6 +191,8 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 type Ending struct {
 	// Check checks the end-of-case invariants.
 	Check bool
+	// Count reads the counters of the nodes.
+	Count bool
 	// KillOracle keeps the oracle's servers from being used again.
 	KillOracle bool
 }
@@ -218,6 +221,10 @@ func (l *Lockstep) Close(ctx context.Context, how Ending) (*verdict.Step, map[ve
 
 // end is [Lockstep.Close] for one side.
 func (s *side) end(ctx context.Context, how Ending) (evidence *verdict.Side, fault *verdict.Fault) {
+	var readings map[string]counts.Reading
+	if how.Count {
+		readings = s.readCounts(ctx)
+	}
 	var files []saved
 	if how.Check {
 		fault = s.checkDeferred(ctx)
@@ -231,6 +238,7 @@ func (s *side) end(ctx context.Context, how Ending) (evidence *verdict.Side, fau
 		}
 	}
 	evidence = s.close()
+	evidence.Counts = readings
 	if fault == nil {
 		fault = s.startSaved(ctx, files, s.proven)
 	}

@@ -1,0 +1,29 @@
+package execute
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/internal/harness/counts"
+)
+
+// readCounts returns the reading of each node. It is nil for one that cannot be asked; the checks that follow find a crash or a hang.
+func (s *side) readCounts(ctx context.Context) map[string]counts.Reading {
+	out := map[string]counts.Reading{}
+	for name, n := range s.nodes {
+		out[name] = nil
+		if !n.reachable() {
+			continue
+		}
+		c, err := n.prober(ctx)
+		if err != nil {
+			continue
+		}
+		if r, err := counts.Read(c); err == nil {
+			out[name] = r
+		} else {
+			c.Close()
+			s.trace.note("counters of node " + name + ": " + err.Error())
+		}
+	}
+	return out
+}

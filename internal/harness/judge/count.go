@@ -1,0 +1,79 @@
+package judge
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/counts"
+)
+
+const (
+	// countReruns is in how many reruns a counter must differ. Equal builds do that to one side with a chance of at most 1 in 48,620.
+	countReruns = 9
+	// countMargin is how far the target's numbers must lie from the reference's, in spreads of the latter.
+	countMargin = 2
+)
+
+// compareCounts is [Rule] for a number. A run has thousands that differ by chance, so the first rerun that does not show it ends the trial.
+func (t *Table) compareCounts() (tally Tally, more Request) {
+	number := func(s Shown) float64 {
+		n, _ := strconv.ParseFloat(s.Answer[0], 64) // [Case.Count] has written it
+		return n
+	}
+	sign := 1.0
+	if number(t.Seen.Target) < number(t.Seen.Reference) {
+		sign = -1
+	}
+	tally = Tally{Ruling: Noise, Runs: len(t.Reruns)}
+	var want, got []float64
+	for _, s := range t.Reruns {
+		if s.Reference.Answer == nil { // the run has ended early
+			continue
+		}
+		if !s.Hit {
+			return tally, more
+		}
+		tally.Hits++
+		want, got = append(want, sign*number(s.Reference)), append(got, sign*number(s.Target))
+	}
+	if want != nil {
+		margin := countMargin * (slices.Max(want) - slices.Min(want))
+		if slices.Min(got) == 0 && slices.Max(got) == 0 {
+			margin = 0
+		}
+		if slices.Min(got) <= slices.Max(want)+margin {
+			return tally, more
+		}
+	}
+	switch tally.Ruling = Rare; {
+	case tally.Hits >= countReruns:
+		tally.Ruling, tally.Rates = Confirmed, t.rates(symptom{hits: tally.Hits, of: tally.Hits})
+	case tally.Runs-tally.Hits >= roundSize:
+	case tally.Hits < roundSize:
+		more.Reruns = 1
+	default:
+		more.Reruns = countReruns - tally.Hits
+	}
+	return tally, more
+}
+
+// Count rules on a counter in which two builds differ at the end of a case, and adds the trial to its result. settled is [Input].Settled.
+func (c *Case) Count(ctx context.Context, builds counts.Builds, s counts.Suspect, settled func() bool) Tally {
+	q := question{policy: PolicyFor(true, 1), settled: settled}
+	q.Observation = Observation{Place: fmt.Sprintf("counter %s of %s", s.Name, s.Node), Class: Difference, Number: true}
+	q.read = func(r *verdict.Result) Sample {
+		g, differs, read := builds.Again(s.Gap, r)
+		if !read {
+			return Sample{}
+		}
+		return Sample{Reference: Shown{Answer: []string{fmt.Sprint(g.Want)}}, Target: Shown{Answer: []string{fmt.Sprint(g.Got)}}, Hit: differs}
+	}
+	t := c.try(ctx, observation{run: s.In, step: new(verdict.Step)}, q)
+	if t.Ruling == Confirmed {
+		s.In.Trials = append(s.In.Trials, t.Saved()...)
+	}
+	return t.Tally
+}
