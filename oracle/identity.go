@@ -34,6 +34,8 @@ type Identity struct {
 	Source    string   `json:"source,omitempty"` // "debian redis-server 5:8.6.3-1", "PATH", "image redis:8.6", an address
 	Digest    string   `json:"digest,omitempty"` // "sha256:..." of the image or the executable
 	Argv      []string `json:"argv,omitempty"`   // the command line of a node, with {conf} for the configuration file
+	// FindsLeaks is set for a sanitizer build whose servers Stop ends cleanly, so that their logs then have their leaks.
+	FindsLeaks bool `json:"-"`
 }
 
 // String returns the form used in logs: "redis 8.6.3, process, debian redis-server 5:8.6.3-1".

@@ -80,7 +80,7 @@ type Node interface {
 	Err() error
 
 	// Stop ends the server without a grace period, releases its ports and removes its files, so read any that you need first. It is
-	// idempotent.
+	// idempotent. Only a sanitizer build gets time to exit; see [Identity].
 	Stop() error
 }
 

@@ -50,7 +50,11 @@ func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 		if env.Target == nil {
 			return inProcess(ctx, env)
 		}
-		e, err := packets.Open(ctx, env, lanes)
+		open := packets.Open
+		if use.targetOnly {
+			open = packets.OpenGarbage
+		}
+		e, err := open(ctx, env, lanes)
 		if err != nil {
 			return nil, err
 		}

@@ -169,6 +169,8 @@ func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 		f.gate.newFlag(fl)
 		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
 		hide(fl, "learn") // it is for maintainers; users have --update-baseline
+	} else {
+		f.garbageFlags(fl)
 	}
 	fl.StringVar(&f.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	if use.hook {
@@ -244,12 +246,12 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 		}
 		env.Baseline.BindForFuzzing(target)
 	} else {
-		sides, openErr := s.open(ctx)
+		sides, openErr := s.open(rules.WithLeaks(ctx))
 		if openErr != nil {
 			return nil, fmt.Errorf("fuzz %s: %w", use.name, openErr)
 		}
 		defer func() { err = errors.Join(err, sides.Close()) }()
-		if target, header = sides.Target.Identity(), sides.Details(); use.targetOnly {
+		if target, header = sides.Target.Identity(), sides.Details(); use.targetOnly && !f.gate.New {
 			header = "target " + target.String()
 		} else if sides.Oracle == nil {
 			return nil, fmt.Errorf("fuzz %s: needs a live reference. %s", use.name, strings.Join(sides.Why, "\n"))

@@ -23,7 +23,8 @@ func fuzzGarbageCommand() *cobra.Command {
 		short: "Send mutated packets to one server, without a reference",
 		long: `Sends mutated cluster-bus packets to the target alone, and compares nothing. The target
 must survive, keep answering and restart from its own state. It needs only a bus port and
-an answer to PING, and is restarted as often as necessary.
+an answer to PING, and is restarted as often as necessary. With --new and --oracle, each
+failure is tried on that build too, and only new ones count.
 
 With --socket, or with no flags but --seed and --execs, it runs slotdiff fuzz leaks instead,
 as scripts for earlier releases expect. Name a server with --target to send it garbage.`,
@@ -46,6 +47,7 @@ as scripts for earlier releases expect. Name a server with --target to send it g
 		return leakCheck(cmd, leaks)
 	}
 	cmd = packetsCommand(use)
+	cmd.MarkFlagsRequiredTogether("new", "oracle")
 	cmd.Flags().BoolVar(&leaks.Socket, "socket", false, "")
 	hide(cmd.Flags(), "socket")
 	return cmd
@@ -94,4 +96,10 @@ func otherFlag(cmd *cobra.Command, names ...string) (other string) {
 		}
 	})
 	return other
+}
+
+// garbageFlags adds the flags by which fuzz garbage tries the target's failures on another build.
+func (f *campaignFlags) garbageFlags(fl *pflag.FlagSet) {
+	fl.StringVar(&f.oracle, "oracle", f.oracle, "the other build, for --new")
+	f.gate.newFlag(fl)
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
@@ -45,7 +44,8 @@ the answers of any real server.
 survive, keep answering and restart. --profile fixes demands that known bugs of Redis are
 fixed. A default run leaves both out. --profile valkey has what only Valkey does; a default
 run includes it if the reference or the target speaks Valkey's dialect of the bus.
---profile tls is about what TLS changes, and --tls runs any case over TLS.
+--profile tls is about what TLS changes; --new includes it if both builds have TLS. --tls runs
+any case over TLS.
 
 --changed-since REVISION lists the changed lines that no case ran. Build the target with
 gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
@@ -78,7 +78,7 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 			cases = opt.ofShard(cases)
 			everyProfile := len(args) == 0 && len(profiles) == 0
 			if everyProfile && restOf != "" { // that run has shown whether they apply
-				own, err := catalog.Valkey()
+				own, err := profileCases(true, true)
 				if err != nil {
 					return err
 				}

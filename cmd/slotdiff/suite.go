@@ -107,7 +107,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if err != nil {
 		return err
 	}
-	more, err := s.valkeyCases(suite)
+	more, err := s.gainedCases(ctx, suite)
 	if err != nil {
 		return err
 	}
@@ -207,6 +207,9 @@ func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario
 	}
 	out := newPrinter(s.stdout, s.format, s.verbose)
 	out.Begin(len(list)*len(suite.Modes()), headline)
+	if suite.Target.Identity().FindsLeaks {
+		out.Note("the target is a sanitizer build: its servers are ended cleanly, and their leaks count")
+	}
 	if s.allCases {
 		out.Note(unsafeNote())
 	}

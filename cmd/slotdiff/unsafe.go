@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -55,13 +56,28 @@ func patternsFor(args, profiles []string) []string {
 	return args
 }
 
-// valkeyCases returns the cases that a run of all cases gains if a server speaks Valkey's dialect.
-func (s *session) valkeyCases(suite *gate.Suite) ([]*scenario.Case, error) {
-	if !s.everyProfile || !suite.SpeaksValkey() {
+// gainedCases returns the cases that a run of all cases gains if a server speaks Valkey's dialect, and if two builds have TLS.
+func (s *session) gainedCases(ctx context.Context, suite *gate.Suite) ([]*scenario.Case, error) {
+	if !s.everyProfile {
 		return nil, nil
 	}
-	cases, err := catalog.Valkey()
+	cases, err := profileCases(suite.SpeaksValkey(), suite.BothHaveTLS(ctx))
+	if cases == nil {
+		return nil, err
+	}
 	return s.ofShard(cases), err
+}
+
+// profileCases returns those of the profiles valkey and tls that are wanted.
+func profileCases(valkey, tls bool) ([]*scenario.Case, error) {
+	var names []string
+	if valkey {
+		names = append(names, profile.Valkey)
+	}
+	if tls {
+		names = append(names, profile.TLS)
+	}
+	return optInCases(names)
 }
 
 // unsafeNote says what a run of all cases leaves out.

@@ -52,6 +52,8 @@ type Engine struct {
 	notes  []string
 	lost   []campaign.Lack
 	seen   repeats
+	// garbage is set if only solo episodes run.
+	garbage bool
 	// parallel is how many servers of the target may run at once for one purpose.
 	parallel int
 	// inspectors reduce the failures of the target, and steer learns from them.
@@ -91,7 +93,16 @@ func New(env campaign.Env, lanes int) (*Engine, error) { return Open(context.Bac
 // the target, it only compares, because Redis would not survive a solo episode. Servers start with the first episode, except for one that
 // is probed for its commands.
 func Open(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
-	e := &Engine{env: env, quirks: env.Quirks, omit: env.Omit, parallel: cmp.Or(max(lanes, 0), DefaultLanes)}
+	return openEngine(ctx, env, lanes, env.Oracle == nil)
+}
+
+// OpenGarbage is [Open] for an engine that runs only solo episodes. An oracle gets nothing but the inputs on which the target has failed.
+func OpenGarbage(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
+	return openEngine(ctx, env, lanes, true)
+}
+
+func openEngine(ctx context.Context, env campaign.Env, lanes int, garbage bool) (*Engine, error) {
+	e := &Engine{env: env, garbage: garbage, quirks: env.Quirks, omit: env.Omit, parallel: cmp.Or(max(lanes, 0), DefaultLanes)}
 	if err := e.open(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("fuzz %s: %w", e.Name(), err), e.Close())
 	}
@@ -110,7 +121,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			e.parallel = 1
 		}
 	}
-	compares, soloLanes := env.Oracle != nil, 0
+	compares, soloLanes := !e.garbage, 0
 	if env.Oracle != env.Target {
 		if e.gaps, err = survey(ctx, env.Target, env.Server); err != nil {
 			return err
@@ -182,9 +193,9 @@ func (e *Engine) Close() error {
 	return nil
 }
 
-// Name is "bus", or "garbage" without an oracle.
+// Name is "bus", or "garbage" if nothing is to be compared.
 func (e *Engine) Name() string {
-	if e.env.Oracle == nil {
+	if e.garbage {
 		return "garbage"
 	}
 	return "bus"

@@ -35,7 +35,7 @@ func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []ver
 		switch {
 		case found.Kind == Invariant: // what came before it is chance: the check runs after every step
 			general.Key, general.Exact = causekey.Key{Kind: string(Invariant), Subject: found.Core}.String(), general.Key
-			out = append(out, general)
+			out = append(append(out, general), furtherLeaks(step)...)
 		case found.Kind != Divergence:
 			out = append(out, general)
 		case hasFacts(step):

@@ -62,6 +62,8 @@ type Summary struct {
 	NotRunSteps int `json:"not_run_steps,omitempty"`
 	// BaselineFormat is the format whose checks and set-ups the run has used.
 	BaselineFormat int `json:"baseline_format,omitempty"`
+	// LeftOut has a sentence for each reason why the run has checked less than it could.
+	LeftOut []string `json:"left_out,omitempty"`
 	// Profiles is the score of each profile that has cases in the run.
 	Profiles []Score     `json:"profiles,omitempty"`
 	Cases    []CaseEntry `json:"cases"`

@@ -92,7 +92,7 @@ func (m *markdown) offer() {
 // overview says what was compared, and what keeps the run from proving more. The less urgent lines come only if there is room.
 func (m *markdown) overview() {
 	lines := []string{m.compared()}
-	for _, line := range []string{unfinished(m.Summary), switchAdvice(m.Summary)} {
+	for _, line := range append([]string{unfinished(m.Summary), switchAdvice(m.Summary)}, m.LeftOut...) {
 		if line != "" {
 			lines = append(lines, "**"+prose(line)+"**")
 		}

@@ -165,6 +165,7 @@ func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	r.judgeSnapshot(ctx, snapshot)
 	r.judgeFiltered(ctx)
 	r.res.Facts.Add(outcome.Denied, r.sides.Denied())
+	r.res.Facts.Add(outcome.Unavailable, r.sides.Unchecked())
 	r.judge.Conclude(r.referenceLacks())
 	return r.finish()
 }

@@ -43,6 +43,7 @@ type incarnation struct {
 	reaped   bool           // its pid may have been reused
 	exited   bool           // the server has ended, so a later kill is not the cause
 	wanted   bool           // it was stopped on purpose
+	asked    bool           // it was asked to exit
 	addr     netip.AddrPort // where a user's server has answered; invalid until it has
 	server   int            // the member of the family that answered; zero if unknown
 	err      error          // valid once done is closed
@@ -164,7 +165,7 @@ func (inc *incarnation) runsDetached() bool {
 func (inc *incarnation) finish(status string) {
 	inc.ended.Do(func() {
 		inc.mu.Lock()
-		if !inc.wanted {
+		if !inc.wanted && !inc.asked {
 			inc.err = oracle.NewExitError(inc.node.Name(), status, strings.ReplaceAll(inc.log(), inc.node.Dir(), "{dir}"))
 		}
 		inc.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -17,13 +18,16 @@ func (d *Driver) learn(ctx context.Context) error {
 	if d.cmd != nil {
 		learn = d.learnCommand
 	}
+	// An exit would write coverage counters a second time. A packaged server has no sanitizer.
+	d.asksForLeaks = crash.LeaksWanted(ctx) && d.counters == nil && d.cmd != nil
 	info, err := learn(ctx)
+	d.asksForLeaks = false
 	if err != nil {
 		return err
 	}
 	d.id = info.Identity()
 	d.id.How, d.id.Source, d.id.Digest = d.opt.How, d.opt.Binary.Source, d.opt.Binary.Digest
-	d.id.Argv = launch.Complete(d.opt.Binary.Argv)
+	d.id.Argv, d.id.FindsLeaks = launch.Complete(d.opt.Binary.Argv), d.findsLeaks
 	d.id.Product = cmp.Or(d.opt.Rename, d.id.Product)
 	d.id.BuildID = cmp.Or(d.opt.BuildID, d.id.BuildID)
 	return d.id.CheckVersion(d.opt.Product, d.opt.Version)
@@ -61,7 +65,7 @@ func (d *Driver) learnCommand(ctx context.Context) (info probe.Info, err error) 
 			return err
 		}
 		info = n.info
-		return n.Stop()
+		return d.stopProbe(n)
 	})
 	d.reportsPID = info.PID != 0
 	if exit, ok := errors.AsType[*oracle.ExitError](err); ok {

@@ -144,6 +144,9 @@ func (n *node) stop() error {
 	if n.Stopped.Swap(true) {
 		return nil
 	}
+	if n.d.id.FindsLeaks {
+		n.endCleanly()
+	}
 	err := errors.Join(n.kill(), n.endOrphans())
 	if n.d.counters != nil {
 		n.d.counters.Collect()
@@ -172,6 +175,9 @@ func (n *node) launch(ctx context.Context) error {
 	cmd, err := n.d.process(place)
 	if err != nil {
 		return &oracle.StartError{Node: n.Name(), Stage: "start", Cause: err, Dir: n.Dir()}
+	}
+	if n.d.asksForLeaks {
+		cmd.Env = append(cmd.Env, crash.AnnounceLeakCheck(cmd.Env))
 	}
 	inc := n.newIncarnation(cmd)
 	r, w, err := os.Pipe()

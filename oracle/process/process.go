@@ -67,6 +67,8 @@ type Driver struct {
 	scripts    *rundir.Dir // holds the scripts that cmd finds first on its PATH
 	learning   bool        // Open is trying cmd out
 	reportsPID bool        // cmd's server has a process_id in INFO
+	// asksForLeaks is set while Open finds out whether the server looks for leaks when it ends, and findsLeaks if it does.
+	asksForLeaks, findsLeaks bool
 
 	nodes *launch.Group
 

@@ -42,7 +42,7 @@ func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (ca
 		return nil, nil
 	}
 	kinds := kindsOf(both)
-	for _, t := range matrix.Templates(sheetsText, sheetHeader) {
+	for _, t := range matrix.Templates(sheetsText+effectsText, sheetHeader) {
 		for _, v := range variantsOf(t, both, kinds, lacks) {
 			c, err := v.sheet(t, kinds)
 			if err != nil {
@@ -69,6 +69,10 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 			}
 		}
 		if name == "config|get" {
+			held := *r
+			held.Calls = heldDefaults(both)
+			held.Options = len(held.Calls)
+			add("held-default", &held, true)
 			for _, directive := range harmless(both) {
 				r.Calls = append(r.Calls, []string{"CONFIG", "GET", directive})
 			}
@@ -86,6 +90,7 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 		add("cluster-report", r, kind == cmdgen.KindReport && (strings.HasPrefix(name, "cluster|") || name == "role" || name == "info"))
 		add("job-report", r, kind == cmdgen.KindReport && strings.Contains(name, "migration"))
 		add("keyless-read", r, kind == cmdgen.KindKeyless && !r.Has(matrix.Writes))
+		add("removal", only(r, 0), removes.MatchString(name))
 		add("write", only(r, 0), kind == cmdgen.KindKeyed && r.Has(matrix.Writes) && !r.Has(matrix.Alone))
 	}
 	return kinds
@@ -142,12 +147,14 @@ type variant struct {
 	this []*matrix.Row
 	// texts replace {{KEY}}. A missing one is empty.
 	texts map[string]string
+	// since, if not zero, replaces that of the header.
+	since int
 }
 
 var notInName = lazyre.New(`[^a-z0-9]+`)
 
 func named(name string, this ...*matrix.Row) variant {
-	return variant{this, map[string]string{"name": notInName.ReplaceAllString(strings.ToLower(name), "_")}}
+	return variant{this: this, texts: map[string]string{"name": notInName.ReplaceAllString(strings.ToLower(name), "_")}}
 }
 
 // forPuppets is what the sheets need that start a node among puppets.
@@ -158,7 +165,11 @@ var ofClients = lazyre.New(`^(CLIENT|COMMANDLOG|LATENCY|MODULE|SCRIPT|SLOWLOG) `
 
 // variantsOf returns the sheets of a template. There are none if the builds lack what it is about.
 func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Row, lacks feature.Set) (out []variant) {
-	switch family := strings.TrimSuffix(t.Name, "_{{name}}"); family {
+	family := strings.TrimSuffix(t.Name, "_{{name}}")
+	if own, ok := effectVariants(family, both, lacks); ok {
+		return own
+	}
+	switch family {
 	case "live_reports":
 		groups := map[string][]*matrix.Row{}
 		for _, r := range kinds[cmdgen.KindReport] {
@@ -245,5 +256,6 @@ func (v variant) sheet(t matrix.Template, kinds map[string][]*matrix.Row) (*scen
 	if err != nil {
 		return nil, err
 	}
+	c.Header.Since = max(c.Header.Since, v.since)
 	return c.Reparse() // the rows get their lines
 }

@@ -59,7 +59,7 @@ func choicesOf(do session, listed resp.Value) map[string]choice {
 	return out
 }
 
-// mixtures is how many sheets share the choices that both builds have alike. No choice of Redis or Valkey has more positions.
+// mixtures is how many sheets share the choices that both builds have alike. Each further position gets a sheet of its own.
 const mixtures = 8
 
 // directiveVariants returns the mixtures, and a sheet for each position of a choice in which the builds differ. A name alone decides in
@@ -83,6 +83,12 @@ func directiveVariants(both [2]tables, lacks feature.Set) (out []variant) {
 				out[len(out)-1].set(name, value, atStart)
 			}
 			continue
+		}
+		for _, value := range a.others[min(mixtures, len(a.others)):] {
+			v := named(name + " " + value)
+			v.set(name, value, atStart)
+			v.since = effectsFormat
+			out = append(out, v)
 		}
 		family := name
 		if strings.HasPrefix(name, ioThreads) { // the switches of the threads do nothing without them

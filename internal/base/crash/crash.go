@@ -134,7 +134,11 @@ func all(lines []string) (out []*Report) {
 			if n := f.read(r, lines[i:]); n > 0 {
 				r.end = i + n
 				i = r.end - 1
-				out = append(out, r)
+				if r.Class == Leak {
+					out = append(out, leaksIn(r, lines[r.start:r.end])...)
+				} else {
+					out = append(out, r)
+				}
 				break
 			}
 		}
@@ -158,7 +162,7 @@ func final(lines []string) *Report {
 	end := len(lines)
 	for _, r := range slices.Backward(reports) {
 		after := 0
-		for _, line := range lines[r.end:end] {
+		for _, line := range lines[min(r.end, end):end] {
 			if strings.Trim(line, "= ") != "" && !strings.HasPrefix(line, "ThreadSanitizer: reported") {
 				after++
 			}
@@ -177,7 +181,7 @@ func final(lines []string) *Report {
 const tailLines = 15
 
 // Explain returns the [Final] report of a log, which may be nil, and the lines that show why the process ended: the report's excerpt,
-// or else the last lines. A leak is found after the process has decided to exit, so the lines before it are shown.
+// or else the last lines. A leak is found after the process has decided to exit, so it follows the lines before it.
 func Explain(log string) (*Report, string) {
 	lines := splitLines(log)
 	r := final(lines)
@@ -189,6 +193,7 @@ func Explain(log string) (*Report, string) {
 		for lines = lines[:r.start]; len(lines) > 0 && strings.Trim(lines[len(lines)-1], "= ") == ""; {
 			lines = lines[:len(lines)-1]
 		}
+		return r, strings.Join(append(lines[max(0, len(lines)-farewellLines):], r.Excerpt()), "\n")
 	}
 	return r, strings.Join(lines[max(0, len(lines)-tailLines):], "\n")
 }

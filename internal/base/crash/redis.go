@@ -16,8 +16,10 @@ var (
 	redisPanic     = lazyre.New(`Guru Meditation: ([^"#]*)[^#]*#(\S+?):\d+`) // a quoted text may be cut off
 	redisSignal    = lazyre.New(`crashed by signal: (\d+)`)
 	// redisFrame is a line of backtrace_symbols. The program's name may be a process title, with blanks.
-	redisFrame   = lazyre.New(`^(.*)\((\w+)\+0x[0-9a-f]+\)`)
-	sharedObject = lazyre.New(`\.so[.\d]*$`)
+	redisFrame = lazyre.New(`^(.*)\((\w+)\+0x[0-9a-f]+\)`)
+	// backtraceFrame is a line of Valkey's libbacktrace: "#0 0x55d0 debugCommand at /src/debug.c:520".
+	backtraceFrame = lazyre.New(`^#\d+ 0x[0-9a-f]+ (\w+)(?:\.[\w.]+)?(?: at (.*):\d+)?$`)
+	sharedObject   = lazyre.New(`\.so[.\d]*$`)
 
 	redisLostStack = lazyre.New(`\(invalidFunctionWasCalled\+|Crashed running signal handler`)
 
@@ -105,6 +107,12 @@ func (r *Report) redisStack(lines []string) {
 
 // redisFunction returns the function in a frame of the server's own program, or "".
 func redisFunction(line string) string {
+	if m := backtraceFrame.FindStringSubmatch(line); m != nil {
+		if containsAny(m[2], "sysdeps/", "nptl/", "libsanitizer/", "/usr/include/") || slices.Contains(redisHandlers, m[1]) {
+			return ""
+		}
+		return nativeFunction(m[1])
+	}
 	m := redisFrame.FindStringSubmatch(line)
 	if m == nil || sharedObject.MatchString(m[1]) || slices.Contains(redisHandlers, m[2]) {
 		return ""

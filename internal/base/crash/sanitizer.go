@@ -28,7 +28,7 @@ func readSanitizer(r *Report, lines []string) int {
 	r.Kind = safetext.Fold(sanitizerKind.FindStringSubmatch(m[2])[1])
 	switch {
 	case m[1] == "Leak":
-		r.Class, r.Kind = Leak, "memory leak"
+		r.Class, r.Kind = Leak, LeakKind
 	case m[1] == "Thread" && strings.HasPrefix(lines[0], "WARNING"):
 		r.Class = Warning
 	}

@@ -26,6 +26,9 @@ func (c *Command) specs() []commands.KeySpec {
 		specs = append(specs, s)
 	}
 	return slices.DeleteFunc(specs, func(s commands.KeySpec) bool {
+		if slices.Contains(s.Flags, "not_key") { // a channel or a cursor, which only has a slot
+			return true
+		}
 		begins := s.BeginSearch == "index" && s.Index >= len(c.Words) || s.BeginSearch == "keyword"
 		return !begins || s.FindKeys != "range" && s.FindKeys != "keynum" || s.KeyStep < 1 || min(s.KeyNumIdx, s.FirstKey, s.Index) < 0 ||
 			max(s.Index, s.StartFrom, s.LastKey, s.KeyStep, s.Limit, s.KeyNumIdx, s.FirstKey) > maxWords || s.LastKey < -maxWords
@@ -46,7 +49,7 @@ func (c *Command) keysOf(call []string) (indexes []int) {
 	for _, s := range c.specs() {
 		first := s.Index
 		if s.BeginSearch == "keyword" {
-			first = 1 + slices.IndexFunc(call, func(word string) bool { return strings.EqualFold(word, s.Keyword) })
+			first = afterKeyword(s, call)
 		}
 		last := first + s.LastKey
 		switch {
@@ -64,6 +67,21 @@ func (c *Command) keysOf(call []string) (indexes []int) {
 		}
 	}
 	return indexes
+}
+
+// afterKeyword returns the index that follows the keyword of a specification, or 0. A negative start counts from the end, and the search
+// then goes backwards.
+func afterKeyword(s commands.KeySpec, call []string) int {
+	start, step := max(1, s.StartFrom), 1
+	if s.StartFrom < 0 {
+		start, step = len(call)+s.StartFrom, -1
+	}
+	for i := start; i >= 1 && i < len(call); i += step {
+		if strings.EqualFold(call[i], s.Keyword) {
+			return i + 1
+		}
+	}
+	return 0
 }
 
 // agreesWithSpecs reports whether a call that was made from the documentation has keys, and has them where the table says.

@@ -23,11 +23,14 @@ const (
 	Counts
 	// Leaks ends the servers of a sanitizer build cleanly, so that they report their leaks.
 	Leaks
-	// Inputs gives two builds the TLS cases, the default of every directive and every value of a choice.
+	// Inputs gives two builds the cases about TLS.
 	Inputs
 	// Swarm is the swarm phase of a complete run of two builds.
 	Swarm
 )
+
+// OfTwoBuilds are the checks that only two builds get.
+const OfTwoBuilds = Fields | Counts | Inputs | Swarm
 
 // added has the checks that came with each format. Files without a format line are of format 1, or older.
 var added = []Set{

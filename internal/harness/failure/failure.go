@@ -112,13 +112,20 @@ func fold(line string) Signature {
 // Resembles reports whether two failures may come from one input that corrupts memory. Such an input makes a server crash now here and
 // now there, hang, or send garbage, or else it breaks now one invariant and now another.
 func (s Signature) Resembles(other Signature) bool {
+	if s.Leaks() || other.Leaks() {
+		return s == other
+	}
 	return s.fatal() && other.fatal() || s.is(broken) && other.is(broken)
 }
 
 // Crashed reports whether a failure is named after a place in the code or a signal: a crash, also at a restart, or a logged report.
+// A leak is none, because every leak shows at the same step.
 func (s Signature) Crashed() bool {
-	return s.is(crashed) || s.is(broken+"it crashes: ") || s.is(Logged(""))
+	return !s.Leaks() && (s.is(crashed) || s.is(broken+"it crashes: ") || s.is(Logged("")))
 }
+
+// Leaks reports whether a failure is memory that a server has not freed when it ended.
+func (s Signature) Leaks() bool { return s.is(crashed+crash.LeakKind) || s.is(Logged(crash.LeakKind)) }
 
 // MayCause reports whether an input on which one build fails in this way has corrupted memory, and so explains another build's failure.
 func (s Signature) MayCause(other Signature) bool {

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -34,12 +35,14 @@ type Suite struct {
 	Probed *runner.Probed
 	// referenceLacks is what the reference is recorded to lack. Under recorded:any, it is what the target lacks as a real server does.
 	referenceLacks feature.Set
+	// noTLS says why a run of all cases of two builds lacks those about TLS.
+	noTLS string
 }
 
 // Open starts the sides, and probes the target unless it is a second oracle. The caller must close the suite.
 func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 	ctx = slowdown.With(ctx, g.opts.Slowdown)
-	opened, err := sides.Open(ctx, o)
+	opened, err := sides.Open(g.WithLeaks(ctx), o)
 	if err != nil {
 		return nil, err
 	}
@@ -72,6 +75,14 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 		}
 	}
 	return s, nil
+}
+
+// WithLeaks returns the context in which to open the sides, so that a sanitizer build reports its leaks unless the baseline predates that.
+func (g *Gate) WithLeaks(ctx context.Context) context.Context {
+	if g.Baseline.Predates().Has(checks.Leaks) {
+		return ctx
+	}
+	return crash.WantLeaks(ctx)
 }
 
 // On returns a suite that compares a target of the caller's with the recording, on a fast clock and without probing it. The suites of one

@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -27,7 +26,7 @@ func (s *Suite) Summarize(sum *evidence.Summary, out Outcome, fullRun bool) erro
 	if servers, _ := byAgreement(out.Results); servers != nil {
 		sum.Closest = servers[0]
 	}
-	sum.BaselineFormat = s.Baseline.Format()
+	sum.BaselineFormat, sum.LeftOut = s.Baseline.Format(), s.leftOut(out.Results)
 	sum.Hurried, sum.Changed = map[string]string{}, map[string]string{}
 	for _, r := range out.Results {
 		if r.Hurried != "" {
@@ -84,6 +83,9 @@ func (s *Suite) Notes(out Outcome, fullRun bool) []string {
 			notes = append(notes, note)
 		}
 	}
+	if s.noTLS != "" {
+		notes = append(notes, "the cases about TLS were left out: "+s.noTLS)
+	}
 	return append(notes, changedNotes(s.Reference, out.Results)...)
 }
 
@@ -104,7 +106,7 @@ func newCasesNote(results []*verdict.Result) string {
 // noSnapshotsNote says what an old baseline has turned off. It is empty if nothing is.
 func (s *Suite) noSnapshotsNote() string {
 	switch {
-	case s.Oracle == nil || s.Baseline.Predates()&^checks.Debug == 0:
+	case s.Oracle == nil || s.predated() == 0:
 		return ""
 	case s.Baseline.CoversSnapshots():
 		return "the baseline is of an earlier release, so its checks and set-ups were used; --update-baseline on all cases brings it up to date"

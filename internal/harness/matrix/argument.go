@@ -36,6 +36,8 @@ const (
 
 const bigSize = 100 << 10
 
+func bigValue() string { return strings.Repeat("0123456789", bigSize/10) }
+
 // question finds a value in the strings of a reply.
 type question struct {
 	commands []string
@@ -93,7 +95,7 @@ func withValues(s Server, command []string) (out []string, err error) {
 func valueOf(s Server, word string) (string, error) {
 	switch word {
 	case Big:
-		return strings.Repeat("0123456789", bigSize/10), nil
+		return bigValue(), nil
 	case Cursor:
 		return "0", nil
 	}

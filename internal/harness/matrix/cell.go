@@ -39,6 +39,8 @@ func newCell(r *Row, c *Column, index, id int) Cell {
 	switch {
 	case r.Has(Writes) || c.has(beside|expired):
 		stem = strconv.Itoa(id) + cell.Name()
+	case c.has(large):
+		stem = "large-" + r.Type
 	case c.has(allKeys):
 		stem = r.Type
 	case c.has(firstKey):
@@ -104,6 +106,10 @@ func (c *Cell) Fill(key string) (out []Helper) {
 		helpers = append(slices.Clip(helpers), Helper{[]string{"PEXPIRE", Key, "500"}, ":1"})
 	case c.Column.has(follows):
 		helpers = withManyMembers(helpers[0])
+	case c.Column.has(large):
+		helpers = slices.Clone(helpers)
+		first := helpers[0].Command
+		helpers[0].Command = append(slices.Clone(first[:len(first)-1]), bigValue())
 	}
 	for _, h := range helpers {
 		if c.Column.tag == places["importing"][0] {

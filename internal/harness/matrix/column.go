@@ -50,11 +50,12 @@ const (
 	counts   // the answer has what the call adds to the statistics,
 	stream   // what a replica receives,
 	topology // and the role and the slots that the node has afterwards
+	large    // a string has 100 KB, and a collection a member of that size
 )
 
 var modifierNames = []string{
 	"keys", "first-key", "asking", "readonly", "resp3", "multi", "script", "beside", "plain", "options",
-	"expired", "paused", "flushing", "follow", "counts", "stream", "topology",
+	"expired", "paused", "flushing", "follow", "counts", "stream", "topology", "large",
 }
 
 func (c *Column) has(m modifiers) bool { return c.modifiers&m != 0 }

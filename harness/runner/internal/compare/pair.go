@@ -48,9 +48,15 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 	default:
 		// Without a node, or with a reply that is still to be read, the sides would differ in every later step.
 		unread := seen.Unreadable || o.Surplus || t.Surplus
-		j.over = !same && unread || verb.Has[*verb.StartNode](st) && !slices.Equal(t.Lines, step.Want) ||
+		j.over = !same && unread || mayRefuse(st) && !slices.Equal(t.Lines, step.Want) ||
 			o.Fault != nil && !broken(o) || t.Fault != nil && !broken(t)
 	}
+}
+
+// mayRefuse reports whether a step starts a server, whose refusal is an answer.
+func mayRefuse(st *verb.Reading) bool {
+	restart, isRestart := st.Op.(*verb.Restart)
+	return verb.Has[*verb.StartNode](st) || isRestart && restart.KeepsFiles
 }
 
 // waitedInVain reports whether a step has not got what the case's file waits for.

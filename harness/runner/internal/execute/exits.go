@@ -23,7 +23,8 @@ func (c *call) exits(ctx context.Context, op *verb.Exits) (Output, error) {
 	if end, is := errors.AsType[*oracle.ExitError](n.live.Err()); is && end.Crashed {
 		return Output{}, n.crash()
 	}
-	if report := crash.Final(n.live.Log()); report != nil && report.Class == crash.Leak {
+	// The leaks of a known sanitizer build are compared at the end of the case.
+	if report := crash.Final(n.live.Log()); report != nil && report.Class == crash.Leak && !n.driver.Identity().FindsLeaks {
 		return Output{}, n.crash()
 	}
 	n.down = true

@@ -6,6 +6,7 @@
 package execute
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -210,6 +211,9 @@ func (l *Lockstep) Close(ctx context.Context, how Ending) (*verdict.Step, map[ve
 	step := &verdict.Step{
 		Phase: "invariants at the end",
 		Text:  "every node serves a new client, and starts again from the nodes.conf it wrote",
+	}
+	if leaks := l.leakFaults(); how.Check && cmp.Or(faults...) == nil && cmp.Or(leaks...) != nil {
+		faults, step.Text = leaks, "every node ends without a report of its sanitizer"
 	}
 	sides := map[verdict.Source]*verdict.Side{}
 	for i, s := range l.sides {

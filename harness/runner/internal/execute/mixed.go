@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // replace kills a node and starts the side's other server in its place. Each server must be able to read the other's nodes.conf.
 func (s *side) replace(ctx context.Context, n *node) error {
-	next := s.driver
-	if n.driver == s.driver {
-		next = s.oracle
-	}
+	next := s.other(n)
 	if next == n.driver && !s.pair { // two builds must keep the same files
 		return n.live.Restart(ctx)
 	}
@@ -22,9 +21,7 @@ func (s *side) replace(ctx context.Context, n *node) error {
 	if err != nil {
 		return fmt.Errorf("read nodes.conf: %w", err)
 	}
-	s.retired[s.fileName(n)] += n.live.Log()
-	n.down = true
-	if err := n.live.Stop(); err != nil {
+	if err := s.retire(n); err != nil {
 		return err
 	}
 	n.spec.Directives = s.inMode(n.spec.Directives, next)
@@ -38,9 +35,29 @@ func (s *side) replace(ctx context.Context, n *node) error {
 		return n.broken("%s does not start from the nodes.conf that %s wrote: %v\n%s", next.Identity().Short(),
 			n.driver.Identity().Short(), err, conf)
 	}
-	n.live, n.driver = live, next
-	s.trace.note("node " + n.name + " is " + next.Identity().String() + " from now on")
+	s.install(n, live, next)
 	return nil
+}
+
+// other returns the driver of the server that a node does not run.
+func (s *side) other(n *node) oracle.Driver {
+	if n.driver == s.driver {
+		return s.oracle
+	}
+	return s.driver
+}
+
+// retire stops a server that was killed, and keeps its log.
+func (s *side) retire(n *node) error {
+	s.retired[s.fileName(n)] += n.live.Log()
+	n.down = true
+	_, err := s.stop(n)
+	return err
+}
+
+func (s *side) install(n *node, live oracle.Node, d oracle.Driver) {
+	n.live, n.driver = live, d
+	s.trace.note("node " + n.name + " is " + d.Identity().String() + " from now on")
 }
 
 // fileName is a node's name in the run directory. It includes the server's name if that is not the side's own server.

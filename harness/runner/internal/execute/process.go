@@ -27,13 +27,22 @@ func (c *call) restart(ctx context.Context, op *verb.Restart) (Output, error) {
 	n := c.node
 	n.closeConns()
 	restart := func() error { return n.live.Restart(ctx) }
-	if op.Other {
+	var refused Output
+	if op.KeepsFiles {
+		restart = func() (err error) {
+			refused, err = c.side.upgrade(ctx, n)
+			return err
+		}
+	} else if op.Other {
 		restart = func() error { return c.side.replace(ctx, n) }
 	}
 	if err := c.side.inTurn(ctx, restart); err != nil {
 		// The case timed out between the kill and the start, which is not a crash.
 		n.down = n.down || ctx.Err() != nil && n.live.Err() == nil
 		return c.okUnless(crashAtStart(ctx, n.name, err))
+	}
+	if refused.Lines != nil {
+		return refused, nil
 	}
 	n.down, n.frozen, n.diskFull, n.movedTo = false, false, false, 0
 	if n.auth || n.refuses {

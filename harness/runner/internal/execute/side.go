@@ -82,6 +82,9 @@ type side struct {
 	retired map[string]string // the logs of servers that were replaced
 	clock   fastClock
 	trace   *trace
+	// leaks are those of the servers that have stopped, and unchecked counts those that could not look for any.
+	leaks     []leak
+	unchecked int
 	// lastLogLine is the last line in the log of a server that refused to start.
 	lastLogLine string
 	// departed is set once an answer was not that of the case's file, and adrift once one of two builds has not done
@@ -332,7 +335,9 @@ func (s *side) close() *verdict.Side {
 		}
 	}
 	for _, name := range s.order { // only now, because stopping one node changes the others' logs and files
-		if err := s.nodes[name].live.Stop(); err != nil {
+		farewell, err := s.stop(s.nodes[name])
+		ev.NodeLogs[s.fileName(s.nodes[name])] += farewell
+		if err != nil {
 			s.trace.note("node " + name + ": " + err.Error())
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -114,7 +115,7 @@ func (s *side) failedStart(ctx context.Context, driver oracle.Driver, name strin
 	}
 	s.trace.note(err.Error())
 	s.names.Set(name, names.Identity{Addr: start.Addr, Bus: start.Bus})
-	if lines := splitLines(strings.TrimSpace(exit.Log)); len(lines) > 0 {
+	if lines := splitLines(strings.TrimSpace(crash.BeforeLeaks(exit.Log))); len(lines) > 0 {
 		s.lastLogLine = s.names.Fold(logMessage(lines[len(lines)-1]))
 	}
 	return refusal(driver.Identity(), exit.Log), nil

@@ -31,6 +31,8 @@ type Restart struct {
 	Other bool
 	// Unaided leaves the node with the topology that it has saved, even if the server gets its topology from a hook.
 	Unaided bool
+	// KeepsFiles gives the other server all files of the node, and not only nodes.conf.
+	KeepsFiles bool
 }
 
 func (*Restart) isOp() {}
@@ -42,13 +44,14 @@ const makeOther = "other"
 const RestartName = "restart"
 
 var verbRestart = &Verb{
-	Name: RestartName, Where: OnLine, Usage: "restart NODE [make=other] [hook=no]", fixed: -1,
+	Name: RestartName, Where: OnLine, Usage: "restart NODE [make=other [keep=files]] [hook=no]", fixed: -1,
 	Doc: "Starts a node again with its ports, configuration and files, killing it first if it runs, and waits until it accepts " +
 		"connections. The target's node starts after the reference's. With `make=other` the other server of a mixed cluster takes its " +
-		"place, with the same ports, directives and nodes.conf; on the reference's side that is real Redis again. With `hook=no` " +
+		"place, with the same ports, directives and nodes.conf; on the reference's side that is real Redis again. With `keep=files` " +
+		"it gets every file and the rewritten configuration, and a refusal to start is the answer. With `hook=no` " +
 		"a [topology hook](porting.md#the-topology-hook) is not called afterwards.",
 	read: func(r *reader) Op {
-		r.options(scenario.MakeKey, "hook")
+		r.options(scenario.MakeKey, "hook", "keep")
 		text, other := r.text(scenario.MakeKey)
 		if other && text != makeOther {
 			r.fail("%s=%s: want %s=%s", scenario.MakeKey, text, scenario.MakeKey, makeOther)
@@ -57,7 +60,11 @@ var verbRestart = &Verb{
 		if unaided && hook != "no" {
 			r.fail("hook=%s: want hook=no", hook)
 		}
-		return &Restart{r.node(), other, unaided}
+		keep, keeps := r.text("keep")
+		if keeps && (keep != "files" || !other) {
+			r.fail("keep=%s: want make=other keep=files", keep)
+		}
+		return &Restart{r.node(), other, unaided, keeps}
 	},
 }
 

@@ -1,0 +1,56 @@
+package gate
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+)
+
+// BothHaveTLS reports whether a run of all cases gains those about TLS. If a build lacks it, the summary says so.
+func (s *Suite) BothHaveTLS(ctx context.Context) bool {
+	if !s.opts.New || s.Baseline.Predates().Has(checks.Inputs) {
+		return false
+	}
+	ctx = slowdown.With(ctx, s.Slowdown())
+	if s.opts.Without.Has(feature.TLS) {
+		s.noTLS = "--without names it"
+		return false
+	}
+	switch reference, target := feature.ProbeTLS(ctx, s.Oracle), feature.ProbeTLS(ctx, s.Target); {
+	case reference != "" && target != "":
+		s.noTLS = "both builds lack it"
+	case reference != "":
+		s.noTLS = "the reference lacks it"
+	case target != "":
+		s.noTLS = "the target lacks it"
+	}
+	return s.noTLS == ""
+}
+
+// leftOut has a sentence for each reason why the run has checked less than it could.
+func (s *Suite) leftOut(results []*verdict.Result) (out []string) {
+	if s.predated() != 0 || newCasesNote(results) != "" {
+		out = append(out, fmt.Sprintf("The baseline predates format %d, so newer checks are off; run all cases with --update-baseline.", known.LatestFormat))
+	}
+	if s.noTLS != "" {
+		out = append(out, "TLS is untested: "+s.noTLS+".")
+	}
+	return out
+}
+
+// predated returns the checks that this run would make with a newer baseline.
+func (s *Suite) predated() checks.Set {
+	off := s.Baseline.Predates() &^ checks.Debug
+	if s.Oracle == nil {
+		off &^= checks.Snapshots | checks.FuzzFacts
+	}
+	if !s.opts.New {
+		off &^= checks.OfTwoBuilds
+	}
+	return off
+}
