@@ -231,8 +231,12 @@ func announceRetries(out report.Printer, hideCrashes bool) func(*verdict.Result)
 	const maxLines, maxCause = 5, 120
 	announced := map[string]bool{}
 	return func(r *verdict.Result) {
+		if r.Verdict == verdict.Pass { // only a counter is in doubt
+			report.Held(out, r.Case, r.Mode)
+			return
+		}
 		report.Pending(out, r.Case, r.Mode)
-		if r.Verdict == verdict.Pass || hideCrashes && slices.ContainsFunc(r.Steps, func(st verdict.Step) bool { return st.Faulty() }) {
+		if hideCrashes && slices.ContainsFunc(r.Steps, func(st verdict.Step) bool { return st.Faulty() }) {
 			return
 		}
 		if key := cause.Shown(r); !announced[key] && len(announced) < maxLines {

@@ -371,8 +371,7 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 		return
 	}
 	if report := crash.Survived(s.node); report != nil {
-		out.report = report.Key()
-		out.kind, out.signature, out.name = triage.Invariant, failures.Logged(out.report), "logged "+out.report
+		out.logged(report)
 		return
 	}
 	if out.end = end; !end {
@@ -389,13 +388,26 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 	if !ln.alive(ctx, out) || !s.driver.Capabilities().Has(oracle.CapKill|oracle.CapRestart) {
 		return
 	}
+	if sanitized, ok := s.node.(crash.Sanitized); ok && s.driver.Identity().FindsLeaks {
+		sanitized.Exit()
+		if leaks := crash.Leaks(s.node.Log()); len(leaks) > 0 {
+			out.logged(leaks[0])
+		}
+	}
 	err = s.node.Restart(ctx)
 	if se, ok := errors.AsType[*oracle.StartError](err); ok && se.OfServer() && ctx.Err() == nil {
 		out.broke("it does not restart from its own state: " + refusal(err))
 	}
 }
 
+// logged notes a report that is no crash.
+func (out *outcome) logged(r *crash.Report) {
+	out.report = r.Key()
+	out.kind, out.signature, out.name = triage.Invariant, failures.Logged(out.report), "logged "+out.report
+}
+
 // broke notes a broken invariant.
 func (out *outcome) broke(message string) {
+	out.report = ""
 	out.kind, out.signature, out.name = triage.Invariant, failures.Invariant(message), cause.Fold(message)
 }

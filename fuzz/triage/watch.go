@@ -59,11 +59,18 @@ func (w *watched) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node,
 	go func() {
 		<-done
 		w.inspect(n)
+		if s, ok := n.(crash.Sanitized); ok && w.Identity().FindsLeaks { // it may be restarted, and its last process has the leaks
+			<-s.Gone()
+			w.inspect(n)
+		}
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		delete(w.running, n)
 	}()
 	return n, nil
 }
 
-// inspect notes the failures of a node, and forgets the node.
+// inspect notes the failures of a node.
 func (w *watched) inspect(n oracle.Node) {
 	log := n.Log()
 	var found []sighting
@@ -78,7 +85,6 @@ func (w *watched) inspect(n oracle.Node) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.running, n)
 	for _, f := range found {
 		if _, seen := w.failures[f.signature]; !seen {
 			w.failures[f.signature] = f
@@ -86,12 +92,15 @@ func (w *watched) inspect(n oracle.Node) {
 	}
 }
 
-// all returns the failures so far, including those of servers that are still running.
+// all returns the failures so far, including those of servers that are still running. It stops those of a sanitizer build.
 func (w *watched) all() []sighting {
 	w.mu.Lock()
 	running := slices.Collect(maps.Keys(w.running))
 	w.mu.Unlock()
 	for _, n := range running {
+		if w.Identity().FindsLeaks {
+			_ = n.Stop() // the driver's Close reports what is left
+		}
 		w.inspect(n)
 	}
 	w.mu.Lock()

@@ -28,10 +28,17 @@ func (d *Driver) stopProbe(n *node) error {
 	return n.Stop()
 }
 
-// endCleanly lets a server exit. SIGTERM alone would wait for its replicas, and SHUTDOWN alone may be refused. The caller holds Ops.
+// Exit implements crash.Sanitized.
+func (n *node) Exit() {
+	n.Ops.Lock()
+	defer n.Ops.Unlock()
+	n.endCleanly()
+}
+
+// endCleanly lets a sanitizer build exit. SIGTERM alone would wait for its replicas, and SHUTDOWN alone may be refused. The caller holds Ops.
 func (n *node) endCleanly() {
 	inc := n.current()
-	if inc == nil || !inc.expectExit() {
+	if !n.d.id.FindsLeaks || inc == nil || !inc.expectExit() {
 		return
 	}
 	_ = inc.freeze(syscall.SIGCONT) // a server that stays paused is killed
@@ -81,3 +88,6 @@ func (n *node) Killed() bool {
 	defer inc.mu.Unlock()
 	return inc.wanted
 }
+
+// Gone implements crash.Sanitized.
+func (n *node) Gone() <-chan struct{} { return n.gone }

@@ -26,6 +26,7 @@ type node struct {
 	// shared is set if the server runs in a host with others.
 	shared bool
 	pace   oracle.Pace
+	gone   chan struct{} // closed by stop
 
 	// hasOrphans is set once KillParent has spared the children of a server. It is guarded by Ops.
 	hasOrphans bool
@@ -144,9 +145,8 @@ func (n *node) stop() error {
 	if n.Stopped.Swap(true) {
 		return nil
 	}
-	if n.d.id.FindsLeaks {
-		n.endCleanly()
-	}
+	defer close(n.gone)
+	n.endCleanly()
 	err := errors.Join(n.kill(), n.endOrphans())
 	if n.d.counters != nil {
 		n.d.counters.Collect()

@@ -90,6 +90,8 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 		add("cluster-report", r, kind == cmdgen.KindReport && (strings.HasPrefix(name, "cluster|") || name == "role" || name == "info"))
 		add("job-report", r, kind == cmdgen.KindReport && strings.Contains(name, "migration"))
 		add("keyless-read", r, kind == cmdgen.KindKeyless && !r.Has(matrix.Writes))
+		sameType := func(o *matrix.Row) bool { return o.Type == r.Type }
+		add("each-type", only(r, 0), kind == cmdgen.KindKeyed && !r.Has(matrix.Writes) && !slices.ContainsFunc(kinds["each-type"], sameType))
 		add("removal", only(r, 0), removes.MatchString(name))
 		add("write", only(r, 0), kind == cmdgen.KindKeyed && r.Has(matrix.Writes) && !r.Has(matrix.Alone))
 	}

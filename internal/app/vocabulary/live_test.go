@@ -158,3 +158,19 @@ func TestOnlyAnAcceptedInputReaches(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestEveryValueOfAChoiceIsSet(t *testing.T) {
+	redis := oracletest.Redis(t)
+	both, _ := askBoth(t.Context(), [2]oracle.Driver{redis, redis})
+	all := strings.Join(slices.Collect(maps.Values(sheetsOf(t, redis, redis))), "")
+	if n := len(both[0].choices["maxmemory-policy"].others); n <= mixtures {
+		t.Errorf("the %d policies fit into the mixtures", n)
+	}
+	for name, c := range both[0].choices {
+		for _, value := range c.others {
+			if !strings.Contains(all, "a CONFIG SET "+name+" "+value+"\n") && !strings.Contains(all, name+"="+value) {
+				t.Errorf("%s is never %s", name, value)
+			}
+		}
+	}
+}

@@ -38,7 +38,7 @@ var firstKeys = map[string]string{
 	"asan-null":           "SEGV in read_link < process_packet",
 	"asan-recursion":      "stack-overflow in descend",
 	"asan-cxx":            "heap-buffer-overflow in bus::Parser::Unchecked < bus::Process",
-	"lsan":                "memory leak in new_link < process_packet",
+	"lsan":                "memory leak in new_link",
 	"tsan":                "data race in count_packet < process_packet",
 	"ubsan":               misaligned + " at bus.c:15",
 	"ubsan-stack":         misaligned + " in read_count < process_packet",
@@ -149,7 +149,7 @@ func TestFinalIgnoresWhatWasSurvived(t *testing.T) {
 	if r := Final(survived + fixture(t, "asan-use-after-free")); r == nil || r.Key() != useAfterFree {
 		t.Errorf("got %+v", r)
 	}
-	if r, shown := Explain(fixture(t, "lsan")); r == nil || r.Class != Leak || shown != "listening\nstill serving" {
+	if r, shown := Explain(fixture(t, "lsan")); r == nil || r.Class != Leak || shown != "listening\nstill serving\n"+r.Excerpt() {
 		t.Errorf("got %+v and %q", r, shown)
 	}
 }

@@ -92,8 +92,12 @@ func LeaksWanted(ctx context.Context) bool { return ctx.Value(leakKey{}) == true
 
 // Sanitized is implemented by the nodes of such a driver.
 type Sanitized interface {
+	// Exit ends the server as Stop does, but leaves the node to be restarted. It does nothing unless the build looks for leaks.
+	Exit()
 	// Killed reports whether the last process of a stopped node got no chance to look for leaks.
 	Killed() bool
+	// Gone is closed once the node is stopped, however often it was restarted.
+	Gone() <-chan struct{}
 }
 
 // BeforeLeaks returns a log up to its first report of leaks.

@@ -16,6 +16,8 @@ import (
 type Survey struct {
 	builds Builds
 	trends map[group]*trend
+	// hits counts the gaps of each family, by the side with the larger number.
+	hits [2]map[group]int
 	// nonzero has the families of measurements that each build has shown to be other than zero.
 	nonzero [2]map[string]bool
 	// reported has the fields that a step has shown to differ.
@@ -51,7 +53,7 @@ type Suspect struct {
 func NewSurvey(b Builds) *Survey {
 	return &Survey{
 		builds: b, trends: map[group]*trend{}, nonzero: [2]map[string]bool{{}, {}}, reported: map[string]bool{},
-		moves: map[string]int{}, differs: [2]map[string][]string{{}, {}}, causes: map[string][]string{},
+		hits: [2]map[group]int{{}, {}}, moves: map[string]int{}, differs: [2]map[string][]string{{}, {}}, causes: map[string][]string{},
 	}
 }
 
@@ -96,7 +98,7 @@ func (s *Survey) Add(res *verdict.Result) {
 		res.Facts.Add(o, 1)
 	}
 	for at, t := range s.trends {
-		s.dismiss(at.name, t)
+		s.dismiss(at, t)
 	}
 }
 
@@ -134,6 +136,7 @@ func (s *Survey) note(seen Suspect) {
 	if s.trends[at] == nil {
 		s.trends[at] = new(trend)
 	}
+	s.hits[seen.larger()][group{Family(at.name), at.several}]++
 	t := &s.trends[at][seen.larger()]
 	t.hits, t.largest = t.hits+1, max(t.largest, seen.size())
 	if t.simplest.In == nil || simpler(seen, t.simplest) < 0 {
@@ -148,12 +151,15 @@ func (s *Survey) note(seen Suspect) {
 // or that many times its largest gap.
 const bothWays, lead = 4, 4
 
-// dismiss drops the suspects that are not worth a trial.
-func (s *Survey) dismiss(name string, t *trend) {
-	field, _, _ := strings.Cut(name, ".")
+// dismiss drops the suspects that are not worth a trial. Waits repeat some command in most cases, so in a family that differs both ways, a
+// counter must differ in several cases, or be zero on one side.
+func (s *Survey) dismiss(at group, t *trend) {
+	field, _, _ := strings.Cut(at.name, ".")
+	family := group{Family(at.name), at.several}
 	for side := range t {
 		own, other := &t[side], &t[1-side]
-		settled := s.reported[field] || s.nonzero[1-side][Family(name)]
+		stray := family != at && s.hits[1-side][family] >= bothWays && own.hits < bothWays+lead*other.hits && min(own.widest.Want, own.widest.Got) > 0
+		settled := stray || s.reported[field] || s.nonzero[1-side][family.name]
 		if settled || other.hits >= bothWays && own.hits < lead*other.hits {
 			own.simplest = Suspect{}
 			if settled || own.widest.size() < lead*other.largest {

@@ -136,7 +136,7 @@ type Run struct {
 
 	// Started is called when a case begins, and again when it is retried.
 	Started func(name, mode string)
-	// Pending receives a result that did not pass and does not count until its cause is confirmed.
+	// Pending receives a result that does not count until its cause is confirmed, or until its counters are tried.
 	Pending func(*verdict.Result)
 	// Finished receives the result that counts, once for each case and mode.
 	Finished func(*verdict.Result)

@@ -23,8 +23,8 @@ func (c *call) exits(ctx context.Context, op *verb.Exits) (Output, error) {
 	if end, is := errors.AsType[*oracle.ExitError](n.live.Err()); is && end.Crashed {
 		return Output{}, n.crash()
 	}
-	// The leaks of a known sanitizer build are compared at the end of the case.
-	if report := crash.Final(n.live.Log()); report != nil && report.Class == crash.Leak && !n.driver.Identity().FindsLeaks {
+	// Two sanitizer builds compare all their leaks at the end of the case.
+	if report := crash.Final(n.live.Log()); report != nil && report.Class == crash.Leak && !(c.side.pair && n.driver.Identity().FindsLeaks) {
 		return Output{}, n.crash()
 	}
 	n.down = true

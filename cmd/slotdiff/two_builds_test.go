@@ -1,0 +1,83 @@
+package main
+
+import (
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+// redisWith returns the spec of a real Redis that a script starts with more arguments, after a line of its own.
+func redisWith(t *testing.T, before, args string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "server")
+	setuptest.WriteProgram(t, path, "#!/bin/sh\n"+before+"\nexec "+shellquote.Join(oracletest.Binary(t).Argv...)+` "$@" `+args+"\n")
+	return "cmd:" + path
+}
+
+// runNew compares two builds in a directory, and returns the summary and the output.
+func runNew(t *testing.T, dir, reference, target string, args ...string) (sum evidence.Summary, output string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "slotdiff", append([]string{"run", "--new", "--out", "out", "--oracle", reference, "--target", target}, args...)...)
+	cmd.Dir = dir
+	out, _ := cmd.CombinedOutput() // the summary has the exit code
+	t.Logf("%s", out)
+	setuptest.Decode(t, setuptest.Read(t, filepath.Join(dir, "out", "latest", "summary.json")), &sum)
+	return sum, string(out)
+}
+
+func TestCompleteRunHasTheTLSCases(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	redis := redisWith(t, "", "")
+	for target, want := range map[string]string{redis: "", redisWith(t, `! grep -q tls-port "$1" || exit 1`, ""): "TLS is untested: the target lacks it."} {
+		sum, _ := runNew(t, t.TempDir(), redis, target, "--max-time", "1ms")
+		if planned := slices.Contains(sum.NotRun, "tls/client_port_at_runtime"); planned != (want == "") || strings.Join(sum.LeftOut, " ") != want {
+			t.Errorf("planned: %t, left out: %q, want %q", planned, sum.LeftOut, want)
+		}
+	}
+}
+
+func TestDefaultOfAHeldDirective(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	sum, out := runNew(t, t.TempDir(), redisWith(t, "", ""), redisWith(t, "", "--tls-auth-clients no"), "matrix/live_reports_defaults", "--retries", "0")
+	if sum.ExitCode != 1 || len(sum.Causes) != 1 || !strings.Contains(out, "CONFIG GET tls-auth-clients") {
+		t.Errorf("exit %d with %+v", sum.ExitCode, sum.Causes)
+	}
+}
+
+// The new build looks for its data in another file, so it passes every restart of its own.
+func TestUpgradeThatLosesTheData(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	sum, out := runNew(t, t.TempDir(), redisWith(t, "", ""), redisWith(t, "", "--dbfilename new.rdb"), "matrix/live_files_upgrade_rdb", "--retries", "0")
+	if sum.ExitCode != 1 || !strings.Contains(out, "DBSIZE") {
+		t.Errorf("exit %d with %+v", sum.ExitCode, sum.Causes)
+	}
+}
+
+// The new build rewrites its configuration with a directive that the old one refuses.
+func TestBrokenDowngradeCanBeAccepted(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	dir, old, next := t.TempDir(), redisWith(t, `! grep -q slowlog-max-len "$1" || exit 1`, ""), redisWith(t, "", "--slowlog-max-len 77")
+	steps := []string{"node a", "a CONFIG REWRITE", "restart a make=other keep=files", "a PING", ""}
+	setuptest.WriteProgram(t, filepath.Join(dir, "down.case"), strings.Join(steps, "\n----\n\n"))
+	if sum, out := runNew(t, dir, old, next, "down.case"); sum.ExitCode != 1 || len(sum.Causes) != 1 || !strings.Contains(out, "refused to start") {
+		t.Fatalf("exit %d with %+v", sum.ExitCode, sum.Causes)
+	}
+	for _, update := range []string{"--update-baseline", "--update-baseline=false"} {
+		if sum, _ := runNew(t, dir, old, next, "down.case", "--baseline", "b.txt", update); sum.ExitCode != 0 {
+			t.Errorf("%s: exit %d", update, sum.ExitCode)
+		}
+	}
+}
