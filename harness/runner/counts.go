@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -119,9 +118,6 @@ func (k *counting) try(ctx context.Context, suspects []counts.Suspect) {
 		if k.cfg.Listed == nil || !k.cfg.Listed(c, res, countStep(s.Gap)) {
 			t = trial.Count(ctx, *k.cfg.Probed.Counts, s, settled)
 		}
-		if os.Getenv("DBG") != "" {
-			println("TRIAL", res.Case, s.Node, s.Name, s.Want, s.Got, t.Runs, t.Ruling, k.survey.Reach(s.Gap))
-		} //DEBUG
 		if t.Ruling == judge.Confirmed {
 			k.mu.Lock()
 			k.confirmed[family] = cmp.Or(k.confirmed[family], changedCount{s, t.Rates})

@@ -216,3 +216,28 @@ func TestRedisReportWithoutItsStack(t *testing.T) {
 		}
 	}
 }
+
+// The report has the form that Valkey prints with USE_LIBBACKTRACE.
+func TestLibbacktrace(t *testing.T) {
+	const log = `=== VALKEY BUG REPORT START: Cut & paste starting from here ===
+7:M 31 Dec 2026 10:56:45.395 # valkey 255.255.255 crashed by signal: 11, si_code: 2
+
+------ STACK TRACE ------
+EIP:
+valkey-server 127.0.0.1:21001 [cluster](debugCommand+0x439)[0x5640562392bb]
+
+9 bio_close_file
+#0 0x5640562fdf30 mutexQueuePop at /src/mutexqueue.c:122
+
+7 valkey-server *
+#0 0x5640562455e8 sigsegvHandler at /src/debug.c:2289
+#1 0x7f71e625a050 <unknown>
+#2 0x7f71e62a3f16 strlen_avx2 at ../sysdeps/x86_64/strlen.S:76
+#3 0x5640562392bb debugCommand at /src/debug.c:536
+#4 0x5640563ef44b call
+`
+	const want = "signal 11 in debugCommand < call"
+	if r := Final(log); r.Key() != want || firstKey(r.Excerpt()) != want {
+		t.Errorf("got %q from\n%s", r.Key(), r.Excerpt())
+	}
+}

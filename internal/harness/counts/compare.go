@@ -66,6 +66,9 @@ func (b Builds) Again(g Gap, res *verdict.Result) (_ Gap, differs, read bool) {
 
 // moved lists the numbers of a run that are not zero on both sides, in order. unread counts the nodes without a reading.
 func moved(res *verdict.Result) (out []Gap, unread int) {
+	if len(res.Sides) == 2 && nodesOf(res, verdict.Oracle) == nil { // the case has ended early
+		return nil, 1
+	}
 	for node := range nodesOf(res, verdict.Oracle) {
 		want, got, ok := readings(res, node)
 		if !ok {
