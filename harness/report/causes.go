@@ -123,7 +123,7 @@ func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 		phase, step = finalSnapshot(f.first, f.hits[0].Subject)
 	}
 	if step == nil || !f.isCell() {
-		return phase, step
+		return phase, f.ownLeak(step)
 	}
 	cell, single := f.hits[0].Cell, *step
 	single.Text, single.References = cell.Call, nil

@@ -44,7 +44,7 @@ func (f *finding) full() string {
 	if len(f.hits) > 0 && f.hits[0].Follows {
 		text += labeled("follows", visible(f.title))
 	}
-	text += optional("effect", f.effect()) + optional("why", visible(cause(c))) + optional("reason", c.Reason)
+	text += optional("effect", f.effect()) + optional("why", visible(f.why())) + optional("reason", c.Reason)
 	if step != nil {
 		text += difference(step) + opinions(step)
 	}

@@ -20,6 +20,7 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 	if cfg.Proven == nil {
 		cfg.Proven = new(Proven)
 	}
+	cfg.inSuite = true
 	attempt := func(ctx context.Context, c *scenario.Case, starts suite.Gate, retry bool) *verdict.Result {
 		own := cfg
 		own.starts = starts

@@ -106,6 +106,7 @@ type Config struct {
 	retry        bool           // this is a retry, so no wait is cut short because of other cases
 	until        int            // if not zero, only the steps up to this line run
 	onlySetUp    bool           // only the steps that build the topology run
+	inSuite      bool           // [RunAll] runs the case
 	onlyCounts   bool           // the case is repeated for its counters
 	survivesOnly bool           // the case is target-only for this run, and its steps may go unanswered
 	// asked is set if the judge runs the oracle alone. It then gets the checks at the end even if it departs from the recording.

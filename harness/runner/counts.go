@@ -154,7 +154,7 @@ func (cfg Config) countTrial(c *scenario.Case) *judge.Case {
 // readsCounts reports whether the counters are to be read at the end of this run, and waits if they are to be read late.
 func (r *run) readsCounts(ctx context.Context) bool {
 	p := r.cfg.Probed
-	if p == nil || p.Reference == nil || len(r.setUp) < 2 || r.judge.Over() || r.cfg.SkipEnd && !r.cfg.onlyCounts {
+	if p == nil || len(r.setUp) < 2 || r.judge.Over() || !r.cfg.inSuite && !r.cfg.onlyCounts {
 		return false
 	}
 	if p.NoCounts != "" {

@@ -65,10 +65,7 @@ func (s *Survey) Add(res *verdict.Result) {
 	gaps, unread := moved(res)
 	res.Facts.Add(outcome.Unavailable, unread)
 	for _, v := range res.Causes {
-		if v.Outcome != "" {
-			continue
-		}
-		if gaps != nil {
+		if gaps != nil && v.Outcome == "" {
 			s.causes[v.Key] = withCase(s.causes[v.Key], res)
 		}
 		if strings.HasSuffix(v.Subject, "INFO") {
@@ -110,11 +107,11 @@ func withCase(names []string, res *verdict.Result) []string {
 }
 
 // explanation returns the outcome of the counters of a case in which the builds have done different things, and otherwise "". A field that a
-// step has filtered out changes nothing.
+// step has filtered out changes nothing, and the invariants at the end come after the reading.
 func explanation(res *verdict.Result) (o outcome.Outcome) {
 	for _, st := range res.Steps {
 		switch {
-		case st.Verdict == verdict.Pass, st.Outcome.IsInherited():
+		case st.Verdict == verdict.Pass, st.Outcome.IsInherited(), st.Line == 0 && st.Faulty():
 		case st.Target != nil && st.Target.Filtered != nil && st.Target.Filtered.Changed != nil:
 		case st.Verdict == verdict.Fail:
 			return outcome.AfterFailure
