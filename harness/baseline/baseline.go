@@ -178,12 +178,13 @@ func (b *Baseline) usesBuiltIn() bool {
 func (b *Baseline) Migrate() { b.migrate = b.file != "" }
 
 // OnlyNew says that the sides are two builds. The fix of a known bug then needs no entry, and a file without lasting entries turns no
-// check off.
+// check off, unless it states a format. It then has at least the checks that two builds began with.
 func (b *Baseline) OnlyNew() {
+	const firstForTwoBuilds = 4
 	b.onlyNew = true
 	for _, d := range b.own {
 		if len(d.Omits)+len(d.Holds) == 0 && !slices.ContainsFunc(d.Entries, func(e known.Difference) bool { return e.Once == "" }) {
-			d.Format, d.BeforeProbe = known.LatestFormat, false
+			d.Format, d.BeforeProbe = max(firstForTwoBuilds, cmp.Or(d.Format, known.LatestFormat)), false
 		}
 	}
 }

@@ -120,6 +120,15 @@ func TestMigration(t *testing.T) {
 	}
 }
 
+func TestFormatOfAFileWithoutEntries(t *testing.T) {
+	for text, want := range map[string]int{"": known.LatestFormat, "format 2\n": 4, "format 4\n": 4, "format 5\n": 5} {
+		b := load(t, false, file(t, text))
+		if b.OnlyNew(); b.Format() != want {
+			t.Errorf("%q has format %d between two builds, want %d", text, b.Format(), want)
+		}
+	}
+}
+
 // A crash is not written as accepted. Its case gets a skip line, which has no effect until the user enables it.
 func TestCrashIsOnlyOfferedAsSkip(t *testing.T) {
 	const crash = "target-crash signal 11"
