@@ -107,7 +107,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if err != nil {
 		return err
 	}
-	more, err := s.valkeyCases(suite)
+	more, err := s.gainedCases(ctx, suite)
 	if err != nil {
 		return err
 	}
@@ -207,6 +207,9 @@ func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario
 	}
 	out := newPrinter(s.stdout, s.format, s.verbose)
 	out.Begin(len(list)*len(suite.Modes()), headline)
+	if suite.Target.Identity().FindsLeaks {
+		out.Note("the target is a sanitizer build: its servers are ended cleanly, and their leaks count")
+	}
 	if s.allCases {
 		out.Note(unsafeNote())
 	}
@@ -228,6 +231,10 @@ func announceRetries(out report.Printer, hideCrashes bool) func(*verdict.Result)
 	const maxLines, maxCause = 5, 120
 	announced := map[string]bool{}
 	return func(r *verdict.Result) {
+		if r.Verdict == verdict.Pass { // only a counter is in doubt
+			report.Held(out, r.Case, r.Mode)
+			return
+		}
 		report.Pending(out, r.Case, r.Mode)
 		if hideCrashes && slices.ContainsFunc(r.Steps, func(st verdict.Step) bool { return st.Faulty() }) {
 			return

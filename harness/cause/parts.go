@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
@@ -36,10 +35,10 @@ func Parts(c *scenario.Case, res *verdict.Result, step *verdict.Step) (out []ver
 		switch {
 		case found.Kind == Invariant: // what came before it is chance: the check runs after every step
 			general.Key, general.Exact = causekey.Key{Kind: string(Invariant), Subject: found.Core}.String(), general.Key
-			out = append(out, general)
+			out = append(append(out, general), furtherLeaks(step)...)
 		case found.Kind != Divergence:
 			out = append(out, general)
-		case runner.IsFullSnapshot(step):
+		case hasFacts(step):
 			out = append(out, partsOfSnapshot(c, step)...)
 		default:
 			out = append(out, partsOfAnswers(c, res, step, general)...)

@@ -20,6 +20,7 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 	if cfg.Proven == nil {
 		cfg.Proven = new(Proven)
 	}
+	cfg.inSuite = true
 	attempt := func(ctx context.Context, c *scenario.Case, starts suite.Gate, retry bool) *verdict.Result {
 		own := cfg
 		own.starts = starts
@@ -29,10 +30,19 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 		}
 		return Run(ctx, c, own)
 	}
-	return suite.Run(ctx, cases, suite.Config{
+	var counters *counting
+	if cfg.Probed != nil && cfg.Probed.Counts != nil {
+		counters = newCounting(cfg, ev)
+		ev.Finished = counters.finished
+	}
+	results := suite.Run(ctx, cases, suite.Config{
 		Play: attempt, Equip: cfg.equip, OnlyNew: cfg.OnlyNew, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
 		FailFast: cfg.FailFast, Events: suite.Events(ev),
 	})
+	if counters != nil {
+		counters.conclude(ctx, results, parallel)
+	}
+	return results
 }
 
 // StartingThrough returns a copy of cfg whose servers start through a gate shared with other cases.

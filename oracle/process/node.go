@@ -26,6 +26,7 @@ type node struct {
 	// shared is set if the server runs in a host with others.
 	shared bool
 	pace   oracle.Pace
+	gone   chan struct{} // closed by stop
 
 	// hasOrphans is set once KillParent has spared the children of a server. It is guarded by Ops.
 	hasOrphans bool
@@ -144,6 +145,8 @@ func (n *node) stop() error {
 	if n.Stopped.Swap(true) {
 		return nil
 	}
+	defer close(n.gone)
+	n.endCleanly()
 	err := errors.Join(n.kill(), n.endOrphans())
 	if n.d.counters != nil {
 		n.d.counters.Collect()
@@ -172,6 +175,9 @@ func (n *node) launch(ctx context.Context) error {
 	cmd, err := n.d.process(place)
 	if err != nil {
 		return &oracle.StartError{Node: n.Name(), Stage: "start", Cause: err, Dir: n.Dir()}
+	}
+	if n.d.asksForLeaks {
+		cmd.Env = append(cmd.Env, crash.AnnounceLeakCheck(cmd.Env))
 	}
 	inc := n.newIncarnation(cmd)
 	r, w, err := os.Pipe()

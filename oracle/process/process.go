@@ -67,6 +67,8 @@ type Driver struct {
 	scripts    *rundir.Dir // holds the scripts that cmd finds first on its PATH
 	learning   bool        // Open is trying cmd out
 	reportsPID bool        // cmd's server has a process_id in INFO
+	// asksForLeaks is set while Open finds out whether the server looks for leaks when it ends, and findsLeaks if it does.
+	asksForLeaks, findsLeaks bool
 
 	nodes *launch.Group
 
@@ -181,7 +183,7 @@ func (d *Driver) start(ctx context.Context, spec oracle.NodeSpec) (*node, error)
 }
 
 func (d *Driver) startOnce(ctx context.Context, spec oracle.NodeSpec) (*node, error) {
-	n := &node{d: d, shared: spec.Shared && d.opt.Hosting != nil, pace: spec.Pace}
+	n := &node{d: d, shared: spec.Shared && d.opt.Hosting != nil, pace: spec.Pace, gone: make(chan struct{})}
 	n.TLS = transport.In(ctx)
 	n.Ops.Lock()
 	defer n.Ops.Unlock()

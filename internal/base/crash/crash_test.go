@@ -38,7 +38,7 @@ var firstKeys = map[string]string{
 	"asan-null":           "SEGV in read_link < process_packet",
 	"asan-recursion":      "stack-overflow in descend",
 	"asan-cxx":            "heap-buffer-overflow in bus::Parser::Unchecked < bus::Process",
-	"lsan":                "memory leak in new_link < process_packet",
+	"lsan":                "memory leak in new_link",
 	"tsan":                "data race in count_packet < process_packet",
 	"ubsan":               misaligned + " at bus.c:15",
 	"ubsan-stack":         misaligned + " in read_count < process_packet",
@@ -149,7 +149,7 @@ func TestFinalIgnoresWhatWasSurvived(t *testing.T) {
 	if r := Final(survived + fixture(t, "asan-use-after-free")); r == nil || r.Key() != useAfterFree {
 		t.Errorf("got %+v", r)
 	}
-	if r, shown := Explain(fixture(t, "lsan")); r == nil || r.Class != Leak || shown != "listening\nstill serving" {
+	if r, shown := Explain(fixture(t, "lsan")); r == nil || r.Class != Leak || shown != "listening\nstill serving\n"+r.Excerpt() {
 		t.Errorf("got %+v and %q", r, shown)
 	}
 }
@@ -214,5 +214,30 @@ func TestRedisReportWithoutItsStack(t *testing.T) {
 		if got := firstKey(head + rest); got != "signal 8 in divide" {
 			t.Errorf("got %q for\n%s", got, rest)
 		}
+	}
+}
+
+// The report has the form that Valkey prints with USE_LIBBACKTRACE.
+func TestLibbacktrace(t *testing.T) {
+	const log = `=== VALKEY BUG REPORT START: Cut & paste starting from here ===
+7:M 31 Dec 2026 10:56:45.395 # valkey 255.255.255 crashed by signal: 11, si_code: 2
+
+------ STACK TRACE ------
+EIP:
+valkey-server 127.0.0.1:21001 [cluster](debugCommand+0x439)[0x5640562392bb]
+
+9 bio_close_file
+#0 0x5640562fdf30 mutexQueuePop at /src/mutexqueue.c:122
+
+7 valkey-server *
+#0 0x5640562455e8 sigsegvHandler at /src/debug.c:2289
+#1 0x7f71e625a050 <unknown>
+#2 0x7f71e62a3f16 strlen_avx2 at ../sysdeps/x86_64/strlen.S:76
+#3 0x5640562392bb debugCommand at /src/debug.c:536
+#4 0x5640563ef44b call
+`
+	const want = "signal 11 in debugCommand < call"
+	if r := Final(log); r.Key() != want || firstKey(r.Excerpt()) != want {
+		t.Errorf("got %q from\n%s", r.Key(), r.Excerpt())
 	}
 }

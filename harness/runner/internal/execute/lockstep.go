@@ -6,6 +6,7 @@
 package execute
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -190,6 +192,8 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 type Ending struct {
 	// Check checks the end-of-case invariants.
 	Check bool
+	// Count reads the counters of the nodes.
+	Count bool
 	// KillOracle keeps the oracle's servers from being used again.
 	KillOracle bool
 }
@@ -208,6 +212,9 @@ func (l *Lockstep) Close(ctx context.Context, how Ending) (*verdict.Step, map[ve
 		Phase: "invariants at the end",
 		Text:  "every node serves a new client, and starts again from the nodes.conf it wrote",
 	}
+	if leaks := l.leakFaults(); how.Check && cmp.Or(faults...) == nil && cmp.Or(leaks...) != nil {
+		faults, step.Text = leaks, "every node ends without a report of its sanitizer"
+	}
 	sides := map[verdict.Source]*verdict.Side{}
 	for i, s := range l.sides {
 		sides[s.role] = evidence[i]
@@ -218,6 +225,10 @@ func (l *Lockstep) Close(ctx context.Context, how Ending) (*verdict.Step, map[ve
 
 // end is [Lockstep.Close] for one side.
 func (s *side) end(ctx context.Context, how Ending) (evidence *verdict.Side, fault *verdict.Fault) {
+	var readings map[string]counts.Reading
+	if how.Count {
+		readings = s.readCounts(ctx)
+	}
 	var files []saved
 	if how.Check {
 		fault = s.checkDeferred(ctx)
@@ -231,6 +242,7 @@ func (s *side) end(ctx context.Context, how Ending) (evidence *verdict.Side, fau
 		}
 	}
 	evidence = s.close()
+	evidence.Counts = readings
 	if fault == nil {
 		fault = s.startSaved(ctx, files, s.proven)
 	}
