@@ -3,6 +3,7 @@ package importer
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/session"
@@ -220,7 +221,13 @@ func (b *builder) meet(setEpochs bool) {
 				b.step(h.name, "CLUSTER", "MEET", other.ref("ip"), other.ref("port"), other.ref("cport"))
 			}
 		}
-		b.unsettled[h] = h.slots.Empty() && h.master == nil // cluster_state does not show that it is known
+		var covered slot.Set
+		for _, member := range b.group(h) {
+			covered = covered.Union(&member.slots)
+		}
+		// cluster_state shows that a node is known only if the coverage is complete with its slots, and is demanded.
+		b.unsettled[h] = h.slots.Empty() && h.master == nil || covered.Len() < slot.Count || b.partial ||
+			strings.EqualFold(h.directive("cluster-require-full-coverage"), "no")
 	}
 	b.settle()
 }

@@ -94,6 +94,7 @@ var (
 	// routing matches the errors that depend on the cluster and its set-up rather than on the command. It captures a redirect's target.
 	routing = lazyre.New(`^-(?:ERR )?(?:(MOVED|ASK)\b(?: \d+ (\S+))?|(CLUSTERDOWN|TRYAGAIN|READONLY|MASTERDOWN|NOSCRIPT|NOAUTH)|` +
 		`(?i:(unknown node|I don't know about node|unknown command|Function not found|.* cluster support disabled)|.* (in cluster mode)))`)
+	lacksCommand   = lazyre.New(`(?i)^(ERR )?(unknown|unsupported) (sub)?command`)
 	listingCommand = lazyre.New(`^CLUSTER (NODES|SLOTS|SHARDS|REPLICAS|SLAVES)$`)
 	fieldsCommand  = lazyre.New(`^(CLUSTER INFO|INFO)( |$)`)
 	// ClusterField matches the fields of INFO and CLUSTER INFO that describe the topology.
@@ -108,6 +109,8 @@ func (d *Difference) compare(command string, block []string) {
 	switch {
 	case sameValue(command, want, partial, got):
 		d.Outcome = Reproduced
+	case isError(want) && lacksCommand.MatchString(want[0].Text): // no topology explains that
+		d.Outcome = Differs
 	case route(want, partial) != route(got, partial):
 		d.Outcome = OtherCluster
 	case isError(want) || isError(got):
