@@ -137,3 +137,28 @@ func TestRecipesPinTheLatestVersion(t *testing.T) {
 		}
 	}
 }
+
+// The recipes describe this tree, so they must not pin a release that lacks a part of it.
+func TestLatestChangesHaveAVersion(t *testing.T) {
+	first := regexp.MustCompile(`(?m)^## (.*)$`).FindSubmatch(setuptest.Read(t, filepath.Join(checkoutDir, "CHANGELOG.md")))
+	if got := string(first[1]); got != pinnedRelease(t) {
+		t.Errorf("the top section of CHANGELOG.md is %q; give it the version that this tree will be tagged with", got)
+	}
+}
+
+// The workflow in action.md builds the base and the change alike. In a merge queue, the base is not in the shallow clone.
+func TestActionWorkflowBuildsBothSides(t *testing.T) {
+	t.Parallel()
+	page := setuptest.Read(t, filepath.Join(checkoutDir, "docs", "ci", "action.md"))
+	script := regexp.MustCompile(`(?s)- run: \|\n(.*?)- uses:`).FindSubmatch(page)[1]
+	for base, want := range map[string]string{"HEAD^": "3", "$(git -C ../origin rev-parse HEAD~3)": "1"} {
+		w := newWorkspace(t)
+		w.write(t, "origin/src/Makefile", "gcov:\n\t@echo built $$(cat version) $(OPTIMIZATION) >>$(HOME)/built\n")
+		code, out := w.run(t, "bash", `cd origin; git init -q
+for n in 1 2 3 4; do echo $n >src/version; git add .; git -c user.name=t -c user.email=t@localhost commit -qm $n; done
+git clone -q --depth 2 "file://$PWD" ../work; cd ../work; BASE=`+base+"\n"+string(script)+"cat ../built")
+		if code != 0 || !strings.HasSuffix(out, "built "+want+" -O0\nbuilt 4 -O0\n") {
+			t.Errorf("with the base %s: exit code %d\n%s", base, code, out)
+		}
+	}
+}

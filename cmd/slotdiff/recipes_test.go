@@ -272,6 +272,7 @@ func TestKubernetesJob(t *testing.T) {
 				Spec struct {
 					Containers []struct {
 						Command, Args []string
+						Resources     struct{ Limits struct{ CPU string } }
 						Env           []struct{ Name, Value string }
 						VolumeMounts  []struct {
 							MountPath string `yaml:"mountPath"`
@@ -287,6 +288,9 @@ func TestKubernetesJob(t *testing.T) {
 	recipe(t, "kubernetes-merge.yaml", &merge)
 	if cases.Spec.CompletionMode != "Indexed" || claim.Kind != "PersistentVolumeClaim" {
 		t.Errorf("%s, completion mode %s", claim.Kind, cases.Spec.CompletionMode)
+	}
+	if cases.Spec.Template.Spec.Containers[0].Resources.Limits.CPU == "" {
+		t.Error("without a processor limit, each pod sizes itself for the whole node")
 	}
 	volume := t.TempDir()
 	pod := func(j *job, env ...string) (int, string) {

@@ -7,6 +7,7 @@ on:
     branches: [main] # your own
   pull_request:
     paths: ["src/**", Makefile, ".github/workflows/**"] # your sources; other pull requests are skipped
+  merge_group:
 
 env:
   TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
@@ -29,7 +30,7 @@ jobs:
       - name: Build the server
         run: make my-server # your own build
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.5.0
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.6.0
       - name: Run a quarter of the cases
         run: slotdiff run --new --oracle "$ORACLE" --target "$TARGET" --shard ${{ matrix.shard }}/4 --max-time 20m --out results
       - uses: actions/upload-artifact@v6
@@ -48,7 +49,7 @@ jobs:
         with:
           go-version: stable
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.5.0
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.6.0
       - uses: actions/download-artifact@v7
         with:
           pattern: shard-*

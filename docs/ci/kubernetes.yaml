@@ -42,6 +42,8 @@ spec:
             requests:
               cpu: "2"
               memory: 2Gi
+            limits:
+              cpu: "2" # slotdiff sizes itself by the limit, or else by the whole node
           volumeMounts:
             - name: results
               mountPath: /results

@@ -25,7 +25,7 @@ jobs:
       - name: Build the server
         run: make my-server # your own build
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.5.0
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.6.0
       - uses: actions/cache/restore@v4
         with:
           path: corpus
@@ -49,7 +49,8 @@ jobs:
           path: corpus
           key: corpus-${{ github.run_id }}
       - uses: actions/upload-artifact@v6
-        if: ${{ !cancelled() }}
+        # A campaign that was killed has no summary, and has not removed what has shipped.
+        if: ${{ !cancelled() && hashFiles('results/latest/summary.json') != '' }}
         with:
           name: findings
           path: results/latest/

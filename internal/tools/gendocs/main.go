@@ -55,6 +55,9 @@ func main() {
 	if err := nodeTable("docs/dev/node.md"); err != nil {
 		fail("dev/node.md", err)
 	}
+	if err := pinRecipes(*source); err != nil {
+		fail("ci", err)
+	}
 	for name, write := range pages {
 		b := bytes.NewBufferString(generated)
 		if err := write(b); err != nil {
