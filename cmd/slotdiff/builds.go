@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/app/linecov"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -22,6 +23,20 @@ func (s *session) baseCommit(ctx context.Context) (*linecov.Base, error) {
 	}
 	commit, err := linecov.Resolve(ctx, ".", s.base)
 	return commit, prefixed("--base "+s.base, err)
+}
+
+// spend marks the entries for one change that the reference's commit has, in whichever file. base may be nil.
+func (s *session) spend(ctx context.Context, rules *gate.Gate, base *linecov.Base) {
+	if base == nil || !s.gate.New {
+		rules.Baseline.MadeAgainst("", nil)
+		return
+	}
+	rules.Baseline.MadeAgainst(base.Commit, func(file string) []byte { return base.Read(ctx, file) })
+	if len(s.gate.Baselines) > 0 {
+		for _, text := range base.ReadMatching(ctx, `(ok|new)[^|]* once=[0-9a-f]+`) {
+			rules.Baseline.MadeAgainst(base.Commit, func(string) []byte { return text })
+		}
+	}
 }
 
 // builds names the sides that were given as commands, unless their versions differ.
@@ -57,17 +72,14 @@ func buildName(spec string, commit *linecov.Base) string {
 	return name
 }
 
-// checkoutOf returns the commit of the checkout that holds a server's program. It is nil unless the current repository has that commit.
+// checkoutOf returns the commit of the checkout that holds a server's program. It is nil unless that is of the current project.
 func checkoutOf(ctx context.Context, spec string) *linecov.Base {
 	words := commandOf(spec)
 	if len(words) == 0 || !strings.Contains(words[0], "/") {
 		return nil
 	}
 	head, err := linecov.Resolve(ctx, filepath.Dir(words[0]), "HEAD")
-	if err == nil {
-		_, err = linecov.Resolve(ctx, ".", head.Commit)
-	}
-	if err != nil {
+	if err != nil || !head.BelongsTo(ctx, ".") {
 		return nil
 	}
 	return head

@@ -36,6 +36,9 @@ func writable(flag, path string, isDir bool) error {
 
 // writeForCI writes the JUnit report, unless junit is empty, and the job summary.
 func writeForCI(junit string, sum *evidence.Summary) (err error) {
+	if evidence.HidesShipped(os.Getenv(stepSummary) != "") {
+		sum = sum.WithoutShipped()
+	}
 	if junit != "" {
 		err = writeJUnit(junit, sum)
 	}
@@ -58,9 +61,6 @@ func writeStepSummary(sum *evidence.Summary) error {
 	name := os.Getenv(stepSummary)
 	if name == "" {
 		return nil
-	}
-	if evidence.HidesShipped(true) {
-		sum = sum.WithoutShipped()
 	}
 	text, err := report.Markdown(sum)
 	if err != nil {

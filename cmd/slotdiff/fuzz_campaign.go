@@ -286,7 +286,10 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	}
 	opts.Target, opts.Triage.AllowNet = target, loopback.In(ctx).Nets()
 	opts.Triage.Flags = append(opts.Triage.Flags, transport.Flags(ctx)...)
-	opts.Command = strings.Join(os.Args[min(1, len(os.Args)):], " ")
+	if env.OnlyNew {
+		opts.Triage.Flags = append(opts.Triage.Flags, "--new")
+	}
+	opts.Command = strings.TrimPrefix(evidence.CommandLine(os.Args[min(1, len(os.Args)):]...), evidence.Program()+" ")
 	if use.adjust != nil {
 		use.adjust(env, &opts)
 	}

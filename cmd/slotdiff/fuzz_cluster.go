@@ -189,7 +189,7 @@ func replayCluster(from *cobra.Command, args []string) (done bool, err error) {
 		if f.Name == "control" {
 			return from.Flags().Changed("target")
 		}
-		adopted := []string{"oracle", "target", "upgrade-from", "without", "topology-hook", "tls"}
+		adopted := []string{"oracle", "target", "upgrade-from", "without", "topology-hook", "tls", "new"}
 		return from.Flags().Changed(f.Name) || !slices.Contains(adopted, f.Name)
 	})
 	words := []string{"--replay", file}

@@ -85,11 +85,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if err != nil {
 		return err
 	}
-	if base != nil && s.gate.New {
-		rules.Baseline.MadeAgainst(base.Commit, func(file string) []byte { return base.Read(ctx, file) })
-	} else {
-		rules.Baseline.MadeAgainst("", nil)
-	}
+	s.spend(ctx, rules, base)
 	measured, end, err := s.untested.begin(ctx)
 	if err != nil {
 		return err
@@ -223,16 +219,13 @@ func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario
 }
 
 // announceRetries returns a callback that prints one line for each of the first few causes. The end of the run lists them all.
-// With hideCrashes it leaves out every crash, because only the retries show whether that has shipped.
-func announceRetries(out report.Printer, hideCrashes bool) func(*verdict.Result) {
+// A public log gets none, because only the retries show whether the reference fails in a case.
+func announceRetries(out report.Printer, public bool) func(*verdict.Result) {
 	const maxLines, maxCause = 5, 120
 	announced := map[string]bool{}
 	return func(r *verdict.Result) {
 		report.Pending(out, r.Case, r.Mode)
-		if hideCrashes && slices.ContainsFunc(r.Steps, func(st verdict.Step) bool { return st.Faulty() }) {
-			return
-		}
-		if key := cause.Shown(r); !announced[key] && len(announced) < maxLines {
+		if key := cause.Shown(r); !public && !announced[key] && len(announced) < maxLines {
 			announced[key] = true
 			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried: %s", "retry", r.Case, r.Mode,
 				safetext.Ellipsis(safetext.Line(r.Cause), maxCause)))

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
@@ -22,6 +23,7 @@ type episode struct {
 	stats    Stats
 	complete bool // it has run to its end
 	cutOff   bool // the campaign ended first; a resumed one repeats it
+	failed   bool // a server has failed in it
 	left     int  // candidates that are not filed yet
 }
 
@@ -143,6 +145,7 @@ func (r *runner) report(ctx context.Context, i uint64, c triage.Candidate) {
 	c.Seed, c.Episode = r.state.Seed, int(i)
 	r.queued++
 	r.pending[i].left++
+	r.pending[i].failed = r.pending[i].failed || isFailure(c)
 	r.mu.Unlock()
 	switch {
 	case r.tri.Count(c):
@@ -153,6 +156,8 @@ func (r *runner) report(ctx context.Context, i uint64, c triage.Candidate) {
 		r.queue.put(c)
 	}
 }
+
+func isFailure(c triage.Candidate) bool { return c.Kind != triage.Divergence }
 
 // finish records the result of an episode. One that failed or was cut off does not advance the sequence, but its statistics and findings
 // are reported.
@@ -165,6 +170,7 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 	r.mu.Lock()
 	ep := r.pending[i]
 	ep.stats, ep.complete, ep.cutOff = stats, err == nil, err != nil
+	ep.failed = ep.failed || slices.ContainsFunc(found, isFailure)
 	ep.left++ // until every candidate is reported
 	r.harvest()
 	r.mu.Unlock()
@@ -254,10 +260,12 @@ func (r *runner) keep(i uint64, s *Stats) error {
 		if err != nil {
 			return err
 		}
-		if err := corpus.Write(filepath.Join(r.dir, "corpus"), e); err != nil {
-			return err
+		if !r.pending[i].failed || !evidence.OmitsShipped() { // the corpus is uploaded, and the failure may have shipped
+			if err := corpus.Write(filepath.Join(r.dir, "corpus"), e); err != nil {
+				return err
+			}
+			r.kept++
 		}
-		r.kept++
 		if _, uses := r.eng.(Overlapping); uses {
 			r.corpus[e.Name] = e.Case
 			r.state.Kept = append(r.state.Kept, Kept{Episode: i, Name: e.Name})

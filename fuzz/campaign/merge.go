@@ -67,8 +67,11 @@ func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy)
 	s.Outcomes.Steps.Add(outcome.Unfinished, len(s.Missing))
 	s.Policy.OnlyNew = s.Policy.OnlyNew || policy.OnlyNew
 	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
+	if err := s.OmitShipped(); err != nil {
+		return nil, nil, fmt.Errorf("merge: %w", err)
+	}
 	run, err := s.write(summariesOf(parts)...)
-	return s, run, err
+	return s.printable(), run, err
 }
 
 // join adds up campaigns, and copies their findings and corpora to dir. It leaves the outcomes to the caller.
@@ -95,6 +98,7 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 		s.Partial.Commands += p.Partial.Commands
 		s.Partial.Packets += p.Partial.Packets
 		s.Totals.join(&p.Totals)
+		s.Withheld.Merge(p.Withheld)
 	}
 	s.Policy.OnlyNew = !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.OnlyNew })
 	s.Coverage = joinCoverage(parts, s.Totals.Tokens)

@@ -31,6 +31,7 @@ func (s *Summary) count() outcome.Counts {
 	for _, g := range s.Findings {
 		steps.Add(g.Outcome(), max(1, g.Count))
 	}
+	steps.Merge(s.Withheld)
 	if rare := steps[outcome.Rare]; rare > maxRare*max(1, s.Merged) {
 		steps.Add(outcome.Rare, -rare)
 		steps.Add(outcome.Unconfirmed, rare)
@@ -68,14 +69,10 @@ func verdictOf(g *triage.Group, p outcome.Policy) verdict.Verdict {
 
 // writeRulings prints a line for each inherited, fixed or rare fault that is not shown as a finding.
 func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
-	withheld := 0
 	listed := map[string]bool{} // an invariant that both sides break may have a group for each
 	for _, g := range s.Findings {
 		word := "inherited"
 		switch {
-		case hidden(g):
-			withheld++
-			continue
 		case slices.Contains(shown, g):
 			continue
 		case g.Outcome() == outcome.Rare:
@@ -102,12 +99,7 @@ func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
 		}
 		fmt.Fprintf(b, "%-10s %s (%d times)\n", word, safetext.Cut(what, maxShown), g.Count)
 	}
-	if withheld > 0 {
-		fmt.Fprintf(b, "withheld   findings with %s: %d\n", evidence.Withheld, withheld)
+	if len(s.Withheld) > 0 {
+		fmt.Fprintf(b, "withheld   inputs with %s: %s; %s=show lists them\n", mayHaveShipped, s.Withheld, evidence.ShippedVariable)
 	}
-}
-
-// hidden reports whether a finding is only counted in the output.
-func hidden(g *triage.Group) bool {
-	return evidence.HidesShipped(false) && evidence.Shipped(g.Cause, g.Ruling)
 }

@@ -230,5 +230,5 @@ func (p *progress) summary(s *Summary) error {
 	return p.object(struct {
 		Type string `json:"type"`
 		*Summary
-	}{"summary", s})
+	}{"summary", s.printable()})
 }

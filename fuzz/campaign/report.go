@@ -2,13 +2,11 @@ package campaign
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
@@ -31,32 +29,6 @@ func (s *Summary) write(shards ...*Summary) (*evidence.Summary, error) {
 		err = cmp.Or(err, pageErr, os.WriteFile(filepath.Join(s.Dir, name), text, 0o644))
 	}
 	return run, cmp.Or(err, logErr)
-}
-
-// OmitShipped removes the crashes that have shipped from the directory of a finished campaign, if [evidence.OmitsShipped] and they do not
-// fail it. The outcomes still count them. The state that a resume needs goes with them.
-func (s *Summary) OmitShipped() error {
-	lines, err := readLog(s.Dir)
-	var log []byte
-	var kept []*triage.Group
-	remove := []string{enginesDir, stateFile}
-	for _, g := range s.Findings {
-		if slug := filepath.Base(g.Dir); evidence.Shipped(g.Cause, g.Ruling) && verdictOf(g, s.Policy) == verdict.Known {
-			remove = append(remove, filepath.Join("findings", slug))
-		} else {
-			kept, log = append(kept, g), lines[slug].Append(log)
-		}
-	}
-	if err != nil || !evidence.OmitsShipped() || len(kept) == len(s.Findings) {
-		return err
-	}
-	for _, name := range remove {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(s.Dir, name)))
-	}
-	s.Findings = append([]*triage.Group{}, kept...)
-	err = errors.Join(err, os.WriteFile(filepath.Join(s.Dir, "log.jsonl"), log, 0o644))
-	_, writeErr := s.write(s)
-	return errors.Join(err, writeErr)
 }
 
 // asRun shows a campaign as a run: a case that passes for each shard, and one for each finding.
@@ -84,7 +56,7 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 		}
 		run.Cases = append(run.Cases, evidence.CaseEntry{
 			Case: fmt.Sprintf("fuzz %s, shard %s", s.Engine, p.Shard), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
-			Verdict: outcome, Cause: p.incomplete(), DurationMS: p.TookMS, ReplayCmd: p.Command, Artifacts: timeline,
+			Verdict: outcome, Cause: p.incomplete(), DurationMS: p.TookMS, ReplayCmd: p.again(), Artifacts: timeline,
 			Masked: int(p.Totals.Masked), Accepted: total(p.Totals.Accepted), ReferenceBugs: total(p.Totals.Bugs), Phases: []evidence.Phase{},
 		})
 	}
@@ -95,6 +67,9 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 			Reason: l.ReasonCode, Cause: g.Title,
 			DurationMS: l.DurationMS, InputDigest: l.InputDigest, OutputDigest: l.OutputDigest, ReplayCmd: g.Replay,
 			Artifacts: l.ArtifactRefs, Phases: []evidence.Phase{},
+		}
+		if s.Oracle != noOracle && !isPublic(g, s.Policy) {
+			c.ReferenceFailures = []int{0}
 		}
 		if g.Bug != "" {
 			c.ReferenceBugs = g.Count
@@ -122,17 +97,17 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 		c := evidence.CaseEntry{
 			Case: fmt.Sprintf("fuzz %s, %s", s.Engine, l.Cause), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed,
 			Verdict: verdict.Fail,
-			Cause:   l.Evidence, Causes: []string{l.Cause}, ReplayCmd: s.Command, Artifacts: []string{}, Phases: []evidence.Phase{},
+			Cause:   l.Evidence, Causes: []string{l.Cause}, ReplayCmd: s.again(), Artifacts: []string{}, Phases: []evidence.Phase{},
 		}
 		if l.Known != "" {
 			c.Verdict = verdict.Known
 		}
 		run.Cases = append(run.Cases, c)
 		run.Causes = append(run.Causes, evidence.CauseEntry{
-			Cause: l.Cause, Kind: verdict.Lacks, Title: l.Evidence, Count: 1, Case: c.Case, Known: l.Known, ReplayCmd: s.Command,
+			Cause: l.Cause, Kind: verdict.Lacks, Title: l.Evidence, Count: 1, Case: c.Case, Known: l.Known, ReplayCmd: s.again(),
 		})
 	}
-	run.Causes = evidence.MergeCauses(run.Causes)
+	run.Cases, run.Causes = append(run.Cases, s.withheldCases()...), evidence.MergeCauses(run.Causes)
 	for i := range run.Cases {
 		run.Counts[run.Cases[i].Verdict]++
 	}
@@ -145,3 +120,6 @@ func total(byName map[string]uint64) (sum int) {
 	}
 	return sum
 }
+
+// again returns the command line that repeats the campaign.
+func (s *Summary) again() string { return evidence.Program() + " " + s.Command }

@@ -251,7 +251,9 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 	if err := errors.Join(err, werr); err != nil {
 		r.fail(fmt.Errorf("campaign: log.jsonl: %w", err))
 	}
-	r.progress.found(&g)
+	if !evidence.HidesShipped(false) || r.oracleName == noOracle || isPublic(&g, r.policy()) {
+		r.progress.found(&g)
+	}
 	if own.Verdict != verdict.Fail {
 		return
 	}

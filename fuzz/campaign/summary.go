@@ -53,6 +53,8 @@ type Summary struct {
 	Kept        int             `json:"corpus_kept"` // cases added to Dir/corpus since the last start
 	Findings    []*triage.Group `json:"findings"`
 	Lacks       []Lack          `json:"lacks,omitempty"`
+	// Withheld counts the hits of the findings that a public summary leaves out.
+	Withheld outcome.Tally `json:"withheld,omitempty"`
 	// Shares has one for each engine of a campaign in which several have taken turns.
 	Shares []Share `json:"engines,omitempty"`
 	// ByKind counts groups, not hits.

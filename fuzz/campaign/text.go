@@ -21,6 +21,7 @@ const missingShown = 12
 
 // WriteText prints the summary. It ends with the findings and their replay commands.
 func (s *Summary) WriteText(w io.Writer) error {
+	s = s.printable()
 	var b strings.Builder
 	took := time.Duration(s.TookMS) * time.Millisecond
 	t, what := &s.Totals, s.Engine
@@ -92,8 +93,6 @@ func (s *Summary) WriteText(w io.Writer) error {
 		b.WriteString("a missing feature fails the campaign until a baseline accepts it: use --baseline FILE --update-baseline\n")
 	}
 	open := slices.DeleteFunc(slices.Clone(s.Findings), func(g *triage.Group) bool { return verdictOf(g, s.Policy) == verdict.Known })
-	quiet := len(open) == 0
-	open = slices.DeleteFunc(open, hidden)
 	s.writeRulings(&b, open[:min(len(open), findingsShown)])
 	if s.Outcomes.Steps != nil { // a stored summary may have none
 		fmt.Fprintf(&b, "inputs: %s\n", s.Outcomes.Steps)
@@ -104,8 +103,8 @@ func (s *Summary) WriteText(w io.Writer) error {
 	switch why := s.incomplete(); {
 	case why != "":
 		b.WriteString("inconclusive: " + why + "\n")
-	case !quiet:
-	case len(t.Accepted)+len(s.Findings) > 0 || s.lacksUnaccepted():
+	case len(open) > 0:
+	case len(t.Accepted)+len(s.Findings)+len(s.Withheld) > 0 || s.lacksUnaccepted():
 		b.WriteString("nothing else was found\n")
 	default:
 		b.WriteString("nothing was found\n")
@@ -139,7 +138,6 @@ func (s *Summary) writeExcuses(b *strings.Builder) {
 		switch n := uint64(g.Count); {
 		case g.Bug != "" && g.Known != "":
 			bugs[g.Bug] += n
-		case hidden(g):
 		case g.Known != "":
 			accepted[g.Cause] += n
 		case g.Noise > 0:

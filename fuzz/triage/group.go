@@ -42,6 +42,8 @@ type Group struct {
 	Survival string `json:"survival,omitempty"`
 	// Reference is set for a new failure of the target. It says how the oracle handled the same input: "lives", or its own failure.
 	Reference string `json:"reference,omitempty"`
+	// ReferenceFailed is set if the oracle has crashed, hung or broken an invariant in any run of the saved input.
+	ReferenceFailed bool `json:"reference_failed,omitempty"`
 	// Noise is how often the oracle changed its own answer, if that explains the target's. The group then says nothing about the target.
 	Noise int `json:"noise"`
 	// Ruling is what the other side has shown on the same input, such as "inherited". It is empty if the failure is the target's own, and for
@@ -64,7 +66,7 @@ type Group struct {
 // Ruled returns a group with the counts of a trial. Unless the trial has left it open, what is fatal counts as reproduced by the run in which
 // it was seen.
 func Ruled(t judge.Tally, class judge.Class) Group {
-	g := Group{Confirmed: t.Hits, Times: t.Runs, Rates: t.Rates}
+	g := Group{Confirmed: t.Hits, Times: t.Runs, Rates: t.Rates, ReferenceFailed: class != judge.Difference && t.Shared > 0}
 	switch open := t.Ruling == judge.Unconfirmed || t.Ruling == judge.Rare; {
 	case open || class != judge.Fatal:
 		g.OutOfTime, g.Flaky = t.OutOfTime && t.Ruling != judge.Rare, open && t.Hits > 0

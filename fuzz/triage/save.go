@@ -221,6 +221,7 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
 	res.Case, res.CaseText = small.Path, scenario.Format(small)
 	res.Trials = slices.Concat(cmp.Or(f.candidate.Asked, new(inquiry.Answer)).Trials, res.Trials, f.trials)
 	entry := evidence.Entry(&res, g.Replay, nil)
+	g.ReferenceFailed = g.ReferenceFailed || entry.ReferenceFailures != nil
 	files, err := evidence.CaseFiles(&res, &entry)
 	if err != nil {
 		return fmt.Errorf("triage: %s: %w", g.Dir, err)
@@ -294,10 +295,10 @@ func (t *Triage) replay(g *Group, f *finding) string {
 		Target: t.opts.TargetFlag,
 		Flags:  evidence.Flags(nil, t.opts.AllowNet) + strings.TrimPrefix(evidence.CommandLine(t.opts.Flags...), evidence.CommandLine()),
 	}
-	if f.candidate.judged != nil {
+	if t.opts.OnlyNew && !slices.Contains(t.opts.Flags, "--new") {
 		r.Flags += " --new"
 	}
-	if f.reduced.Header.TargetOnly && t.opts.Command == "" { // the replay needs no Redis
+	if f.reduced.Header.TargetOnly && t.opts.Command == "" && !t.opts.OnlyNew { // the replay needs no Redis
 		r.Oracle = string(oracle.SpecRecorded)
 	}
 	return evidence.ReplayCommand(r)

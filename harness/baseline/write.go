@@ -3,6 +3,7 @@ package baseline
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -185,7 +186,8 @@ func (b *Baseline) listing(cause string, hits evidence.Hits) *known.Listing {
 // write adds entries to the user's file, or creates it. fresh is how many of them are new causes.
 func (b *Baseline) write(sections []known.Section, fresh, format int) (note string, err error) {
 	// A file that is missing or has an older format gets the format line even if nothing is new, so that later runs compare all that this one did.
-	if b.own[len(b.own)-1].Format < format || slices.ContainsFunc(sections, func(s known.Section) bool { return len(s.Entries) > 0 }) {
+	_, missing := os.Stat(b.file)
+	if missing != nil || b.own[len(b.own)-1].Format < format || slices.ContainsFunc(sections, func(s known.Section) bool { return len(s.Entries) > 0 }) {
 		if err := known.AddInFormat(b.file, baselineHead, sections, time.Now(), format); err != nil {
 			return "", fmt.Errorf("--update-baseline: %w", err)
 		}

@@ -95,7 +95,7 @@ func (s Suspicion) merge(a, b CauseEntry) CauseEntry {
 		cmp.Compare(b.Case, a.Case)) < 0 {
 		first = b
 	}
-	first.Count = a.Count + b.Count
+	first.Count, first.Steps = a.Count+b.Count, cmp.Or(first.Steps, a.Steps, b.Steps)
 	return first
 }
 

@@ -189,9 +189,10 @@ func short(id *oracle.Identity) string {
 func chooseResults(shards []*shard) {
 	chosen := map[caseKey]bool{}
 	unfinished := map[string]bool{}
-	for _, sh := range shards {
+	for n, sh := range shards {
+		repeated := slices.ContainsFunc(shards[:n], func(newer *shard) bool { return newer.repeats(sh.Summary) })
 		for i := range sh.Cases {
-			if key := keyOf(&sh.Cases[i]); !chosen[key] && !unfinished[key.name] {
+			if key := keyOf(&sh.Cases[i]); !repeated && !chosen[key] && !unfinished[key.name] {
 				sh.taken[key], sh.counted = true, append(sh.counted, sh.Cases[i])
 			}
 		}
@@ -211,7 +212,11 @@ func (r *Run) take(sh *shard, n int) error {
 	for i := range sh.counted {
 		sh.counted[i].forgive(r.opts.Policy)
 		c := sh.counted[i]
-		c.Artifacts = r.adopt(sh, c.Artifacts)
+		if r.omits && c.private() {
+			delete(sh.taken, keyOf(&c)) // its log line is not copied either
+		} else {
+			c.Artifacts = r.adopt(sh, c.Artifacts)
+		}
 		r.summary.Cases = append(r.summary.Cases, c)
 	}
 	if err := r.takeLog(sh); err != nil {
@@ -282,9 +287,7 @@ func (r *Run) takeLog(sh *shard) error {
 			}
 		}
 		l.ArtifactRefs = refs
-		if _, err := r.log.Write(l.Append(nil)); err != nil {
-			r.fail("log.jsonl", err)
-		}
+		r.writeLine(l)
 	}
 	return nil
 }
@@ -318,6 +321,9 @@ func sumUp(s *Summary, shards []*shard) {
 			})...)
 		}
 		left := slices.DeleteFunc(slices.Clone(sh.NotRun), func(name string) bool { return finished[name] })
+		if rest := caseSet(sh.NotRun); slices.ContainsFunc(shards, func(o *shard) bool { return o.CaseSet == rest && len(o.Cases) > 0 && o != sh }) {
+			left = nil // a later run has taken them on, and may have withheld their names
+		}
 		if sh.Interrupted && (len(sh.NotRun) == 0 || len(left) > 0) {
 			s.Interrupted, s.NotRun = true, append(s.NotRun, left...)
 			stopped, stoppedSteps = append(stopped, sh.Stopped), stoppedSteps+sh.NotRunSteps

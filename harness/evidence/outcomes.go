@@ -82,7 +82,7 @@ func isRuledFailure(c verdict.Cause) bool {
 // ruled returns the inherited and fixed faults of a case. It has more than one only if two builds have gone on after the first.
 func (c *CaseEntry) ruled() (out []Ruled) {
 	for _, d := range c.Differences {
-		if d.Ruling != "" {
+		if d.Ruling != "" || d.Cause == Withheld {
 			out = append(out, Ruled{Fixed: d.Ruling.IsFixed(), Title: faultTitle(d)})
 		}
 	}
@@ -103,7 +103,7 @@ func (c *CaseEntry) ruled() (out []Ruled) {
 // faultTitle names a fault without the side that it was seen on, and without the input before it.
 func faultTitle(d Difference) string {
 	if d.Cause == Withheld {
-		return Withheld
+		return outcome.Shipped
 	}
 	key := causekey.Parse(d.Cause)
 	switch key.Kind = strings.TrimPrefix(strings.TrimPrefix(key.Kind, "oracle-"), "target-"); key.Kind {

@@ -73,6 +73,7 @@ type Run struct {
 	dir     string // the temporary directory
 	id      string // the name it will have
 	started time.Time
+	omits   bool // the directory gets only the public result
 
 	mu       sync.Mutex
 	summary  Summary
@@ -102,7 +103,7 @@ func Create(opts Options) (*Run, error) {
 	if err := os.Chmod(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
 	}
-	r := &Run{opts: opts, dir: dir, id: id, started: started, inputs: map[string]string{}, caseDirs: map[string]int{}}
+	r := &Run{opts: opts, dir: dir, id: id, started: started, omits: OmitsShipped(), inputs: map[string]string{}, caseDirs: map[string]int{}}
 	r.create = r.createFile
 	r.summary = Summary{
 		SchemaVersion: SchemaVersion, PacketID: contract.Packet, SuiteID: contract.SuiteE2E,
@@ -173,36 +174,20 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	defer r.mu.Unlock()
 	before := r.failed
 	logged, forgiven := *res, entry.forgive(r.opts.Policy)
-	if OmitsShipped() && entry.Withhold() {
-		logged.Case, logged.Scenario, logged.InputDigest, logged.OutputDigest = entry.Case, entry.Scenario, entry.InputDigest, entry.OutputDigest
-		logged.Causes = slices.DeleteFunc(slices.Clone(res.Causes), func(v verdict.Cause) bool {
-			return !slices.ContainsFunc(entry.Differences, func(d Difference) bool { return d.Cause == v.Key })
-		})
-		logged.Reason = entry.Reason
-	} else if why := res.Flaky(); why != "" {
+	if why := res.Flaky(); why != "" {
 		if r.summary.Unsteady == nil {
 			r.summary.Unsteady = map[string]string{}
 		}
 		r.summary.Unsteady[res.Case] = why
-		first := Entry(res.Again.First, entry.ReplayCmd, nil)
-		attempt := *res.Again.First
-		attempt.Trials = res.Trials
-		entry.Artifacts = r.writeCase(&attempt, &first)
-	} else if res.Verdict != verdict.Pass && res.Verdict != verdict.Skip || res.SetupFailed() {
-		entry.Artifacts = r.writeCase(res, &entry)
-	} else if samples := res.Trials.Text(OmitsShipped()); samples != nil {
-		if name := path.Join(r.caseDir(CaseFolder(res.Case, res.Mode)), outcome.TrialsFile); r.write(name, samples) {
-			entry.Artifacts = []string{name}
-		}
 	}
 	if forgiven {
 		logged.Verdict, logged.NotRun = entry.Verdict, false
 	} else {
 		entry.Causes = r.causes.add(&logged, entry.ReplayCmd)
 	}
-	l := NewLine(&logged, r.summary.Witness, entry.ReplayCmd, entry.Artifacts)
-	if _, err := r.log.Write(l.Append(nil)); err != nil {
-		r.fail("log.jsonl", err)
+	if !r.omits || !entry.private() {
+		entry.Artifacts = r.writeArtifacts(res, &entry)
+		r.writeLine(NewLine(&logged, r.summary.Witness, entry.ReplayCmd, entry.Artifacts))
 	}
 	r.summary.Cases = append(r.summary.Cases, entry)
 	r.inputs[res.Case] = digest(res.CaseText)
@@ -210,6 +195,29 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 		return entry, r.failed
 	}
 	return entry, nil
+}
+
+func (r *Run) writeLine(l Line) {
+	if _, err := r.log.Write(l.Append(nil)); err != nil {
+		r.fail("log.jsonl", err)
+	}
+}
+
+// writeArtifacts writes the files that a result calls for, and returns their names.
+func (r *Run) writeArtifacts(res *verdict.Result, entry *CaseEntry) []string {
+	switch samples := res.Trials.Text(false); {
+	case res.Flaky() != "":
+		first, attempt := Entry(res.Again.First, entry.ReplayCmd, nil), *res.Again.First
+		attempt.Trials = res.Trials
+		return r.writeCase(&attempt, &first)
+	case res.Verdict != verdict.Pass && res.Verdict != verdict.Skip || res.SetupFailed():
+		return r.writeCase(res, entry)
+	case samples != nil:
+		if name := path.Join(r.caseDir(CaseFolder(res.Case, res.Mode)), outcome.TrialsFile); r.write(name, samples) {
+			return []string{name}
+		}
+	}
+	return []string{}
 }
 
 // writeCase writes the directory of a case and returns the files in it.
@@ -311,6 +319,10 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 	s.Causes = Suspect(s.Cases).Rank(r.causes)
 	if extra != nil {
 		extra(s)
+	}
+	if r.omits {
+		s.CaseSet = caseSet(slices.Concat(sortedKeys(r.inputs), s.NotRun))
+		r.publish()
 	}
 	if err := r.log.Close(); err != nil {
 		r.fail("log.jsonl", err)

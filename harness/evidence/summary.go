@@ -41,6 +41,8 @@ type Summary struct {
 	Shard string `json:"shard,omitempty"`
 	// Selection identifies the cases of which Shard is a share. A stored summary may lack it.
 	Selection string `json:"selection,omitempty"`
+	// CaseSet is a digest of the names of all its cases, finished or not. It is set only if some may be withheld.
+	CaseSet string `json:"case_set,omitempty"`
 	// Pipeline identifies the CI pipeline of the run; see [Pipeline].
 	Pipeline string `json:"pipeline,omitempty"`
 	// Error is why a shard failed before it ran any case.
@@ -88,33 +90,6 @@ type Summary struct {
 	Offer *Offer `json:"offer,omitempty"`
 }
 
-// OfferFile has the lines of an [Offer] in a run directory.
-const OfferFile = "accept.txt"
-
-// Offer has the entries that accept the changes of a run.
-type Offer struct {
-	// File is the baseline to add them to, and InUse says whether the run has read it.
-	File       string   `json:"file"`
-	InUse      bool     `json:"in_use"`
-	Paragraphs []string `json:"paragraphs"`
-}
-
-// Text is what to add to the file.
-func (o *Offer) Text() string { return "\n" + strings.Join(o.Paragraphs, "\n\n") + "\n" }
-
-// With returns a summary of other results of the same servers, which has only their cases and causes.
-func (s *Summary) With(results []*verdict.Result) *Summary {
-	out := Summary{Command: s.Command, Live: s.Live, Oracle: s.Oracle, Target: s.Target, Policy: s.Policy}
-	var found causes
-	for _, res := range results {
-		entry := Entry(res, "", nil)
-		entry.Causes = found.add(res, "")
-		out.Cases = append(out.Cases, entry)
-	}
-	out.Causes = MergeCauses(found)
-	return &out
-}
-
 // Builds names the sides by command and commit, if their product and version are the same. Either may be empty.
 type Builds struct {
 	Reference string `json:"reference,omitempty"`
@@ -140,6 +115,8 @@ type CauseEntry struct {
 	// WrittenTo is the baseline to which this run has added the cause, or empty.
 	WrittenTo string `json:"written_to,omitempty"`
 	ReplayCmd string `json:"replay_cmd"`
+	// Steps has the steps of a reduced case that crashes only the target. It is empty for any other cause, and if none was found.
+	Steps string `json:"steps,omitempty"`
 }
 
 // CaseEntry is one case in one mode.
@@ -157,6 +134,8 @@ type CaseEntry struct {
 	Outcomes outcome.Counts `json:"outcomes,omitzero"`
 	// Ruling is the outcome by which the case is inherited or fixed, if it is. Under --new its verdict is then known.
 	Ruling outcome.Outcome `json:"ruling,omitempty"`
+	// ReferenceFailures has the lines at which the reference has crashed, hung or broken an invariant in any run. Zero is the end.
+	ReferenceFailures []int `json:"reference_failures,omitempty"`
 	// NotRun marks a skip caused by the target: it lacks a feature that the case needs, or the set-up failed. FailsAsNotRun is set if
 	// no baseline accepts that.
 	NotRun        bool   `json:"not_run,omitempty"`
@@ -355,7 +334,7 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
 		FailsAsNotRun: res.FailsAsNotRun(), InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: nonNil(artifacts), Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
-		Grids: res.Grids,
+		Grids: res.Grids, ReferenceFailures: referenceFailures(res),
 	}
 	if entry.Outcomes.Has(outcome.ReferenceBug) {
 		entry.ReferenceBugs = 1

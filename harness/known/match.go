@@ -107,7 +107,7 @@ func (e *Difference) Expired(at time.Time) bool { return !e.Expires.IsZero() && 
 func (d *Differences) Spend(then *Differences) {
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		e.Spent = e.Once != "" && slices.ContainsFunc(then.Entries, func(o Difference) bool { return o.Once == e.Once && o.Cause == e.Cause })
+		e.Spent = e.Spent || e.Once != "" && slices.ContainsFunc(then.Entries, func(o Difference) bool { return o.Once == e.Once && o.Cause == e.Cause })
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // finding is one block at the end of a run: an entry with all its cases, or a case that did not pass and has no cause.
@@ -77,7 +78,8 @@ func findings(s *evidence.Summary) []finding {
 			c := &s.Cases[i]
 			// What follows from an accepted difference has its cause, but can still be new.
 			newEffect := slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Follows && !d.Known })
-			if c.Verdict != v || shown[c] || len(c.Causes) > 0 && !newEffect || c.Cause == evidence.Withheld && c.Ruling != "" {
+			withheld := c.Cause == outcome.Shipped || c.Cause == evidence.Withheld
+			if c.Verdict != v || shown[c] || len(c.Causes) > 0 && !newEffect || withheld && c.Ruling != "" && !c.Outcomes.Has(outcome.Different) {
 				continue
 			}
 			out = append(out, finding{label: strings.ToUpper(string(v)), class: v, title: firstLine(c.Cause), count: 1, first: c})

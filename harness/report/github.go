@@ -24,7 +24,7 @@ type githubPrinter struct{ *terminal }
 func (p *githubPrinter) End(s *evidence.Summary, dir string) error {
 	p.mu.Lock()
 	p.erase()
-	for _, a := range annotations(p.shown(s), p.opts.RepoFile) {
+	for _, a := range annotations(s, p.opts.RepoFile) {
 		fmt.Fprintln(p.raw, a) // terminal.End reports a broken output
 	}
 	p.mu.Unlock()

@@ -178,7 +178,7 @@ func (m *markdown) ruled(title, meaning string, fixed bool) {
 			fmt.Fprintf(m, "- %d more are in report.html.\n", len(list)-i)
 			break
 		}
-		if r.Title == evidence.Withheld {
+		if r.Title == outcome.Shipped {
 			fmt.Fprintf(m, "- In %s, %s; %s.\n", plural(len(r.Cases), "case"), r.Title, prose(howToShow))
 			continue
 		}

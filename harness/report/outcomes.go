@@ -36,7 +36,7 @@ func ruled(s *evidence.Summary) (out []fact) {
 		if r.Fixed {
 			name = "fixed"
 		}
-		if n := len(r.Cases); r.Title == evidence.Withheld {
+		if n := len(r.Cases); r.Title == outcome.Shipped {
 			where = plural(n, "case") + "; " + howToShow
 		} else if n > 1 {
 			where += fmt.Sprintf(" and %d more", n-1)

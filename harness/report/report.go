@@ -57,14 +57,35 @@ type Printer interface {
 // New makes the printer of a format.
 func New(f Format, w io.Writer, opts Options) Printer {
 	t := newTerminal(w, opts)
+	var p Printer = t
 	switch f {
 	case JSON:
-		return &jsonPrinter{w: w}
+		p, t = &jsonPrinter{w: w}, newTerminal(io.Discard, opts)
 	case GitHub:
-		return &githubPrinter{terminal: t}
-	default:
-		return t
+		p = &githubPrinter{terminal: t}
 	}
+	if opts.HideShipped {
+		return publicPrinter{p, t}
+	}
+	return p
+}
+
+// publicPrinter lets a printer of any format see only public results. progress keeps track of its cases.
+type publicPrinter struct {
+	Printer
+	progress *terminal
+}
+
+func (p publicPrinter) hold(key string) { p.progress.hold(key) }
+
+func (p publicPrinter) Done(e evidence.CaseEntry) {
+	key := e.Case + " [" + e.Mode + "]"
+	e.Withhold()
+	p.progress.finish(key, e)
+}
+
+func (p publicPrinter) End(s *evidence.Summary, dir string) error {
+	return p.Printer.End(s.WithoutShipped(), dir)
 }
 
 // jsonPrinter writes the summary at the end and nothing else.

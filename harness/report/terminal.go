@@ -40,7 +40,7 @@ type Options struct {
 	Now func() time.Time
 	// RepoFile returns a file's path in the user's repository, for annotations, or "" if it is not there. If RepoFile is nil, no file is.
 	RepoFile func(file string) string
-	// HideShipped only counts the crashes that have shipped; see [evidence.Withheld].
+	// HideShipped prints only the public result; see [evidence.Summary.WithoutShipped].
 	HideShipped bool
 }
 
@@ -146,10 +146,12 @@ func (t *terminal) Running(name, mode string) {
 	t.draw()
 }
 
-func (t *terminal) Done(e evidence.CaseEntry) {
+func (t *terminal) Done(e evidence.CaseEntry) { t.finish(e.Case+" ["+e.Mode+"]", e) }
+
+// finish shows the result of the case that was running under a key.
+func (t *terminal) finish(key string, e evidence.CaseEntry) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	key := e.Case + " [" + e.Mode + "]"
 	t.stopped(key)
 	if t.pending[key] > 0 {
 		t.pending[key]--
@@ -164,9 +166,6 @@ func (t *terminal) Done(e evidence.CaseEntry) {
 		t.notRun++
 	} else if e.Bad() {
 		t.bad++
-	}
-	if t.opts.HideShipped {
-		e.Withhold()
 	}
 	reported := t.reported(&e)
 	if t.opts.Verbose || t.worthALine(&e, reported) {
@@ -253,7 +252,6 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	defer t.mu.Unlock()
 	t.erase()
 	var b strings.Builder
-	s = t.shown(s)
 	list := findings(s)
 	if why := doubt(s); why != "" {
 		b.WriteString(why + "\n")
@@ -273,14 +271,6 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	}
 	_, err := io.WriteString(t.w, styledOnly(b.String()))
 	return err
-}
-
-// shown returns what may be printed of a summary.
-func (t *terminal) shown(s *evidence.Summary) *evidence.Summary {
-	if t.opts.HideShipped {
-		return s.WithoutShipped()
-	}
-	return s
 }
 
 // Tally is one line of counts: "12 pass, 1 fail, 3 skip in 4.2s".
@@ -384,7 +374,11 @@ func (t *terminal) progress() string {
 	if t.bad+t.waiting > 0 {
 		failed = style[verdict.Fail].Render(failed)
 	}
-	return strings.Join(append(parts, failed), ", ") + "  " + faint.Render(strings.Join(t.running, " "))
+	line := strings.Join(append(parts, failed), ", ")
+	if t.opts.HideShipped { // the cases that crash a server are those that stay
+		return line
+	}
+	return line + "  " + faint.Render(strings.Join(t.running, " "))
 }
 
 func duration(d time.Duration) string {

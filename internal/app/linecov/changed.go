@@ -167,9 +167,3 @@ func (b *Base) changedFiles(ctx context.Context) (changes []change, err error) {
 	slices.SortFunc(changes, func(a, b change) int { return strings.Compare(a.name, b.name) })
 	return changes, err
 }
-
-// Read returns a file as the commit has it. name is a path from the current directory. It returns nil if the commit has no such file.
-func (b *Base) Read(ctx context.Context, name string) []byte {
-	text, _ := output(ctx, filepath.Dir(name), "git", "show", b.Commit+":./"+filepath.Base(name))
-	return text
-}

@@ -141,7 +141,7 @@ func (c *Case) cells(line int, a *verdict.Answer) [][]string {
 func (c *Case) tryRecorded(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	shown := func(a *verdict.Answer) (s Shown) {
 		if got := a.Given(); got != nil && slices.Equal(got, o.step.Target.Given()) {
-			s = Shown{Answer: got, Failure: "not as recorded"}
+			s = Shown{Answer: got, Failure: notAsRecorded}
 		}
 		return s
 	}

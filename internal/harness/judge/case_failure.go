@@ -3,7 +3,6 @@ package judge
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
 	"strings"
 
@@ -41,7 +40,7 @@ func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 }
 
 // StepOf returns [Shown].Step for a step of a case: its line. The checks at the end come after every line.
-func StepOf(st *verdict.Step) int { return cmp.Or(st.Line, math.MaxInt32) }
+func StepOf(st *verdict.Step) int { return cmp.Or(st.Line, afterLastLine) }
 
 func answerOf(st *verdict.Step, side verdict.Source) *verdict.Answer {
 	if side == verdict.Oracle {

@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"encoding/json"
+	"math"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
@@ -118,5 +119,17 @@ func (t Trial) Saved() outcome.Trials {
 			Place string `json:"table_too_large"`
 		}{t.Tally, t.Table.Place})
 	}
-	return outcome.Trials{{JSON: line, ReferenceFailed: failed}}
+	var at []int
+	for _, s := range t.Table.all() {
+		if f := s.Reference.Failure; f != "" && f != failure.SetUp && f != notAsRecorded {
+			at = append(at, s.Reference.Step%afterLastLine)
+		}
+	}
+	return outcome.Trials{{JSON: line, ReferenceFailed: failed, FailedAt: at}}
 }
+
+// afterLastLine is [Shown].Step for the checks at the end of a case.
+const afterLastLine = math.MaxInt32
+
+// notAsRecorded is the failure of a side that is held to a recording, and answers otherwise.
+const notAsRecorded failure.Signature = "not as recorded"

@@ -8,6 +8,8 @@ type Trials []struct {
 	JSON []byte
 	// ReferenceFailed is set if the table names a failure of the reference, which may have to stay private.
 	ReferenceFailed bool
+	// FailedAt has the lines of the case at which the reference has crashed, hung or broken an invariant. Zero stands for its end.
+	FailedAt []int
 }
 
 // Text returns a line for each trial. If public is set, it leaves out those in which the reference has failed.
@@ -19,3 +21,6 @@ func (trials Trials) Text(public bool) (text []byte) {
 	}
 	return text
 }
+
+// Shipped is what a public report says in place of a failure of the reference.
+const Shipped = "a failure that has shipped"
