@@ -80,6 +80,8 @@ type campaignFlags struct {
 	workers      int
 	parallel     int
 	learn        bool
+	// builds has what the probe has found out about two builds, by topology hook. All turns share it.
+	builds map[string]*runner.Probed
 	// inTurn is set if the campaign is one of those that slotdiff fuzz combines.
 	inTurn bool
 }
@@ -133,6 +135,7 @@ func campaignCommand(use campaignUse) *cobra.Command {
 func (f *campaignFlags) define(cmd *cobra.Command, use campaignUse) {
 	fl := cmd.Flags()
 	f.oracle, f.target, f.workers = string(oracle.SpecRecorded), defaultTarget, 1
+	f.builds = map[string]*runner.Probed{}
 	if use.inProcess == nil || use.targetOnly {
 		f.serverFlags(fl, use)
 	}
@@ -408,11 +411,14 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	}
 	env.Baseline.BindForFuzzing(id)
 	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
-	probed, err := rules.Probe(ctx, sides.Oracle, env.Target)
+	probed, err := f.probe(ctx, rules, sides.Oracle, env)
 	if err != nil {
 		return env, seeds, err
 	}
 	env.Server, env.Hook = probed.Server, probed.Hook
+	if probed.Reference != nil {
+		env.SetReference(probed.Reference.Server)
+	}
 	return env, seeds, nil
 }
 

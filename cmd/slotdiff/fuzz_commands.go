@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -49,15 +48,13 @@ tables, and send them to nodes that replicate or migrate slots.`,
 			f.IntVar(&opts.Large, "large", commands.DefaultLarge, "use sizes around 2^16 and 2^20 in one of `N` episodes (0: never)")
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},
-		engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
+		engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
 			opts.Oracle, opts.Target, opts.Corpus = env.Oracle, env.Target, env.Corpus
 			opts.Probed, opts.Baseline, opts.OnlyNew = env.Probed(), env.Baseline, env.OnlyNew
 			opts.SendKnownBugs = env.SendsKnownBugs()
 			opts.Progress = lineWriter(os.Stderr)
 			if env.OnlyNew && env.Baseline.Current() {
-				if opts.Situations, err = situations(ctx, env); err != nil {
-					return nil, fmt.Errorf("fuzz commands: %w", err)
-				}
+				opts.Situations = situations(ctx, env)
 			}
 			return commands.NewParallel(opts, env.Parallel), nil
 		},
@@ -65,14 +62,11 @@ tables, and send them to nodes that replicate or migrate slots.`,
 }
 
 // situations returns the busy nodes that both builds allow.
-func situations(ctx context.Context, env campaign.Env) (s commands.Situations, err error) {
-	reference, err := probeReference(ctx, env)
-	if err != nil {
-		return s, err
-	}
-	s = vocabulary.ForStreams(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks, func(c *scenario.Case) bool {
-		return runner.DemandOf(c).Blocking(*reference, false, env.Target) == 0
+func situations(ctx context.Context, env campaign.Env) commands.Situations {
+	reference := referenceOf(env)
+	s := vocabulary.ForStreams(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks, func(c *scenario.Case) bool {
+		return runner.DemandOf(c).Blocking(reference, false, env.Target) == 0
 	})
-	s.Pair = triage.NewPair(env.Pair(*reference), env.Baseline, env.Unrecorded)
-	return s, nil
+	s.Pair = triage.NewPair(env.Pair(reference), env.Baseline, env.Unrecorded)
+	return s
 }

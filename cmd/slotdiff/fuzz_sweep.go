@@ -37,23 +37,17 @@ mixtures of their switches that together cover every pair of positions.`,
 			if err != nil || !env.OnlyNew {
 				return engine, err
 			}
-			reference, err := probeReference(ctx, env)
-			if err != nil {
-				return nil, fmt.Errorf("fuzz sweep: %w", err)
-			}
-			engine.DrawFrom(vocabulary.ForSweep(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks), *reference)
+			reference := referenceOf(env)
+			engine.DrawFrom(vocabulary.ForSweep(ctx, [2]oracle.Driver{env.Oracle, env.Target}, reference.Lacks), reference)
 			return engine, nil
 		},
 	})
 	return cmd
 }
 
-// probeReference returns the features of the first of two builds, for the cases that are made from their tables.
-func probeReference(ctx context.Context, env campaign.Env) (*feature.Server, error) {
-	reference, err := feature.Probe(ctx, env.Oracle, nil)
-	if err != nil {
-		return nil, fmt.Errorf("probing the reference: %w", err)
-	}
-	reference.Lacks = reference.Lacks&^feature.Commands | env.Server.Lacks // those cases compare how it refuses a command
-	return reference, nil
+// referenceOf returns the features of the first of two builds, for the cases that are made from their tables.
+func referenceOf(env campaign.Env) feature.Server {
+	reference := env.Reference
+	reference.Lacks |= env.Server.Lacks
+	return reference
 }

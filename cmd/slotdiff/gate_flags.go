@@ -25,6 +25,10 @@ func (g *gateFlags) newFlag(f *pflag.FlagSet) {
 	f.BoolVar(&g.New, "new", false, "fail only for what is new in the target; list inherited and fixed faults")
 }
 
+func (g *gateFlags) additionsFlag(f *pflag.FlagSet) {
+	f.BoolVar(&g.AllowAdditions, "allow-additions", false, "with --new, let new commands, directives and fields pass")
+}
+
 func (g *gateFlags) updateFlag(f *pflag.FlagSet) {
 	f.BoolVar(&g.Update, "update-baseline", false, "add new differences to the last --baseline file for review")
 }
@@ -84,6 +88,8 @@ func (g *gateFlags) check() error {
 		return errors.New("--fail-flaky needs --retries 1 or more")
 	case g.Slowdown < 0 || g.Slowdown > 1000:
 		return fmt.Errorf("--slowdown %d: want 1 to 1000, or 0 to go by the probe", g.Slowdown)
+	case g.AllowAdditions && !g.New:
+		return errors.New("--allow-additions compares two builds; add --new")
 	case g.Prune && len(g.Baselines) == 0:
 		return errors.New("--prune-baseline needs --baseline FILE")
 	case g.FailStale && len(g.Baselines) == 0:

@@ -19,7 +19,7 @@ type flagGroup struct {
 var flagGroups = []flagGroup{
 	{"Common", []string{"target", "oracle", "profile", "baseline", "update-baseline", "max-time", "fail-fast", "verbose"}},
 	{"Selection", []string{"list", "shard", "rest-of", "mixes", "resume", "corpus", "execs", "seed"}},
-	{"Verdict", []string{"mode", "retries", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
+	{"Verdict", []string{"mode", "retries", "allow-additions", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
 	{"Server", []string{"topology-hook", "without", "tls", "slowdown", "allow-net"}},
 	{"Timing", []string{"parallel", "workers", "pace", "lag"}},
 	{"Output", []string{"format", "junit", "out", "prune-baseline", "help"}},

@@ -80,6 +80,7 @@ run, except with --bisect:
 	opt.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
 	opt.gate.newFlag(cmd.Flags())
+	opt.gate.additionsFlag(cmd.Flags())
 	opt.gate.baselineFlag(cmd.Flags())
 	opt.gate.featureFlags(cmd.Flags())
 	cmd.Flags().IntVar(&opt.times, "times", 1, "run the case `N` times and report how often it reproduced")
@@ -273,6 +274,9 @@ func (r *replayer) adopt(record replay.Record) error {
 			continue
 		case "new":
 			r.opt.gate.New, words = true, append(words, "--new")
+			continue
+		case "allow-additions":
+			r.opt.gate.AllowAdditions, words = true, append(words, "--"+f.Name)
 			continue
 		case "oracle", "target":
 			if spec, err := oracle.ParseSpec(f.Value); err == nil && spec.Kind == oracle.SpecAddr {

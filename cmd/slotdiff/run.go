@@ -107,6 +107,7 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 	opt.selection.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
 	opt.gate.newFlag(cmd.Flags())
+	opt.gate.additionsFlag(cmd.Flags())
 	cmd.Flags().StringVar(&opt.base, "base", "", "the git `revision` that the reference was built from, unless it lies in a work tree of its own")
 	opt.gate.baselineFlag(cmd.Flags())
 	opt.gate.staleFlag(cmd.Flags())

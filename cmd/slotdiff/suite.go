@@ -141,11 +141,13 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 			}
 		},
 	}
+	run.Added = s.added(ctx, suite)
 	outcome := suite.Run(ctx, list, run)
 	var accepting []*verdict.Result
 	if s.command == "run" && (evidence.Pipeline() != "" || s.format == "github") {
 		accepting = suite.Accepting(ctx, list, run, outcome, time.Since(began))
 	}
+	crashes := s.reducedCrashes(ctx, suite, outcome, time.Since(began))
 	short := resources.Short(ctx)
 	if short != nil {
 		outcome.StoppedBy = "slotdiff ran out of " + short.Of
@@ -155,6 +157,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		sum.Shard, sum.Selection, sum.Builds = s.shard, s.divided, builds
+		for i := range sum.Causes {
+			sum.Causes[i].Steps = crashes[sum.Causes[i].Cause]
+		}
 		if len(list) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
@@ -268,6 +273,9 @@ func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evid
 	}
 	if s.gate.New {
 		opt.TargetFlags = append(opt.TargetFlags, "--new")
+	}
+	if s.gate.AllowAdditions {
+		opt.TargetFlags = append(opt.TargetFlags, "--allow-additions")
 	}
 	if opened.Oracle != nil {
 		opt.Oracle = new(opened.Oracle.Identity())

@@ -61,7 +61,7 @@ func (o *suiteOptions) flags(f *pflag.FlagSet) {
 	f.DurationVar(&o.lag, "lag", 0, "delay steps and packets at random by up to this `time`, to expose races in a case")
 	f.StringVar(&o.junit, "junit", "", "also write the JUnit report to this `file`")
 	f.StringVar(&o.format, "format", "text", "output format: text, json or github")
-	f.BoolVarP(&o.verbose, "verbose", "v", false, "show how the servers were chosen, and print a line for every case")
+	f.BoolVarP(&o.verbose, "verbose", "v", false, "show the choice of servers and each case")
 	f.StringVar(&o.out, "out", evidence.DefaultDir, "`directory` for the run directories")
 }
 

@@ -221,6 +221,8 @@ type Env struct {
 	OnlyNew, Unrecorded bool
 	// Server is what the feature probe found out about the target. An engine leaves out what it lacks.
 	Server feature.Server
+	// Reference is the same for the first of two builds. Any other reference is taken to lack nothing.
+	Reference feature.Server
 	// Parallel is the user's limit on what an engine runs at once. Zero leaves it to the engine.
 	Parallel int
 	// Hook is the shell command that gives the target a topology. It may be empty.
@@ -238,8 +240,11 @@ type Env struct {
 	Views []string
 }
 
-// Probed returns the runner's description of a target that lacks something, or nil if it lacks nothing.
+// Probed returns the runner's description of sides that lack something, or nil if they lack nothing.
 func (env *Env) Probed() *caserunner.Probed {
+	if r := env.Reference; r.Lacks != 0 || r.Missing != 0 || r.Refused != nil {
+		return &caserunner.Probed{Server: env.Server, Hook: env.Hook, Reference: &caserunner.Probed{Server: r}}
+	}
 	if s := env.Server; s.Lacks == 0 && s.Missing == 0 && s.Refused == nil && s.Dialect == bus.Redis {
 		return nil
 	}

@@ -72,6 +72,8 @@ type Lack struct {
 	Cause    string `json:"cause"`    // as in a baseline: "lacks scripts"
 	Evidence string `json:"evidence"` // what the probe tried, and the result
 	Known    string `json:"known,omitempty"`
+	// Shared is set if the reference lacks it too. Known then says so.
+	Shared bool `json:"shared,omitempty"`
 	// Differences are the causes that a lack of several commands stands for, as far as nothing accepts them.
 	Differences []verdict.Cause `json:"-"`
 }
@@ -89,11 +91,24 @@ func AcceptLacks(b *baseline.Baseline, engine string, lacks []Lack) []Lack {
 	return lacks
 }
 
+// SetReference notes what the probe has found out about the first of two builds. An invariant that a new node of it breaks would end every
+// input at its first step, so neither side is asked the commands that show it. [Env.Lacking] counts that.
+func (env *Env) SetReference(reference feature.Server) {
+	env.Reference = reference
+	env.Reference.Missing |= reference.Contradicting
+	env.Server.Missing |= reference.Contradicting
+}
+
 // Lacking lists those of the features that the target lacks, and adds them to a baseline that is being updated.
 func (env *Env) Lacking(features feature.Set) (out []Lack) {
+	if commands := env.Reference.Contradicting; commands != 0 {
+		out = append(out, Lack{Cause: "is not checked with " + commands.String(), Known: "a new node of the reference fails that check", Shared: true})
+	}
 	for f := range (env.Server.Lacks & features).Each() {
 		l := Lack{Cause: causekey.Lacking(f.Title()), Evidence: env.Server.Evidence[f]}
-		if env.Baseline != nil {
+		if env.Reference.Lacks.Has(f) {
+			l.Shared, l.Known = true, "the reference lacks it too"
+		} else if env.Baseline != nil {
 			l.Known = env.Baseline.AddFinding(verdict.Cause{Key: l.Cause, Title: l.Evidence})
 		}
 		out = append(out, l)

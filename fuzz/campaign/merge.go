@@ -67,7 +67,10 @@ func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy)
 	s.Outcomes.Steps.Add(outcome.Unfinished, len(s.Missing))
 	s.Policy.OnlyNew = s.Policy.OnlyNew || policy.OnlyNew
 	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
-	if err := s.OmitShipped(); err != nil {
+	if evidence.OmitsShipped() && len(s.public().Findings) < len(s.Findings) { // such a shard has kept those inputs in its corpus too
+		s.Kept, err = 0, os.RemoveAll(filepath.Join(dir, "corpus"))
+	}
+	if err := errors.Join(err, s.OmitShipped()); err != nil {
 		return nil, nil, fmt.Errorf("merge: %w", err)
 	}
 	run, err := s.write(summariesOf(parts)...)

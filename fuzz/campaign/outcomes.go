@@ -42,9 +42,12 @@ func (s *Summary) count() outcome.Counts {
 	steps.Add(outcome.Unmodeled, int(t.Cut))
 	steps.Add(outcome.Busy, int(t.Abandoned))
 	for _, l := range s.Lacks {
-		if l.Known == "" {
+		switch {
+		case l.Shared:
+			steps.Add(outcome.ReferenceLacks, 1)
+		case l.Known == "":
 			steps.Add(outcome.TargetLacks, 1)
-		} else {
+		default:
 			steps.Add(outcome.AcceptedLack, 1)
 		}
 	}

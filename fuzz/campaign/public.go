@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -128,18 +127,16 @@ func keepOnly(dir string, allowed func(name string) bool) error {
 	return err
 }
 
-// withheldCases shows the withheld findings in a run, as one case for each outcome.
+// withheldCases shows the withheld findings that do not pass in a run, as one case for each outcome.
 func (s *Summary) withheldCases() (out []evidence.CaseEntry) {
-	verdicts := map[int]verdict.Verdict{outcome.ExitOK: verdict.Known, outcome.ExitDifferent: verdict.Fail}
+	verdicts := map[int]verdict.Verdict{outcome.ExitDifferent: verdict.Fail, outcome.ExitInconclusive: verdict.Unknown}
 	for _, o := range slices.Sorted(maps.Keys(s.Withheld)) {
-		c := evidence.CaseEntry{
-			Case: "withheld/" + string(o), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed, Cause: mayHaveShipped,
-			Verdict: cmp.Or(verdicts[s.Policy.Exit(o)], verdict.Unknown), Artifacts: []string{}, Phases: []evidence.Phase{},
+		if v := verdicts[s.Policy.Exit(o)]; v != "" {
+			out = append(out, evidence.CaseEntry{
+				Case: "withheld/" + string(o), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed, Verdict: v, Cause: mayHaveShipped,
+				ReplayCmd: evidence.ShippedVariable + "=show " + s.again(), Artifacts: []string{}, Phases: []evidence.Phase{},
+			})
 		}
-		if o.IsInherited() || o.IsFixed() {
-			c.Ruling, c.Cause = o, outcome.Shipped
-		}
-		out = append(out, c)
 	}
 	return out
 }

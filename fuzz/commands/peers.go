@@ -47,7 +47,7 @@ func (bed *testbed) buildWithPeers(ctx context.Context, t *cmdgen.Topology) erro
 // startCluster starts the node and its peers, and chooses how they get their topology.
 func (bed *testbed) startCluster(ctx context.Context, s *side, t *cmdgen.Topology) error {
 	var server feature.Server
-	if s.index == targetSide {
+	if s.index == targetSide || bed.alike {
 		server = bed.server
 	}
 	spec := oracle.NodeSpec{}
@@ -73,7 +73,7 @@ func (bed *testbed) startCluster(ctx context.Context, s *side, t *cmdgen.Topolog
 		s.nameNode(spec.Name, id, n)
 	}
 	switch {
-	case s.index == targetSide && bed.hook != "":
+	case (s.index == targetSide || bed.alike) && bed.hook != "":
 		s.builder = &cluster.Hook{Command: bed.hook}
 	case !server.Lacks.Has(feature.Admin):
 		s.builder = cluster.Commands{}

@@ -19,6 +19,8 @@ type testbed struct {
 	// server and hook are what the feature probe found out about the target, and the user's topology hook.
 	server feature.Server
 	hook   string
+	// alike is set if these hold for the oracle too, which is then another build of the target.
+	alike bool
 	// support is complete once the target has been probed.
 	support *cmdgen.Support
 	// puppets are shared by both sides, so that their ports and ids are equal in replies.
@@ -50,6 +52,10 @@ func newTestbed(opts Options) *testbed {
 	}}
 	if p := opts.Probed; p != nil {
 		bed.server, bed.hook, bed.sides[targetSide].missing = p.Server, p.Hook, p.Missing
+		if r := p.Reference; r != nil {
+			bed.alike, bed.sides[oracleSide].missing = true, r.Missing
+			bed.server.Lacks, bed.server.Refused = p.Lacks|r.Lacks, slices.Concat(p.Refused, r.Refused)
+		}
 	}
 	return bed
 }
@@ -92,7 +98,8 @@ func (bed *testbed) layouts() (out []cmdgen.Layout) {
 	}
 	canBuild := bed.hook != "" || !bed.server.Lacks.Has(feature.Admin)
 	limited := slices.ContainsFunc(bed.sides[:], func(s *side) bool { _, ok := s.driver.(oracle.Limited); return ok })
-	if canBuild && !limited && bed.can(oracle.CapMany) {
+	apart := bed.alike && bed.hook == "" && bed.server.Lacks.Has(feature.Meet)
+	if canBuild && !limited && !apart && bed.can(oracle.CapMany) {
 		out = append(out, cmdgen.LayoutOpenSlots, cmdgen.LayoutPeers)
 	}
 	if canBuild || bed.server.StartsFull {

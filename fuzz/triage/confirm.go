@@ -197,10 +197,10 @@ const passingState = 300 * time.Millisecond
 // handicaps that the target had: real nodes in place of puppets, a look at a passing state a moment later, and delays. A delay of the
 // harness lets the oracle's timers run ahead, and shorter holds leave them behind.
 func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) judge.Sample {
-	cfg := runner.Config{Oracle: t.opts.Oracle, Seed: f.candidate.runSeed(), Mode: mode, Explore: true, SkipEnd: true}
+	cfg := runner.Config{Oracle: t.opts.Oracle, Probed: t.ofBuilds(), Seed: f.candidate.runSeed(), Mode: mode, Explore: true, SkipEnd: true}
 	c, shifted := f.reduced, true
 	switch steps := c.StepList(); {
-	case n == 0 && t.opts.Probed != nil && !runner.DemandOf(c).AsWritten(t.opts.Probed.Server, t.opts.Probed.Hook != "", t.opts.Target):
+	case n == 0 && t.opts.Probed != nil && cfg.Probed == nil && !runner.DemandOf(c).AsWritten(t.opts.Probed.Server, t.opts.Probed.Hook != "", t.opts.Target):
 		cfg.Target, cfg.Probed = cfg.Oracle, &runner.Probed{Server: feature.Server{Lacks: feature.Bus | feature.NodesConf}}
 	case n == 1 && steps[len(steps)-1].Actor == "wait":
 		hold := steps[len(steps)-1].Clone()

@@ -40,11 +40,13 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 	switch {
 	case h.asTarget:
 		cfg.Oracle, cfg.Target, cfg.Probed = nil, cfg.Oracle, nil
-		if p := t.opts.Probed; p != nil && t.opts.Oracle.Identity().Product == t.opts.Target.Identity().Product {
+		if p := t.ofBuilds(); p != nil {
+			cfg.Probed = &runner.Probed{Server: p.Reference.Server, Hook: p.Hook}
+		} else if p := t.opts.Probed; p != nil && t.opts.Oracle.Identity().Product == t.opts.Target.Identity().Product {
 			cfg.Probed = &runner.Probed{Server: p.Server}
 		}
 	case h.alone:
-		cfg.Target, cfg.Probed = nil, nil
+		cfg.Target, cfg.Probed = nil, t.ofBuilds()
 	}
 	res := runner.Run(ctx, c, cfg)
 	if ctx.Err() != nil {
@@ -55,6 +57,14 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 		t.noteIncident(f)
 	}
 	return res, causes
+}
+
+// ofBuilds returns [Options].Probed if it describes the reference too, and otherwise nil.
+func (t *Triage) ofBuilds() *runner.Probed {
+	if p := t.opts.Probed; p != nil && p.Reference != nil {
+		return p
+	}
+	return nil
 }
 
 // incident returns the crash or the hang that the target alone had in a run, or nil.

@@ -13,20 +13,18 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// This file decides which hits are one change between two releases. A key says too little for that, so it also reads their steps.
+// This file decides which hits are one change between two releases: those that differ in the same way. A key says too little for that, so
+// it also reads their steps. Each hit has one mark, so no hit can join two others that have nothing in common.
 
 // survey is what the causes of a run have in common.
 type survey struct {
-	swaps    map[string][]string // the commands whose routing has changed in each way
-	oneSided map[string]bool     // the checks that refuse a request which the other release lets pass
-	gained   map[string]string   // the mark of each command and option that cells show to be new
-	general  map[string]bool     // the rewordings that are not confined to the commands of one data type
-	inTable  map[string]bool     // the commands that only one release has, or whose number of arguments has changed
-	codes    map[string][]string // the commands that gain or lose each error code in a situation
+	swaps  map[string][]string // the commands whose routing has changed in each way
+	gained map[string]string   // the mark of each command and option that cells show to be new
+	codes  map[string][]string // the commands that gain or lose each error code in a situation
 }
 
 func (s *Summary) survey() survey {
-	out := survey{map[string][]string{}, map[string]bool{}, map[string]string{}, s.generalRewordings(), map[string]bool{}, map[string][]string{}}
+	out := survey{map[string][]string{}, map[string]string{}, map[string][]string{}}
 	for i := range s.Causes {
 		k := causekey.Parse(s.Causes[i].Cause)
 		if swap := k.Swap(); swap != "" && !slices.Contains(out.swaps[swap], k.Command()) {
@@ -35,16 +33,10 @@ func (s *Summary) survey() survey {
 	}
 	for i := range s.Cases {
 		for _, d := range s.Cases[i].Differences {
-			if name := d.inTable(); name != "" {
-				out.inTable[name] = true
-			}
 			for _, mark := range d.codeMarks() {
 				if !slices.Contains(out.codes[mark], d.Subject) {
 					out.codes[mark] = append(out.codes[mark], d.Subject)
 				}
-			}
-			for side, name := range d.checks() {
-				out.oneSided[name] = out.oneSided[name] || !strings.Contains([]string{d.Got, d.Want}[side], "ERR ")
 			}
 			for option := range strings.FieldsSeq(d.Cell.Options) {
 				out.gained[d.Subject+" "+option] = d.Subject + " has gained " + d.Cell.Options
@@ -54,39 +46,26 @@ func (s *Summary) survey() survey {
 	return out
 }
 
-var quotesCommand = lazyre.New(`unknown command '([^']+)'`)
+var quotesCommand = lazyre.New(`unknown command '([^']+)'|unknown subcommand '([^']+)'\. Try (\w+) HELP`)
 
-// OneSided returns the command that only one side knows, if that is the difference. In a pipeline, only the error says which it is.
+// OneSided returns the command that one side refuses as unknown, if that is the difference. In a pipeline, only the error says which it is.
 func (d *Difference) OneSided() string {
-	want, got := quotesCommand.FindStringSubmatch(d.Want), quotesCommand.FindStringSubmatch(d.Got)
-	switch k := d.key(); {
-	case (want == nil) != (got == nil):
-		return strings.ToUpper(append(want, got...)[1])
+	switch k, want, got := d.key(), refused(d.Want), refused(d.Got); {
+	case (want == "") != (got == ""):
+		return want + got
 	case k.Got == causekey.UnknownCommand || k.Want == causekey.UnknownCommand:
 		return k.Command()
 	}
 	return ""
 }
 
-var arityLine = lazyre.New(`^\W*(\w+)\.arity:(-?\d+)`)
-
-// inTable returns the command that only one side knows, or to which the sides give different numbers of arguments.
-func (d *Difference) inTable() string {
-	want, got := arityLine.FindStringSubmatch(d.Want), arityLine.FindStringSubmatch(d.Got)
-	if want != nil && got != nil && want[1] == got[1] && want[2] != got[2] {
-		return strings.ToUpper(got[1])
+// refused returns the command that an error calls unknown, or "".
+func refused(answer string) string {
+	m := quotesCommand.FindStringSubmatch(answer)
+	if m == nil {
+		return ""
 	}
-	return d.OneSided()
-}
-
-// about returns such a command, if a hit sends it or asks about it.
-func (all survey) about(h *Hit) string {
-	called, _, _ := strings.Cut(h.Cell.Call, " ")
-	names := []string{h.inTable(), h.Subject, called}
-	if args := h.arguments(); len(args) > 0 && strings.HasPrefix(h.Subject, "COMMAND ") {
-		names = append(names, strings.ToUpper(args[0]))
-	}
-	return cmp.Or(slices.DeleteFunc(names, func(name string) bool { return !all.inTable[name] })...)
+	return strings.ToUpper(cmp.Or(m[1], m[3]+" "+m[2]))
 }
 
 // codeMarks names the error codes that only one answer of a cell has, with its situation. ERR says too little.
@@ -118,102 +97,53 @@ func (all survey) gain(h *Hit) string {
 // commonError matches the errors that many checks give.
 var commonError = lazyre.New(`syntax error$|not an integer|not a valid|out of range|no such key|unknown command`)
 
-// checks names the checks that refuse a hit's request in the old and in the new release. A name is empty unless the error shows which
-// check it is.
-func (d *Difference) checks() (names [2]string) {
-	for i, answer := range []string{d.Want, d.Got} {
-		if text, _, _ := strings.Cut(answer, " script: "); strings.HasPrefix(text, "-ERR ") && !commonError.MatchString(text) {
-			names[i] = []string{"was", "is"}[i] + " refused with " + text
+// check names the check that refuses a request in just one release. It is empty unless the error shows which check it is.
+func (d *Difference) check() string {
+	answers := [2]string{d.Want, d.Got}
+	for i, answer := range answers {
+		text, _, _ := strings.Cut(answer, " script: ")
+		if strings.HasPrefix(text, "-ERR ") && !commonError.MatchString(text) && !strings.Contains(answers[1-i], "ERR ") {
+			return []string{"was", "is"}[i] + " refused with " + text
 		}
 	}
-	return names
+	return ""
 }
 
-// withChecks adds the check that refuses a hit's request to its marks, if that also refuses some that the other release lets pass. A new
-// check hides whatever else has changed for the request, so it is then the only mark.
-func (h *Hit) withChecks(marks []string, all survey) []string {
-	switch checks := h.checks(); {
-	case all.gain(h) != "" || all.about(h) != "" || h.Subject == "CONFIG SET":
-	case causekey.Parse(h.Cause).Subject == causekey.AnyPayload: // a wrong checksum gets the same error as a later version
-	case checks[1] != "" && all.oneSided[checks[1]]:
-		return checks[1:]
-	case checks[0] != "" && all.oneSided[checks[0]]:
-		return append(marks, checks[0])
-	}
-	return marks
-}
-
-// changeMarks returns the marks of a hit; see [joinMarked]. id is the one that its key gives it.
-func (h *Hit) changeMarks(id string, all survey) []string {
+// changeMark returns what the hits of one entry share. id is the mark that the key alone gives.
+func (h *Hit) changeMark(id string, all survey) string {
 	k, args := h.key(), h.arguments()
-	common := len(all.swaps[k.Swap()]) > many // it is routing itself that has changed
 	codes := slices.DeleteFunc(h.codeMarks(), func(mark string) bool { return len(all.codes[mark]) <= many })
 	switch {
-	case h.ofTable(), len(all.inTable) == 1 && all.about(h) != "": // a single command explains the table
-		return []string{"the table of commands"}
-	case all.about(h) != "":
-		return []string{id, "the command " + all.about(h)}
-	case common && h.Cell.Call != "": // a cell has two replies in a transaction
-		row := fmt.Sprint(h.In.Case, h.Line)
-		return []string{k.Swap(), row + h.Cell.Situation + h.Cell.Call, row + k.Got}
-	case common:
-		return []string{k.Swap()}
+	case h.Added != "":
+		return "the new " + h.Added
+	case k.Kind != causekey.Divergence && h.Of.Steps != "": // the step before a crash is a part of its key, and need not matter
+		return k.Subject + h.Of.Steps
+	case k.Kind != causekey.Divergence, k.Got == causekey.UnknownCommand && k.Want == "", k.Subject == causekey.AnyPayload:
+		return id
+	case h.OneSided() != "":
+		return "the command " + h.OneSided()
+	case len(all.swaps[k.Swap()]) > many: // it is routing itself that has changed
+		return k.Swap()
 	case len(codes) > 0:
-		return append(codes, id)
+		return codes[len(codes)-1]
 	case all.gain(h) != "":
-		return []string{all.gain(h)}
+		return all.gain(h)
 	case strings.HasPrefix(h.Subject, "CONFIG ") && len(args) > 0: // each directive is a command of its own
-		return []string{"CONFIG " + args[0]}
-	case k.OfFields() || h.Want == "the end" && strings.Contains(h.Got, ":"):
-		names := h.Got
-		if strings.HasPrefix(k.Got, causekey.LacksFields) {
-			names = h.Want
-		}
-		return []string{id, fieldMark(names)}
+		return "CONFIG " + args[0]
+	case h.check() != "":
+		return h.check()
+	case k.OfFields():
+		return h.Want + h.Got
 	case k.Subject == causekey.AnyError:
-		return h.wordingMarks(id, all)
-	case k.InView():
-		return h.stateMarks(id + h.edit())
+		return cmp.Or(rewording(h.Want, h.Got), id)
 	case k.IsVague() && runsScript(k.Command()) && len(args) > 0:
-		return h.stateMarks(fmt.Sprint(id, args[0], h.trend()))
+		return fmt.Sprint(id, args[0], h.trend())
 	case k.IsVague():
-		return h.stateMarks(fmt.Sprint(id, h.trend()))
-	case k.OfState() || k.Anywhere() || k.Kind != causekey.Divergence || runsScript(k.Command()):
-		return h.stateMarks(id)
+		return fmt.Sprint(id, h.trend())
+	case k.InView():
+		return id + h.edit()
 	}
-	return append(h.stateMarks(id), fmt.Sprint(k.Command(), causekey.Options(args)))
-}
-
-// family matches the first two words of a longer name.
-var family = lazyre.New(`^[a-z]+[-_][a-z]+[-_]`)
-
-// fieldMark returns the mark of the first field in a line or a list, which it shares with the others of its family.
-func fieldMark(text string) string {
-	return "the field " + cmp.Or(family.FindString(text), text[:strings.IndexAny(text+",", ",:")])
-}
-
-var wholeTable = lazyre.New(`^COMMAND( COUNT| DOCS| INFO| LIST)?$`)
-
-// ofTable reports whether a hit is in the list of all commands, and not in the entry of one that both releases have.
-func (h *Hit) ofTable() bool {
-	longer := strings.HasPrefix(h.Got, "*") || strings.HasPrefix(h.Got, "%") || strings.HasPrefix(h.Got, ":")
-	return wholeTable.MatchString(h.Subject) && (longer && h.Cell.Call == h.Subject || strings.Contains(h.Want+h.Got, ".arity"))
-}
-
-// stateMarks adds to a mark those by which two steps show one change of the state: the same words change, the same fact moves the same
-// way, or the same unusual packet came before.
-func (h *Hit) stateMarks(id string) []string {
-	k, marks := h.key(), []string{id}
-	if words := h.edit(); words != "" && k.Want == "" && k.Kind == causekey.Divergence {
-		marks = append(marks, words)
-	}
-	if k.AfterUnusual() {
-		marks = append(marks, "after "+k.After)
-	}
-	if k.Subject = cmp.Or(h.Calls(), k.Subject); k.Fact() != "" {
-		marks = append(marks, fmt.Sprint(k.Fact(), h.trend()))
-	}
-	return marks
+	return id
 }
 
 // whose matches numbers and the names of nodes. It leaves "port" of "$a.port".
@@ -227,34 +157,6 @@ func (h *Hit) edit() string {
 		return text
 	}
 	return ""
-}
-
-// compound matches the name of a field, a flag or a directive, which is too particular to show by chance.
-var compound = lazyre.New(`[a-z]{2,}([-_][a-z]{2,})+`)
-
-// nameMarks returns a mark for each such name that only one answer has in the part that a hit is about. An error only quotes names.
-func (h *Hit) nameMarks() (marks []string) {
-	want, got := h.Want, h.Got
-	for _, text := range []string{want, got} {
-		if name, missing := strings.CutSuffix(text, " is missing"); missing { // a filter has asked for the field
-			return []string{fieldMark(name)}
-		}
-	}
-	if strings.HasPrefix(want, "*") && strings.HasPrefix(got, "*") { // the difference is among the elements
-		_, _, w, g := h.step().Sides()
-		want, got = strings.Join(w, " "), strings.Join(g, " ")
-	}
-	for side, texts := range map[string][2]string{"lost ": {want, got}, "gained ": {got, want}} {
-		for _, name := range compound.FindAllString(texts[0], -1) {
-			if !strings.Contains(texts[1], name) && !slices.Contains(marks, side+name) {
-				marks = append(marks, side+name)
-			}
-		}
-	}
-	if len(marks) > 2 || h.Cell.Call != "" || strings.HasPrefix(want, "-") || strings.HasPrefix(got, "-") {
-		return nil
-	}
-	return marks
 }
 
 func runsScript(command string) bool {

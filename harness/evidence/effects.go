@@ -1,56 +1,91 @@
 package evidence
 
-import "slices"
+import (
+	"slices"
+	"strings"
 
-// This file places the hits that an experiment has shown to be effects of an earlier step; see [verdict.Cause].
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
 
-// origins maps the index of each such hit to that of the first hit of that step.
+// This file places the hits that come after another difference of their case.
+
+// origins maps the index of each hit that is known to be an effect to that of its origin: an experiment has shown it, or it has the cause
+// of an earlier step. See [verdict.Cause]. A change is never listed under an addition.
 func origins(hits Hits) map[int]int {
-	type step struct {
-		in   *CaseEntry
-		line int
+	type place struct {
+		in    *CaseEntry
+		line  int
+		cause string
+		added string
 	}
-	first, out := map[step]int{}, map[int]int{}
+	first, out := map[place]int{}, map[int]int{}
 	for i, h := range slices.Backward(hits) {
-		if h.Origin == 0 {
-			first[step{h.In, h.Line}] = i
+		if h.Origin == 0 && !h.Follows {
+			first[place{h.In, h.Line, "", h.Added}], first[place{nil, 0, h.Cause, h.Added}] = i, i
 		}
 	}
 	for i, h := range hits {
-		if at, found := first[step{h.In, h.Origin}]; found && h.Origin != 0 {
+		if at, found := first[place{h.In, h.Origin, "", h.Added}]; found && h.Origin != 0 {
+			out[i] = at
+		} else if at, found := first[place{nil, 0, h.Cause, h.Added}]; found && h.Follows {
 			out[i] = at
 		}
 	}
 	return out
 }
 
-// followOrigins moves the effects to the end. Each joins an entry that has one of its marks, or else that of its origin. Only an effect
-// on the cluster's state joins the two: the answer to a data command may well have changed by itself too.
-func followOrigins(hits Hits, marks [][]string) (ordered Hits, out [][]string) {
-	origin, taken := origins(hits), map[string]bool{}
+// joinMarked makes one entry of the hits with the same mark, in their order. An effect comes last in the entry of its origin, and joins
+// nothing else: what looks the same in another case may have another reason.
+func joinMarked(hits Hits, mark func(*Hit) string) (out []Hits) {
+	origin, index, entryOf := origins(hits), map[string]int{}, make([]int, len(hits))
 	for i, h := range hits {
-		if _, follows := origin[i]; !follows {
-			ordered, out = append(ordered, h), append(out, marks[i])
-			for _, mark := range marks[i] {
-				taken[mark] = true
-			}
-		}
-	}
-	for i, h := range hits {
-		from, follows := origin[i]
-		if !follows {
+		if _, isEffect := origin[i]; isEffect {
 			continue
 		}
-		own := []string{marks[from][0]}
-		switch at := slices.IndexFunc(marks[i], func(m string) bool { return taken[m] }); {
-		case at < 0:
-			h.Later = true
-		case h.key().OfState():
-			own = append(own, marks[i][at])
-		default:
-			own[0] = marks[i][at]
+		id := mark(&h)
+		if _, seen := index[id]; !seen {
+			index[id], out = len(out), append(out, nil)
 		}
-		ordered, out = append(ordered, h), append(out, own)
+		entryOf[i], out[index[id]] = index[id], append(out[index[id]], h)
 	}
-	return ordered, out
+	for i, h := range hits {
+		if from, isEffect := origin[i]; isEffect {
+			h.Later = !h.Follows
+			out[entryOf[from]] = append(out[entryOf[from]], h)
+		}
+	}
+	return out
+}
+
+// comesFirst reports whether no earlier step of its case has changed. The cells of a sheet do not depend on each other.
+func (h *Hit) comesFirst() bool {
+	return h.Cell.Call != "" || !slices.ContainsFunc(h.In.Differences, func(d Difference) bool {
+		return d.Line > 0 && (d.Line < h.Line || h.Line == 0) && d.Added == "" && (!d.Known || d.New)
+	})
+}
+
+// leadWithFirst lets a hit that comes first in its case stand for an entry. Any other may be the effect of another change.
+func (e Hits) leadWithFirst() {
+	if at := slices.IndexFunc(e, func(h Hit) bool { return !h.Later && !h.Follows && h.comesFirst() }); at > 0 {
+		first := e[at]
+		copy(e[1:], e[:at])
+		e[0] = first
+	}
+}
+
+// stage orders the entries of two releases: crashes, changes for inputs that worked, for those that the reference refused, what
+// has shown only after another change, and additions.
+func (e Hits) stage() int {
+	worked := func(h Hit) bool { return !h.Later && !strings.HasPrefix(h.Want, "-ERR") }
+	switch h := e[0]; {
+	case h.Of.Rank() == Fatal:
+		return 0
+	case h.Added != "" || h.Of.Rank() == OfOracle:
+		return 4
+	case h.key().Kind == causekey.Divergence && !h.comesFirst():
+		return 3
+	case !slices.ContainsFunc(e, worked):
+		return 2
+	}
+	return 1
 }

@@ -53,23 +53,6 @@ func TestOneEffectReadInTwoWays(t *testing.T) {
 		what, cases string
 		misses      []string // old>new, for the first occurrence
 	}{
-		{"a count of keys", "a DBSIZE|:1|:0|DBSIZE: integer of another value & snapshot|1|0|snapshot: keys", []string{":1|:0>:0|:1"}},
-		{
-			"shards", "snapshot|$a.id|$a.id $p.id|snapshot: shard & a CLUSTER SHARDS|*1|*2|CLUSTER SHARDS: array of another value",
-			[]string{"snapshot: shard>snapshot: links"},
-		},
-		{
-			"a shard id", `a EVAL "redis.call('cluster', 'myshardid')" 0|"x"|"y"|EVAL: bulk of another value & snapshot|unchanged|changed|snapshot: shard-id`,
-			[]string{"myshardid>myid"},
-		},
-		{
-			"one name", `a ACL LIST|"on skip-it"|"on"|ACL LIST: bulk of another value & a HELLO|"a" "skip-it"|"a" "b"|HELLO: bulk of another value`,
-			[]string{"skip-it>skip-that", `"on skip-it"|"on">"on"|"on skip-it"`},
-		},
-		{
-			"an unusual packet", "p recv PONG|offset=1|offset=2|recv PONG: offset after UPDATE & a CLUSTER INFO|x:1|x:2|CLUSTER INFO: x after UPDATE",
-			[]string{"UPDATE>FAIL"},
-		},
 		{
 			"one transaction", "a EXEC|*1|*0|KEYS: array of another value|SCAN: array of another value",
 			[]string{"|SCAN>; a EXEC|*1|*0|SCAN"},
@@ -79,23 +62,8 @@ func TestOneEffectReadInTwoWays(t *testing.T) {
 			[]string{"; <a>; a"},
 		},
 		{
-			"one check", "a RESTORE k 0 x|-ERR bad version|+OK|RESTORE: +OK, not -ERR bad version & " +
-				"a FUNCTION RESTORE x|-ERR bad version|-ERR exists|any error: wording of -ERR bad version",
-			[]string{"version|+OK>checksum|+OK"},
-		},
-		{
 			"one new check", "a SORT k|*1|-ERR no score|SORT: -ERR no score, not array & a SORT_RO k|*1|-ERR no score|SORT_RO: -ERR no score, not array",
 			[]string{"no score|>no key|"},
-		},
-		{
-			"failure reports", "a CLUSTER COUNT-FAILURE-REPORTS x|:1|:0|CLUSTER COUNT-FAILURE-REPORTS: integer of another value & " +
-				"snapshot|2|0|snapshot: failure-reports",
-			[]string{":1|:0>:1|:2", ":1|:0>:9|:10"},
-		},
-		{
-			"a flag", "p recv PING|flags=a,0x8|flags=a,extensions,0x8|any packet: flags extensions more & " +
-				"p recv PONG|flags=a|flags=a,extensions|recv PONG: flags after PING",
-			[]string{"a,extensions,>a,0x4,"},
 		},
 		{
 			"one directive", "a CONFIG GET d|*0|*2|CONFIG GET: array of another value & a CONFIG SET d 1|-ERR unknown|+OK|CONFIG SET: +OK, not -ERR unknown",
@@ -114,10 +82,10 @@ func TestOneEffectReadInTwoWays(t *testing.T) {
 	}
 }
 
-// An effect that also shows alone joins two entries only if it is about the state.
+// An effect that also shows alone joins no entries.
 func TestEffectThatShowsElsewhere(t *testing.T) {
 	for effect, want := range map[string]int{
-		"a TTL k|:-2|:-1|TTL: integer of another value": 2, "p recv UPDATE|nothing|UPDATE|recv UPDATE: line, not nothing": 1,
+		"a TTL k|:-2|:-1|TTL: integer of another value": 2, "p recv UPDATE|nothing|UPDATE|recv UPDATE: line, not nothing": 2,
 	} {
 		if got := entriesOf("a CLUSTER X|-ERR no|+OK|CLUSTER X: +OK, not -ERR no; <" + effect + " & " + effect); len(got) != want {
 			t.Errorf("%s: %d entries, want %d", effect, len(got), want)
@@ -129,7 +97,7 @@ func TestPartsOfOneAnswer(t *testing.T) {
 	const step = "snapshot a state|1|2|snapshot state: "
 	for cases, want := range map[string]int{
 		step + "slots of a node|snapshot state: cluster_size":                                                          1,
-		step + "slots of a node|snapshot state: cluster_size & " + step + "cluster_size":                               1,
+		step + "slots of a node|snapshot state: cluster_size & " + step + "cluster_size":                               2,
 		step + "slots of a node|snapshot state: cluster_size & " + step + "cluster_size & " + step + "slots of a node": 2,
 		step + "slots of a node|snapshot state: extra fields x":                                                        2,
 	} {
@@ -148,8 +116,8 @@ func TestRewordings(t *testing.T) {
 		hits []string
 		want int
 	}{
-		{"two errors of one command", []string{reworded("HSETEX", "a", "b"), reworded("HSETEX", "c", "d")}, 1},
-		{"and one of them in another", []string{reworded("HSETEX", "a", "b"), reworded("HSETEX", "c", "d"), reworded("HTTL", "c", "d")}, 1},
+		{"two errors of one command", []string{reworded("HSETEX", "a", "b"), reworded("HSETEX", "c", "d")}, 2},
+		{"and one of them in another", []string{reworded("HSETEX", "a", "b"), reworded("HSETEX", "c", "d"), reworded("HTTL", "c", "d")}, 2},
 		{"and in another data type", []string{reworded("HSETEX", "a", "b"), reworded("HSETEX", "c", "d"), reworded("LPOP", "c", "d")}, 2},
 		{"errors of two commands", []string{reworded("HSETEX", "a", "b"), reworded("HTTL", "c", "d")}, 2},
 		{"two errors of scripts", []string{reworded("EVAL", "a", "b"), reworded("EVAL", "c", "d")}, 2},
@@ -170,14 +138,25 @@ func TestFrequentScriptHidesNoOther(t *testing.T) {
 	}
 }
 
+// Differences that only resemble each other may be two bugs.
 func TestTwoChangesStayApart(t *testing.T) {
 	const lifted = "|-ERR syntax error|:1|"
 	for what, cases := range map[string]string{
-		"a common error":   "a BITOP X" + lifted + "BITOP: integer, not -ERR syntax error & a XTRIM k X" + lifted + "XTRIM: integer, not -ERR syntax error",
-		"a second refusal": "a SET k X" + lifted + "SET: integer, not -ERR syntax error; a XTRIM k X" + lifted + "XTRIM: integer, not -ERR syntax error",
-		"two new commands": "a CLUSTER X|-ERR unknown X|+OK|CLUSTER X: +OK, not -ERR unknown; a CLUSTER Y|-ERR unknown Y|+OK|CLUSTER Y: +OK, not -ERR unknown",
-		"an old and a new check": "a MOVE k|-ERR old|:1|MOVE: integer, not -ERR old & a GET k|$-1|-ERR new|GET: -ERR new, not nil & " +
-			"a MOVE k|-ERR old|-ERR new|any error: wording of -ERR old",
+		"a common error":         "a BITOP X" + lifted + "BITOP: integer, not -ERR syntax error & a XTRIM k X" + lifted + "XTRIM: integer, not -ERR syntax error",
+		"a second refusal":       "a SET k X" + lifted + "SET: integer, not -ERR syntax error; a XTRIM k X" + lifted + "XTRIM: integer, not -ERR syntax error",
+		"two new commands":       "a CLUSTER X|-ERR unknown X|+OK|CLUSTER X: +OK, not -ERR unknown; a CLUSTER Y|-ERR unknown Y|+OK|CLUSTER Y: +OK, not -ERR unknown",
+		"an old and a new check": "a MOVE k|-ERR old|:1|MOVE: integer, not -ERR old & a GET k|$-1|-ERR new|GET: -ERR new, not nil",
+		"a count of keys":        "a DBSIZE|:1|:0|DBSIZE: integer of another value & snapshot|1|0|snapshot: keys",
+		"shards":                 "snapshot|$a.id|$a.id $p.id|snapshot: shard & a CLUSTER SHARDS|*1|*2|CLUSTER SHARDS: array of another value",
+		"a shard id":             `a EVAL "redis.call('cluster', 'myshardid')" 0|"x"|"y"|EVAL: bulk of another value & snapshot|unchanged|changed|snapshot: shard-id`,
+		"one name":               `a ACL LIST|"on skip-it"|"on"|ACL LIST: bulk of another value & a HELLO|"a" "skip-it"|"a" "b"|HELLO: bulk of another value`,
+		"an unusual packet":      "p recv PONG|offset=1|offset=2|recv PONG: offset after UPDATE & a CLUSTER INFO|x:1|x:2|CLUSTER INFO: x after UPDATE",
+		"one check": "a RESTORE k 0 x|-ERR bad version|+OK|RESTORE: +OK, not -ERR bad version & " +
+			"a FUNCTION RESTORE x|-ERR bad version|-ERR exists|any error: wording of -ERR bad version",
+		"failure reports": "a CLUSTER COUNT-FAILURE-REPORTS x|:1|:0|CLUSTER COUNT-FAILURE-REPORTS: integer of another value & " +
+			"snapshot|2|0|snapshot: failure-reports",
+		"a flag": "p recv PING|flags=a,0x8|flags=a,extensions,0x8|any packet: flags extensions more & " +
+			"p recv PONG|flags=a|flags=a,extensions|recv PONG: flags after PING",
 		"a version and a checksum": "a RESTORE k 0 x|-ERR bad payload|+OK|any payload: RDB version accepted & " +
 			"a RESTORE k 0 y|-ERR bad payload|+OK|RESTORE: +OK, not -ERR bad payload",
 		"a shared effect": "a SET k X" + lifted + "SET: integer, not -ERR syntax error; <a TTL k|:-2|:-1|TTL: integer of another value & " +
@@ -185,6 +164,27 @@ func TestTwoChangesStayApart(t *testing.T) {
 	} {
 		if got := entriesOf(cases); len(got) != 2 {
 			t.Errorf("%s: %d entries, want 2", what, len(got))
+		}
+	}
+}
+
+// Whatever effects two changes have, each heads an entry, and nothing that only came later precedes them.
+func TestEachFirstDifferenceHeadsAnEntry(t *testing.T) {
+	steps := []string{
+		"a TTL k|:-2|:-1|TTL: integer of another value", "a DBSIZE|:1|:0|DBSIZE: integer of another value",
+		"a INFO|blocked_clients:0|blocked_clients:1|INFO: blocked_clients", "a CLUSTER RESET|+OK|-ERR no|CLUSTER RESET: -ERR no, not +OK",
+		"p recv PONG|offset=1|offset=2|recv PONG: offset after UPDATE", "a GET k|-MOVED|$-1|GET: nil, not -MOVED",
+	}
+	for i, one := range steps {
+		for _, other := range steps[:i] {
+			for _, later := range steps {
+				for _, then := range []string{"; ", "; <"} {
+					cases := one + then + later + " & " + other + then + later
+					if got := entriesOf(cases); len(got) < 2 || got[0][0].Line != 1 || got[1][0].Line != 1 {
+						t.Errorf("%s: %d entries", cases, len(got))
+					}
+				}
+			}
 		}
 	}
 }

@@ -46,58 +46,34 @@ const many = 8
 
 func (d *Difference) key() causekey.Key { return causekey.Parse(d.Cause) }
 
-// Entries joins the hits that keep selects into entries, in the order of their causes.
+// Entries joins the hits that keep selects into entries, in the order of their causes. Between two releases, what has changed in old
+// behavior comes first.
 func (s *Summary) Entries(keep func(Hit) bool) []Hits {
 	var all Hits
 	byCause, releases := s.hits(), s.BetweenReleases()
 	for i := range s.Causes {
 		all = append(all, slices.DeleteFunc(byCause[s.Causes[i].Cause], func(h Hit) bool { return !keep(h) })...)
 	}
-	if releases { // a command says more than the table that lists it, so it stands for their entry
-		tables := slices.DeleteFunc(slices.Clone(all), func(h Hit) bool { return !h.ofTable() })
-		all = append(slices.DeleteFunc(all, func(h Hit) bool { return h.ofTable() }), tables...)
-	}
-	marks, survey := make([][]string, len(all)), s.survey()
-	for i, h := range all {
-		marks[i] = []string{causekey.EntryID(h.Cause, releases)}
-		if releases && !h.Follows {
-			marks[i] = append(h.withChecks(h.changeMarks(marks[i][0], survey), survey), h.nameMarks()...)
+	survey := s.survey()
+	entries := joinParts(joinMarked(all, func(h *Hit) string {
+		id := causekey.EntryID(h.Cause, releases)
+		if releases && !h.Follows || h.Added != "" {
+			return h.changeMark(id, survey)
 		}
-	}
-	all, marks = followOrigins(all, marks)
-	return joinParts(joinMarked(all, marks))
-}
-
-// joinMarked makes one entry of the hits that share a mark, directly or through others. It keeps their order.
-func joinMarked(hits Hits, marks [][]string) (out []Hits) {
-	parent := map[string]string{}
-	root := func(mark string) string {
-		for parent[mark] != "" {
-			mark = parent[mark]
+		return id
+	}), releases)
+	if releases {
+		for _, e := range entries {
+			e.leadWithFirst()
 		}
-		return mark
+		slices.SortStableFunc(entries, func(a, b Hits) int { return a.stage() - b.stage() })
 	}
-	for _, own := range marks {
-		for _, mark := range own[1:] {
-			if a, b := root(own[0]), root(mark); a != b {
-				parent[b] = a
-			}
-		}
-	}
-	index := map[string]int{}
-	for i, h := range hits {
-		id := root(marks[i][0])
-		if _, seen := index[id]; !seen {
-			index[id], out = len(out), append(out, nil)
-		}
-		out[index[id]] = append(out[index[id]], h)
-	}
-	return out
+	return entries
 }
 
 // joinParts merges two entries if one shows only in steps in which the other does: they are parts of one answer. A field that is new or
-// gone, and what differs in every answer of its kind, stay apart.
-func joinParts(entries []Hits) []Hits {
+// gone, and what differs in every answer of its kind, stay apart. With exactly, each must show in all steps of the other.
+func joinParts(entries []Hits, exactly bool) []Hits {
 	type step struct {
 		in              *CaseEntry
 		line            int
@@ -105,10 +81,12 @@ func joinParts(entries []Hits) []Hits {
 	}
 	steps := make([]map[step]bool, len(entries))
 	for i, e := range entries {
-		if k := e[0].key(); k.Kind == causekey.Divergence && !k.OfFields() && !k.Anywhere() && !e[0].Follows {
+		if k := e[0].key(); k.Kind == causekey.Divergence && !k.OfFields() && !k.Anywhere() && !e[0].Follows && e[0].Added == "" {
 			steps[i] = map[step]bool{}
 			for _, h := range e {
-				steps[i][step{h.In, h.Line, h.Cell.Call, h.Cell.Situation}] = true
+				if !h.Later {
+					steps[i][step{h.In, h.Line, h.Cell.Call, h.Cell.Situation}] = true
+				}
 			}
 		}
 	}
@@ -118,7 +96,7 @@ func joinParts(entries []Hits) []Hits {
 				return false
 			}
 		}
-		return part != nil
+		return part != nil && (!exactly || len(part) == len(whole))
 	}
 	for i := range entries {
 		for j := i + 1; j < len(entries); j++ {
@@ -176,8 +154,8 @@ func (s *Summary) hits() map[string][]Hit {
 
 // shown returns the differences that count for a case. A stored summary may list only their keys.
 func (c *CaseEntry) shown() (out []Difference) {
-	if c.Ruling != "" && c.Causes == nil { // forgiven
-		return nil
+	if c.Ruling != "" && c.Differences != nil { // some may be forgiven
+		return slices.DeleteFunc(slices.Clone(c.Differences), func(d Difference) bool { return !slices.Contains(c.Causes, d.Cause) })
 	} else if c.Differences != nil {
 		return c.Differences
 	}

@@ -35,13 +35,19 @@ func (s *Summary) CountStopped(steps int) {
 	s.Outcomes.Ends.Add(outcome.Stopped, len(s.NotRun))
 }
 
-// forgive makes a case known that fails only for what the policy lets pass, and reports whether it did. Its causes are then no findings.
+// forgive makes a case known that fails only for what the policy lets pass, and reports whether it did. It keeps only the causes that a
+// baseline accepts, or is about to.
 func (c *CaseEntry) forgive(p outcome.Policy) bool {
 	if code := c.outcomes().ExitCode(p); !p.OnlyNew || !c.Bad() || code == outcome.ExitDifferent || code == outcome.ExitInconclusive {
 		return false
 	}
-	c.Verdict, c.NotRun, c.FailsAsNotRun, c.Causes = verdict.Known, false, false, nil
+	c.Verdict, c.NotRun, c.FailsAsNotRun = verdict.Known, false, false
+	c.Causes = slices.DeleteFunc(slices.Clone(c.Causes), func(key string) bool { return !c.accepts(key) })
 	return true
+}
+
+func (c *CaseEntry) accepts(key string) bool {
+	return slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Cause == key && d.Known && d.Ruling == "" })
 }
 
 // Ruled is a fault that is inherited or fixed, with the cases that show it.
@@ -83,7 +89,7 @@ func isRuledFailure(c verdict.Cause) bool {
 func (c *CaseEntry) ruled() (out []Ruled) {
 	for _, d := range c.Differences {
 		if d.Ruling != "" || d.Cause == Withheld {
-			out = append(out, Ruled{Fixed: d.Ruling.IsFixed(), Title: faultTitle(d)})
+			out = append(out, Ruled{Fixed: d.Ruling.IsFixed() || d.Ruling == "" && c.Outcomes.Has(outcome.Retried), Title: faultTitle(d)})
 		}
 	}
 	if out != nil || c.Ruling == "" {

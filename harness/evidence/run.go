@@ -182,9 +182,9 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	}
 	if forgiven {
 		logged.Verdict, logged.NotRun = entry.Verdict, false
-	} else {
-		entry.Causes = r.causes.add(&logged, entry.ReplayCmd)
+		logged.Causes = slices.DeleteFunc(slices.Clone(res.Causes), func(v verdict.Cause) bool { return !entry.accepts(v.Key) })
 	}
+	entry.Causes = r.causes.add(&logged, entry.ReplayCmd)
 	if !r.omits || !entry.private() {
 		entry.Artifacts = r.writeArtifacts(res, &entry)
 		r.writeLine(NewLine(&logged, r.summary.Witness, entry.ReplayCmd, entry.Artifacts))

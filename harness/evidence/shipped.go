@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"cmp"
 	"crypto/rand"
 	"fmt"
 	"maps"
@@ -88,6 +87,7 @@ func (c *CaseEntry) Withhold() bool {
 		Case: withheldPrefix + strings.ToLower(rand.Text()[:12]), Scenario: contract.NoScenario, Mode: c.Mode, Seed: c.Seed, Verdict: c.Verdict,
 		Profile: c.Profile, Outcomes: c.Outcomes, Ruling: c.Ruling, NotRun: c.NotRun, FailsAsNotRun: c.FailsAsNotRun, Cause: outcome.Shipped,
 		InputDigest: digest(nil), OutputDigest: digest(nil), Artifacts: []string{}, Phases: []Phase{},
+		ReplayCmd: "# withheld: repeat the run outside CI, or with " + ShippedVariable + "=show",
 	}
 	if c.Reason != "" {
 		out.Reason = contract.ReasonGeneral
@@ -195,7 +195,7 @@ func (r *Run) publish() {
 			r.writeLine(NewLine(&verdict.Result{
 				Case: c.Case, Scenario: c.Scenario, Mode: c.Mode, Seed: c.Seed, Verdict: c.Verdict, Reason: c.Reason, Started: r.started,
 				InputDigest: c.InputDigest, OutputDigest: c.OutputDigest,
-			}, r.summary.Witness, cmp.Or(c.ReplayCmd, "# withheld"), nil))
+			}, r.summary.Witness, c.ReplayCmd, []string{"summary.json"}))
 		}
 	}
 	r.inputs = inputs

@@ -195,6 +195,8 @@ type Difference struct {
 	Subject string          `json:"subject,omitempty"`
 	Want    string          `json:"want,omitempty"`
 	Got     string          `json:"got,omitempty"`
+	// Added has the kind and the names of what the target has gained, if the builds differ in nothing else here.
+	Added string `json:"added,omitempty"`
 	// Rates says how often each of two builds has shown it, if this case has confirmed it.
 	Rates string `json:"rates,omitempty"`
 	// Cell is zero unless the step is a row of a matrix.
@@ -207,7 +209,7 @@ func differences(causes []verdict.Cause) (out []Difference) {
 		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value, Parts: c.Parts}
 		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
 		d.Title, d.Line, d.Origin, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Origin, c.Subject, c.Want, c.Got, c.Cell
-		d.Rates = c.Rates
+		d.Rates, d.Added = c.Rates, c.Added
 		if isRuledFailure(c) {
 			d.Ruling = c.Outcome
 		}

@@ -60,19 +60,19 @@ func TestCausesOfOneStep(t *testing.T) {
 	contains(t, page, "routing GETexpected slot got wrong", "routing GETexpected port got wrong")
 }
 
-// A fact of the snapshot that joins the entry of a command is named there, and hides no line of that command's answer.
+// A fact of the snapshot that is the effect of a command is named in its entry, and hides no line of that command's answer.
 func TestChangeInACommandAndTheSnapshot(t *testing.T) {
 	const shards, fact = "divergence CLUSTER SHARDS: array of another value", "divergence snapshot: shard"
 	s := &evidence.Summary{Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity)}
 	s.Causes = []evidence.CauseEntry{{Cause: shards}, {Cause: fact}}
 	s.Cases = []evidence.CaseEntry{{
-		Differences: []evidence.Difference{{Cause: shards, Title: "more shards", Line: 2}, {Cause: fact, Title: "other members"}},
+		Differences: []evidence.Difference{{Cause: shards, Title: "more shards", Line: 2}, {Cause: fact, Title: "other members", Origin: 2}},
 		Phases: []evidence.Phase{{
 			Passed: []evidence.Brief{{Line: 1, Text: "node a", Input: "aa :0@0 myself,master - 0 0 1 connected"}},
 			Bad:    []evidence.StepEntry{{Line: 2, Text: "a CLUSTER SHARDS", Target: &evidence.AnswerEntry{Lines: []string{"two words"}}}},
 		}},
 	}}
 	contains(t, string(must(Markdown(s))), "1 change,", "+ two words", "- `other members`")
-	contains(t, string(must(HTML(s))), "<li>other members")
+	contains(t, string(must(HTML(s))), "<li>as an effect, other members")
 	contains(t, findings(s)[0].summary(), "more shards; also snapshot")
 }

@@ -139,6 +139,14 @@ func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 	return phase, &single
 }
 
+// crashSteps returns the steps that a crash needs, or nil if they are not known.
+func (f *finding) crashSteps() []string {
+	if !f.fatal || f.hits[0].Of.Steps == "" {
+		return nil
+	}
+	return firstItems(strings.Split(f.hits[0].Of.Steps, "\n"), maxDiffLines, readable)
+}
+
 func (f *finding) isCell() bool { return f.hits != nil && f.hits[0].Cell.Call != "" }
 
 // badStep returns the step on a line if it did not pass, and otherwise the step that decided the case.
@@ -232,8 +240,8 @@ func conclusion(s *evidence.Summary, list []finding) string {
 	}{
 		{"crash or hang of the target", "crashes and hangs of the target", func(f *finding) bool { return f.fatal }},
 		{"missing feature", "missing features", func(f *finding) bool { return f.evidence != "" }},
-		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" }},
-		{difference, difference + "s", func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && !f.notRun }},
+		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" && !f.isAddition() }},
+		{difference, difference + "s", func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && !f.notRun && !f.isAddition() }},
 		{"fault of the reference", "faults of the reference", func(f *finding) bool { return f.class == verdict.OracleFault }},
 		{"inconclusive case", "inconclusive cases", func(f *finding) bool { return f.class == verdict.Unknown }},
 	} {
@@ -250,6 +258,9 @@ func conclusion(s *evidence.Summary, list []finding) string {
 		default:
 			parts = append(parts, fmt.Sprintf("%d %s", n, k.more))
 		}
+	}
+	if n := countAdditions(list); n > 0 {
+		parts = append(parts, plural(n, "addition"))
 	}
 	bad := 0
 	for i := range s.Cases {

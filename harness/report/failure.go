@@ -41,6 +41,9 @@ func (f *finding) full() string {
 		}
 		text += strings.Join(lines, "")
 	}
+	for i, line := range f.crashSteps() {
+		text += labeled([]string{"needs", ""}[min(i, 1)], visible(line))
+	}
 	if len(f.hits) > 0 && f.hits[0].Follows {
 		text += labeled("follows", visible(f.title))
 	}
@@ -79,6 +82,9 @@ func (f *finding) effect() string {
 }
 
 func (f *finding) severityTitle() string {
+	if f.isAddition() {
+		return "Additions"
+	}
 	if f.change {
 		return f.severity.ChangeTitle()
 	}

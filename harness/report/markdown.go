@@ -27,27 +27,36 @@ const maxWords = 80
 // Markdown renders a run for a pull request or a CI job summary: the result, what fails the run, and what was compared. The rest is folded.
 func Markdown(s *evidence.Summary) ([]byte, error) {
 	m := &markdown{Summary: s}
-	fmt.Fprintf(m, "## slotdiff %s: %s\n", s.Command, summaryTitle(s))
-	var fresh, open []finding
+	fmt.Fprintf(m, "## slotdiff %s: %s\n", s.Command, strings.TrimSuffix(summaryTitle(s)+"; "+prose(obstacle(s)), "; "))
+	var fresh, added, open []finding
 	for _, f := range findings(s) {
 		switch {
 		case f.isRuled():
+		case f.isAddition():
+			added = append(added, f)
 		case f.class == verdict.Fail:
 			fresh = append(fresh, f)
 		default:
 			open = append(open, f)
 		}
 	}
-	if fresh == nil && s.ExitCode != verdict.ExitOK {
+	if fresh == nil && added == nil && s.ExitCode != verdict.ExitOK {
 		fresh, open = open, nil
 	}
 	m.list(fresh, maxFull)
 	m.unconfirmed()
+	if lines := additionLines(s, code); lines != nil {
+		fmt.Fprintf(m, "\n**Added.** %s\n", strings.Join(lines, " "))
+	}
 	m.offer()
 	m.overview()
 	fmt.Fprintf(m, "\n<details><summary>Details</summary>\n\n%s\n\n%s\n%s", prose(s.Meaning), ansi.Strip(Tally(s)), scoreMarkdown(s))
 	if fresh != nil {
 		fmt.Fprintf(m, "\n%s\n", notation)
+	}
+	if added != nil {
+		m.WriteString("\n### Added\n")
+		m.list(added, 0)
 	}
 	m.ruled("Fixed", "Only the reference fails here.", true)
 	m.ruled("Inherited", "Both servers fail here in the same way.", false)

@@ -53,13 +53,19 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 	if !open {
 		m.WriteString(fold)
 	}
-	if f.first.About != "" && !f.isCell() {
+	steps := f.crashSteps()
+	if steps != nil {
+		fmt.Fprintf(m, "\n%sThese steps are enough to crash the target, and the reference survives them:\n", indent)
+		block(&m.Builder, indent, "", steps)
+	} else if f.first.About != "" && !f.isCell() {
 		fmt.Fprintf(m, "\n%sWhat the case is for: %s\n", indent, prose(f.first.About))
 	} else if f.isCell() && situation(f.hits[0].Cell) != "" {
 		fmt.Fprintf(m, "\n%sSituation: %s.\n", indent, situation(f.hits[0].Cell))
 	}
 	if step != nil && f.known == "" {
-		block(&m.Builder, indent, "diff", f.changed(m.Summary, step))
+		if steps == nil {
+			block(&m.Builder, indent, "diff", f.changed(m.Summary, step))
+		}
 		if rates := f.rates(); rates != "" {
 			fmt.Fprintf(m, "\n%sSeen %s.\n", indent, prose(rates))
 		}
@@ -79,7 +85,9 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 		m.WriteString(" Known: " + prose(f.known))
 	}
 	m.WriteString("\n")
-	if step != nil && f.known == "" {
+	if steps != nil && step != nil && step.Target != nil {
+		block(&m.Builder, indent, "", firstItems(strings.Split(step.Target.Fault, "\n"), maxChanged, readable))
+	} else if step != nil && f.known == "" {
 		block(&m.Builder, indent, "", f.leadUp(step))
 	}
 	if others != nil {
@@ -109,7 +117,7 @@ func (f *finding) claim() string {
 	if f.hits == nil || f.class != verdict.Fail || f.fatal || f.notRun {
 		return fmt.Sprintf("**%s** %s", f.label, code(f.title))
 	}
-	if options := f.gained(); options != "" {
+	if options := f.gained(); options != "" && !f.isAddition() {
 		return fmt.Sprintf("**New or changed options of %s: %s**", code(f.hits[0].Subject), code(options))
 	}
 	return "**" + sentence(f.hits[0], f.change) + "**"

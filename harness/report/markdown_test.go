@@ -162,7 +162,7 @@ func TestNewDirectiveIsNamed(t *testing.T) {
 	got := string(must(Markdown(&evidence.Summary{
 		Live: true, Oracle: new(oracle.Identity), Target: new(oracle.Identity), Causes: []evidence.CauseEntry{{Cause: key}},
 		Cases: []evidence.CaseEntry{{
-			Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 1, Subject: "CONFIG GET", Want: "*0", Got: "*2", Cell: cell}},
+			Differences: []evidence.Difference{{Cause: key, Title: "t", Line: 1, Subject: "CONFIG GET", Want: "*0", Got: "*2", Cell: cell, Added: "directive fast"}},
 			Phases:      []evidence.Phase{{Bad: []evidence.StepEntry{{Line: 1, Text: "a row CONFIG GET", Oracle: new(evidence.AnswerEntry)}}}},
 		}},
 	})))
@@ -171,13 +171,13 @@ func TestNewDirectiveIsNamed(t *testing.T) {
 	}
 }
 
-// What follows the reply in a cell is no answer, and a command that only the target has is new.
+// What follows the reply in a cell is no answer, and no answer makes a command new: only the tables do.
 func TestHeadingsNameEffectsAndNewCommands(t *testing.T) {
 	for _, tc := range []struct{ classes, want, got, heading string }{
 		{"text", "counted: keyspace_hits:1", "counted: nothing more", "What `DEL k` adds to the counts in `INFO`: now nothing more, before `keyspace_hits:1`"},
 		{"text", "replicated: DEL k", "replicated: UNLINK k", "What a replica receives for `DEL k`: now `UNLINK k`, before `DEL k`"},
 		{"text", "afterwards: myself,master -", "afterwards: myself,slave $p.id", "The node's flags, master and slots after `DEL k`"},
-		{"integer, not -ERR unknown command", "-ERR unknown command", ":1", "`DEL` is a new command"},
+		{"integer, not -ERR unknown command", "-ERR unknown command", ":1", "The answer to `DEL k`: now `:1`, before `-ERR unknown command`"},
 	} {
 		key := "divergence DEL: " + tc.classes
 		got := string(must(Markdown(&evidence.Summary{

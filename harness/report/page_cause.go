@@ -106,10 +106,12 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			want, got := marks(visible(h.Want), visible(h.Got))
 			v.Title, v.Short = visible(h.Cell.Call), short{Label: h.Cell.Situation, Want: excerpt(want), Got: excerpt(got)}
 		}
-		if name, kind := novelty(f.hits[0]); f.change && name != "" {
-			v.About = visible(name + " is a new " + kind + ".")
+		if steps := f.crashSteps(); steps != nil {
+			v.Steps = safetext.Lines(strings.Join(steps, "\n")) + "\n"
 		}
-		if options := f.gained(); options != "" {
+		if f.isAddition() {
+			v.About = novelty(f.hits[0].Added, visible) + "."
+		} else if options := f.gained(); options != "" {
 			v.About = visible("New or changed options: " + options)
 		}
 		for _, h := range f.hits.Others() {

@@ -63,17 +63,6 @@ var effects = map[string]string{
 	causekey.Afterwards: "The node's flags, master and slots after %s",
 }
 
-// novelty returns the command or directive that only the target has, if a hit shows that, and which of the two it is.
-func novelty(h evidence.Hit) (name, kind string) {
-	switch {
-	case causekey.Parse(h.Cause).Want == causekey.UnknownCommand || strings.Contains(h.Want, "unknown command"):
-		return h.OneSided(), "command"
-	case h.Subject == "CONFIG GET" && h.Want == "*0" && h.Got == "*2" && !strings.ContainsAny(h.Request(), "*?["):
-		return strings.TrimPrefix(h.Request(), "CONFIG GET "), "directive"
-	}
-	return "", ""
-}
-
 // sentence says in Markdown what differs in a hit. With change, it speaks of an old and a new release.
 func sentence(h evidence.Hit, change bool) string {
 	k := causekey.Parse(h.Cause)
@@ -84,19 +73,19 @@ func sentence(h evidence.Hit, change bool) string {
 	if _, step := badStep(h.In, h.Line); change && h.Cell.Call != "" && step != nil && step.Oracle == nil {
 		now, before = "", "; the command is new, and its own key specification calls for "
 	}
-	if name, kind := novelty(h); change && name != "" {
-		return code(name) + " is a new " + kind
+	if h.Added != "" && !h.Later {
+		return novelty(h.Added, code)
 	}
 	subject := code(h.Request())
 	for prefix, effect := range effects {
 		if strings.HasPrefix(h.Want, prefix) && strings.HasPrefix(h.Got, prefix) && !h.Follows {
-			want, got := differingWords(h.Want[len(prefix):], h.Got[len(prefix):])
-			return fmt.Sprintf(effect+": %s%s%s%s", subject, now, spoken(got), before, spoken(want))
+			want, got := contrast(h.Want[len(prefix):], h.Got[len(prefix):])
+			return fmt.Sprintf(effect+": %s%s%s%s", subject, now, got, before, want)
 		}
 	}
 	switch {
 	case k.Got == causekey.UnknownCommand && k.Want == "":
-		return fmt.Sprintf("%s is %san unknown command", code(k.Command()), now)
+		return fmt.Sprintf("%s is %san unknown command", code(h.OneSided()), now)
 	case h.Subject == "" || h.Follows:
 		return code(h.Title)
 	case strings.HasPrefix(k.Got, causekey.LacksFields):
@@ -122,8 +111,40 @@ func sentence(h evidence.Hit, change bool) string {
 	case len(given) > len(wanted) && slices.Contains(given, h.Want) && slices.Index(given, h.Got) > 0 && !slices.Contains(wanted, h.Got):
 		return fmt.Sprintf("%s %salso has the line %s", subject, now, spoken(h.Got))
 	}
-	want, got := differingWords(h.Want, h.Got)
-	return fmt.Sprintf("%s: %s%s%s%s", subject, now, spoken(got), before, spoken(want))
+	if rest, isAnswer := strings.CutPrefix(subject, "The answer"); isAnswer && isInside(h) {
+		subject = "In the answer" + rest
+	}
+	want, got := contrast(h.Want, h.Got)
+	return fmt.Sprintf("%s: %s%s%s%s", subject, now, got, before, want)
+}
+
+// isInside reports whether a hit quotes only a part of two answers. The lines of a cell may also be several replies.
+func isInside(h evidence.Hit) bool {
+	want, got := strings.Split(h.Cell.Want, "\n"), strings.Split(h.Cell.Got, "\n")
+	if _, step := badStep(h.In, h.Line); h.Cell.Call == "" && step != nil {
+		_, _, want, got = step.Sides()
+		return len(want) > 1 && len(got) > 1 && (want[0] == got[0] || strings.IndexAny(want[0], "*%~>") != 0)
+	}
+	return len(want) > 1 && len(got) > 1 && want[0] == got[0] && strings.IndexAny(want[0], "*%~>$=") == 0
+}
+
+// contrast names two answers so that they never read the same. Where their short forms do, it quotes them from where they part.
+func contrast(want, got string) (_, _ string) {
+	if w, g := differingWords(want, got); spoken(w) != spoken(g) {
+		return spoken(w), spoken(g)
+	} else if want == got { // they were cut
+		return "another that begins alike", spoken(g)
+	}
+	same := 0
+	for same < min(len(want), len(got)) && want[same] == got[same] {
+		same++
+	}
+	quote := func(s string) string {
+		from := max(0, same-around)
+		text := strconv.QuoteToASCII(s[from:min(len(s), same+around)])
+		return code(strings.Repeat("…", min(1, from)) + text[1:len(text)-1] + strings.Repeat("…", min(1, max(0, len(s)-same-around))))
+	}
+	return quote(want), quote(got)
 }
 
 // differingWords reduces two lines of key=value words to those that differ, and other long lines to where they begin to differ.

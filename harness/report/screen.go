@@ -25,7 +25,7 @@ const (
 
 // writeFindings prints what needs attention, and what the run has written to a baseline.
 func writeFindings(b *strings.Builder, s *evidence.Summary, bad []finding, opts Options) {
-	all := append(slices.Clone(bad), written(s)...)
+	all := append(slices.DeleteFunc(slices.Clone(bad), func(f finding) bool { return f.isAddition() }), written(s)...)
 	var list []finding
 	for _, f := range all {
 		if f.evidence == "" && !slices.ContainsFunc(list, func(g finding) bool { return f.written == "" && f.sameStep(&g) }) {
@@ -105,6 +105,9 @@ func (f *finding) rank() string {
 func (f *finding) summary() string {
 	if len(f.causes) == 0 {
 		return f.title
+	}
+	if f.isAddition() {
+		return novelty(f.hits[0].Added, visible)
 	}
 	if text := f.plainly(); text != "" {
 		return text

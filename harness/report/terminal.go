@@ -253,12 +253,15 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	t.erase()
 	var b strings.Builder
 	list := findings(s)
-	if why := doubt(s); why != "" {
+	if why := strings.Trim(doubt(s)+"; "+obstacle(s), "; "); why != "" {
 		b.WriteString(why + "\n")
 	}
 	b.WriteString(flaky(s))
 	writeFindings(&b, s, list, t.opts)
 	b.WriteString("\n")
+	for _, line := range additionLines(s, visible) {
+		b.WriteString(line + "\n")
+	}
 	if len(list) > 0 {
 		b.WriteString(advice(s, list))
 	}

@@ -138,4 +138,6 @@ func (cfg Config) trusts(c *scenario.Case, d oracle.Driver) bool {
 }
 
 // probedTarget reports whether there is a server under test, and its features are known. Of two builds, either is one.
-func (cfg Config) probedTarget() bool { return cfg.Probed != nil && (cfg.Target != nil || cfg.OnlyNew) }
+func (cfg Config) probedTarget() bool {
+	return cfg.Probed != nil && (cfg.Target != nil || cfg.OnlyNew || cfg.Probed.Reference != nil)
+}

@@ -125,7 +125,7 @@ func (cfg Config) whole(c *scenario.Case) *scenario.Case {
 
 // takesSnapshots reports whether the sides have what a final snapshot needs.
 func (cfg Config) takesSnapshots() bool {
-	return cfg.Snapshot && (cfg.Probed == nil || cfg.Probed.Reference == nil || cfg.Probed.common().Lacks&plan.SnapshotNeeds == 0)
+	return cfg.Snapshot && (cfg.Probed == nil || cfg.Probed.Reference == nil || cfg.Probed.common().Lacks&plan.SnapshotNeeds == 0 && !cfg.Probed.AvoidsQueries())
 }
 
 // referenceAlone returns the configuration that runs a case on the oracle, with the same input as in a run on both sides.

@@ -47,6 +47,8 @@ func (r *run) withoutSnapshot() outcome.Outcome {
 		return outcome.NoLiveReference
 	case !r.cfg.Snapshot:
 		return outcome.OldBaseline
+	case p != nil && p.AvoidsQueries():
+		return outcome.ReferenceStops
 	case r.judge.MissesCommand():
 		return outcome.ReferenceLacks
 	case r.cfg.Mode == Hardened,

@@ -187,6 +187,10 @@ type Cause struct {
 	// Origin is the line of an earlier step that differs, if two builds lose this difference without that step, or lose both without
 	// the input before it. It is zero otherwise.
 	Origin int
+	// Added is set if two builds differ here only by names that the target has gained: "command MSETEX", "field a,b". AddedInput is set if
+	// the step has sent such a name, which the reference has refused.
+	Added      string
+	AddedInput bool
 	// Replaced is set for a missing feature or a topology that the server does without by design, as its topology hook shows.
 	Replaced bool
 	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.

@@ -149,11 +149,10 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(tw)
-	if has := feature.All &^ (probed.Lacks | probed.Untried); has != 0 {
-		fmt.Fprintf(tw, "It has: %s.\n", has.Title())
-	}
+	has := feature.All &^ (probed.Lacks | probed.Untried)
+	fmt.Fprintf(tw, "It has: %s.\n", cmp.Or(has.Title(), "no feature that the probe could see at work"))
 	if untried := probed.Untried &^ (probed.Lacks | feature.Meet); untried != 0 { // the set-ups try MEET where a case needs it
-		fmt.Fprintf(tw, "The probe could not try, and does not count on: %s.\n", untried.Title())
+		fmt.Fprintf(tw, "The probe saw no effect of, and does not count on: %s.\n", untried.Title())
 	}
 	if probed.Lacks != 0 {
 		fmt.Fprint(tw, "\nit lacks\tname\tblocks\tunlocks\tthe probe saw\n")

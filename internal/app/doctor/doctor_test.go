@@ -85,12 +85,12 @@ func TestClusterModeIsOff(t *testing.T) {
 func TestTakesNoFeatureForGranted(t *testing.T) {
 	const down = "-CLUSTERDOWN Hash slot not served\r\n"
 	got := examine(t, map[string]string{"CLUSTER ADDSLOTS 0": "+OK\r\n", "SLOTDIFFNOSUCH SLOTDIFF:PROBE": down, "ACL WHOAMI": down})
-	if !strings.Contains(got, "could not try, and does not count on: ACL.") {
+	if !strings.Contains(got, "saw no effect of, and does not count on: scripts, ACL, CONFIG.") { // EVAL and CONFIG GET are stubs
 		t.Error(got)
 	}
 	server := feature.Server{Untried: feature.ACL | feature.Scripts}
-	lacks, err := server.AskWithSlots(t.Context(), faketest.New(nil))
-	if lacks != feature.ACL || server.Lacks != lacks || server.Untried != 0 || err != nil {
+	lacks, err := server.AskWithSlots(t.Context(), faketest.New(map[string]string{"EVAL RETURN 6*7 0": ":42\r\n"}))
+	if lacks != feature.ACL || server.Lacks != lacks || server.Untried&(feature.ACL|feature.Scripts) != 0 || err != nil {
 		t.Errorf("it lacks %q and %q, and %q is untried: %v", lacks, server.Lacks, server.Untried, err)
 	}
 }

@@ -226,8 +226,8 @@ func (b *builder) meet(setEpochs bool) {
 			covered = covered.Union(&member.slots)
 		}
 		// cluster_state shows that a node is known only if the coverage is complete with its slots, and is demanded.
-		b.unsettled[h] = h.slots.Empty() && h.master == nil || covered.Len() < slot.Count || b.partial ||
-			strings.EqualFold(h.directive("cluster-require-full-coverage"), "no")
+		gaps := covered.Len() < slot.Count || strings.EqualFold(h.directive("cluster-require-full-coverage"), "no")
+		b.unsettled[h] = h.master == nil && (h.slots.Empty() || gaps)
 	}
 	b.settle()
 }

@@ -43,7 +43,7 @@ func parseFlags(words []string) (flags []Flag, err error) {
 		name, value, joined := strings.Cut(flag, "=")
 		switch {
 		case isFlag && joined:
-		case isFlag && (name == "tls" || name == "new"):
+		case isFlag && (name == "tls" || name == "new" || name == "allow-additions"):
 			value = "true"
 		case isFlag && len(words) > 1:
 			words, value = words[1:], words[1]

@@ -118,35 +118,3 @@ func (k Key) IsVague() bool {
 	return k.Kind == Divergence && !k.IsMisrouted() && !k.swapsRedirects() && k.Got != UnknownCommand &&
 		(k.Subject == "recv" || observer.MatchString(k.Command()) || k.Subject == "node" && k.Want == "ok")
 }
-
-// OfState reports whether the key is about what a node knows or sends, and not about the result of a command.
-func (k Key) OfState() bool {
-	return k.Kind == Divergence && !k.Anywhere() && !k.OfFields() &&
-		(k.InView() || strings.HasSuffix(k.Subject, "INFO") || !isCommand(k.Subject) && !strings.Contains(k.Subject, " of ") || k.After != "" && k.After != "MULTI")
-}
-
-// AfterUnusual reports whether the difference follows a packet other than those with which nearly every case greets a node.
-func (k Key) AfterUnusual() bool { return unusualPacket.MatchString(k.After) && !k.OfFields() }
-
-var unusualPacket = lazyre.New(`^(light )?((PING|PONG|MEET) .*|(FAIL|UPDATE|MFSTART|\w*AUTH_\w+)( .*)?)$`)
-
-// facts match the names of the keys that show one part of a node's state, whether a command, a packet or a snapshot has read it.
-var facts = []*lazyre.Regexp{
-	lazyre.New(`(DBSIZE|KEYSINSLOT): \w+ of|snapshot keys:|snapshot: (slot-)?keys$`),
-	lazyre.New(`CLUSTER SHARDS: (in array )?array of|snapshot: shard(-order|-slots)?$`),
-	lazyre.New(`slots of a node|CLUSTER SLOTS: (node id|\w+ slot|array) of|snapshot: slots$`),
-	lazyre.New(`master of a node|^(wait )?ROLE: |snapshot: (master|role)$`),
-	lazyre.New(`(?i): .*epoch`),
-	lazyre.New(`cluster_state|snapshot: state$`),
-	lazyre.New(`(?i)failure-reports`),
-	lazyre.New(`(?i)shard-?id`),
-}
-
-// Fact is the same for the keys that show one part of a node's state. It is empty if the part is not known.
-func (k Key) Fact() string {
-	k.After = ""
-	if i := slices.IndexFunc(facts, func(f *lazyre.Regexp) bool { return f.MatchString(k.Name()) }); i >= 0 && k.Want == "" {
-		return facts[i].String()
-	}
-	return ""
-}

@@ -11,10 +11,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/slot"
 )
 
 // This file judges the commands for operators by their effect, because a young server may answer OK and do nothing.
+
+// adminRetries is how many further nodes may refuse a slot, unless the refusal matches forGood.
+const adminRetries = 3
+
+var forGood = lazyre.New(`(?i)unknown|support|implement|disabled|NOPERM|no reply`)
 
 // askAdmin gives the node a slot. If it refuses, it may have the slot already, so that is removed first.
 func (p *prober) askAdmin(ctx context.Context) {
@@ -24,6 +28,10 @@ func (p *prober) askAdmin(ctx context.Context) {
 		if _, kept := p.try(ctx, "CLUSTER", "DELSLOTS", "0"); kept == "" {
 			reply, refusal = p.try(ctx, strings.Fields(command)...)
 		}
+	}
+	// A set-up that fails now and then is no missing feature.
+	for left := adminRetries; left > 0 && refusal != "" && !forGood.MatchString(refusal) && p.found.prepare == nil && p.renew(ctx); left-- {
+		reply, refusal = p.try(ctx, strings.Fields(command)...)
 	}
 	self, listed := p.lineOf(ctx, p.node, "myself")
 	line, readable := client.ParseNodeLine(self)
@@ -35,36 +43,12 @@ func (p *prober) askAdmin(ctx context.Context) {
 	case listed && readable && client.UnreadableColumn(self) == "" && !line.Slots.Has(0):
 		p.lacks(Admin, command+" answers OK, but CLUSTER NODES does not show the slot")
 	default:
+		if !strings.HasSuffix(strings.TrimSpace(self), " 0") && !line.Slots.Has(0) { // nothing shows the slot
+			p.untried(Admin)
+		}
 		// Nearly every case begins with this, and it is the most work of any set-up, so its time counts for the slowdown.
 		p.try(patient(ctx), "CLUSTER", "ADDSLOTSRANGE", "1", "16383")
 	}
-}
-
-// AskWithSlots settles the features that the probe could not try because the server routes even the commands that it does not have. It asks
-// a node that has every slot, and returns those that turn out to be missing.
-func (s *Server) AskWithSlots(ctx context.Context, d oracle.Driver) (Set, error) {
-	open := s.Untried & Commands
-	if open == 0 || s.Lacks.Has(Admin) {
-		return 0, nil
-	}
-	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
-	if err != nil {
-		return 0, err
-	}
-	p, add := &prober{driver: d, node: n}, []string{"CLUSTER", "ADDSLOTS"}
-	for i := range slot.Count {
-		add = append(add, strconv.Itoa(i))
-	}
-	ctx = slowdown.With(ctx, s.Slowdown)
-	p.try(patient(ctx), add...)
-	for i, row := range table {
-		if f := Set(1) << i; open.Has(f) && row.probe != nil {
-			p.require(ctx, f, row.probe...)
-			s.Without(p.found.Lacks&f, p.found.Evidence[f])
-			s.Untried &^= f &^ (p.found.Untried | p.byRouting)
-		}
-	}
-	return p.found.Lacks, n.Stop()
 }
 
 // lineOf returns the first line of a node's CLUSTER NODES that has a text, other than that of a handshake.
@@ -88,6 +72,9 @@ var notAReplica = lazyre.New(`(?i)\b(replica|slave|master|primary)\b`)
 // A server that has answered a MEET packet is not kept waiting for it unless its failover is in doubt.
 func (p *prober) askPair(ctx context.Context, refusal string) {
 	failover := refusal == "" || notAReplica.MatchString(refusal)
+	if refusal == "" { // a master cannot have done it
+		p.untried(Failover)
+	}
 	var second oracle.Node
 	if _, limited := p.driver.(oracle.Limited); !limited && p.driver.Capabilities().Has(oracle.CapMany) &&
 		!p.found.Lacks.Has(Admin) && (p.found.Lacks.Has(Bus) || !failover) {

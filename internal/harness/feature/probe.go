@@ -27,6 +27,8 @@ type Server struct {
 	Evidence map[Set]string
 	// Missing are the commands that the harness would send on its own, and that the server does not have.
 	Missing client.Missing
+	// Fatal are those that end a new node, and Contradicting those because of which it fails the check after each step.
+	Fatal, Contradicting client.Missing
 	// Refused are the [Tuning] directives that keep the server from starting.
 	Refused []string
 	// StartsFull is set if a new node serves every slot. A new Redis node serves none.
@@ -50,6 +52,8 @@ type Server struct {
 
 	// unknown has the server's refusal of an unknown subcommand, by command, and under "" that of an unknown command.
 	unknown map[string]sentence
+	// prepare is the argument of [Probe].
+	prepare func(n oracle.Node, id string) error
 }
 
 // Tuning are the directives with which cases make Redis fast and quiet. No case is about them, so a server that refuses one is started
@@ -68,6 +72,9 @@ var Tuning = [][2]string{
 func (s *Server) Takes(directive string) bool {
 	return !s.Lacks.Has(RedisConf) && !slices.Contains(s.Refused, directive)
 }
+
+// AvoidsQueries reports whether the harness does without a query that ends the server, and therefore takes no snapshots.
+func (s *Server) AvoidsQueries() bool { return s.Fatal&s.Missing != 0 }
 
 // Without treats features as missing, whatever the probe found. why becomes their evidence.
 func (s *Server) Without(features Set, why string) {
@@ -89,7 +96,17 @@ const probeTimeout = 4 * time.Second
 // A crash is never taken for a missing feature, because a baseline could then accept it. The feature counts as present, and its cases
 // report the crash.
 func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id string) error) (*Server, error) {
-	p := &prober{driver: d}
+	p := &prober{driver: d, found: Server{prepare: prepare}}
+	found, err := p.probe(ctx)
+	if _, limited := d.(oracle.Limited); err != nil || !p.crashed || limited {
+		return found, err
+	}
+	// Chance has decided which questions were answered before the crash.
+	return (&prober{driver: d, found: Server{prepare: prepare}, serial: true}).probe(ctx)
+}
+
+func (p *prober) probe(ctx context.Context) (*Server, error) {
+	d := p.driver
 	if c, ok := d.(oracle.Configurable); ok && !c.TakesConf() {
 		p.lacks(RedisConf, "the command line has no {conf}")
 	} else if !d.Capabilities().Has(oracle.CapConf) {
@@ -103,19 +120,49 @@ func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id 
 	given := slowdown.Factor(ctx)
 	ctx = p.measure(ctx)
 	p.found.StartsFull = p.servesEverySlot(ctx)
-	if prepare != nil {
-		var id string
-		if reply, refusal := p.try(ctx, "CLUSTER", "MYID"); refusal == "" {
-			id = string(reply.Str)
-		}
-		if err := prepare(n, id); err != nil {
-			return nil, errors.Join(err, n.Stop())
-		}
+	if err := p.prepare(ctx); err != nil {
+		return nil, errors.Join(err, p.node.Stop())
 	}
 	p.ask(ctx)
 	p.found.Slowdown = cmp.Or(given, p.slowdown())
 	p.found.Untried &^= p.found.Lacks
-	return &p.found, errors.Join(n.Stop(), ctx.Err())
+	p.crashed = client.Ended(p.node) != nil
+	return &p.found, errors.Join(p.node.Stop(), ctx.Err())
+}
+
+// prepare gives the node its first topology, if the caller has a way to.
+func (p *prober) prepare(ctx context.Context) error {
+	if p.found.prepare == nil {
+		return nil
+	}
+	var id string
+	if reply, refusal := p.tryOn(ctx, p.node, "CLUSTER", "MYID"); refusal == "" {
+		id = string(reply.Str)
+	}
+	return p.found.prepare(p.node, id)
+}
+
+// renew replaces the node by a new one, and reports whether it could. No question may be under way.
+func (p *prober) renew(ctx context.Context) bool {
+	if _, limited := p.driver.(oracle.Limited); limited {
+		return false
+	}
+	n, err := p.driver.Start(ctx, p.spec)
+	if err != nil {
+		return false
+	}
+	_ = p.node.Stop() // the driver's Close reports what is left
+	p.node = n
+	return p.prepare(ctx) == nil
+}
+
+// begin asks a question beside the others, unless they are asked one by one.
+func (p *prober) begin(wg *sync.WaitGroup, question func()) {
+	if p.serial {
+		question()
+	} else {
+		wg.Go(question)
+	}
 }
 
 type prober struct {
@@ -123,6 +170,9 @@ type prober struct {
 	node   oracle.Node
 	seeded bool // node was given a nodes.conf
 
+	spec oracle.NodeSpec // of node
+	// serial asks one question at a time, and replaces a node that has crashed. crashed is set if the last one has.
+	serial, crashed bool
 	// turn lets only one question through at a time. It is nil unless the node is slow.
 	turn chan struct{}
 
@@ -164,14 +214,15 @@ func (p *prober) start(ctx context.Context) (oracle.Node, error) {
 	start := func(directives [][2]string, files map[string][]byte) (oracle.Node, error) {
 		return p.driver.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true, Directives: directives, Files: files})
 	}
+	p.spec = oracle.NodeSpec{Name: "probe", Shared: true, Files: files}
 	begun := time.Now()
 	n, err := start(tuning, files)
 	if err == nil {
-		p.startTime = time.Since(begun)
+		p.startTime, p.spec.Directives = time.Since(begun), tuning
 		return n, nil
 	}
 	if n, err = start(nil, files); err != nil {
-		if p.seeded = false; refuses(err) {
+		if p.seeded, p.spec.Files = false, nil; refuses(err) {
 			p.lacks(NodesConf, "it does not start from a nodes.conf")
 		}
 		if n, err = start(nil, nil); err != nil {
@@ -207,20 +258,23 @@ func refuses(err error) bool {
 func (p *prober) ask(ctx context.Context) {
 	var wg sync.WaitGroup
 	for i := range table {
-		if probe := table[i].probe; probe != nil {
-			wg.Go(func() { p.require(ctx, 1<<i, probe...) })
+		if probe := table[i].probe; probe != nil && !modes.Has(1<<i) {
+			p.begin(&wg, func() { p.require(ctx, 1<<i, probe...) })
 		}
 	}
-	wg.Go(func() { p.askBus(ctx) })
-	wg.Go(func() { p.askNodesConf(ctx) })
+	p.begin(&wg, func() { p.askBus(ctx) })
+	p.begin(&wg, func() { p.askNodesConf(ctx) })
 	var failover string
-	wg.Go(func() { _, failover = p.try(ctx, "CLUSTER", "FAILOVER") })
+	p.begin(&wg, func() { _, failover = p.try(ctx, "CLUSTER", "FAILOVER") })
 	for _, c := range client.Optional {
-		wg.Go(func() {
-			if reply, refusal := p.try(ctx, c.Example...); refusal != "" || !strings.Contains(string(reply.Str), c.Contains) {
-				p.mu.Lock()
-				defer p.mu.Unlock()
+		p.begin(&wg, func() {
+			reply, refusal := p.try(ctx, c.Example...)
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			if refusal != "" || !strings.Contains(string(reply.Str), c.Contains) {
 				p.found.Missing |= c.Bit
+			} else if reply.Kind == 0 && p.serial {
+				p.found.Fatal |= c.Bit
 			}
 		})
 	}
@@ -231,7 +285,16 @@ func (p *prober) ask(ctx context.Context) {
 	p.askUnknown(ctx)
 	p.askData(ctx)
 	p.askPair(ctx, failover)
+	for i, row := range slices.Backward(table) {
+		if modes.Has(1 << i) {
+			p.require(ctx, 1<<i, row.probe...)
+		}
+	}
 }
+
+// modes are the features whose probes change how a connection is answered. A young server may keep one such state for all connections, so
+// they come last, and MULTI after all others.
+const modes = Transactions | RESP3
 
 // routed matches the errors that a server gives for a command whose keys it has found.
 var routed = lazyre.New(`^(ERR )?(CLUSTERDOWN|MOVED|ASK) `)
@@ -253,7 +316,11 @@ func (p *prober) require(ctx context.Context, f Set, args ...string) {
 // try sends a command to the node on a new connection. refusal is empty if the server took the command, or died of it. The reply is then
 // the zero value.
 func (p *prober) try(ctx context.Context, args ...string) (reply resp.Value, refusal string) {
-	return p.tryOn(ctx, p.node, args...)
+	reply, refusal = p.tryOn(ctx, p.node, args...)
+	if p.serial && client.Ended(p.node) != nil {
+		p.renew(ctx)
+	}
+	return reply, refusal
 }
 
 func (p *prober) tryOn(ctx context.Context, n oracle.Node, args ...string) (reply resp.Value, refusal string) {
@@ -267,6 +334,12 @@ func (p *prober) tryOn(ctx context.Context, n oracle.Node, args ...string) (repl
 		begun := time.Now()
 		if reply, err = c.Do(args...); err == nil {
 			p.answeredIn(time.Since(begun))
+		}
+	}
+	if err != nil && !client.IsTimeout(err) { // a server may close the connection a moment before it dies
+		select {
+		case <-n.Done():
+		case <-time.After(100 * time.Millisecond):
 		}
 	}
 	switch {

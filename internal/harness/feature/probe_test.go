@@ -142,3 +142,26 @@ func TestSlowdownGrowsWithTheTimings(t *testing.T) {
 		}
 	}
 }
+
+func TestRedisShowsEveryEffect(t *testing.T) {
+	t.Parallel()
+	redis := oracletest.Redis(t)
+	s := probe(t, redis)
+	if _, err := s.AskWithSlots(t.Context(), redis); err != nil || s.Lacks != 0 || s.Untried&^Meet != 0 {
+		t.Errorf("it lacks %q, and %q is untried: %v", s.Lacks, s.Untried, err)
+	}
+}
+
+// What the probe finds must not depend on which questions a crash has cut off.
+func TestCrashHidesNoOtherAnswer(t *testing.T) {
+	want, got := probe(t, faketest.New(nil)), probe(t, faketest.New(map[string]string{"ROLE": "die"}))
+	if got.Lacks != want.Lacks || got.Missing != want.Missing || got.Fatal != client.NoRole {
+		t.Errorf("got %+v\nwant %+v, and ROLE fatal", got, want)
+	}
+}
+
+func TestOnlyTheContradictingCommandIsNamed(t *testing.T) {
+	if s := probe(t, faketest.New(map[string]string{"ROLE": "+OK\r\n"})); s.Contradicting != client.NoRole {
+		t.Errorf("got %q", s.Contradicting)
+	}
+}

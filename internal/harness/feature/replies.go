@@ -23,18 +23,38 @@ func (p *prober) askReplies(ctx context.Context) {
 	for line := range strings.Lines(string(nodes.Str)) {
 		if why := client.UnreadableColumn(line); why != "" && strings.TrimSpace(line) != "" {
 			p.problem("CLUSTER NODES cannot be read: %s in %+.150q.", why, strings.TrimSpace(line))
+			p.findContradicting(ctx)
 			return
 		}
 	}
+	if broken := p.check(ctx, 0); broken != nil {
+		p.problem("The check after each step fails on a new node: %.200s.", broken.What)
+		p.findContradicting(ctx)
+	}
+}
+
+// check returns the invariant that the node breaks if some further commands are left out, or nil.
+func (p *prober) check(ctx context.Context, without client.Missing) *client.Broken {
 	c, err := client.Dial(ctx, p.node.Addr(), slowdown.Limit(ctx, probeTimeout))
 	if err != nil {
-		return // the cases report a crash
+		return nil // the cases report a crash
 	}
 	defer c.Close()
 	c.Serial = true
-	_, _, err = c.Check(p.found.Missing)
-	if broken, ok := errors.AsType[*client.Broken](err); ok {
-		p.problem("The check after each step fails on a new node: %.200s.", broken.What)
+	_, _, err = c.Check(p.found.Missing | p.found.Fatal | without)
+	broken, _ := errors.AsType[*client.Broken](err)
+	return broken
+}
+
+// findContradicting adds the commands of the check one by one, and notes those with which it fails.
+func (p *prober) findContradicting(ctx context.Context) {
+	for _, c := range client.Optional {
+		p.found.Contradicting |= c.Bit
+	}
+	for _, c := range client.Optional {
+		if p.check(ctx, p.found.Contradicting&^c.Bit) == nil {
+			p.found.Contradicting &^= c.Bit
+		}
 	}
 }
 
@@ -60,7 +80,7 @@ func (p *prober) askPipeline(ctx context.Context) {
 	const rounds = 4
 	var others, pipeline [][]string
 	for _, c := range client.Optional {
-		if p.found.Missing&c.Bit == 0 && c.Bit != client.NoSaveConfig {
+		if (p.found.Missing|p.found.Fatal)&c.Bit == 0 && c.Bit != client.NoSaveConfig {
 			others = append(others, c.Example)
 		}
 	}

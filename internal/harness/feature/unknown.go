@@ -33,13 +33,13 @@ func (p *prober) askUnknown(ctx context.Context) {
 	sentences := make([]string, len(containers))
 	var wg sync.WaitGroup
 	for i, container := range containers {
-		wg.Go(func() {
+		p.begin(&wg, func() {
 			if reply, _ := p.try(ctx, strings.Fields(container+" "+madeUp)...); reply.IsError() && !routed.Match(reply.Str) {
 				sentences[i] = strings.ToLower(string(reply.Str))
 			}
 		})
 	}
-	wg.Go(func() {
+	p.begin(&wg, func() {
 		// A server that routes first may say the same of the commands that it does not have.
 		if reply, _ := p.try(ctx, madeUp, "slotdiff:probe"); reply.IsError() && routed.Match(reply.Str) {
 			p.untried(p.byRouting)

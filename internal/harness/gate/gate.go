@@ -39,6 +39,8 @@ type Options struct {
 	FailFlaky bool
 	// New fails only for what the reference does not have too. It needs a live oracle.
 	New bool
+	// AllowAdditions excuses what only shows a name in [Run].Added.
+	AllowAdditions bool
 	// TopologyHook is the shell command that builds topologies for a target without Redis's CLUSTER commands. It may be empty.
 	TopologyHook string
 	// Without are features that count as missing, whatever the probe finds.

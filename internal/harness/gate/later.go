@@ -37,7 +37,7 @@ func (s *Suite) runAll(ctx context.Context, cases []*scenario.Case, cfg runner.C
 		finished(c, results[at])
 	}
 	if !lacks && ctx.Err() == nil {
-		cfg.Causes = s.acceptAll
+		cfg.Causes = acceptAll(cfg.Causes)
 		runner.RunAll(ctx, stopped, cfg, parallel, ev)
 	}
 	for _, c := range left {
@@ -53,14 +53,16 @@ func stoppedAtDifference(res *verdict.Result) bool {
 }
 
 // acceptAll names the causes of a step as an update does, so that the case goes on and the judge confirms each.
-func (s *Suite) acceptAll(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
-	causes := s.Baseline.Causes(c, res, step)
-	for i := range causes {
-		if v := &causes[i]; v.Known == "" && !causekey.Fatal(v.Kind) && !causekey.OfOracle(v.Kind) {
-			v.Known, v.New = "the case has failed already", true
+func acceptAll(name namer) namer {
+	return func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
+		causes := name(c, res, step)
+		for i := range causes {
+			if v := &causes[i]; v.Known == "" && !causekey.Fatal(v.Kind) && !causekey.OfOracle(v.Kind) {
+				v.Known, v.New = "the case has failed already", true
+			}
 		}
+		return causes
 	}
-	return causes
 }
 
 // withLater returns a failed result with the steps and causes of a run that went on. It leaves out the steps that could not run or that

@@ -23,7 +23,7 @@ func (s *Suite) Accepting(ctx context.Context, cases []*scenario.Case, r Run, ou
 	if !s.opts.New || len(differs) == 0 || out.NotRun != nil || r.FailFast || r.MaxTime > 0 && r.MaxTime <= took {
 		return nil
 	}
-	again := Run{Seed: r.Seed, Parallel: r.Parallel, MaxTime: max(0, r.MaxTime-took), Extend: r.Extend, Skip: func(c *scenario.Case) string {
+	again := Run{Seed: r.Seed, Parallel: r.Parallel, MaxTime: max(0, r.MaxTime-took), Added: r.Added, Extend: r.Extend, Skip: func(c *scenario.Case) string {
 		if differs[c.Name()] {
 			return ""
 		}

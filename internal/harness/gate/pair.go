@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -13,27 +14,51 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // probePair probes two builds alike, and lets the reference's answers choose the recording. Its name and version play no part.
 func (s *Suite) probePair(ctx context.Context) (err error) {
-	if s.Probed, err = s.Probe(ctx, nil, s.Target); err != nil {
+	if s.Probed, err = s.ProbeBuilds(ctx, s.Oracle, s.Target); err != nil {
 		return err
 	}
-	theirs, err := feature.Probe(ctx, s.Oracle, s.firstTopology(ctx))
-	if err != nil {
-		return fmt.Errorf("probing the reference: %w", err)
-	}
-	refused := theirs.Lacks & feature.Commands &^ s.opts.Without // the cases compare how it refuses them
-	s.Probed.Lacks, theirs.Lacks = s.Probed.Lacks&^refused, theirs.Lacks&^refused
-	theirs.Without(s.opts.Without, "left out with --without")
-	s.Probed.Reference = &runner.Probed{Server: *theirs}
 	if !s.Baseline.Predates().Has(checks.Fields) {
 		s.Probed.Fields = new(noise.Fields)
 	}
-	s.Probed.Slowdown = max(s.Probed.Slowdown, theirs.Slowdown)
 	s.Set, err = s.closestRecording(ctx)
 	return err
+}
+
+// ProbeBuilds is [Gate.Probe] for two builds, and also sets [runner.Probed].Reference.
+func (g *Gate) ProbeBuilds(ctx context.Context, reference, target oracle.Driver) (ours *runner.Probed, err error) {
+	const attempts = 3
+	var theirs *feature.Server
+	// Whether two nodes meet in time can be chance, so a build that has failed where the other has not gets further attempts.
+	behind := func(a, b *feature.Server) bool { return (a.Lacks &^ b.Lacks &^ g.opts.Without).Has(feature.Meet) }
+	for n := range attempts {
+		var wg sync.WaitGroup
+		var theirErr error
+		again := n == 0 || behind(&ours.Server, theirs)
+		if n == 0 || behind(theirs, &ours.Server) {
+			wg.Go(func() { theirs, theirErr = feature.Probe(ctx, reference, g.firstTopology(ctx)) })
+		}
+		if again {
+			ours, err = g.Probe(ctx, nil, target)
+		}
+		wg.Wait()
+		if err != nil {
+			return nil, err
+		} else if theirErr != nil {
+			return nil, fmt.Errorf("probing the reference: %w", theirErr)
+		}
+	}
+	refused := theirs.Lacks & feature.Commands &^ g.opts.Without // the cases compare how it refuses them
+	ours.Lacks, theirs.Lacks = ours.Lacks&^refused, theirs.Lacks&^refused
+	theirs.Without(g.opts.Without, "left out with --without")
+	// The harness does without a query that would end every case on the reference. A case that sends it still shows the crash.
+	ours.Fatal, ours.Missing, theirs.Missing = theirs.Fatal, ours.Missing|theirs.Fatal, theirs.Missing|theirs.Fatal
+	ours.Reference, ours.Slowdown = &runner.Probed{Server: *theirs}, max(ours.Slowdown, theirs.Slowdown)
+	return ours, nil
 }
 
 // telltale is a quick case that no two recorded servers answer alike.

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -118,6 +119,8 @@ type Run struct {
 	SkipSlow bool
 	// Skip returns why a case is skipped, or "". It applies after the baselines, and may be nil.
 	Skip func(*scenario.Case) string
+	// Added has the names that only the target has, if the sides are two builds.
+	Added addition.Names
 	// Extend returns the cases with the steps that the live servers add. It may be nil.
 	Extend func(ctx context.Context, reference, target oracle.Driver, cases []*scenario.Case) []*scenario.Case
 
@@ -222,7 +225,7 @@ func (s *Suite) config(r Run) runner.Config {
 	cfg := runner.Config{
 		Oracle: s.Oracle, Target: s.Target, Pace: s.Pace, Probed: s.Probed, TrustRecording: true, Substitute: s.Substitute,
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
-		Causes: s.Baseline.Causes, Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
+		Causes: s.causesWith(r.Added), Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,
 		OldChecks: s.Baseline.Predates().Has(checks.Strict), OnlyNew: s.opts.New, Beyond: s.beyondReference,
 		Skip: func(c *scenario.Case) string {

@@ -114,6 +114,9 @@ func observations(r *verdict.Result) (out []observation) {
 // hides behind what is excused.
 func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Result {
 	c.Inherited = cmp.Or(c.Inherited, new(Failures))
+	if res := c.withoutAdded(ctx, first); res != nil {
+		return res
+	}
 	res := c.decide(ctx, first)
 	if c.Pair != nil {
 		res = c.decideRest(ctx, res)

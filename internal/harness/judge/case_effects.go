@@ -47,7 +47,9 @@ func (c *Case) traceEffects(ctx context.Context, res *verdict.Result) {
 			}
 			open = slices.DeleteFunc(open, func(v *verdict.Cause) bool {
 				if noCell(v) && gone(run, v) {
-					v.Origin = first.Line
+					if v.Origin = first.Line; first.AddedInput && !before {
+						v.Added = cmp.Or(v.Added, first.Added)
+					}
 				}
 				return v.Origin != 0
 			})

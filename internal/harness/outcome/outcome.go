@@ -28,6 +28,7 @@ const (
 
 	Masked          Outcome = "mask"
 	Accepted        Outcome = "baseline"
+	Added           Outcome = "added"
 	Defended        Outcome = "hardened"
 	Late            Outcome = "late"
 	Settled         Outcome = "settled"
@@ -108,6 +109,7 @@ var rules = []Rule{
 
 	{Outcome: Masked, Kind: KindExcused, Meaning: "The answers are equal once a named or learned mask has hidden a field that varies."},
 	{Outcome: Accepted, Kind: KindExcused, Meaning: "A baseline accepts the difference."},
+	{Outcome: Added, Kind: KindExcused, Meaning: "With --allow-additions, the target has a new command, directive or field. What that does is not compared."},
 	{Outcome: Defended, Kind: KindExcused, Meaning: "The ledger of a node in hardened mode gives a reason that the contract allows."},
 	{
 		Outcome: Late, Kind: KindExcused, FlakyExit: ExitDifferent,

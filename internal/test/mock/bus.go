@@ -7,10 +7,12 @@ import (
 	"os"
 	"regexp"
 	"strconv"
+	"strings"
 )
 
-// proxyBus forwards the bus port. If panics is set, the program panics with the text after "panic:" in a packet.
-func proxyBus(conf []byte, clientPort string, panics bool) {
+// proxyBus forwards the bus port. If panics is set, the program panics with the text after "panic:" in a packet. With onlyNodes, it
+// closes the links of puppets.
+func proxyBus(conf []byte, clientPort string, panics, onlyNodes bool) {
 	n, _ := strconv.Atoi(clientPort) // it has only digits
 	port := strconv.Itoa(n + 10000)
 	if m := regexp.MustCompile(`(?m)^cluster-port "?([1-9]\d*)`).FindSubmatch(conf); m != nil {
@@ -22,6 +24,10 @@ func proxyBus(conf []byte, clientPort string, panics bool) {
 	}
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			if onlyNodes && !strings.HasPrefix(c.RemoteAddr().String(), "127.0.0.2:") {
+				c.Close()
+				continue
+			}
 			go forwardBus(c, "127.0.0.2:"+port, panics)
 		}
 	}()

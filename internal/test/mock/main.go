@@ -7,6 +7,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -16,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/test/flawed"
 	"github.com/slotdiff/slotdiff/node/server"
 )
 
@@ -34,9 +36,16 @@ func main() {
 	}
 	ports := regexp.MustCompile(`(?m)^port "?(\d+)`).FindAllSubmatch(text, -1)
 	port := string(ports[len(ports)-1][1])
-	go func() {
-		os.Exit(server.Main(context.Background(), []string{conf, "--bind", "127.0.0.2"}, io.Discard, os.Stderr))
-	}()
+	nodeArgs, young := []string{conf, "--bind", "127.0.0.2"}, new(flawed.Proxy)
+	if mode == "flawed" { // its argument is a [flawed.Server] as JSON, without the braces
+		if err := json.Unmarshal([]byte("{"+args[0]+"}"), &young.Server); err != nil {
+			panic(err)
+		}
+	}
+	if young.OwnBus {
+		nodeArgs = append(nodeArgs, "--cluster-config-file", "own.state")
+	}
+	go func() { os.Exit(server.Main(context.Background(), nodeArgs, io.Discard, os.Stderr)) }()
 	for range time.Tick(time.Millisecond) {
 		if c, err := net.Dial("tcp", "127.0.0.2:"+port); err == nil {
 			c.Close()
@@ -48,7 +57,7 @@ func main() {
 		panic(err)
 	}
 	if mode != "no-bus" { // without a bus, the probe of every run waits for four seconds
-		proxyBus(text, port, mode == "bus-panic")
+		proxyBus(text, port, mode == "bus-panic", young.OwnBus)
 	}
 	fmt.Println("Ready to accept connections")
 	for {
@@ -56,7 +65,11 @@ func main() {
 		if err != nil {
 			panic(err)
 		}
-		go proxy(c, "127.0.0.2:"+port, mode, args)
+		if mode != "flawed" {
+			go proxy(c, "127.0.0.2:"+port, mode, args)
+		} else if node, err := net.Dial("tcp", "127.0.0.2:"+port); err == nil {
+			go young.Relay(c, node)
+		}
 	}
 }
 

@@ -151,7 +151,7 @@ func crashAtStart(ctx context.Context, node string, err error) error {
 
 // greet learns the id of a node that has just started, and notes the values whose history a snapshot shows.
 func (s *side) greet(ctx context.Context, n *node) error {
-	if err := s.learnID(ctx, n); err != nil || !s.snapshots || s.server.Lacks&plan.SnapshotNeeds != 0 {
+	if err := s.learnID(ctx, n); err != nil || !s.snapshots || s.server.Lacks&plan.SnapshotNeeds != 0 || s.server.AvoidsQueries() {
 		return err
 	}
 	c, err := n.prober(ctx)

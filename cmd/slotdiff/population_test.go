@@ -1,0 +1,200 @@
+package main
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/doctor"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/test/flawed"
+)
+
+var population = flag.String("population", "1-2", "the `FIRST-LAST` seeds of TestPopulation")
+
+// buildMock returns a function that names a flawed server for a flag.
+func buildMock(t *testing.T) func(flawed.Server) string {
+	t.Helper()
+	mock := filepath.Join(t.TempDir(), "mock")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", mock, "-ldflags=-s", "../../internal/test/mock").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return func(s flawed.Server) string {
+		text, _ := json.Marshal(s) // it has only strings and flags
+		return "cmd:" + shellquote.Join(mock, "flawed", strings.Trim(string(text), "{}")) + " {conf}"
+	}
+}
+
+// tool runs slotdiff in a workspace.
+func (w *workspace) tool(t *testing.T, args ...string) (code int, out string) {
+	t.Helper()
+	return w.run(t, "sh", "slotdiff "+shellquote.Join(args...))
+}
+
+// plainWorkspace is an empty directory in which slotdiff is installed.
+func plainWorkspace(t *testing.T, env ...string) *workspace {
+	return &workspace{dir: t.TempDir(), env: append(os.Environ(), env...)}
+}
+
+// The laws of the gate hold for young servers with any mixture of flaws.
+func TestPopulation(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	var first, last uint64
+	if _, err := fmt.Sscanf(*population, "%d-%d", &first, &last); err != nil {
+		t.Fatalf("-population: %v", err)
+	}
+	spec := buildMock(t)
+	for seed := first; seed <= last; seed++ {
+		server := flawed.Draw(seed)
+		regressed := server
+		regressed.Regressed = true
+		y := young{server, seed, spec(server), spec(regressed)}
+		for name, law := range map[string]func(*testing.T){"run": y.isNotBlamed, "fuzz": y.isNotBlamedByFuzzers, "update": y.isRedUntilUpdated, "doctor": y.hasWhatDoctorSays} {
+			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
+				t.Parallel()
+				t.Logf("%+v", server)
+				law(t)
+			})
+		}
+	}
+}
+
+// young is a server of the population, with the specs of its two builds.
+type young struct {
+	flawed.Server
+	seed            uint64
+	spec, regressed string
+}
+
+// cases returns two of some quick cases with different set-ups.
+func (y young) cases() []string {
+	lone := []string{"cluster/myid", "cluster/keyslot", "keys/mixed_slots_when_down"}
+	withPeers := []string{"redirect/moved_after_claim", "redirect/moved_slot_numbers", "admin/bumpepoch_is_saved_and_told_at_once", "keys/table_one_key_set"}
+	return []string{lone[y.seed%3], withPeers[y.seed%4]}
+}
+
+// wantNoBlame fails if the target is blamed, or the tool has panicked.
+func wantNoBlame(t *testing.T, code int, out string) {
+	t.Helper()
+	if t.Logf("exit code %d", code); code == verdict.ExitDivergence || strings.Contains(out, "\ngoroutine ") {
+		t.Errorf("against itself:\n%s", out)
+	} else if code != verdict.ExitOK {
+		t.Log(out)
+	}
+}
+
+func (y young) isNotBlamed(t *testing.T) {
+	code, out := plainWorkspace(t).tool(t, append([]string{"run", "--new", "--oracle", y.spec, "--target", y.spec}, y.cases()...)...)
+	wantNoBlame(t, code, out)
+}
+
+func (y young) isNotBlamedByFuzzers(t *testing.T) {
+	fuzzer := [][]string{{"cases", "--batch=3"}, {"commands", "--batch=200"}}[y.seed%2]
+	if y.seed%5 == 0 { // their episodes are long
+		fuzzer = []string{[]string{"bus", "sweep"}[y.seed%2]}
+	}
+	code, out := plainWorkspace(t).tool(t, slices.Concat([]string{"fuzz"}, fuzzer, []string{
+		"--new", "--oracle", y.spec, "--target", y.spec, "--seed", fmt.Sprint(y.seed), "--execs=1", "--parallel=1", "--max-time=3s",
+	})...)
+	wantNoBlame(t, code, out)
+}
+
+// A regression is red even behind steps that meet the server's flaws, and so is its replay. An update then makes the gate green.
+func (y young) isRedUntilUpdated(t *testing.T) {
+	w, text := plainWorkspace(t), "node a\n----\nok\n"
+	before := slices.DeleteFunc(y.Broken(), func(c string) bool { return strings.HasPrefix(c, "CLUSTER") }) // the case must need no feature
+	for i, command := range before[:min(3, len(before))] {
+		text += fmt.Sprintf("\na/c%d %s\n----\n", i, command)
+	}
+	w.write(t, "own.case", text+"\na ECHO works\n----\n\"works\"\n")
+	builds := []string{"run", "own.case", "--new", "--oracle", y.spec, "--target", y.regressed}
+	code, out := w.tool(t, builds...)
+	if code != verdict.ExitDivergence || !strings.Contains(out, "+regressed") {
+		t.Fatalf("a regression: exit code %d\n%s", code, out)
+	}
+	replay := regexp.MustCompile(`(?m)^  replay  (.*)`).FindStringSubmatch(out)[1]
+	if code, out := w.run(t, "sh", replay); code != verdict.ExitDivergence || !strings.Contains(out, "+regressed") {
+		t.Errorf("%s: exit code %d\n%s", replay, code, out)
+	}
+	gates := [][]string{builds}
+	if !y.Unsteady { // only another build can excuse what fails now and then
+		gates = append(gates, append([]string{"run", "--oracle", "recorded", "--target", y.spec}, y.cases()...))
+	}
+	args := append(gates[int(y.seed)%len(gates)], "--baseline", "baseline.txt")
+	if code, update := w.tool(t, append(args, "--update-baseline")...); code != verdict.ExitOK {
+		t.Logf("the update exits with %d", code)
+	} else if code, out := w.tool(t, args...); code != verdict.ExitOK {
+		t.Errorf("exit code %d after the update\n%s\n%s", code, update, out)
+	}
+}
+
+func (y young) hasWhatDoctorSays(t *testing.T) {
+	has := func() string {
+		rules, err := gate.New(gate.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := rules.Open(t.Context(), sides.Options{Oracle: gate.Recorded, Target: y.spec})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		var out strings.Builder
+		progress := doctor.NewProgress(func(string) {})
+		defer progress.Stop()
+		if err := doctor.Write(t.Context(), &out, runner.Config{Target: s.Target, Probed: s.Probed}, nil, func(...string) string { return "" }, progress); err != nil {
+			t.Fatal(err)
+		}
+		return regexp.MustCompile(`(?m)^It has: .*`).FindString(out.String()) + " It lacks: " + s.Probed.Lacks.String()
+	}
+	said := has()
+	if again := has(); again != said {
+		t.Errorf("first %q, then %q", said, again)
+	}
+	claims, _, _ := strings.Cut(said, "It lacks")
+	for command, f := range map[string]feature.Set{
+		"EVAL": feature.Scripts, "FUNCTION": feature.Functions, "ACL": feature.ACL, "HELLO": feature.RESP3, "DEBUG": feature.Debug,
+		"CONFIG": feature.Config, "MULTI": feature.Transactions, "DUMP": feature.Dump, "PUBLISH": feature.PubSub, "PSYNC": feature.Replication,
+		"SET": feature.Data, "CLUSTER ADDSLOTS": feature.Admin, "CLUSTER FAILOVER": feature.Failover, "CLUSTER COUNTKEYSINSLOT": feature.SlotKeys,
+	} {
+		broken, claimed := slices.Contains(y.Broken(), command) || f == feature.Transactions && y.SharedMulti, strings.Contains(claims, f.Title())
+		standsAlone := (feature.Scripts | feature.ACL | feature.RESP3 | feature.Config).Has(f)
+		if broken && claimed || !broken && !claimed && standsAlone {
+			t.Errorf("%s is broken: %t, but: %s", command, broken, said)
+		}
+	}
+}
+
+// These shapes are too rare among the seeds that CI runs.
+func TestYoungShapes(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	spec := buildMock(t)
+	shared := flawed.Server{SharedMulti: true, Missing: []string{"EVAL", "ACL"}, Stubs: []string{"DEBUG", "FUNCTION"}}
+	t.Run("one transaction for all connections", young{Server: shared, spec: spec(shared)}.hasWhatDoctorSays)
+	fatal := flawed.Server{Crashes: "CLUSTER INFO"}
+	t.Run("a crash on a query of the harness", young{fatal, 0, spec(fatal), spec(flawed.Server{Crashes: fatal.Crashes, Regressed: true})}.isRedUntilUpdated)
+	t.Run("its own bus and no ROLE", func(t *testing.T) {
+		server := spec(flawed.Server{OwnBus: true, Missing: []string{"ROLE"}})
+		code, out := plainWorkspace(t).tool(t, "fuzz", "cases", "--new", "--oracle", server, "--target", server, "--execs=1", "--batch=3")
+		if code != verdict.ExitOK || strings.Contains(out, "ROLE says") || !strings.Contains(out, string(outcome.ReferenceLacks)) {
+			t.Errorf("exit code %d\n%s", code, out)
+		}
+	})
+}

@@ -1,0 +1,111 @@
+// Package crashsteps finds the steps of a case that a new crash needs, for the reports of a run. It changes no verdict.
+package crashsteps
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Budget is the time for all crashes of a run, of which each may take a third.
+const Budget = 45 * time.Second
+
+// Find returns the reduced steps of each crash that counts against the target, by its cause. sides has the two builds and their features.
+// A crash that does not repeat has none.
+func Find(ctx context.Context, sides runner.Config, results []*verdict.Result) map[string]string {
+	found := map[string]string{}
+	for _, res := range results {
+		for _, v := range res.Causes {
+			if _, tried := found[v.Key]; !tried && v.Kind == causekey.TargetCrash && v.Known == "" && v.Outcome == "" && ctx.Err() == nil {
+				found[v.Key] = reduced(ctx, sides, res, v)
+			}
+		}
+	}
+	return found
+}
+
+func reduced(ctx context.Context, cfg runner.Config, res *verdict.Result, crash verdict.Cause) string {
+	cfg.Seed, cfg.Mode, cfg.OnlyNew, cfg.Causes = res.Seed, res.Mode, true, cause.Parts
+	shows := func(ctx context.Context, c *scenario.Case) bool {
+		causes := runner.Run(ctx, c, cfg).Causes
+		return ctx.Err() == nil && !slices.ContainsFunc(causes, func(v verdict.Cause) bool { return causekey.OfOracle(v.Kind) }) &&
+			slices.ContainsFunc(causes, func(v verdict.Cause) bool { return place(v) == place(crash) })
+	}
+	opts := reduce.Options{Budget: Budget / 3}
+	for _, d := range []oracle.Driver{cfg.Oracle, cfg.Target} {
+		if _, limited := d.(oracle.Limited); limited {
+			opts.Parallel = 1
+		}
+	}
+	for _, c := range candidates(res, crash.Line) {
+		if !shows(ctx, c) {
+			continue
+		}
+		small, _ := reduce.Case(ctx, c, opts, shows)
+		var steps []string
+		for _, st := range small.Steps() {
+			steps = append(steps, st.Text())
+		}
+		return strings.Join(steps, "\n")
+	}
+	return ""
+}
+
+// place is the key of a crash without the input before it, which a reduction changes.
+func place(v verdict.Cause) causekey.Key {
+	k := causekey.Parse(v.Key)
+	k.After = ""
+	return k
+}
+
+// candidates returns the cases from which to start, the smallest first. Many crashes need only one call of a row, or only their
+// last step, and a reduction would wait for each set-up that it breaks on the way there.
+func candidates(res *verdict.Result, line int) (out []*scenario.Case) {
+	add := func(text []byte) {
+		if c, err := scenario.Parse("crash"+scenario.Ext, text); err == nil {
+			c.Loose = true
+			if c, err = runner.Validate(c); err == nil {
+				out = append(out, c)
+			}
+		}
+	}
+	for _, s := range res.Singles {
+		if single, err := scenario.Parse(s.Name, s.Text); err == nil && s.Line == line {
+			for _, c := range append(matrix.AsCommands(single, s.Name), single) {
+				add(scenario.Format(c))
+			}
+		}
+	}
+	whole, err := scenario.Parse("crash"+scenario.Ext, res.CaseText)
+	if err != nil {
+		return out
+	}
+	if at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Line == line }); line > 0 && at >= 0 {
+		// The case may have other lines in its canonical form, so the step is found by its text.
+		last := 0
+		for _, st := range slices.Backward(whole.StepList()) {
+			if st.Text() == res.Steps[at].Text && (last == 0 || st.Line >= line) {
+				last = st.Line
+			}
+		}
+		for _, alone := range []bool{true, false} {
+			c := whole.Clone()
+			c.Keep(func(_ int, st *scenario.Step) bool {
+				return st.Line == last || st.Line < last && (!alone || st.Actor == "node")
+			})
+			add(scenario.Format(c))
+		}
+	}
+	add(res.CaseText)
+	return out
+}

@@ -1,0 +1,26 @@
+package gate
+
+import (
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/addition"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// namer is [runner.Config].Causes.
+type namer = func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause
+
+// causesWith returns the baseline's causes with the additions marked. One that is allowed is excused like an accepted difference, so its
+// case goes on, and is repeated without it if the final states differ.
+func (s *Suite) causesWith(added addition.Names) namer {
+	return func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
+		causes := s.Baseline.Causes(c, res, step)
+		added.Mark(c, step, causes)
+		for i := range causes {
+			if v := &causes[i]; s.opts.AllowAdditions && v.Added != "" && (v.Known == "" || v.New) {
+				v.Known, v.Outcome, v.New = "allowed by --allow-additions", outcome.Added, false
+			}
+		}
+		return causes
+	}
+}

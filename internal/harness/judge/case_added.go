@@ -1,0 +1,40 @@
+package judge
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// withoutAdded rules on a case once more without the inputs that only the target knows, if these are allowed and something else differs.
+// The builds have not done the same from there on, so only that result says whether old behavior has changed. It returns nil otherwise.
+func (c *Case) withoutAdded(ctx context.Context, first *verdict.Result) *verdict.Result {
+	var steps []*verdict.Step
+	var causes []verdict.Cause
+	for _, v := range first.Causes {
+		if st := stepAt(first, v.Line); v.Outcome == outcome.Added && v.AddedInput && v.Cell.Call == "" && st != nil && st.Verdict == verdict.Known {
+			steps, causes = append(steps, st), append(causes, v)
+		}
+	}
+	if c.Pair == nil || steps == nil || first.Verdict != verdict.Fail || failures(first, verdict.Target) != nil {
+		return nil
+	}
+	steps = slices.Compact(steps)
+	next := c.Pair.Without(steps)
+	if next == nil {
+		return nil
+	}
+	res := c.passOn(next).Decide(ctx, next.Rerun(ctx))
+	for _, st := range steps {
+		if stepAt(res, st.Line) == nil {
+			res.Steps = append(res.Steps, *st)
+		}
+	}
+	slices.SortStableFunc(res.Steps, func(a, b verdict.Step) int { return StepOf(&a) - StepOf(&b) })
+	res.Causes, res.Reason = append(causes, res.Causes...), cmp.Or(res.Reason, first.Reason)
+	c.Pair.Settle(res)
+	return res
+}

@@ -1,0 +1,114 @@
+package flawed
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// Panic is what a server logs when it crashes.
+const Panic = "zebrafish overflow"
+
+// Proxy gives one node the flaws of a server.
+type Proxy struct {
+	Server
+	inMulti, assigned atomic.Bool
+}
+
+// canned begins the argument of an ECHO whose rest is sent as the reply. The node thus keeps the replies in order.
+const canned = "\x00canned"
+
+// Relay serves a client until either side closes.
+func (p *Proxy) Relay(client, node net.Conn) {
+	defer node.Close()
+	go func() {
+		defer client.Close()
+		for r := resp.NewReader(node, resp.Limits{}); ; {
+			v, err := r.Read()
+			if err != nil {
+				return
+			}
+			_, _ = client.Write(p.reply(v)) // the other direction ends too
+		}
+	}()
+	for r := resp.NewReader(client, resp.Limits{}); ; {
+		v, err := r.Read()
+		if err != nil || len(v.Elems) == 0 {
+			return
+		}
+		var words []string
+		for _, e := range v.Elems {
+			words = append(words, string(e.Str))
+		}
+		if own := p.answer(words); own != "" {
+			words = []string{"ECHO", canned + own + "\r\n"}
+		}
+		_, _ = node.Write(resp.AppendCommandStrings(nil, words...)) // the other direction ends too
+	}
+}
+
+// answer returns the reply that takes the place of a command, or "".
+func (p *Proxy) answer(words []string) string {
+	line := strings.ToUpper(strings.Join(words[:min(2, len(words))], " ")) + " "
+	is := func(names ...string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return name != "" && strings.HasPrefix(line, name+" ") })
+	}
+	switch {
+	case is(p.Crashes):
+		panic(Panic)
+	case p.inMulti.Load() && !is("PING", "ECHO", "EXEC", "DISCARD"):
+		return "+QUEUED"
+	case is(p.Missing...):
+		return "-ERR unknown command " + strconv.Quote(words[0])
+	case is(p.Stubs...):
+		return "+OK"
+	case is(p.Malformed):
+		return "?what"
+	case is(p.Twice):
+		return "+OK\r\n+OK"
+	case p.SharedMulti && is("MULTI", "EXEC", "DISCARD"):
+		p.inMulti.Store(is("MULTI"))
+		return "+OK"
+	case p.Regressed && is("ECHO"):
+		return "+regressed"
+	case p.WrongRole && is("ROLE"):
+		return "*1\r\n$8\r\nsentinel"
+	case is("CLUSTER ADDSLOTS", "CLUSTER ADDSLOTSRANGE"):
+		if p.Slow {
+			<-time.After(300 * time.Millisecond)
+		}
+		if p.Unsteady && !p.assigned.Swap(true) && rand.IntN(8) == 0 {
+			return "-ERR try again"
+		}
+	}
+	return ""
+}
+
+// reply returns what the client gets for a reply of the node.
+func (p *Proxy) reply(v resp.Value) []byte {
+	if own, ok := bytes.CutPrefix(v.Str, []byte(canned)); ok {
+		return own
+	}
+	if p.Agrees && v.IsError() && bytes.HasPrefix(v.Str, []byte("ERR unknown")) {
+		return []byte("+OK\r\n")
+	}
+	if p.Unlisted {
+		v.Elems = slices.DeleteFunc(v.Elems, func(entry resp.Value) bool {
+			return len(entry.Elems) > 0 && slices.Contains(p.Missing, strings.ToUpper(string(entry.Elems[0].Str)))
+		})
+	}
+	if p.Fields != nil && bytes.Contains(v.Str, []byte("\r\n")) {
+		v.Str = bytes.Join(slices.DeleteFunc(slices.Collect(bytes.Lines(v.Str)), func(line []byte) bool {
+			name, _, _ := bytes.Cut(line, []byte(":"))
+			return slices.Contains(p.Fields, string(name))
+		}), nil)
+	}
+	return v.Append(nil)
+}
