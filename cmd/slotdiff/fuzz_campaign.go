@@ -82,6 +82,8 @@ type campaignFlags struct {
 	workers      int
 	parallel     int
 	learn        bool
+	// builds has what the probe has found out about two builds, by topology hook. All turns share it.
+	builds map[string]*runner.Probed
 	// inTurn is set if the campaign is one of those that slotdiff fuzz combines.
 	inTurn bool
 }
@@ -135,6 +137,7 @@ func campaignCommand(use campaignUse) *cobra.Command {
 func (f *campaignFlags) define(cmd *cobra.Command, use campaignUse) {
 	fl := cmd.Flags()
 	f.oracle, f.target, f.workers = string(oracle.SpecRecorded), defaultTarget, 1
+	f.builds = map[string]*runner.Probed{}
 	if use.inProcess == nil || use.targetOnly {
 		f.serverFlags(fl, use)
 	}
@@ -294,7 +297,10 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	}
 	opts.Target, opts.Triage.AllowNet = target, loopback.In(ctx).Nets()
 	opts.Triage.Flags = append(opts.Triage.Flags, transport.Flags(ctx)...)
-	opts.Command = strings.Join(os.Args[min(1, len(os.Args)):], " ")
+	if env.OnlyNew {
+		opts.Triage.Flags = append(opts.Triage.Flags, "--new")
+	}
+	opts.Command = strings.TrimPrefix(evidence.CommandLine(os.Args[min(1, len(os.Args)):]...), evidence.Program()+" ")
 	if use.adjust != nil {
 		use.adjust(env, &opts)
 	}
@@ -413,11 +419,14 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	}
 	env.Baseline.BindForFuzzing(id)
 	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
-	probed, err := rules.Probe(ctx, sides.Oracle, env.Target)
+	probed, err := f.probe(ctx, rules, sides.Oracle, env)
 	if err != nil {
 		return env, seeds, err
 	}
 	env.Server, env.Hook = probed.Server, probed.Hook
+	if probed.Reference != nil {
+		env.SetReference(probed.Reference.Server)
+	}
 	return env, seeds, nil
 }
 

@@ -85,11 +85,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if err != nil {
 		return err
 	}
-	if base != nil && s.gate.New {
-		rules.Baseline.MadeAgainst(base.Commit, func(file string) []byte { return base.Read(ctx, file) })
-	} else {
-		rules.Baseline.MadeAgainst("", nil)
-	}
+	s.spend(ctx, rules, base)
 	measured, end, err := s.untested.begin(ctx)
 	if err != nil {
 		return err
@@ -145,11 +141,13 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 			}
 		},
 	}
+	run.Added = s.added(ctx, suite)
 	outcome := suite.Run(ctx, list, run)
 	var accepting []*verdict.Result
 	if s.command == "run" && (evidence.Pipeline() != "" || s.format == "github") {
 		accepting = suite.Accepting(ctx, list, run, outcome, time.Since(began))
 	}
+	crashes := s.reducedCrashes(ctx, suite, outcome, time.Since(began))
 	short := resources.Short(ctx)
 	if short != nil {
 		outcome.StoppedBy = "slotdiff ran out of " + short.Of
@@ -159,6 +157,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		sum.Shard, sum.Selection, sum.Builds = s.shard, s.divided, builds
+		for i := range sum.Causes {
+			sum.Causes[i].Steps = crashes[sum.Causes[i].Cause]
+		}
 		if len(list) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
@@ -226,8 +227,8 @@ func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario
 }
 
 // announceRetries returns a callback that prints one line for each of the first few causes. The end of the run lists them all.
-// With hideCrashes it leaves out every crash, because only the retries show whether that has shipped.
-func announceRetries(out report.Printer, hideCrashes bool) func(*verdict.Result) {
+// A public log gets none, because only the retries show whether the reference fails in a case.
+func announceRetries(out report.Printer, public bool) func(*verdict.Result) {
 	const maxLines, maxCause = 5, 120
 	announced := map[string]bool{}
 	return func(r *verdict.Result) {
@@ -236,10 +237,7 @@ func announceRetries(out report.Printer, hideCrashes bool) func(*verdict.Result)
 			return
 		}
 		report.Pending(out, r.Case, r.Mode)
-		if hideCrashes && slices.ContainsFunc(r.Steps, func(st verdict.Step) bool { return st.Faulty() }) {
-			return
-		}
-		if key := cause.Shown(r); !announced[key] && len(announced) < maxLines {
+		if key := cause.Shown(r); !public && !announced[key] && len(announced) < maxLines {
 			announced[key] = true
 			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried: %s", "retry", r.Case, r.Mode,
 				safetext.Ellipsis(safetext.Line(r.Cause), maxCause)))
@@ -282,6 +280,9 @@ func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evid
 	}
 	if s.gate.New {
 		opt.TargetFlags = append(opt.TargetFlags, "--new")
+	}
+	if s.gate.AllowAdditions {
+		opt.TargetFlags = append(opt.TargetFlags, "--allow-additions")
 	}
 	if opened.Oracle != nil {
 		opt.Oracle = new(opened.Oracle.Identity())

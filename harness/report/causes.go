@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // finding is one block at the end of a run: an entry with all its cases, or a case that did not pass and has no cause.
@@ -77,7 +78,8 @@ func findings(s *evidence.Summary) []finding {
 			c := &s.Cases[i]
 			// What follows from an accepted difference has its cause, but can still be new.
 			newEffect := slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Follows && !d.Known })
-			if c.Verdict != v || shown[c] || len(c.Causes) > 0 && !newEffect || c.Cause == evidence.Withheld && c.Ruling != "" {
+			withheld := c.Cause == outcome.Shipped || c.Cause == evidence.Withheld
+			if c.Verdict != v || shown[c] || len(c.Causes) > 0 && !newEffect || withheld && c.Ruling != "" && !c.Outcomes.Has(outcome.Different) {
 				continue
 			}
 			out = append(out, finding{label: strings.ToUpper(string(v)), class: v, title: firstLine(c.Cause), count: 1, first: c})
@@ -135,6 +137,14 @@ func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 		single.Oracle = &evidence.AnswerEntry{Lines: single.Want}
 	}
 	return phase, &single
+}
+
+// crashSteps returns the steps that a crash needs, or nil if they are not known.
+func (f *finding) crashSteps() []string {
+	if !f.fatal || f.hits[0].Of.Steps == "" {
+		return nil
+	}
+	return firstItems(strings.Split(f.hits[0].Of.Steps, "\n"), maxDiffLines, readable)
 }
 
 func (f *finding) isCell() bool { return f.hits != nil && f.hits[0].Cell.Call != "" }
@@ -230,8 +240,8 @@ func conclusion(s *evidence.Summary, list []finding) string {
 	}{
 		{"crash or hang of the target", "crashes and hangs of the target", func(f *finding) bool { return f.fatal }},
 		{"missing feature", "missing features", func(f *finding) bool { return f.evidence != "" }},
-		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" }},
-		{difference, difference + "s", func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && !f.notRun }},
+		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" && !f.isAddition() }},
+		{difference, difference + "s", func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && !f.notRun && !f.isAddition() }},
 		{"fault of the reference", "faults of the reference", func(f *finding) bool { return f.class == verdict.OracleFault }},
 		{"inconclusive case", "inconclusive cases", func(f *finding) bool { return f.class == verdict.Unknown }},
 	} {
@@ -248,6 +258,9 @@ func conclusion(s *evidence.Summary, list []finding) string {
 		default:
 			parts = append(parts, fmt.Sprintf("%d %s", n, k.more))
 		}
+	}
+	if n := countAdditions(list); n > 0 {
+		parts = append(parts, plural(n, "addition"))
 	}
 	bad := 0
 	for i := range s.Cases {

@@ -189,6 +189,10 @@ type Cause struct {
 	Origin int
 	// EffectOf is the key of the cause, in any case of the run, from which a counter follows. It may be empty.
 	EffectOf string
+	// Added is set if two builds differ here only by names that the target has gained: "command MSETEX", "field a,b". AddedInput is set if
+	// the step has sent such a name, which the reference has refused.
+	Added      string
+	AddedInput bool
 	// Replaced is set for a missing feature or a topology that the server does without by design, as its topology hook shows.
 	Replaced bool
 	// Step and Value are fingerprints of the step and of the values that differ. They are empty unless two answers differ.
