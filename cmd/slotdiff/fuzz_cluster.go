@@ -213,7 +213,8 @@ func replayLive(from *cobra.Command, args []string) (done bool, err error) {
 // replayWith runs a fuzzer on words and the flags of the command replay. If only is not empty, other flags do not concern the fuzzer.
 func replayWith(cmd, from *cobra.Command, words []string, only ...string) error {
 	from.Flags().Visit(func(f *pflag.Flag) {
-		if only != nil && !slices.Contains(only, f.Name) {
+		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" // a run repeats these in every replay command
+		if ofCases || only != nil && !slices.Contains(only, f.Name) {
 			return
 		}
 		values := []string{f.Value.String()}

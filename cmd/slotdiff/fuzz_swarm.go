@@ -20,7 +20,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -110,15 +109,9 @@ func newSwarm(ctx context.Context, env campaign.Env, file string) (_ *swarm.Engi
 	opts.Target = servers[0]
 	opts.Target.Server, opts.Target.Hook = env.Server, env.Hook
 	if env.Oracle != nil {
-		found, err := feature.Probe(ctx, env.Oracle, nil)
-		if err != nil {
-			return nil, fmt.Errorf("probing the reference: %w", err)
-		}
 		opts.Reference = servers[1]
-		if opts.Reference.Server = *found; env.OnlyNew {
+		if opts.Reference.Server = env.Reference; env.OnlyNew {
 			opts.Reference.Hook = env.Hook
-			opts.Target.Lacks |= found.Lacks // the target's probe leaves out what both lack
-			opts.Reference.Lacks = opts.Target.Lacks
 		}
 	}
 	return swarm.New(ctx, env, opts)
@@ -139,9 +132,6 @@ func adjustSwarm(engine *swarm.Engine, opts *campaign.Options) {
 		flags = append(flags, "--target", cmp.Or(t.OracleFlag, defaultOracle))
 	} else if t.TargetFlag != "" {
 		flags = append(flags, "--target", t.TargetFlag)
-	}
-	if t.OnlyNew && !slices.Contains(flags, "--new") {
-		flags = append(flags, "--new")
 	}
 	engine.Replay = func(path string) string { return evidence.CommandLine(append([]string{"replay", path}, flags...)...) }
 }

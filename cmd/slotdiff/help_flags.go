@@ -18,7 +18,7 @@ type flagGroup struct {
 // flagGroups orders the flags of a command that has many. A flag that is in none belongs to the command's own point, and comes first too.
 var flagGroups = []flagGroup{
 	{"Common", []string{"target", "oracle", "profile", "baseline", "update-baseline", "max-time", "fail-fast", "verbose"}},
-	{"Selection", []string{"list", "shard", "rest-of", "mixes", "resume", "corpus", "execs", "seed"}},
+	{"Selection", []string{"list", "shard", "rest-of", "mixes", "swarm-time", "resume", "corpus", "execs", "seed"}},
 	{"Verdict", []string{"mode", "retries", "allow-additions", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
 	{"Server", []string{"topology-hook", "without", "tls", "slowdown", "allow-net"}},
 	{"Timing", []string{"parallel", "workers", "pace", "lag"}},

@@ -19,6 +19,7 @@ func runCommand() *cobra.Command {
 	var mixes, restOf string
 	var profiles []string
 	var notTested untested
+	var phase swarmPhase
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
 		Short: "Run the cases on Redis and on the target, and compare",
@@ -87,6 +88,9 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 			if cases, err = live.notRunIn(restOf, cases); err != nil {
 				return err
 			}
+			if err := phase.choose(cmd.Flags(), &opt, everyProfile); err != nil {
+				return err
+			}
 			if list {
 				return withInvalid(printList(cmd.OutOrStdout(), cases, false), invalid)
 			}
@@ -95,7 +99,7 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 			}
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
-			s.everyProfile, s.live = everyProfile, live
+			s.everyProfile, s.live, s.swarm = everyProfile, live, phase
 			s.untested = notTested
 			s.untested.names = everyProfile
 			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
@@ -114,6 +118,7 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 	opt.gate.updateFlag(cmd.Flags())
 	opt.gate.pruneFlag(cmd.Flags())
 	opt.gate.featureFlags(cmd.Flags())
+	phase.flag(cmd.Flags())
 	notTested.flags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
 	cmd.Flags().StringVar(&restOf, "rest-of", "", "run only the selected cases that the run in this `directory` did not get to")

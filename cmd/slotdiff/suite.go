@@ -42,6 +42,7 @@ type session struct {
 	incomplete   bool // some selected files were left out because they have errors
 	untested     untested
 	live         liveSelection
+	swarm        swarmPhase
 	stdout       io.Writer
 	stderr       io.Writer
 	// before runs once the sides are open, and after once the cases have run. Both return notes, and either may be nil.
@@ -154,6 +155,12 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	}
 	fullRun := s.allCases && outcome.NotRun == nil
 	notTested, problems := s.untested.find(ctx, suite, list, outcome.Results, dir)
+	parts, err := s.swarmParts(ctx, suite, outcome, time.Since(began), out.Note)
+	problems = errors.Join(problems, prefixed("fuzz swarm", err))
+	for _, p := range parts {
+		_, err := dir.AddFinding(p.Result, p.Files, p.Input)
+		writeErr = cmp.Or(writeErr, err)
+	}
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		sum.Shard, sum.Selection, sum.Builds = s.shard, s.divided, builds
@@ -168,6 +175,10 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		var unsaved error
 		notes, unsaved = suite.Save(sum, fullRun)
 		problems = errors.Join(problems, unsaved)
+		if sum.LeftOut = append(sum.LeftOut, s.swarm.leftOut...); s.swarm.updates {
+			note, unsaved := suite.Baseline.WriteFindings()
+			notes, problems = append(notes, note), errors.Join(problems, unsaved)
+		}
 		switch {
 		case short != nil: // what has differed may be due to it
 			sum.ExitCode = verdict.ExitUsage

@@ -170,6 +170,11 @@ func (r *Run) Replay(name, mode string, seed uint64) string {
 func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	entry := Entry(res, r.Replay(res.Case, res.Mode, res.Seed), nil)
 	entry.BuiltIn = r.opts.BuiltIn && !isFile(res.Case)
+	return r.add(res, entry, r.writeArtifacts)
+}
+
+// add takes a result with its entry. write writes its files, and returns their names.
+func (r *Run) add(res *verdict.Result, entry CaseEntry, write func(*verdict.Result, *CaseEntry) []string) (CaseEntry, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := r.failed
@@ -186,7 +191,7 @@ func (r *Run) Add(res *verdict.Result) (CaseEntry, error) {
 	}
 	entry.Causes = r.causes.add(&logged, entry.ReplayCmd)
 	if !r.omits || !entry.private() {
-		entry.Artifacts = r.writeArtifacts(res, &entry)
+		entry.Artifacts = write(res, &entry)
 		r.writeLine(NewLine(&logged, r.summary.Witness, entry.ReplayCmd, entry.Artifacts))
 	}
 	r.summary.Cases = append(r.summary.Cases, entry)

@@ -55,6 +55,7 @@ type Engine struct {
 	menu *draw.Menu
 	// reference is nil if there is none.
 	target, reference runner
+	findsLeaks        bool
 	lacks             []campaign.Lack
 	// running has a unit for each episode's trace, and reducing one for each reduction.
 	running, reducing *semaphore.Weighted
@@ -62,6 +63,9 @@ type Engine struct {
 	// histories has a *history for each signature of the target, and ofReference the signatures that the reference has shown.
 	histories, ofReference sync.Map
 }
+
+// One episode in leakCheckEvery of a sanitizer build has a cluster of its own, which is checked for leaks.
+const leakCheckEvery = 8
 
 // Name implements [campaign.Engine].
 func (*Engine) Name() string { return "swarm" }
@@ -103,7 +107,8 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		t, stats.Tokens = e.menu.Trace(seed)
 		t, stats.Held, expected = e.triggers.avoid(t, seed)
 	}
-	res, err := e.target.Run(ctx, t, drive.Options{Fresh: e.opts.Trace != nil, Queued: e.opts.Trace == nil})
+	fresh := e.opts.Trace != nil || e.findsLeaks && seed%leakCheckEvery == 0
+	res, err := e.target.Run(ctx, t, drive.Options{Fresh: fresh, Queued: !fresh})
 	e.running.Release(1)
 	stats.Commands, stats.Facts, stats.Digest = uint64(res.Replies), res.Facts, sha256.Sum256(t.Text())
 

@@ -62,6 +62,7 @@ func (f *finding) Investigate(context.Context, context.Context, int) (*triage.In
 	if g.Rule(f.ruling); f.ruling != "" {
 		g.OutOfTime = false
 	}
+	g.ReferenceFailed = g.ReferenceFailed || f.masked
 	g.Steps, g.Reduction = len(f.Trace.Steps), f.reduction
 	return &triage.Investigation{Group: g, Result: triage.ResultOf(f, sha256.Sum256(f.Trace.Text()), f.began), Files: f.files(), Replay: f.Replay}, nil
 }

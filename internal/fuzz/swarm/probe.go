@@ -42,6 +42,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	opts.Target.Prepare(ctx)
 	target := drive.NewPool(ctx, opts.Target, opts.Reference)
 	e := newEngine(env, opts, target)
+	e.findsLeaks = opts.Target.Driver.Identity().FindsLeaks
 	if opts.Reference != nil {
 		opts.Reference.Prepare(ctx)
 		e.reference = drive.NewPool(ctx, opts.Reference, nil)

@@ -60,7 +60,7 @@ func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 		return nil
 	}
 	results := make([]chan sighting, len(candidates))
-	o := drive.Options{Spares: spares, Patience: hastyPatience, Only: r.best.Check}
+	o := drive.Options{Fresh: r.best.Signature().Leaks(), Spares: spares, Patience: hastyPatience, Only: r.best.Check}
 	for i, t := range candidates {
 		results[i] = make(chan sighting, 1)
 		go func() { results[i] <- r.onTarget(r.ctx, t, o, r.best.Signature()) }()

@@ -79,5 +79,8 @@ func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 	if o != outcome.Different && o != outcome.Accepted {
 		c.Outcome = o
 	}
+	if c.Outcome != "" || g.ReferenceFailed { // it may have shipped, so a public result only counts it
+		p.Trials = outcome.Trials{{ReferenceFailed: true, FailedAt: []int{step.Line}}}
+	}
 	p.Steps, p.Causes, p.Planned, p.Cause, p.Reason = []verdict.Step{step}, []verdict.Cause{c}, 1, g.Title, contract.ReasonGeneral
 }

@@ -18,6 +18,8 @@ type proof struct {
 	// ruling is empty if the tally alone decides. open is set if the trace shows the violation now and then, and more runs could decide.
 	ruling outcome.Outcome
 	open   bool
+	// masked is set if the trace has crashed or hung the reference in another way.
+	masked bool
 }
 
 // then returns a later proof, unless that has less to say. It keeps the samples of both.
@@ -73,7 +75,7 @@ type trial struct {
 
 // prove lets the judge try a trace.
 func (in *inquiry) prove(s sighting, h *history, how effort) proof {
-	t := &trial{inquiry: in, seen: s, last: s, options: drive.Options{Fresh: how == ofReduced, Only: s.Check}}
+	t := &trial{inquiry: in, seen: s, last: s, options: drive.Options{Fresh: how == ofReduced || s.Signature().Leaks(), Only: s.Check}}
 	_, elsewhere := in.ofReference.Load(s.Signature())
 	round := 1
 	switch {
@@ -96,7 +98,7 @@ func (in *inquiry) prove(s sighting, h *history, how effort) proof {
 		Place: string(s.Check), Class: classOf(s.Violation), Seen: judge.Sample{Hit: true, Target: judge.Shown{Failure: s.Signature()}},
 		Fuzzed: s.Fatal(), Reduced: how == ofReduced, Examined: h.inherited,
 	}, policy)
-	p := proof{sighting: sighting{new(*t.last.Result), t.last.Violation}, Tally: tried.Tally, trials: tried.Saved()}
+	p := proof{sighting: sighting{new(*t.last.Result), t.last.Violation}, Tally: tried.Tally, trials: tried.Saved(), masked: t.masked > 0}
 	p.Trace, p.OutOfTime = s.Trace, p.OutOfTime && in.ctx.Err() != nil
 	if policy.TwoBuilds && p.Ruling == judge.Confirmed && how != ofReduced && 2*t.masked > p.Runs {
 		p.Ruling = judge.Unconfirmed
@@ -155,7 +157,7 @@ func (t *trial) onReference(ctx context.Context) judge.Shown {
 	res := t.run(ctx, t.reference, &own, t.options)
 	for _, v := range res.Violations {
 		t.ofReference.Store(v.Signature(), true)
-		if v.Fatal() && v.Signature() != t.seen.Signature() {
+		if v.Fatal() && v.Check != drive.Logged && v.Signature() != t.seen.Signature() {
 			t.mu.Lock()
 			t.masked++
 			t.mu.Unlock()

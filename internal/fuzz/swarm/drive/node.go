@@ -97,7 +97,7 @@ func (n *node) dial() (err error) {
 	}
 	n.admin.Serial = n.server.Missing&client.NoPipelines != 0
 	var login [][]string
-	if !n.server.Lacks.Has(feature.ACL) {
+	if !n.server.Lacks.Has(feature.ACL) && n.server.Has("acl|setuser") {
 		login = [][]string{{"ACL", "SETUSER", "slotdiff", "on", "nopass", "~*", "&*", "+@all"}, {"AUTH", "slotdiff", "-"}}
 	}
 	_, err = n.send(slices.Concat(login, n.supported([]string{"CLIENT", "NO-EVICT", "ON"}, []string{"READONLY"})))

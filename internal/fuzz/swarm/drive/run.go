@@ -125,7 +125,7 @@ const Patience = 9 * time.Second
 type Options struct {
 	// Queued is set for a run that waits for its turn on a cluster, behind all that are not.
 	Queued bool
-	// Fresh demands a cluster that has run no trace.
+	// Fresh demands a cluster that has run no trace. One of a sanitizer build is then ended cleanly, so that its leaks are this trace's.
 	Fresh bool
 	// Spares is how many more such clusters to have ready, because forming one takes seconds.
 	Spares int
@@ -196,5 +196,8 @@ func (r *run) execute() error {
 		}
 	}
 	r.record(r.logged())
+	if r.options.Fresh && r.server.Driver.Identity().FindsLeaks {
+		r.checkLeaks()
+	}
 	return nil
 }

@@ -53,7 +53,7 @@ var baseDirectives = [][2]string{
 // Users is the content of [trace.ACLFile].
 const Users = "user default on nopass ~* &* +@all\nuser u1 on nopass ~* &* +@all\n"
 
-// Prepare tries what a young server may list and not have: the directives that every node starts with, and CLIENT UNBLOCK.
+// Prepare tries what a young server may list and not have: the directives that every node starts with, CLIENT UNBLOCK and DEBUG.
 func (s *Server) Prepare(ctx context.Context) {
 	if s.base = s.listed(baseDirectives); !s.StartsWith(ctx, s.base...) {
 		s.base = slices.DeleteFunc(s.base, func(d [2]string) bool { return !s.StartsWith(ctx, d) })
@@ -67,6 +67,9 @@ func (s *Server) Prepare(ctx context.Context) {
 		defer conn.Close()
 		reply, _ := conn.Do("CLIENT", "UNBLOCK", nobody, "ERROR")
 		s.Unblocks = reply.Kind == resp.Integer
+		if reply, _ = conn.Do("DEBUG", "SLEEP", "0"); reply.IsError() { // the probe of two builds leaves out what both lack
+			s.Lacks |= feature.Debug
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/dataset"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -204,4 +205,21 @@ func (r *run) checkCounter() error {
 		return v, err
 	})
 	return err
+}
+
+// checkLeaks ends the nodes of a sanitizer build.
+func (r *run) checkLeaks() {
+	r.spent = true
+	for _, n := range r.nodes {
+		if sanitized, ok := n.Node.(crash.Sanitized); ok {
+			sanitized.Exit()
+		}
+		leaks := crash.Leaks(n.Log())
+		for _, leak := range leaks {
+			r.add(&Violation{Check: Logged, Cause: leak.Key(), Detail: string(n.role) + "\n" + leak.Excerpt(), Located: true})
+		}
+		if len(leaks) == 0 {
+			r.record(nil)
+		}
+	}
 }

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+)
+
+// swarmPhase is the campaign of fuzz swarm that ends a run of two builds. Its zero value has none.
+type swarmPhase struct {
+	duration time.Duration
+	// asked is set if the user has given the duration.
+	asked bool
+	// leftOut says why it did not run, and updates whether it has findings for the baseline.
+	leftOut []string
+	updates bool
+}
+
+// swarmOverhead is the time that its set-up and its last confirmations may take.
+const swarmOverhead = 20 * time.Second
+
+func (p *swarmPhase) flag(fl *pflag.FlagSet) {
+	fl.DurationVar(&p.duration, "swarm-time", 30*time.Second, "with --new, end a run of all cases with this much of fuzz swarm")
+}
+
+// choose drops the phase unless it was asked for, or the run has all cases. Of several shards, the first has it.
+func (p *swarmPhase) choose(fl *pflag.FlagSet, o *suiteOptions, allCases bool) error {
+	p.asked = fl.Changed("swarm-time")
+	switch shard, _ := parseShard(o.shard); { // it has been checked
+	case p.duration < 0:
+		return fmt.Errorf("--swarm-time %v: must not be negative", p.duration)
+	case p.asked && p.duration > 0 && !o.gate.New:
+		return errors.New("--swarm-time compares two builds; add --new, or use slotdiff fuzz swarm")
+	case !o.gate.New || !allCases && !p.asked || shard.Index > 0:
+		p.duration = 0
+	}
+	return nil
+}
+
+// swarmParts runs the phase after the cases, which have taken some time. note shows a line.
+func (s *session) swarmParts(ctx context.Context, suite *gate.Suite, cases gate.Outcome, took time.Duration, note func(string)) (_ []swarm.Part, err error) {
+	p, began := &s.swarm, time.Now()
+	leaveOut := func(why string) {
+		p.leftOut = []string{"fuzz swarm did not run: " + why + "."}
+		note(p.leftOut[0])
+	}
+	failed := slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict == verdict.Fail })
+	switch {
+	case p.duration == 0 || cases.NotRun != nil || s.failFast && failed || !p.asked && suite.Baseline.Predates().Has(checks.Swarm):
+		return nil, nil
+	case s.maxTime > 0 && s.maxTime-took < p.duration+swarmOverhead:
+		leaveOut("--max-time leaves it no time")
+		return nil, nil
+	}
+	env := campaign.Env{
+		Oracle: suite.Oracle, Target: suite.Target, OnlyNew: true, Unrecorded: true, Baseline: suite.Baseline,
+		Server: suite.Probed.Server, Reference: suite.Probed.Reference.Server, Hook: suite.Probed.Hook,
+	}
+	engine, err := newSwarm(ctx, env, "")
+	if why, unsuited := errors.AsType[campaign.UnsuitedError](err); unsuited {
+		leaveOut(string(why))
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, engine.Close()) }()
+	note(fmt.Sprintf("running fuzz swarm for %v", p.duration))
+	for _, line := range engine.LeftOut {
+		note("fuzz swarm leaves out " + line)
+	}
+	dir, err := os.MkdirTemp("", "slotdiff-swarm-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	opts := campaign.Options{Seed: s.seed, Duration: p.duration, Dir: dir, Out: io.Discard, FailFlaky: s.gate.FailFlaky, Triage: triage.Options{
+		Oracle: env.Oracle, Target: env.Target, OnlyNew: true, Unrecorded: true, Baseline: env.Baseline, ReduceBudget: swarmReduceBudget,
+	}}
+	adjustSwarm(engine, &opts)
+	sum, err := campaign.Run(ctx, engine, opts)
+	if sum == nil {
+		return nil, err
+	}
+	p.updates = slices.ContainsFunc(sum.Findings, func(g *triage.Group) bool { return g.Known != "" })
+	parts, readErr := swarm.Parts(sum, began)
+	return parts, errors.Join(err, readErr, ctx.Err())
+}

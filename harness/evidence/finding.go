@@ -1,0 +1,26 @@
+package evidence
+
+import (
+	"path"
+	"path/filepath"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// AddFinding is [Run.Add] for what a fuzzer has found in a run of two builds. input names the one of its files that replays it.
+func (r *Run) AddFinding(res *verdict.Result, files map[string][]byte, input string) (CaseEntry, error) {
+	folder := CaseFolder(res.Case, res.Mode)
+	entry := Entry(res, r.Replay(filepath.Join(r.opts.Dir, r.id, folder, input), res.Mode, res.Seed), nil)
+	if input == "" {
+		entry.ReplayCmd = CommandLine(r.opts.Args...)
+	}
+	return r.add(res, entry, func(*verdict.Result, *CaseEntry) []string {
+		refs := []string{}
+		for _, name := range sortedKeys(files) {
+			if r.write(path.Join(folder, name), files[name]) {
+				refs = append(refs, path.Join(folder, name))
+			}
+		}
+		return refs
+	})
+}
