@@ -58,8 +58,10 @@ func (s *session) swarmParts(ctx context.Context, suite *gate.Suite, cases gate.
 		note(p.leftOut[0])
 	}
 	failed := slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict == verdict.Fail })
+	// Its checks alone must not turn a run green in which no case was compared.
+	compared := slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict != verdict.Skip })
 	switch {
-	case p.duration == 0 || cases.NotRun != nil || s.failFast && failed || !p.asked && suite.Baseline.Predates().Has(checks.Swarm):
+	case p.duration == 0 || cases.NotRun != nil || !compared || s.failFast && failed || !p.asked && suite.Baseline.Predates().Has(checks.Swarm):
 		return nil, nil
 	case s.maxTime > 0 && s.maxTime-took < p.duration+swarmOverhead:
 		leaveOut("--max-time leaves it no time")

@@ -11,6 +11,7 @@ import (
 func (r *Run) AddFinding(res *verdict.Result, files map[string][]byte, input string) (CaseEntry, error) {
 	folder := CaseFolder(res.Case, res.Mode)
 	entry := Entry(res, r.Replay(filepath.Join(r.opts.Dir, r.id, folder, input), res.Mode, res.Seed), nil)
+	entry.BuiltIn = true // no file in cases/ has its name
 	if input == "" {
 		entry.ReplayCmd = CommandLine(r.opts.Args...)
 	}

@@ -69,7 +69,7 @@ func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 	kind := cmp.Or(map[cause.Kind]verdict.FaultKind{cause.TargetCrash: verdict.FaultCrash, cause.TargetHang: verdict.FaultHang}[g.Kind], verdict.FaultInvariant)
 	step := verdict.Step{
 		Line: 1, Text: fmt.Sprintf("the %d steps in %s", g.Steps, TraceFile), Verdict: p.Verdict, Outcome: o,
-		Target: &verdict.Answer{Fault: &verdict.Fault{Kind: kind, Node: "cluster", Detail: g.Title}},
+		Oracle: new(verdict.Answer), Target: &verdict.Answer{Fault: &verdict.Fault{Kind: kind, Node: "cluster", Detail: g.Title}},
 	}
 	if t, err := trace.Parse(TraceFile, string(p.Files[TraceFile])); err == nil && len(t.Steps) <= 2*fewCommands {
 		_, text, _ := strings.Cut(string(t.Text()), "\n")

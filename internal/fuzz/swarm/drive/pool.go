@@ -27,8 +27,8 @@ const Queue = 4
 type demand struct {
 	// queued are those with [Options].Queued, of which served have their cluster. urgent are the others, until they have theirs.
 	queued, served, urgent int
-	// forming counts the clusters that are on their way.
-	forming int
+	// forming counts the clusters that are on their way, and spent those that could not be used again.
+	forming, spent int
 }
 
 // due returns how many queued runs may take a cluster now.
@@ -106,8 +106,8 @@ func (p *Pool) take(ctx context.Context, setup *trace.Setup, o Options) (*cluste
 	defer p.notify()
 	for ctx.Err() == nil {
 		at, ready := p.find(key, o.Fresh)
-		wanted := max(d.urgent+o.Spares, d.due()+d.queued/Queue) // about one run in Queue ends its cluster
-		if !o.Fresh && !o.Queued {                               // the clusters of queued runs come back sooner than new ones form
+		wanted := max(d.urgent+o.Spares, d.due()+min(d.spent, d.queued/Queue)) // about one run in Queue ends its cluster
+		if !o.Fresh && !o.Queued {                                             // the clusters of queued runs come back sooner than new ones form
 			ready += d.served / 2
 		}
 		p.order(d, *setup, wanted-ready)
@@ -172,10 +172,12 @@ func (p *Pool) offer(c *cluster, err error) {
 func (p *Pool) release(c *cluster, o Options) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if d := p.demands[c.setup.String()]; o.Queued {
+	d := p.demands[c.setup.String()]
+	if o.Queued {
 		d.queued, d.served = d.queued-1, d.served-1
 	}
 	if c.uses++; c.spent || c.uses == maxUses {
+		d.spent++
 		p.notify()
 		p.discard(c)
 	} else {

@@ -24,7 +24,7 @@ import (
 // Check names what a cluster must do.
 type Check string
 
-// The checks. docs/reference/swarm.md explains each.
+// The checks. docs/dev/swarm.md explains each.
 const (
 	Crash     Check = "crash"
 	Hang      Check = "hang"
