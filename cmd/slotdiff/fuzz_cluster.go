@@ -61,7 +61,7 @@ See docs/reference/cluster.md.`,
 slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
 		hook: true, flags: c.flags, engine: c.newEngine, adjust: c.adjust,
 		unsuited: func(env campaign.Env) error {
-			return cmp.Or(live.Unsuited(env.Oracle, feature.Server{}, ""), live.Unsuited(env.Target, env.Server, env.Hook))
+			return cmp.Or(live.Unsuited(env.Oracle, feature.Server{}, ""), live.Unsuited(env.Target, env.Server, env.Hook), live.Apart(env.Server, env.Hook))
 		},
 	})
 	run := c.cmd.RunE

@@ -37,7 +37,7 @@ func fuzzSwarmCommand() *cobra.Command {
 	var engine *swarm.Engine
 	cmd = campaignCommand(campaignUse{
 		name:  "swarm",
-		short: "Use many features at once on a real cluster, and check it against itself",
+		short: "Use many features at once on a real cluster",
 		long: `Each episode draws a few of the target's own commands and directives, some modes of a
 connection, and events such as failovers, migrations and pauses. Many clients then work on
 a few keys. No node may crash or hang, each request must get one reply, and the data must

@@ -190,6 +190,21 @@ func TestYoungShapes(t *testing.T) {
 	t.Run("one transaction for all connections", young{Server: shared, spec: spec(shared)}.hasWhatDoctorSays)
 	fatal := flawed.Server{Crashes: "CLUSTER INFO"}
 	t.Run("a crash on a query of the harness", young{fatal, 0, spec(fatal), spec(flawed.Server{Crashes: fatal.Crashes, Regressed: true})}.isRedUntilUpdated)
+	for name, tc := range map[string]struct {
+		reference flawed.Server
+		leftOut   bool
+	}{
+		"a fuzzer that neither build allows":    {flawed.Server{Malformed: "COMMAND"}, true},
+		"a fuzzer that only the target hinders": {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			code, out := plainWorkspace(t).tool(t, "fuzz", "--fuzzers=swarm,commands", "--new", "--execs=1", "--fail-fast", "--max-reduce-time=1s",
+				"--oracle", spec(tc.reference), "--target", spec(flawed.Server{Malformed: "COMMAND"}))
+			if (code == verdict.ExitOK) != tc.leftOut || strings.Contains(out, "commands  left out") != tc.leftOut {
+				t.Errorf("exit code %d\n%s", code, out)
+			}
+		})
+	}
 	t.Run("its own bus and no ROLE", func(t *testing.T) {
 		server := spec(flawed.Server{OwnBus: true, Missing: []string{"ROLE"}})
 		code, out := plainWorkspace(t).tool(t, "fuzz", "cases", "--new", "--oracle", server, "--target", server, "--execs=1", "--batch=3")

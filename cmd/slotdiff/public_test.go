@@ -25,6 +25,7 @@ func TestFuzzersPublishNoShippedCrash(t *testing.T) {
 		{"bus --parallel 1 --max-time 5s", "CLUSTER LINKS", true},
 		{"sweep --parallel 2 --max-time 5s", "SET", true},
 		{"cluster --replicas 0 --faults none --execs 1", "SET", true},
+		{"swarm --parallel 1 --execs 6", "DBSIZE", true},
 		{"--fuzzers commands,cases --parallel 1 --max-time 10s", "SET", true},
 	} {
 		t.Run(strings.Fields(tc.args)[0], func(t *testing.T) {

@@ -60,7 +60,7 @@ type contender struct {
 	name string
 	// last is the summary of all its turns so far, or nil.
 	last *Summary
-	// weight is from its worth, if its last turn found nothing, to four times that.
+	// weight is from its worth, if its last turn found nothing, to four times that. It is zero once the engine gets no more turns.
 	weight  float64
 	leftOut string
 }
@@ -142,6 +142,7 @@ const maxFirstEpisode = 40 * time.Second
 // them half of their first turns, and every engine runs. After that, none begins that would have no time to confirm what it finds.
 func takeTurns(ctx context.Context, all []*contender, opts Options, run func(context.Context, *contender, time.Duration) (*Summary, error)) error {
 	const overtime = maxOvertime - stopTime
+	var failed error
 	end := opts.Now().Add(opts.Duration)
 	rounds := min(max(1, opts.Duration/time.Duration(len(all))/usualTurn), maxRounds)
 	if opts.Execs > 0 {
@@ -155,7 +156,7 @@ func takeTurns(ctx context.Context, all []*contender, opts Options, run func(con
 	for round := range rounds {
 		roundEnd := opts.Now().Add(end.Sub(opts.Now()) / (rounds - round))
 		for i, c := range all {
-			if c.leftOut != "" {
+			if c.weight == 0 {
 				continue
 			}
 			d, spare := c.shareOf(roundEnd.Sub(opts.Now()), all[i:]), end.Sub(opts.Now())
@@ -178,13 +179,17 @@ func takeTurns(ctx context.Context, all []*contender, opts Options, run func(con
 				c.leftOut, c.weight = "left out: "+string(why), 0
 				continue
 			}
-			if err != nil || ctx.Err() != nil || opts.UntilFinding && s.against() > c.last.against() {
-				return err
+			failed = errors.Join(failed, err)
+			if s == nil || ctx.Err() != nil || opts.UntilFinding && s.against() > c.last.against() {
+				return failed
 			}
 			c.weigh(s)
+			if err != nil { // the campaign cannot pass, but the others may still find something
+				c.weight = 0
+			}
 		}
 	}
-	return nil
+	return failed
 }
 
 // shareOf returns an engine's part of the time that is left for several.
@@ -238,7 +243,11 @@ func combine(dir string, all []*contender, failed error, interrupted bool) (*Sum
 			return nil, err
 		}
 		parts = append(parts, p)
-		shares = append(shares, Share{Engine: c.name, TookMS: p.TookMS, Episodes: p.Totals.Episodes, Incomplete: p.incomplete()})
+		share := Share{Engine: c.name, TookMS: p.TookMS, Episodes: p.Totals.Episodes, LeftOut: c.leftOut}
+		if c.leftOut == "" {
+			share.Incomplete = p.incomplete()
+		}
+		shares = append(shares, share)
 	}
 	if parts == nil {
 		return nil, fmt.Errorf("nothing was compared: fuzz %s: %s", shares[0].Engine, shares[0].LeftOut)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -46,7 +47,21 @@ func (ts *turns) turn(ctx context.Context, name string, o campaign.Options) (*ca
 	if name == "stuck" {
 		o.Duration = time.Millisecond
 	}
-	return campaign.Run(ctx, &fake{t: ts.t, finds: func(int) bool { return name == "finds" }, none: name == "stuck"}, o)
+	var eng campaign.Engine = &fake{t: ts.t, finds: func(int) bool { return name == "finds" }, none: name == "stuck"}
+	if err := map[string]error{"gives-up": campaign.UnsuitedError("no slots"), "fails": errors.New("no reply")}[name]; err != nil {
+		eng = stopsWith{eng, err}
+	}
+	return campaign.Run(ctx, eng, o)
+}
+
+// stopsWith is an engine whose first episode ends with an error.
+type stopsWith struct {
+	campaign.Engine
+	err error
+}
+
+func (s stopsWith) Episode(context.Context, uint64) (campaign.Stats, []triage.Candidate, error) {
+	return campaign.Stats{}, nil, s.err
 }
 
 func TestTimeGoesToWhatStillFinds(t *testing.T) {
@@ -68,7 +83,10 @@ func TestTimeGoesToWhatStillFinds(t *testing.T) {
 }
 
 func TestExitCodeOfTurns(t *testing.T) {
-	for engines, want := range map[string]int{"quiet unsuited": 0, "slow finds": 1, "finds broken": 1, "quiet broken": 3, "quiet stuck": 3} {
+	for engines, want := range map[string]int{
+		"quiet unsuited": 0, "slow finds": 1, "finds broken": 1, "quiet broken": 3, "quiet stuck": 3,
+		"gives-up quiet": 0, "gives-up": 3, "fails quiet": 3, "fails finds": 1,
+	} {
 		o := options(t, quiet())
 		o.Duration = time.Minute
 		if sum, err := (&turns{t: t}).run(o, strings.Fields(engines)...); sum == nil || sum.ExitCode != want {

@@ -3,12 +3,12 @@ package commands
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -78,12 +78,39 @@ func (e *Engine) chooseLayout(ctx context.Context) (*cmdgen.Topology, error) {
 			t = cmdgen.NewTopology(rand.New(rand.NewPCG(seed, 1)), l)
 		}
 		err := e.reuse(ctx, t, nil)
-		if err == nil || !declined(err) || i == len(layouts)-1 {
+		last := i == len(layouts)-1
+		shared := err != nil && (last || !declined(err)) && e.failsOnReference(ctx, t)
+		if shared && last {
+			return nil, campaign.UnsuitedError(err.Error())
+		} else if !shared && (last || !declined(err)) {
 			return t, err
 		}
 		e.opts.Progress(fmt.Sprintf("trying a simpler cluster: %v", err))
 	}
-	return nil, errors.New("the target starts without slots and lacks CLUSTER ADDSLOTS; use --topology-hook to give it a topology")
+	return nil, campaign.UnsuitedError("the target starts without slots and lacks CLUSTER ADDSLOTS; use --topology-hook to give it a topology")
+}
+
+// failsOnReference reports whether, of two builds, the reference cannot have a topology either. Only then may the engine do without it.
+func (e *Engine) failsOnReference(ctx context.Context, t *cmdgen.Topology) bool {
+	if !e.bed.alike {
+		return false
+	}
+	opts := e.opts
+	opts.Target = opts.Oracle
+	control := newTestbed(opts)
+	defer control.close()
+	control.layout, control.support = e.bed.layout, e.bed.support
+	control.bind(ctx)
+	return control.build(ctx, t) != nil && ctx.Err() == nil
+}
+
+// unanswered is the error for a query of the probe that the oracle has failed on. A young server may be its own reference.
+func (e *Engine) unanswered(query string, err error) error {
+	err = fmt.Errorf("oracle: %s: %w", query, err)
+	if e.bed.alike {
+		return campaign.UnsuitedError(err.Error())
+	}
+	return err
 }
 
 // needPuppets are the commands whose replies depend on how the cluster was built: they show epochs, links or migrations.
@@ -128,7 +155,7 @@ func (e *Engine) commandTables(ctx context.Context, t *cmdgen.Topology) (tables 
 	}
 	var replies [2]resp.Value
 	if replies[oracleSide], err = e.bed.sides[oracleSide].probe.Do(query...); err != nil {
-		return tables, fmt.Errorf("oracle: COMMAND INFO: %w", err)
+		return tables, e.unanswered("COMMAND INFO", err)
 	}
 	replies[targetSide], _, err = e.tryOnTarget(ctx, t, query)
 	for i, r := range replies {
@@ -154,7 +181,7 @@ func (e *Engine) probeCommand(ctx context.Context, t *cmdgen.Topology, c *cmdgen
 		err = s.reconnect() // the command may have changed the state of the connection
 	}
 	if err != nil {
-		return fmt.Errorf("oracle: %s: %w", c.MaskName(), err)
+		return e.unanswered(c.MaskName(), err)
 	}
 	m := newMissingCommand(args, want, got)
 	if !isUnknown(want) && !slices.Contains(e.missing, m) { // the subcommands of a missing command may share a cause
@@ -187,7 +214,7 @@ func (e *Engine) probeExecution(ctx context.Context, t *cmdgen.Topology) error {
 		}
 		want, err := e.bed.sides[oracleSide].probe.Do(args...)
 		if err != nil {
-			return fmt.Errorf("oracle: %s: %w", c.MaskName(), err)
+			return e.unanswered(c.MaskName(), err)
 		}
 		if !isUnknown(want) {
 			sup.Skipped[i], e.missing = true, append(e.missing, newMissingCommand(args, want, got))

@@ -105,7 +105,7 @@ func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, start [][2
 		s, pool = e.opts.Reference, e.reference
 	}
 	wanted := slices.Clone(trace.Shapes)
-	if why := live.Unsuited(s.Driver, s.Server, s.Hook); why != nil {
+	if why := cmp.Or(live.Unsuited(s.Driver, s.Server, s.Hook), live.Apart(s.Server, s.Hook)); why != nil {
 		wanted, e.LeftOut = wanted[:1], append(e.LeftOut, "all nodes but one: "+why.Error())
 	} else if s.Lacks.Has(feature.Replication) {
 		wanted = slices.DeleteFunc(wanted, func(shape []trace.Role) bool { return slices.Contains(shape, trace.Replica) })

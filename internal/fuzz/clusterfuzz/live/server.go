@@ -101,6 +101,14 @@ func Unsuited(d oracle.Driver, found feature.Server, hook string) error {
 	return nil
 }
 
+// Apart returns an error if two nodes did not meet in the probe. A cluster of them would then most likely use up its time to form.
+func Apart(found feature.Server, hook string) error {
+	if found.Lacks.Has(feature.Meet) && hook == "" {
+		return errors.New("the nodes do not know each other after CLUSTER MEET; pass --topology-hook to form their clusters")
+	}
+	return nil
+}
+
 // tryEach finds the directives that keep the server from starting.
 func (s *Server) tryEach(ctx context.Context, directives [][2]string) {
 	var mu sync.Mutex

@@ -156,8 +156,16 @@ func (e *episode) drawClients() {
 	}
 	key := e.Key("")
 	modes := [][]string{
-		{"HELLO", "3"}, {"HELLO", "3"}, {"AUTH", "u1", "a"}, {"WATCH", key}, {"SSUBSCRIBE", key}, {"SUBSCRIBE", key}, {"PSUBSCRIBE", "*"},
-		{"MONITOR"}, {"SUBSCRIBE", "__redis__:invalidate"}, {"CLIENT", "TRACKING", "ON", "REDIRECT", trace.ClientID.Of("c1")},
+		{"HELLO", "3"},
+		{"HELLO", "3"},
+		{"AUTH", "u1", "a"},
+		{"WATCH", key},
+		{"SSUBSCRIBE", key},
+		{"SUBSCRIBE", key},
+		{"PSUBSCRIBE", "*"},
+		{"MONITOR"},
+		{"SUBSCRIBE", "__redis__:invalidate"},
+		{"CLIENT", "TRACKING", "ON", "REDIRECT", trace.ClientID.Of("c1")},
 	}
 	if slices.ContainsFunc(e.side, func(c cmdgen.Drawable) bool { return strings.HasPrefix(c.Name, "acl|") }) {
 		e.modes = [][]string{{"AUTH", "u1", "a"}}
