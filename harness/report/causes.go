@@ -121,7 +121,7 @@ func (f *finding) titled(title string) string {
 // Of a row, it returns the cell as if that were the step.
 func (f *finding) step() (*evidence.Phase, *evidence.StepEntry) {
 	phase, step := badStep(f.first, f.line)
-	if f.hits != nil && f.line == 0 && causekey.Parse(f.hits[0].Cause).OfFacts() {
+	if f.hits != nil && f.line == 0 && (causekey.Key{Subject: f.hits[0].Subject}).OfFacts() {
 		phase, step = finalSnapshot(f.first, f.hits[0].Subject)
 	}
 	if step == nil || !f.isCell() {
