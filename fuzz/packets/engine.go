@@ -93,15 +93,15 @@ func New(env campaign.Env, lanes int) (*Engine, error) { return Open(context.Bac
 // the target, it only compares, because Redis would not survive a solo episode. Servers start with the first episode, except for one that
 // is probed for its commands.
 func Open(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
-	return openEngine(ctx, env, lanes, env.Oracle == nil)
+	return newEngine(ctx, env, lanes, env.Oracle == nil)
 }
 
 // OpenGarbage is [Open] for an engine that runs only solo episodes. An oracle gets nothing but the inputs on which the target has failed.
 func OpenGarbage(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
-	return openEngine(ctx, env, lanes, true)
+	return newEngine(ctx, env, lanes, true)
 }
 
-func openEngine(ctx context.Context, env campaign.Env, lanes int, garbage bool) (*Engine, error) {
+func newEngine(ctx context.Context, env campaign.Env, lanes int, garbage bool) (*Engine, error) {
 	e := &Engine{env: env, garbage: garbage, quirks: env.Quirks, omit: env.Omit, parallel: cmp.Or(max(lanes, 0), DefaultLanes)}
 	if err := e.open(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("fuzz %s: %w", e.Name(), err), e.Close())
