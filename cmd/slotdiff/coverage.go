@@ -17,7 +17,7 @@ func coverageCommand() *cobra.Command {
 	var calibrations []string
 	cmd := &cobra.Command{
 		Use:   "coverage",
-		Short: "Show which contract rows and anchors the cases exercise",
+		Short: "Show which required behaviors the cases check",
 		Long: `Prints the contract's rows, scenarios, anchors and unit tests with the cases and tests
 that exercise them, and lists the gaps. Given calibration results, it also shows how many
 injected faults were caught for each:

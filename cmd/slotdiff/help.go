@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -55,6 +56,9 @@ Global flags:
 {{- if .HasAvailableSubCommands}}
 
 Run {{.CommandPath}} [command] --help for details.
+{{- end}}
+{{- if isFirstScreen .}}
+Run slotdiff help for the exit codes and the commands for developing slotdiff.
 {{- end}}
 `
 
@@ -122,6 +126,9 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	root.AddCommand(commands...)
 }
 
+// isFirstScreen reports whether the user ran slotdiff alone or with --help. The command "help" shows more.
+func isFirstScreen(cmd *cobra.Command) bool { return !cmd.HasParent() && cmd.CalledAs() != "" }
+
 // setHelp installs the help templates, and the hidden command that prints the manual page.
 func setHelp(root *cobra.Command) {
 	cobra.AddTemplateFunc("flags", func(f *pflag.FlagSet) string { return f.FlagUsagesWrapped(columns()) })
@@ -129,9 +136,10 @@ func setHelp(root *cobra.Command) {
 	cobra.AddTemplateFunc("description", description)
 	cobra.AddTemplateFunc("wrap", wrap)
 	cobra.AddTemplateFunc("takesNames", func(cmd *cobra.Command) bool { return strings.Contains(cmd.Use, " ") })
+	cobra.AddTemplateFunc("isFirstScreen", isFirstScreen)
 	cobra.AddTemplateFunc("groups", func(cmd *cobra.Command) []*cobra.Group {
 		if groups := cmd.Groups(); groups != nil {
-			return groups
+			return slices.DeleteFunc(slices.Clone(groups), func(g *cobra.Group) bool { return g.ID == developGroup && isFirstScreen(cmd) })
 		}
 		return []*cobra.Group{{Title: "Commands"}}
 	})

@@ -17,7 +17,7 @@ type flagGroup struct {
 
 // flagGroups orders the flags of a command that has many. A flag that is in none belongs to the command's own point, and comes first too.
 var flagGroups = []flagGroup{
-	{"Common", []string{"target", "oracle", "profile", "baseline", "update-baseline", "max-time", "fail-fast", "verbose"}},
+	{"Common", []string{"target", "oracle", "new", "profile", "baseline", "update-baseline", "max-time", "fail-fast", "verbose"}},
 	{"Selection", []string{"list", "shard", "rest-of", "mixes", "swarm-time", "resume", "corpus", "execs", "seed"}},
 	{"Verdict", []string{"mode", "retries", "allow-additions", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
 	{"Server", []string{"topology-hook", "without", "tls", "slowdown", "allow-net"}},
@@ -60,6 +60,9 @@ func isBrief(cmd *cobra.Command) bool { return cmd.Flags().Changed("help") && gr
 
 // description returns what a help text says before the usage. A brief one has the first paragraph.
 func description(cmd *cobra.Command) string {
+	if isFirstScreen(cmd) {
+		return rootHelp
+	}
 	text := cmd.Long
 	if isBrief(cmd) {
 		text, _, _ = strings.Cut(text, "\n\n")

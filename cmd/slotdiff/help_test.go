@@ -54,20 +54,38 @@ func TestHelp(t *testing.T) {
 	check(root())
 }
 
+func helpOutput(t *testing.T, args ...string) string {
+	t.Helper()
+	var out bytes.Buffer
+	cmd := root()
+	cmd.SetOut(&out)
+	cmd.SetArgs(args)
+	if err := cmd.Execute(); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+// The first screen leads with the three uses, and leaves the commands for developers to slotdiff help.
+func TestFirstScreen(t *testing.T) {
+	first, full := helpOutput(t, "--help"), helpOutput(t, "help")
+	lead, _, _ := strings.Cut(first, "Usage:")
+	for _, example := range []string{"run --new", "fuzz", "replay"} {
+		if !strings.Contains(lead, "\n  slotdiff "+example+" ") {
+			t.Errorf("there is no example of %s:\n%s", example, lead)
+		}
+	}
+	for _, line := range []string{"Exit codes:", "  calibrate ", "  bench ", "  lever ", "  verify-pack "} {
+		if strings.Contains(first, line) || !strings.Contains(full, line) {
+			t.Errorf("want %q only in the full help:\n%s\n%s", line, first, full)
+		}
+	}
+}
+
 // --help fits on one screen, and names every flag that the full help describes.
 func TestBriefHelp(t *testing.T) {
 	const screen = 40
-	help := func(args ...string) string {
-		var out bytes.Buffer
-		cmd := root()
-		cmd.SetOut(&out)
-		cmd.SetArgs(args)
-		if err := cmd.Execute(); err != nil {
-			t.Fatal(err)
-		}
-		return out.String()
-	}
-	brief, full := help("run", "--help"), help("help", "run")
+	brief, full := helpOutput(t, "run", "--help"), helpOutput(t, "help", "run")
 	if n := strings.Count(brief, "\n"); n > screen {
 		t.Errorf("%d lines:\n%s", n, brief)
 	}

@@ -139,20 +139,30 @@ func flagError(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())
 }
 
-const setUpGroup = "Set up"
+const (
+	setUpGroup   = "Set up"
+	developGroup = "Develop slotdiff"
+)
+
+const rootHelp = `slotdiff sends the same commands and cluster-bus packets to your server (--target) and to a
+reference server (--oracle, Redis by default), and compares the answers.
+
+Gate a pull request or a release, and fail only for what it changes:
+  slotdiff run --new --oracle cmd:./last-release --target cmd:./my-server
+
+Fuzz a server with generated commands, packets and failovers:
+  slotdiff fuzz --new --target cmd:./my-server --max-time 10m
+
+Reproduce a difference from the files of a failed run:
+  slotdiff replay artifacts/runs/latest redirect/moved_after_claim`
 
 func root() *cobra.Command {
 	info, _ := debug.ReadBuildInfo()
 	cmd := &cobra.Command{
-		Use:     "slotdiff",
-		Version: versionText(info),
-		Short:   "Prove on the wire that a Redis Cluster implementation behaves like Redis",
-		Long: `slotdiff starts Redis and the server under test side by side and sends both the same
-commands and cluster-bus packets. It compares every reply, every packet sent back and the
-observable state.
-
-` + exitCodesHelp(),
-		Example:       "slotdiff run 'redirect/*'",
+		Use:           "slotdiff",
+		Version:       versionText(info),
+		Short:         "Prove on the wire that a Redis Cluster implementation behaves like Redis",
+		Long:          rootHelp + "\n\n" + exitCodesHelp(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
@@ -165,7 +175,7 @@ observable state.
 	addGroup(cmd, "Read the results", mergeCommand(), reportCommand(), decodeCommand(), reduceCommand())
 	addGroup(cmd, "Find and write cases", listCommand(), coverageCommand(), importCommand(), starts(recordCommand()), overTLS(controlCommand()))
 	addGroup(cmd, setUpGroup, oracleCommand())
-	addGroup(cmd, "Develop slotdiff", calibrateCommand(), benchCommand(), leverCommand(), verifyPackCommand())
+	addGroup(cmd, developGroup, calibrateCommand(), benchCommand(), leverCommand(), verifyPackCommand())
 	cmd.SetHelpCommandGroupID(setUpGroup)
 	cmd.SetCompletionCommandGroupID(setUpGroup)
 	setHelp(cmd)

@@ -21,7 +21,7 @@ func recordCommand() *cobra.Command {
 	var job recording.Job
 	cmd := &cobra.Command{
 		Use:   "record PATTERN...",
-		Short: "Rewrite expected blocks from real Redis",
+		Short: "Write the answers of real Redis into a case",
 		Long: `Runs the cases on Redis alone, rewrites their expected blocks in place with its answers,
 and prints the diff for review. Steps and the conditions of waits are never changed.
 Built-in cases can only be recorded in a checkout.

@@ -22,7 +22,7 @@ func runCommand() *cobra.Command {
 	var phase swarmPhase
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
-		Short: "Run the cases on Redis and on the target, and compare",
+		Short: "Run the test cases on both servers, and compare the answers",
 		Long: `Starts the reference, Redis by default, and the target, and runs every matching case on both in
 lockstep. Each reply, bus packet and snapshot is compared.
 
@@ -36,8 +36,9 @@ To gate a server that differs from Redis on purpose, run once with --baseline FI
 --update-baseline and review the new entries in FILE. Later runs with --baseline FILE exit
 with 1 only for new differences. Crashes and hangs are never accepted.
 
-Compare a server with its own last build, and add --new: only the two builds then decide. A fault that
-both have is listed as inherited, and one that only the reference has as fixed. Neither fails the run.
+Compare a server with its own last build, and add --new to fail only for differences between the two.
+A crash or hang of both builds is listed as inherited, and one of the reference alone as fixed. Neither
+fails the run.
 --oracle recorded:valkey-9.1 and the like need no second server, and --oracle recorded:any accepts
 the answers of any real server.
 
@@ -52,8 +53,8 @@ any case over TLS.
 gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 
 ` + patternHelp + selectionHelp,
-		Example: `slotdiff run 'redirect/*' --oracle process --target debian:redis@7.0
-  slotdiff run --target "cmd:./my-server" --baseline baseline.txt`,
+		Example: `slotdiff run --new --oracle cmd:./last-release --target cmd:./my-server
+  slotdiff run 'redirect/*' --target cmd:./my-server --baseline baseline.txt`,
 		ValidArgsFunction: completeCases,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			defer func() {
