@@ -11,7 +11,9 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/node/nodesconf"
@@ -24,6 +26,9 @@ type Cluster struct {
 	dir     string
 	masters int
 	nodes   []*node
+
+	mu     sync.Mutex // serializes Stop, Restart and Close
+	closed bool
 }
 
 // TB is the part of testing.TB that [Start] uses.
@@ -53,7 +58,7 @@ func Start(t TB, masters, replicas int, directives ...string) *Cluster {
 const readyTime = 60 * time.Second
 
 // New starts a cluster with the given number of masters, which share the slots, and of replicas per master. It returns when every node
-// reports the cluster as up and every replica is connected to its master. Directives are lines of redis.conf for all nodes, such as
+// reports the cluster as up and lists every replica in CLUSTER SLOTS. Directives are lines of redis.conf for all nodes, such as
 // "cluster-node-timeout 1000".
 func New(masters, replicas int, directives ...string) (*Cluster, error) {
 	if masters < 1 || replicas < 0 || masters > slot.Count {
@@ -83,8 +88,8 @@ func (c *Cluster) start(count int, directives []string) (err error) {
 		return err
 	}
 	for i, n := range c.nodes {
-		dir := filepath.Join(c.dir, fmt.Sprint(n.port))
-		if err := errors.Join(os.Mkdir(dir, 0o700), n.start(dir, c.conf(i), directives)); err != nil {
+		n.dir, n.directives = filepath.Join(c.dir, fmt.Sprint(n.port)), strings.Join(directives, "\n")
+		if err := errors.Join(os.Mkdir(n.dir, 0o700), n.start(c.conf(i))); err != nil {
 			return err
 		}
 	}
@@ -95,8 +100,8 @@ func (c *Cluster) start(count int, directives []string) (err error) {
 			return err
 		}
 	}
-	for _, n := range c.nodes[c.masters:] {
-		if err := n.ready(ctx, "INFO replication", "master_link_status:up"); err != nil {
+	if len(c.nodes) > c.masters {
+		if err := c.awaitOnline(ctx); err != nil {
 			return err
 		}
 	}
@@ -111,7 +116,7 @@ func (c *Cluster) start(count int, directives []string) (err error) {
 // allocate gives every node its id and two distinct ports.
 func (c *Cluster) allocate(count int) error {
 	for range count {
-		n := &node{caughtUp: make(chan struct{}), done: make(chan struct{})}
+		n := &node{caughtUp: make(chan struct{})}
 		for _, port := range []*int{&n.port, &n.busPort} {
 			l, err := net.Listen("tcp4", "127.0.0.1:0")
 			if err != nil {
@@ -160,25 +165,65 @@ func (c *Cluster) Addrs() []string {
 
 // Stop stops the node with the given address. The others are not notified and must detect the failure.
 func (c *Cluster) Stop(addr string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n, err := c.find(addr)
+	if err != nil {
+		return err
+	}
+	n.stop()
+	return nil
+}
+
+// Restart starts a stopped node again, with the same address, id and files. A master that was replaced in the meantime becomes a replica.
+// One that was not comes back without its keys, unless a directive such as "appendonly yes" has saved them.
+//
+// Like [New], Restart waits until the cluster is up and every replica is online, and fails if that takes a minute. While another node is
+// still stopped, it waits only until this one has loaded its data.
+func (c *Cluster) Restart(addr string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n, err := c.find(addr)
+	switch {
+	case err != nil:
+		return err
+	case c.closed:
+		return errors.New("embedded: the cluster is closed")
+	case !n.ended():
+		return fmt.Errorf("embedded: node %s is running; call Stop first", addr)
+	case n.err != nil:
+		return n.exitError()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), readyTime)
+	defer cancel()
+	err = n.restart(ctx)
+	if err == nil && !slices.ContainsFunc(c.nodes, (*node).ended) {
+		err = c.awaitOnline(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("embedded: %w", err)
+	}
+	return nil
+}
+
+func (c *Cluster) find(addr string) (*node, error) {
 	for _, n := range c.nodes {
 		if n.addr() == addr {
-			n.stop()
-			return nil
+			return n, nil
 		}
 	}
-	return fmt.Errorf("embedded: no node has the address %s; the addresses are %s", addr, strings.Join(c.Addrs(), " "))
+	return nil, fmt.Errorf("embedded: no node has the address %s; the addresses are %s", addr, strings.Join(c.Addrs(), " "))
 }
 
 // Close stops the cluster and removes its files. The error reports any nodes that had crashed.
 func (c *Cluster) Close() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.closed = true
 	var errs []error
 	for _, n := range c.nodes {
-		select {
-		case <-n.done:
-			if n.err != nil {
-				errs = append(errs, fmt.Errorf("embedded: node %s exited: %w\n%s", n.addr(), n.err, n.log.String()))
-			}
-		default:
+		if n.ended() && n.err != nil {
+			errs = append(errs, n.exitError())
 		}
 	}
 	return errors.Join(append(errs, c.end())...)

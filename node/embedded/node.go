@@ -23,15 +23,16 @@ import (
 type node struct {
 	id            bus.ID
 	port, busPort int
+	dir           string
+	directives    string // the caller's lines of redis.conf
 	password      string // requirepass
 	timeout       string // cluster-node-timeout, once the node is ready
 	log           logTail
 
 	cancel   context.CancelFunc // nil until the node is started
-	ctx      context.Context
-	caughtUp chan struct{} // closed when its clock has caught up with real time
-	done     chan struct{} // closed when it has ended
-	err      error         // the reason; set before done is closed
+	caughtUp chan struct{}      // closed when its clock has caught up with real time
+	done     chan struct{}      // closed when it has ended
+	err      error              // the reason; set before done is closed
 }
 
 // writableDelay is slightly more than the time that a new master waits before it serves (CLUSTER_WRITABLE_DELAY, 2 s).
@@ -39,30 +40,74 @@ const writableDelay = 2500 * time.Millisecond
 
 func (n *node) addr() string { return fmt.Sprintf("127.0.0.1:%d", n.port) }
 
-// start runs the node in dir with this nodes.conf.
-func (n *node) start(dir string, conf []byte, directives []string) error {
-	if err := os.WriteFile(filepath.Join(dir, "nodes.conf"), conf, 0o600); err != nil {
-		return err
-	}
+// configure returns the configuration with which the node starts, and notes its password and node timeout.
+func (n *node) configure() (*config.Config, error) {
 	cfg := config.New()
 	text := fmt.Sprintf("cluster-enabled yes\nbind 127.0.0.1\nport %d\ncluster-port %d\nsave \"\"\nrepl-diskless-sync-delay 0\n%s\n",
-		n.port, n.busPort, strings.Join(directives, "\n"))
+		n.port, n.busPort, n.directives)
 	if err := cfg.Load(text, nil); err != nil {
-		return err
+		return nil, err
 	}
 	n.password, n.timeout = cfg.Text("requirepass"), cfg.Text("cluster-node-timeout")
-	cfg.Force("cluster-node-timeout", "15000") // while its clock runs fast
 	if cfg.Text("masterauth") == "" {
 		cfg.Force("masterauth", n.password)
 	}
-	cfg.Force("dir", dir)
+	cfg.Force("dir", n.dir)
 	cfg.Force("databases", "1")
-	n.ctx, n.cancel = context.WithCancel(context.Background())
+	return cfg, nil
+}
+
+// start runs the node for the first time, with this nodes.conf.
+func (n *node) start(conf []byte) error {
+	if err := os.WriteFile(filepath.Join(n.dir, "nodes.conf"), conf, 0o600); err != nil {
+		return err
+	}
+	cfg, err := n.configure()
+	if err != nil {
+		return err
+	}
+	cfg.Force("cluster-node-timeout", "15000") // while its clock runs fast
+	n.launch(func(ctx context.Context) error {
+		return server.RunAged(ctx, cfg, "", &n.log, writableDelay, func() { close(n.caughtUp) })
+	})
+	return nil
+}
+
+// restart runs the node from its files, and waits until it has loaded them. It runs in real time, because its peers do.
+func (n *node) restart(ctx context.Context) error {
+	cfg, err := n.configure()
+	if err != nil {
+		return err
+	}
+	n.launch(func(ctx context.Context) error { return server.Run(ctx, cfg, "", &n.log) })
+	err = n.ready(ctx, "INFO persistence", "\nloading:0") // not async_loading
+	if errors.Is(err, errPort) {
+		n.err = nil // the node has not crashed, and the caller may try again
+	}
+	return err
+}
+
+func (n *node) launch(run func(context.Context) error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	n.cancel, n.done = cancel, make(chan struct{})
 	go func() {
 		defer close(n.done)
-		n.err = server.RunAged(n.ctx, cfg, "", &n.log, writableDelay, func() { close(n.caughtUp) })
+		n.err = run(ctx)
 	}()
-	return nil
+}
+
+func (n *node) ended() bool {
+	select {
+	case <-n.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// exitError describes a node that has ended with an error.
+func (n *node) exitError() error {
+	return fmt.Errorf("embedded: node %s exited: %w\n%s", n.addr(), n.err, n.log.String())
 }
 
 // stop ends the node and waits until it is gone.
@@ -122,7 +167,19 @@ func (n *node) ask(words ...string) (string, error) {
 	if err == nil && v.IsError() {
 		err = errors.New(string(v.Str))
 	}
-	return string(v.Str), err
+	return flatten(v), err
+}
+
+// flatten returns the strings of a reply, separated by blanks.
+func flatten(v resp.Value) string {
+	if len(v.Elems) == 0 {
+		return string(v.Str)
+	}
+	parts := make([]string, len(v.Elems))
+	for i, e := range v.Elems {
+		parts[i] = flatten(e)
+	}
+	return strings.Join(parts, " ")
 }
 
 // logTail keeps the end of a node's log.
