@@ -3,6 +3,8 @@
 //
 //	apicheck DIR [OLD-DIR...]
 //
+// The line of an incompatible change begins with "- ". A line that begins with "+ " has an exported name that the last OLD-DIR lacks.
+//
 // It fails if a version does not compile for GOOS and GOARCH. It does what the apidiff command does, but reads the types from source.
 // That command compiles each version, which takes a minute.
 package main
@@ -11,7 +13,10 @@ import (
 	"errors"
 	"fmt"
 	"go/token"
+	"go/types"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"golang.org/x/exp/apidiff"
@@ -33,7 +38,7 @@ func run(dirs []string) error {
 	if err != nil {
 		return err
 	}
-	for _, dir := range dirs[1:] {
+	for i, dir := range dirs[1:] {
 		old, err := load(dir)
 		if err != nil {
 			return err
@@ -41,8 +46,69 @@ func run(dirs []string) error {
 		if err := apidiff.ModuleChanges(old, now).TextIncompatible(os.Stdout, false); err != nil {
 			return err
 		}
+		if i == len(dirs[1:])-1 {
+			printAdded(old, now)
+		}
 	}
 	return nil
+}
+
+// printAdded prints the names that only the newer version exports.
+func printAdded(old, now *apidiff.Module) {
+	released := exported(old)
+	for _, name := range slices.Sorted(maps.Keys(exported(now))) {
+		if !released[name] {
+			fmt.Println("+", name)
+		}
+	}
+}
+
+// exported returns the names that another module can use, such as "slot.Set" and "slot.Set.Add". Fields and methods are listed only under
+// the type that declares them.
+func exported(m *apidiff.Module) map[string]bool {
+	names := map[string]bool{}
+	for _, p := range m.Packages {
+		for _, name := range p.Scope().Names() {
+			if p.Name() == "main" || !token.IsExported(name) {
+				continue
+			}
+			qualified := strings.TrimPrefix(p.Path(), m.Path+"/") + "." + name
+			names[qualified] = true
+			for _, member := range members(p.Scope().Lookup(name)) {
+				if token.IsExported(member) {
+					names[qualified+"."+member] = true
+				}
+			}
+		}
+	}
+	return names
+}
+
+// members returns the names of a type's fields and methods. An alias has them only if it exposes an internal type.
+func members(o types.Object) (names []string) {
+	declared, isType := o.(*types.TypeName)
+	t, isNamed := types.Unalias(o.Type()).(*types.Named)
+	if !isType || !isNamed || declared.IsAlias() && !isInternal(t.Obj().Pkg()) {
+		return nil
+	}
+	for m := range t.Methods() {
+		names = append(names, m.Name())
+	}
+	switch u := t.Underlying().(type) {
+	case *types.Struct:
+		for f := range u.Fields() {
+			names = append(names, f.Name())
+		}
+	case *types.Interface:
+		for m := range u.Methods() {
+			names = append(names, m.Name())
+		}
+	}
+	return names
+}
+
+func isInternal(p *types.Package) bool {
+	return p != nil && strings.Contains(p.Path()+"/", "/internal/")
 }
 
 // load returns the packages of the module in dir that are not internal.
@@ -58,7 +124,7 @@ func load(dir string) (*apidiff.Module, error) {
 	}
 	m := &apidiff.Module{Path: loaded[0].Module.Path}
 	for _, p := range loaded {
-		if !strings.Contains(p.PkgPath+"/", "/internal/") {
+		if !isInternal(p.Types) {
 			m.Packages = append(m.Packages, p.Types)
 		}
 	}
