@@ -70,25 +70,31 @@ func TestHTMLIsWellFormed(t *testing.T) {
 	body := pageOf(many(20))
 	body = regexp.MustCompile(`(?s)<script>.*?</script>|<style>.*?</style>|<!DOCTYPE html>`).ReplaceAllString(body, "")
 	d := xml.NewDecoder(strings.NewReader(body))
-	d.Strict, d.AutoClose, d.Entity = false, []string{"input", "meta"}, xml.HTMLEntity // not strict: HTML has attributes without a value
-	depth := 0
+	d.Strict, d.Entity = false, xml.HTMLEntity // not strict: HTML has attributes without a value
+	var unclosed []string
 	for {
-		tok, err := d.Token()
+		tok, err := d.RawToken() // Token would repair the nesting
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		switch tok.(type) {
+		switch tag := tok.(type) {
 		case xml.StartElement:
-			depth++
+			if name := tag.Name.Local; name != "input" && name != "meta" {
+				unclosed = append(unclosed, name)
+			}
 		case xml.EndElement:
-			depth--
+			last := len(unclosed) - 1
+			if last < 0 || unclosed[last] != tag.Name.Local {
+				t.Fatalf("</%s> inside %v", tag.Name.Local, unclosed)
+			}
+			unclosed = unclosed[:last]
 		}
 	}
-	if depth != 0 {
-		t.Errorf("%d elements are not closed", depth)
+	if len(unclosed) > 0 {
+		t.Errorf("%v are not closed", unclosed)
 	}
 	for _, tag := range []string{"details", "table", "tr", "td", "div", "pre", "summary", "ol", "li", "svg", "section"} {
 		open, closed := strings.Count(body, "<"+tag+">")+strings.Count(body, "<"+tag+" "), strings.Count(body, "</"+tag+">")

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -137,42 +138,65 @@ func TestColor(t *testing.T) {
 	}
 }
 
+// screen is the output and the clock of a terminal, which redraws from a goroutine of its own.
+type screen struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+	time time.Time
+}
+
+func (s *screen) Write(p []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.text.Write(p)
+}
+
+func (s *screen) String() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return ansi.Strip(s.text.String())
+}
+
+func (s *screen) now() time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.time
+}
+
+func (s *screen) advance(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.time = s.time.Add(d)
+}
+
 func TestLiveProgress(t *testing.T) {
-	var b bytes.Buffer
-	now := time.Date(2026, 11, 23, 18, 0, 0, 0, time.UTC)
-	term := newTerminal(&b, Options{Live: true, Width: 200, Env: []string{"CLICOLOR_FORCE=1", "TERM=dumb"}, Now: func() time.Time { return now }})
+	out := &screen{time: time.Date(2026, 11, 23, 18, 0, 0, 0, time.UTC)}
+	term := newTerminal(out, Options{Live: true, Width: 200, Env: []string{"CLICOLOR_FORCE=1", "TERM=dumb"}, Now: out.now})
 	s := sample()
 	term.Begin(10, "headline")
-	now = now.Add(2 * time.Second)
+	out.advance(2 * time.Second)
 	term.Done(s.Cases[0])
 	term.Running("bus/x", "strict")
 	term.Done(s.Cases[1])
-	term.mu.Lock()
-	got := term.progress()
-	term.mu.Unlock()
-	plain := ansi.Strip(got)
-	if want := "2/10 done, 1 running, 2s, 1/s, 1 failed  bus/x [strict]"; plain != want {
-		t.Errorf("progress %q, want %q", plain, want)
-	}
-	now = now.Add(6 * time.Second) // by now the remaining time can be estimated, from one case in these 6 s
-	term.mu.Lock()
-	got = term.progress()
-	term.mu.Unlock()
-	if want := "8s, 0.25/s, 48s left"; !strings.Contains(got, want) {
-		t.Errorf("progress %q, want %q", got, want)
-	}
+	contains(t, out.String(), "2/10 done, 1 running, 2s, 1/s, 1 failed  bus/x [strict]")
+	out.advance(6 * time.Second) // by now the remaining time can be estimated, from one case in these 6 s
+	term.Running("bus/y", "strict")
+	contains(t, out.String(), "8s, 0.25/s, 48s left")
 	if err := term.End(s, ""); err != nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(b.String(), "redirect/pass") {
+	if strings.Contains(out.String(), "redirect/pass") {
 		t.Error("a pass takes a line although progress is live")
 	}
 
-	fuzz := newTerminal(&b, Options{Live: true, Env: []string{}, Now: func() time.Time { return now }, Deadline: now.Add(time.Minute)})
-	fuzz.begun = now.Add(-time.Second)
+	fuzz := newTerminal(out, Options{Live: true, Width: 200, Env: []string{}, Now: out.now, Deadline: out.now().Add(61 * time.Second)})
+	fuzz.Begin(0, "headline")
+	out.advance(time.Second)
 	fuzz.Count(20000)
-	if got := fuzz.progress(); !strings.Contains(got, "20000 done, 0 running, 2e+04/s, 1m0s left") {
-		t.Errorf("progress of a fuzz run: %q", got)
+	fuzz.Running("episode", "strict")
+	contains(t, out.String(), "20000 done, 1 running, 20000/s, 1m0s left")
+	if err := fuzz.End(s, ""); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -344,6 +344,14 @@ func (t *terminal) draw() {
 	t.drawn = true
 }
 
+// perSecond formats a rate with at least three significant digits, and a high one without an exponent.
+func perSecond(rate float64) string {
+	if rate >= 100 {
+		return fmt.Sprintf("%.0f/s", rate)
+	}
+	return fmt.Sprintf("%.3g/s", rate)
+}
+
 // progress is "37/120 done, 2 running, 12/s, 7s left, 3 failed (2 to confirm)  redirect/x ...".
 func (t *terminal) progress() string {
 	elapsed := t.opts.Now().Sub(t.begun)
@@ -356,7 +364,7 @@ func (t *terminal) progress() string {
 		parts = append(parts, duration(elapsed.Round(time.Second)))
 	}
 	if rate := float64(t.done) / elapsed.Seconds(); elapsed > 0 && t.done > 0 {
-		parts = append(parts, fmt.Sprintf("%.3g/s", rate))
+		parts = append(parts, perSecond(rate))
 		if left, ok := t.pace.left(elapsed, t.done, t.total); ok {
 			parts = append(parts, duration(left.Round(time.Second))+" left")
 		}
