@@ -227,8 +227,10 @@ func (c *calibration) runBaseline(ctx context.Context, faults []registry.Fault) 
 	switch err = errors.Join(err, c.print(h, h.WriteText)); {
 	case h.TooMany():
 		return &exitError{verdict.ExitDivergence, err}
-	case h.Caught == 0 || h.Differing == 0:
-		return errors.Join(errors.New("nothing was measured: no fault was caught, or the baseline is empty"), err)
+	case h.Differing == 0:
+		return errors.Join(errors.New("nothing was measured: no case differed, so the generated baseline is empty; select more with --cases"), err)
+	case h.Caught == 0:
+		return errors.Join(errors.New("nothing was measured: the cases caught none of the faults; select others from slotdiff calibrate --list"), err)
 	}
 	return err
 }

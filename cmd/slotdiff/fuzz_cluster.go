@@ -230,7 +230,7 @@ func replayWith(cmd, from *cobra.Command, words []string, only ...string) error 
 	cmd.SetOut(from.OutOrStdout())
 	cmd.SetErr(from.ErrOrStderr())
 	if err := cmd.ParseFlags(words); err != nil {
-		return fmt.Errorf("replay: a schedule runs with the flags of fuzz %s: %w", cmd.Name(), err)
+		return fmt.Errorf("replay: %w; this file is replayed by another command, so give only the flags in slotdiff help fuzz %s", err, cmd.Name())
 	}
 	return cmd.RunE(cmd, nil)
 }

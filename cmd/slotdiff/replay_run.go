@@ -45,7 +45,7 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 	err := r.explain(s.run(ctx, cases))
 	passed := !slices.ContainsFunc(r.results, func(r *verdict.Result) bool { return r.Verdict != verdict.Pass })
 	if c := r.confirmation; err == nil && passed && c != nil && c.Shown && !s.control {
-		return &exitError{verdict.ExitDivergence, errors.New("the finding reproduced once, although the run after that passed")}
+		return &exitError{verdict.ExitDivergence, errors.New("the finding is flaky: it reproduced, but the next run passed; repeat it with --times 20")}
 	}
 	return err
 }

@@ -237,7 +237,8 @@ func (s *side) awaitReady(ctx context.Context) error {
 		case strings.Contains(string(r[0].Str), "cluster_size:1\r"):
 			return nil
 		case time.Now().After(deadline):
-			return fmt.Errorf("%s: a new node does not count itself", s.name)
+			return fmt.Errorf("%s: CLUSTER INFO does not show cluster_size:1 within %v after a new node got a slot; fuzz garbage does not need that",
+				s.name, replyTimeout)
 		}
 		select {
 		case <-look.C:
