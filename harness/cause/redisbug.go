@@ -14,7 +14,8 @@ func withRedisBug(out Cause, terse bool, c *scenario.Case, step *verdict.Step, f
 		return out
 	}
 	out.Title += "; " + remark
-	if out.Trigger != "" || terse {
+	namedByInput := out.Trigger != "" // the bug's name is more exact than the input
+	if namedByInput || terse {
 		out.Trigger = c.Header.RedisBug.Name
 	}
 	return out

@@ -119,8 +119,8 @@ func (d Dir) Check() error {
 	return nil
 }
 
-// dataFiles returns the directory with the .gcda files; d must be absolute. A server that a release before v0.5.0 has built keeps its
-// counters in one file, and writes them out when asked to.
+// dataFiles returns the directory with the .gcda files; d must be absolute. If the counters are a single file, which is the
+// older format, the server is run once to convert them.
 func (d Dir) dataFiles(ctx context.Context) (string, error) {
 	data := filepath.Join(string(d), countersName)
 	if info, err := os.Stat(data); err != nil || info.IsDir() {
