@@ -18,5 +18,5 @@ shoot() { # PAGE PICTURE HEIGHT
     ./slotdiff report "$run"
     ./slotdiff fuzz cluster --oracle process --seed 1 --execs 1 --replicas 1 --faults kill,failover --out fuzz
 )
-shoot "$run/report.html" report.png 590
+shoot "$run/report.html" report.png 224 # ends above the input of a crash
 shoot "$work/fuzz/latest/timeline.html" timeline.png 620
