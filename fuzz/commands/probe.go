@@ -92,7 +92,7 @@ func (e *Engine) chooseLayout(ctx context.Context) (*cmdgen.Topology, error) {
 
 // failsOnReference reports whether, of two builds, the reference cannot have a topology either. Only then may the engine do without it.
 func (e *Engine) failsOnReference(ctx context.Context, t *cmdgen.Topology) bool {
-	if !e.bed.alike {
+	if !e.opts.OnlyNew {
 		return false
 	}
 	opts := e.opts
@@ -107,7 +107,7 @@ func (e *Engine) failsOnReference(ctx context.Context, t *cmdgen.Topology) bool 
 // unanswered is the error for a query of the probe that the oracle has failed on. A young server may be its own reference.
 func (e *Engine) unanswered(query string, err error) error {
 	err = fmt.Errorf("oracle: %s: %w", query, err)
-	if e.bed.alike {
+	if e.opts.OnlyNew {
 		return campaign.UnsuitedError(err.Error())
 	}
 	return err

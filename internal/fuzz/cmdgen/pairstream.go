@@ -84,20 +84,3 @@ func TopologyOf(tags ...string) *Topology {
 	t.Groups[PlaceForeign] = []Group{group("a")}
 	return t
 }
-
-// Ops returns at least n commands of a stream that depends on no reply. It has windows of assorted commands, and clients that block.
-func (g *Generator) Ops(n int) (ops []Op) {
-	for len(ops) < n || len(g.pending) > 0 {
-		w := &Window{Target: g.target}
-		switch {
-		case len(g.pending) > 0:
-			g.Next(w)
-		case g.r.IntN(12) == 0:
-			g.blocking(w)
-		default:
-			g.common(w)
-		}
-		ops = append(ops, w.Ops()...)
-	}
-	return ops
-}
