@@ -207,7 +207,7 @@ func (e *episode) drawDirectives() {
 			e.settings = append(e.settings, d)
 		}
 	}
-	e.settings = append(e.settings, some(e, 0.5, e.newDirectives)...)
+	e.settings = append(e.settings, some(e, 0.75, e.newDirectives)...)
 	for _, d := range e.settings {
 		e.set(trace.All, d.name, pick(e, d.values...))
 	}
