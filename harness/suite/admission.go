@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
 // Admission decides when a case may begin: when the machine is not too busy, and there are open files and nodes to spare. It is
@@ -25,8 +26,12 @@ func (a *Admission) Watch(ctx context.Context) { a.pressure.watch(ctx) }
 // Starts is the gate through which the servers of admitted cases start.
 func (a *Admission) Starts() Gate { return a.pressure.starts }
 
-// Enter waits until a case may begin, or for the end of ctx. The caller calls leave in either case.
+// Enter waits until a case may begin, or for the end of ctx. The caller calls leave in either case. A case that cannot fit into the limit
+// on open files stops the run that ctx belongs to.
 func (a *Admission) Enter(ctx context.Context, c *scenario.Case) (leave func()) {
+	if short := fileShortage(c); short != nil {
+		resources.Stop(ctx, short)
+	}
 	a.pressure.begin(ctx)
 	give := a.room.take(ctx, c)
 	return func() {

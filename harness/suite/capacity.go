@@ -43,25 +43,37 @@ var (
 // trialCopies is how many copies of a case a trial runs at once.
 const trialCopies = 3
 
-// filesOf estimates the most files that a case and its trial have open. It notes a shortage if the case's connections alone do not fit: its
-// servers inherit the limit, and one of them may reach it first.
-func (d Drivers) filesOf(c *scenario.Case) int {
-	members, conns := 0, map[string]bool{}
+// actorsOf counts the nodes and puppets of a case, and its named connections.
+func actorsOf(c *scenario.Case) (members, conns int) {
+	named := map[string]bool{}
 	for _, st := range c.Steps() {
 		if st.Actor == "node" || st.Actor == "puppet" {
 			members++
 		} else if strings.Contains(st.Actor, "/") {
-			conns[st.Actor] = true
+			named[st.Actor] = true
 		}
 	}
-	if members+len(conns) > allFiles {
-		_ = resources.Note(fmt.Errorf("%s needs %d connections: %w", c.Name(), members+len(conns), syscall.EMFILE))
+	return members, len(named)
+}
+
+// fileShortage returns a shortage if the connections of a case alone exceed the limit on open files, and otherwise nil. Such a case must
+// not run: its servers inherit the limit, and the one that reached it first would be blamed.
+func fileShortage(c *scenario.Case) *resources.Shortage {
+	members, conns := actorsOf(c)
+	if members+conns <= allFiles {
+		return nil
 	}
+	return resources.ShortageIn(fmt.Errorf("%s needs %d connections: %w", c.Name(), members+conns, syscall.EMFILE))
+}
+
+// filesOf estimates the most files that a case and its trial have open.
+func (d Drivers) filesOf(c *scenario.Case) int {
+	members, conns := actorsOf(c)
 	sides := 2
 	if d.Oracle == nil || d.Target == nil {
 		sides = 1
 	}
-	return trialCopies * sides * (resources.SideFiles(members) + len(conns))
+	return trialCopies * sides * (resources.SideFiles(members) + conns)
 }
 
 // take waits until a case has its files and all of its nodes, and returns the function that releases them. A case that may need more files

@@ -48,3 +48,16 @@ func TestOnlyAShortageEndsTheContext(t *testing.T) {
 		stop()
 	}
 }
+
+func TestStopEndsOnlyItsOwnRun(t *testing.T) {
+	own, stop := resources.Watch(t.Context())
+	defer stop()
+	other, stopOther := resources.Watch(t.Context())
+	defer stopOther()
+	short := resources.ShortageIn(syscall.EMFILE)
+	resources.Stop(t.Context(), short) // nothing watches this context
+	resources.Stop(own, short)
+	if resources.Short(own) != short || other.Err() != nil {
+		t.Errorf("its own run ends with %v, and the other with %v", resources.Short(own), other.Err())
+	}
+}

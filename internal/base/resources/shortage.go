@@ -30,10 +30,21 @@ var watchers sync.Map
 // Watch returns a context that ends with a [Shortage] as its cause when one is noted, until stop is called.
 func Watch(parent context.Context) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(parent)
+	ctx = context.WithValue(ctx, cancelKey{}, cancel)
 	watchers.Store(ctx, cancel)
 	return ctx, func() {
 		watchers.Delete(ctx)
 		cancel(nil)
+	}
+}
+
+// cancelKey is the key under which a context of [Watch] holds the function that ends it.
+type cancelKey struct{}
+
+// Stop ends the context of [Watch] that ctx derives from, if any. It is for a shortage that one run foresees, so other runs go on.
+func Stop(ctx context.Context, s *Shortage) {
+	if cancel, ok := ctx.Value(cancelKey{}).(context.CancelCauseFunc); ok {
+		cancel(s)
 	}
 }
 
