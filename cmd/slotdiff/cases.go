@@ -44,7 +44,7 @@ func validCases(patterns []string, mixes scenario.Mixes) (list []*scenario.Case,
 
 // withInvalid adds the errors of case files that were left out to the outcome of the other cases.
 func withInvalid(outcome, invalid error) error {
-	if invalid == nil {
+	if invalid == nil || wasRerun(outcome) {
 		return outcome
 	}
 	code := exitCode(outcome)

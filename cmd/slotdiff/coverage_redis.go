@@ -69,7 +69,7 @@ func (c *redisCoverage) run(cmd *cobra.Command, patterns []string) error {
 	var outcome error
 	if !c.reportOnly {
 		// Differences do not make the counters wrong; a run that did not finish does.
-		if outcome = c.runCases(cmd, dir, patterns); exitCode(outcome) == verdict.ExitUsage {
+		if outcome = c.runCases(cmd, dir, patterns); exitCode(outcome) == verdict.ExitUsage || wasRerun(outcome) {
 			return outcome
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -18,10 +17,21 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
-// isolate runs the whole command again in a network namespace if a case names an address beyond loopback, and exits with the
-// result. In the namespace it returns a context that allows every address. Where no namespace is possible it says why and
-// returns, and the runner refuses those cases. servers are the values of --oracle and --target.
-func isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, servers ...string) context.Context {
+// rerunError carries the exit code of a command that has run again in a network namespace, even if that code is 0. The second process
+// has done all the work and printed the result, so callers return this error as it is.
+type rerunError struct{ exitError }
+
+func (e *rerunError) Unwrap() error { return &e.exitError }
+
+func wasRerun(err error) bool {
+	_, ok := errors.AsType[*rerunError](err)
+	return ok
+}
+
+// isolate runs the whole command again in a network namespace if a case names an address beyond loopback, and returns the result as a
+// [rerunError]. In the namespace it returns a context that allows every address. Where no namespace is possible it says why and
+// returns ctx, and the runner refuses those cases. servers are the values of --oracle and --target.
+func isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, servers ...string) (context.Context, error) {
 	var specs []oracle.Spec
 	for _, text := range servers {
 		if spec, err := oracle.ParseSpec(text); err == nil { // opening the server reports the error
@@ -32,25 +42,24 @@ func isolate(ctx context.Context, list []*scenario.Case, stderr io.Writer, serve
 		if err := startInside(ctx, specs); err != nil && ctx.Err() == nil {
 			netns.Decline(err)
 		}
-		return loopback.Isolated(ctx)
+		return loopback.Isolated(ctx), nil
 	}
 	guard := loopback.In(ctx)
 	if !slices.ContainsFunc(list, func(c *scenario.Case) bool { return runner.StaysLocal(c, guard) != nil }) {
-		return ctx
+		return ctx, nil
 	}
 	err := prepareIsolation(ctx, specs, lineWriter(stderr))
 	if err == nil {
 		var code int
 		if code, err = netns.Rerun(ctx); err == nil {
-			os.Exit(code)
+			return ctx, &rerunError{exitError{code, nil}}
 		}
 		if !errors.Is(err, netns.ErrUnavailable) {
-			printError(stderr, err)
-			os.Exit(exitCode(err))
+			return ctx, &rerunError{exitError{exitCode(err), err}}
 		}
 	}
 	fmt.Fprintf(stderr, "cases that name addresses beyond loopback are refused, because they cannot be isolated: %v\n", err)
-	return ctx
+	return ctx, nil
 }
 
 // prepareIsolation downloads the servers, which is not possible in the namespace. It fails for those that run outside it.

@@ -52,7 +52,10 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 			if err != nil {
 				return err
 			}
-			ctx := isolate(cmd.Context(), list, cmd.ErrOrStderr(), server)
+			ctx, err := isolate(cmd.Context(), list, cmd.ErrOrStderr(), server)
+			if err != nil {
+				return err
+			}
 			job.Out, job.Warn = safetext.Writer{W: cmd.OutOrStdout()}, lineWriter(cmd.ErrOrStderr())
 			chosen, err := sides.OpenSpec(ctx, "--oracle", server, job.Warn)
 			if err != nil {

@@ -70,7 +70,7 @@ run, except with --bisect:
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r := replayer{cmd: cmd, opt: &opt, inputs: map[string]replay.Input{}}
 			err := r.replay(args, bisect)
-			if bisect {
+			if bisect && !wasRerun(err) {
 				return r.forBisect(cmd.Context(), err)
 			}
 			return err

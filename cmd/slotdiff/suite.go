@@ -75,7 +75,10 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if needNoOracle(list) && !s.control && !s.gate.New {
 		s.oracle = gate.Recorded // Redis is neither fetched nor started
 	}
-	ctx = isolate(ctx, list, s.stderr, s.oracle, s.target)
+	ctx, err = isolate(ctx, list, s.stderr, s.oracle, s.target)
+	if err != nil {
+		return err
+	}
 	s.gate.ProbeTLS = slices.ContainsFunc(list, runner.NeedsTLS)
 	s.gate.Complete = s.everyProfile && !s.incomplete
 	rules, err := gate.New(s.gate.Options)
