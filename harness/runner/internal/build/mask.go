@@ -29,7 +29,7 @@ func (b *Builder) Mask(lines []string) (used []string) {
 	}
 	for i := range min(len(lines), len(b.want)) {
 		got, want := lines[i], b.want[i]
-		if got != want && (withoutBuild(got) == withoutBuild(want) || isOwnIP(got, want) && b.aboutCaseNode(i)) {
+		if got != want && (withoutBuild(got) == withoutBuild(want) || isOwnIP(got, want) && b.caseNodes[nodeAt(b.want, i)]) {
 			lines[i], used = want, []string{builtMask}
 		}
 	}
@@ -66,11 +66,32 @@ func isOwnIP(a, b string) bool {
 		strings.HasSuffix(a, `"`)
 }
 
-// aboutCaseNode reports whether line i of the expected block belongs to a node of the case, not to a peer. The port follows the address
-// in CLUSTER SLOTS, and comes up to four lines before it in CLUSTER SHARDS.
-func (b *Builder) aboutCaseNode(i int) bool {
-	return slices.ContainsFunc(b.want[max(0, i-4):min(len(b.want), i+2)], func(line string) bool {
-		m := portLine.FindStringSubmatch(line)
-		return m != nil && b.caseNodes[m[1]]
-	})
+// nodeAt returns the name of the node that line i of a reply describes, or "". In CLUSTER SLOTS and CLUSTER SHARDS, a node is an array or
+// map that has the node's port as an element. The innermost one around the line counts.
+func nodeAt(reply []string, i int) string {
+	for i >= 0 {
+		parent := parentOf(reply, i)
+		for _, line := range reply[parent+1:] {
+			if depth(line) < depth(reply[i]) {
+				break
+			}
+			if m := portLine.FindStringSubmatch(line); m != nil && depth(line) == depth(reply[i]) {
+				return m[1]
+			}
+		}
+		i = parent
+	}
+	return ""
 }
+
+// parentOf returns the line that opens the array or map of which line i is an element, or -1.
+func parentOf(reply []string, i int) int {
+	parent := i - 1
+	for parent >= 0 && depth(reply[parent]) >= depth(reply[i]) {
+		parent--
+	}
+	return parent
+}
+
+// depth returns the indentation of a line, which is how the text of a reply shows nesting.
+func depth(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }

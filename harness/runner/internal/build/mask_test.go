@@ -34,3 +34,20 @@ func TestBuiltTopologyMask(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeAt(t *testing.T) {
+	for _, tc := range []struct{ what, reply, want string }{
+		{"CLUSTER SLOTS", "*2|  IP|  :$a.port", "a"},
+		{"its metadata", `*3|  "host"|  :$a.port|  *2|    "ip"|    IP`, "a"},
+		{"CLUSTER SHARDS", `*8|  "port"|  :$a.port|  "tls-port"|  :1|  "ip"|  ""|  "endpoint"|  IP`, "a"},
+		{"a peer right after a node", `*2|  *2|    ""|    :$a.port|  *2|    IP|    :$p.port`, "p"},
+		{"a port without a name", `*2|  *2|    IP|    :7000|  *2|    ""|    :$a.port`, ""},
+		{"no array", "IP", ""},
+	} {
+		reply := strings.Split(tc.reply, "|")
+		at := slices.IndexFunc(reply, func(line string) bool { return strings.HasSuffix(line, "IP") })
+		if got := nodeAt(reply, at); got != tc.want {
+			t.Errorf("%s: got %q, want %q", tc.what, got, tc.want)
+		}
+	}
+}
