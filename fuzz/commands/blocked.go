@@ -10,15 +10,35 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// await reads the reply to a command that may have blocked. A client that is still blocked, although everything sent since has been
+// sendBlocking sends one command that may block, and leaves its reply to [awaitBlocked].
+type sendBlocking struct{ *session }
+
+func (p sendBlocking) send(w *cmdgen.Window) { p.write(w, w.Buf) }
+
+func (p sendBlocking) receive(ctx context.Context, w *cmdgen.Window) (*difference, error) {
+	waits, errs := p.settle()
+	w.Blocked = waits == [2]bool{true, true}
+	return p.explainErrors(ctx, w, 0, errs)
+}
+
+// awaitBlocked reads the reply to a command that may have blocked. A client that is still blocked, although everything sent since has been
 // executed, is disconnected.
-func (p *session) await(ctx context.Context, w *cmdgen.Window) (*difference, error) {
+type awaitBlocked struct{ *session }
+
+// send only makes sure of the connections, because the window has no command.
+func (p awaitBlocked) send(w *cmdgen.Window) {
+	for i, s := range p.bed.sides {
+		_, p.dialErrs[i] = s.conn(w.Conn)
+	}
+}
+
+func (p awaitBlocked) receive(ctx context.Context, w *cmdgen.Window) (*difference, error) {
 	waits, errs := p.settle()
 	switch {
 	case errs != [2]error{}:
 		return p.explainErrors(ctx, w, 0, errs)
 	case waits == [2]bool{}:
-		return p.compare(ctx, w, 0, 1, nil)
+		return p.compare(ctx, w, 0, 1)
 	}
 	d := p.differenceAt(w, 0)
 	for i, s := range p.bed.sides {

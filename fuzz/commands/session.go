@@ -3,8 +3,6 @@ package commands
 import (
 	"bytes"
 	"context"
-	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -47,77 +45,39 @@ func (p *session) send(w *cmdgen.Window) {
 	p.windows++
 	p.pairs += uint64(w.Len())
 	p.unread = w.Len()
-	out := w.Buf
-	if w.Mode == cmdgen.ModeMark {
-		out = resp.AppendCommandStrings(slices.Clip(out), "PING", string(p.markText()))
+	p.exchangeOf(w).send(w)
+}
+
+// receive reads and compares the replies to the last window. It returns nil if there is no difference to stop at.
+func (p *session) receive(ctx context.Context) (*difference, error) {
+	w := p.sent[len(p.sent)-1]
+	if p.dialErrs != [2]error{} {
+		return p.explainErrors(ctx, w, 0, p.dialErrs)
 	}
-	if p.lockstep && w.Mode == cmdgen.ModeCount && w.Len() > 0 {
-		out = w.Bytes(0)
-	}
+	return p.exchangeOf(w).receive(ctx, w)
+}
+
+// write begins a request on the window's connection to each side.
+func (p *session) write(w *cmdgen.Window, out []byte) {
 	for i, s := range p.bed.sides {
 		c, err := s.conn(w.Conn)
-		if p.dialErrs[i] = err; err != nil {
+		p.dialErrs[i] = err
+		if err != nil {
 			continue
 		}
-		if w.Mode != cmdgen.ModeAwait {
-			c.Begin()
-		}
+		c.Begin()
 		if len(out) > 0 {
 			_ = c.Write(out) // the read fails too
 		}
 	}
 }
 
-// markText returns the argument of the PING that ends the current window.
-func (p *session) markText() []byte {
-	return strconv.AppendInt([]byte("mark:"), int64(len(p.sent)), 10)
-}
-
-// receive reads and compares the replies to the last window. It returns nil if there is no difference to stop at.
-func (p *session) receive(ctx context.Context) (*difference, error) {
-	w := p.sent[len(p.sent)-1]
-	switch {
-	case p.dialErrs != [2]error{}:
-		return p.explainErrors(ctx, w, 0, p.dialErrs)
-	case w.Mode == cmdgen.ModeSend:
-		waits, errs := p.settle()
-		w.Blocked = waits == [2]bool{true, true}
-		return p.explainErrors(ctx, w, 0, errs)
-	case w.Mode == cmdgen.ModeCount && w.Len() == 0:
-		return nil, nil
-	case p.lockstep && w.Mode == cmdgen.ModeCount:
-		for i := range w.Ends {
-			if i > 0 {
-				for _, s := range p.bed.sides {
-					s.conns[w.Conn].Begin()
-					_ = s.conns[w.Conn].Write(w.Bytes(i)) // the read fails too
-				}
-			}
-			if d, err := p.compare(ctx, w, i, 1, nil); d != nil || err != nil {
-				return d, err
-			}
-		}
-		return nil, nil
-	case w.Mode == cmdgen.ModeMark:
-		return p.compare(ctx, w, 0, 0, append(p.markText(), '\r', '\n'))
-	case w.Mode == cmdgen.ModeAwait:
-		return p.await(ctx, w)
-	}
-	return p.compare(ctx, w, 0, w.Len(), nil)
-}
-
-// compare reads and compares n replies to the commands of w from first on, or all replies up to the mark.
-func (p *session) compare(ctx context.Context, w *cmdgen.Window, first, n int, mark []byte) (*difference, error) {
+// read reads n replies from each side, or all replies up to the mark. If both have sent the same bytes, it returns only the target's.
+func (p *session) read(w *cmdgen.Window, n int, mark []byte) (raw [2][]byte, errs [2]error, same bool) {
 	oc, tc := p.bed.sides[oracleSide].conns[w.Conn], p.bed.sides[targetSide].conns[w.Conn]
-	if w.Waits && (n != 1 || p.coverage.cat.Blocks(p.idOf(w, first))) {
-		defer p.bed.keepAwake(w.Conn)()
-	}
-	var raw [2][]byte
-	var errs [2]error
 	raw[targetSide], p.ends[targetSide], errs[targetSide] = tc.Frames(n, mark, p.ends[targetSide][:0])
 	if errs[targetSide] == nil && oc.Same(raw[targetSide]) {
-		p.recordAll(w, first, raw[targetSide], p.ends[targetSide])
-		return nil, nil
+		return raw, errs, true
 	}
 	if errs[targetSide] != nil {
 		_ = oc.Wait(replyTimeout) // the target may have used up the time of both; if this fails, the read does too
@@ -126,46 +86,35 @@ func (p *session) compare(ctx context.Context, w *cmdgen.Window, first, n int, m
 	if w.Waits && client.IsTimeout(errs[oracleSide]) {
 		p.bed.sides[oracleSide].stallsBehindBlock = true
 	}
-	return p.compareFrames(ctx, w, first, raw, errs)
+	return raw, errs, false
 }
 
-// idOf returns the command that reply i of a window answers.
-func (p *session) idOf(w *cmdgen.Window, i int) uint16 {
-	if w.Mode == cmdgen.ModeAwait {
-		for k := len(p.sent) - 2; k >= 0; k-- {
-			if p.sent[k].Mode == cmdgen.ModeSend {
-				return p.sent[k].IDs[0]
-			}
-		}
-	}
-	if i < len(w.IDs) {
-		return w.IDs[i]
-	}
-	return cmdgen.NoCommand
-}
+// commandOf returns the command that reply i of a window is attributed to.
+type commandOf func(i int, frame []byte) uint16
 
-// markedID returns the command whose masks apply to a reply in a marked window. Replies cannot be matched with commands there, but only
-// that of HELLO needs masks.
-func (p *session) markedID(frame []byte) uint16 {
-	if bytes.Contains(frame, []byte("\r\nserver\r\n")) {
-		return p.coverage.cat.ByName["hello"].ID
+// compare reads and compares n replies to the commands of w from first on.
+func (p *session) compare(ctx context.Context, w *cmdgen.Window, first, n int) (*difference, error) {
+	if w.Waits && (n != 1 || p.coverage.cat.Blocks(p.idOf(w, first))) {
+		defer p.bed.keepAwake(w.Conn)()
 	}
-	return p.coverage.cat.ByName["ping"].ID
+	byPosition := func(i int, _ []byte) uint16 { return p.idOf(w, i) }
+	raw, errs, same := p.read(w, n, nil)
+	if same {
+		p.recordAll(w, first, raw[targetSide], byPosition)
+		return nil, nil
+	}
+	return p.compareFrames(ctx, w, first, raw, errs, byPosition)
 }
 
 // recordAll adds replies that are equal to the coverage.
-func (p *session) recordAll(w *cmdgen.Window, first int, raw []byte, ends []int) {
-	i := first
+func (p *session) recordAll(w *cmdgen.Window, first int, raw []byte, command commandOf) {
+	i, ends := first, p.ends[targetSide]
 	for k := range ends {
 		frame := cmdgen.FrameAt(raw, ends, k)
 		if frame[0] == byte(resp.Push) {
 			continue
 		}
-		id := p.idOf(w, i)
-		if w.Mode == cmdgen.ModeMark {
-			id = cmdgen.NoCommand
-		}
-		p.record(w, i, id, frame)
+		p.record(w, i, command(i, frame), frame)
 		i++
 	}
 }
@@ -178,20 +127,17 @@ func (p *session) record(w *cmdgen.Window, i int, id uint16, frame []byte) {
 		return
 	}
 	p.gen.Reached(id)
-	if w.Mode == cmdgen.ModeCount && i < w.Len() {
+	if answersCommand(w, i) {
 		p.discoveries = append(p.discoveries, discovery{len(p.sent) - 1, i, p.coverage.pair(id, frame)})
 	}
 }
 
 // compareFrames compares a window whose bytes differ, reply by reply.
-func (p *session) compareFrames(ctx context.Context, w *cmdgen.Window, first int, raw [2][]byte, errs [2]error) (*difference, error) {
+func (p *session) compareFrames(
+	ctx context.Context, w *cmdgen.Window, first int, raw [2][]byte, errs [2]error, command commandOf,
+) (*difference, error) {
 	fold := p.bed.folders()
 	i := first
-	if w.Mode == cmdgen.ModeMark {
-		for s := range raw {
-			raw[s], p.ends[s] = inChannelOrder(raw[s], p.ends[s])
-		}
-	}
 	for k := 0; ; k++ {
 		frame := p.frames(raw, k)
 		if frame[oracleSide] == nil || frame[targetSide] == nil {
@@ -206,10 +152,7 @@ func (p *session) compareFrames(ctx context.Context, w *cmdgen.Window, first int
 			}
 			return nil, nil // the events that follow are out of step
 		}
-		id := p.idOf(w, i)
-		if w.Mode == cmdgen.ModeMark {
-			id = p.markedID(frame[oracleSide])
-		}
+		id := command(i, frame[oracleSide])
 		if !bytes.Equal(frame[oracleSide], frame[targetSide]) {
 			c := p.coverage.cat.ByID(id)
 			if sameReplies(c, frame[oracleSide], frame[targetSide], fold, p.coverage.queue[w.Conn]) {
@@ -236,7 +179,7 @@ func (p *session) frames(raw [2][]byte, k int) [2][]byte {
 // differs returns the difference between two replies to c, which is nil for an unknown command.
 func (p *session) differs(w *cmdgen.Window, i int, c *cmdgen.Command, frame [2][]byte) *difference {
 	d := p.differenceAt(w, i)
-	if w.Mode == cmdgen.ModeCount && i < w.Len() {
+	if answersCommand(w, i) {
 		d.argv = w.Argv(i)
 	}
 	values, complete := p.setAnswers(d, frame)
