@@ -68,6 +68,9 @@ func Open(ctx context.Context, progress func(string)) (_ *Driver, err error) {
 		if exe, err = os.Executable(); err != nil {
 			return nil, err
 		}
+		if bin.Digest, err = cachedDigest(exe); err != nil {
+			return nil, err
+		}
 		bin.Source = "this program"
 		bin.Env = append(bin.Env, asNode+"=1")
 	}
@@ -86,8 +89,10 @@ func OpenProgram(ctx context.Context, exe string, env []string, progress func(st
 }
 
 func openProgram(ctx context.Context, exe string, bin process.Binary, progress func(string)) (_ *process.Driver, err error) {
-	if bin.Digest, err = fileutil.Digest(exe); err != nil {
-		return nil, err
+	if bin.Digest == "" {
+		if bin.Digest, err = fileutil.Digest(exe); err != nil {
+			return nil, err
+		}
 	}
 	bin.Argv = []string{exe}
 	return process.Open(ctx, process.Options{
