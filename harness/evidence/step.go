@@ -36,6 +36,7 @@ func DiffText(c *CaseEntry) string {
 		for i := range p.Bad {
 			s := &p.Bad[i]
 			wantName, gotName, want, got := s.Sides()
+			wantName = profile.WantLabel(c.Profile, wantName)
 			fmt.Fprintf(&b, "\n%s: %s\n", Place(c.Case, s.Line, p.Title), s.Verdict)
 			for l := range strings.SplitSeq(s.Text, "\n") {
 				fmt.Fprintf(&b, "    %s\n", l)

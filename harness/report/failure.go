@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // maxDiffLines is how much of a long difference is shown.
@@ -49,7 +50,7 @@ func (f *finding) full() string {
 	}
 	text += optional("effect", f.effect()) + optional("why", visible(f.why())) + optional("reason", c.Reason)
 	if step != nil {
-		text += difference(step) + opinions(step)
+		text += difference(c, step) + opinions(step)
 	}
 	if i := slices.IndexFunc(c.Differences, func(d evidence.Difference) bool { return d.Remark != "" }); i >= 0 {
 		text += labeled("bug", c.Differences[i].Remark)
@@ -102,9 +103,10 @@ func optional(label, value string) string {
 }
 
 // difference formats want and got: as two lines if each is one line, and otherwise as a diff.
-func difference(step *evidence.StepEntry) string {
+func difference(c *evidence.CaseEntry, step *evidence.StepEntry) string {
 	var b strings.Builder
 	wantName, gotName, want, got := step.Sides()
+	wantName = profile.WantLabel(c.Profile, wantName)
 	rows := Align(want, got)
 	for i := range rows {
 		if rows[i].Kind == Changed {

@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // GitHub keeps ten annotations per step and limits their length. It silently drops the rest.
@@ -92,6 +93,7 @@ func (f *finding) annotation(repoFile func(string) string) string {
 			lines = append(lines, phase.Title)
 		}
 		wantName, gotName, want, got := step.Sides()
+		wantName = profile.WantLabel(f.first.Profile, wantName)
 		lines = append(lines, step.Text,
 			fmt.Sprintf("want (%s): %s", wantName, strings.Join(want, "\n")),
 			fmt.Sprintf("got (%s): %s", gotName, strings.Join(got, "\n")))

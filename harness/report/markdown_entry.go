@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -274,7 +275,7 @@ func alsoDiffers(step *evidence.StepEntry) string {
 func (f *finding) changed(s *evidence.Summary, step *evidence.StepEntry) []string {
 	wantName, gotName, want, got := step.Sides()
 	target, against := sides(s)
-	who := map[string]string{"recorded": "recorded", "oracle": against, "target": target}
+	who := map[string]string{"recorded": profile.WantLabel(f.first.Profile, "recorded"), "oracle": against, "target": target}
 	if f.change && f.isCell() {
 		who["recorded"] = "its key specification"
 	}

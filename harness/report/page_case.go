@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // caseView is a case as the page shows it.
@@ -50,7 +51,9 @@ func newCase(c *evidence.CaseEntry, ids anchors, who map[string]string) *caseVie
 		ph := &c.Phases[i]
 		for j := range ph.Bad {
 			b := &ph.Bad[j]
-			v.Steps = append(v.Steps, stepView{b.Verdict, b.Line, c.Place(b.Line, ph.Title), safetext.Escape(b.Text), newDelta(b, who), references(b)})
+			d := newDelta(b, who)
+			d.WantName = profile.WantLabel(c.Profile, d.WantName)
+			v.Steps = append(v.Steps, stepView{b.Verdict, b.Line, c.Place(b.Line, ph.Title), safetext.Escape(b.Text), d, references(b)})
 		}
 	}
 	v.Sequence = newSequence(c)

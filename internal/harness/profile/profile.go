@@ -49,3 +49,12 @@ func Check(names []string) error {
 	}
 	return nil
 }
+
+// WantLabel returns the label for the expected side of a diff in a case of the named profile. source is the usual label. An unsafe case is
+// compared with no recording: it only expects the server to stay healthy.
+func WantLabel(name, source string) string {
+	if name == Unsafe && source == "recorded" {
+		return "a healthy server"
+	}
+	return source
+}
