@@ -64,7 +64,7 @@ func benchCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&s.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&s.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
+	f.StringVar(&s.target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
 	f.IntVar(&rounds, "rounds", rounds, "number of rounds; the median is reported")
 	f.BoolVar(&check, "check", false, "fail if a goal is missed")
 	cmd.AddCommand(benchNodeCommand())

@@ -35,7 +35,7 @@ slows both servers in a round.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&s.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
-	f.StringVar(&s.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
+	f.StringVar(&s.target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
 	f.IntVar(&b.Clients, "clients", b.Clients, "connections")
 	f.IntSliceVar(&b.Pipelines, "pipeline", b.Pipelines, "pipeline depths to measure")
 	f.StringSliceVar(&b.Commands, "only", b.Commands, "commands to measure")

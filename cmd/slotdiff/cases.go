@@ -15,8 +15,9 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-const patternHelp = `A pattern is a scenario (E003), a contract row (B03), an anchor (A03), a path or glob
-(redirect/*), or a .case file on disk. The default is all cases.`
+const patternHelp = `A pattern is the name of a case, a glob (redirect/*), or a .case file on disk. It can
+also be an id that slotdiff coverage lists: a test scenario (E003), a required behavior (contract
+row B03), or a place in Redis's source (anchor A03). The default is all cases.`
 
 // selectCases returns the cases that the patterns match. An error in the file of any of them is an error.
 func selectCases(patterns []string) ([]*scenario.Case, error) {

@@ -18,9 +18,9 @@ func coverageCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "coverage",
 		Short: "Show which required behaviors the cases check",
-		Long: `Prints the contract's rows, scenarios, anchors and unit tests with the cases and tests
-that exercise them, and lists the gaps. Given calibration results, it also shows how many
-injected faults were caught for each:
+		Long: `Prints the behaviors that slotdiff requires of a server (its contract), with the cases
+and tests that check each, and lists the gaps. Given the output of slotdiff calibrate, it also shows
+how many injected bugs were caught for each:
 
   slotdiff calibrate --format json > calibration.json
   slotdiff coverage --calibration calibration.json

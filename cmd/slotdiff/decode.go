@@ -18,15 +18,16 @@ func decodeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "decode FILE|-",
 		Short: "Print cluster-bus packets and client traffic as text",
-		Long: `Prints cluster-bus packets, commands and replies in the text form of .case files. A packet
-comes with the reject rule that applies to it, if any. The input is one of:
+		Long: `Prints cluster-bus packets, commands and replies in the text form of .case files. For a
+malformed packet, it also names the rule that the packet breaks. The input is one of:
 
   a capture    pcapng or pcap, from tcpdump, Wireshark or a finding (bus.pcapng)
   raw bytes    as sent on the wire
   hex          plain, with separators, or a dump from xxd, hexdump, od, tcpdump -X or Wireshark; lines that start with # are ignored
 
-Of a packet that a snap length has cut, the captured fields are shown. If a capture starts in
-the middle of a packet, that packet is skipped with a note. Exits with 3 if there is nothing to show.
+If the capture truncated a packet (tcpdump -s), the fields that it kept are shown. If a capture
+starts in the middle of a packet, that packet is skipped with a note. Exits with 3 if there is
+nothing to show.
 
 Packets carry the cluster's internal secret, which AUTH accepts. Use --redact before you share
 the output. It does not hide keys, values or addresses.`,

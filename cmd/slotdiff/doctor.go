@@ -22,10 +22,11 @@ func doctorCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what the target supports, and what to run next",
-		Long: `Starts the target and probes it, as run does. Then it builds each kind of topology once.
-Prints which features the target has, which set-ups fail, how many cases can run, and the
-next command. It needs no Redis, compares nothing, and exits with 0 if the target could be
-probed. Like run, it resets a server that is given as addr:, and deletes its data.`,
+		Long: `Starts your server (the target) and checks which commands and features it has. Then it
+builds each kind of cluster that the test cases need. Prints which features the target has, which
+clusters it cannot form, how many cases can run, and the next command. It needs no Redis, compares
+nothing, and exits with 0 if the target could be probed. Like run, it resets a server that is given
+as addr:, and deletes its data.`,
 		Example: `slotdiff doctor --target "cmd:./my-server --port {port}"`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {

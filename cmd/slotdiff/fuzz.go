@@ -32,9 +32,12 @@ func fuzzCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fuzz",
 		Short: "Look for differences and crashes that no case covers",
-		Long: `Runs every fuzzer that the target allows, in turns, and gives more time to those that
-still find something. The result is one report, one corpus and one exit code. Name a
-fuzzer to run it alone, with flags of its own.
+		Long: `Runs every fuzzer that works with your server (the target), in turns, and gives more
+time to those that still find something. The result is one report, one corpus and one exit code.
+Name a fuzzer to run it alone, with flags of its own.
+
+One run of this command is a campaign. It consists of episodes, each of which is one batch of
+generated input. A finding is a difference or a crash, saved with the input that reproduces it.
 
 See docs/reference/fuzzing.md.`,
 		Example: `slotdiff fuzz --target "cmd:./my-server" --max-time 30m`,

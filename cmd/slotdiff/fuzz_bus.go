@@ -16,16 +16,16 @@ import (
 func fuzzBusCommand() *cobra.Command {
 	return packetsCommand(campaignUse{
 		name:  "bus",
-		short: "Send mutated cluster-bus packets to both sides",
+		short: "Send mutated cluster-bus packets to both servers",
 		long: `Sends the same cluster-bus packets to Redis and to the target, with structure-aware
 mutations of every header field, gossip entry and extension. Packets come from every kind
 of sender, and are sent intact, split, concatenated or repeated. Compares which links stay
 open, the packets sent back, the cluster state, and whether each node can restart from its
 own nodes.conf.
 
-Packets that are unsafe for Redis go to the target alone, which must survive, keep
-answering and restart from its own state. A "hold" line in a baseline holds some of them
-back, and --control all.`,
+Packets that are unsafe for Redis go to the target alone, which must survive, keep answering and
+restart from its own state. To leave some of them out, add a "hold" line to the baseline. With
+--control, none of them is sent.`,
 		example:  "slotdiff fuzz bus --seed 1 --max-time 60s",
 		features: feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
 		unsuited: func(env campaign.Env) error {

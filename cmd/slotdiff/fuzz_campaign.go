@@ -90,15 +90,15 @@ type campaignFlags struct {
 
 const campaignHelp = `
 
-Each episode depends only on --seed and its index: --shard 2/4 runs every fourth episode
-of the same sequence, and --resume continues where a campaign stopped. Findings are
-confirmed on fresh servers, reduced, grouped by cause and saved with a replay command.
+An episode is one batch of generated input. It depends only on --seed and its index: --shard 2/4
+runs every fourth episode of the same sequence, and --resume continues where a campaign stopped.
+Findings are confirmed on fresh servers, reduced, grouped by cause and saved with a replay command.
 
 --baseline and --update-baseline work as in run, on the same file. The target is probed
 first, and what it lacks is left out.
 
-A failure of the target is tried on the reference too. With --new, what both have (inherited)
-or only the reference has (fixed) is listed and does not fail.
+A failure of the target is tried on the reference too. With --new, it does not fail the run if the
+reference has it too (inherited). Neither does a failure that only the reference has (fixed).
 
 Findings are confirmed within --max-time, the worst first. The last ones may take up to 15
 seconds more, and what is left then counts as not confirmed.
@@ -172,20 +172,20 @@ func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 		fl.StringVar(&f.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 		fl.BoolVar(&f.control, "control", false, "use a second instance of the reference as the target, which must find nothing")
 		f.gate.newFlag(fl)
-		fl.BoolVar(&f.gate.FailFlaky, "fail-flaky", false, "exit with 1 also for a fault of the target that did not come again")
+		fl.BoolVar(&f.gate.FailFlaky, "fail-flaky", false, "also exit with 1 for a failure of the target that did not reproduce")
 		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
 		hide(fl, "learn") // it is for maintainers; users have --update-baseline
 	} else {
 		f.garbageFlags(fl)
 	}
-	fl.StringVar(&f.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
+	fl.StringVar(&f.target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
 	if use.hook {
 		f.gate.featureFlags(fl)
 	} else {
 		f.gate.withoutFlag(fl)
 	}
 	fl.StringVar(&f.corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
-	fl.IntVar(&f.workers, "workers", 6, "candidates to confirm and reduce in parallel") // they mostly wait
+	fl.IntVar(&f.workers, "workers", 6, "findings to confirm and reduce in parallel") // they mostly wait
 }
 
 func (f *campaignFlags) check() (campaign.Shard, error) {

@@ -26,7 +26,7 @@ func fuzzCasesCommand() *cobra.Command {
 	var engine *cases.Engine
 	return campaignCommand(campaignUse{
 		name:  "cases",
-		short: "Run mutants of the recorded cases on both sides",
+		short: "Run randomly changed test cases on both servers",
 		long: `Mutates and splices the steps (commands, packets, fields, values) of cases from the suite
 and from a corpus, then runs the mutants on Redis and on the target. This explores states
 that a generator rarely reaches.
@@ -35,7 +35,7 @@ With a --max-time of 45s or more, it also runs long histories of failovers, repl
 blocked clients and slot migration.`,
 		example:  "slotdiff fuzz cases --seed 1 --max-time 60s",
 		features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
-		parallel: "mutants to run at once (default: by the processors)",
+		parallel: "mutants to run at once (default: depends on the CPU count)",
 		hook:     true,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants per episode")

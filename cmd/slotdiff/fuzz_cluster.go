@@ -46,11 +46,11 @@ func fuzzClusterCommand() *cobra.Command {
 	c.cmd = campaignCommand(campaignUse{
 		name:  "cluster",
 		short: "Inject faults into real clusters of the target, under writes",
-		long: `Starts a cluster of the target, and runs a seeded schedule on it while clients write: kills,
-pauses, partitions, delays, failovers, slot migrations and membership changes. Checks epochs,
-votes, convergence, replicas, restarts and the clients' history, and compares outages with
-Redis's. A violation that Redis does not show is confirmed, reduced, and saved with a
-replay command and a timeline.
+		long: `Starts a cluster of the target, and injects a random sequence of faults (a schedule)
+while clients write: kills, pauses, partitions, delays, failovers, slot migrations and membership
+changes. Checks epochs, votes, convergence, replicas, restarts and the clients' history, and
+compares outages with Redis's. A violation that Redis does not show is confirmed, reduced, and saved
+with a replay command and a timeline.
 
 With --upgrade-from, each episode is a rolling upgrade to the target.`,
 		help: `
@@ -58,7 +58,7 @@ With --upgrade-from, each episode is a rolling upgrade to the target.`,
 --shard, --resume, --baseline and the exit codes work as for the other fuzzers.
 See docs/reference/cluster.md.`,
 		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m
-slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
+  slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
 		hook: true, flags: c.flags, engine: c.newEngine, adjust: c.adjust,
 		unsuited: func(env campaign.Env) error {
 			return cmp.Or(live.Unsuited(env.Oracle, feature.Server{}, ""), live.Unsuited(env.Target, env.Server, env.Hook), live.Apart(env.Server, env.Hook))
@@ -85,7 +85,7 @@ func (c *clusterFuzz) flags(fl *pflag.FlagSet) {
 	fl.BoolVar(&c.opts.Plan.Rollback, "rollback", false, "with --upgrade-from: go back to the old version afterwards")
 	fl.StringVar(&c.replay, "replay", "", "run only the schedule in this `file`")
 	fl.Lookup("max-time").Usage = "stop after this time (2m if --execs is not given either)"
-	fl.IntVar(&c.opts.Workers, "parallel", 0, "episodes to run at once (default: by the processors and the size of the clusters)")
+	fl.IntVar(&c.opts.Workers, "parallel", 0, "episodes to run at once (default: depends on the CPU count and the cluster size)")
 	hide(fl, "corpus", "workers") // --workers is the former name of --parallel here
 	reduceFor(fl, clusterReduceBudget)
 }

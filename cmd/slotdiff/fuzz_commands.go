@@ -15,14 +15,14 @@ func fuzzCommandsCommand() *cobra.Command {
 	var opts commands.Options
 	return campaignCommand(campaignUse{
 		name:  "commands",
-		short: "Send streams of commands to both sides and compare the replies",
-		long: `Builds a cluster of three on each side, and sends one node of each the same
-commands. Keys fall in owned, foreign, migrating, importing and unassigned
-slots. Commands run in transactions, in scripts and on several connections,
-interleaved with CLUSTER commands that change the slot table. Replies are
-compared as raw bytes, one window of commands at a time. The state is compared
-after each window. Each episode draws encoding limits, appendonly and keyspace
-notifications, as far as the target accepts them with CONFIG SET.
+		short: "Send generated commands to both servers and compare the replies",
+		long: `Builds one three-node cluster for the target and one for the reference, and sends the
+same commands to one node of each. Keys fall in owned, foreign, migrating, importing and unassigned
+slots. Commands run in transactions, in scripts and on several connections, interleaved with CLUSTER
+commands that change the slot table. Replies are compared as raw bytes, one pipeline of commands (a
+window) at a time. The state is compared after each window. Each episode picks random settings for
+encoding limits, appendonly and keyspace notifications, as far as the target accepts them with
+CONFIG SET.
 
 The two peers are scripted. For a target without Redis's bus they are real
 nodes, joined by CLUSTER commands or by --topology-hook. A target that allows

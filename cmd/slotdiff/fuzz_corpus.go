@@ -21,7 +21,7 @@ func fuzzCorpusCommand() *cobra.Command {
 	cmd.AddCommand(
 		corpusExportCommand(),
 		&cobra.Command{
-			Use: "list FOLDER", Short: "Show every entry with the tokens that it reached",
+			Use: "list FOLDER", Short: "List the entries, with the behaviors that each one covers",
 			Example: "slotdiff fuzz corpus list artifacts/corpus", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				entries, err := corpus.Read(args[0])

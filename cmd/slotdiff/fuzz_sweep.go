@@ -18,16 +18,17 @@ func fuzzSweepCommand() *cobra.Command {
 	var cmd *cobra.Command
 	cmd = campaignCommand(campaignUse{
 		name:  "sweep",
-		short: "Run the recorded cases under other settings",
-		long: `Runs each case with drawn settings: slot statistics, an append-only file, host names,
-a long timeout, keys, functions, users, subscribers, small socket buffers, a pause,
-a master or a real replica.
+		short: "Run the test cases with other server settings",
+		long: `Runs each test case with a random choice of settings: slot statistics, an append-only
+file, host names, a long timeout, keys, functions, users, subscribers, small socket buffers, a
+pause, a master or a real replica.
 
-With --new, episodes also have the sheets that are made from both builds' tables, and
-mixtures of their switches that together cover every pair of positions.`,
+With --new, it also runs cases that are generated from the commands and directives that the two
+builds list. It combines directives such as appendonly and maxmemory-policy so that every pair of
+values is tried.`,
 		example:  "slotdiff fuzz sweep --max-time 5m",
 		features: feature.All &^ feature.Debug,
-		parallel: "variants to run at once (default: by the processors)",
+		parallel: "variants to run at once (default: depends on the CPU count)",
 		engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
 			engine, refused, err := cases.NewSweep(ctx, env)
 			if refused != nil {

@@ -22,7 +22,7 @@ func (g *gateFlags) baselineFlag(f *pflag.FlagSet) {
 }
 
 func (g *gateFlags) newFlag(f *pflag.FlagSet) {
-	f.BoolVar(&g.New, "new", false, "fail only for what is new in the target; list inherited and fixed faults")
+	f.BoolVar(&g.New, "new", false, "compare two builds, and do not fail for a bug that the reference has too")
 }
 
 func (g *gateFlags) additionsFlag(f *pflag.FlagSet) {
@@ -34,7 +34,7 @@ func (g *gateFlags) updateFlag(f *pflag.FlagSet) {
 }
 
 func (g *gateFlags) pruneFlag(f *pflag.FlagSet) {
-	f.BoolVar(&g.Prune, "prune-baseline", false, "remove fixed and spent entries from the --baseline files")
+	f.BoolVar(&g.Prune, "prune-baseline", false, "remove entries that are no longer needed from the --baseline files")
 }
 
 func (g *gateFlags) staleFlag(f *pflag.FlagSet) {
@@ -53,12 +53,12 @@ func (g *gateFlags) featureFlags(f *pflag.FlagSet) {
 	f.StringVar(&g.TopologyHook, "topology-hook", "",
 		"shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
 	f.IntVar(&g.Slowdown, "slowdown", 0,
-		"wait `N` times longer than usual before the target counts as silent or hung; 0 goes by how fast it answers the probe")
+		"wait `N` times longer than usual before the target counts as silent or hung; 0 picks N from the target's measured speed")
 	g.withoutFlag(f)
 }
 
 func (g *gateFlags) withoutFlag(f *pflag.FlagSet) {
-	f.Func("without", "treat these `features` as missing, whatever the probe finds; slotdiff doctor lists their names",
+	f.Func("without", "treat these `features` as missing, even if the target has them; slotdiff doctor lists their names",
 		func(names string) error {
 			set, err := feature.Parse(strings.Split(names, ",")...)
 			g.Without |= set

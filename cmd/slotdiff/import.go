@@ -29,7 +29,7 @@ func importCommand() *cobra.Command {
   commands       one per line, as redis-cli reads them
   a MONITOR log  each client keeps its connection
   an AOF         a file, a manifest or an appendonlydir; also an RDB file
-  a capture      anything that decode reads; the peers of one node become puppets
+  a capture      anything that decode reads; the peers of one node are scripted
 
 The case starts the cluster that the input implies. Ids and addresses become names, so it never
 connects to the hosts of the report. What was left out or guessed is listed on standard error.

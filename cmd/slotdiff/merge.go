@@ -35,8 +35,8 @@ func mergeCommand() *cobra.Command {
 		Use:   "merge DIR...",
 		Short: "Merge the results of several shards",
 		Long: `Merges the shards of a run or a fuzz campaign into one log.jsonl, summary.json,
-summary.md, junit.xml and report.html. Causes are counted across all shards. The exit code
-is the same as for an unsharded run.
+summary.md, junit.xml and report.html. Failures with the same cause are grouped across all shards.
+The exit code is the same as for an unsharded run.
 
 Each DIR is a run directory or a directory that contains run directories, such as downloaded
 CI artifacts. The newest result of each case wins, so you can rerun a shard. If a shard is

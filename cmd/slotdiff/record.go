@@ -22,15 +22,15 @@ func recordCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "record PATTERN...",
 		Short: "Write the answers of real Redis into a case",
-		Long: `Runs the cases on Redis alone, rewrites their expected blocks in place with its answers,
-and prints the diff for review. Steps and the conditions of waits are never changed.
-Built-in cases can only be recorded in a checkout.
+		Long: `Runs the cases on Redis alone, writes its answers into the case files, and prints the
+diff for review. Steps and the conditions of waits are never changed. Built-in cases can only be
+recorded in a checkout.
 
 A case whose answers change is run several times. If Redis's answers vary, the file is
 left as it is, and record names each such step with the mask or wait that would help.
 
-An imported case is then compared with its report. Redis reproduces the report, or answers
-otherwise at some steps, or the case's cluster is not the report's. The last exits with 2.
+For a case from slotdiff import, record also says whether Redis gives the answers that the bug
+report shows. It exits with 2 if the cluster in the case does not match the one in the report.
 
 With --answers the cases are left unchanged. The answers in which another server differs
 are saved in a separate directory, for run --oracle recorded:DIR. Each case runs on two
@@ -78,7 +78,7 @@ and is recorded from that server. Nothing is ever recorded from the bundled node
 		},
 	}
 	cmd.Flags().StringVar(&server, "oracle", "auto", "the server to record from")
-	cmd.Flags().Uint64Var(&job.Seed, "seed", 1, "seed for puppet ids")
+	cmd.Flags().Uint64Var(&job.Seed, "seed", 1, "seed for the node ids of scripted peers")
 	cmd.Flags().IntVar(&job.Parallel, "parallel", 0, "cases to record in parallel; 0 picks a number for the machine and the servers")
 	cmd.Flags().IntVar(&job.Times, "times", 5, "runs that must give the same answers")
 	cmd.Flags().BoolVar(&job.Mask, "mask", false, "write <number> or <any> in place of what varies")

@@ -24,10 +24,9 @@ func reduceCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "reduce CASE",
 		Short: "Shrink a case while it still shows the same difference",
-		Long: `Runs a case, given by name or as a .case file, on both sides and shrinks it as long as the
-same cause reproduces. Removes unneeded steps, arguments, packets and fields, and shortens
-slot ranges, numbers and names. The expected blocks of the result are the reference's
-answers.`,
+		Long: `Runs a case, given by name or as a .case file, on both servers, and shrinks it as long
+as it still fails in the same way. Removes unneeded steps, arguments, packets and fields, and
+shortens slot ranges, numbers and names. The reduced case expects the reference's answers.`,
 		Example:           "slotdiff reduce original.case --output small.case",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeCases,

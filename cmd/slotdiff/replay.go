@@ -50,12 +50,12 @@ mode, seed, servers and baselines of its run, unless you give those flags. This 
 commands that the run recorded. For evidence that you do not trust, name its repro.case,
 which supplies no flags.
 
-An INPUT goes to the target alone, from a stranger and then from a known node. The target
-must survive, keep answering and restart.
+An INPUT is sent to the target alone, first from an unknown node and then from a member of its
+cluster. The target must survive, keep answering and restart.
 
-A finding is confirmed first: replay says whether its own cause still shows, whatever else
-differs. With --times it reports how often the case failed. Exit codes are the same as for
-run, except with --bisect:
+For a finding of a fuzzer, replay first says whether that same failure still occurs, even if other
+answers differ too. With --times it reports how often the case failed. Exit codes are the same as
+for run, except with --bisect:
 
   git bisect run sh -c 'make || exit 125
     slotdiff replay --bisect CASE --target cmd:./my-server'`,

@@ -23,31 +23,31 @@ func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
 		Short: "Run the test cases on both servers, and compare the answers",
-		Long: `Starts the reference, Redis by default, and the target, and runs every matching case on both in
-lockstep. Each reply, bus packet and snapshot is compared.
+		Long: `Runs each test case on your server (the target) and on a reference, Redis by default.
+Compares their replies, cluster-bus packets and cluster state.
 
-Without --new, the reference is also compared with the recording. If no live reference is available,
-the run uses the recording and says so.
+Each case holds the answers that Redis gave when it was recorded. Without --new, the reference must
+give those too. If no reference can be started, the run uses the recorded answers and says so.
 
-The target is probed first. Cases that need a feature which it lacks are not run, and each
-missing feature fails the run until a baseline accepts it; see slotdiff doctor.
+slotdiff first checks which features the target has; see slotdiff doctor. Cases that need a missing
+feature are not run. Each missing feature fails the run unless it is in the baseline, a file that
+lists the differences that you accept.
 
 To gate a server that differs from Redis on purpose, run once with --baseline FILE
 --update-baseline and review the new entries in FILE. Later runs with --baseline FILE exit
 with 1 only for new differences. Crashes and hangs are never accepted.
 
-Compare a server with its own last build, and add --new to fail only for differences between the two.
-A crash or hang of both builds is listed as inherited, and one of the reference alone as fixed. Neither
-fails the run.
---oracle recorded:valkey-9.1 and the like need no second server, and --oracle recorded:any accepts
-the answers of any real server.
+Compare a server with its own last build, and add --new to fail only for differences between the
+two. If both builds crash or hang, that is listed as inherited. If only the reference does, it is
+listed as fixed. Neither fails the run. --oracle recorded:valkey-9.1 and the like need no second
+server, and --oracle recorded:any accepts the answers of any real server.
 
---profile unsafe sends the packets that break Redis to the target alone, which must
-survive, keep answering and restart. --profile fixes demands that known bugs of Redis are
-fixed. A default run leaves both out. --profile valkey has what only Valkey does; a default
-run includes it if the reference or the target speaks Valkey's dialect of the bus.
---profile tls is about what TLS changes; --new includes it if both builds have TLS. --tls runs
-any case over TLS.
+A profile is a group of cases. --profile unsafe sends the packets that break Redis to the target
+alone, which must survive, keep answering and restart. --profile fixes demands that known bugs of
+Redis are fixed. A default run leaves both out. --profile valkey has what only Valkey does; a
+default run includes it if the reference or the target speaks Valkey's dialect of the bus. --profile
+tls is about what TLS changes; --new includes it if both builds have TLS. --tls runs any case over
+TLS.
 
 --changed-since REVISION lists the changed lines that no case ran. Build the target with
 gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
@@ -110,10 +110,10 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 	opt.flags(cmd.Flags())
 	opt.gate.retryFlags(cmd.Flags())
 	opt.selection.flags(cmd.Flags())
-	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test: any form of --oracle, or cmd:PROGRAM")
+	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
 	opt.gate.newFlag(cmd.Flags())
 	opt.gate.additionsFlag(cmd.Flags())
-	cmd.Flags().StringVar(&opt.base, "base", "", "the git `revision` that the reference was built from, unless it lies in a work tree of its own")
+	cmd.Flags().StringVar(&opt.base, "base", "", "the git `revision` of the reference; not needed if it was built in a separate checkout")
 	opt.gate.baselineFlag(cmd.Flags())
 	opt.gate.staleFlag(cmd.Flags())
 	opt.gate.updateFlag(cmd.Flags())
@@ -135,8 +135,8 @@ func controlCommand() *cobra.Command {
 		Use:   "control [PATTERN...]",
 		Short: "Run the cases on two Redis instances to measure noise",
 		Long: `Works like run, but with a second Redis instance as the target. It must report nothing.
-Any difference is a bug in the harness or the case: a missing mask, a race, or a wait that
-is too short.
+Any difference is a bug in the harness or the case: a varying value that is not masked, a race, or a
+wait that is too short.
 
 ` + patternHelp + selectionHelp,
 		Example:           "slotdiff control --times 10",

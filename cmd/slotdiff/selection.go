@@ -34,7 +34,7 @@ or 2.`
 
 func (s *selection) flags(f *pflag.FlagSet) {
 	f.StringVar(&s.shard, "shard", "", "run shard `i/n` of the selected cases")
-	f.BoolVar(&s.failFast, "fail-fast", false, "stop at the first divergence")
+	f.BoolVar(&s.failFast, "fail-fast", false, "stop at the first case that fails")
 	f.DurationVar(&s.maxTime, "max-time", 0, "stop after this time, such as 10m")
 }
 

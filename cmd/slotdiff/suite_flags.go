@@ -52,7 +52,7 @@ func (o *suiteOptions) namedServers() (oracleFlag, targetFlag string) {
 func (o *suiteOptions) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 	f.StringVar(&o.gate.Mode, "mode", runner.Strict,
-		"strict: the target must match Redis byte for byte; hardened: it may differ where its ledger records an allowed defense; "+
+		"strict: the target must match Redis byte for byte; hardened: it may differ where it logs an allowed defense against bad input; "+
 			"both: strict, then hardened")
 	f.Uint64Var(&o.seed, "seed", 1, "random seed")
 	f.IntVar(&o.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number for the machine and the servers")

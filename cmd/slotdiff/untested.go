@@ -42,7 +42,7 @@ type untested struct {
 func (u *untested) flags(f *pflag.FlagSet) {
 	f.BoolVar(&u.coverage, "coverage", false, "write the coverage of an instrumented target to "+evidence.LcovFile+" in the run directory")
 	f.StringVar(&u.since, "changed-since", "", "list the lines changed since this git `revision` that did not run; implies --coverage")
-	f.BoolVar(&u.failUnreached, "fail-unreached", false, "fail if the target has a new command or directive that no input reached")
+	f.BoolVar(&u.failUnreached, "fail-unreached", false, "fail if the target has a new command or directive that the run did not test")
 }
 
 func (u *untested) flag() string {
