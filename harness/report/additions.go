@@ -53,7 +53,7 @@ func additionLines(s *evidence.Summary, quote func(string) string) (lines []stri
 		lines = append(lines, fmt.Sprintf("%s: %s.", plural(len(byKind[kind]), "new "+kind), strings.Join(firstItems(byKind[kind], maxAlso, quote), ", ")))
 	}
 	if fails && s.Policy.OnlyNew {
-		lines = append(lines, quote("--allow-additions")+" lets additions pass.")
+		lines = append(lines, quote("--allow-additions")+" lets new commands, directives and fields pass.")
 	}
 	return lines
 }

@@ -213,16 +213,16 @@ func advice(s *evidence.Summary, list []finding) string {
 		b.WriteString(hint + "\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.evidence != "" }) {
-		b.WriteString("slotdiff doctor shows what each missing feature would unlock. A baseline accepts one like a difference.\n")
+		b.WriteString("slotdiff doctor shows how many cases need each missing feature. A baseline file can accept that a feature is missing.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.fatal }) {
 		b.WriteString("To accept differences, repeat this command with --baseline FILE --update-baseline, then review the new entries in FILE.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal && f.answeredLater() }) {
-		b.WriteString("The server answered after it seemed to hang. If it is only slow, wait longer for it, as with --slowdown 5.\n")
+		b.WriteString("The server answered after it seemed to hang. If it is only slow, raise the timeouts, for example with --slowdown 5.\n")
 	}
 	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal }) {
-		b.WriteString("A baseline cannot accept a crash or a hang. --update-baseline proposes a line that leaves the case out.\n")
+		b.WriteString("A baseline cannot accept a crash or a hang. --update-baseline proposes a line that skips the case instead.\n")
 	}
 	return b.String()
 }

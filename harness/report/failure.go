@@ -43,7 +43,7 @@ func (f *finding) full() string {
 		text += strings.Join(lines, "")
 	}
 	for i, line := range f.crashSteps() {
-		text += labeled([]string{"needs", ""}[min(i, 1)], visible(line))
+		text += labeled([]string{"repro", ""}[min(i, 1)], visible(line))
 	}
 	if len(f.hits) > 0 && f.hits[0].Follows {
 		text += labeled("follows", visible(f.title))

@@ -76,7 +76,7 @@ func (m *markdown) unconfirmed() {
 		c := &m.Cases[i]
 		if why := m.Unsteady[c.Case]; why != "" && c.Outcomes.Has(outcome.Unconfirmed) && m.ExitCode == verdict.ExitUnknown && listed < maxFull {
 			listed++
-			fmt.Fprintf(m, "\n**Neither confirmed nor excused**, in %s: %s\n", code(c.Case), prose(why))
+			fmt.Fprintf(m, "\n**Inconclusive: the target failed, but retries did not confirm it**, in %s: %s\n", code(c.Case), prose(why))
 		}
 	}
 }
@@ -89,7 +89,7 @@ func (m *markdown) offer() {
 	}
 	fmt.Fprintf(m, "\n<details><summary>Intended? Commit these lines to accept it</summary>\n\nAdd them to the end of %s.", code(o.File))
 	if !o.InUse {
-		m.WriteString(" The Action reads that file; any other job needs `--baseline`.")
+		m.WriteString(" slotdiff's GitHub Action reads that file by default. In any other job, pass it with `--baseline`.")
 	}
 	fmt.Fprintf(m, " They are in %s in the job's artifact.\n", code(evidence.OfferFile))
 	if text := o.Text(); len(text) <= maxMessage {
@@ -165,7 +165,9 @@ func (m *markdown) excused() string {
 }
 
 // notation explains the transcripts to a reader who has never seen a case.
-const notation = "In the steps, `a`, `b` and `c` are nodes, `a/x` is a further connection, and `p`, `q` and `r` are scripted peers on the " +
+const notation = "The target is the server under test, and the reference (or oracle) is the server that it is compared with. A case is a " +
+	"test script. Its final state is that of the cluster after the last step, and a fact is one value in that state, such as an epoch.\n\n" +
+	"In the steps, `a`, `b` and `c` are nodes, `a/x` is another connection to `a`, and `p`, `q` and `r` are scripted peers on the " +
 	"cluster bus. Answers are in RESP: `:1` is an integer, `$-1` is nil, `*3` begins an array, and `-` an error. `$p.id` stands for the id of `p`, " +
 	"a word such as `<varies>` for a value that is not compared, and `(missing)` for one that the server does not show. `fence` waits until a " +
 	"node has read a peer's packets. Each entry begins with the description of its case, which says what Redis 8.6 does there."

@@ -59,7 +59,7 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 		fmt.Fprintf(m, "\n%sThese steps are enough to crash the target, and the reference survives them:\n", indent)
 		block(&m.Builder, indent, "", steps)
 	} else if f.first.About != "" && !f.isCell() {
-		fmt.Fprintf(m, "\n%sWhat the case is for: %s\n", indent, prose(f.first.About))
+		fmt.Fprintf(m, "\n%sWhat the case tests: %s\n", indent, prose(f.first.About))
 	} else if f.isCell() && situation(f.hits[0].Cell) != "" {
 		fmt.Fprintf(m, "\n%sSituation: %s.\n", indent, situation(f.hits[0].Cell))
 	}
@@ -154,9 +154,9 @@ func (f *finding) others() (lines []string) {
 		}
 		line := fmt.Sprintf("%s (%s)", sentence(h, f.change), code(h.In.Place(h.Line, "")))
 		if h.Later {
-			line += ", as an effect"
+			line += ", as an effect of an earlier difference"
 		} else if h.Cell.Call == "" && h.In != f.first && k.IsVague() {
-			line += ". What that case is for: " + prose(h.In.About)
+			line += ". What that case tests: " + prose(h.In.About)
 		}
 		lines = append(lines, line)
 	}

@@ -27,7 +27,7 @@ func counted(s *evidence.Summary) (out []fact) {
 	return out
 }
 
-const howToShow = "a local run shows it, or " + evidence.ShippedVariable + "=show"
+const howToShow = "to see it, run locally or set " + evidence.ShippedVariable + "=show"
 
 // ruled has a line for each inherited or fixed fault.
 func ruled(s *evidence.Summary) (out []fact) {

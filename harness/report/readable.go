@@ -135,7 +135,7 @@ func contrast(want, got string) (_, _ string) {
 	if w, g := differingWords(want, got); spoken(w) != spoken(g) {
 		return spoken(w), spoken(g)
 	} else if want == got { // they were cut
-		return "another that begins alike", spoken(g)
+		return "another value with the same beginning", spoken(g)
 	}
 	same := 0
 	for same < min(len(want), len(got)) && want[same] == got[same] {

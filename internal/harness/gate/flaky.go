@@ -29,7 +29,7 @@ func (g *Gate) unstableNote(out Outcome) string {
 		return ""
 	}
 	if g.opts.New {
-		return "inconclusive: in " + countCases(changed) + " only the target went wrong, but too rarely to tell the builds apart"
+		return "inconclusive: in " + countCases(changed) + " only the target failed, but too rarely to prove that the builds differ"
 	}
 	return "inconclusive: in " + countCases(changed) + " the target was wrong or slow once, and right when retried"
 }

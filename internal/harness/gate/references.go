@@ -143,7 +143,7 @@ func changedNotes(substitute oracle.Identity, results []*verdict.Result) (notes 
 	if notes == nil {
 		return nil
 	}
-	head := fmt.Sprintf("%s may have changed its answer in %s, so there only the recording counts; see changed_in_redis in summary.json",
+	head := fmt.Sprintf("%s may have changed its answer in %s, so the recorded answer was used; see changed_in_redis in summary.json",
 		substitute.Short(), countCases(len(notes)))
 	return append([]string{head}, notes[:min(shown, len(notes))]...)
 }
@@ -163,7 +163,7 @@ func ownFaultsNote(target oracle.Identity, results []*verdict.Result) string {
 	if cases == 0 {
 		return ""
 	}
-	return fmt.Sprintf("cases that fail for known bugs of %s: %d; the baseline line \"skip | bugs=%s | REASON\" puts them aside",
+	return fmt.Sprintf("cases that fail for known bugs of %s: %d; the baseline line \"skip | bugs=%s | REASON\" skips them",
 		release.Title(), cases, release.Series())
 }
 

@@ -100,7 +100,7 @@ func newCasesNote(results []*verdict.Result) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf("cases that are newer than the baseline, and were left out: %d; to take them on, run all cases with --baseline FILE --update-baseline", n)
+	return fmt.Sprintf("cases that are newer than the baseline, and were left out: %d; to include them, run all cases with --baseline FILE --update-baseline", n)
 }
 
 // noSnapshotsNote says what an old baseline has turned off. It is empty if nothing is.
@@ -109,7 +109,8 @@ func (s *Suite) noSnapshotsNote() string {
 	case s.Oracle == nil || s.predated() == 0:
 		return ""
 	case s.Baseline.CoversSnapshots():
-		return "the baseline is of an earlier release, so its checks and set-ups were used; --update-baseline on all cases brings it up to date"
+		return "an earlier release of slotdiff wrote the baseline, so newer checks and set-ups are off; " +
+			"to turn them on, run all cases with --update-baseline"
 	}
 	return "the state at the end of each case was not compared, because a baseline is built in or has no format line; " +
 		"a baseline that --update-baseline writes covers it"
