@@ -63,6 +63,9 @@ func TestLostWrite(t *testing.T) {
 		"released baseline": {0, 1, lossAsAnAnswer, outcome.ExitOK, "known"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if row.reference == 0 && row.target > 1 { // these start a hundred servers each; package judge tests their rule on a table
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			p := open(t, build{LosesEvery: row.reference}, build{LosesEvery: row.target}, writeFile(t, t.TempDir(), "b.txt", []byte(row.baseline)))
 			c := casetest.Parse(t, "x.case", writes)
