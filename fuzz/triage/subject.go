@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -65,7 +66,7 @@ func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) 
 	t.rejudge(&full)
 	g, old := t.reserve(full)
 	if old {
-		return g, nil
+		return g, t.shorten(g, found)
 	}
 	if t.opts.Dir != "" {
 		full.Dir = filepath.Join(t.opts.Dir, full.folder(ca))
@@ -78,4 +79,19 @@ func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) 
 	found.Result.Seed = c.Seed
 	t.announce(g, full, found.Result)
 	return g, nil
+}
+
+// shorten gives a group the files of a later investigation whose input has at most half as many steps, and fails as reliably.
+func (t *Triage) shorten(g *Group, found *Investigation) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	later := &found.Group
+	// The log already has the group's replay command, so that file must remain.
+	hasFile := slices.ContainsFunc(found.Files, func(f evidence.File) bool { return f.Name == filepath.Base(g.Path) })
+	if g.Dir == "" || !hasFile || 2*later.Steps > g.Steps || later.Confirmed == 0 || later.Confirmed*g.Times < g.Confirmed*later.Times {
+		return nil
+	}
+	g.Steps, g.Reduction, g.Confirmed, g.Times = later.Steps, later.Reduction, later.Confirmed, later.Times
+	g.ReferenceFailed = g.ReferenceFailed || later.ReferenceFailed
+	return t.writeFolder(g, found.Files)
 }

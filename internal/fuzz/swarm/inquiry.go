@@ -113,6 +113,9 @@ func (in *inquiry) investigate(h *history, s sighting) *finding {
 	if h.blamed != nil && (!due || !in.hasTime(minReduction)) {
 		return h.blamed
 	}
+	if old := h.blamed; old != nil && !old.reduced && old.Hits == old.Runs && len(old.Trace.Steps) < len(s.Trace.Steps) {
+		s = old.sighting // its reduction goes on where the time ran out
+	}
 	f := &finding{Engine: in.Engine, original: s.Trace, began: time.Now(), proof: in.prove(s, h, firstLook)}
 	// What cannot fail the campaign is reduced only if it keeps getting in the way.
 	if due && f.returns() && (!f.excused() || in.hasTime(payoff) && (h.seen > 2 || s.Spent && h.seen > 1)) {

@@ -30,7 +30,7 @@ const hastyPatience = 1500 * time.Millisecond
 func (in *inquiry) reduce(ctx context.Context, first sighting) (runs []sighting, tries int, complete bool) {
 	r := &reducer{inquiry: in, ctx: ctx, best: first}
 	for _, pass := range []func(){
-		r.dropWaits, r.dropSetup, r.dropClasses, r.dropFeatures, r.dropSteps,
+		r.dropWaits, r.dropSetup, r.dropHistory, r.dropClasses, r.dropFeatures, r.dropSteps,
 		r.simplify, r.replaceBySleep, r.dropArguments, r.dropSteps, r.replaceByPing, r.dropSetup,
 	} {
 		pass()
@@ -42,7 +42,7 @@ func (r *reducer) trace() *trace.Trace { return r.best.Trace }
 
 // width is how many candidates run at once. Those that mostly wait cost little.
 func (r *reducer) width() int {
-	if r.best.Waited || slices.ContainsFunc(r.trace().Steps, isSlow) {
+	if r.best.Waited || r.best.Took > time.Second || slices.ContainsFunc(r.trace().Steps, isSlow) {
 		return 4
 	}
 	return 1
@@ -51,7 +51,7 @@ func (r *reducer) width() int {
 // isSlow reports whether a step may make a run wait for seconds.
 func isSlow(s trace.Step) bool {
 	return s.Verb == trace.Sleep && s.N > 500 || s.Verb == trace.Kill || s.Verb == trace.Truncate || s.Is("SHUTDOWN") ||
-		s.Verb == trace.Check && s.Args[0] == trace.AfterRestart
+		s.Verb == trace.Sync || s.Is("CLUSTER", "FAILOVER") || s.Verb == trace.Check && s.Args[0] == trace.AfterRestart
 }
 
 // try runs candidates at once, and takes the first that shows the violation. It returns the indexes of all that do.
@@ -61,9 +61,10 @@ func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 	}
 	results := make([]chan sighting, len(candidates))
 	o := drive.Options{Fresh: r.best.Signature().Leaks(), Spares: spares, Patience: hastyPatience, Only: r.best.Check}
+	o.Limit = 2*r.best.Took + time.Second // a candidate that passes may otherwise wait for a failover or a restart
 	for i, t := range candidates {
 		results[i] = make(chan sighting, 1)
-		go func() { results[i] <- r.onTarget(r.ctx, t, o, r.best.Signature()) }()
+		go func() { results[i] <- r.attempt(t, o) }()
 	}
 	best := r.best
 	for i, result := range results {
@@ -75,6 +76,15 @@ func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 	}
 	r.best, r.tries = best, r.tries+len(candidates)
 	return hits
+}
+
+// attempt runs a candidate. A short one with several nodes must fail twice, or luck could take away the step that puts the nodes in order.
+func (r *reducer) attempt(t *trace.Trace, o drive.Options) sighting {
+	s := r.onTarget(r.ctx, t, o, r.best.Signature())
+	if s.Violation != nil && len(t.Nodes) > 1 && len(t.Steps) <= fewCommands {
+		return r.onTarget(r.ctx, t, o, r.best.Signature())
+	}
+	return s
 }
 
 // spares is how many clusters to keep ready. A violation that ends a run also ends its cluster.
@@ -153,6 +163,20 @@ func (r *reducer) dropWaits() {
 		return s.Conn == "" && !(s.Verb == trace.Check && needsCheck) || s.Conn == "op" && !s.Is("CONFIG") || s.Is("SHUTDOWN")
 	}) {
 		r.drop(0, isSlow)
+	}
+}
+
+// dropHistory tries the end of a trace that a crash has cut short. It keeps the earlier directives only if the end is not enough.
+func (r *reducer) dropHistory() {
+	t := r.trace()
+	if r.best.Check != drive.Crash {
+		return
+	}
+	for kept := 30; 2*kept < len(t.Steps); kept *= 4 {
+		recent := func(i int) bool { return i >= len(t.Steps)-kept }
+		if r.try(r.spares(), keeping(t, recent), keeping(t, func(i int) bool { return recent(i) || t.Steps[i].Is("CONFIG", "SET") })) != nil {
+			return
+		}
 	}
 }
 

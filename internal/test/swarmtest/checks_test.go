@@ -54,6 +54,7 @@ var planted = []struct {
 	{drive.Converges, "does not serve", lone + read, instead("STRLEN", []string{"CLUSTER", "DELSLOTS", "3300"})},
 	{drive.Replicas, "expiry time of a string", pair + write + "master/c do EXPIRE {b}k 9000\n", unreplicated("EXPIRE")},
 	{drive.Replicas, "groups of a stream", pair + "master/c do XADD {b}x 1 a b\nmaster/c do XGROUP CREATE {b}x g 0\n", unreplicated("XGROUP")},
+	{drive.Replicas, "fails on a command", pair + write + read, instead("STRLEN", []string{"DEBUG", "REPLICATE", "LPUSH", "{b}k", "a"})},
 	{drive.Restarts, "RDB file changes the set of keys", lone + write + "check restart\n", instead("SHUTDOWN", []string{"SHUTDOWN", "NOSAVE"})},
 	{drive.Restarts, "append-only file changes the value", lone + "start appendonly yes\n" + write + "master/c do APPEND {b}k w\ncheck reload\n", unreplicated("APPEND")},
 	{drive.Migrates, "MIGRATE changes", split + write + "check handover\n", instead("MIGRATE", []string{"DEL", "{b}k"})},

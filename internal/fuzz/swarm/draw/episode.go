@@ -3,7 +3,6 @@ package draw
 import (
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
@@ -33,6 +32,10 @@ type episode struct {
 
 	// serving is the node that is expected to serve the hot slot by now, and backup its replica.
 	serving, backup trace.Role
+	// active names the clients that send commands. named counts all so far, and stuck is set if the last one may now be blocked or subscribed.
+	active []string
+	named  int
+	stuck  bool
 	// opened has the connections that have got their modes, and sent counts the calls of each command.
 	opened map[client]bool
 	sent   map[string]int
@@ -57,22 +60,32 @@ func (m *Menu) Trace(seed uint64) (_ *trace.Trace, tokens []string) {
 	e.Rand = rand.New(rand.NewPCG(seed, 0x737761726d))
 	e.drawSetup(seed % Period / stint)
 	e.reshapes, e.counts = e.Chance(0.08), e.Chance(0.5)
-	e.drawCommands()
-	e.drawClients()
 	e.drawEvents()
 	e.drawDirectives()
-	rounds := pick(e, 1, 3, 6) * min(2, len(e.happenings))
-	batches := pick(e, 40, 80, 160) / (rounds + 1)
-	for range rounds {
-		e.traffic(1 + e.IntN(2*batches+1))
-		e.happen()
+	for range pick(e, 1, 2, 3, 4) {
+		e.act()
 	}
-	e.traffic(batches + 1)
 	e.drawChecks()
 	for token := range e.tokens {
 		tokens = append(tokens, token)
 	}
 	return &trace.Trace{Setup: e.Setup, Steps: e.Steps}, tokens
+}
+
+// act adds traffic and events with new clients and other commands. It finds the data and the waiting clients of the acts before it.
+// Commands cost far less than a cluster and its checks do, so an episode has several.
+func (e *episode) act() {
+	e.keyed, e.side, e.Commands, e.Groups, e.modes, e.active = nil, nil, nil, some(e, 0.25, e.Groups), nil, nil
+	e.sent["fill"] = 0
+	e.drawCommands()
+	e.drawClients()
+	rounds := pick(e, 1, 1, 3) * min(2, len(e.happenings))
+	batches := pick(e, 30, 60, 120) / (rounds + 1)
+	for range rounds {
+		e.traffic(1 + e.IntN(2*batches+1))
+		e.happen()
+	}
+	e.traffic(batches + 1)
 }
 
 // Period is that of the unusual set-ups. Seeds whose remainders count up get each for stint episodes, so that its cluster is used again.
@@ -146,13 +159,13 @@ func (e *episode) drawCommands() {
 	}
 	e.Keys, e.SharedKeys, e.sideShare = pick(e, 1, 2, 2, 4), e.Chance(0.2), pick(e, 0.1, 0.3, 0.6)
 	e.Optional, e.Odd, e.Damaged = pick(e, 0.15, 0.4, 0.7), pick(e, 0, 0.05, 0.25), pick(e, 0, 0.02, 0.1)
-	e.Large, e.Many, e.Budget = pick(e, 0, 0, 0.03, 0.3), pick(e, 3, 3, 3, 20, 140, 600), 1300<<10
+	e.Large, e.Many, e.Budget = pick(e, 0, 0, 0.03, 0.3), pick(e, 3, 3, 3, 20, 140, 600), 700<<10
 	e.Hot.Nodes, e.Hints, e.Forever, e.Tag = e.Setup.Nodes, e.Target.Hints, e.Target.Unblocks, trace.HotTag
 }
 
 func (e *episode) drawClients() {
-	for i := range pick(e, 2, 3, 5, 10) {
-		e.Conns = append(e.Conns, "c"+strconv.Itoa(i+1))
+	for range pick(e, 2, 3, 5, 8) {
+		e.active = append(e.active, e.newClient())
 	}
 	key := e.Key("")
 	modes := [][]string{
@@ -165,7 +178,7 @@ func (e *episode) drawClients() {
 		{"PSUBSCRIBE", "*"},
 		{"MONITOR"},
 		{"SUBSCRIBE", "__redis__:invalidate"},
-		{"CLIENT", "TRACKING", "ON", "REDIRECT", trace.ClientID.Of("c1")},
+		{"CLIENT", "TRACKING", "ON", "REDIRECT", trace.ClientID.Of(e.active[0])},
 	}
 	if slices.ContainsFunc(e.side, func(c cmdgen.Drawable) bool { return strings.HasPrefix(c.Name, "acl|") }) {
 		e.modes = [][]string{{"AUTH", "u1", "a"}}
@@ -195,7 +208,7 @@ func (e *episode) has(command string, f feature.Set) bool {
 }
 
 func (e *episode) drawDirectives() {
-	e.settings = some(e, pick(e, 0, 0.02, 0.08, 0.2), e.directives)
+	e.settings = some(e, pick(e, 0, 0.04, 0.12, 0.25), e.directives)
 	// Directives whose names share a word work together, such as those of a type or of an event.
 	words := pick(e, []string{"listpack", "intset", "node-max", "compress-depth", "sparse"}, []string{"maxmemory", "lfu"}, []string{"lazyfree", "notify"},
 		[]string{"append", "aof"}, []string{"repl", "rdb"}, []string{"log", "latency", "stats", "tracking"}, nil, nil)
@@ -210,6 +223,9 @@ func (e *episode) drawDirectives() {
 	e.settings = append(e.settings, some(e, 0.75, e.newDirectives)...)
 	for _, d := range e.settings {
 		e.set(trace.All, d.name, pick(e, d.values...))
+	}
+	if e.Chance(0.15) {
+		e.set(trace.Master, "appendonly", "yes")
 	}
 	for i := range max(0, len(e.Steps)-1) { // one write takes them all
 		e.Steps[i].Verb = trace.Queue

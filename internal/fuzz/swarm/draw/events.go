@@ -106,7 +106,7 @@ func (e *episode) happen() {
 
 // meanwhile adds what happens during an event.
 func (e *episode) meanwhile() {
-	e.traffic(pick(e, 0, 2, 8))
+	e.traffic(pick(e, 0, 3, 8, 20))
 	if e.nested < 3 && e.Chance(0.55) {
 		e.happen()
 		e.traffic(pick(e, 0, 0, 3))
@@ -121,11 +121,7 @@ func (e *episode) someNode() trace.Role {
 	return e.serving
 }
 
-func (e *episode) hangUp() {
-	c := e.anyClient()
-	e.add(c, trace.Close)
-	delete(e.opened, c)
-}
+func (e *episode) hangUp() { e.disconnect(e.open(client{e.serving, pick(e, e.Conns...)})) }
 
 func (e *episode) slowReader() {
 	c, write := e.anyClient(), e.large()
@@ -139,7 +135,7 @@ func (e *episode) slowReader() {
 
 // halfSent leaves requests unfinished for longer than a server takes to trim the buffers of idle clients.
 func (e *episode) halfSent() {
-	for _, name := range e.Conns {
+	for _, name := range e.active {
 		e.addN(e.open(client{e.serving, name}), trace.Tear, pick(e, 0, 1+e.IntN(99)), pick(e, e.command(), e.large())...)
 	}
 	e.sleep(3300)
@@ -246,7 +242,7 @@ func (e *episode) returns(n trace.Role) {
 // cancelShutdown asks for a shutdown that has to wait for a replica.
 func (e *episode) cancelShutdown() {
 	e.whileFrozen(e.backup, func() {
-		c := e.open(client{e.serving, pick(e, e.Conns...)})
+		c := e.open(client{e.serving, pick(e, e.active...)})
 		e.operate(c.node, "SET", trace.HotTag+"unreplicated", "1")
 		e.add(c, trace.Do, "SHUTDOWN")
 		e.meanwhile()

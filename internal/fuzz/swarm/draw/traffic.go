@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 )
 
@@ -36,9 +37,31 @@ func (e *episode) sleep(ms ...int) { e.addN(client{}, trace.Sleep, pick(e, ms...
 // anyClient returns a client, mostly one of the node that serves the keys.
 func (e *episode) anyClient() client {
 	if e.Chance(0.15) {
-		return e.open(client{pick(e, e.Setup.Nodes...), pick(e, e.Conns[:2]...)})
+		return e.open(client{pick(e, e.Setup.Nodes...), pick(e, e.active[:2]...)})
 	}
-	return e.open(client{e.serving, pick(e, e.Conns...)})
+	return e.open(client{e.serving, pick(e, e.active...)})
+}
+
+// An episode has up to maxClients. Arguments name the last recentClients.
+const (
+	maxClients    = 24
+	recentClients = 8
+)
+
+// newClient returns the name of a client that is not connected. It may have to disconnect the oldest one.
+func (e *episode) newClient() string {
+	name := "c" + strconv.Itoa(1+e.named%maxClients)
+	e.named++
+	if c := (client{e.serving, name}); e.opened[c] {
+		e.disconnect(c)
+	}
+	e.Conns = append(e.Conns[max(0, len(e.Conns)+1-recentClients):], name)
+	return name
+}
+
+func (e *episode) disconnect(c client) {
+	e.add(c, trace.Close)
+	delete(e.opened, c)
 }
 
 // open gives a new connection its modes.
@@ -50,6 +73,7 @@ func (e *episode) open(c client) client {
 		}
 		for _, mode := range some(e, 0.4, e.modes) {
 			e.add(c, trace.Do, mode...)
+			e.stuck = e.stuck || listens.MatchString(mode[0])
 		}
 	}
 	return c
@@ -67,9 +91,35 @@ func (e *episode) traffic(batches int) {
 		if e.counts && e.Chance(0.1) {
 			e.add(client{e.serving, "counter"}, trace.Do, "INCR", trace.Counter)
 		}
-		pick(e, e.forms...)(e, e.anyClient())
+		if e.side != nil && e.Chance(e.sideShare/2) {
+			e.intervene()
+		}
+		e.batch()
 	}
 	e.Tag = trace.HotTag
+}
+
+// listens matches the commands after which a connection executes few others, or does not answer them.
+var listens = lazyre.New(`(?i)^([ps]?subscribe|monitor|client\|reply)$`)
+
+// batch adds the commands of one client. If that may be stuck afterward, it is often left to wait, and a new one takes its place.
+func (e *episode) batch() {
+	e.stuck = false
+	c := e.anyClient()
+	pick(e, e.forms...)(e, c)
+	if e.stuck && e.Chance(0.3) {
+		e.active[slices.Index(e.active, c.name)] = e.newClient()
+	}
+}
+
+// intervene adds commands without keys, from a client that a pause of writes or an empty key has not blocked.
+func (e *episode) intervene() {
+	c := client{pick(e, e.serving, e.someNode()), "admin"}
+	for range 1 + e.IntN(3) {
+		if d := pick(e, e.side...); !d.Write && !listens.MatchString(d.Name) && e.admit(d) {
+			e.add(c, trace.Do, e.Call(d)...)
+		}
+	}
 }
 
 // makers have the command that makes a key of each group, which a small subset of the commands often lacks.
@@ -120,16 +170,24 @@ func (e *episode) command() []string {
 		if from == nil || e.side != nil && e.Chance(e.sideShare) {
 			from = e.side
 		}
-		c := pick(e, from...)
-		if e.sent[c.Name] == maxCostly && costly.MatchString(c.Name) {
-			continue
+		if c := pick(e, from...); e.admit(c) {
+			e.stuck = e.stuck || c.Blocks || listens.MatchString(c.Name)
+			return e.Call(c)
 		}
-		if e.sent[c.Name]++; e.sent[c.Name] == 1 {
-			e.tokens["command:"+c.MaskName()] = true
-		}
-		return e.Call(c)
 	}
 	return []string{"PING"}
+}
+
+// admit counts a call of a command, unless it is costly and the episode has had enough of it.
+func (e *episode) admit(c cmdgen.Drawable) bool {
+	if e.sent[c.Name] == maxCostly && costly.MatchString(c.Name) {
+		return false
+	}
+	e.sent[c.Name]++
+	if e.sent[c.Name] == 1 {
+		e.tokens["command:"+c.MaskName()] = true
+	}
+	return true
 }
 
 // flush makes the last step end a pipeline.

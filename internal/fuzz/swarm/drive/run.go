@@ -91,6 +91,8 @@ type Result struct {
 	// Replies counts those that clients have read, and Facts the checks that have passed or did not apply.
 	Replies int
 	Facts   outcome.Tally
+	// Took is the time since the run has got its cluster.
+	Took time.Duration
 	// Spent is set if the cluster could not be used again.
 	Spent bool
 	// Logs is nil unless there is a violation.
@@ -131,6 +133,8 @@ type Options struct {
 	Spares int
 	// Patience replaces [Patience] unless it is zero. With less, a violation that is [Violation].Waited proves nothing.
 	Patience time.Duration
+	// Limit, unless it is zero, is the time after which the run is given up without an error.
+	Limit time.Duration
 	// Only, if not empty, is the check in question. Once it has failed, the slow ones are left out.
 	Only Check
 }
@@ -159,7 +163,13 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 		return &Result{Trace: t}, err
 	}
 	r := &run{cluster: c, Result: Result{Trace: t}, options: o, conns: map[string]*conn{}}
-	interruptible := context.AfterFunc(ctx, c.abort)
+	began, limited := time.Now(), ctx
+	if o.Limit > 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, o.Limit)
+		defer cancel()
+	}
+	interruptible := context.AfterFunc(limited, c.abort)
 	if err == nil {
 		c.patience = slowdown.Limit(c.ctx, cmp.Or(o.Patience, Patience))
 		err = r.execute()
@@ -171,7 +181,7 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 		r.Replies += c.state().answered
 	}
 	if !interruptible() {
-		err = ctx.Err()
+		err, c.spent = ctx.Err(), true
 	}
 	v, ended := errors.AsType[*Violation](err)
 	c.spent = c.spent || err != nil
@@ -182,7 +192,7 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 	if r.Violations != nil {
 		r.Logs = c.logs()
 	}
-	c.last, r.Spent = t, c.spent
+	c.last, r.Spent, r.Took = t, c.spent, time.Since(began)
 	p.release(c, o)
 	return new(r.Result), err
 }

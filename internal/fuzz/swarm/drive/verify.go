@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/dataset"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -21,7 +22,7 @@ func (r *run) verify() error {
 	if r.reshaped {
 		return r.verifySurvival()
 	}
-	checks := []func() error{r.checkClients, r.completeMigrations, r.checkData, r.checkCounter}
+	checks := []func() error{r.checkClients, r.completeMigrations, r.checkData, r.checkStream, r.checkCounter}
 	for _, s := range r.Trace.Steps {
 		if s.Verb == trace.Check {
 			checks = append(checks, func() error { return r.checkAfter(s.Args[0]) })
@@ -151,6 +152,27 @@ func (r *run) checkData() error {
 	})
 	r.Facts.Add(outcome.Timers, skipped)
 	return err
+}
+
+// refusedStream matches what Redis logs when a command from its master fails.
+var refusedStream = lazyre.New(`== CRITICAL ==.*`)
+
+// checkStream looks for a replica that has answered its master with an error. Later writes may have covered up the difference behind it.
+func (r *run) checkStream() error {
+	return r.each(func(n *node) error {
+		if r.layout.masters[n] == nil {
+			return nil
+		}
+		info, err := n.info("stats")
+		switch count := info["unexpected_error_replies"]; {
+		case isPositive(count):
+			r.spent = true
+			r.record(violated(Replicas, "a replica fails on a command from its master", "%s counts %s errors\n%s", n.role, count, refusedStream.FindString(n.Log())))
+		case count != "":
+			r.record(nil)
+		}
+		return err
+	})
 }
 
 func (r *run) read(n *node) (dataset.Data, error) {
