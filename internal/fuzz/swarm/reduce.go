@@ -4,6 +4,8 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
@@ -30,7 +32,7 @@ const hastyPatience = 1500 * time.Millisecond
 func (in *inquiry) reduce(ctx context.Context, first sighting) (runs []sighting, tries int, complete bool) {
 	r := &reducer{inquiry: in, ctx: ctx, best: first}
 	for _, pass := range []func(){
-		r.dropWaits, r.dropSetup, r.dropHistory, r.dropClasses, r.dropFeatures, r.dropSteps,
+		r.dropUnrelated, r.dropWaits, r.dropSetup, r.dropHistory, r.dropClasses, r.dropFeatures, r.dropSteps,
 		r.simplify, r.replaceBySleep, r.dropArguments, r.dropSteps, r.replaceByPing, r.dropSetup,
 	} {
 		pass()
@@ -163,6 +165,20 @@ func (r *reducer) dropWaits() {
 		return s.Conn == "" && !(s.Verb == trace.Check && needsCheck) || s.Conn == "op" && !s.Is("CONFIG") || s.Is("SHUTDOWN")
 	}) {
 		r.drop(0, isSlow)
+	}
+}
+
+// dropUnrelated tries only the events, and the commands of the key or the connection that the violation names.
+func (r *reducer) dropUnrelated() {
+	detail := r.best.Detail
+	isKey := func(arg string) bool {
+		return strings.HasPrefix(arg, "{") && strings.Contains(detail, strconv.Quote(arg))
+	}
+	isNamed := func(s trace.Step) bool {
+		return s.Conn != "" && (strings.HasPrefix(detail, s.Actor()+" ") || strings.HasPrefix(detail, s.Actor()+":") || slices.ContainsFunc(s.Args, isKey))
+	}
+	if !r.best.Fatal() && slices.ContainsFunc(r.trace().Steps, isNamed) {
+		r.drop(0, func(s trace.Step) bool { return s.IsCommand() && s.Conn != "op" && !isNamed(s) })
 	}
 }
 
