@@ -104,3 +104,32 @@ func TestEachFailoverAsksForNewVotes(t *testing.T) {
 		await(t, "epoch "+epoch+" begins", func() bool { return strings.Contains(replica.ClusterInfo(ctx).Val(), "current_epoch:"+epoch) })
 	}
 }
+
+func TestMergeWithoutSourcesIsChecked(t *testing.T) {
+	t.Parallel()
+	ctx, c := t.Context(), connect(t, embedded.Start(t, 2, 0).Addrs()[0])
+	if err := c.Do(ctx, "ACL", "SETUSER", "default", "resetkeys", "~b", "~foo").Err(); err != nil {
+		t.Fatal(err)
+	}
+	for key, want := range map[string]string{"b": "OK", "foo": "MOVED 12182", "{b}x": "NOPERM"} {
+		if got := c.PFMerge(ctx, key).String(); !strings.Contains(got, ": "+want) {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
+
+// An expiry time that overflows is in the past. The replica must get only the deletion, because it would refuse that time.
+func TestRestoreWithAnOverflowIsReplicatedAsADeletion(t *testing.T) {
+	t.Parallel()
+	ctx, addrs := t.Context(), embedded.Start(t, 1, 1).Addrs()
+	master, replica := connect(t, addrs[0]), connect(t, addrs[1])
+	master.Set(ctx, "k", "v", 0)
+	await(t, "the replica has the key", func() bool { return replica.DBSize(ctx).Val() == 1 })
+	if err := master.Do(ctx, "RESTORE", "k", "9223372036854775806", master.Dump(ctx, "k").Val(), "REPLACE").Err(); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "the replica has deleted it", func() bool { return replica.DBSize(ctx).Val() == 0 })
+	if info := replica.Info(ctx, "stats").Val(); !strings.Contains(info, "unexpected_error_replies:0") {
+		t.Error(info)
+	}
+}

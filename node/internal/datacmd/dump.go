@@ -103,9 +103,9 @@ func restore(ks *Keyspace, c *client.Conn) {
 		c.Err("ERR Bad data format")
 		return
 	}
-	if ttl > 0 && !opt.absolute {
+	relative := ttl > 0 && !opt.absolute
+	if relative {
 		ttl += ks.now()
-		ks.propagation.Replace(strings.ToUpper(c.Cmd.Name), slices.Concat([][]byte{key, cstr.FormatInt(ttl)}, c.Argv[3:], [][]byte{[]byte("ABSTTL")})...)
 	}
 	if ttl != 0 && ks.alreadyExpired(ttl) {
 		ks.stats.Expired++
@@ -116,6 +116,9 @@ func restore(ks *Keyspace, c *client.Conn) {
 		}
 		c.OK()
 		return
+	}
+	if relative {
+		ks.propagation.Replace(strings.ToUpper(c.Cmd.Name), slices.Concat([][]byte{key, cstr.FormatInt(ttl)}, c.Argv[3:], [][]byte{[]byte("ABSTTL")})...)
 	}
 	ks.addKey(key, o, ttl, func() { ks.Notify(event.Generic, "restore", key) })
 	if opt.idle >= 0 && !ks.DB.Limits.Frequency {
