@@ -11,6 +11,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -59,6 +60,7 @@ type Engine struct {
 	lacks             []campaign.Lack
 	// running has a unit for each episode's trace, and reducing one for each reduction.
 	running, reducing *semaphore.Weighted
+	throttled         atomic.Bool
 	triggers          *triggers
 	// histories has a *history for each signature of the target, and ofReference the signatures that the reference has shown.
 	histories, ofReference sync.Map

@@ -162,6 +162,9 @@ func (in *inquiry) minimize(h *history, f *finding) {
 	}
 	ctx, cancel := context.WithDeadline(in.episode, campaign.ShrinkUntil(in.episode, in.ReduceBudget))
 	defer cancel()
+	if units == 0 {
+		in.wait.Go(func() { in.makeRoom(ctx) })
+	}
 	h.reductions++
 	runs, tries, complete := in.reduce(ctx, f.sighting)
 	in.reducing.Release(units)
@@ -179,6 +182,18 @@ func (in *inquiry) minimize(h *history, f *finding) {
 			f.reduction = fmt.Sprintf("from %d steps to %d in %d runs", len(f.original.Steps), len(f.Trace.Steps), tries)
 			return
 		}
+	}
+}
+
+// makeRoom holds most episodes back until ctx ends, so that a finding which may be new gets the processors.
+func (e *Engine) makeRoom(ctx context.Context) {
+	if !e.throttled.CompareAndSwap(false, true) {
+		return
+	}
+	defer e.throttled.Store(false)
+	if most := int64((drive.Queue - 1) * e.Parallel); e.running.Acquire(ctx, most) == nil {
+		<-ctx.Done()
+		e.running.Release(most)
 	}
 }
 

@@ -4,10 +4,10 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
@@ -168,19 +168,25 @@ func (r *reducer) dropWaits() {
 	}
 }
 
-// dropUnrelated tries only the events, and the commands of the key or the connection that the violation names.
+// dropUnrelated tries without the commands on other keys and connections than those that the violation or the crash report names.
 func (r *reducer) dropUnrelated() {
-	detail := r.best.Detail
-	isKey := func(arg string) bool {
-		return strings.HasPrefix(arg, "{") && strings.Contains(detail, strconv.Quote(arg))
+	text := r.best.Detail + strings.Join(slices.Collect(maps.Values(r.best.Logs)), "")
+	isKey := func(arg string) bool { return strings.HasPrefix(arg, "{") }
+	named := map[string]bool{}
+	for _, m := range quotedKey.FindAllStringSubmatch(text, -1) {
+		named[m[1]] = true
 	}
 	isNamed := func(s trace.Step) bool {
-		return s.Conn != "" && (strings.HasPrefix(detail, s.Actor()+" ") || strings.HasPrefix(detail, s.Actor()+":") || slices.ContainsFunc(s.Args, isKey))
+		return s.Conn != "" && (strings.HasPrefix(text, s.Actor()+" ") || strings.HasPrefix(text, s.Actor()+":") ||
+			slices.ContainsFunc(s.Args, func(arg string) bool { return named[arg] }))
 	}
-	if !r.best.Fatal() && slices.ContainsFunc(r.trace().Steps, isNamed) {
-		r.drop(0, func(s trace.Step) bool { return s.IsCommand() && s.Conn != "op" && !isNamed(s) })
+	unrelated := func(s trace.Step) bool { return s.IsCommand() && s.Conn != "op" && !isNamed(s) }
+	if slices.ContainsFunc(r.trace().Steps, isNamed) && !r.drop(0, unrelated) {
+		r.drop(0, func(s trace.Step) bool { return unrelated(s) && slices.ContainsFunc(s.Args, isKey) })
 	}
 }
+
+var quotedKey = lazyre.New(`"(\{\w\}[\w-]+)"`)
 
 // dropHistory tries the end of a trace that a crash has cut short. It keeps the earlier directives only if the end is not enough.
 func (r *reducer) dropHistory() {
