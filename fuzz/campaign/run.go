@@ -98,7 +98,7 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 			} else {
 				last = max(last, d+min(2*d, maxFirstEpisode))
 			}
-			confirming = limits.end.Sub(now)
+			confirming = max(d, limits.end.Sub(now)) // a slow set-up must not leave the turn without a comparison
 			last = min(last, confirming)
 		}
 		reducing := d - min(d/reserveShare, maxReserve)

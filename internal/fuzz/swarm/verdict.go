@@ -92,6 +92,9 @@ func (in *inquiry) prove(s sighting, h *history, how effort) proof {
 		}
 	}
 	input.Settled = func() bool {
+		if t.runs > 0 && t.hits == 0 && in.episode.Err() != nil { // the time after the end is for what has returned
+			return true
+		}
 		return t.runs >= loneRuns && (t.hits == 0 || how == firstLook) || how == firstLook && !policy.TwoBuilds && t.hits > 0
 	}
 	tried := judge.Try(in.ctx, input, judge.Observation{
