@@ -133,3 +133,26 @@ func TestRestoreWithAnOverflowIsReplicatedAsADeletion(t *testing.T) {
 		t.Error(info)
 	}
 }
+
+// A master that has expired an idempotent ID may record it for another entry, before its replica has expired it too.
+func TestReplicaTakesTheIdempotentIDOfItsMaster(t *testing.T) {
+	t.Parallel()
+	ctx, addrs := t.Context(), embedded.Start(t, 1, 1, "enable-debug-command yes").Addrs()
+	master, replica := connect(t, addrs[0]), connect(t, addrs[1])
+	const first, second = "4102444800000-1", "4102444800000-2"
+	for _, command := range [][]any{
+		{"XADD", "s", first, "a", 1},
+		{"XADD", "s", second, "a", 1},
+		{"XIDMPRECORD", "s", "p", "i", first},
+		{"DEBUG", "REPLICATE", "XIDMPRECORD", "s", "p", "i", second},
+		{"SET", "last", 1},
+	} {
+		if err := master.Do(ctx, command...).Err(); err != nil {
+			t.Fatal(command, err)
+		}
+	}
+	await(t, "the replica has both keys", func() bool { return replica.DBSize(ctx).Val() == 2 })
+	if info := replica.Info(ctx, "stats").Val(); !strings.Contains(info, "unexpected_error_replies:0") {
+		t.Error(info)
+	}
+}

@@ -61,6 +61,12 @@ func (i *Idempotence) Name(p *Producer, name string, id ID) {
 	}
 }
 
+// Drop removes one idempotent ID.
+func (p *Producer) Drop(name string) {
+	delete(p.ids, name)
+	p.Names = slices.DeleteFunc(p.Names, func(e Named) bool { return e.Name == name })
+}
+
 func (p *Producer) forget(n int) {
 	for _, old := range p.Names[:n] {
 		delete(p.ids, old.Name)

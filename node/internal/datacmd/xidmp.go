@@ -83,6 +83,9 @@ func xidmpRecord(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	p := s.Producer(string(producer))
+	if known, ok := p.ID(name); ok && known != id && c.MustObey() { // each node expires them by itself, and the master was first
+		p.Drop(name)
+	}
 	switch known, ok := p.ID(name); {
 	case !ok:
 		s.Name(p, name, id)
