@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Rank orders causes by how much attention they need. A lower rank is listed first.
@@ -45,7 +46,7 @@ type causes []CauseEntry
 // add notes the causes of one case and returns their keys.
 func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 	for _, c := range res.Causes {
-		if slices.Contains(keys, c.Key) || isRuledFailure(c) {
+		if slices.Contains(keys, c.Key) || isRuledFailure(c) || c.Outcome == outcome.Sighted && res.Verdict == verdict.Known {
 			continue
 		}
 		keys = append(keys, c.Key)

@@ -60,6 +60,7 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	m.ruled("Fixed", "Only the reference fails here.", true)
 	m.ruled("Inherited", "Both servers fail here in the same way.", false)
+	m.sighted()
 	m.notCompared(open)
 	if known := accepted(s); len(known) > 0 {
 		m.WriteString("\n### Known\n")
@@ -67,6 +68,17 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	m.WriteString(untestedMarkdown(s) + "\n</details>\n")
 	return []byte(m.String()), nil
+}
+
+func (m *markdown) sighted() {
+	list := sightings(m.Summary)
+	if len(list) > 0 {
+		m.WriteString("\n### Sighted\n\nThe target failed, but too rarely to compare the builds. With `--fail-flaky`, this fails the run.\n")
+	}
+	for _, c := range list {
+		fmt.Fprintf(m, "\n- %s\n", code(sightingTitle(&c)))
+		block(&m.Builder, "  ", "sh", []string{c.ReplayCmd})
+	}
 }
 
 // unconfirmed lists the flaky cases that make a run inconclusive.

@@ -29,7 +29,22 @@ func counted(s *evidence.Summary) (out []fact) {
 
 const howToShow = "to see it, run locally or set " + evidence.ShippedVariable + "=show"
 
-// ruled has a line for each inherited or fixed fault.
+// sightings returns the findings of fuzz swarm that pass because they hardly ever returned.
+func sightings(s *evidence.Summary) []evidence.CaseEntry {
+	return slices.DeleteFunc(slices.Clone(s.Cases), func(c evidence.CaseEntry) bool {
+		return c.Verdict != verdict.Known || !c.Outcomes.Has(outcome.Sighted)
+	})
+}
+
+// sightingTitle says what has failed, unless the summary withholds that.
+func sightingTitle(c *evidence.CaseEntry) string {
+	if c.Cause == outcome.Shipped {
+		return "a rare failure that may be in both builds"
+	}
+	return safetext.Ellipsis(visible(c.Cause), maxCause)
+}
+
+// ruled has a line for each inherited, fixed or sighted fault.
 func ruled(s *evidence.Summary) (out []fact) {
 	for _, r := range s.Ruled() {
 		name, where := "inherited", r.Cases[0].Case
@@ -42,6 +57,9 @@ func ruled(s *evidence.Summary) (out []fact) {
 			where += fmt.Sprintf(" and %d more", n-1)
 		}
 		out = append(out, fact{name, fmt.Sprintf("%s (%s)", safetext.Ellipsis(visible(r.Title), maxCause), where)})
+	}
+	for _, c := range sightings(s) {
+		out = append(out, fact{"sighted", sightingTitle(&c) + "; replay: " + visible(c.ReplayCmd)})
 	}
 	return out
 }

@@ -26,8 +26,9 @@ type promises struct {
 }
 
 var (
-	// unsettling matches the directives under which nodes may fail over, lose each other, or let a replica differ from its master.
-	unsettling = lazyre.New(`node-timeout|read-only|ignore-maxmemory|announce|sendbuf|allow-replica-migration|^debug|ping-interval`)
+	// unsettling matches the directives under which nodes may fail over, lose each other, both serve a migrating slot, or let a
+	// replica differ from its master.
+	unsettling = lazyre.New(`node-timeout|pause-timeout|read-only|ignore-maxmemory|announce|sendbuf|allow-replica-migration|^debug|ping-interval`)
 	// formats matches those that decide how data is stored. They stay in force during the checks.
 	formats = lazyre.New(`^(append|aof-|lazyfree|stream-)|listpack|intset|compress|checksum|sparse|sanitize`)
 )

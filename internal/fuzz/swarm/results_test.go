@@ -1,0 +1,46 @@
+package swarm
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// A crash that did not return is listed, but heads the summary of a run only if it fails that run. It may have shipped, so CI does not name it.
+func TestSightingInTheSummaryOfARun(t *testing.T) {
+	const title = "signal 11 in rarely"
+	for _, row := range []struct{ failFlaky, public bool }{{}, {failFlaky: true}, {public: true}} {
+		t.Setenv(evidence.ShippedVariable, map[bool]string{true: "omit", false: "show"}[row.public])
+		g := &triage.Group{Kind: cause.TargetCrash, Cause: "target-crash " + title, Title: title, Dir: t.TempDir(), Path: TraceFile}
+		g.Rule(outcome.Sighted)
+		policy := outcome.Policy{OnlyNew: true, FailFlaky: row.failFlaky}
+		parts, err := Parts(&campaign.Summary{Findings: []*triage.Group{g}, Policy: policy, Totals: campaign.Totals{Episodes: 1}}, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, err := evidence.Create(evidence.Options{Root: t.TempDir(), Command: "run"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := run.AddFinding(parts[1].Result, parts[1].Files, parts[1].Input); err != nil {
+			t.Fatal(err)
+		}
+		_, sum, err := run.Finish(func(s *evidence.Summary) { s.Policy, s.ExitCode = policy, policy.Exit(outcome.Sighted) })
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := report.Markdown(sum)
+		for part, want := range map[string]bool{"CRASH": row.failFlaky, "### Sighted": !row.failFlaky, title: !row.public, "Inherited": false} {
+			if err != nil || strings.Contains(string(text), part) != want {
+				t.Errorf("%+v: want %q: %t; %v\n%s", row, part, want, err, text)
+			}
+		}
+	}
+}
