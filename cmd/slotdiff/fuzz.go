@@ -14,13 +14,14 @@ import (
 )
 
 // fuzzers are those that slotdiff fuzz runs in turns, and fuzzerOrder is their order. The quickest to find something comes first. The
-// others follow by the time that they need to confirm a finding, of which the last has least.
+// others follow by the time that they need to confirm a finding, of which the last has least. That is the swarm, from whose large share
+// the others can then borrow.
 var (
 	fuzzers = map[string]func() *cobra.Command{
 		"commands": fuzzCommandsCommand, "bus": fuzzBusCommand, "cases": fuzzCasesCommand, "sweep": fuzzSweepCommand, "cluster": fuzzClusterCommand,
 		"swarm": fuzzSwarmCommand,
 	}
-	fuzzerOrder = []string{"swarm", "bus", "cluster", "sweep", "cases", "commands"}
+	fuzzerOrder = []string{"bus", "cluster", "sweep", "cases", "commands", "swarm"}
 )
 
 // combinedDuration applies to slotdiff fuzz without --max-time or --execs.

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/report"
+	render "github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -25,7 +25,7 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := evidence.Create(evidence.Options{Root: t.TempDir(), Command: "run"})
+		run, err := evidence.Create(evidence.Options{Dir: t.TempDir(), Command: "run"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -36,8 +36,8 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text, err := report.Markdown(sum)
-		for part, want := range map[string]bool{"CRASH": row.failFlaky, "### Sighted": !row.failFlaky, title: !row.public, "Inherited": false} {
+		text, err := render.Markdown(sum)
+		for part, want := range map[string]bool{"**CRASH**": row.failFlaky, "### Sighted": !row.failFlaky, title: !row.public, "Inherited": false} {
 			if err != nil || strings.Contains(string(text), part) != want {
 				t.Errorf("%+v: want %q: %t; %v\n%s", row, part, want, err, text)
 			}
