@@ -105,12 +105,12 @@ func (y young) isNotBlamed(t *testing.T) {
 }
 
 func (y young) isNotBlamedByFuzzers(t *testing.T) {
-	fuzzer := [][]string{{"cases", "--batch=3"}, {"commands", "--batch=200"}}[y.seed%2]
+	fuzzer := [][]string{{"cases", "--batch=3", "--max-time=30s"}, {"commands", "--batch=200", "--max-time=30s"}}[y.seed%2]
 	if y.seed%5 == 0 { // their episodes are long
-		fuzzer = []string{[]string{"bus", "sweep", "swarm"}[y.seed/5%3]}
+		fuzzer = []string{[]string{"bus", "sweep", "swarm"}[y.seed/5%3], "--max-time=3s"}
 	}
 	code, out := plainWorkspace(t).tool(t, slices.Concat([]string{"fuzz"}, fuzzer, []string{
-		"--new", "--oracle", y.spec, "--target", y.spec, "--seed", fmt.Sprint(y.seed), "--execs=1", "--parallel=1", "--max-time=3s",
+		"--new", "--oracle", y.spec, "--target", y.spec, "--seed", fmt.Sprint(y.seed), "--execs=1", "--parallel=1",
 	})...)
 	wantNoBlame(t, code, out)
 }
@@ -188,6 +188,8 @@ func TestYoungShapes(t *testing.T) {
 	spec := buildMock(t)
 	shared := flawed.Server{SharedMulti: true, Missing: []string{"EVAL", "ACL"}, Stubs: []string{"DEBUG", "FUNCTION"}}
 	t.Run("one transaction for all connections", young{Server: shared, spec: spec(shared)}.hasWhatDoctorSays)
+	noSlots := flawed.Server{Crashes: "CLUSTER ADDSLOTS"}
+	t.Run("a crash when it gets slots", young{Server: noSlots, spec: spec(noSlots)}.hasWhatDoctorSays)
 	fatal := flawed.Server{Crashes: "CLUSTER INFO"}
 	t.Run("a crash on a query of the harness", young{fatal, 0, spec(fatal), spec(flawed.Server{Crashes: fatal.Crashes, Regressed: true})}.isRedUntilUpdated)
 	for name, tc := range map[string]struct {

@@ -32,11 +32,12 @@ func (s *Server) AskWithSlots(ctx context.Context, d oracle.Driver) (_ Set, err 
 		return 0, errors.Join(err, p.node.Stop())
 	}
 	p.serveKeys(ctx, s)
+	survivesSlots := client.Ended(p.node) == nil // otherwise the features that need no key can still be seen
 	for _, e := range effects {
 		if s.Lacks.Has(e.of) {
 			continue
 		}
-		if client.Ended(p.node) != nil && p.renew(ctx) {
+		if client.Ended(p.node) != nil && p.renew(ctx) && survivesSlots {
 			p.serveKeys(ctx, s)
 		}
 		t := &trial{ctx: ctx, node: p.node}
