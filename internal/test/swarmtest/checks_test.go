@@ -116,6 +116,20 @@ func TestWhatIsNotPromisedIsMissed(t *testing.T) {
 	}
 }
 
+// A client that could not learn its id is still unblocked at the end, and gets its reply.
+func TestBlockedClientWithoutAnID(t *testing.T) {
+	t.Parallel()
+	p := poolWith(t, fault{"CLIENT", func(_ *session, args []string) [][]string {
+		if args[1] == "ID" {
+			args = append(args, "refused")
+		}
+		return [][]string{args}
+	}})
+	if res, err := p.Run(t.Context(), parse(t, lone+"master/c do BLPOP {b}l 0\n"), drive.Options{}); err != nil || res.Violations != nil {
+		t.Error(res.Violations, err)
+	}
+}
+
 // A cluster serves one trace after another, and none sees what the last has done.
 func TestClustersAreReset(t *testing.T) {
 	longtest.Slow(t)

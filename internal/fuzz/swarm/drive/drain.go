@@ -110,9 +110,11 @@ func (r *run) release(c *conn) error {
 		return err
 	}
 	s, n := c.state(), c.node
-	if s.id == "" || !n.server.Unblocks {
+	if !n.server.Unblocks {
 		_, err := n.do("PING")
 		return err
+	} else if s.id == "" {
+		return r.releaseUnknown(n)
 	}
 	unblock := []string{"CLIENT", "UNBLOCK", s.id, "ERROR"}
 	var both []resp.Value
@@ -144,6 +146,27 @@ func (r *run) release(c *conn) error {
 	default:
 		r.record(violated(Blocked, "a client stays blocked on a key that is ready", "%s waits in %.40q, which gives another client %.80q",
 			c.actor, s.open[0].args, resp.Text(got)))
+	}
+	return err
+}
+
+// blockedID matches the id of a blocked client in CLIENT LIST.
+var blockedID = lazyre.New(`(?m)^id=(\d+) .* flags=\w*b`)
+
+// releaseUnknown unblocks the clients of a node whose ids are not known. A node that runs a busy script refuses CLIENT ID.
+func (r *run) releaseUnknown(n *node) error {
+	list, err := n.do("CLIENT", "LIST")
+	for _, m := range blockedID.FindAllStringSubmatch(string(list.Str), -1) {
+		if slices.ContainsFunc(r.all, func(c *conn) bool { return c.node == n && !c.state().closed && c.state().id == m[1] }) {
+			continue
+		}
+		blocked, err := n.isBlocked(m[1])
+		if blocked {
+			_, err = n.do("CLIENT", "UNBLOCK", m[1], "ERROR")
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return err
 }
