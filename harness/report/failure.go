@@ -36,15 +36,9 @@ func (f *finding) full() string {
 	phase, step := f.step()
 	if step != nil {
 		text += optional("phase", phase.Title)
-		lines := strings.Split(step.Text, "\n")
-		for i, l := range lines {
-			lines[i] = labeled([]string{"step", ""}[min(i, 1)], visible(l))
-		}
-		text += strings.Join(lines, "")
+		text += labeledLines("step", strings.Split(step.Text, "\n"))
 	}
-	for i, line := range f.crashSteps() {
-		text += labeled([]string{"repro", ""}[min(i, 1)], visible(line))
-	}
+	text += labeledLines("repro", f.crashSteps())
 	if len(f.hits) > 0 && f.hits[0].Follows {
 		text += labeled("follows", visible(f.title))
 	}
@@ -216,4 +210,14 @@ func shorten(list []Span) []Span {
 		out = append(out, s)
 	}
 	return out
+}
+
+// labeledLines puts a label before the first line, and aligns the others with it.
+func labeledLines(label string, lines []string) string {
+	var text strings.Builder
+	for _, line := range lines {
+		text.WriteString(labeled(label, visible(line)))
+		label = ""
+	}
+	return text.String()
 }

@@ -177,10 +177,11 @@ func (x *exporter) step(n trace.Role, s *trace.Step) {
 }
 
 func (x *exporter) command(n trace.Role, actor string, args []string, unread bool) {
-	line := ""
-	for _, arg := range args {
-		line += " " + x.word(arg)
+	words := make([]string, len(args))
+	for i, arg := range args {
+		words[i] = x.word(arg)
 	}
+	line := " " + strings.Join(words, " ")
 	c := x.server.Catalog.Named(args)
 	paused := c != nil && c.Write && strings.Contains(x.text.String(), " CLIENT PAUSE ")
 	if x.unread[actor] = x.unread[actor] || unread || paused || x.stalled[n] || drive.MayNotAnswer(c, args); !x.unread[actor] {

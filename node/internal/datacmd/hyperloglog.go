@@ -5,7 +5,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/acl"
-
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/hyperloglog"
 	"github.com/slotdiff/slotdiff/node/internal/client"

@@ -163,7 +163,7 @@ func (e *episode) changeDirective() {
 	if from := slices.Concat(some(e, 0.5, e.settings), some(e, 0.02, e.directives)); from != nil {
 		n := pick(e, trace.All, e.someNode())
 		for _, d := range from[:min(6, len(from))] {
-			e.set(n, d.name, pick(e, append(d.values[:len(d.values):len(d.values)], e.Target.Standard(&e.Setup, d.name))...))
+			e.set(n, d.name, pick(e, append(slices.Clip(d.values), e.Target.Standard(&e.Setup, d.name))...))
 		}
 	}
 }
