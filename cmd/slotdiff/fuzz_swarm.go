@@ -26,8 +26,7 @@ import (
 const (
 	swarmDuration     = time.Minute
 	swarmReduceBudget = 75 * time.Second
-	// swarmReplays is how often --replay runs a trace that shows nothing, swarmReplaysAtOnce at a time.
-	swarmReplays       = 24
+	// swarmReplaysAtOnce is how many clusters run the trace of --replay.
 	swarmReplaysAtOnce = 6
 )
 
@@ -82,7 +81,7 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 			adjustSwarm(engine, opts)
 			switch {
 			case file != "":
-				opts.Execs, opts.Concurrency, opts.UntilFinding = cmp.Or(opts.Execs, swarmReplays), swarmReplaysAtOnce, true
+				opts.Execs, opts.Concurrency, opts.UntilFinding = cmp.Or(opts.Execs, swarm.Replays), swarmReplaysAtOnce, true
 			case opts.Execs == 0:
 				opts.Duration = cmp.Or(opts.Duration, swarmDuration)
 			}

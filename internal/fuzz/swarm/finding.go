@@ -73,16 +73,21 @@ const TraceFile = "repro" + trace.Ext
 // triggerMark begins the comment of a reduced trace that has its signature.
 const triggerMark = "# reduced for: "
 
-func (f *finding) files() (files []evidence.File) {
+// traceText returns the trace under comments that say how it fails.
+func (f *finding) traceText() []byte {
 	head := "# " + strings.ReplaceAll(strings.TrimSpace(f.Violation.Error()), "\n", "\n# ") + "\n# " + f.rate() + "\n"
 	if f.reduced {
 		head += triggerMark + string(f.Signature()) + "\n"
 	}
+	return append([]byte(head), f.Trace.Text()...)
+}
+
+func (f *finding) files() (files []evidence.File) {
 	if f.asCase != nil {
 		files = append(files, evidence.File{Name: "repro" + scenario.Ext, Data: f.asCase})
 	}
 	files = append(files,
-		evidence.File{Name: TraceFile, Data: append([]byte(head), f.Trace.Text()...)},
+		evidence.File{Name: TraceFile, Data: f.traceText()},
 		evidence.File{Name: "original" + trace.Ext, Data: f.original.Text()})
 	if samples := f.trials.Text(evidence.OmitsShipped()); samples != nil {
 		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: samples})

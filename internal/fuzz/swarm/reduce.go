@@ -133,8 +133,12 @@ func (r *reducer) dropFrom(n int, without func(gone map[int]bool) *trace.Trace) 
 func (r *reducer) dropSetup() {
 	t := r.trace()
 	features := setupFeatures(&t.Setup)
+	shapes := trace.Shapes
+	if r.menu != nil { // a saved trace comes without one
+		shapes = r.menu.Shapes
+	}
 	smaller := func(t *trace.Trace) (candidates []*trace.Trace) {
-		for _, shape := range r.menu.Shapes {
+		for _, shape := range shapes {
 			if len(shape) < len(t.Nodes) && (len(shape) > 1 || r.best.Check != drive.Replicas) {
 				candidates = append(candidates, t.On(shape))
 			}
