@@ -156,3 +156,35 @@ func TestReplicaTakesTheIdempotentIDOfItsMaster(t *testing.T) {
 		t.Error(info)
 	}
 }
+
+// A replica does what its master did, even if its own clock would have made it decide otherwise.
+func TestLateReplicaKeepsTheDataOfItsMaster(t *testing.T) {
+	t.Parallel()
+	ctx, addrs := t.Context(), embedded.Start(t, 1, 1, "enable-debug-command yes").Addrs()
+	master, replica := connect(t, addrs[0]), connect(t, addrs[1]).Conn()
+	defer replica.Close()
+	for _, command := range [][]any{
+		{"HSET", "h", "f", "v"},
+		{"HPEXPIREAT", "h", 1000, "FIELDS", 1, "f"},
+		{"HPERSIST", "h", "FIELDS", 1, "f"},
+		{"XADD", "added", "IDMP", "p", "i", "4102444800000-1", "a", 1},
+		{"XADD", "added", "IDMP", "p", "i", "4102444800000-2", "a", 1},
+		{"XADD", "refused", "1-1", "a", 1},
+		{"XADD", "refused", "IDMP", "p", "i", "*", "a", 1},
+		{"SET", "last", 1},
+	} {
+		if err := master.Do(ctx, append([]any{"DEBUG", "REPLICATE"}, command...)...).Err(); err != nil {
+			t.Fatal(command, err)
+		}
+	}
+	replica.ReadOnly(ctx)
+	await(t, "the replica has the last key", func() bool { return replica.Exists(ctx, "last").Val() == 1 })
+	if got := replica.HGet(ctx, "h", "f"); got.Val() != "v" {
+		t.Error(got)
+	}
+	for key, want := range map[string]int64{"added": 2, "refused": 1} {
+		if got := replica.XLen(ctx, key); got.Val() != want {
+			t.Errorf("%v, want %d", got, want)
+		}
+	}
+}

@@ -281,7 +281,7 @@ func hpersist(ks *Keyspace, c *client.Conn) {
 	changed := false
 	for _, f := range fields {
 		switch when, there := fieldExpiry(o, f); {
-		case !there, when != 0 && when < ks.now():
+		case !there, when != 0 && when < ks.now() && !c.MustObey(): // a master sends HDEL for a field that has really expired
 			c.Int(fieldAbsent)
 		case when == 0:
 			c.Int(forever)

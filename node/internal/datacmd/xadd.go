@@ -204,7 +204,11 @@ func xadd(ks *Keyspace, c *client.Conn) {
 		if name = string(a.name); a.name == nil {
 			name = nameOf(words)
 		}
-		if id, known := producer.ID(name); known {
+		id, known := producer.ID(name)
+		// Each node expires idempotent IDs by itself, so a replica goes by its master, which propagates * only for a duplicate.
+		if c.MustObey() && known && !a.auto && a.id.Compare(s.Last) > 0 {
+			producer.Drop(name)
+		} else if known || c.MustObey() && a.auto {
 			s.Duplicates++
 			replyStreamID(c, id)
 			ks.propagation.AddChanges(1)
