@@ -48,7 +48,7 @@ func NewBus() *Bus {
 	return &Bus{nodes: map[string]*busNode{}, voted: map[string]uint64{}}
 }
 
-// Configure sets the node timeout, and the number of masters that the cluster starts with.
+// Configure sets the node timeout, and the number of masters that every node knows of.
 func (b *Bus) Configure(timeout time.Duration, masters int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

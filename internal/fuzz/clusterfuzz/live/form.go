@@ -28,7 +28,6 @@ func (o *operator) form(ctx context.Context) error {
 			o.timeout = time.Duration(ms) * time.Millisecond
 		}
 	}
-	o.bus.Configure(o.timeout, o.setup.Masters)
 	settings, err := plan.Directives(&o.setup)
 	must(err) // the schedule was validated
 	o.settings = map[string]string{}
@@ -46,6 +45,9 @@ func (o *operator) form(ctx context.Context) error {
 
 // build gives the nodes the topology that the schedule starts with.
 func (o *operator) build(ctx context.Context) error {
+	// A node that has not heard of the other masters' slots yet is a majority by itself.
+	o.bus.Configure(o.timeout, 1)
+	defer o.bus.Configure(o.timeout, o.setup.Masters)
 	var t topology.Topology
 	o.mu.Lock()
 	for i, m := range o.members {
