@@ -130,6 +130,18 @@ func TestBlockedClientWithoutAnID(t *testing.T) {
 	}
 }
 
+// A master that is paused for a failover deletes the keys of a migrated slot only afterward. The third election gets no votes so soon.
+func TestTrimWaitsForAnAbandonedFailover(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	const failover = "/op do CLUSTER FAILOVER\nsleep 200\nsync\n"
+	tr := parse(t, "nodes master replica other spare\n"+write+"replica"+failover+"master"+failover+"replica"+failover+"check migration\n")
+	res, err := poolWith(t, fault{}).Run(t.Context(), tr, drive.Options{})
+	if err != nil || slices.ContainsFunc(res.Violations, func(v *drive.Violation) bool { return v.Check == drive.Placement }) {
+		t.Error(res.Violations, err)
+	}
+}
+
 // A cluster serves one trace after another, and none sees what the last has done.
 func TestClustersAreReset(t *testing.T) {
 	longtest.Slow(t)

@@ -121,6 +121,9 @@ func (r *run) steadyFor() time.Duration {
 
 // checkData compares each replica with its master, and looks for keys in the wrong shard.
 func (r *run) checkData() error {
+	if err := r.awaitTrim(); err != nil {
+		return err
+	}
 	skipped := 0
 	_, err := r.lasting(r.steadyFor(), func() (v *Violation, err error) {
 		if r.layout, err = r.settle(); err != nil {
@@ -151,6 +154,25 @@ func (r *run) checkData() error {
 		return nil, nil
 	})
 	r.Facts.Add(outcome.Timers, skipped)
+	return err
+}
+
+// awaitTrim gives the nodes time to delete the keys of a migrated slot. They put that off while a manual failover pauses writes.
+func (r *run) awaitTrim() error {
+	if !r.elects {
+		return nil
+	}
+	_, err := r.poll(r.patience, func() (_ bool, err error) {
+		if r.layout, err = r.settle(); err != nil {
+			return false, err
+		}
+		for _, n := range r.nodes {
+			if v, err := r.misplaced(n); v != nil && v.Waited || err != nil {
+				return false, err
+			}
+		}
+		return true, nil
+	})
 	return err
 }
 
@@ -199,7 +221,9 @@ func (r *run) misplaced(n *node) (*Violation, error) {
 	}
 	var keys, expiring int
 	if _, err := fmt.Sscanf(state.ParseInfo(replies[1])["db0"], "keys=%d,expires=%d", &keys, &expiring); err == nil && keys-expiring > len(listed) {
-		return violated(Placement, cause, "%s counts %d keys, and lists %d", n.role, keys, len(listed)), nil
+		v := violated(Placement, cause, "%s counts %d keys, and lists %d", n.role, keys, len(listed))
+		v.Waited = r.elects // see awaitTrim
+		return v, nil
 	}
 	return nil, nil
 }
