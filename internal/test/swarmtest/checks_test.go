@@ -66,6 +66,8 @@ var planted = []struct {
 			}
 		}
 	})},
+	// A key that stays hidden outlasts the wait for a trim, which the request for a failover turns on.
+	{drive.Placement, "has a key", split + write + "master/c do CLUSTER FAILOVER\n", instead("KEYS", []string{"KEYS", "none"})},
 	{drive.Durable, "lost", lone + count, losesCount},
 }
 
@@ -116,7 +118,7 @@ func TestWhatIsNotPromisedIsMissed(t *testing.T) {
 	}
 }
 
-// A client that could not learn its id is still unblocked at the end, and gets its reply.
+// A client that could not learn its id is still unblocked at the end, and gets its reply. The check that it misses is counted.
 func TestBlockedClientWithoutAnID(t *testing.T) {
 	t.Parallel()
 	p := poolWith(t, fault{"CLIENT", func(_ *session, args []string) [][]string {
@@ -125,8 +127,9 @@ func TestBlockedClientWithoutAnID(t *testing.T) {
 		}
 		return [][]string{args}
 	}})
-	if res, err := p.Run(t.Context(), parse(t, lone+"master/c do BLPOP {b}l 0\n"), drive.Options{}); err != nil || res.Violations != nil {
-		t.Error(res.Violations, err)
+	res, err := p.Run(t.Context(), parse(t, lone+"master/c do BLPOP {b}l 0\n"), drive.Options{})
+	if err != nil || res.Violations != nil || res.Facts[outcome.Undecided] != 1 {
+		t.Error(res.Violations, res.Facts, err)
 	}
 }
 

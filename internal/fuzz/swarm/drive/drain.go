@@ -154,6 +154,7 @@ func (r *run) release(c *conn) error {
 var blockedID = lazyre.New(`(?m)^id=(\d+) .* flags=\w*b`)
 
 // releaseUnknown unblocks the clients of a node whose ids are not known. A node that runs a busy script refuses CLIENT ID.
+// Whether their keys were ready stays undecided.
 func (r *run) releaseUnknown(n *node) error {
 	list, err := n.do("CLIENT", "LIST")
 	for _, m := range blockedID.FindAllStringSubmatch(string(list.Str), -1) {
@@ -162,7 +163,9 @@ func (r *run) releaseUnknown(n *node) error {
 		}
 		blocked, err := n.isBlocked(m[1])
 		if blocked {
-			_, err = n.do("CLIENT", "UNBLOCK", m[1], "ERROR")
+			var reply resp.Value
+			reply, err = n.do("CLIENT", "UNBLOCK", m[1], "ERROR")
+			r.Facts.Add(outcome.Undecided, int(reply.Int))
 		}
 		if err != nil {
 			return err
