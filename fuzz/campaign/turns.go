@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Combined is the engine's name in the summary of several that have taken turns.
@@ -186,6 +187,8 @@ func takeTurns(ctx context.Context, all []*contender, opts Options, run func(con
 			c.weigh(s)
 			if err != nil { // the campaign cannot pass, but the others may still find something
 				c.weight = 0
+			} else if s.noSetUpWorks() {
+				c.leftOut, c.weight = "left out: its set-ups fail on the reference too; see slotdiff doctor", 0
 			}
 		}
 	}
@@ -213,6 +216,13 @@ func (c *contender) weigh(s *Summary) {
 	}
 	c.weight *= worth(c.name)
 	c.last = s
+}
+
+// noSetUpWorks reports whether the episodes have compared nothing because neither of two builds could be set up for them.
+func (s *Summary) noSetUpWorks() bool {
+	t := &s.Totals
+	shared := t.Ruled[outcome.ReferenceLacks] + t.Ruled[outcome.ReferenceStops]
+	return s.Policy.OnlyNew && t.Episodes > 0 && t.Commands+t.Packets == 0 && shared > 0
 }
 
 func (c *contender) hasFound() bool { return c.last.against() > 0 }

@@ -51,7 +51,41 @@ func (ts *turns) turn(ctx context.Context, name string, o campaign.Options) (*ca
 	if err := map[string]error{"gives-up": campaign.UnsuitedError("no slots"), "fails": errors.New("no reply")}[name]; err != nil {
 		eng = stopsWith{eng, err}
 	}
+	if ruled, ok := map[string]outcome.Tally{"neither-sets-up": {outcome.ReferenceStops: 3}, "compares-nothing": nil}[name]; ok {
+		eng = endsInSetUp{eng, ruled}
+	}
 	return campaign.Run(ctx, eng, o)
+}
+
+// endsInSetUp is an engine whose episodes compare nothing.
+type endsInSetUp struct {
+	campaign.Engine
+	ruled outcome.Tally
+}
+
+func (e endsInSetUp) Episode(context.Context, uint64) (campaign.Stats, []triage.Candidate, error) {
+	return campaign.Stats{Ruled: e.ruled}, nil, nil
+}
+
+// An engine is left out only if the other build is seen to fail its set-ups too, and the campaign passes only if another one compares something.
+func TestEngineWithoutASetUp(t *testing.T) {
+	for _, tc := range []struct {
+		engines   string
+		twoBuilds bool
+		want      int
+	}{
+		{"neither-sets-up quiet", true, 0},
+		{"neither-sets-up quiet", false, 3},
+		{"neither-sets-up", true, 3},
+		{"compares-nothing quiet", true, 3},
+	} {
+		o := options(t, quiet())
+		o.Duration, o.Triage.OnlyNew = time.Minute, tc.twoBuilds
+		sum, err := (&turns{t: t}).run(o, strings.Fields(tc.engines)...)
+		if err != nil || sum.ExitCode != tc.want || tc.want == 0 && sum.Outcomes.Steps[outcome.Unavailable] != 1 {
+			t.Errorf("%+v: %+v, %v", tc, sum, err)
+		}
+	}
 }
 
 // stopsWith is an engine whose first episode ends with an error.

@@ -9,14 +9,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // measure returns what a run compared and reached. Its offers are all mutants that passed, with their tokens.
 func measure(j *joined, res *verdict.Result) (s campaign.Stats) {
-	if len(res.Steps) == 0 {
-		return s
-	}
 	compared := map[int]*verdict.Step{}
 	for i := range res.Steps {
 		if st := &res.Steps[i]; st.Verdict != verdict.Skip && st.Verdict != verdict.Unknown && st.Line > 0 {
@@ -27,6 +25,9 @@ func measure(j *joined, res *verdict.Result) (s campaign.Stats) {
 		}
 	}
 	if len(compared) == 0 {
+		if o := res.Unreached; o == outcome.ReferenceLacks || o == outcome.ReferenceStops {
+			s.Ruled.Add(o, len(j.mutants))
+		}
 		return s
 	}
 	s.Facts = res.Facts
