@@ -49,6 +49,7 @@ func (b Commands) Build(ctx context.Context, t Topology) error {
 			return err
 		}
 		defer m.conn.Close()
+		m.alone = len(t) == 1
 		c.members = append(c.members, m)
 	}
 	// A node's own slots come first, so that it never announces slots that it is about to lose.
@@ -77,7 +78,7 @@ func (b Commands) dial(ctx context.Context, n *Node) (*member, error) {
 			return nil, err
 		}
 	}
-	return &member{n, conn}, nil
+	return &member{Node: n, conn: conn}, nil
 }
 
 // cluster is one build in progress.
@@ -90,6 +91,10 @@ type cluster struct {
 type member struct {
 	*Node
 	conn *client.Conn
+	// alone is set if the topology has no other node. The last view then stays in seen until a command is sent or a wait needs a new one,
+	// because CLUSTER NODES takes seconds on some servers.
+	alone bool
+	seen  view
 }
 
 // do sends a CLUSTER subcommand that must succeed.
@@ -99,6 +104,7 @@ func (m *member) do(args ...string) error { return m.doAll([][]string{args}) }
 func (m *member) doAll(commands [][]string) error {
 	const window = 512
 	for chunk := range slices.Chunk(commands, window) {
+		m.seen = nil
 		var batch [][]string
 		for _, args := range chunk {
 			batch = append(batch, append([]string{"CLUSTER"}, args...))
@@ -156,6 +162,9 @@ func number(n uint16) string { return strconv.Itoa(int(n)) }
 
 // look returns the node's view and its own entry in it.
 func (m *member) look() (v view, self *Node, err error) {
+	if m.alone && len(m.seen) == 1 {
+		return m.seen, m.seen.Node(m.ID), nil
+	}
 	reply, err := m.conn.Do("CLUSTER", "NODES")
 	if err != nil {
 		return nil, nil, err
@@ -171,6 +180,7 @@ func (m *member) look() (v view, self *Node, err error) {
 	if self = v.Node(m.ID); self == nil {
 		return nil, nil, &Error{Cause: unlisted, Detail: detail}
 	}
+	m.seen = v
 	return v, self, nil
 }
 
@@ -247,7 +257,7 @@ func (c *cluster) await(ctx context.Context, m *member, cause string, agrees fun
 		}
 		for _, other := range c.members {
 			if seen := v.Node(other.ID); seen == nil || !agrees(other.Node, seen) {
-				behind = other.Name
+				behind, m.seen = other.Name, nil
 				gaveUp = time.Since(begun) > slowdown.Limit(ctx, hopelessWait) && c.failures.hopeless(cause, c.want)
 				return gaveUp, nil
 			}

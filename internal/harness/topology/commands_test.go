@@ -52,7 +52,7 @@ func testCommands(t *testing.T, aclRule string, transactions int) {
 			t.Fatal(err)
 		}
 		cluster = append(cluster, Node{Name: id, ID: id, Addr: n.Addr(), Bus: n.BusAddr()})
-		members = append(members, &member{&Node{ID: id}, conn})
+		members = append(members, &member{Node: &Node{ID: id}, conn: conn})
 	}
 	a, b, c := &cluster[0], &cluster[1], &cluster[2]
 	for i, change := range []func(){
@@ -86,5 +86,28 @@ func testCommands(t *testing.T, aclRule string, transactions int) {
 	stats, err := members[1].conn.Text("INFO", "commandstats")
 	if got := strings.Count(stats, "cmdstat_exec:calls=1,"); err != nil || got != transactions {
 		t.Errorf("want %d transactions on the claiming node: %v\n%s", transactions, err, stats)
+	}
+}
+
+// A single node is asked for its view once before it gets its slots, and once afterwards.
+func TestSingleNodeIsReadTwice(t *testing.T) {
+	t.Parallel()
+	n := oracletest.Start(t, oracletest.Redis(t), oracle.NodeSpec{Name: "a"})
+	conn, err := client.Dial(t.Context(), n.Addr(), 10*time.Second)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	replies, err := conn.Pipeline([]string{"CLUSTER", "MYID"}, []string{"CONFIG", "RESETSTAT"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	lone := Node{Name: "a", ID: string(replies[0].Str), Addr: n.Addr(), Slots: slots(t, "0-99")}
+	if err := (Commands{}).Build(t.Context(), Topology{lone}); err != nil {
+		t.Fatal(err)
+	}
+	stats, err := conn.Text("INFO", "commandstats")
+	if err != nil || !strings.Contains(stats, "cluster|nodes:calls=2,") || !strings.Contains(stats, "cluster|addslotsrange:calls=1,") {
+		t.Errorf("%v\n%s", err, stats)
 	}
 }
