@@ -5,6 +5,7 @@ import (
 	"embed" // the page
 	"fmt"
 	"html/template"
+	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 )
@@ -12,11 +13,13 @@ import (
 //go:embed page
 var pageFiles embed.FS
 
-var page = template.Must(template.New("page.tmpl").Funcs(template.FuncMap{
-	"took":   took,
-	"css":    func() template.CSS { return template.CSS(pageFile("page.css")) },
-	"script": func() template.JS { return template.JS(pageFile("page.js")) },
-}).ParseFS(pageFiles, "page/*.tmpl"))
+var page = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("page.tmpl").Funcs(template.FuncMap{
+		"took":   took,
+		"css":    func() template.CSS { return template.CSS(pageFile("page.css")) },
+		"script": func() template.JS { return template.JS(pageFile("page.js")) },
+	}).ParseFS(pageFiles, "page/*.tmpl"))
+})
 
 // pageFile returns an embedded file that is included in the page verbatim.
 func pageFile(name string) string {
@@ -32,7 +35,7 @@ func pageFile(name string) string {
 // buttons.
 func HTML(s *evidence.Summary) ([]byte, error) {
 	var b bytes.Buffer
-	if err := page.Execute(&b, newPage(s)); err != nil {
+	if err := page().Execute(&b, newPage(s)); err != nil {
 		return nil, fmt.Errorf("report: %w", err)
 	}
 	return b.Bytes(), nil

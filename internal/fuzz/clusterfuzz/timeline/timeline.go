@@ -12,6 +12,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
@@ -21,7 +22,7 @@ import (
 //go:embed page.tmpl
 var pageText string
 
-var page = template.Must(template.New("page").Parse(pageText))
+var page = sync.OnceValue(func() *template.Template { return template.Must(template.New("page").Parse(pageText)) })
 
 // The geometry of a chart, in pixels.
 const (
@@ -68,7 +69,7 @@ type chart struct {
 func Page(title string, schedule []byte, target, oracle *record.Run) []byte {
 	span := max(target.Took, oracle.Took, time.Second)
 	var b bytes.Buffer
-	err := page.Execute(&b, map[string]any{
+	err := page().Execute(&b, map[string]any{
 		"Title": safetext.Line(title), "Schedule": string(schedule), "Width": left + plotWidth + 24,
 		"Charts": []*chart{draw("Target", target, span), draw("Oracle", oracle, span)},
 	})
