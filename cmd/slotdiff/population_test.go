@@ -113,6 +113,9 @@ func (y young) isNotBlamedByFuzzers(t *testing.T) {
 		"--new", "--oracle", y.spec, "--target", y.spec, "--seed", fmt.Sprint(y.seed), "--execs=1", "--parallel=1",
 	})...)
 	wantNoBlame(t, code, out)
+	if code == outcome.ExitNothing {
+		t.Skip("the campaign compared nothing, so it says nothing about the law")
+	}
 }
 
 // A regression is red even behind steps that meet the server's flaws, and so is its replay. An update then makes the gate green.
