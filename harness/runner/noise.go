@@ -13,10 +13,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
-// maskVersions hides the versions of two builds.
-func (r *run) maskVersions(step *verdict.Step) {
+// maskBuilds hides what may differ between any two builds, such as their versions.
+func (r *run) maskBuilds(step *verdict.Step) {
 	if r.cfg.OnlyNew && step.Oracle != nil && step.Target != nil {
-		noise.MaskVersions(step.Oracle, step.Target, r.cfg.Oracle.Identity().Version, r.cfg.Target.Identity().Version)
+		noise.MaskBuilds(step.Oracle, step.Target, r.cfg.Oracle.Identity().Version, r.cfg.Target.Identity().Version)
 	}
 }
 

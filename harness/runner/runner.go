@@ -228,7 +228,7 @@ func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict
 	if b := r.builders[verdict.Target]; b != nil && r.cfg.Explore && step.Oracle != nil {
 		b.Align(step)
 	}
-	r.maskVersions(step)
+	r.maskBuilds(step)
 	r.judge.SetWant(st, step)
 	r.keepAcceptedLoss(st, step)
 	return step, seen

@@ -62,7 +62,7 @@ func (j *Judge) judgeSetup(st *verb.Reading, step *verdict.Step, seen Observed) 
 	}
 	j.res.EndedEarly = ""
 	why := st.Name() + " " + FirstDifference(step.Want, t.Lines)
-	if last := seen.LastLogLine; last != "" {
+	if last := seen.LastLogLine; last != "" && verb.Is(step.Want, verb.OK) { // if neither side starts, the difference is in their reasons
 		why += ": " + last
 		for i := range j.res.Causes {
 			if c := &j.res.Causes[i]; c.Line == step.Line {
