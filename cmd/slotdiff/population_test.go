@@ -107,7 +107,7 @@ func (y young) isNotBlamed(t *testing.T) {
 func (y young) isNotBlamedByFuzzers(t *testing.T) {
 	fuzzer := [][]string{{"cases", "--batch=3", "--max-time=30s"}, {"commands", "--batch=200", "--max-time=30s"}}[y.seed%2]
 	if y.seed%5 == 0 { // their episodes are long
-		fuzzer = []string{[]string{"bus", "sweep", "swarm"}[y.seed/5%3], "--max-time=3s"}
+		fuzzer = []string{[]string{"bus", "sweep", "swarm"}[y.seed/5%3], "--max-time=10s"}
 	}
 	code, out := plainWorkspace(t).tool(t, slices.Concat([]string{"fuzz"}, fuzzer, []string{
 		"--new", "--oracle", y.spec, "--target", y.spec, "--seed", fmt.Sprint(y.seed), "--execs=1", "--parallel=1",
