@@ -144,8 +144,17 @@ func (f *finding) crashSteps() []string {
 	if !f.fatal || f.hits[0].Of.Steps == "" {
 		return nil
 	}
-	return firstItems(strings.Split(f.hits[0].Of.Steps, "\n"), maxDiffLines, readable)
+	return firstItems(strings.Split(f.hits[0].Of.Steps, "\n"), maxDiffLines, func(step string) string {
+		words := strings.Split(readable(step), " ")
+		if gap := len(words) - 2*wordsAtEachEnd; gap > 2*wordsAtEachEnd {
+			words = slices.Replace(words, wordsAtEachEnd, wordsAtEachEnd+gap, fmt.Sprintf("… (%d more arguments) …", gap))
+		}
+		return strings.Join(words, " ")
+	})
 }
+
+// wordsAtEachEnd is how much is shown of a very long command.
+const wordsAtEachEnd = 10
 
 func (f *finding) isCell() bool { return f.hits != nil && f.hits[0].Cell.Call != "" }
 

@@ -95,7 +95,7 @@ func sentence(h evidence.Hit, change bool) string {
 	case k.Subject == causekey.AnyPayload && k.Want != "":
 		return fmt.Sprintf("Payloads %shave %s%s%s", now, prose(k.Got), before, prose(k.Want))
 	case k.Subject == causekey.Counter:
-		subject = "At the end of a case, the counter " + code(k.Got)
+		subject = "At the end of a case, the counter " + code(counterName(h, k.Got))
 	case k.Subject == causekey.Snapshot:
 		subject = fmt.Sprintf("At the end of a case, %s", factMeaning(k.Got))
 	case strings.Contains(h.Cell.Situation, "multi") && strings.HasSuffix(h.Cell.Want, "\n"+h.Want):
@@ -118,6 +118,21 @@ func sentence(h evidence.Hit, change bool) string {
 	}
 	want, got := contrast(h.Want, h.Got)
 	return fmt.Sprintf("%s: %s%s%s%s", subject, now, got, before, want)
+}
+
+// counterName returns the full name of the counter that a hit shows of a family, such as one command's calls.
+func counterName(h evidence.Hit, family string) string {
+	for _, p := range h.In.Phases {
+		for i := range p.Bad {
+			_, _, want, _ := p.Bad[i].Sides()
+			for _, line := range want { // the node, the family, the name and the value
+				if words := strings.Fields(line); p.Bad[i].Line == 0 && len(words) == 4 && words[1] == family {
+					return strings.TrimSuffix(words[2], ":")
+				}
+			}
+		}
+	}
+	return family
 }
 
 // isInside reports whether a hit quotes only a part of two answers. The lines of a cell may also be several replies.

@@ -2,6 +2,7 @@
 package crashsteps
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -13,12 +14,16 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Budget is the time for all crashes of a run, of which each may take a third.
+// Budget is the time for all crashes of a run, of which each may take half.
 const Budget = 45 * time.Second
+
+// atOnce is how many cases are tried at the same time. They mostly wait.
+const atOnce = 8
 
 // Find returns the reduced steps of each crash that counts against the target, by its cause. sides has the two builds and their features.
 // A crash that does not repeat has none.
@@ -41,17 +46,23 @@ func reduced(ctx context.Context, cfg runner.Config, res *verdict.Result, crash 
 		return ctx.Err() == nil && !slices.ContainsFunc(causes, func(v verdict.Cause) bool { return causekey.OfOracle(v.Kind) }) &&
 			slices.ContainsFunc(causes, func(v verdict.Cause) bool { return place(v) == place(crash) })
 	}
-	opts := reduce.Options{Budget: Budget / 3}
+	opts := reduce.Options{Budget: Budget / 2, Parallel: atOnce}
 	for _, d := range []oracle.Driver{cfg.Oracle, cfg.Target} {
 		if _, limited := d.(oracle.Limited); limited {
 			opts.Parallel = 1
 		}
 	}
-	for _, c := range candidates(res, crash.Line) {
-		if !shows(ctx, c) {
+	for _, alike := range candidates(res, crash.Line) {
+		first := firstThat(ctx, shows, alike, opts.Parallel)
+		if first.Case == nil {
 			continue
 		}
-		small, _ := reduce.Case(ctx, c, opts, shows)
+		small, _ := reduce.Case(ctx, first.Case, opts, func(ctx context.Context, c *scenario.Case) bool {
+			// A smaller case that takes longer is waiting for something that its set-up has lost.
+			ctx, cancel := context.WithTimeout(ctx, first.took*3/2+time.Second)
+			defer cancel()
+			return shows(ctx, c)
+		})
 		var steps []string
 		for _, st := range small.Steps() {
 			steps = append(steps, st.Text())
@@ -61,6 +72,29 @@ func reduced(ctx context.Context, cfg runner.Config, res *verdict.Result, crash 
 	return ""
 }
 
+// hit is a case that has shown the crash.
+type hit struct {
+	*scenario.Case
+	took time.Duration
+}
+
+// firstThat returns the first case that shows the crash, or the zero value.
+func firstThat(ctx context.Context, shows reduce.Shows, list []*scenario.Case, parallel int) hit {
+	for batch := range slices.Chunk(list, parallel) {
+		hits := judge.Repeat(ctx, len(batch), parallel, func(i int) hit {
+			began := time.Now()
+			if !shows(ctx, batch[i]) {
+				return hit{}
+			}
+			return hit{batch[i], time.Since(began)}
+		})
+		if first := cmp.Or(hits...); first.Case != nil {
+			return first
+		}
+	}
+	return hit{}
+}
+
 // place is the key of a crash without the input before it, which a reduction changes.
 func place(v verdict.Cause) causekey.Key {
 	k := causekey.Parse(v.Key)
@@ -68,22 +102,25 @@ func place(v verdict.Cause) causekey.Key {
 	return k
 }
 
-// candidates returns the cases from which to start, the smallest first. Many crashes need only one call of a row, or only their
-// last step, and a reduction would wait for each set-up that it breaks on the way there.
-func candidates(res *verdict.Result, line int) (out []*scenario.Case) {
-	add := func(text []byte) {
-		if c, err := scenario.Parse("crash"+scenario.Ext, text); err == nil {
-			c.Loose = true
-			if c, err = runner.Validate(c); err == nil {
-				out = append(out, c)
+// candidates returns the cases from which to start, in groups of one size, the smallest first. Many crashes need only one call of a row, or
+// only their last step, and a reduction would wait for each set-up that it breaks on the way there.
+func candidates(res *verdict.Result, line int) (out [][]*scenario.Case) {
+	add := func(alike ...*scenario.Case) {
+		var valid []*scenario.Case
+		for _, given := range alike {
+			if c, err := scenario.Parse("crash"+scenario.Ext, scenario.Format(given)); err == nil {
+				c.Loose = true
+				if c, err = runner.Validate(c); err == nil {
+					valid = append(valid, c)
+				}
 			}
 		}
+		out = append(out, valid)
 	}
 	for _, s := range res.Singles {
 		if single, err := scenario.Parse(s.Name, s.Text); err == nil && s.Line == line {
-			for _, c := range append(matrix.AsCommands(single, s.Name), single) {
-				add(scenario.Format(c))
-			}
+			add(matrix.AsCommands(single, s.Name)...)
+			add(single)
 		}
 	}
 	whole, err := scenario.Parse("crash"+scenario.Ext, res.CaseText)
@@ -103,9 +140,9 @@ func candidates(res *verdict.Result, line int) (out []*scenario.Case) {
 			c.Keep(func(_ int, st *scenario.Step) bool {
 				return st.Line == last || st.Line < last && (!alone || st.Actor == "node")
 			})
-			add(scenario.Format(c))
+			add(c)
 		}
 	}
-	add(res.CaseText)
+	add(whole)
 	return out
 }
