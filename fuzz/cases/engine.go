@@ -215,6 +215,11 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 // mutate returns a mutant that the target can run, or nil. If keep is not zero, so many steps stay as they are and the rest stay plain.
 func (e *Engine) mutate(r *rand.Rand, s *seed, keep int, change func(*mutation)) *scenario.Case {
 	m := mutation{Rand: r, pool: e.pool, c: stripped(s.Case), keep: keep}
+	if e.env.Server.Lacks.Has(feature.Admin) { // the runner reads the topology from the answers to the commands that it leaves out
+		for i, st := range s.StepList()[:keep] {
+			m.steps()[i].Expect = st.Expect
+		}
+	}
 	e.omit(m.c)
 	change(&m)
 	c := m.finish()
