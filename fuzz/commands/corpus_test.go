@@ -74,3 +74,11 @@ func TestCaseOfStream(t *testing.T) {
 		}
 	}
 }
+
+// A failure in the set-up is reported as a case without a stream.
+func TestCaseWithoutAStream(t *testing.T) {
+	c := caseOf(topologyOf(1), nil, "note", 1)
+	if _, err := c.Reparse(); err != nil {
+		t.Error(err)
+	}
+}

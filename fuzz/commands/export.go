@@ -35,7 +35,10 @@ func pipelinedCase(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64
 	for _, n := range append(cmdgen.PuppetNames[:], cmdgen.NodeName) {
 		words[nodeID(n)] = refWord("$" + n + ".id")
 	}
-	c.Sections = []scenario.Section{{Steps: setupSteps(t)}, {Title: "the stream", Steps: streamSteps(ops, actorOf, words)}}
+	c.Sections = []scenario.Section{{Steps: setupSteps(t)}}
+	if steps := streamSteps(ops, actorOf, words); len(steps) > 0 { // a server may fail in the set-up
+		c.Sections = append(c.Sections, scenario.Section{Title: "the stream", Steps: steps})
+	}
 	return c
 }
 
