@@ -193,8 +193,10 @@ func TestYoungShapes(t *testing.T) {
 	t.Run("one transaction for all connections", young{Server: shared, spec: spec(shared)}.hasWhatDoctorSays)
 	noSlots := flawed.Server{Crashes: "CLUSTER ADDSLOTS"}
 	t.Run("a crash when it gets slots", young{Server: noSlots, spec: spec(noSlots)}.hasWhatDoctorSays)
-	fatal := flawed.Server{Crashes: "CLUSTER INFO"}
-	t.Run("a crash on a query of the harness", young{fatal, 0, spec(fatal), spec(flawed.Server{Crashes: fatal.Crashes, Regressed: true})}.isRedUntilUpdated)
+	for _, query := range []string{"CLUSTER INFO", "INFO"} { // the harness sends them itself
+		fatal := flawed.Server{Crashes: query}
+		t.Run("a crash on "+query, young{fatal, 0, spec(fatal), spec(flawed.Server{Crashes: query, Regressed: true})}.isRedUntilUpdated)
+	}
 	for name, tc := range map[string]struct {
 		reference flawed.Server
 		leftOut   bool

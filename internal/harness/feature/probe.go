@@ -271,10 +271,10 @@ func (p *prober) ask(ctx context.Context) {
 			reply, refusal := p.try(ctx, c.Example...)
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			if refusal != "" || !strings.Contains(string(reply.Str), c.Contains) {
-				p.found.Missing |= c.Bit
-			} else if reply.Kind == 0 && p.serial {
+			if refusal == "" && reply.Kind == 0 && p.serial {
 				p.found.Fatal |= c.Bit
+			} else if refusal != "" || !strings.Contains(string(reply.Str), c.Contains) {
+				p.found.Missing |= c.Bit
 			}
 		})
 	}
