@@ -12,6 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -78,6 +79,7 @@ case "%s $*" in "go1.20 "*" https://go.dev/dl/go1.26.0.%s-%s.tar.gz") tar -czf -
 }
 
 func TestAction(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const server = "cmd:./server.sh {conf}"
 	for _, tc := range []struct {

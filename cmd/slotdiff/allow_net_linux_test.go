@@ -20,6 +20,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/container"
@@ -238,6 +239,7 @@ func TestIsolationFallsBack(t *testing.T) {
 
 // Servers start although the system does not identify its boot, and although it shows no processes at all.
 func TestWithoutProc(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	if !inNamespaces(t) {
 		return

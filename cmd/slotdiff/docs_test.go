@@ -11,6 +11,7 @@ import (
 	"github.com/kballard/go-shellquote"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -83,6 +84,9 @@ func TestExamplesOfPages(t *testing.T) {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
 			isGuide, tmp := filepath.Base(filepath.Dir(page)) == "guides", t.TempDir()+"/"
+			if isGuide { // they fetch a second release of Redis, and confirm its differences
+				longtest.Slow(t)
+			}
 			for _, ex := range examples {
 				if strings.Contains(ex.cmd, " process") {
 					oracletest.Redis(t) // or the test is skipped

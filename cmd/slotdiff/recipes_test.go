@@ -177,6 +177,7 @@ func wantMerged(t *testing.T, dir string, code int, out string) {
 }
 
 func TestGitHubWorkflow(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	type step struct {
 		Uses, Run string

@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -96,6 +97,7 @@ func run(t *testing.T, e campaign.Engine, o campaign.Options) *campaign.Summary 
 
 // Shards split one sequence: together they run each episode once.
 func TestShards(t *testing.T) {
+	t.Parallel()
 	whole := &fake{t: t}
 	run(t, whole, options(t, quiet()))
 	var parts []uint64
@@ -127,6 +129,7 @@ func quiet() *bytes.Buffer { return &bytes.Buffer{} }
 
 // A resumed campaign continues the sequence, and ends with the same totals, stream and findings as an uninterrupted one.
 func TestResume(t *testing.T) {
+	t.Parallel()
 	o := options(t, quiet())
 	whole := &fake{t: t, finds: always}
 	want := run(t, whole, o)
@@ -220,6 +223,7 @@ func seeds(t *testing.T) []*scenario.Case {
 
 // A campaign writes a state, a summary with its coverage, a log with the contract's fields, the findings and a corpus.
 func TestEvidence(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	o := options(t, &out)
 	sum := run(t, &fake{t: t, finds: func(n int) bool { return n == 2 }}, o)
@@ -304,6 +308,7 @@ func TestEnds(t *testing.T) {
 
 // An engine error ends the campaign and names the episode. Earlier results are kept.
 func TestEngineError(t *testing.T) {
+	t.Parallel()
 	broken := errors.New("socket: broken")
 	sum, err := campaign.Run(t.Context(), &fake{t: t, err: broken}, options(t, quiet()))
 	if !errors.Is(err, broken) || !strings.Contains(err.Error(), "fake: episode 1: ") || sum.Totals.Episodes != 1 {
@@ -350,6 +355,7 @@ func TestCutOff(t *testing.T) {
 
 // JSON output is one object a line, the summary last.
 func TestJSON(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	o := options(t, &out)
 	o.JSON, o.Every = true, time.Millisecond
@@ -371,6 +377,7 @@ func TestJSON(t *testing.T) {
 
 // The most severe causes are confirmed first, and the summary shows only the first of them.
 func TestMostSevereFirst(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	var out bytes.Buffer
 	o := options(t, &out)

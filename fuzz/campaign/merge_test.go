@@ -26,6 +26,7 @@ func shard(t *testing.T, i int, finds func(int) bool) *campaign.Summary {
 
 // Merged shards equal one campaign of all episodes.
 func TestMerge(t *testing.T) {
+	t.Parallel()
 	some := func(n int) bool { return n == 0 }
 	whole := run(t, &fake{t: t, finds: func(n int) bool { return n < 2 }}, options(t, quiet()))
 	a, b, c := shard(t, 1, some), shard(t, 2, some), shard(t, 3, nil)
@@ -68,6 +69,7 @@ func TestMerge(t *testing.T) {
 }
 
 func TestMergeOfAPart(t *testing.T) {
+	t.Parallel()
 	a, c := shard(t, 1, nil), shard(t, 3, nil)
 	got, asRun, err := campaign.Merge([]string{a.Dir, c.Dir}, t.TempDir(), time.Now())
 	if err != nil {
@@ -103,6 +105,7 @@ func (d builtAs) Identity() oracle.Identity {
 }
 
 func TestMergeRefusesDifferentBuilds(t *testing.T) {
+	t.Parallel()
 	setuptest.ClearSettings(t)
 	var dirs []string
 	for i, digest := range []string{"sha256:1", "sha256:2"} {

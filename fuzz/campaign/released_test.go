@@ -50,6 +50,7 @@ func gunzip(t *testing.T, name string) []byte {
 
 // The fixtures are the state.json files that release 4056f66 wrote for `slotdiff fuzz ENGINE --execs 1`.
 func TestReleasedCampaignsResume(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		engine            string
 		commands, packets uint64

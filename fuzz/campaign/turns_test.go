@@ -134,6 +134,7 @@ func TestExitCodeOfTurns(t *testing.T) {
 
 // A shard is moved, resumed without the engine that has a finding, and merged with the other.
 func TestTurnsAreResumedAndMerged(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	for i := range uint64(2) {
 		ts, o := &turns{t: t}, options(t, quiet())

@@ -89,6 +89,9 @@ func TestRulings(t *testing.T) {
 		{"a target that is wrong once", living(healthy), living(other, healthy), false, outcome.Unconfirmed, 2, 2},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
+			if tc.what == "no reply to it" {
+				longtest.Slow(t)
+			}
 			t.Parallel()
 			c := casetest.Parse(t, "x.case", twoGets)
 			c.Header.TargetOnly = tc.targetOnly

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -174,6 +175,7 @@ func TestFinalSnapshot(t *testing.T) {
 // The target always shows a state that the reference shows at one start only. The retry asks the reference often enough to see it, and
 // excuses that very state and no other. The excuse is a known limit: a state that has only become more frequent does not fail the run.
 func TestRareStateOfTheReference(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	const rareStart = 24
@@ -188,6 +190,9 @@ func TestRareStateOfTheReference(t *testing.T) {
 		"no rare state":      {"one", outcome.Different, outcome.Varies, verdict.ExitDivergence},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "no rare state" { // package judge tests the rule on a table
+				longtest.Skip(t)
+			}
 			t.Parallel()
 			var starts atomic.Int32
 			cfg := runner.Config{

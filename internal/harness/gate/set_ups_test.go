@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -45,6 +46,7 @@ func (d relabeled) Identity() oracle.Identity {
 
 // The form of nodes.conf follows from what a server writes, whatever its version says. Redis 7.0 would show a shard id as a host name.
 func TestSetUpTriggersNoUnrelatedCrash(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for series, name := range map[string]string{"8.0": usesShardChannels, "7.0": "admin/forget_is_saved"} {
 		t.Run(series, func(t *testing.T) {
@@ -91,6 +93,7 @@ func (d configured) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Nod
 
 // No mark in the answers of Valkey hides the stable steps of a case.
 func TestRefusedPauseFailsAgainstValkeysAnswers(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	target := configured{oracletest.Redis(t), [2]string{"user", "default on nopass ~* &* +@all -client|pause"}}
 	for _, name := range []string{"valkey-8.1", "valkey-9.1"} {

@@ -59,6 +59,25 @@ func TestRulings(t *testing.T) {
 	}
 }
 
+// A final state that the target always has is excused if the reference has that very state, even in one of many runs.
+func TestRareStateOfAnAuthority(t *testing.T) {
+	const rareRun = 20
+	for rare, want := range map[string]judge.Ruling{"two": judge.Noise, "three": judge.Confirmed, "one": judge.Confirmed} {
+		runs := 0
+		in := judge.Input{Control: func(context.Context, int, bool) judge.Sample {
+			state := "one"
+			if runs++; runs == rareRun {
+				state = rare
+			}
+			return judge.Sample{Reference: judge.Shown{Answer: []string{state}}}
+		}}
+		o := judge.Observation{Class: judge.Difference, Exact: true, Seen: answers([]string{"one"}, []string{"two"})}
+		if got := judge.Try(t.Context(), in, o, judge.Policy{Thorough: true}); got.Ruling != want || runs < rareRun {
+			t.Errorf("%s: %+v after %d runs of the reference, want %s", rare, got.Tally, runs, want)
+		}
+	}
+}
+
 var authority, twoBuilds = judge.PolicyFor(false, 3), judge.PolicyFor(true, 3)
 
 func answers(reference, target []string) judge.Sample {
