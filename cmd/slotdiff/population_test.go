@@ -114,7 +114,7 @@ func (y young) isNotBlamedByFuzzers(t *testing.T) {
 	})...)
 	wantNoBlame(t, code, out)
 	if code == outcome.ExitNothing {
-		t.Skip("the campaign compared nothing, so it says nothing about the law")
+		t.Skip("the campaign was incomplete, so it does not show that the law holds")
 	}
 }
 

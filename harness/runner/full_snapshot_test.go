@@ -190,9 +190,6 @@ func TestRareStateOfTheReference(t *testing.T) {
 		"no rare state":      {"one", outcome.Different, outcome.Varies, verdict.ExitDivergence},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name == "no rare state" { // package judge tests the rule on a table
-				longtest.Skip(t)
-			}
 			t.Parallel()
 			var starts atomic.Int32
 			cfg := runner.Config{
