@@ -103,6 +103,6 @@ func writeFirst(b *bytes.Buffer, s *Step) {
 	b.WriteString(s.Actor)
 	for _, w := range s.Words {
 		b.WriteByte(' ')
-		b.Write(appendWord(nil, w))
+		b.Write(appendWord(b.AvailableBuffer(), w))
 	}
 }

@@ -27,14 +27,33 @@ func splitWords(line string, offset int) (words []Word, comment string, err *Err
 			err.Col += offset + i
 			return nil, "", err
 		}
+		if words == nil {
+			words = make([]Word, 0, min(16, 1+strings.Count(line[i:], " ")))
+		}
 		words = append(words, w)
 		i += n
 	}
 }
 
+// plainLen returns the length of the word at the start of s if it stands for itself, as most do, and otherwise 0.
+func plainLen(s string) int {
+	for i := range len(s) {
+		switch c := s[i]; {
+		case isBlank(c):
+			return i
+		case c == '"', c == '\'', c == '$', c == '|', c >= utf8.RuneSelf:
+			return 0
+		}
+	}
+	return len(s)
+}
+
 // lexWord reads one word at the start of s, which is not blank, and returns how
 // many bytes it took. The column of an error counts from the start of s.
 func lexWord(s string) (w Word, n int, err *Error) {
+	if n := plainLen(s); n > 0 {
+		return Lit(s[:n]), n, nil
+	}
 	var lit []byte
 	flush := func() {
 		if len(lit) > 0 {
@@ -201,6 +220,9 @@ func appendWord(b []byte, w Word) []byte {
 
 // merge joins adjacent literals and drops empty ones, as the lexer would.
 func merge(parts []Part) []Part {
+	if len(parts) == 1 && parts[0].Lit != "" && parts[0].Ref.IsZero() {
+		return parts
+	}
 	out := make([]Part, 0, len(parts))
 	for _, p := range parts {
 		last := len(out) - 1

@@ -87,8 +87,16 @@ func (p *parser) failAt(line, col int, hint, format string, args ...any) {
 	p.errs = append(p.errs, &Error{Path: p.c.Path, Line: line, Col: col, Msg: fmt.Sprintf(format, args...), Hint: hint})
 }
 
+// isPlainText reports whether src has only lines of printable ASCII.
+func isPlainText(src []byte) bool {
+	return !slices.ContainsFunc(src, func(c byte) bool { return c > '~' || c < ' ' && c != '\n' })
+}
+
 // checkBytes rejects invalid UTF-8, and control characters other than tab.
 func (p *parser) checkBytes(src []byte) bool {
+	if isPlainText(src) {
+		return len(p.errs) == 0
+	}
 	for i, line := range bytes.Split(src, []byte("\n")) {
 		for col := 0; col < len(line); {
 			r, n := utf8.DecodeRune(line[col:])
