@@ -83,6 +83,10 @@ func (s *Set) AcceptFix(b *bugs.Bug) string {
 
 // skipForBug returns why a case is skipped as one in which a known bug makes a server fail, or "".
 func (s *Set) skipForBug(name string) string {
+	skipsBugs := func(e Difference) bool { return e.skippedBugs() != nil }
+	if !slices.ContainsFunc(s.lists, func(d *Differences) bool { return slices.ContainsFunc(d.Entries, skipsBugs) }) {
+		return "" // a short run then does not have to parse the table of bugs
+	}
 	for _, b := range bugs.InCase(name) {
 		if why := s.forBug(func(e *Difference) bool { return b.Effect != bugs.Wrong && namesBug(e.skippedBugs(), b) }); why != "" {
 			return "bug " + b.Name + ": " + why

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
@@ -92,8 +91,17 @@ type reader struct {
 	firstFormat bool
 }
 
-// bar separates the fields of a line.
-var bar = lazyre.New(`[ \t]\|[ \t]`)
+// columns splits an entry at the first two bars that have a blank on each side.
+func columns(line string) []string {
+	blank := func(i int) bool { return line[i] == ' ' || line[i] == '\t' }
+	out, start := make([]string, 0, 3), 0
+	for i := 1; i+1 < len(line) && len(out) < 2; i++ {
+		if line[i] == '|' && i > start && blank(i-1) && blank(i+1) {
+			out, start = append(out, line[start:i-1]), i+2
+		}
+	}
+	return append(out, line[start:])
+}
 
 func (d *reader) read(n int, line string) error {
 	words := strings.Fields(line)
@@ -123,7 +131,7 @@ func (d *reader) read(n int, line string) error {
 		return err
 	}
 	d.listing = nil
-	f := bar.Split(line, 3)
+	f := columns(line)
 	if len(f) != 3 {
 		return fmt.Errorf("want STATUS | CAUSE | REASON, got %.200q", line)
 	}
