@@ -116,13 +116,13 @@ func (t *Trace) parseLine(line string) error {
 	if !ok || len(split) == 0 {
 		return errors.New("a quotation is not closed, or the line has a NUL")
 	}
-	words, roles := convert[string](split), convert[Role](split[1:])
+	words := convert[string](split)
 	if (words[0] == "nodes") != (t.Nodes == nil) {
 		return errors.New("want one line \"nodes\", before all others")
 	}
 	switch words[0] {
 	case "nodes":
-		if t.Nodes = roles; !slices.ContainsFunc(Shapes, func(shape []Role) bool { return slices.Equal(shape, roles) }) {
+		if t.Nodes = convert[Role](split[1:]); !slices.ContainsFunc(Shapes, func(shape []Role) bool { return slices.Equal(shape, t.Nodes) }) {
 			return fmt.Errorf("nodes: want one of %v", Shapes)
 		}
 	case "start":
@@ -135,7 +135,7 @@ func (t *Trace) parseLine(line string) error {
 			return errors.New("tls takes no arguments")
 		}
 	case "reference":
-		if t.Reference = roles; slices.ContainsFunc(roles, func(r Role) bool { return !t.Has(r) }) {
+		if t.Reference = convert[Role](split[1:]); slices.ContainsFunc(t.Reference, func(r Role) bool { return !t.Has(r) }) {
 			return fmt.Errorf("reference: want some of %v", t.Nodes)
 		}
 	default:
