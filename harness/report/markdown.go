@@ -178,11 +178,13 @@ func (m *markdown) excused() string {
 
 // notation explains the transcripts to a reader who has never seen a case.
 const notation = "The target is the server under test, and the reference (or oracle) is the server that it is compared with. A case is a " +
-	"test script. Its final state is that of the cluster after the last step, and a fact is one value in that state, such as an epoch.\n\n" +
+	"test script. Its final state is that of the cluster after the last step, and a fact is one value in that state, such as an epoch. " +
+	"An inherited fault is a bug that both servers have, and a fixed fault is one that only the reference has.\n\n" +
 	"In the steps, `a`, `b` and `c` are nodes, `a/x` is another connection to `a`, and `p`, `q` and `r` are scripted peers on the " +
 	"cluster bus. Answers are in RESP: `:1` is an integer, `$-1` is nil, `*3` begins an array, and `-` an error. `$p.id` stands for the id of `p`, " +
 	"a word such as `<varies>` for a value that is not compared, and `(missing)` for one that the server does not show. `fence` waits until a " +
-	"node has read a peer's packets. Each entry begins with the description of its case, which says what Redis 8.6 does there."
+	"node has read a peer's packets. `row GET` sends GET many times, with different arguments and to keys in different states. " +
+	"Each entry begins with the description of its case, which says what Redis 8.6 does there."
 
 // markdown is a summary that is being written.
 type markdown struct {
