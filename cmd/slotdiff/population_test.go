@@ -5,8 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/doctor"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -30,10 +29,7 @@ var population = flag.String("population", "1-2", "the `FIRST-LAST` seeds of Tes
 // buildMock returns a function that names a flawed server for a flag.
 func buildMock(t *testing.T) func(flawed.Server) string {
 	t.Helper()
-	mock := filepath.Join(t.TempDir(), "mock")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", mock, "-ldflags=-s", "../../internal/test/mock").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	mock := setuptest.Build(t, t.TempDir(), "../../internal/test/mock")
 	return func(s flawed.Server) string {
 		text, _ := json.Marshal(s) // it has only strings and flags
 		return "cmd:" + shellquote.Join(mock, "flawed", strings.Trim(string(text), "{}")) + " {conf}"

@@ -40,9 +40,8 @@ func TestScripts(t *testing.T) {
 	t.Parallel()
 	// The scripts start servers hundreds of times, and these small programs start much faster than this executable.
 	bin := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "-ldflags=-s", "../slotnode", "../../internal/test/mock").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	setuptest.Build(t, bin, "../slotnode")
+	setuptest.Build(t, bin, "../../internal/test/mock")
 	// Outside a checkout the bundled node cannot be built, and go would take a while to say so.
 	setuptest.WriteProgram(t, filepath.Join(bin, "go"), "#!/bin/sh\nexit 1\n")
 	params := testscript.Params{

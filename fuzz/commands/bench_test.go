@@ -1,23 +1,19 @@
 package commands
 
 import (
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // BenchmarkEpisode runs streams against Redis and the bundled node. Its CPU profile shows only the fuzzer.
 func BenchmarkEpisode(b *testing.B) {
 	redis := oracletest.Redis(b)
-	exe := filepath.Join(b.TempDir(), "slotnode")
-	if out, err := exec.Command("go", "build", "-o", exe, "github.com/slotdiff/slotdiff/cmd/slotnode").CombinedOutput(); err != nil {
-		b.Fatalf("%v\n%s", err, out)
-	}
+	exe := setuptest.Build(b, b.TempDir(), "../../cmd/slotnode")
 	for _, lockstep := range []bool{false, true} {
 		b.Run(map[bool]string{false: "windowed", true: "lockstep"}[lockstep], func(b *testing.B) {
 			e := newEngine(b, Options{Oracle: redis, Target: open(b, exe, 0), Commands: b.N, Lockstep: lockstep, ShrinkBudget: -1})

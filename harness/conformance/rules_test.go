@@ -30,10 +30,7 @@ func TestRules(t *testing.T) {
 		return
 	}
 	dir := t.TempDir()
-	node := filepath.Join(dir, "slotnode")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", node, "../../cmd/slotnode").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	node := setuptest.Build(t, dir, "../../cmd/slotnode")
 	for name, text := range map[string]string{
 		"flaky.sh":   flakyServer,
 		"limit.case": strings.Replace(wrong, "a PING\n----\n+GNOP", "a CONFIG GET maxmemory\n----\n*2\n  \"maxmemory\"\n  \"0\"", 1),

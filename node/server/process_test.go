@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // The Unix socket and the pid file exist as long as the node runs.
@@ -66,11 +68,7 @@ func TestDaemonize(t *testing.T) {
 // buildNode builds slotnode in dir and returns its path.
 func buildNode(t *testing.T, dir string) string {
 	t.Helper()
-	exe := filepath.Join(dir, "slotnode")
-	if out, err := exec.Command("go", "build", "-o", exe, "../../cmd/slotnode").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return exe
+	return setuptest.Build(t, dir, "../../cmd/slotnode")
 }
 
 // awaitReady waits until a log file says that its node serves clients.

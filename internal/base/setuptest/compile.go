@@ -6,10 +6,22 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"testing"
 )
 
+// Build compiles a main package into dir, and returns the path of the program. It uses go run, which unlike go build keeps the linked
+// program in the build cache.
+func Build(t testing.TB, dir, pkg string) string {
+	t.Helper()
+	program := filepath.Join(dir, filepath.Base(pkg))
+	if out, err := exec.CommandContext(t.Context(), "go", "run", "-exec", "cp", pkg, program).CombinedOutput(); err != nil {
+		t.Fatalf("build %s: %v\n%s", pkg, err, out)
+	}
+	return program
+}
+
 // CompileAlone compiles some files of the current package into a program, which starts much faster than the whole test executable.
-// It is for TestMain, and panics if it fails.
+// It is for a program that all tests share, and panics if it fails.
 func CompileAlone(files ...string) (program string, remove func()) {
 	dir, err := os.MkdirTemp("", "setuptest")
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -32,14 +33,17 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// program is the server.
-var program string
+// program returns the server. It is compiled on first use, because a quick run skips every test.
+var program func() string
 
 func TestMain(m *testing.M) {
-	var remove func()
-	program, remove = setuptest.CompileAlone("server_test.go", "faulty.go")
-	defer remove()
+	remove := func() {}
+	program = sync.OnceValue(func() (path string) {
+		path, remove = setuptest.CompileAlone("server_test.go", "faulty.go")
+		return path
+	})
 	m.Run()
+	remove()
 }
 
 // fuzzer is a real engine, with the place where a fault meets it.
@@ -134,7 +138,7 @@ func start(t *testing.T, settings *faulty, k kind) (oracle.Driver, func() bool) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	command := shellquote.Join(program, "faulty", setuptest.Write(t, filepath.Join(dir, "settings"), text))
+	command := shellquote.Join(program(), "faulty", setuptest.Write(t, filepath.Join(dir, "settings"), text))
 	server, err := sides.OpenSpec(t.Context(), "--target", "cmd:"+command, func(string) {})
 	if err != nil {
 		t.Fatal(err)

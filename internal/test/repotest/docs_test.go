@@ -28,12 +28,7 @@ var byHand = []string{
 func TestDocsAreFresh(t *testing.T) {
 	t.Parallel()
 	tmp := t.TempDir()
-	bin := filepath.Join(tmp, "gendocs")
-	build := exec.Command("go", "build", "-o", bin, "./internal/tools/gendocs")
-	build.Dir = root
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("go build ./internal/tools/gendocs: %v\n%s", err, out)
-	}
+	bin := setuptest.Build(t, tmp, "../../tools/gendocs")
 	// The generator writes below the folder it is started in.
 	for _, dir := range []string{"dev", "reference"} {
 		if err := os.MkdirAll(filepath.Join(tmp, "docs", dir), 0o755); err != nil {

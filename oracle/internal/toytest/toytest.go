@@ -19,7 +19,7 @@ var program = sync.OnceValues(func() ([]byte, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	cmd := exec.Command("go", "build", "-o", dir, "-ldflags=-s", "github.com/slotdiff/slotdiff/oracle/internal/toytest/testdata/toy")
+	cmd := exec.Command("go", "run", "-exec", "cp", "github.com/slotdiff/slotdiff/oracle/internal/toytest/testdata/toy", dir) // as in setuptest.Build
 	cmd.Env, cmd.Stderr = append(os.Environ(), "CGO_ENABLED=0"), os.Stderr
 	if err := cmd.Run(); err != nil {
 		return nil, err
