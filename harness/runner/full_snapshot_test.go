@@ -108,16 +108,16 @@ func (n outdatedNode) ReadFile(name string) ([]byte, error) {
 
 func TestSavedFacts(t *testing.T) {
 	t.Parallel()
-	redis := oracletest.Redis(t)
-	never := &forgetful{redis, func() bool { return true }}
+	node := oracletest.Bundled(t)
+	never := &forgetful{node, func() bool { return true }}
 	var started atomic.Bool
-	once := &forgetful{redis, func() bool { return started.Swap(true) }}
+	once := &forgetful{node, func() bool { return started.Swap(true) }}
 	for name, tc := range map[string]struct {
 		oracle, target oracle.Driver
 		want           verdict.Verdict
 	}{
-		"the target does not save":      {redis, never, verdict.Fail},
-		"the target saves sooner":       {never, redis, verdict.Pass},
+		"the target does not save":      {node, never, verdict.Fail},
+		"the target saves sooner":       {never, node, verdict.Pass},
 		"the reference saves by chance": {once, never, verdict.Pass},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -214,7 +214,7 @@ func TestRareStateOfTheReference(t *testing.T) {
 // A fact that always differs does not bring one with it that varies on the reference, unless the target's value is none of the reference's.
 func TestSteadyFactBesideAVaryingOne(t *testing.T) {
 	t.Parallel()
-	redis := oracletest.Redis(t)
+	node := oracletest.Bundled(t)
 	const epoch = "a saved current-epoch: 3 (outdated)"
 	for hostname, want := range map[string][]string{
 		"two": {epoch},
@@ -224,8 +224,8 @@ func TestSteadyFactBesideAVaryingOne(t *testing.T) {
 			t.Parallel()
 			var starts atomic.Int32
 			cfg := runner.Config{
-				Oracle:   &named{redis, func() string { return []string{"two", "one"}[starts.Add(1)%2] }},
-				Target:   &forgetful{&named{redis, func() string { return cmp.Or(hostname, `""`) }}, func() bool { return true }},
+				Oracle:   &named{node, func() string { return []string{"two", "one"}[starts.Add(1)%2] }},
+				Target:   &forgetful{&named{node, func() string { return cmp.Or(hostname, `""`) }}, func() bool { return true }},
 				Snapshot: true, Mode: runner.Strict, SkipEnd: true,
 			}
 			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), cfg)
@@ -240,8 +240,8 @@ func TestSteadyFactBesideAVaryingOne(t *testing.T) {
 // A target that cannot be given a directive is not blamed for the flag that the oracle has from it.
 func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
 	t.Parallel()
-	redis := oracletest.Redis(t)
-	other := &named{redis, func() string { return "other" }} // a snapshot would show it
+	node := oracletest.Bundled(t)
+	other := &named{node, func() string { return "other" }} // a snapshot would show it
 	noConf, refuses := feature.Server{Lacks: feature.RedisConf}, feature.Server{Refused: []string{"cluster-replica-no-failover"}}
 	for _, tc := range []struct {
 		directive string
@@ -255,7 +255,7 @@ func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
 	} {
 		t.Run(tc.directive, func(t *testing.T) {
 			t.Parallel()
-			cfg := runner.Config{Oracle: redis, Target: other, Probed: &runner.Probed{Server: tc.server}, Snapshot: true, Mode: runner.Strict, SkipEnd: true}
+			cfg := runner.Config{Oracle: node, Target: other, Probed: &runner.Probed{Server: tc.server}, Snapshot: true, Mode: runner.Strict, SkipEnd: true}
 			res := runner.Run(t.Context(), casetest.Parse(t, "x.case", "node a "+tc.directive+"\n----\nok\n\na PING\n----\n+PONG\n"), cfg)
 			if res.Verdict != map[bool]verdict.Verdict{true: verdict.Fail, false: verdict.Pass}[tc.snapshot] {
 				t.Errorf("%+v: %s after %d steps: %s", tc, res.Verdict, len(res.Steps), res.Cause)
@@ -267,7 +267,7 @@ func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
 // A difference that the baseline accepts does not make a case flaky if it comes only once. Another one beside it still does.
 func TestAcceptedFactNeedsNoProof(t *testing.T) {
 	t.Parallel()
-	redis := oracletest.Redis(t)
+	node := oracletest.Bundled(t)
 	once := func() func() bool {
 		var started atomic.Bool
 		return func() bool { return !started.Swap(true) }
@@ -278,11 +278,11 @@ func TestAcceptedFactNeedsNoProof(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b.Bind(redis.Identity(), runner.Strict)
+		b.Bind(node.Identity(), runner.Strict)
 		renamed, outdated := once(), once()
-		target := &named{redis, func() string { return map[bool]string{true: "two", false: "one"}[renamed()] }}
+		target := &named{node, func() string { return map[bool]string{true: "two", false: "one"}[renamed()] }}
 		res := runner.Run(t.Context(), casetest.Parse(t, "x.case", reported), runner.Config{
-			Oracle: &named{redis, func() string { return "one" }}, Target: &forgetful{target, func() bool { return forgets && outdated() }},
+			Oracle: &named{node, func() string { return "one" }}, Target: &forgetful{target, func() bool { return forgets && outdated() }},
 			Snapshot: true, Mode: runner.Strict, SkipEnd: true, Causes: b.Causes, Listed: b.ListsAll,
 		})
 		if flaky := res.Flaky(); forgets && !strings.Contains(flaky, "saved current-epoch") || !forgets && (flaky != "" || res.Verdict != verdict.Known) {
