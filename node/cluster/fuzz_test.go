@@ -257,7 +257,7 @@ func runRecipe(t *testing.T, b []byte) {
 		first, second := one.Ready(), two.Ready()
 		where := fmt.Sprintf("step %d, %T", step, ev)
 		if !reflect.DeepEqual(first, second) {
-			if diff := cmp.Diff(first, second, cmpopts.EquateEmpty()); diff != "" {
+			if diff := cmp.Diff(first, second, sameReady); diff != "" {
 				t.Fatalf("%s: the same events do not give the same Ready:\n%s", where, diff)
 			}
 		}
@@ -367,4 +367,10 @@ func BenchmarkStepPing(b *testing.B) {
 			}
 		})
 	}
+}
+
+// sameReady takes nil and empty for equal, and compares bytes without reflection.
+var sameReady = cmp.Options{
+	cmpopts.EquateEmpty(),
+	cmp.FilterValues(func(a, b []byte) bool { return len(a)+len(b) > 0 }, cmp.Comparer(bytes.Equal)),
 }

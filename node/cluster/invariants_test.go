@@ -59,14 +59,21 @@ func checkInvariants(n *Node) error {
 	if err := checkTickKnowledge(n); err != nil {
 		return err
 	}
+	var before *peer // the owner of the previous slot, which has been looked up
 	for s := range uint16(slot.Count) {
-		if p := n.slots[s]; p != nil && (n.byID[p.id] != p || !p.owned().Has(s)) {
+		if p := n.slots[s]; p != nil && (p != before && n.byID[p.id] != p || !p.owned().Has(s)) {
 			return fmt.Errorf("slot %d has the owner %s, which does not have it", s, p.id)
 		}
-		if open := n.migrating[s] != nil || n.importing[s] != nil; open != n.open.Has(s) {
-			return fmt.Errorf("slot %d is open: %v, and the set says otherwise", s, open)
+		before = n.slots[s]
+		if n.open.Has(s) && n.migrating[s] == nil && n.importing[s] == nil {
+			return fmt.Errorf("slot %d is in the set of open slots, but is not open", s)
 		}
-		for _, p := range []*peer{n.migrating[s], n.importing[s]} {
+	}
+	for _, open := range []map[uint16]*peer{n.migrating, n.importing} {
+		for s, p := range open {
+			if p != nil && !n.open.Has(s) {
+				return fmt.Errorf("slot %d is open, but is not in the set of open slots", s)
+			}
 			if p != nil && n.byID[p.id] != p {
 				return fmt.Errorf("slot %d is open to a node that is not known", s)
 			}

@@ -17,7 +17,13 @@ import (
 
 // digest is a fingerprint of all that a Ready asks for.
 func digest(rd *Ready) string {
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%+v", rd)))[:16]
+	h, rest := sha256.New(), *rd
+	rest.Persist, rest.Send = nil, nil // %v is slow for bytes
+	fmt.Fprintf(h, "%+v %s", rest, rd.Persist)
+	for _, s := range rd.Send {
+		fmt.Fprintf(h, " %d %d %s", s.Link, len(s.Frame), s.Frame)
+	}
+	return fmt.Sprintf("%.8x", h.Sum(nil))
 }
 
 // A run that was written down and read again gives the same effects.

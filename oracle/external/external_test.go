@@ -179,7 +179,10 @@ func TestAddressesRefused(t *testing.T) {
 	c := probe.Client(n.Addr())
 	defer c.Close()
 	// The node leaves its failed state when it has waited a little.
-	for c.Set(t.Context(), "k", "v", 0).Err() != nil && t.Context().Err() == nil {
+	for deadline := time.Now().Add(time.Minute); c.Set(t.Context(), "k", "v", 0).Err() != nil; time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the node does not accept a write")
+		}
 	}
 	if _, err := external.Open(t.Context(), []netip.AddrPort{n.Addr()}); err == nil || !strings.Contains(err.Error(), "holds 1 keys") {
 		t.Errorf("with a key: %v", err)

@@ -30,13 +30,13 @@ func TestCompareDeb(t *testing.T) {
 		}
 	}
 	dpkg, _ := exec.LookPath("dpkg")
-	for _, a := range all {
-		for _, b := range all {
+	for i, a := range all {
+		for j, b := range all {
 			want := cmp.Compare(a.rank, b.rank)
 			if got := compareDeb(a.v, b.v); got != want {
 				t.Errorf("%s against %s: %d, want %d", a.v, b.v, got, want)
 			}
-			if dpkg == "" || a.rank > b.rank {
+			if dpkg == "" || j != i+1 { // its order is transitive
 				continue
 			}
 			op := map[int]string{0: "eq", -1: "lt"}[want]

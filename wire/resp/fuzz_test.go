@@ -89,7 +89,7 @@ func FuzzText(f *testing.F) {
 
 // readAll reads every command of src; each argument is copied.
 func readAll(src io.Reader, unauthenticated bool) (commands [][]string, offset int64, err error) {
-	r := NewCommandReader(src, CommandLimits{})
+	r := NewCommandReader(src, CommandLimits{MaxBulk: 8 * keepBuffer}) // by default, a length alone can reserve 512 MiB
 	r.Unauthenticated = unauthenticated
 	for {
 		args, err := r.ReadCommand()

@@ -36,7 +36,7 @@ func TestProfileNodes(t *testing.T) {
 	// Samples come with CPU time, of which a busy machine gives little. A few of them may all miss the routing code.
 	enough := func(p *Profile) bool { return p != nil && (p.Samples >= 500 || p.Samples >= 30 && p.Routing > 0) }
 	var nodes map[Variant]*Profile
-	for span := 2 * time.Second; span < time.Minute && (!enough(nodes[With]) || !enough(nodes[Without])); span *= 2 {
+	for span := time.Second; span < time.Minute && (!enough(nodes[With]) || !enough(nodes[Without])); span *= 2 {
 		var err error
 		if nodes, err = ProfileNodes(t.Context(), span); err != nil {
 			t.Fatal(err)

@@ -43,7 +43,7 @@ int main(void) {
     for (int c; (c = getchar()) != EOF; puts("")) answer(c);
 }
 `
-	git = `git() { command git -c user.name=t -c user.email=t@localhost -c protocol.file.allow=always "$@"; }; `
+	git = `git() { command git -c user.name=t -c user.email=t@localhost -c maintenance.auto=false -c protocol.file.allow=always "$@"; }; `
 	// submodule moves votes.c into one, and commits that.
 	submodule = "git init -q lib; git rm -q --cached votes.c; mv votes.c lib; " +
 		"git -C lib add .; git -C lib commit -qm one; git submodule -q add ./lib lib; "

@@ -105,7 +105,7 @@ func repository(t *testing.T, name, text string) *Base {
 	}
 	t.Chdir(t.TempDir())
 	setuptest.Write(t, name, regexp.MustCompile(`(?m)^.*// new.*\n`).ReplaceAllString(text, ""))
-	shell(t, "git init -q; git add .; git -c user.name=t -c user.email=t@localhost commit -qm base")
+	shell(t, "git init -q --template=; git add .; git -c maintenance.auto=false -c user.name=t -c user.email=t@localhost commit -qm base")
 	setuptest.Write(t, name, text)
 	base, err := Resolve(t.Context(), ".", "HEAD")
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/cases"
@@ -23,7 +24,7 @@ func referencesAndCases(t *testing.T) (witness.References, []*scenario.Case) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := scenario.Load(cases.FS)
+	all, err := builtInCases()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -182,3 +183,5 @@ func TestBugsHaveTheirCases(t *testing.T) {
 		}
 	}
 }
+
+var builtInCases = sync.OnceValues(func() ([]*scenario.Case, error) { return scenario.Load(cases.FS) })

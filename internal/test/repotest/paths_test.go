@@ -34,8 +34,10 @@ func TestNoMachinePaths(t *testing.T) {
 			continue // captured packets
 		}
 		for i, l := range strings.Split(string(b), "\n") {
-			if m := machinePath.FindStringSubmatch(l); m != nil && !below(name, "internal/test/repotest") {
-				t.Errorf("%s:%d: %s: a path of one machine", name, i+1, m[1])
+			if strings.ContainsAny(l, `/\`) && !below(name, "internal/test/repotest") {
+				if m := machinePath.FindStringSubmatch(l); m != nil {
+					t.Errorf("%s:%d: %s: a path of one machine", name, i+1, m[1])
+				}
 			}
 			for _, o := range own {
 				if strings.Contains(l, o) && !below(name, "internal/test/repotest") {

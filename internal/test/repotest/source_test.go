@@ -144,6 +144,9 @@ func TestGofmt(t *testing.T) {
 // together so that this file does not match itself.
 var unfinished = regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|XX` + `X|HA` + `CK)\b|(?i)not\s+(yet\s+)?implem` + `ented`)
 
+// unfinishedWords has a part of every match of unfinished. It is much quicker to search for.
+var unfinishedWords = []string{"todo", "fixme", "xxx", "hack", "implemented"}
+
 // Unfinished work belongs in the bug tracker, not in comments.
 func TestNothingUnfinished(t *testing.T) {
 	t.Parallel()
@@ -151,7 +154,11 @@ func TestNothingUnfinished(t *testing.T) {
 		if !isText(name) || below(name, "fixtures", "internal/test/repotest") || strings.Contains("/"+name, "/testdata/") || name == "go.sum" {
 			continue
 		}
-		for i, l := range strings.Split(read(t, name), "\n") {
+		text := read(t, name)
+		if lower := strings.ToLower(text); !slices.ContainsFunc(unfinishedWords, func(w string) bool { return strings.Contains(lower, w) }) {
+			continue
+		}
+		for i, l := range strings.Split(text, "\n") {
 			if m := unfinished.FindString(l); m != "" {
 				t.Errorf("%s:%d: %q: finish it, or move the note to the bug tracker", name, i+1, m)
 			}

@@ -2,11 +2,13 @@ package plan
 
 import (
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
@@ -17,11 +19,21 @@ func parseCase(t *testing.T, steps string) *verb.Case {
 	return verb.Parse(casetest.Parse(t, "test/case.case", casetest.RedirectHeader+"\n"+steps))
 }
 
+var parsedCases = sync.OnceValues(func() (map[string]*verb.Case, error) {
+	all, err := scenario.Load(cases.FS)
+	byName := map[string]*verb.Case{}
+	for _, c := range all {
+		byName[c.Name()] = verb.Parse(c)
+	}
+	return byName, err
+})
+
+// builtInCases returns the cases by name. The tests share them.
 func builtInCases(t *testing.T) map[string]*verb.Case {
 	t.Helper()
-	byName := map[string]*verb.Case{}
-	for _, c := range casetest.Load(t, cases.FS) {
-		byName[c.Name()] = verb.Parse(c)
+	byName, err := parsedCases()
+	if err != nil {
+		t.Fatal(err)
 	}
 	return byName
 }
