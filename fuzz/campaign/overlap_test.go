@@ -32,6 +32,7 @@ func (e *overlapping) Begin(_ context.Context, ep campaign.Episode) func() (camp
 
 // Later episodes get the cases of an episode whose finding is still being confirmed.
 func TestCorpusIsUsedDuringTriage(t *testing.T) {
+	t.Parallel()
 	e := &overlapping{fake: fake{t: t}, used: make(chan struct{})}
 	o := options(t, quiet())
 	o.Execs, o.Duration = 20, time.Minute

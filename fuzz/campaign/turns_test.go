@@ -99,6 +99,7 @@ func (s stopsWith) Episode(context.Context, uint64) (campaign.Stats, []triage.Ca
 }
 
 func TestTimeGoesToWhatStillFinds(t *testing.T) {
+	t.Parallel()
 	out := quiet()
 	ts, o := &turns{t: t}, options(t, out)
 	o.Duration, o.Execs = 9*time.Minute, 0
@@ -117,6 +118,7 @@ func TestTimeGoesToWhatStillFinds(t *testing.T) {
 }
 
 func TestExitCodeOfTurns(t *testing.T) {
+	t.Parallel()
 	for engines, want := range map[string]int{
 		"quiet unsuited": 0, "slow finds": 1, "finds broken": 1, "quiet broken": 3, "quiet stuck": 3,
 		"gives-up quiet": 0, "gives-up": 3, "fails quiet": 3, "fails finds": 1,
@@ -172,6 +174,7 @@ func TestTurnsAreResumedAndMerged(t *testing.T) {
 
 // Once the campaign fails, no engine begins that would have no time to confirm what it finds. The summary says so.
 func TestNoTurnWithoutTimeAfterAFinding(t *testing.T) {
+	t.Parallel()
 	out := quiet()
 	ts, o := &turns{t: t}, options(t, out)
 	o.Duration, o.Execs = time.Minute, 0

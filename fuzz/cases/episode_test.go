@@ -95,12 +95,15 @@ func TestBugOfTheReferenceIsHeldBack(t *testing.T) {
 func TestKeptCasesAreMutated(t *testing.T) {
 	t.Parallel()
 	kept := casetest.Parse(t, "kept.case", strings.ReplaceAll(gets, "GET foo", "ECHO kept"))
-	e := engine(t, gets, 48, campaign.Env{Oracle: faketest.New(nil), Target: faketest.New(nil)})
-	for _, corpus := range [][]*scenario.Case{nil, {kept}} {
-		stats, _, err := campaign.Collect(t.Context(), e, 1, corpus)
-		if used := slices.Contains(stats.Tokens, "command:ECHO"); err != nil || used != (corpus != nil) {
-			t.Errorf("with %d kept cases: ECHO was sent: %t, %v", len(corpus), used, err)
-		}
+	for name, corpus := range map[string][]*scenario.Case{"without": nil, "with": {kept}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := engine(t, gets, 48, campaign.Env{Oracle: faketest.New(nil), Target: faketest.New(nil)})
+			stats, _, err := campaign.Collect(t.Context(), e, 1, corpus)
+			if used := slices.Contains(stats.Tokens, "command:ECHO"); err != nil || used != (corpus != nil) {
+				t.Errorf("ECHO was sent: %t, %v", used, err)
+			}
+		})
 	}
 }
 

@@ -6,4 +6,4 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
-func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }
+func TestMain(m *testing.M) { setuptest.AtOnce(m, 16) }

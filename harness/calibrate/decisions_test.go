@@ -21,6 +21,7 @@ func known(_ *scenario.Case, _ *verdict.Result, step *verdict.Step) []verdict.Ca
 // The bundled node survives in both modes what ends, hangs or corrupts Redis, and serves its clients. In strict mode its log says what was done
 // about it. In hardened mode its ledger does: an allowed defense, or none where slots, roles or a failover would diverge.
 func TestFindings(t *testing.T) {
+	t.Parallel()
 	cases := casetest.Load(t, os.DirFS("../../fixtures/findings"))
 	target := oracletest.Bundled(t)
 	for _, mode := range []string{runner.Strict, runner.Hardened} {

@@ -15,6 +15,7 @@ import (
 
 // A hardened node answers drift as Redis does, records it once and falls back to strict mode. An ordinary redirect is no drift.
 func TestDriftEndsHardenedMode(t *testing.T) {
+	t.Parallel()
 	cfg := runner.Config{Target: oracletest.Bundled(t), Seed: 1, Mode: runner.Hardened, Pace: 10}
 	for name, want := range map[string][]string{
 		"asm/cross_slot_command":                      {"cross-slot-write", "cross-slot-drift"},

@@ -62,6 +62,7 @@ func TestClusterClient(t *testing.T) {
 }
 
 func TestReplicaTakesOver(t *testing.T) {
+	t.Parallel()
 	cluster := embedded.Start(t, 3, 1, "cluster-node-timeout 500", "requirepass secret")
 	addrs := cluster.Addrs()
 	c := client(t, redis.ClusterOptions{Addrs: addrs, Password: "secret", ClusterStateReloadInterval: 100 * time.Millisecond})

@@ -6,4 +6,5 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
-func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }
+// Most tests wait two seconds for a new master to accept writes.
+func TestMain(m *testing.M) { setuptest.AtOnce(m, 16) }

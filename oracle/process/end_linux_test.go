@@ -15,6 +15,6 @@ func TestNodesEndWithAKilledTool(t *testing.T) {
 	}
 	cmd.Wait()
 	for _, pid := range pids {
-		await(t, fmt.Sprintf("node %d ends with the tool", pid), func() bool { return !runs(pid) })
+		await(t, fmt.Sprintf("node %d ends with the tool", pid), func() bool { return ended(pid) })
 	}
 }

@@ -122,6 +122,6 @@ func TestToolIsKilled(t *testing.T) {
 		t.Errorf("said: %q", said)
 	}
 	for _, pid := range pids {
-		await(t, fmt.Sprintf("node %d ends", pid), func() bool { return !runs(pid) })
+		await(t, fmt.Sprintf("node %d ends", pid), func() bool { return ended(pid) })
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/internal/proc"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"
 	"github.com/slotdiff/slotdiff/oracle/process"
@@ -60,6 +61,12 @@ func pid(t *testing.T, n oracle.Node) int {
 }
 
 func runs(pid int) bool { return syscall.Kill(pid, 0) == nil }
+
+// ended is for an orphan, which remains a zombie until init reaps it. That can take seconds.
+func ended(pid int) bool {
+	_, alive := proc.Get(pid)
+	return !alive
+}
 
 // await waits until the condition holds.
 func await(t *testing.T, what string, cond func() bool) {

@@ -59,6 +59,7 @@ func TestRecordOnRedis(t *testing.T) {
 		})
 	}
 	t.Run("the target is not blamed", func(t *testing.T) {
+		t.Parallel()
 		c := casetest.Parse(t, "x.case", strings.Replace(random, "----\n", "----\nok\n", 1)+"\"1\"\n")
 		res := runner.RunAll(t.Context(), []*scenario.Case{c}, runner.Config{Oracle: redis, Target: redis, Mode: "strict"}, 1, runner.Events{})[0]
 		if res.Verdict != verdict.Unknown || !strings.Contains(res.Cause, "varies on the oracle too") {

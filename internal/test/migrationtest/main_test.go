@@ -6,4 +6,5 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
-func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }
+// The quick tests have nine clusters, which all wait two seconds before they accept writes.
+func TestMain(m *testing.M) { setuptest.AtOnce(m, 9) }

@@ -111,10 +111,13 @@ func TestWhatIsNotPromisedIsMissed(t *testing.T) {
 	for _, step := range []string{
 		"PING", "FLUSHALL", "CONFIG SET maxmemory 100000000", "CLUSTER BUMPEPOCH", "CONFIG SET cluster-slot-migration-write-pause-timeout 1",
 	} {
-		res, err := p.Run(t.Context(), parse(t, lone+"master/c do "+step+"\n"+count), drive.Options{})
-		if promised := step == "PING"; err != nil || (res.Violations != nil) != promised || (res.Facts[outcome.NotPromised] == 0) != promised {
-			t.Errorf("%s: %v, %v, %v", step, res.Violations, res.Facts, err)
-		}
+		t.Run(step, func(t *testing.T) {
+			t.Parallel()
+			res, err := p.Run(t.Context(), parse(t, lone+"master/c do "+step+"\n"+count), drive.Options{})
+			if promised := step == "PING"; err != nil || (res.Violations != nil) != promised || (res.Facts[outcome.NotPromised] == 0) != promised {
+				t.Error(res.Violations, res.Facts, err)
+			}
+		})
 	}
 }
 
