@@ -23,7 +23,9 @@ func TestClientDoesNotOvertakeTheMaster(t *testing.T) {
 	n.await("INFO replication", "master_link_status:up")
 	c, r := n.dialClient()
 	for i := 1; i <= 500; i++ {
-		master.Write(resp.AppendCommandStrings(nil, "APPEND", "k", "x"))
+		if _, err := master.Write(resp.AppendCommandStrings(nil, "APPEND", "k", "x")); err != nil {
+			t.Fatalf("write %d of the master: %v", i, err)
+		}
 		io.WriteString(c, "STRLEN k\r\n")
 		if got, err := r.ReadRaw(); err != nil || strings.TrimSpace(string(got)) != ":"+itoa(i) {
 			t.Fatalf("after %d writes of the master: %q, %v", i, got, err)

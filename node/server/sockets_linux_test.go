@@ -8,7 +8,6 @@ import (
 
 // A client that is always a little behind costs what it has not read, not all that it was ever sent.
 func TestSocketForgetsWhatWasWritten(t *testing.T) {
-	t.Parallel()
 	p, err := newSockets()
 	if err != nil {
 		t.Fatal(err)
