@@ -114,7 +114,7 @@ func Test(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command("go", "test", "-v", "-overlay", list, ".")
+	cmd := exec.Command("go", "test", "-vet=off", "-v", "-overlay", list, ".")
 	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
 	if want := "0 3 false 2\n1 2 false 2\n2 4 true 1\n3 0 true 2\n"; err != nil || !strings.Contains(string(out), want) {

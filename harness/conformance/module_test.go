@@ -80,14 +80,14 @@ func TestOtherModule(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 
-	out, err := command("test", "-v", "-run", "Client|Redirects", "./...")
+	out, err := command("test", "-vet=off", "-v", "-run", "Client|Redirects", "./...")
 	for _, want := range []string{"--- PASS: TestClient", "--- PASS: TestRedirects/redirect/moved_after_claim", "ok  \texample.com/theirs/client", "ok  \texample.com/theirs/server"} {
 		if err != nil || !strings.Contains(out, want) {
 			t.Fatalf("%v, want %q\n%s", err, want, out)
 		}
 	}
 
-	out, err = command("test", "-run", "Wrong", "./server")
+	out, err = command("test", "-vet=off", "-run", "Wrong", "./server")
 	for _, want := range []string{"--- FAIL: TestWrong/wrong.case", "Says how a failure looks", "-+GNOP", "++PONG", `go test -run '^TestWrong$/^wrong\.case$'`} {
 		if err == nil || !strings.Contains(out, want) {
 			t.Errorf("%v, want %q\n%s", err, want, out)
@@ -98,7 +98,7 @@ func TestOtherModule(t *testing.T) {
 		t.Fatalf("no cause is named\n%s", out)
 	}
 	write("server/known.txt", "ok | "+key[1]+" | a test\n")
-	if out, err := command("test", "-v", "-run", "Wrong", "./server"); err != nil || !strings.Contains(out, "known: ") {
+	if out, err := command("test", "-vet=off", "-v", "-run", "Wrong", "./server"); err != nil || !strings.Contains(out, "known: ") {
 		t.Errorf("%v, want the difference accepted\n%s", err, out)
 	}
 }
