@@ -42,7 +42,10 @@ type progress struct {
 	unblocked int
 	// ended is set once the reply to an end marker has come, and closed once nothing more can be read.
 	ended, closed bool
-	violation     *Violation
+	// dropped is set if the node has closed the connection before that reply. last is the request that it has answered last.
+	dropped   bool
+	last      []string
+	violation *Violation
 }
 
 // conn is a client of a trace. One goroutine sends on it and never blocks. Another reads its replies.
@@ -61,6 +64,8 @@ type conn struct {
 	// reading is held while the connection is muted.
 	reading sync.Mutex
 	muted   bool
+	// killed is set if a step has killed the process at the other end.
+	killed bool
 
 	mu sync.Mutex
 	progress
@@ -188,7 +193,9 @@ func (c *conn) read(lastReplies *sync.Map) {
 		} else if err == nil && raw[0] != byte(resp.Push) {
 			c.take(raw, lastReplies)
 		}
-		c.closed = c.closed || err != nil
+		if err != nil && !c.closed {
+			c.closed, c.dropped = true, !c.ended
+		}
 		idle := c.closed || c.ended || len(c.open) == 0
 		c.mu.Unlock()
 		if idle {
@@ -239,7 +246,7 @@ func (c *conn) take(raw []byte, lastReplies *sync.Map) {
 		return
 	}
 	q := c.open[0]
-	c.open, c.answered = c.open[1:], c.answered+1
+	c.open, c.answered, c.last = c.open[1:], c.answered+1, q.args
 	switch kind := resp.Kind(raw[0]); {
 	case kind == resp.Integer && c.answered == 1 && strings.Join(q.args, " ") == "CLIENT ID":
 		c.id = string(raw[1 : len(raw)-2])

@@ -27,17 +27,23 @@ func (r *run) drain() error {
 	}
 	err := r.awaitReplies()
 	for _, c := range r.all {
-		if s := c.state(); s.violation != nil || s.manner == counted && s.ended {
+		c.close()
+	}
+	if err == nil {
+		err = r.liftLimits()
+	}
+	for _, c := range r.all {
+		s := c.state()
+		if s.violation == nil && err == nil {
+			s.violation, err = r.hungUp(c)
+		}
+		if s.violation != nil || s.manner == counted && s.ended {
 			r.record(s.violation)
 		} else {
 			r.Facts.Add(outcome.NotPromised, 1)
 		}
-		c.close()
 	}
-	if err != nil {
-		return err
-	}
-	return r.liftLimits()
+	return err
 }
 
 // liftLimits restores the directives that could get in the way of the checks.

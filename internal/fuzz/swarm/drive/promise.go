@@ -18,8 +18,8 @@ type promises struct {
 	mayLose bool
 	// mayExit is set if a node is asked to shut down, and migrates if one is asked to begin an atomic migration.
 	mayExit, migrates bool
-	// elects is set if a failover is asked for.
-	elects bool
+	// elects is set if a failover is asked for, and reattaches if a replica is given another master.
+	elects, reattaches bool
 	// directives are those that are set, and commands has the first word of each command, in upper case.
 	directives []string
 	commands   map[string]bool
@@ -79,6 +79,7 @@ func (p *promises) note(s *trace.Step, catalog *cmdgen.Catalog) {
 		p.migrates = true
 	case c == nil || c.Keyed:
 	case s.Node == trace.Spare && s.Is("CLUSTER", "REPLICATE", trace.NodeID.Of(trace.Master)):
+		p.reattaches = true
 	case c.Reshapes():
 		p.reshaped = true
 	case c.Write && !s.Is("FUNCTION"): // such as FLUSHALL

@@ -78,7 +78,7 @@ func (v *Violation) Signature() failure.Signature {
 }
 
 // mild matches the signatures of wrong data and of a wrong number of replies.
-var mild = lazyre.New(`^invariant (replicas|blocked|(restarts|migrates) .* changes|replies a request has) `)
+var mild = lazyre.New(`^invariant (replicas|blocked|(restarts|migrates) .* changes|replies (a request has|a node closes)) `)
 
 // IsMild reports whether a run goes on at once after a violation, and leaves a cluster that can be used again.
 func IsMild(s failure.Signature) bool { return mild.MatchString(string(s)) }

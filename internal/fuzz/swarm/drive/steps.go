@@ -85,6 +85,7 @@ func (r *run) step(s *trace.Step, timer *time.Timer) error {
 	default:
 		for _, role := range r.Trace.NodesOf(s) {
 			if n := r.node(role); s.Conn == "" {
+				r.noteKill(n, s)
 				if err := n.step(s); err != nil {
 					return err
 				}
@@ -94,6 +95,16 @@ func (r *run) step(s *trace.Step, timer *time.Timer) error {
 		}
 	}
 	return nil
+}
+
+// noteKill marks the connections that a step of a node ends.
+func (r *run) noteKill(n *node, s *trace.Step) {
+	if s.Verb != trace.Kill && s.Verb != trace.Truncate {
+		return
+	}
+	for _, c := range r.all {
+		c.killed = c.killed || c.node == n
+	}
 }
 
 func (n *node) step(s *trace.Step) error {
