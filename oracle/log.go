@@ -144,7 +144,7 @@ func LogExcerpt(log string) string {
 
 // NewExitError describes an unexpected exit. log is the log of that incarnation.
 func NewExitError(node, status, log string) *ExitError {
-	report, excerpt := crash.Explain(log)
+	report, excerpt := crash.Explain(crash.Announce(log, status))
 	crashed := isCrash(report) || strings.HasPrefix(status, "signal: segmentation") ||
 		strings.HasPrefix(status, "signal: aborted") || strings.HasPrefix(status, "signal: bus error") ||
 		status == "exit status 134" || status == "exit status 139" // SIGABRT and SIGSEGV, as a shell or docker run reports them
