@@ -13,7 +13,6 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle/internal/family"
 	"github.com/slotdiff/slotdiff/oracle/internal/launch"
@@ -53,7 +52,7 @@ func newCommand(words, env []string) (*command, error) {
 		return nil, errors.New("the command has only variable assignments and no program")
 	}
 	c := &command{
-		env: slices.Concat(env, crash.Env(env)), assigns: words[:first], argv: words[first:],
+		env: slices.Clone(env), assigns: words[:first], argv: words[first:],
 		here: here, inPlace: launch.Uses(words, "{dir}"),
 	}
 	c.name = programName(c.argv)

@@ -176,6 +176,8 @@ func (n *node) launch(ctx context.Context) error {
 	if err != nil {
 		return &oracle.StartError{Node: n.Name(), Stage: "start", Cause: err, Dir: n.Dir()}
 	}
+	env := cmd.Environ()
+	cmd.Env = append(env, crash.Env(env)...)
 	if n.d.asksForLeaks {
 		cmd.Env = append(cmd.Env, crash.AnnounceLeakCheck(cmd.Env))
 	}

@@ -198,23 +198,6 @@ func Explain(log string) (*Report, string) {
 	return r, strings.Join(lines[max(0, len(lines)-tailLines):], "\n")
 }
 
-// Env returns the variables that make runtimes print a stack with their reports, except those that env already sets.
-func Env(env []string) (missing []string) {
-	isSet := func(name string) bool {
-		return slices.ContainsFunc(env, func(entry string) bool { return strings.HasPrefix(entry, name+"=") })
-	}
-	if !isSet("UBSAN_OPTIONS") {
-		missing = append(missing, "UBSAN_OPTIONS=print_stacktrace=1")
-	}
-	if !isSet("RUST_BACKTRACE") {
-		missing = append(missing, "RUST_BACKTRACE=1")
-		if !isSet("RUST_LIB_BACKTRACE") {
-			missing = append(missing, "RUST_LIB_BACKTRACE=0") // or ordinary error values would capture stacks too
-		}
-	}
-	return missing
-}
-
 func containsAny(s string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(s, p) })
 }

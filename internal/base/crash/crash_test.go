@@ -188,7 +188,9 @@ func TestWatcherLeavesAnEndedProcessToItsExit(t *testing.T) {
 }
 
 func TestEnvKeepsTheUsersSettings(t *testing.T) {
-	if got := Env([]string{"RUST_BACKTRACE=0"}); !slices.Equal(got, []string{"UBSAN_OPTIONS=print_stacktrace=1"}) {
+	const mayFail = "_OPTIONS=allocator_may_return_null=1"
+	got := Env([]string{"RUST_BACKTRACE=0", "ASAN_OPTIONS=replaced=1", "ASAN_OPTIONS=detect_leaks=0", "TSAN_OPTIONS="})
+	if !slices.Equal(got, []string{"UBSAN_OPTIONS=print_stacktrace=1", "ASAN" + mayFail + ":detect_leaks=0", "MSAN" + mayFail, "TSAN" + mayFail}) {
 		t.Errorf("got %q", got)
 	}
 }
