@@ -1,6 +1,6 @@
 // Package dataset reads all the data of a node with ordinary commands, in a form that depends on no encoding, and compares two readings.
 //
-// It leaves out what a correct copy need not have: keys that are about to expire, idle times, and the cached count of a HyperLogLog.
+// It leaves out what a correct copy need not have: the values of keys that are about to expire, idle times, and the cached count of a HyperLogLog.
 package dataset
 
 import (
@@ -18,9 +18,12 @@ type Data map[string]*Key
 // Key is what a node says about one key.
 type Key struct {
 	Type string
-	// Volatile is set if the key or one of its fields expires soon, or if the node did not show it. It is then not compared.
+	// Volatile is set if the key or one of its fields expires soon, or if the node did not show it. Its parts are then not compared.
 	Volatile bool
 	Parts    []Part
+
+	// expiries has the expiry times of the key and of its fields, in Unix milliseconds.
+	expiries map[expiring]int64
 }
 
 // Part is one aspect of a key, such as its expiry time. Each consumer group repeats those of a group.
@@ -60,7 +63,12 @@ func Compare(a, b Data, slack time.Duration) (d Difference, unequal bool) {
 	for _, name := range slices.Compact(names) {
 		switch x, y := a.get(name), b.get(name); {
 		case x.Volatile || y.Volatile:
-			d.Skipped++
+			what, found := x.expiresAlone(y, slack)
+			if !found {
+				d.Skipped++
+			} else if !unequal {
+				d.Aspect, d.Key, d.A, d.B, unequal = "the "+what.aspect+" of a "+x.Type, name, x.expiryText(what), y.expiryText(what), true
+			}
 		case unequal:
 		case x.Type != y.Type:
 			d.Aspect, d.Key, d.A, d.B, unequal = "the set of keys", name, x.Type, y.Type, true

@@ -17,13 +17,14 @@ func TestWhatIsCompared(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+	lacks := ""
 	after := func(commands string) dataset.Data {
 		for command := range strings.SplitSeq(commands, ";") {
 			if reply, err := conn.Do(strings.Fields(command)...); err != nil || reply.IsError() {
 				t.Fatalf("%s: %s, %v", command, reply.Str, err)
 			}
 		}
-		data, err := dataset.Read(conn.Pipeline, func(...string) bool { return true })
+		data, err := dataset.Read(conn.Pipeline, func(command ...string) bool { return command[0] != lacks })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -42,15 +43,28 @@ func TestWhatIsCompared(t *testing.T) {
 		{group, "XACK k g 1", "the pending entries of a stream", 0},
 		{group, "XGROUP CREATECONSUMER k g d", "the consumers of a stream", 0},
 		{"PFADD k a", "PFADD k b", "the value of a string", 0},
+		{"SET k a EX 100", "PERSIST k", "the expiry time of a string", 0},
+		{"SET k a", "EXPIRE k 100", "the expiry time of a string", 0},
+		{"SET k a EX 100", "EXPIRE k 9000", "the expiry time of a string", 0},
+		{"HSETEX k EX 100 FIELDS 2 a 1 b 2", "HPERSIST k FIELDS 1 b", "the fields' expiry times of a hash", 0},
 
 		{"PFADD k a", "PFCOUNT k", "", 0},
 		{"SADD k a b", "SREM k a; SADD k a", "", 0},
 		{group, "XCLAIM k g c 0 1 IDLE 5000 JUSTID", "", 0},
 		{"SET k a EX 100", "APPEND k b", "", 1}, // a change to a key that expires soon is missed
+		{"SET k a EX 100", "DEL k", "", 1},
+		{"HSET k a 1 b 2; HEXPIRE k 100 FIELDS 1 a", "HDEL k a", "", 1},
 	} {
 		d, unequal := dataset.Compare(after("FLUSHALL;"+row.before), after(row.change), 0)
 		if d.Aspect != row.aspect || unequal != (row.aspect != "") || d.Skipped != row.skipped {
 			t.Errorf("%s, then %s: %+v", row.before, row.change, d)
+		}
+	}
+
+	lacks = "PEXPIRETIME"
+	for change, want := range map[string]bool{"PERSIST k": true, "EXPIRE k 9000": true, "PING": false} {
+		if d, unequal := dataset.Compare(after("FLUSHALL; SET k a EX 100"), after(change), 0); unequal != want {
+			t.Errorf("%s, with only TTL: %+v", change, d)
 		}
 	}
 }

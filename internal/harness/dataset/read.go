@@ -5,14 +5,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
-
-// soon is how close to its end a key is no longer compared.
-const soon = 2 * time.Minute
 
 // query is a command with what to do with its reply, which may be to ask more.
 type query struct {
@@ -71,15 +67,8 @@ func (r *reader) ask(k *Key, then func(resp.Value), command ...string) {
 
 func (k *Key) add(aspect, value string) { k.Parts = append(k.Parts, Part{aspect, value}) }
 
-// expires adds expiry times, of which -1 is never and -2 has passed.
-func (k *Key) expires(aspect string, times ...resp.Value) {
-	k.add(aspect, strings.Trim(text(resp.Value{Kind: resp.Array, Elems: times}), "[]"))
-	limit := time.Now().Add(soon).UnixMilli()
-	k.Volatile = k.Volatile || slices.ContainsFunc(times, func(at resp.Value) bool { return at.Int != -1 && at.Int < limit })
-}
-
 func (r *reader) readKey(name string) *Key {
-	k := &Key{}
+	k := &Key{expiries: map[expiring]int64{}}
 	value := func(v resp.Value) { k.add("value", text(v)) }
 	r.ask(k, func(v resp.Value) {
 		switch k.Type = string(v.Str); k.Type {
@@ -100,14 +89,12 @@ func (r *reader) readKey(name string) *Key {
 		}
 	}, "TYPE", name)
 	if r.has("PEXPIRETIME") {
-		r.ask(k, func(v resp.Value) { k.expires(expiryTime, v) }, "PEXPIRETIME", name)
+		r.ask(k, func(v resp.Value) { k.expires(expiryTime, []string{""}, v) }, "PEXPIRETIME", name)
 	} else {
-		r.ask(k, func(v resp.Value) { k.Volatile = k.Volatile || v.Int != -1 && v.Int < int64(soon.Seconds()) }, "TTL", name)
+		r.ask(k, k.livesFor, "TTL", name)
 	}
 	return k
 }
-
-const expiryTime = "expiry time"
 
 func (r *reader) readString(k *Key, name string, v resp.Value) {
 	if !bytes.HasPrefix(v.Str, []byte("HYLL")) {
@@ -121,11 +108,12 @@ func (r *reader) readString(k *Key, name string, v resp.Value) {
 func (r *reader) readHash(k *Key, name string, pairs resp.Value) {
 	k.add("value", text(pairs))
 	k.Volatile = k.Volatile || len(pairs.Elems) == 0 // all its fields have expired
-	command := []string{"HPEXPIRETIME", name, "FIELDS", strconv.Itoa(len(pairs.Elems) / 2)}
+	var fields []string
 	for pair := range slices.Chunk(pairs.Elems, 2) {
-		command = append(command, string(pair[0].Str))
+		fields = append(fields, string(pair[0].Str))
 	}
-	r.ask(k, func(v resp.Value) { k.expires("fields' expiry times", v.Elems...) }, command...)
+	command := append([]string{"HPEXPIRETIME", name, "FIELDS", strconv.Itoa(len(fields))}, fields...)
+	r.ask(k, func(v resp.Value) { k.expires("fields' expiry times", fields, v.Elems...) }, command...)
 }
 
 // streamParts are the members of XINFO STREAM FULL that every copy has alike. The others are times and estimates, or follow a node's directives.
