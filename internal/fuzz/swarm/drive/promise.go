@@ -16,6 +16,8 @@ type promises struct {
 	reshaped bool
 	// mayLose is set if acknowledged writes may be lost.
 	mayLose bool
+	// killsMaster is set if they depend on what the master had written to its append-only file when it was killed.
+	killsMaster bool
 	// mayExit is set if a node is asked to shut down, and migrates if one is asked to begin an atomic migration.
 	mayExit, migrates bool
 	// elects is set if a failover is asked for, and reattaches if a replica is given another master.
@@ -57,11 +59,28 @@ func promisesOf(t *trace.Trace, catalog *cmdgen.Catalog) (p promises) {
 			p.note(s, catalog)
 		}
 	}
-	changesFile := slices.ContainsFunc(p.directives, func(name string) bool { return strings.Contains(name, "append") })
+	p.killsMaster = killed[trace.Master]
 	moves := opened || p.migrates
-	p.mayLose = p.mayLose || p.mayExit || killed[trace.Master] && (!t.AppendOnly() || changesFile) ||
-		len(killed) > 0 && (p.elects || moves) || p.elects && moves || opened && p.migrates
+	p.mayLose = p.mayLose || p.mayExit || len(killed) > 0 && (p.elects || moves) || p.elects && moves || opened && p.migrates
 	return p
+}
+
+// appendsBeforeReply reports whether the master hands each write to the kernel before it replies, which is enough to survive SIGKILL.
+func (r *run) appendsBeforeReply() bool {
+	changesFile := slices.ContainsFunc(r.directives, func(name string) bool { return strings.Contains(name, "append") })
+	if !r.setup.AppendOnly() || changesFile {
+		return false
+	}
+	s := r.node(trace.Master).server
+	switch strings.ToLower(s.Standard(&r.setup, "appendfsync")) {
+	case "always":
+		return true
+	case "everysec": // aof.c:flushAppendOnlyFile puts a write off while an fsync is under way
+		return false
+	}
+	// An I/O thread may send the reply before the main thread gets to the file.
+	threads, _ := strconv.Atoi(s.Standard(&r.setup, "io-threads")) // zero for a server that has none
+	return threads <= 1 && !slices.Contains(r.directives, "io-threads")
 }
 
 func (p *promises) note(s *trace.Step, catalog *cmdgen.Catalog) {

@@ -45,7 +45,7 @@ var baseDirectives = [][2]string{
 	{"cluster-allow-replica-migration", "no"},
 	{"repl-diskless-sync-delay", "0"},
 	{"shutdown-timeout", "1"},
-	{"appendfsync", "no"}, // the write reaches the kernel before the reply, which is enough to survive SIGKILL
+	{"appendfsync", "no"}, // appendsBeforeReply says when a write then survives SIGKILL
 	{"proto-max-bulk-len", "16777216"},
 	{"client-output-buffer-limit", "normal 67108864 0 0 slave 268435456 0 0 pubsub 33554432 0 0"},
 }

@@ -237,7 +237,7 @@ func (r *run) checkCounter() error {
 	}
 	if acknowledged == 0 {
 		return nil
-	} else if r.mayLose {
+	} else if r.mayLose || r.killsMaster && !r.appendsBeforeReply() {
 		r.Facts.Add(outcome.NotPromised, 1)
 		return nil
 	}
