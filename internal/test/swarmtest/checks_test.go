@@ -73,9 +73,17 @@ var planted = []struct {
 
 func poolWith(t *testing.T, f fault) *drive.Pool {
 	t.Helper()
-	s := serverWith(t, f)
+	return poolOf(t, serverWith(t, f), nil)
+}
+
+// poolOf returns a pool that is closed after the test. reference may be nil.
+func poolOf(t *testing.T, s, reference *drive.Server) *drive.Pool {
+	t.Helper()
 	s.Prepare(t.Context())
-	p := drive.NewPool(t.Context(), s, nil)
+	if reference != nil {
+		reference.Prepare(t.Context())
+	}
+	p := drive.NewPool(t.Context(), s, reference)
 	t.Cleanup(func() {
 		if err := p.Close(); err != nil {
 			t.Error(err)

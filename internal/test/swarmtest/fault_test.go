@@ -108,7 +108,12 @@ func (s *session) serve(f fault) {
 // serverWith returns the bundled node with a fault, which may be zero.
 func serverWith(t *testing.T, f fault) *drive.Server {
 	t.Helper()
-	s := vocabulary.ForSwarm(t.Context(), oracletest.Bundled(t))[0]
+	return behindProxy(t, vocabulary.ForSwarm(t.Context(), oracletest.Bundled(t))[0], f)
+}
+
+// behindProxy gives s a fault, which may be zero.
+func behindProxy(t *testing.T, s *drive.Server, f fault) *drive.Server {
+	t.Helper()
 	if f.command == "" {
 		return s
 	}
