@@ -294,8 +294,14 @@ func (e *episode) fullSync() {
 	e.catchUp()
 }
 
+// cutBus closes a node's links with each of its peers, in one direction or in both.
 func (e *episode) cutBus() {
-	e.operate(e.someNode(), "DEBUG", "CLUSTERLINK", "KILL", pick(e, "TO", "FROM", "ALL"), "ALL")
+	n, direction := e.someNode(), pick(e, "TO", "FROM", "ALL")
+	for _, peer := range e.Setup.Nodes {
+		if peer != n {
+			e.operate(n, "DEBUG", "CLUSTERLINK", "KILL", direction, trace.NodeID.Of(peer))
+		}
+	}
 	e.meanwhile()
 }
 
