@@ -57,12 +57,13 @@ func (m *Menu) Trace(seed uint64) (_ *trace.Trace, tokens []string) {
 		Menu: m, tables: m.own, serving: trace.Master, backup: trace.Replica,
 		opened: map[client]bool{}, sent: map[string]int{}, tokens: map[string]bool{},
 	}
-	e.Rand = rand.New(rand.NewPCG(seed, 0x737761726d))
+	e.Rand = rand.New(rand.NewPCG(seed, episodeStream))
 	e.drawSetup(seed % Period / stint)
-	e.reshapes, e.counts = e.Chance(0.08), e.Chance(0.5)
+	e.reshapes = e.Chance(reshapeChance)
+	e.counts = e.Chance(countChance)
 	e.drawEvents()
 	e.drawDirectives()
-	for range pick(e, 1, 2, 3, 4) {
+	for range pick(e, actCounts...) {
 		e.act()
 	}
 	e.drawChecks()
@@ -75,12 +76,14 @@ func (m *Menu) Trace(seed uint64) (_ *trace.Trace, tokens []string) {
 // act adds traffic and events with new clients and other commands. It finds the data and the waiting clients of the acts before it.
 // Commands cost far less than a cluster and its checks do, so an episode has several.
 func (e *episode) act() {
-	e.keyed, e.side, e.Commands, e.Groups, e.modes, e.active = nil, nil, nil, some(e, 0.25, e.Groups), nil, nil
+	e.keyed, e.side, e.Commands = nil, nil, nil
+	e.modes, e.active = nil, nil
+	e.Groups = some(e, keptGroupChance, e.Groups)
 	e.sent["fill"] = 0
 	e.drawCommands()
 	e.drawClients()
-	rounds := pick(e, 1, 1, 3) * min(2, len(e.happenings))
-	batches := pick(e, 30, 60, 120) / (rounds + 1)
+	rounds := pick(e, roundsPerEvent...) * min(maxEventsWithRounds, len(e.happenings))
+	batches := pick(e, batchCounts...) / (rounds + 1)
 	for range rounds {
 		e.traffic(1 + e.IntN(2*batches+1))
 		e.happen()
@@ -103,22 +106,29 @@ func UsualShapes(shapes [][]trace.Role) (small, large []trace.Role) {
 func (e *episode) drawSetup(number uint64) {
 	s := &e.Setup
 	small, large := UsualShapes(e.Shapes)
-	if s.Nodes, s.Start = pick(e, small, small, large), e.Usual(); e.Chance(0.7) {
+	s.Nodes = pick(e, small, small, large)
+	s.Start = e.Usual()
+	if e.Chance(usualSetupChance) {
 		return
 	}
-	r := rand.New(rand.NewPCG(number, 0x7365747570))
-	has := func(turns ...uint64) bool { return slices.Contains(turns, number%6) || r.IntN(8) == 0 }
-	if s.Nodes = small; r.IntN(4) == 0 {
+	r := rand.New(rand.NewPCG(number, setupStream))
+	turn := rotation[number%uint64(len(rotation))]
+	outOfTurn := func() bool { return r.IntN(outOfTurnOneIn) == 0 }
+	has := func(trait string) bool { return trait == turn || outOfTurn() }
+	s.Nodes = small
+	if r.IntN(largeOneIn) == 0 {
 		s.Nodes = large
 	}
 	for _, directives := range e.Starts {
-		if name := directives[0][0]; name == "io-threads" && has(0, 3) || name == "appendonly" && has(1, 4) || name != "aclfile" && has() {
+		if name := directives[0][0]; slices.Contains(rotation, name) && has(name) || name != "aclfile" && outOfTurn() {
 			s.Start = slices.Concat(s.Start, directives)
 		}
 	}
-	s.TLS = has(5) && e.Offer.TLS
-	if has(2) && e.common != nil && e.common.data != nil && len(s.Nodes) > 1 {
-		e.tables, s.Reference = e.common, [][]trace.Role{s.Nodes[:1], s.Nodes[1:]}[r.IntN(2)]
+	s.TLS = has(withTLS) && e.Offer.TLS
+	if has(withBothBuilds) && e.common != nil && e.common.data != nil && len(s.Nodes) > 1 {
+		parts := [][]trace.Role{s.Nodes[:1], s.Nodes[1:]}
+		s.Reference = parts[r.IntN(len(parts))]
+		e.tables = e.common
 	}
 }
 
@@ -132,45 +142,58 @@ func (e *episode) drawCommands() {
 			}
 		}
 	}
-	if e.newCommands != nil && e.Chance(0.5) {
+	if e.newCommands != nil && e.Chance(newCommandChance) {
 		c := pick(e, e.newCommands...)
 		if add(c, c, c); slices.Contains(e.data, c.Group()) {
 			e.Groups = append(e.Groups, c.Group())
 		}
 	}
-	for n := pick(e, 1, 1, 2); len(e.Groups) < n; {
+	for n := pick(e, groupCounts...); len(e.Groups) < n; {
 		a, b := pick(e, e.data...), pick(e, e.data...)
-		if len(e.families[b]) > 2*len(e.families[a]) { // a large family has more to find
+		if len(e.families[b]) > largeFamilyFactor*len(e.families[a]) {
 			a = b
 		}
 		e.Groups = append(e.Groups, a)
 	}
 	for _, group := range e.Groups {
 		add(pick(e, e.families[group]...))
-		add(some(e, pick(e, 0.15, 0.4, 0.8), e.families[group])...)
+		add(some(e, pick(e, dataShares...), e.families[group])...)
 	}
-	add(some(e, pick(e, 0, 0.1, 0.25), e.families["generic"])...)
-	for _, family := range some(e, pick(e, 0.1, 0.3), e.rest) {
-		add(some(e, pick(e, 0.2, 0.5, 0.9), e.families[family])...)
+	add(some(e, pick(e, genericShares...), e.families["generic"])...)
+	for _, family := range some(e, pick(e, sideFamilyShares...), e.rest) {
+		add(some(e, pick(e, sideCommandShares...), e.families[family])...)
 	}
 	if e.reshapes {
-		chosen := some(e, pick(e, 0.15, 0.4), e.reshaping)
+		chosen := some(e, pick(e, reshapingShares...), e.reshaping)
 		add(slices.Repeat(chosen, 1+len(e.side)/(1+len(chosen)))...)
 	}
-	e.Keys, e.SharedKeys, e.sideShare = pick(e, 1, 2, 2, 4), e.Chance(0.2), pick(e, 0.1, 0.3, 0.6)
-	e.Optional, e.Odd, e.Damaged = pick(e, 0.15, 0.4, 0.7), pick(e, 0, 0.05, 0.25), pick(e, 0, 0.02, 0.1)
-	e.Large, e.Many, e.Budget = pick(e, 0, 0, 0.03, 0.3), pick(e, 3, 3, 3, 20, 140, 600), 700<<10
-	e.Hot.Nodes, e.Hints, e.Forever, e.Tag = e.Setup.Nodes, e.Target.Hints, e.Target.Unblocks, trace.HotTag
+	e.drawCalls()
+}
+
+// drawCalls draws how an act calls its commands.
+func (e *episode) drawCalls() {
+	e.Keys = pick(e, keyCounts...)
+	e.SharedKeys = e.Chance(sharedKeysChance)
+	e.sideShare = pick(e, sideCallChances...)
+	e.Optional = pick(e, optionalChances...)
+	e.Odd = pick(e, oddChances...)
+	e.Damaged = pick(e, damagedChances...)
+	e.Large = pick(e, largeChances...)
+	e.Many = pick(e, repetitionLimits...)
+	e.Budget = actBytes
+	e.Hot.Nodes = e.Setup.Nodes
+	e.Hints = e.Target.Hints
+	e.Forever = e.Target.Unblocks
+	e.Tag = trace.HotTag
 }
 
 func (e *episode) drawClients() {
-	for range pick(e, 2, 3, 5, 8) {
+	for range pick(e, clientCounts...) {
 		e.active = append(e.active, e.newClient())
 	}
 	key := e.Key("")
+	protocols := [][]string{{"HELLO", "3"}, {"HELLO", "3"}}
 	modes := [][]string{
-		{"HELLO", "3"},
-		{"HELLO", "3"},
 		{"AUTH", "u1", "a"},
 		{"WATCH", key},
 		{"SSUBSCRIBE", key},
@@ -183,22 +206,23 @@ func (e *episode) drawClients() {
 	if slices.ContainsFunc(e.side, func(c cmdgen.Drawable) bool { return strings.HasPrefix(c.Name, "acl|") }) {
 		e.modes = [][]string{{"AUTH", "u1", "a"}}
 	}
-	for _, mode := range some(e, pick(e, 0, 0.1, 0.25), slices.Concat(modes[:2], e.Target.Modes, modes[2:])) {
+	for _, mode := range some(e, pick(e, modeShares...), slices.Concat(protocols, e.Target.Modes, modes)) {
 		if e.Target.Catalog.Named(mode) != nil {
 			e.modes = append(e.modes, mode)
 		}
 	}
-	e.forms, e.depth = []form{(*episode).plain, (*episode).plain, (*episode).plain}, pick(e, 2, 6, 16, 30)
-	if e.has("multi", feature.Transactions) && e.Chance(0.45) {
+	e.forms = []form{(*episode).plain, (*episode).plain, (*episode).plain}
+	e.depth = pick(e, pipelineDepths...)
+	if e.has("multi", feature.Transactions) && e.Chance(transactionChance) {
 		e.forms = append(e.forms, (*episode).transaction)
 	}
-	if e.has("eval", feature.Scripts) && e.Chance(0.35) {
+	if e.has("eval", feature.Scripts) && e.Chance(scriptChance) {
 		e.forms = append(e.forms, (*episode).script)
 	}
-	if e.Chance(0.2) {
+	if e.Chance(tornChance) {
 		e.forms = append(e.forms, (*episode).torn)
 	}
-	if e.Chance(0.25) {
+	if e.Chance(bulkChance) {
 		e.forms = append(e.forms, (*episode).bulk)
 	}
 }
@@ -208,30 +232,29 @@ func (e *episode) has(command string, f feature.Set) bool {
 }
 
 func (e *episode) drawDirectives() {
-	e.settings = some(e, pick(e, 0, 0.04, 0.12, 0.25), e.directives)
+	e.settings = some(e, pick(e, directiveShares...), e.directives)
 	// Directives whose names share a word work together, such as those of a type or of an event.
 	words := pick(e, []string{"listpack", "intset", "node-max", "compress-depth", "sparse"}, []string{"maxmemory", "lfu"}, []string{"lazyfree", "notify"},
 		[]string{"append", "aof"}, []string{"repl", "rdb"}, []string{"log", "latency", "stats", "tracking"}, nil, nil)
-	for _, v := range some(e, 0.5, e.happenings) {
+	for _, v := range some(e, eventDirectivesChance, e.happenings) {
 		words = append(words, strings.Fields(v.directives)...)
 	}
 	for _, d := range e.directives {
-		if e.Chance(0.6) && slices.ContainsFunc(words, func(w string) bool { return strings.Contains(d.name, w) }) {
+		if e.Chance(relatedDirectiveChance) && slices.ContainsFunc(words, func(w string) bool { return strings.Contains(d.name, w) }) {
 			e.settings = append(e.settings, d)
 		}
 	}
-	e.settings = append(e.settings, some(e, 0.75, e.newDirectives)...)
+	e.settings = append(e.settings, some(e, newDirectiveChance, e.newDirectives)...)
 	for _, d := range e.settings {
 		e.set(trace.All, d.name, pick(e, d.values...))
 	}
-	if e.Chance(0.15) {
+	if e.Chance(lateAppendOnlyChance) {
 		e.set(trace.Master, "appendonly", "yes")
 	}
 	for i := range max(0, len(e.Steps)-1) { // one write takes them all
 		e.Steps[i].Verb = trace.Queue
 	}
-	// A few clients do not wake Valkey's threads. Once they are awake they spin, so that must be rare.
-	if slices.Contains(e.Start, [2]string{"io-threads", "2"}) && e.Chance(0.2) {
+	if slices.Contains(e.Start, [2]string{"io-threads", "2"}) && e.Chance(awakeThreadsChance) {
 		e.set(trace.Master, "io-threads-always-active", "yes")
 		e.set(trace.Master, "events-per-io-thread", "0")
 	}
@@ -252,18 +275,18 @@ func (e *episode) drawChecks() {
 		}
 	}
 	if e.has("debug", feature.Debug) {
-		check(trace.AfterReload, 0.5)
+		check(trace.AfterReload, reloadCheckChance)
 	}
 	if e.has("shutdown", 0) && e.has("save", 0) {
-		check(trace.AfterRestart, 0.03)
+		check(trace.AfterRestart, restartCheckChance)
 	}
 	if !e.Has(trace.Other) {
 		return
 	}
 	if e.has("migrate", feature.Admin|feature.Dump|feature.SlotKeys) {
-		check(trace.AfterHandover, 0.15)
+		check(trace.AfterHandover, migrationCheckChance)
 	}
 	if migrates(e.Target) {
-		check(trace.AfterMigration, 0.15)
+		check(trace.AfterMigration, migrationCheckChance)
 	}
 }

@@ -1,0 +1,130 @@
+package draw
+
+// This file has the odds of an episode. An episode or an act picks one member of each list, so a repeated member is more likely, and a
+// zero leaves a feature out. The comments give the reason for a value's size; the exact values are choices. Changing one changes the
+// trace of a seed.
+
+// The random sources of an episode and of a stint have their own streams, so that equal seeds do not tie them together.
+const (
+	episodeStream = 0x737761726d // "swarm"
+	setupStream   = 0x7365747570 // "setup"
+)
+
+// These decide the set-up.
+const (
+	// usualSetupChance is high because those clusters are already running.
+	usualSetupChance = 0.7
+	// outOfTurnOneIn lets traits meet, which the rotation alone never does.
+	outOfTurnOneIn = 8
+	// largeOneIn keeps most unusual clusters small, because each stint starts new ones.
+	largeOneIn = 4
+)
+
+// These are the traits of a set-up that are no directives.
+const (
+	withTLS        = "with TLS"
+	withBothBuilds = "with both builds"
+)
+
+// rotation has the trait that each stint is sure to get, so that a short campaign sees them all.
+var rotation = []string{"io-threads", "appendonly", withBothBuilds, "io-threads", "appendonly", withTLS}
+
+// These decide the course of an episode.
+const (
+	// reshapeChance is low because such an episode loses most checks, and its cluster.
+	reshapeChance = 0.08
+	// countChance leaves episodes without the counter, in which the hot slot can be empty.
+	countChance = 0.5
+	// keptGroupChance lets some acts work on the keys of the act before.
+	keptGroupChance = 0.25
+	// maxEventsWithRounds keeps an act with many kinds of event from taking longer.
+	maxEventsWithRounds = 2
+)
+
+var (
+	// actCounts and batchCounts spread the cost of the checks over many commands, and still leave a trace that can be reduced.
+	actCounts   = []int{1, 2, 3, 4}
+	batchCounts = []int{30, 60, 120}
+	// roundsPerEvent sometimes repeats an event, so that it finds what it has left behind.
+	roundsPerEvent = []int{1, 1, 3}
+)
+
+// These decide the commands of an act and their arguments.
+const (
+	// newCommandChance favors what a build has changed, and leaves as many acts to what its author may have forgotten.
+	newCommandChance = 0.5
+	// largeFamilyFactor is how many times larger a family must be to be preferred. It has more to find.
+	largeFamilyFactor = 2
+	// sharedKeysChance is low because most commands on a key of another type only get an error.
+	sharedKeysChance = 0.2
+	// actBytes bounds the large values and long calls, which the checks must read back from every node.
+	actBytes = 700 << 10
+)
+
+var (
+	// groupCounts and keyCounts are small, so that commands meet on one key.
+	groupCounts = []int{1, 1, 2}
+	keyCounts   = []int{1, 2, 2, 4}
+	// dataShares range from a few commands of a type, which then repeat, to most of them.
+	dataShares = []float64{0.15, 0.4, 0.8}
+	// genericShares are low because DEL, RENAME and the like undo the work of the others.
+	genericShares = []float64{0, 0.1, 0.25}
+	// An act has few of the other families, and a larger share of each, because the commands of one family work together.
+	sideFamilyShares  = []float64{0.1, 0.3}
+	sideCommandShares = []float64{0.2, 0.5, 0.9}
+	// reshapingShares mostly leave out any one command, such as the CLUSTER RESET that would undo the others.
+	reshapingShares = []float64{0.15, 0.4}
+	// sideCallChances always leave a good part of the calls to the keys.
+	sideCallChances = []float64{0.1, 0.3, 0.6}
+	// optionalChances range from plain calls to those in which options meet.
+	optionalChances = []float64{0.15, 0.4, 0.7}
+	// oddChances and damagedChances are low because a call that is refused changes nothing.
+	oddChances     = []float64{0, 0.05, 0.25}
+	damagedChances = []float64{0, 0.02, 0.1}
+	// largeChances leave half of the acts with small values, which keep their compact encodings.
+	largeChances = []float64{0, 0, 0.03, 0.3}
+	// repetitionLimits sometimes pass 128 and 512 members, where Redis changes encodings by default.
+	repetitionLimits = []int{3, 3, 3, 20, 140, 600}
+)
+
+// These are the chances that an act has a form of request. Each is below a half, so that a form is often tried without the others.
+const (
+	transactionChance = 0.45
+	scriptChance      = 0.35
+	tornChance        = 0.2
+	bulkChance        = 0.25
+)
+
+var (
+	// clientCounts begin at two, so that one client can wake another.
+	clientCounts = []int{2, 3, 5, 8}
+	// modeShares are low because a client that subscribes executes few other commands.
+	modeShares = []float64{0, 0.1, 0.25}
+	// pipelineDepths reach beyond the 16 commands that servers parse or prefetch together by default.
+	pipelineDepths = []int{2, 6, 16, 30}
+)
+
+// directiveShares are low because a server has hundreds, and a reduction has to remove all but a few.
+var directiveShares = []float64{0, 0.04, 0.12, 0.25}
+
+// These add directives to that share.
+const (
+	// eventDirectivesChance lets each event also happen under the defaults.
+	eventDirectivesChance = 0.5
+	// relatedDirectiveChance is high because such directives often have an effect only together.
+	relatedDirectiveChance = 0.6
+	// newDirectiveChance favors what a build has changed, and still tries its default.
+	newDirectiveChance = 0.75
+	// lateAppendOnlyChance is low because turning the file on costs a rewrite.
+	lateAppendOnlyChance = 0.15
+	// awakeThreadsChance is that of waking Valkey's I/O threads, which a few clients do not. It is low because they then spin.
+	awakeThreadsChance = 0.2
+)
+
+// The chance of a check falls with its cost. A reload is one command, a migration must be taken back, and a restarted master refuses keys
+// for two seconds.
+const (
+	reloadCheckChance    = 0.5
+	migrationCheckChance = 0.15
+	restartCheckChance   = 0.03
+)
