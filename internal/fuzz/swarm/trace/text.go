@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -16,6 +17,13 @@ const Ext = ".trace"
 
 // formatLine is the first line of a file that is not a comment.
 const formatLine = "swarm 1"
+
+// A file may have maxFileBytes, and its placeholders may stand for maxValueBytes, all of which a run may hold in memory. Drawn traces stay
+// far below both.
+const (
+	maxFileBytes  = 16 << 20
+	maxValueBytes = 1 << 30
+)
 
 // syntax says what a verb is written with.
 type syntax struct {
@@ -73,16 +81,20 @@ func appendLine[S ~string](b []byte, head string, words []S) []byte {
 
 // Read reads the trace in a file.
 func Read(file string) (*Trace, error) {
-	text, err := textfile.ReadFile(file)
+	raw, err := textfile.ReadAtMost(file, maxFileBytes)
 	if err != nil {
 		return nil, err
+	}
+	text, _, err := textfile.Decode(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	return Parse(file, string(text))
 }
 
 // Parse reads what [Trace.Text] writes, with comments. An error names the file and the line.
 func Parse(file, text string) (*Trace, error) {
-	var t *Trace
+	var t *parser
 	for i, line := range strings.Split(text, "\n") {
 		var err error
 		switch line = strings.TrimSpace(line); {
@@ -90,7 +102,7 @@ func Parse(file, text string) (*Trace, error) {
 		case t != nil:
 			err = t.parseLine(line)
 		case strings.Join(strings.Fields(line), " ") == formatLine:
-			t = &Trace{}
+			t = &parser{}
 		default:
 			err = fmt.Errorf("want %q: this is no trace of fuzz swarm, or one of a later release", formatLine)
 		}
@@ -101,7 +113,24 @@ func Parse(file, text string) (*Trace, error) {
 	if t == nil || t.Nodes == nil {
 		return nil, fmt.Errorf("%s: a trace begins with the lines %q and \"nodes master ...\"", file, formatLine)
 	}
-	return t, nil
+	return &t.Trace, nil
+}
+
+// parser is a trace that is being read.
+type parser struct {
+	Trace
+	// valueBytes is the sum of the operands of [Bytes] so far.
+	valueBytes int
+}
+
+// setOff matches a # that is set off like a comment. After a single blank it is an argument, as [Trace.Text] writes SORT's pattern.
+var setOff = lazyre.New(`(\s\s|\t)#`)
+
+// quotation matches what redis-cli takes for one.
+var quotation = lazyre.New(`"(\\.|[^"\\])*"|'(\\'|[^'])*'`)
+
+func endsInComment(line string) bool {
+	return strings.Contains(line, "#") && setOff.MatchString(quotation.ReplaceAllString(line, "_"))
 }
 
 func convert[S ~string](words [][]byte) (out []S) {
@@ -111,14 +140,20 @@ func convert[S ~string](words [][]byte) (out []S) {
 	return out
 }
 
-func (t *Trace) parseLine(line string) error {
+func (t *parser) parseLine(line string) error {
+	if endsInComment(line) {
+		return errors.New("a comment needs a line of its own; if the # is an argument, quote it")
+	}
 	split, ok := resp.SplitArgs([]byte(line))
-	if !ok || len(split) == 0 {
+	if !ok || strings.ContainsRune(line, 0) {
 		return errors.New("a quotation is not closed, or the line has a NUL")
 	}
 	words := convert[string](split)
 	if (words[0] == "nodes") != (t.Nodes == nil) {
 		return errors.New("want one line \"nodes\", before all others")
+	}
+	if t.Steps != nil && slices.Contains([]string{"start", "tls", "reference"}, words[0]) {
+		return fmt.Errorf("%s: this applies when the nodes start; move it before the first step", words[0])
 	}
 	switch words[0] {
 	case "nodes":
@@ -135,6 +170,9 @@ func (t *Trace) parseLine(line string) error {
 			return errors.New("tls takes no arguments")
 		}
 	case "reference":
+		if t.Reference != nil || len(words) == 1 {
+			return errors.New("reference: want one such line, with all the nodes that run the reference")
+		}
 		if t.Reference = convert[Role](split[1:]); slices.ContainsFunc(t.Reference, func(r Role) bool { return !t.Has(r) }) {
 			return fmt.Errorf("reference: want some of %v", t.Nodes)
 		}
@@ -144,7 +182,7 @@ func (t *Trace) parseLine(line string) error {
 	return nil
 }
 
-func (t *Trace) parseStep(words []string) (err error) {
+func (t *parser) parseStep(words []string) (err error) {
 	var s Step
 	if _, isVerb := syntaxes[Verb(words[0])]; !isVerb {
 		node, conn, _ := strings.Cut(words[0], "/")
@@ -172,7 +210,23 @@ func (t *Trace) parseStep(words []string) (err error) {
 	}
 	s.Args = append(s.Args, words...)
 	t.Steps = append(t.Steps, s)
-	return s.checkArgs()
+	if err := s.checkArgs(); err != nil {
+		return err
+	}
+	return t.countValues(&s)
+}
+
+func (t *parser) countValues(s *Step) error {
+	for _, arg := range s.Args {
+		if p, operand := Cut(arg); p == Bytes {
+			length, _ := strconv.Atoi(operand) // checkArgs has read it
+			t.valueBytes += length * len(t.NodesOf(s))
+		}
+	}
+	if t.valueBytes > maxValueBytes {
+		return fmt.Errorf("the values of @bytes add up to more than the limit of %d MiB", maxValueBytes>>20)
+	}
+	return nil
 }
 
 func (s *Step) checkArgs() error {

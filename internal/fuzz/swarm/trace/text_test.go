@@ -21,6 +21,7 @@ master/c1 tear 40 SET {b}k @bytes:70000
 master/c2 call CLIENT KILL ID @client:c1 ADDR @addr:other
 master/c2 eval 8 "#!lua flags=no-writes"
 spare/c1 do CLUSTER MEET 127.0.0.1 @port:master @busport:master @id:master
+master/c1 do SORT {b}k GET # GET "a\"  # b"
 master/c1 mute
 master/c1 close
 replica pause
@@ -70,9 +71,28 @@ func TestErrorsNamePlaceAndCause(t *testing.T) {
 		head + "master/c do ECHO \"a":       "f:3: a quotation is not closed",
 		head + "master/c do ECHO @bytes:-1": "f:3: @bytes:-1: want a number",
 		head + "master/c do ECHO @x:1":      "f:3: @x:1: there is no such placeholder",
+
+		head + "master/c do EXEC  # it's here":      "f:3: a comment needs a line",
+		head + "master/c eval 1\t#busy":             "f:3: a comment needs a line",
+		head + "master/c do ECHO a\x00 b":           "f:3: a quotation is not closed, or the line has a NUL",
+		head + "sync\nstart appendonly yes":         "f:4: start: this applies when",
+		head + "reference":                          "f:3: reference: want one such line",
+		head + "reference master\nreference master": "f:4: reference: want one such line",
+
+		head + strings.Repeat("master/c do ECHO @bytes:16777216\n", 65): "f:67: the values of @bytes add up",
 	} {
 		if _, err := Parse("f", text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: want %s, got %v", text, want, err)
 		}
+	}
+}
+
+func TestSizeLimit(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "a"+Ext)
+	if err := os.WriteFile(file, []byte(format1+strings.Repeat("#", maxFileBytes)), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Read(file); err == nil || !strings.Contains(err.Error(), "limit of 16 MiB") {
+		t.Error(err)
 	}
 }
