@@ -188,3 +188,11 @@ func TestAddressesStayOnLoopback(t *testing.T) {
 		t.Errorf("%v, %v", res.Facts, err)
 	}
 }
+
+func TestMisspelledDirectiveIsNamed(t *testing.T) {
+	t.Parallel()
+	lines := serverWith(t, fault{}).LeftOut(parse(t, lone+"start appendonly yes\nstart io-thread 4\n"))
+	if len(lines) != 1 || !strings.Contains(lines[0], "start io-thread") {
+		t.Errorf("got %q", lines)
+	}
+}

@@ -2,6 +2,7 @@ package drive
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -105,6 +106,17 @@ func (s *Server) listed(directives [][2]string) [][2]string {
 // StartDirectives returns all that a node of a set-up starts with. Those that only another build has are left out.
 func (s *Server) StartDirectives(setup *trace.Setup) [][2]string {
 	return slices.Concat(s.base, s.listed(setup.Start))
+}
+
+// LeftOut has a line for each directive of a saved trace that the nodes start without.
+func (s *Server) LeftOut(t *trace.Trace) (lines []string) {
+	taken := s.listed(t.Start)
+	for _, d := range t.Start {
+		if !slices.Contains(taken, d) {
+			lines = append(lines, fmt.Sprintf("the line \"start %s\", because the server does not take that directive", d[0]))
+		}
+	}
+	return lines
 }
 
 func specWith(name trace.Role, directives [][2]string) oracle.NodeSpec {
