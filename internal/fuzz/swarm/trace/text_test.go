@@ -96,3 +96,15 @@ func TestSizeLimit(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// The fixture is a complete episode, as release 2c566f73 saved it with a finding.
+func TestReleasedTrace(t *testing.T) {
+	const file = "testdata/2c566f73/original.trace"
+	tr, err := Read(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want, err := os.ReadFile(file); err != nil || string(tr.Text()) != string(want) {
+		t.Errorf("%v; it is read as\n%s", err, tr.Text())
+	}
+}
