@@ -117,20 +117,17 @@ func TestPromisesNameTheirTests(t *testing.T) {
 	}
 }
 
-// The pages that are written for users stay short enough to be read. Whatever stands between blanks counts as a word, as in wc -w.
-func TestManualIsShort(t *testing.T) {
-	const limit = 16_000
-	words := 0
+// The README and each guide are read from top to bottom, so they stay short. Whatever stands between blanks counts as a word, as in wc -w.
+func TestReadmeAndGuidesAreShort(t *testing.T) {
+	const limit = 1200 // about five minutes of reading
 	for _, name := range pages(t, root) {
-		forUsers := name == "README.md" || below(name, "docs") && !below(name, "docs/dev")
-		if text := read(t, name); forUsers && !strings.HasPrefix(text, "<!-- Code generated") {
-			words += len(strings.Fields(text))
+		if name != "README.md" && !below(name, "docs/guides") {
+			continue
+		}
+		if words := len(strings.Fields(read(t, name))); words > limit {
+			t.Errorf("%s has %d words, want at most %d: move details to docs/reference", name, words, limit)
 		}
 	}
-	if words > limit {
-		t.Errorf("the written pages for users have %d words, want at most %d: leave out what a user does not need (CONTRIBUTING.md)", words, limit)
-	}
-	t.Logf("%d words", words)
 }
 
 // The index says of every package what it does.
