@@ -28,7 +28,7 @@ jobs:
         with:
           go-version: stable
       - name: Build the server
-        run: make my-server # your own build
+        run: make my-server BUILD_TLS=yes # your own build
       - name: Install slotdiff
         run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.6.0
       - name: Run a quarter of the cases

@@ -13,7 +13,7 @@ cases:
   parallel: 4
   timeout: 30m
   script:
-    - make my-server # your own build
+    - make my-server BUILD_TLS=yes # your own build
     - go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.6.0
     - slotdiff run --new --oracle "$ORACLE" --target "$TARGET" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --max-time 20m --out "shards/$CI_NODE_INDEX"
   artifacts:

@@ -23,7 +23,7 @@ jobs:
         with:
           go-version: stable
       - name: Build the server
-        run: make my-server # your own build
+        run: make my-server BUILD_TLS=yes # your own build
       - name: Install slotdiff
         run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.6.0
       - uses: actions/cache/restore@v4
