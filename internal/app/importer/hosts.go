@@ -16,6 +16,7 @@ import (
 type host struct {
 	name   string
 	addr   session.Address
+	ports  []string // the client ports that listings show: with TLS, a node may have two
 	hasID  bool
 	puppet bool
 	// listed is set if a listing shows it, and aliased once an address that the listing does not have is taken for it.
@@ -36,6 +37,10 @@ type host struct {
 
 func (h *host) ref(field string) scenario.Word {
 	return scenario.Word{Parts: []scenario.Part{{Ref: scenario.Ref{Name: h.name, Field: field}}}}
+}
+
+func (h *host) listensOn(port string) bool {
+	return port == h.addr.Port || slices.Contains(h.ports, port)
 }
 
 // directive returns the value that the host is started with, or "".
@@ -70,6 +75,19 @@ func (d *directory) newHost(a session.Address) *host {
 	return h
 }
 
+// addPorts notes the client ports that a listing shows for a host. It skips empty ones.
+func (d *directory) addPorts(h *host, ports ...string) {
+	for _, port := range ports {
+		if port == "" || h.listensOn(port) {
+			continue
+		}
+		h.ports = append(h.ports, port)
+		if a := (session.Address{IP: h.addr.IP, Port: port}); d.byAddr[a] == nil {
+			d.byAddr[a] = h
+		}
+	}
+}
+
 // at returns the host with an address, and adds it if there is none. The empty address is the node that the input was taken from.
 func (d *directory) at(text string) *host {
 	var a session.Address
@@ -79,7 +97,7 @@ func (d *directory) at(text string) *host {
 	if h := d.byAddr[a]; h != nil {
 		return h
 	}
-	samePort := slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return h.addr.Port != a.Port || !h.addr.MayBe(a) })
+	samePort := slices.DeleteFunc(slices.Clone(d.hosts), func(h *host) bool { return !h.listensOn(a.Port) || !h.addr.MayBe(a) })
 	unaliased := slices.IndexFunc(samePort, func(h *host) bool { return h.listed && !h.aliased })
 	var h *host
 	switch {

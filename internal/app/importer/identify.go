@@ -89,6 +89,7 @@ func (b *builder) listHosts(l *session.Listing) {
 			}
 		}
 		b.byID[m.Name], h.hasID, h.aliased = h, h.hasID || m.Name != m.Addr, true
+		b.addPorts(h, session.ParseAddress(m.Addr).Port, m.OtherPort)
 		seen = append(seen, h)
 	}
 	for i, m := range l.Members {
@@ -104,7 +105,7 @@ func (b *builder) listHosts(l *session.Listing) {
 	}
 	// The node that lists the cluster is one of its members, also if it is reached through a forwarded port.
 	asked := session.ParseAddress(l.Asked.Addr)
-	if b.byAddr[asked] == nil && !slices.ContainsFunc(seen, func(h *host) bool { return h.addr.Port == asked.Port || !h.addr.MayBe(asked) }) {
+	if b.byAddr[asked] == nil && !slices.ContainsFunc(seen, func(h *host) bool { return h.listensOn(asked.Port) || !h.addr.MayBe(asked) }) {
 		b.byAddr[asked] = seen[0]
 	}
 }

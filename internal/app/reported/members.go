@@ -1,6 +1,7 @@
 package reported
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -16,7 +17,9 @@ import (
 type Member struct {
 	topology.Node // Name and Master are ids, or addresses where the listing has no ids
 
-	Addr           string
+	Addr string
+	// OtherPort is the second client port of a node that listens both with and without TLS, or empty.
+	OtherPort      string
 	Myself, Failed bool
 }
 
@@ -51,9 +54,34 @@ func NodesLine(text string) (m *Member, usable bool) {
 	if !ok || !l.Has("master", "slave", "primary", "replica", "handshake", "noaddr", "noflags") {
 		return nil, false
 	}
-	addr, _, _ := strings.Cut(l.Address, "@")
-	m = &Member{Node: topology.NodeOf(&l), Addr: addr, Myself: l.Has("myself"), Failed: l.Has("fail", "fail?")}
+	m = &Member{Node: topology.NodeOf(&l), Myself: l.Has("myself"), Failed: l.Has("fail", "fail?")}
+	m.Addr, m.OtherPort = clientAddress(&l)
 	return m, !l.Has("handshake", "noaddr", "noflags")
+}
+
+// busPortOffset is how far the bus port is above the client port, unless it is configured.
+const busPortOffset = 10000
+
+// clientAddress returns where a node serves clients. A node that speaks only TLS is listed with port 0. nodes.conf then has its port in an
+// auxiliary field, while CLUSTER NODES on a plain connection shows only its bus port.
+func clientAddress(l *client.NodeLine) (addr, otherPort string) {
+	endpoints, _, _ := strings.Cut(l.Address, ",")
+	addr, busPort, _ := strings.Cut(endpoints, "@")
+	otherPort = cmp.Or(l.Aux(",tls-port"), l.Aux(",tcp-port")) // with the comma, Valkey's client-tls-port does not match
+	if otherPort == "0" {
+		otherPort = ""
+	}
+	host, lacksPort := strings.CutSuffix(addr, ":0")
+	if !lacksPort {
+		return addr, otherPort
+	}
+	if otherPort != "" {
+		return host + ":" + otherPort, ""
+	}
+	if port, err := strconv.Atoi(busPort); err == nil && port > busPortOffset {
+		return host + ":" + strconv.Itoa(port-busPortOffset), ""
+	}
+	return addr, ""
 }
 
 // Members reads the answer to CLUSTER SLOTS or CLUSTER SHARDS.
@@ -131,6 +159,8 @@ func ofShards(values []string) (members []*Member) {
 		switch m := shard[len(shard)-1]; {
 		case name == "port", name == "tls-port" && m.Addr == "":
 			m.Addr += ":" + value
+		case name == "tls-port":
+			m.OtherPort = value
 		case name == "ip":
 			m.Addr = value + m.Addr
 		case name == "health":

@@ -18,6 +18,8 @@ type line struct {
 	block int
 	// quoted is set if the line began with "> ", which is a Markdown quote or a bare prompt.
 	quoted bool
+	// quotation is set if a quoted line starts like a command, but is prose. See [markQuotations].
+	quotation bool
 }
 
 var (

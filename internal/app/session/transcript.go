@@ -58,6 +58,7 @@ func (s *Session) ReadText(data []byte) error {
 	}
 	r := &textReader{Session: s, lines: cleanLines(text), terminals: newTerminals()}
 	r.shell = shell.Shell{Substitute: r.substitute, Commands: commandsOf, Note: func(text string) { r.Note(r.where(), "%s", text) }}
+	markQuotations(r.lines)
 	r.showsMulti = strings.Contains(text, "(TX)")
 	typed := slices.ContainsFunc(r.lines, func(l line) bool {
 		_, rest, ok := cutPrompt(l)
@@ -98,6 +99,12 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 	}
 	if text, ok := strings.CutPrefix(l.text, InstructionPrefix); ok {
 		return r.instruction(text)
+	}
+	if l.quotation {
+		r.closeOutput()
+		r.Note(r.where(), "skipped: it was taken for a quotation; if it is a command, put it in a code block")
+		r.prose(l, false, false)
+		return nil
 	}
 	if p, rest, ok := cutPrompt(l); ok {
 		return r.typed(p, rest)
@@ -198,7 +205,7 @@ func cutPrompt(l line) (p promptInfo, rest string, ok bool) {
 	}
 	switch {
 	case m == nil:
-		return p, l.text, l.quoted && isCommand(l.text)
+		return p, l.text, l.quoted && !l.quotation && isCommand(l.text)
 	case m[1] == "not connected", m[1] == "redis", m[1] == "valkey":
 	case clientPrompt.MatchString(m[1]) && isCommand(m[4]):
 		p.terminal = clientPrompt.FindStringSubmatch(m[1])[1]
