@@ -60,6 +60,9 @@ const readyTime = 60 * time.Second
 // New starts a cluster with the given number of masters, which share the slots, and of replicas per master. It returns when every node
 // reports the cluster as up and lists every replica in CLUSTER SLOTS. Directives are lines of redis.conf for all nodes, such as
 // "cluster-node-timeout 1000".
+//
+// If the directives define users, one of them must be allowed INFO, CLUSTER INFO, CLUSTER SHARDS, CONFIG GET and CONFIG SET, and with
+// replicas one must be allowed PSYNC and REPLCONF. Their passwords must not be given as hashes. Otherwise New fails at once.
 func New(masters, replicas int, directives ...string) (*Cluster, error) {
 	if masters < 1 || replicas < 0 || masters > slot.Count {
 		return nil, fmt.Errorf("embedded: %d masters with %d replicas each: want at least one master", masters, replicas)
@@ -116,7 +119,7 @@ func (c *Cluster) start(count int, directives []string) (err error) {
 // allocate gives every node its id and two distinct ports.
 func (c *Cluster) allocate(count int) error {
 	for range count {
-		n := &node{caughtUp: make(chan struct{})}
+		n := &node{replicated: count > c.masters, caughtUp: make(chan struct{})}
 		for _, port := range []*int{&n.port, &n.busPort} {
 			l, err := net.Listen("tcp4", "127.0.0.1:0")
 			if err != nil {
@@ -163,7 +166,8 @@ func (c *Cluster) Addrs() []string {
 	return out
 }
 
-// Stop stops the node with the given address. The others are not notified and must detect the failure.
+// Stop stops the node with the given address. The others are not notified and must detect the failure. A replica takes over only while
+// a majority of the masters is running, so a failover needs at least three.
 func (c *Cluster) Stop(addr string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

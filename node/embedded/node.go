@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,7 +26,9 @@ type node struct {
 	port, busPort int
 	dir           string
 	directives    string // the caller's lines of redis.conf
-	password      string // requirepass
+	replicated    bool   // its shard has replicas
+	admin         login  // for the queries of this package
+	replica       login  // for its master
 	timeout       string // cluster-node-timeout, once the node is ready
 	log           logTail
 
@@ -40,7 +43,7 @@ const writableDelay = 2500 * time.Millisecond
 
 func (n *node) addr() string { return fmt.Sprintf("127.0.0.1:%d", n.port) }
 
-// configure returns the configuration with which the node starts, and notes its password and node timeout.
+// configure returns the configuration with which the node starts, and notes its logins and node timeout.
 func (n *node) configure() (*config.Config, error) {
 	cfg := config.New()
 	text := fmt.Sprintf("cluster-enabled yes\nbind 127.0.0.1\nport %d\ncluster-port %d\nsave \"\"\nrepl-diskless-sync-delay 0\n%s\n",
@@ -48,13 +51,10 @@ func (n *node) configure() (*config.Config, error) {
 	if err := cfg.Load(text, nil); err != nil {
 		return nil, err
 	}
-	n.password, n.timeout = cfg.Text("requirepass"), cfg.Text("cluster-node-timeout")
-	if cfg.Text("masterauth") == "" {
-		cfg.Force("masterauth", n.password)
-	}
+	n.timeout = cfg.Text("cluster-node-timeout")
 	cfg.Force("dir", n.dir)
 	cfg.Force("databases", "1")
-	return cfg, nil
+	return cfg, n.chooseLogins(cfg)
 }
 
 // start runs the node for the first time, with this nodes.conf.
@@ -127,6 +127,9 @@ func (n *node) ready(ctx context.Context, command string, lines ...string) error
 		if caughtUp == nil && err == nil && !slices.ContainsFunc(lines, missing) {
 			return nil
 		}
+		if caughtUp == nil && isRefusal(err) && !n.ended() { // if it has ended, the reply is from another program on its port
+			return fmt.Errorf("node %s refuses %s: %w", n.addr(), command, err)
+		}
 		select {
 		case <-n.done:
 			if n.err != nil && strings.HasPrefix(n.err.Error(), "Failed listening on port") {
@@ -142,6 +145,13 @@ func (n *node) ready(ctx context.Context, command string, lines ...string) error
 	}
 }
 
+// isRefusal reports whether an error of ask is a reply that waiting does not change.
+func isRefusal(err error) bool {
+	return err != nil && slices.ContainsFunc([]string{"NOAUTH", "WRONGPASS", "NOPERM", "ERR unknown command"}, func(prefix string) bool {
+		return strings.HasPrefix(err.Error(), prefix)
+	})
+}
+
 // ask sends a command on a new connection and returns the text of the reply.
 func (n *node) ask(words ...string) (string, error) {
 	c, err := net.DialTimeout("tcp4", n.addr(), time.Second)
@@ -153,15 +163,15 @@ func (n *node) ask(words ...string) (string, error) {
 		return "", err
 	}
 	var out []byte
-	if n.password != "" {
-		out = resp.AppendCommandStrings(out, "AUTH", n.password)
+	if n.admin.password != "" {
+		out = resp.AppendCommandStrings(out, "AUTH", cmp.Or(n.admin.user, defaultUser), n.admin.password)
 	}
 	if _, err := c.Write(resp.AppendCommandStrings(out, words...)); err != nil {
 		return "", err
 	}
 	r := resp.NewReader(c, resp.NoLimits())
 	v, err := r.Read()
-	if n.password != "" && err == nil && !v.IsError() {
+	if n.admin.password != "" && err == nil && !v.IsError() {
 		v, err = r.Read()
 	}
 	if err == nil && v.IsError() {

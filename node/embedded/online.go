@@ -34,8 +34,8 @@ func (c *Cluster) awaitOnline(ctx context.Context) (err error) {
 	defer look.Stop()
 	for {
 		reason := c.checkOnline()
-		if reason == nil {
-			return nil
+		if reason == nil || isRefusal(errors.Unwrap(reason)) {
+			return reason
 		}
 		select {
 		case <-ctx.Done():
