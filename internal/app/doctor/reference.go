@@ -6,8 +6,10 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/witness"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/provision"
 )
 
 // recommendReference says which --oracle suits a server, and returns the flags of run for it. A server that has a real server's name, bus
@@ -17,33 +19,63 @@ func recommendReference(id oracle.Identity, lacks feature.Set) (advice string, f
 		return "", nil
 	}
 	if slices.Contains(oracle.Products(), id.Product) && lacks&(feature.Bus|feature.NodesConf|feature.Admin) == 0 {
-		flags = []string{"--oracle", specOf(id)}
-		if !strings.HasPrefix(specOf(id), "recorded:") {
-			flags = append(flags, "--new")
-		}
-		return "Reference: compare a fork with its own last release, as --oracle \"cmd:./last-release\", or with the one that it came from: " +
-			"--oracle " + specOf(id) + ".", flags
+		return recommendForFork(id)
 	}
 	advice = "Reference: --oracle recorded:any accepts the answers of any real server."
 	claimed := oracle.Identity{Product: oracle.BaselineProduct, Version: id.RedisVersion}
 	if id.Product == oracle.BaselineProduct {
 		claimed.Version = cmp.Or(claimed.Version, id.Version)
 	}
-	if claimed.AtLeast(7, 0) { // most cases need commands of Redis 7
-		advice += " To hold it to the version that it claims, use --oracle " + specOf(claimed) + "."
+	if spec := specOf(claimed); spec != "" && claimed.AtLeast(7, 0) { // most cases need commands of Redis 7
+		advice += " To hold it to the version that it claims, use --oracle " + spec + "."
 	}
 	return advice, []string{"--oracle", "recorded:any"}
 }
 
-// specOf returns the value of --oracle for a release: its recorded answers if there are any.
+func recommendForFork(id oracle.Identity) (advice string, flags []string) {
+	advice = `Reference: compare a fork with its own last release, as --oracle "cmd:./last-release"`
+	spec := specOf(id)
+	if spec == "" {
+		return advice + ". Its version names no release that slotdiff knows; --oracle recorded:any accepts the answers of any real server.",
+			[]string{"--oracle", "recorded:any"}
+	}
+	flags = []string{"--oracle", spec}
+	if !strings.HasPrefix(spec, "recorded:") {
+		flags = append(flags, "--new")
+	}
+	return advice + ", or with the one that it came from: --oracle " + spec + ".", flags
+}
+
+// specOf returns the value of --oracle for the release that a server names: its recorded answers if there are any. It returns "" if no
+// such release is known, as for a development build, which calls itself 255.255.255.
 func specOf(id oracle.Identity) string {
 	if id.SameSeries(oracle.RecordedRelease()) {
-		return id.Product + "@" + id.Version
+		return liveSpecOf(id)
 	}
 	for _, name := range witness.BuiltIn() {
 		if id.SameSeries(oracle.ParseShort(strings.Replace(name, "-", " ", 1))) {
 			return "recorded:" + name
 		}
 	}
-	return id.Product + "@" + id.Version
+	return liveSpecOf(id)
+}
+
+// versionNumbers captures the series and the patch number of a version, without a suffix such as "-fork.2".
+var versionNumbers = lazyre.New(`^(\d+\.\d+)(\.\d+)?`)
+
+// liveSpecOf returns PRODUCT@VERSION for a release in the server's series, or "". Only the releases up to a pinned one are known to exist.
+func liveSpecOf(id oracle.Identity) string {
+	m := versionNumbers.FindStringSubmatch(id.Version)
+	if m == nil {
+		return ""
+	}
+	version, series, patch := m[0], m[1], m[2]
+	pinned, err := provision.Pin(provision.Want{Product: id.Product, Version: series})
+	if err != nil {
+		return ""
+	}
+	if patch == "" || oracle.CompareVersions(version, pinned.Version) > 0 {
+		version = pinned.Version
+	}
+	return id.Product + "@" + version
 }

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -22,6 +23,31 @@ func TestRecommendReference(t *testing.T) {
 		got, flags := recommendReference(tc.id, tc.lacks)
 		if !strings.Contains(got, tc.want) || strings.Contains(got, tc.not) || strings.Join(flags, " ") != tc.flags {
 			t.Errorf("%s: %q, flags %q", tc.id.Short(), got, flags)
+		}
+	}
+}
+
+func TestOnlyKnownReleasesAreRecommended(t *testing.T) {
+	live := regexp.MustCompile(`\w+@\S*\w`)
+	for server, want := range map[string]string{
+		"redis 255.255.255":  "",
+		"valkey 255.255.255": "",
+		"redis 7.9.240":      "", // a release candidate
+		"redis unstable":     "",
+		"redis":              "",
+		"redis 8.6.3":        "redis@8.6.3",
+		"redis 8.6.240":      "redis@8.6.3",
+		"redis 7.4":          "redis@7.4.10",
+		"redis 7.4.1-fork.2": "redis@7.4.1",
+	} {
+		for _, lacks := range []feature.Set{0, feature.Bus} { // a fork, and an independent server
+			advice, flags := recommendReference(oracle.ParseShort(server), lacks)
+			if live.FindString(advice) != want || flags[1] != want && flags[1] != "recorded:any" {
+				t.Errorf("%s: %q, flags %q, want the release %q", server, advice, flags, want)
+			}
+			if _, err := oracle.ParseSpec(flags[1]); err != nil {
+				t.Errorf("%s: %v", server, err)
+			}
 		}
 	}
 }
