@@ -41,29 +41,51 @@ var (
 // ClientQueries are the commands behind the views that clients use.
 var ClientQueries = [][]string{queries[nodesQuery], queries[clusterInfoQuery], queries[slotsQuery], shardsCommand, roleCommand}
 
+// viewReplies are the replies that the views are made from.
+type viewReplies struct{ nodes, info, slots, links, role, shards resp.Value }
+
+// askViews sends the queries in one pipeline. With all, it also asks for the shards and has the node save its nodes.conf.
+func (n Lone) askViews(all bool) (r viewReplies, err error) {
+	var commands [][]string
+	var into []*resp.Value
+	ask := func(reply *resp.Value, command []string) {
+		commands, into = append(commands, command), append(into, reply)
+	}
+	ask(&r.nodes, queries[nodesQuery])
+	ask(&r.info, queries[clusterInfoQuery])
+	ask(&r.slots, queries[slotsQuery])
+	ask(&r.links, queries[linksQuery])
+	ask(&r.role, roleCommand)
+	if all {
+		ask(&r.shards, shardsCommand)
+		ask(new(resp.Value), []string{"CLUSTER", "SAVECONFIG"}) // the file is compared, not the reply
+	}
+	replies, err := n.Conn.Pipeline(commands...)
+	for i, reply := range replies {
+		*into[i] = reply
+	}
+	return r, err
+}
+
 // Views returns the views of a node, and its reply to CLUSTER NODES. Only with all do they include nodes.conf, which costs an fsync, and
 // CLUSTER SHARDS, which cannot be judged without it.
 func (n Lone) Views(all bool) (views []View, nodes string, err error) {
-	cmds := [][]string{queries[nodesQuery], queries[clusterInfoQuery], queries[slotsQuery], queries[linksQuery], roleCommand}
-	if all {
-		cmds = append(cmds, shardsCommand, []string{"CLUSTER", "SAVECONFIG"})
-	}
-	r, err := n.Conn.Pipeline(cmds...)
+	r, err := n.askViews(all)
 	if err != nil {
 		return nil, "", fmt.Errorf("CLUSTER NODES: %w", err)
 	}
-	nodes = string(r[0].Str)
+	nodes = string(r.nodes.Str)
 	views = []View{
 		{Name: "nodes", Lines: hideLinkState(n.Canonical("CLUSTER NODES", nodes))},
-		{Name: "info", Lines: infoLines(string(r[1].Str))},
-		{Name: "slots", Lines: n.lines(resp.Text(r[2])), masks: "CLUSTER SLOTS"},
-		{Name: "links", Lines: n.linkLines(r[3], nodes)},
-		{Name: "role", Lines: n.roleLines(r[4])},
+		{Name: "info", Lines: infoLines(string(r.info.Str))},
+		{Name: "slots", Lines: n.lines(resp.Text(r.slots)), masks: "CLUSTER SLOTS"},
+		{Name: "links", Lines: n.linkLines(r.links, nodes)},
+		{Name: "role", Lines: n.roleLines(r.role)},
 	}
 	if !all {
 		return views, nodes, nil
 	}
-	shards := View{Name: "shards", Lines: n.lines(hideHandshakes(resp.Text(r[5]), nodes)), masks: "CLUSTER SHARDS"}
+	shards := View{Name: "shards", Lines: n.lines(hideHandshakes(resp.Text(r.shards), nodes)), masks: "CLUSTER SHARDS"}
 	if n.NodesConf == nil {
 		return append(views, shards), nodes, nil
 	}
@@ -198,5 +220,6 @@ func (n Lone) roleLines(reply resp.Value) []string {
 	if role == "master" || len(reply.Elems) < 3 {
 		return []string{role}
 	}
-	return n.lines(fmt.Sprintf("%s of %s:%d\n", role, reply.Elems[1].Str, reply.Elems[2].Int))
+	host, port := reply.Elems[1].Str, reply.Elems[2].Int
+	return n.lines(fmt.Sprintf("%s of %s:%d\n", role, host, port))
 }
