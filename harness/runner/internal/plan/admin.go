@@ -29,7 +29,9 @@ func (m *model) command(node string, words []scenario.Word) (role Role, meets st
 		var slots slot.Set
 		slots, followed = SlotArguments(args, sub == "DELSLOTSRANGE")
 		foreign := slots.Minus(&self.Slots)
-		m.exact = m.exact || !foreign.Empty() && len(m.peers) > 0 // a real owner would claim them again
+		if !foreign.Empty() && len(m.peers) > 0 {
+			m.needsExact("a real owner would claim the deleted slots again")
+		}
 		followed = followed && foreign.Empty()
 		self.Slots = self.Slots.Minus(&slots)
 		for s := range self.Migrating {
@@ -98,8 +100,9 @@ func (m *model) setSlot(self *topology.Node, args []string) (followed bool) {
 	case state == "NODE":
 		owner := m.current.Owner(s)
 		imported := other == self && self.Importing[s] != ""
-		// A real owner would claim the slot again, unless it was only assigned the slot by a command.
-		m.exact = m.exact || owner != nil && owner != other && m.peers[owner.Name] != nil && m.peers[owner.Name].slots.Has(s) && !imported
+		if owner != other && m.announces(owner, s) && !imported {
+			m.needsExact("a real owner would claim the assigned slot again")
+		}
 		if imported {
 			delete(self.Importing, s)
 			for _, n := range m.current {
@@ -113,6 +116,11 @@ func (m *model) setSlot(self *topology.Node, args []string) (followed bool) {
 	return true
 }
 
+// announces reports whether a member is a puppet that claims a slot, and was not only assigned it by a command. n may be nil.
+func (m *model) announces(n *topology.Node, s uint16) bool {
+	return n != nil && m.peers[n.Name] != nil && m.peers[n.Name].slots.Has(s)
+}
+
 func with(open map[uint16]string, s uint16, peer string) map[uint16]string {
 	if open == nil {
 		open = map[uint16]string{}
@@ -124,7 +132,9 @@ func with(open map[uint16]string, s uint16, peer string) map[uint16]string {
 // meet joins a node with the actor whose address is given. puppet is that actor, if it is a puppet that was not known yet.
 func (m *model) meet(node string, args []string) (puppet string, followed bool) {
 	if len(args) < 2 || !strings.HasPrefix(args[1], "$") {
-		m.exact = m.exact || strings.Contains(strings.Join(args, " "), "$")
+		if strings.Contains(strings.Join(args, " "), "$") {
+			m.needsExact("CLUSTER MEET names an actor without its port")
+		}
 		return "", false
 	}
 	name := strings.TrimSuffix(args[1][1:], ".port")
@@ -133,22 +143,28 @@ func (m *model) meet(node string, args []string) (puppet string, followed bool) 
 	a := m.peers[name]
 	switch {
 	case !plain:
-		m.exact = m.exact || len(m.peers) > 0
+		if len(m.peers) > 0 {
+			m.needsExact("CLUSTER MEET has an unusual address in a case with puppets")
+		}
 		return "", false
 	case a == nil:
 		delete(m.apart, name)
 		delete(m.apart, node)
 		return "", true
-	case !a.answers || m.current.Node(name) != nil || len(m.apart) > 0 ||
-		a.replica && (m.adminOnly || m.current.Node(m.actor(a.master)) == nil):
-		m.exact = true
+	case !a.answers || m.current.Node(name) != nil || len(m.apart) > 0:
+		m.needsExact("a puppet is met that is silent or known, or while the nodes are apart")
+		return "", false
+	case a.replica && (m.adminOnly || m.current.Node(m.actor(a.master)) == nil):
+		m.needsExact("a puppet is met whose master the model does not know")
 		return "", false
 	case a.replica:
 		m.current = append(m.current, topology.Node{Name: name, Master: m.actor(a.master), Hostname: a.hostname})
 		return name, true
 	}
 	for _, n := range m.current {
-		m.exact = m.exact || n.Slots.Intersects(&a.slots)
+		if n.Slots.Intersects(&a.slots) {
+			m.needsExact("a puppet is met that claims slots of a member")
+		}
 	}
 	m.current = append(m.current, topology.Node{Name: name, Slots: a.slots, Epoch: a.epoch, Hostname: a.hostname})
 	return name, true

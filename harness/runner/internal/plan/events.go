@@ -32,14 +32,13 @@ func (p *Plan) followEvents() bool {
 	for _, st := range p.c.Steps {
 		step := p.steps[st]
 		event, node := eventOf(st)
-		needs, asWritten := stepFeatures(st)
-		switch {
-		case slices.ContainsFunc(st.Step.Expect, shownByDetection.MatchString),
-			step.changes() && current != nil,
-			event != EventNone && len(st.Step.Conds) > 0,
-			event == EventNone && step.Role != RoleAdmin && (needs.Has(feature.Failover) || asWritten.Has(feature.Admin)):
+		if !hookCanFollow(st, step.Role, event) {
 			return false
-		case event == EventNone:
+		}
+		if step.changes() && current != nil { // the step's topology was worked out without the events before it
+			return false
+		}
+		if event == EventNone {
 			continue
 		}
 		step.Event, preparing = event, event == EventPrepare
@@ -50,7 +49,7 @@ func (p *Plan) followEvents() bool {
 			current = step.Before.Clone()
 		}
 		dead[node] = event == EventDeath
-		if restart, ok := st.Op.(*verb.Restart); event == EventDeath || ok && restart.Unaided {
+		if event == EventDeath || restartsUnaided(st) { // the hook is not called
 			continue
 		}
 		if event == EventPromotion && !promote(current, node) {
@@ -62,6 +61,24 @@ func (p *Plan) followEvents() bool {
 		}
 	}
 	return current != nil && !preparing
+}
+
+// hookCanFollow reports whether a step keeps its meaning in a cluster that a hook manages.
+func hookCanFollow(st *verb.Reading, role Role, event Event) bool {
+	if slices.ContainsFunc(st.Step.Expect, shownByDetection.MatchString) {
+		return false // such nodes do not watch each other
+	}
+	if event != EventNone {
+		return len(st.Step.Conds) == 0 // after an event that may be skipped, the topology is unknown
+	}
+	needs, asWritten := stepFeatures(st)
+	operates := needs.Has(feature.Failover) || asWritten.Has(feature.Admin)
+	return !operates || role == RoleAdmin // the hook replaces only the commands whose topology the model knows
+}
+
+func restartsUnaided(st *verb.Reading) bool {
+	restart, ok := st.Op.(*verb.Restart)
+	return ok && restart.Unaided
 }
 
 // eventOf returns the event of a step, and the node that it happens to.

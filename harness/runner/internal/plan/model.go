@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -25,8 +26,8 @@ type model struct {
 	apart map[string]bool
 	// formed is set for the steps at which all nodes of the case are in one cluster.
 	formed map[*verb.Reading]bool
-	// exact is set once a step needs the case's own puppets and files.
-	exact bool
+	// whyExact is the first reason why the case needs its own puppets and files. It is empty while real nodes can take their place.
+	whyExact string
 	// adminOnly is set once a step does what only Redis's CLUSTER commands can do. current may be wrong from then on.
 	adminOnly bool
 	// kills is set once a step has killed or restarted a node.
@@ -51,6 +52,9 @@ func newModel() *model {
 	return &model{peers: map[string]*announcement{}, ids: map[string]string{}, apart: map[string]bool{}, formed: map[*verb.Reading]bool{}}
 }
 
+// needsExact notes that the case can only be set up as it is written.
+func (m *model) needsExact(why string) { m.whyExact = cmp.Or(m.whyExact, why) }
+
 // follow applies one step. meets is the puppet that the step introduces to a node.
 func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 	m.formed[st] = len(m.apart) == 0
@@ -58,28 +62,33 @@ func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 	succeeds := verb.Is(st.Step.Expect, verb.OK)
 	switch op := st.Op.(type) {
 	case *verb.StartNode:
-		if m.startNode(op); succeeds {
+		m.startNode(op)
+		if succeeds {
 			return RoleNode, ""
 		}
-		m.exact = true
+		m.needsExact("a node must refuse to start")
 	case *verb.StartPuppet:
 		m.peers[op.Name] = &announcement{}
 		m.announce(op.Name, op.Fields, "role", "replicaof", "auto", "id", "shardid")
 		return RolePeer, ""
 	case *verb.Set:
-		if m.announce(st.Actor, op.Fields); m.peers[st.Actor].answers {
+		m.announce(st.Actor, op.Fields)
+		if m.peers[st.Actor].answers {
 			return m.claim(st.Actor), ""
 		}
 		return RoleSilent, ""
 	case *verb.SendPacket:
-		typ := op.Type.String()
-		m.exact = m.exact || !succeeds || typ != "PING" && typ != "PONG" || len(op.Lines) > 0 || len(op.Cuts) > 0 || op.Times > 1
+		if !succeeds || !isHeartbeat(op) {
+			m.needsExact("a puppet sends what a real node would not")
+		}
 		before := *m.peers[st.Actor]
 		defer func() { *m.peers[st.Actor] = before }()
 		m.announce(st.Actor, op.Fields)
 		return m.claim(st.Actor), ""
 	case *verb.Dial, *verb.Fence:
-		m.exact = m.exact || !succeeds
+		if !succeeds {
+			m.needsExact("a puppet's link must fail")
+		}
 		return RoleSilent, ""
 	case *verb.Command:
 		m.checkIDs(st)
@@ -89,27 +98,50 @@ func (m *model) follow(st *verb.Reading) (role Role, meets string) {
 		}
 	case *verb.Handover:
 		m.current = m.current.Clone()
-		if owner, to := m.current.Owner(op.Slot), m.current.Node(op.To); succeeds && to != nil && owner != nil && owner.Name == st.Actor {
-			var moved slot.Set
-			moved.Add(op.Slot)
-			m.assign(moved, to)
+		if succeeds && m.handOver(st.Actor, op) {
 			return RoleAdmin, ""
 		}
 	case *verb.Kill:
-		m.kills, m.exact = true, m.exact || op.OnlyParent
+		m.kills = true
+		if op.OnlyParent {
+			m.needsExact("a node's child processes must survive it")
+		}
 	case *verb.Restart:
-		m.kills, m.exact = true, m.exact || op.Other || !succeeds
+		m.kills = true
+		if op.Other || !succeeds {
+			m.needsExact("a node restarts as another build, or must refuse to")
+		}
 	case *verb.Wait:
-		if m.checkIDs(st); readinessQuery(st) != 0 {
+		m.checkIDs(st)
+		if readinessQuery(st) != 0 {
 			return RoleReady, ""
 		}
 	case *verb.Send, *verb.Recv, *verb.CloseConn, *verb.Snapshot, *verb.FullSnapshot, *verb.Agree, *verb.Columns, *verb.Row,
 		*verb.Traffic, *verb.Dataset, *verb.Window:
 		m.checkIDs(st)
 	default:
-		m.exact = true
+		m.needsExact("a step has no counterpart among real nodes")
 	}
 	return RoleNone, ""
+}
+
+// isHeartbeat reports whether a puppet sends one plain PING or PONG, as a real node does by itself.
+func isHeartbeat(op *verb.SendPacket) bool {
+	typ := op.Type.String()
+	plain := len(op.Lines) == 0 && len(op.Cuts) == 0 && op.Times <= 1
+	return plain && (typ == "PING" || typ == "PONG")
+}
+
+// handOver moves a slot, and reports whether it was the source's and the destination is a member.
+func (m *model) handOver(source string, op *verb.Handover) bool {
+	owner, to := m.current.Owner(op.Slot), m.current.Node(op.To)
+	if to == nil || owner == nil || owner.Name != source {
+		return false
+	}
+	var moved slot.Set
+	moved.Add(op.Slot)
+	m.assign(moved, to)
+	return true
 }
 
 // clusterFormed matches the lines of CLUSTER INFO for which a case waits until its cluster is formed.
@@ -130,7 +162,9 @@ func readinessQuery(st *verb.Reading) client.Missing {
 // checkIDs notes a step that spells out the id of an actor: a real node has another.
 func (m *model) checkIDs(st *verb.Reading) {
 	for id := range m.ids {
-		m.exact = m.exact || strings.Contains(st.Step.Text(), id)
+		if strings.Contains(st.Step.Text(), id) {
+			m.needsExact("a step spells out an id")
+		}
 	}
 }
 
@@ -157,7 +191,7 @@ func (m *model) announce(name string, fields []scenario.Word, also ...string) {
 			a.hostname = strings.TrimPrefix(value, "-")
 		case key == "currentEpoch":
 		case !slices.Contains(also, key):
-			m.exact = true
+			m.needsExact("a puppet announces a field that no topology has")
 		case key == "role":
 			a.replica = value == "replica"
 		case key == "replicaof":
@@ -167,7 +201,9 @@ func (m *model) announce(name string, fields []scenario.Word, also ...string) {
 		case key == "id":
 			m.ids[value] = name
 		}
-		m.exact = m.exact || err != nil
+		if err != nil {
+			m.needsExact("a puppet announces slots or an epoch that no topology can have")
+		}
 	}
 }
 
@@ -175,29 +211,40 @@ func (m *model) announce(name string, fields []scenario.Word, also ...string) {
 func (m *model) claim(name string) Role {
 	a := m.peers[name]
 	if m.current.Node(name) == nil {
-		m.exact = true
+		m.needsExact("a puppet announces itself before it is a member")
 		return RoleSilent
 	}
 	m.current = m.current.Clone()
 	claimant := m.current.Node(name)
-	m.exact = m.exact || a.replica != (claimant.Master != "")
+	if a.replica != (claimant.Master != "") {
+		m.needsExact("a puppet changes its role")
+	}
 	gained := a.slots.Minus(&claimant.Slots)
 	if a.replica {
 		gained = slot.Set{} // they are its master's
 	}
 	renamed := a.hostname != "" && a.hostname != claimant.Hostname
-	m.exact = m.exact || a.hostname == "" && claimant.Hostname != ""
-	if claimant.Epoch = max(claimant.Epoch, a.epoch); gained.Empty() && !renamed {
+	if a.hostname == "" && claimant.Hostname != "" {
+		m.needsExact("a puppet withdraws its host name")
+	}
+	claimant.Epoch = max(claimant.Epoch, a.epoch)
+	if gained.Empty() && !renamed {
 		return RoleSilent
 	}
-	m.exact = m.exact || m.adminOnly
+	if m.adminOnly {
+		m.needsExact("a puppet makes a claim after a command that the model cannot follow")
+	}
 	claimant.Hostname = a.hostname
 	for i := range m.current {
 		n := &m.current[i]
 		for s := range n.Importing {
-			m.exact = m.exact || gained.Has(s)
+			if gained.Has(s) {
+				m.needsExact("a puppet claims a slot that is being imported")
+			}
 		}
-		m.exact = m.exact || n.Slots.Intersects(&gained) && n.Epoch >= a.epoch
+		if n.Slots.Intersects(&gained) && n.Epoch >= a.epoch {
+			m.needsExact("a puppet claims a slot without a higher epoch")
+		}
 	}
 	m.assign(gained, claimant)
 	return RoleClaim
@@ -215,10 +262,13 @@ func (m *model) assign(slots slot.Set, owner *topology.Node) {
 				delete(n.Migrating, s)
 			}
 		}
-		if n.Slots = n.Slots.Minus(&slots); !n.Slots.Empty() {
+		n.Slots = n.Slots.Minus(&slots)
+		if !n.Slots.Empty() {
 			continue
 		}
-		m.exact = m.exact || m.hasKeys && m.peers[owner.Name] != nil // a puppet sends no data, so its new replica keeps its keys
+		if m.hasKeys && m.peers[owner.Name] != nil {
+			m.needsExact("a puppet sends no data, so its new replica keeps its keys")
+		}
 		for j := range m.current {
 			if follower := &m.current[j]; follower == n || follower.Master == n.Name {
 				follower.Master, follower.Migrating, follower.Importing = owner.Name, nil, nil
@@ -233,7 +283,9 @@ var puppetAddress = lazyre.New(`^\$\w+\.(addr|ip:\$\w+\.port)@\$\w+\.cport(,,.*)
 
 // startNode adds a node, with the members of its nodes.conf.
 func (m *model) startNode(op *verb.StartNode) {
-	m.exact = m.exact || op.FromOracle
+	if op.FromOracle {
+		m.needsExact("a node runs the reference's server on both sides")
+	}
 	m.current = append(m.current.Clone(), topology.Node{Name: op.Name})
 	m.apart[op.Name] = true
 	if len(m.current) == 1 {
@@ -242,10 +294,14 @@ func (m *model) startNode(op *verb.StartNode) {
 	var lines []client.NodeLine
 	for _, text := range op.Lines {
 		l, isNode := client.ParseNodeLine(text)
-		if m.exact = m.exact || !isNode && !strings.HasPrefix(text, "vars "); !isNode {
+		if !isNode {
+			if !strings.HasPrefix(text, "vars ") {
+				m.needsExact("a node's files have more than members and variables")
+			}
 			continue
 		}
-		if lines = append(lines, l); l.Has("myself") {
+		lines = append(lines, l)
+		if l.Has("myself") {
 			m.ids[l.ID] = op.Name
 		}
 		if shard := l.Aux("shard-id"); shard != "" && !strings.HasPrefix(shard, "$") && m.ids[shard] == "" {
@@ -257,7 +313,9 @@ func (m *model) startNode(op *verb.StartNode) {
 	}
 	for _, l := range lines {
 		for _, other := range referredTo(l) {
-			m.exact = m.exact || m.current.Node(m.actor(other)) == nil
+			if m.current.Node(m.actor(other)) == nil {
+				m.needsExact("nodes.conf refers to a node that is no member")
+			}
 		}
 	}
 	for _, l := range lines {
@@ -277,18 +335,25 @@ func referredTo(l client.NodeLine) (ids []string) {
 	return ids
 }
 
+// hasPlainRole reports whether a line has only the flags of a healthy node, and names a master just if it is a replica's.
+func hasPlainRole(l client.NodeLine) bool {
+	unusual := func(flag string) bool { return flag != "myself" && flag != "master" && flag != "slave" }
+	return !slices.ContainsFunc(l.Flags, unusual) && l.Has("slave") == (l.Master != "")
+}
+
 // addLine adds what one line of a node's nodes.conf says.
 func (m *model) addLine(self string, l client.NodeLine) {
 	name := m.actor(l.ID)
-	plain := !slices.ContainsFunc(l.Flags, func(f string) bool { return f != "myself" && f != "master" && f != "slave" })
-	if name == "" || !plain || name != self && !puppetAddress.MatchString(l.Address) ||
-		l.Has("slave") != (l.Master != "") {
-		m.exact = true
+	reachable := name == self || puppetAddress.MatchString(l.Address)
+	if name == "" || !reachable || !hasPlainRole(l) {
+		m.needsExact("nodes.conf has a member that no healthy node can replace")
 		return
 	}
 	if name != self && m.peers[name] == nil { // a node that was started before
 		delete(m.apart, self)
-		m.exact = m.exact || m.current.Node(name) == nil || m.current.Node(name).Slots != l.Slots
+		if m.current.Node(name) == nil || m.current.Node(name).Slots != l.Slots {
+			m.needsExact("nodes.conf disagrees with a running node")
+		}
 		return
 	}
 	n := topology.Node{

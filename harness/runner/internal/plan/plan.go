@@ -102,7 +102,7 @@ func New(c *verb.Case) *Plan {
 	m := newModel()
 	if c.Header.Login != nil {
 		p.Needs |= feature.ACL
-		m.exact = true // a hook and the nodes that replace puppets would not have the password
+		m.needsExact("a hook and the nodes that replace puppets would not have the password")
 	}
 	for _, st := range steps {
 		p.steps[st] = &Step{}
@@ -135,8 +135,13 @@ func New(c *verb.Case) *Plan {
 	}
 	p.markSetup()
 	p.peers = len(m.peers) > 0
-	insists := c.Declared.Features.Has(feature.Bus | feature.NodesConf) // on its own puppets and files
-	declarable := p.topic.forClients && !insists && !m.exact && !(p.peers && slices.ContainsFunc(steps, dependsOnPuppets))
+	if c.Declared.Features.Has(feature.Bus | feature.NodesConf) {
+		m.needsExact("the header asks for it")
+	}
+	if p.peers && slices.ContainsFunc(steps, dependsOnPuppets) {
+		m.needsExact("an answer depends on the puppets")
+	}
+	declarable := p.topic.forClients && m.whyExact == ""
 	p.Portable = declarable && !m.kills
 	p.HasEvents = declarable && p.several && !p.peers && !p.topic.replicates && p.followEvents()
 	p.hookable = p.Portable && !m.adminOnly || p.HasEvents
