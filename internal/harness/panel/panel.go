@@ -47,13 +47,15 @@ func (p *Panel) remaining() []*member {
 func (p *Panel) Stop(step int) string {
 	remaining := p.remaining()
 	first := remaining[0]
-	switch {
-	case first.End.Covers(step), first.own && first.End.Kind == Fails:
-		return ""
-	case first.own || !slices.ContainsFunc(remaining, func(m *member) bool { return m.End.Covers(step) }):
-		return first.Silence()
+	covers := func(m *member) bool { return m.End.Covers(step) }
+	runs := slices.ContainsFunc(remaining, covers)
+	if first.own { // the others cannot speak for it
+		runs = covers(first) || first.End.Kind == Fails
 	}
-	return ""
+	if runs {
+		return ""
+	}
+	return first.Silence()
 }
 
 // Same compares two answers. lenient is set if they come from servers whose packets differ in every header.
@@ -74,14 +76,14 @@ func (p *Panel) Judge(step int, expected, got []string, same Same) (want []strin
 			if lines, _ := m.Answer(step, expected); m.missing == "" {
 				m.missing = MissingCommand(lines, expected)
 			}
-		case !m.own || m.End.Covers(step):
+		case !m.own || m.End.Covers(step): // the target's own release stays where it merely has no answer
 			m.leftAt = step
 		}
 	}
 	return got, ""
 }
 
-// closest returns the answer of the first remaining reference that has a vote in a step.
+// closest returns the answer of the first remaining reference that can judge a step.
 func (p *Panel) closest(remaining []*member, step int, expected, got []string) (want []string, skip string) {
 	for _, m := range remaining {
 		lines, ok := m.Answer(step, expected)
@@ -95,14 +97,17 @@ func (p *Panel) closest(remaining []*member, step int, expected, got []string) (
 			return lines, ""
 		}
 	}
-	if slices.Equal(got, expected) || len(remaining) < len(p.members) {
-		m := remaining[0]
-		if lines, ok := m.Answer(step, expected); ok {
-			return got, lacksText(MissingCommand(lines, expected), m)
-		}
-		return got, m.Silence()
+	// No remaining reference can answer. The case's own recording then decides, but only against the target, and only while the target
+	// has not sided with some of the references: from then on its state may differ from the recorded one.
+	tookSides := len(remaining) < len(p.members)
+	if !tookSides && !slices.Equal(got, expected) {
+		return expected, ""
 	}
-	return expected, ""
+	m := remaining[0]
+	if lines, ok := m.Answer(step, expected); ok {
+		return got, lacksText(MissingCommand(lines, expected), m)
+	}
+	return got, m.Silence()
 }
 
 func lacksText(command string, m *member) string {
@@ -120,7 +125,12 @@ func (p *Panel) agrees(m *member, step int, expected, got []string, same Same) b
 		}
 	}
 	lines, ok := m.Answer(step, expected)
-	return ok && (same(got, lines, false) || MissingCommand(lines, expected) != "" && IsError(got) && MissingCommand(got, expected) != "")
+	return ok && (same(got, lines, false) || bothLackCommand(lines, got, expected))
+}
+
+// bothLackCommand reports whether a reference and the target refuse a command as unknown, in whatever words.
+func bothLackCommand(reference, got, expected []string) bool {
+	return MissingCommand(reference, expected) != "" && IsError(got) && MissingCommand(got, expected) != ""
 }
 
 // fixOf returns the recording that has the fix for a bug which a member has shown up to this step, or nil. at is set if the member's answer
@@ -133,7 +143,8 @@ func (p *Panel) fixOf(m *member, step int) (fix *Recording, at bool) {
 		}
 		for _, other := range p.members {
 			if b.FixedIn(other.Server) && other.End.Covers(step) {
-				if fix = other.Recording; slices.Contains(steps, step) {
+				fix = other.Recording
+				if slices.Contains(steps, step) {
 					return fix, true
 				}
 			}
