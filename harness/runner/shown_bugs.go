@@ -14,36 +14,50 @@ import (
 // referenceBugs returns the bugs for which cells of a sheet are held back. A cell that crashes the reference would cost all later ones.
 // The table decides for a recording and a recorded build. Any other build is asked, on servers of their own.
 func (cfg Config) referenceBugs(ctx context.Context, c *scenario.Case) bugs.Detectors {
-	if cfg.Oracle == nil && cfg.OnlyNew && cfg.Unrecorded != nil {
-		return cfg.Unrecorded.shown // the target repeats a run of both builds
-	}
 	if cfg.Oracle == nil {
-		return bugs.Detect(oracle.ParseShort(c.Header.Recorded))
+		return cfg.bugsWithoutReference(c)
 	}
-	listed := bugs.Detect(cfg.Oracle.Identity())
 	if cfg.Unrecorded == nil || !cfg.Oracle.Capabilities().Has(oracle.CapFresh) {
-		return listed
+		return bugs.Detect(cfg.Oracle.Identity())
 	}
-	cfg.Unrecorded.once.Do(func() {
-		alone := Config{Oracle: cfg.Oracle, Mode: Strict, Explore: true, SkipEnd: true, starts: cfg.starts}
-		if cfg.OnlyNew { // two builds can compare a wrong answer
-			alone.Explore, alone.OnlyNew, alone.Probed = false, true, cfg.Probed
-			cfg.Unrecorded.shown = bugs.Crashing(func(trial *scenario.Case) bool {
-				return slices.ContainsFunc(Run(ctx, trial, alone).Steps, func(st verdict.Step) bool {
-					return st.Faulty() && st.Oracle.Fault.Kind == verdict.FaultCrash
-				})
-			})
-			return
+	ask := cfg.confirmedBugs
+	if cfg.OnlyNew {
+		ask = cfg.crashingBugs
+	}
+	cfg.Unrecorded.once.Do(func() { cfg.Unrecorded.shown = ask(ctx) })
+	return cfg.Unrecorded.shown
+}
+
+// bugsWithoutReference returns the bugs that were held back when the expected answers were made: by a run of two builds, which the target
+// now repeats alone, or else by the recording.
+func (cfg Config) bugsWithoutReference(c *scenario.Case) bugs.Detectors {
+	if cfg.OnlyNew && cfg.Unrecorded != nil {
+		return cfg.Unrecorded.shown
+	}
+	return bugs.Detect(oracle.ParseShort(c.Header.Recorded))
+}
+
+// confirmedBugs returns the bugs that the table lists for the reference's version, less those whose trial shows the fix.
+func (cfg Config) confirmedBugs(ctx context.Context) bugs.Detectors {
+	alone := Config{Oracle: cfg.Oracle, Mode: Strict, Explore: true, SkipEnd: true, starts: cfg.starts}
+	return bugs.Detect(cfg.Oracle.Identity()).Confirmed(func(trial *scenario.Case) []string {
+		res := Run(ctx, trial, alone)
+		if n := len(res.Steps); n == len(trial.StepList()) && !res.Steps[n-1].Faulty() {
+			return res.Steps[n-1].Oracle.Lines
 		}
-		cfg.Unrecorded.shown = listed.Confirmed(func(trial *scenario.Case) []string {
-			res := Run(ctx, trial, alone)
-			if n := len(res.Steps); n == len(trial.StepList()) && !res.Steps[n-1].Faulty() {
-				return res.Steps[n-1].Oracle.Lines
-			}
-			return nil
+		return nil
+	})
+}
+
+// crashingBugs returns the bugs whose trial crashes the reference, whatever its version. Two builds can compare a wrong answer, so
+// nothing else is held back between them.
+func (cfg Config) crashingBugs(ctx context.Context) bugs.Detectors {
+	alone := Config{Oracle: cfg.Oracle, Mode: Strict, OnlyNew: true, Probed: cfg.Probed, SkipEnd: true, starts: cfg.starts}
+	return bugs.Crashing(func(trial *scenario.Case) bool {
+		return slices.ContainsFunc(Run(ctx, trial, alone).Steps, func(st verdict.Step) bool {
+			return st.Faulty() && st.Oracle.Fault.Kind == verdict.FaultCrash
 		})
 	})
-	return cfg.Unrecorded.shown
 }
 
 // ShownBugs caches which known bugs of its series a reference has shown. The zero value is ready to use, and it is safe for concurrent use.
