@@ -2,30 +2,63 @@ package linecov
 
 import (
 	"context"
+	"errors"
+	"os/exec"
 	"path/filepath"
 	"strings"
 )
 
 // This file reads a commit, which may be in another clone than the current one.
 
-// Read returns a file of the current work tree as the commit has it, or nil if it has none.
-func (b *Base) Read(ctx context.Context, name string) []byte {
-	dir, err := output(ctx, filepath.Dir(name), "git", "rev-parse", "--show-prefix")
-	if err != nil {
-		return nil
+// File returns a file of the current work tree as the commit has it. It returns nil and no error if the commit has no such file, or if
+// the file is in no work tree.
+func (b *Base) File(ctx context.Context, name string) ([]byte, error) {
+	path, inTree := pathInWorkTree(ctx, name)
+	if !inTree {
+		return nil, ctx.Err()
 	}
-	text, _ := output(ctx, b.Root, "git", "show", b.Commit+":"+strings.TrimSuffix(string(dir), "\n")+filepath.Base(name))
+	listed, err := b.names(ctx, "--literal-pathspecs", "ls-tree", "-z", "--name-only", b.Commit, "--", path)
+	if err != nil || len(listed) == 0 {
+		return nil, err
+	}
+	return output(ctx, b.Root, "git", "show", b.Commit+":"+path)
+}
+
+// pathInWorkTree returns the path of a file from the top of its work tree, if git finds one.
+func pathInWorkTree(ctx context.Context, name string) (path string, ok bool) {
+	dir, err := output(ctx, filepath.Dir(name), "git", "rev-parse", "--show-prefix")
+	return strings.TrimSuffix(string(dir), "\n") + filepath.Base(name), err == nil
+}
+
+// FilesMatching returns the commit's text files in which a line matches an extended regular expression.
+func (b *Base) FilesMatching(ctx context.Context, pattern string) (texts [][]byte, err error) {
+	const noMatch = 1 // the exit code of git grep, which is then silent
+	names, err := b.names(ctx, "grep", "-zlIE", "--no-color", "-e", pattern, b.Commit, "--")
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == noMatch {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		text, err := output(ctx, b.Root, "git", "show", name)
+		if err != nil {
+			return texts, err
+		}
+		texts = append(texts, text)
+	}
+	return texts, nil
+}
+
+// Read is [Base.File] for a caller that cannot report an error.
+func (b *Base) Read(ctx context.Context, name string) []byte {
+	text, _ := b.File(ctx, name)
 	return text
 }
 
-// ReadMatching returns the commit's text files in which a line matches an extended regular expression.
-func (b *Base) ReadMatching(ctx context.Context, pattern string) (texts [][]byte) {
-	names, _ := output(ctx, b.Root, "git", "grep", "-zlIE", "--no-color", "-e", pattern, b.Commit, "--") // it fails if none does
-	for name := range strings.FieldsFuncSeq(string(names), func(r rune) bool { return r == 0 }) {
-		if text, err := output(ctx, b.Root, "git", "show", name); err == nil {
-			texts = append(texts, text)
-		}
-	}
+// ReadMatching is [Base.FilesMatching] for a caller that cannot report an error.
+func (b *Base) ReadMatching(ctx context.Context, pattern string) [][]byte {
+	texts, _ := b.FilesMatching(ctx, pattern)
 	return texts
 }
 

@@ -146,7 +146,10 @@ func output(ctx context.Context, dir, program string, args ...string) ([]byte, e
 	out, err := cmd.Output()
 	if err != nil {
 		said, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n")
-		return nil, fmt.Errorf("%s: %s", filepath.Base(program), cmp.Or(said, err.Error()))
+		if said != "" {
+			return nil, fmt.Errorf("%s: %s", filepath.Base(program), said)
+		}
+		return nil, fmt.Errorf("%s: %w", filepath.Base(program), err)
 	}
 	return out, nil
 }
