@@ -47,10 +47,52 @@ func (h *History) Commands(n int) (out [][]string) {
 	}
 	for i := range w.Len() {
 		if argv := w.Argv(i); !expiresLater(argv) {
-			out = append(out, Strings(argv))
+			if before, ok := h.keepReplicaEqual(argv); ok {
+				out = append(append(out, before...), Strings(argv))
+			}
 		}
 	}
 	return out
+}
+
+// keepReplicaEqual avoids the bugs by which the reference's replica would differ from its master, and so from a correct target's. It
+// returns the commands to send before argv, or false if argv is held back.
+func (h *History) keepReplicaEqual(argv [][]byte) (before [][]string, ok bool) {
+	for _, bug := range h.g.target.Reference.Unreplicated(argv) {
+		if bug != bugs.EmptyConsumerIsNotReplicated || !h.g.runs(h.g.id("xgroup|createconsumer")) {
+			h.g.Held[bug]++
+			return nil, false
+		}
+		before = createConsumers(argv)
+	}
+	return before, true
+}
+
+// createConsumers returns the commands that create the consumer of an XREADGROUP, XCLAIM or XAUTOCLAIM in each of its streams.
+func createConsumers(argv [][]byte) (out [][]string) {
+	create := func(key, group, consumer []byte) {
+		out = append(out, []string{"XGROUP", "CREATECONSUMER", string(key), string(group), string(consumer)})
+	}
+	if !isOption(argv[0], "XREADGROUP") {
+		if len(argv) > 3 {
+			create(argv[1], argv[2], argv[3])
+		}
+		return out
+	}
+	var group, consumer []byte
+	for i := 1; i+2 < len(argv); i++ {
+		switch rest := argv[i+1:]; {
+		case isOption(argv[i], "GROUP"):
+			group, consumer = rest[0], rest[1]
+			i += 2
+		case isOption(argv[i], "STREAMS"):
+			for _, key := range rest[:len(rest)/2] {
+				create(key, group, consumer)
+			}
+			return out
+		}
+	}
+	return nil
 }
 
 // Held counts the commands that were left out, by the bug of the reference that they could trigger.
@@ -123,5 +165,10 @@ func (h *History) Queue() (q Queue) {
 		}
 		q.After = append(q.After, call(fills[family], key))
 	}
+	q.Waiters = slices.DeleteFunc(q.Waiters, func(words []string) bool {
+		before, ok := h.keepReplicaEqual(Texts(words...))
+		q.Before = append(q.Before, before...)
+		return !ok
+	})
 	return q
 }

@@ -19,6 +19,8 @@ type detector struct {
 	steps   func(steps []*scenario.Step) bool
 	// cell is the same for the cells of the matrix, by their command and situation.
 	cell func(command, situation string) bool
+	// unreplicated reports whether a command can have an effect that replicas miss. It matters only where a replica is read.
+	unreplicated func(argv [][]byte) bool
 	// shows matches the reference's wrong reply, or the key of its crash.
 	shows *lazyre.Regexp
 }
@@ -50,6 +52,12 @@ var detectors = map[string]detector{
 	"roleless-node-claims-slots":      {shows: lazyre.New(`assertion .*nodeIsPrimary\(sender\)`)},
 	ShardsWithoutShardIDs:             {shows: lazyre.New(`assertion .*slot_info_pairs_count`)},
 	"spublish-without-shard-ids":      {shows: lazyre.New(`assertion cluster_legacy\.c nodes(_for_slot)? != NULL`)},
+
+	EmptyConsumerIsNotReplicated:        {unreplicated: func(argv [][]byte) bool { return is(argv[0], "XREADGROUP", "XCLAIM", "XAUTOCLAIM") }},
+	"redelivery-is-not-replicated":      {unreplicated: readsPending},
+	"acked-trim-is-not-replicated":      {unreplicated: trimsWithinANode},
+	"failed-bitfield-is-not-replicated": {unreplicated: func(argv [][]byte) bool { return is(argv[0], "BITFIELD") && index(argv, "FAIL") > 0 }},
+
 	// A check of a running cluster names these itself.
 	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
 }
@@ -93,7 +101,7 @@ func (ds Detectors) Naming() Detectors {
 	out := slices.Clone(ds)
 	for i := range out {
 		if out[i].name != SortStaleErrno {
-			out[i].command, out[i].steps = nil, nil
+			out[i].command, out[i].steps, out[i].unreplicated = nil, nil, nil
 		}
 	}
 	return out
