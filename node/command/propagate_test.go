@@ -22,8 +22,8 @@ func newMirror(t testing.TB, of *rig) mirror {
 	return mirror{of, newRig(t)}
 }
 
-// check replays the propagated commands and compares the two keyspaces.
-func (m mirror) check(t testing.TB, after string) {
+// replay runs the commands that were propagated since the last call, and returns them.
+func (m mirror) replay(t testing.TB, after string) []byte {
 	t.Helper()
 	log := m.of.e.AppendAOF(nil)
 	m.copy.e.SetNow(m.of.now * 1000)
@@ -36,6 +36,13 @@ func (m mirror) check(t testing.TB, after string) {
 		}
 		rest = rest[n:]
 	}
+	return log
+}
+
+// check replays the propagated commands and compares the two keyspaces.
+func (m mirror) check(t testing.TB, after string) {
+	t.Helper()
+	log := m.replay(t, after)
 	if want, got := m.of.e.AppendState(nil), m.copy.e.AppendState(nil); !bytes.Equal(want, got) {
 		t.Fatalf("after %q\nstate    %q\nreplayed %q\nfrom     %q", after, want, got, log)
 	}

@@ -130,6 +130,8 @@ func bitfield(ks *Keyspace, c *client.Conn, readOnly bool) {
 	}
 	if changes > 0 {
 		ks.updated(key, changes, event.String, "setbit")
+	} else if grown { // Redis keeps the added zeros to itself (failed-bitfield-is-not-replicated)
+		ks.propagation.Changed = true
 	}
 }
 

@@ -28,6 +28,8 @@ type addition struct {
 	trim          stream.Trim
 	trimAt        int // the index of the trim threshold
 	hasReferences bool
+	// lastTrimmed is the last entry that an approximate trim with DELREF or ACKED has deleted, if that is propagated. Otherwise it is zero.
+	lastTrimmed stream.ID
 }
 
 // addition mirrors t_stream.c:streamParseAddOrTrimArgsOrReply.
@@ -239,7 +241,7 @@ func xadd(ks *Keyspace, c *client.Conn) {
 		ks.DB.Name(string(key))
 	}
 	ks.updated(key, 1, event.Stream, "xadd")
-	if a.trims && s.Trim(a.trim) > 0 {
+	if a.trims && ks.trimStream(s, &a) > 0 {
 		ks.Notify(event.Stream, "xtrim", key)
 	}
 	switch {
@@ -265,19 +267,6 @@ func (ks *Keyspace) entryID(s *stream.Stream, a *addition) (id stream.ID, ok boo
 		return id, ok && id.MS == a.id.MS
 	}
 	return a.id, a.id.Compare(s.Last) > 0
-}
-
-// repeatTrim rewrites an approximate trim as an exact one for propagation. args excludes the command name.
-func (a *addition) repeatTrim(s *stream.Stream, args [][]byte) {
-	if !a.trim.Whole {
-		return
-	}
-	args[a.trimAt-2] = []byte("=")
-	if a.trim.ByID {
-		args[a.trimAt-1] = s.Edge(true, true).Append(nil)
-	} else {
-		args[a.trimAt-1] = cstr.FormatInt(int64(s.Length))
-	}
 }
 
 // nameOf derives an idempotency ID from an entry's field-value pairs, ignoring their order. Mirrors t_stream.c:createIdempotencyHash.
@@ -308,7 +297,7 @@ func xtrim(ks *Keyspace, c *client.Conn) {
 	}
 	deleted := int64(0)
 	if s != nil {
-		deleted = s.Trim(a.trim)
+		deleted = ks.trimStream(s, &a)
 	}
 	if deleted > 0 {
 		ks.Notify(event.Stream, "xtrim", key)

@@ -30,14 +30,14 @@ func idleArg(c *client.Conn, b []byte) (int64, bool) {
 }
 
 // claimer looks up or creates the claiming consumer.
-func (ks *Keyspace) claimer(c *client.Conn, g *stream.Group) *stream.Consumer {
-	consumer, isNew := g.AddConsumer(string(c.Argv[3]), ks.now())
+func (ks *Keyspace) claimer(c *client.Conn, g *stream.Group) (consumer *stream.Consumer, isNew bool) {
+	consumer, isNew = g.AddConsumer(string(c.Argv[3]), ks.now())
 	if isNew {
 		ks.propagation.AddChanges(1)
 		ks.Notify(event.Stream, "xgroup-createconsumer", c.Argv[1])
 	}
 	consumer.Seen = ks.now()
-	return consumer
+	return consumer, isNew
 }
 
 // claim assigns a pending entry to a consumer and replies with it. It returns false if the entry has not been idle long enough.
@@ -100,7 +100,10 @@ func xclaim(ks *Keyspace, c *client.Conn) {
 		g.Last = last
 	}
 	ks.propagation.Prevent()
-	to := ks.claimer(c, g)
+	to, isNew := ks.claimer(c, g)
+	if isNew {
+		defer ks.alsoEmptyConsumer(c.Argv[1], c.Argv[2], to)
+	}
 	c.Deferred(func() (n int) {
 		for _, id := range ids {
 			p := g.Pending.Get(id)
@@ -208,7 +211,10 @@ func xautoClaim(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	ks.propagation.Prevent()
-	to := ks.claimer(c, g)
+	to, isNew := ks.claimer(c, g)
+	if isNew {
+		defer ks.alsoEmptyConsumer(c.Argv[1], c.Argv[2], to)
+	}
 	attempts := count * 10 // not every entry examined is claimed
 	var next stream.ID
 	var gone []stream.ID

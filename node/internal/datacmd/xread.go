@@ -225,6 +225,8 @@ func (ks *Keyspace) readStream(c *client.Conn, r *reading, i int, s *stream.Stre
 		ks.Notify(event.Stream, "xgroup-createconsumer", key)
 		if r.noAck {
 			ks.propagation.Also("XGROUP", []byte("CREATECONSUMER"), key, r.group, r.consumer)
+		} else {
+			defer ks.alsoEmptyConsumer(key, r.group, consumer)
 		}
 	}
 	consumer.Seen = ks.now()
@@ -232,7 +234,7 @@ func (ks *Keyspace) readStream(c *client.Conn, r *reading, i int, s *stream.Stre
 	case src.history:
 		r.claim = -1
 		replyReadHeader(c, key)
-		ks.readHistory(c, s, src, consumer, r.count)
+		ks.readHistory(c, r, key, s, src, consumer)
 	case fresh || claims:
 		replyReadHeader(c, key)
 		if ks.readGroup(c, r, key, s, g, consumer, fresh) {
@@ -264,12 +266,14 @@ func (ks *Keyspace) claimable(s *stream.Stream, g *stream.Group, idle int64, wak
 	return yes
 }
 
-// readHistory replies with a consumer's pending entries. Mirrors t_stream.c:streamReplyWithRangeFromConsumerPEL.
-func (ks *Keyspace) readHistory(c *client.Conn, s *stream.Stream, src *readSource, consumer *stream.Consumer, count int64) {
+// readHistory replies with a consumer's pending entries. Mirrors t_stream.c:streamReplyWithRangeFromConsumerPEL, but also propagates the
+// new delivery counts (redelivery-is-not-replicated).
+func (ks *Keyspace) readHistory(c *client.Conn, r *reading, key []byte, s *stream.Stream, src *readSource, consumer *stream.Consumer) {
+	last := src.group.Last.Append(nil)
 	from, _ := src.after.Next()
 	c.Deferred(func() (n int) {
 		consumer.Pending.From(from, func(p *stream.Pending) bool {
-			if count != 0 && int64(n) == count {
+			if r.count != 0 && int64(n) == r.count {
 				return false
 			}
 			n++
@@ -278,6 +282,7 @@ func (ks *Keyspace) readHistory(c *client.Conn, s *stream.Stream, src *readSourc
 				replyStreamEntry(c, &it)
 				p.Count++
 				src.group.Redeliver(p, ks.now())
+				ks.alsoClaim(key, r.group, p, last)
 			} else {
 				replyStreamID(c, p.ID)
 				c.NullArray()
@@ -370,6 +375,14 @@ func (ks *Keyspace) alsoClaim(key, group []byte, p *stream.Pending, last []byte)
 	}
 	ks.propagation.Also("XCLAIM", key, group, []byte(p.Consumer.Name), []byte("0"), p.ID.Append(nil), []byte("TIME"), cstr.FormatInt(p.Delivered),
 		[]byte("RETRYCOUNT"), cstr.FormatInt(p.Count), []byte("FORCE"), []byte("JUSTID"), []byte("LASTID"), last)
+}
+
+// alsoEmptyConsumer propagates a new consumer that has got no entry, so that no XCLAIM creates it. Redis does not
+// (empty-consumer-is-not-replicated).
+func (ks *Keyspace) alsoEmptyConsumer(key, group []byte, consumer *stream.Consumer) {
+	if consumer.Pending.Len() == 0 {
+		ks.propagation.Also("XGROUP", []byte("CREATECONSUMER"), key, group, []byte(consumer.Name))
+	}
 }
 
 // alsoSetID propagates a group's last delivered ID. Mirrors t_stream.c:streamPropagateGroupID.
