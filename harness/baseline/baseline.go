@@ -302,5 +302,11 @@ func (b *Baseline) StaleCount(fullRun bool) (n int) {
 	return n
 }
 
-// StaleOfNode describes the stale entries in the list for the bundled node.
-func (b *Baseline) StaleOfNode(fullRun bool) []string { return b.Stale(b.ofNode, fullRun) }
+// StaleOfNode describes the stale entries in the list for the bundled node. The list is about the recorded release, so a run against any
+// other reference, which may have the same fixes as the node, shows none.
+func (b *Baseline) StaleOfNode(fullRun bool) []string {
+	if b.onlyNew || b.reference.Product != "" && !b.reference.SameRelease(oracle.RecordedRelease()) {
+		return nil
+	}
+	return b.Stale(b.ofNode, fullRun)
+}
