@@ -82,3 +82,12 @@ func TestApproximateTrimsArePropagated(t *testing.T) {
 		}
 	}
 }
+
+// The count of added entries is unsigned, so it is no limit for entries-read once it has passed 2^63.
+func TestEntriesReadAfterTheCountOverflows(t *testing.T) {
+	m := newMirror(t, newRig(t))
+	m.send(t, "XADD b 1 f v; XGROUP CREATE b g 0; XSETID b 1 ENTRIESADDED 9223372036854775807; XADD b 2 f v; "+
+		"XCLAIM b g c 0 9 LASTID 1; XGROUP CREATE b h 0 ENTRIESREAD 5")
+	m.of.expect("XINFO GROUPS b", "entries-read\r\n$-1\r\n", "entries-read\r\n:5\r\n")
+	m.check(t, "XCLAIM")
+}

@@ -17,6 +17,14 @@ type groupOptions struct {
 	read   int64
 }
 
+// readIn returns ENTRIESREAD, limited to what was added to a stream. After XSETID, that count can pass the range of an int64.
+func (o groupOptions) readIn(s *stream.Stream) int64 {
+	if o.read == stream.Unknown {
+		return o.read
+	}
+	return int64(min(uint64(o.read), s.Added))
+}
+
 func parseGroupOptions(c *client.Conn) (o groupOptions, ok bool) {
 	o.read = stream.Unknown
 	mayCreate := c.Cmd.Name == "xgroup|create"
@@ -99,7 +107,7 @@ func xgroupCreate(ks *Keyspace, c *client.Conn) {
 		s = ks.newStream(c.Argv[2])
 		ks.server.KeyModified(c.Argv[2])
 	}
-	if _, isNew := s.AddGroup(string(c.Argv[3]), id, min(o.read, int64(s.Added))); !isNew {
+	if _, isNew := s.AddGroup(string(c.Argv[3]), id, o.readIn(s)); !isNew {
 		c.Err("BUSYGROUP Consumer Group name already exists")
 		return
 	}
@@ -127,7 +135,7 @@ func xgroupSetID(ks *Keyspace, c *client.Conn) {
 			return
 		}
 	}
-	g.Last, g.Read = id, min(o.read, int64(s.Added))
+	g.Last, g.Read = id, o.readIn(s)
 	c.OK()
 	ks.groupChanged(c, "xgroup-setid")
 }
