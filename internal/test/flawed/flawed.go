@@ -19,6 +19,7 @@ type Server struct {
 	// SharedMulti keeps one transaction for all connections.
 	SharedMulti bool
 	// Malformed gets a reply that is not RESP, Twice gets two replies, and Crashes ends the server. Each is a command, or empty.
+	// Crashes may also name a type of packet, as in "packet UPDATE".
 	Malformed, Twice, Crashes string
 	// WrongRole makes ROLE contradict CLUSTER NODES, so that an invariant never holds.
 	WrongRole bool
@@ -28,6 +29,8 @@ type Server struct {
 	Slow, Unsteady bool
 	// Regressed gives ECHO a wrong answer. No seed has that flaw.
 	Regressed bool
+	// FirstCrash, if set, is a file that the first server to crash creates. That crash has another name than all later ones.
+	FirstCrash string
 }
 
 // commands are those that can have a flaw.

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"net"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -62,7 +64,7 @@ func (p *Proxy) answer(words []string) string {
 	}
 	switch {
 	case is(p.Crashes):
-		panic(Panic)
+		p.crash()
 	case p.inMulti.Load() && !is("PING", "ECHO", "EXEC", "DISCARD"):
 		return "+QUEUED"
 	case is(p.Missing...):
@@ -89,6 +91,22 @@ func (p *Proxy) answer(words []string) string {
 		}
 	}
 	return ""
+}
+
+// Inspect crashes if that is what the first packet of a read from the bus does to the server.
+func (p *Proxy) Inspect(read []byte) {
+	const typeAt = 13 // its low byte
+	if len(read) > typeAt && bytes.HasPrefix(read, []byte("RCmb")) && p.Crashes == "packet "+bus.Type(read[typeAt]).String() {
+		p.crash()
+	}
+}
+
+func (p *Proxy) crash() {
+	if f, err := os.OpenFile(p.FirstCrash, os.O_CREATE|os.O_EXCL, 0o644); err == nil {
+		f.Close()
+		panic("first of its kind")
+	}
+	panic(Panic)
 }
 
 // reply returns what the client gets for a reply of the node.

@@ -10,9 +10,8 @@ import (
 	"strings"
 )
 
-// proxyBus forwards the bus port. If panics is set, the program panics with the text after "panic:" in a packet. With onlyNodes, it
-// closes the links of puppets.
-func proxyBus(conf []byte, clientPort string, panics, onlyNodes bool) {
+// proxyBus forwards the bus port, and shows inspect what arrives. With onlyNodes, it closes the links of puppets.
+func proxyBus(conf []byte, clientPort string, inspect func([]byte), onlyNodes bool) {
 	n, _ := strconv.Atoi(clientPort) // it has only digits
 	port := strconv.Itoa(n + 10000)
 	if m := regexp.MustCompile(`(?m)^cluster-port "?([1-9]\d*)`).FindSubmatch(conf); m != nil {
@@ -28,14 +27,22 @@ func proxyBus(conf []byte, clientPort string, panics, onlyNodes bool) {
 				c.Close()
 				continue
 			}
-			go forwardBus(c, "127.0.0.2:"+port, panics)
+			go forwardBus(c, "127.0.0.2:"+port, inspect)
 		}
 	}()
 }
 
 var panicText = regexp.MustCompile(`panic:[a-z ]+`)
 
-func forwardBus(c net.Conn, backend string, panics bool) {
+// panicOnRequest panics with the text after "panic:" in a packet.
+func panicOnRequest(b []byte) {
+	if text := panicText.Find(b); text != nil {
+		fmt.Printf("%s\n\ngoroutine 1 [running]:\nmain.parse()\n\t/src/parse.go:1 +0x1\n", text)
+		os.Exit(2)
+	}
+}
+
+func forwardBus(c net.Conn, backend string, inspect func([]byte)) {
 	defer c.Close()
 	s, err := net.Dial("tcp", backend)
 	if err != nil {
@@ -43,14 +50,11 @@ func forwardBus(c net.Conn, backend string, panics bool) {
 	}
 	defer s.Close()
 	go func() {
-		defer c.Close()
-		_, _ = io.Copy(c, s) // the link is closed either way
+		relay(c, func(b []byte) {
+			inspect(b)
+			_, _ = s.Write(b) // the other direction ends too
+		})
+		_ = s.(*net.TCPConn).CloseWrite() // closing it whole would discard what the node has not read yet
 	}()
-	relay(c, func(b []byte) {
-		if text := panicText.Find(b); text != nil && panics {
-			fmt.Printf("%s\n\ngoroutine 1 [running]:\nmain.parse()\n\t/src/parse.go:1 +0x1\n", text)
-			os.Exit(2)
-		}
-		_, _ = s.Write(b) // the next read fails too
-	})
+	_, _ = io.Copy(c, s) // the link is closed either way
 }

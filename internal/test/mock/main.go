@@ -57,7 +57,11 @@ func main() {
 		panic(err)
 	}
 	if mode != "no-bus" { // without a bus, the probe of every run waits for four seconds
-		proxyBus(text, port, mode == "bus-panic", young.OwnBus)
+		inspect := young.Inspect
+		if mode == "bus-panic" {
+			inspect = panicOnRequest
+		}
+		proxyBus(text, port, inspect, young.OwnBus)
 	}
 	fmt.Println("Ready to accept connections")
 	for {
