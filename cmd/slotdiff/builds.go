@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/app/linecov"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -31,9 +32,20 @@ func (s *session) spend(ctx context.Context, rules *gate.Gate, base *linecov.Bas
 		rules.Baseline.MadeAgainst("", nil)
 		return
 	}
-	rules.Baseline.MadeAgainst(base.Commit, func(file string) []byte { return base.Read(ctx, file) })
+	warn := func(err error) {
+		if err != nil {
+			s.warn("the baselines of the base commit could not be read: " + safetext.Line(err.Error()))
+		}
+	}
+	rules.Baseline.MadeAgainst(base.Commit, func(file string) []byte {
+		text, err := base.File(ctx, file)
+		warn(err)
+		return text
+	})
 	if len(s.gate.Baselines) > 0 {
-		for _, text := range base.ReadMatching(ctx, `(ok|new)[^|]* once=[0-9a-f]+`) {
+		texts, err := base.FilesMatching(ctx, `(ok|new)[^|]* once=[0-9a-f]+`)
+		warn(err)
+		for _, text := range texts {
 			rules.Baseline.MadeAgainst(base.Commit, func(string) []byte { return text })
 		}
 	}

@@ -50,18 +50,6 @@ func (b *Base) FilesMatching(ctx context.Context, pattern string) (texts [][]byt
 	return texts, nil
 }
 
-// Read is [Base.File] for a caller that cannot report an error.
-func (b *Base) Read(ctx context.Context, name string) []byte {
-	text, _ := b.File(ctx, name)
-	return text
-}
-
-// ReadMatching is [Base.FilesMatching] for a caller that cannot report an error.
-func (b *Base) ReadMatching(ctx context.Context, pattern string) [][]byte {
-	texts, _ := b.FilesMatching(ctx, pattern)
-	return texts
-}
-
 // BelongsTo reports whether the commit is of the project that is checked out in dir. A shallow clone may lack the commit, and still name it
 // as a parent or have the same origin.
 func (b *Base) BelongsTo(ctx context.Context, dir string) bool {
