@@ -26,6 +26,8 @@ const SetUp Signature = "set-up"
 
 const crashed, broken Signature = "crash ", "invariant "
 
+const refused = broken + "it does not start with "
+
 // Of returns the signature of a fault, which may be nil. log is that of its node, if there is one.
 func Of(f *verdict.Fault, log string) Signature {
 	switch {
@@ -52,6 +54,9 @@ func Exit(err error) Signature {
 	}
 	return ended(exit.Status, exit.Log)
 }
+
+// Crash returns the signature of a crash, given its [Signature.Place].
+func Crash(place string) Signature { return crashed + Signature(place) }
 
 // Logged returns the signature of a crash report that a server has survived, given the report's key.
 func Logged(key string) Signature { return broken + "logged " + Signature(key) }
@@ -108,6 +113,37 @@ func reportKey(log string) string {
 func fold(line string) Signature {
 	return Signature(values.ReplaceAllString(strings.TrimSpace(line), "_"))
 }
+
+// Refusal returns the signature of a server that exits, without a crash, if it is started with some directives.
+func Refusal(directives string) Signature { return refused + Signature(directives) }
+
+// Refuses reports whether a failure is a [Refusal].
+func (s Signature) Refuses() bool { return s.is(refused) }
+
+// Place is a signature without its kind. One report has the same place whether the server dies of it, survives it or meets it at a restart.
+func (s Signature) Place() string {
+	for _, kind := range []Signature{crashed, broken + "it crashes: ", Logged(""), broken} {
+		if s.is(kind) {
+			return string(s[len(kind):])
+		}
+	}
+	return string(s)
+}
+
+// SamePlace reports whether two failures have the same [Signature.Place].
+func (s Signature) SamePlace(other Signature) bool { return s.Place() == other.Place() }
+
+// Ended reports whether the server has died of a failure.
+func (s Signature) Ended() bool { return s.is(crashed) }
+
+// OfProcess reports whether a failure shows without any check of a server's data or state.
+func (s Signature) OfProcess() bool { return s.Crashed() || s.Leaks() || s.Refuses() || s == Hang }
+
+// vague matches a hang, and a crash without a report.
+var vague = lazyre.New(`^(hang|crash (signal: [a-z ]+|exit status \d+|the server ended))$`)
+
+// Vague reports whether a signature says so little that unrelated bugs are likely to share it.
+func (s Signature) Vague() bool { return vague.MatchString(string(s)) }
 
 // Resembles reports whether two failures may come from one input that corrupts memory. Such an input makes a server crash now here and
 // now there, hang, or send garbage, or else it breaks now one invariant and now another.

@@ -1,0 +1,119 @@
+package register
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Input is what servers are given: a case, a trace, a schedule or a probe.
+type Input struct {
+	// Name is the same for all runs of the input. It is empty if the input is not known, as for a server that outlives its episode.
+	Name string
+	// Probe is set if the harness has made it up to find out what a server can do.
+	Probe bool
+	// Repeat runs it on new servers of one build. It may be nil.
+	Repeat func(context.Context, oracle.Driver)
+	// File returns the name and the text of a file that replays it. It may be nil.
+	File func() (name string, text []byte)
+
+	// settings has the transport and the time limits with which it first ran.
+	settings context.Context
+}
+
+// Run is one run of an input.
+type Run struct {
+	input *Input
+	// outer is the run that this one is a part of, or nil.
+	outer *Run
+	step  atomic.Int64
+
+	mu       sync.Mutex
+	failures map[*Build][]failure.Signature
+}
+
+type runKey struct{}
+
+// Begin returns the context for one run of an input. The failures of the servers that are started in it belong to that input.
+func Begin(ctx context.Context, in Input) context.Context {
+	in.settings = context.WithoutCancel(ctx)
+	outer, _ := ctx.Value(runKey{}).(*Run)
+	return context.WithValue(ctx, runKey{}, &Run{input: &in, outer: outer})
+}
+
+// Probing is [Begin] for a probe, which repeat runs again.
+func Probing(ctx context.Context, name string, repeat func(context.Context, oracle.Driver)) context.Context {
+	return Begin(ctx, Input{Name: name, Probe: true, Repeat: repeat})
+}
+
+// runIn returns the run of a context. Without one, all that can be repeated is the start and the end of a server.
+func runIn(ctx context.Context) *Run {
+	if run, ok := ctx.Value(runKey{}).(*Run); ok {
+		return run
+	}
+	return runIn(Begin(ctx, Input{Repeat: func(ctx context.Context, d oracle.Driver) {
+		_ = startAndStop(ctx, d, oracle.NodeSpec{Name: "probe"}) // the driver records a crash
+	}}))
+}
+
+// At notes the step that the run of a context has reached.
+func At(ctx context.Context, step int) { runIn(ctx).step.Store(int64(step)) }
+
+// note reports whether a failure is new to the run.
+func (r *Run) note(b *Build, s failure.Signature) bool {
+	if r.outer != nil {
+		r.outer.note(b, s)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if slices.ContainsFunc(r.failures[b], s.SamePlace) {
+		return false
+	}
+	if r.failures == nil {
+		r.failures = map[*Build][]failure.Signature{}
+	}
+	r.failures[b] = append(r.failures[b], s)
+	return true
+}
+
+// Again repeats the input on a watched driver, and returns the failures of its servers.
+func (in *Input) Again(ctx context.Context, d oracle.Driver) []failure.Signature {
+	own, cancel := context.WithCancel(Begin(in.settings, *in))
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+	in.Repeat(own, d)
+	run := runIn(own)
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	return slices.Clone(run.failures[BuildOf(d)])
+}
+
+// TryStart is the probe of whether a server starts with some directives. It records a refusal too, because a probe that leaves those
+// directives out would otherwise hide it.
+func TryStart(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error {
+	var settings []string
+	for _, directive := range spec.Directives {
+		settings = append(settings, strings.TrimSpace(directive[0]+" "+directive[1]))
+	}
+	with := strings.Join(settings, ", ")
+	ctx = Probing(ctx, "a start with "+with, func(ctx context.Context, d oracle.Driver) { _ = TryStart(ctx, d, spec) })
+	err := startAndStop(ctx, d, spec)
+	if exit, exited := errors.AsType[*oracle.ExitError](err); exited && !exit.Crashed {
+		BuildOf(d).Add(ctx, failure.Refusal(with), exit.Log)
+	}
+	return err
+}
+
+func startAndStop(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error {
+	n, err := d.Start(ctx, spec)
+	if err == nil {
+		_ = n.Stop() // the driver's Close reports what is left
+	}
+	return err
+}

@@ -1,0 +1,143 @@
+// Package register keeps the failures of a run or a campaign: every crash, hang, sanitizer's report and broken check of either build,
+// and the counts and rulings of their trials.
+//
+// Crashes and reports are recorded by the driver that starts the servers (watch.go), so no caller can overlook one. Engines add what only
+// they can see. The package decides nothing: package judge reads the counts, and enters its rulings (trials.go).
+package register
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Register has the two builds of a run. It is safe for concurrent use, and its copies share their content.
+type Register struct{ Reference, Target *Build }
+
+// New returns an empty register.
+func New() Register { return Of(nil, nil) }
+
+// Of returns the register that watches two drivers. A driver that is nil or not watched gets a build with no rows.
+func Of(reference, target oracle.Driver) Register {
+	return Register{BuildOf(reference), BuildOf(target)}
+}
+
+type registerKey struct{}
+
+// Shared returns a context in which all sides that are opened have one register.
+func Shared(ctx context.Context) context.Context { return context.WithValue(ctx, registerKey{}, New()) }
+
+// In returns the register of a context from [Shared], or else a new one.
+func In(ctx context.Context) Register {
+	if r, ok := ctx.Value(registerKey{}).(Register); ok {
+		return r
+	}
+	return New()
+}
+
+// Row is one failure of one server.
+type Row struct {
+	Signature failure.Signature
+	// Input is what the server was running.
+	Input *Input
+	// Step is the line or the number of the step at which the failure was noticed. It is zero before the first and after the last.
+	Step int
+	// Log is the server's. Only the first row of each signature and purpose has it.
+	Log string
+}
+
+// Build has the rows of one build.
+type Build struct {
+	mu   sync.Mutex
+	rows []Row
+	// examples has the index of the first row of each signature and purpose.
+	examples map[topic]int
+	// running has the nodes that have not been stopped.
+	running map[*node]bool
+
+	trials // of the target only
+}
+
+// topic is a failure with the input that it came on. The input is empty if any will do.
+type topic struct{ input, place string }
+
+// purpose keeps the failures of each probe apart, because no other input may ever reach them.
+func (r Row) purpose() topic {
+	if r.Input.Probe {
+		return topic{r.Input.Name, r.Signature.Place()}
+	}
+	return topic{place: r.Signature.Place()}
+}
+
+func newBuild() *Build {
+	return &Build{examples: map[topic]int{}, running: map[*node]bool{}, trials: newTrials()}
+}
+
+// Add records a failure that an engine has seen in the run of a context, unless the driver has recorded it already.
+func (b *Build) Add(ctx context.Context, s failure.Signature, log string) { b.add(runIn(ctx), s, log) }
+
+func (b *Build) add(run *Run, s failure.Signature, log string) {
+	if s == "" || !run.note(b, s) {
+		return
+	}
+	row := Row{Signature: s, Input: run.input, Step: int(run.step.Load())}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if _, seen := b.examples[row.purpose()]; seen {
+		row.Input = &Input{Name: run.input.Name, Probe: run.input.Probe} // a night's inputs would fill the heap
+	} else {
+		b.examples[row.purpose()], row.Log = len(b.rows), log
+	}
+	b.rows = append(b.rows, row)
+}
+
+// Has reports whether the build has failed with a signature.
+func (b *Build) Has(s failure.Signature) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for t := range b.examples {
+		if t.place == s.Place() {
+			return true
+		}
+	}
+	return false
+}
+
+// On returns the rows of the input with a name.
+func (b *Build) On(input string) (rows []Row) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, row := range b.rows {
+		if row.Input.Name == input {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// Unruled returns an example of each failure of the target that no ruling covers, first those that a file replays. It includes what
+// the running servers have logged.
+//
+// Broken checks are left to the engine that has seen them, because a mere attempt of a reduction may break one by rights.
+func (r Register) Unruled() (rows []Row) {
+	r.Reference.flush()
+	r.Target.flush()
+	b := r.Target
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	var withoutFile []Row
+	for _, at := range slices.Sorted(maps.Values(b.examples)) {
+		switch row := b.rows[at]; {
+		case !row.Signature.OfProcess() || b.covers(row):
+		case row.Input.File == nil:
+			withoutFile = append(withoutFile, row)
+		default:
+			rows = append(rows, row)
+		}
+	}
+	return append(rows, withoutFile...)
+}
