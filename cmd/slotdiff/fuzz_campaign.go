@@ -55,7 +55,7 @@ type campaignUse struct {
 	hook bool
 	// targetOnly is set for an engine that needs no oracle.
 	targetOnly bool
-	// selfChecking is set for an engine that can do without an oracle, and that reports every crash of its servers itself.
+	// selfChecking is set for an engine that can do without an oracle.
 	selfChecking bool
 	// inProcess, if not nil, reports whether the engine tests the bundled node inside this process, and needs no server. Unless targetOnly
 	// is set it always does, and the command has no flags for servers.
@@ -265,9 +265,6 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 		if env, seeds, err = f.env(ctx, sides, rules); err != nil {
 			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 		}
-		if use.selfChecking {
-			env.Oracle, env.Target = sides.Oracle, sides.Target
-		}
 	}
 	if f.inTurn && use.unsuited != nil {
 		if why := use.unsuited(env); why != nil {
@@ -287,6 +284,9 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	}
 	if c, ok := eng.(io.Closer); ok { // before the sides that its servers belong to
 		defer func() { err = errors.Join(err, c.Close()) }()
+	}
+	if env.OnlyNew { // only the reference may narrow a campaign
+		use.features |= env.Server.Lacks &^ env.Reference.Lacks
 	}
 	opts.Shard, opts.Corpus, opts.Own, opts.Lacks = shard, seeds.all, seeds.own, env.Lacking(use.features)
 	if target.How == oracle.Command && target.Digest == "" {
@@ -407,7 +407,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	if f.control {
 		return env, seeds, nil
 	}
-	env.Oracle, env.Target, env.Baseline = triage.Watch(sides.Oracle), triage.Watch(sides.Target), rules.Baseline
+	env.Baseline = rules.Baseline
 	env.OnlyNew, env.Unrecorded = f.gate.New, !sides.IsRecordedBuild()
 	id := sides.Target.Identity()
 	if id.BuildID == bundled.Product { // a command that starts the bundled node has its missing commands too
@@ -419,7 +419,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	}
 	env.Baseline.BindForFuzzing(id)
 	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
-	probed, err := f.probe(ctx, rules, sides.Oracle, env)
+	probed, err := f.probe(ctx, rules, env)
 	if err != nil {
 		return env, seeds, err
 	}

@@ -6,14 +6,13 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // probe finds out what the sides of a campaign lack. Two builds are asked only once for all turns, because a young server keeps the probe
-// waiting for seconds. reference is env.Oracle without the watch on its failures, and may be nil.
-func (f *campaignFlags) probe(ctx context.Context, rules *gate.Gate, reference oracle.Driver, env campaign.Env) (_ *runner.Probed, err error) {
-	if !env.OnlyNew || reference == nil {
-		return rules.Probe(ctx, reference, env.Target)
+// waiting for seconds.
+func (f *campaignFlags) probe(ctx context.Context, rules *gate.Gate, env campaign.Env) (_ *runner.Probed, err error) {
+	if !env.OnlyNew || env.Oracle == nil {
+		return rules.Probe(ctx, env.Oracle, env.Target)
 	}
 	hook := f.gate.TopologyHook
 	if f.builds[hook] == nil {

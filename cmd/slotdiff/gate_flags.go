@@ -58,12 +58,25 @@ func (g *gateFlags) featureFlags(f *pflag.FlagSet) {
 }
 
 func (g *gateFlags) withoutFlag(f *pflag.FlagSet) {
-	f.Func("without", "treat these `features` as missing, even if the target has them; slotdiff doctor lists their names",
-		func(names string) error {
-			set, err := feature.Parse(strings.Split(names, ",")...)
-			g.Without |= set
-			return err
-		})
+	f.Var(featuresValue{&g.Without}, "without", "treat these `features` as missing, even if the target has them; slotdiff doctor lists their names")
+}
+
+// featuresValue is a flag that adds to a set. replay reads it back, to pass it on to a fuzzer.
+type featuresValue struct{ set *feature.Set }
+
+func (featuresValue) Type() string { return "func" }
+
+func (v featuresValue) String() string {
+	if v.set == nil || *v.set == 0 {
+		return ""
+	}
+	return v.set.String()
+}
+
+func (v featuresValue) Set(names string) error {
+	set, err := feature.Parse(strings.Split(names, ",")...)
+	*v.set |= set
+	return err
 }
 
 // featureWords returns the flags of featureFlags as they were given, for commands that the user is to run.

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
@@ -24,16 +23,15 @@ type swarmPhase struct {
 	duration time.Duration
 	// asked is set if the user has given the duration.
 	asked bool
-	// leftOut says why it did not run, and updates whether it has findings for the baseline.
+	// leftOut says why it did not run.
 	leftOut []string
-	updates bool
 }
 
 // swarmOverhead is the time that its set-up and its last confirmations may take.
 const swarmOverhead = 20 * time.Second
 
 func (p *swarmPhase) flag(fl *pflag.FlagSet) {
-	fl.DurationVar(&p.duration, "swarm-time", 30*time.Second, "with --new, end a run of all cases with this much of fuzz swarm")
+	fl.DurationVar(&p.duration, "swarm-time", 30*time.Second, "with --new, end a run of all cases with this much searching by fuzz swarm")
 }
 
 // choose drops the phase unless it was asked for, or the run has all cases. Of several shards, the first has it.
@@ -79,7 +77,7 @@ func (s *session) swarmParts(ctx context.Context, suite *gate.Suite, cases gate.
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
-	note(fmt.Sprintf("running fuzz swarm for %v", p.duration))
+	note(fmt.Sprintf("running fuzz swarm for %v, and for as long as its trials take", p.duration))
 	for _, line := range engine.LeftOut {
 		note("fuzz swarm leaves out " + line)
 	}
@@ -88,15 +86,18 @@ func (s *session) swarmParts(ctx context.Context, suite *gate.Suite, cases gate.
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	opts := campaign.Options{Seed: s.seed, Duration: p.duration, Dir: dir, Out: io.Discard, FailFlaky: s.gate.FailFlaky, Triage: triage.Options{
-		Oracle: env.Oracle, Target: env.Target, OnlyNew: true, Unrecorded: true, Baseline: env.Baseline, ReduceBudget: swarmReduceBudget,
-	}}
+	opts := campaign.Options{
+		Seed: s.seed, Duration: p.duration, Patient: true, Dir: dir, Out: io.Discard, FailFlaky: s.gate.FailFlaky, Triage: s.triageOf(suite),
+	}
+	limited, cancel := s.withinMaxTime(ctx, took+time.Since(began))
+	defer cancel()
 	adjustSwarm(engine, &opts)
-	sum, err := campaign.Run(ctx, engine, opts)
+	sum, err := campaign.Run(limited, engine, opts)
 	if sum == nil {
 		return nil, err
 	}
-	p.updates = slices.ContainsFunc(sum.Findings, func(g *triage.Group) bool { return g.Known != "" })
+	note(fmt.Sprintf("fuzz swarm ran %d episodes and their trials in %v", sum.Totals.Episodes, time.Since(began).Round(time.Second)))
+	s.noteAccepted(sum.Findings)
 	parts, readErr := swarm.Parts(sum, began)
 	return parts, errors.Join(err, readErr, ctx.Err())
 }

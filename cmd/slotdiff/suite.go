@@ -43,8 +43,12 @@ type session struct {
 	untested     untested
 	live         liveSelection
 	swarm        swarmPhase
-	stdout       io.Writer
-	stderr       io.Writer
+	// acceptsFindings is set if the baseline accepts a failure that belongs to no case.
+	acceptsFindings bool
+	// skippedFailures has a sentence if such a failure is left out instead.
+	skippedFailures []string
+	stdout          io.Writer
+	stderr          io.Writer
 	// before runs once the sides are open, and after once the cases have run. Both return notes, and either may be nil.
 	before func(context.Context, *gate.Suite) string
 	after  func([]*verdict.Result) []string
@@ -130,18 +134,30 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		out.Note(s.before(ctx, suite))
 	}
 	var writeErr error // is the first error in writing the run directory
+	publish := func(r *verdict.Result) {
+		markPrivate(suite, r)
+		entry, err := dir.Add(r)
+		if err != nil && writeErr == nil {
+			writeErr = err
+			out.Note(err.Error())
+		}
+		out.Done(entry)
+		if r.Verdict == verdict.Pass {
+			r.Sides = nil // nothing shows the traffic and logs of a case that passed, and they would fill the heap
+		}
+	}
+	// Until the run has ended, the reference may yet show the same failure as the target.
+	public := evidence.HidesShipped(s.format == "github")
+	var unpublished []*verdict.Result
 	began, run := time.Now(), gate.Run{
 		Seed: s.seed, Parallel: s.parallel, Lag: s.lag, FailFast: s.failFast, MaxTime: s.maxTime, SkipSlow: s.unnamed, Skip: held,
-		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, evidence.HidesShipped(s.format == "github")),
+		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, public),
 		Finished: func(r *verdict.Result) {
-			entry, err := dir.Add(r)
-			if err != nil && writeErr == nil {
-				writeErr = err
-				out.Note(err.Error())
-			}
-			out.Done(entry)
-			if r.Verdict == verdict.Pass {
-				r.Sides = nil // nothing shows the traffic and logs of a case that passed, and they would fill the heap
+			if public && suite.Oracle != nil && r.TargetFailed() {
+				report.Held(out, r.Case, r.Mode)
+				unpublished = append(unpublished, r)
+			} else {
+				publish(r)
 			}
 		},
 	}
@@ -158,9 +174,16 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	}
 	fullRun := s.allCases && outcome.NotRun == nil
 	notTested, problems := s.untested.find(ctx, suite, list, outcome.Results, dir)
+	unruled, unruledErr := s.unruledParts(ctx, suite, outcome, time.Since(began))
 	parts, err := s.swarmParts(ctx, suite, outcome, time.Since(began), out.Note)
-	problems = errors.Join(problems, prefixed("fuzz swarm", err))
-	for _, p := range parts {
+	problems = errors.Join(problems, unruledErr, prefixed("fuzz swarm", err))
+	for _, r := range unpublished {
+		publish(r)
+	}
+	for _, r := range accepting {
+		markPrivate(suite, r)
+	}
+	for _, p := range append(unruled, parts...) {
 		_, err := dir.AddFinding(p.Result, p.Files, p.Input)
 		writeErr = cmp.Or(writeErr, err)
 	}
@@ -177,8 +200,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		problems = errors.Join(problems, suite.Summarize(sum, outcome, fullRun), s.untested.judge(sum, outcome))
 		var unsaved error
 		notes, unsaved = suite.Save(sum, fullRun)
+		notes = append(notes, s.skippedFailures...)
 		problems = errors.Join(problems, unsaved)
-		if sum.LeftOut = append(sum.LeftOut, s.swarm.leftOut...); s.swarm.updates {
+		if sum.LeftOut = slices.Concat(sum.LeftOut, s.skippedFailures, s.swarm.leftOut); s.acceptsFindings {
 			note, unsaved := suite.Baseline.WriteFindings()
 			notes, problems = append(notes, note), errors.Join(problems, unsaved)
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -38,11 +39,44 @@ func TestCompleteRunHasTheTLSCases(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	redis := redisWith(t, "", "")
-	for target, want := range map[string]string{redis: "", redisWith(t, `! grep -q tls-port "$1" || exit 1`, ""): "TLS is untested: the target lacks it."} {
-		sum, _ := runNew(t, t.TempDir(), redis, target, "--max-time", "1ms")
+	refusing := redisWith(t, `! grep -q tls-port "$1" || exit 1`, "")
+	for builds, want := range map[[2]string]string{{redis, refusing}: "", {refusing, redis}: "TLS is untested: the reference lacks it."} {
+		sum, _ := runNew(t, t.TempDir(), builds[0], builds[1], "--max-time", "1ms")
 		if planned := slices.Contains(sum.NotRun, "tls/client_port_at_runtime"); planned != (want == "") || strings.Join(sum.LeftOut, " ") != want {
 			t.Errorf("planned: %t, left out: %q, want %q", planned, sum.LeftOut, want)
 		}
+	}
+}
+
+// What starts on the reference and not on the target is a change. The first shard has a case about TLS, and the last has none.
+func TestOnlyTheReferenceNarrowsARun(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	for want, tc := range map[string]struct{ directive, ends, shard string }{
+		"in a start with TLS":                 {"tls-port", "kill -SEGV $$", "1000/1000"},
+		"lacks TLS":                           {"tls-port", "exit 1", "1/2000"},
+		"does not start with repl-timeout 60": {"repl-timeout", "exit 1", "1000/1000"},
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			target := redisWith(t, fmt.Sprintf(`ulimit -c 0; ! grep -q %s "$1" || %s`, tc.directive, tc.ends), "")
+			if sum, out := runNew(t, t.TempDir(), redisWith(t, "", ""), target, "--shard", tc.shard, "--swarm-time", "0"); sum.ExitCode != 1 || !strings.Contains(out, want) {
+				t.Errorf("exit %d with %+v", sum.ExitCode, sum.Causes)
+			}
+		})
+	}
+}
+
+// The old replica panics on what the new master sends. That is a change, but the crash is the released server's.
+func TestCrashOfTheReferenceInAMixedCluster(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	w := publicWorkspace(t)
+	w.write(t, "mixed.trace", "swarm 1\nnodes master replica\nreference replica\nmaster/c do APPEND {b}k v\n")
+	old := redisWith(t, "", `--propagation-error-behavior panic --rename-command APPEND ""`)
+	code, out := w.tool(t, "fuzz", "swarm", "--replay", "mixed.trace", "--execs", "1", "--new", "--oracle", old, "--target", redisWith(t, "", ""))
+	if files := setuptest.FilesWith(t, w.dir, "panicked"); code != 1 || files != nil || strings.Contains(out, "panicked") {
+		t.Errorf("exit code %d; the report is in %s\n%s", code, files, out)
 	}
 }
 

@@ -61,7 +61,7 @@ func (s *session) gainedCases(ctx context.Context, suite *gate.Suite) ([]*scenar
 	if !s.everyProfile {
 		return nil, nil
 	}
-	cases, err := profileCases(suite.SpeaksValkey(), suite.BothHaveTLS(ctx))
+	cases, err := profileCases(suite.SpeaksValkey(), suite.TestsTLS(ctx))
 	if cases == nil {
 		return nil, err
 	}

@@ -11,7 +11,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"maps"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -62,40 +61,6 @@ func (ep Episode) Notify(what string) {
 	if ep.notify != nil {
 		ep.notify(what)
 	}
-}
-
-// The context of an episode has when reductions and confirmations end, and the context in which findings are confirmed. That of a turn
-// has its limits.
-type (
-	turnKey       struct{}
-	timeUpKey     struct{}
-	overtimeKey   struct{}
-	confirmingKey struct{}
-)
-
-// Overtime returns the context in which to ask the reference about a failure. It outlasts ctx, which is the episode's, for as long as the
-// campaign still confirms findings.
-func Overtime(ctx context.Context) context.Context {
-	if overtime, ok := ctx.Value(overtimeKey{}).(context.Context); ok {
-		return overtime
-	}
-	return ctx
-}
-
-// Allows reports whether the campaign still confirms findings after a time. ctx is the episode's.
-func Allows(ctx context.Context, d time.Duration) bool {
-	end, ok := ctx.Value(confirmingKey{}).(time.Time)
-	return !ok || time.Until(end) >= d
-}
-
-// ShrinkUntil returns when an engine has to stop shrinking: after its budget, or shortly before the time is up. An episode may go on for
-// longer than that. ctx is the episode's.
-func ShrinkUntil(ctx context.Context, budget time.Duration) time.Time {
-	end := time.Now().Add(budget)
-	if timeUp, ok := ctx.Value(timeUpKey{}).(time.Time); ok && timeUp.Before(end) {
-		return timeUp
-	}
-	return end
 }
 
 // Offer is a case for the corpus. It is kept if one of its tokens is new to the campaign.

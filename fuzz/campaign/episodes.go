@@ -31,8 +31,8 @@ type episode struct {
 // distance makes what an episode sends independent of which one happens to end first. It also bounds how many overlap.
 const corpusLag = 16
 
-// runEpisodes runs episodes until ctx ends or enough have run. None begins while triage is behind, so little is left to confirm when the
-// time is up. Candidates are filed under filing, which outlasts ctx.
+// runEpisodes runs episodes until ctx ends or enough have run. None begins while triage is behind or a failure is open, so little is left to
+// confirm when the time is up. Candidates are filed under filing, which outlasts ctx.
 func (r *runner) runEpisodes(ctx, filing context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -58,7 +58,8 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 		if !overlaps {
 			slots <- struct{}{}
 		}
-		if r.queue.catchUp(ctx); ctx.Err() != nil || filing.Err() != nil {
+		r.queue.catchUp(ctx)
+		if r.register.Await(ctx); ctx.Err() != nil || filing.Err() != nil {
 			return
 		}
 		if !overlaps {

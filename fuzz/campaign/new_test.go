@@ -88,21 +88,23 @@ func TestOnlyWhatIsNewFails(t *testing.T) {
 	}
 }
 
-// In a CI job, neither the output nor the directory names an inherited crash. A new one stays.
+// In a CI job, neither the output nor the directory names an inherited crash. A new one stays, unless the reference has its signature.
 func TestShippedCrashesAreOmitted(t *testing.T) {
 	t.Setenv(evidence.ShippedVariable, "omit")
-	out := quiet()
-	o := options(t, out)
-	o.Triage.Oracle, o.Triage.Target, o.Triage.OnlyNew = triage.Watch(dying("FOO")), triage.Watch(dying("FOO", "BAR")), true
-	o.Triage.ReduceBudget, o.UntilFinding, o.Serial = time.Nanosecond, true, true
-	sum := run(t, &crashing{fake{t: t}}, o)
-	if err := sum.OmitShipped(); err != nil {
-		t.Fatal(err)
-	}
-	wantSections(t, sum, true, false, false)
-	left, err := os.ReadDir(filepath.Join(sum.Dir, "findings"))
-	if text := out.String(); len(left) != 1 || strings.Contains(text, "\ninherited ") || !strings.Contains(text, "\nwithheld ") {
-		t.Errorf("findings: %v, %v\n%s", left, err, text)
+	for how, public := range map[string]int{"segv": 1, "die": 0} {
+		out := quiet()
+		o, target := options(t, out), faketest.New(map[string]string{"GET FOO": "die", "GET BAR": how})
+		o.Triage.Oracle, o.Triage.Target, o.Triage.OnlyNew = triage.Watch(dying("FOO")), triage.Watch(target), true
+		o.Triage.ReduceBudget, o.UntilFinding, o.Serial = time.Nanosecond, true, true
+		sum := run(t, &crashing{fake{t: t}}, o)
+		if err := sum.OmitShipped(); err != nil || sum.ExitCode != outcome.ExitDifferent {
+			t.Fatal(sum.ExitCode, err)
+		}
+		wantSections(t, sum, public == 1, false, false)
+		left, err := os.ReadDir(filepath.Join(sum.Dir, "findings"))
+		if text := out.String(); len(left) != public || strings.Contains(text, "\ninherited ") || !strings.Contains(text, "\nwithheld ") {
+			t.Errorf("%s: findings: %v, %v\n%s", how, left, err, text)
+		}
 	}
 }
 

@@ -24,6 +24,8 @@ type Options struct {
 	// limit; if both are zero, DefaultDuration applies.
 	Duration time.Duration
 	Execs    uint64
+	// Patient makes Duration the time for searching alone. Trials take theirs besides, and only the deadline of the context ends one.
+	Patient bool
 	// SetUp is how long the caller took to prepare. It is taken from the few seconds after Duration in which findings are still confirmed.
 	SetUp time.Duration
 	// Lacks are the features that the engine leaves out. One that is not accepted fails the campaign.

@@ -106,6 +106,6 @@ func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
 		fmt.Fprintf(b, "%-10s %s (%d times)\n", word, safetext.Cut(what, maxShown), g.Count)
 	}
 	if len(s.Withheld) > 0 {
-		fmt.Fprintf(b, "withheld   inputs with %s: %s; %s=show lists them\n", mayHaveShipped, s.Withheld, evidence.ShippedVariable)
+		fmt.Fprintf(b, "withheld   inputs with %s: %s; %s=show lists them\n", outcome.MayHaveShipped, s.Withheld, evidence.ShippedVariable)
 	}
 }

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -16,25 +17,25 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // This file builds what a CI job may publish of a campaign, as [evidence.Summary.WithoutShipped] does of a run. It names the findings, the
 // fields and the files that are allowed.
 
-// isPublic reports whether a finding is a different answer, or a failure that only the target has. Between two builds, a failure that was
-// not confirmed may well be in both.
-func isPublic(g *triage.Group, p outcome.Policy) bool {
-	switch o := g.Outcome(); {
-	case g.ReferenceFailed || g.Kind.OfOracle() || g.Ruling.IsInherited() || g.Ruling == outcome.Fixed:
-		return false
-	case g.Kind == triage.Divergence:
+// isPublic reports whether a finding is a different answer, or a failure that [judge.Public] allows. Without a reference, a log loses its
+// failures only if the user has asked for that.
+func (s *Summary) isPublic(g *triage.Group) bool {
+	onReference := g.ReferenceFailed || g.Kind.OfOracle() || g.Ruling.IsInherited() || g.Ruling == outcome.Fixed
+	switch {
+	case s.Oracle == noOracle && !evidence.OmitsShipped():
 		return true
-	case g.Reference != "" && g.Reference != failure.Signature("").String(), g.Noise > 0:
-		return false
-	default:
-		return o == outcome.Different || o == outcome.Accepted || o == outcome.Unconfirmed && !p.OnlyNew && !g.OutOfTime
+	case g.Kind == triage.Divergence:
+		return !onReference
 	}
+	failsOtherwise := g.Reference != "" && g.Reference != failure.Signature("").String()
+	return judge.Public(g.Outcome(), s.Oracle != noOracle, onReference || failsOtherwise || g.Noise > 0)
 }
 
 // public returns the summary in which the other findings are only counted. It is s itself if nothing has to be withheld.
@@ -44,7 +45,8 @@ func (s *Summary) public() *Summary {
 		SchemaVersion: s.SchemaVersion, PacketID: s.PacketID, Command: s.Command, Dir: s.Dir, Engine: s.Engine, Seed: s.Seed, Shard: s.Shard,
 		Merged: s.Merged, Missing: s.Missing, Corpus: s.Corpus, Oracle: s.Oracle, Target: s.Target, Control: s.Control, ByInput: s.ByInput,
 		Build: s.Build, Pipeline: s.Pipeline, Error: s.Error, TookMS: s.TookMS, Lives: s.Lives, Interrupted: s.Interrupted, Partial: s.Partial,
-		Stream: s.Stream, Coverage: s.Coverage, Kept: s.Kept, Lacks: s.Lacks, Shares: s.Shares, Outcomes: s.Outcomes, Policy: s.Policy,
+		Unsuited: s.Unsuited,
+		Stream:   s.Stream, Coverage: s.Coverage, Kept: s.Kept, Lacks: s.Lacks, Shares: s.Shares, Outcomes: s.Outcomes, Policy: s.Policy,
 		ExitCode: s.ExitCode, Withheld: maps.Clone(s.Withheld), Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
 		Totals: Totals{
 			Episodes: t.Episodes, Cases: t.Cases, Commands: t.Commands, Packets: t.Packets, Windows: t.Windows, Restarts: t.Restarts,
@@ -54,14 +56,14 @@ func (s *Summary) public() *Summary {
 		},
 	}
 	for _, g := range s.Findings {
-		if isPublic(g, s.Policy) {
+		if s.isPublic(g) {
 			out.Findings = append(out.Findings, g)
 			out.ByKind[g.Kind]++
 		} else {
 			out.Withheld.Add(g.Outcome(), max(1, g.Count))
 		}
 	}
-	if s.Oracle == noOracle || len(out.Findings) == len(s.Findings) && len(t.Remarks) == 0 { // a remark may name a failure of the reference
+	if len(out.Findings) == len(s.Findings) && (len(t.Remarks) == 0 || s.Oracle == noOracle) { // a remark may name a failure of the reference
 		return s
 	}
 	return out
@@ -127,18 +129,21 @@ func keepOnly(dir string, allowed func(name string) bool) error {
 	return err
 }
 
-// withheldCases shows the withheld findings that do not pass in a run, as one case for each outcome.
+// withheldCases shows the withheld findings that do not pass, or are only sighted, as one case of a run for each outcome.
 func (s *Summary) withheldCases() (out []evidence.CaseEntry) {
 	verdicts := map[int]verdict.Verdict{outcome.ExitDifferent: verdict.Fail, outcome.ExitInconclusive: verdict.Unknown}
 	for _, o := range slices.Sorted(maps.Keys(s.Withheld)) {
-		if v := verdicts[s.Policy.Exit(o)]; v != "" {
+		if v := cmp.Or(verdicts[s.Policy.Exit(o)], verdict.Known); v != verdict.Known || o == outcome.Sighted {
 			out = append(out, evidence.CaseEntry{
-				Case: "withheld/" + string(o), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed, Verdict: v, Cause: mayHaveShipped,
+				Case: "withheld/" + string(o), Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed, Verdict: v, Cause: outcome.MayHaveShipped,
 				ReplayCmd: evidence.ShippedVariable + "=show " + s.again(), Artifacts: []string{}, Phases: []evidence.Phase{},
+				Outcomes: outcome.Counts{Steps: outcome.Tally{o: s.Withheld[o]}},
 			})
 		}
 	}
 	return out
 }
 
-const mayHaveShipped = "a failure that may have shipped"
+func (s *Summary) withholdsWhatFails() bool {
+	return slices.ContainsFunc(s.withheldCases(), func(c evidence.CaseEntry) bool { return c.Verdict != verdict.Known })
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // These pages are in a campaign's directory. Only an engine that draws its episodes has a timeline.
@@ -68,8 +69,11 @@ func (s *Summary) asRun(shards []*Summary, lines map[string]evidence.Line) *evid
 			DurationMS: l.DurationMS, InputDigest: l.InputDigest, OutputDigest: l.OutputDigest, ReplayCmd: g.Replay,
 			Artifacts: l.ArtifactRefs, Phases: []evidence.Phase{},
 		}
-		if s.Oracle != noOracle && !isPublic(g, s.Policy) {
-			c.ReferenceFailures = []int{0}
+		if !s.isPublic(g) {
+			c.Private = []int{0}
+		}
+		if o := g.Outcome(); o == outcome.Sighted {
+			c.Outcomes.Steps.Add(o, g.Count)
 		}
 		if g.Bug != "" {
 			c.ReferenceBugs = g.Count

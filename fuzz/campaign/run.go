@@ -19,18 +19,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
-)
-
-// After its time, a campaign may go on for half as long, between minOvertime and maxOvertime, or for all of that if only what is new counts.
-// Confirming leaves stopTime of it for the runs that it has begun. Nothing is reduced in the last of reserveShare parts of the time, up to
-// maxReserve, so that little is left by then.
-const (
-	minOvertime  = 5 * time.Second
-	maxOvertime  = 15 * time.Second
-	stopTime     = 3 * time.Second
-	reserveShare = 12
-	maxReserve   = 2 * time.Minute
 )
 
 // noOracle stands for the oracle of a campaign that has none.
@@ -44,6 +34,8 @@ type runner struct {
 	log   *os.File
 	tri   *triage.Triage
 	queue *queue
+	// register has the failures of both sides.
+	register register.Register
 	// target is the identity of the target.
 	target oracle.Identity
 	// decided ends with the first confirmed finding against the target, and completed with the first episode that has a result.
@@ -86,32 +78,12 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	filing, stopFiling := context.WithCancel(ctx)
 	defer stopFiling()
 	defer context.AfterFunc(filing, r.tri.Stop)()
-	if d := r.opts.Duration; d > 0 {
-		now, more := time.Now(), min(d/2, maxOvertime)
-		if r.policy().OnlyNew {
-			more = maxOvertime
-		}
-		last, confirming := d+more, d+max(0, max(minOvertime, more-stopTime)-r.opts.SetUp)
-		if limits, inTurn := ctx.Value(turnKey{}).(turnLimits); inTurn {
-			if _, long := eng.(Overlapping); long || limits.failing { // no episode has to be completed, and later turns need the time
-				last = max(d, minOvertime)
-			} else {
-				last = max(last, d+min(2*d, maxFirstEpisode))
-			}
-			confirming = max(d, limits.end.Sub(now)) // a slow set-up must not leave the turn without a comparison
-			last = min(last, confirming)
-		}
-		reducing := d - min(d/reserveShare, maxReserve)
-		var release context.CancelFunc
-		running = context.WithValue(running, confirmingKey{}, now.Add(confirming))
-		running, release = context.WithTimeout(context.WithValue(running, timeUpKey{}, now.Add(reducing)), last)
-		defer release()
-		defer time.AfterFunc(reducing, r.tri.StopReducing).Stop()
-		defer time.AfterFunc(d, func() { // the first episode may go on
-			context.AfterFunc(r.completed, stop)
-			context.AfterFunc(r.decided, stop)
-		}).Stop()
-		defer time.AfterFunc(confirming, stopFiling).Stop()
+	if r.opts.Duration > 0 {
+		plan := r.timetable(ctx)
+		var cancel context.CancelFunc
+		running, cancel = context.WithTimeout(context.WithValue(running, timetableKey{}, plan), plan.firstEpisode)
+		defer cancel()
+		defer r.follow(plan, stopFiling)()
 	}
 
 	var workers sync.WaitGroup
@@ -141,6 +113,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	r := &runner{
 		eng: eng, opts: opts, start: opts.Now(), pending: map[uint64]*episode{}, seen: map[string]bool{},
 		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{}, queue: newQueue(), target: opts.Target,
+		register: register.Of(opts.Triage.Oracle, opts.Triage.Target),
 	}
 	r.decided, r.decide = context.WithCancel(context.Background())
 	r.completed, r.complete = context.WithCancel(context.Background())
@@ -251,7 +224,7 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 	if err := errors.Join(err, werr); err != nil {
 		r.fail(fmt.Errorf("campaign: log.jsonl: %w", err))
 	}
-	if !evidence.HidesShipped(false) || r.oracleName == noOracle || isPublic(&g, r.policy()) {
+	if !evidence.HidesShipped(false) || g.Kind == triage.Divergence && !g.ReferenceFailed { // the reference may yet show a failure too
 		r.progress.found(&g)
 	}
 	if own.Verdict != verdict.Fail {

@@ -43,6 +43,7 @@ type Summary struct {
 	Build       string          `json:"target_build,omitempty"`
 	Pipeline    string          `json:"pipeline,omitempty"` // see evidence.Pipeline
 	Error       string          `json:"error,omitempty"`    // what ended the campaign or kept it from starting
+	Unsuited    bool            `json:"unsuited,omitempty"` // the error is only that the fuzzer cannot test such a server
 	TookMS      int64           `json:"took_ms"`
 	Lives       int             `json:"lives"`
 	Interrupted bool            `json:"interrupted"`
@@ -99,6 +100,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 	s.Control = r.opts.Triage.Oracle != nil && r.opts.Triage.Oracle == r.opts.Triage.Target
 	if r.failed != nil {
 		s.Error = r.failed.Error()
+		_, s.Unsuited = errors.AsType[UnsuitedError](r.failed)
 	}
 	slices.SortStableFunc(s.Findings, bySeverity)
 	for _, g := range s.Findings {
@@ -168,6 +170,7 @@ func RecordFailure(root, engine string, shard Shard, failure error) error {
 		SchemaVersion: stateVersion, PacketID: contract.Packet, Dir: dir, Engine: engine, Shard: shard,
 		Pipeline: evidence.Pipeline(), Error: failure.Error(),
 	}
+	_, s.Unsuited = errors.AsType[UnsuitedError](failure)
 	s.Outcomes = s.count()
 	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
 	return errors.Join(os.WriteFile(filepath.Join(dir, "log.jsonl"), nil, 0o644), writeJSON(filepath.Join(dir, "summary.json"), s))

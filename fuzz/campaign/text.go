@@ -104,6 +104,8 @@ func (s *Summary) WriteText(w io.Writer) error {
 	case why != "":
 		b.WriteString("inconclusive: " + why + "\n")
 	case len(open) > 0:
+	case s.withholdsWhatFails():
+		b.WriteString("a withheld failure keeps the campaign from passing\n")
 	case len(t.Accepted)+len(s.Findings)+len(s.Withheld) > 0 || s.lacksUnaccepted():
 		b.WriteString("nothing else was found\n")
 	default:
@@ -181,7 +183,11 @@ const (
 )
 
 func writeGroup(b *strings.Builder, g *triage.Group) {
-	fmt.Fprintf(b, "%s, %d times: %s\n", strings.ToUpper(string(g.Kind)), g.Count, safetext.Cut(g.Title, maxShown))
+	head := string(g.Kind)
+	if o := g.Outcome(); o == outcome.Unconfirmed {
+		head = string(o)
+	}
+	fmt.Fprintf(b, "%s, %d times: %s\n", strings.ToUpper(head), g.Count, safetext.Cut(g.Title, maxShown))
 	proof := cmp.Or(g.Rates, fmt.Sprintf("reproduced %d of %d", g.Confirmed, g.Times))
 	switch {
 	case g.Ruling.IsInherited():

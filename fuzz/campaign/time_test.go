@@ -2,6 +2,7 @@ package campaign_test
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // suspect takes a time to be dismissed as noise.
@@ -114,4 +116,55 @@ func TestEndOfOvertimeIsNoError(t *testing.T) {
 			t.Errorf("%+v, %v", sum, err)
 		}
 	})
+}
+
+// trying is an engine with episodes of a second. Its fifth has a failure whose trial takes some time.
+type trying struct {
+	register.Register
+	needs             time.Duration
+	episodes, besides atomic.Int32
+	open              atomic.Bool
+}
+
+func (*trying) Name() string { return "trying" }
+
+func (e *trying) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	if e.open.Load() {
+		e.besides.Add(1)
+	}
+	needs := time.Second + time.Microsecond
+	if e.episodes.Add(1) == 5 {
+		synctest.Wait() // for the other episode to begin
+		defer e.Open()()
+		defer e.open.Store(false)
+		e.open.Store(true)
+		ctx, needs = campaign.Overtime(ctx), e.needs
+	}
+	select {
+	case <-time.After(needs):
+	case <-ctx.Done():
+	}
+	return campaign.Stats{Commands: 1}, nil, ctx.Err()
+}
+
+func TestSearchMakesRoomForTrials(t *testing.T) {
+	for what, tc := range map[string]struct {
+		patient     bool
+		needs, took time.Duration
+	}{
+		"a campaign keeps the time for another trial free": {false, 25 * time.Second, 47 * time.Second},
+		"a gate searches for all of its time":              {true, 25 * time.Second, 85 * time.Second},
+		"a gate finishes its trial":                        {true, time.Hour, time.Hour + 2*time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o, began := options(t, quiet()), time.Now()
+			o.Execs, o.Duration, o.Concurrency, o.Patient = 0, time.Minute, 2, tc.patient
+			o.Triage.OnlyNew, o.Triage.Target = true, triage.Watch(o.Triage.Target)
+			e := &trying{Register: register.Of(nil, o.Triage.Target), needs: tc.needs}
+			run(t, e, o)
+			if took := time.Since(began).Round(time.Second); took != tc.took || e.besides.Load() > 0 {
+				t.Errorf("%s: it took %v, and %d episodes began during the trial", what, took, e.besides.Load())
+			}
+		})
+	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // Combined is the engine's name in the summary of several that have taken turns.
@@ -77,6 +78,7 @@ func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) 
 		return nil, err
 	}
 	out := newProgress(opts)
+	ctx = register.Shared(ctx)
 	failed := takeTurns(ctx, all, opts, func(ctx context.Context, c *contender, d time.Duration) (*Summary, error) {
 		own := opts
 		own.Duration, own.Dir, own.Resume = d, filepath.Join(dir, enginesDir, c.name), ""
@@ -88,7 +90,7 @@ func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) 
 		}
 		return turn(ctx, c.name, own)
 	})
-	s, err := combine(dir, all, failed, ctx.Err() != nil)
+	s, err := combine(ctx, dir, all, failed)
 	if s == nil {
 		return nil, cmp.Or(failed, err)
 	}
@@ -241,7 +243,7 @@ func (s *Summary) against() (n int) {
 }
 
 // combine joins the campaigns of the engines in dir. The summary is nil if none has run.
-func combine(dir string, all []*contender, failed error, interrupted bool) (*Summary, error) {
+func combine(ctx context.Context, dir string, all []*contender, failed error) (*Summary, error) {
 	var parts []*part
 	var shares []Share
 	for _, c := range all {
@@ -270,7 +272,10 @@ func combine(dir string, all []*contender, failed error, interrupted bool) (*Sum
 	if err != nil {
 		return nil, err
 	}
-	s.Engine, s.Shard, s.Shares, s.Interrupted, s.TookMS = Combined, parts[0].Shard, shares, interrupted, 0
+	s.Engine, s.Shard, s.Shares, s.Interrupted, s.TookMS = Combined, parts[0].Shard, shares, ctx.Err() != nil, 0
+	for _, g := range s.Findings { // the reference may have had it in a later turn
+		g.ReferenceFailed = g.ReferenceFailed || register.In(ctx).Reference.Has(g.Signature)
+	}
 	for _, share := range shares {
 		s.TookMS += share.TookMS
 	}

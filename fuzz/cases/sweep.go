@@ -14,6 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // sweep draws the episodes of `slotdiff fuzz sweep`: the cases as they are written, under other settings.
@@ -80,8 +82,18 @@ func (e *Engine) startsWith(ctx context.Context, set setting) bool {
 	c.Sections[0].Steps = []scenario.Step{step("node a %s", strings.ReplaceAll(set.directives, nodeName, "a"))}
 	res := runner.Run(ctx, c, runner.Config{Oracle: e.env.Oracle, Target: e.env.Target, Mode: runner.Strict, Explore: true, SkipEnd: true})
 	ok := []string{"ok"}
-	return len(res.Steps) > 0 && slices.Equal(res.Steps[0].Oracle.Given(), ok) &&
-		(slices.Equal(res.Steps[0].Target.Given(), ok) || res.TargetFailed()) // the sweep reports the failure
+	if len(res.Steps) == 0 || !slices.Equal(res.Steps[0].Oracle.Given(), ok) {
+		return false
+	}
+	if slices.Equal(res.Steps[0].Target.Given(), ok) || res.TargetFailed() { // the sweep reports the failure
+		return true
+	}
+	spec := oracle.NodeSpec{Name: "a"}
+	for directive := range strings.FieldsSeq(strings.ReplaceAll(set.directives, nodeName, spec.Name)) {
+		name, value, _ := strings.Cut(directive, "=")
+		spec.Directives = append(spec.Directives, [2]string{name, value})
+	}
+	return e.env.OnlyNew && register.TryStart(ctx, e.env.Target, spec) == nil // between two builds, a refusal is a finding
 }
 
 // chains returns the variants of an episode. The episodes of a campaign go through all cases, in an order that its seed decides.

@@ -218,7 +218,7 @@ func (s *side) broke(b *client.Broken) *difference {
 func (p *session) withTarget(d *difference) *difference {
 	if target := p.bed.sides[targetSide]; d.side == oracleSide {
 		if broken, ok := errors.AsType[*client.Broken](target.invariants()); ok {
-			return markShared(d, target.broke(broken))
+			return target.broke(broken).with(d)
 		}
 	}
 	return d

@@ -31,12 +31,15 @@ type difference struct {
 	harmless bool
 	// signature is set for a crash, a broken invariant and a report.
 	signature failure.Signature
-	// shared is set for a failure of the target that the oracle has had too, in the same way and on the same commands.
-	shared bool
+	// ofOracle is how the oracle has failed on the same commands as the target, if it has.
+	ofOracle failure.Signature
 	// log, report and late describe a failure, as in a [triage.Candidate].
 	log, report string
 	late        bool
 }
+
+// onBoth reports whether both sides have failed in the same way. A hang has no signature here, because a busy machine can cause it.
+func (d *difference) onBoth() bool { return d.signature != "" && d.ofOracle == d.signature }
 
 // fault is the kind of a difference.
 type fault uint8
@@ -51,8 +54,8 @@ const (
 
 // cause returns a key that is equal for all hits of one bug, like the keys of package cause.
 func (d *difference) cause() string {
-	if d.shared {
-		return "inherited " + d.what
+	if d.onBoth() {
+		return "both " + d.what
 	}
 	switch d.fault {
 	case faultDiffers:

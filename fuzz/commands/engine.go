@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -160,7 +161,7 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 		if d.fault != faultDiffers {
 			e.stopFailed()
 		}
-		if d.fault == faultCrash && (e.inherited(d) || d.side == oracleSide && e.opts.OnlyNew) {
+		if d.fault == faultCrash && (e.onBoth(d) || d.side == oracleSide && e.opts.OnlyNew) {
 			e.steer.crashed(d.cause(), ep.support, ep.p.sent)
 		}
 		if d.sent = len(ep.p.sent); !e.accepted(d) {
@@ -187,13 +188,13 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	return stats, nil
 }
 
-// inherited reports whether both sides have failed in the same way. In a control run, that is a finding like any other.
-func (e *Engine) inherited(d *difference) bool { return d.shared && e.opts.Oracle != e.opts.Target }
+// onBoth reports whether both sides have failed in the same way. In a control run, that is a finding like any other.
+func (e *Engine) onBoth(d *difference) bool { return d.onBoth() && e.opts.Oracle != e.opts.Target }
 
 // worthShrinking reports whether a difference has not been seen before, and may count.
 func (e *Engine) worthShrinking(d *difference) bool {
 	ofOracle := d.fault != faultDiffers && d.side == oracleSide
-	return e.notes[d.cause()] == "" && !e.inherited(d) && !(ofOracle && e.opts.OnlyNew)
+	return e.notes[d.cause()] == "" && !e.onBoth(d) && !(ofOracle && e.opts.OnlyNew)
 }
 
 // faultKinds maps a fault and the side that has it to the kind of finding.
@@ -244,8 +245,8 @@ func (e *Engine) queue(t *cmdgen.Topology, ops []cmdgen.Op, d *difference, seed 
 	} else if d.fault != faultDiffers && !small { // a window does not show which of its commands the server has failed in
 		c.Part = caseOf(t, ops, d.note(), seed)
 	}
-	if e.inherited(d) {
-		c.Asked = &inquiry.Answer{Inherited: true}
+	if e.onBoth(d) {
+		c.Asked = &inquiry.Answer{OnBoth: true}
 	}
 	if d.fault == faultDiffers {
 		c.Key, _ = e.judge(d)
@@ -254,17 +255,25 @@ func (e *Engine) queue(t *cmdgen.Topology, ops []cmdgen.Op, d *difference, seed 
 	e.queued = append(e.queued, c)
 }
 
+// printable returns a cause for a line of progress. It has no ruling yet, so it may name a crash that has shipped.
+func printable(cause string) string {
+	if evidence.HidesShipped(false) {
+		return "(withheld)"
+	}
+	return cause
+}
+
 // queueShrunk shrinks a stream on the live nodes and queues it. A case with thousands of steps would take minutes to run.
 func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) error {
-	e.opts.Progress(fmt.Sprintf("seed %d: %s: shrinking %d commands", seed, d.note(), len(ops)))
+	e.opts.Progress(fmt.Sprintf("seed %d: %s: shrinking %d commands", seed, printable(d.note()), len(ops)))
 	s := e.shrink(ctx, t, ops, d)
 	// Redis reads ahead, so where a batch ends can undo the generator's reset of errno. The replay has shown that the sides agree otherwise.
 	if bug := e.bed.support.Reference.Shown(d.answers[oracleSide]); bug != "" && s.agreed && !strings.HasPrefix(d.answers[targetSide], "-") {
 		e.bugHits[bug]++
 	} else {
 		e.queue(s.topo, s.ops, cmp.Or(s.last, d), seed, s.minimal)
-		if s.varies || s.inherited {
-			e.queued[len(e.queued)-1].Asked = &inquiry.Answer{Varies: s.varies, Inherited: s.inherited}
+		if s.varies || s.onBoth {
+			e.queued[len(e.queued)-1].Asked = &inquiry.Answer{Varies: s.varies, OnBoth: s.onBoth}
 			delete(e.notes, d.cause()) // the next hit is tried too
 		}
 	}

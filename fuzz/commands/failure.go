@@ -29,7 +29,7 @@ func (e *Engine) setUp(ctx context.Context, build func() error) error {
 		var failed *difference
 		for _, s := range e.bed.sides {
 			if d := s.failure(ctx, "set-up"); d != nil {
-				failed, err = markShared(failed, d), fmt.Errorf("%w; %s", err, d.note())
+				failed, err = d.with(failed), fmt.Errorf("%w; %s", err, d.note())
 			}
 		}
 		if ctx.Err() != nil {
@@ -66,7 +66,7 @@ func (e *Engine) queueInterrupted() {
 		switch crashed := s.crash(); {
 		case e.lastSent == nil:
 		case crashed != nil:
-			e.queueLastSent(markShared(e.bed.sides[oracleSide].crash(), crashed))
+			e.queueLastSent(crashed.with(e.bed.sides[oracleSide].crash()))
 		case s.stalled.Load():
 			what := fmt.Sprintf("%s: no reply for %v when the time ran out", s.name, stallTime)
 			e.queueLastSent(&difference{window: -1, fault: faultHang, side: s.index, what: what, log: s.node.Log(), late: true})
@@ -87,13 +87,12 @@ func (s *side) crash() *difference {
 	}
 }
 
-// markShared returns the target's failure, marked if the oracle's is the same. That may be nil. A busy machine can make both sides hang, so
-// triage asks about a hang.
-func markShared(oracle, target *difference) *difference {
-	if oracle != nil && oracle.side != target.side && target.fault != faultHang {
-		target.shared = oracle.signature == target.signature
+// with returns a failure of the target together with what the oracle has shown in the same run, which may be nil.
+func (d *difference) with(oracle *difference) *difference {
+	if oracle != nil && oracle.side != d.side {
+		d.ofOracle = oracle.signature
 	}
-	return target
+	return d
 }
 
 // stopFailed stops both sides after one has had a fault. A server keeps state that no reset clears, so a new one would differ from the
@@ -181,9 +180,9 @@ func (bed *testbed) withOtherSide(ctx context.Context, d *difference) *differenc
 	case other == nil || other.fault != faultCrash:
 		return d
 	case d.side == targetSide:
-		return markShared(other, d)
+		return d.with(other)
 	default:
-		return markShared(d, other)
+		return other.with(d)
 	}
 }
 
@@ -197,7 +196,7 @@ func (bed *testbed) loggedReports() (found []*difference) {
 				signature: failure.Logged(r.Key()),
 			}
 			if at := slices.IndexFunc(found, func(o *difference) bool { return o.signature == d.signature && o.side != d.side }); at >= 0 {
-				found[at] = markShared(found[at], d)
+				found[at] = d.with(found[at])
 			} else {
 				found = append(found, d)
 			}

@@ -203,7 +203,7 @@ func TestIrregularCrashThatTheReferenceHasInAReplay(t *testing.T) {
 			})
 			_, found, err := e.Episode(t.Context(), 0)
 			i := slices.IndexFunc(found, func(c triage.Candidate) bool { return c.Kind == triage.TargetCrash })
-			if err != nil || i < 0 || (found[i].Asked != nil && found[i].Asked.Inherited) != referenceCrashes {
+			if err != nil || i < 0 || (found[i].Asked != nil && found[i].Asked.OnBoth) != referenceCrashes {
 				t.Fatalf("%v: %+v", err, found)
 			}
 		})
@@ -230,7 +230,7 @@ func TestCrashOfBothSides(t *testing.T) {
 		_, _ = s.probe.Do("DEBUG", "ASSERT")
 		<-s.node.Done()
 	}
-	if found := episodes(t, e, 2); len(found) != 1 || found[0].Kind != triage.TargetCrash || found[0].Asked == nil || !found[0].Asked.Inherited {
+	if found := episodes(t, e, 2); len(found) != 1 || found[0].Kind != triage.TargetCrash || found[0].Asked == nil || !found[0].Asked.OnBoth {
 		t.Fatalf("the crashes give %+v", found)
 	}
 }

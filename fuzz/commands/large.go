@@ -59,7 +59,7 @@ func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats,
 		}
 	}
 	if res.Verdict == verdict.Unknown || res.Verdict == verdict.Skip {
-		e.opts.Progress(c.Comments[0] + " It ended early: " + oneLine(res.Cause))
+		e.opts.Progress(c.Comments[0] + " It ended early: " + printable(oneLine(res.Cause)))
 		stats.Cut++
 		return stats, nil
 	}

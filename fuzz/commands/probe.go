@@ -85,7 +85,7 @@ func (e *Engine) chooseLayout(ctx context.Context) (*cmdgen.Topology, error) {
 		} else if !shared && (last || !declined(err)) {
 			return t, err
 		}
-		e.opts.Progress(fmt.Sprintf("trying a simpler cluster: %v", err))
+		e.opts.Progress("trying a simpler cluster: " + printable(err.Error()))
 	}
 	return nil, campaign.UnsuitedError("the target starts without slots and lacks CLUSTER ADDSLOTS; use --topology-hook to give it a topology")
 }

@@ -44,8 +44,8 @@ type shrinker struct {
 	agreed bool
 	// varies is set if the reference has been seen to give both answers.
 	varies bool
-	// inherited is set if the target's crash has not come again, and the same stream has crashed the reference.
-	inherited bool
+	// onBoth is set if the target's crash has not come again, and the same stream has crashed the reference.
+	onBoth bool
 	// minimal is set if the shrinker finished within its budget.
 	minimal bool
 	err     error
@@ -70,7 +70,7 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 	if d.fault == faultHang || !s.findCrash() && !s.try(t, ops) {
 		s.agreed = d.fault == faultDiffers && s.err == nil && ctx.Err() == nil && time.Now().Before(s.deadline)
 		s.varies = d.fault == faultDiffers && s.referenceVaries(ops, silences)
-		s.inherited = d.fault == faultCrash && d.side == targetSide && reference.crashed && e.opts.Oracle != e.opts.Target
+		s.onBoth = d.fault == faultCrash && d.side == targetSide && reference.crashed && e.opts.Oracle != e.opts.Target
 		s.ops = tail(ops, d)
 		return s
 	}

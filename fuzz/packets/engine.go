@@ -20,7 +20,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -61,9 +60,8 @@ type Engine struct {
 	// references get the steps on which the target has failed. It is nil if the oracle cannot be asked.
 	references chan *solo
 	// locating is held while the trigger of an inherited failure is looked for.
-	locating  sync.Mutex
-	steer     steering
-	inherited judge.Failures
+	locating sync.Mutex
+	steer    steering
 	// restarted is shared by the cases that run on the target alone.
 	restarted runner.Proven
 	// swept is set once the sweep and the known bugs of Redis have been tried.
@@ -433,20 +431,17 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			}
 		}
 		out := f.outcome(ep)
-		inherited := f.shared && e.env.Oracle != e.env.Target
+		onBoth := f.onBoth() && e.env.Oracle != e.env.Target
 		switch {
-		case out.fatal() && e.inspectors.all != nil && (inherited || !e.steer.needsLane(out)):
-			out.compared = report(false)
-			if inherited {
-				out.asked = &inquiry.Answer{Inherited: true}
-			}
+		case e.inspects(out, onBoth):
+			out.compared, out.onBoth = report(false), onBoth
 			r.failure = out
-		case inherited:
+		case onBoth:
 			r.candidate = report(false)
-			r.candidate.Asked, r.candidate.Key = &inquiry.Answer{Inherited: true}, f.how()
-		case f.bothHang && e.env.OnlyNew: // it is not new, whether the input or the machine is to blame
+			r.candidate.Asked, r.candidate.Key = &inquiry.Answer{OnBoth: true}, f.how()
+		case f.bothHang && e.env.OnlyNew: // the input or the machine may be to blame
 			r.candidate = report(false)
-			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, &inquiry.Answer{Inherited: true}, "hang of both sides"
+			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, &inquiry.Answer{OnBoth: true}, "hang of both sides"
 		case f.kind.OfOracle() && e.env.OnlyNew:
 			r.candidate = report(false)
 		default:
@@ -455,6 +450,17 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 	}
 	r.Restarts = uint64(ln.started - started)
 	return r
+}
+
+// inspects reports whether the inspectors take a failure of a compared episode.
+func (e *Engine) inspects(out *outcome, onBoth bool) bool {
+	if !out.fatal() || e.inspectors.all == nil {
+		return false
+	}
+	if onBoth {
+		return e.references != nil
+	}
+	return !e.steer.needsLane(out)
 }
 
 func (e *Engine) omitted() bus.Omit {

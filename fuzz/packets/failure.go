@@ -46,13 +46,16 @@ type difference struct {
 	failed failures.Signature
 	// overdue is set if the target is alive, and has not answered a query in time.
 	overdue bool
-	// shared is set for a failure of the target that the oracle has had too, in the same way and in the same run.
-	shared bool
+	// ofOracle is how the oracle has failed in the same run as the target, if it has.
+	ofOracle failures.Signature
 	// bothHang is set for a hang of the oracle if the target hangs too.
 	bothHang bool
 }
 
 func (d difference) none() bool { return d.text == "" }
+
+// onBoth reports whether both sides have failed in the same way.
+func (d difference) onBoth() bool { return d.failed != "" && d.ofOracle == d.failed }
 
 // ofBoth returns the failure to report, given those of the oracle and of the target in one run. Either may be nil. The target's comes
 // first, so that the oracle's hides nothing. A busy machine can make both sides hang, so triage asks about that.
@@ -65,7 +68,7 @@ func ofBoth(f [2]*failure) *failure {
 		oracle.bothHang = true
 		return oracle
 	}
-	target.shared = oracle.failed == target.failed
+	target.ofOracle = oracle.failed
 	return target
 }
 
@@ -139,6 +142,6 @@ var linkName = lazyre.New(`\b[pqru]/(out2?|in)\b`)
 
 // sameFailure reports whether two failures probably have the same cause.
 func sameFailure(a, b *failure) bool {
-	return a.kind == b.kind && a.shared == b.shared && a.failed == b.failed && a.persistent.String() == b.persistent.String() &&
+	return a.kind == b.kind && a.onBoth() == b.onBoth() && a.failed == b.failed && a.persistent.String() == b.persistent.String() &&
 		(a.failed != "" || cause.Fold(a.text) == cause.Fold(b.text) || a.about == b.about)
 }

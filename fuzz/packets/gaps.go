@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -65,6 +66,7 @@ func commandName(args []string) string {
 // command.
 func survey(ctx context.Context, d oracle.Driver, probed feature.Server) (g gaps, err error) {
 	g = gaps{Server: probed, commands: map[string]bool{}}
+	ctx = register.Probing(ctx, "the probe of fuzz bus", func(ctx context.Context, d oracle.Driver) { _, _ = survey(ctx, d, probed) })
 	n, err := d.Start(ctx, oracle.NodeSpec{Name: "survey", Shared: true, Directives: g.directives()})
 	if err != nil {
 		return g, err

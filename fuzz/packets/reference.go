@@ -5,6 +5,9 @@ import (
 	"maps"
 	"strings"
 
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
@@ -45,19 +48,25 @@ func (e *Engine) ask(ctx context.Context, out *outcome) *inquiry.Answer {
 	if out.kind == triage.TargetHang { // each rerun would take seconds, and triage asks again
 		policy = judge.Retrying(0)
 	}
-	trial := judge.Try(ctx, in, judge.Observation{
-		Place: out.name, Class: judge.Fatal, Seen: judge.Sample{Target: judge.Shown{Failure: out.signature}}, Fuzzed: true,
-		Examined: e.inherited.Examined(out.signature), Elsewhere: triage.HasFailed(e.env.Oracle, out.signature),
-	}, policy)
-	e.inherited.Note(trial)
-	answer := inquiry.Answer{Inherited: trial.Ruling == judge.Inherited, Reference: trial.OfOtherSide(), Rates: trial.Rates, Trials: trial.Saved()}
-	if trial.Unasked() || trial.Ruling == judge.Unconfirmed {
+	seen := judge.Sample{Target: judge.Shown{Failure: out.signature}, Reference: judge.Shown{Unfinished: out.compared == nil}}
+	if out.onBoth {
+		seen.Reference = seen.Target
+	}
+	in.Register = register.Of(e.env.Oracle, e.env.Target)
+	if policy.TwoBuilds { // a race takes dozens of reruns, each of which waits for a cron tick
+		in.Parallel = triage.DefaultTimes
+		turn := in.Register.Turn(out.signature) // trials that share the lanes would all end late
+		turn.Lock()
+		defer turn.Unlock()
+	}
+	trial := judge.Try(ctx, in, judge.Observation{Place: out.name, Class: judge.Fatal, Duty: judge.Survive, Seen: seen, Fuzzed: true}, policy)
+	if trial.Outcome() == outcomes.Unasked || trial.Ruling == judge.Unconfirmed {
 		return nil
 	}
-	for _, s := range trial.Table.Reruns {
-		answer.Also = append(answer.Also, s.Target.Failure)
+	if trial.Ruling == judge.Inherited { // triage may only count it under another name
+		judge.Enter(in.Register, out.signature, trial.Outcome())
 	}
-	return &answer
+	return &inquiry.Answer{Tally: trial.Tally, Reference: trial.OfOtherSide(), Trials: trial.Saved()}
 }
 
 // inherit returns a failure that the reference has too, as it is. Later episodes leave its trigger out. If that is not the last step, it is

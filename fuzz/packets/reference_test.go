@@ -54,7 +54,7 @@ func TestReferenceGetsTheSamePackets(t *testing.T) {
 		if c := other.inquire(t.Context(), &batch{}, &compared); (c.Asked != nil) != inherited {
 			t.Errorf("in a comparison, the target crashes on %s, the reference on %s: %+v", first, fatal, c.Asked)
 		}
-		if c := e.inquire(t.Context(), &batch{}, failures[0]); c.Asked == nil || c.Asked.Inherited != inherited {
+		if c := e.inquire(t.Context(), &batch{}, failures[0]); c.Asked == nil || c.Asked.IsInherited() != inherited {
 			t.Errorf("the target crashes on %s, the reference on %s: %+v", first, fatal, c.Asked)
 		}
 	}
@@ -83,7 +83,7 @@ func TestCrashDuringAReductionHasItsInput(t *testing.T) {
 	b := &batch{Episode: campaign.Episode{Report: func(c triage.Candidate) { found = append(found, c) }}}
 	e.submit(t.Context(), b, &result{failure: out}, func() {})
 	b.inquiries.Wait()
-	if len(found) != 2 || !strings.Contains(found[1].Note, stray) || found[1].Case == nil || found[1].Asked == nil || found[1].Asked.Inherited {
+	if len(found) != 2 || !strings.Contains(found[1].Note, stray) || found[1].Case == nil || found[1].Asked == nil || found[1].Asked.IsInherited() {
 		t.Errorf("%+v", found)
 	}
 }
@@ -118,7 +118,7 @@ func TestUnreadableState(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if f, err := ln.look(t.Context(), 0); err != nil || f == nil || !f.shared {
+	if f, err := ln.look(t.Context(), 0); err != nil || f == nil || !f.onBoth() {
 		t.Errorf("%+v, %v", f, err)
 	}
 }
@@ -137,7 +137,7 @@ func TestBrokenListOfNodesIsNoDifference(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if f, err := ln.look(t.Context(), 0); err != nil || f == nil || f.kind != triage.Invariant || !f.shared {
+	if f, err := ln.look(t.Context(), 0); err != nil || f == nil || f.kind != triage.Invariant || !f.onBoth() {
 		t.Errorf("%+v, %v", f, err)
 	}
 }
@@ -224,7 +224,7 @@ func TestHangOfBothSides(t *testing.T) {
 				}
 			}
 			r := e.compareOn(t.Context(), ln, &busgen.Episode{})
-			if c := r.candidate; r.err != nil || c == nil || c.Kind != want || (c.Asked != nil && c.Asked.Inherited) != onlyNew {
+			if c := r.candidate; r.err != nil || c == nil || c.Kind != want || (c.Asked != nil && c.Asked.OnBoth) != onlyNew {
 				t.Errorf("%+v, %v", c, r.err)
 			}
 		})

@@ -76,6 +76,8 @@ type outcome struct {
 	compared *triage.Candidate
 	// asked is what the reference does with the same steps. It is nil if that is not known.
 	asked *inquiry.Answer
+	// onBoth is set if the reference has failed in the same way in the compared episode.
+	onBoth bool
 	// strays are the crashes and reports with other signatures that parts of the steps have caused during the reduction.
 	strays []*outcome
 }

@@ -35,7 +35,7 @@ func failureAmong(causes []named, ofOracle bool) judge.Shown {
 // asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked. An engine does not
 // repeat a hang, so it cannot know whether its few questions were enough.
 func (t *Triage) asksReference(f *finding) bool {
-	asked := f.candidate.Asked != nil && f.cause.Kind == f.candidate.Kind && f.cause.Kind != TargetHang
+	asked := f.candidate.Asked != nil && !f.candidate.onBoth() && f.cause.Kind == f.candidate.Kind && f.cause.Kind != TargetHang
 	return f.cause.fault != nil && !f.cause.Kind.OfOracle() && !asked && !f.whoever && CanAsk(t.opts.Oracle, t.opts.Target)
 }
 
@@ -51,7 +51,6 @@ func (t *Triage) onReference(ctx context.Context, f *finding, n int) judge.Shown
 	if n%2 == 1 {
 		c = withPauseAt(c, len(c.StepList()), crashTime)
 	}
-	opts.onTrial = true
 	_, causes := t.run(ctx, c, opts)
 	return placed(c, f.reduced, failureAmong(causes, !opts.asTarget))
 }
@@ -68,14 +67,6 @@ func placed(c, input *scenario.Case, s judge.Shown) judge.Shown {
 	return s
 }
 
-// explain notes the ways in which the target has failed on an input that breaks the reference too, so that [Triage.Close] does not take
-// them for failures that nobody has looked into.
-func (t *Triage) explain(failures ...failure.Signature) {
-	for _, s := range failures {
-		t.explained.Store(s, true)
-	}
-}
-
 // askTarget rules on a failure of the reference. The target runs the complete case alone, so that an old failure hides no new one. If it
 // fails in another way, that is a finding of its own.
 func (t *Triage) askTarget(ctx context.Context, f *finding) error {
@@ -83,7 +74,9 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		return nil
 	}
 	if f.cause.Kind == OracleCorrupt && len(f.runCauses) == 1 && f.result.TargetFailed() { // package cause names it once for both sides
-		f.ruled, f.survival = outcome.Inherited, "shows the same"
+		both := judge.Shown{Failure: f.cause.signature}
+		f.ruled = judge.AsSeen(judge.Observation{OfReference: true, Seen: judge.Sample{Reference: both, Target: both}}).Outcome()
+		f.survival = "shows the same"
 		return nil
 	}
 	alone := f.original.Clone()
@@ -95,7 +88,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	var mu sync.Mutex
 	var own *finding
 	in := judge.Input{Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
-		res, causes := t.run(ctx, alone, runOptions{seed: f.candidate.runSeed(), end: true, onTrial: true})
+		res, causes := t.run(ctx, alone, runOptions{seed: f.candidate.runSeed(), end: true})
 		if causes == nil || causes[0].fault == nil || causes[0].fault.Timing && !reached(f.result, deciding(res)) {
 			return judge.Sample{}
 		}
@@ -110,8 +103,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		Reference: placed(f.original, alone, judge.Shown{Failure: f.cause.signature, Step: f.cause.step}),
 		Target:    placed(f.original, alone, failureAmong(f.runCauses, false)),
 	}}, judge.Retrying(0))
-	rulings := map[judge.Ruling]outcome.Outcome{judge.Inherited: outcome.Inherited, judge.Fixed: outcome.Fixed}
-	switch f.ruled = cmp.Or(rulings[trial.Ruling], outcome.ReferenceFails); {
+	switch f.ruled = trial.Outcome(); {
 	case trial.Shared > 0 && trial.Controls == 0: // the target's cause in that run is filed too
 		f.survival = f.runCauses[len(f.runCauses)-1].Key()
 	case own == nil && f.ruled == outcome.ReferenceFails:
@@ -123,7 +115,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	default:
 		f.survival = own.cause.Key()
 		if own.cause.signature == f.cause.signature {
-			own.candidate.Asked = &inquiry.Answer{Inherited: true}
+			own.candidate.Asked = &inquiry.Answer{Tally: trial.Tally}
 		}
 		_, err = t.file(ctx, own)
 	}
@@ -138,17 +130,24 @@ func reached(res *verdict.Result, step *verdict.Step) bool {
 // askOnce rules on a failure that an engine saw, and that no run of its case has shown.
 func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	switch {
-	case f.candidate.shared():
-		f.ruled = outcome.InheritedUnsafe
+	case f.candidate.onBoth() || f.candidate.Asked.IsInherited():
+		f.ruled = f.asSeenOnBoth()
 	case f.candidate.settled():
 		f.ruled = outcome.Varies
 	case f.cause.Kind.OfOracle():
 		return t.askTarget(ctx, f)
 	case t.asksReference(f):
-		f.unshown = true
 		*f = t.confirm(ctx, *f, true, true)
+	case !t.opts.OnlyNew && t.register.Target.Has(f.cause.signature): // so far it has only been looked for, as a difference is
+		*f = t.confirm(ctx, *f, true, false)
 	}
 	return nil
+}
+
+// asSeenOnBoth returns the outcome of a failure that the reference is known to have on the same input, and that gets no further runs.
+func (f *finding) asSeenOnBoth() outcome.Outcome {
+	both := judge.Shown{Failure: cmp.Or(f.cause.signature, failure.Invariant(f.cause.Core))}
+	return judge.AsSeen(judge.Observation{Duty: judge.Survive, Seen: judge.Sample{Reference: both, Target: both}}).Outcome()
 }
 
 // withPauseAt returns a case that pauses before the step with an index.

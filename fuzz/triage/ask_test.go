@@ -113,15 +113,15 @@ func TestNewCrashBesideOldCorruption(t *testing.T) {
 	}
 }
 
-// A crash under another name is reduced and examined once. Each later hit costs one run of each side, and is not saved again.
-func TestRenamedCrashIsExaminedOnce(t *testing.T) {
+// A crash under another name is reduced once. Each later hit costs one round of reruns on each side, and is not saved again.
+func TestRenamedCrashIsReducedOnce(t *testing.T) {
 	t.Parallel()
 	longtest.Slow(t)
 	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"GET FOO": "segv"}, func(o *triage.Options) { o.OnlyNew = true })
 	for i, before := range []string{"a PING", "a CLUSTER RESET", "a CLUSTER BUMPEPOCH"} {
 		c, runs := triage.Candidate{Case: steps("node a", before, "a GET foo"), Kind: triage.TargetCrash, Note: "gone"}, tri.Runs()
 		c.Case.Header.TargetOnly = true
-		if g := add(t, tri, c); g.Outcome() != outcome.InheritedUnsafe || len(tri.Groups()) != 1 || i > 0 && tri.Runs()-runs > 3 {
+		if g := add(t, tri, c); g.Outcome() != outcome.InheritedUnsafe || len(tri.Groups()) != 1 || i > 0 && tri.Runs()-runs > 1+2*triage.DefaultTimes {
 			t.Errorf("%d runs, %d groups: %+v", tri.Runs()-runs, len(tri.Groups()), g)
 		}
 	}

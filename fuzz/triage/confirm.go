@@ -34,14 +34,10 @@ func (f *finding) class() judge.Class {
 	return judge.Broken
 }
 
-func (f *finding) ruling() judge.Ruling {
-	switch {
-	case f.ruled.IsInherited():
-		return judge.Inherited
-	case f.ruled == outcome.Busy:
-		return judge.Noise
-	}
-	return f.tally.Ruling
+// confirmed reports whether the finding has come again, and nothing excuses it.
+func (f *finding) confirmed() bool {
+	excused := f.ruled.IsInherited() || f.ruled == outcome.Busy
+	return !excused && f.tally.Ruling == judge.Confirmed && f.tally.Hits > 0
 }
 
 // try puts an observation to the judge, and keeps the table for the finding's directory.
@@ -57,14 +53,13 @@ func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Ob
 // reproduces what has been ruled on already.
 func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding {
 	var mu sync.Mutex
-	var others []*finding // the target's other failures in the reruns
 	out, last, relevant := f, lastStep(f.reduced), f.relevant()
 	asks, compares := seen && t.asksReference(&f), f.cause.Kind == Divergence && !f.reduced.Header.TargetOnly
 	policy := judge.PolicyFor(t.opts.OnlyNew && (asks || seen && f.cause.fault == nil), t.opts.Times)
 	o, in := judge.Observation{Class: f.class(), Exact: mask.Slack(runner.Describe(f.reduced, last)) > 0}, judge.Input{}
 	switch {
 	case asks:
-		o = t.failureOf(&f)
+		o, in.Register, in.Name = t.failureOf(&f), t.register, digestOfSteps(f.reduced, f.candidate.runSeed(), end)
 		in.Control = func(ctx context.Context, n int, _ bool) judge.Sample {
 			return judge.Sample{Reference: t.onReference(ctx, &f, n)}
 		}
@@ -78,9 +73,7 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 	}
 	var controls atomic.Int32
 	in.Rerun = func(ctx context.Context) judge.Sample {
-		opts := f.runOptions(end)
-		opts.onTrial = asks
-		res, causes := t.run(ctx, f.reduced, opts)
+		res, causes := t.run(ctx, f.reduced, f.runOptions(end))
 		i := f.shownBy(causes)
 		// The same cause at an earlier step is another observation. It is what a race looks like.
 		s := relevant(answersAt(res, last, i >= 0 && (f.cause.Kind != Divergence || deciding(res).Line == last.Line)))
@@ -95,22 +88,12 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 		defer mu.Unlock()
 		if s.Hit {
 			out.result, out.cause = res, causes[i]
-		} else if other := incident(f.reduced, res, causes, opts.seed); asks && other != nil {
-			others = append(others, other)
 		}
 		return s
 	}
 	trial := t.try(ctx, &out, in, o, policy)
 	if out.tally, out.rates = trial.Tally, cmp.Or(trial.Rates, f.rates); asks {
-		t.inherited.Note(trial)
 		out.noteReference(trial)
-	}
-	for _, other := range others {
-		if out.ruled.IsInherited() || f.unshown { // the finding stands for whatever this input does to the target
-			t.explain(other.cause.signature)
-		} else {
-			t.noteIncident(other)
-		}
 	}
 	if f.cause.busy && (f.cause.Kind.OfOracle() || out.tally.Runs > 0 && out.tally.Hits == 0) {
 		out.ruled = outcome.Busy
@@ -120,26 +103,25 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 
 // failureOf describes a failure of the target for the judge.
 func (t *Triage) failureOf(f *finding) judge.Observation {
-	own, examined := f.cause.signature, t.opts.OnlyNew && t.inherited.Examined(f.cause.signature)
+	own := f.cause.signature
+	seen := judge.Sample{
+		Hit: true, Target: placed(f.reduced, f.reduced, judge.Shown{Failure: own, Step: f.cause.step}),
+		Reference: placed(f.reduced, f.reduced, failureAmong(f.runCauses, true)),
+	}
+	if f.candidate.onBoth() {
+		seen.Reference = seen.Target
+	}
+	seen.Reference.Unfinished = seen.Reference.Failure == "" && f.reduced.Header.TargetOnly
+	// A crash that the reference has under another name is reduced only once.
+	renamed := t.register.Pooled("", own).Examined
 	return judge.Observation{
-		Class: f.class(), Fuzzed: true, MustReturn: f.cause.busy, Examined: examined, Reduced: f.minimal || examined,
-		// A case that was cut may end before a late crash, which is then no race.
-		Elsewhere: f.reduced == f.original && HasFailed(t.opts.Oracle, own),
-		Seen: judge.Sample{
-			Hit: true, Target: placed(f.reduced, f.reduced, judge.Shown{Failure: own, Step: f.cause.step}),
-			Reference: placed(f.reduced, f.reduced, failureAmong(f.runCauses, true)),
-		},
+		Class: f.class(), Duty: judge.Survive, Fuzzed: true, MustReturn: f.cause.busy, Reduced: f.minimal || renamed, Seen: seen,
 	}
 }
 
 // noteReference takes from a trial what the reference has done with the input on which the target failed.
 func (f *finding) noteReference(trial judge.Trial) {
-	switch f.ruled, f.survival = "", ""; {
-	case trial.Ruling == judge.Inherited:
-		f.ruled = outcome.InheritedUnsafe
-	case trial.Unasked():
-		f.ruled = outcome.Unasked
-	default:
+	if f.ruled, f.survival = trial.Outcome(), ""; f.ruled == "" {
 		f.onReference = trial.OfOtherSide()
 		f.survival = f.onReference.String()
 	}

@@ -59,7 +59,6 @@ func (t *Triage) count(s *seen, c Candidate) bool {
 
 // Count is [Triage.Add] if that takes no time, because the candidate is only another hit of a finding. It reports whether it was.
 func (t *Triage) Count(c Candidate) bool {
-	t.noteAnswer(c)
 	entry, _ := t.byText.Load(c.Text())
 	s, ok := entry.(*seen)
 	if !ok || !s.turn.TryLock() {
@@ -77,6 +76,8 @@ func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	switch ruling := g.ruling(); {
 	case c.settled():
 		return false
+	case c.onBoth(): // a higher rate would also show in hits of the target alone
+		return doubled && t.opts.OnlyNew
 	case ruling == judge.Noise || ruling == judge.Inherited || g.Ruling.IsFixed() && t.opts.OnlyNew:
 		return true
 	case ruling == judge.Unconfirmed:
@@ -87,6 +88,9 @@ func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 
 // reserve counts a hit of the group that has the cause and the ruling of full. If there is none, it makes one for the caller to publish.
 func (t *Triage) reserve(full Group) (g *Group, old bool) {
+	if full.Signature != "" {
+		judge.Enter(t.register, full.Signature, full.Outcome())
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if g, old = t.byKey[full.key()]; !old {
@@ -126,6 +130,7 @@ func (t *Triage) Groups() []*Group {
 	defer t.mu.Unlock()
 	out := make([]*Group, len(t.groups))
 	for i, g := range t.groups {
+		g.ReferenceFailed = g.ReferenceFailed || t.register.Reference.Has(g.Signature)
 		out[i] = new(g.shown())
 	}
 	return out

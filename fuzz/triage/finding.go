@@ -34,8 +34,6 @@ type finding struct {
 	onReference failure.Signature
 	// If the case also crashes the reference or corrupts its memory, minimal says that it is fully reduced, and entangled that it is not.
 	minimal, entangled bool
-	// unshown is set if only the engine has seen it, and no run of its case.
-	unshown bool
 	// once is set if the cause needs no confirmation, because it cannot fail the campaign.
 	once bool
 	// remembered is set if the [Memory] has ruled on it.
@@ -62,7 +60,7 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 	end = end || t.asksReference(f) // without the final checks, a crash at the last step is noticed only now and then
 	*f = t.confirm(ctx, *f, end, true)
 	// A server may fail a while after its input.
-	if f.tally.Hits == 0 && f.cause.Kind != Divergence && !f.ruled.IsInherited() && !complete && ctx.Err() == nil {
+	if neither := f.tally.Hits+f.tally.Shared == 0; neither && f.cause.Kind != Divergence && !complete && ctx.Err() == nil {
 		f.reduced, end = f.original, true
 		*f = t.confirm(ctx, *f, end, true)
 	}
@@ -73,7 +71,7 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 		t.compareByInput(ctx, f, true)
 		return
 	}
-	if f.ruling() != judge.Confirmed || f.tally.Hits == 0 {
+	if !f.confirmed() {
 		return
 	}
 	minimal := t.minimize(ctx, f, end)
@@ -115,7 +113,7 @@ func (t *Triage) minimize(ctx context.Context, f *finding, end bool) bool {
 			small.reduced, _ = cut(small.reduced, res) // the budget may have left steps after the difference
 		}
 		t.together(ctx, &small, end)
-		if small = t.confirm(ctx, small, end, false); small.ruling() != judge.Confirmed || small.tally.Hits == 0 || small.tally.OutOfTime {
+		if small = t.confirm(ctx, small, end, false); !small.confirmed() || small.tally.OutOfTime {
 			continue
 		}
 		// The reduction may have slipped from a new crash to an old one in the same function.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -42,7 +43,9 @@ type Group struct {
 	Survival string `json:"survival,omitempty"`
 	// Reference is set for a new failure of the target. It says how the oracle handled the same input: "lives", or its own failure.
 	Reference string `json:"reference,omitempty"`
-	// ReferenceFailed is set if the oracle has crashed, hung or broken an invariant in any run of the saved input.
+	// Signature is that of a failure of the target. A stored group may have none.
+	Signature failure.Signature `json:"signature,omitempty"`
+	// ReferenceFailed is set if the oracle has failed in any run of the saved input, or with Signature on any input.
 	ReferenceFailed bool `json:"reference_failed,omitempty"`
 	// Noise is how often the oracle changed its own answer, if that explains the target's. The group then says nothing about the target.
 	Noise int `json:"noise"`
@@ -126,15 +129,7 @@ func (g *Group) Reproducible() bool {
 
 // ruling returns the judge's decision. A race that the reference is known to have counts as noise.
 func (g *Group) ruling() judge.Ruling {
-	switch {
-	case g.Noise > 0 || g.Bug != "" && !g.Kind.OfOracle():
-		return judge.Noise
-	case g.Ruling.IsInherited():
-		return judge.Inherited
-	case g.Reproducible():
-		return judge.Confirmed
-	}
-	return judge.Unconfirmed
+	return judge.Standing(g.Ruling, g.Noise > 0 || g.Bug != "" && !g.Kind.OfOracle(), g.Reproducible())
 }
 
 // Verdict returns how a report shows the group, unless only what is new counts.

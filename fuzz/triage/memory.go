@@ -4,7 +4,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"hash/crc32"
-	"maps"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
 // Memory says on which inputs a reference is known to fail as the target does. It spares the reference those runs, and nothing else: the
@@ -25,8 +26,13 @@ func (t *Triage) digestOf(f *finding) string {
 		return ""
 	}
 	c, _ := cut(f.original, f.result)
+	return digestOfSteps(c, t.opts.Memory.Build, t.opts.Flags, f.cause.signature, f.candidate.runSeed(), c.Header.Login, c.Header.TargetOnly)
+}
+
+// digestOfSteps identifies the steps of a case under some circumstances.
+func digestOfSteps(c *scenario.Case, circumstances ...any) string {
 	h := sha256.New()
-	fmt.Fprintln(h, t.opts.Memory.Build, t.opts.Flags, f.cause.signature, f.candidate.runSeed(), c.Header.Login, c.Header.TargetOnly)
+	fmt.Fprintln(h, circumstances...)
 	for _, st := range c.Steps() {
 		fmt.Fprintln(h, st.Text())
 	}
@@ -35,22 +41,16 @@ func (t *Triage) digestOf(f *finding) string {
 
 // recalls reports whether a failure is known to be inherited, and is not due to be checked again.
 func (t *Triage) recalls(digest string, seed uint64) bool {
-	return t.opts.Memory.Inherited[digest] && (uint64(crc32.ChecksumIEEE([]byte(digest)))+seed)%recheckEvery != 0
+	return t.register.Recalls(digest) && (uint64(crc32.ChecksumIEEE([]byte(digest)))+seed)%recheckEvery != 0
 }
 
-// remember notes what the reference has done with the input of a failure.
+// remember notes what the reference has done with the input of a failure. Unless it has failed every time, a later target could fail more
+// often, so it has to be asked again.
 func (t *Triage) remember(digest string, f *finding) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	shared := f.ruled.IsInherited() && f.tally.Shared > 0
-	if digest != "" && (shared || t.opts.Memory.Inherited[digest] && !f.tally.OutOfTime) {
-		t.learned[digest] = shared
+	if digest != "" && !f.tally.OutOfTime {
+		t.register.Learn(digest, f.ruled.IsInherited() && f.tally.Shared >= max(1, f.tally.Runs, f.tally.Controls))
 	}
 }
 
 // Learned returns what is to be added to [Memory].Inherited.
-func (t *Triage) Learned() map[string]bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return maps.Clone(t.learned)
-}
+func (t *Triage) Learned() map[string]bool { return t.register.Learned() }

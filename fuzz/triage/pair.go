@@ -134,12 +134,11 @@ func (t *Triage) addJudged(ctx context.Context, c Candidate) (*Group, error) {
 	j := c.judged
 	f := &finding{cause: j.cause, candidate: c, original: c.Case, result: c.Result, once: j.outcome == outcome.Different || !fails(j.outcome)}
 	f.reduced, _ = cut(c.Case, c.Result)
-	t.explain(j.cause.signature)
 	for _, v := range c.Result.Causes {
 		f.rates = cmp.Or(f.rates, v.Rates)
 	}
 	if j.outcome != outcome.Different {
-		f.tally.OutOfTime = ctx.Err() != nil
+		f.tally = f.tally.Until(ctx)
 		if f.once {
 			f.ruled = j.outcome
 		}

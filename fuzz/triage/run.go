@@ -25,8 +25,6 @@ type runOptions struct {
 	alone bool
 	// asTarget, with alone, puts the oracle in the place of the target, which the harness treats a little differently.
 	asTarget bool
-	// onTrial leaves the target's failures to the caller. Otherwise they are noted for [Triage.Close].
-	onTrial bool
 }
 
 // run runs a case on both sides without its recording, or on the oracle alone.
@@ -52,11 +50,7 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 	if ctx.Err() != nil {
 		return res, nil // an interrupted run proves nothing
 	}
-	causes := name(t.opts.Baseline, c, res)
-	if f := incident(c, res, causes, h.seed); f != nil && !h.onTrial {
-		t.noteIncident(f)
-	}
-	return res, causes
+	return res, name(t.opts.Baseline, c, res)
 }
 
 // ofBuilds returns [Options].Probed if it describes the reference too, and otherwise nil.
@@ -65,23 +59,6 @@ func (t *Triage) ofBuilds() *runner.Probed {
 		return p
 	}
 	return nil
-}
-
-// incident returns the crash or the hang that the target alone had in a run, or nil.
-func incident(c *scenario.Case, res *verdict.Result, causes []named, seed uint64) *finding {
-	if len(causes) != 1 || !res.TargetFailed() || causes[0].Kind == Invariant || causes[0].busy {
-		return nil
-	}
-	return &finding{cause: causes[0], candidate: Candidate{Seed: seed, Episode: noEpisode}, original: c, reduced: c, result: res}
-}
-
-// noteIncident keeps the first incident of each sort.
-func (t *Triage) noteIncident(f *finding) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !slices.ContainsFunc(t.incidents, func(old *finding) bool { return old.cause.signature == f.cause.signature }) {
-		t.incidents = append(t.incidents, f)
-	}
 }
 
 // prepare completes the header of a candidate's case, removes the expected answers other than conditions, and reparses it to get line

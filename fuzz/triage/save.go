@@ -41,8 +41,13 @@ func (t *Triage) save(f *finding) (*Group, error) {
 
 // describe returns the group of a finding, without its count and its files.
 func (t *Triage) describe(f *finding) Group {
+	if t.provenByEngine(f) {
+		f.tally = f.candidate.Asked.Tally
+	}
 	g := Ruled(f.tally, f.class())
-	g.Rule(f.ruled)
+	if g.Rule(f.ruled); !f.cause.Kind.OfOracle() || f.ruled.IsInherited() {
+		g.Signature = f.cause.signature
+	}
 	g.Rates = cmp.Or(f.rates, g.Rates, cmp.Or(f.candidate.Asked, new(inquiry.Answer)).Rates)
 	if f.entangled || f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime) && !f.once && !f.cause.Kind.OfOracle() {
 		t.withoutReplay(&g, f.tally.OutOfTime || f.entangled)
@@ -87,6 +92,15 @@ func (t *Triage) describe(f *finding) Group {
 	}
 	t.excuseBug(&g)
 	return g
+}
+
+// provenByEngine reports whether the engine's trial of two builds has confirmed a failure that the few runs of its case have missed.
+func (t *Triage) provenByEngine(f *finding) bool {
+	asked := f.candidate.Asked
+	if asked == nil || !t.opts.OnlyNew || t.asksReference(f) {
+		return false
+	}
+	return f.cause.Kind == f.candidate.Kind && asked.Ruling == judge.Confirmed && f.tally.Hits == 0
 }
 
 // withoutReplay takes the proof from a failure of the target that no input shows again or whose trial was cut short, if only what is new
@@ -145,19 +159,24 @@ func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 		f.cause.signature = failure.Of(f.cause.fault, c.Log)
 	}
 	switch failed, ok := cause.HarnessFailed(f.result); {
-	case f.tally.OutOfTime || c.settled():
+	case f.tally.OutOfTime || c.settled() || c.onBoth():
 	case ok:
 		f.cause.Title += " (the case cannot be run: " + failed + ")"
 	case f.result.Verdict == verdict.Skip:
 		f.cause.Title += " (the case cannot be run: " + f.result.Cause + ")"
 	default:
-		f.cause.Title += " (it did not reproduce)"
+		f.cause.Title += notReproduced
 	}
 	if err := t.askOnce(ctx, f); err != nil {
 		return nil, err
 	}
+	if t.provenByEngine(f) {
+		f.cause.Title = strings.TrimSuffix(f.cause.Title, notReproduced)
+	}
 	return t.save(f)
 }
+
+const notReproduced = " (it did not reproduce)"
 
 // partsOf returns a cause as the baseline lists it, or nil if there is no baseline.
 func (t *Triage) partsOf(c cause.Cause) []verdict.Cause {
@@ -189,6 +208,7 @@ func (t *Triage) publish(g *Group, full Group, f *finding) error {
 func (t *Triage) announce(g *Group, full Group, res *verdict.Result) {
 	t.announcing.Lock()
 	defer t.announcing.Unlock()
+	full.ReferenceFailed = full.ReferenceFailed || t.register.Reference.Has(full.Signature)
 	t.mu.Lock()
 	t.saved[g] = full
 	full.Count = g.Count
@@ -289,8 +309,16 @@ func (t *Triage) Flush() error {
 
 // replay returns the command that replays a group's case.
 func (t *Triage) replay(g *Group, f *finding) string {
+	r := t.replayOf(g.Path, f.candidate.runSeed())
+	if f.reduced.Header.TargetOnly && t.opts.Command == "" && !t.opts.OnlyNew { // the replay needs no Redis
+		r.Oracle = string(oracle.SpecRecorded)
+	}
+	return evidence.ReplayCommand(r)
+}
+
+func (t *Triage) replayOf(path string, seed uint64) evidence.Replay {
 	r := evidence.Replay{
-		Command: t.opts.Command, Case: evidence.Absolute(g.Path), Mode: mode, Seed: f.candidate.runSeed(),
+		Command: t.opts.Command, Case: evidence.Absolute(path), Mode: mode, Seed: seed,
 		Oracle: t.opts.OracleFlag,
 		Target: t.opts.TargetFlag,
 		Flags:  evidence.Flags(nil, t.opts.AllowNet) + strings.TrimPrefix(evidence.CommandLine(t.opts.Flags...), evidence.CommandLine()),
@@ -298,8 +326,5 @@ func (t *Triage) replay(g *Group, f *finding) string {
 	if t.opts.OnlyNew && !slices.Contains(t.opts.Flags, "--new") {
 		r.Flags += " --new"
 	}
-	if f.reduced.Header.TargetOnly && t.opts.Command == "" && !t.opts.OnlyNew { // the replay needs no Redis
-		r.Oracle = string(oracle.SpecRecorded)
-	}
-	return evidence.ReplayCommand(r)
+	return r
 }

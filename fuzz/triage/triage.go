@@ -26,7 +26,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -78,7 +78,7 @@ type Candidate struct {
 	// Stable is set if the engine has asked the reference about this very difference, and has not seen it vary. What varies in a run of
 	// the case then does not excuse it.
 	Stable bool
-	// Asked is set if the engine has given the reference the input on which the target failed. It is then not asked again.
+	// Asked is set if the engine has given the reference the input on which the target failed. After a trial it is not asked again.
 	Asked *inquiry.Answer
 	// Subject, if not nil, is a candidate that is not a case. Then only Seed and Episode are used besides it.
 	Subject Subject
@@ -139,28 +139,25 @@ type Triage struct {
 
 	announcing sync.Mutex // orders the calls of OnGroup
 	byText     sync.Map   // *seen by the text of a note or a cause
-	inherited  judge.Failures
-	explained  sync.Map // by failure.Signature; see explain
+	register   register.Register
 
 	mu     sync.Mutex
 	groups []*Group
 	byKey  map[string]*Group
-	// incidents has the first of each crash and hang of the target in any run of a case.
-	incidents []*finding
-	hits      map[*Group]map[int]int // since the start or Restore, by episode
-	saved     map[*Group]Group       // as finding.json has it
-	learned   map[string]bool        // see Learned
-	runs      int
-	budget    time.Duration // of a reduction
+	hits   map[*Group]map[int]int // since the start or Restore, by episode
+	saved  map[*Group]Group       // as finding.json has it
+	runs   int
+	budget time.Duration // of a reduction
 }
 
 // New makes an empty Triage.
 func New(opts Options) *Triage {
 	opts.Times = cmp.Or(opts.Times, DefaultTimes)
 	t := &Triage{
-		opts: opts, budget: opts.ReduceBudget,
-		byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{}, learned: map[string]bool{},
+		opts: opts, budget: opts.ReduceBudget, register: register.Of(opts.Oracle, opts.Target),
+		byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
 	}
+	t.register.Recall(opts.Memory.Inherited)
 	t.running, t.stop = context.WithCancel(context.Background())
 	t.reducing, t.stopReducing = context.WithCancel(t.running)
 	return t
@@ -216,17 +213,21 @@ func (c *Candidate) Text() string {
 		return "subject " + c.Subject.Cause().Key()
 	case c.settled():
 		return "settled " + noteKey(c.Kind, cmp.Or(c.Key, c.Note))
+	case c.onBoth():
+		return "both " + noteKey(c.Kind, cmp.Or(c.Key, c.Note))
 	case c.Note != "":
 		return noteKey(c.Kind, c.Note)
 	}
 	return ""
 }
 
-// shared reports whether the engine has seen the reference fail in the same way.
-func (c *Candidate) shared() bool { return c.Asked != nil && c.Asked.Inherited }
+// onBoth reports whether the engine has seen the reference fail in the same way, without a trial.
+func (c *Candidate) onBoth() bool { return c.Asked != nil && c.Asked.OnBoth }
 
-// settled reports whether the engine has found out that the target is not to blame, so that the case need not be run.
-func (c *Candidate) settled() bool { return c.Asked != nil && (c.Asked.Inherited || c.Asked.Varies) }
+// settled reports whether the engine's trial has shown that the target is not to blame, so that the case need not be run.
+func (c *Candidate) settled() bool {
+	return c.Asked != nil && (c.Asked.IsInherited() || c.Asked.Varies)
+}
 
 // Inherited names the known bug of Redis that the candidate's input triggers. It is empty if there is none.
 func (c *Candidate) Inherited() string {
@@ -257,7 +258,6 @@ func (c *Candidate) Severity() cause.Severity {
 func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 	ctx, cancel := until(ctx, t.running)
 	defer cancel()
-	t.noteAnswer(c)
 	try := func() (*Group, error) {
 		switch {
 		case c.Subject != nil:
@@ -273,13 +273,6 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 		g, err = try()
 	}
 	return t.copy(g), err
-}
-
-// noteAnswer takes note of what an engine has seen while it asked the reference.
-func (t *Triage) noteAnswer(c Candidate) {
-	if c.shared() {
-		t.explain(c.Asked.Also...)
-	}
 }
 
 // Reduce confirms and reduces one candidate without filing it. The returned case has the oracle's answers. It is an error if the case does
@@ -322,13 +315,15 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	if err != nil {
 		return nil, err
 	}
-	if c.settled() && c.Result == nil {
+	if (c.settled() || c.onBoth() && !t.opts.OnlyNew) && c.Result == nil { // against an authority, one hit excuses
 		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
 	}
 	res, causes, alone, missed := t.reproduce(ctx, original, c)
+	if c.onBoth() { // the question is only whether the target has it more often
+		causes = slices.DeleteFunc(causes, func(n named) bool { return n.Kind != c.Kind })
+	}
 	if !slices.ContainsFunc(causes, func(n named) bool { return t.standsFor(n, c) }) {
-		once := finding{candidate: c, original: original, reduced: original, result: res, tally: missed.Tally, trials: missed.Saved()}
-		once.tally.OutOfTime = ctx.Err() != nil
+		once := finding{candidate: c, original: original, reduced: original, result: res, tally: missed.Until(ctx), trials: missed.Saved()}
 		if first, err = t.saveOnce(ctx, &once); err != nil {
 			return nil, err
 		}
@@ -386,7 +381,7 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 		}
 		var mu sync.Mutex
 		in := judge.Input{Settled: func() bool { return causes != nil }, Rerun: func(ctx context.Context) judge.Sample {
-			run, shown := t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone, onTrial: true})
+			run, shown := t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone})
 			mu.Lock()
 			defer mu.Unlock()
 			if causes == nil {
@@ -413,8 +408,8 @@ func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
 		if err := t.askTarget(ctx, f); err != nil {
 			return nil, err
 		}
-	} else if f.candidate.shared() || f.remembered {
-		f.ruled = outcome.InheritedUnsafe
+	} else if f.candidate.Asked.IsInherited() || f.remembered {
+		f.ruled = f.asSeenOnBoth()
 	}
 	accepted := f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" // reduction could change only the trigger
 	if accepted || f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew {

@@ -43,10 +43,15 @@ func (c *CauseEntry) Rank() Rank {
 // causes has one entry per cause and case. The zero value is ready for use.
 type causes []CauseEntry
 
+// isOpen reports whether the judge has neither blamed the target for a cause nor excused it.
+func isOpen(c verdict.Cause) bool {
+	return c.Outcome == outcome.Sighted || c.Outcome == outcome.Unconfirmed && c.Known == ""
+}
+
 // add notes the causes of one case and returns their keys.
 func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 	for _, c := range res.Causes {
-		if slices.Contains(keys, c.Key) || isRuledFailure(c) || c.Outcome == outcome.Sighted && res.Verdict == verdict.Known {
+		if slices.Contains(keys, c.Key) || isRuledFailure(c) || isOpen(c) && res.Verdict != verdict.Fail {
 			continue
 		}
 		keys = append(keys, c.Key)

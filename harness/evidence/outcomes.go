@@ -88,7 +88,7 @@ func isRuledFailure(c verdict.Cause) bool {
 // ruled returns the inherited and fixed faults of a case. It has more than one only if two builds have gone on after the first.
 func (c *CaseEntry) ruled() (out []Ruled) {
 	for _, d := range c.Differences {
-		if d.Ruling != "" || d.Cause == Withheld && !c.Outcomes.Has(outcome.Sighted) {
+		if d.Ruling != "" || d.Cause == Withheld && !unproven(d) && !c.Outcomes.Has(outcome.Sighted) {
 			out = append(out, Ruled{Fixed: d.Ruling.IsFixed() || d.Ruling == "" && c.Outcomes.Has(outcome.Retried), Title: faultTitle(d)})
 		}
 	}

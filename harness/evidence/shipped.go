@@ -14,7 +14,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// A crash, a hang or a broken invariant of the reference has shipped, and may be a vulnerability. What a CI job publishes only counts those.
+// A crash, a hang or a broken invariant of the reference has shipped, and may be a vulnerability. What a CI job publishes only counts those,
+// and the failures of the target that judge.Public does not clear.
+//
 // This file builds that public result. It names the fields that are allowed, so a field that it does not know stays private.
 
 // ShippedVariable overrides that. With "show", nothing is withheld. With any other word, such as "omit", they are withheld from the run
@@ -68,16 +70,19 @@ func (c *CaseEntry) rulingOf(d Difference) outcome.Outcome {
 	return d.Ruling
 }
 
+// unproven reports whether a difference stands for a withheld failure that is not known to have shipped.
+func unproven(d Difference) bool { return d.Cause == Withheld && d.Title == outcome.MayHaveShipped }
+
 func (c *CaseEntry) shipped(d Difference) bool {
 	return Shipped(d.Cause, c.rulingOf(d)) || slices.Contains(c.ReferenceFailures, d.Line)
 }
 
-// private reports whether the reference has failed in a case. Its files and its log line are then not public either.
+// private reports whether a case has a failure to withhold. Its files and its log line are then not public either.
 func (c *CaseEntry) private() bool {
-	return len(c.ReferenceFailures) > 0 || slices.ContainsFunc(c.Differences, c.shipped)
+	return len(c.ReferenceFailures)+len(c.Private) > 0 || slices.ContainsFunc(c.Differences, c.shipped)
 }
 
-// Withhold replaces a case in which the reference has failed by its public part, and reports whether it did. That is its counts. If it shows
+// Withhold replaces a case with a failure to withhold by its public part, and reports whether it did. That is its counts. If it shows
 // something new at another step, it is also its name and those steps, but not the steps that lead there.
 func (c *CaseEntry) Withhold() bool {
 	if !c.private() {
@@ -94,14 +99,23 @@ func (c *CaseEntry) Withhold() bool {
 	}
 	var shown, marks []Difference
 	for _, d := range c.Differences {
-		if c.shipped(d) {
+		switch {
+		case c.shipped(d) && !unproven(d):
 			marks = append(marks, Difference{Cause: Withheld, Ruling: c.rulingOf(d)})
-		} else {
+		case unproven(d) || slices.Contains(c.Private, d.Line):
+			marks = append(marks, Difference{Cause: Withheld, Title: outcome.MayHaveShipped})
+		default:
 			shown = append(shown, d)
 		}
 	}
-	if marks == nil { // it has failed in another run than the one that counts
+	switch { // it may have failed in another run than the one that counts
+	case marks == nil && c.ReferenceFailures != nil:
 		marks = []Difference{{Cause: Withheld}}
+	case marks == nil:
+		marks = []Difference{{Cause: Withheld, Title: outcome.MayHaveShipped}}
+	}
+	if slices.ContainsFunc(marks, unproven) {
+		out.Cause = outcome.MayHaveShipped
 	}
 	isNew := func(d Difference) bool {
 		return d.New || !d.Known && (c.Outcomes.Has(outcome.Different) || c.FailsAsNotRun)
@@ -134,7 +148,7 @@ func (c *CaseEntry) stepsOf(shown []Difference) []Phase {
 	return []Phase{out}
 }
 
-// WithoutShipped returns the public summary. It is s itself if the reference has failed in no case.
+// WithoutShipped returns the public summary. It is s itself if nothing is to be withheld.
 func (s *Summary) WithoutShipped() *Summary {
 	cases, private := slices.Clone(s.Cases), map[string]bool{}
 	for i := range cases {
@@ -155,7 +169,7 @@ func (s *Summary) WithoutShipped() *Summary {
 		StartedUTC: s.StartedUTC, DurationMS: s.DurationMS, Interrupted: s.Interrupted, Stopped: s.Stopped, NotRun: s.NotRun,
 		Shard: s.Shard, Selection: s.Selection, CaseSet: s.CaseSet, Pipeline: s.Pipeline, Live: s.Live, Pace: s.Pace, Witness: s.Witness,
 		Oracle: s.Oracle, Target: s.Target, Builds: s.Builds, Counts: s.Counts, ExitCode: s.ExitCode, Outcomes: s.Outcomes, Policy: s.Policy,
-		NotRunSteps: s.NotRunSteps, BaselineFormat: s.BaselineFormat, Profiles: s.Profiles, IdleMasks: s.IdleMasks, Closest: s.Closest,
+		NotRunSteps: s.NotRunSteps, BaselineFormat: s.BaselineFormat, Profiles: scores(cases), IdleMasks: s.IdleMasks, Closest: s.Closest,
 		OtherServers: s.OtherServers, Untested: s.Untested, Offer: s.Offer, LeftOut: s.LeftOut,
 		Cases: cases, Hurried: ofOthers(s.Hurried), Changed: ofOthers(s.Changed), Unsteady: ofOthers(s.Unsteady),
 	}

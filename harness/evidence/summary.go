@@ -138,6 +138,8 @@ type CaseEntry struct {
 	Ruling outcome.Outcome `json:"ruling,omitempty"`
 	// ReferenceFailures has the lines at which the reference has crashed, hung or broken an invariant in any run. Zero is the end.
 	ReferenceFailures []int `json:"reference_failures,omitempty"`
+	// Private has those of further failures that may have shipped, such as one of the target that was not confirmed.
+	Private []int `json:"private_failures,omitempty"`
 	// NotRun marks a skip caused by the target: it lacks a feature that the case needs, or the set-up failed. FailsAsNotRun is set if
 	// no baseline accepts that.
 	NotRun        bool   `json:"not_run,omitempty"`
@@ -340,7 +342,7 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
 		FailsAsNotRun: res.FailsAsNotRun(), InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: nonNil(artifacts), Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
-		Grids: res.Grids, ReferenceFailures: referenceFailures(res),
+		Grids: res.Grids, ReferenceFailures: referenceFailures(res), Private: res.Private,
 	}
 	if entry.Outcomes.Has(outcome.ReferenceBug) {
 		entry.ReferenceBugs = 1

@@ -45,6 +45,7 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	m.list(fresh, maxFull)
 	m.unconfirmed()
+	m.sighted()
 	if lines := additionLines(s, code); lines != nil {
 		fmt.Fprintf(m, "\n**Added.** %s\n", strings.Join(lines, " "))
 	}
@@ -60,7 +61,6 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	m.ruled("Fixed", "Only the reference fails here.", true)
 	m.ruled("Inherited", "Both servers fail here in the same way.", false)
-	m.sighted()
 	m.notCompared(open)
 	if known := accepted(s); len(known) > 0 {
 		m.WriteString("\n### Known\n")

@@ -38,7 +38,7 @@ func sightings(s *evidence.Summary) []evidence.CaseEntry {
 
 // sightingTitle says what has failed, unless the summary withholds that.
 func sightingTitle(c *evidence.CaseEntry) string {
-	if c.Cause == outcome.Shipped {
+	if c.Cause == outcome.Shipped || c.Cause == outcome.MayHaveShipped {
 		return "a rare failure that may be in both builds"
 	}
 	return safetext.Ellipsis(visible(c.Cause), maxCause)

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -23,7 +24,7 @@ const sampleRuns = 3
 
 // equip gives the judge the means to run a case on each side alone.
 func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) {
-	cfg.starts = starts
+	cfg.starts, trial.Register = starts, register.Of(cfg.Oracle, cfg.Target)
 	trial.Own = c.Loose || c.Header.Scenario == "" || c.Header.Recorded == ""
 	trial.Awaits = func(line int) bool { return awaits(c, line) }
 	trial.Sends = func(line int) bool {
@@ -45,9 +46,6 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 		}
 		if matrix.IsSheet(c) {
 			trial.Pair.Cells = matrix.SheetOf(c).Split
-		}
-		if cfg.Proven != nil {
-			trial.Inherited = &cfg.Proven.inherited
 		}
 	}
 	trial.AsRecorded = !trial.Own && !cfg.OnlyNew && !isForeign(c, cfg.Oracle)

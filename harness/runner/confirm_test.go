@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -152,17 +153,18 @@ func TestUpdateRepeatsACase(t *testing.T) {
 	}
 }
 
-// The first case examines a crash of both builds. Later ones take its word, and at last stop trying to get past it, which is counted.
-func TestInheritedCrashIsExaminedOnce(t *testing.T) {
+// Each case gets its round of reruns for a crash of both builds. At last they stop trying to get past it, which is counted.
+func TestFrequentInheritedCrash(t *testing.T) {
 	t.Parallel()
 	const n, repeated = 60, 50
 	target := living(dies("GET X", "renamed"))
 	cfg := runner.Config{Oracle: living(dies("GET X", "one")), Target: target, Mode: runner.Strict, OnlyNew: true, Again: &suite.Retry{Plays: 3}}
+	cfg.Target = register.New().Target.Watch(target)
 	var counts outcome.Counts
 	for _, res := range runner.RunAll(t.Context(), slices.Repeat([]*scenario.Case{casetest.Parse(t, "x.case", twoGets)}, n), cfg, 1, runner.Events{}) {
 		counts.Merge(res.Counts())
 	}
-	if starts := target.starts.Load(); starts != n+3+repeated || counts.Steps[outcome.Inherited] != n || counts.Steps[outcome.ReferenceStops] != n-repeated {
+	if starts := target.starts.Load(); starts != 4*n+repeated || counts.Steps[outcome.Inherited] != n || counts.Steps[outcome.ReferenceStops] != n-repeated {
 		t.Errorf("%d starts of the target; %+v", starts, counts)
 	}
 }

@@ -114,11 +114,12 @@ func (k *counting) try(ctx context.Context, suspects []counts.Suspect) {
 			defer k.mu.Unlock()
 			return k.confirmed[family].In != nil
 		}
-		t := judge.Tally{Ruling: judge.Confirmed} // what the baseline accepts needs no proof
-		if k.cfg.Listed == nil || !k.cfg.Listed(c, res, countStep(s.Gap)) {
+		var t judge.Tally
+		listed := k.cfg.Listed != nil && k.cfg.Listed(c, res, countStep(s.Gap)) // what the baseline accepts needs no proof
+		if !listed {
 			t = trial.Count(ctx, *k.cfg.Probed.Counts, s, settled)
 		}
-		if t.Ruling == judge.Confirmed {
+		if listed || t.Ruling == judge.Confirmed {
 			k.mu.Lock()
 			k.confirmed[family] = cmp.Or(k.confirmed[family], changedCount{s, t.Rates})
 			k.mu.Unlock()

@@ -32,6 +32,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -159,9 +160,12 @@ func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	defer oracle.AvoidPorts(names.PortLike(r.res.CaseText)...)()
 	r.openRecordings()
 	r.sides = execute.New(r.c, r.traits, r.execution(ctx))
+	ctx = register.Begin(ctx, r.input())
 	r.runSteps(ctx)
+	register.At(ctx, 0)
 	snapshot := r.finalSnapshot(ctx)
 	r.close(ctx, snapshot == nil || !snapshot.Faulty())
+	r.registerFaults(ctx)
 	r.judgeSnapshot(ctx, snapshot)
 	r.judgeFiltered(ctx)
 	r.res.Facts.Add(outcome.Denied, r.sides.Denied())
@@ -201,6 +205,7 @@ func (r *run) runSteps(ctx context.Context) {
 			return
 		}
 		r.sides.Allow(r.judge.Alternatives(number))
+		register.At(ctx, st.Step.Line)
 		step, seen := r.step(ctx, phase, st)
 		if r.judge.Step(number, step, seen) && r.cfg.OnStep != nil {
 			r.cfg.OnStep(step)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/base/counters"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
 )
@@ -60,7 +61,7 @@ func (e *FlagError) Error() string {
 
 func (e *FlagError) Unwrap() error { return e.Err }
 
-// Open opens both sides. In a control run they share one driver, which starts separate nodes for each.
+// Open opens both sides, whose failures a register records. In a control run they share one driver, which starts separate nodes for each.
 func Open(ctx context.Context, o Options) (*Sides, error) {
 	chosen, err := OpenSpec(counters.With(ctx, nil), "--oracle", o.Oracle, o.Progress) // only the target's coverage is measured
 	if err != nil {
@@ -107,7 +108,8 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 	if err != nil {
 		return nil, errors.Join(err, out.Close())
 	}
-	out.Target = target.Driver
+	failures := register.In(ctx)
+	out.Oracle, out.Target = failures.Reference.Watch(out.Oracle), failures.Target.Watch(target.Driver)
 	return out, nil
 }
 

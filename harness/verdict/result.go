@@ -138,6 +138,8 @@ type Result struct {
 	Again *Retries
 	// Trials are the samples on which the judge has ruled.
 	Trials outcome.Trials
+	// Private has the lines of the failures that may not be published. Zero stands for the end.
+	Private []int
 	// Planned counts the steps of the case, and Inapplicable those that a condition has left out.
 	Planned, Inapplicable int
 	// Unreached is why the case was skipped or ended early, if its verdict does not say.

@@ -57,11 +57,11 @@ func (d *Driver) Start(_ context.Context, spec oracle.NodeSpec) (oracle.Node, er
 	if reply, ok := d.Answers["(restart)"]; ok && spec.Files != nil {
 		return nil, fmt.Errorf("%s", reply)
 	}
-	port, err := oracle.AcquirePort()
+	port, release, err := spec.Ports()
 	if err != nil {
 		return nil, err
 	}
-	n := &node{d: d, name: spec.Name, port: port, done: make(chan struct{}), keys: map[string]string{}, conf: map[string]string{}}
+	n := &node{d: d, name: spec.Name, port: port, release: release, done: make(chan struct{}), keys: map[string]string{}, conf: map[string]string{}}
 	for _, d := range spec.Directives {
 		n.conf[strings.ToUpper(d[0])] = d[1]
 	}
@@ -73,11 +73,12 @@ func (d *Driver) Start(_ context.Context, spec oracle.NodeSpec) (oracle.Node, er
 }
 
 type node struct {
-	d    *Driver
-	name string
-	port *oracle.Port
-	id   string
-	conf map[string]string // its directives
+	d       *Driver
+	name    string
+	port    *oracle.Port
+	release func()
+	id      string
+	conf    map[string]string // its directives
 
 	mu     sync.Mutex
 	l      net.Listener
@@ -269,7 +270,7 @@ func (n *node) WriteFile(string, []byte) error { return nil }
 func (n *node) Kill() error                    { n.end(nil); return nil }
 func (n *node) Pause() error                   { return nil }
 func (n *node) Resume() error                  { return nil }
-func (n *node) Stop() error                    { n.end(nil); n.port.Release(); return nil }
+func (n *node) Stop() error                    { n.end(nil); n.release(); return nil }
 func (n *node) Done() <-chan struct{}          { n.mu.Lock(); defer n.mu.Unlock(); return n.done }
 
 func (n *node) ReadFile(name string) ([]byte, error) {

@@ -88,6 +88,3 @@ func (n *node) Killed() bool {
 	defer inc.mu.Unlock()
 	return inc.wanted
 }
-
-// Gone implements crash.Sanitized.
-func (n *node) Gone() <-chan struct{} { return n.gone }

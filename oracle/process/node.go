@@ -26,7 +26,6 @@ type node struct {
 	// shared is set if the server runs in a host with others.
 	shared bool
 	pace   oracle.Pace
-	gone   chan struct{} // closed by stop
 
 	// hasOrphans is set once KillParent has spared the children of a server. It is guarded by Ops.
 	hasOrphans bool
@@ -145,7 +144,6 @@ func (n *node) stop() error {
 	if n.Stopped.Swap(true) {
 		return nil
 	}
-	defer close(n.gone)
 	n.endCleanly()
 	err := errors.Join(n.kill(), n.endOrphans())
 	if n.d.counters != nil {

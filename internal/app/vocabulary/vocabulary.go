@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -89,6 +90,7 @@ func compare(theirs, ours listing, used set) *evidence.Names {
 
 // ask starts a node. guesses are names of directives that it may hide.
 func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) (t tables) {
+	ctx = register.Probing(ctx, "the probe of commands and directives", func(ctx context.Context, d oracle.Driver) { ask(ctx, d, level, guesses...) })
 	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
 		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: cmdgen.NewCatalog(nil, nil)}

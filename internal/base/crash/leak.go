@@ -96,8 +96,6 @@ type Sanitized interface {
 	Exit()
 	// Killed reports whether the last process of a stopped node got no chance to look for leaks.
 	Killed() bool
-	// Gone is closed once the node is stopped, however often it was restarted.
-	Gone() <-chan struct{}
 }
 
 // BeforeLeaks returns a log up to its first report of leaks.

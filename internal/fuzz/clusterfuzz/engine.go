@@ -29,7 +29,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/timeline"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -56,8 +58,7 @@ type Engine struct {
 	control bool
 	// onlyNew and unrecorded are those of [campaign.Env].
 	onlyNew, unrecorded bool
-	// ofReference has the signature of every violation that the oracle has shown in any run.
-	ofReference sync.Map
+	register            register.Register
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
 	// LeftOut says which of the requested faults are not injected, and why. lost are those that the target is to blame for.
@@ -80,6 +81,7 @@ type Engine struct {
 // New probes the servers.
 func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, reference: bugs.Detect(env.Oracle.Identity())}
+	e.register = register.Of(env.Oracle, env.Target)
 	e.makeRoom()
 	e.opts.Plan.Upgrade = opts.Old != nil
 	e.onlyNew, e.unrecorded = env.OnlyNew, env.Unrecorded
@@ -100,7 +102,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		e.target.Old = e.target.New
 	}
 	if opts.Old != nil {
-		if e.target.Old, err = e.probe(ctx, opts.Old, nil, opts.Hook); err != nil {
+		if e.target.Old, err = e.probe(ctx, e.register.Reference.Watch(opts.Old), nil, opts.Hook); err != nil {
 			return nil, err
 		}
 		if e.opts.Plan.Faults.Has(plan.AtomicMigrate) && !e.target.Old.MigratesLike(e.target.New) {
@@ -206,7 +208,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	} else {
 		_, stats.Facts = check.Compare(target, reference)
 	}
-	stats.Facts.Add(outcome.Waived, len(e.waivers.Keys()))
+	stats.Facts.Merge(judge.Unchecked(len(e.waivers.Keys())))
 	if target.Starved {
 		stats.Abandoned = 1
 	}
@@ -289,12 +291,7 @@ func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, 
 	for i, side := range sides {
 		wg.Go(func() {
 			defer e.room.Release(int64(s.Nodes))
-			runs[i], errs[i] = e.run(ctx, s, side, opts)
-			if side.Reference {
-				for _, v := range runs[i].Violations {
-					e.ofReference.Store(v.Signature(), true)
-				}
-			}
+			runs[i], errs[i] = e.runSide(ctx, s, side, opts)
 		})
 	}
 	wg.Wait()
@@ -304,6 +301,38 @@ func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, 
 	}
 	return runs[0], runs[1], errors.Join(errs...)
 }
+
+// runSide runs a schedule on one side, and adds its violations to the register.
+func (e *Engine) runSide(ctx context.Context, s *sim.Schedule, side live.Side, opts live.Options) (*record.Run, error) {
+	ctx = register.Begin(ctx, register.Input{
+		Name: nameOf(s), File: func() (string, []byte) { return scheduleFile, saved(s) },
+		Repeat: func(ctx context.Context, d oracle.Driver) {
+			side := e.target
+			if d == e.oracle.New.Driver {
+				side = e.oracle
+			}
+			_, _, _ = e.runOn(ctx, s, opts, side) // the register has its failures
+		},
+	})
+	run, err := e.run(ctx, s, side, opts)
+	build := e.register.Target
+	if side.Reference {
+		build = e.register.Reference
+	}
+	for _, v := range run.Violations {
+		if v.Crash == "" || side.Old == side.New { // in an upgrade, only the drivers know which build has crashed
+			register.At(ctx, v.Steps)
+			build.Add(ctx, v.Signature(), v.Detail)
+		}
+	}
+	return run, err
+}
+
+// scheduleFile is the name of a finding's schedule.
+const scheduleFile = "repro.schedule"
+
+// nameOf names a schedule for the register.
+func nameOf(s *sim.Schedule) string { return fmt.Sprintf("schedule %.8x", sha256.Sum256(marshal(s))) }
 
 // knownBug returns the bug of the reference that a violation shows, or "". The cause of a crash is the server's own report.
 func (e *Engine) knownBug(v *record.Violation) string {

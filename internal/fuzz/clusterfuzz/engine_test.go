@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -27,6 +28,7 @@ import (
 // fakeEngine has a target that fails whenever n3 is upgraded. The oracle does so from its run number oracleFrom on.
 func fakeEngine(oracleFrom int) *Engine {
 	e := &Engine{opts: Options{Plan: plan.Options{Shards: 3, Replicas: 1, Upgrade: true}}, target: live.Side{New: &live.Server{}}}
+	e.register = register.New()
 	e.room = semaphore.NewWeighted(12)
 	e.Replay = func(path string) string { return "replay " + path }
 	oracleRuns := make(chan struct{}, oracleFrom)
@@ -225,7 +227,7 @@ func TestCrashIsLaidToTheTargetAlone(t *testing.T) {
 	} {
 		e, crash := fakeEngine(0), record.Violated(record.Crash, "gone", "")
 		if c.elsewhere {
-			e.ofReference.Store(crash.Signature(), true)
+			e.register.Reference.Add(t.Context(), crash.Signature(), "")
 		}
 		var targetRuns, oracleRuns atomic.Int32
 		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {

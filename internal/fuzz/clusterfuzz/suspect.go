@@ -63,7 +63,9 @@ func (s *suspect) options() live.Options {
 
 // proof is the result of running one schedule several times on both sides.
 type proof struct {
-	judge.Tally
+	judge.Trial
+	// rates are those of the first trial, and trials has all.
+	rates    string
 	trials   outcome.Trials
 	schedule *sim.Schedule
 	// failed is a run with the violation, and other the one of the other side.
@@ -99,18 +101,15 @@ func (s *suspect) reached() *sim.Schedule {
 // shownIn returns a pair of runs as a sample. A schedule does not fix the timing, so the very same violation counts at any event.
 func (s *suspect) shownIn(accused, other *record.Run) judge.Sample {
 	shown := func(r *record.Run) judge.Shown {
-		switch found := r.Find(s.violation) != nil; {
-		case s.class() != judge.Fatal:
-			return judge.Shown{Answer: []string{map[bool]string{true: "violated", false: "holds"}[found]}}
-		case found:
+		if r.Find(s.violation) != nil {
 			return judge.Shown{Failure: s.violation.Signature(), Step: s.violation.Steps}
 		}
 		for _, v := range r.Violations {
-			if v.Check == s.violation.Check {
+			if v.Check == s.violation.Check && s.class() == judge.Fatal {
 				return judge.Shown{Failure: v.Signature(), Step: v.Steps}
 			}
 		}
-		return judge.Shown{}
+		return judge.Shown{Unfinished: !r.Complete}
 	}
 	return judge.Sample{Hit: accused.Find(s.violation) != nil, Target: shown(accused), Reference: shown(other)}
 }
@@ -132,31 +131,28 @@ func (s *suspect) prove(ctx context.Context, sched *sim.Schedule, policy judge.P
 		}
 		return r
 	}}
-	trial := judge.Try(ctx, in, judge.Observation{
-		Place: s.violation.Key(), Class: s.class(), Seen: s.shownIn(s.failed, s.other), Exact: true,
-		Reduced: s.onlyNew, Elsewhere: s.elsewhere(),
-	}, policy)
-	p.Tally, p.trials = trial.Tally, trial.Saved()
+	if !s.ofOracle {
+		in.Register, in.Name = s.register, nameOf(sched)
+	}
+	p.Trial = judge.Try(ctx, in, s.observation(), policy)
+	p.rates, p.trials = p.Rates, p.Saved()
 	return p, failed
-}
-
-// elsewhere reports whether the reference has had the target's violation under another schedule.
-func (s *suspect) elsewhere() bool {
-	_, seen := s.ofReference.Load(s.violation.Signature())
-	return seen && !s.ofOracle
 }
 
 // Investigate implements [triage.Subject]. It confirms first, so that a finding survives a reduction that runs out of time.
 func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *triage.Investigation, err error) {
 	began, reduction := time.Now(), ""
-	p, class := proof{schedule: s.schedule, failed: s.failed, other: s.other}, judge.Fatal // the run that showed it is all the proof
+	p, class := proof{Trial: judge.AsSeen(s.observation()), schedule: s.schedule, failed: s.failed, other: s.other}, judge.Fatal
 	if s.needsProof() {
 		if p, err = s.prove(ctx, s.reached(), judge.PolicyFor(s.onlyNew, times)); err != nil {
 			return nil, err
 		}
 		class = s.class()
 	}
-	ruling := s.ruling(&p)
+	ruling := p.Outcome()
+	if s.ofOracle {
+		ruling = judge.AsSeen(s.asCrashOfReference(&p)).Outcome()
+	}
 	counts := ruling == "" || ruling.IsFixed() && !s.onlyNew
 	if counts && p.Hits > 0 && p.Ruling == judge.Confirmed && s.opts.Schedule == nil && reducing.Err() == nil {
 		p, reduction = s.smallest(ctx, reducing, p, times)
@@ -164,9 +160,13 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *tria
 	g := triage.Ruled(p.Tally, class)
 	g.Rule(ruling)
 	g.Doubt(p.Tally)
-	g.Steps, g.Reduction = len(p.schedule.Events), reduction
+	g.Steps, g.Reduction, g.Rates = len(p.schedule.Events), reduction, p.rates
+	if !s.ofOracle || s.control {
+		g.Signature = s.violation.Signature()
+	}
 	// A race of the reference excuses a target that has it now and then, and not one that has it as a rule. A replay sets nothing aside.
-	if seldom := p.Ruling == judge.Rare || p.Ruling == judge.Unconfirmed && !p.OutOfTime; s.ofOracle || p.Ruling == judge.Noise || seldom && s.trustsTable() {
+	seldom := p.Ruling == judge.Rare || p.Ruling == judge.Unconfirmed && !p.OutOfTime
+	if s.ofOracle || ruling == outcome.Waived || seldom && s.trustsTable() {
 		g.Bug = s.knownBug(s.violation)
 	}
 	return &triage.Investigation{
@@ -181,7 +181,7 @@ func (s *suspect) onBothSides() bool { return s.other.Find(s.violation) != nil }
 func (s *suspect) needsProof() bool {
 	ca := s.Cause()
 	switch {
-	case s.onBothSides(), s.ofOracle && (s.onlyNew || s.knownBug(s.violation) != ""):
+	case s.onBothSides() && !s.onlyNew, s.ofOracle && (s.onlyNew || s.knownBug(s.violation) != ""):
 		return false
 	case ca.Kind == cause.Invariant && s.baseline != nil:
 		return s.baseline.Listed(verdict.Cause{Key: cause.Stable(ca.Key())}) == ""
@@ -192,27 +192,29 @@ func (s *suspect) needsProof() bool {
 // trustsTable reports whether the table of bugs may speak for the reference.
 func (s *suspect) trustsTable() bool { return !s.unrecorded && s.opts.Schedule == nil }
 
-// ruling returns what the other side says about the violation. It is empty if the proof alone decides.
-func (s *suspect) ruling(p *proof) outcome.Outcome {
-	fatal, shared := s.class() == judge.Fatal, s.onBothSides() || p.Ruling == judge.Inherited
-	// A schedule does not fix the timing, so a race may come on each side under another one.
-	elsewhere := s.elsewhere()
-	rare := p.Runs > 0 && p.Hits < p.Runs && p.Hits < judge.OftenEnough
-	switch {
-	case s.ofOracle && (shared || s.control):
-		return outcome.Inherited
-	case s.ofOracle:
-		return outcome.Fixed
-	case fatal && (shared || rare && (elsewhere || s.trustsTable() && s.knownBug(s.violation) != "")):
-		return outcome.InheritedUnsafe
-	case fatal && !s.other.Complete && len(s.other.Violations) == 0 && p.OutOfTime && p.Runs == 0:
-		return outcome.Unasked
-	case shared || s.waivers.Has(s.violation) || rare && elsewhere:
-		return outcome.Waived
-	case s.compares() && p.Runs > 0 && p.Hits == 0:
-		return outcome.Outlier
+// observation describes the violation for the judge, with the accused side in the place of the target.
+func (s *suspect) observation() judge.Observation {
+	o := judge.Observation{
+		Place: s.violation.Key(), Class: s.class(), Duty: judge.Hold, Seen: s.shownIn(s.failed, s.other), Reduced: s.onlyNew, Racy: true,
 	}
-	return ""
+	switch {
+	case o.Class == judge.Fatal:
+		o.Duty, o.Listed = judge.Survive, !s.ofOracle && s.trustsTable() && s.knownBug(s.violation) != ""
+	case s.waivers.Has(s.violation):
+		o.Duty = judge.Released
+	case s.compares():
+		o.Duty = judge.KeepUp
+	}
+	return o
+}
+
+// asCrashOfReference describes a crash of the oracle with what its trial has shown of the target. In a control, that is the same server.
+func (s *suspect) asCrashOfReference(p *proof) judge.Observation {
+	seen := judge.Sample{Reference: judge.Shown{Failure: s.violation.Signature()}}
+	if s.control || p.Shared > 0 {
+		seen.Target = seen.Reference
+	}
+	return judge.Observation{Class: judge.Fatal, OfReference: true, Seen: seen}
 }
 
 // smallest returns the proof of a reduced schedule if that is confirmed too, and otherwise p.
@@ -220,7 +222,7 @@ func (s *suspect) smallest(ctx, reducing context.Context, p proof, times int) (_
 	small, tries := s.reduce(reducing)
 	if len(small.Events) < len(p.schedule.Events) {
 		if reduced, err := s.prove(ctx, small, judge.PolicyFor(false, times)); err == nil && reduced.Hits > 0 && reduced.Ruling == judge.Confirmed {
-			reduced.Rates, reduced.trials = p.Rates, append(p.trials, reduced.trials...)
+			reduced.rates, reduced.trials = p.rates, append(p.trials, reduced.trials...)
 			p = reduced
 		}
 	}
@@ -283,7 +285,7 @@ func (s *suspect) files(p *proof) []evidence.File {
 		target, reference, side = reference, target, "oracle"
 	}
 	files := []evidence.File{
-		{Name: "repro.schedule", Data: append([]byte(head), saved(p.schedule)...)},
+		{Name: scheduleFile, Data: append([]byte(head), saved(p.schedule)...)},
 		{Name: "original.schedule", Data: saved(s.schedule)},
 		{Name: "timeline.html", Data: timeline.Page(v.Key(), marshal(p.schedule), target, reference)},
 		{Name: "history.txt", Data: p.failed.History},

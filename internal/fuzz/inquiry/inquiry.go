@@ -3,20 +3,22 @@ package inquiry
 
 import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Answer is what an engine has found out by giving the reference an input again. A failure for which neither flag is set is new.
+// Answer is what an engine has seen the reference do with an input.
 type Answer struct {
-	// Inherited is set if the reference fails in the same way.
-	Inherited bool
+	// Tally and Trials are those of the judge, if the engine has had a trial of a failure.
+	judge.Tally
+	Trials outcome.Trials
+	// OnBoth is set instead if the reference has failed in the same way in one run. That is a sample, and no ruling.
+	OnBoth bool
 	// Varies is set for a difference if the reference gives the target's answer too.
 	Varies bool
-	// Reference is how the reference failed instead, if it did.
+	// Reference is how the reference failed in the trial, if it did.
 	Reference failure.Signature
-	// Also are the other ways in which the target failed when it got the same input again.
-	Also []failure.Signature
-	// Rates and Trials are the evidence, if the engine has had a trial.
-	Rates  string
-	Trials outcome.Trials
 }
+
+// IsInherited reports whether the judge has ruled so. a may be nil.
+func (a *Answer) IsInherited() bool { return a != nil && a.Ruling == judge.Inherited }

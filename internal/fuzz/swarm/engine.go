@@ -1,7 +1,7 @@
 // Package swarm is the engine of `slotdiff fuzz swarm`. An episode runs one trace on a cluster of the target, which is checked against
 // itself. A reference is needed only to say whether a violation is new.
 //
-// The packages below it define traces (trace), draw them (draw) and run them (drive). This one has each violation judged (verdict.go),
+// The packages below it define traces (trace), draw them (draw) and run them (drive). This one has each violation judged (trial.go),
 // reduces its trace (reduce.go), saves it (finding.go), and leaves its trigger out of later episodes (trigger.go).
 package swarm
 
@@ -9,9 +9,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -23,6 +23,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Options say what an engine runs.
@@ -58,12 +60,15 @@ type Engine struct {
 	target, reference runner
 	findsLeaks        bool
 	lacks             []campaign.Lack
-	// running has a unit for each episode's trace, and reducing one for each reduction.
-	running, reducing *semaphore.Weighted
-	throttled         atomic.Bool
-	triggers          *triggers
-	// histories has a *history for each signature of the target, and ofReference the signatures that the reference has shown.
-	histories, ofReference sync.Map
+	register          register.Register
+	// running has a unit for each episode's trace, trying for each rerun, and reducing for each reduction.
+	running, trying, reducing *semaphore.Weighted
+	triggers                  *triggers
+
+	// opening is held while the violations of a run are looked up and opened, and filing guards findings.
+	opening, filing sync.Mutex
+	// findings are those that have been reduced, or that fail the campaign. A later violation may only be another hit of one.
+	findings []*finding
 }
 
 // One episode in leakCheckEvery of a sanitizer build has a cluster of its own, which is checked for leaks.
@@ -71,6 +76,9 @@ const leakCheckEvery = 8
 
 // Name implements [campaign.Engine].
 func (*Engine) Name() string { return "swarm" }
+
+// TrialTime is what a campaign of two builds keeps free at its end: enough for a violation that returns in none of its reruns.
+func (*Engine) TrialTime() time.Duration { return 30 * time.Second }
 
 // Period implements [campaign.Rotating].
 func (*Engine) Period() uint64 { return draw.Period }
@@ -103,6 +111,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 	if err := e.running.Acquire(ctx, 1); err != nil {
 		return stats, nil, err
 	}
+	e.register.Await(ctx)
 	t := e.opts.Trace
 	var expected []failure.Signature
 	if t == nil {
@@ -110,11 +119,12 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		t, stats.Held, expected = e.triggers.avoid(t, seed)
 	}
 	fresh := e.opts.Trace != nil || e.findsLeaks && seed%leakCheckEvery == 0
-	res, err := e.target.Run(ctx, t, drive.Options{Fresh: fresh, Queued: !fresh})
+	res, err := e.run(ctx, e.target, t, drive.Options{Fresh: fresh, Queued: !fresh})
 	e.running.Release(1)
 	stats.Commands, stats.Facts, stats.Digest = uint64(res.Replies), res.Facts, sha256.Sum256(t.Text())
 
 	in := &inquiry{Engine: e, ctx: campaign.Overtime(ctx), episode: ctx}
+	e.opening.Lock()
 	for _, seen := range append(e.target.Late(), res) {
 		for _, v := range seen.Violations {
 			if slices.Contains(expected, v.Signature()) {
@@ -124,7 +134,39 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 			}
 		}
 	}
+	e.opening.Unlock()
 	in.wait.Wait()
-	stats.Ruled.Merge(in.ruled)
 	return stats, in.found, errors.Join(err, in.err)
 }
+
+// run runs a trace on a build, and adds its violations to the register. The reference's clusters have no node of the target.
+func (e *Engine) run(ctx context.Context, build runner, t *trace.Trace, o drive.Options) (*drive.Result, error) {
+	ctx = register.Begin(ctx, e.inputOf(t))
+	res, err := build.Run(ctx, t, o)
+	for _, v := range res.Violations {
+		switch {
+		case v.Waited && o.Patience != 0: // it proves nothing
+		case v.OfReference || build == e.reference:
+			e.register.Reference.Add(ctx, v.Signature(), v.Detail)
+		default:
+			e.register.Target.Add(ctx, v.Signature(), v.Detail)
+		}
+	}
+	return res, err
+}
+
+// inputOf describes a trace for the register.
+func (e *Engine) inputOf(t *trace.Trace) register.Input {
+	return register.Input{
+		Name: nameOf(t), File: func() (string, []byte) { return TraceFile, t.Text() },
+		Repeat: func(ctx context.Context, d oracle.Driver) {
+			build := e.reference
+			if d == e.opts.Target.Driver {
+				build = e.target
+			}
+			_, _ = e.run(ctx, build, t, drive.Options{Fresh: true}) // the register has its failures
+		},
+	}
+}
+
+func nameOf(t *trace.Trace) string { return fmt.Sprintf("trace %.8x", sha256.Sum256(t.Text())) }

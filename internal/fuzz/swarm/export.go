@@ -20,7 +20,7 @@ const caseRuns = 2
 
 // caseOf returns the text of a case that shows a finding every time, or nil. The steps of a case have a fixed order.
 func (in *inquiry) caseOf(f *finding) []byte {
-	if !f.reduced || f.Hits < f.Runs || in.env.Target == nil || in.episode.Err() != nil {
+	if !f.reduced || f.Hits < f.Runs || in.env.Target == nil {
 		return nil
 	}
 	c := export(f.Trace, f.Violation, in.opts.Target)

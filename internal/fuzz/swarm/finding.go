@@ -30,6 +30,8 @@ type finding struct {
 	// reduced is set if the trace has only what matters, and reduction says how it got smaller.
 	reduced   bool
 	reduction string
+	// trigger is nil unless it is reduced.
+	trigger *trigger
 	// asCase is the text of a case that shows the same, or nil.
 	asCase []byte
 }
@@ -47,11 +49,16 @@ func (f *finding) Cause() cause.Cause {
 	case drive.Logged:
 		c.Core = "logged " + v.Cause
 	}
+	if v.OfReference { // the target's part is only what it has sent to that node
+		c.Kind, c.Core, c.Title = cause.Invariant, "swarm mixed: "+inMixed+v.Cause, inMixed+c.Title
+	}
 	if f.reduced && !v.Located {
 		c.Trigger = strings.Join(slices.Sorted(slices.Values(f.triggers.triggerOf(f.Trace, "").own)), ", ")
 	}
 	return c
 }
+
+const inMixed = "a node of the reference fails in a cluster with the target: "
 
 // Judged marks a subject on which the judge has ruled, so that triage files each one under its own ruling.
 func (*finding) Judged() {}
@@ -59,10 +66,10 @@ func (*finding) Judged() {}
 // Investigate implements [triage.Subject].
 func (f *finding) Investigate(context.Context, context.Context, int) (*triage.Investigation, error) {
 	g := triage.Ruled(f.Tally, classOf(f.Violation))
-	if g.Rule(f.ruling); f.ruling != "" {
+	if g.Rule(f.Outcome()); f.Ruling == judge.Inherited {
 		g.OutOfTime = false
 	}
-	g.ReferenceFailed = g.ReferenceFailed || f.masked
+	g.Signature, g.ReferenceFailed = f.Signature(), f.referenceFailed
 	g.Steps, g.Reduction = len(f.Trace.Steps), f.reduction
 	return &triage.Investigation{Group: g, Result: triage.ResultOf(f, sha256.Sum256(f.Trace.Text()), f.began), Files: f.files(), Replay: f.Replay}, nil
 }

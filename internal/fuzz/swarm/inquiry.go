@@ -7,7 +7,6 @@ import (
 	"math/bits"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -15,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -22,19 +22,6 @@ import (
 type sighting struct {
 	*drive.Result
 	*drive.Violation
-}
-
-// history is what a campaign knows about the violations with one signature.
-type history struct {
-	// queued counts those that are being investigated or wait for it. turn is held by the first, and guards the rest.
-	queued atomic.Int32
-	turn   sync.Mutex
-	// seen counts the investigations, and reductions those in which a trace was reduced.
-	seen, reductions int
-	// inherited is set once the reference has shown one on the same trace. blamed is the last finding that counts against the target.
-	inherited bool
-	blamed    *finding
-	byTrigger map[*trigger]*finding
 }
 
 // inquiry investigates the violations of one episode, and the crashes that come up on the way.
@@ -46,8 +33,6 @@ type inquiry struct {
 
 	mu    sync.Mutex
 	found []triage.Candidate
-	// ruled counts the violations that have no finding of their own.
-	ruled outcome.Tally
 	err   error
 }
 
@@ -57,144 +42,166 @@ func (in *inquiry) locked(f func()) {
 	f()
 }
 
-// open begins to investigate a violation. Those with one signature take turns, and only one waits.
+// open begins to investigate a violation.
 func (in *inquiry) open(res *drive.Result, v *drive.Violation) {
-	entry, _ := in.histories.LoadOrStore(v.Signature(), &history{byTrigger: map[*trigger]*finding{}})
-	h, s := entry.(*history), sighting{res, v}
+	nth := in.register.Sight(v.Signature())
 	in.wait.Go(func() {
-		ahead := h.queued.Add(1) - 1
-		defer h.queued.Add(-1)
-		var f *finding
-		if ahead < 2 {
-			h.turn.Lock()
-			defer h.turn.Unlock()
-			if ahead == 0 || in.episode.Err() == nil {
-				f = in.investigate(h, s)
-			}
-		}
-		in.locked(func() {
-			if f == nil {
-				in.ruled.Add(outcome.Duplicate, 1)
-			} else {
-				in.found = append(in.found, triage.Candidate{Subject: f})
-			}
-		})
+		f := in.investigate(sighting{res, v}, nth)
+		in.locked(func() { in.found = append(in.found, triage.Candidate{Subject: f}) })
 	})
 }
 
 // onTarget runs a trace, and looks for a violation. Any crash that is new to the campaign gets an investigation of its own.
 func (in *inquiry) onTarget(ctx context.Context, t *trace.Trace, o drive.Options, wanted failure.Signature) sighting {
-	res := in.run(ctx, in.target, t, o)
+	res := in.rerun(ctx, in.target, t, o)
+	in.opening.Lock()
+	defer in.opening.Unlock()
 	for _, v := range res.Violations {
-		if _, known := in.histories.Load(v.Signature()); !known && v.Fatal() && !v.Waited {
+		certain := v.Fatal() && (!v.Waited || o.Patience == 0)
+		if certain && in.register.Pooled("", v.Signature()).Sightings == 0 {
 			in.open(res, v)
 		}
 	}
 	return sighting{res, res.Find(wanted)}
 }
 
-func (in *inquiry) run(ctx context.Context, side runner, t *trace.Trace, o drive.Options) *drive.Result {
-	res, err := side.Run(ctx, t, o)
+func (in *inquiry) rerun(ctx context.Context, build runner, t *trace.Trace, o drive.Options) *drive.Result {
+	res, err := in.run(ctx, build, t, o)
 	if err != nil && ctx.Err() == nil {
 		in.locked(func() { in.err = cmp.Or(in.err, err) })
 	}
 	return res
 }
 
-// investigate returns the finding that a violation belongs to. h.turn is held.
-func (in *inquiry) investigate(h *history, s sighting) *finding {
-	h.seen++
-	known := h.byTrigger[in.triggers.explaining(s.Trace, s.Signature())]
-	if known != nil && known.counts() {
+// alwaysExamined is how many violations with one signature are looked into in full. Two bugs may look alike until they are reduced, so
+// later ones are too, whenever their number has doubled.
+const alwaysExamined = 3
+
+// investigate returns the finding that the nth violation with its signature belongs to. Only a finding that fails the campaign spares a
+// later violation its trial.
+func (in *inquiry) investigate(s sighting, nth int) *finding {
+	turn := in.register.Turn(s.Signature())
+	turn.Lock()
+	release := sync.OnceFunc(turn.Unlock)
+	defer release()
+	explained := in.triggers.explaining(s.Trace, s.Signature())
+	if known := in.lastFinding(func(f *finding) bool { return f.trigger == explained && f.reduced && f.counts() }); known != nil {
 		return known
 	}
-	// Two bugs may look alike until they are reduced, so later ones are reduced too, but less and less often.
-	due := known == nil && in.opts.Trace == nil && (h.reductions < 3 || bits.OnesCount(uint(h.seen)) == 1)
-	if h.blamed != nil && (!due || !in.hasTime(minReduction)) {
-		return h.blamed
+	due := explained == nil && in.opts.Trace == nil && (nth <= alwaysExamined || bits.OnesCount(uint(nth)) == 1)
+	blamed := in.lastFinding(func(f *finding) bool { return f.Signature() == s.Signature() && f.counts() })
+	switch {
+	case blamed != nil && (!due || in.episode.Err() != nil):
+		return blamed
+	case blamed != nil && blamed.isBetterStart(s):
+		s = blamed.sighting
+	case blamed == nil && in.register.Pooled("", s.Signature()).Examined:
+		release() // it is probably old again, and the next one needs its own trial in any case
 	}
-	if old := h.blamed; old != nil && !old.reduced && old.Hits == old.Runs && len(old.Trace.Steps) < len(s.Trace.Steps) {
-		s = old.sighting // its reduction goes on where the time ran out
+	f := &finding{Engine: in.Engine, began: time.Now(), proof: in.prove(s)}
+	f.original = f.Trace
+	if in.worthReducing(f, nth, due, blamed == nil) {
+		if f.excused() {
+			release()
+		}
+		in.minimize(f)
 	}
-	f := &finding{Engine: in.Engine, original: s.Trace, began: time.Now(), proof: in.prove(s, h, firstLook)}
-	// What cannot fail the campaign is reduced only if it keeps getting in the way.
-	if due && f.returns() && (!f.excused() || in.hasTime(payoff) && (h.seen > 2 || s.Spent && h.seen > 1)) {
-		in.minimize(h, f)
+	return in.file(f, blamed)
+}
+
+// worthReducing is true for the first finding with a signature that may count. One that cannot is reduced only if it keeps getting in the way.
+func (in *inquiry) worthReducing(f *finding, nth int, due, first bool) bool {
+	switch {
+	case in.opts.Trace != nil || !f.returns():
+		return false
+	case f.excused():
+		return due && nth > alwaysExamined
 	}
-	if f.open && !f.reduced {
-		f.proof = f.then(in.prove(f.sighting, h, toTheEnd))
-	}
-	if h.inherited = h.inherited || f.excused(); f.reduced {
-		tr := in.triggers.learn(in.triggers.triggerOf(f.Trace, s.Signature()))
-		if old := h.byTrigger[tr]; old != nil && old.ruling == f.ruling {
+	return f.Outcome() != outcome.Sighted && (due || first)
+}
+
+// isBetterStart reports whether an unfinished reduction should go on in place of that of a new violation.
+func (f *finding) isBetterStart(s sighting) bool {
+	return !f.reduced && f.Hits == f.Runs && len(f.Trace.Steps) < len(s.Trace.Steps)
+}
+
+// file keeps a finding, or returns the earlier one that stands for it. blamed is the last that has failed the campaign with its signature.
+func (in *inquiry) file(f, blamed *finding) *finding {
+	switch {
+	case f.reduced:
+		f.trigger = in.triggers.learn(in.triggers.triggerOf(f.Trace, f.Signature()))
+		if old := in.lastFinding(func(old *finding) bool { return old.trigger == f.trigger && old.Ruling == f.Ruling }); old != nil {
 			return old
 		}
-		h.byTrigger[tr] = f
-	} else if h.blamed != nil && !f.excused() {
-		return h.blamed
+	case blamed != nil && !f.excused():
+		return blamed
+	case !f.counts():
+		return f
 	}
 	if f.counts() {
-		h.blamed, f.asCase = f, in.caseOf(f)
+		f.asCase = in.caseOf(f)
 	}
+	in.filing.Lock()
+	defer in.filing.Unlock()
+	in.findings = append(in.findings, f)
 	return f
 }
 
-// A reduction is begun only with minReduction left, and one that only serves to avoid a trigger with payoff.
-const (
-	minReduction = 4 * time.Second
-	payoff       = 30 * time.Second
-)
-
-func (in *inquiry) hasTime(d time.Duration) bool {
-	return in.episode.Err() == nil && time.Until(campaign.ShrinkUntil(in.episode, 2*d)) > d
+func (e *Engine) lastFinding(is func(*finding) bool) *finding {
+	e.filing.Lock()
+	defer e.filing.Unlock()
+	for _, f := range slices.Backward(e.findings) {
+		if is(f) {
+			return f
+		}
+	}
+	return nil
 }
 
-// minimize replaces a finding's trace by the smallest one that shows the violation on new clusters too.
-func (in *inquiry) minimize(h *history, f *finding) {
-	waiting, stop := context.WithDeadline(in.episode, campaign.ShrinkUntil(in.episode, time.Hour).Add(-minReduction))
-	defer stop()
-	var units int64
-	if f.excused() || !in.env.OnlyNew { // what may be new waits for nothing
-		units = 1
-	}
-	if waiting.Err() != nil || units > 0 && in.reducing.Acquire(waiting, units) != nil {
-		return
-	}
-	ctx, cancel := context.WithDeadline(in.episode, campaign.ShrinkUntil(in.episode, in.ReduceBudget))
-	defer cancel()
-	if units == 0 {
-		in.wait.Go(func() { in.makeRoom(ctx) })
-	}
-	h.reductions++
-	runs, tries, complete := in.reduce(ctx, f.sighting)
-	in.reducing.Release(units)
+// minimize replaces a finding's trace by the smallest one that gets the same ruling.
+func (in *inquiry) minimize(f *finding) {
+	runs, tries, complete := in.reduceInTurn(f)
 	// A reduction may have followed a rare run, or one that only looked stuck.
 	for _, at := range slices.Compact([]int{len(runs) - 1, len(runs) * 2 / 3, len(runs) / 3}) {
-		if at == 0 && len(runs) > 1 {
+		if runs == nil || at == 0 && (len(runs) > 1 || !complete) {
 			return
 		}
-		how := toTheEnd
-		if complete && at == len(runs)-1 || runs[at].Trace.Commands() <= fewCommands {
-			how = ofReduced
-		}
-		if p := in.prove(runs[at], h, how); p.returns() && (!p.open || f.open) {
-			f.proof, f.reduced = f.then(p), how == ofReduced
+		reduced := complete && at == len(runs)-1 || runs[at].Trace.Commands() <= fewCommands
+		if p := in.try(runs[at], reduced); p.replaces(&f.proof) {
+			f.proof, f.reduced = f.then(p), reduced
 			f.reduction = fmt.Sprintf("from %d steps to %d in %d runs", len(f.original.Steps), len(f.Trace.Steps), tries)
 			return
 		}
 	}
 }
 
-// makeRoom holds most episodes back until ctx ends, so that a finding which may be new gets the processors.
-func (e *Engine) makeRoom(ctx context.Context) {
-	if !e.throttled.CompareAndSwap(false, true) {
-		return
+// reduceInTurn is [inquiry.reduce] once there is room for it. The search waits for what may be new in one of two builds. What is excused is
+// reduced only for the sake of the search, and ends with it.
+func (in *inquiry) reduceInTurn(f *finding) (runs []sighting, tries int, complete bool) {
+	ctx := in.ctx
+	if in.env.OnlyNew && !f.excused() {
+		defer in.register.Open()()
+	} else {
+		if ctx = in.episode; in.reducing.Acquire(ctx, 1) != nil {
+			return nil, 0, false
+		}
+		defer in.reducing.Release(1)
 	}
-	defer e.throttled.Store(false)
-	if most := int64((drive.Queue - 1) * e.Parallel); e.running.Acquire(ctx, most) == nil {
-		<-ctx.Done()
-		e.running.Release(most)
+	ctx, cancel := context.WithDeadline(ctx, campaign.ShrinkUntil(in.episode, in.ReduceBudget))
+	defer cancel()
+	return in.reduce(ctx, f.sighting)
+}
+
+// replaces reports whether the proof of a smaller trace may take the place of another. A reduction can slip from a new bug to an old one
+// with the same symptom, so it excuses only a trace that the reference has not survived.
+func (p *proof) replaces(old *proof) bool {
+	switch {
+	case !p.returns() || p.OutOfTime:
+		return false
+	case p.Ruling == judge.Inherited:
+		return old.Ruling != judge.Confirmed || old.OfOtherSide() != ""
 	}
+	return p.Ruling == judge.Confirmed
 }
 
 // fewCommands is the length at which a trace counts as reduced, even if its reduction was cut short.

@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -22,8 +21,9 @@ import (
 type model func(*trace.Trace) *drive.Violation
 
 func (m model) Run(_ context.Context, t *trace.Trace, _ drive.Options) (*drive.Result, error) {
-	res := &drive.Result{Trace: t, Replies: len(t.Steps)}
+	res := &drive.Result{Trace: t, Replies: len(t.Steps), Complete: true}
 	if v := m(t); v != nil {
+		res.Complete = v.Check != drive.Crash
 		res.Violations, res.Spent, res.Logs = []*drive.Violation{v}, v.Fatal(), map[trace.Role]string{trace.Master: "log"}
 	}
 	return res, nil
@@ -81,10 +81,10 @@ func (capable) Capabilities() oracle.Capabilities { return oracle.AllCapabilitie
 
 func engineOf(reference, target model, twoBuilds bool) *Engine {
 	s := &drive.Server{Driver: capable{}, Catalog: cmdgen.LoadCatalog()}
-	e := newEngine(campaign.Env{OnlyNew: twoBuilds}, Options{Target: s}, target)
+	e := newEngine(campaign.Env{OnlyNew: twoBuilds}, Options{Target: s}, &target)
 	e.menu, e.ReduceBudget, e.Replay = draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes}), time.Hour, func(path string) string { return path }
 	if reference != nil {
-		e.reference = reference
+		e.reference = &reference
 	}
 	return e
 }
@@ -168,18 +168,5 @@ func TestTriggersOfOneBugAreJoined(t *testing.T) {
 	}
 	if len(ts.list) != 1 || !slices.Equal(ts.list[0].all, []string{"LPOS", "LPOS RANK"}) {
 		t.Errorf("%+v", ts.list[0])
-	}
-}
-
-// When the time is up, what has mostly come again, or was never tried, is not excused.
-func TestUndecidedTrials(t *testing.T) {
-	for _, row := range []struct {
-		hits, runs         int
-		elsewhere, sighted bool
-	}{{0, 6, false, true}, {4, 90, false, true}, {5, 90, true, false}, {3, 3, true, false}, {0, 0, false, false}, {0, 0, true, true}} {
-		got := rule(judge.Tally{Ruling: judge.Unconfirmed, Hits: row.hits, Runs: row.runs}, report, true, row.elsewhere)
-		if (got == outcome.Sighted) != row.sighted {
-			t.Errorf("%+v: %q", row, got)
-		}
 	}
 }

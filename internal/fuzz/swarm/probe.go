@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -42,17 +43,22 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	opts.Target.Prepare(ctx)
 	target := drive.NewPool(ctx, opts.Target, opts.Reference)
 	e := newEngine(env, opts, target)
-	e.findsLeaks = opts.Target.Driver.Identity().FindsLeaks
+	e.findsLeaks, target.Input = opts.Target.Driver.Identity().FindsLeaks, e.inputOf
 	if opts.Reference != nil {
 		opts.Reference.Prepare(ctx)
-		e.reference = drive.NewPool(ctx, opts.Reference, nil)
+		reference := drive.NewPool(ctx, opts.Reference, nil)
+		e.reference, reference.Input = reference, e.inputOf
 	}
 	if opts.Trace != nil {
+		e.LeftOut = opts.Target.LeftOut(opts.Trace)
 		return e, nil
 	}
 	offer := draw.Offer{Target: opts.Target}
 	if env.OnlyNew {
 		offer.Reference = opts.Reference
+		if opts.Reference.Unblocks && !opts.Target.Unblocks {
+			e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " CLIENT UNBLOCK", Evidence: "only the reference answers it"})
+		}
 	}
 	refused := e.probeStarts(ctx, &offer)
 	shapes, err := e.probeShapes(ctx, target, offer.Usual())
@@ -71,13 +77,15 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 }
 
 func newEngine(env campaign.Env, opts Options, target runner) *Engine {
-	e := &Engine{opts: opts, env: env, target: target, triggers: newTriggers(opts.Target.Catalog)}
+	e := &Engine{opts: opts, env: env, target: target, triggers: newTriggers(opts.Target.Catalog), register: register.Of(env.Oracle, env.Target)}
 	e.Parallel = cmp.Or(env.Parallel, max(1, min(tracesPerCPU*resources.CPUs(), resources.Files()/filesPerTrace)))
 	e.running, e.reducing = semaphore.NewWeighted(int64(drive.Queue*e.Parallel)), semaphore.NewWeighted(int64(1+e.Parallel/2))
+	e.trying = semaphore.NewWeighted(int64(e.width()))
 	return e
 }
 
-// probeStarts offers what is chosen when a node starts, and returns the rest.
+// probeStarts offers what is chosen when a node starts, and returns the rest. What only the target of two builds refuses is in the
+// register, and so becomes a finding.
 func (e *Engine) probeStarts(ctx context.Context, offer *draw.Offer) (refused []string) {
 	for _, directives := range draw.Starts(offer.Target) {
 		if offer.Target.StartsWith(ctx, directives...) {
@@ -89,13 +97,27 @@ func (e *Engine) probeStarts(ctx context.Context, offer *draw.Offer) (refused []
 	if transport.In(ctx) != nil { // every cluster has TLS
 		return refused
 	}
-	lacksTLS := func(s *drive.Server) bool {
-		return s != nil && (s.Lacks.Has(feature.TLS) || s.Hook != "" || s.Directives["tls-port"].Default == "" || feature.ProbeTLS(ctx, s.Driver) != "")
-	}
-	if offer.TLS = !lacksTLS(offer.Target) && !lacksTLS(e.opts.Reference); !offer.TLS {
+	target, reference := whyNoTLS(ctx, offer.Target), whyNoTLS(ctx, e.opts.Reference)
+	if offer.TLS = target == "" && reference == ""; !offer.TLS {
 		refused = append(refused, "TLS")
 	}
+	if e.env.OnlyNew && reference == "" && target == feature.RefusesTLS { // the register has a crash
+		e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " TLS", Evidence: target})
+	}
 	return refused
+}
+
+// whyNoTLS is empty for a server that has TLS, and for none.
+func whyNoTLS(ctx context.Context, s *drive.Server) string {
+	switch {
+	case s == nil:
+		return ""
+	case s.Lacks.Has(feature.TLS) || s.Hook != "":
+		return "it is left out"
+	case s.Directives["tls-port"].Default == "":
+		return feature.RefusesTLS
+	}
+	return feature.ProbeTLS(ctx, s.Driver)
 }
 
 // probeShapes returns the clusters that form. Of two builds the reference decides, so that a cluster which only the target cannot form is a finding.
@@ -116,7 +138,7 @@ func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, start [][2
 	target.Warm(trace.Setup{Nodes: small, Start: start}, e.Parallel/2)
 	target.Warm(trace.Setup{Nodes: large, Start: start}, e.Parallel/4)
 	failures := judge.Repeat(ctx, len(wanted), len(wanted), func(i int) error {
-		res, err := pool.Run(ctx, &trace.Trace{Setup: trace.Setup{Nodes: wanted[i], Start: start}}, drive.Options{})
+		res, err := e.run(ctx, pool, &trace.Trace{Setup: trace.Setup{Nodes: wanted[i], Start: start}}, drive.Options{})
 		if at := slices.IndexFunc(res.Violations, func(v *drive.Violation) bool { return v.Check == drive.Converges }); at >= 0 {
 			return errors.New(res.Violations[at].Cause)
 		}

@@ -32,7 +32,7 @@ const hastyPatience = 1500 * time.Millisecond
 func (in *inquiry) reduce(ctx context.Context, first sighting) (runs []sighting, tries int, complete bool) {
 	r := &reducer{inquiry: in, ctx: ctx, best: first}
 	for _, pass := range []func(){
-		r.dropUnrelated, r.dropWaits, r.dropSetup, r.dropHistory, r.dropClasses, r.dropFeatures, r.dropSteps,
+		r.dropEpisodes, r.dropUnrelated, r.dropWaits, r.dropSetup, r.dropBeginning, r.dropClasses, r.dropFeatures, r.dropSteps,
 		r.simplify, r.replaceBySleep, r.dropArguments, r.dropSteps, r.replaceByPing, r.dropSetup,
 	} {
 		pass()
@@ -44,7 +44,7 @@ func (r *reducer) trace() *trace.Trace { return r.best.Trace }
 
 // width is how many candidates run at once. Those that mostly wait cost little.
 func (r *reducer) width() int {
-	if r.best.Waited || r.best.Took > time.Second || slices.ContainsFunc(r.trace().Steps, isSlow) {
+	if r.best.Waited || r.needsFresh() || r.best.Took > time.Second || slices.ContainsFunc(r.trace().Steps, isSlow) {
 		return 4
 	}
 	return 1
@@ -62,7 +62,7 @@ func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 		return nil
 	}
 	results := make([]chan sighting, len(candidates))
-	o := drive.Options{Fresh: r.best.Signature().Leaks(), Spares: spares, Patience: hastyPatience, Only: r.best.Check}
+	o := drive.Options{Fresh: r.needsFresh(), Spares: spares, Patience: hastyPatience, Only: r.best.Check}
 	o.Limit = 2*r.best.Took + time.Second // a candidate that passes may otherwise wait for a failover or a restart
 	for i, t := range candidates {
 		results[i] = make(chan sighting, 1)
@@ -91,8 +91,8 @@ func (r *reducer) attempt(t *trace.Trace, o drive.Options) sighting {
 
 // spares is how many clusters to keep ready. A violation that ends a run also ends its cluster.
 func (r *reducer) spares() int {
-	if r.best.Spent {
-		return loneRuns // those that are left over serve the proof
+	if r.best.Spent || r.needsFresh() {
+		return 2 * firstRound // those that are left over serve the proof
 	}
 	return 0
 }
@@ -127,6 +127,23 @@ func (r *reducer) dropFrom(n int, without func(gone map[int]bool) *trace.Trace) 
 		gone = also(needless...)
 		left = slices.DeleteFunc(left, func(i int) bool { return gone[i] })
 	}
+}
+
+// needsFresh reports whether a used cluster would show the violation for another reason than the trace.
+func (r *reducer) needsFresh() bool { return r.best.Signature().Leaks() || hasHistory(r.trace()) }
+
+func hasHistory(t *trace.Trace) bool { return len(t.Episodes()) > 1 }
+
+// dropEpisodes tries a trace with a mere reset in the place of its history, and otherwise without each earlier episode.
+func (r *reducer) dropEpisodes() {
+	episodes := r.trace().Episodes()
+	history, last := episodes[:len(episodes)-1], episodes[len(episodes)-1]
+	if len(history) == 0 || r.try(r.spares(), last.After([]*trace.Trace{last.With(nil)})) != nil {
+		return
+	}
+	r.dropFrom(len(history), func(gone map[int]bool) *trace.Trace {
+		return last.After(slices.DeleteFunc(slices.Clone(history), func(t *trace.Trace) bool { return gone[slices.Index(history, t)] }))
+	})
 }
 
 // dropSetup tries fewer nodes, and none of what they start with.
@@ -166,7 +183,10 @@ func (r *reducer) drop(spares int, gone func(trace.Step) bool) bool {
 func (r *reducer) dropWaits() {
 	needsCheck := r.best.Check == drive.Restarts || r.best.Check == drive.Migrates
 	if !r.drop(0, func(s trace.Step) bool {
-		return s.Conn == "" && !(s.Verb == trace.Check && needsCheck) || s.Conn == "op" && !s.Is("CONFIG") || s.Is("SHUTDOWN")
+		if s.Verb == trace.Reset || s.Verb == trace.Check && needsCheck {
+			return false
+		}
+		return s.Conn == "" || s.Conn == "op" && !s.Is("CONFIG") || s.Is("SHUTDOWN")
 	}) {
 		r.drop(0, isSlow)
 	}
@@ -192,8 +212,8 @@ func (r *reducer) dropUnrelated() {
 
 var quotedKey = lazyre.New(`"(\{\w\}[\w-]+)"`)
 
-// dropHistory tries the end of a trace that a crash has cut short. It keeps the earlier directives only if the end is not enough.
-func (r *reducer) dropHistory() {
+// dropBeginning tries the end of a trace that a crash has cut short. It keeps the earlier directives only if the end is not enough.
+func (r *reducer) dropBeginning() {
 	t := r.trace()
 	if r.best.Check != drive.Crash {
 		return

@@ -24,10 +24,9 @@ func (e *Engine) Reduce(ctx context.Context, saved string) (text []byte, report 
 	if err != nil {
 		return nil, "", err
 	}
-	h := &history{}
-	e.histories.Store(first.Signature(), h) // or a crash would get a second investigation
-	f := &finding{Engine: e, original: first.Trace, proof: proof{sighting: first, open: true}}
-	if in.minimize(h, f); f.reduction == "" {
+	e.register.Sight(first.Signature()) // or a crash would get a second investigation
+	f := &finding{Engine: e, original: first.Trace, proof: proof{sighting: first}}
+	if in.minimize(f); f.reduction == "" {
 		return nil, "", errors.Join(ctx.Err(), fmt.Errorf("no smaller trace fails reliably with %q; try a longer --max-time", first.Violation.Cause))
 	}
 	return f.traceText(), fmt.Sprintf("reduced %s\n%s\n%s", f.reduction, f.Cause().Title, f.rate()), nil
@@ -36,7 +35,7 @@ func (e *Engine) Reduce(ctx context.Context, saved string) (text []byte, report 
 // sight runs the trace until it shows the violation that saved begins with, or else returns the last other one.
 func (in *inquiry) sight(saved string) (other sighting, _ error) {
 	for range Replays {
-		res, err := in.target.Run(in.ctx, in.opts.Trace, drive.Options{Fresh: in.findsLeaks})
+		res, err := in.target.Run(in.ctx, in.opts.Trace, drive.Options{Fresh: in.findsLeaks || hasHistory(in.opts.Trace)})
 		if err != nil {
 			return other, err
 		}

@@ -13,16 +13,18 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	caserunner "github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Part is what a campaign adds to a run of cases: its checks, or one finding with its files.
 type Part struct {
 	*verdict.Result
-	// Files is by name, and Input names the one to replay. Both are empty for the checks.
+	// Files is by name, and Input names the one to replay. Without one, the whole run is repeated.
 	Files map[string][]byte
 	Input string
 }
@@ -37,22 +39,34 @@ func Parts(sum *campaign.Summary, began time.Time) ([]Part, error) {
 	if sum.Totals.Episodes == 0 {
 		checks.Verdict, checks.Unreached, checks.Cause = verdict.Skip, outcome.Stopped, "no episode was completed; raise --swarm-time"
 	}
-	parts := []Part{{Result: checks}}
+	findings, err := Findings("swarm/", sum, began)
+	return append([]Part{{Result: checks}}, findings...), err
+}
+
+// Findings returns those of a campaign as results of a run, whose names have a prefix.
+func Findings(prefix string, sum *campaign.Summary, began time.Time) (parts []Part, _ error) {
 	for _, g := range sum.Findings {
-		p := Part{resultOf("swarm/"+filepath.Base(g.Dir), sum, began), map[string][]byte{}, filepath.Base(g.Path)}
+		p := Part{resultOf(prefix+filepath.Base(g.Dir), sum, began), map[string][]byte{}, filepath.Base(g.Path)}
 		entries, err := os.ReadDir(g.Dir)
 		for _, e := range entries {
-			if name := e.Name(); err == nil && (strings.HasPrefix(name, "repro.") || strings.HasSuffix(name, ".log") || name == outcome.TrialsFile) {
+			if name := e.Name(); err == nil && isKept(name) {
 				p.Files[name], err = os.ReadFile(filepath.Join(g.Dir, name))
 			}
 		}
 		if err != nil {
 			return nil, err
 		}
-		p.describe(g, sum.Policy)
+		if p.describe(g, sum.Policy); g.Replay == "" {
+			p.Input = ""
+		}
 		parts = append(parts, p)
 	}
 	return parts, nil
+}
+
+// isKept reports whether a file of a finding goes into the run directory. The unreduced trace may have other failures that have shipped.
+func isKept(name string) bool {
+	return name != "finding.json" && !(strings.HasPrefix(name, "original.") && evidence.OmitsShipped())
 }
 
 func resultOf(name string, sum *campaign.Summary, began time.Time) *verdict.Result {
@@ -68,10 +82,16 @@ func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 	p.Verdict = cmp.Or(map[int]verdict.Verdict{outcome.ExitOK: verdict.Known, outcome.ExitDifferent: verdict.Fail}[policy.Exit(o)], verdict.Unknown)
 	kind := cmp.Or(map[cause.Kind]verdict.FaultKind{cause.TargetCrash: verdict.FaultCrash, cause.TargetHang: verdict.FaultHang}[g.Kind], verdict.FaultInvariant)
 	step := verdict.Step{
-		Line: 1, Text: fmt.Sprintf("the %d steps in %s", g.Steps, TraceFile), Verdict: p.Verdict, Outcome: o,
+		Line: 1, Text: "the input of the harness itself", Verdict: p.Verdict, Outcome: o,
 		Oracle: new(verdict.Answer), Target: &verdict.Answer{Fault: &verdict.Fault{Kind: kind, Node: "cluster", Detail: g.Title}},
 	}
-	if t, err := trace.Parse(TraceFile, string(p.Files[TraceFile])); err == nil && len(t.Steps) <= 2*fewCommands {
+	switch t, err := trace.Parse(TraceFile, string(p.Files[TraceFile])); {
+	case g.Replay == "":
+	case err != nil:
+		step.Text = "the steps in " + p.Input
+	case len(t.Steps) > 2*fewCommands:
+		step.Text = fmt.Sprintf("the %d steps in %s", len(t.Steps), TraceFile)
+	default:
 		_, text, _ := strings.Cut(string(t.Text()), "\n")
 		step.Text = strings.TrimSpace(strings.Replace(text, "\n\n", "\n", 1))
 	}
@@ -79,8 +99,8 @@ func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 	if o != outcome.Different && o != outcome.Accepted {
 		c.Outcome = o
 	}
-	if c.Outcome != "" || g.ReferenceFailed { // it may have shipped, so a public result only counts it
-		p.Trials = outcome.Trials{{ReferenceFailed: true, FailedAt: []int{step.Line}}}
+	if !judge.Public(o, true, g.ReferenceFailed) {
+		p.Private = []int{step.Line}
 	}
 	p.Steps, p.Causes, p.Planned, p.Cause, p.Reason = []verdict.Step{step}, []verdict.Cause{c}, 1, g.Title, contract.ReasonGeneral
 }

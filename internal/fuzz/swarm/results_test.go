@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	render "github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -42,5 +43,41 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 				t.Errorf("%+v: want %q: %t; %v\n%s", row, part, want, err, text)
 			}
 		}
+	}
+}
+
+func TestOpenFindingIsNoCrashOfTheTarget(t *testing.T) {
+	for _, setting := range []string{"show", "omit"} {
+		t.Setenv(evidence.ShippedVariable, setting)
+		g := &triage.Group{Kind: cause.TargetCrash, Cause: "target-crash unconfirmed in f", Title: "in f", Dir: t.TempDir(), OutOfTime: true}
+		policy := outcome.Policy{OnlyNew: true}
+		parts, err := Findings("swarm/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: policy}, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, err := evidence.Create(evidence.Options{Dir: t.TempDir(), Command: "run", Policy: policy})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, addErr := run.AddFinding(parts[0].Result, nil, "")
+		_, sum, err := run.Finish(func(*evidence.Summary) {})
+		if err != nil || addErr != nil {
+			t.Fatal(err, addErr)
+		}
+		text, _ := render.Markdown(sum)
+		if !strings.HasPrefix(string(text), "## slotdiff run: 1 inconclusive case,") || strings.Contains(string(text), "### Inherited") {
+			t.Errorf("%s:\n%s", setting, text)
+		}
+	}
+}
+
+func TestConfirmedFindingFailsARun(t *testing.T) {
+	g := &triage.Group{Kind: cause.TargetCrash, Cause: "target-crash in f", Dir: t.TempDir(), Confirmed: 6, Times: 6}
+	parts, err := Findings("swarm/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: outcome.Policy{OnlyNew: true}}, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p := parts[0]; p.Verdict != verdict.Fail || p.Steps[0].Outcome != outcome.Different {
+		t.Errorf("%+v", p.Result)
 	}
 }

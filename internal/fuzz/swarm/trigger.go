@@ -48,7 +48,7 @@ const heldAs = "failed-before"
 // featuresOf returns those of a step, the most general first.
 func (ts *triggers) featuresOf(s *trace.Step) (features []string) {
 	switch {
-	case s.Verb == trace.Sleep || s.Verb == trace.Sync || s.Verb == trace.Resume || s.Verb == trace.Restart || s.Is("PING"):
+	case slices.Contains([]trace.Verb{trace.Sleep, trace.Sync, trace.Resume, trace.Restart, trace.Reset}, s.Verb) || s.Is("PING"):
 		return nil
 	case s.Verb == trace.Check:
 		return []string{"check " + s.Args[0]}
@@ -170,9 +170,7 @@ func (ts *triggers) learn(tr *trigger) *trigger {
 			return old
 		}
 	}
-	if len(tr.own) > 0 { // otherwise the failure needs no input
-		ts.list = append(ts.list, tr)
-	}
+	ts.list = append(ts.list, tr)
 	return tr
 }
 
@@ -196,7 +194,7 @@ func (ts *triggers) explaining(t *trace.Trace, signature failure.Signature) *tri
 // avoid leaves one feature of each trigger out of a trace, and counts the steps. The seed chooses it, so that each still meets all others.
 //
 // A mild trigger may be a command as common as XREADGROUP, behind which other bugs would hide. Every other trace therefore keeps it, and
-// expected has its signature.
+// expected has its signature. So it has that of a failure which needs no input.
 func (ts *triggers) avoid(t *trace.Trace, seed uint64) (_ *trace.Trace, held map[string]uint64, expected []failure.Signature) {
 	features, r := ts.features(t), rand.New(rand.NewPCG(seed, 1))
 	keepsMild := r.IntN(2) == 0
@@ -205,7 +203,7 @@ func (ts *triggers) avoid(t *trace.Trace, seed uint64) (_ *trace.Trace, held map
 	for _, tr := range ts.list {
 		switch {
 		case !tr.isIn(features):
-		case tr.mild && keepsMild:
+		case tr.mild && keepsMild, len(tr.own) == 0:
 			expected = append(expected, tr.signature)
 		default:
 			f := tr.own[r.IntN(len(tr.own))]

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -104,6 +105,7 @@ func Idle(ctx context.Context, d oracle.Driver) Reading {
 	if !d.Capabilities().Has(oracle.CapFresh) {
 		return nil
 	}
+	ctx = register.Probing(ctx, "the probe of counters", func(ctx context.Context, d oracle.Driver) { Idle(ctx, d) })
 	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
 		return nil

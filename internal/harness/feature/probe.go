@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -96,6 +97,7 @@ const probeTimeout = 4 * time.Second
 // A crash is never taken for a missing feature, because a baseline could then accept it. The feature counts as present, and its cases
 // report the crash.
 func Probe(ctx context.Context, d oracle.Driver, prepare func(n oracle.Node, id string) error) (*Server, error) {
+	ctx = register.Probing(ctx, "the probe of features", func(ctx context.Context, d oracle.Driver) { _, _ = Probe(ctx, d, prepare) })
 	p := &prober{driver: d, found: Server{prepare: prepare}}
 	found, err := p.probe(ctx)
 	if _, limited := d.(oracle.Limited); err != nil || !p.crashed || limited {
@@ -233,10 +235,7 @@ func (p *prober) start(ctx context.Context) (oracle.Node, error) {
 	var wg sync.WaitGroup
 	for i := range tuning {
 		wg.Go(func() {
-			other, err := start(tuning[i:i+1], nil)
-			if refused[i] = refuses(err); err == nil {
-				_ = other.Stop() // the driver's Close reports what is left
-			}
+			refused[i] = refuses(register.TryStart(ctx, p.driver, oracle.NodeSpec{Name: "probe", Shared: true, Directives: tuning[i : i+1]}))
 		})
 	}
 	wg.Wait()

@@ -2,13 +2,16 @@ package feature
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
+
+// RefusesTLS is the evidence of a server that exits, without a crash, if it is started with TLS.
+const RefusesTLS = "it does not start with tls-port and tls-cluster"
 
 // ProbeTLS starts a node with TLS, and returns why that does not work, or "". It is not part of [Probe], because a server that ignores the
 // directives makes it wait.
@@ -22,6 +25,7 @@ func ProbeTLS(ctx context.Context, d oracle.Driver) (evidence string) {
 	case !c.TakesConf():
 		return "the command line has no {conf}"
 	}
+	ctx = register.Probing(ctx, "a start with TLS", func(ctx context.Context, d oracle.Driver) { ProbeTLS(ctx, d) })
 	ctx, cancel := context.WithTimeout(transport.With(ctx, transport.Trusted()), slowdown.Limit(ctx, 2*probeTimeout))
 	defer cancel()
 	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe"})
@@ -29,8 +33,8 @@ func ProbeTLS(ctx context.Context, d oracle.Driver) (evidence string) {
 		_ = n.Stop() // the driver's Close reports what is left
 		return ""
 	}
-	if _, exited := errors.AsType[*oracle.ExitError](err); exited {
-		return "it does not start with tls-port and tls-cluster"
+	if refuses(err) {
+		return RefusesTLS
 	}
 	evidence, _, _ = strings.Cut(err.Error(), "\n") // the server's log follows
 	return evidence

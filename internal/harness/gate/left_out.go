@@ -11,8 +11,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
-// BothHaveTLS reports whether a run of all cases gains those about TLS. If a build lacks it, the summary says so.
-func (s *Suite) BothHaveTLS(ctx context.Context) bool {
+// TestsTLS reports whether a run of all cases gains those about TLS. The reference decides, and the summary says if it lacks TLS.
+func (s *Suite) TestsTLS(ctx context.Context) bool {
 	if !s.opts.New || s.Baseline.Predates().Has(checks.Inputs) {
 		return false
 	}
@@ -26,8 +26,8 @@ func (s *Suite) BothHaveTLS(ctx context.Context) bool {
 		s.noTLS = "both builds lack it"
 	case reference != "":
 		s.noTLS = "the reference lacks it"
-	case target != "":
-		s.noTLS = "the target lacks it"
+	case target == feature.RefusesTLS: // the cases show any other failure
+		s.Probed.Without(feature.TLS, target)
 	}
 	return s.noTLS == ""
 }

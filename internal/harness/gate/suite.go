@@ -21,6 +21,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
 )
@@ -179,6 +181,7 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		cfg.Unrecorded = new(runner.ShownBugs)
 	}
 	events := runner.Events{Doubted: withoutCase(r.Pending), Finished: func(_ *scenario.Case, res *verdict.Result) {
+		judge.EnterCase(register.Of(s.Oracle, s.Target), res)
 		if s.nameKnownFault(res); r.Finished != nil {
 			r.Finished(res)
 		}

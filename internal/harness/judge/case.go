@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // Case is the means to run a case again, so that the judge can rule on what it showed.
@@ -35,8 +36,8 @@ type Case struct {
 	Pair *Pair
 	// Confirmed reports whether another case has confirmed the cause with a key. It may be nil.
 	Confirmed func(key string) bool
-	// Inherited is shared by the cases of two builds. It may be nil.
-	Inherited *Failures
+	// Register is that of the run. It may be zero.
+	Register register.Register
 
 	reruns, references, targets pool
 	trials                      outcome.Trials
@@ -113,7 +114,7 @@ func observations(r *verdict.Result) (out []observation) {
 // Decide rules on a result, and returns the result that counts. Whatever else the further runs show gets a ruling too, so that nothing
 // hides behind what is excused.
 func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Result {
-	c.Inherited = cmp.Or(c.Inherited, new(Failures))
+	c.Register = cmp.Or(c.Register, register.New())
 	if res := c.withoutAdded(ctx, first); res != nil {
 		return res
 	}
@@ -196,7 +197,9 @@ func (c *Case) rule(ctx context.Context, o observation) (outcome.Outcome, Tally)
 	case c.Pair != nil && c.confirmedElsewhere(o):
 		return "", Tally{}
 	case target.step != nil:
-		return c.ruleOnTarget(ctx, o, target)
+		ruled, tally := c.ruleOnTarget(ctx, o, target)
+		Enter(c.Register, target.Failure, cmp.Or(ruled, outcome.Different))
+		return ruled, tally
 	case reference.step != nil:
 		return c.ruleOnReference(ctx, o, reference)
 	case st.Verdict == verdict.Fail || st.Verdict == verdict.Skip:

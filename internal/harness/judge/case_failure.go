@@ -32,11 +32,20 @@ func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 		case a == nil || a.Fault == nil || a.Fault.Kind == verdict.FaultHarness || st.Verdict == verdict.Known:
 			continue
 		default:
-			f.Failure, f.timing = failure.Of(a.Fault, cmp.Or(r.Sides[side], new(verdict.Side)).NodeLogs[a.Fault.Node]), a.Fault.Timing
+			f.Failure, f.timing = SignatureOf(r, st, side), a.Fault.Timing
 		}
 		out = append(out, f)
 	}
 	return out
+}
+
+// SignatureOf returns how a side has failed in a step. It is empty if it has not.
+func SignatureOf(r *verdict.Result, st *verdict.Step, side verdict.Source) failure.Signature {
+	a := answerOf(st, side)
+	if a == nil || a.Fault == nil {
+		return ""
+	}
+	return failure.Of(a.Fault, cmp.Or(r.Sides[side], new(verdict.Side)).NodeLogs[a.Fault.Node])
 }
 
 // StepOf returns [Shown].Step for a step of a case: its line. The checks at the end come after every line.
@@ -83,10 +92,11 @@ func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accuse
 		if got.Failure.Crashed() && c.cells(got.step.Line, answerOf(got.step, side)) != nil { // each cell of a row is another input
 			got.Answer = answerOf(got.step, side).Lines
 		}
+		got.Unfinished = got.step == nil && !reaches(r, side, f.Step)
 		return got.Shown
 	}
 	q := question{policy: c.policy(roundSize), control: verdict.Oracle, Observation: Observation{
-		Class: Fatal, MustReturn: f.timing, Reduced: c.Pair != nil, Examined: c.Inherited.Examined(f.Failure),
+		Class: Fatal, MustReturn: f.timing, Reduced: c.Pair != nil,
 	}}
 	if f.timing {
 		q.Class = c.answerClass()
@@ -102,9 +112,14 @@ func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accuse
 		hit := c.Pair == nil && (q.OfReference && inconclusive(r) || !q.OfReference && (failed(r) || r.TargetFailed()))
 		return Sample{Reference: shown(r, verdict.Oracle), Target: shown(r, verdict.Target), Hit: hit}
 	}
-	t := c.try(ctx, o, q)
-	c.Inherited.Note(t)
-	return c.keep(t)
+	return c.keep(c.try(ctx, o, q))
+}
+
+// reaches reports whether a side has had its turn at a step of a run.
+func reaches(r *verdict.Result, side verdict.Source, step int) bool {
+	return slices.ContainsFunc(r.Steps, func(st verdict.Step) bool {
+		return answerOf(&st, side) != nil && (r.End != "" || StepOf(&st) >= step)
+	})
 }
 
 // ruleOnTarget rules on a failure of the target.

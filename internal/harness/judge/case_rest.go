@@ -48,7 +48,7 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 
 // passOn gives another form of the case the settings of this one.
 func (c *Case) passOn(next *Case) *Case {
-	next.Retries, next.Parallel, next.Confirmed, next.Inherited, next.failed = c.Retries, c.Parallel, c.Confirmed, c.Inherited, c.failed
+	next.Retries, next.Parallel, next.Confirmed, next.Register, next.failed = c.Retries, c.Parallel, c.Confirmed, c.Register, c.failed
 	return next
 }
 
@@ -56,7 +56,7 @@ func (c *Case) passOn(next *Case) *Case {
 // because it does not repeat its earlier rows.
 func (c *Case) endsAsUsual(r *verdict.Result) bool {
 	return r.Grids == nil && slices.ContainsFunc(slices.Concat(failures(r, verdict.Target), failures(r, verdict.Oracle)), func(f incident) bool {
-		return f.step == &r.Steps[len(r.Steps)-1] && f.step.Outcome.IsInherited() && c.Inherited.add(f.Failure, 0) > frequentFailure
+		return f.step == &r.Steps[len(r.Steps)-1] && f.step.Outcome.IsInherited() && c.Register.Excused(f.Failure) > frequentFailure
 	})
 }
 
@@ -69,6 +69,7 @@ func (c *Case) decideAlone(ctx context.Context, res *verdict.Result) *verdict.Re
 			case f.timing || find(res, verdict.Target, f.Failure).step != nil:
 			case theirs != nil: // it only comes later
 				theirs.Outcome = outcome.Inherited
+				Enter(c.Register, f.Failure, theirs.Outcome)
 				nameRuling(res, theirs)
 			default:
 				own := c.passOn(&Case{Rerun: c.Target, Reference: c.Reference, Pair: c.Pair}).decide(ctx, r)

@@ -73,6 +73,9 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 	if c.Pair != nil && in.Settled == nil {
 		in.Settled = func() bool { return c.confirmedElsewhere(o) }
 	}
+	if c.Pair != nil && ofServer(q.Seen.Target.Failure) { // a repetition without some steps is another input
+		in.Register, in.Name = c.Register, fmt.Sprint(o.run.InputDigest, " ", o.step.Line, " ", len(o.run.Steps))
+	}
 	return Try(ctx, in, q.Observation, q.policy)
 }
 

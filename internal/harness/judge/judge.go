@@ -1,13 +1,16 @@
 // Package judge decides what an observation says about the target. Runs, replays, recordings and all fuzzers use it.
 //
 // [Try] is the only loop: it runs an [Input] and fills a [Table]. [Rule] reads the table and a [Policy], and returns a ruling or asks for more
-// samples. [Case] turns the runs of a case into samples, and the rulings into its result. The package starts no server and reads no case
-// file, and what a mask or a baseline excuses never comes before it.
+// samples. A failure is weighed with the counts in the register (pool.go), and [Trial.Outcome] says what it counts as. [Public] says whether
+// it may be published. [Case] turns the runs of a case into samples, and the rulings into its result. The package starts no server
+// and reads no case file, and what a mask or a baseline excuses never comes before it.
 package judge
 
 import (
 	"context"
 	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // Input is the means to repeat a case, an episode of packets or a schedule on fresh servers.
@@ -19,23 +22,40 @@ type Input struct {
 	Control func(ctx context.Context, n int, unstable bool) Sample
 	// Parallel is how many runs may go on at once.
 	Parallel int
-	// Slow is set if a run spends a long time waiting. Each round of two builds but the first then has at least Parallel runs.
+	// Slow is set if a run spends a long time waiting. Each round of two builds or of controls but the first then has at least Parallel runs.
 	Slow bool
 	// Settled, if not nil, reports whether another trial has made further runs needless.
 	Settled func() bool
+	// Register pools the trials of a failure of the target, unless it is zero. Name is the same for all trials of this input, or empty.
+	Register register.Register
+	Name     string
 }
 
 // Try samples an input until [Rule] has a ruling on an observation. If ctx ends first, the samples so far decide.
 func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 	table := Table{Observation: o, HasControl: in.Control != nil}
+	pools := in.Register.Target != nil && !o.OfReference && o.Seen.Target.Failure != ""
+	if pools && p.TwoBuilds {
+		defer in.Register.Open()()
+	}
 	for {
+		if pools {
+			table.Pooled = in.Register.Pooled(in.Name, o.Seen.Target.Failure)
+		}
 		table.Closed = ctx.Err() != nil || in.Settled != nil && in.Settled()
 		tally, more := Rule(table, p)
 		if more == (Request{}) {
-			return Trial{Tally: tally, Policy: p, Table: table}
+			trial := Trial{Tally: tally, Policy: p, Table: table}
+			if pools {
+				trial.enter(in.Register, in.Name)
+			}
+			return trial
 		}
 		if in.Slow && !o.Number && p.TwoBuilds && tally.Runs > 0 {
 			more.Reruns = max(more.Reruns, in.Parallel)
+		}
+		if in.Slow && more.Controls > 0 && tally.Controls >= roundSize {
+			more.Controls = max(more.Controls, min(in.Parallel, maxControls-tally.Controls))
 		}
 		table.Reruns = append(table.Reruns, Repeat(ctx, more.Reruns, in.Parallel, func(i int) Sample {
 			return in.Rerun(context.WithValue(ctx, targetFirst{}, p.TwoBuilds && (tally.Runs+i)%2 == 0))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // Each side gives its answers in turn, and repeats the last. The first pair is the observation. Commas separate the lines of an answer.
@@ -178,7 +179,10 @@ func TestFailuresOfFuzzedInputs(t *testing.T) {
 				return failures(tc.other[min(n, len(tc.other)-1)], lives)
 			},
 		}
-		o := judge.Observation{Class: judge.Fatal, Seen: failures(lives, here), Fuzzed: true, Elsewhere: tc.elsewhere}
+		o := judge.Observation{Class: judge.Fatal, Seen: failures(lives, here), Fuzzed: true}
+		if in.Register = register.New(); tc.elsewhere {
+			in.Register.Reference.Add(t.Context(), here, "")
+		}
 		if got := judge.Try(t.Context(), in, o, authority); got.Ruling != tc.want || got.Controls != tc.asked {
 			t.Errorf("%s: %+v, want %s after %d controls", tc.what, got.Tally, tc.want, tc.asked)
 		}

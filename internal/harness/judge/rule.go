@@ -34,6 +34,9 @@ type Policy struct {
 	Limit int `json:"limit"`
 	// Thorough gives an authority all its controls even if the target always answers the same.
 	Thorough bool `json:"thorough,omitempty"`
+	// Sights lets a failure of two builds pass that returns too seldom to tell them apart. It is for a search that only the target gets,
+	// which meets the rare races of both builds on that side alone.
+	Sights bool `json:"sights,omitempty"`
 }
 
 const (
@@ -79,6 +82,8 @@ type Tally struct {
 // Rule returns the ruling on the samples so far, and those that could still change it. It runs nothing and changes nothing.
 func Rule(t Table, p Policy) (tally Tally, more Request) {
 	switch {
+	case t.Duty == Released:
+		return Tally{Ruling: Inherited}, Request{}
 	case t.Number:
 		tally, more = t.compareCounts()
 	case p.TwoBuilds:
@@ -86,12 +91,7 @@ func Rule(t Table, p Policy) (tally Tally, more Request) {
 	default:
 		tally, more = t.askAuthority(p)
 	}
-	// This input does not cause it, and the other side has it too.
-	if t.Elsewhere && tally.Runs > 0 && tally.Hits == 0 {
-		if tally.Ruling = Inherited; tally.Runs >= LoneReruns {
-			more = Request{}
-		}
-	}
+	tally, more = t.bySignature(p, tally, more)
 	if t.Closed && more != (Request{}) {
 		tally.OutOfTime, more = true, Request{}
 	}

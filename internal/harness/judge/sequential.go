@@ -26,16 +26,15 @@ const (
 func (t *Table) compareBuilds(p Policy) (tally Tally, more Request) {
 	runs, undecided := len(t.Reruns), false
 	for _, s := range t.symptoms() {
-		ruling, open := t.test(s)
+		pooled := s.plus(t.ByInput)
+		ruling, open := t.test(pooled, p)
 		undecided = undecided || open
 		if ruling.Outweighs(tally.Ruling) || ruling == tally.Ruling && s.hits > tally.Hits {
-			tally = Tally{Ruling: ruling, Rates: t.rates(s), Runs: runs, Hits: s.hits, Shared: s.shared + s.sharedAtFirst, Noise: s.noise}
+			tally = Tally{Ruling: ruling, Rates: t.rates(pooled), Runs: runs, Hits: s.hits, Shared: s.shared + s.sharedAtFirst, Noise: s.noise}
 		}
 	}
 	switch {
 	case !undecided || tally.Ruling == Confirmed || runs >= p.Limit:
-	case runs == 0 && t.Examined:
-		more.Reruns = 1
 	case runs == 0:
 		more.Reruns = p.Round
 	case runs < roundSize:
@@ -47,7 +46,7 @@ func (t *Table) compareBuilds(p Policy) (tally Tally, more Request) {
 }
 
 // test rules on one symptom, and reports whether more samples could change that.
-func (t *Table) test(s symptom) (_ Ruling, open bool) {
+func (t *Table) test(s symptom, p Policy) (_ Ruling, open bool) {
 	runs, blame := len(t.Reruns), Confirmed
 	if t.OfReference {
 		blame = Fixed
@@ -56,6 +55,8 @@ func (t *Table) test(s symptom) (_ Ruling, open bool) {
 		return t.testShared(s)
 	}
 	switch {
+	case fisher(s.hits, 0, s.of) <= levelAlone && t.obstructed():
+		return Unconfirmed, false
 	case fisher(s.hits, 0, s.of) <= levelAlone:
 		return blame, false
 	case s.of < roundSize: // a rerun may end before it gets there
@@ -64,7 +65,7 @@ func (t *Table) test(s symptom) (_ Ruling, open bool) {
 		return Fixed, runs < LoneReruns
 	case t.OfReference:
 		return Rare, false
-	case t.Class != Difference:
+	case t.Class != Difference && !p.Sights:
 		return Unconfirmed, s.hits > 0 || runs < manyReruns
 	case s.hits == 0:
 		return Rare, runs < LoneReruns
@@ -78,7 +79,7 @@ func (t *Table) test(s symptom) (_ Ruling, open bool) {
 func (t *Table) testShared(s symptom) (_ Ruling, open bool) {
 	excuse := Noise
 	if seen, _ := t.sides(t.Seen); seen.Failure != "" {
-		if excuse = Inherited; t.Examined || t.OfReference || s.corrupts {
+		if excuse = Inherited; t.OfReference || s.corrupts {
 			return excuse, false
 		}
 	}
@@ -94,6 +95,18 @@ func (t *Table) testShared(s symptom) (_ Ruling, open bool) {
 	return excuse, always && 3*s.shared <= 2*s.hits || s.hits >= roundSize && s.hits > 3*s.shared
 }
 
+// obstructed reports whether the reference has mostly not got through the input, so that it may have the failure too. Only a reduction
+// can take away what stops it.
+func (t *Table) obstructed() bool {
+	unfinished := 0
+	for _, run := range t.Reruns {
+		if run.Reference.Unfinished {
+			unfinished++
+		}
+	}
+	return !t.Reduced && 2*unfinished > len(t.Reruns)
+}
+
 // fisher returns the chance that one of two equal sides, with n runs each, gets a or more of their a+b hits.
 func fisher(a, b, n int) (p float64) {
 	logFactorial := func(k int) float64 {
@@ -107,10 +120,27 @@ func fisher(a, b, n int) (p float64) {
 	return p
 }
 
+// rates counts, for each side, only the runs that could have shown the symptom.
 func (t *Table) rates(s symptom) string {
-	target, reference := s.hits+1, s.shared+s.sharedAtFirst
+	hits, runs := [2]int{s.hits + 1, s.shared + s.sharedAtFirst}, [2]int{s.of + 1, s.of + 1}
+	target, reference := 0, 1
 	if t.OfReference {
 		target, reference = reference, target
 	}
-	return fmt.Sprintf("in %d of %d runs of the target, and %d of %[2]d of the reference", target, s.of+1, reference)
+	for _, run := range t.all() {
+		if run.Target.Unfinished {
+			runs[target]--
+		}
+		if run.Reference.Unfinished {
+			runs[reference]--
+		}
+	}
+	for side := range runs { // a crash under another name ends a run, and may yet count as the same
+		runs[side] = max(runs[side], hits[side])
+	}
+	text := fmt.Sprintf("in %d of %d runs of the target", hits[target], runs[target])
+	if runs[reference] == 0 {
+		return text + ", and the reference has not completed the input"
+	}
+	return fmt.Sprintf("%s, and %d of %d of the reference", text, hits[reference], runs[reference])
 }

@@ -17,7 +17,7 @@ type symptom struct {
 	sharedAtFirst int
 	// noise is [Tally].Noise.
 	noise int
-	// corrupts is set if the input corrupts memory, so that the layout of each build decides how often that shows.
+	// corrupts is set if the input corrupts memory and the builds show that in different ways, whose rates cannot be compared.
 	corrupts bool
 }
 
@@ -57,7 +57,8 @@ func (t *Table) failureSymptom() symptom {
 		default:
 			s.shared++
 		}
-		inTime, s.corrupts = inTime || corrupts || other.Step <= latest, s.corrupts || corrupts
+		inTime = inTime || corrupts || other.Step <= latest
+		s.corrupts = s.corrupts || corrupts && other.Failure != seen.Failure
 	}
 	if !inTime {
 		s.shared, s.sharedAtFirst = 0, 0

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // Class says how much proof an observation needs.
@@ -27,6 +28,8 @@ type Shown struct {
 	Failure failure.Signature `json:"failure,omitempty"`
 	// Step is where the failure came. Later steps have larger numbers.
 	Step int `json:"step,omitempty"`
+	// Unfinished is set if the side was not given the input, or if something else has ended its run. It has then survived nothing.
+	Unfinished bool `json:"unfinished,omitempty"`
 }
 
 // Sample is one run of an input.
@@ -58,14 +61,19 @@ type Observation struct {
 	Reduced bool `json:"reduced,omitempty"`
 	// Fuzzed is set if the input may corrupt memory, which shows in another way in each run and each build.
 	Fuzzed bool `json:"fuzzed,omitempty"`
-	// Examined is set if the failure has been ruled inherited on another input, and Elsewhere if the other side has had it on one.
-	Examined  bool `json:"examined,omitempty"`
-	Elsewhere bool `json:"elsewhere,omitempty"`
+	// Racy is set if the input does not fix the timing, so that each side may meet the same race on another input.
+	Racy bool `json:"racy,omitempty"`
+	// Listed is set if the table of bugs says that this very build of the reference has the failure.
+	Listed bool `json:"listed,omitempty"`
+	// Duty says what the failure counts as if the reference has it too.
+	Duty Duty `json:"duty,omitempty"`
 }
 
 // Table is an observation with all its samples.
 type Table struct {
 	Observation
+	// Pooled is what the register says about a failure of the target.
+	register.Pooled
 	// Reruns are runs of both sides, and Controls of the side that is not accused. Only an input with HasControl gets the latter.
 	Reruns     []Sample `json:"reruns"`
 	Controls   []Sample `json:"controls,omitempty"`
@@ -93,7 +101,10 @@ type Trial struct {
 
 // Unasked reports whether the time ran out before the side that is not accused got the input again.
 func (t Trial) Unasked() bool {
-	return t.OutOfTime && t.Controls == 0 && (t.Runs == 0 || !t.Policy.TwoBuilds)
+	if t.Policy.TwoBuilds || !t.Table.HasControl {
+		return t.OutOfTime && t.Runs == 0
+	}
+	return t.OutOfTime && t.Controls == 0
 }
 
 // OfOtherSide returns the first failure of that side, if it had any.
@@ -123,12 +134,19 @@ func (t Trial) Saved() outcome.Trials {
 	}
 	var at []int
 	for _, s := range t.Table.all() {
-		if f := s.Reference.Failure; f != "" && f != failure.SetUp && f != notAsRecorded {
+		if ofServer(s.Reference.Failure) {
 			at = append(at, s.Reference.Step%afterLastLine)
 		}
 	}
-	return outcome.Trials{{JSON: line, ReferenceFailed: failed, FailedAt: at}}
+	saved := outcome.Trials{{JSON: line, ReferenceFailed: failed, FailedAt: at}}
+	if seen := t.Table.Seen.Target; ofServer(seen.Failure) && t.Ruling != Confirmed {
+		saved[0].UnprovenAt = []int{seen.Step % afterLastLine}
+	}
+	return saved
 }
+
+// ofServer reports whether a failure is a crash, a hang or a broken invariant.
+func ofServer(f failure.Signature) bool { return f != "" && f != failure.SetUp && f != notAsRecorded }
 
 // afterLastLine is [Shown].Step for the checks at the end of a case.
 const afterLastLine = math.MaxInt32

@@ -148,7 +148,7 @@ var rules = []Rule{
 	},
 	{
 		Outcome: Sighted, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
-		Meaning: "With --new, a check of fuzz swarm failed, and its trace showed that too seldom again to compare the builds.",
+		Meaning: "With --new, a check of fuzz swarm failed, and came again in none of 24 reruns or once in 60, and never on the reference.",
 	},
 
 	{
@@ -200,7 +200,7 @@ var rules = []Rule{
 	{Outcome: AfterReset, Kind: KindNotCompared, Meaning: "CLUSTER RESET left some state of an earlier episode, so a fuzzer started new servers."},
 	{Outcome: Undecided, Kind: KindNotCompared, Meaning: "A checker ran out of time."},
 	{Outcome: NotPromised, Kind: KindNotCompared, Meaning: "A step of fuzz swarm, such as FLUSHALL or CLUSTER RESET, has released the server from this check."},
-	{Outcome: Duplicate, Kind: KindNotCompared, Meaning: "A check of fuzz swarm failed in a way that was being investigated, or on a trigger that is known to cause that."},
+	{Outcome: Duplicate, Kind: KindNotCompared, Meaning: "A check of fuzz swarm failed on a trigger that is known to cause that."},
 	{Outcome: Held, Kind: KindNotCompared, Meaning: "A fuzzer or a case in matrix/ did not send an input that is unsafe, undefined, or has failed before."},
 	{Outcome: Busy, Kind: KindNotCompared, Meaning: "The machine was too busy for the reference as well."},
 	{Outcome: LinkClosed, Kind: KindNotCompared, Meaning: "The reference's answer came on a bus link that was closed or replaced, where answers can get lost."},

@@ -10,6 +10,8 @@ type Trials []struct {
 	ReferenceFailed bool
 	// FailedAt has the lines of the case at which the reference has crashed, hung or broken an invariant. Zero stands for its end.
 	FailedAt []int
+	// UnprovenAt has the line at which the target has, if the trial has not ruled that new.
+	UnprovenAt []int
 }
 
 // Text returns a line for each trial. If public is set, it leaves out those in which the reference has failed.
@@ -24,3 +26,6 @@ func (trials Trials) Text(public bool) (text []byte) {
 
 // Shipped is what a public report says in place of a failure of the reference.
 const Shipped = "a failure that has shipped"
+
+// MayHaveShipped is what it says in place of a failure of the target that is not known to be in that build alone.
+const MayHaveShipped = "a failure that may have shipped"

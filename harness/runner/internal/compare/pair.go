@@ -38,9 +38,6 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 		j.Check(step)
 		j.judgeSetup(st, step, seen)
 	}
-	if step.Verdict == verdict.OracleFault && broken(o) && failure.Of(o.Fault, "") == failure.Of(t.Fault, "") {
-		step.Outcome = outcome.Inherited
-	}
 	switch {
 	case step.Verdict == verdict.Skip && !j.res.NotRun:
 		j.res.Unreached = j.lacks(step)

@@ -57,7 +57,9 @@ func crashed(exit *oracle.ExitError) *record.Violation {
 // checkLog looks for a report that a node has survived, such as UBSan's.
 func (o *operator) checkLog(m *member, n oracle.Node) {
 	if r := crash.Survived(n); r != nil {
-		o.locked(func() { o.violate(record.Violated(record.Logged, r.Key(), "%s: %s", m.name, r.Excerpt())) })
+		v := record.Violated(record.Logged, r.Key(), "%s: %s", m.name, r.Excerpt())
+		v.Crash = failure.Logged(r.Key())
+		o.locked(func() { o.violate(v) })
 	}
 }
 
@@ -203,7 +205,7 @@ func (o *operator) start(ctx context.Context, m *member, s *Server) error {
 		return o.started(ctx, m, n)
 	}
 	housed, ok := n.(oracle.Housed)
-	if !ok {
+	if !ok || housed.Dir() == "" {
 		return fmt.Errorf("cannot access the files of %s: slotdiff does not know this server's directory", m.name)
 	}
 	return o.launch(ctx, m, s, housed.Dir())

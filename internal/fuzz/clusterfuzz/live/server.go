@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -61,6 +62,7 @@ func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook stri
 	if err := Unsuited(d, found, hook); err != nil {
 		return nil, err
 	}
+	ctx = register.Probing(ctx, "the probe of fuzz cluster", func(ctx context.Context, d oracle.Driver) { _, _ = Probe(ctx, d, found, hook) })
 	front, err := oracle.AcquirePort()
 	if err != nil {
 		return nil, err
@@ -113,10 +115,7 @@ func Apart(found feature.Server, hook string) error {
 func (s *Server) tryEach(ctx context.Context, directives [][2]string) {
 	var mu sync.Mutex
 	_ = each(directives, func(d [2]string) error {
-		n, err := s.Driver.Start(ctx, oracle.NodeSpec{Name: "probe", Directives: [][2]string{d}})
-		if err == nil {
-			_ = n.Stop() // the driver's Close reports what is left
-		}
+		err := register.TryStart(ctx, s.Driver, oracle.NodeSpec{Name: "probe", Directives: [][2]string{d}})
 		mu.Lock()
 		defer mu.Unlock()
 		s.refused[d[0]] = err != nil

@@ -53,7 +53,7 @@ type Violation struct {
 	Policy bool `json:"-"`
 	// Resembles names the known bug of a real server that fails this check in this way. It may be empty.
 	Resembles string `json:"-"`
-	// Crash is the signature of a crash, and empty for any other violation.
+	// Crash is the signature of a crash or a sanitizer's report, and empty for any other violation.
 	Crash failure.Signature `json:"-"`
 }
 

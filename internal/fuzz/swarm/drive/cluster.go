@@ -33,10 +33,9 @@ type cluster struct {
 	patience time.Duration
 	// shutsDown is set while a node may exit without having crashed.
 	shutsDown bool
-	// spent is set if the cluster cannot serve another trace. last is the one that it has served last, or nil.
-	spent bool
-	last  *trace.Trace
-	uses  int
+	// spent is set if the cluster cannot serve another trace. history has the episodes that it has served.
+	spent   bool
+	history []*trace.Trace
 }
 
 // node returns the node with a role. The master stands in for one that the set-up lacks.
@@ -163,16 +162,16 @@ func (c *cluster) crashed() (v *Violation) {
 	return v
 }
 
-// logged returns a report that a node has survived, such as UBSan's.
-func (c *cluster) logged() *Violation {
+// logged returns the reports that the nodes have survived, such as UBSan's.
+func (c *cluster) logged() (all []*Violation) {
 	for _, n := range c.nodes {
-		if r := crash.Survived(n.Node); r != nil {
-			v := violated(Logged, r.Key(), "%s\n%s", n.role, r.Excerpt())
+		for r := crash.Survived(n.Node); r != nil; r = crash.Survived(n.Node) {
+			v := n.violated(Logged, r.Key(), "%s\n%s", n.role, r.Excerpt())
 			v.Located, c.spent = r.Located(), true // a process reports each place once
-			return v
+			all = append(all, v)
 		}
 	}
-	return nil
+	return all
 }
 
 func (c *cluster) logs() map[trace.Role]string {

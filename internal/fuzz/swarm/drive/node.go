@@ -43,6 +43,13 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
+// violated returns a failure of this node's process.
+func (n *node) violated(check Check, cause, format string, args ...any) *Violation {
+	v := violated(check, cause, format, args...)
+	v.OfReference = n.server != n.cluster.server
+	return v
+}
+
 // crashed returns how the node has ended, unless it runs, was killed, or has obeyed a SHUTDOWN.
 func (n *node) crashed() *Violation {
 	exit, ended := errors.AsType[*oracle.ExitError](n.Err())
@@ -53,10 +60,9 @@ func (n *node) crashed() *Violation {
 }
 
 func (n *node) exitViolation(exit *oracle.ExitError) *Violation {
-	signature := failure.Exit(exit)
-	v := violated(Crash, strings.TrimPrefix(string(signature), "crash "), "%s ends with %s\n%s", n.role, exit.Status, exit.Log)
+	v := n.violated(Crash, failure.Exit(exit).Place(), "%s ends with %s\n%s", n.role, exit.Status, exit.Log)
 	report := crash.Final(exit.Log)
-	v.crash, v.Located = signature, report != nil && report.Located()
+	v.Located = report != nil && report.Located()
 	return v
 }
 
@@ -150,7 +156,7 @@ func (n *node) ask(commands ...[]string) (replies []resp.Value, err error) {
 	if err != nil || done && last == nil {
 		return replies, err
 	}
-	v := violated(Hang, "a node does not answer", "%s, to %q: %v", n.role, commands[0], last)
+	v := n.violated(Hang, "a node does not answer", "%s, to %q: %v", n.role, commands[0], last)
 	v.Waited = true
 	return nil, v
 }

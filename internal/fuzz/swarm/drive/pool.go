@@ -11,11 +11,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// A cluster serves maxUses traces, and waits maxIdle for the next. No more than maxWaiting wait.
+// A cluster serves maxUses traces, so that its history can be repeated dozens of times. It waits maxIdle for the next. No more than
+// maxWaiting wait.
 const (
-	maxUses    = 400
+	maxUses    = 16
 	maxIdle    = 8 * time.Second
 	maxWaiting = 24
 )
@@ -37,7 +39,10 @@ func (d *demand) due() int { return max(0, (d.queued+Queue-1)/Queue-d.served) }
 // Pool has the clusters of one build. It is safe for concurrent use.
 type Pool struct {
 	// Server is that build.
-	Server    *Server
+	Server *Server
+	// Input, if not nil, describes a trace for the register. The pool needs that for the clusters that it forms in advance.
+	Input func(*trace.Trace) register.Input
+
 	reference *Server
 	ctx       context.Context
 	cancel    context.CancelFunc
@@ -136,8 +141,8 @@ func (p *Pool) take(ctx context.Context, setup *trace.Setup, o Options) (*cluste
 func (p *Pool) find(key string, fresh bool) (at, n int) {
 	at = -1
 	for i, w := range p.waiting {
-		if w.key == key && (!fresh || w.uses == 0) {
-			if n++; at < 0 || w.uses > 0 {
+		if w.key == key && (!fresh || w.history == nil) {
+			if n++; at < 0 || w.history != nil {
 				at = i
 			}
 		}
@@ -155,6 +160,9 @@ func (p *Pool) form(d *demand, setup trace.Setup) {
 	c := &cluster{setup: setup, server: p.Server, patience: slowdown.Limit(p.ctx, Patience)}
 	if c.ctx, c.cancel = context.WithCancel(p.ctx); setup.TLS {
 		c.ctx = transport.With(c.ctx, transport.Trusted())
+	}
+	if p.Input != nil {
+		c.ctx = register.Begin(c.ctx, p.Input(&trace.Trace{Setup: setup}))
 	}
 	err := c.form(p.reference)
 	p.mu.Lock()
@@ -176,7 +184,7 @@ func (p *Pool) release(c *cluster, o Options) {
 	if o.Queued {
 		d.queued, d.served = d.queued-1, d.served-1
 	}
-	if c.uses++; c.spent || c.uses == maxUses {
+	if c.spent || o.Fresh || len(c.history) >= maxUses {
 		d.spent++
 		p.notify()
 		p.discard(c)
@@ -198,9 +206,11 @@ func (p *Pool) discard(c *cluster) {
 func (p *Pool) sweep() {
 	surplus := len(p.waiting) - maxWaiting
 	p.waiting = slices.DeleteFunc(p.waiting, func(w waiting) bool {
-		if v := w.crashed(); v != nil && w.last != nil {
+		if v := w.crashed(); v != nil && w.history != nil {
 			idle := trace.Step{Verb: trace.Sleep, N: int(min(maxIdle, time.Since(w.since)).Milliseconds())}
-			p.late = append(p.late, &Result{Trace: w.last.With(append(slices.Clip(w.last.Steps), idle)), Violations: []*Violation{v}, Logs: w.logs()})
+			at := len(w.history) - 1
+			last := w.history[at].With(append(slices.Clip(w.history[at].Steps), idle))
+			p.late = append(p.late, &Result{Trace: last, History: w.history[:at], Violations: []*Violation{v}, Logs: w.logs()})
 		} else if time.Since(w.since) < maxIdle && (surplus <= 0 || p.demands[w.key].urgent > 0) {
 			return false
 		}

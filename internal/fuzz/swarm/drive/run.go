@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // Check names what a cluster must do.
@@ -51,8 +52,8 @@ type Violation struct {
 	Located bool
 	// Waited is set if it takes the run's patience to see it.
 	Waited bool
-
-	crash failure.Signature
+	// OfReference is set if a node of the reference's build has failed in a mixed cluster.
+	OfReference bool
 }
 
 func violated(check Check, cause, format string, args ...any) *Violation {
@@ -68,7 +69,7 @@ func (v *Violation) Fatal() bool { return v.Check == Crash || v.Check == Hang ||
 func (v *Violation) Signature() failure.Signature {
 	switch v.Check {
 	case Crash:
-		return v.crash
+		return failure.Crash(v.Cause)
 	case Hang:
 		return failure.Hang
 	case Logged:
@@ -85,9 +86,12 @@ func IsMild(s failure.Signature) bool { return mild.MatchString(string(s)) }
 
 // Result is what one run has shown.
 type Result struct {
-	// Trace has the steps that were run.
-	Trace      *trace.Trace
-	Violations []*Violation
+	// Trace has the steps that were run, and History the episodes that the cluster had served before.
+	Trace   *trace.Trace
+	History []*trace.Trace
+	// Stepped is set if the run got through all its steps, and Complete if through its checks too.
+	Stepped, Complete bool
+	Violations        []*Violation
 	// Replies counts those that clients have read, and Facts the checks that have passed or did not apply.
 	Replies int
 	Facts   outcome.Tally
@@ -107,14 +111,26 @@ func (r *Result) Find(s failure.Signature) *Violation {
 	return nil
 }
 
+// CouldShow reports whether the run got far enough for a violation. A check that ends it does not keep the steps from crashing a node.
+func (r *Result) CouldShow(v *Violation) bool {
+	if r.Complete || r.Find(v.Signature()) != nil {
+		return true
+	}
+	return v.Check == Crash && r.Stepped && !slices.ContainsFunc(r.Violations, (*Violation).Fatal)
+}
+
 func (r *Result) add(v *Violation) {
 	if v != nil && r.Find(v.Signature()) == nil {
 		r.Violations = append(r.Violations, v)
 	}
 }
 
-// record takes the result of a check, which is nil if it has passed.
-func (r *Result) record(v *Violation) {
+// record takes the result of a check, which is nil if it has passed. Once the run is given up, its nodes are killed, and no check
+// means anything.
+func (r *run) record(v *Violation) {
+	if r.ctx.Err() != nil {
+		return
+	}
 	if r.add(v); v == nil {
 		r.Facts.Add(outcome.Equal, 1)
 	}
@@ -127,7 +143,7 @@ const Patience = 9 * time.Second
 type Options struct {
 	// Queued is set for a run that waits for its turn on a cluster, behind all that are not.
 	Queued bool
-	// Fresh demands a cluster that has run no trace. One of a sanitizer build is then ended cleanly, so that its leaks are this trace's.
+	// Fresh demands a cluster that runs no other trace. One of a sanitizer build is ended cleanly, so that its leaks are this trace's.
 	Fresh bool
 	// Spares is how many more such clusters to have ready, because forming one takes seconds.
 	Spares int
@@ -139,12 +155,15 @@ type Options struct {
 	Only Check
 }
 
-// run is a trace in progress.
+// run is an episode in progress.
 type run struct {
 	*cluster
 	Result
 	promises
 	options Options
+	// recording is the context of the register, and before counts the trace's steps before this episode.
+	recording context.Context
+	before    int
 	// conns are the open connections by their actors, and all has every one that there has been.
 	conns map[string]*conn
 	all   []*conn
@@ -162,7 +181,10 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 	if c == nil {
 		return &Result{Trace: t}, err
 	}
-	r := &run{cluster: c, Result: Result{Trace: t}, options: o, conns: map[string]*conn{}}
+	for _, n := range c.nodes {
+		register.Assign(ctx, n.Node)
+	}
+	res := &Result{Trace: t.With(nil), History: slices.Clip(c.history)}
 	began, limited := time.Now(), ctx
 	if o.Limit > 0 {
 		var cancel context.CancelFunc
@@ -172,29 +194,53 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 	interruptible := context.AfterFunc(limited, c.abort)
 	if err == nil {
 		c.patience = slowdown.Limit(c.ctx, cmp.Or(o.Patience, Patience))
-		err = r.execute()
-	} else {
-		r.Trace = t.With(nil)
-	}
-	for _, c := range r.all {
-		c.close()
-		r.Replies += c.state().answered
+		err = c.serve(ctx, t, o, res)
 	}
 	if !interruptible() {
 		err, c.spent = ctx.Err(), true
+		res.Stepped, res.Complete = false, false
 	}
 	v, ended := errors.AsType[*Violation](err)
 	c.spent = c.spent || err != nil
 	if crashed := c.crashed(); crashed != nil || ended {
-		r.add(cmp.Or(crashed, v)) // a crash explains why the other nodes do not converge
+		res.add(cmp.Or(crashed, v)) // a crash explains why the other nodes do not converge
 		err, c.spent = nil, true
 	}
-	if r.Violations != nil {
-		r.Logs = c.logs()
+	if res.Violations != nil {
+		res.Logs = c.logs()
 	}
-	c.last, r.Spent, r.Took = t, c.spent, time.Since(began)
+	res.Spent, res.Took = c.spent, time.Since(began)
 	p.release(c, o)
-	return new(r.Result), err
+	return res, err
+}
+
+// serve runs the episodes of a trace, and fills in its result. The earlier ones are only the history of the last, so their wrong data and
+// replies do not count.
+func (c *cluster) serve(ctx context.Context, t *trace.Trace, o Options, res *Result) error {
+	episodes, before := t.Episodes(), 0
+	for i, episode := range episodes {
+		r := &run{cluster: c, Result: Result{Trace: episode}, recording: ctx, before: before, conns: map[string]*conn{}}
+		last := i == len(episodes)-1
+		if last {
+			r.options = o
+		}
+		err := r.execute()
+		for _, c := range r.all {
+			c.close()
+			res.Replies += c.state().answered
+		}
+		for _, v := range r.Violations {
+			if last || v.Fatal() {
+				res.add(v)
+			}
+		}
+		res.Facts.Merge(r.Facts)
+		res.Trace, res.Stepped, res.Complete = r.Trace.After(episodes[:i]), last && r.Stepped, last && err == nil
+		if c.history, before = append(c.history, episode), before+len(episode.Steps)+1; err != nil || c.spent {
+			return err
+		}
+	}
+	return nil
 }
 
 // execute returns the violation that has ended the run, if any. Others are only recorded.
@@ -204,8 +250,15 @@ func (r *run) execute() error {
 		if err := phase(); err != nil {
 			return err
 		}
+		r.Stepped = true
 	}
-	r.record(r.logged())
+	reports := r.logged()
+	for _, v := range reports {
+		r.add(v)
+	}
+	if reports == nil {
+		r.record(nil)
+	}
 	if r.options.Fresh && r.server.Driver.Identity().FindsLeaks {
 		r.checkLeaks()
 	}

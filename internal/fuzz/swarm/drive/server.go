@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -59,7 +60,12 @@ func (s *Server) Prepare(ctx context.Context) {
 	if s.base = s.listed(baseDirectives); !s.StartsWith(ctx, s.base...) {
 		s.base = slices.DeleteFunc(s.base, func(d [2]string) bool { return !s.StartsWith(ctx, d) })
 	}
-	n, err := s.Driver.Start(ctx, specWith("probe", nil))
+	s.probe(ctx, s.Driver)
+}
+
+func (s *Server) probe(ctx context.Context, d oracle.Driver) {
+	ctx = register.Probing(ctx, "the probe of fuzz swarm", func(ctx context.Context, d oracle.Driver) { new(Server).probe(ctx, d) })
+	n, err := d.Start(ctx, specWith("probe", nil))
 	if err != nil {
 		return // the first cluster reports it
 	}
@@ -92,8 +98,7 @@ func (s *Server) StartsWith(ctx context.Context, directives ...[2]string) bool {
 	if len(s.listed(directives)) < len(directives) {
 		return false
 	}
-	n, err := s.Driver.Start(ctx, specWith("probe", directives))
-	return err == nil && n.Stop() == nil
+	return register.TryStart(ctx, s.Driver, specWith("probe", directives)) == nil
 }
 
 func (s *Server) listed(directives [][2]string) [][2]string {

@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // steps runs the steps in order. If a node crashes, the trace is cut there.
@@ -18,7 +19,9 @@ func (r *run) steps() error {
 	r.prepare()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+	defer register.At(r.recording, 0)
 	for i := range r.Trace.Steps {
+		register.At(r.recording, r.before+i+1)
 		err := cmp.Or(r.step(&r.Trace.Steps[i], timer), r.ctx.Err())
 		if v := r.crashed(); v != nil {
 			err = v

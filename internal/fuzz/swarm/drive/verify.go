@@ -262,7 +262,9 @@ func (r *run) checkLeaks() {
 		}
 		leaks := crash.Leaks(n.Log())
 		for _, leak := range leaks {
-			r.add(&Violation{Check: Logged, Cause: leak.Key(), Detail: string(n.role) + "\n" + leak.Excerpt(), Located: true})
+			v := n.violated(Logged, leak.Key(), "%s\n%s", n.role, leak.Excerpt())
+			v.Located = true
+			r.add(v)
 		}
 		if len(leaks) == 0 {
 			r.record(nil)

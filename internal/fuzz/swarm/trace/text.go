@@ -36,7 +36,7 @@ var syntaxes = map[Verb]syntax{
 	Do: {true, true, 0}, Send: {true, true, 0}, Queue: {true, true, 0}, Call: {true, true, 0}, Mute: {true, true, 0}, Close: {true, true, 0},
 	Tear: {true, true, 99}, Eval: {true, true, 2000},
 	Pause: {node: true}, Resume: {node: true}, Kill: {node: true}, Restart: {node: true}, Truncate: {node: true, most: maxBytes},
-	Sleep: {most: 60000}, Sync: {}, Open: {}, Handover: {}, Check: {},
+	Sleep: {most: 60000}, Sync: {}, Open: {}, Handover: {}, Check: {}, Reset: {},
 }
 
 // String returns the lines of the set-up. Equal set-ups have equal lines.

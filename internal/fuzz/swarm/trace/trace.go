@@ -84,6 +84,7 @@ const (
 	Open     Verb = "open"     // marks the hot slot as migrating and importing
 	Handover Verb = "handover" // migrates the hot slot with MIGRATE
 	Check    Verb = "check"    // compares the data before and after an operation, when all other steps are done
+	Reset    Verb = "reset"    // ends an earlier episode of the cluster: checks it, and empties the cluster
 )
 
 // These are the operations of [Check].
@@ -118,7 +119,7 @@ func (s *Step) Is(words ...string) bool {
 	return s.IsCommand() && len(s.Args) >= len(words) && slices.EqualFunc(s.Args[:len(words)], words, strings.EqualFold)
 }
 
-// Trace is one episode, or what a reduction has left of it.
+// Trace is one episode, or what a reduction has left of it. It may begin with earlier episodes of its cluster.
 type Trace struct {
 	Setup
 	Steps []Step
@@ -136,6 +137,26 @@ func (t *Trace) Commands() (n int) {
 
 // With returns a trace with the same set-up and other steps.
 func (t *Trace) With(steps []Step) *Trace { return &Trace{t.Setup, steps} }
+
+// After returns the trace behind the earlier episodes of its cluster.
+func (t *Trace) After(history []*Trace) *Trace {
+	var steps []Step
+	for _, earlier := range history {
+		steps = append(append(steps, earlier.Steps...), Step{Verb: Reset})
+	}
+	return t.With(append(steps, t.Steps...))
+}
+
+// Episodes splits the trace at each [Reset].
+func (t *Trace) Episodes() (episodes []*Trace) {
+	first := 0
+	for i := range t.Steps {
+		if t.Steps[i].Verb == Reset {
+			episodes, first = append(episodes, t.With(t.Steps[first:i:i])), i+1
+		}
+	}
+	return append(episodes, t.With(t.Steps[first:]))
+}
 
 // Without returns a trace without some steps.
 func (t *Trace) Without(drop func(Step) bool) *Trace {

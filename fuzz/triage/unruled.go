@@ -1,0 +1,109 @@
+package triage
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Watch returns a driver whose servers' crashes and sanitizer reports are recorded, as those of opened sides are. [Triage.Close] has
+// those of the target judged. A driver of servers that slotdiff does not own is returned as it is, and so is nil.
+func Watch(d oracle.Driver) oracle.Driver { return register.BuildOf(d).Watch(d) }
+
+// HasFailed reports whether a server of a driver from [Watch] has had a failure that its signature identifies.
+func HasFailed(d oracle.Driver, want failure.Signature) bool {
+	return !want.Vague() && register.BuildOf(d).Has(want)
+}
+
+// logged begins the core of a report that a server has survived.
+const logged = "logged "
+
+// noEpisode is the episode of a failure that no episode has reported.
+const noEpisode = -1
+
+// Close has the failures of the target judged that no finding stands for: those in probes, between episodes and at a server's exit, and
+// those that came up while something else was confirmed or reduced. No call of Add may be running.
+func (t *Triage) Close() error {
+	builds := judge.Builds{Target: t.opts.Target, Two: t.opts.OnlyNew}
+	if CanAsk(t.opts.Oracle, t.opts.Target) {
+		builds.Reference = t.opts.Oracle
+	}
+	var errs []error
+	for rows := t.register.Unruled(); rows != nil; rows = t.register.Unruled() { // a trial may bring up more
+		row := rows[0]
+		if t.needsTrial(row) {
+			errs = append(errs, t.saveRow(row, judge.TryRow(t.running, builds, row)))
+		}
+		t.register.Close(row)
+	}
+	return errors.Join(errs...)
+}
+
+// needsTrial is false for a row that can add nothing to the result. A refusal to start is a failure only if the other of two builds
+// does start. And a finding that fails the campaign stands for what cannot be told from it.
+func (t *Triage) needsTrial(row register.Row) bool {
+	if row.Signature.Refuses() {
+		return t.opts.OnlyNew && !t.register.Reference.Has(row.Signature)
+	}
+	ca := causeOf(row)
+	return !slices.ContainsFunc(t.Groups(), func(g *Group) bool {
+		return g.Kind == ca.Kind && g.Outcome() == outcome.Different && (row.Signature.Vague() || strings.Contains(g.Cause, ca.Core))
+	})
+}
+
+func causeOf(row register.Row) cause.Cause {
+	c := cause.Cause{Kind: Invariant, Core: row.Signature.Place()}
+	switch s := row.Signature; {
+	case s == failure.Hang:
+		c.Kind, c.Title = TargetHang, "target: it does not answer"
+	case s.Ended():
+		c.Kind, c.Title = TargetCrash, "target: crash: "+c.Core
+	case s.Refuses():
+		c.Title = "target: " + c.Core
+		return c
+	default:
+		c.Core = logged + c.Core
+		c.Title = "target: " + c.Core
+	}
+	if row.Input.Probe {
+		c.Title += ", in " + row.Input.Name
+	}
+	return c
+}
+
+// saveRow files a row with its trial.
+func (t *Triage) saveRow(row register.Row, trial judge.Trial) error {
+	if row.Signature.Refuses() && trial.Ruling == judge.Inherited {
+		return nil
+	}
+	found := &Investigation{
+		Group:  Ruled(trial.Tally, judge.Fatal),
+		Result: &verdict.Result{Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: time.Now()},
+		Files:  []evidence.File{{Name: "target.log", Data: []byte(row.Log)}},
+		Replay: func(string) string { return "" },
+	}
+	g := &found.Group
+	g.Rule(trial.Outcome())
+	g.Signature, g.ReferenceFailed = row.Signature, trial.OfOtherSide() != ""
+	if row.Input.File != nil {
+		name, text := row.Input.File()
+		found.Files = slices.Insert(found.Files, 0, evidence.File{Name: name, Data: text})
+		found.Replay = func(path string) string { return evidence.ReplayCommand(t.replayOf(path, 1)) }
+	}
+	if samples := trial.Saved().Text(evidence.OmitsShipped()); samples != nil {
+		found.Files = append(found.Files, evidence.File{Name: outcome.TrialsFile, Data: samples})
+	}
+	_, err := t.saveSubject(Candidate{Episode: noEpisode}, causeOf(row), found)
+	return err
+}

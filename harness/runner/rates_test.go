@@ -1,0 +1,40 @@
+package runner_test
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/ratetest"
+)
+
+func TestErrorRatesOfCases(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na GET x\n----\n$-1\n")
+	ratetest.Check(t, 20, func(t *testing.T, reference, target *ratetest.Build) bool {
+		cfg := runner.Config{Oracle: reference.Driver("GET X"), Target: target.Driver("GET X"), Mode: runner.Strict, OnlyNew: true, SkipEnd: true}
+		return runner.Decide(t.Context(), c, cfg, nil).Counts().Has(outcome.Different)
+	})
+}
+
+// The first case crashes both builds. The second does so with the same signature, the target always and the reference now and then.
+func TestOldCrashExcusesNoHigherRate(t *testing.T) {
+	t.Parallel()
+	old, both := dies("GET X", "one"), dies("GET X", "one")
+	both["GET Y"] = "die"
+	reference, failures := living(old, old, old, old, both), register.New()
+	reference.cycle = true
+	cfg := runner.Config{
+		Oracle: failures.Reference.Watch(reference), Target: failures.Target.Watch(living(both)), Mode: runner.Strict, OnlyNew: true,
+	}
+	for i, want := range []outcome.Outcome{outcome.Inherited, outcome.Different} {
+		c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na GET "+"xy"[i:i+1]+"\n----\n$-1\n")
+		if got := runner.Decide(t.Context(), c, cfg, nil).Counts(); !got.Has(want) {
+			t.Errorf("case %d: %v, want %s", i+1, got.Steps, want)
+		}
+	}
+}

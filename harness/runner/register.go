@@ -1,0 +1,58 @@
+package runner
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// input describes the case for the register, which may have to repeat it if the caller does not have the result judged.
+func (r *run) input() register.Input {
+	c, text, first := r.c.Case, r.res.CaseText, r.cfg
+	return register.Input{
+		Name: r.res.Case,
+		File: func() (string, []byte) { return "repro" + scenario.Ext, text },
+		Repeat: func(ctx context.Context, d oracle.Driver) {
+			cfg := Config{
+				Target: d, Seed: first.Seed, Mode: Strict, OnlyNew: first.OnlyNew, Explore: first.Explore, Unrecorded: first.Unrecorded,
+				leftOut: first.leftOut, survivesOnly: true,
+			}
+			if d == first.Target || first.Probed != nil && first.Probed.Reference != nil {
+				cfg.Probed, cfg.Mode = first.Probed, first.Mode
+			}
+			alone := first.whole(c)
+			alone.Header.TargetOnly = true
+			Run(ctx, alone, cfg)
+		},
+	}
+}
+
+// registerFaults adds to the register what the drivers cannot see: hangs, broken invariants, and exits that the case has not asked for.
+func (r *run) registerFaults(ctx context.Context) {
+	if ctx.Err() != nil { // a step that was cut short may look like anything
+		return
+	}
+	for i := range r.res.Steps {
+		st := &r.res.Steps[i]
+		for _, side := range r.setUp {
+			a := st.Target
+			if side.Role == verdict.Oracle {
+				a = st.Oracle
+			}
+			if a == nil || a.Fault == nil || a.Fault.Timing {
+				continue
+			}
+			evidence, d := r.res.Sides[side.Role], side.Driver
+			log, own := evidence.NodeLogs[a.Fault.Node]
+			if !own && evidence.Makes != nil { // in a mixed cluster, the reference's nodes have their logs under other names
+				d = r.cfg.Oracle
+			}
+			register.At(ctx, st.Line)
+			register.BuildOf(d).Add(ctx, failure.Of(a.Fault, log), log)
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package judge
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Duty is what a failure violates.
+type Duty string
+
+// The duties.
+const (
+	Conform Duty = ""        // to behave as the reference does
+	Survive Duty = "survive" // to survive the input and keep the data, whatever the reference does
+	Hold    Duty = "hold"    // to pass a check of a cluster, as far as the reference passes it
+	KeepUp  Duty = "keep-up" // to measure not much worse than the reference
+	// Released is a policy that the reference has been seen not to follow.
+	Released Duty = "released"
+)
+
+// Outcome returns what a failure counts as. It is empty for one of the target that nothing excuses, which is different if it is
+// confirmed, and unconfirmed otherwise.
+func (t Trial) Outcome() outcome.Outcome {
+	switch o := t.Table.Observation; {
+	case t.Ruling == Inherited:
+		return o.Duty.shared()
+	case o.OfReference && (t.Ruling == Fixed || !t.Table.HasControl):
+		return outcome.Fixed
+	case o.OfReference:
+		return outcome.ReferenceFails
+	case t.Unasked() && (t.Table.HasControl || o.Seen.Reference.Unfinished):
+		return outcome.Unasked
+	case o.Duty == KeepUp && t.Runs > 0 && t.Hits == 0:
+		return outcome.Outlier
+	case t.Ruling == Rare && t.Policy.Sights:
+		return outcome.Sighted
+	}
+	return ""
+}
+
+// shared returns the outcome of a failure that the reference has too.
+func (d Duty) shared() outcome.Outcome {
+	switch d {
+	case Conform:
+		return outcome.Inherited
+	case Survive:
+		return outcome.InheritedUnsafe
+	}
+	return outcome.Waived
+}
+
+// AsSeen rules on an observation by the run that showed it, because its input cannot be repeated or need not be.
+func AsSeen(o Observation) Trial { return Try(context.Background(), Input{}, o, Retrying(0)) }
+
+// Unchecked counts the checks that were left out because their duty is [Released].
+func Unchecked(n int) (t outcome.Tally) {
+	t.Add(Released.shared(), n)
+	return t
+}
+
+// Standing returns the ruling that a stored finding stands for. noise says that the reference varies in the same way.
+func Standing(o outcome.Outcome, noise, reproduces bool) Ruling {
+	switch {
+	case noise:
+		return Noise
+	case o.IsInherited():
+		return Inherited
+	case reproduces:
+		return Confirmed
+	}
+	return Unconfirmed
+}
+
+// Until returns the tally of a trial that was still open if ctx has ended.
+func (t Tally) Until(ctx context.Context) Tally {
+	t.OutOfTime = ctx.Err() != nil
+	return t
+}

@@ -1,0 +1,124 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+)
+
+// A failure is judged by the reruns of its own input, those of earlier trials included. Only if they decide nothing do the other
+// inputs with its signature count. So an old crash never excuses an input on which the target is clearly worse.
+
+// maxSightings is how often a failure that hardly returns may be met before that stops looking like a race of both builds. Each
+// sighting gives the reference dozens of runs in which to show it.
+const maxSightings = 2
+
+// plus adds the counts of earlier trials, once this one has shown the symptom too.
+func (s symptom) plus(earlier register.Counts) symptom {
+	if s.hits+s.shared == 0 {
+		return s
+	}
+	s.hits, s.shared, s.of = s.hits+earlier.Hits, s.shared+earlier.Shared, s.of+earlier.Runs
+	return s
+}
+
+// bySignature revises the ruling on an input that has hardly shown a failure again, and never on the reference.
+func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request) {
+	if tally.Runs == 0 || tally.Ruling == Inherited || p.TwoBuilds && tally.Ruling == Confirmed {
+		return tally, more
+	}
+	final, ofBoth := more == Request{}, t.isRaceOfBoth(tally) || p.Sights && t.crashesBoth(tally)
+	switch {
+	case p.TwoBuilds && t.worseOverAllInputs(tally):
+		tally.Ruling = Confirmed
+		return tally, Request{}
+	case ofBoth && (final || tally.Hits == 0 && tally.Runs >= LoneReruns):
+		tally.Ruling = Inherited
+		return tally, Request{}
+	case p.Sights && tally.Ruling == Rare && !(final && t.mayPassAsSighting()):
+		tally.Ruling = Unconfirmed
+	}
+	return tally, more
+}
+
+// mayPassAsSighting is false if the reruns have mostly ended too early to say anything, or if only the target keeps meeting the failure.
+func (t *Table) mayPassAsSighting() bool {
+	return !t.obstructed() && (t.Sightings <= maxSightings || t.Elsewhere)
+}
+
+// worseOverAllInputs applies the test to the reruns of all inputs with the signature. This one must have added to them.
+func (t *Table) worseOverAllInputs(tally Tally) bool {
+	if tally.Hits == 0 || t.BySignature.Runs == 0 || t.obstructed() {
+		return false
+	}
+	all, level := t.BySignature.Plus(register.Counts{Runs: tally.Runs, Hits: tally.Hits}), levelAlone
+	if t.Elsewhere || t.Examined {
+		level = levelShared
+	}
+	return fisher(all.Hits, all.Shared, all.Runs) <= level
+}
+
+// isRaceOfBoth reports whether the reference has the failure on another input, and this one does not cause it.
+func (t *Table) isRaceOfBoth(tally Tally) bool {
+	if !t.Elsewhere && !t.Listed {
+		return false
+	}
+	if t.Racy {
+		return tally.Hits < min(tally.Runs, OftenEnough)
+	}
+	return tally.Hits == 0 && !t.MustReturn && !t.Seen.Target.Failure.Vague()
+}
+
+// crashesBoth reports whether a crash has never come again on an input that crashes the reference. It is what is left of the rule for
+// corrupt memory in a trace, whose thousands of steps may well have an old crash and a new one.
+func (t *Table) crashesBoth(tally Tally) bool {
+	ends := func(run Sample) bool { return run.Reference.Failure.Ended() }
+	return tally.Hits == 0 && t.Seen.Target.Failure.Ended() && slices.ContainsFunc(t.Reruns, ends)
+}
+
+// enter adds a trial of a failure of the target to the register.
+func (t Trial) enter(r register.Register, input string) {
+	seen := t.Table.Seen.Target.Failure
+	// If the reference has failed under another name, only a reduction can say what its runs count as.
+	if renamed := t.Shared == 0 && t.OfOtherSide() != ""; t.Policy.TwoBuilds && !renamed && !t.Table.obstructed() {
+		s := t.Table.failureSymptom()
+		r.Count(input, seen, register.Counts{Runs: s.of, Hits: s.hits, Shared: s.shared})
+	}
+	if t.Ruling != Inherited || !t.Table.Fuzzed {
+		return
+	}
+	for _, run := range t.Table.Reruns { // an input that corrupts the memory of both builds has many signatures
+		if other := run.Target.Failure; other != seen && t.Table.corruptsBoth(other, t.OfOtherSide(), true) {
+			r.Excuse(other)
+		}
+	}
+}
+
+// Enter notes in the register that a failure of the target has its final outcome.
+func Enter(r register.Register, s failure.Signature, o outcome.Outcome) {
+	if o == outcome.Accepted || (outcome.Policy{OnlyNew: true}).Exit(o) != outcome.ExitOK {
+		r.Report(s)
+	} else {
+		r.Excuse(s)
+	}
+}
+
+// EnterCase is [Enter] for the failures in the final result of a case. A step shows one failure of a server, and stands for the others
+// that it had there, such as further leaks. So do all the runs of a case that fails.
+func EnterCase(r register.Register, res *verdict.Result) {
+	rows := r.Target.On(res.Case)
+	for i := range res.Steps {
+		st := &res.Steps[i]
+		if st.Target == nil || st.Target.Fault == nil {
+			continue
+		}
+		for _, row := range rows {
+			if row.Step == st.Line && (row.Signature.Leaks() || st.Verdict == verdict.Known) || stands(res) {
+				Enter(r, row.Signature, res.OutcomeOf(st))
+			}
+		}
+	}
+}
