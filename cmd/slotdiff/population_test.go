@@ -85,10 +85,13 @@ func (y young) cases() []string {
 	return []string{lone[y.seed%3], withPeers[y.seed%4]}
 }
 
-// wantNoBlame fails if the target is blamed, or the tool has panicked.
+// errorLine begins a panic, or the error that has ended a command.
+var errorLine = regexp.MustCompile(`(?m)^(slotdiff: |goroutine )`)
+
+// wantNoBlame fails if the target is blamed, or the tool has not come to a result.
 func wantNoBlame(t *testing.T, code int, out string) {
 	t.Helper()
-	if t.Logf("exit code %d", code); code == verdict.ExitDivergence || strings.Contains(out, "\ngoroutine ") {
+	if t.Logf("exit code %d", code); code == verdict.ExitDivergence || errorLine.MatchString(out) {
 		t.Errorf("against itself:\n%s", out)
 	} else if code != verdict.ExitOK {
 		t.Log(out)
@@ -105,9 +108,13 @@ func (y young) isNotBlamedByFuzzers(t *testing.T) {
 	if y.seed%5 == 0 { // their episodes are long
 		fuzzer = []string{[]string{"bus", "sweep", "swarm"}[y.seed/5%3], "--max-time=10s"}
 	}
-	code, out := plainWorkspace(t).tool(t, slices.Concat([]string{"fuzz"}, fuzzer, []string{
+	w := plainWorkspace(t)
+	code, out := w.tool(t, slices.Concat([]string{"fuzz"}, fuzzer, []string{
 		"--new", "--oracle", y.spec, "--target", y.spec, "--seed", fmt.Sprint(y.seed), "--execs=1", "--parallel=1",
 	})...)
+	if setuptest.FilesWith(t, w.dir, `"unsuited": true`) != nil {
+		t.Skip(out)
+	}
 	wantNoBlame(t, code, out)
 	if code == outcome.ExitNothing {
 		t.Skip("the campaign was incomplete, so it does not show that the law holds")
@@ -137,7 +144,10 @@ func (y young) isRedUntilUpdated(t *testing.T) {
 	}
 	args := append(gates[int(y.seed)%len(gates)], "--baseline", "baseline.txt")
 	if code, update := w.tool(t, append(args, "--update-baseline")...); code != verdict.ExitOK {
-		t.Logf("the update exits with %d", code)
+		// Against a recording, no entry accepts a crash, and the server may be able to run neither case.
+		if t.Logf("the update exits with %d", code); slices.Contains(args, "--new") || errorLine.MatchString(update) {
+			t.Error(update)
+		}
 	} else if code, out := w.tool(t, args...); code != verdict.ExitOK {
 		t.Errorf("exit code %d after the update\n%s\n%s", code, update, out)
 	}
