@@ -17,6 +17,8 @@ jobs:
           - tests
           - faults
           - tls
+          - control
+          - mutants
           - reference redis-8.6
           - reference redis-8.0
           - reference redis-7.0
