@@ -15,7 +15,7 @@ inputs:
   args:
     description: More arguments of slotdiff run, separated by blanks, such as --shard 1/4.
   shipped-crashes:
-    description: With show, the crashes, hangs and broken invariants that the reference has too are published. By default they are only counted.
+    description: With show, all crashes, hangs and broken invariants are published. By default, those that are not proved to be new are only counted.
     default: omit
   artifact:
     description: The name under which the evidence is uploaded. It must be unique in the workflow's run.
