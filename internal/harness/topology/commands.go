@@ -160,12 +160,16 @@ func (m *member) doSlots(subcommand string, slots slot.Set) error {
 
 func number(n uint16) string { return strconv.Itoa(int(n)) }
 
-// look returns the node's view and its own entry in it.
-func (m *member) look() (v view, self *Node, err error) {
+// look returns the node's view and its own entry in it. A new replica cannot show them while it loads its master's data.
+func (m *member) look(ctx context.Context) (v view, self *Node, err error) {
 	if m.alone && len(m.seen) == 1 {
 		return m.seen, m.seen.Node(m.ID), nil
 	}
-	reply, err := m.conn.Do("CLUSTER", "NODES")
+	var reply resp.Value
+	_, err = poll(ctx, convergeTimeout, func() (_ bool, err error) {
+		reply, err = m.conn.Do("CLUSTER", "NODES")
+		return !strings.HasPrefix(string(reply.Str), "LOADING"), err
+	})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -196,8 +200,8 @@ func (c *cluster) announce(_ context.Context, m *member) error {
 }
 
 // prepareAlone gives a node that has met nobody its epoch and its slots.
-func (c *cluster) prepareAlone(_ context.Context, m *member) error {
-	v, self, err := m.look()
+func (c *cluster) prepareAlone(ctx context.Context, m *member) error {
+	v, self, err := m.look(ctx)
 	if err != nil || len(v) > 1 {
 		return err
 	}
@@ -211,8 +215,8 @@ func (c *cluster) prepareAlone(_ context.Context, m *member) error {
 }
 
 // release makes a node forget the owners of slots that are to have none. The owner goes first, or it would claim them again.
-func (c *cluster) release(_ context.Context, m *member) error {
-	_, self, err := m.look()
+func (c *cluster) release(ctx context.Context, m *member) error {
+	_, self, err := m.look(ctx)
 	if err != nil {
 		return err
 	}
@@ -228,8 +232,8 @@ func (c *cluster) served() (all slot.Set) {
 }
 
 // meet introduces a node to the members before it, so that nobody waits for gossip.
-func (c *cluster) meet(_ context.Context, m *member) error {
-	v, _, err := m.look()
+func (c *cluster) meet(ctx context.Context, m *member) error {
+	v, _, err := m.look(ctx)
 	for _, other := range c.members {
 		if err != nil || other == m {
 			break
@@ -251,7 +255,7 @@ func (c *cluster) await(ctx context.Context, m *member, cause string, agrees fun
 	var behind string
 	begun, gaveUp := time.Now(), false
 	done, err := poll(ctx, convergeTimeout, func() (bool, error) {
-		v, _, err := m.look()
+		v, _, err := m.look(ctx)
 		if err != nil {
 			return false, err
 		}
@@ -313,7 +317,7 @@ func (c *cluster) claim(ctx context.Context, m *member) error {
 // All the slots of a master are claimed with sendAtOnce, as a puppet claims them in one packet. A master that lost them in parts would
 // redirect its blocked clients before it becomes a replica, which ends their waits with another error.
 func (c *cluster) claimOnce(ctx context.Context, m *member, sendAtOnce func([][]string) error) error {
-	v, self, err := m.look()
+	v, self, err := m.look(ctx)
 	if err != nil {
 		return err
 	}
@@ -350,14 +354,14 @@ func (c *cluster) claimOnce(ctx context.Context, m *member, sendAtOnce func([][]
 // awaitEpochs waits until a node knows the epochs of the masters and no two are equal, so that it can outbid them all.
 func (c *cluster) awaitEpochs(ctx context.Context, m *member) error {
 	_, err := poll(ctx, convergeTimeout, func() (bool, error) {
-		v, _, err := m.look()
+		v, _, err := m.look(ctx)
 		taken := map[uint64]bool{}
 		for _, other := range c.members {
 			if err != nil {
 				break
 			}
 			var own *Node
-			if _, own, err = other.look(); err != nil || own.Master != "" {
+			if _, own, err = other.look(ctx); err != nil || own.Master != "" {
 				continue
 			}
 			if seen := v.Node(other.ID); seen == nil || seen.Epoch != own.Epoch || taken[own.Epoch] {
@@ -372,7 +376,7 @@ func (c *cluster) awaitEpochs(ctx context.Context, m *member) error {
 
 // awaitOwners also removes the slots without an owner from the node's view: Redis keeps an owner until another one claims the slot.
 func (c *cluster) awaitOwners(ctx context.Context, m *member) error {
-	v, _, err := m.look()
+	v, _, err := m.look(ctx)
 	if err != nil {
 		return err
 	}
@@ -394,8 +398,8 @@ func (c *cluster) masterID(n *Node) string {
 	return c.want.Node(n.Master).ID
 }
 
-func (c *cluster) replicate(_ context.Context, m *member) error {
-	_, self, err := m.look()
+func (c *cluster) replicate(ctx context.Context, m *member) error {
+	_, self, err := m.look(ctx)
 	if err != nil || m.Master == "" || self.Master == c.masterID(m.Node) {
 		return err
 	}
@@ -424,8 +428,8 @@ func AwaitSync(ctx context.Context, conn *client.Conn) error {
 }
 
 // mark opens and closes slots.
-func (c *cluster) mark(_ context.Context, m *member) error {
-	_, self, err := m.look()
+func (c *cluster) mark(ctx context.Context, m *member) error {
+	_, self, err := m.look(ctx)
 	if err != nil {
 		return err
 	}

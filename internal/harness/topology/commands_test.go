@@ -69,7 +69,7 @@ func testCommands(t *testing.T, aclRule string, transactions int) {
 			t.Fatalf("topology %d: %v", i, err)
 		}
 		for j, m := range members {
-			v, self, err := m.look()
+			v, self, err := m.look(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}

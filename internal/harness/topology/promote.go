@@ -12,7 +12,7 @@ func (b Commands) Promote(ctx context.Context, t Topology) error {
 		if err != nil {
 			return err
 		}
-		_, self, err := m.look()
+		_, self, err := m.look(ctx)
 		if err == nil && self.Master != "" {
 			err = m.do("FAILOVER", "TAKEOVER")
 		}
