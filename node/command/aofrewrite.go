@@ -103,7 +103,13 @@ func appendStream(b []byte, key string, s *stream.Stream) []byte {
 		}
 		b = resp.AppendCommand(b, words...)
 	}
-	add("XSETID", key, s.Last.String(), "ENTRIESADDED", number(int64(s.Added)), "MAXDELETEDID", s.MaxDeleted.String())
+	most := s.Added // XGROUP CREATE limits ENTRIESREAD to this
+	for _, g := range s.Groups {
+		if g.Read != stream.Unknown {
+			most = max(most, uint64(g.Read))
+		}
+	}
+	add("XSETID", key, s.Last.String(), "ENTRIESADDED", number(int64(most)), "MAXDELETEDID", s.MaxDeleted.String())
 	for _, group := range stream.Names(s.Groups) {
 		g := s.Groups[group]
 		add("XGROUP", "CREATE", key, group, g.Last.String(), "ENTRIESREAD", number(g.Read))
@@ -117,6 +123,9 @@ func appendStream(b []byte, key string, s *stream.Stream) []byte {
 				return true
 			})
 		}
+	}
+	if most > s.Added {
+		add("XSETID", key, s.Last.String(), "ENTRIESADDED", number(int64(s.Added)))
 	}
 	add("XCFGSET", key, "IDMP-DURATION", number(s.Duration), "IDMP-MAXSIZE", number(s.MaxEntries))
 	for _, producer := range stream.Names(s.Producers) {

@@ -39,6 +39,10 @@ func TestSideEffectsArePropagated(t *testing.T) {
 			pending + "XADD b MINID ~ 5 DELREF 6 f v",
 			pending + "XACK b g 5; XTRIM b MINID ~ 6 ACKED",
 		},
+		"entries-read-is-not-replicated": {
+			entries + "XGROUP CREATE b g 4 ENTRIESREAD 2; XREADGROUP GROUP g c STREAMS b >",
+			entries + "XSETID b 5 ENTRIESADDED 9223372036854775807; XGROUP CREATE b g 4 ENTRIESREAD 9223372036854775807; XREADGROUP GROUP g c STREAMS b >",
+		},
 		"failed-bitfield-is-not-replicated": {
 			"BITFIELD b OVERFLOW FAIL SET u8 0 999",
 			"SET b v; BITFIELD b OVERFLOW FAIL INCRBY u8 80 999",

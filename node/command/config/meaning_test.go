@@ -22,7 +22,7 @@ var readElsewhere = map[string]string{
 	"it is refused but for the value that changes nothing": "locale-collate",
 }
 
-// Every Redis directive is known, and is either read by the node or listed with a reason. docs/dev/node.md lists those without effect.
+// Every Redis directive is known, and is either read by the node or listed with a reason. docs/reference/node.md lists those without effect.
 func TestEveryDirectiveHasAMeaning(t *testing.T) {
 	for name := range strings.FieldsSeq(namesOfRedis) {
 		if byName[name] == nil {
@@ -62,12 +62,12 @@ func TestEveryDirectiveHasAMeaning(t *testing.T) {
 }
 
 func TestNoEffectNotices(t *testing.T) {
-	docs := setuptest.Read(t, "../../../docs/dev/node.md")
+	docs := setuptest.Read(t, "../../../docs/reference/node.md")
 	for reason, names := range noEffect {
 		words := strings.Fields(names)
 		slices.Sort(words)
 		if row := "| `" + strings.Join(words, "` `") + "` | " + reason + " |\n"; !strings.Contains(string(docs), row) {
-			t.Errorf("docs/dev/node.md lacks\n%s", row)
+			t.Errorf("docs/reference/node.md lacks\n%s", row)
 		}
 	}
 	c := New()

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// noEffect lists the directives that are accepted but have no effect, grouped by reason. docs/dev/node.md has the same table.
+// noEffect lists the directives that are accepted but have no effect, grouped by reason. docs/reference/node.md has the same table.
 var noEffect = map[string]string{
 	"there is no TLS": "tls-auth-clients tls-auth-clients-user tls-ca-cert-dir tls-ca-cert-file tls-cert-file tls-ciphers tls-ciphersuites tls-client-cert-file " +
 		"tls-client-key-file tls-dh-params-file tls-key-file tls-prefer-server-ciphers tls-protocols tls-session-cache-size tls-session-cache-timeout " +

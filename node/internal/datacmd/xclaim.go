@@ -128,7 +128,7 @@ func xclaim(ks *Keyspace, c *client.Conn) {
 		return n
 	})
 	if moved {
-		ks.alsoSetID(c.Argv[1], c.Argv[2], g)
+		ks.alsoSetID(c.Argv[1], c.Argv[2], s, g)
 		ks.propagation.AddChanges(1)
 	}
 }

@@ -1,8 +1,6 @@
 package datacmd
 
 import (
-	"math"
-
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/cstr"
@@ -191,7 +189,7 @@ func xsetID(ks *Keyspace, c *client.Conn) {
 			if added, ok = c.IntArg(c.Argv[i+1]); !ok {
 				return
 			}
-			if added < 0 {
+			if added < 0 && !c.MustObey() { // a master's count may have overflowed
 				c.Err("ERR entries_added must be positive")
 				return
 			}
@@ -224,7 +222,7 @@ func xsetID(ks *Keyspace, c *client.Conn) {
 	default:
 		s.Last = id
 		if added != -1 {
-			s.Added = uint64(min(added, math.MaxInt64))
+			s.Added = uint64(added)
 		}
 		if !deleted.Zero() {
 			s.MaxDeleted = deleted

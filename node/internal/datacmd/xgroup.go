@@ -37,7 +37,7 @@ func parseGroupOptions(c *client.Conn) (o groupOptions, ok bool) {
 			if o.read, ok = c.IntArg(c.Argv[i]); !ok {
 				return o, false
 			}
-			if o.read < 0 && o.read != stream.Unknown {
+			if o.read < 0 && o.read != stream.Unknown && !c.MustObey() { // a master's count may have overflowed
 				c.Err("ERR value for ENTRIESREAD must be positive or -1")
 				return o, false
 			}

@@ -360,7 +360,7 @@ func (ks *Keyspace) readGroup(c *client.Conn, r *reading, key []byte, s *stream.
 			given(p)
 		}
 		if read {
-			ks.alsoSetID(key, r.group, g)
+			ks.alsoSetID(key, r.group, s, g)
 			changed = true
 		}
 		return n
@@ -386,6 +386,15 @@ func (ks *Keyspace) alsoEmptyConsumer(key, group []byte, consumer *stream.Consum
 }
 
 // alsoSetID propagates a group's last delivered ID. Mirrors t_stream.c:streamPropagateGroupID.
-func (ks *Keyspace) alsoSetID(key, group []byte, g *stream.Group) {
+// The receiver limits ENTRIESREAD to the entries that were added, so that count is raised meanwhile if the group is ahead of it. Redis does
+// not do that (entries-read-is-not-replicated).
+func (ks *Keyspace) alsoSetID(key, group []byte, s *stream.Stream, g *stream.Group) {
+	if g.Read != stream.Unknown && uint64(g.Read) > s.Added {
+		setAdded := func(n int64) {
+			ks.propagation.Also("XSETID", key, s.Last.Append(nil), []byte("ENTRIESADDED"), cstr.FormatInt(n))
+		}
+		setAdded(g.Read)
+		defer setAdded(int64(s.Added))
+	}
 	ks.propagation.Also("XGROUP", []byte("SETID"), key, group, g.Last.Append(nil), []byte("ENTRIESREAD"), cstr.FormatInt(g.Read))
 }
