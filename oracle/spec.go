@@ -44,6 +44,7 @@ const (
 	SpecDebian    SpecKind = "debian"
 	SpecAddr      SpecKind = "addr"
 	SpecRecorded  SpecKind = "recorded"
+	SpecNone      SpecKind = "none"
 	SpecBundled   SpecKind = "bundled"
 	SpecCmd       SpecKind = "cmd"
 	// SpecRelease is written without its word, as PRODUCT@VERSION.
@@ -68,6 +69,7 @@ func SpecForms() []SpecForm {
 		{"cmd:PROGRAM [ARG...]", "any server; ARG may use {port}, {busport}, {dir} and {conf}, else {conf} is appended"},
 		{"bundled", "slotdiff's own node"},
 		{"recorded[:SET]", "recorded answers: those in the cases, valkey-9.1 and the like, any, or a directory from record --answers"},
+		{"none", "no reference, for the fuzzers that check a server against itself"},
 	}
 }
 
@@ -101,7 +103,7 @@ func parseSpec(s string) (Spec, error) {
 	switch sp.Kind {
 	case SpecRecorded:
 		sp.Set = arg
-	case SpecAuto, SpecBundled:
+	case SpecAuto, SpecBundled, SpecNone:
 		if colon {
 			return sp, fmt.Errorf("%s takes no argument", word)
 		}

@@ -50,6 +50,7 @@ type Baseline struct {
 
 	mu    sync.Mutex         // guards what follows
 	added []known.Difference // the findings of a fuzz campaign
+	saved int                // how many of them are in the file
 }
 
 // bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.

@@ -95,7 +95,8 @@ func (b *Baseline) addedReason(key string) string {
 	return ""
 }
 
-// WriteFindings adds what [Baseline.AddFinding] accepted to the user's file. The note is empty unless the baseline is being updated.
+// WriteFindings adds what [Baseline.AddFinding] has accepted since the last call to the user's file.
+// The note is empty unless the baseline is being updated.
 func (b *Baseline) WriteFindings() (note string, err error) {
 	if b.file == "" {
 		return "", nil
@@ -103,12 +104,13 @@ func (b *Baseline) WriteFindings() (note string, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var sections []known.Section
-	for _, e := range b.added {
+	for _, e := range b.added[b.saved:] {
 		sections = append(sections, known.Section{Severity: causekey.SeverityOf(e.Cause), Entries: []known.Difference{e}})
 	}
 	format := known.Format
 	if last := b.own[len(b.own)-1]; last.Format == 0 && len(last.Entries) == 0 {
 		format = known.LatestFormat
 	}
-	return b.write(sections, len(b.added), format)
+	b.saved = len(b.added)
+	return b.write(sections, len(sections), format)
 }

@@ -38,7 +38,7 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 	}
 	written := map[string]bool{}
 	faults := b.faulty(sum)
-	sections, fresh := []known.Section{{Severity: causekey.Crash, Entries: faults}}, 0
+	sections, fresh := []known.Section{{Severity: causekey.Crash, Entries: slices.Concat(faults, b.skips(unstable(sum)))}}, 0
 	for _, entry := range sum.Entries(func(h evidence.Hit) bool { return h.New }) {
 		s := known.Section{Severity: causekey.SeverityOf(entry[0].Cause), Entries: b.entries(entry)}
 		sections, fresh = append(sections, s), fresh+len(s.Entries)
@@ -62,15 +62,59 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 	if sum.Interrupted && fresh > 0 {
 		notes = append(notes, "the run ended early; where a value was seen only once, the entry accepts any value in that step")
 	}
-	if names := unstable(sum); names != nil {
-		notes = append(notes, fmt.Sprintf("the gate will not stay green: in %s the target differs only now and then, which no entry accepts: %s",
+	if names := varying(sum); names != nil && !sum.Interrupted {
+		notes = append(notes, fmt.Sprintf("the target's answer varies in %s, where the new entries accept any value in that step: %s",
 			count(len(names), "case", "cases"), strings.Join(firstFew(names, ""), ", ")))
+	}
+	if names := unstable(sum); names != nil {
+		notes = append(notes, fmt.Sprintf("the gate will not stay green: in %s the target differs only now and then, which no entry accepts: %s; "+
+			"to skip a case, uncomment its line in %s",
+			count(len(names), "case", "cases"), strings.Join(firstFew(names, ""), ", "), b.file))
 	}
 	if n := len(faults); n > 0 {
 		notes = append(notes, fmt.Sprintf("%s ended in a crash or a hang, which cannot be accepted; to skip a case, uncomment its line in %s",
 			count(n, "case", "cases"), b.file))
 	}
-	return notes, nil
+	return notes, b.verify(sum)
+}
+
+// verify reads the file back, and returns an error unless it accepts every difference that the run has passed as new.
+func (b *Baseline) verify(sum *evidence.Summary) error {
+	next, err := Load([]string{b.file}, false)
+	if err != nil {
+		return err
+	}
+	next.Bind(b.target, runner.Strict)
+	for _, entry := range sum.Entries(func(h evidence.Hit) bool { return h.New }) {
+		for _, h := range entry {
+			if h.In.Mode != next.Mode() {
+				next.SetMode(h.In.Mode)
+			}
+			if reason, _ := next.AcceptHit(hitOf(h.In, h.Difference)); reason == "" {
+				return fmt.Errorf("--update-baseline: %s still does not accept %s; leave the case out with the line: skip | %s | REASON",
+					b.file, describe(h), known.Pattern(known.NameIn(b.file, h.In.Case)))
+			}
+		}
+	}
+	return nil
+}
+
+// varying names the cases with a new difference whose value is not the same in every run.
+func varying(sum *evidence.Summary) (names []string) {
+	for i := range sum.Cases {
+		if c := &sum.Cases[i]; slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Varies && d.Value != "" }) {
+			names = append(names, c.Case)
+		}
+	}
+	return slices.Compact(names)
+}
+
+// skips offers to skip the cases that [unstable] names.
+func (b *Baseline) skips(names []string) (out []known.Difference) {
+	for _, name := range names {
+		out = append(out, known.Difference{Skips: true, Offered: true, Case: known.Pattern(known.NameIn(b.file, name)), Reason: "the target's answer varies"})
+	}
+	return out
 }
 
 // unstable names the cases in which the target was wrong too rarely to confirm it.

@@ -46,7 +46,7 @@ func shiftedBy(c *scenario.Case, res *verdict.Result, step *verdict.Step, st *sc
 		if sent == nil || sent.Actor != st.Actor || before.Target == nil {
 			continue
 		}
-		i := slices.IndexFunc(res.Causes, func(v verdict.Cause) bool { return v.Line == before.Line })
+		i := slices.IndexFunc(res.Causes, func(v verdict.Cause) bool { return v.Line == before.Line && v.Kind != string(Invariant) })
 		if lines := before.Target.Lines; before != step && i >= 0 && len(lines) > 0 && lineClass(lines[len(lines)-1]) == "malformed reply" {
 			return res.Causes[i], true
 		}

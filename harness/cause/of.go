@@ -290,3 +290,6 @@ func oddities(p *bus.Packet) []string {
 	}
 	return out
 }
+
+// PacketName names a packet as the trigger of a cause does: by its type, and by the rule that it breaks or what is unusual in it.
+func PacketName(frame []byte) string { return packetName(frame) }

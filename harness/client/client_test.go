@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"strings"
@@ -221,5 +222,19 @@ func TestNodeLines(t *testing.T) {
 	got := fmt.Sprintln(a.ID, a.Hostname(), a.Aux("shard-id"), a.Has("myself"), a.Master == "", a.Epoch, a.Slots.String(), a.Migrating, a.Importing, b.Master, b.Link)
 	if want := "A host s true true 3 0-5 map[7:B] map[8:C] A up\n"; got != want {
 		t.Errorf("got %swant %s", got, want)
+	}
+}
+
+// An interrupted run has only seconds to write its report, and cannot wait for a server that hangs.
+func TestPingEndsWithItsContext(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	addr := setuptest.Serve(t, func(c net.Conn) {
+		c.Read(make([]byte, 1))
+		interrupt()
+		io.Copy(io.Discard, c)
+	})
+	if err := Ping(ctx, addr, time.Hour); !IsTimeout(err) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -97,9 +97,7 @@ func Open(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.
 	if !loopback.In(ctx).Host([]byte(addr.Addr().String())) {
 		return nil, fmt.Errorf("dial: %s is not on loopback or in an allowed network", addr)
 	}
-	// On loopback a peer cannot vanish silently, and a keep-alive costs four system calls.
-	d := net.Dialer{Timeout: timeout, KeepAlive: -1}
-	nc, err := resources.Noted(d.DialContext(ctx, "tcp", addr.String()))
+	nc, err := dialer.Dial(ctx, addr, timeout)
 	if err != nil {
 		return nil, fmt.Errorf("dial: %w", err)
 	}

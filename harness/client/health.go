@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // Server is the part of a server that health checks need. Every oracle.Node implements it.
@@ -78,16 +79,19 @@ func Health(ctx context.Context, s Server) error {
 	return fmt.Errorf("%w within %v, three times: %w", ErrHangs, pulse, bare(last))
 }
 
-// Ping returns nil if a server answers PING on a fresh connection.
+// Ping returns nil if a server answers PING on a fresh connection. It times out at once if ctx ends.
 func Ping(ctx context.Context, addr netip.AddrPort, within time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, within)
+	dialing, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	c, err := Dial(ctx, addr, within)
+	c, err := Dial(dialing, addr, within)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	_, err = c.Do("PING")
+	if err := c.Write(resp.AppendCommandStrings(nil, "PING")); err != nil {
+		return err
+	}
+	_, err = c.ReadContext(ctx, within)
 	return err
 }
 

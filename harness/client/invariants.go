@@ -44,6 +44,12 @@ func (c *Conn) Check(missing Missing) (id string, locked bool, err error) {
 	if err != nil || missing&NoClusterNodes != 0 {
 		return "", false, err
 	}
+	if nodes := r[1]; nodes.IsError() {
+		if c.Refusal = string(nodes.Str); strings.HasPrefix(c.Refusal, "LOADING") { // it may have begun to load after the PING
+			return "", true, nil
+		}
+		return "", false, broken("CLUSTER NODES is refused: -%s", nodes.Str)
+	}
 	self, err := ReadNodes(string(r[1].Str))
 	if err != nil {
 		return "", false, err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // NodeColumns is a line of CLUSTER NODES or nodes.conf, cut into its columns. None of them has been checked.
@@ -249,4 +250,12 @@ func checkAddress(field string, flags []string) error {
 // isID reports whether Redis accepts s as a node id (cluster_legacy.c:verifyClusterNodeId). It need not be hex.
 func isID(s string) bool {
 	return len(s) == 40 && strings.Trim(s, "0123456789abcdefghijklmnopqrstuvwxyz") == ""
+}
+
+// Listing returns the text of a reply such as that to CLUSTER NODES or INFO. It is empty for an error, whose words are no data.
+func Listing(reply resp.Value) string {
+	if reply.IsError() {
+		return ""
+	}
+	return string(reply.Str)
 }

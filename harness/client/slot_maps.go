@@ -23,7 +23,7 @@ func Owners(subcommand string, reply resp.Value) map[string]*slot.Set {
 			owners[string(id.Str)].AddRange(uint16(bounds[0].Int), uint16(bounds[1].Int))
 		}
 	}
-	for _, l := range NodeLines(string(reply.Str)) {
+	for _, l := range NodeLines(Listing(reply)) {
 		if !l.Slots.Empty() {
 			owners[l.ID] = &l.Slots
 		}

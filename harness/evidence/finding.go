@@ -5,12 +5,19 @@ import (
 	"path/filepath"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 )
 
 // AddFinding is [Run.Add] for what a fuzzer has found in a run of two builds. input names the one of its files that replays it.
 func (r *Run) AddFinding(res *verdict.Result, files map[string][]byte, input string) (CaseEntry, error) {
+	return r.AddBug(res, files, input, nil)
+}
+
+// AddBug is [Run.AddFinding] with the page that reports show for it, which may be nil.
+func (r *Run) AddBug(res *verdict.Result, files map[string][]byte, input string, page *bugpage.Page) (CaseEntry, error) {
 	folder := CaseFolder(res.Case, res.Mode)
 	entry := Entry(res, r.Replay(filepath.Join(r.opts.Dir, r.id, folder, input), res.Mode, res.Seed), nil)
+	entry.Bug = page
 	entry.BuiltIn = true // no file in cases/ has its name
 	if input == "" {
 		entry.ReplayCmd = CommandLine(r.opts.Args...)

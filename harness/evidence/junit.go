@@ -40,7 +40,7 @@ func WriteJUnit(w io.Writer, s *Summary) error {
 		}
 		suite.AddTestcase(tc)
 	}
-	if text := overview(s); text != "" {
+	if text := suiteOverview(s); text != "" {
 		suite.SystemOut = &junit.Output{Data: clean(text)}
 	}
 	var all junit.Testsuites
@@ -109,8 +109,8 @@ func shortDiff(c *CaseEntry) string {
 	return safetext.Prefix(text, maxJUnitDiff) + "\n… (the rest is in diff.txt in the run directory)\n"
 }
 
-// overview lists the causes of a run with their replay commands, and the cases that were not run.
-func overview(s *Summary) string {
+// suiteOverview lists the causes of a run with their replay commands, and the cases that were not run.
+func suiteOverview(s *Summary) string {
 	var b strings.Builder
 	for i := range s.Causes {
 		c := &s.Causes[i]

@@ -310,6 +310,7 @@ func sumUp(s *Summary, shards []*shard) {
 		s.Pace, s.BaselineFormat = max(s.Pace, sh.Pace), min(s.BaselineFormat, sh.BaselineFormat)
 		s.Live = s.Live && sh.Live
 		s.LeftOut = slices.Compact(slices.Sorted(slices.Values(append(s.LeftOut, sh.LeftOut...))))
+		s.Pairs = append(s.Pairs, sh.Pairs...)
 		causes = append(causes, sh.causes()...)
 		s.Unsteady = sh.add(s.Unsteady, sh.Summary.Unsteady)
 		s.Hurried = sh.add(s.Hurried, sh.Summary.Hurried)

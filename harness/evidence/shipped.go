@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -156,7 +157,7 @@ func (s *Summary) WithoutShipped() *Summary {
 			private[name] = true
 		}
 	}
-	if len(private) == 0 {
+	if len(private) == 0 && s.Bugs.Others == nil && s.Campaign == nil {
 		return s
 	}
 	ofOthers := func(byCase map[string]string) map[string]string {
@@ -170,8 +171,9 @@ func (s *Summary) WithoutShipped() *Summary {
 		Shard: s.Shard, Selection: s.Selection, CaseSet: s.CaseSet, Pipeline: s.Pipeline, Live: s.Live, Pace: s.Pace, Witness: s.Witness,
 		Oracle: s.Oracle, Target: s.Target, Builds: s.Builds, Counts: s.Counts, ExitCode: s.ExitCode, Outcomes: s.Outcomes, Policy: s.Policy,
 		NotRunSteps: s.NotRunSteps, BaselineFormat: s.BaselineFormat, Profiles: scores(cases), IdleMasks: s.IdleMasks, Closest: s.Closest,
-		OtherServers: s.OtherServers, Untested: s.Untested, Offer: s.Offer, LeftOut: s.LeftOut,
+		OtherServers: s.OtherServers, Untested: s.Untested, Offer: s.Offer, LeftOut: s.LeftOut, Pairs: s.Pairs,
 		Cases: cases, Hurried: ofOthers(s.Hurried), Changed: ofOthers(s.Changed), Unsteady: ofOthers(s.Unsteady),
+		Bugs: bugpage.List{Headline: s.Bugs.Headline}, Campaign: s.Campaign.Public(),
 	}
 	out.sort() // the place of a case would give its name away
 	for _, e := range s.Causes {

@@ -12,7 +12,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -66,6 +68,8 @@ type Summary struct {
 	BaselineFormat int `json:"baseline_format,omitempty"`
 	// LeftOut has a sentence for each reason why the run has checked less than it could.
 	LeftOut []string `json:"left_out,omitempty"`
+	// Pairs says what the swarm of each shard has met of the pairs of a state and a command or event.
+	Pairs []overview.Coverage `json:"pairs,omitempty"`
 	// Profiles is the score of each profile that has cases in the run.
 	Profiles []Score     `json:"profiles,omitempty"`
 	Cases    []CaseEntry `json:"cases"`
@@ -90,6 +94,10 @@ type Summary struct {
 	Builds   Builds    `json:"builds,omitzero"`
 	// Offer is nil unless a CI job has found changes that a baseline can accept.
 	Offer *Offer `json:"offer,omitempty"`
+	// Bugs is empty unless a campaign has a collection of bugs.
+	Bugs bugpage.List `json:"bugs,omitzero"`
+	// Campaign is nil unless the summary shows a campaign as a run. Such a summary is never stored.
+	Campaign *overview.Campaign `json:"-"`
 }
 
 // Builds names the sides by command and commit, if their product and version are the same. Either may be empty.
@@ -132,6 +140,8 @@ type CaseEntry struct {
 	Seed     uint64          `json:"seed"`
 	Verdict  verdict.Verdict `json:"verdict"`
 	Profile  string          `json:"profile,omitempty"`
+	// Bug is the page of a fuzzer's finding. It is nil for any other case.
+	Bug *bugpage.Page `json:"bug,omitempty"`
 	// Outcomes counts what became of each step, of the final state and of its facts. A stored summary may lack it.
 	Outcomes outcome.Counts `json:"outcomes,omitzero"`
 	// Ruling is the outcome by which the case is inherited or fixed, if it is. Under --new its verdict is then known.

@@ -190,6 +190,9 @@ func (h *Hit) widenings(cause string) []causekey.Key {
 	alone := key
 	alone.After = ""
 	own := forms(key)
+	if strings.HasPrefix(cause, "invariant swarm ") { // many bugs share such a symptom, so an entry has to name the trigger
+		return append(own, causekey.Key{Kind: anything})
+	}
 	if h.Case == Fuzzing && key.After != "" { // a fuzzer's entry may name the packet that has closed the episode
 		key.After = causekey.ClosingPacket
 		own = append(own, forms(key)...)

@@ -12,7 +12,7 @@ import (
 
 // sameStep reports whether two findings first show in the same step, whose diff then shows both.
 func (f *finding) sameStep(g *finding) bool {
-	return f.first == g.first && f.line == g.line && f.line != 0 && f.label == g.label
+	return f.first == g.first && f.line == g.line && f.line != 0 && f.label() == g.label()
 }
 
 // casesWith counts the cases that show any of some causes.

@@ -53,7 +53,7 @@ func TestCausesOfOneStep(t *testing.T) {
 			Cause: key, Kind: "divergence", Title: "GET: wrong, not " + part, Count: 1, Case: s.Cases[0].Case, Line: 53,
 		})
 	}
-	if got := printed(t, Text, Options{}, s); strings.Count(got, "\nFAIL ") != 1 {
+	if got := printed(t, Text, Options{}, s); strings.Count(got, "\nCHANGED ") != 1 {
 		t.Errorf("want one block:\n%s", got)
 	}
 	page := regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(must(HTML(s))), "")

@@ -13,7 +13,6 @@ import (
 
 // finding is one block at the end of a run: an entry with all its cases, or a case that did not pass and has no cause.
 type finding struct {
-	label string
 	class verdict.Verdict // fail, oracle-fault or unknown
 	fatal bool            // a crash or hang of the target
 	title string
@@ -21,6 +20,9 @@ type finding struct {
 	first *evidence.CaseEntry
 	line  int    // the step's line in the first case; 0 means its first bad step
 	known string // the reason why it is accepted, if it is
+
+	ofCampaign bool // its cases are a fuzzer's findings
+	alone      bool // there is no reference
 
 	notRun   bool   // its cases were not run
 	evidence string // for a missing feature, what the probe saw
@@ -45,16 +47,17 @@ func ofEntries(s *evidence.Summary, entries []evidence.Hits) (out []finding) {
 			e.Count = max(e.Count, h.Of.Count)
 		}
 		f := finding{
-			label: "FAIL", class: verdict.Fail, title: e.Title, count: e.Count, first: h.In, line: e.Line,
+			class: verdict.Fail, title: e.Title, count: e.Count, first: h.In, line: e.Line,
 			hits: hits, causes: hits.Keys(), change: change, severity: causekey.SeverityOf(e.Cause), written: e.WrittenTo,
+			ofCampaign: s.Campaign != nil, alone: s.Witness == noReference,
 		}
 		switch e.Rank() {
 		case evidence.KnownCause:
-			f.label, f.class, f.known = "KNOWN", verdict.Known, e.Known
+			f.class, f.known = verdict.Known, e.Known
 		case evidence.Fatal:
-			f.label, f.fatal = strings.ToUpper(kindMarks[e.Kind]), true
+			f.fatal = true
 		case evidence.OfOracle:
-			f.label, f.class = "ORACLE-FAULT", verdict.OracleFault
+			f.class = verdict.OracleFault
 		}
 		f.markNotRun(&e)
 		out = append(out, f)
@@ -75,20 +78,28 @@ func findings(s *evidence.Summary) []finding {
 	}
 	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown} {
 		for i := range s.Cases {
-			c := &s.Cases[i]
-			// What follows from an accepted difference has its cause, but can still be new.
-			newEffect := slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Follows && !d.Known })
-			withheld := c.Cause == outcome.Shipped || c.Cause == evidence.Withheld
-			if c.Verdict != v || shown[c] || len(c.Causes) > 0 && !newEffect || withheld && c.Ruling != "" && !c.Outcomes.Has(outcome.Different) {
-				continue
+			if c := &s.Cases[i]; c.Verdict == v && !shown[c] && standsAlone(c) {
+				out = append(out, finding{class: v, title: firstLine(c.Cause), count: 1, first: c, ofCampaign: s.Campaign != nil, alone: s.Witness == noReference})
 			}
-			out = append(out, finding{label: strings.ToUpper(string(v)), class: v, title: firstLine(c.Cause), count: 1, first: c})
 		}
 	}
 	if !s.BetweenReleases() {
 		leadWithWorst(out)
 	}
 	return tellApart(out)
+}
+
+// standsAlone reports whether a case that did not pass, and is in no entry, is a finding by itself.
+func standsAlone(c *evidence.CaseEntry) bool {
+	withheld := c.Cause == outcome.Shipped || c.Cause == evidence.Withheld
+	switch {
+	case withheld && c.Ruling != "" && !c.Outcomes.Has(outcome.Different):
+		return false
+	case c.Outcomes.Has(outcome.Unfinished): // it stands for a shard of a campaign, whose result says so
+		return false
+	}
+	// What follows from an accepted difference has its cause, but can still be new.
+	return len(c.Causes) == 0 || slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Follows && !d.Known })
 }
 
 // tellApart marks the findings that some report would give the same title.
@@ -209,39 +220,35 @@ func hint(s *evidence.Summary) string {
 	return ""
 }
 
-// advice says what the user can do about the findings.
-func advice(s *evidence.Summary, list []finding) string {
+// remarks says what may explain the findings.
+func remarks(s *evidence.Summary) string {
 	var b strings.Builder
 	for _, line := range s.OtherServers {
 		b.WriteString(bold.Render(line) + "\n")
 	}
-	if s.Command != "run" {
-		return b.String()
-	}
 	if hint := hint(s); hint != "" {
 		b.WriteString(hint + "\n")
 	}
-	if slices.ContainsFunc(list, func(f finding) bool { return f.evidence != "" }) {
-		b.WriteString("slotdiff doctor shows how many cases need each missing feature. A baseline file can accept that a feature is missing.\n")
-	}
-	if slices.ContainsFunc(list, func(f finding) bool { return f.class == verdict.Fail && !f.fatal }) {
-		b.WriteString("To accept differences, repeat this command with --baseline FILE --update-baseline, then review the new entries in FILE.\n")
-	}
-	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal && f.answeredLater() }) {
-		b.WriteString("The server answered after it seemed to hang. If it is only slow, raise the timeouts, for example with --slowdown 5.\n")
-	}
-	if slices.ContainsFunc(list, func(f finding) bool { return f.fatal }) {
-		b.WriteString("A baseline cannot accept a crash or a hang. --update-baseline proposes a line that skips the case instead.\n")
-	}
 	return b.String()
+}
+
+// isDifference reports whether the target has run, and has done something that the reference does otherwise.
+func (f *finding) isDifference() bool {
+	return f.class == verdict.Fail && !f.fatal && !f.notRun && !f.isAddition()
 }
 
 // conclusion sums up a run that did not pass: what was found, and in how many cases.
 func conclusion(s *evidence.Summary, list []finding) string {
 	var parts []string
-	difference := "new difference"
-	if s.BetweenReleases() {
+	difference, unclear := "new difference", "inconclusive case"
+	switch {
+	case s.Witness == noReference:
+		difference = "new bug"
+	case s.BetweenReleases() || s.Campaign != nil:
 		difference = "change"
+	}
+	if s.Campaign != nil {
+		unclear = "unclear finding"
 	}
 	for _, k := range []struct {
 		one, more string
@@ -250,9 +257,9 @@ func conclusion(s *evidence.Summary, list []finding) string {
 		{"crash or hang of the target", "crashes and hangs of the target", func(f *finding) bool { return f.fatal }},
 		{"missing feature", "missing features", func(f *finding) bool { return f.evidence != "" }},
 		{"set-up failure", "set-up failures", func(f *finding) bool { return f.notRun && f.evidence == "" && !f.isAddition() }},
-		{difference, difference + "s", func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && !f.notRun && !f.isAddition() }},
+		{difference, difference + "s", (*finding).isDifference},
 		{"fault of the reference", "faults of the reference", func(f *finding) bool { return f.class == verdict.OracleFault }},
-		{"inconclusive case", "inconclusive cases", func(f *finding) bool { return f.class == verdict.Unknown }},
+		{unclear, unclear + "s", func(f *finding) bool { return f.class == verdict.Unknown }},
 	} {
 		n := 0
 		for i := range list {
@@ -270,6 +277,9 @@ func conclusion(s *evidence.Summary, list []finding) string {
 	}
 	if n := countAdditions(list); n > 0 {
 		parts = append(parts, plural(n, "addition"))
+	}
+	if s.Campaign != nil {
+		return strings.Join(parts, ", ")
 	}
 	bad := 0
 	for i := range s.Cases {

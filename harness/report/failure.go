@@ -25,14 +25,27 @@ const (
 // Failure formats a case that did not pass: the location, the phase, the expected and actual answers, and on the last line the command that
 // replays it.
 func Failure(c *evidence.CaseEntry) string {
-	f := finding{label: strings.ToUpper(string(c.Verdict)), class: c.Verdict, count: 1, first: c}
+	f := finding{class: c.Verdict, count: 1, first: c}
 	return f.full()
 }
 
 // full formats a finding with the details of its first case.
 func (f *finding) full() string {
 	c := f.first
-	text := style[f.class].Render(f.label) + " " + bold.Render(c.Case+" ["+c.Mode+"]") + "\n" + labeled("at", f.place())
+	name, body := c.Case+" ["+c.Mode+"]", f.stepped
+	if f.ofCampaign {
+		name, body = safetext.Ellipsis(visible(f.title), maxCode), f.fuzzed
+	}
+	text := style[f.class].Render(f.label()) + " " + bold.Render(name) + "\n" + optional("means", f.meaning()) + body()
+	if c.ReplayCmd == "" {
+		return text
+	}
+	return text + labeled("replay", bold.Render(c.ReplayCmd))
+}
+
+// stepped formats the step of a case that shows a finding.
+func (f *finding) stepped() string {
+	c, text := f.first, labeled("at", f.place())
 	phase, step := f.step()
 	if step != nil {
 		text += optional("phase", phase.Title)
@@ -55,7 +68,7 @@ func (f *finding) full() string {
 	} else if c.Again != "" {
 		text += labeled("retry", "failed "+c.Again+" retries")
 	}
-	return text + labeled("replay", bold.Render(c.ReplayCmd))
+	return text
 }
 
 // rates says how often each of two builds has shown the finding, in the case that has confirmed it. It is empty in other runs.

@@ -30,7 +30,15 @@ func written(s *evidence.Summary) []finding {
 
 // headline is "CRASH in 7 cases: signal 11 ...".
 func (f *finding) headline() string {
-	return fmt.Sprintf("%s in %s: %s", f.label, plural(f.count, "case"), visible(f.titled(firstLine(f.title))))
+	return fmt.Sprintf("%s in %s: %s", f.label(), f.extent(), visible(f.titled(firstLine(f.title))))
+}
+
+// extent is "7 cases".
+func (f *finding) extent() string {
+	if f.ofCampaign {
+		return plural(f.count, "finding")
+	}
+	return plural(f.count, "case")
 }
 
 // at locates the first occurrence by case name, for users who do not have the file: "redirect/moved, line 53".
@@ -50,6 +58,9 @@ func plural(n int, what string) string {
 
 // unfinished says which selected cases did not run, and why. It is empty if the run was complete.
 func unfinished(s *evidence.Summary) string {
+	if s.Campaign != nil {
+		return s.Campaign.Incomplete
+	}
 	if !s.Interrupted {
 		return ""
 	}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -18,14 +19,22 @@ func flaky(s *evidence.Summary) string {
 		if why == "" {
 			continue
 		}
-		fmt.Fprintf(&b, "\n%s %s\n  %-7s %s\n  %-7s %s\n", style[verdict.Known].Render("FLAKY"), bold.Render(c.Case+" ["+c.Mode+"]"),
-			"first", visible(why), "replay", c.ReplayCmd+" --times 20")
+		b.WriteString("\n" + style[verdict.Known].Render("UNCLEAR") + " " + bold.Render(c.Case+" ["+c.Mode+"]") + "\n" +
+			labeled("means", "it went wrong, and passed when it was retried") + labeled("first", firstResult(why)) + labeled("replay", c.ReplayCmd+" --times 20"))
 	}
 	return b.String()
 }
 
 // flakyAnnotation is the workflow command of a flaky case.
 func flakyAnnotation(c *evidence.CaseEntry, why string, repoFile func(string) string) string {
-	title := "title=" + property(fmt.Sprintf("flaky: %s [%s]", c.Case, c.Mode))
+	title := "title=" + property(fmt.Sprintf("unclear: %s [%s]", c.Case, c.Mode))
 	return annotation("warning", safetext.Escape(c.ReplayCmd+" --times 20\n"+why), append(fileOf(c, 0, repoFile), title)...)
+}
+
+// firstResult returns an entry of [evidence.Summary].Unsteady without the verdict that it begins with.
+func firstResult(why string) string {
+	if v, rest, _ := strings.Cut(why, ": "); slices.Contains(verdict.All(), verdict.Verdict(v)) {
+		why = rest
+	}
+	return visible(why)
 }

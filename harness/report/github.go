@@ -86,7 +86,7 @@ func (f *finding) annotation(repoFile func(string) string) string {
 		lines = append(lines, "the same in "+a)
 	}
 	if f.known != "" {
-		lines = append(lines, "known: "+f.known)
+		lines = append(lines, "accepted: "+f.known)
 	}
 	if step != nil {
 		if phase.Title != "" {

@@ -39,13 +39,13 @@ func TestGitHub(t *testing.T) {
 	got := printed(t, GitHub, Options{RepoFile: repo}, caused())
 	contains(t, got,
 		// The replay line comes first, and a case that is not in the repository has no file.
-		"\n::error title=CRASH in 7 cases%3A signal 11 in clusterProcessPacket::go run ./cmd/slotdiff replay redirect/long --mode strict --seed 7%0Asignal 11 in clusterProcessPacket%0Afirst in redirect/long, line 53%0A",
-		"\n::error file=tests/cases/redirect/fail.case,line=53,title=FAIL in 473 cases%3A GET%3A -ASK 12182%2C not -MOVED 12182::go run ./cmd/slotdiff replay redirect/fail --mode strict --seed 7%0A",
+		"\n::error title=CHANGED (TARGET-CRASH) in 7 cases%3A signal 11 in clusterProcessPacket::go run ./cmd/slotdiff replay redirect/long --mode strict --seed 7%0Asignal 11 in clusterProcessPacket%0Afirst in redirect/long, line 53%0A",
+		"\n::error file=tests/cases/redirect/fail.case,line=53,title=CHANGED in 473 cases%3A GET%3A -ASK 12182%2C not -MOVED 12182::go run ./cmd/slotdiff replay redirect/fail --mode strict --seed 7%0A",
 		"%0AMOVED names the owner%0Aa GET foo%0Awant (oracle): -MOVED 12182 $p.addr%0Agot (target): -ASK 12182 $p.addr\n",
-		"\n::notice title=KNOWN in 1 case%3A INFO%3A a | b::go run ./cmd/slotdiff replay redirect/known --mode strict --seed 7%0A",
+		"\n::notice title=ACCEPTED in 1 case%3A INFO%3A a | b::go run ./cmd/slotdiff replay redirect/known --mode strict --seed 7%0A",
 		// Failures without a cause are reported too.
-		"\n::error title=UNKNOWN in 1 case%3A the oracle is not what was recorded::go run ./cmd/slotdiff replay redirect/unknown ",
-		"\n::warning title=ORACLE-FAULT in 1 case%3A crash::",
+		"\n::error title=UNCLEAR in 1 case%3A the oracle is not what was recorded::go run ./cmd/slotdiff replay redirect/unknown ",
+		"\n::warning title=UNCLEAR in 1 case%3A crash::",
 	)
 	if n := strings.Count(got, "\n::"); n != 5 {
 		t.Errorf("%d annotations, want one a cause", n)
@@ -89,11 +89,11 @@ func TestGitHubWithoutCauses(t *testing.T) {
 	if len(got) != 4 {
 		t.Errorf("%d annotations: %q", len(got), got)
 	}
-	if want := "::error title=FAIL in 1 case%3A line 53%3A target says otherwise (redirect/fail%2C line 53)::"; !strings.HasPrefix(got[0], want) {
+	if want := "::error title=CHANGED in 1 case%3A line 53%3A target says otherwise (redirect/fail%2C line 53)::"; !strings.HasPrefix(got[0], want) {
 		t.Errorf("first %q, want %q", got[0], want)
 	}
 	s.Unsteady = map[string]string{"redirect/pass": "fail: it was late"}
-	want := "::warning title=flaky%3A redirect/pass [strict]::go run ./cmd/slotdiff replay redirect/pass --mode strict --seed 7 --times 20%0Afail: it was late"
+	want := "::warning title=unclear%3A redirect/pass [strict]::go run ./cmd/slotdiff replay redirect/pass --mode strict --seed 7 --times 20%0Afail: it was late"
 	if got = annotations(s, nil); got[len(got)-1] != want {
 		t.Errorf("last %q, want %q", got[len(got)-1], want)
 	}
@@ -101,7 +101,7 @@ func TestGitHubWithoutCauses(t *testing.T) {
 	s.Cases = []evidence.CaseEntry{s.Cases[1]}
 	s.Cases[0].Case, s.Cases[0].Cause, s.Cases[0].Phases = "a,b:c", "100%\nsecond\x1b", nil
 	got = annotations(s, func(file string) string { return file })
-	if want := `::error file=cases/a%2Cb%3Ac.case,title=FAIL in 1 case%3A 100%25::`; !strings.HasPrefix(got[0], want) || !strings.Contains(got[0], `%0A100%25%0Afirst in a,b:c`) {
+	if want := `::error file=cases/a%2Cb%3Ac.case,title=CHANGED in 1 case%3A 100%25::`; !strings.HasPrefix(got[0], want) || !strings.Contains(got[0], `%0A100%25%0Afirst in a,b:c`) {
 		t.Errorf("escapes: %s", got[0])
 	}
 }

@@ -16,7 +16,7 @@ func TestHint(t *testing.T) {
 		s := &evidence.Summary{Command: "run", Cases: []evidence.CaseEntry{
 			{Case: "predispatch/cluster_subcommands_under_restrictions", Verdict: verdict.Fail, Causes: []string{cause}},
 		}}
-		for _, text := range []string{advice(s, nil), string(must(Markdown(s))), newPage(s).Hint} {
+		for _, text := range []string{remarks(s), string(must(Markdown(s))), newPage(s).Hint} {
 			if got := strings.Contains(text, "known bug: CLUSTER RESET"); got != want {
 				t.Errorf("%s: want a hint: %v, got %q", cause, want, text)
 			}
@@ -28,7 +28,7 @@ func TestOnlyAHangThatEndedSuggestsASlowdown(t *testing.T) {
 	for _, later := range []bool{true, false} {
 		step := evidence.StepEntry{Verdict: verdict.Fail, Target: &evidence.AnswerEntry{Fault: "hang of a", AnsweredLater: later}}
 		hang := finding{fatal: true, first: &evidence.CaseEntry{Phases: []evidence.Phase{{Bad: []evidence.StepEntry{step}}}}}
-		if text := advice(&evidence.Summary{Command: "run"}, []finding{hang}); strings.Contains(text, "--slowdown") != later {
+		if text := strings.Join(nextSteps(&evidence.Summary{Command: "run", ExitCode: 1}, []finding{hang}, ""), "\n"); strings.Contains(text, "--slowdown") != later {
 			t.Errorf("answered later: %v, got %q", later, text)
 		}
 	}

@@ -5,9 +5,11 @@ import (
 	"embed" // the page
 	"fmt"
 	"html/template"
+	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 //go:embed page
@@ -15,6 +17,8 @@ var pageFiles embed.FS
 
 var page = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page.tmpl").Funcs(template.FuncMap{
+		"word":   wordOfVerdict,
+		"class":  func(w outcome.Word) string { return strings.ReplaceAll(string(w), " ", "-") },
 		"took":   took,
 		"css":    func() template.CSS { return template.CSS(pageFile("page.css")) },
 		"script": func() template.JS { return template.JS(pageFile("page.js")) },

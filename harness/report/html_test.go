@@ -31,10 +31,10 @@ func contains(t *testing.T, text string, parts ...string) {
 func TestHTML(t *testing.T) {
 	got := pageOf(sample())
 	contains(t, got,
-		`<h1 class="v-fail">2 of 7 cases fail</h1>`,
+		`<h1 class="v-changed">1 new difference, 1 fault of the reference, 1 unclear case, in 4 of 7 cases</h1>`,
 		`<b>slotnode 0.1</b> against <b>redis 8.6.3</b>`,
-		`1 pass · 2 fail · 1 known · 1 skip · 1 unknown · 1 oracle-fault`,
-		`<details class="case c-fail" data-text="redirect/fail fr-p2c-007-e003 b03 strict fail`,
+		`7 cases: 1 same, 2 changed, 1 accepted, 2 unclear, 1 not compared`,
+		`<details class="case c-changed" data-text="redirect/fail fr-p2c-007-e003 b03 strict changed`,
 		`<td class="want">-<mark>MOVED</mark> 12182 $p.addr</td>`,
 		`<td class="got">-<mark>ASK</mark> 12182 $p.addr</td>`,
 		`recorded, expected</th><th scope="col" class="got">redis 8.6.3</th>`,
@@ -171,18 +171,18 @@ func TestCausesOfOldSummary(t *testing.T) {
 	if len(p.Causes) < 2 || p.Causes[0].Mark != "crash" || p.Causes[0].Count != 3 || p.Causes[1].Count != 15 || p.Causes[1].Short.Label != "flags" {
 		t.Errorf("%d causes, the first: %+v", len(p.Causes), p.Causes[:min(len(p.Causes), 2)])
 	}
-	contains(t, pageOf(s), `<h1 class="v-fail">30 of 54 cases fail</h1>`)
+	contains(t, pageOf(s), `<h1 class="v-changed">`, `, in 30 of 54 cases</h1>`)
 }
 
 func TestHTMLOfUnusualRuns(t *testing.T) {
 	empty := sample()
 	empty.Cases, empty.Counts, empty.Oracle, empty.Live, empty.Witness = nil, nil, nil, false, "recorded redis 8.6.3"
-	contains(t, pageOf(empty), "No case ran", "<b>redis 8.6.3</b>, as recorded")
+	contains(t, pageOf(empty), "no case ran", "<b>redis 8.6.3</b>, as recorded")
 
 	retried := sample()
 	retried.Unsteady = map[string]string{"redirect/pass": "fail: line 9; reproduced in 0 of 2 retries"}
 	retried.Cases[1].Again = "2 of 2"
-	contains(t, pageOf(retried), `1 flaky`, `<a href="#redirect/pass">redirect/pass</a> fail: line 9`, "failed 2 of 2 retries")
+	contains(t, pageOf(retried), `1 unclear, which did not repeat`, `<a href="#redirect/pass">redirect/pass</a> line 9`, "failed 2 of 2 retries")
 
 	s := sample()
 	s.Interrupted, s.Stopped, s.NotRun, s.Shard = true, "--max-time 10m0s", []string{"bus/x", "bus/y"}, "2/4"
@@ -196,17 +196,17 @@ func TestHeadline(t *testing.T) {
 		want   string
 		color  verdict.Verdict
 	}{
-		{map[verdict.Verdict]int{verdict.Pass: 3}, "All 3 cases pass", verdict.Pass},
-		{map[verdict.Verdict]int{verdict.Pass: 1}, "The case passes", verdict.Pass},
-		{map[verdict.Verdict]int{verdict.Fail: 1}, "The case fails", verdict.Fail},
-		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Skip: 1}, "3 of 4 cases pass", verdict.Pass},
-		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Known: 2}, "No new difference in 5 cases, 2 known", verdict.Pass},
-		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Fail: 1, verdict.Unknown: 1}, "1 of 5 cases fails", verdict.Fail},
-		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Fail: 2, verdict.Known: 1}, "2 of 6 cases fail", verdict.Fail},
-		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Unknown: 1, verdict.OracleFault: 1}, "No case fails, but 2 of 5 are undecided", verdict.OracleFault},
-		{map[verdict.Verdict]int{verdict.Skip: 2}, "Every case was skipped", verdict.Skip},
+		{map[verdict.Verdict]int{verdict.Pass: 3}, "Passed: 3 same", verdict.Pass},
+		{map[verdict.Verdict]int{verdict.Pass: 1}, "Passed: 1 same", verdict.Pass},
+		{map[verdict.Verdict]int{verdict.Fail: 1}, "1 new difference, in 1 of 1 cases", verdict.Fail},
+		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Skip: 1}, "Passed: 3 same, 1 not compared", verdict.Pass},
+		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Known: 2}, "Passed: 3 same, 2 accepted", verdict.Pass},
+		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Fail: 1, verdict.Unknown: 1}, "1 new difference, 1 unclear case, in 2 of 5 cases", verdict.Fail},
+		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Fail: 2, verdict.Known: 1}, "2 new differences, in 2 of 6 cases", verdict.Fail},
+		{map[verdict.Verdict]int{verdict.Pass: 3, verdict.Unknown: 1, verdict.OracleFault: 1}, "1 fault of the reference, 1 unclear case, in 2 of 5 cases", verdict.Unknown},
+		{map[verdict.Verdict]int{verdict.Skip: 2}, "Incomplete: 2 not compared", verdict.Unknown},
 	} {
-		s := &evidence.Summary{Counts: c.counts}
+		s := &evidence.Summary{Counts: c.counts, ExitCode: verdict.ExitCode(c.counts)}
 		for v, n := range c.counts {
 			for range n {
 				s.Cases = append(s.Cases, evidence.CaseEntry{Verdict: v})

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/charmbracelet/x/ansi"
-
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
@@ -44,6 +42,7 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 		fresh, open = open, nil
 	}
 	m.list(fresh, maxFull)
+	m.bugs("", s.Bugs.Others, false)
 	m.unconfirmed()
 	m.sighted()
 	if lines := additionLines(s, code); lines != nil {
@@ -51,8 +50,11 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	m.offer()
 	m.overview()
-	fmt.Fprintf(m, "\n<details><summary>Details</summary>\n\n%s\n\n%s\n%s", prose(s.Meaning), ansi.Strip(Tally(s)), scoreMarkdown(s))
-	if fresh != nil {
+	fmt.Fprintf(m, "\n<details><summary>Details</summary>\n\n%s\n\n%s\n%s", prose(s.Meaning), amount(s)+", in "+took(s.DurationMS), scoreMarkdown(s))
+	for _, f := range fuzzers(s) {
+		fmt.Fprintf(m, "\n- %s: %s\n", code("fuzz "+f.Name), prose(f.Value))
+	}
+	if fresh != nil && s.Campaign == nil {
 		fmt.Fprintf(m, "\n%s\n", notation)
 	}
 	if added != nil {
@@ -63,17 +65,17 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	m.ruled("Inherited", "Both servers fail here in the same way.", false)
 	m.notCompared(open)
 	if known := accepted(s); len(known) > 0 {
-		m.WriteString("\n### Known\n")
+		m.WriteString("\n### Accepted\n")
 		m.list(known, 0)
 	}
-	m.WriteString(untestedMarkdown(s) + "\n</details>\n")
+	m.WriteString(coverageMarkdown(s) + untestedMarkdown(s) + "\n</details>\n")
 	return []byte(m.String()), nil
 }
 
 func (m *markdown) sighted() {
 	list := sightings(m.Summary)
 	if len(list) > 0 {
-		m.WriteString("\n### Sighted\n\nThe target failed, but too rarely to compare the builds. With `--fail-flaky`, this fails the run.\n")
+		m.WriteString("\n### Unclear\n\nThe target failed, but too rarely to compare the builds. With `--fail-flaky`, this fails the run.\n")
 	}
 	for _, c := range list {
 		fmt.Fprintf(m, "\n- %s\n", code(sightingTitle(&c)))
@@ -88,7 +90,7 @@ func (m *markdown) unconfirmed() {
 		c := &m.Cases[i]
 		if why := m.Unsteady[c.Case]; why != "" && c.Outcomes.Has(outcome.Unconfirmed) && m.ExitCode == verdict.ExitUnknown && listed < maxFull {
 			listed++
-			fmt.Fprintf(m, "\n**Inconclusive: the target failed, but retries did not confirm it**, in %s: %s\n", code(c.Case), prose(why))
+			fmt.Fprintf(m, "\n**Unclear: the target failed, but retries did not confirm it**, in %s: %s\n", code(c.Case), prose(firstResult(why)))
 		}
 	}
 }
@@ -113,7 +115,11 @@ func (m *markdown) offer() {
 // overview says what was compared, and what keeps the run from proving more. The less urgent lines come only if there is room.
 func (m *markdown) overview() {
 	lines := []string{m.compared()}
-	for _, line := range append([]string{unfinished(m.Summary), switchAdvice(m.Summary)}, m.LeftOut...) {
+	warnings := []string{unfinished(m.Summary), switchAdvice(m.Summary)}
+	if m.Campaign == nil { // every campaign leaves something out
+		warnings = append(warnings, m.LeftOut...)
+	}
+	for _, line := range warnings {
 		if line != "" {
 			lines = append(lines, "**"+prose(line)+"**")
 		}
@@ -135,7 +141,10 @@ func (m *markdown) overview() {
 // compared names the two sides, and says how much of the run was compared.
 func (m *markdown) compared() string {
 	steps := m.Outcomes.Steps
-	if m.Target == nil || steps == nil { // a campaign, or a stored run without counts
+	if m.Campaign != nil {
+		return prose(tested(m.Summary)) + "."
+	}
+	if m.Target == nil || steps == nil { // a stored run without counts
 		return prose(m.Meaning)
 	}
 	target, against := sides(m.Summary)
@@ -153,15 +162,15 @@ func (m *markdown) compared() string {
 
 // excused counts the cases that pass although something went wrong in them. It is empty if there are none.
 func (m *markdown) excused() string {
-	counts := map[string]int{"flaky": len(m.Unsteady)}
+	counts := map[string]int{"unclear": len(m.Unsteady)}
 	for i := range m.Cases {
 		switch c := &m.Cases[i]; {
 		case c.Ruling.IsFixed():
-			counts["with a fixed fault"]++
+			counts["fixed"]++
 		case c.Ruling.IsInherited():
-			counts["with an inherited fault"]++
+			counts["inherited"]++
 		case c.Outcomes.Has(outcome.Accepted):
-			counts["with an accepted difference"]++
+			counts["accepted"]++
 		}
 	}
 	var parts []string
@@ -172,6 +181,9 @@ func (m *markdown) excused() string {
 	}
 	if parts == nil {
 		return ""
+	}
+	if m.Campaign != nil {
+		return "Findings: " + strings.Join(parts, ", ") + "."
 	}
 	return "Cases: " + strings.Join(parts, ", ") + "."
 }
@@ -208,7 +220,11 @@ func (m *markdown) ruled(title, meaning string, fixed bool) {
 			continue
 		}
 		c := r.Cases[0]
-		fmt.Fprintf(m, "- %s, in %s. %s", code(r.Title), plural(len(r.Cases), "case"), prose(c.About))
+		if m.Campaign != nil {
+			fmt.Fprintf(m, "- %s, seen %s.", code(r.Title), prose(c.About))
+		} else {
+			fmt.Fprintf(m, "- %s, in %s. %s", code(r.Title), plural(len(r.Cases), "case"), prose(c.About))
+		}
 		if _, step := c.FirstBad(); step != nil && step.Line > 0 {
 			fmt.Fprintf(m, " At %s.", code(step.Text))
 		}
@@ -224,10 +240,15 @@ func (m *markdown) notCompared(open []finding) {
 	}
 	m.WriteString("\n### Not compared\n")
 	m.list(open, 0)
+	if m.Campaign != nil {
+		for _, line := range m.LeftOut {
+			fmt.Fprintf(m, "\n- Left out: %s\n", prose(line))
+		}
+	}
 	if len(m.Unsteady) > 0 {
-		fmt.Fprintf(m, "\n%d flaky, which passed only when retried:\n\n", len(m.Unsteady))
+		fmt.Fprintf(m, "\n%d unclear, which passed only when retried:\n\n", len(m.Unsteady))
 		for _, name := range slices.Sorted(maps.Keys(m.Unsteady)) {
-			fmt.Fprintf(m, "- %s: %s\n", code(name), code(m.Unsteady[name]))
+			fmt.Fprintf(m, "- %s: %s\n", code(name), code(firstResult(m.Unsteady[name])))
 		}
 	}
 	m.WriteString(outcomesMarkdown(m.Summary))
@@ -237,17 +258,14 @@ func (m *markdown) notCompared(open []finding) {
 func summaryTitle(s *evidence.Summary) string {
 	list := findings(s)
 	switch {
+	case bugsHeadline(s) != "":
+		return bugsHeadline(s)
 	case doubt(s) != "":
 		return doubt(s)
 	case len(list) > 0:
-		return conclusion(s, list)
-	case s.ExitCode == verdict.ExitOK:
-		return "passed"
-	case s.Interrupted:
-		return "not finished"
-	default:
-		return fmt.Sprintf("not passed, exit code %d", s.ExitCode)
+		return strings.Replace(conclusion(s, list), "inconclusive case", "unclear case", 1) // scripts read the terminal's line
 	}
+	return endings[s.ExitCode]
 }
 
 // block writes a fenced code block inside a list item.

@@ -44,7 +44,11 @@ func (m *markdown) list(all []finding, open int) {
 // are always folded.
 func (m *markdown) entry(number string, f *finding, open bool) {
 	indent := strings.Repeat(" ", len(number))
-	fmt.Fprintf(m, "\n%s%s, in %s\n", number, f.heading(), plural(f.count, "case"))
+	fmt.Fprintf(m, "\n%s%s, in %s\n", number, f.heading(), f.extent())
+	if pages := f.pages(); pages != nil {
+		m.bugs(indent, pages, open)
+		return
+	}
 	phase, step := f.step()
 	others, fold := f.others(), "Steps and replay"
 	if others != nil {
@@ -58,6 +62,8 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 	if steps != nil {
 		fmt.Fprintf(m, "\n%sThese steps are enough to crash the target, and the reference survives them:\n", indent)
 		block(&m.Builder, indent, "", steps)
+	} else if f.first.About != "" && f.ofCampaign {
+		fmt.Fprintf(m, "\n%sSeen %s.\n", indent, prose(f.first.About))
 	} else if f.first.About != "" && !f.isCell() {
 		fmt.Fprintf(m, "\n%sWhat the case tests: %s\n", indent, prose(f.first.About))
 	} else if f.isCell() && situation(f.hits[0].Cell) != "" {
@@ -83,7 +89,7 @@ func (m *markdown) entry(number string, f *finding, open bool) {
 	}
 	m.WriteString(".")
 	if f.known != "" {
-		m.WriteString(" Known: " + prose(f.known))
+		m.WriteString(" Accepted: " + prose(f.known))
 	}
 	m.WriteString("\n")
 	if steps != nil && step != nil && step.Target != nil {
@@ -116,7 +122,7 @@ func (f *finding) claim() string {
 		return "**" + prose(safetext.Ellipsis(text, maxCode)) + "**"
 	}
 	if f.hits == nil || f.class != verdict.Fail || f.fatal || f.notRun {
-		return fmt.Sprintf("**%s** %s", f.label, code(f.title))
+		return strings.TrimSuffix(fmt.Sprintf("**%s** %s: %s", f.label(), code(f.title), f.meaning()), ": ")
 	}
 	if options := f.gained(); options != "" && !f.isAddition() {
 		return fmt.Sprintf("**New or changed options of %s: %s**", code(f.hits[0].Subject), code(options))

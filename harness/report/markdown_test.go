@@ -40,10 +40,10 @@ func TestMarkdownOutcome(t *testing.T) {
 		change func(*evidence.Summary)
 		want   string
 	}{
-		{func(*evidence.Summary) {}, "1 crash or hang of the target, 1 new difference, 1 fault of the reference, 1 inconclusive case, in 4 of 7 cases"},
+		{func(*evidence.Summary) {}, "1 crash or hang of the target, 1 new difference, 1 fault of the reference, 1 unclear case, in 4 of 7 cases"},
 		{func(s *evidence.Summary) { s.Causes, s.Cases, s.ExitCode = s.Causes[2:], s.Cases[3:4], 0 }, "passed"},
-		{func(s *evidence.Summary) { s.Causes, s.Cases, s.ExitCode = nil, nil, 3 }, "not passed, exit code 3"},
-		{func(s *evidence.Summary) { s.Causes, s.Cases, s.ExitCode, s.Interrupted = nil, nil, 3, true }, "not finished"},
+		{func(s *evidence.Summary) { s.Causes, s.Cases, s.ExitCode = nil, nil, 3 }, "incomplete"},
+		{func(s *evidence.Summary) { s.Causes, s.Cases, s.ExitCode, s.Interrupted = nil, nil, 3, true }, "incomplete"},
 	} {
 		s := caused()
 		tc.change(s)
@@ -74,7 +74,7 @@ func TestGreenSummaryIsShort(t *testing.T) {
 	}
 	contains(t, shown, "passed", "`./server at ba6543210` against `../base/server at 0123456ab`: 90 of 100 steps compared",
 		"lacks the coverage of 1 of 9 servers", "only that of shard 2/4", "120 may not have run: `a.c:3,5,… vote`")
-	contains(t, folded, "Changed, but on lines without a counter", "reference-lacks")
+	contains(t, folded, "Changed, but on lines without a counter", "| 10 | the reference lacks a feature |")
 }
 
 func TestNoTwoEntriesHaveOneTitle(t *testing.T) {

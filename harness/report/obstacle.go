@@ -23,6 +23,9 @@ var (
 func obstacle(s *evidence.Summary) string {
 	lostIn := func(c outcome.Counts) int { return c.Steps[outcome.ReferenceLacks] + c.Steps[outcome.ReferenceStops] }
 	stops := s.Outcomes.Steps[outcome.ReferenceStops] > 0 && doubt(s) != ""
+	if s.Campaign != nil {
+		return ""
+	}
 	if !s.Policy.OnlyNew || !stops && 2*lostIn(s.Outcomes) <= s.Outcomes.Steps.Total() {
 		return ""
 	}

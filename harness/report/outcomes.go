@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,61 +13,78 @@ import (
 )
 
 // counted says what became of the steps, the final states and their facts. A stored summary may lack these counts.
-func counted(s *evidence.Summary) (out []fact) {
+func counted(s *evidence.Summary, format func(outcome.Tally) string) (out []fact) {
 	if s.Outcomes.Steps == nil {
 		return nil
+	}
+	unit := "steps"
+	if s.Campaign != nil {
+		unit = "inputs"
 	}
 	for _, part := range []struct {
 		name  string
 		tally outcome.Tally
-	}{{"steps", s.Outcomes.Steps}, {"final states", s.Outcomes.Ends}, {"facts", s.Outcomes.Facts}} {
+	}{{unit, s.Outcomes.Steps}, {"final states", s.Outcomes.Ends}, {"facts", s.Outcomes.Facts}} {
 		if len(part.tally) > 0 {
-			out = append(out, fact{part.name, part.tally.String()})
+			out = append(out, fact{part.name, format(part.tally)})
 		}
 	}
 	return out
 }
 
+func inWords(t outcome.Tally) string { return t.ByWord().String() }
+
 const howToShow = "to see it, run locally or set " + evidence.ShippedVariable + "=show"
 
-// sightings returns the findings of fuzz swarm that pass because they hardly ever returned.
+// sightings returns the findings of fuzzers that pass because they hardly ever returned.
 func sightings(s *evidence.Summary) []evidence.CaseEntry {
 	return slices.DeleteFunc(slices.Clone(s.Cases), func(c evidence.CaseEntry) bool {
-		return c.Verdict != verdict.Known || !c.Outcomes.Has(outcome.Sighted)
+		seldom := c.Outcomes.Has(outcome.Sighted) || s.Campaign != nil && c.Outcomes.Has(outcome.Rare)
+		return c.Verdict != verdict.Known || !seldom
 	})
 }
 
 // sightingTitle says what has failed, unless the summary withholds that.
 func sightingTitle(c *evidence.CaseEntry) string {
 	if c.Cause == outcome.Shipped || c.Cause == outcome.MayHaveShipped {
-		return "a rare failure that may be in both builds"
+		return "a failure that may be in both builds"
 	}
 	return safetext.Ellipsis(visible(c.Cause), maxCause)
 }
 
-// ruled has a line for each inherited, fixed or sighted fault.
-func ruled(s *evidence.Summary) (out []fact) {
+// asides has a line for each fault that is inherited or fixed, and for each of a fuzzer that did not repeat.
+func asides(s *evidence.Summary) (out []fact) {
 	for _, r := range s.Ruled() {
+		if s.Campaign != nil && r.Cases[0].Bad() && r.Title != outcome.Shipped { // it is among the findings
+			continue
+		}
 		name, where := "inherited", r.Cases[0].Case
 		if r.Fixed {
 			name = "fixed"
 		}
 		if n := len(r.Cases); r.Title == outcome.Shipped {
 			where = plural(n, "case") + "; " + howToShow
+		} else if s.Campaign != nil {
+			where = visible(r.Cases[0].About)
 		} else if n > 1 {
 			where += fmt.Sprintf(" and %d more", n-1)
 		}
 		out = append(out, fact{name, fmt.Sprintf("%s (%s)", safetext.Ellipsis(visible(r.Title), maxCause), where)})
 	}
 	for _, c := range sightings(s) {
-		out = append(out, fact{"sighted", sightingTitle(&c) + "; replay: " + visible(c.ReplayCmd)})
+		out = append(out, fact{string(outcome.WordUnclear), sightingTitle(&c) + "; it did not repeat; replay: " + visible(c.ReplayCmd)})
 	}
 	return out
 }
 
+// isControl reports whether the reference was run against itself.
+func isControl(s *evidence.Summary) bool {
+	return s.Command == "control" || s.Campaign != nil && s.Campaign.Control
+}
+
 // switchAdvice says if --new would turn the run green.
 func switchAdvice(s *evidence.Summary) string {
-	if s.Command == "control" || !s.Live {
+	if isControl(s) || !s.Live {
 		return ""
 	}
 	return s.Outcomes.Advice(s.Policy)
@@ -74,40 +92,83 @@ func switchAdvice(s *evidence.Summary) string {
 
 // doubt says why a run that has no failure is inconclusive as a whole, or returns "".
 func doubt(s *evidence.Summary) string {
-	if why := s.Outcomes.Doubt(s.Policy); why != "" && s.ExitCode == verdict.ExitUnknown {
+	if why := s.Outcomes.Doubt(s.Policy); why != "" && s.ExitCode == verdict.ExitUnknown && s.Campaign == nil {
 		return "inconclusive: " + why
 	}
 	return ""
 }
 
-func outcomesText(s *evidence.Summary) string {
+// maxAsides is how many lines with the same word the terminal has without -v.
+const maxAsides = 3
+
+// asidesText lists what has gone wrong without being a finding. With retried, that includes the cases that passed their retries.
+func asidesText(s *evidence.Summary, retried, verbose bool) string {
+	all := asides(s)
+	if retried {
+		for _, name := range slices.Sorted(maps.Keys(s.Unsteady)) {
+			all = append(all, fact{string(outcome.WordUnclear), name + " passed when it was retried; " + safetext.Ellipsis(firstResult(s.Unsteady[name]), maxCause)})
+		}
+	}
+	for _, p := range s.Bugs.Others {
+		all = append(all, fact{p.Status, visible(fmt.Sprintf("%s (%s)", safetext.Ellipsis(p.Title, maxCause), strings.TrimSuffix(p.ID+"; "+p.Note, "; ")))})
+	}
+	if s.Campaign != nil && s.Campaign.Withheld != "" {
+		all = append(all, fact{"withheld", s.Campaign.Withheld})
+	}
 	var b strings.Builder
-	for _, f := range ruled(s) {
+	seen, more := map[string]int{}, 0
+	for _, f := range all {
+		seen[f.Name]++
+		if seen[f.Name] > maxAsides && !verbose {
+			more++
+			continue
+		}
 		fmt.Fprintf(&b, "%s %s\n", style[verdict.Known].Render(fmt.Sprintf("%-12s", f.Name)), f.Value)
 	}
-	for _, f := range counted(s) {
-		b.WriteString(faint.Render(f.Name+": "+f.Value) + "\n")
-	}
-	if advice := switchAdvice(s); advice != "" {
-		b.WriteString(advice + "\n")
+	if more > 0 {
+		fmt.Fprintf(&b, "%-12s and %d more in the report\n", "", more)
 	}
 	return b.String()
+}
+
+// countsText has the lines that count comparisons for scripts. Only -v names the outcomes.
+func countsText(s *evidence.Summary, verbose bool) string {
+	format := outcome.Tally.Brief
+	if verbose {
+		format = outcome.Tally.String
+	}
+	var b strings.Builder
+	for _, f := range counted(s, format) {
+		b.WriteString(faint.Render(f.Name+": "+f.Value) + "\n")
+	}
+	return b.String()
+}
+
+// whyNotCompared counts the steps, final states and facts that were not compared, by reason.
+func whyNotCompared(s *evidence.Summary) map[string]int {
+	counts := map[string]int{}
+	for _, tally := range []outcome.Tally{s.Outcomes.Steps, s.Outcomes.Ends, s.Outcomes.Facts} {
+		for o, n := range tally {
+			if r := o.Rule(); r.Word == outcome.WordNotCompared {
+				counts[r.Reason] += n
+			}
+		}
+	}
+	return counts
 }
 
 // outcomesMarkdown gives the counts, and explains each reason why something was not compared.
 func outcomesMarkdown(s *evidence.Summary) string {
 	var b strings.Builder
 	gap := "\n"
-	for _, f := range counted(s) {
+	for _, f := range counted(s, inWords) {
 		fmt.Fprintf(&b, "%s- %s: %s\n", gap, f.Name, prose(f.Value))
 		gap = ""
 	}
-	head := "\n| reason | meaning |\n|---|---|\n"
-	for _, r := range outcome.All() {
-		if r.Kind == outcome.KindNotCompared && s.Outcomes.Has(r.Outcome) {
-			fmt.Fprintf(&b, "%s| %s | %s |\n", head, r.Outcome, r.Meaning)
-			head = ""
-		}
+	head, counts := "\n| not compared | why |\n|--:|---|\n", whyNotCompared(s)
+	for _, reason := range mostFirst(counts) {
+		fmt.Fprintf(&b, "%s| %d | %s |\n", head, counts[reason], reason)
+		head = ""
 	}
 	return b.String()
 }

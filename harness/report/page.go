@@ -9,26 +9,32 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // pageData is what the templates show.
 type pageData struct {
 	*evidence.Summary
-	Headline string
-	Hint     string
-	Took     string
-	Outcome  verdict.Verdict // colors the headline
-	Target   string
-	Against  string
-	Facts    []fact
-	Verdicts []verdict.Verdict // those that occur
-	Causes   []causeView       // the most severe first
-	More     []causeView       // causes that do not fit on the first screen
-	Open     []causeView       // faults of the reference and of the harness, which say nothing about the target
-	Accepted []causeView
-	Flaky    []flakyView
-	Areas    []areaView
-	Rows     []tally // the contract's rows
+	Headline        string
+	Hint            string
+	Took            string
+	Outcome         outcome.Word // colors the headline
+	Target          string
+	Against         string
+	Facts           []fact
+	Amount          string
+	Asides, Fuzzers []fact
+	Omitted         []string
+	Coverage        []coverageRow
+	Scores          []scoreView
+	Words           []outcome.Word // those that occur
+	Causes          []causeView    // the most severe first
+	More            []causeView    // causes that do not fit on the first screen
+	Open            []causeView    // faults of the reference and of the harness, which say nothing about the target
+	Accepted        []causeView
+	Flaky           []flakyView
+	Areas           []areaView
+	Rows            []tally // the contract's rows
 }
 
 // flakyView is a case that failed and then passed its retries.
@@ -39,19 +45,19 @@ type flakyView struct {
 
 type fact struct{ Name, Value string }
 
-// tally counts cases by verdict.
+// tally counts cases by word.
 type tally struct {
 	Name, Title string
 	Anchor      anchor
-	Counts      map[verdict.Verdict]int
+	Counts      outcome.ByWord
 	Total       int
 }
 
-func (t *tally) count(v verdict.Verdict) {
+func (t *tally) count(w outcome.Word) {
 	if t.Counts == nil {
-		t.Counts = map[verdict.Verdict]int{}
+		t.Counts = outcome.ByWord{}
 	}
-	t.Counts[v]++
+	t.Counts[w]++
 	t.Total++
 }
 
@@ -79,12 +85,12 @@ func (a areaView) Open() bool {
 const maxCauses = maxLines
 
 func newPage(s *evidence.Summary) *pageData {
-	p := &pageData{Summary: s, Headline: headline(s), Hint: hint(s), Took: took(s.DurationMS), Outcome: worst(s), Facts: facts(s)}
+	p := &pageData{Summary: s, Headline: headline(s), Hint: hint(s), Took: took(s.DurationMS), Outcome: wordOfVerdict(worst(s)), Facts: facts(s)}
 	p.Target, p.Against = sides(s)
-	for _, v := range verdict.All() {
-		if s.Counts[v] > 0 {
-			p.Verdicts = append(p.Verdicts, v)
-		}
+	p.Amount, p.Words, p.Scores = amount(s), wordsIn(s), scoreRows(s)
+	p.Asides, p.Fuzzers, p.Coverage = asides(s), fuzzers(s), coverageRows(s)
+	for _, line := range leftOut(s) {
+		p.Omitted = append(p.Omitted, visible(line))
 	}
 	ids := anchors{}
 	who := map[string]string{"recorded": "recorded", "oracle": p.Against, "target": p.Target}
@@ -95,9 +101,13 @@ func newPage(s *evidence.Summary) *pageData {
 	for i := range s.Cases {
 		cases[i] = newCase(&s.Cases[i], ids, who)
 	}
-	p.Areas, p.Rows = areas(cases, ids), contractRows(s)
+	p.Areas, p.Rows = areas(s, cases, ids), contractRows(s)
 	for _, c := range causes(s, cases, ids) {
 		switch {
+		case c.Cases != nil && !slices.ContainsFunc(c.Cases, func(c *caseView) bool { return !hasPage(c.CaseEntry) }):
+			for _, shown := range c.Cases { // [pageData.BugPages] has them instead
+				shown.Shows = nil
+			}
 		case c.Known != "":
 			p.Accepted = append(p.Accepted, *c)
 		case c.Rank() == evidence.OfOracle || c.Kind == string(verdict.Unknown) || c.Kind == string(verdict.OracleFault):
@@ -113,19 +123,21 @@ func newPage(s *evidence.Summary) *pageData {
 	}
 	for _, c := range cases {
 		if first := s.Unsteady[c.Case]; first != "" {
-			p.Flaky = append(p.Flaky, flakyView{c, visible(first)})
+			p.Flaky = append(p.Flaky, flakyView{c, firstResult(first)})
 		}
 	}
 	return p
 }
 
 // areas groups the cases by directory, with those that need attention first.
-func areas(cases []*caseView, ids anchors) []areaView {
+func areas(s *evidence.Summary, cases []*caseView, ids anchors) []areaView {
 	var out []areaView
 	index := map[string]int{}
 	for _, c := range cases {
 		name, _, ok := strings.Cut(c.Case, "/")
-		if !ok || strings.HasSuffix(c.Case, ".case") {
+		if s.Campaign != nil {
+			name, c.Name = "campaign", c.Case
+		} else if !ok || strings.HasSuffix(c.Case, ".case") {
 			name = "other files"
 		}
 		i, ok := index[name]
@@ -135,7 +147,7 @@ func areas(cases []*caseView, ids anchors) []areaView {
 			out = append(out, areaView{tally: tally{Name: name, Anchor: ids.add("area", name)}})
 		}
 		a := &out[i]
-		a.count(c.Verdict)
+		a.count(c.Word)
 		a.Cases = append(a.Cases, c)
 		if row := cmp.Or(c.Contract, contract.Short(c.Scenario)); !slices.Contains(a.rows, row) {
 			a.rows = append(a.rows, row)
@@ -164,7 +176,7 @@ func contractRows(s *evidence.Summary) []tally {
 		t := tally{Name: cmp.Or(sc.Row, sc.ID), Title: sc.Title}
 		for i := range s.Cases {
 			if contract.Short(s.Cases[i].Scenario) == sc.ID {
-				t.count(s.Cases[i].Verdict)
+				t.count(wordOf(&s.Cases[i]))
 			}
 		}
 		if t.Total > 0 {

@@ -229,7 +229,7 @@ func browseControls(t *testing.T, b *browser) {
 	for _, c := range []struct {
 		id   string
 		want int
-	}{{"f-fail", 20}, {"f-pass", 16}, {"f-all", 36}} {
+	}{{"f-changed", 20}, {"f-same", 16}, {"f-all", 36}} {
 		b.do(chromedp.Click(chromedp.CSS(`label:has(#` + c.id + `)`)))
 		if n := eval[int](b, cases); n != c.want {
 			t.Errorf("%s shows %d cases, want %d", c.id, n, c.want)

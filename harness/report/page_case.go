@@ -8,12 +8,14 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
 // caseView is a case as the page shows it.
 type caseView struct {
 	*evidence.CaseEntry
+	Word     outcome.Word
 	Anchor   anchor
 	Name     string // without the area
 	Took     string
@@ -40,7 +42,7 @@ func newCase(c *evidence.CaseEntry, ids anchors, who map[string]string) *caseVie
 	if c.Mode != "strict" {
 		parts = append(parts, c.Mode)
 	}
-	v := &caseView{CaseEntry: c, Anchor: ids.add(parts...), Name: c.Case, Took: took(c.DurationMS)}
+	v := &caseView{CaseEntry: c, Word: wordOf(c), Anchor: ids.add(parts...), Name: c.Case, Took: took(c.DurationMS)}
 	if _, step := c.FirstBad(); step == nil || c.Verdict == verdict.Known {
 		v.Why = safetext.Escape(c.Cause)
 	}
@@ -84,7 +86,7 @@ func took(ms int64) string { return duration(time.Duration(ms) * time.Millisecon
 // Search returns the text that the search field matches against.
 func (c *caseView) Search() string {
 	return strings.ToLower(strings.Join([]string{
-		c.Case, c.Scenario, c.Contract, c.Mode, string(c.Verdict), c.Reason, c.About,
+		c.Case, c.Scenario, c.Contract, c.Mode, string(c.Word), c.Reason, c.About,
 		strings.Join(c.Causes, " "),
 	}, " "))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // causeView is a cause as the page shows it.
@@ -130,7 +131,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		}
 	}
 	for _, c := range cases {
-		if len(c.Causes) > 0 || !c.Bad() {
+		if len(c.Causes) > 0 || !c.Bad() || c.Outcomes.Has(outcome.Unfinished) {
 			continue
 		}
 		e := derivedCause(c)

@@ -178,7 +178,7 @@ func TestLiveProgress(t *testing.T) {
 	term.Done(s.Cases[0])
 	term.Running("bus/x", "strict")
 	term.Done(s.Cases[1])
-	contains(t, out.String(), "2/10 done, 1 running, 2s, 1/s, 1 failed  bus/x [strict]")
+	contains(t, out.String(), "2/10 done, 1 running, 2s, 1/s, 1 changed  bus/x [strict]")
 	out.advance(6 * time.Second) // by now the remaining time can be estimated, from one case in these 6 s
 	term.Running("bus/y", "strict")
 	contains(t, out.String(), "8s, 0.25/s, 48s left")
@@ -213,7 +213,7 @@ func TestManyFailures(t *testing.T) {
 	cause.Case, cause.Count = s.Cases[0].Case, len(s.Cases)
 	s.Causes = []evidence.CauseEntry{cause}
 	got := printed(t, Text, Options{}, s)
-	if n := strings.Count(got, "\nFAIL "); n != 1 || !strings.Contains(got, "at      cases/redirect/fail000.case:53, the first of 473 cases\n") {
+	if n := strings.Count(got, "\nCHANGED "); n != 1 || !strings.Contains(got, "at      cases/redirect/fail000.case:53, the first of 473 cases\n") {
 		t.Errorf("%d failures shown:\n%s", n, got)
 	}
 	if live := printed(t, Text, Options{Live: true}, s); strings.Count(live, "says otherwise") != 1 {
@@ -351,7 +351,7 @@ func TestPlainProgress(t *testing.T) {
 		if err := p.End(sample(), ""); err != nil {
 			t.Fatal(err)
 		}
-		if want := "headline\n0/10 done, 1 running, 30s, 0 failed  redirect/slow [strict]\n"; !strings.HasPrefix(b.String(), want) {
+		if want := "headline\n0/10 done, 1 running, 30s  redirect/slow [strict]\n"; !strings.HasPrefix(b.String(), want) {
 			t.Errorf("%q, want it to begin with %q", b.String(), want)
 		}
 	})
@@ -372,10 +372,10 @@ func TestProgressCountsPendingCases(t *testing.T) {
 		term.Running(name, "strict")
 		Pending(&githubPrinter{terminal: term}, name, "strict")
 	}
-	want("2/10 done, 0 running, 0s, 2 failed (2 to confirm)")
+	want("2/10 done, 0 running, 0s, 2 to confirm")
 	term.Running("a", "strict")
-	want("2/10 done, 1 running, 0s, 2 failed (2 to confirm)")
+	want("2/10 done, 1 running, 0s, 2 to confirm")
 	term.Done(evidence.CaseEntry{Case: "a", Mode: "strict", Verdict: verdict.Pass})
 	term.Done(evidence.CaseEntry{Case: "b", Mode: "strict", Verdict: verdict.Fail})
-	want("2/10 done, 0 running, 0s, 1 failed")
+	want("2/10 done, 0 running, 0s, 1 changed")
 }

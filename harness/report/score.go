@@ -11,9 +11,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// notRunLabel marks a finding whose cases were not run.
-const notRunLabel = "NOT RUN"
-
 // scored reports whether a run is shown with the score of its profiles. One case has no score worth a table.
 func scored(s *evidence.Summary) bool { return len(s.Profiles) > 0 && len(s.Cases) > 1 }
 
@@ -38,9 +35,9 @@ func next(sum *evidence.Summary, s evidence.Score) string {
 	return fmt.Sprintf("%s (%s)", ansi.Truncate(what, 56, "…"), plural(s.NextCases, "case"))
 }
 
-// scoreText is the score as a table for the terminal.
-func scoreText(s *evidence.Summary) string {
-	if !scored(s) {
+// scoreText is the score as a table for the terminal. It says little about two builds, so there it takes -v.
+func scoreText(s *evidence.Summary, verbose bool) string {
+	if !scored(s) || s.Policy.OnlyNew && !verbose {
 		return ""
 	}
 	const row = "%-9s  %6v  %6v  %5v  %7v  %s"
@@ -58,37 +55,52 @@ func scoreMarkdown(s *evidence.Summary) string {
 		return ""
 	}
 	var b strings.Builder
-	b.WriteString("\n| profile | passed | failed | known | not run | implement next |\n|---|--:|--:|--:|--:|---|\n")
-	for _, p := range s.Profiles {
-		fmt.Fprintf(&b, "| %s | %d | %d | %d | %d | %s |\n", prose(p.Profile), p.Passed, p.Failed, p.Known, p.NotRun, prose(next(s, p)))
+	words := wordsIn(s)
+	b.WriteString("\n| profile |")
+	for _, w := range words {
+		fmt.Fprintf(&b, " %s |", w)
+	}
+	b.WriteString(" implement next |\n|---|" + strings.Repeat("--:|", len(words)) + "---|\n")
+	for _, row := range scoreRows(s) {
+		fmt.Fprintf(&b, "| %s |", prose(row.Name))
+		for _, w := range words {
+			fmt.Fprintf(&b, " %d |", row.Counts[w])
+		}
+		fmt.Fprintf(&b, " %s |\n", prose(row.Next))
 	}
 	return b.String()
 }
 
 // scoreView is a row of the score on the page.
 type scoreView struct {
-	evidence.Score
+	tally
 	Next string
 }
 
-// Scores are the rows of the score on the page.
-func (p *pageData) Scores() (rows []scoreView) {
-	for _, s := range p.Profiles {
-		rows = append(rows, scoreView{s, next(p.Summary, s)})
+func scoreRows(s *evidence.Summary) (rows []scoreView) {
+	for _, p := range s.Profiles {
+		row := scoreView{tally{Name: p.Profile}, next(s, p)}
+		for i := range s.Cases {
+			if c := &s.Cases[i]; c.Profile == p.Profile {
+				row.count(wordOf(c))
+			}
+		}
+		rows = append(rows, row)
 	}
 	return rows
 }
 
 // markNotRun relabels a finding that kept its first case from running.
 func (f *finding) markNotRun(e *evidence.CauseEntry) {
+	if f.ofCampaign && e.Kind == verdict.Lacks {
+		f.notRun, f.title, f.evidence = true, "the target "+e.Cause, e.Title
+	}
 	if !f.first.NotRun || f.fatal || !stopped(f.first, e.Line) {
 		return
 	}
-	if f.notRun = true; f.known == "" {
-		f.label = notRunLabel
-	}
+	f.notRun = true
 	if e.Kind == verdict.Lacks {
-		f.title, f.evidence = fmt.Sprintf("%s: %s not run", e.Cause, plural(e.Count, "case")), e.Title
+		f.title, f.evidence = fmt.Sprintf("%s: %s", e.Cause, plural(e.Count, "case")), e.Title
 	} else {
 		f.title = "set-up fails: " + e.Title
 	}
@@ -110,7 +122,7 @@ func writeLacking(b *strings.Builder, list []finding) {
 	gap := "\n"
 	for _, f := range list {
 		if f.evidence != "" {
-			fmt.Fprintf(b, "%s%s %s  %s\n", gap, style[f.class].Render(f.label), bold.Render(f.title),
+			fmt.Fprintf(b, "%s%s %s  %s\n", gap, style[f.class].Render(f.label()), bold.Render(f.title),
 				faint.Render("("+ansi.Truncate(visible(f.evidence), 80, "…")+")"))
 			gap = ""
 		}

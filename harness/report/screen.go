@@ -18,7 +18,7 @@ const (
 	// maxFull is the most findings for which the expected and actual answers are printed. With more, each gets one line.
 	maxFull = 3
 	// A table has between minLines and maxLines rows, as the terminal allows besides the otherLines that follow it.
-	minLines, maxLines, otherLines = 5, 15, 15
+	minLines, maxLines, otherLines = 3, 15, 21
 	// logWidth is the width of a table that is not written to a terminal. Below placeWidth it leaves out the places.
 	logWidth, placeWidth = 130, 100
 )
@@ -32,7 +32,7 @@ func writeFindings(b *strings.Builder, s *evidence.Summary, bad []finding, opts 
 			list = append(list, f)
 		}
 	}
-	if len(list) > maxFull {
+	if len(list) > maxFull && !(opts.Verbose && s.Campaign != nil) {
 		writeTable(b, s, all, opts)
 		return
 	}
@@ -41,7 +41,7 @@ func writeFindings(b *strings.Builder, s *evidence.Summary, bad []finding, opts 
 		if f := &list[i]; f.written == "" {
 			b.WriteString(f.full())
 		} else {
-			b.WriteString(style[f.class].Render("NEW") + " " + bold.Render(ansi.Truncate(visible(f.title), logWidth, "…")) + "\n" +
+			b.WriteString(style[f.class].Render(f.label()) + " " + bold.Render(ansi.Truncate(visible(f.title), logWidth, "…")) + "\n" +
 				optional("also", f.alike()) + labeled("at", f.place()+", written to "+f.written))
 		}
 	}
@@ -51,7 +51,7 @@ func writeFindings(b *strings.Builder, s *evidence.Summary, bad []finding, opts 
 // writeTable prints a line for each of the most severe findings, and counts the others. What keeps cases from running by design or for
 // want of a feature shares one line.
 func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Options) {
-	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.notRun && f.severity == causekey.Missing && f.lead[0] == 0 })
+	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.isLack() && f.lead[0] == 0 })
 	rows, width := maxLines, logWidth
 	if opts.Live {
 		rows, width = min(maxLines, max(minLines, cmp.Or(opts.Height, 100)-otherLines)), opts.Width-1
@@ -59,20 +59,24 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 	shown := list[:min(rows, len(list))]
 	places := 0
 	for i := range shown {
-		if width >= placeWidth {
+		if width >= placeWidth && s.Campaign == nil {
 			places = min(width/3, max(places, len(shown[i].at())))
 		}
 	}
 	row := func(class verdict.Verdict, severity string, cases any, what, place string) string {
-		const before = len("severity  cases  ")
+		const before = len("inherited  cases  ")
 		room := max(20, width-before-places-2)
 		what = ansi.Truncate(what, room, "…")
 		if places > 0 {
 			what += strings.Repeat(" ", room-ansi.StringWidth(what)+2) + faint.Render(place)
 		}
-		return fmt.Sprintf("%s  %5v  %s\n", style[class].Render(fmt.Sprintf("%-8s", severity)), cases, what)
+		return fmt.Sprintf("%s  %5v  %s\n", style[class].Render(fmt.Sprintf("%-9s", severity)), cases, what)
 	}
-	b.WriteString("\n" + row("", "severity", "cases", "cause", "first in"))
+	unit := "cases"
+	if s.Campaign != nil {
+		unit = "found"
+	}
+	b.WriteString("\n" + row("", "severity", unit, "cause", "first in"))
 	for i := range shown {
 		f := &shown[i]
 		b.WriteString(row(f.class, f.rank(), f.count, visible(f.titled(f.summary())), visible(f.at())))
@@ -88,22 +92,23 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 	}
 }
 
+// isLack reports whether the finding keeps cases from running by design or for want of a feature.
+func (f *finding) isLack() bool { return f.notRun && f.severity == causekey.Missing && !f.ofCampaign }
+
 // rank is the word in the first column.
 func (f *finding) rank() string {
 	switch {
-	case f.class == verdict.OracleFault:
-		return "oracle"
-	case f.severity == 0:
-		return string(f.class)
+	case f.class == verdict.OracleFault || f.severity == 0 || f.isRuled():
+		return string(f.word())
 	case f.fatal:
-		return strings.ToLower(f.label)
+		return kindMarks[f.hits[0].Of.Kind]
 	}
 	return f.severity.String()
 }
 
 // summary is the finding in one line.
 func (f *finding) summary() string {
-	if len(f.causes) == 0 {
+	if len(f.causes) == 0 || f.ofCampaign {
 		return f.title
 	}
 	if f.isAddition() {
@@ -150,7 +155,7 @@ func byRank(list []finding) string {
 func notRunText(s *evidence.Summary, all []finding) string {
 	var keys, names []string
 	for _, f := range all {
-		if f.notRun && f.severity == causekey.Missing {
+		if f.isLack() {
 			keys = append(keys, f.causes[0])
 			names = append(names, fmt.Sprintf("%s (%d)", visible(causekey.Parse(f.causes[0]).Lacked()), f.count))
 		}
@@ -158,5 +163,5 @@ func notRunText(s *evidence.Summary, all []finding) string {
 	if keys == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s not run, for want of %s", plural(casesWith(s, keys), "case"), strings.Join(names, ", "))
+	return fmt.Sprintf("%s not compared, for want of %s", plural(casesWith(s, keys), "case"), strings.Join(names, ", "))
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -18,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/profile"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Options say what the terminal can do.
@@ -30,7 +29,7 @@ type Options struct {
 	Width int
 	// Height of the terminal in lines; zero if it is unknown.
 	Height int
-	// Verbose prints a line for every case.
+	// Verbose prints a line for every case, the names of the outcomes, and the details of a campaign.
 	Verbose bool
 	// Env is the environment that selects colors (NO_COLOR, TERM ...). Nil means os.Environ.
 	Env []string
@@ -81,10 +80,9 @@ type terminal struct {
 	total    int
 	done     int
 	pace     pace
-	bad      int
-	known    int
-	notRun   int
+	others   outcome.ByWord // the finished cases that are not the same
 	running  []string
+	doing    []func() string
 	pending  map[string]int  // cases that did not pass and wait for their cause to be confirmed
 	waiting  int             // the sum of pending
 	seen     map[string]bool // causes that have been printed
@@ -105,7 +103,7 @@ func newTerminal(w io.Writer, opts Options) *terminal {
 	}
 	colors := colorprofile.NewWriter(w, opts.Env)
 	colors.Forward = defuser{w}
-	return &terminal{opts: opts, raw: w, seen: map[string]bool{}, pending: map[string]int{}, w: colors}
+	return &terminal{opts: opts, raw: w, others: outcome.ByWord{}, seen: map[string]bool{}, pending: map[string]int{}, w: colors}
 }
 
 func (t *terminal) Begin(total int, headline string) {
@@ -159,17 +157,12 @@ func (t *terminal) finish(key string, e evidence.CaseEntry) {
 	} else {
 		t.advance(1)
 	}
-	if e.Verdict == verdict.Known {
-		t.known++
-	}
-	if e.NotRun {
-		t.notRun++
-	} else if e.Bad() {
-		t.bad++
+	if w := wordOf(&e); w != outcome.WordSame {
+		t.others[w]++
 	}
 	reported := t.reported(&e)
 	if t.opts.Verbose || t.worthALine(&e, reported) {
-		t.println(caseLine(&e, reported))
+		t.println(caseLine(&e, reported, t.opts.Verbose))
 	}
 	t.draw()
 }
@@ -241,7 +234,7 @@ func (t *terminal) Note(line string) {
 	t.draw()
 }
 
-// End prints the causes, the most severe first. Advice, the counts, the conclusion and the path of the report follow.
+// End prints the causes, the most severe first. The counts and the result follow.
 func (t *terminal) End(s *evidence.Summary, dir string) error {
 	if t.stop != nil {
 		close(t.stop)
@@ -253,31 +246,35 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	t.erase()
 	var b strings.Builder
 	list := findings(s)
-	if why := strings.Trim(doubt(s)+"; "+obstacle(s), "; "); why != "" {
-		b.WriteString(why + "\n")
+	verbose := t.opts.Verbose
+	brief := s.ExitCode == verdict.ExitOK && !verbose
+	if !brief {
+		b.WriteString(flaky(s))
 	}
-	b.WriteString(flaky(s))
 	writeFindings(&b, s, list, t.opts)
 	b.WriteString("\n")
 	for _, line := range additionLines(s, visible) {
 		b.WriteString(line + "\n")
 	}
 	if len(list) > 0 {
-		b.WriteString(advice(s, list))
+		b.WriteString(remarks(s))
 	}
-	b.WriteString(scoreText(s) + outcomesText(s) + Tally(s) + "\n")
-	if len(list) > 0 {
-		b.WriteString(conclusion(s, list) + "\n")
+	if verbose {
+		b.WriteString(campaignDetails(s))
 	}
-	if dir != "" {
-		b.WriteString(faint.Render("report: "+path.Join(dir, "report.html")) + "\n")
+	if counts := scoreText(s, verbose) + asidesText(s, brief, verbose) + countsText(s, verbose); counts != "" {
+		b.WriteString(counts + "\n")
 	}
+	b.WriteString(resultText(s, list, dir, verbose))
 	_, err := io.WriteString(t.w, styledOnly(b.String()))
 	return err
 }
 
 // Tally is one line of counts: "12 pass, 1 fail, 3 skip in 4.2s".
 func Tally(s *evidence.Summary) string {
+	if s.Campaign != nil {
+		return visible(s.Campaign.Counts)
+	}
 	var parts []string
 	notRun, _ := s.CountNotRun()
 	for _, v := range verdict.All() {
@@ -293,8 +290,7 @@ func Tally(s *evidence.Summary) string {
 		parts = []string{"no case ran"}
 	}
 	line := strings.Join(parts, ", ") + " in " + took(s.DurationMS)
-	compared := len(s.Cases) == 0 || slices.ContainsFunc(s.Cases, func(c evidence.CaseEntry) bool { return c.Profile != profile.Unsafe })
-	if !s.Live && compared {
+	if !s.Live && !onlyUnsafe(s) {
 		line += ", against the recording"
 	}
 	if n := len(s.Unsteady); n > 0 {
@@ -306,10 +302,12 @@ func Tally(s *evidence.Summary) string {
 	return line
 }
 
-// caseLine is the line for one case. It omits a cause that has already been reported.
-func caseLine(e *evidence.CaseEntry, reported bool) string {
+// caseLine is the line for one case. It omits a cause that has already been reported. With verbose it has the verdict in place of the word.
+func caseLine(e *evidence.CaseEntry, reported, verbose bool) string {
 	label := string(e.Verdict)
-	if e.NotRun {
+	if !verbose {
+		label = string(wordOf(e))
+	} else if e.NotRun {
 		label = "not run"
 	}
 	line := fmt.Sprintf("%s %s [%s]  %s", style[e.Verdict].Render(fmt.Sprintf("%-12s", label)), e.Case, e.Mode,
@@ -352,7 +350,7 @@ func perSecond(rate float64) string {
 	return fmt.Sprintf("%.3g/s", rate)
 }
 
-// progress is "37/120 done, 2 running, 12/s, 7s left, 3 failed (2 to confirm)  redirect/x ...".
+// progress is "37/120 done, 2 running, 12/s, 7s left, 1 changed, 2 to confirm  redirect/x ...".
 func (t *terminal) progress() string {
 	elapsed := t.opts.Now().Sub(t.begun)
 	parts := []string{fmt.Sprintf("%d done", t.done)}
@@ -360,10 +358,12 @@ func (t *terminal) progress() string {
 		parts[0] = fmt.Sprintf("%d/%d done", t.done, t.total)
 	}
 	parts = append(parts, fmt.Sprintf("%d running", len(t.running)))
+	other := t.otherWork()
+	parts = append(parts, other...)
 	if t.total > 0 {
 		parts = append(parts, duration(elapsed.Round(time.Second)))
 	}
-	if rate := float64(t.done) / elapsed.Seconds(); elapsed > 0 && t.done > 0 {
+	if rate := float64(t.done) / elapsed.Seconds(); elapsed > 0 && t.done > 0 && other == nil { // the pace of the cases says nothing about that
 		parts = append(parts, perSecond(rate))
 		if left, ok := t.pace.left(elapsed, t.done, t.total); ok {
 			parts = append(parts, duration(left.Round(time.Second))+" left")
@@ -372,20 +372,15 @@ func (t *terminal) progress() string {
 	if left := t.opts.Deadline.Sub(t.opts.Now()); !t.opts.Deadline.IsZero() && left > 0 {
 		parts = append(parts, duration(left.Round(time.Second))+" left")
 	}
-	if t.known > 0 {
-		parts = append(parts, fmt.Sprintf("%d known", t.known))
+	if counts := t.others.String(); t.others[outcome.WordChanged] > 0 {
+		parts = append(parts, style[verdict.Fail].Render(counts))
+	} else if counts != "" {
+		parts = append(parts, counts)
 	}
-	if t.notRun > 0 {
-		parts = append(parts, fmt.Sprintf("%d not run", t.notRun))
-	}
-	failed := fmt.Sprintf("%d failed", t.bad+t.waiting)
 	if t.waiting > 0 {
-		failed += fmt.Sprintf(" (%d to confirm)", t.waiting)
+		parts = append(parts, fmt.Sprintf("%d to confirm", t.waiting))
 	}
-	if t.bad+t.waiting > 0 {
-		failed = style[verdict.Fail].Render(failed)
-	}
-	line := strings.Join(append(parts, failed), ", ")
+	line := strings.Join(parts, ", ")
 	if t.opts.HideShipped { // the cases that crash a server are those that stay
 		return line
 	}

@@ -78,7 +78,7 @@ func lastWords(title string) string {
 
 // plainly says in a sentence what is wrong. It is empty for a change between releases, and if both answers say it better.
 func (f *finding) plainly() string {
-	if f.change || f.hits == nil || f.fatal || f.evidence != "" || f.hits[0].Follows {
+	if !f.isOwnAnswer() {
 		return ""
 	}
 	if h, n := f.blocks(); f.lead[0] == 1 {
@@ -109,6 +109,11 @@ func (f *finding) plainly() string {
 		}
 	}
 	return ""
+}
+
+// isOwnAnswer reports whether the finding is a wrong answer in a case, of a server that is no build of the reference.
+func (f *finding) isOwnAnswer() bool {
+	return !f.change && !f.ofCampaign && f.hits != nil && !f.fatal && f.evidence == "" && !f.hits[0].Follows
 }
 
 // wrongMap says how the owners in two answers to CLUSTER SLOTS differ, or returns "".

@@ -32,15 +32,15 @@ func RunAll(ctx context.Context, cases []*scenario.Case, cfg Config, parallel in
 	}
 	var counters *counting
 	if cfg.Probed != nil && cfg.Probed.Counts != nil {
-		counters = newCounting(cfg, ev)
-		ev.Finished = counters.finished
+		counters = newCounting(ctx, cfg, ev, len(cases), parallel)
+		ev.Started, ev.Finished = counters.started, counters.finished
 	}
 	results := suite.Run(ctx, cases, suite.Config{
 		Play: attempt, Equip: cfg.equip, OnlyNew: cfg.OnlyNew, Drivers: cfg.drivers(), Parallel: parallel, Again: cfg.Again,
 		FailFast: cfg.FailFast, Events: suite.Events(ev),
 	})
 	if counters != nil {
-		counters.conclude(ctx, results, parallel)
+		counters.conclude(results)
 	}
 	return results
 }

@@ -123,7 +123,8 @@ func (cfg Config) whole(c *scenario.Case) *scenario.Case {
 
 // takesSnapshots reports whether the sides have what a final snapshot needs.
 func (cfg Config) takesSnapshots() bool {
-	return cfg.Snapshot && (cfg.Probed == nil || cfg.Probed.Reference == nil || cfg.Probed.common().Lacks&plan.SnapshotNeeds == 0 && !cfg.Probed.AvoidsQueries())
+	p := cfg.Probed
+	return cfg.Snapshot && (p == nil || p.Reference == nil || (p.hooksBoth() || p.common().Lacks&plan.SnapshotNeeds == 0) && !p.AvoidsQueries())
 }
 
 // referenceAlone returns the configuration that runs a case on the oracle, with the same input as in a run on both sides.

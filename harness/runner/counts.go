@@ -24,14 +24,37 @@ import (
 )
 
 // counting compares the counters of two builds over a whole suite. It holds back the results in which one is to be tried.
+//
+// Which those are is certain only once all cases have ended. The reruns for the likely ones begin earlier, and the trials use them.
 type counting struct {
-	cfg    Config
+	cfg       Config
+	admission *suite.Admission
+	// ctx ends the reruns, slots bounds the cases that have them at once, and work waits for those.
+	ctx   context.Context
+	end   context.CancelFunc
+	slots suite.Gate
+	work  sync.WaitGroup
+
+	// mu guards the rest, and is held during each event.
+	mu     sync.Mutex
 	events Events
 	survey *counts.Survey
-	held   map[*verdict.Result]*scenario.Case
+	held   map[*verdict.Result]*heldCase
+	// unbegun counts the cases that have not started, and trying those that have reruns.
+	unbegun, trying int
+	// These are by family. prepared has those for which one case has reruns enough to confirm a change.
+	prepared  map[string]bool
+	confirmed map[string]changedCount
+}
 
-	mu        sync.Mutex
-	confirmed map[string]changedCount // by family
+// heldCase is the case of a result that is held back.
+type heldCase struct {
+	*scenario.Case
+	// trial has the reruns, and is nil before the first. Whoever uses it holds turn.
+	trial *judge.Case
+	turn  sync.Mutex
+	// tried is set once all its suspects have their rulings.
+	tried bool
 }
 
 type changedCount struct {
@@ -39,63 +62,165 @@ type changedCount struct {
 	rates string
 }
 
-func newCounting(cfg Config, ev Events) *counting {
-	return &counting{
-		cfg: cfg, events: ev, survey: counts.NewSurvey(*cfg.Probed.Counts),
-		held: map[*verdict.Result]*scenario.Case{}, confirmed: map[string]changedCount{},
+// newCounting is for a number of cases. The caller must call conclude.
+func newCounting(ctx context.Context, cfg Config, ev Events, cases, parallel int) *counting {
+	k := &counting{
+		cfg: cfg, admission: suite.NewAdmission(cfg.drivers()), slots: make(suite.Gate, max(1, parallel)), events: ev, unbegun: cases,
+		survey: counts.NewSurvey(*cfg.Probed.Counts), held: map[*verdict.Result]*heldCase{},
+		prepared: map[string]bool{}, confirmed: map[string]changedCount{},
+	}
+	k.cfg.starts = k.admission.Starts()
+	k.ctx, k.end = context.WithCancel(ctx)
+	go k.admission.Watch(k.ctx)
+	return k
+}
+
+// started takes the place of [Events].Started.
+func (k *counting) started(c *scenario.Case) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.unbegun--
+	if k.events.Started != nil {
+		k.events.Started(c)
 	}
 }
 
 // finished takes the place of [Events].Finished.
 func (k *counting) finished(c *scenario.Case, res *verdict.Result) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	k.survey.Add(res)
-	k.held[res] = c
-	k.release(k.survey.Suspects())
+	k.held[res] = &heldCase{Case: c}
+	order, suspects := k.suspects()
+	k.release(func(r *verdict.Result) bool { return suspects[r] == nil && k.held[r].trial == nil })
 	if k.held[res] != nil && k.events.Doubted != nil && res.Verdict == verdict.Pass {
 		k.events.Doubted(c, res)
 	}
-}
-
-// release reports the results that have no suspect.
-func (k *counting) release(suspects []counts.Suspect) {
-	for _, res := range slices.SortedFunc(maps.Keys(k.held), func(a, b *verdict.Result) int { return a.Started.Compare(b.Started) }) {
-		if slices.ContainsFunc(suspects, func(s counts.Suspect) bool { return s.In == res }) {
-			continue
+	for _, r := range order {
+		if h := k.held[r]; h.trial == nil && k.isDue(h.Case) {
+			k.begin(h, func() { k.prepare(h, suspects[r]) })
 		}
-		if k.events.Finished != nil {
-			k.events.Finished(k.held[res], res)
-		}
-		delete(k.held, res)
 	}
 }
 
-// conclude tries the suspects once all cases have ended, and reports the remaining results.
-func (k *counting) conclude(ctx context.Context, results []*verdict.Result, parallel int) {
-	defer k.release(nil)
-	if slices.Contains(results, nil) { // the suite was stopped
-		return
+// longCase is the wait from which a case's reruns cost little, but would prolong the suite.
+const longCase = 10 * time.Second
+
+// isDue reports whether the reruns of a case should begin while others run. Most suspects are dismissed or replaced by later cases, so
+// those of a short one wait until the processors begin to idle.
+func (k *counting) isDue(c *scenario.Case) bool {
+	if cap(k.slots) == 1 || k.cfg.copies(c) == 1 {
+		return false
 	}
-	ctx, end := context.WithCancel(ctx)
-	defer end()
-	admission := suite.NewAdmission(k.cfg.drivers())
-	go admission.Watch(ctx)
-	k.cfg.starts = admission.Starts()
-	var order []*verdict.Result
-	suspects := map[*verdict.Result][]counts.Suspect{}
+	return k.unbegun <= 0 || suite.Waits(c) >= longCase
+}
+
+// suspects returns those of the survey by their results, the simplest first. k.mu is held.
+func (k *counting) suspects() (order []*verdict.Result, suspects map[*verdict.Result][]counts.Suspect) {
+	suspects = map[*verdict.Result][]counts.Suspect{}
 	for _, s := range k.survey.Suspects() {
 		if suspects[s.In] == nil {
 			order = append(order, s.In)
 		}
 		suspects[s.In] = append(suspects[s.In], s)
 	}
-	tried := judge.Repeat(ctx, len(order), parallel, func(i int) *verdict.Result {
-		defer admission.Enter(ctx, k.held[order[i]])()
-		k.try(ctx, suspects[order[i]])
-		return order[i]
+	return order, suspects
+}
+
+// release reports some of the results. k.mu is held.
+func (k *counting) release(chosen func(*verdict.Result) bool) {
+	for _, res := range slices.SortedFunc(maps.Keys(k.held), func(a, b *verdict.Result) int { return a.Started.Compare(b.Started) }) {
+		if !chosen(res) {
+			continue
+		}
+		if k.events.Finished != nil {
+			k.events.Finished(k.held[res].Case, res)
+		}
+		delete(k.held, res)
+	}
+}
+
+// begin calls rerun in the background, once the machine has room for the case. k.mu is held.
+func (k *counting) begin(h *heldCase, rerun func()) {
+	if h.trial == nil {
+		h.trial = k.cfg.countTrial(h.Case)
+	}
+	k.work.Go(func() {
+		h.turn.Lock()
+		defer h.turn.Unlock()
+		k.noteTrying(1)
+		defer k.noteTrying(-1)
+		if k.slots.Enter(k.ctx) != nil {
+			return
+		}
+		defer k.slots.Leave()
+		defer k.admission.Enter(k.ctx, h.Case)()
+		if !h.tried {
+			rerun()
+		}
 	})
+}
+
+func (k *counting) noteTrying(more int) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.trying += more
+	if k.events.Counting != nil {
+		k.events.Counting(k.trying)
+	}
+}
+
+// prepare makes the reruns that the trials of some suspects will need, for as long as those remain suspects.
+func (k *counting) prepare(h *heldCase, suspects []counts.Suspect) {
+	for _, s := range suspects {
+		family := counts.Family(s.Name)
+		needless := func() bool {
+			k.mu.Lock()
+			defer k.mu.Unlock()
+			return k.prepared[family] || !slices.Contains(k.survey.Suspects(), s)
+		}
+		scratch := *s.In // this trial is not saved
+		scratch.Trials = nil
+		if k.isListed(h, s) {
+			continue
+		}
+		if h.trial.Count(k.ctx, *k.cfg.Probed.Counts, counts.Suspect{Gap: s.Gap, In: &scratch}, needless).Ruling == judge.Confirmed {
+			k.mu.Lock()
+			k.prepared[family] = true
+			k.mu.Unlock()
+		}
+	}
+}
+
+// isListed reports whether the baseline accepts a suspect, which then needs no proof.
+func (k *counting) isListed(h *heldCase, s counts.Suspect) bool {
+	return k.cfg.Listed != nil && k.cfg.Listed(h.Case, s.In, countStep(s.Gap))
+}
+
+// conclude tries the suspects once all cases have ended, and reports the remaining results.
+func (k *counting) conclude(results []*verdict.Result) {
+	defer k.end()
+	defer k.release(func(*verdict.Result) bool { return true }) // no other goroutine is left by then
+	if slices.Contains(results, nil) {                          // the suite was stopped
+		k.end()
+		k.work.Wait()
+		return
+	}
+	k.mu.Lock()
+	order, suspects := k.suspects()
+	for res := range k.held {
+		if suspects[res] == nil { // its reruns may have had a failure
+			order = append(order, res)
+		}
+	}
+	for _, res := range order {
+		k.begin(k.held[res], func() { k.try(res, suspects[res]) })
+	}
+	k.mu.Unlock()
+	k.work.Wait()
 	k.report()
 	for _, res := range order {
-		if !slices.Contains(tried, res) && res.Verdict != verdict.Fail { // the time has run out, so the case counts as not run
+		if !k.held[res].tried && res.Verdict != verdict.Fail { // the time has run out, so the case counts as not run
 			results[slices.Index(results, res)] = nil
 			delete(k.held, res)
 		}
@@ -103,10 +228,9 @@ func (k *counting) conclude(ctx context.Context, results []*verdict.Result, para
 }
 
 // try has the suspects of one case ruled on. A crash or a lost write in a rerun gets its own trial, and replaces a result that had passed.
-func (k *counting) try(ctx context.Context, suspects []counts.Suspect) {
-	res := suspects[0].In
-	c := k.held[res]
-	trial := k.cfg.countTrial(c)
+func (k *counting) try(res *verdict.Result, suspects []counts.Suspect) {
+	ctx, h := k.ctx, k.held[res]
+	c, trial := h.Case, h.trial
 	for _, s := range suspects {
 		family := counts.Family(s.Name)
 		settled := func() bool {
@@ -115,7 +239,7 @@ func (k *counting) try(ctx context.Context, suspects []counts.Suspect) {
 			return k.confirmed[family].In != nil
 		}
 		var t judge.Tally
-		listed := k.cfg.Listed != nil && k.cfg.Listed(c, res, countStep(s.Gap)) // what the baseline accepts needs no proof
+		listed := k.isListed(h, s)
 		if !listed {
 			t = trial.Count(ctx, *k.cfg.Probed.Counts, s, settled)
 		}
@@ -130,8 +254,11 @@ func (k *counting) try(ctx context.Context, suspects []counts.Suspect) {
 		again.Retries = sampleRuns
 		decided := again.Decide(ctx, failed)
 		decided.Facts = res.Facts
+		k.mu.Lock() // the survey reads its results
 		*res = *decided
+		k.mu.Unlock()
 	}
+	h.tried = ctx.Err() == nil
 }
 
 // countLag is [Config].Lag in a disturbed rerun.
@@ -192,7 +319,7 @@ func (k *counting) report() {
 	}) {
 		res, own := s.In, verdict.Fail
 		if k.cfg.Causes != nil {
-			v := k.cfg.Causes(k.held[res], res, countStep(s.Gap))[0]
+			v := k.cfg.Causes(k.held[res].Case, res, countStep(s.Gap))[0]
 			v.Rates, v.EffectOf = s.rates, k.survey.Explain(s.Gap, v.Key)
 			res.Causes = append(res.Causes, v)
 			if v.Known != "" {

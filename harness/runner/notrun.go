@@ -50,6 +50,9 @@ func (p *Probed) common() feature.Server {
 	return out
 }
 
+// hooksBoth reports whether two builds get their topologies from the hook. They are then in one state, though not in that of Redis.
+func (p *Probed) hooksBoth() bool { return p != nil && p.Reference != nil && p.Hook != "" }
+
 // canStartPeers reports whether a driver has nodes to spare for the puppets of a case.
 func canStartPeers(d oracle.Driver) bool {
 	_, limited := d.(oracle.Limited)

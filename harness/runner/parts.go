@@ -37,6 +37,9 @@ func (r *run) side(role verdict.Source, d oracle.Driver) execute.SideConfig {
 	}
 	r.builders[role] = build.New(r.plan, method, build.Target{Server: probed.Server, Hook: hook, Failures: failures})
 	side.Server, side.Builder, side.Waits = probed.Server, r.builders[role], waits
+	if method != plan.WithHook {
+		side.Server.Missing |= probed.Late
+	}
 	if r.cfg.Probed.Reference != nil {
 		side.Dialect = probed.Dialect
 	}

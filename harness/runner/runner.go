@@ -47,7 +47,9 @@ type prepared struct {
 func prepare(source *scenario.Case, cfg Config) prepared {
 	c := verb.Parse(source)
 	p := prepared{c: c, traits: plan.TraitsOf(c)}
-	if cfg.probedTarget() || cfg.ReferenceLacks != 0 {
+	if cfg.probedTarget() && cfg.Probed.hooksBoth() {
+		p.plan = plan.NewForAnySetUp(c)
+	} else if cfg.probedTarget() || cfg.ReferenceLacks != 0 {
 		p.plan = plan.New(c)
 	}
 	return p

@@ -108,7 +108,7 @@ func Open(ctx context.Context, o Options) (*Sides, error) {
 	if err != nil {
 		return nil, errors.Join(err, out.Close())
 	}
-	failures := register.In(ctx)
+	failures := register.New()
 	out.Oracle, out.Target = failures.Reference.Watch(out.Oracle), failures.Target.Watch(target.Driver)
 	return out, nil
 }

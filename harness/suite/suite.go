@@ -26,6 +26,8 @@ type Events struct {
 	Doubted func(c *scenario.Case, r *verdict.Result)
 	// Finished receives the result that counts, once for each case.
 	Finished func(c *scenario.Case, r *verdict.Result)
+	// Counting receives the number of cases whose counters are being tried, whenever that changes.
+	Counting func(cases int)
 }
 
 // DefaultParallel is how many cases run at once by default, for the oracle o or nil. Cases mostly wait for the cluster's timers, so it is

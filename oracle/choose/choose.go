@@ -50,6 +50,9 @@ func Open(ctx context.Context, spec oracle.Spec, progress func(string)) (*Choice
 		c.record("as requested")
 		return c, nil
 	}
+	if spec.Kind == oracle.SpecNone {
+		return nil, errors.New("none names no server, and only slotdiff fuzz and its findings can do without a reference")
+	}
 	d, err := open(ctx, spec, progress)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", spec, err)

@@ -53,6 +53,8 @@ type box struct {
 	leave   func()        // releases its ports
 	exec    string        // the engine's id for a guest's process
 	outMark int           // where the output of the current node's server begins
+	// crashedBy replaces the exit status unless it is zero; see [box.finishCrash].
+	crashedBy syscall.Signal
 }
 
 // confPath is the configuration file, as the server sees it.
@@ -61,7 +63,7 @@ func (b *box) confPath() string { return b.inside + "/" + b.conf }
 // start starts or restarts the server.
 func (b *box) start(ctx context.Context) error {
 	b.mu.Lock()
-	b.running = true
+	b.running, b.crashedBy = true, 0
 	b.done = make(chan struct{})
 	b.mu.Unlock()
 	start := b.c.Start
@@ -95,6 +97,9 @@ func (b *box) alive() bool {
 func (b *box) exitStatus() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.crashedBy != 0 {
+		return "signal: " + b.crashedBy.String()
+	}
 	return b.status
 }
 

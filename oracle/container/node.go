@@ -115,7 +115,7 @@ func (n *node) occupy(ctx context.Context, spec oracle.NodeSpec) error {
 func (n *node) verify(ctx context.Context) error {
 	n.mu.Lock()
 	n.done = n.box.doneChan()
-	n.reports = crash.NewWatcher(n.box.tail(n.started), n.done)
+	n.reports = crash.NewWatcher(n.box.written(n.started), n.done)
 	n.mu.Unlock()
 	log := func() string {
 		log := n.box.log()

@@ -2,13 +2,20 @@ package container
 
 import (
 	"context"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
 
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // NextReport implements crash.Watched.
@@ -16,7 +23,52 @@ func (n *node) NextReport() *crash.Report {
 	n.mu.Lock()
 	reports := n.reports
 	n.mu.Unlock()
-	return reports.Next()
+	r := reports.Next()
+	if r != nil && n.box.finishCrash(r) {
+		return nil
+	}
+	return r
+}
+
+// crashOfInit matches the signal in the crash report of a Redis that is the first process of its container.
+var crashOfInit = lazyre.New(`(?m)^1:[MS] .* crashed by signal: (\d+)`)
+
+// finishCrash ends a server that has outlived its own crash, and reports whether it did. Redis ends a report by sending itself the signal,
+// and the kernel drops that for the first process. After a call of a wild pointer, it then goes on serving.
+func (b *box) finishCrash(r *crash.Report) bool {
+	m := crashOfInit.FindStringSubmatch(r.Excerpt())
+	if m == nil {
+		return false
+	}
+	signal, _ := strconv.Atoi(m[1]) // it has only digits
+	b.mu.Lock()
+	b.crashedBy = syscall.Signal(signal)
+	b.mu.Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), b.d.opt.StartTimeout)
+	defer cancel()
+	return b.kill(ctx) == nil
+}
+
+// written is [box.tail] with what the log file gains from now on. Redis reports the crash of a child process only there.
+func (b *box) written(since time.Time) func() string {
+	output, file := b.tail(since), filepath.Join(b.dir, logName)
+	if b.d.custom() {
+		return output
+	}
+	var offset int64
+	if info, err := os.Stat(file); err == nil {
+		offset = info.Size()
+	}
+	return func() string {
+		f, err := os.Open(file)
+		if err != nil {
+			return output()
+		}
+		defer f.Close()
+		added, _ := io.ReadAll(io.NewSectionReader(f, offset, math.MaxInt64-offset)) // the next call gets the rest
+		offset += int64(len(added))
+		return string(added) + output()
+	}
 }
 
 // tail returns a function that returns the container's standard output and error since the given time, and on each later call only what is

@@ -45,6 +45,7 @@ var detectors = map[string]detector{
 	"reply-on-main-channel":           {steps: repliesOnMainChannel},
 	"full-socket-closes-link":         {steps: publishesBurst},
 	"reply-in-stream":                 {steps: repliesInStream},
+	"votes-are-used-again":            {steps: standsAgain},
 	"slot-lost-during-a-pause":        {shows: lazyre.New(`isPausedActions`)},
 	"continue-without-history":        {shows: lazyre.New(`signal 11 in .*replicaProcessPsyncReply`)},
 	"setslot-in-a-transaction":        {shows: lazyre.New(`assertion multi\.c .*flag\.blocked`)},

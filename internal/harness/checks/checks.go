@@ -27,10 +27,12 @@ const (
 	Inputs
 	// Swarm is the swarm phase of a complete run of two builds.
 	Swarm
+	// UsedState starts sheets for two builds on a server that has been in use.
+	UsedState
 )
 
 // OfTwoBuilds are the checks that only two builds get.
-const OfTwoBuilds = Fields | Counts | Inputs | Swarm
+const OfTwoBuilds = Fields | Counts | Inputs | Swarm | UsedState
 
 // added has the checks that came with each format. Files without a format line are of format 1, or older.
 var added = []Set{
@@ -39,6 +41,7 @@ var added = []Set{
 	3: NativeConf | Strict | FuzzFacts,
 	4: Fields,
 	5: Counts | Leaks | Inputs | Swarm,
+	6: UsedState,
 }
 
 // After returns the checks that came after a format.

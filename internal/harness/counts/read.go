@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/slot"
@@ -106,7 +107,7 @@ func Idle(ctx context.Context, d oracle.Driver) Reading {
 		return nil
 	}
 	ctx = register.Probing(ctx, "the probe of counters", func(ctx context.Context, d oracle.Driver) { Idle(ctx, d) })
-	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
+	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
 		return nil
 	}

@@ -24,6 +24,21 @@ type Key struct {
 
 	// expiries has the expiry times of the key and of its fields, in Unix milliseconds.
 	expiries map[expiring]int64
+	// unreadable is set if the node has listed the key both before and after it said that there is no such key.
+	unreadable bool
+}
+
+// noType is what TYPE answers for a key that does not exist.
+const noType = "none"
+
+// lasts reports whether the node has shown the key, and no timer is about to remove it.
+func (k *Key) lasts() bool { return k.Type != noType && !k.Volatile }
+
+func (k *Key) typeText() string {
+	if k.unreadable {
+		return "listed, but not found"
+	}
+	return k.Type
 }
 
 // Part is one aspect of a key, such as its expiry time. Each consumer group repeats those of a group.
@@ -62,6 +77,10 @@ func Compare(a, b Data, slack time.Duration) (d Difference, unequal bool) {
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		switch x, y := a.get(name), b.get(name); {
+		case x.lasts() && y.unreadable, y.lasts() && x.unreadable:
+			if !unequal {
+				d.Aspect, d.Key, d.A, d.B, unequal = "the set of readable keys", name, x.typeText(), y.typeText(), true
+			}
 		case x.Volatile || y.Volatile:
 			what, found := x.expiresAlone(y, slack)
 			if !found {
@@ -98,7 +117,7 @@ func (d Data) get(name string) *Key {
 	if k := d[name]; k != nil {
 		return k
 	}
-	return &Key{Type: "none"}
+	return &Key{Type: noType}
 }
 
 func (k *Key) sharedWith(other *Key) []Part {

@@ -2,6 +2,7 @@ package dataset_test
 
 import (
 	"net/netip"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/harness/dataset"
 	"github.com/slotdiff/slotdiff/node/embedded"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 func TestWhatIsCompared(t *testing.T) {
@@ -65,6 +67,59 @@ func TestWhatIsCompared(t *testing.T) {
 	for change, want := range map[string]bool{"PERSIST k": true, "EXPIRE k 9000": true, "PING": false} {
 		if d, unequal := dataset.Compare(after("FLUSHALL; SET k a EX 100"), after(change), 0); unequal != want {
 			t.Errorf("%s, with only TTL: %+v", change, d)
+		}
+	}
+}
+
+// scripted reads a node that has the keys j and k in so many listings, and gives the same replies for both.
+func scripted(t *testing.T, listings int, kind, expiry string) dataset.Data {
+	t.Helper()
+	data, err := dataset.Read(func(commands ...[]string) (replies []resp.Value, _ error) {
+		for _, command := range commands {
+			raw := map[string]string{"KEYS": "*0", "TYPE": kind, "PEXPIRETIME": expiry, "GET": "+v"}[command[0]]
+			if command[0] == "KEYS" && listings > 0 {
+				raw = "*2\r\n+j\r\n+k"
+				listings--
+			}
+			reply, _, err := resp.Parse([]byte(raw + "\r\n"))
+			if err != nil {
+				return nil, err
+			}
+			replies = append(replies, reply)
+		}
+		return replies, nil
+	}, func(command ...string) bool { return command[0] != "FUNCTION" })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+func TestListedKeyThatCannotBeRead(t *testing.T) {
+	expiring := func(in time.Duration) dataset.Data {
+		return scripted(t, 2, "+string", ":"+strconv.FormatInt(time.Now().Add(in).UnixMilli(), 10))
+	}
+	lasting, unreadable := scripted(t, 2, "+string", ":-1"), scripted(t, 2, "+none", ":-2")
+	differs := dataset.Difference{Aspect: "the set of readable keys", Key: "j", A: "string", B: "listed, but not found"}
+	skipped := dataset.Difference{Skipped: 2}
+	for name, row := range map[string]struct {
+		a, b dataset.Data
+		want dataset.Difference
+	}{
+		"no expiry time":             {lasting, unreadable, differs},
+		"a distant expiry time":      {expiring(time.Hour), unreadable, differs},
+		"a near expiry time":         {expiring(time.Second), unreadable, skipped},
+		"a replica awaits its DEL":   {dataset.Data{}, unreadable, skipped},
+		"expired on both":            {unreadable, unreadable, skipped},
+		"evicted after the listing":  {lasting, scripted(t, 1, "+none", ":-2"), skipped},
+		"evicted after its type":     {lasting, scripted(t, 1, "+string", ":-2"), skipped},
+		"the node refuses the query": {lasting, scripted(t, 2, "-CLUSTERDOWN", "-CLUSTERDOWN"), skipped},
+	} {
+		for range 2 {
+			if d, unequal := dataset.Compare(row.a, row.b, 0); d != row.want || unequal != (row.want != skipped) {
+				t.Errorf("%s: %+v, want %+v", name, d, row.want)
+			}
+			row.a, row.b, row.want.A, row.want.B = row.b, row.a, row.want.B, row.want.A
 		}
 	}
 }

@@ -21,12 +21,14 @@ type query struct {
 type reader struct {
 	has  func(command ...string) bool
 	next []query
+	// notFound has the listed keys that TYPE has not found, by name.
+	notFound Data
 }
 
 // Read returns the keys of a node, and its function libraries as if they were keys. ask sends a pipeline, and has reports whether a
 // command may be sent.
 func Read(ask func(...[]string) ([]resp.Value, error), has func(command ...string) bool) (Data, error) {
-	data, r := Data{}, &reader{has: has}
+	data, r := Data{}, &reader{has: has, notFound: Data{}}
 	r.ask(new(Key), func(names resp.Value) {
 		for _, name := range names.Elems {
 			data[string(name.Str)] = r.readKey(string(name.Str))
@@ -72,6 +74,8 @@ func (r *reader) readKey(name string) *Key {
 	value := func(v resp.Value) { k.add("value", text(v)) }
 	r.ask(k, func(v resp.Value) {
 		switch k.Type = string(v.Str); k.Type {
+		case noType:
+			r.listAgain(k, name)
 		case "string":
 			r.ask(k, func(v resp.Value) { r.readString(k, name, v) }, "GET", name)
 		case "list":
@@ -94,6 +98,22 @@ func (r *reader) readKey(name string) *Key {
 		r.ask(k, k.livesFor, "TTL", name)
 	}
 	return k
+}
+
+// listAgain finds out whether a key that was not found is still listed. One that was evicted or deleted after the first listing is not.
+// All types come in the same round, so one listing serves all such keys.
+func (r *reader) listAgain(k *Key, name string) {
+	r.notFound[name] = k
+	if len(r.notFound) > 1 {
+		return
+	}
+	r.ask(new(Key), func(names resp.Value) {
+		for _, listed := range names.Elems {
+			if k := r.notFound[string(listed.Str)]; k != nil {
+				k.unreadable = true
+			}
+		}
+	}, "KEYS", "*")
 }
 
 func (r *reader) readString(k *Key, name string, v resp.Value) {

@@ -54,7 +54,7 @@ func (p *prober) askAdmin(ctx context.Context) {
 // lineOf returns the first line of a node's CLUSTER NODES that has a text, other than that of a handshake.
 func (p *prober) lineOf(ctx context.Context, n oracle.Node, text string) (line string, found bool) {
 	reply, _ := p.tryOn(ctx, n, "CLUSTER", "NODES")
-	for line := range strings.Lines(string(reply.Str)) {
+	for line := range strings.Lines(client.Listing(reply)) {
 		if strings.Contains(line, text) && !strings.Contains(line, "handshake") {
 			return line, true
 		}

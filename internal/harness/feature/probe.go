@@ -30,6 +30,8 @@ type Server struct {
 	Missing client.Missing
 	// Fatal are those that end a new node, and Contradicting those because of which it fails the check after each step.
 	Fatal, Contradicting client.Missing
+	// Late are those that a node answers only once the hook has given it a topology.
+	Late client.Missing
 	// Refused are the [Tuning] directives that keep the server from starting.
 	Refused []string
 	// StartsFull is set if a new node serves every slot. A new Redis node serves none.
@@ -77,9 +79,15 @@ func (s *Server) Takes(directive string) bool {
 // AvoidsQueries reports whether the harness does without a query that ends the server, and therefore takes no snapshots.
 func (s *Server) AvoidsQueries() bool { return s.Fatal&s.Missing != 0 }
 
+// Unwanted is the evidence of a feature that the user has left out.
+const Unwanted = "left out with --without"
+
 // Without treats features as missing, whatever the probe found. why becomes their evidence.
 func (s *Server) Without(features Set, why string) {
-	for f := range (features &^ s.Lacks).Each() {
+	for f := range features.Each() {
+		if s.Lacks.Has(f) && why != Unwanted {
+			continue
+		}
 		if s.Evidence == nil {
 			s.Evidence = map[Set]string{}
 		}
@@ -122,14 +130,36 @@ func (p *prober) probe(ctx context.Context) (*Server, error) {
 	given := slowdown.Factor(ctx)
 	ctx = p.measure(ctx)
 	p.found.StartsFull = p.servesEverySlot(ctx)
+	early := p.refusedEarly(ctx)
 	if err := p.prepare(ctx); err != nil {
 		return nil, errors.Join(err, p.node.Stop())
 	}
 	p.ask(ctx)
+	p.found.Late = early &^ p.found.Missing
 	p.found.Slowdown = cmp.Or(given, p.slowdown())
 	p.found.Untried &^= p.found.Lacks
 	p.crashed = client.Ended(p.node) != nil
 	return &p.found, errors.Join(p.node.Stop(), ctx.Err())
+}
+
+// refusedEarly returns the queries of the harness that a node refuses while it waits for its first topology.
+func (p *prober) refusedEarly(ctx context.Context) (refused client.Missing) {
+	if p.found.prepare == nil {
+		return 0
+	}
+	for _, c := range client.Optional {
+		if c.Example[0] != "CLUSTER" {
+			continue
+		}
+		if reply, _ := p.tryOn(ctx, p.node, c.Example...); reply.IsError() {
+			refused |= c.Bit
+		}
+		if client.Ended(p.node) != nil { // the register has the crash, and the hook needs a node that runs
+			p.renew(ctx)
+			break
+		}
+	}
+	return refused
 }
 
 // prepare gives the node its first topology, if the caller has a way to.

@@ -20,7 +20,7 @@ func (p *prober) askReplies(ctx context.Context) {
 		return
 	}
 	nodes, _ := p.try(ctx, "CLUSTER", "NODES")
-	for line := range strings.Lines(string(nodes.Str)) {
+	for line := range strings.Lines(client.Listing(nodes)) {
 		if why := client.UnreadableColumn(line); why != "" && strings.TrimSpace(line) != "" {
 			p.problem("CLUSTER NODES cannot be read: %s in %+.150q.", why, strings.TrimSpace(line))
 			p.findContradicting(ctx)

@@ -47,6 +47,8 @@ type Options struct {
 	Without feature.Set
 	// Slowdown is how many times longer than usual to wait for the servers. Zero leaves it to the probe.
 	Slowdown int
+	// Fuzzing opens the sides for a campaign: the baselines apply as they do to findings, and what only cases need is not probed.
+	Fuzzing bool
 	// NoProbe makes Open take the target to have every feature.
 	NoProbe bool
 	// ProbeTLS makes Open find out whether the sides have TLS, for cases that need it.

@@ -22,7 +22,7 @@ import (
 
 // probePair probes two builds alike, and lets the reference's answers choose the recording. Its name and version play no part.
 func (s *Suite) probePair(ctx context.Context) (err error) {
-	if s.Probed, err = s.ProbeBuilds(ctx, s.Oracle, s.Target); err != nil {
+	if s.Probed, err = s.probeBuilds(ctx, s.Oracle, s.Target); err != nil || s.opts.Fuzzing {
 		return err
 	}
 	if !s.Baseline.Predates().Has(checks.Fields) {
@@ -47,8 +47,8 @@ func (s *Suite) probeCounts(ctx context.Context) {
 	s.Probed.Counts = &idle
 }
 
-// ProbeBuilds is [Gate.Probe] for two builds, and also sets [runner.Probed].Reference.
-func (g *Gate) ProbeBuilds(ctx context.Context, reference, target oracle.Driver) (ours *runner.Probed, err error) {
+// probeBuilds is [Gate.probe] for two builds, and also sets [runner.Probed].Reference.
+func (g *Gate) probeBuilds(ctx context.Context, reference, target oracle.Driver) (ours *runner.Probed, err error) {
 	const attempts = 3
 	var theirs *feature.Server
 	// Whether two nodes meet in time can be chance, so a build that has failed where the other has not gets further attempts.
@@ -58,10 +58,12 @@ func (g *Gate) ProbeBuilds(ctx context.Context, reference, target oracle.Driver)
 		var theirErr error
 		again := n == 0 || behind(&ours.Server, theirs)
 		if n == 0 || behind(theirs, &ours.Server) {
-			wg.Go(func() { theirs, theirErr = feature.Probe(ctx, reference, g.firstTopology(ctx)) })
+			feature.Forget(ctx, reference)
+			wg.Go(func() { theirs, theirErr = feature.Of(ctx, reference) })
 		}
 		if again {
-			ours, err = g.Probe(ctx, nil, target)
+			feature.Forget(ctx, target)
+			ours, err = g.probe(ctx, nil, target)
 		}
 		wg.Wait()
 		if err != nil {
@@ -72,7 +74,7 @@ func (g *Gate) ProbeBuilds(ctx context.Context, reference, target oracle.Driver)
 	}
 	refused := theirs.Lacks & feature.Commands &^ g.opts.Without // the cases compare how it refuses them
 	ours.Lacks, theirs.Lacks = ours.Lacks&^refused, theirs.Lacks&^refused
-	theirs.Without(g.opts.Without, "left out with --without")
+	theirs.Without(g.opts.Without, feature.Unwanted)
 	// The harness does without a query that would end every case on the reference. A case that sends it still shows the crash.
 	ours.Fatal, ours.Missing, theirs.Missing = theirs.Fatal, ours.Missing|theirs.Fatal, theirs.Missing|theirs.Fatal
 	ours.Reference, ours.Slowdown = &runner.Probed{Server: *theirs}, max(ours.Slowdown, theirs.Slowdown)

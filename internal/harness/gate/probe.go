@@ -5,20 +5,17 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/provision"
-	"github.com/slotdiff/slotdiff/slot"
 )
 
-// Probe finds out what the target lacks, for [runner.Config.Probed]. reference is nil if a recording stands in for it.
-func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*runner.Probed, error) {
-	server, err := feature.Probe(ctx, target, g.firstTopology(ctx))
+// probe finds out what the target lacks, for [runner.Config.Probed]. reference is nil if a recording stands in for it.
+func (g *Gate) probe(ctx context.Context, reference, target oracle.Driver) (*runner.Probed, error) {
+	server, err := feature.Of(ctx, target)
 	if err != nil {
 		return nil, fmt.Errorf("probing the target: %w", err)
 	}
@@ -29,13 +26,13 @@ func (g *Gate) Probe(ctx context.Context, reference, target oracle.Driver) (*run
 	}
 	if server.Lacks != 0 && reference != nil {
 		// Where both lack a command, the cases compare how they refuse it.
-		theirs, err := feature.Probe(ctx, reference, nil)
+		theirs, err := feature.Of(ctx, reference)
 		if err != nil {
 			return nil, fmt.Errorf("probing the reference: %w", err)
 		}
 		server.Lacks &^= theirs.Lacks & feature.Commands
 	}
-	server.Without(g.opts.Without, "left out with --without")
+	server.Without(g.opts.Without, feature.Unwanted)
 	gating := len(g.opts.Baselines) > 0 && !g.opts.Update && g.opts.Without == 0
 	return &runner.Probed{
 		Server: *server, Hook: g.opts.TopologyHook, Accept: g.Baseline.AcceptCause,
@@ -69,19 +66,4 @@ func (s *Suite) probeTLS(ctx context.Context) error {
 		s.Baseline.Disprove(causekey.Lacking(feature.TLS.Title()))
 	}
 	return nil
-}
-
-// firstTopology returns what gives the probed node every slot through the hook, or nil if there is no hook. A hook that cannot do that much
-// is an error of the run, so that the user sees it at once.
-func (g *Gate) firstTopology(ctx context.Context) func(n oracle.Node, id string) error {
-	if g.opts.TopologyHook == "" {
-		return nil
-	}
-	return func(n oracle.Node, id string) error {
-		if id == "" {
-			id = puppet.ID(0, n.Name()).String()
-		}
-		hook := topology.Hook{Command: g.opts.TopologyHook}
-		return hook.Build(ctx, topology.Topology{{Name: n.Name(), ID: id, Addr: n.Addr(), Bus: n.BusAddr(), Slots: slot.Full()}})
-	}
 }

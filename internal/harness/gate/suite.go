@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/external"
 )
 
@@ -40,12 +41,14 @@ type Suite struct {
 	referenceLacks feature.Set
 	// noTLS says why a run of all cases of two builds lacks those about TLS.
 	noTLS string
+	// probes is shared by all who ask the servers about themselves.
+	probes feature.Sides
 }
 
 // Open starts the sides, and probes the target unless it is a second oracle. The caller must close the suite.
 func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 	ctx = slowdown.With(ctx, g.opts.Slowdown)
-	opened, err := sides.Open(g.WithLeaks(ctx), o)
+	opened, err := sides.Open(g.withLeaks(ctx), o)
 	if err != nil {
 		return nil, err
 	}
@@ -53,16 +56,19 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 		err := errors.New(strings.Join(append([]string{"needs a live reference, such as your last release"}, opened.Why...), "\n"))
 		return nil, errors.Join(&sides.FlagError{Flag: "--new", Err: err}, opened.Close())
 	}
-	if g.opts.New {
+	if g.opts.New && !g.opts.Fuzzing {
 		opened.Set, opened.Pair = nil, true
 	}
 	s := g.bind(opened)
-	s.referenceLacks = recordedLacks(opened)
+	ctx = s.Context(ctx)
+	if !g.opts.Fuzzing {
+		s.referenceLacks = recordedLacks(opened)
+	}
 	if !o.Control && !g.opts.NoProbe {
 		if g.opts.New {
 			err = s.probePair(ctx)
 		} else {
-			s.Probed, err = g.Probe(ctx, s.Oracle, s.Target)
+			s.Probed, err = g.probe(ctx, s.Oracle, s.Target)
 		}
 		if err != nil {
 			return nil, errors.Join(ProbeError{err}, s.Close())
@@ -80,8 +86,8 @@ func (g *Gate) Open(ctx context.Context, o sides.Options) (*Suite, error) {
 	return s, nil
 }
 
-// WithLeaks returns the context in which to open the sides, so that a sanitizer build reports its leaks unless the baseline predates that.
-func (g *Gate) WithLeaks(ctx context.Context) context.Context {
+// withLeaks returns the context in which to open the sides, so that a sanitizer build reports its leaks unless the baseline predates that.
+func (g *Gate) withLeaks(ctx context.Context) context.Context {
 	if g.Baseline.Predates().Has(checks.Leaks) {
 		return ctx
 	}
@@ -96,7 +102,15 @@ func (g *Gate) On(target oracle.Driver) *Suite {
 
 func (g *Gate) bind(s *sides.Sides) *Suite {
 	suite := &Suite{Gate: g, Sides: s}
+	suite.probes.Hook = g.opts.TopologyHook
+	if !g.opts.New {
+		suite.probes.Stock = s.Oracle
+	}
 	g.bound.Do(func() {
+		if g.opts.Fuzzing {
+			suite.bindForFuzzing()
+			return
+		}
 		g.Baseline.Bind(s.Target.Identity(), g.Modes()[0])
 		if s.Any == nil {
 			g.Baseline.Against(suite.reference())
@@ -106,6 +120,24 @@ func (g *Gate) bind(s *sides.Sides) *Suite {
 	})
 	return suite
 }
+
+func (s *Suite) bindForFuzzing() {
+	if s.Oracle == s.Target { // a control accepts nothing
+		return
+	}
+	id := s.Target.Identity()
+	if id.BuildID == bundled.Product { // a command that starts the bundled node has its missing commands too
+		id.Product = bundled.Product
+	}
+	s.Baseline.Against(s.Reference)
+	if s.opts.New && !s.IsRecordedBuild() {
+		s.Baseline.SendKnownBugs()
+	}
+	s.Baseline.BindForFuzzing(id)
+}
+
+// Context returns the context in which to ask the sides about themselves; see [feature.Of] and [feature.Start].
+func (s *Suite) Context(ctx context.Context) context.Context { return feature.With(ctx, &s.probes) }
 
 // Slowdown is how many times longer than usual the suite waits for its servers.
 func (s *Suite) Slowdown() int {
@@ -145,6 +177,8 @@ type Run struct {
 	Pending func(*verdict.Result)
 	// Finished receives the result that counts, once for each case and mode.
 	Finished func(*verdict.Result)
+	// Counting receives the number of cases whose counters are being tried.
+	Counting func(cases int)
 }
 
 // Outcome is what a run returns.
@@ -168,7 +202,7 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		ctx, cancel = context.WithTimeoutCause(ctx, r.MaxTime, errMaxTime)
 		defer cancel()
 	}
-	ctx = slowdown.With(ctx, s.Slowdown())
+	ctx = slowdown.With(s.Context(ctx), s.Slowdown())
 	if cases = s.Lay(cases); r.Extend != nil {
 		cases = r.Extend(ctx, s.Oracle, s.Target, cases)
 	}
@@ -180,7 +214,7 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 	if !s.IsRecordedBuild() {
 		cfg.Unrecorded = new(runner.ShownBugs)
 	}
-	events := runner.Events{Doubted: withoutCase(r.Pending), Finished: func(_ *scenario.Case, res *verdict.Result) {
+	events := runner.Events{Counting: r.Counting, Doubted: withoutCase(r.Pending), Finished: func(_ *scenario.Case, res *verdict.Result) {
 		judge.EnterCase(register.Of(s.Oracle, s.Target), res)
 		if s.nameKnownFault(res); r.Finished != nil {
 			r.Finished(res)

@@ -208,7 +208,7 @@ func (c *Case) rule(ctx context.Context, o observation) (outcome.Outcome, Tally)
 	switch t := c.retry(ctx, o, c.Retries, inconclusive); {
 	case t.Ruling != Confirmed && !t.OutOfTime:
 		return outcome.Retried, t
-	case st.Faulty() || st.Oracle == nil || st.Target == nil || ctx.Err() != nil:
+	case !bothAnswered(st) || ctx.Err() != nil:
 		return "", t
 	case slices.Equal(st.Oracle.Lines, st.Target.Lines): // the reference is not what was recorded
 		return outcome.Inherited, t
@@ -223,7 +223,7 @@ func (c *Case) confirmedElsewhere(o observation) (confirmed bool) {
 		return false
 	}
 	for _, v := range o.run.Causes {
-		if c.Confirmed != nil && v.Known == "" && (v.Line == o.step.Line || o.step.Verdict == verdict.Skip) {
+		if c.Confirmed != nil && o.hasOpenCause(&v) {
 			if confirmed = c.Confirmed(v.Key); !confirmed {
 				break
 			}
@@ -237,3 +237,13 @@ func inconclusive(r *verdict.Result) bool {
 }
 
 func failed(r *verdict.Result) bool { return NotPassed(r) && !inconclusive(r) }
+
+// bothAnswered reports whether each side has answered a step without failing.
+func bothAnswered(st *verdict.Step) bool {
+	return !st.Faulty() && st.Oracle != nil && st.Target != nil
+}
+
+// hasOpenCause reports whether a cause is not accepted, and belongs to the observed step. All belong to a failed set-up.
+func (o observation) hasOpenCause(v *verdict.Cause) bool {
+	return v.Known == "" && (v.Line == o.step.Line || o.step.Verdict == verdict.Skip)
+}

@@ -15,11 +15,11 @@ func (c *Case) withoutAdded(ctx context.Context, first *verdict.Result) *verdict
 	var steps []*verdict.Step
 	var causes []verdict.Cause
 	for _, v := range first.Causes {
-		if st := stepAt(first, v.Line); v.Outcome == outcome.Added && v.AddedInput && v.Cell.Call == "" && st != nil && st.Verdict == verdict.Known {
+		if st := stepAt(first, v.Line); isAllowedInput(&v) && st != nil && st.Verdict == verdict.Known {
 			steps, causes = append(steps, st), append(causes, v)
 		}
 	}
-	if c.Pair == nil || steps == nil || first.Verdict != verdict.Fail || failures(first, verdict.Target) != nil {
+	if c.Pair == nil || steps == nil || !onlyDiffers(first) {
 		return nil
 	}
 	steps = slices.Compact(steps)
@@ -37,4 +37,14 @@ func (c *Case) withoutAdded(ctx context.Context, first *verdict.Result) *verdict
 	res.Causes, res.Reason = append(causes, res.Causes...), cmp.Or(res.Reason, first.Reason)
 	c.Pair.Settle(res)
 	return res
+}
+
+// isAllowedInput reports whether a cause is a whole step that only the target knows, and that --allow-additions lets pass.
+func isAllowedInput(v *verdict.Cause) bool {
+	return v.Outcome == outcome.Added && v.AddedInput && v.Cell.Call == ""
+}
+
+// onlyDiffers reports whether a run fails for the target's answers alone.
+func onlyDiffers(r *verdict.Result) bool {
+	return r.Verdict == verdict.Fail && failures(r, verdict.Target) == nil
 }

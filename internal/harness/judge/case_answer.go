@@ -42,7 +42,7 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 	switch {
 	case t.Ruling == Inherited:
 		return outcome.InheritedUnsafe, t
-	case t.Ruling == Noise && c.Own && c.Pair == nil && o.step.Line != 0:
+	case t.Ruling == Noise && c.mustBeSteady(o):
 		return outcome.UnstableCase, t
 	case t.Ruling == Noise:
 		return outcome.Varies, t
@@ -58,9 +58,9 @@ func (c *Case) outcomeOf(o observation, t Tally) outcome.Outcome {
 		if c.confirmedElsewhere(o) {
 			return ""
 		}
-	case t.Ruling == Confirmed, t.OutOfTime && (t.Hits > 0 || t.Runs < max(1, c.Retries)):
+	case t.Ruling == Confirmed, c.cutOffUnrefuted(t):
 		return ""
-	case (t.Ruling == Rare || c.Pair == nil) && t.Hits == 0 && c.onlyLate(o.step):
+	case c.neverReturned(t) && c.onlyLate(o.step):
 		return outcome.Late
 	}
 	return t.Doubt()
@@ -174,4 +174,19 @@ func (c *Case) hideNoise(line int) {
 	for _, r := range c.reruns.results {
 		c.Pair.Hide(r, line, c.masks[line])
 	}
+}
+
+// mustBeSteady reports whether noise in a step is for the user to mend: it is in a case of their own, and no second build learns a mask.
+func (c *Case) mustBeSteady(o observation) bool {
+	return c.Own && c.Pair == nil && o.step.Line != 0
+}
+
+// cutOffUnrefuted reports whether the time ran out before all retries had passed.
+func (c *Case) cutOffUnrefuted(t Tally) bool {
+	return t.OutOfTime && (t.Hits > 0 || t.Runs < max(1, c.Retries))
+}
+
+// neverReturned reports whether an observation has stayed away for as many reruns as the policy asks for.
+func (c *Case) neverReturned(t Tally) bool {
+	return (t.Ruling == Rare || c.Pair == nil) && t.Hits == 0
 }

@@ -19,7 +19,7 @@ func (c *Case) traceEffects(ctx context.Context, res *verdict.Result) {
 	var open []*verdict.Cause
 	for i := range res.Causes {
 		v := &res.Causes[i]
-		if v.Kind == causekey.Divergence && v.Line > 0 && !v.Follows && v.Outcome == "" && (v.Known == "" || v.New) {
+		if isUnexplainedAnswer(v) {
 			open = append(open, v)
 		}
 	}
@@ -61,4 +61,9 @@ func (c *Case) traceEffects(ctx context.Context, res *verdict.Result) {
 func gone(run *verdict.Result, v *verdict.Cause) bool {
 	st := stepAt(run, v.Line)
 	return st != nil && !st.Faulty() && st.Verdict != verdict.Skip && st.Verdict != verdict.Unknown && indexOf(run.Causes, *v) < 0
+}
+
+// isUnexplainedAnswer reports whether a cause is a different answer in a step, for which no ruling, entry or earlier step accounts.
+func isUnexplainedAnswer(v *verdict.Cause) bool {
+	return v.Kind == causekey.Divergence && v.Line > 0 && !v.Follows && v.Outcome == "" && (v.Known == "" || v.New)
 }

@@ -29,7 +29,7 @@ func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 		switch a := answerOf(st, side); {
 		case st.Verdict == verdict.Skip && failedSetUp(r, side):
 			f.Failure, f.timing = failure.SetUp, true
-		case a == nil || a.Fault == nil || a.Fault.Kind == verdict.FaultHarness || st.Verdict == verdict.Known:
+		case !serverFailed(a) || st.Verdict == verdict.Known:
 			continue
 		default:
 			f.Failure, f.timing = SignatureOf(r, st, side), a.Fault.Timing
@@ -109,7 +109,7 @@ func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accuse
 	}
 	q.read = func(r *verdict.Result) Sample {
 		// Against an authority, any failure of the accused side confirms another.
-		hit := c.Pair == nil && (q.OfReference && inconclusive(r) || !q.OfReference && (failed(r) || r.TargetFailed()))
+		hit := c.Pair == nil && q.accusedFails(r)
 		return Sample{Reference: shown(r, verdict.Oracle), Target: shown(r, verdict.Target), Hit: hit}
 	}
 	return c.keep(c.try(ctx, o, q))
@@ -132,7 +132,7 @@ func (c *Case) ruleOnTarget(ctx context.Context, o observation, f incident) (out
 		return outcome.InheritedUnsafe, t
 	case t.Ruling == Inherited:
 		return outcome.Inherited, t
-	case c.Pair == nil && c.Reference != nil && t.OutOfTime && t.Controls == 0 && o.step.Oracle == nil:
+	case c.authorityUnasked(o, t):
 		o.step.Outcome = outcome.Unasked
 	}
 	return c.outcomeOf(o, t), t
@@ -143,7 +143,7 @@ func (c *Case) ruleOnReference(ctx context.Context, o observation, f incident) (
 	switch t := c.tryFailure(ctx, o, f, verdict.Oracle); {
 	case f.Failure == failure.SetUp && t.Hits == t.Runs:
 		return outcome.ReferenceStops, t
-	case f.Failure == failure.SetUp, t.Ruling != Inherited && t.Runs > 0 && t.Hits == 0 && !t.OutOfTime:
+	case f.Failure == failure.SetUp, t.vanished():
 		return outcome.Retried, t
 	case t.Ruling == Fixed && t.Controls == 0 && c.Target != nil: // every rerun has ended with the reference
 		c.targets.series(c.Target, nil)(ctx)
@@ -159,4 +159,27 @@ func Urgent(r *verdict.Result) bool {
 	certain := func(f incident) bool { return !f.timing }
 	return slices.ContainsFunc(failures(r, verdict.Oracle), certain) && r.Verdict == verdict.OracleFault ||
 		slices.ContainsFunc(failures(r, verdict.Target), certain) && r.Profile == profile.Unsafe
+}
+
+// serverFailed reports whether an answer, which may be nil, has a fault that is not the harness's own.
+func serverFailed(a *verdict.Answer) bool {
+	return a != nil && a.Fault != nil && a.Fault.Kind != verdict.FaultHarness
+}
+
+// accusedFails reports whether the accused side has gone wrong in a run, in whatever way.
+func (q *question) accusedFails(r *verdict.Result) bool {
+	if q.OfReference {
+		return inconclusive(r)
+	}
+	return failed(r) || r.TargetFailed()
+}
+
+// authorityUnasked reports whether the time ran out before a live authority got the step in which the target has failed.
+func (c *Case) authorityUnasked(o observation, t Tally) bool {
+	return c.Pair == nil && c.Reference != nil && t.OutOfTime && t.Controls == 0 && o.step.Oracle == nil
+}
+
+// vanished reports whether a complete trial has shown a failure on neither side.
+func (t Tally) vanished() bool {
+	return t.Ruling != Inherited && t.Runs > 0 && t.Hits == 0 && !t.OutOfTime
 }

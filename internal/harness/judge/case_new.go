@@ -8,6 +8,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
+// leastToCompare is in how many runs a value must have been seen to count as steady.
+const leastToCompare = 2
+
 // confirmNew has the differences confirmed that an update of a baseline is about to write. It returns the run that got furthest, because a
 // flaky set-up may have cut another one short. Every difference that was confirmed in any run is among its causes.
 func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Result {
@@ -47,7 +50,7 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 			v.New, v.Outcome, v.Known, dropped = false, o.ruled, "new, but it did not reproduce and is not written", append(dropped, o)
 		}
 	}
-	if best := c.reruns.furthest(); !NotPassed(res) && res.Flaky() == "" && !NotPassed(best) && len(best.Steps) > len(res.Steps) {
+	if best := c.reruns.furthest(); supersedes(best, res) {
 		res = best
 	}
 	for _, v := range confirmed {
@@ -57,7 +60,7 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 				v.Varies, seen = v.Varies || r.Causes[at].Value != v.Value, seen+1
 			}
 		}
-		v.Varies = v.Varies || seen < 2
+		v.Varies = v.Varies || seen < leastToCompare
 		if at := indexOf(res.Causes, v); at >= 0 {
 			res.Causes[at].Varies = v.Varies
 		} else {
@@ -77,4 +80,9 @@ func indexOf(causes []verdict.Cause, v verdict.Cause) int {
 	return slices.IndexFunc(causes, func(o verdict.Cause) bool {
 		return cmp.Or(o.Exact, o.Key) == cmp.Or(v.Exact, v.Key) && o.Step == v.Step && o.Line == v.Line
 	})
+}
+
+// supersedes reports whether a rerun has passed more steps than a result that has nothing else to show.
+func supersedes(best, res *verdict.Result) bool {
+	return !NotPassed(res) && res.Flaky() == "" && !NotPassed(best) && len(best.Steps) > len(res.Steps)
 }

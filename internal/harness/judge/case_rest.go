@@ -34,7 +34,7 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 	case c.failed && res.End == outcome.AfterExcuse:
 		res.End = outcome.AfterFailure
 	case c.failed:
-	case left != nil && res.End == "" && left[0].Verdict != verdict.Known, left == nil && res.Ruling() != "" && missesSteps(res):
+	case stoppedByReference(res, left):
 		res.Unreached = outcome.ReferenceStops
 	case left == nil:
 		for _, c := range cases {
@@ -95,8 +95,7 @@ func obstacles(r *verdict.Result) (out []*verdict.Step) {
 			out = append(out, st)
 		}
 	}
-	stops := slices.ContainsFunc(r.Causes, func(v verdict.Cause) bool { return v.Ends })
-	if r.End != "" || r.NotRun || r.Unreached != "" || stops || len(r.Steps) == 0 || r.Steps[len(r.Steps)-1].Verdict == verdict.Unknown {
+	if !endedByLastStep(r) {
 		return out
 	}
 	return []*verdict.Step{&r.Steps[len(r.Steps)-1]}
@@ -104,8 +103,11 @@ func obstacles(r *verdict.Result) (out []*verdict.Step) {
 
 // nameRuling marks the causes of a failure that is inherited or fixed, so that they stay apart from those that stand.
 func nameRuling(res *verdict.Result, st *verdict.Step) {
+	if !st.Outcome.IsInherited() && !st.Outcome.IsFixed() {
+		return
+	}
 	for i := range res.Causes {
-		if v := &res.Causes[i]; v.Line == st.Line && v.Kind != causekey.Divergence && (st.Outcome.IsInherited() || st.Outcome.IsFixed()) {
+		if v := &res.Causes[i]; v.Line == st.Line && v.Kind != causekey.Divergence {
 			v.Known, v.Outcome = string(st.Outcome), st.Outcome
 		}
 	}
@@ -128,7 +130,7 @@ func join(first, next *verdict.Result) *verdict.Result {
 		switch old := stepAt(&out, st.Line); {
 		case old == nil || st.Line == 0:
 			out.Steps = append(out.Steps, st)
-		case (old.Verdict == verdict.Pass || old.Outcome == outcome.Varies) && (st.Verdict == verdict.Fail || st.Verdict == verdict.Known):
+		case differsOnlyNow(old, &st):
 			*old, out.Causes = st, slices.DeleteFunc(out.Causes, func(v verdict.Cause) bool { return v.Line == st.Line })
 		case flaky(st.Outcome):
 			mark(&out, observation{step: &st, ruled: st.Outcome})
@@ -153,3 +155,25 @@ func missesSteps(r *verdict.Result) bool {
 
 // stands reports whether a result has a failure that nothing excuses.
 func stands(r *verdict.Result) bool { return r.Counts().Has(outcome.Different) }
+
+// stoppedByReference reports whether the repetitions have not got past what the reference fails or varies in. left are the obstacles.
+func stoppedByReference(res *verdict.Result, left []*verdict.Step) bool {
+	if left == nil {
+		return res.Ruling() != "" && missesSteps(res)
+	}
+	return res.End == "" && left[0].Verdict != verdict.Known
+}
+
+// endedByLastStep reports whether a run could go on without its last step.
+func endedByLastStep(r *verdict.Result) bool {
+	if r.End != "" || r.NotRun || r.Unreached != "" { // it is complete, or has another reason
+		return false
+	}
+	stops := slices.ContainsFunc(r.Causes, func(v verdict.Cause) bool { return v.Ends })
+	return !stops && len(r.Steps) > 0 && r.Steps[len(r.Steps)-1].Verdict != verdict.Unknown
+}
+
+// differsOnlyNow reports whether a step differs in a repetition, after it had passed or varied.
+func differsOnlyNow(old, st *verdict.Step) bool {
+	return (old.Verdict == verdict.Pass || old.Outcome == outcome.Varies) && (st.Verdict == verdict.Fail || st.Verdict == verdict.Known)
+}

@@ -10,6 +10,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
+// maxQuoted is how many bytes of a step or an answer go into a message, which should stay one line.
+const maxQuoted = 200
+
 // excuse returns the result of a case in which nothing stands. An inherited or fixed failure keeps its evidence. Otherwise the run that
 // got furthest counts, with a mark at each step in which another one went wrong.
 func (c *Case) excuse(excused []observation) *verdict.Result {
@@ -29,7 +32,7 @@ func (c *Case) excuse(excused []observation) *verdict.Result {
 		}
 		rare[o.run] = rare[o.run] || o.ruled == outcome.Rare
 		mark(res, o)
-		if flaky(o.ruled) && o.run != res && (res.Flaky() == "" || o.ruled == outcome.Unconfirmed && shown != o.ruled) {
+		if flaky(o.ruled) && o.run != res && o.displaces(res, shown) {
 			res.Again, shown = o.tally.Retries(o.run), o.ruled
 		}
 	}
@@ -83,11 +86,11 @@ func (c *Case) reword(res *verdict.Result) *verdict.Result {
 		if c.Pair != nil {
 			nameRuling(res, st)
 		}
-		if c.Pair != nil && res.NotRun && st.Verdict == verdict.Skip && st.Outcome != "" { // an excused set-up
+		if c.Pair != nil && isExcusedSetUp(res, st) {
 			res.NotRun, res.Unreached = false, outcome.ReferenceStops
 			res.Causes = slices.DeleteFunc(res.Causes, func(cause verdict.Cause) bool { return cause.Kind == verdict.SetUp })
 		}
-		if st.Verdict != verdict.Fail || c.Pair != nil && st.Outcome == "" || st.Outcome.IsInherited() {
+		if c.keepsVerdict(st) {
 			continue
 		}
 		res.Causes = slices.DeleteFunc(res.Causes, func(cause verdict.Cause) bool { return cause.Line == st.Line && cause.Known == "" })
@@ -127,9 +130,24 @@ func (c *Case) otherAnswer(st *verdict.Step) string {
 		}
 		for i, line := range other.Oracle.Given() {
 			if own := st.Oracle.Given(); i < len(own) && own[i] != line {
-				return fmt.Sprintf(": another run says %q, not %q", safetext.Cut(line, 200), safetext.Cut(own[i], 200))
+				return fmt.Sprintf(": another run says %q, not %q", safetext.Cut(line, maxQuoted), safetext.Cut(own[i], maxQuoted))
 			}
 		}
 	}
 	return ""
+}
+
+// displaces reports whether an observation becomes the one that a flaky result shows: the first, or the first that is unconfirmed.
+func (o observation) displaces(res *verdict.Result, shown outcome.Outcome) bool {
+	return res.Flaky() == "" || o.ruled == outcome.Unconfirmed && shown != o.ruled
+}
+
+// isExcusedSetUp reports whether a step is a failed set-up that has a ruling.
+func isExcusedSetUp(res *verdict.Result, st *verdict.Step) bool {
+	return res.NotRun && st.Verdict == verdict.Skip && st.Outcome != ""
+}
+
+// keepsVerdict reports whether a step has no blame to lose: it has not failed, its failure stands, or both sides have it.
+func (c *Case) keepsVerdict(st *verdict.Step) bool {
+	return st.Verdict != verdict.Fail || c.Pair != nil && st.Outcome == "" || st.Outcome.IsInherited()
 }

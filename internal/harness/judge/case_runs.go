@@ -49,7 +49,7 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 		return q.read(r)
 	}
 	text, _, _ := strings.Cut(o.step.Text, "\n")
-	q.Place, q.Seen = cmp.Or(q.Place, fmt.Sprintf("line %d: %s", o.step.Line, safetext.Cut(text, 200))), read(o.run)
+	q.Place, q.Seen = cmp.Or(q.Place, fmt.Sprintf("line %d: %s", o.step.Line, safetext.Cut(text, maxQuoted))), read(o.run)
 	in, rerun := Input{Parallel: c.Parallel, Slow: c.Parallel > laterRound, Settled: q.settled}, c.reruns.series(c.rerun, o.run)
 	alone, runs := c.Reference, &c.references
 	if q.control == verdict.Target {
@@ -61,7 +61,7 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 	in.Rerun = func(ctx context.Context) Sample {
 		r := rerun(ctx)
 		// A few runs that end before the answer are passed over, because they say nothing about it.
-		for left := roundSize; left > 0 && c.asks(o.step) && !o.step.Faulty() && ctx.Err() == nil && stepAt(r, o.step.Line) == nil; left-- {
+		for left := roundSize; left > 0 && ctx.Err() == nil && c.endsBeforeAnswer(r, o); left-- {
 			r = rerun(ctx)
 		}
 		s := read(r)
@@ -126,7 +126,7 @@ func (p *pool) series(run func(context.Context) *verdict.Result, observed *verdi
 // furthest returns a run that passed if there is one, and of those the last with the most steps.
 func (p *pool) furthest() (best *verdict.Result) {
 	for _, r := range p.results {
-		if best == nil || NotPassed(best) && !NotPassed(r) || NotPassed(best) == NotPassed(r) && len(r.Steps) >= len(best.Steps) {
+		if best == nil || getsAsFar(r, best) {
 			best = r
 		}
 	}
@@ -139,4 +139,17 @@ func stepAt(r *verdict.Result, line int) *verdict.Step {
 		return &r.Steps[at]
 	}
 	return nil
+}
+
+// endsBeforeAnswer reports whether a rerun has not got to the answer that is being tried.
+func (c *Case) endsBeforeAnswer(r *verdict.Result, o observation) bool {
+	return c.asks(o.step) && !o.step.Faulty() && stepAt(r, o.step.Line) == nil
+}
+
+// getsAsFar reports whether a run is at least as good as another. Passing counts before the number of steps.
+func getsAsFar(r, other *verdict.Result) bool {
+	if NotPassed(r) != NotPassed(other) {
+		return NotPassed(other)
+	}
+	return len(r.Steps) >= len(other.Steps)
 }

@@ -36,7 +36,7 @@ func (c *Case) Facts(ctx context.Context, res *verdict.Result, step *verdict.Ste
 func (c *Case) OtherFailure(res *verdict.Result) (*verdict.Result, *verdict.Step) {
 	for _, r := range c.reruns.results {
 		for _, f := range failures(r, verdict.Target) {
-			if own := stepAt(res, f.step.Line); !f.timing && f.step.Verdict == verdict.Fail && (own == nil || !own.Faulty()) {
+			if !f.timing && f.step.Verdict == verdict.Fail && !faultyAt(res, f.step.Line) {
 				return r, f.step
 			}
 		}
@@ -107,4 +107,10 @@ func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fie
 		known.Learn(res, r)
 	}
 	res.Trials = append(res.Trials, c.trials...)
+}
+
+// faultyAt reports whether a side has failed at a line of a run.
+func faultyAt(r *verdict.Result, line int) bool {
+	st := stepAt(r, line)
+	return st != nil && st.Faulty()
 }

@@ -51,7 +51,7 @@ func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 			}
 			return trial
 		}
-		if in.Slow && !o.Number && p.TwoBuilds && tally.Runs > 0 {
+		if in.Slow && isLaterRound(o, p, tally) {
 			more.Reruns = max(more.Reruns, in.Parallel)
 		}
 		if in.Slow && more.Controls > 0 && tally.Controls >= roundSize {
@@ -96,4 +96,9 @@ func Repeat[T any](ctx context.Context, n, parallel int, run func(i int) T) []T 
 		}
 	}
 	return out
+}
+
+// isLaterRound reports whether the sequential test of two builds has begun, whose rounds may have any size.
+func isLaterRound(o Observation, p Policy, tally Tally) bool {
+	return !o.Number && p.TwoBuilds && tally.Runs > 0
 }

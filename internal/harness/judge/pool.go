@@ -27,7 +27,7 @@ func (s symptom) plus(earlier register.Counts) symptom {
 
 // bySignature revises the ruling on an input that has hardly shown a failure again, and never on the reference.
 func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request) {
-	if tally.Runs == 0 || tally.Ruling == Inherited || p.TwoBuilds && tally.Ruling == Confirmed {
+	if tally.Runs == 0 || decidedByInput(p, tally) {
 		return tally, more
 	}
 	final, ofBoth := more == Request{}, t.isRaceOfBoth(tally) || p.Sights && t.crashesBoth(tally)
@@ -35,11 +35,13 @@ func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request
 	case p.TwoBuilds && t.worseOverAllInputs(tally):
 		tally.Ruling = Confirmed
 		return tally, Request{}
-	case ofBoth && (final || tally.Hits == 0 && tally.Runs >= LoneReruns):
+	case ofBoth && (final || staysAway(tally)):
 		tally.Ruling = Inherited
 		return tally, Request{}
-	case p.Sights && tally.Ruling == Rare && !(final && t.mayPassAsSighting()):
-		tally.Ruling = Unconfirmed
+	case p.Sights && tally.Ruling == Rare:
+		if !final || !t.mayPassAsSighting() {
+			tally.Ruling = Unconfirmed
+		}
 	}
 	return tally, more
 }
@@ -116,9 +118,24 @@ func EnterCase(r register.Register, res *verdict.Result) {
 			continue
 		}
 		for _, row := range rows {
-			if row.Step == st.Line && (row.Signature.Leaks() || st.Verdict == verdict.Known) || stands(res) {
+			if standsFor(st, row) || stands(res) {
 				Enter(r, row.Signature, res.OutcomeOf(st))
 			}
 		}
 	}
+}
+
+// decidedByInput reports whether no other input can change a ruling.
+func decidedByInput(p Policy, tally Tally) bool {
+	return tally.Ruling == Inherited || p.TwoBuilds && tally.Ruling == Confirmed
+}
+
+// staysAway reports whether a failure has had enough reruns to return, and has not.
+func staysAway(tally Tally) bool {
+	return tally.Hits == 0 && tally.Runs >= LoneReruns
+}
+
+// standsFor reports whether the outcome of a step covers a row: a leak there, or anything there if the step is accepted.
+func standsFor(st *verdict.Step, row register.Row) bool {
+	return row.Step == st.Line && (row.Signature.Leaks() || st.Verdict == verdict.Known)
 }

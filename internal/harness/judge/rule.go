@@ -40,11 +40,13 @@ type Policy struct {
 }
 
 const (
-	// roundSize is how many runs a round usually has.
+	// roundSize is how many runs a round usually has: the fewest that tell always, mostly and seldom apart.
 	roundSize = 3
+	// authorityRounds limits the rounds against an authority. Their nine runs leave room for OftenEnough, a majority.
+	authorityRounds = 3
 	// OftenEnough is in how many reruns a difference from an authority must come, unless it comes in all.
 	OftenEnough = 5
-	// maxControls is how often an authority runs alone at most.
+	// maxControls is how often an authority runs alone at most. What it shows in one run of five then stays unseen in under 1 % of trials.
 	maxControls = 21
 )
 
@@ -56,7 +58,7 @@ func PolicyFor(twoBuilds bool, round int) Policy {
 	if twoBuilds {
 		return Policy{TwoBuilds: true, Round: round, Limit: maxReruns}
 	}
-	return Policy{Round: round, Limit: 3 * round}
+	return Policy{Round: round, Limit: authorityRounds * round}
 }
 
 // Request is the samples that a ruling still needs. It is zero if the ruling is final.
@@ -113,10 +115,10 @@ func (t *Table) askAuthority(p Policy) (tally Tally, more Request) {
 	}
 	proved := p.Limit == 0 || Reproduces(t.Class, tally.Hits, tally.Runs)
 	switch {
-	case p.Limit > 0 && t.HasControl && tally.Runs < roundSize && tally.Hits > 0 && p.Round == 1: // the controls depend on how steady it is
+	case t.needsFullRound(p, tally):
 		more.Reruns = roundSize - tally.Runs
 	case proved, tally.Runs >= p.Limit:
-	case tally.Runs == 0, tally.Hits > 0, t.Class == Broken, p.Round == 1:
+	case t.deservesRound(p, tally):
 		more.Reruns = p.Round
 	}
 	switch {
@@ -137,7 +139,8 @@ func (t *Table) askAuthority(p Policy) (tally Tally, more Request) {
 	switch tally.Ruling = Unconfirmed; {
 	case t.OfReference && tally.Controls > 0:
 		tally.Ruling = Fixed
-	case !t.OfReference && (t.Class == Fatal || proved && more == Request{}):
+	case t.OfReference:
+	case t.Class == Fatal || proved && more == Request{}:
 		tally.Ruling = Confirmed
 	}
 	return tally, more
@@ -151,7 +154,7 @@ func (t *Table) controlsNeeded(tally Tally, p Policy) int {
 	case p.Thorough || tally.Hits < tally.Runs:
 		return maxControls
 	case t.Seen.Target.Failure.OfMemory() || noise.Varies(t.referenceAnswers(false)):
-		return 3 * roundSize
+		return authorityRounds * roundSize
 	}
 	return roundSize
 }
@@ -167,4 +170,14 @@ func (t *Table) explainedNoise() int {
 		}
 	}
 	return min(hits, 1) * changes(all)
+}
+
+// needsFullRound reports whether single retries must go on after a hit, because the number of controls depends on how steady it is.
+func (t *Table) needsFullRound(p Policy, tally Tally) bool {
+	return p.Limit > 0 && t.HasControl && tally.Runs < roundSize && tally.Hits > 0 && p.Round == 1
+}
+
+// deservesRound reports whether what is not proved gets more reruns. After a whole round without a hit, only a broken invariant does.
+func (t *Table) deservesRound(p Policy, tally Tally) bool {
+	return tally.Runs == 0 || tally.Hits > 0 || t.Class == Broken || p.Round == 1
 }

@@ -18,8 +18,13 @@ const (
 	LoneReruns = 24
 	manyReruns = 60
 	maxReruns  = 300
-	// laterRound is the size of a round after the first ones.
+	// laterRound is the size of a round after the first ones: the fewest reruns that can reach levelAlone.
 	laterRound = 6
+
+	// Sampling a shared symptom is costly and mostly finds noise, so it goes on only while the accused side has so many times the
+	// other's hits. One that shows it in every run needs less of a lead, because the other's first runs may be unlucky.
+	lead       = 3
+	steadyLead = 1.5
 )
 
 // compareBuilds is [Rule] for two builds. The most serious symptom decides.
@@ -91,8 +96,7 @@ func (t *Table) testShared(s symptom) (_ Ruling, open bool) {
 	case fisher(s.hits, s.shared, s.of) <= levelShared:
 		return Confirmed, false
 	}
-	always := s.hits == s.of && s.hits > 0
-	return excuse, always && 3*s.shared <= 2*s.hits || s.hits >= roundSize && s.hits > 3*s.shared
+	return excuse, s.farAhead()
 }
 
 // obstructed reports whether the reference has mostly not got through the input, so that it may have the failure too. Only a reduction
@@ -104,7 +108,7 @@ func (t *Table) obstructed() bool {
 			unfinished++
 		}
 	}
-	return !t.Reduced && 2*unfinished > len(t.Reruns)
+	return !t.Reduced && isMost(unfinished, len(t.Reruns))
 }
 
 // fisher returns the chance that one of two equal sides, with n runs each, gets a or more of their a+b hits.
@@ -143,4 +147,18 @@ func (t *Table) rates(s symptom) string {
 		return text + ", and the reference has not completed the input"
 	}
 	return fmt.Sprintf("%s, and %d of %d of the reference", text, hits[reference], runs[reference])
+}
+
+// farAhead reports whether more reruns may yet prove that the accused side has a shared symptom more often.
+func (s symptom) farAhead() bool {
+	always := s.hits == s.of && s.hits > 0
+	if always && float64(s.hits) >= steadyLead*float64(s.shared) {
+		return true
+	}
+	return s.hits >= roundSize && s.hits > lead*s.shared
+}
+
+// isMost reports whether a part is more than half.
+func isMost(part, all int) bool {
+	return 2*part > all
 }

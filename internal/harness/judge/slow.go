@@ -24,10 +24,10 @@ var expired = []string{"nothing", "running"}
 // onlyLate reports whether a busy machine explains a step that the target failed: something had not happened yet, and the reference was
 // slow too. Something that happened although the step forbids it is a wrong answer, however busy the machine was.
 func (c *Case) onlyLate(st *verdict.Step) bool {
-	if st.Target == nil || st.Verdict == verdict.Skip || st.Oracle != nil && Slow(st.Target.Duration, st.Oracle.Duration) {
+	if st.Target == nil || st.Verdict == verdict.Skip || slowerThanReference(st) {
 		return false
 	}
-	if st.Oracle == nil && !st.Faulty() && c.Sends != nil && c.Sends(st.Line) { // the node has answered PING since
+	if st.Oracle == nil && !st.Faulty() && c.sendsCommand(st) { // the node has answered PING since
 		return false
 	}
 	if got := st.Target.Given(); len(got) > 0 && slices.Contains(expired, got[len(got)-1]) {
@@ -35,4 +35,14 @@ func (c *Case) onlyLate(st *verdict.Step) bool {
 		return len(arrived) <= len(st.Want) && slices.Equal(arrived, st.Want[:len(arrived)])
 	}
 	return st.Faulty() || c.Awaits != nil && c.Awaits(st.Line)
+}
+
+// slowerThanReference reports whether a live reference shows that the machine was not what held the target up.
+func slowerThanReference(st *verdict.Step) bool {
+	return st.Oracle != nil && Slow(st.Target.Duration, st.Oracle.Duration)
+}
+
+// sendsCommand reports whether a step is known to send a command.
+func (c *Case) sendsCommand(st *verdict.Step) bool {
+	return c.Sends != nil && c.Sends(st.Line)
 }

@@ -24,7 +24,7 @@ type symptom struct {
 // symptoms returns at least one.
 func (t *Table) symptoms() []symptom {
 	seen, other := t.sides(t.Seen)
-	if seen.Failure != "" || seen.Answer == nil || other.Answer == nil || slices.Equal(seen.Answer, other.Answer) {
+	if seen.Failure != "" || !answersDiffer(seen, other) {
 		return []symptom{t.failureSymptom()}
 	}
 	reached := slices.DeleteFunc(t.all(), func(s Sample) bool { return s.Reference.Answer == nil || s.Target.Answer == nil })
@@ -71,16 +71,26 @@ func (t *Table) same(seen, got Shown) bool {
 	if got.Failure == seen.Failure {
 		return seen.Failure != ""
 	}
+	bothCrashed := got.Failure.Crashed() && seen.Failure.Crashed()
+	if !t.Reduced || got.Step != seen.Step || !bothCrashed {
+		return false
+	}
 	// Chance decides how far a server gets within a step that reads memory which is not its own.
-	return t.Reduced && got.Step == seen.Step && got.Failure.Crashed() && seen.Failure.Crashed() &&
-		(slices.Equal(got.Answer, seen.Answer) || got.Failure.OfMemory() || seen.Failure.OfMemory())
+	return slices.Equal(got.Answer, seen.Answer) || got.Failure.OfMemory() || seen.Failure.OfMemory()
 }
 
 // corruptsBoth reports whether two failures may come from the same corrupt memory. Unless the input is reduced, another part of it could
 // be what breaks the other side.
 func (t *Table) corruptsBoth(seen, other failure.Signature, irregular bool) bool {
-	return seen != "" && other != "" &&
-		(irregular && other.Resembles(seen) || other == seen && seen.OfMemory() || t.Reduced && other.MayCause(seen))
+	switch {
+	case seen == "" || other == "":
+		return false
+	case irregular && other.Resembles(seen):
+		return true
+	case other == seen && seen.OfMemory():
+		return true
+	}
+	return t.Reduced && other.MayCause(seen)
 }
 
 // wrongFields has a symptom for each place in which an answer of the target differs, apart from those in which the reference varies.
@@ -132,7 +142,7 @@ func frequentValues(runs []Sample, reference [][]string) (out []symptom) {
 		}
 	}
 	for _, trait := range slices.Sorted(maps.Keys(theirs)) {
-		if seen[trait] == 0 && 2*(theirs[trait]+first[trait]) > of+1 {
+		if seen[trait] == 0 && isMost(theirs[trait]+first[trait], of+1) {
 			out = append(out, symptom{hits: of - ours[trait], shared: of - theirs[trait], sharedAtFirst: 1 - first[trait], of: of, noise: varied})
 		}
 	}
@@ -156,4 +166,9 @@ func among(answers [][]string, got []string) bool {
 // changes counts the answers that differ from the first.
 func changes(answers [][]string) int {
 	return len(slices.DeleteFunc(slices.Clone(answers), func(a []string) bool { return slices.Equal(a, answers[0]) }))
+}
+
+// answersDiffer reports whether both sides have answered, and not alike.
+func answersDiffer(a, b Shown) bool {
+	return a.Answer != nil && b.Answer != nil && !slices.Equal(a.Answer, b.Answer)
 }

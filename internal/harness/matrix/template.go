@@ -11,11 +11,15 @@ import (
 // Template is the text of a sheet in which a step "row" names a kind of rows.
 type Template struct{ Name, Text string }
 
-// Templates splits a text at its lines "== NAME". "== +NAME" defines steps that a later line "+NAME" stands for. Each sheet gets the
+// Templates splits texts at their lines "== NAME". "== +NAME" defines steps that a later line "+NAME" stands for. Each sheet gets the
 // header after its comment.
-func Templates(text, header string) (out []Template) {
+func Templates(header string, texts ...string) (out []Template) {
+	var blocks []string
+	for _, text := range texts {
+		blocks = append(blocks, strings.Split(text, "\n== ")[1:]...)
+	}
 	var shared []Template
-	for _, block := range strings.Split(text, "\n== ")[1:] {
+	for _, block := range blocks {
 		name, text, _ := strings.Cut(block, "\n")
 		for _, steps := range shared {
 			text = strings.ReplaceAll(text, "\n"+steps.Name+"\n", "\n"+steps.Text)

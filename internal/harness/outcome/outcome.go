@@ -28,6 +28,7 @@ const (
 
 	Masked          Outcome = "mask"
 	Accepted        Outcome = "baseline"
+	Duplicate       Outcome = "duplicate"
 	Added           Outcome = "added"
 	Defended        Outcome = "hardened"
 	Late            Outcome = "late"
@@ -74,7 +75,6 @@ const (
 	AfterReset       Outcome = "after-reset"
 	Undecided        Outcome = "undecided"
 	NotPromised      Outcome = "not-promised"
-	Duplicate        Outcome = "duplicate"
 	Held             Outcome = "held-back"
 	Busy             Outcome = "busy-machine"
 	Unmodeled        Outcome = "unmodeled"
@@ -88,6 +88,9 @@ type Rule struct {
 	Outcome Outcome
 	Kind    Kind
 	Meaning string
+	// Word is what people read. Reason goes with it if that is unclear or not compared.
+	Word   Word
+	Reason string
 	// Exit is the exit code that the outcome asks for by default.
 	Exit int
 	// NotNew is set if it does not fail under [Policy].OnlyNew.
@@ -98,118 +101,257 @@ type Rule struct {
 	Skips bool
 }
 
+const notRepeated = "it did not repeat"
+
 var rules = []Rule{
-	{Outcome: Equal, Kind: KindEqual, Meaning: "Both sides gave the same answer, or the target survived an input that only it gets."},
+	{Outcome: Equal, Word: WordSame, Kind: KindEqual, Meaning: "Both sides gave the same answer, or the target survived an input that only it gets."},
 
 	{
-		Outcome: Different, Kind: KindDifferent, Exit: ExitDifferent,
+		Outcome: Different, Word: WordChanged, Kind: KindDifferent, Exit: ExitDifferent,
 		Meaning: "The target answered otherwise, crashed, hung or broke an invariant.",
 	},
 	{
-		Outcome: Unasked, Kind: KindDifferent, Exit: ExitDifferent,
+		Outcome: Unasked, Word: WordChanged, Kind: KindDifferent, Exit: ExitDifferent,
 		Meaning: "The target failed, and the time ran out before the reference got the same input.",
 	},
 
-	{Outcome: Masked, Kind: KindExcused, Meaning: "The answers are equal once a named or learned mask has hidden a field that varies."},
-	{Outcome: Accepted, Kind: KindExcused, Meaning: "A baseline accepts the difference."},
-	{Outcome: Added, Kind: KindExcused, Meaning: "With --allow-additions, the target has a new command, directive or field. What that does is not compared."},
-	{Outcome: Defended, Kind: KindExcused, Meaning: "The ledger of a node in hardened mode gives a reason that the contract allows."},
+	{Outcome: Masked, Word: WordSame, Kind: KindExcused, Meaning: "The answers are equal once a named or learned mask has hidden a field that varies."},
+	{Outcome: Accepted, Word: WordAccepted, Kind: KindExcused, Meaning: "A baseline accepts the difference."},
 	{
-		Outcome: Late, Kind: KindExcused, FlakyExit: ExitDifferent,
+		Outcome: Duplicate, Word: WordAccepted, Kind: KindExcused,
+		Meaning: "A fuzzer has met a bug that it knows already: the failure goes away without that bug's trigger.",
+	},
+	{
+		Outcome: Added, Word: WordAccepted, Kind: KindExcused,
+		Meaning: "With --allow-additions, the target has a new command, directive or field. What that does is not compared.",
+	},
+	{
+		Outcome: Defended, Word: WordAccepted, Kind: KindExcused,
+		Meaning: "The ledger of a node in hardened mode gives a reason that the contract allows.",
+	},
+	{
+		Outcome: Late, Word: WordUnclear, Kind: KindExcused, FlakyExit: ExitDifferent,
+		Reason:  notRepeated,
 		Meaning: "The target missed a time limit once, was not much slower than the reference, and passed every retry.",
 	},
-	{Outcome: Settled, Kind: KindExcused, Meaning: "Both sides showed the same value for a fact, but not at the first look."},
-	{Outcome: Transient, Kind: KindExcused, Meaning: "A counter or a filtered field differed between two builds, but too seldom to count, or only for a moment."},
-	{Outcome: FastClock, Kind: KindExcused, Meaning: "The bundled node failed with an accelerated clock, and passed in real time."},
+	{Outcome: Settled, Word: WordSame, Kind: KindExcused, Meaning: "Both sides showed the same value for a fact, but not at the first look."},
 	{
-		Outcome: Retried, Kind: KindExcused, FlakyExit: ExitInconclusive,
+		Outcome: Transient, Word: WordUnclear, Kind: KindExcused,
+		Reason:  notRepeated,
+		Meaning: "A counter or a filtered field differed between two builds, but too seldom to count, or only for a moment.",
+	},
+	{Outcome: FastClock, Word: WordSame, Kind: KindExcused, Meaning: "The bundled node failed with an accelerated clock, and passed in real time."},
+	{
+		Outcome: Retried, Word: WordUnclear, Kind: KindExcused, FlakyExit: ExitInconclusive,
+		Reason:  notRepeated,
 		Meaning: "The reference or the harness failed, and the case passed when it was retried.",
 	},
-	{Outcome: Varies, Kind: KindExcused, Meaning: "The reference's answer varies here, and the target differs from it only in what varies."},
 	{
-		Outcome: UnstableCase, Kind: KindExcused, Exit: ExitInconclusive, NotNew: true,
+		Outcome: Varies, Word: WordSame, Kind: KindExcused,
+		Meaning: "The reference's answer varies here, and the target differs from it only in what varies.",
+	},
+	{
+		Outcome: UnstableCase, Word: WordUnclear, Kind: KindExcused, Exit: ExitInconclusive, NotNew: true,
+		Reason:  "the reference's own answer varies, so the case needs a mask or a wait",
 		Meaning: "The same, in a case of your own, which needs a mask or a wait.",
 	},
-	{Outcome: Inherited, Kind: KindExcused, Exit: ExitInconclusive, NotNew: true, Meaning: "Both sides fail in the same way."},
+	{Outcome: Inherited, Word: WordInherited, Kind: KindExcused, Exit: ExitInconclusive, NotNew: true, Meaning: "Both sides fail in the same way."},
 	{
-		Outcome: InheritedUnsafe, Kind: KindExcused, Exit: ExitDifferent, NotNew: true,
+		Outcome: InheritedUnsafe, Word: WordInherited, Kind: KindExcused, Exit: ExitDifferent, NotNew: true,
 		Meaning: "The target fails on an input that it must survive, and the reference fails in the same way.",
 	},
-	{Outcome: Fixed, Kind: KindExcused, Exit: ExitInconclusive, NotNew: true, Meaning: "Only the reference fails."},
+	{Outcome: Fixed, Word: WordFixed, Kind: KindExcused, Exit: ExitInconclusive, NotNew: true, Meaning: "Only the reference fails."},
 	{
-		Outcome: FixedAnswer, Kind: KindExcused, Exit: ExitDifferent, NotNew: true,
+		Outcome: FixedAnswer, Word: WordFixed, Kind: KindExcused, Exit: ExitDifferent, NotNew: true,
 		Meaning: "The reference has a known bug here, and the target answers as the releases with the fix do.",
 	},
-	{Outcome: Waived, Kind: KindExcused, Meaning: "The reference breaks this policy or check of a cluster too."},
-	{Outcome: Outlier, Kind: KindExcused, Meaning: "A measurement was much worse than the reference's once, and in no rerun."},
+	{Outcome: Waived, Word: WordInherited, Kind: KindExcused, Meaning: "The reference breaks this policy or check of a cluster too."},
 	{
-		Outcome: Rare, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
-		Meaning: "With --new, the target was wrong or slow once in 25 runs or twice in 61, which does not tell the builds apart. A run may have five, and a campaign two.",
+		Outcome: Outlier, Word: WordUnclear, Kind: KindExcused,
+		Reason:  notRepeated,
+		Meaning: "A measurement was much worse than the reference's once, and in no rerun.",
 	},
 	{
-		Outcome: Sighted, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
+		Outcome: Rare, Word: WordUnclear, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
+		Reason:  notRepeated,
+		Meaning: "With --new, the target was wrong or slow once in 25 runs or twice in 61, which does not tell the builds apart. A run may have five, and a campaign two; those in one pipeline count as one.",
+	},
+	{
+		Outcome: Sighted, Word: WordUnclear, Kind: KindExcused, Exit: ExitInconclusive, FlakyExit: ExitDifferent, NotNew: true,
+		Reason:  notRepeated,
 		Meaning: "With --new, a check of fuzz swarm failed, and came again in none of 24 reruns or once in 60, and never on the reference.",
 	},
 
 	{
-		Outcome: Unconfirmed, Kind: KindNotCompared, Exit: ExitInconclusive, FlakyExit: ExitDifferent,
+		Outcome: Unconfirmed, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive, FlakyExit: ExitDifferent,
+		Reason:  "the target differed or failed, but reruns did not confirm it",
 		Meaning: "The target was wrong, was slow or failed, but too rarely to confirm it, and the reference does not explain it.",
 	},
 	{
-		Outcome: ReferenceFails, Kind: KindNotCompared, Exit: ExitInconclusive,
+		Outcome: ReferenceFails, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive,
+		Reason:  "the reference failed",
 		Meaning: "The reference failed, and it is not known what the target does.",
 	},
 	{
-		Outcome: ReferenceDeparts, Kind: KindNotCompared, Exit: ExitInconclusive,
+		Outcome: ReferenceDeparts, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive,
+		Reason:  "the reference does not answer as the case expects",
 		Meaning: "The reference does not answer as it was recorded.",
 	},
 	{
-		Outcome: ReferenceStops, Kind: KindNotCompared,
+		Outcome: ReferenceStops, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "the reference failed or varied earlier",
 		Meaning: "With --new, the reference failed or varied at an earlier step, and the case could not go on without that step.",
 	},
-	{Outcome: Harness, Kind: KindNotCompared, Exit: ExitInconclusive, Meaning: "The harness could not run the step."},
 	{
-		Outcome: TargetLacks, Kind: KindNotCompared, Exit: ExitDifferent, Skips: true,
+		Outcome: Harness, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive,
+		Reason:  "slotdiff could not run a step",
+		Meaning: "The harness could not run the step.",
+	},
+	{
+		Outcome: TargetLacks, Word: WordNotCompared, Kind: KindNotCompared, Exit: ExitDifferent, Skips: true,
+		Reason:  "the target lacks a feature, or failed the set-up",
 		Meaning: "The target lacks a feature that the case needs, or failed its set-up.",
 	},
-	{Outcome: AcceptedLack, Kind: KindNotCompared, Skips: true, Meaning: "The same, and a baseline accepts that."},
 	{
-		Outcome: ReferenceLacks, Kind: KindNotCompared, Skips: true,
+		Outcome: AcceptedLack, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "the target lacks a feature, which is accepted",
+		Meaning: "The same, and a baseline accepts that.",
+	},
+	{
+		Outcome: ReferenceLacks, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "the reference lacks a feature",
 		Meaning: "The reference lacks a command or a feature that the case needs.",
 	},
-	{Outcome: ReferenceBug, Kind: KindNotCompared, Skips: true, Meaning: "This very build of the reference is recorded to fail here."},
-	{Outcome: Unrecorded, Kind: KindNotCompared, Skips: true, Meaning: "No answer is recorded."},
-	{Outcome: Unstable, Kind: KindNotCompared, Skips: true, Meaning: "The reference's answers vary from here on."},
-	{Outcome: Overridden, Kind: KindNotCompared, Meaning: "A line in the overrides.txt of the reference's answers leaves out this one step."},
 	{
-		Outcome: Unavailable, Kind: KindNotCompared, Skips: true,
+		Outcome: ReferenceBug, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "the reference has a documented bug there",
+		Meaning: "This very build of the reference is recorded to fail here.",
+	},
+	{
+		Outcome: Unrecorded, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "no answer is recorded",
+		Meaning: "No answer is recorded.",
+	},
+	{
+		Outcome: Unstable, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "the reference's answers vary",
+		Meaning: "The reference's answers vary from here on.",
+	},
+	{
+		Outcome: Overridden, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "no answer is recorded",
+		Meaning: "A line in the overrides.txt of the reference's answers leaves out this one step.",
+	},
+	{
+		Outcome: Unavailable, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "not possible with this machine, these servers or these flags",
 		Meaning: "The case needs what this machine, these drivers or these flags do not offer.",
 	},
-	{Outcome: Skipped, Kind: KindNotCompared, Skips: true, Meaning: "A baseline or a flag leaves it out."},
-	{Outcome: NotSent, Kind: KindNotCompared, Skips: true, Meaning: "An unsafe packet is the answer to one that the target did not send."},
-	{Outcome: AfterFailure, Kind: KindNotCompared, Meaning: "The case had failed, or was inconclusive, at an earlier step."},
-	{Outcome: AfterExcuse, Kind: KindNotCompared, Meaning: "An excused difference at an earlier step leaves this one without meaning."},
-	{Outcome: NoLiveReference, Kind: KindNotCompared, Meaning: "Only a live reference of the recorded kind can show the state."},
-	{Outcome: OldBaseline, Kind: KindNotCompared, Meaning: "A baseline is built in, or older than this check."},
-	{Outcome: NewCase, Kind: KindNotCompared, Skips: true, Meaning: "The baseline is older than this case."},
-	{Outcome: OtherSetUp, Kind: KindNotCompared, Meaning: "A side was set up in another way or mode than the case says, so the states may differ."},
-	{Outcome: Scratch, Kind: KindNotCompared, Meaning: "The final state of a case in matrix/ is thousands of keys with their own expiry times."},
-	{Outcome: Denied, Kind: KindNotCompared, Meaning: "A node refused a query of its invariants, in a case that can cause that with a password, an ACL, or a state such as loading."},
-	{Outcome: Timers, Kind: KindNotCompared, Meaning: "Timers, or a fuzzer's earlier episodes, decide this fact or measurement."},
-	{Outcome: InvariantsOnly, Kind: KindNotCompared, Meaning: "Invariants decide this kind of episode, so the reference did not run."},
-	{Outcome: AfterReset, Kind: KindNotCompared, Meaning: "CLUSTER RESET left some state of an earlier episode, so a fuzzer started new servers."},
-	{Outcome: Undecided, Kind: KindNotCompared, Meaning: "A checker ran out of time."},
-	{Outcome: NotPromised, Kind: KindNotCompared, Meaning: "A step of fuzz swarm, such as FLUSHALL or CLUSTER RESET, has released the server from this check."},
-	{Outcome: Duplicate, Kind: KindNotCompared, Meaning: "A check of fuzz swarm failed on a trigger that is known to cause that."},
-	{Outcome: Held, Kind: KindNotCompared, Meaning: "A fuzzer or a case in matrix/ did not send an input that is unsafe, undefined, or has failed before."},
-	{Outcome: Busy, Kind: KindNotCompared, Meaning: "The machine was too busy for the reference as well."},
-	{Outcome: LinkClosed, Kind: KindNotCompared, Meaning: "The reference's answer came on a bus link that was closed or replaced, where answers can get lost."},
-	{Outcome: Unmodeled, Kind: KindNotCompared, Meaning: "Both sides left a fuzzer's model in the same way, which ended the stream."},
 	{
-		Outcome: Unfinished, Kind: KindNotCompared, Exit: ExitNothing,
-		Meaning: "A campaign was interrupted, ended with an error, lacks a shard or completed no episode.",
+		Outcome: Skipped, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "a baseline or a flag says so",
+		Meaning: "A baseline or a flag leaves it out.",
 	},
-	{Outcome: Stopped, Kind: KindNotCompared, Skips: true, Meaning: "The run was stopped first."},
+	{
+		Outcome: NotSent, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "the target never asked for the packet",
+		Meaning: "An unsafe packet is the answer to one that the target did not send.",
+	},
+	{
+		Outcome: AfterFailure, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "an earlier step differed or failed",
+		Meaning: "The case had failed, or was inconclusive, at an earlier step.",
+	},
+	{
+		Outcome: AfterExcuse, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "an earlier step differed or failed",
+		Meaning: "An excused difference at an earlier step leaves this one without meaning.",
+	},
+	{
+		Outcome: NoLiveReference, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "it takes a live reference",
+		Meaning: "Only a live reference of the recorded kind can show the state.",
+	},
+	{
+		Outcome: OldBaseline, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "the baseline is built in, or older than the check",
+		Meaning: "A baseline is built in, or older than this check.",
+	},
+	{
+		Outcome: NewCase, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "the baseline is older than the case",
+		Meaning: "The baseline is older than this case.",
+	},
+	{
+		Outcome: OtherSetUp, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "the servers were set up differently",
+		Meaning: "A side was set up in another way or mode than the case says, so the states may differ.",
+	},
+	{
+		Outcome: Scratch, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "timers decide it",
+		Meaning: "The final state of a case in matrix/ is thousands of keys with their own expiry times.",
+	},
+	{
+		Outcome: Denied, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "a node refused the query",
+		Meaning: "A node refused a query of its invariants, in a case that can cause that with a password, an ACL, or a state such as loading.",
+	},
+	{
+		Outcome: Timers, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "timers decide it",
+		Meaning: "Timers, or a fuzzer's earlier episodes, decide this fact or measurement.",
+	},
+	{
+		Outcome: InvariantsOnly, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "only the target was checked",
+		Meaning: "Invariants decide this kind of episode, so the reference did not run.",
+	},
+	{
+		Outcome: AfterReset, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "a reset left some state behind",
+		Meaning: "CLUSTER RESET left some state of an earlier episode, so a fuzzer started new servers.",
+	},
+	{
+		Outcome: Undecided, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "a check ran out of time",
+		Meaning: "A checker ran out of time.",
+	},
+	{
+		Outcome: NotPromised, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "the server does not promise it after these steps",
+		Meaning: "A step of fuzz swarm, such as FLUSHALL or CLUSTER RESET, has released the server from this check.",
+	},
+	{
+		Outcome: Held, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "the input is unsafe, undefined, or has failed before",
+		Meaning: "A fuzzer or a case in matrix/ did not send an input that is unsafe, undefined, or has failed before.",
+	},
+	{
+		Outcome: Busy, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "the machine was too busy",
+		Meaning: "The machine was too busy for the reference as well.",
+	},
+	{
+		Outcome: LinkClosed, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "a bus link was closed",
+		Meaning: "The reference's answer came on a bus link that was closed or replaced, where answers can get lost.",
+	},
+	{
+		Outcome: Unmodeled, Word: WordNotCompared, Kind: KindNotCompared,
+		Reason:  "both servers did what the fuzzer did not expect",
+		Meaning: "Both sides left a fuzzer's model in the same way, which ended the stream.",
+	},
+	{
+		Outcome: Unfinished, Word: WordNotCompared, Kind: KindNotCompared, Exit: ExitNothing,
+		Reason:  "the campaign is incomplete",
+		Meaning: "A campaign was interrupted, ended with an error, lacks a shard or compared nothing.",
+	},
+	{
+		Outcome: Stopped, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "the run was stopped first",
+		Meaning: "The run was stopped first.",
+	},
 }
 
 // All lists the outcomes by kind. The caller must not change the list.
@@ -222,7 +364,7 @@ func (o Outcome) Rule() Rule {
 			return r
 		}
 	}
-	return Rule{Outcome: o, Kind: KindNotCompared, Exit: ExitInconclusive}
+	return Rule{Outcome: o, Word: WordUnclear, Reason: "a later release has written this result", Kind: KindNotCompared, Exit: ExitInconclusive}
 }
 
 // IsInherited reports whether both sides fail in the same way.

@@ -43,3 +43,15 @@ func TestText(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestEachOutcomeHasAWord(t *testing.T) {
+	for _, r := range outcome.All() {
+		needsReason := r.Word == outcome.WordUnclear || r.Word == outcome.WordNotCompared
+		if r.Word.Meaning() == "" || needsReason != (r.Reason != "") {
+			t.Errorf("%s has the word %q and the reason %q", r.Outcome, r.Word, r.Reason)
+		}
+		if reassures := r.Word == outcome.WordSame || r.Word == outcome.WordAccepted; reassures && r.Exit+r.FlakyExit != outcome.ExitOK {
+			t.Errorf("%s reads as %s, and can fail a run", r.Outcome, r.Word)
+		}
+	}
+}

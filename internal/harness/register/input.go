@@ -22,6 +22,8 @@ type Input struct {
 	Repeat func(context.Context, oracle.Driver)
 	// File returns the name and the text of a file that replays it. It may be nil.
 	File func() (name string, text []byte)
+	// Claimed reports whether its engine is still at work, and will ask for [Register.Unruled] itself. It may be nil.
+	Claimed func() bool
 
 	// settings has the transport and the time limits with which it first ran.
 	settings context.Context

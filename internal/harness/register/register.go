@@ -16,27 +16,18 @@ import (
 )
 
 // Register has the two builds of a run. It is safe for concurrent use, and its copies share their content.
-type Register struct{ Reference, Target *Build }
+type Register struct {
+	Reference, Target *Build
+	// own is nil unless the register is from [Register.Apart].
+	own *docket
+}
 
 // New returns an empty register.
 func New() Register { return Of(nil, nil) }
 
 // Of returns the register that watches two drivers. A driver that is nil or not watched gets a build with no rows.
 func Of(reference, target oracle.Driver) Register {
-	return Register{BuildOf(reference), BuildOf(target)}
-}
-
-type registerKey struct{}
-
-// Shared returns a context in which all sides that are opened have one register.
-func Shared(ctx context.Context) context.Context { return context.WithValue(ctx, registerKey{}, New()) }
-
-// In returns the register of a context from [Shared], or else a new one.
-func In(ctx context.Context) Register {
-	if r, ok := ctx.Value(registerKey{}).(Register); ok {
-		return r
-	}
-	return New()
+	return Register{Reference: BuildOf(reference), Target: BuildOf(target)}
 }
 
 // Row is one failure of one server.
@@ -133,6 +124,7 @@ func (r Register) Unruled() (rows []Row) {
 	for _, at := range slices.Sorted(maps.Values(b.examples)) {
 		switch row := b.rows[at]; {
 		case !row.Signature.OfProcess() || b.covers(row):
+		case row.Input.Claimed != nil && row.Input.Claimed():
 		case row.Input.File == nil:
 			withoutFile = append(withoutFile, row)
 		default:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -78,4 +79,29 @@ func TestExcuseCoversNoProbe(t *testing.T) {
 			t.Errorf("after ruling %d: %+v", i+1, r.Unruled())
 		}
 	}
+}
+
+// An engine that runs beside others keeps its rows until it has had its chance to try them, and loses none by that.
+func TestClaimedRowWaitsForItsEngine(t *testing.T) {
+	r, atWork := register.New(), true
+	r.Target.Add(register.Begin(t.Context(), register.Input{Name: "trace", Claimed: func() bool { return atWork }}), failure.Crash("in f"), "")
+	if rows := r.Unruled(); rows != nil {
+		t.Errorf("while it is at work: %+v", rows)
+	}
+	atWork = false
+	if rows := r.Apart().Unruled(); len(rows) != 1 {
+		t.Errorf("afterwards: %+v", rows)
+	}
+}
+
+// The bubble fails if a search waits.
+func TestSearchThatDoesNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := register.New()
+		own := r.Apart()
+		defer own.Open()()
+		r.Await(t.Context())
+		own.Overtake()
+		own.Await(t.Context())
+	})
 }

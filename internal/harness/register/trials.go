@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
@@ -45,22 +44,14 @@ type trials struct {
 	tried map[topic]bool
 	// turns is by place; see [Register.Turn].
 	turns map[string]*sync.Mutex
-
-	// open counts the trials that are under way. closed is closed when the last of them ends, and opened is when the first began.
-	open   int
-	closed chan struct{}
-	opened time.Time
-	// waited is the time in which a trial was open, up to opened, and longest that of the longest one.
-	waited, longest time.Duration
-
-	// recalled and learned are by the digest of an input; see [Register.Recall].
-	recalled, learned map[string]bool
+	// docket is that of every register which has none of its own.
+	docket docket
 }
 
 func newTrials() trials {
 	return trials{
 		counts: map[topic]Counts{}, sightings: map[string]int{}, excused: map[string]int{}, reported: map[string]bool{},
-		tried: map[topic]bool{}, turns: map[string]*sync.Mutex{}, recalled: map[string]bool{}, learned: map[string]bool{},
+		tried: map[topic]bool{}, turns: map[string]*sync.Mutex{},
 	}
 }
 

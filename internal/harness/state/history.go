@@ -24,7 +24,7 @@ func ReadOrigin(c Conn, pongs func(id string) bool) (o Origin) {
 	}
 	o.info = ParseInfo(replies[2:]...)
 	// A replica may take the shard id of its master from the first PONG. While that is on its way, timing decides which id it shows.
-	if master := unheardMaster(client.NodeLines(string(replies[1].Str))); master == "" || !pongs(master) {
+	if master := unheardMaster(client.NodeLines(client.Listing(replies[1]))); master == "" || !pongs(master) {
 		o.shard = shardID(replies[0])
 	}
 	return o

@@ -29,7 +29,7 @@ func TopologyQueries(replication bool) [][]string {
 // ParseTopology reads the reply to CLUSTER NODES, and any to INFO and CLUSTER INFO.
 func ParseTopology(nodes resp.Value, info ...resp.Value) Topology {
 	t := Topology{Text: string(nodes.Str), Info: ParseInfo(info...)}
-	t.Lines = client.NodeLines(t.Text)
+	t.Lines = client.NodeLines(client.Listing(nodes))
 	t.Self = t.find(func(l *client.NodeLine) bool { return l.Has("myself") })
 	return t
 }
@@ -60,7 +60,7 @@ type Info map[string]string
 func ParseInfo(replies ...resp.Value) Info {
 	fields := Info{}
 	for _, reply := range replies {
-		for line := range strings.Lines(string(reply.Str)) {
+		for line := range strings.Lines(client.Listing(reply)) {
 			if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
 				fields[name] = value
 			}

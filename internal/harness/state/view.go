@@ -74,9 +74,9 @@ func (n Lone) Views(all bool) (views []View, nodes string, err error) {
 	if err != nil {
 		return nil, "", fmt.Errorf("CLUSTER NODES: %w", err)
 	}
-	nodes = string(r.nodes.Str)
+	nodes = client.Listing(r.nodes)
 	views = []View{
-		{Name: "nodes", Lines: hideLinkState(n.Canonical("CLUSTER NODES", nodes))},
+		{Name: "nodes", Lines: hideLinkState(n.Canonical("CLUSTER NODES", string(r.nodes.Str)))},
 		{Name: "info", Lines: infoLines(string(r.info.Str))},
 		{Name: "slots", Lines: n.lines(resp.Text(r.slots)), masks: "CLUSTER SLOTS"},
 		{Name: "links", Lines: n.linkLines(r.links, nodes)},

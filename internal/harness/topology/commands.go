@@ -175,12 +175,12 @@ func (m *member) look(ctx context.Context) (v view, self *Node, err error) {
 	}
 	const unlisted = "CLUSTER NODES does not list the node itself"
 	detail := fmt.Sprintf("node %s: %+.200q", m.Name, reply.Str)
-	for line := range strings.Lines(string(reply.Str)) {
+	for line := range strings.Lines(client.Listing(reply)) {
 		if why := client.UnreadableColumn(line); why != "" && strings.Contains(line, "myself") {
 			return nil, nil, &Error{Cause: "CLUSTER NODES cannot be read: " + why, Detail: detail, Former: unlisted}
 		}
 	}
-	v = viewOf(string(reply.Str))
+	v = viewOf(client.Listing(reply))
 	if self = v.Node(m.ID); self == nil {
 		return nil, nil, &Error{Cause: unlisted, Detail: detail}
 	}

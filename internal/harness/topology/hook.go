@@ -121,6 +121,7 @@ type DocumentNode struct {
 	Slots     [][2]uint16 `json:"slots"`
 	Migrating []OpenSlot  `json:"migrating"`
 	Importing []OpenSlot  `json:"importing"`
+	Restarted bool        `json:"restarted,omitempty"`
 }
 
 // OpenSlot is a slot that is being moved, and the id of the node at the other end.
@@ -142,7 +143,7 @@ func (t Topology) Document(revision int) Document {
 	for _, n := range t {
 		d := DocumentNode{
 			Name: n.Name, ID: n.ID, Host: n.Addr.Addr(), Port: n.Addr.Port(), BusPort: n.Bus.Port(), Hostname: n.Hostname, Role: "master", Epoch: n.Epoch,
-			Slots: [][2]uint16{}, Migrating: open(n.Migrating), Importing: open(n.Importing),
+			Slots: [][2]uint16{}, Migrating: open(n.Migrating), Importing: open(n.Importing), Restarted: n.Restarted,
 		}
 		if n.Master != "" {
 			d.Role, d.Master = "replica", t.Node(n.Master).ID

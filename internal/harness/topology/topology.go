@@ -28,6 +28,8 @@ type Node struct {
 	// Migrating and Importing map an open slot to the node at the other end.
 	Migrating, Importing map[uint16]string
 
+	// Restarted is set if the node has started again from its own files since the last build.
+	Restarted bool
 	// ID, Addr and Bus are known once the node runs.
 	ID        string
 	Addr, Bus netip.AddrPort

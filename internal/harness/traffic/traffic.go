@@ -98,7 +98,8 @@ func (c *Client) checkHealth(ctx context.Context) error {
 // increment makes one write, and checks its result.
 func (c *Client) increment(ctx context.Context) error {
 	reply, err := c.write(ctx, "INCR", c.Key)
-	switch c.writes++; {
+	c.writes++
+	switch {
 	case err != nil:
 		return err
 	case reply.Int > c.writes:
@@ -128,7 +129,8 @@ func (c *Client) write(ctx context.Context, command ...string) (resp.Value, erro
 			if at, err = netip.ParseAddrPort(words[len(words)-1]); err != nil {
 				return reply, fmt.Errorf("a redirect names no address: -%s", reply.Str)
 			}
-			if commands = [][]string{command}; kind == "ASK" {
+			commands = [][]string{command}
+			if kind == "ASK" {
 				commands = [][]string{{"ASKING"}, command}
 			}
 		default:
@@ -147,6 +149,8 @@ func code(v resp.Value) string {
 	return first
 }
 
+// ask sends commands to a node. Its errors become the answer of a step, which is compared and may be in a baseline. They therefore leave out
+// the network's own error, which has a random local port, and says "reset" or "EOF" as chance has it.
 func (c *Client) ask(ctx context.Context, at netip.AddrPort, commands ...[]string) (replies []resp.Value, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -38,7 +38,8 @@ var hasTable = sync.OnceValue(func() bool {
 // Family is what one command has started. It is safe for concurrent use.
 type Family struct {
 	dir    string
-	leader int // zero in a family that was not started by this process
+	leader int    // zero in a family that was not started by this process
+	born   uint64 // the leader's start time, or zero if it is unknown
 
 	mu    sync.Mutex
 	group int            // zero once its id may have been reused
@@ -48,7 +49,7 @@ type Family struct {
 // Of returns the family of a child process that leads its own process group and has Mark(dir) in its environment.
 func Of(leader int, dir string) *Family {
 	leaders.Store(leader, nil)
-	return &Family{dir: dir, leader: leader, group: leader}
+	return &Family{dir: dir, leader: leader, born: proc.Born(leader), group: leader}
 }
 
 // In returns the processes that work in a node's directory as a family.
@@ -97,9 +98,12 @@ func (f *Family) Members() []proc.Status {
 	return members
 }
 
-// unrelated reports whether the parent of a process shows that it is no member, which is cheaper than a look at its environment. That of a
+// unrelated reports whether the age or the parent of a process shows that it is no member, which is cheaper than a look at its environment. That of a
 // server which is just starting takes milliseconds to read. Process 1 also adopts daemons, so its children prove nothing.
 func (f *Family) unrelated(p proc.Status) bool {
+	if p.Start < f.born {
+		return true
+	}
 	_, leads := leaders.Load(p.Parent)
 	return f.leader != 0 && (leads && p.Parent != f.leader || p.Parent == os.Getpid() && p.Parent != 1 && p.PID != f.leader)
 }

@@ -74,6 +74,12 @@ func Get(pid int) (p Status, ok bool) {
 	return p, true
 }
 
+// Born returns a [Status].Start below which every process is older than one, or zero.
+func Born(pid int) uint64 {
+	p, _ := Get(pid) // it is zero for one that has ended
+	return p.Start
+}
+
 // HasEnv reports whether the process was started with the variable set to dir or to a path below it.
 func (p Status) HasEnv(name, dir string) bool {
 	env, entry := "\x00"+environment(p.PID), "\x00"+name+"="+dir

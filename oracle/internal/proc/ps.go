@@ -86,3 +86,6 @@ func Listeners(pid int) (addrs []netip.AddrPort) {
 	}
 	return addrs
 }
+
+// Born returns zero, because a call of ps would cost more than it saves.
+func Born(int) uint64 { return 0 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/used"
 )
 
 // call is one execution of a step on a side.
@@ -41,11 +42,22 @@ func (c *call) run(ctx context.Context) (_ Output, err error) {
 	return out, err
 }
 
+// mustAnswer reports whether nothing in the case keeps the node from answering a new client.
+func (c *call) mustAnswer() bool { return !c.node.down && !c.node.frozen && !c.side.traits.Stalls() }
+
 // mayHang reports whether a missing reply is reason to ping a node that is otherwise checked only when the case ends.
 func (c *call) mayHang() bool {
-	n := c.node
-	return n != nil && n.unprobed && !n.down && !n.frozen && (c.side.underTest() || verb.Has[*verb.Command](c.Reading)) &&
-		!slices.Contains(slices.Concat(c.Step.Expect, c.Step.Original()), verb.Nothing) && !c.side.traits.Stalls()
+	if c.node == nil || !c.node.unprobed {
+		return false
+	}
+	return c.mustAnswer() && c.awaitsReply()
+}
+
+// awaitsReply reports whether silence is unexpected. On the reference that holds only for a command, because what it receives in other
+// steps defines the right answer.
+func (c *call) awaitsReply() bool {
+	expectsSilence := slices.Contains(slices.Concat(c.Step.Expect, c.Step.Original()), verb.Nothing)
+	return !expectsSilence && (c.side.underTest() || verb.Has[*verb.Command](c.Reading))
 }
 
 // dispatch runs the op of the step. Each verb has a file here, and one of the same name in package verb.
@@ -61,6 +73,8 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 		return c.recvReplies(ctx, op)
 	case *verb.Window:
 		return c.window(ctx, op)
+	case *verb.Preload:
+		return c.fill(ctx, used.Lasting(op.Without))
 	case *verb.Columns:
 		return c.columns(ctx)
 	case *verb.Row:

@@ -32,6 +32,9 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 	}
 	if c.side.pair && out.replyPending && !slices.Contains(c.Step.Original(), verb.Nothing) {
 		c.node.conns[c.Conn].Close() // later commands would wait as long, or take this one's reply
+		if err == nil && c.mustAnswer() {
+			err = c.node.pingEachThread(ctx)
+		}
 	}
 	c.node.followPort(ctx, args, out)
 	if conn := c.node.conns[c.Conn]; err == nil && !conn.Closed() && !out.replyPending && c.node.unread[conn] == 0 {

@@ -61,3 +61,25 @@ func TestHang(t *testing.T) {
 		t.Errorf("a node that does not answer PING: %v", err)
 	}
 }
+
+// One of eight threads hangs, which a single PING mostly misses.
+func TestHangOfOneThread(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	var conns atomic.Int32
+	var stuck atomic.Bool
+	addr := setuptest.Serve(t, func(c net.Conn) {
+		if !stuck.Load() || conns.Add(1)%8 != 0 {
+			io.WriteString(c, "+PONG\r\n")
+		}
+		io.Copy(io.Discard, c)
+	})
+	n := &node{name: "a", live: late{oracletest.Start(t, faketest.New(nil), oracle.NodeSpec{Name: "a"}), addr}}
+	if err := n.pingEachThread(t.Context()); err != nil {
+		t.Errorf("a sound node: %v", err)
+	}
+	stuck.Store(true)
+	if fault, ok := errors.AsType[*faultError](n.pingEachThread(t.Context())); !ok || fault.Kind != verdict.FaultHang {
+		t.Errorf("got %+v", fault)
+	}
+}

@@ -25,13 +25,18 @@ const fillBatch = 256
 // columns creates the keys of the rows that follow. What a server refuses here shows in those rows.
 func (c *call) columns(ctx context.Context) (Output, error) {
 	c.node.closeColumns()
+	return c.fill(ctx, c.side.sheet.Fill(c.Step.Line))
+}
+
+// fill sends commands on a connection of their own, and discards the replies.
+func (c *call) fill(ctx context.Context, commands [][]string) (Output, error) {
 	r := &rowServer{ctx: ctx, side: c.side, node: c.node}
 	conn, err := r.Dial("")
 	if err != nil {
 		return Output{}, c.node.explain(ctx, err)
 	}
 	defer conn.Close()
-	for batch := range slices.Chunk(c.side.sheet.Fill(c.Step.Line), fillBatch) {
+	for batch := range slices.Chunk(commands, fillBatch) {
 		if _, err := conn.Pipeline(batch...); err != nil {
 			return c.node.noReply(ctx, Output{Kind: "status"}, err)
 		}
@@ -184,6 +189,15 @@ func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]re
 // Received implements [matrix.Server].
 func (r *rowServer) Received() [2]matrix.Received { return r.received }
 
+// shortestWaitDivisor lets a sheet end in time on a server that serves no bystander in any of its thousand cells.
+const shortestWaitDivisor = 100
+
+// bystanderWait returns how long a bystander waits for its reply, after so many have waited in vain. It shrinks gradually, because a server
+// that loses only a few must not seem to lose others on a busy machine.
+func bystanderWait(timeout time.Duration, unserved int) time.Duration {
+	return timeout / time.Duration(min(1+unserved, shortestWaitDivisor))
+}
+
 // release gives the subscriber and the blocked client of a cell a reason for a reply, and reads their next ones.
 func (r *rowServer) release(cell *matrix.Cell, others [2]*client.Conn) error {
 	conn, err := r.Dial("")
@@ -196,17 +210,18 @@ func (r *rowServer) release(cell *matrix.Cell, others [2]*client.Conn) error {
 	}
 	_ = others[0].Write(encode([][]string{{"PING"}})) // the read shows a closed connection
 	for i, other := range others {
-		got, timeout := &r.received[i], other.Timeout
+		got := &r.received[i]
 		if got.Reply.IsError() { // the server has refused the client's command
 			continue
 		}
-		if r.node.unserved >= maxLingering {
-			timeout /= 100
-		}
-		if got.Reply, err = other.Read(timeout); client.IsTimeout(err) {
+		got.Reply, err = other.ReadContext(r.ctx, bystanderWait(other.Timeout, r.node.unserved))
+		switch {
+		case r.ctx.Err() != nil:
+			return r.ctx.Err()
+		case client.IsTimeout(err):
 			got.Instead = verb.Nothing
 			r.node.unserved++
-		} else if err != nil {
+		case err != nil:
 			got.Instead = verb.Closed
 		}
 	}

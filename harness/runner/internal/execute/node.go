@@ -146,6 +146,26 @@ func (n *node) ping(ctx context.Context) error {
 	return &faultError{hang}
 }
 
+// threadProbes is enough connections to meet one of eight threads in 99.9 % of the runs, if each goes to a random one.
+const threadProbes = 52
+
+// pingEachThread returns a fault if the node answers on only some new connections. A server that spreads its clients over threads does
+// that once a command has hung one. It would otherwise fail at some later step, and at another one in each run.
+func (n *node) pingEachThread(ctx context.Context) error {
+	for range threadProbes {
+		err := client.Ping(ctx, n.listening().Addr(), slowdown.Limit(ctx, replyTimeout))
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case client.IsTimeout(err):
+			return &faultError{verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: "a new connection gets no answer to PING"}}
+		case err != nil: // the connection is refused or closed
+			return n.ping(ctx)
+		}
+	}
+	return nil
+}
+
 // lateAnswer is the timeout of a second PING to a node that hangs. If the node answers, the machine may merely have been slow, and the case
 // is retried.
 const lateAnswer = 10 * time.Second

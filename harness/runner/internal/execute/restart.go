@@ -163,16 +163,33 @@ func (s *side) startFrom(ctx context.Context, f saved) error {
 	return nil
 }
 
-var digits = lazyre.New(`\d+`)
+var (
+	digits  = lazyre.New(`\d+`)
+	actorIn = lazyre.New(`\$\w+`)
+)
 
-// confShape returns a nodes.conf without its numbers. A server that can read one file of a shape can read them all.
+// confShape returns a nodes.conf without its numbers, and without the names that the case gives its actors. A server that can read one file of a shape can read them all.
 func (s *side) confShape(conf []byte) string {
 	lines := splitLines(string(conf))
 	for i, l := range lines {
 		lines[i] = s.names.Fold(l)
 	}
 	lines, _ = mask.Apply(mask.Context{Kind: "nodes.conf"}, lines)
-	return digits.ReplaceAllString(strings.Join(lines, "\n"), "0")
+	return shapeOf(lines)
+}
+
+// shapeOf numbers the actors in folded lines, so that it still shows which of them refer to each other.
+func shapeOf(lines []string) string {
+	bare := func(line string) string { return digits.ReplaceAllString(actorIn.ReplaceAllString(line, ""), "0") }
+	slices.SortStableFunc(lines, func(a, b string) int { return strings.Compare(bare(a), bare(b)) })
+	var actors []string
+	text := actorIn.ReplaceAllStringFunc(strings.Join(lines, "\n"), func(name string) string {
+		if !slices.Contains(actors, name) {
+			actors = append(actors, name)
+		}
+		return strings.Repeat("$", 1+slices.Index(actors, name))
+	})
+	return digits.ReplaceAllString(text, "0")
 }
 
 // restartInPlace kills a node of a target-only case and starts it in its own directory. It is for servers whose state cannot be copied

@@ -2,6 +2,7 @@ package execute
 
 import (
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -38,4 +39,18 @@ func TestProven(t *testing.T) {
 			t.Errorf("another state: %v", err)
 		}
 	})
+}
+
+func TestShapeIgnoresOnlyNamesAndNumbers(t *testing.T) {
+	want := shapeOf([]string{"$a.id myself,slave $p.id 1", "$p.id master - 2"})
+	for text, same := range map[string]bool{
+		"$a.id master - 7|$b.id myself,slave $a.id 30":     true,
+		"$a.id myself,slave $a.id 1|$p.id master - 2":      false,
+		"$a.id myself,slave $q.id 1|$p.id master - 2":      false,
+		"$a.id myself,slave $p.id 1|$p.id master,fail - 2": false,
+	} {
+		if got := shapeOf(strings.Split(text, "|")); (got == want) != same {
+			t.Errorf("%s has the shape %q, and the first file %q", text, got, want)
+		}
+	}
 }

@@ -168,7 +168,7 @@ func (s *side) learnID(ctx context.Context, n *node) error {
 	if err != nil {
 		return err
 	}
-	id, err := nodeID(c, n.missing)
+	id, err := nodeID(c, n.missing|s.serverOf(n.driver).Late)
 	if err != nil {
 		return fmt.Errorf("node %s: CLUSTER MYID: %w", n.name, err)
 	}
@@ -192,7 +192,7 @@ func nodeID(c *client.Conn, missing client.Missing) (string, error) {
 		return "", nil
 	}
 	reply, err := c.Do("CLUSTER", "NODES")
-	for _, l := range client.NodeLines(string(reply.Str)) {
+	for _, l := range client.NodeLines(client.Listing(reply)) {
 		if l.Has("myself") {
 			return l.ID, nil
 		}

@@ -94,6 +94,19 @@ func (p *Plan) Login() []string { return p.c.Header.Login }
 // Of returns the plan for a step of the case.
 func (p *Plan) Of(st *verb.Reading) *Step { return p.steps[st] }
 
+// NewForAnySetUp is [New] for sides that are set up alike, so that a snapshot after the last step needs nothing.
+func NewForAnySetUp(c *verb.Case) *Plan {
+	last := len(c.Steps) - 1
+	if last < 0 || !verb.Has[*verb.FullSnapshot](c.Steps[last]) {
+		return New(c)
+	}
+	shorter := *c
+	shorter.Steps = c.Steps[:last]
+	p := New(&shorter)
+	p.steps[c.Steps[last]] = &Step{}
+	return p
+}
+
 // New follows the steps of a case, without running them.
 func New(c *verb.Case) *Plan {
 	steps := c.Steps

@@ -34,7 +34,7 @@ func outlivesReset(st *verb.Reading) bool {
 		if slices.ContainsFunc(op.Directives, func(d verb.Directive) bool { return hasTerm(d.Key, keptByReset) }) {
 			return true
 		}
-	case *verb.Columns: // its rows load scripts and set directives
+	case *verb.Columns, *verb.Preload: // they load scripts, and set directives or users
 		return true
 	case *verb.StartPuppet:
 		if hasExtensions(op.Fields, nil) {

@@ -33,7 +33,7 @@ type Verb struct {
 func Verbs() []*Verb {
 	return []*Verb{
 		verbNode, verbCommand, verbSend, verbRecv, verbWindow, verbConnect, verbCloseConn, verbDisk, verbExits, verbHandover,
-		verbTraffic, verbDataset, verbColumns, verbRow,
+		verbTraffic, verbDataset, verbPreload, verbColumns, verbRow,
 		verbPuppet, verbSet, verbDial, verbPuppetSend, verbPuppetRecv, verbReply, verbFence, verbClose,
 		verbListen, verbAccept, verbClientRecv, verbClientSend, verbClientAnswer, verbClientClose,
 		verbWait, verbHold, verbAgree, verbSnapshot,

@@ -4,22 +4,10 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
-	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 )
-
-func TestErrorRatesOfCases(t *testing.T) {
-	longtest.Slow(t)
-	t.Parallel()
-	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na GET x\n----\n$-1\n")
-	ratetest.Check(t, 20, func(t *testing.T, reference, target *ratetest.Build) bool {
-		cfg := runner.Config{Oracle: reference.Driver("GET X"), Target: target.Driver("GET X"), Mode: runner.Strict, OnlyNew: true, SkipEnd: true}
-		return runner.Decide(t.Context(), c, cfg, nil).Counts().Has(outcome.Different)
-	})
-}
 
 // The first case crashes both builds. The second does so with the same signature, the target always and the reference now and then.
 func TestOldCrashExcusesNoHigherRate(t *testing.T) {

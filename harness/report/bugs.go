@@ -1,0 +1,104 @@
+package report
+
+import (
+	"fmt"
+	"html"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+)
+
+// BugMarkdown renders the page of a bug by itself.
+func BugMarkdown(p *bugpage.Page) []byte {
+	var b strings.Builder
+	fmt.Fprintf(&b, "# %s\n", prose(p.Title))
+	writeBug(&b, "", p)
+	return []byte(b.String())
+}
+
+func writeBug(b *strings.Builder, indent string, p *bugpage.Page) {
+	for _, part := range p.Parts() {
+		fmt.Fprintf(b, "\n%s%s\n", indent, strings.TrimSpace("**"+part.Label+":** "+prose(part.Text)))
+		if part.Block != "" {
+			block(b, indent, "", []string{part.Block})
+		}
+	}
+}
+
+// failingBugs returns the pages of the findings that fail a run or a campaign.
+func failingBugs(s *evidence.Summary) (pages []*bugpage.Page) {
+	for i := range s.Cases {
+		if c := &s.Cases[i]; hasPage(c) {
+			pages = append(pages, bugOf(c))
+		}
+	}
+	return pages
+}
+
+func hasPage(c *evidence.CaseEntry) bool { return c.Bug != nil && c.Verdict == verdict.Fail }
+
+func bugOf(c *evidence.CaseEntry) *bugpage.Page {
+	p := *c.Bug
+	p.Replay = c.ReplayCmd
+	return &p
+}
+
+// pages returns one for each case of a finding, or nil if any case has none.
+func (f *finding) pages() (pages []*bugpage.Page) {
+	cases := []*evidence.CaseEntry{f.first}
+	if f.hits != nil {
+		cases = f.hits.Cases()
+	}
+	for _, c := range cases {
+		if !hasPage(c) {
+			return nil
+		}
+		pages = append(pages, bugOf(c))
+	}
+	return pages
+}
+
+// bugs writes pages, each of which can be folded.
+func (m *markdown) bugs(indent string, pages []*bugpage.Page, open bool) {
+	tag := "<details>"
+	if open {
+		tag = "<details open>"
+	}
+	for i, p := range pages {
+		if m.Len() > maxFullSize {
+			fmt.Fprintf(m, "\n%s%d more are in report.html.\n", indent, len(pages)-i)
+			return
+		}
+		title := strings.TrimPrefix(p.Status+": "+p.Title, ": ")
+		fmt.Fprintf(m, "\n%s%s<summary>%s</summary>\n", indent, tag, html.EscapeString(visible(title)))
+		writeBug(&m.Builder, indent, p)
+		fmt.Fprintf(m, "\n%s</details>\n", indent)
+	}
+}
+
+// bugView is a page as report.html shows it.
+type bugView struct {
+	*bugpage.Page
+	Open bool
+}
+
+// BugPages returns the bugs that fail the run, and then the others of its collection.
+func (p *pageData) BugPages() (views []bugView) {
+	for i, page := range failingBugs(p.Summary) {
+		views = append(views, bugView{page, i == 0})
+	}
+	for _, page := range p.Bugs.Others {
+		views = append(views, bugView{Page: page})
+	}
+	return views
+}
+
+// bugsHeadline is empty unless a campaign has a collection of bugs. It says so if something else keeps the campaign from passing.
+func bugsHeadline(s *evidence.Summary) string {
+	if s.Bugs.Headline == "" || s.ExitCode == verdict.ExitOK || failingBugs(s) != nil {
+		return s.Bugs.Headline
+	}
+	return s.Bugs.Headline + "; " + endings[s.ExitCode]
+}

@@ -1,0 +1,117 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+)
+
+// This file has the parts of a report that only a campaign fills.
+
+// fuzzers says what each of several has done.
+func fuzzers(s *evidence.Summary) (out []fact) {
+	if s.Campaign == nil {
+		return nil
+	}
+	for _, f := range s.Campaign.Fuzzers {
+		out = append(out, fact{visible(f.Name), visible(f.Work)})
+	}
+	return out
+}
+
+// maxMissing is how many things of a kind are named as not met. summary.json has all.
+const maxMissing = 12
+
+// kindTitles has the headings of the kinds of coverage. Any other is headed by its name.
+var kindTitles = map[string]string{
+	"answer":    "kinds of answer",
+	"command":   "commands",
+	"directive": "directives",
+	"error":     "kinds of error",
+	"event":     "events in a cluster",
+	"large":     "large inputs",
+	"packet":    "kinds of packet",
+	"route":     "ways to route a key",
+	"pair":      "pairs of a state and an input",
+	"pairs":     "pairs of directives' values",
+	"quirk":     "known bugs of the reference",
+	"rule":      "rules that reject a packet",
+	"state":     "states of a node or a connection",
+}
+
+// coverageRow is one kind of coverage, such as "packet", "3 of 4 (75 %)", "UPDATE".
+type coverageRow struct{ Kind, Met, Missing string }
+
+func coverageRows(s *evidence.Summary) (rows []coverageRow) {
+	kinds := s.Pairs
+	if s.Campaign != nil {
+		kinds = s.Campaign.Coverage
+	}
+	for _, c := range kinds {
+		row := coverageRow{Kind: visible(cmp.Or(kindTitles[c.Kind], c.Kind)), Met: fmt.Sprint(c.Met)}
+		if c.Total > 0 {
+			row.Met = fmt.Sprintf("%d of %d (%d %%)", c.Met, c.Total, 100*c.Met/c.Total)
+		}
+		var names []string
+		for i, name := range c.Missing {
+			if i == maxMissing {
+				names = append(names, fmt.Sprintf("and %d more in summary.json", len(c.Missing)-i))
+				break
+			}
+			names = append(names, visible(strings.TrimPrefix(name, c.Kind+":")))
+		}
+		row.Missing = strings.Join(names, ", ")
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// campaignDetails is what -v adds.
+func campaignDetails(s *evidence.Summary) string {
+	if s.Campaign == nil {
+		return ""
+	}
+	var b strings.Builder
+	for _, line := range s.Campaign.Details {
+		b.WriteString(visible(line) + "\n")
+	}
+	for _, row := range coverageRows(s) {
+		b.WriteString(strings.TrimSuffix(fmt.Sprintf("coverage of %s: %s, not %s", row.Kind, row.Met, row.Missing), ", not ") + "\n")
+	}
+	return b.String()
+}
+
+func coverageMarkdown(s *evidence.Summary) string {
+	var b strings.Builder
+	for i, row := range coverageRows(s) {
+		if i == 0 {
+			b.WriteString("\n### Coverage\n\n| kind | met | not met |\n|---|--:|---|\n")
+		}
+		fmt.Fprintf(&b, "| %s | %s | %s |\n", prose(row.Kind), row.Met, prose(row.Missing))
+	}
+	return b.String()
+}
+
+// maxBugLines is how many lines of a bug's steps the terminal shows. Its page has more.
+const maxBugLines = 8
+
+// fuzzed formats what a campaign knows of a finding, in place of a case's step.
+func (f *finding) fuzzed() string {
+	c, text := f.first, ""
+	if len(c.Causes) > 0 {
+		text += labeled("cause", safetext.Ellipsis(visible(c.Causes[0]), maxCode))
+	}
+	if p := c.Bug; p != nil {
+		if p.Unreduced {
+			text += labeled("steps", "not reduced; slotdiff reduce can continue")
+		} else if p.Steps != "" {
+			steps := strings.Split(strings.TrimSpace(p.Steps), "\n")
+			text += labeledLines("steps", firstItems(steps, maxBugLines, func(step string) string { return safetext.Ellipsis(step, longLine) }))
+		}
+		text += optional("bug", visible(p.Row))
+	}
+	return text + optional("also", f.alike()) + optional("seen", visible(c.About))
+}

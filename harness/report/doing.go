@@ -1,0 +1,33 @@
+package report
+
+// Doing adds work that is no case to a printer's progress, until hide is called. status is called for each line, and may return "".
+func Doing(p Printer, status func() string) (hide func()) {
+	if t, ok := p.(interface {
+		show(status func() string) func()
+	}); ok {
+		return t.show(status)
+	}
+	return func() {}
+}
+
+func (t *terminal) show(status func() string) (hide func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	at := len(t.doing)
+	t.doing = append(t.doing, status)
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.doing[at] = func() string { return "" }
+	}
+}
+
+// otherWork returns what [Doing] adds to the progress.
+func (t *terminal) otherWork() (parts []string) {
+	for _, status := range t.doing {
+		if text := status(); text != "" {
+			parts = append(parts, text)
+		}
+	}
+	return parts
+}

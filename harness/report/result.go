@@ -1,0 +1,216 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
+)
+
+// This file writes the result, with which a run and a campaign end alike.
+
+// noReference is the witness of a campaign that tests the target alone.
+const noReference = "none"
+
+// endings has a word for each exit code.
+var endings = map[int]string{
+	outcome.ExitOK: "passed", outcome.ExitDifferent: "failed", outcome.ExitInconclusive: "inconclusive", outcome.ExitNothing: "incomplete",
+}
+
+// maxLeftOut is how many reasons the result names without -v, so that it fits a screen.
+const maxLeftOut = 4
+
+// resultText says how a run has ended, what it has tested and left out, and what to do next. Scripts read the lines that follow that.
+func resultText(s *evidence.Summary, list []finding, dir string, verbose bool) string {
+	lines := []string{
+		style[worst(s)].Bold(true).Render(fmt.Sprintf("result: %s (exit code %d)", visible(ending(s, list)), s.ExitCode)),
+		"tested: " + visible(tested(s)),
+	}
+	for _, f := range fuzzers(s) {
+		lines = append(lines, fmt.Sprintf("  %-9s %s", f.Name, f.Value))
+	}
+	reasons := leftOut(s)
+	if more := len(reasons) - maxLeftOut; more > 1 && !verbose {
+		reasons = append(reasons[:maxLeftOut], fmt.Sprintf("%d more things, which the report lists", more))
+	}
+	for _, reason := range reasons {
+		lines = append(lines, "left out: "+visible(reason))
+	}
+	for _, step := range nextSteps(s, list, dir) {
+		lines = append(lines, "next: "+step)
+	}
+	lines = append(lines, Tally(s), s.Bugs.Headline)
+	if len(list) > 0 {
+		lines = append(lines, conclusion(s, list))
+	} else if s.Campaign != nil && s.Campaign.Incomplete == "" && s.ExitCode == outcome.ExitOK {
+		lines = append(lines, nothingFound(s))
+	}
+	if dir != "" {
+		lines = append(lines, faint.Render("report: "+path.Join(dir, "report.html")))
+	}
+	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n") + "\n"
+}
+
+// nothingFound concludes a campaign that has passed.
+func nothingFound(s *evidence.Summary) string {
+	listed := len(s.Bugs.Others) > 0 || s.Campaign.Withheld != "" || len(asides(s)) > 0
+	if listed || s.Outcomes.Has(outcome.Accepted) {
+		return "nothing else was found"
+	}
+	return "nothing was found"
+}
+
+// ending is the word for the exit code, with the reason unless the findings are that.
+func ending(s *evidence.Summary, list []finding) string {
+	word := endings[s.ExitCode]
+	switch {
+	case doubt(s) != "":
+		return doubt(s)
+	case s.ExitCode == outcome.ExitOK:
+		return word
+	case whyUnfinished(s) != "" && s.ExitCode != outcome.ExitNothing:
+		return word + ", and incomplete: " + whyUnfinished(s)
+	case whyUnfinished(s) != "":
+		return word + ": " + whyUnfinished(s)
+	case s.ExitCode == outcome.ExitNothing && comparedNothing(s):
+		return word + ": nothing was compared"
+	case s.ExitCode == outcome.ExitInconclusive && len(list) > 0:
+		return strings.TrimSuffix(word+": "+list[0].meaning(), ": ")
+	case s.ExitCode != outcome.ExitNothing && len(list) == 0 && len(s.Unsteady) > 0:
+		return word + ": a failure did not repeat"
+	case hasTooManyRare(s, list):
+		return word + ": too many differences did not repeat"
+	}
+	return word
+}
+
+// hasTooManyRare reports whether a campaign is inconclusive for differences of which each alone would pass.
+func hasTooManyRare(s *evidence.Summary, list []finding) bool {
+	unexplained := s.ExitCode == outcome.ExitInconclusive && len(list) == 0
+	return unexplained && s.Campaign != nil && s.Outcomes.Has(outcome.Unconfirmed)
+}
+
+// whyUnfinished is empty if a run or a campaign has done all that it was asked to.
+func whyUnfinished(s *evidence.Summary) string {
+	switch {
+	case s.Campaign != nil:
+		return s.Campaign.Incomplete
+	case !s.Interrupted:
+		return ""
+	case strings.HasPrefix(s.Stopped, "--"):
+		return "stopped by " + s.Stopped
+	}
+	return cmp.Or(s.Stopped, "interrupted")
+}
+
+func comparedNothing(s *evidence.Summary) bool { return s.Counts[verdict.Skip] == len(s.Cases) }
+
+// onlyUnsafe reports whether the run has only cases that the target must survive, which need no reference.
+func onlyUnsafe(s *evidence.Summary) bool {
+	return len(s.Cases) > 0 && !slices.ContainsFunc(s.Cases, func(c evidence.CaseEntry) bool { return c.Profile != profile.Unsafe })
+}
+
+// tested names the sides, and counts the cases or the inputs by their words.
+func tested(s *evidence.Summary) string {
+	who, against := sides(s)
+	who = strings.TrimSuffix(who, asTarget)
+	switch {
+	case against == noReference || !s.Live && onlyUnsafe(s):
+		who += " alone"
+	case s.Live:
+		who += " against " + against
+	default:
+		who += " against the recording of " + against
+	}
+	return who + "; " + amount(s)
+}
+
+// amount is "12 cases: 11 same, 1 changed".
+func amount(s *evidence.Summary) string {
+	all, counts := plural(len(s.Cases)+len(s.NotRun), "case"), casesByWord(s)
+	if s.Campaign != nil {
+		all, counts = plural(s.Outcomes.Steps.Total(), "input"), s.Outcomes.Steps.ByWord()
+	}
+	return strings.TrimSuffix(all+": "+counts.String(), ": ")
+}
+
+// leftOut has a line for each reason why less was tested than could be. Those that cost most cases come first.
+func leftOut(s *evidence.Summary) []string {
+	lines, cases := slices.Clone(s.LeftOut), map[string]int{}
+	if s.Campaign != nil {
+		return lines
+	}
+	if len(s.NotRun) > 0 {
+		cases[outcome.Stopped.Rule().Reason] = len(s.NotRun)
+	}
+	for i := range s.Cases {
+		if c := &s.Cases[i]; wordOf(c) == outcome.WordNotCompared {
+			cases[cmp.Or(reasonOf(c, outcome.WordNotCompared), firstLine(c.Cause))]++
+		}
+	}
+	for _, reason := range mostFirst(cases) {
+		lines = append(lines, plural(cases[reason], "case")+": "+reason)
+	}
+	return lines
+}
+
+func mostFirst(counts map[string]int) []string {
+	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) })
+}
+
+// nextSteps says what the user can do about a result.
+func nextSteps(s *evidence.Summary, list []finding, dir string) (steps []string) {
+	add := func(applies bool, step string) {
+		if applies && step != "" {
+			steps = append(steps, step)
+		}
+	}
+	add(true, obstacle(s))
+	if s.ExitCode == outcome.ExitOK {
+		return steps
+	}
+	some := func(is func(f *finding) bool) bool {
+		return slices.ContainsFunc(list, func(f finding) bool { return !f.isRuled() && is(&f) })
+	}
+	isRun, isCampaign := s.Command == "run", s.Campaign != nil
+	takesBaseline := (isRun || isCampaign) && !isControl(s) && s.Witness != noReference
+	fatal := some(func(f *finding) bool { return f.fatal })
+	differs := some(func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && f.evidence == "" })
+	isBug := fatal || differs && s.Witness == noReference
+	unclear := some(func(f *finding) bool { return f.class != verdict.Fail }) || len(list) == 0 && len(s.Unsteady) > 0
+	add(fatal && isRun, "replay the failure and fix it. A baseline cannot accept a crash or a hang; --update-baseline proposes a line that skips the case")
+	add(isBug && isCampaign && s.Bugs.Headline == "", "replay the failure and fix it. With --bugs DIR, a bug fails only the campaign that finds it")
+	add(s.Bugs.Headline != "" && failingBugs(s) != nil, "fix or report each new bug; its folder has a page for that. Later campaigns count it as open, and pass")
+	add(some(func(f *finding) bool { return f.fatal && f.answeredLater() }),
+		"the server answered after it seemed to hang. If it is only slow, raise the timeouts, for example with --slowdown 5")
+	add(differs && takesBaseline, "fix what has changed. If it is intended, repeat this command with --baseline FILE --update-baseline, and review FILE")
+	add(some(func(f *finding) bool { return f.evidence != "" }),
+		"slotdiff doctor shows what needs each missing feature. To accept that it is missing, add --baseline FILE --update-baseline")
+	add(unclear || hasTooManyRare(s, list), "replay what is unclear with --times 20, to see which server goes wrong and how often")
+	add(true, switchAdvice(s))
+	add(true, howToFinish(s, dir))
+	return steps
+}
+
+// howToFinish says how to complete a run or a campaign, or is empty.
+func howToFinish(s *evidence.Summary, dir string) string {
+	switch {
+	case strings.Contains(s.Stopped, "missing shard"):
+		return "run the missing shards, and merge again"
+	case s.Campaign != nil && s.Campaign.Incomplete != "" && s.Campaign.Resume != "":
+		return "to continue, repeat the command with --resume " + s.Campaign.Resume
+	case len(s.NotRun) > 0 && s.Command == "run" && dir != "":
+		return "to run only the rest, repeat the command with --rest-of " + dir
+	case s.Campaign != nil || s.Interrupted:
+	case s.ExitCode == outcome.ExitNothing && comparedNothing(s):
+		return "select other cases, or provide what these need; -v says why each was left out"
+	}
+	return ""
+}

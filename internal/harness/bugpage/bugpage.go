@@ -1,0 +1,107 @@
+// Package bugpage is what a reader needs to know about one bug, in a form that can be pasted into an issue. The fuzzers fill a page in, and
+// a bug's folder, summary.md and report.html show it.
+package bugpage
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+)
+
+// Page describes a bug. Any field but Title may be empty.
+type Page struct {
+	// ID and Status are those in a collection of bugs.
+	ID     string `json:"id,omitempty"`
+	Status string `json:"status,omitempty"`
+	Title  string `json:"title"`
+	Note   string `json:"note,omitempty"`
+	// Row is the bug's name in the table of the references' bugs, with its upstream threads.
+	Row   string `json:"known_as,omitempty"`
+	Build string `json:"build,omitempty"`
+	Rate  string `json:"rate,omitempty"`
+	// Unreduced is set if most of the steps may be needless.
+	Unreduced bool `json:"unreduced,omitempty"`
+	// Setup describes the cluster in a sentence, and Config has the directives of its nodes.
+	Setup    string `json:"setup,omitempty"`
+	Config   string `json:"config,omitempty"`
+	Steps    string `json:"steps,omitempty"`
+	Expected string `json:"expected,omitempty"`
+	Actual   string `json:"actual,omitempty"`
+	Stack    string `json:"stack,omitempty"`
+	// Script is the command that shows the bug without slotdiff, and Replay the one that does with it.
+	Script string `json:"script,omitempty"`
+	Replay string `json:"replay_cmd,omitempty"`
+}
+
+// OrNil returns a copy of the page, or nil if it is empty.
+func (p Page) OrNil() *Page {
+	if p.Title == "" {
+		return nil
+	}
+	return &p
+}
+
+// Part is a labeled part of a page: a sentence, lines to show verbatim, or both.
+type Part struct{ Label, Text, Block string }
+
+// These bound a block, so that a page stays readable and several fit into a comment on GitHub.
+const (
+	maxLines = 60
+	maxWidth = 240
+)
+
+// Parts returns the parts that are not empty, in order. They have no control characters.
+func (p *Page) Parts() (parts []Part) {
+	caveat := ""
+	if p.Unreduced {
+		caveat = "These steps are not reduced; slotdiff reduce can continue."
+	}
+	for _, part := range []Part{
+		{"Note", p.Note, ""},
+		{"Known as", p.Row, ""},
+		{"Build", p.Build, ""},
+		{"Configuration", p.Setup, clip(p.Config)},
+		{"Steps", caveat, clip(p.Steps)},
+		{"Expected", p.Expected, ""},
+		{"Actual", p.Actual, clip(p.Stack)},
+		{"Rate", p.Rate, ""},
+		{"Reproduce", "", strings.TrimSpace(p.Script + "\n" + p.Replay)},
+	} {
+		if part.Text != "" || part.Block != "" {
+			parts = append(parts, Part{part.Label, safetext.Line(part.Text), safetext.Lines(part.Block)})
+		}
+	}
+	return parts
+}
+
+// clip keeps the beginning and the end of a long text.
+func clip(text string) string {
+	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
+	if omitted := len(lines) - maxLines; omitted > 1 {
+		lines = slices.Replace(lines, maxLines/2, maxLines/2+omitted, fmt.Sprintf("... %d more lines ...", omitted))
+	}
+	for i, line := range lines {
+		lines[i] = safetext.Ellipsis(line, maxWidth)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// programFolder matches the directory with which a frame of a stack begins. It means nothing on the reader's machine.
+var programFolder = lazyre.New(`(?m)^/[^\s(:]*/`)
+
+// Clipped returns the page without that, and without the lines that [Page.Parts] leaves out.
+func (p Page) Clipped() *Page {
+	p.Steps, p.Stack = clip(p.Steps), clip(programFolder.ReplaceAllString(p.Stack, ""))
+	return &p
+}
+
+// List is the state of a collection of bugs after a campaign.
+type List struct {
+	// Headline is such as "2 new, 1 fixed, 9 open".
+	Headline string `json:"headline"`
+	// Others are the bugs that do not fail the campaign.
+	Others []*Page `json:"others,omitempty"`
+}
