@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -40,7 +41,7 @@ func Added(ctx context.Context, reference, target oracle.Driver) (added addition
 // repliesTo returns the replies of a new node that are no errors. It gives up at the first that does not come.
 func repliesTo(ctx context.Context, d oracle.Driver, requests []string) map[string]resp.Value {
 	ctx = register.Probing(ctx, "the probe of fields", func(ctx context.Context, d oracle.Driver) { repliesTo(ctx, d, requests) })
-	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
+	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
 		return nil // the cases report it
 	}

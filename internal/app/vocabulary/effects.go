@@ -25,6 +25,8 @@ func effectVariants(family string, both [2]tables, lacks feature.Set) (out []var
 	switch family {
 	case "live_reports_defaults":
 		out = []variant{named("")}
+	case "live_used":
+		return []variant{{since: usedFormat}}, true
 	case "live_meters":
 		out = []variant{named("")}
 		out[0].texts["meters"] = meters(both)

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -35,14 +36,15 @@ deadline: 3m
 `
 
 // Sheets returns the cases that send what either of two builds lists. It does not matter which of them is which. lacks has the features
-// that one lacks. There are no cases for a server that slotdiff does not start, or if neither lists its commands.
-func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (cases []*scenario.Case, err error) {
+// that one lacks, and predated the checks that are newer than the baseline. There are no cases for a server that slotdiff does not start,
+// or if neither lists its commands.
+func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, predated checks.Set) (cases []*scenario.Case, err error) {
 	both, ok := askBoth(ctx, builds)
 	if !ok {
 		return nil, nil
 	}
 	kinds := kindsOf(both)
-	for _, t := range matrix.Templates(sheetsText+effectsText, sheetHeader) {
+	for _, t := range matrix.Templates(sheetHeader, startOf(both, predated), sheetsText, effectsText) {
 		for _, v := range variantsOf(t, both, kinds, lacks) {
 			c, err := v.sheet(t, kinds)
 			if err != nil {

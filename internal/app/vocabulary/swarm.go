@@ -12,12 +12,14 @@ import (
 
 // ForSwarm returns what each server says about itself, for fuzz swarm. One that lists no commands gets those of Redis 8.6.
 func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*drive.Server) {
-	guesses := append(hiddenNames(drivers...), "rdb-key-save-delay")
+	guesses := append(hiddenNames(drivers...), "rdb-key-save-delay", "key-load-delay", "loading-process-events-interval-bytes")
 	for _, d := range drivers {
 		t := ask(ctx, d, withHabits, guesses...)
 		s := &drive.Server{Driver: d, Catalog: t.catalog, Hints: t.hints, Directives: map[string]drive.Directive{}}
 		if len(s.Catalog.All) == 0 {
 			s.Catalog = cmdgen.LoadCatalog()
+		} else {
+			completeFlags(s.Catalog)
 		}
 		for name, value := range members(t.directives.reply) {
 			if c := t.choices[name]; plainName.MatchString(name) {
@@ -32,4 +34,18 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*drive.S
 		servers = append(servers, s)
 	}
 	return servers
+}
+
+// completeFlags adds what a table in the form before Redis 7 does not say: which commands work on keys, and which block.
+func completeFlags(catalog *cmdgen.Catalog) {
+	if get := catalog.ByName["get"]; get == nil || get.Keyed {
+		return
+	}
+	for name, c := range catalog.ByName {
+		if recorded := cmdgen.LoadCatalog().ByName[name]; recorded != nil {
+			c.Keyed, c.Blocks = recorded.Keyed, recorded.Blocks
+		} else {
+			c.Keyed = c.FirstKey != 0
+		}
+	}
 }

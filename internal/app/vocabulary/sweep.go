@@ -13,14 +13,15 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// ForSweep returns the [Sheets] as the sweep draws them. Its own mixtures take the place of the fixed ones.
+// ForSweep returns the [Sheets] as the sweep draws them. Its own mixtures take the place of the fixed ones. They start without the
+// state of package used, so that a seed and a baseline of the sweep mean the same in every format.
 func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (m cases.Matrix) {
 	both, ok := askBoth(ctx, builds)
 	if !ok {
 		return m
 	}
 	kinds := kindsOf(both)
-	for _, t := range matrix.Templates(sheetsText, sheetHeader) {
+	for _, t := range matrix.Templates(sheetHeader, format5StartText, sheetsText) {
 		for _, v := range variantsOf(t, both, kinds, lacks) {
 			if !strings.HasPrefix(v.texts["name"], "mix_") {
 				m.Sheets = append(m.Sheets, func() (*scenario.Case, error) { return v.sheet(t, kinds) })

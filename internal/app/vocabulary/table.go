@@ -46,6 +46,21 @@ func readTable(entries []resp.Value) (table []commands.Info) {
 	return table
 }
 
+// withAdmins marks the operator's commands in a table that marks none: those of Redis, and any unknown command without keys.
+func withAdmins(table []commands.Info) []commands.Info {
+	isAdmin := func(c commands.Info) bool { return slices.Contains(c.Flags, "admin") }
+	if slices.ContainsFunc(table, isAdmin) {
+		return table
+	}
+	out := slices.Clone(table)
+	for i, c := range out {
+		if recorded := cmdgen.LoadCatalog().ByName[c.Name]; recorded == nil && c.FirstKey == 0 || recorded != nil && isAdmin(recorded.Info) {
+			out[i].Flags = append(slices.Clip(c.Flags), "admin")
+		}
+	}
+	return out
+}
+
 // withSubcommands adds the recorded subcommands of each command for which a server lists none, as Redis did before 7.0.
 func withSubcommands(table []commands.Info) []commands.Info {
 	out := slices.Clone(table)

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -62,7 +63,7 @@ func Compare(ctx context.Context, reference, target oracle.Driver, cases []*scen
 		theirs = ask(ctx, reference, onlyNames)
 	}
 	ours := ask(ctx, target, onlyNames)
-	sent, configured := used(cases)
+	sent, configured := usedBy(cases)
 	for st := range answered(results) {
 		if matrix.IsRow(st) {
 			noteStep(st, sent, configured)
@@ -91,7 +92,7 @@ func compare(theirs, ours listing, used set) *evidence.Names {
 // ask starts a node. guesses are names of directives that it may hide.
 func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) (t tables) {
 	ctx = register.Probing(ctx, "the probe of commands and directives", func(ctx context.Context, d oracle.Driver) { ask(ctx, d, level, guesses...) })
-	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Shared: true})
+	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
 		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: cmdgen.NewCatalog(nil, nil)}
 	}
@@ -118,7 +119,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 		docs := list(addKeys, "COMMAND", "DOCS") // without it, the table alone says where the keys are
 		table := readTable(t.commands.reply.Elems)
 		if level >= withHabits {
-			table = withSubcommands(table)
+			table = withSubcommands(withAdmins(table))
 		}
 		t.catalog = cmdgen.NewCatalog(table, readDocs(docs.reply))
 	}
@@ -150,8 +151,8 @@ func addKeys(names set, pairs []resp.Value) {
 	}
 }
 
-// used returns the commands that the steps of the cases send, and the directives that they set.
-func used(cases []*scenario.Case) (commands, directives set) {
+// usedBy returns the commands that the steps of the cases send, and the directives that they set.
+func usedBy(cases []*scenario.Case) (commands, directives set) {
 	commands, directives = set{}, set{}
 	for _, c := range cases {
 		puppets := set{}

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/used"
 )
 
 // caseRuns is how often a case must show a violation in a row.
@@ -20,7 +21,7 @@ const caseRuns = 2
 
 // caseOf returns the text of a case that shows a finding every time, or nil. The steps of a case have a fixed order.
 func (in *inquiry) caseOf(f *finding) []byte {
-	if !f.reduced || f.Hits < f.Runs || in.env.Target == nil {
+	if !f.isSmallAndSteady() || in.opts.Trace != nil || in.env.Target == nil {
 		return nil
 	}
 	c := export(f.Trace, f.Violation, in.opts.Target)
@@ -36,6 +37,8 @@ func (in *inquiry) caseOf(f *finding) []byte {
 	}
 	return scenario.Format(c)
 }
+
+func (f *finding) isSmallAndSteady() bool { return f.isSmall() && f.Hits >= f.Runs }
 
 // shows reports whether the first fault in a run of a case is a violation.
 func shows(res *verdict.Result, v *drive.Violation) bool {
@@ -65,7 +68,7 @@ type exporter struct {
 
 // export returns nil if no case can have the trace's steps or its check.
 func export(t *trace.Trace, v *drive.Violation, s *drive.Server) *scenario.Case {
-	if t.TLS || t.Reference != nil || !v.Fatal() && v.Aspect == "" {
+	if !t.IsPlain() || !v.Fatal() && v.Aspect == "" {
 		return nil
 	}
 	x := &exporter{Trace: t, server: s, calls: map[string][][]string{}, unread: map[string]bool{}, stalled: map[trace.Role]bool{}}
@@ -184,7 +187,8 @@ func (x *exporter) command(n trace.Role, actor string, args []string, unread boo
 	line := " " + strings.Join(words, " ")
 	c := x.server.Catalog.Named(args)
 	paused := c != nil && c.Write && strings.Contains(x.text.String(), " CLIENT PAUSE ")
-	if x.unread[actor] = x.unread[actor] || unread || paused || x.stalled[n] || drive.MayNotAnswer(c, args); !x.unread[actor] {
+	mayWait := paused || x.stalled[n] || drive.MayNotAnswer(c, args)
+	if x.unread[actor] = x.unread[actor] || unread || mayWait; !x.unread[actor] {
 		x.add(actor+line, "")
 		return
 	}
@@ -203,7 +207,7 @@ func (x *exporter) word(arg string) string {
 		return "$" + operand + "." + field
 	}
 	if n, _ := strconv.Atoi(operand); p == trace.Bytes && n <= longest {
-		arg = trace.Value(n)
+		arg = used.Value(n)
 	} else if p != "" {
 		x.impossible = true
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -15,8 +13,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/show"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -30,8 +29,14 @@ type finding struct {
 	// reduced is set if the trace has only what matters, and reduction says how it got smaller.
 	reduced   bool
 	reduction string
-	// trigger is nil unless it is reduced.
-	trigger *trigger
+	tries     int
+	// row is its name in the table of bugs, and listed its trigger in the baseline. Both may be missing.
+	row    string
+	listed *string
+	// continues is the id of the bug whose unfinished reduction it has taken up, if any.
+	continues string
+	// filed is the bug that it belongs to, or nil.
+	filed *tracker.Bug
 	// asCase is the text of a case that shows the same, or nil.
 	asCase []byte
 }
@@ -52,10 +57,41 @@ func (f *finding) Cause() cause.Cause {
 	if v.OfReference { // the target's part is only what it has sent to that node
 		c.Kind, c.Core, c.Title = cause.Invariant, "swarm mixed: "+inMixed+v.Cause, inMixed+c.Title
 	}
-	if f.reduced && !v.Located {
-		c.Trigger = strings.Join(slices.Sorted(slices.Values(f.triggers.triggerOf(f.Trace, "").own)), ", ")
+	switch {
+	case v.Located:
+	case f.listed != nil:
+		c.Trigger = *f.listed
+	case f.isSmall():
+		c.Trigger = strings.Join(slices.Sorted(slices.Values(f.traits.triggerOf(f.Trace).own())), ", ")
+	case f.counts(): // a baseline must not accept the symptom for other traces
+		c.Trigger = nameOf(f.Trace)
+	case c.Kind == cause.Invariant:
+		c.Trigger = "a long trace"
 	}
 	return c
+}
+
+func (f *finding) isSmall() bool { return f.reduced || len(f.Trace.Steps) <= tracker.FewSteps }
+
+// asBug returns the finding for a collection.
+func (f *finding) asBug() *tracker.Bug { return f.asBugWithRate(f.Hits, f.Runs) }
+
+// asBugWithRate is for a known bug, which keeps the rate of its trial.
+func (f *finding) asBugWithRate(hits, runs int) *tracker.Bug {
+	b := tracker.OfText(f.traceText())
+	b.Fuzzer, b.Cause, b.Row, b.Status = f.Name(), f.Cause().Key(), f.row, tracker.New
+	if f.excused() || f.listed != nil {
+		b.Status = tracker.Open
+	}
+	if f.reference != nil {
+		b.Inherited = tracker.AnswerOf(f.Ruling == judge.Inherited)
+	}
+	if b.Hits, b.Runs = hits, runs; f.isSmall() {
+		attempts, _ := b.Replays()
+		b.Trigger, b.Script = f.traits.triggerOf(f.Trace).own(), show.Script(f.Trace, f.Violation, f.opts.Target, attempts)
+	}
+	b.Title, b.Page = tracker.Title(b.Trigger, f.Violation.Cause), show.Page(f.Result, f.Violation, f.opts.Target)
+	return b
 }
 
 const inMixed = "a node of the reference fails in a cluster with the target: "
@@ -71,21 +107,25 @@ func (f *finding) Investigate(context.Context, context.Context, int) (*triage.In
 	}
 	g.Signature, g.ReferenceFailed = f.Signature(), f.referenceFailed
 	g.Steps, g.Reduction = len(f.Trace.Steps), f.reduction
-	return &triage.Investigation{Group: g, Result: triage.ResultOf(f, sha256.Sum256(f.Trace.Text()), f.began), Files: f.files(), Replay: f.Replay}, nil
+	bug := f.asBug()
+	if f.filed != nil {
+		bug.ID, bug.Status, bug.Row = f.filed.ID, f.filed.Status, f.filed.Row
+	}
+	result := triage.ResultOf(f, sha256.Sum256(f.Trace.Text()), f.began)
+	return &triage.Investigation{Group: g, Result: result, Files: f.files(), Replay: f.Replay, Bug: bug}, nil
 }
 
 // TraceFile is the name of a finding's trace.
 const TraceFile = "repro" + trace.Ext
 
-// triggerMark begins the comment of a reduced trace that has its signature.
-const triggerMark = "# reduced for: "
-
 // traceText returns the trace under comments that say how it fails.
 func (f *finding) traceText() []byte {
 	head := "# " + strings.ReplaceAll(strings.TrimSpace(f.Violation.Error()), "\n", "\n# ") + "\n# " + f.rate() + "\n"
+	mark := tracker.FoundMark
 	if f.reduced {
-		head += triggerMark + string(f.Signature()) + "\n"
+		mark = tracker.ReducedMark
 	}
+	head += mark + string(f.Signature()) + "\n"
 	return append([]byte(head), f.Trace.Text()...)
 }
 
@@ -112,17 +152,4 @@ func (f *finding) rate() string {
 		return "seen once on each side"
 	}
 	return fmt.Sprintf("reproduced in %d of %d runs", f.Hits, f.Runs)
-}
-
-// Recall learns the triggers of the findings in a campaign's directory. A file that cannot be read teaches nothing.
-func (e *Engine) Recall(dir string) {
-	folders, _ := os.ReadDir(filepath.Join(dir, "findings"))
-	for _, folder := range folders {
-		text, _ := os.ReadFile(filepath.Join(dir, "findings", folder.Name(), TraceFile))
-		_, rest, reduced := strings.Cut(string(text), "\n"+triggerMark)
-		signature, _, _ := strings.Cut(rest, "\n")
-		if t, err := trace.Parse(TraceFile, string(text)); reduced && err == nil {
-			e.triggers.learn(e.triggers.triggerOf(t, failure.Signature(signature)))
-		}
-	}
 }

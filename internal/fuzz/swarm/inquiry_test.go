@@ -2,7 +2,6 @@ package swarm
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -89,10 +88,13 @@ func engineOf(reference, target model, twoBuilds bool) *Engine {
 	return e
 }
 
-func runCampaign(t *testing.T, e *Engine, failFlaky bool) *campaign.Summary {
+func runCampaign(t *testing.T, e *Engine, failFlaky bool, changes ...func(*campaign.Options)) *campaign.Summary {
 	t.Helper()
 	opts := campaign.Options{Seed: 1, Execs: 100, Dir: t.TempDir(), Serial: true, FailFlaky: failFlaky, Target: oracle.Identity{How: oracle.Bundled}}
-	opts.Triage.OnlyNew = e.env.OnlyNew
+	opts.Triage.OnlyNew, opts.Triage.Bugs, opts.Triage.Baseline = e.env.OnlyNew, e.bugs, e.env.Baseline
+	for _, change := range changes {
+		change(&opts)
+	}
 	sum, err := campaign.Run(t.Context(), e, opts)
 	if err != nil {
 		t.Fatal(err)
@@ -142,31 +144,16 @@ func TestAFindingIsReducedAndThenLeftOut(t *testing.T) {
 	if err != nil || len(small.Steps) != 2 || len(small.Nodes) != 1 || bug(small) == nil {
 		t.Fatalf("%+v, %v", small, err)
 	}
-	resumed := engineOf(nil, bug, false)
-	if resumed.Recall(sum.Dir); len(runCampaign(t, resumed, false).Findings) > 0 {
+	resumed := runCampaign(t, engineOf(nil, bug, false), false, func(o *campaign.Options) { o.Resume, o.Execs = sum.Dir, 200 })
+	if len(resumed.Findings) != 1 || resumed.Findings[0].Count != 1 || resumed.ExitCode != 1 {
 		t.Error("a resumed campaign has sent the trigger again")
 	}
 }
 
-// A trace that keeps a mild trigger hides another bug with the same symptom. Those that lack it do not.
 func TestMildTriggersStayInSomeTraces(t *testing.T) {
 	t.Parallel()
 	sum := runCampaign(t, engineOf(nil, failsOn(differs, "ZADD"), false), false)
 	if got := sum.Outcomes.Steps; got[outcome.Duplicate] == 0 || got[outcome.Held] == 0 || !strings.HasSuffix(sum.Findings[0].Cause, "after ZADD") {
 		t.Errorf("%v, %s", got, sum.Findings[0].Cause)
-	}
-}
-
-func TestTriggersOfOneBugAreJoined(t *testing.T) {
-	ts := newTriggers(cmdgen.LoadCatalog())
-	for _, push := range []string{"LPUSH", "RPUSH"} {
-		tr, err := trace.Parse("f", "swarm 1\nnodes master\nmaster/c do "+push+" k a\nmaster/c do LPOS k a RANK 1\n")
-		if err != nil {
-			t.Fatal(err)
-		}
-		ts.learn(ts.triggerOf(tr, report.Signature()))
-	}
-	if len(ts.list) != 1 || !slices.Equal(ts.list[0].all, []string{"LPOS", "LPOS RANK"}) {
-		t.Errorf("%+v", ts.list[0])
 	}
 }

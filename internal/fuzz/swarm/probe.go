@@ -18,8 +18,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/draw"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -51,6 +51,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	}
 	if opts.Trace != nil {
 		e.LeftOut = opts.Target.LeftOut(opts.Trace)
+		e.probeReload(ctx, opts.Trace)
 		return e, nil
 	}
 	offer := draw.Offer{Target: opts.Target}
@@ -61,7 +62,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		}
 	}
 	refused := e.probeStarts(ctx, &offer)
-	shapes, err := e.probeShapes(ctx, target, offer.Usual())
+	shapes, err := e.probeShapes(ctx, target, &offer)
 	offer.Shapes = shapes
 	if e.menu = draw.NewMenu(offer); err == nil && !e.menu.HasData() {
 		err = campaign.UnsuitedError("the target lists no command that works on keys")
@@ -73,14 +74,22 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		e.LeftOut = append(e.LeftOut, "what a server does not start with: "+strings.Join(refused, ", "))
 	}
 	e.LeftOut = append(e.LeftOut, e.menu.LeftOut...)
+	e.Favored = e.menu.Favor(env.Change)
 	return e, nil
 }
 
 func newEngine(env campaign.Env, opts Options, target runner) *Engine {
-	e := &Engine{opts: opts, env: env, target: target, triggers: newTriggers(opts.Target.Catalog), register: register.Of(env.Oracle, env.Target)}
+	e := &Engine{opts: opts, env: env, target: target, traits: newTraits(opts.Target.Catalog), register: register.Of(env.Oracle, env.Target).Apart()}
 	e.Parallel = cmp.Or(env.Parallel, max(1, min(tracesPerCPU*resources.CPUs(), resources.Files()/filesPerTrace)))
 	e.running, e.reducing = semaphore.NewWeighted(int64(drive.Queue*e.Parallel)), semaphore.NewWeighted(int64(1+e.Parallel/2))
-	e.trying = semaphore.NewWeighted(int64(e.width()))
+	e.trying, e.aside = semaphore.NewWeighted(int64(e.width())), semaphore.NewWeighted(int64(1+e.Parallel/2))
+	if half := drive.Queue * e.Parallel / 2; env.OnlyNew && e.running.TryAcquire(int64(half)) {
+		e.unproven.Store(int32(half))
+	}
+	e.bugs = cmp.Or(env.Bugs, new(tracker.Collection))
+	for _, row := range tracker.Table() {
+		e.table = append(e.table, &rowTrial{Bug: row})
+	}
 	return e
 }
 
@@ -120,16 +129,14 @@ func whyNoTLS(ctx context.Context, s *drive.Server) string {
 	return feature.ProbeTLS(ctx, s.Driver)
 }
 
-// probeShapes returns the clusters that form. Of two builds the reference decides, so that a cluster which only the target cannot form is a finding.
-func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, start [][2]string) (shapes [][]trace.Role, _ error) {
-	s, pool := e.opts.Target, e.target
-	if e.env.OnlyNew {
-		s, pool = e.opts.Reference, e.reference
-	}
+// probeShapes returns the clusters that form. It also finds out which checks they pass while they are quiet.
+func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, offer *draw.Offer) (shapes [][]trace.Role, _ error) {
+	s, _ := e.decider()
+	start := offer.Usual()
 	wanted := slices.Clone(trace.Shapes)
 	if why := cmp.Or(live.Unsuited(s.Driver, s.Server, s.Hook), live.Apart(s.Server, s.Hook)); why != nil {
 		wanted, e.LeftOut = wanted[:1], append(e.LeftOut, "all nodes but one: "+why.Error())
-	} else if s.Lacks.Has(feature.Replication) {
+	} else if s.Lacks.Has(feature.Replication) && !(s.Managed() && s.Evidence[feature.Replication] != feature.Unwanted) { // it may have its own kind
 		wanted = slices.DeleteFunc(wanted, func(shape []trace.Role) bool { return slices.Contains(shape, trace.Replica) })
 		e.LeftOut = append(e.LeftOut, "replicas, because the server lacks "+feature.Replication.Title())
 	}
@@ -137,28 +144,27 @@ func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, start [][2
 	small, large := draw.UsualShapes(wanted)
 	target.Warm(trace.Setup{Nodes: small, Start: start}, e.Parallel/2)
 	target.Warm(trace.Setup{Nodes: large, Start: start}, e.Parallel/4)
-	failures := judge.Repeat(ctx, len(wanted), len(wanted), func(i int) error {
-		res, err := e.run(ctx, pool, &trace.Trace{Setup: trace.Setup{Nodes: wanted[i], Start: start}}, drive.Options{})
-		if at := slices.IndexFunc(res.Violations, func(v *drive.Violation) bool { return v.Check == drive.Converges }); at >= 0 {
-			return errors.New(res.Violations[at].Cause)
-		}
-		return err
-	})
+	var plain []*quiet
+	for _, shape := range wanted {
+		plain = append(plain, e.quietWith("", trace.Setup{Nodes: shape, Start: start}))
+	}
+	e.runQuiet(ctx, slices.Concat(plain, e.quietOperations(offer, wanted))...)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	for i, why := range failures {
+	for i, q := range plain {
+		why := q.unformed()
 		if why == nil {
 			shapes = append(shapes, wanted[i])
 			continue
 		}
 		what := fmt.Sprintf("clusters of %v", wanted[i])
-		if e.LeftOut = append(e.LeftOut, what+": "+why.Error()); !e.env.OnlyNew {
+		if e.LeftOut = append(e.LeftOut, what+": "+why.Error()); !e.env.OnlyNew && q.result.Refusal == "" {
 			e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " " + what, Evidence: why.Error()})
 		}
 	}
 	if shapes == nil {
-		return nil, campaign.UnsuitedError("not even one node serves keys (" + failures[0].Error() + "); see slotdiff doctor")
+		return nil, campaign.UnsuitedError("not even one node serves keys (" + plain[0].unformed().Error() + "); see slotdiff doctor")
 	}
 	return shapes, nil
 }

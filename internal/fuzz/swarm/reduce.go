@@ -3,15 +3,17 @@ package swarm
 import (
 	"context"
 	"maps"
+	"math"
 	"slices"
-	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
 // reducer makes a trace smaller while the target still shows a violation.
@@ -23,17 +25,32 @@ type reducer struct {
 	best    sighting
 	earlier []sighting
 	tries   int
+	// chances is how often a candidate is run before it counts as passing.
+	chances int
+	// passed has the names of those candidates.
+	passed sync.Map
+	// missed is set once a candidate has failed in one run and passed in the next.
+	missed atomic.Bool
+	// careful is set if the reduction began with a short trace. An earlier one may have stopped there because a used cluster misled it.
+	careful bool
 }
 
 // hastyPatience is that of a reduction's runs. The result is confirmed with the usual one.
 const hastyPatience = 1500 * time.Millisecond
 
-// reduce returns ever smaller runs with the violation, from the first to the smallest. complete is false if ctx has ended first.
-func (in *inquiry) reduce(ctx context.Context, first sighting) (runs []sighting, tries int, complete bool) {
-	r := &reducer{inquiry: in, ctx: ctx, best: first}
+// maxChances bounds the runs of a candidate for a violation that does not always come.
+const maxChances = 4
+
+// reduce returns ever smaller runs with a violation, from the first to the smallest. complete is false if ctx has ended first.
+func (in *inquiry) reduce(ctx context.Context, p *proof) (runs []sighting, tries int, complete bool) {
+	r := &reducer{inquiry: in, ctx: ctx, best: p.sighting, chances: 1, careful: len(p.Trace.Steps) <= 2*fewCommands}
+	if p.Hits < p.Runs {
+		r.chances = min(maxChances, 2*p.Runs/max(1, p.Hits))
+	}
 	for _, pass := range []func(){
-		r.dropEpisodes, r.dropUnrelated, r.dropWaits, r.dropSetup, r.dropBeginning, r.dropClasses, r.dropFeatures, r.dropSteps,
-		r.simplify, r.replaceBySleep, r.dropArguments, r.dropSteps, r.replaceByPing, r.dropSetup,
+		r.dropEpisodes, r.wakeThreads, r.followEvidence, r.dropWaits, r.dropSetup, r.dropClasses, r.dropParts, r.replaceByLoad,
+		r.steady, r.dropFeatures, r.steady, r.dropSteps, r.simplify, r.replaceBySleep, r.dropSteps,
+		r.replaceByPlainest, r.dropArguments, r.dropSteps, r.simplify, r.dropSetup,
 	} {
 		pass()
 	}
@@ -44,16 +61,25 @@ func (r *reducer) trace() *trace.Trace { return r.best.Trace }
 
 // width is how many candidates run at once. Those that mostly wait cost little.
 func (r *reducer) width() int {
-	if r.best.Waited || r.needsFresh() || r.best.Took > time.Second || slices.ContainsFunc(r.trace().Steps, isSlow) {
-		return 4
+	const ifSlow, otherwise, slow = 4, 2, 200 * time.Millisecond
+	if r.best.Waited || r.needsFresh() || r.best.Took > slow {
+		return ifSlow
 	}
-	return 1
+	return otherwise
 }
 
 // isSlow reports whether a step may make a run wait for seconds.
 func isSlow(s trace.Step) bool {
-	return s.Verb == trace.Sleep && s.N > 500 || s.Verb == trace.Kill || s.Verb == trace.Truncate || s.Is("SHUTDOWN") ||
-		s.Verb == trace.Sync || s.Is("CLUSTER", "FAILOVER") || s.Verb == trace.Check && s.Args[0] == trace.AfterRestart
+	const long = 500 // milliseconds; that is longer than the rest of a run
+	switch s.Verb {
+	case trace.Sleep, trace.Await:
+		return s.N > long
+	case trace.Kill, trace.Truncate, trace.Sync:
+		return true
+	case trace.Check:
+		return s.Args[0] == trace.AfterRestart
+	}
+	return s.Is("SHUTDOWN") || s.Is("CLUSTER", "FAILOVER")
 }
 
 // try runs candidates at once, and takes the first that shows the violation. It returns the indexes of all that do.
@@ -63,7 +89,7 @@ func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 	}
 	results := make([]chan sighting, len(candidates))
 	o := drive.Options{Fresh: r.needsFresh(), Spares: spares, Patience: hastyPatience, Only: r.best.Check}
-	o.Limit = 2*r.best.Took + time.Second // a candidate that passes may otherwise wait for a failover or a restart
+	o.Limit = 2*r.best.Took + 2*loadTime // a candidate that passes may otherwise wait for a failover or a restart
 	for i, t := range candidates {
 		results[i] = make(chan sighting, 1)
 		go func() { results[i] <- r.attempt(t, o) }()
@@ -80,11 +106,27 @@ func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 	return hits
 }
 
-// attempt runs a candidate. A short one with several nodes must fail twice, or luck could take away the step that puts the nodes in order.
+// attempt runs a candidate. A short one must fail twice, or luck could take away the step that puts others in order.
 func (r *reducer) attempt(t *trace.Trace, o drive.Options) sighting {
-	s := r.onTarget(r.ctx, t, o, r.best.Signature())
-	if s.Violation != nil && len(t.Nodes) > 1 && len(t.Steps) <= fewCommands {
-		return r.onTarget(r.ctx, t, o, r.best.Signature())
+	if _, passed := r.passed.Load(nameOf(t)); passed {
+		return sighting{}
+	}
+	s := r.seek(t, o)
+	if s.Violation != nil && len(t.Steps) <= 2*fewCommands {
+		o.Fresh, o.Spares = o.Fresh || r.careful, max(o.Spares, 1)
+		if s = r.seek(t, o); s.Violation == nil {
+			r.missed.Store(true)
+		}
+	}
+	if s.Violation == nil && s.Complete {
+		r.passed.Store(nameOf(t), true)
+	}
+	return s
+}
+
+func (r *reducer) seek(t *trace.Trace, o drive.Options) (s sighting) {
+	for n := 0; n < r.chances && s.Violation == nil; n++ {
+		s = r.onTarget(r.ctx, t, o, r.best.Signature())
 	}
 	return s
 }
@@ -129,8 +171,10 @@ func (r *reducer) dropFrom(n int, without func(gone map[int]bool) *trace.Trace) 
 	}
 }
 
-// needsFresh reports whether a used cluster would show the violation for another reason than the trace.
-func (r *reducer) needsFresh() bool { return r.best.Signature().Leaks() || hasHistory(r.trace()) }
+func (r *reducer) needsFresh() bool { return needsFresh(r.trace(), r.best.Signature()) }
+
+// needsFresh reports whether a used cluster would show a violation for another reason than the trace.
+func needsFresh(t *trace.Trace, s failure.Signature) bool { return s.Leaks() || hasHistory(t) }
 
 func hasHistory(t *trace.Trace) bool { return len(t.Episodes()) > 1 }
 
@@ -162,13 +206,13 @@ func (r *reducer) dropSetup() {
 		}
 		return candidates
 	}
-	if bare := r.triggers.without(t, features...); features != nil && r.try(0, append(smaller(bare), bare)...) != nil {
+	if bare := r.traits.without(t, features...); features != nil && r.try(0, append(smaller(bare), bare)...) != nil {
 		return
 	}
 	if r.try(0, smaller(t)...); len(features) > 1 && len(t.Steps) <= fewCommands {
 		t = r.trace()
 		r.dropFrom(len(features), func(gone map[int]bool) *trace.Trace {
-			return r.triggers.without(t, slices.DeleteFunc(slices.Clone(features), func(f string) bool { return !gone[slices.Index(features, f)] })...)
+			return r.traits.without(t, slices.DeleteFunc(slices.Clone(features), func(f string) bool { return !gone[slices.Index(features, f)] })...)
 		})
 	}
 }
@@ -179,6 +223,11 @@ func (r *reducer) drop(spares int, gone func(trace.Step) bool) bool {
 	return !slices.ContainsFunc(t.Steps, gone) || r.try(spares, keeping(t, func(i int) bool { return !gone(t.Steps[i]) })) != nil
 }
 
+// isOfEvent reports whether a drawn step is the operator's.
+func isOfEvent(s *trace.Step) bool {
+	return slices.Contains([]string{"", "op", trace.Observer}, s.Conn) || s.Is("SHUTDOWN")
+}
+
 // dropWaits tries without the events, which make every later run slow.
 func (r *reducer) dropWaits() {
 	needsCheck := r.best.Check == drive.Restarts || r.best.Check == drive.Migrates
@@ -186,51 +235,20 @@ func (r *reducer) dropWaits() {
 		if s.Verb == trace.Reset || s.Verb == trace.Check && needsCheck {
 			return false
 		}
-		return s.Conn == "" || s.Conn == "op" && !s.Is("CONFIG") || s.Is("SHUTDOWN")
+		return isOfEvent(&s) && !s.Is("CONFIG")
 	}) {
 		r.drop(0, isSlow)
 	}
 }
 
-// dropUnrelated tries without the commands on other keys and connections than those that the violation or the crash report names.
-func (r *reducer) dropUnrelated() {
-	text := r.best.Detail + strings.Join(slices.Collect(maps.Values(r.best.Logs)), "")
-	isKey := func(arg string) bool { return strings.HasPrefix(arg, "{") }
-	named := map[string]bool{}
-	for _, m := range quotedKey.FindAllStringSubmatch(text, -1) {
-		named[m[1]] = true
-	}
-	isNamed := func(s trace.Step) bool {
-		return s.Conn != "" && (strings.HasPrefix(text, s.Actor()+" ") || strings.HasPrefix(text, s.Actor()+":") ||
-			slices.ContainsFunc(s.Args, func(arg string) bool { return named[arg] }))
-	}
-	unrelated := func(s trace.Step) bool { return s.IsCommand() && s.Conn != "op" && !isNamed(s) }
-	if slices.ContainsFunc(r.trace().Steps, isNamed) && !r.drop(0, unrelated) {
-		r.drop(0, func(s trace.Step) bool { return unrelated(s) && slices.ContainsFunc(s.Args, isKey) })
-	}
-}
-
-var quotedKey = lazyre.New(`"(\{\w\}[\w-]+)"`)
-
-// dropBeginning tries the end of a trace that a crash has cut short. It keeps the earlier directives only if the end is not enough.
-func (r *reducer) dropBeginning() {
-	t := r.trace()
-	if r.best.Check != drive.Crash {
-		return
-	}
-	for kept := 30; 2*kept < len(t.Steps); kept *= 4 {
-		recent := func(i int) bool { return i >= len(t.Steps)-kept }
-		if r.try(r.spares(), keeping(t, recent), keeping(t, func(i int) bool { return recent(i) || t.Steps[i].Is("CONFIG", "SET") })) != nil {
-			return
-		}
-	}
-}
-
 // dropClasses tries without large classes of commands. That takes fewer crashes than halving does.
 func (r *reducer) dropClasses() {
+	if len(r.trace().Steps) <= manySteps {
+		return
+	}
 	having := func(trait func(*cmdgen.Command) bool) func(trace.Step) bool {
 		return func(s trace.Step) bool {
-			c := r.triggers.catalog.Named(s.Args)
+			c := r.traits.catalog.Named(s.Args)
 			return s.IsCommand() && c != nil && trait(c)
 		}
 	}
@@ -243,20 +261,13 @@ func (r *reducer) dropClasses() {
 	drop(func(c *cmdgen.Command) bool { return c.Keyed && !c.Write })
 }
 
-// replaceByPing finds the commands for which any other would do, so that they do not become part of the trigger.
-func (r *reducer) replaceByPing() {
-	for i := 0; i < len(r.trace().Steps) && r.trace().Commands() <= fewCommands; i++ {
-		if steps := slices.Clone(r.trace().Steps); steps[i].IsCommand() && !steps[i].Is("PING") {
-			steps[i].Args = []string{"PING"}
-			r.try(r.spares(), r.trace().With(steps))
-		}
-	}
-}
-
 // dropFeatures tries without all the steps of a kind.
 func (r *reducer) dropFeatures() {
+	if len(r.trace().Steps) <= fewCommands {
+		return
+	}
 	t, index := r.trace(), map[string]int{}
-	kindOf := func(s trace.Step) string { return append(r.triggers.featuresOf(&s), string(s.Verb))[0] }
+	kindOf := func(s trace.Step) string { return append(r.traits.featuresOf(&s), string(s.Verb))[0] }
 	for _, s := range t.Steps {
 		if _, seen := index[kindOf(s)]; !seen {
 			index[kindOf(s)] = len(index)
@@ -273,11 +284,16 @@ func keeping(t *trace.Trace, keep func(int) bool) *trace.Trace {
 	for i, s := range t.Steps {
 		if last := len(steps) - 1; keep(i) {
 			steps = append(steps, s)
-		} else if last >= 0 && steps[last].Verb == trace.Queue && steps[last].Actor() == s.Actor() && s.Verb != trace.Queue {
+		} else if last >= 0 && sendsQueued(&s, &steps[last]) {
 			steps[last].Verb = trace.Do
 		}
 	}
 	return t.With(steps)
+}
+
+// sendsQueued reports whether a step ends the pipeline of the one before.
+func sendsQueued(s, before *trace.Step) bool {
+	return before.Verb == trace.Queue && before.Actor() == s.Actor() && s.Verb != trace.Queue
 }
 
 func (r *reducer) dropSteps() {
@@ -285,92 +301,17 @@ func (r *reducer) dropSteps() {
 	r.dropFrom(len(t.Steps), func(gone map[int]bool) *trace.Trace { return keeping(t, func(i int) bool { return !gone[i] }) })
 }
 
-// replaceBySleep finds the commands that only let time pass.
-func (r *reducer) replaceBySleep() {
-	const few, most = 8, 60
-	t := r.trace()
-	if t.Commands() <= few || len(t.Steps) > most {
-		return
-	}
-	var steps []trace.Step
-	for _, s := range t.Steps {
-		steps = append(steps, s, trace.Step{Verb: trace.Sleep, N: 10})
-	}
-	if r.try(r.spares(), t.With(steps)) != nil {
-		t = r.trace()
-		r.dropFrom((len(t.Steps)+1)/2, func(gone map[int]bool) *trace.Trace {
-			return keeping(t, func(i int) bool { return i%2 == 1 || !gone[i/2] })
+// manySteps is the length above which a trace is cut in large parts.
+const manySteps = 48
+
+// dropParts tries without each eighth of a long trace, for as long as that gains something. It keeps what prepares the nodes.
+func (r *reducer) dropParts() {
+	const parts = 8
+	for length := math.MaxInt; len(r.trace().Steps) > manySteps && len(r.trace().Steps) < length; {
+		t := r.trace()
+		length = len(t.Steps)
+		r.dropFrom(parts, func(gone map[int]bool) *trace.Trace {
+			return keeping(t, func(i int) bool { return !gone[i*parts/length] || isFrame(&t.Steps[i]) })
 		})
 	}
-}
-
-// simplify tries plain commands in a fixed order, on one connection and on one node.
-func (r *reducer) simplify() {
-	plain := func(verbs ...trace.Verb) func(*trace.Step) {
-		return func(s *trace.Step) {
-			if slices.Contains(verbs, s.Verb) {
-				s.Verb, s.N = trace.Do, 0
-			}
-		}
-	}
-	edits := []func(*trace.Step){
-		plain(trace.Send, trace.Queue), plain(trace.Tear), plain(trace.Call),
-		func(s *trace.Step) {
-			if s.Conn != "" {
-				s.Conn = "c1"
-			}
-		},
-		func(s *trace.Step) {
-			if s.Node != "" {
-				s.Node = trace.Master
-			}
-		},
-	}
-	t := r.trace()
-	edited := func(chosen map[int]bool) *trace.Trace {
-		steps := slices.Clone(t.Steps)
-		for i := range steps {
-			for at := range chosen {
-				edits[at](&steps[i])
-			}
-		}
-		return t.With(steps)
-	}
-	edits = slices.DeleteFunc(edits, func(edit func(*trace.Step)) bool {
-		return !slices.ContainsFunc(t.Steps, func(s trace.Step) bool {
-			old := s
-			edit(&s)
-			return s.Verb != old.Verb || s.Actor() != old.Actor()
-		})
-	})
-	r.dropFrom(len(edits), edited)
-}
-
-// dropArguments tries the commands without each option.
-func (r *reducer) dropArguments() {
-	const most = 24
-	type option struct{ step, lo, hi int }
-	t := r.trace()
-	var options []option
-	for i, s := range t.Steps {
-		c := r.triggers.catalog.Named(s.Args)
-		if !s.IsCommand() || c == nil || c.MayDial() {
-			continue
-		}
-		lengths := c.Options()
-		for at := len(c.Words); at < len(s.Args); at += max(1, lengths[s.Args[at]]) {
-			if n := lengths[s.Args[at]]; n > 0 {
-				options = append(options, option{i, at, min(at+n, len(s.Args))})
-			}
-		}
-	}
-	r.dropFrom(min(most, len(options)), func(gone map[int]bool) *trace.Trace {
-		steps := slices.Clone(t.Steps)
-		for i, o := range slices.Backward(options) {
-			if args := steps[o.step].Args; gone[i] {
-				steps[o.step].Args = slices.Concat(args[:o.lo], args[o.hi:])
-			}
-		}
-		return t.With(steps)
-	})
 }

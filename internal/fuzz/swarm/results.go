@@ -17,6 +17,7 @@ import (
 	caserunner "github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -27,26 +28,28 @@ type Part struct {
 	// Files is by name, and Input names the one to replay. Without one, the whole run is repeated.
 	Files map[string][]byte
 	Input string
+	// Page is nil for the checks.
+	Page *bugpage.Page
 }
 
-// Parts returns a campaign between two builds as results of a run. Its checks count as facts.
-func Parts(sum *campaign.Summary, began time.Time) ([]Part, error) {
-	checks := resultOf("swarm/episodes", sum, began)
+// Parts returns a campaign as results of a run, whose names have a prefix. Its checks count as facts.
+func Parts(prefix string, sum *campaign.Summary, began time.Time) ([]Part, error) {
+	checks := resultOf(prefix+"episodes", sum, began)
 	checks.Verdict, checks.End, checks.Duration = verdict.Pass, outcome.Equal, time.Since(began)
 	checks.Facts.Merge(sum.Totals.Facts)
 	checks.Facts.Merge(sum.Totals.Ruled)
 	checks.Facts.Add(outcome.Held, int(sum.Totals.Held[heldAs]))
-	if sum.Totals.Episodes == 0 {
-		checks.Verdict, checks.Unreached, checks.Cause = verdict.Skip, outcome.Stopped, "no episode was completed; raise --swarm-time"
+	if sum.Totals.Episodes == 0 && len(sum.Findings) == 0 {
+		checks.Verdict, checks.Unreached, checks.Cause = verdict.Skip, outcome.Stopped, "no episode was completed; give it longer with --swarm-time"
 	}
-	findings, err := Findings("swarm/", sum, began)
+	findings, err := Findings(prefix, sum, began)
 	return append([]Part{{Result: checks}}, findings...), err
 }
 
 // Findings returns those of a campaign as results of a run, whose names have a prefix.
 func Findings(prefix string, sum *campaign.Summary, began time.Time) (parts []Part, _ error) {
 	for _, g := range sum.Findings {
-		p := Part{resultOf(prefix+filepath.Base(g.Dir), sum, began), map[string][]byte{}, filepath.Base(g.Path)}
+		p := Part{resultOf(prefix+filepath.Base(g.Dir), sum, began), map[string][]byte{}, filepath.Base(g.Path), g.Page.OrNil()}
 		entries, err := os.ReadDir(g.Dir)
 		for _, e := range entries {
 			if name := e.Name(); err == nil && isKept(name) {

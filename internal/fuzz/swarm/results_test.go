@@ -22,7 +22,7 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 		g := &triage.Group{Kind: cause.TargetCrash, Cause: "target-crash " + title, Title: title, Dir: t.TempDir(), Path: TraceFile}
 		g.Rule(outcome.Sighted)
 		policy := outcome.Policy{OnlyNew: true, FailFlaky: row.failFlaky}
-		parts, err := Parts(&campaign.Summary{Findings: []*triage.Group{g}, Policy: policy, Totals: campaign.Totals{Episodes: 1}}, time.Now())
+		parts, err := Parts("swarm/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: policy, Totals: campaign.Totals{Episodes: 1}}, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 			t.Fatal(err)
 		}
 		text, err := render.Markdown(sum)
-		for part, want := range map[string]bool{"**CRASH**": row.failFlaky, "### Sighted": !row.failFlaky, title: !row.public, "Inherited": false} {
+		for part, want := range map[string]bool{"**CHANGED (TARGET-CRASH)**": row.failFlaky, "### Unclear": !row.failFlaky, title: !row.public, "Inherited": false} {
 			if err != nil || strings.Contains(string(text), part) != want {
 				t.Errorf("%+v: want %q: %t; %v\n%s", row, part, want, err, text)
 			}
@@ -65,7 +65,7 @@ func TestOpenFindingIsNoCrashOfTheTarget(t *testing.T) {
 			t.Fatal(err, addErr)
 		}
 		text, _ := render.Markdown(sum)
-		if !strings.HasPrefix(string(text), "## slotdiff run: 1 inconclusive case,") || strings.Contains(string(text), "### Inherited") {
+		if !strings.HasPrefix(string(text), "## slotdiff run: 1 unclear case,") || strings.Contains(string(text), "### Inherited") {
 			t.Errorf("%s:\n%s", setting, text)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -52,21 +53,30 @@ const (
 func (e *Engine) width() int { return min(laterRound, firstRound*e.Parallel) }
 
 // prove has the judge try a violation. A cluster keeps something of its earlier episodes, such as a rewritten append-only file, so one that
-// does not return on new servers is tried again behind them.
+// does not return on new servers is tried again behind them. Before that, it is tried with I/O threads that need no load to wake them.
 func (in *inquiry) prove(s sighting) proof {
 	p := in.try(s, false)
-	if p.returns() || p.OutOfTime || len(s.History) == 0 {
-		return p
+	retry := func(t *trace.Trace) {
+		if t != nil && !p.returns() && !p.OutOfTime {
+			other := *s.Result
+			other.Trace, other.History, other.Clients = t, nil, nil
+			p = p.then(in.try(sighting{&other, s.Violation}, false))
+		}
 	}
-	behind := *s.Result
-	behind.Trace, behind.History = s.Trace.After(s.History), nil
-	return p.then(in.try(sighting{&behind, s.Violation}, false))
+	retry(in.withAwakeThreads(s.Trace))
+	if len(s.History) > 0 {
+		retry(s.Trace.After(s.History))
+	}
+	return p
 }
 
 // try has the judge try one trace on new clusters. A reduced one has only one thing to crash on, whatever each build calls it.
 func (in *inquiry) try(s sighting, reduced bool) proof {
 	t := &trial{inquiry: in, seen: s, last: s}
-	input := judge.Input{Register: in.register, Name: nameOf(s.Trace), Parallel: in.width(), Slow: true}
+	input := judge.Input{Register: in.register, Name: nameOf(s.Trace), Parallel: in.width(), Slow: !in.Beside}
+	if in.obstacles.abound() && in.register.Reference.Has(s.Signature()) { // some such trial is always open, so the search cannot wait for them
+		input.Register, input.Slow = in.register.Apart(), false
+	}
 	policy := judge.PolicyFor(in.env.OnlyNew, firstRound)
 	policy.Sights = policy.TwoBuilds
 	input.Rerun = func(ctx context.Context) judge.Sample { return t.sample(ctx, true, policy.TwoBuilds) }

@@ -189,7 +189,7 @@ func TestWhatACampaignPublishes(t *testing.T) {
 			t.Errorf("%s: %v; it is in %s\n%s", name, sum.Outcomes.Steps, files, &out)
 		}
 		unfolded, _, _ := strings.Cut(string(setuptest.Read(t, filepath.Join(sum.Dir, "summary.md"))), "<details>")
-		if strings.Contains(unfolded, "### Sighted") != (row.want == outcome.Sighted) {
+		if strings.Contains(unfolded, "### Unclear") != (row.want == outcome.Sighted) {
 			t.Errorf("%s:\n%s", name, unfolded)
 		}
 	}

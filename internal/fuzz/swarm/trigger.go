@@ -1,219 +1,202 @@
 package swarm
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// A feature is a trait of a trace that can be left out: a command, one of its options, a directive, a verb, or a line of the set-up.
-
-// trigger is the features of a reduced trace.
+// trigger is the features of a small trace, apart from the commands that only make its data, which others could make too.
 type trigger struct {
-	signature failure.Signature
-	all       []string
-	// own are those that are left out to avoid it. The others only make data, which other commands could make too.
-	own []string
-	// mild is set if the cluster goes on after it.
-	mild bool
+	// setting has those of the set-up and the final checks.
+	setting []string
+	// conditions are the directives, events and commands without keys. general has the same without the options of those commands.
+	conditions, general []string
+	// access is the last command on a key, with its last option. It is empty if any such command will do.
+	access string
+	// hasOption is set if access has one, and hasMode if a condition is a directive that does more than choose how data is stored.
+	hasOption, hasMode bool
 }
 
-// triggers are those of a campaign. They are safe for concurrent use.
-type triggers struct {
-	catalog *cmdgen.Catalog
-	// options has the result of [cmdgen.Command.Options] for each command.
-	options map[*cmdgen.Command]map[string]int
-
-	mu   sync.Mutex
-	list []*trigger
-}
-
-func newTriggers(catalog *cmdgen.Catalog) *triggers {
-	ts := &triggers{catalog: catalog, options: map[*cmdgen.Command]map[string]int{}}
-	for _, c := range catalog.ByName {
-		ts.options[c] = c.Options()
+func (ts *traits) triggerOf(t *trace.Trace) *trigger {
+	tr := &trigger{setting: setupFeatures(&t.Setup)}
+	anyAccess := ""
+	for i := range t.Steps {
+		s := &t.Steps[i]
+		tr.require(forms[s.Verb], forms[s.Verb])
+		features := ts.featuresOf(s)
+		if features == nil || isFrame(s) { // any busy trace has the effect of those
+			continue
+		}
+		narrowest := features[len(features)-1]
+		switch cl := ts.classOfPlainest(s); {
+		case s.Verb == trace.Check:
+			tr.setting = append(tr.setting, narrowest)
+		case cl != nil && cl.feature == "":
+			anyAccess = narrowest
+		case cl != nil:
+			tr.require(cl.feature, cl.feature)
+		case strings.HasSuffix(narrowest, "extreme number"), strings.HasPrefix(narrowest, codePrefix):
+			tr.require(narrowest, narrowest)
+		case ts.isKeyed(s):
+			tr.access, tr.hasOption = narrowest, len(features) > 1
+		default:
+			tr.require(narrowest, features[0])
+			tr.hasMode = tr.hasMode || s.Is("CONFIG", "SET") && drive.IsLifted(narrowest)
+		}
 	}
-	return ts
+	if tr.conditions == nil {
+		tr.access = cmp.Or(tr.access, anyAccess)
+	}
+	return tr
+}
+
+func (ts *traits) isKeyed(s *trace.Step) bool {
+	c := ts.catalog.Named(s.Args)
+	return s.IsCommand() && c != nil && c.Keyed
+}
+
+func (tr *trigger) require(condition, general string) {
+	tr.conditions, tr.general = withFeature(tr.conditions, condition), withFeature(tr.general, general)
+}
+
+func withFeature(list []string, f string) []string {
+	if f == "" || slices.Contains(list, f) {
+		return list
+	}
+	return append(slices.Clip(list), f)
+}
+
+// own returns the features that name the bug. There are none if it needs no input.
+func (tr *trigger) own() []string {
+	if own := withFeature(tr.conditions, tr.access); own != nil {
+		return own
+	}
+	return tr.setting
+}
+
+// isNarrow is false for the mere name of a command, which may well have several bugs.
+func (tr *trigger) isNarrow() bool { return tr.hasOption || len(tr.own()) > 1 }
+
+// equals reports whether two triggers have the same features of their own. other may be nil.
+func (tr *trigger) equals(other *trigger) bool {
+	return other != nil && slices.Equal(slices.Sorted(slices.Values(tr.own())), slices.Sorted(slices.Values(other.own())))
+}
+
+// mostOf returns those of the trigger's features that are present, and whether they are more than half and include its command. One condition
+// of several can often be met in another way: a large value arrives in two parts, just as a torn request does.
+func (tr *trigger) mostOf(features []string, present map[string]bool) (shared []string, enough bool) {
+	shared = slices.DeleteFunc(slices.Clone(features), func(f string) bool { return !present[f] })
+	if slices.Contains(features, tr.access) && !present[tr.access] {
+		return nil, false
+	}
+	return shared, len(shared) == len(features) || 2*len(shared) > len(features)
+}
+
+// needs returns what a failure must depend on to be the bug with this trigger and a signature. The more alike the symptoms are, the less
+// of the trigger it takes. small says that the failure's trace is. alike is false if no dependence would make it the same bug.
+func (tr *trigger) needs(known, found failure.Signature, small bool) (features []string, alike bool) {
+	switch {
+	case known == found && tracker.IsLocated(known) && tr.general != nil:
+		return tr.general, true
+	case tr.spoilsData(known) && isWrongData(found):
+		return tr.besidesStorage(), true
+	case known == found, aspectOf(known) != "" && aspectOf(known) == aspectOf(found):
+		return tr.own(), true
+	case !small || tr.own() == nil:
+		return nil, false
+	case tracker.IsFatal(known):
+		return tr.own(), tracker.IsFatal(found)
+	}
+	return tr.own(), tr.isNarrow() && isWrongData(known) && isWrongData(found)
+}
+
+// spoilsData reports whether a bug is wrong data under a directive. Many commands and types then show it.
+func (tr *trigger) spoilsData(s failure.Signature) bool { return tr.hasMode && isWrongData(s) }
+
+// besidesStorage returns the conditions without the directives that choose how data is stored. A replica shows what a file does.
+func (tr *trigger) besidesStorage() []string {
+	return slices.DeleteFunc(slices.Clone(tr.conditions), func(f string) bool { return !drive.IsLifted(f) })
+}
+
+// isMild reports whether a bug leaves its cluster usable, and needs no directive.
+func (tr *trigger) isMild(s failure.Signature) bool { return drive.IsMild(s) && !tr.hasMode }
+
+// avoided returns the features of which a trace should lack one.
+func (tr *trigger) avoided(s failure.Signature) []string {
+	switch {
+	case tracker.IsLocated(s) && tr.general != nil:
+		return removable(withFeature(tr.general, tr.access))
+	case tr.spoilsData(s):
+		return removable(tr.besidesStorage())
+	}
+	return removable(tr.own())
+}
+
+// differentCopy matches the signatures of wrong data. A replica, a file and a migration get the same stream of writes.
+var differentCopy = lazyre.New(`^invariant (?:replicas .* master in|(?:restarts|migrates) .* changes) (.*)`)
+
+// aspectOf returns that in which two copies of the data differ, or "".
+func aspectOf(s failure.Signature) string {
+	if m := differentCopy.FindStringSubmatch(string(s)); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+func isWrongData(s failure.Signature) bool { return aspectOf(s) != "" || checkOf(s) == drive.Replicas }
+
+// checkOf returns the check of a signature that is not a crash or a hang.
+func checkOf(s failure.Signature) drive.Check {
+	check, _, _ := strings.Cut(s.Place(), " ")
+	return drive.Check(check)
+}
+
+// removable leaves out the feature of a pipeline if there are others. A trace cannot be rid of it: requests also pile up behind a client that
+// is blocked, and on a node that is slow.
+func removable(features []string) []string {
+	if len(features) == 1 {
+		return features
+	}
+	return slices.DeleteFunc(slices.Clone(features), func(f string) bool { return f == forms[trace.Queue] })
+}
+
+func hasAll(present map[string]bool, features []string) bool {
+	return !slices.ContainsFunc(features, func(f string) bool { return !present[f] })
 }
 
 // heldAs is the reason under which a campaign counts the steps that are left out.
-const heldAs = "failed-before"
+const heldAs = tracker.HeldAs
 
-// featuresOf returns those of a step, the most general first.
-func (ts *triggers) featuresOf(s *trace.Step) (features []string) {
-	switch {
-	case slices.Contains([]trace.Verb{trace.Sleep, trace.Sync, trace.Resume, trace.Restart, trace.Reset}, s.Verb) || s.Is("PING"):
-		return nil
-	case s.Verb == trace.Check:
-		return []string{"check " + s.Args[0]}
-	case s.Verb == trace.Eval && s.N > 0:
-		return []string{"a script", "a busy script"}
-	case s.Verb == trace.Eval:
-		return []string{"a script"}
-	case !s.IsCommand():
-		return []string{string(s.Verb)}
-	case s.Is("CONFIG", "SET") && len(s.Args) > 2:
-		return []string{s.Args[2]}
-	case s.Is("EXEC"):
-		return []string{"MULTI"}
-	}
-	name, words := s.Args[0], 1
-	c := ts.catalog.Named(s.Args)
-	if c != nil && len(c.Words) > 1 || name == "DEBUG" && len(s.Args) > 1 {
-		name, words = name+" "+s.Args[1], 2
-	}
-	features = []string{name}
-	for _, arg := range s.Args[words:] {
-		switch {
-		case arg == "":
-		case arg[0] >= 'A' && arg[0] <= 'Z' && ts.options[c][arg] > 0:
-			features = append(features, name+" "+arg)
-		case cmdgen.IsExtreme(arg):
-			features = append(features, name+" with an extreme number")
-		}
-	}
-	if s.Verb == trace.Tear {
-		features = append(features, "a torn request")
-	}
-	return features
-}
-
-// These are features of a set-up.
-const (
-	withTLS   = "TLS"
-	mixed     = "both builds"
-	startWith = "start "
-)
-
-func setupFeatures(s *trace.Setup) (features []string) {
-	for _, d := range s.Start {
-		features = append(features, startWith+d[0])
-	}
-	if s.TLS {
-		features = append(features, withTLS)
-	}
-	if len(s.Reference) > 0 {
-		features = append(features, mixed)
-	}
-	return features
-}
-
-// features returns those of a trace.
-func (ts *triggers) features(t *trace.Trace) map[string]bool {
-	set := map[string]bool{}
-	for _, f := range setupFeatures(&t.Setup) {
-		set[f] = true
-	}
-	for i := range t.Steps {
-		for _, f := range ts.featuresOf(&t.Steps[i]) {
-			set[f] = true
-		}
-	}
-	return set
-}
-
-// without returns a trace that lacks some features.
-func (ts *triggers) without(t *trace.Trace, features ...string) *trace.Trace {
-	dropped := func(f string) bool { return slices.Contains(features, f) }
-	out := t.Without(func(s trace.Step) bool { return slices.ContainsFunc(ts.featuresOf(&s), dropped) })
-	out.Start = slices.DeleteFunc(slices.Clone(t.Start), func(d [2]string) bool { return dropped(startWith + d[0]) })
-	if out.TLS = t.TLS && !dropped(withTLS); dropped(mixed) {
-		out.Reference = nil
-	}
-	return out
-}
-
-// triggerOf returns the trigger of a reduced trace.
-func (ts *triggers) triggerOf(t *trace.Trace, signature failure.Signature) *trigger {
-	tr := &trigger{signature: signature, all: setupFeatures(&t.Setup), mild: drive.IsMild(signature)}
-	lastOnData := ""
-	for i := range t.Steps {
-		s := &t.Steps[i]
-		features := ts.featuresOf(s)
-		if features == nil {
-			continue
-		}
-		tr.all = append(tr.all, features...)
-		narrowest := features[len(features)-1]
-		if c := ts.catalog.Named(s.Args); s.IsCommand() && c != nil && c.Keyed && !strings.HasSuffix(narrowest, "extreme number") {
-			lastOnData = narrowest
-		} else if !slices.Contains(tr.own, narrowest) && s.Verb != trace.Check {
-			tr.own = append(tr.own, narrowest)
-		}
-	}
-	if tr.all = slices.Compact(slices.Sorted(slices.Values(tr.all))); lastOnData != "" {
-		tr.own = append(tr.own, lastOnData)
-	} else if tr.own == nil {
-		tr.own = tr.all
-	}
-	return tr
-}
-
-func (tr *trigger) isIn(features map[string]bool) bool {
-	return !slices.ContainsFunc(tr.all, func(f string) bool { return !features[f] })
-}
-
-// learn adds a trigger. If an earlier one of the same failure has a feature of its own in common with it, they are taken for two ways to
-// one bug, and what they share replaces both. It returns the trigger that now stands for the bug.
-func (ts *triggers) learn(tr *trigger) *trigger {
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	for _, old := range ts.list {
-		if own := common(old.own, tr.own); old.signature == tr.signature && len(own) > 0 {
-			old.all, old.own = common(old.all, tr.all), own
-			return old
-		}
-	}
-	ts.list = append(ts.list, tr)
-	return tr
-}
-
-func common(a, b []string) []string {
-	return slices.DeleteFunc(slices.Clone(a), func(f string) bool { return !slices.Contains(b, f) })
-}
-
-// explaining returns a trigger of a failure that a trace has, or nil. Such a trace was drawn before that trigger was known.
-func (ts *triggers) explaining(t *trace.Trace, signature failure.Signature) *trigger {
-	features := ts.features(t)
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	for _, tr := range ts.list {
-		if tr.signature == signature && tr.isIn(features) {
-			return tr
-		}
-	}
-	return nil
-}
-
-// avoid leaves one feature of each trigger out of a trace, and counts the steps. The seed chooses it, so that each still meets all others.
+// avoid leaves one feature of each known bug's trigger out of a trace, and counts the steps. The seed chooses it, so that each still meets
+// all others.
 //
-// A mild trigger may be a command as common as XREADGROUP, behind which other bugs would hide. Every other trace therefore keeps it, and
-// expected has its signature. So it has that of a failure which needs no input.
-func (ts *triggers) avoid(t *trace.Trace, seed uint64) (_ *trace.Trace, held map[string]uint64, expected []failure.Signature) {
-	features, r := ts.features(t), rand.New(rand.NewPCG(seed, 1))
+// A mild bug may need only a command as common as XREADGROUP, behind which other bugs would hide. Every other trace therefore keeps it.
+func (e *Engine) avoid(t *trace.Trace, seed uint64) (_ *trace.Trace, held map[string]uint64) {
+	present, r := sync.OnceValue(func() map[string]bool { return e.traits.features(t) }), rand.New(rand.NewPCG(seed, 1))
 	keepsMild := r.IntN(2) == 0
 	var dropped []string
-	ts.mu.Lock()
-	for _, tr := range ts.list {
-		switch {
-		case !tr.isIn(features):
-		case tr.mild && keepsMild, len(tr.own) == 0:
-			expected = append(expected, tr.signature)
-		default:
-			f := tr.own[r.IntN(len(tr.own))]
-			features[f], dropped = false, append(dropped, f)
+	for _, b := range e.bugs.Unfixed(tracker.Trace) {
+		tr := e.triggerOf(b)
+		if tr == nil || keepsMild && tr.isMild(b.Signature) {
+			continue
+		}
+		if own := tr.avoided(b.Signature); len(own) > 0 && hasAll(present(), slices.Concat(own, tr.setting)) {
+			f := own[r.IntN(len(own))]
+			present()[f], dropped = false, append(dropped, f)
 		}
 	}
-	ts.mu.Unlock()
 	if dropped == nil {
-		return t, nil, expected
+		return t, nil
 	}
-	out := ts.without(t, dropped...)
-	return out, map[string]uint64{heldAs: uint64(max(1, len(t.Steps)-len(out.Steps)))}, expected
+	out := e.traits.without(t, dropped...)
+	return out, map[string]uint64{heldAs: uint64(max(1, len(t.Steps)-len(out.Steps)))}
 }

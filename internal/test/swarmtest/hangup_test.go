@@ -3,6 +3,7 @@ package swarmtest
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
@@ -47,7 +48,8 @@ func TestHangUpWithACause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			res, err := p.Run(t.Context(), parse(t, text), drive.Options{})
+			// A reply of 80 MB keeps the node from answering for seconds on a busy machine, and speed is not the question here.
+			res, err := p.Run(t.Context(), parse(t, text), drive.Options{Patience: time.Minute})
 			if err != nil || res.Violations != nil || res.Facts[outcome.NotPromised] == 0 {
 				t.Error(res.Violations, res.Facts, err)
 			}

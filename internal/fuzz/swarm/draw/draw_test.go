@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/reach"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -22,17 +23,35 @@ func (capable) Capabilities() oracle.Capabilities { return oracle.AllCapabilitie
 // redis has the recorded commands, apart from some.
 func redis(without ...string) *drive.Server {
 	table := slices.DeleteFunc(slices.Clone(commands.Table()), func(c commands.Info) bool { return slices.Contains(without, c.Name) })
-	return &drive.Server{Driver: capable{}, Catalog: cmdgen.NewCatalog(table, commands.Docs()), Unblocks: true, Directives: map[string]drive.Directive{
+	return &drive.Server{Driver: capable{}, Catalog: cmdgen.NewCatalog(table, commands.Docs()), Unblocks: true, ReadsInline: true, Directives: map[string]drive.Directive{
 		"maxmemory": {Default: "0"}, "port": {Default: "7000"}, "dbfilename": {Default: "dump.rdb"}, "lfu-log-factor": {Default: "10"},
+		"maxmemory-policy": {Default: "noeviction"}, "masteruser": {}, "masterauth": {},
+		"key-load-delay": {Default: "0"}, "loading-process-events-interval-bytes": {Default: "2097152"},
 	}}
+}
+
+// drawn returns the tokens that a trace would have if all of it succeeded.
+func drawn(t *trace.Trace, plan *reach.Plan) map[string]bool {
+	tokens := map[string]bool{}
+	for _, v := range plan.Events {
+		tokens[reach.EventToken(v.Name)] = true
+	}
+	for _, s := range t.Steps {
+		if s.Is("CONFIG", "SET") {
+			tokens["directive:"+s.Args[2]] = true
+		} else if s.IsCommand() {
+			tokens["command:"+s.Args[0]] = true
+		}
+	}
+	return tokens
 }
 
 // reached counts the traces that have each token.
 func reached(m *Menu, seeds uint64, each func(*trace.Trace)) map[string]int {
 	counts := map[string]int{}
 	for seed := range seeds {
-		t, tokens := m.Trace(seed)
-		for _, token := range tokens {
+		t, plan := m.Trace(seed)
+		for token := range drawn(t, plan) {
 			counts[token]++
 		}
 		if each != nil {
@@ -57,7 +76,7 @@ func TestTracesAreValidAndStayOnTheMachine(t *testing.T) {
 			}
 		}
 	})
-	for _, v := range events {
+	for _, v := range events() {
 		if counts["event:"+v.name] == 0 {
 			t.Errorf("no trace has the event %s", v.name)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
+	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/reach"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
@@ -44,7 +45,9 @@ type Menu struct {
 	Offer
 	// own is for clusters of the target, and common for mixed ones.
 	own, common *tables
-	events      []event
+	events      []*event
+	ledger      *reach.Ledger
+	named       favorites
 	// LeftOut has a sentence for each kind of input that the target does not allow.
 	LeftOut []string
 }
@@ -52,6 +55,9 @@ type Menu struct {
 // tables are the commands and directives of a menu, in a fixed order.
 type tables struct {
 	byName map[string]cmdgen.Drawable
+	// all has every command, and tokens the token of each.
+	all    []cmdgen.Drawable
+	tokens []string
 	// families has the commands by their group or their container. data names those with a type of key of their own, and rest the others.
 	families   map[string][]cmdgen.Drawable
 	data, rest []string
@@ -74,13 +80,14 @@ func NewMenu(o Offer) *Menu {
 		m.common = tablesOf(o.Reference, o.Target, false)
 	}
 	var lacking []string
-	for _, e := range events {
+	for _, e := range events() {
 		if e.allowedBy(o.Target) && slices.ContainsFunc(o.Shapes, e.fits) {
 			m.events = append(m.events, e)
 		} else {
 			lacking = append(lacking, e.name)
 		}
 	}
+	m.ledger = reach.NewLedger(m.Tokens())
 	if lacking != nil {
 		m.LeftOut = append(m.LeftOut, "events that need a node or a command which the target lacks: "+strings.Join(lacking, ", "))
 	}
@@ -93,20 +100,20 @@ func NewMenu(o Offer) *Menu {
 // HasData reports whether there are commands on keys, without which no trace can be drawn.
 func (m *Menu) HasData() bool { return m.own.data != nil }
 
-// Events returns the names of those that are drawn.
-func (m *Menu) Events() (names []string) {
-	for _, e := range m.events {
-		names = append(names, e.name)
+// Tokens returns those of the commands and events that are drawn.
+func (m *Menu) Tokens() []string {
+	tokens := slices.Clone(m.own.tokens)
+	for _, v := range m.events {
+		tokens = append(tokens, reach.EventToken(v.name))
 	}
-	return names
+	return tokens
 }
 
-var (
-	// staged matches the commands that only events and directives send, and those that always answer the same.
-	staged = lazyre.New(`^(multi|exec|discard|shutdown|config\|set|command)$|\|help$`)
-	// general are the groups whose commands work on keys of any type, or on none.
-	general = strings.Fields("generic connection server cluster scripting pubsub transactions")
-)
+// Learn takes what an episode has reached, so that later ones are drawn toward the rest. It returns the episode's coverage tokens.
+func (m *Menu) Learn(e *reach.Episode) []string { return m.ledger.Add(e) }
+
+// staged matches the commands that only events and directives send, and those that always answer the same.
+var staged = lazyre.New(`^(multi|exec|discard|shutdown|config\|set|command)$|\|help$`)
 
 // tablesOf returns the tables of s. What other lacks is marked as new, or else left out. other may be nil.
 func tablesOf(s, other *drive.Server, withNew bool) *tables {
@@ -114,8 +121,7 @@ func tablesOf(s, other *drive.Server, withNew bool) *tables {
 	for _, name := range slices.Sorted(maps.Keys(s.Catalog.ByName)) {
 		c := s.Catalog.ByName[name]
 		isNew := other != nil && (!other.Has(name) || !slices.Equal(c.Keywords(), other.Catalog.ByName[name].Keywords()))
-		first, second, _ := strings.Cut(c.MaskName(), " ")
-		if c.Held() != "" || staged.MatchString(name) || isNew && !withNew || feature.OfCommand(first, second)&s.Lacks != 0 {
+		if !isDrawn(s, c) || isNew && !withNew {
 			continue
 		}
 		if t.add(c.Drawable()); isNew {
@@ -126,7 +132,8 @@ func tablesOf(s, other *drive.Server, withNew bool) *tables {
 		own := s.Directives[name]
 		d := directive{name, valuesOf(name, own)}
 		isNew := other != nil && (other.Directives[name].Default != own.Default || !slices.Equal(other.Directives[name].Others, own.Others))
-		if d.values == nil || isNew && !withNew || s.Lacks.Has(feature.Config) {
+		settable := d.values != nil && !s.Lacks.Has(feature.Config)
+		if !settable || isNew && !withNew {
 			continue
 		}
 		if t.directives = append(t.directives, d); isNew {
@@ -136,15 +143,26 @@ func tablesOf(s, other *drive.Server, withNew bool) *tables {
 	return t
 }
 
+func isDrawn(s *drive.Server, c *cmdgen.Command) bool {
+	return c.Held() == "" && !staged.MatchString(c.Name) && !lacksFeatureOf(s, c)
+}
+
+func lacksFeatureOf(s *drive.Server, c *cmdgen.Command) bool {
+	first, second, _ := strings.Cut(c.MaskName(), " ")
+	return feature.OfCommand(first, second)&s.Lacks != 0
+}
+
 func (t *tables) add(c cmdgen.Drawable) {
-	if t.byName[c.Name] = c; c.Reshapes() && !c.Keyed {
+	t.byName[c.Name] = c
+	t.all, t.tokens = append(t.all, c), append(t.tokens, reach.CommandToken(c.Command))
+	if c.Reshapes() && !c.Keyed {
 		t.reshaping = append(t.reshaping, c)
 		return
 	}
 	family, list := c.Group(), &t.rest
 	if container, _, _ := strings.Cut(c.Name, "|"); container == "acl" || container == "client" {
 		family = container
-	} else if !slices.Contains(general, family) {
+	} else if family == "" || !cmdgen.IsGeneral(family) {
 		list = &t.data
 	}
 	if t.families[family] == nil {
@@ -193,9 +211,10 @@ func Starts(s *drive.Server) [][][2]string {
 	var others [][2]string
 	for _, name := range slices.Sorted(maps.Keys(s.Directives)) {
 		switch d := s.Directives[name]; {
-		case d.AtStart && strings.HasPrefix(name, "io-threads-") && d.Default == "no":
+		case !d.AtStart:
+		case strings.HasPrefix(name, "io-threads-") && d.Default == "no":
 			threads = append(threads, [2]string{name, "yes"})
-		case d.AtStart && d.Others != nil && name != "io-threads" && !undrawn.MatchString(name):
+		case d.Others != nil && name != "io-threads" && !undrawn.MatchString(name):
 			others = append(others, [2]string{name, d.Others[0]})
 		}
 	}

@@ -33,6 +33,9 @@ var rotation = []string{"io-threads", "appendonly", withBothBuilds, "io-threads"
 const (
 	// reshapeChance is low because such an episode loses most checks, and its cluster.
 	reshapeChance = 0.08
+	// disruptChance and disruptedBatches are low because the episode does not know which node serves its keys after such an act.
+	disruptChance    = 0.05
+	disruptedBatches = 20
 	// countChance leaves episodes without the counter, in which the hot slot can be empty.
 	countChance = 0.5
 	// keptGroupChance lets some acts work on the keys of the act before.
@@ -56,7 +59,7 @@ const (
 	// largeFamilyFactor is how many times larger a family must be to be preferred. It has more to find.
 	largeFamilyFactor = 2
 	// sharedKeysChance is low because most commands on a key of another type only get an error.
-	sharedKeysChance = 0.2
+	sharedKeysChance = 0.1
 	// actBytes bounds the large values and long calls, which the checks must read back from every node.
 	actBytes = 700 << 10
 )
@@ -79,8 +82,8 @@ var (
 	// optionalChances range from plain calls to those in which options meet.
 	optionalChances = []float64{0.15, 0.4, 0.7}
 	// oddChances and damagedChances are low because a call that is refused changes nothing.
-	oddChances     = []float64{0, 0.05, 0.25}
-	damagedChances = []float64{0, 0.02, 0.1}
+	oddChances     = []float64{0, 0, 0.05, 0.25}
+	damagedChances = []float64{0, 0, 0.02, 0.1}
 	// largeChances leave half of the acts with small values, which keep their compact encodings.
 	largeChances = []float64{0, 0, 0.03, 0.3}
 	// repetitionLimits sometimes pass 128 and 512 members, where Redis changes encodings by default.
@@ -93,6 +96,7 @@ const (
 	scriptChance      = 0.35
 	tornChance        = 0.2
 	bulkChance        = 0.25
+	inlineChance      = 0.1
 )
 
 var (
@@ -127,4 +131,75 @@ const (
 	reloadCheckChance    = 0.5
 	migrationCheckChance = 0.15
 	restartCheckChance   = 0.03
+)
+
+// These decide each batch of commands.
+const (
+	// otherNodeChance and warmChance are low because the other nodes mostly redirect, and the other slot never moves.
+	otherNodeChance = 0.08
+	warmChance      = 0.04
+	// clientModeChance gives an act clients with and without each of its modes.
+	clientModeChance = 0.4
+	// refillChance and incrementChance give an episode a dozen of each.
+	refillChance    = 0.1
+	incrementChance = 0.1
+	// clientFillsChance lets a client with modes wake others. It is low because that client may be blocked.
+	clientFillsChance = 0.3
+	// leftWaitingChance also leaves some clients with commands behind the one that blocks.
+	leftWaitingChance = 0.3
+	// liftChance leaves a limit on writes in force for about ten batches.
+	liftChance = 0.1
+	// remakeChance gives a key its own type again after another command has replaced it. It is low so that keys can grow.
+	remakeChance = 0.15
+	// sendChance is low because steps without a fixed order make a failure hard to repeat.
+	sendChance = 0.1
+)
+
+// These decide how an episode uses the state of package used.
+const (
+	// usedChance is below a half because the checks read that state from every node, and some bugs need an empty slot.
+	usedChance = 0.3
+	// carriedPartChance is that of each part before a restart or a migration in the other episodes, which have only a few types. It is
+	// low, so that an old bug with one type leaves most of those checks to the others.
+	carriedPartChance = 0.35
+	// usedKeysChance leaves some acts with new keys beside it.
+	usedKeysChance = 0.8
+	// keptExpiredChance leaves the other half of the expired keys to the server's own cycle.
+	keptExpiredChance = 0.5
+	// expiredKeyChance is low because the first command removes such a key.
+	expiredKeyChance = 0.3
+	// restrictedChance is that of clients with the restricted user, who may still use the hot keys.
+	restrictedChance = 0.4
+)
+
+// These apply in the episodes that favor a change. None is certain, because the bug is what its author forgot.
+const (
+	// favoredChance is that of each mode, set-up, event and command that the change names.
+	favoredChance = 0.5
+	// favoredPerAct keeps the commands of a large change from crowding out all others.
+	favoredPerAct = 4
+	// favoredWeight is how many times as often a new or named command is called.
+	favoredWeight = 3
+)
+
+// These decide the events.
+const (
+	// keepsWritesChance leaves a few failovers and migrations to meet kills, flushes and each other.
+	keepsWritesChance = 0.75
+	// nestedChance and maxNesting let most moments meet another event, and some two.
+	nestedChance = 0.55
+	maxNesting   = 3
+	// aimedEventChance leaves the other half to the episode's own events, whose directives it has.
+	aimedEventChance = 0.5
+	// maxEvents bounds the time that an episode waits.
+	maxEvents = 6
+)
+
+var (
+	// eventCounts leave some episodes to commands alone.
+	eventCounts = []int{0, 0, 1, 2, 2, 3, 4}
+	// batchesMeanwhile fit into a moment that is held for a tenth of a second.
+	batchesMeanwhile = []int{0, 3, 8, 20}
+	// batchesBetween are for the gaps between the steps of an event.
+	batchesBetween = []int{0, 0, 3}
 )

@@ -21,6 +21,13 @@ type form func(*episode, client)
 
 func (e *episode) add(c client, verb trace.Verb, args ...string) {
 	e.Steps = append(e.Steps, trace.Step{Node: c.node, Conn: c.name, Verb: verb, Args: args})
+	if len(args) > 0 && verb != trace.Call && beginsToListen(args[0]) {
+		e.listening[c] = true
+	}
+}
+
+func beginsToListen(command string) bool {
+	return slices.Contains([]string{"MONITOR", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE"}, command)
 }
 
 // addN adds a step with a number. The client may be only a node, or zero.
@@ -36,7 +43,7 @@ func (e *episode) sleep(ms ...int) { e.addN(client{}, trace.Sleep, pick(e, ms...
 
 // anyClient returns a client, mostly one of the node that serves the keys.
 func (e *episode) anyClient() client {
-	if e.Chance(0.15) {
+	if e.Chance(otherNodeChance) {
 		return e.open(client{pick(e, e.Setup.Nodes...), pick(e, e.active[:2]...)})
 	}
 	return e.open(client{e.serving, pick(e, e.active...)})
@@ -67,13 +74,12 @@ func (e *episode) disconnect(c client) {
 // open gives a new connection its modes.
 func (e *episode) open(c client) client {
 	if !e.opened[c] {
-		e.opened[c] = true
+		e.opened[c], e.listening[c] = true, false
 		if c.node != e.serving {
 			e.add(c, trace.Queue, "READONLY")
 		}
-		for _, mode := range some(e, 0.4, e.modes) {
+		for _, mode := range some(e, clientModeChance, e.modes) {
 			e.add(c, trace.Do, mode...)
-			e.stuck = e.stuck || listens.MatchString(mode[0])
 		}
 	}
 	return c
@@ -82,21 +88,32 @@ func (e *episode) open(c client) client {
 // traffic adds batches of commands.
 func (e *episode) traffic(batches int) {
 	for range batches {
-		if e.Tag = trace.HotTag; e.Chance(0.04) {
+		if e.Tag = trace.HotTag; e.Chance(warmChance) {
 			e.Tag = trace.WarmTag
 		}
-		if e.sent["fill"] == 0 || e.Chance(0.1) {
+		if e.sent["fill"] == 0 || e.Chance(refillChance) {
 			e.fill()
 		}
-		if e.counts && e.Chance(0.1) {
-			e.add(client{e.serving, "counter"}, trace.Do, "INCR", trace.Counter)
+		if e.Chance(incrementChance) {
+			e.count()
 		}
 		if e.side != nil && e.Chance(e.sideShare/2) {
 			e.intervene()
 		}
 		e.batch()
+		if len(e.refusing) > 0 && e.Chance(liftChance) {
+			e.set(trace.All, e.refusing[0], "0")
+			e.refusing = e.refusing[1:]
+		}
 	}
 	e.Tag = trace.HotTag
+}
+
+// count increments the counter, if the episode has one.
+func (e *episode) count() {
+	if e.counts {
+		e.add(client{e.serving, "counter"}, trace.Do, "INCR", trace.Counter)
+	}
 }
 
 // listens matches the commands after which a connection executes few others, or does not answer them.
@@ -107,7 +124,7 @@ func (e *episode) batch() {
 	e.stuck = false
 	c := e.anyClient()
 	pick(e, e.forms...)(e, c)
-	if e.stuck && e.Chance(0.3) {
+	if e.listening[c] || e.stuck && e.Chance(leftWaitingChance) {
 		e.active[slices.Index(e.active, c.name)] = e.newClient()
 	}
 }
@@ -131,13 +148,17 @@ var makers = map[string]string{
 func (e *episode) fill() {
 	e.sent["fill"]++
 	c, group := client{e.serving, "writer"}, pick(e, e.Groups...)
-	if e.Chance(0.3) {
+	if e.Chance(clientFillsChance) {
 		c = e.anyClient()
 	}
 	if maker, ok := e.byName[makers[group]]; ok {
 		optional := e.Optional
 		e.Optional = 0
-		e.add(c, trace.Do, e.Call(maker)...)
+		call := e.Call(maker)
+		if len(call) > 1 && e.Chance(remakeChance) {
+			e.add(c, trace.Queue, "DEL", call[1])
+		}
+		e.add(c, trace.Do, call...)
 		e.Optional = optional
 		return
 	}
@@ -148,7 +169,7 @@ func (e *episode) fill() {
 			e.sent[key]++
 			e.add(c, trace.Queue, "XADD", key, pick(e, strconv.Itoa(e.sent[key])+"-0", strconv.Itoa(e.sent[key])+"-*"), "a", "1")
 		}
-		if e.Chance(0.5) {
+		if e.either() {
 			e.add(c, trace.Queue, "XREADGROUP", "GROUP", "g", "g", "COUNT", "2", "STREAMS", key, ">")
 		}
 		e.flush()
@@ -178,32 +199,44 @@ func (e *episode) command() []string {
 	return []string{"PING"}
 }
 
-// admit counts a call of a command, unless it is costly and the episode has had enough of it.
+// admit counts a call of a command, unless it does not suit the episode, or is costly and the episode has had enough of it.
 func (e *episode) admit(c cmdgen.Drawable) bool {
-	if e.sent[c.Name] == maxCostly && costly.MatchString(c.Name) {
+	switch {
+	case e.sent[c.Name] == maxCostly && costly.MatchString(c.Name):
+		return false
+	case c.Keyed:
+	case c.Reshapes() && !(e.reshapes && e.disrupts):
+		return false
+	case !e.disrupts && movesKeys.MatchString(c.Name), e.keepsWrites && removesKeys.MatchString(c.Name):
 		return false
 	}
 	e.sent[c.Name]++
-	if e.sent[c.Name] == 1 {
-		e.tokens["command:"+c.MaskName()] = true
-	}
 	return true
 }
+
+// These match the commands after which another node may serve the keys, and those that remove the counter.
+var (
+	movesKeys   = lazyre.New(`^cluster\|(failover|migrat)`)
+	removesKeys = lazyre.New(`^(s?flush|swapdb|cluster\|flushslot)`)
+)
 
 // flush makes the last step end a pipeline.
 func (e *episode) flush() {
 	last := &e.Steps[len(e.Steps)-1]
-	if last.Verb = trace.Do; e.Chance(0.1) {
+	if last.Verb = trace.Do; e.Chance(sendChance) {
 		last.Verb = trace.Send
 	}
 }
 
 func (e *episode) plain(c client) {
 	for range 1 + e.IntN(e.depth) {
-		if c.node != e.serving && e.tokens["event:migration"] {
+		if c.node != e.serving && e.sent["event:migration"] > 0 {
 			e.add(c, trace.Queue, "ASKING")
 		}
 		e.add(c, trace.Queue, e.command()...)
+		if mayRefuse := e.listening[c] || c.node != e.serving; mayRefuse && e.either() {
+			break
+		}
 	}
 	e.flush()
 }
@@ -235,17 +268,19 @@ func (e *episode) busyScript(c client, ms int) {
 	e.addN(c, trace.Eval, ms, slices.Collect(strings.Lines(first))...)
 }
 
+func (e *episode) inline(c client) { e.add(c, trace.Inline, e.command()...) }
+
 func (e *episode) torn(c client) { e.addN(c, trace.Tear, 1+e.IntN(99), e.command()...) }
 
 // large returns a write of a value that fills several buffers. It may replace a key of any type.
 func (e *episode) large() []string {
-	return []string{"SET", pick(e, trace.HotTag+"large", e.Key("")), trace.Bytes.Of(pick(e, 20000, 40000, 40000, 100000, 500000))}
+	return []string{"SET", pick(e, trace.HotTag+"large", trace.HotTag+"large", e.Key("")), trace.Bytes.Of(pick(e, 20000, 40000, 40000, 100000, 500000))}
 }
 
 // bulk adds such a write, unless the episode has had many.
 func (e *episode) bulk(c client) {
 	const most = 8
-	if part := "bulk" + strconv.Itoa(min(1, e.nested)); e.sent[part] < most { // events have their own allowance
+	if part := "bulk" + strconv.Itoa(min(1, len(e.underway))); e.sent[part] < most { // events have their own allowance
 		e.sent[part]++
 		e.add(c, trace.Do, e.large()...)
 	}

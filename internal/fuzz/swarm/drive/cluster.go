@@ -27,6 +27,7 @@ type cluster struct {
 	setup  trace.Setup
 	server *Server
 	nodes  []*node
+	manager
 	// ctx lasts as long as the cluster, and has its transport. cancel ends it.
 	ctx      context.Context
 	cancel   context.CancelFunc
@@ -90,7 +91,9 @@ func (c *cluster) form(reference *Server) error {
 		}
 		t = append(t, c.member(n))
 	}
-	if err := c.build(t); err != nil {
+	if err := c.build(t); isDeclined(err) {
+		return declinedError{err}
+	} else if err != nil {
 		failed, _ := errors.AsType[*topology.Error](err)
 		return violated(Converges, "the cluster does not form: "+cmp.Or(failed, &topology.Error{Cause: "a node fails"}).Cause, "%v", err)
 	}
@@ -112,11 +115,17 @@ func (c *cluster) form(reference *Server) error {
 // identify reads the node's id. A server that has none before it gets its topology is given one.
 func (n *node) identify() error {
 	n.id = fmt.Sprintf("%x", sha1.Sum([]byte(n.Addr().String())))
+	if n.server.Hook != "" && n.server.Missing&client.NoClusterMyID == 0 {
+		if reply, err := n.do("CLUSTER", "MYID"); err != nil || client.Listing(reply) != "" {
+			n.id = client.Listing(reply)
+			return err
+		}
+	}
 	if n.server.Missing&client.NoClusterNodes != 0 {
 		return nil
 	}
 	reply, err := n.do("CLUSTER", "NODES")
-	for _, l := range client.NodeLines(string(reply.Str)) {
+	for _, l := range client.NodeLines(client.Listing(reply)) {
 		if l.Has("myself") {
 			n.id = l.ID
 		}
@@ -146,7 +155,8 @@ func (c *cluster) member(n *node) topology.Node {
 func (c *cluster) build(t topology.Topology) error {
 	switch s := c.server; {
 	case s.Hook != "":
-		return (&topology.Hook{Command: s.Hook}).Build(c.ctx, t)
+		c.hook.Command, c.wanted = s.Hook, t
+		return c.hook.Build(c.ctx, t)
 	case len(t) == 1 && (s.StartsFull || s.Lacks.Has(feature.Admin)):
 		return nil
 	default:
@@ -197,6 +207,7 @@ func (c *cluster) abort() {
 // stop releases the ports only when no node can dial them any more.
 func (c *cluster) stop() (err error) {
 	c.abort()
+	c.awaitMove()
 	for _, n := range c.nodes {
 		n.admin.Close()
 		err = errors.Join(err, n.Stop())

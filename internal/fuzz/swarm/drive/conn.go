@@ -3,7 +3,9 @@ package drive
 import (
 	"bytes"
 	"errors"
+	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -28,6 +30,28 @@ type request struct {
 	args []string
 	// counts is set if an integer in reply acknowledges an increment of [trace.Counter].
 	counts bool
+	// step is its number in the trace. It is zero for a request of the harness.
+	step int
+	// keep is set if its reply is wanted, and inline if it is sent as a line of text. garbage is sent in the place of args.
+	keep, inline bool
+	garbage      string
+	// paired is set if each earlier request has had one reply, so that the next one is this request's.
+	paired bool
+}
+
+// maxInline is below the 64 KiB that servers take in a line. A longer request is sent as RESP.
+const maxInline = 32 << 10
+
+func (q *request) appendTo(b []byte) []byte {
+	if q.garbage != "" {
+		return append(b, q.garbage...)
+	}
+	if q.inline {
+		if line := trace.Words(q.args...); len(line) < maxInline && line[0] != '*' {
+			return append(b, line+"\r\n"...)
+		}
+	}
+	return resp.AppendCommandStrings(b, q.args...)
 }
 
 // progress is what the reader of a connection has seen.
@@ -69,6 +93,12 @@ type conn struct {
 
 	mu sync.Mutex
 	progress
+	// lastStep and replies are for [Client].
+	lastStep int
+	replies  map[int][]byte
+	answers  []Answer
+	// garbled is set once a malformed request has been sent.
+	garbled bool
 }
 
 const malformedReply = "a reply is not well formed"
@@ -82,7 +112,7 @@ func (r *run) connect(n *node, actor string) *conn {
 	if err != nil {
 		return nil
 	}
-	c := &conn{actor: actor, node: n, nc: nc, written: make(chan struct{}), idle: make(chan struct{}, 1)}
+	c := &conn{actor: actor, node: n, nc: nc, written: make(chan struct{}), idle: make(chan struct{}, 1), replies: map[int][]byte{}}
 	close(c.written)
 	r.conns[actor], r.all = c, append(r.all, c)
 	go c.read(&r.lastReplies)
@@ -98,10 +128,14 @@ func (c *conn) state() progress {
 // queue adds a request to the next write, and returns its length.
 func (c *conn) queue(q request) int {
 	c.mu.Lock()
+	q.paired = c.manner == counted
 	c.open, c.manner = append(c.open, q), max(c.manner, c.mannerAfter(q.args))
+	if q.garbage != "" {
+		c.manner, c.garbled = unframed, true
+	}
 	c.mu.Unlock()
 	before := len(c.unsent)
-	c.unsent = resp.AppendCommandStrings(c.unsent, q.args...)
+	c.unsent = q.appendTo(c.unsent)
 	return len(c.unsent) - before
 }
 
@@ -109,8 +143,7 @@ func (c *conn) mannerAfter(args []string) manner {
 	switch name := strings.ToUpper(args[0]); {
 	case name == "MULTI" || name == "EXEC" || name == "DISCARD":
 		c.inTransaction = name == "MULTI"
-	case name == "SYNC" || name == "PSYNC" || name == "REPLCONF",
-		len(args) > 1 && (name == "CLIENT" && strings.EqualFold(args[1], "REPLY") || name == "CLUSTER" && strings.EqualFold(args[1], "SYNCSLOTS")):
+	case endsFraming(name, args[1:]):
 		return unframed
 	case name != "MONITOR" && !strings.HasSuffix(name, "SUBSCRIBE"):
 	case c.inTransaction: // the reply to EXEC then has more members than it announces
@@ -121,9 +154,22 @@ func (c *conn) mannerAfter(args []string) manner {
 	return counted
 }
 
+// endsFraming reports whether a command turns replies off, or makes its connection that of another node.
+func endsFraming(name string, args []string) bool {
+	if len(args) > 0 && (name == "CLIENT" || name == "CLUSTER") {
+		name += " " + strings.ToUpper(args[0])
+	}
+	return slices.Contains([]string{"SYNC", "PSYNC", "REPLCONF", "CLIENT REPLY", "CLUSTER SYNCSLOTS"}, name)
+}
+
 // MayNotAnswer reports whether a command may get anything but one reply at once. c is its entry in the table, or nil.
 func MayNotAnswer(c *cmdgen.Command, args []string) bool {
-	return new(conn).mannerAfter(args) != counted || c != nil && (c.Blocks || c.Name == "shutdown" || strings.HasPrefix(c.Name, "wait"))
+	return new(conn).mannerAfter(args) != counted || MayBlock(c)
+}
+
+// MayBlock reports whether a command may block its client. c may be nil.
+func MayBlock(c *cmdgen.Command) bool {
+	return c != nil && (c.Blocks || c.Name == "shutdown" || strings.HasPrefix(c.Name, "wait"))
 }
 
 // flush writes what is queued, except for some bytes at the end. drained says that the node has read all that came before, so that a short
@@ -187,8 +233,12 @@ func (c *conn) read(lastReplies *sync.Map) {
 	in := resp.NewReader(c, resp.Limits{MaxBulk: most, MaxLine: most, MaxElems: most})
 	for {
 		raw, err := in.ReadRaw()
+		_, malformed := errors.AsType[*resp.FormatError](err)
+		if malformed && c.state().manner == unframed { // later steps must find it open, or they would go to a new connection
+			_, _ = io.Copy(io.Discard, c)
+		}
 		c.mu.Lock()
-		if _, malformed := errors.AsType[*resp.FormatError](err); malformed && c.manner != unframed {
+		if malformed && c.manner != unframed {
 			c.violate(violated(Replies, malformedReply, "%s: %v in %.80q", c.actor, err, in.Buffered()))
 		} else if err == nil && raw[0] != byte(resp.Push) {
 			c.take(raw, lastReplies)
@@ -231,8 +281,8 @@ func (c *conn) take(raw []byte, lastReplies *sync.Map) {
 	case bytes.Contains(raw, []byte("end-of-trace")):
 		after = 0
 	case bytes.HasPrefix(raw, []byte("-UNBLOCKED")):
-		c.unblocked = c.answered + 1
-	case bytes.HasPrefix(raw, []byte("-ERR Protocol error")):
+		c.unblocked = max(c.answered, c.unblocked) + 1 // messages may have used up the open requests, and answered then stands still
+	case bytes.HasPrefix(raw, []byte("-ERR Protocol error")) && !c.garbled:
 		c.violate(violated(Replies, "a well-formed request gets a protocol error", "%s: %q", c.actor, raw))
 	}
 	switch c.ended = after >= 0; {
@@ -246,6 +296,7 @@ func (c *conn) take(raw []byte, lastReplies *sync.Map) {
 		return
 	}
 	q := c.open[0]
+	c.noteReply(q, raw)
 	c.open, c.answered, c.last = c.open[1:], c.answered+1, q.args
 	switch kind := resp.Kind(raw[0]); {
 	case kind == resp.Integer && c.answered == 1 && strings.Join(q.args, " ") == "CLIENT ID":

@@ -27,7 +27,7 @@ func (r *run) drain() error {
 	}
 	err := r.awaitReplies()
 	for _, c := range r.all {
-		c.close()
+		r.disconnect(c)
 	}
 	if err == nil {
 		err = r.liftLimits()
@@ -46,10 +46,28 @@ func (r *run) drain() error {
 	return err
 }
 
+// writeWait is how long the last requests of a connection may take to reach its socket. That is full if the node does not read.
+const writeWait = time.Second
+
+// disconnect closes a connection behind all that the trace has sent on it. No reply shows that for one such as a replica's.
+func (r *run) disconnect(c *conn) {
+	_, _ = r.poll(writeWait, func() (bool, error) { return isClosed(c.written), nil }) // it fails only if the run is given up
+	c.close()
+}
+
 // liftLimits restores the directives that could get in the way of the checks.
 func (r *run) liftLimits() error {
-	return r.restoreDirectives(func(name string) bool { return !formats.MatchString(name) })
+	if err := r.restoreDirectives(IsLifted); err != nil || !r.keepsExpired {
+		return err
+	}
+	return r.each(func(n *node) error {
+		_, err := n.do("DEBUG", "SET-ACTIVE-EXPIRE", "1")
+		return err
+	})
 }
+
+// IsLifted reports whether a directive that a trace has set gets its old value before the checks.
+func IsLifted(name string) bool { return !formats.MatchString(name) }
 
 // waits reports whether a reply is still due.
 func (c *conn) waits() bool {
@@ -124,7 +142,7 @@ func (r *run) release(c *conn) error {
 	}
 	unblock := []string{"CLIENT", "UNBLOCK", s.id, "ERROR"}
 	var both []resp.Value
-	if s.manner == counted && len(s.open) > 0 && n.server.Has("multi") && r.waitsForKey(s.open[0].args) && !r.reshaped {
+	if r.waitsForKey(&s) && n.server.Has("multi") && !r.reshaped {
 		replies, err := n.ask([]string{"MULTI"}, s.open[0].args, unblock, []string{"EXEC"})
 		if err != nil {
 			return err
@@ -180,8 +198,11 @@ func (r *run) releaseUnknown(n *node) error {
 	return err
 }
 
-func (r *run) waitsForKey(args []string) bool {
-	c := r.server.Catalog.Named(args)
+func (r *run) waitsForKey(s *progress) bool {
+	if s.manner != counted || len(s.open) == 0 {
+		return false
+	}
+	c := r.server.Catalog.Named(s.open[0].args)
 	return c != nil && c.Blocks && c.Keyed
 }
 
@@ -192,7 +213,8 @@ func (n *node) isBlocked(id string) (bool, error) {
 	_, rest, listed := strings.Cut(string(line.Str), " cmd=")
 	name, _, _ := strings.Cut(rest, " ")
 	c := n.server.Catalog.ByName[name]
-	return err == nil && (!listed || c != nil && c.Blocks || strings.HasPrefix(name, "wait")), err
+	mayWait := c != nil && c.Blocks || strings.HasPrefix(name, "wait")
+	return err == nil && (!listed || mayWait), err
 }
 
 // restoreDirectives gives some of the directives that the trace has set the values that the nodes have started with.

@@ -45,6 +45,9 @@ func (r *run) mayClose(c *conn) bool {
 		if own := c.actor == string(c.node.role)+"/"+s.Conn; closesAny(s) || own && r.closesSender(s) {
 			return true
 		}
+		if s.Is("ACL", "SETUSER") && c.state().manner == streaming { // it may lose a channel that it has subscribed to
+			return true
+		}
 	}
 	return false
 }
@@ -56,8 +59,8 @@ func closesAny(s *trace.Step) bool {
 		return slices.ContainsFunc(s.Args[2:], disconnecting.MatchString)
 	case s.Is("CLIENT", "KILL", "TYPE") && len(s.Args) == 4: // events cut the links of replication this way
 		return !slices.Contains([]string{"master", "primary", "replica", "slave"}, strings.ToLower(s.Args[3]))
-	case s.Is("ACL"): // a client may lose its user, or a channel that it has subscribed to
-		return s.Is("ACL", "DELUSER") || s.Is("ACL", "SETUSER") || s.Is("ACL", "LOAD")
+	case s.Is("ACL"): // a client may lose its user
+		return s.Is("ACL", "DELUSER") || s.Is("ACL", "LOAD")
 	}
 	return s.Is("CLIENT", "KILL") || s.Is("SHUTDOWN") || s.Is("DEBUG", "RESTART") || s.Is("DEBUG", "CRASH-AND-RECOVER")
 }

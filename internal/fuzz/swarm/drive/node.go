@@ -53,11 +53,13 @@ func (n *node) violated(check Check, cause, format string, args ...any) *Violati
 // crashed returns how the node has ended, unless it runs, was killed, or has obeyed a SHUTDOWN.
 func (n *node) crashed() *Violation {
 	exit, ended := errors.AsType[*oracle.ExitError](n.Err())
-	if !ended || n.cluster.shutsDown && !exit.Crashed && exit.Status == "exit status 0" {
+	if !ended || n.cluster.shutsDown && isClean(exit) {
 		return nil
 	}
 	return n.exitViolation(exit)
 }
+
+func isClean(exit *oracle.ExitError) bool { return !exit.Crashed && exit.Status == "exit status 0" }
 
 func (n *node) exitViolation(exit *oracle.ExitError) *Violation {
 	v := n.violated(Crash, failure.Exit(exit).Place(), "%s ends with %s\n%s", n.role, exit.Status, exit.Log)
@@ -86,6 +88,7 @@ func (n *node) wake() error {
 		return v
 	}
 	n.admin.Close()
+	n.noteRestart()
 	return n.startFailure(n.Restart(n.cluster.ctx))
 }
 

@@ -36,6 +36,9 @@ type demand struct {
 // due returns how many queued runs may take a cluster now.
 func (d *demand) due() int { return max(0, (d.queued+Queue-1)/Queue-d.served) }
 
+// admitsQueued reports whether a queued run may take one of so many clusters.
+func (d *demand) admitsQueued(ready int) bool { return d.due() > 0 && ready > d.urgent }
+
 // Pool has the clusters of one build. It is safe for concurrent use.
 type Pool struct {
 	// Server is that build.
@@ -116,7 +119,7 @@ func (p *Pool) take(ctx context.Context, setup *trace.Setup, o Options) (*cluste
 			ready += d.served / 2
 		}
 		p.order(d, *setup, wanted-ready)
-		if at >= 0 && (!o.Queued || d.due() > 0 && ready > d.urgent) {
+		if at >= 0 && (!o.Queued || d.admitsQueued(ready)) {
 			w := p.waiting[at]
 			if p.waiting = slices.Delete(p.waiting, at, at+1); o.Queued {
 				d.served++
@@ -227,6 +230,17 @@ func (p *Pool) Late() (late []*Result) {
 	p.sweep()
 	late, p.late = p.late, nil
 	return late
+}
+
+// Rest stops the clusters that wait or are on their way. No trace may be running.
+func (p *Pool) Rest() {
+	p.background.Wait()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, w := range p.waiting {
+		p.discard(w.cluster)
+	}
+	p.waiting = nil
 }
 
 // Close stops all clusters. No trace may be running.

@@ -22,6 +22,8 @@ type promises struct {
 	mayExit, migrates bool
 	// elects is set if a failover is asked for, and reattaches if a replica is given another master.
 	elects, reattaches bool
+	// keepsExpired is set if a node stops looking for expired keys.
+	keepsExpired bool
 	// directives are those that are set, and commands has the first word of each command, in upper case.
 	directives []string
 	commands   map[string]bool
@@ -49,20 +51,47 @@ func promisesOf(t *trace.Trace, catalog *cmdgen.Catalog) (p promises) {
 		switch s := &t.Steps[i]; {
 		case s.Verb == trace.Kill || s.Verb == trace.Truncate:
 			for _, n := range t.NodesOf(s) {
-				killed[n], p.mayLose = true, p.mayLose || s.Verb == trace.Truncate && n == trace.Master
+				killed[n] = true
+				p.mayLose = p.mayLose || truncatesMaster(s, n)
 			}
 		case s.Verb == trace.Open || s.Verb == trace.Handover:
 			opened = true
 		case s.Is("CLUSTER", "FAILOVER"):
-			p.elects, p.mayLose = true, p.mayLose || len(s.Args) > 2
+			p.elects = true
+			p.mayLose = p.mayLose || isForced(s)
 		case s.IsCommand():
 			p.note(s, catalog)
 		}
 	}
 	p.killsMaster = killed[trace.Master]
-	moves := opened || p.migrates
-	p.mayLose = p.mayLose || p.mayExit || len(killed) > 0 && (p.elects || moves) || p.elects && moves || opened && p.migrates
+	p.mayLose = p.mayLose || p.mayExit || p.combinesDisruptions(len(killed) > 0, opened)
 	return p
+}
+
+// KeepsWrites reports whether a cluster must keep the writes that it acknowledges during a trace, whatever its files have.
+func KeepsWrites(t *trace.Trace, catalog *cmdgen.Catalog) bool {
+	p := promisesOf(t, catalog)
+	return !p.reshaped && !p.mayLose && !p.killsMaster
+}
+
+// truncatesMaster reports whether a step on a node cuts writes off the master's file.
+func truncatesMaster(s *trace.Step, n trace.Role) bool {
+	return s.Verb == trace.Truncate && n == trace.Master
+}
+
+// isForced reports whether a CLUSTER FAILOVER has an option. With FORCE or TAKEOVER, the replica does not wait for its master's writes.
+func isForced(failover *trace.Step) bool { return len(failover.Args) > 2 }
+
+// combinesDisruptions reports whether a trace has two out of a kill, a failover, a migration by hand and an atomic one. A cluster only has
+// to keep its writes through each of them alone.
+func (p *promises) combinesDisruptions(kills, opensSlot bool) bool {
+	kinds := 0
+	for _, has := range []bool{kills, p.elects, opensSlot, p.migrates} {
+		if has {
+			kinds++
+		}
+	}
+	return kinds >= 2
 }
 
 // appendsBeforeReply reports whether the master hands each write to the kernel before it replies, which is enough to survive SIGKILL.
@@ -92,6 +121,8 @@ func (p *promises) note(s *trace.Step, catalog *cmdgen.Catalog) {
 			p.directives = append(p.directives, name)
 			p.reshaped, p.mayLose = p.reshaped || Unsettles(name, s.Args[i+1]), p.mayLose || name == "maxmemory"
 		}
+	case s.Is("DEBUG", "SET-ACTIVE-EXPIRE"):
+		p.keepsExpired = true
 	case s.Is("SHUTDOWN"):
 		p.mayExit = true
 	case s.Is("CLUSTER", "MIGRATION") || s.Is("CLUSTER", "MIGRATESLOTS"):

@@ -11,12 +11,15 @@ import (
 // undo has the commands that take back what a command may have done.
 var undo = map[string][][]string{
 	"ACL": {
-		{"ACL", "SETUSER", "default", "reset", "on", "nopass", "~*", "&*", "+@all"}, {"ACL", "DELUSER", "u1", "u2"}, {"ACL", "LOG", "RESET"},
+		{"ACL", "SETUSER", "default", "reset", "on", "nopass", "~*", "&*", "+@all"}, {"ACL", "DELUSER", "u1", "u2", Replicator}, {"ACL", "LOG", "RESET"},
 	},
 	"FUNCTION": {{"FUNCTION", "FLUSH"}},
 	"SCRIPT":   {{"SCRIPT", "FLUSH"}},
 	"HOTKEYS":  {{"HOTKEYS", "STOP"}, {"HOTKEYS", "RESET"}},
 }
+
+// Replicator is the user as whom a drawn trace lets replicas log in.
+const Replicator = "replicator"
 
 // resetWithin is how long a part of a reset may take. Forming a new cluster takes little longer.
 const resetWithin = 2 * time.Second
@@ -25,7 +28,8 @@ const resetWithin = 2 * time.Second
 // decide the next one.
 func (r *run) reset() error {
 	misplaced := slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == Placement })
-	if r.spent = r.spent || misplaced || !r.server.Has("flushall") || r.elects || !r.hasItsShape(); r.spent {
+	reusable := !misplaced && r.server.Has("flushall")
+	if r.spent = r.spent || !reusable || r.hasChangedRoles(); r.spent {
 		return nil
 	}
 	if err := r.restoreDirectives(formats.MatchString); err != nil {
@@ -43,10 +47,13 @@ func (r *run) reset() error {
 		return err
 	}
 	l, pending, err := r.converge(resetWithin)
-	r.spent = r.spent || r.open || err != nil || pending != nil || l.owner != r.node(trace.Master)
+	settled := err == nil && pending == nil && l.owner == r.node(trace.Master)
+	r.spent = r.spent || r.open || !settled
 	r.shutsDown = r.shutsDown && r.spent
 	return err
 }
+
+func (r *run) hasChangedRoles() bool { return r.elects || r.moved || !r.hasItsShape() }
 
 // hasItsShape reports whether each node still has its role.
 func (r *run) hasItsShape() bool {
@@ -70,7 +77,9 @@ func (r *run) empty(n *node) error {
 		commands = append(commands, []string{"FLUSHALL"})
 	}
 	replies, err := n.ask(n.supported(commands...)...)
-	r.spent = r.spent || err == nil && flushes && replies[len(replies)-1].IsError()
+	if err == nil && flushes && replies[len(replies)-1].IsError() {
+		r.spent = true
+	}
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -25,7 +26,7 @@ import (
 // Check names what a cluster must do.
 type Check string
 
-// The checks. docs/dev/swarm.md explains each.
+// The checks. docs/reference/swarm.md explains each.
 const (
 	Crash     Check = "crash"
 	Hang      Check = "hang"
@@ -92,6 +93,8 @@ type Result struct {
 	// Stepped is set if the run got through all its steps, and Complete if through its checks too.
 	Stepped, Complete bool
 	Violations        []*Violation
+	// Refusal is what the server or its hook has said to an operation that it would not begin.
+	Refusal string
 	// Replies counts those that clients have read, and Facts the checks that have passed or did not apply.
 	Replies int
 	Facts   outcome.Tally
@@ -100,7 +103,8 @@ type Result struct {
 	// Spent is set if the cluster could not be used again.
 	Spent bool
 	// Logs is nil unless there is a violation.
-	Logs map[trace.Role]string
+	Logs    map[trace.Role]string
+	Clients []Client
 }
 
 // Find returns the violation with a signature, or nil.
@@ -128,7 +132,7 @@ func (r *Result) add(v *Violation) {
 // record takes the result of a check, which is nil if it has passed. Once the run is given up, its nodes are killed, and no check
 // means anything.
 func (r *run) record(v *Violation) {
-	if r.ctx.Err() != nil {
+	if r.ctx.Err() != nil || v != nil && r.leavesOut(v.Check.Ability()) {
 		return
 	}
 	if r.add(v); v == nil {
@@ -164,6 +168,9 @@ type run struct {
 	// recording is the context of the register, and before counts the trace's steps before this episode.
 	recording context.Context
 	before    int
+	// at is the number of the current step in the whole trace, and loading has the connections of [trace.Load].
+	at      int
+	loading []net.Conn
 	// conns are the open connections by their actors, and all has every one that there has been.
 	conns map[string]*conn
 	all   []*conn
@@ -171,6 +178,8 @@ type run struct {
 	lastReplies sync.Map
 	// open is set while the hot slot is being migrated by hand.
 	open bool
+	// moved is set once the hook has been asked for a migration.
+	moved bool
 	// layout is nil until the checks have found one.
 	layout *layout
 }
@@ -200,6 +209,10 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 		err, c.spent = ctx.Err(), true
 		res.Stepped, res.Complete = false, false
 	}
+	if declined, ok := errors.AsType[declinedError](err); ok {
+		res.Facts.Add(outcome.Unavailable, 1)
+		res.Refusal, err, c.spent = declined.Error(), nil, true
+	}
 	v, ended := errors.AsType[*Violation](err)
 	c.spent = c.spent || err != nil
 	if crashed := c.crashed(); crashed != nil || ended {
@@ -228,6 +241,7 @@ func (c *cluster) serve(ctx context.Context, t *trace.Trace, o Options, res *Res
 		for _, c := range r.all {
 			c.close()
 			res.Replies += c.state().answered
+			res.Clients = append(res.Clients, c.client())
 		}
 		for _, v := range r.Violations {
 			if last || v.Fatal() {
@@ -235,6 +249,7 @@ func (c *cluster) serve(ctx context.Context, t *trace.Trace, o Options, res *Res
 			}
 		}
 		res.Facts.Merge(r.Facts)
+		res.Refusal = r.Refusal
 		res.Trace, res.Stepped, res.Complete = r.Trace.After(episodes[:i]), last && r.Stepped, last && err == nil
 		if c.history, before = append(c.history, episode), before+len(episode.Steps)+1; err != nil || c.spent {
 			return err

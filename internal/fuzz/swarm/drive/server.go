@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
@@ -26,9 +27,11 @@ type Server struct {
 	Modes [][]string
 	// Directives has every one that the server lists or hides.
 	Directives map[string]Directive
-	// Unblocks is set by [Server.Prepare] if CLIENT UNBLOCK works.
-	Unblocks bool
+	// Unblocks is set by [Server.Prepare] if CLIENT UNBLOCK works, and ReadsInline if a request may be a line of text with quotes.
+	Unblocks, ReadsInline bool
 
+	// Unable says why an ability is left out. It must not change while traces run.
+	Unable map[Ability]string
 	// base has those of baseDirectives that it starts with.
 	base [][2]string
 }
@@ -55,17 +58,23 @@ var baseDirectives = [][2]string{
 // Users is the content of [trace.ACLFile].
 const Users = "user default on nopass ~* &* +@all\nuser u1 on nopass ~* &* +@all\n"
 
-// Prepare tries what a young server may list and not have: the directives that every node starts with, CLIENT UNBLOCK and DEBUG.
+// Prepare tries what a young server may list and not have: the directives that every node starts with, CLIENT UNBLOCK, and inline requests.
 func (s *Server) Prepare(ctx context.Context) {
 	if s.base = s.listed(baseDirectives); !s.StartsWith(ctx, s.base...) {
 		s.base = slices.DeleteFunc(s.base, func(d [2]string) bool { return !s.StartsWith(ctx, d) })
 	}
 	s.probe(ctx, s.Driver)
+	if s.Managed() { // the hook would undo what the nodes change among themselves
+		s.Lacks |= feature.Admin | feature.Failover | feature.AtomicMigration
+	}
 }
+
+// Managed reports whether only the hook can change the server's topology.
+func (s *Server) Managed() bool { return s.Hook != "" && s.Lacks&(feature.Admin|feature.Meet) != 0 }
 
 func (s *Server) probe(ctx context.Context, d oracle.Driver) {
 	ctx = register.Probing(ctx, "the probe of fuzz swarm", func(ctx context.Context, d oracle.Driver) { new(Server).probe(ctx, d) })
-	n, err := d.Start(ctx, specWith("probe", nil))
+	n, err := feature.Start(ctx, d, specWith("probe", nil))
 	if err != nil {
 		return // the first cluster reports it
 	}
@@ -74,10 +83,17 @@ func (s *Server) probe(ctx context.Context, d oracle.Driver) {
 		defer conn.Close()
 		reply, _ := conn.Do("CLIENT", "UNBLOCK", nobody, "ERROR")
 		s.Unblocks = reply.Kind == resp.Integer
-		if reply, _ = conn.Do("DEBUG", "SLEEP", "0"); reply.IsError() { // the probe of two builds leaves out what both lack
-			s.Lacks |= feature.Debug
-		}
+		s.ReadsInline = readsInline(conn)
 	}
+}
+
+func readsInline(conn *client.Conn) bool {
+	const enough = 2 * time.Second // a server without that form may wait for more
+	if conn.Write([]byte(`ECHO "a\x20b c"`+"\r\n")) != nil {
+		return false
+	}
+	reply, err := conn.Read(enough)
+	return err == nil && string(reply.Str) == "a b c"
 }
 
 // nobody is the id of no client.

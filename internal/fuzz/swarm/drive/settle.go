@@ -47,6 +47,9 @@ func (l *layout) peer() *node {
 	return l.home
 }
 
+// syncWithin is how long a step waits for the replicas.
+const syncWithin = 2 * time.Second
+
 // startDelay is how long a master refuses keys after it has started.
 const startDelay = 2 * time.Second
 
@@ -66,6 +69,9 @@ func (c *cluster) converge(within time.Duration) (l *layout, pending *Violation,
 		return nil, nil, err
 	}
 	_, err = c.poll(within, func() (_ bool, err error) {
+		if pending, err = c.manage(); pending != nil || err != nil {
+			return false, err
+		}
 		if l, pending, err = c.agreement(); pending == nil && err == nil {
 			pending, err = c.lag(l)
 		}
@@ -85,7 +91,7 @@ func (c *cluster) agreement() (l *layout, pending *Violation, err error) {
 			return nil, nil, err
 		}
 		if len(c.nodes) > 1 {
-			view := c.viewOf(n, string(replies[1].Str), l.masters)
+			view := c.viewOf(n, client.Listing(replies[1]), l.masters)
 			if slices.Contains(view[:], nil) || n != first && view != [3]*node{l.owner, l.home, l.away} {
 				return nil, violated(Converges, "the nodes disagree on who serves a slot", "%s says\n%s", n.role, replies[1].Str), nil
 			}

@@ -11,17 +11,21 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/internal/harness/used"
 )
 
 // steps runs the steps in order. If a node crashes, the trace is cut there.
 func (r *run) steps() error {
-	r.shutsDown = r.mayExit
+	r.shutsDown, r.stepping = r.mayExit, true
+	defer func() { r.stepping = false }()
 	r.prepare()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	defer register.At(r.recording, 0)
+	defer r.endLoad()
 	for i := range r.Trace.Steps {
-		register.At(r.recording, r.before+i+1)
+		r.at = r.before + i + 1
+		register.At(r.recording, r.at)
 		err := cmp.Or(r.step(&r.Trace.Steps[i], timer), r.ctx.Err())
 		if v := r.crashed(); v != nil {
 			err = v
@@ -77,13 +81,20 @@ func (r *run) conn(n *node, name string) *conn {
 
 func (r *run) step(s *trace.Step, timer *time.Timer) error {
 	switch s.Verb {
+	case trace.Load:
+		r.beginLoad(r.Trace.NodesOf(s))
+		fallthrough
 	case trace.Sleep:
 		workload.Sleep(r.ctx, time.Duration(s.N)*time.Millisecond)
 	case trace.Sync:
-		_, _, err := r.converge(2 * time.Second)
+		_, _, err := r.converge(syncWithin)
 		return err
 	case trace.Open, trace.Handover:
 		return r.migrateByHand(s.Verb == trace.Handover)
+	case trace.Migrate:
+		return r.beginMove()
+	case trace.Promote:
+		return r.promote(r.node(s.Node))
 	case trace.Check: // verify does it
 	default:
 		for _, role := range r.Trace.NodesOf(s) {
@@ -94,6 +105,7 @@ func (r *run) step(s *trace.Step, timer *time.Timer) error {
 				}
 			} else if c := r.conn(n, s.Conn); c != nil {
 				r.connStep(c, s, timer)
+				r.awaitState(c, s, timer)
 			}
 		}
 	}
@@ -117,7 +129,11 @@ func (n *node) step(s *trace.Step) error {
 	case trace.Resume:
 		n.resume()
 	case trace.Restart:
-		return n.wake()
+		if err := n.wake(); err != nil {
+			return err
+		}
+		_, err := n.cluster.manage() // the checks try again after a failure
+		return err
 	default:
 		if n.resume(); n.Kill() == nil && s.Verb == trace.Truncate {
 			return n.truncate(s.N)
@@ -127,7 +143,7 @@ func (n *node) step(s *trace.Step) error {
 }
 
 func (r *run) connStep(c *conn, s *trace.Step, timer *time.Timer) {
-	q := request{args: r.resolve(c.node, s.Args)}
+	q := request{args: r.resolve(c.node, s.Args), step: r.at, keep: s.Mark != 0 || s.Verb == trace.Await, inline: s.Verb == trace.Inline}
 	if s.IsCommand() && loopback.MayDial([]byte(q.args[0])) && loopback.In(r.ctx).Command(q.args...) != nil {
 		r.Facts.Add(outcome.Held, 1)
 		return
@@ -137,14 +153,17 @@ func (r *run) connStep(c *conn, s *trace.Step, timer *time.Timer) {
 		c.mute(true)
 		return
 	case trace.Close:
-		c.close()
+		r.disconnect(c)
 		r.fence(c.node, timer)
 		return
 	case trace.Call:
 		c.calls = append(c.calls, q.args)
 		return
 	case trace.Eval:
-		q, c.calls = request{trace.Script(s, c.calls), len(c.calls) > 0 && counts(c.calls[len(c.calls)-1])}, nil
+		q.args, q.counts = trace.Script(s, c.calls), len(c.calls) > 0 && counts(c.calls[len(c.calls)-1])
+		c.calls = nil
+	case trace.Garble:
+		q.garbage = trace.Garbage[s.Args[0]]
 	}
 	if state := c.state(); len(c.unsent) == 0 {
 		c.drained = len(state.open) == 0 && state.answered > 0 && state.manner == counted
@@ -161,7 +180,8 @@ func (r *run) connStep(c *conn, s *trace.Step, timer *time.Timer) {
 	if c.flush(keep, drained); s.Verb == trace.Send || c.node.paused {
 		return
 	}
-	if timer.Reset(replyWait); drained && keep == 0 && !c.muted && c.await(timer) {
+	answersNext := drained && keep == 0 && !c.muted
+	if timer.Reset(replyWait); answersNext && c.await(timer) {
 		return
 	}
 	timer.Reset(replyWait)
@@ -223,7 +243,7 @@ func (r *run) valueOf(n *node, p trace.Placeholder, operand string) string {
 	case trace.Seconds:
 		return strconv.FormatInt(time.Now().Unix()+number, 10)
 	case trace.Bytes:
-		return trace.Value(int(number))
+		return used.Value(int(number))
 	case trace.Reply:
 		reply, _ := r.lastReplies.Load(operand)
 		return reply.(string)

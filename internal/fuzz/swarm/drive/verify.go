@@ -23,13 +23,14 @@ func (r *run) verify() error {
 		return r.verifySurvival()
 	}
 	checks := []func() error{r.checkClients, r.completeMigrations, r.checkData, r.checkStream, r.checkCounter}
+	quick := len(checks) // two of them belong to one [Check]
 	for _, s := range r.Trace.Steps {
 		if s.Verb == trace.Check {
 			checks = append(checks, func() error { return r.checkAfter(s.Args[0]) })
 		}
 	}
 	for i, check := range checks {
-		if r.layout != nil && slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == r.options.Only }) {
+		if i >= quick && slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == r.options.Only }) {
 			break
 		}
 		if err := check(); errors.Is(err, errTooLarge) || errors.Is(err, errStaysOpen) {
@@ -43,11 +44,14 @@ func (r *run) verify() error {
 	return nil
 }
 
+// twoTicks is how many milliseconds a server's timer needs to fire twice.
+const twoTicks = 220
+
 // verifySurvival gives the nodes' timers a turn, and asks each node for its view.
 func (r *run) verifySurvival() error {
 	r.spent = true
 	r.Facts.Add(outcome.NotPromised, len([]Check{Clients, Converges, Replicas, Placement, Durable}))
-	if err := r.step(&trace.Step{Verb: trace.Sleep, N: 220}, nil); err != nil {
+	if err := r.step(&trace.Step{Verb: trace.Sleep, N: twoTicks}, nil); err != nil {
 		return err
 	}
 	return r.each(func(n *node) error {
@@ -72,6 +76,9 @@ func (r *run) lasting(within time.Duration, look func() (*Violation, error)) (v 
 }
 
 func (r *run) checkClients() error {
+	if r.leavesOut(Clients.Ability()) {
+		return nil
+	}
 	return r.each(func(n *node) error {
 		v, err := r.lasting(r.patience, func() (*Violation, error) {
 			info, err := n.info("clients", "stats")
@@ -89,10 +96,13 @@ func (r *run) checkClients() error {
 	})
 }
 
-// errStaysOpen says that a migration by hand could not be completed, so that keys may rightly be in both shards.
+// errStaysOpen says that a migration could not be completed, so that keys may rightly be in both shards.
 var errStaysOpen = errors.New("the hot slot stays open")
 
 func (r *run) completeMigrations() error {
+	if r.awaitMove(); r.moveFailed != nil {
+		return errStaysOpen
+	}
 	if r.migrates {
 		if err := r.endMigrations(); err != nil {
 			return err
@@ -113,10 +123,18 @@ func (r *run) completeMigrations() error {
 
 // steadyFor is how long a difference must last. A failover or a deletion may still be under way when the nodes first agree.
 func (r *run) steadyFor() time.Duration {
-	if r.elects || r.migrates || r.layout != nil && r.layout.owner != r.layout.home {
-		return r.patience / 12
+	if r.elects || r.hasMovedSlot() {
+		return r.patience / steadyParts
 	}
 	return time.Millisecond
+}
+
+// steadyParts makes that three quarters of a second, which is several turns of a server's timer.
+const steadyParts = 12
+
+func (r *run) hasMovedSlot() bool {
+	isAway := r.layout != nil && r.layout.owner != r.layout.home
+	return r.migrates || r.moved || isAway
 }
 
 // checkData compares each replica with its master, and looks for keys in the wrong shard.
@@ -205,7 +223,7 @@ func (r *run) read(n *node) (dataset.Data, error) {
 
 // misplaced returns a violation if a node has a key of the other shard. Some servers only count such keys, and do not list them.
 func (r *run) misplaced(n *node) (*Violation, error) {
-	if !r.setup.Has(trace.Other) || !n.server.Has("keys") {
+	if !r.setup.Has(trace.Other) || !n.server.Has("keys") || r.leavesOut(Placement.Ability()) {
 		return nil, nil
 	}
 	replies, err := n.ask([]string{"KEYS", "*"}, []string{"INFO", "keyspace"})

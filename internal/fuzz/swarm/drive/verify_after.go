@@ -1,6 +1,7 @@
 package drive
 
 import (
+	"errors"
 	"strings"
 	"time"
 
@@ -21,6 +22,9 @@ func (r *run) checkAfter(operation string) error {
 		check, do = Migrates, r.move
 	}
 	what, err := do(operation)
+	if errors.Is(err, errLeftOut) {
+		return nil
+	}
 	if err == nil {
 		r.layout, err = r.settle()
 	}
@@ -50,6 +54,9 @@ func (r *run) checkAfter(operation string) error {
 	return r.checkData()
 }
 
+// errLeftOut says that an operation was not begun, which has been counted.
+var errLeftOut = errors.New("the check is left out")
+
 // load makes the owner read its data from a file, and says from which. That is empty if it could not.
 func (r *run) load(operation string) (what string, err error) {
 	n := r.layout.owner
@@ -61,6 +68,9 @@ func (r *run) load(operation string) (what string, err error) {
 		}
 		fromLog = r.setup.AppendOnly()
 	}
+	if err == nil && r.leavesOut(After(operation, fromLog)) {
+		return "", errLeftOut
+	}
 	if !idle || fromLog && info["aof_last_bgrewrite_status"] == "err" {
 		return "", err
 	}
@@ -71,6 +81,7 @@ func (r *run) load(operation string) (what string, err error) {
 	if operation == trace.AfterReload {
 		reply, err := n.do("DEBUG", reload)
 		if reply.IsError() {
+			r.Refusal = "DEBUG " + reload + ": " + string(reply.Str)
 			return "", violated(Restarts, what+" fails", "%s: %s", n.role, reply.Str)
 		}
 		return what, err
@@ -79,7 +90,12 @@ func (r *run) load(operation string) (what string, err error) {
 		return "", err
 	}
 	r.shutsDown = true
-	if replies, err := n.send([][]string{{"SHUTDOWN", shutdown}}); err == nil && replies[0].IsError() {
+	command := []string{"SHUTDOWN", shutdown}
+	if !n.server.Has("save") { // it keeps its data in files of its own
+		command = command[:1]
+	}
+	if replies, err := n.send([][]string{command}); err == nil && replies[0].IsError() {
+		r.Refusal = "SHUTDOWN: " + string(replies[0].Str)
 		return "", nil
 	}
 	if down, err := r.poll(r.patience, func() (bool, error) { return n.down(), nil }); down || err != nil {
@@ -95,6 +111,10 @@ func (r *run) move(operation string) (what string, err error) {
 	var refusal string
 	switch command, _ := r.server.Migration(""); {
 	case r.layout.peer() == r.layout.owner:
+	case r.leavesOut(After(operation, false)):
+		return "", errLeftOut
+	case operation == trace.AfterMigration && r.server.Managed():
+		return r.moveByHook()
 	case operation == trace.AfterHandover:
 		what = "MIGRATE"
 		refusal, err = r.handOver(r.layout, true)
@@ -106,6 +126,7 @@ func (r *run) move(operation string) (what string, err error) {
 		return what, err
 	}
 	if !strings.Contains(refusal, "replied with error: ERR") { // the trace may have taken the rights that a migration needs
+		r.Refusal = refusal
 		return "", errStaysOpen
 	}
 	return "", violated(Migrates, cause.Fold(refusal), "from %s to %s", r.layout.owner.role, r.layout.peer().role)

@@ -3,6 +3,8 @@ package trace
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,9 +36,10 @@ type syntax struct {
 
 var syntaxes = map[Verb]syntax{
 	Do: {true, true, 0}, Send: {true, true, 0}, Queue: {true, true, 0}, Call: {true, true, 0}, Mute: {true, true, 0}, Close: {true, true, 0},
-	Tear: {true, true, 99}, Eval: {true, true, 2000},
+	Tear: {true, true, 99}, Eval: {true, true, 2000}, Inline: {true, true, 0}, Garble: {true, true, 0}, Await: {true, true, 60000},
 	Pause: {node: true}, Resume: {node: true}, Kill: {node: true}, Restart: {node: true}, Truncate: {node: true, most: maxBytes},
-	Sleep: {most: 60000}, Sync: {}, Open: {}, Handover: {}, Check: {}, Reset: {},
+	Promote: {node: true}, Migrate: {},
+	Load: {node: true, most: 60000}, Sleep: {most: 60000}, Sync: {}, Open: {}, Handover: {}, Check: {}, Reset: {},
 }
 
 // String returns the lines of the set-up. Equal set-ups have equal lines.
@@ -63,21 +66,29 @@ func (t *Trace) Text() []byte {
 		if syntaxes[s.Verb].most > 0 {
 			head += " " + strconv.Itoa(s.N)
 		}
+		if s.Verb == Await {
+			head += " " + Words(s.Until)
+		}
 		b = appendLine(b, head, s.Args)
 	}
 	return b
 }
 
+// Words returns some words as redis-cli takes them.
+func Words(words ...string) string { return strings.TrimSpace(string(appendLine(nil, "", words))) }
+
 func appendLine[S ~string](b []byte, head string, words []S) []byte {
 	b = append(b, head...)
 	for _, w := range words {
-		if w == "" || strings.ContainsFunc(string(w), func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\'' }) {
+		if w == "" || strings.ContainsFunc(string(w), needsQuotes) {
 			w = S(resp.Quote([]byte(w)))
 		}
 		b = append(append(b, ' '), w...)
 	}
 	return append(b, '\n')
 }
+
+func needsQuotes(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\'' }
 
 // Read reads the trace in a file.
 func Read(file string) (*Trace, error) {
@@ -197,7 +208,7 @@ func (t *parser) parseStep(words []string) (err error) {
 		return fmt.Errorf("%s: there is no such verb; a command follows \"do\"", s.Verb)
 	case form.conn && s.Conn == "":
 		return fmt.Errorf("%s: want a connection before it, such as master/c1", s.Verb)
-	case form.node && !form.conn && (s.Node == "" || s.Conn != ""):
+	case form.node && !form.conn && !s.isOfNode():
 		return fmt.Errorf("%s: want a node before it, such as master", s.Verb)
 	case !form.node && s.Node != "":
 		return fmt.Errorf("%s: want nothing before it", s.Verb)
@@ -207,6 +218,12 @@ func (t *parser) parseStep(words []string) (err error) {
 			return fmt.Errorf("%s: want a number from 0 to %d", s.Verb, form.most)
 		}
 		words = words[1:]
+	}
+	if s.Verb == Await && len(words) > 0 {
+		s.Until, words = words[0], words[1:]
+		if _, err := regexp.Compile(s.Until); err != nil {
+			return fmt.Errorf("await: %w", err)
+		}
 	}
 	s.Args = append(s.Args, words...)
 	t.Steps = append(t.Steps, s)
@@ -229,6 +246,8 @@ func (t *parser) countValues(s *Step) error {
 	return nil
 }
 
+func (s *Step) isOfNode() bool { return s.Node != "" && s.Conn == "" }
+
 func (s *Step) checkArgs() error {
 	operations := []string{AfterReload, AfterRestart, AfterHandover, AfterMigration}
 	switch {
@@ -236,7 +255,9 @@ func (s *Step) checkArgs() error {
 		return fmt.Errorf("check: want one of %v", operations)
 	case s.IsCommand() && s.Args == nil:
 		return fmt.Errorf("%s: want a command", s.Verb)
-	case !s.IsCommand() && s.Verb != Check && s.Verb != Eval && s.Args != nil:
+	case s.Verb == Garble && Garbage[strings.Join(s.Args, " ")] == "":
+		return fmt.Errorf("garble: want one of %v", slices.Sorted(maps.Keys(Garbage)))
+	case !s.IsCommand() && !slices.Contains([]Verb{Check, Eval, Garble}, s.Verb) && s.Args != nil:
 		return fmt.Errorf("%s: unexpected %q", s.Verb, s.Args[0])
 	}
 	for _, arg := range s.Args {

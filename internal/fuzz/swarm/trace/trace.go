@@ -36,6 +36,9 @@ const (
 	ACLFile = "users.acl"
 )
 
+// Observer names the connection on which a drawn trace asks a node for its state.
+const Observer = "observer"
+
 // Setup is what cannot be changed in a running cluster.
 type Setup struct {
 	// Nodes is one of [Shapes].
@@ -50,10 +53,13 @@ type Setup struct {
 // Has reports whether the cluster has a node.
 func (s *Setup) Has(r Role) bool { return slices.Contains(s.Nodes, r) }
 
+// IsPlain reports whether the cluster needs neither certificates nor a second build.
+func (s *Setup) IsPlain() bool { return !s.TLS && s.Reference == nil }
+
 // AppendOnly reports whether the nodes start with an append-only file.
 func (s *Setup) AppendOnly() bool { return slices.Contains(s.Start, [2]string{"appendonly", "yes"}) }
 
-// Verb says what a step does. docs/dev/swarm.md describes each.
+// Verb says what a step does. docs/reference/traces.md describes each.
 type Verb string
 
 // These are the verbs of a connection.
@@ -66,6 +72,10 @@ const (
 	Eval  Verb = "eval"  // sends that script, which is busy for some milliseconds before its last command
 	Mute  Verb = "mute"  // stops reading replies
 	Close Verb = "close"
+
+	Inline Verb = "inline" // is [Do] with a line of text in the place of RESP
+	Garble Verb = "garble" // sends one of [Garbage]
+	Await  Verb = "await"  // repeats a command for up to some milliseconds, until its reply matches a pattern
 )
 
 // These are the verbs of a node.
@@ -75,6 +85,8 @@ const (
 	Kill     Verb = "kill"
 	Truncate Verb = "truncate" // kills the node, and cuts some bytes off its append-only file
 	Restart  Verb = "restart"  // starts the node if it is down
+	Promote  Verb = "promote"  // has the topology hook swap a replica with its master
+	Load     Verb = "load"     // keeps the node busy until the last step, and lets some milliseconds pass
 )
 
 // These are the verbs of the cluster.
@@ -83,6 +95,7 @@ const (
 	Sync     Verb = "sync"     // waits a short while for the replicas to catch up
 	Open     Verb = "open"     // marks the hot slot as migrating and importing
 	Handover Verb = "handover" // migrates the hot slot with MIGRATE
+	Migrate  Verb = "migrate"  // has the topology hook begin the server's own migration of the hot slot
 	Check    Verb = "check"    // compares the data before and after an operation, when all other steps are done
 	Reset    Verb = "reset"    // ends an earlier episode of the cluster: checks it, and empties the cluster
 )
@@ -100,10 +113,14 @@ type Step struct {
 	Node Role
 	Conn string
 	Verb Verb
-	// N is the number that [Tear], [Eval], [Truncate] and [Sleep] take.
+	// N is the number that [Tear], [Eval], [Await], [Truncate], [Load] and [Sleep] take.
 	N int
-	// Args are a command, the first line of a script, or the operation of a check. They are shared, and must not be changed.
+	// Args are a command, the first line of a script, a kind of garbage, or the operation of a check. They are shared, and must not be changed.
 	Args []string
+	// Until is the regular expression of [Await].
+	Until string
+	// Mark, unless it is zero, is the number under which a run keeps the reply. Files do not have it.
+	Mark int
 }
 
 // Actor is "master/c1", "master" or empty.
@@ -111,7 +128,11 @@ func (s *Step) Actor() string { return strings.TrimSuffix(string(s.Node)+"/"+s.C
 
 // IsCommand reports whether Args are a command.
 func (s *Step) IsCommand() bool {
-	return s.Verb == Do || s.Verb == Send || s.Verb == Queue || s.Verb == Tear || s.Verb == Call
+	switch s.Verb {
+	case Do, Send, Queue, Tear, Call, Inline, Await:
+		return true
+	}
+	return false
 }
 
 // Is reports whether the step has a command that begins with some words, in any case.

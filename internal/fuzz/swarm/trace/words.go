@@ -52,7 +52,7 @@ func checkPlaceholder(arg string) error {
 			return fmt.Errorf("%s: want master, replica, other or spare after the colon", arg)
 		}
 	case Millis, Seconds, Bytes:
-		if n, err := strconv.Atoi(operand); err != nil || p == Bytes && (n < 0 || n > maxBytes) {
+		if n, err := strconv.Atoi(operand); err != nil || p == Bytes && !isLength(n) {
 			return fmt.Errorf("%s: want a number after the colon, and for a length one from 0 to %d", arg, maxBytes)
 		}
 	default:
@@ -61,10 +61,11 @@ func checkPlaceholder(arg string) error {
 	return nil
 }
 
-// Value returns the value of [Bytes]. Its period is a prime, so that a part which is lost or repeated shows.
-func Value(length int) string {
-	const period = "abcdefghijklmnopqrstuvw"
-	return strings.Repeat(period, length/len(period)+1)[:length]
+func isLength(n int) bool { return n >= 0 && n <= maxBytes }
+
+// Garbage has the malformed requests of [Garble], by what is wrong with them. None can turn the requests after it into other commands.
+var Garbage = map[string]string{
+	"count": "*x\r\n", "length": "*2\r\n$4\r\nECHO\r\n$-5\r\n", "type": "*2\r\n$4\r\nECHO\r\n:1\r\n", "quote": "ECHO \"a\r\n",
 }
 
 // spin keeps a script busy for some milliseconds. It also ends on a server whose clock stands still in scripts.
