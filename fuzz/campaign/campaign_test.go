@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -255,8 +256,8 @@ func TestEvidence(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"covered 1 of 3 rule, not rule:b rule:c", "held back: 6 inputs (6 some-quirk)",
-		"6 streams ended early", "excused by masks: 12 answers", "18 servers were restarted", "DIVERGENCE, 1 times: GET: :1, not $-1",
+		"coverage of rules that reject a packet: 1 of 3 (33 %), not b, c", "held back: 6 inputs (6 some-quirk)",
+		"6 streams ended early", "excused by masks: 12 answers", "18 servers were restarted", "CHANGED GET: :1, not $-1", "seen    once;",
 		"excused by bugs of the reference: 0 answers", "excused by the baseline: 0 answers", g.Replay,
 	} {
 		if !strings.Contains(out.String(), want) {
@@ -334,7 +335,7 @@ func TestCutOff(t *testing.T) {
 	o.Execs, o.Duration = 0, 50*time.Millisecond
 	sum := run(t, &fake{t: t, none: true}, o)
 	if got := sum.Totals; got.Episodes != 0 || got.Commands != 7 || got.Packets != 9 ||
-		sum.Partial != (campaign.Partial{Commands: 7, Packets: 9}) || sum.ExitCode != 3 {
+		sum.Partial != (campaign.Partial{Commands: 7, Packets: 9}) || sum.ExitCode != 0 {
 		t.Errorf("%+v", sum)
 	}
 	if c := sum.Coverage; len(c) != 1 || c[0].Reached != 1 {
@@ -375,7 +376,7 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-// The most severe causes are confirmed first, and the summary shows only the first of them.
+// The most severe causes are confirmed first, and lead the summary.
 func TestMostSevereFirst(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
@@ -395,9 +396,15 @@ func TestMostSevereFirst(t *testing.T) {
 	o.Triage.Oracle, o.Triage.Target, o.Triage.ReduceBudget = faketest.New(reference), faketest.New(target), time.Nanosecond
 	sum := run(t, finding(found), o)
 	text := out.String()
-	if len(sum.Findings) != 21 || sum.Findings[0].Cause != routing || strings.Count(text, "  replay  ") != 15 ||
-		strings.Index(text, "found "+routing) != strings.Index(text, "found ") || !strings.Contains(text, "6 more causes") {
-		t.Errorf("%d findings\n%s", len(sum.Findings), text)
+	if len(sum.Findings) != 21 || sum.Findings[0].Cause != routing {
+		t.Fatalf("%d findings\n%s", len(sum.Findings), text)
+	}
+	if strings.Count(text, "found divergence") != 15 || strings.Index(text, "found "+routing) != strings.Index(text, "found ") {
+		t.Errorf("want 15 findings to be announced, the wrong routing first\n%s", text)
+	}
+	summary := regexp.MustCompile(`(?s)CHANGED GET: .*CHANGED XA: .* XI and 11 more\n`)
+	if !summary.MatchString(text) || strings.Count(text, "  replay  ") != 2 {
+		t.Errorf("want the wrong routing, and then one entry for all missing commands\n%s", text)
 	}
 }
 
@@ -428,7 +435,7 @@ func TestOvertime(t *testing.T) {
 	for duration, want := range map[time.Duration]struct {
 		took time.Duration
 		code int
-	}{30 * time.Second: {45 * time.Second, 3}, 50 * time.Second: {time.Minute, 0}, 90 * time.Second: {90 * time.Second, 0}} {
+	}{30 * time.Second: {45 * time.Second, 0}, 50 * time.Second: {time.Minute, 0}, 90 * time.Second: {90 * time.Second, 0}} {
 		synctest.Test(t, func(t *testing.T) {
 			o := options(t, quiet())
 			o.Execs, o.Duration = 0, duration

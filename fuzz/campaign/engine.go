@@ -17,8 +17,10 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	caserunner "github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -28,7 +30,7 @@ type Engine interface {
 	// Name is the word after "slotdiff fuzz".
 	Name() string
 	// Episode generates, sends and compares everything for one seed. What it sends may depend only on the seed, the engine's configuration
-	// and the servers' answers, not on earlier episodes.
+	// and the servers' answers. It may depend on earlier episodes only if the engine saves the input of each finding itself.
 	//
 	// The campaign fills in the Seed and Episode of candidates. When ctx ends, Episode returns within a second with its partial results and
 	// ctx's error, and they include what it has seen so far. Any other error is a harness failure and ends the campaign.
@@ -164,6 +166,13 @@ type Counting interface{ CountsSeeds() }
 // the remainders in turn, because a few random draws would leave some out.
 type Rotating interface{ Period() uint64 }
 
+// Lingering is implemented by an engine whose trials share no server with others. In [RunInTurns], those that are open at the end of its
+// turn go on beside the later turns.
+type Lingering interface {
+	// Register returns the one in which it opens its trials, which is from [register.Register.Apart].
+	Register() register.Register
+}
+
 // Underway is implemented by an engine with long episodes. It returns what the running episodes have compared so far, or zero if none is
 // running. It is called concurrently with them.
 type Underway interface {
@@ -194,6 +203,10 @@ type Env struct {
 	Hook string
 	// Baseline holds the accepted differences. It is nil under --control.
 	Baseline *baseline.Baseline
+	// Bugs has the bugs whose triggers an engine leaves out. It may be nil.
+	Bugs *tracker.Collection
+	// Change is the diff from the base commit to the source of the target. It is empty if that is not known.
+	Change string
 	// Quirks has the known bugs of the oracle and the packets that are held back from the target. An engine checks every packet against it.
 	Quirks *quirks.List
 	// Corpus has the seed cases, sorted by name: those of the suite and those that earlier campaigns kept.
@@ -218,7 +231,7 @@ func (env *Env) Probed() *caserunner.Probed {
 
 // Pair returns the runner's configuration for two builds. reference is what the probe has found out about that side.
 func (env *Env) Pair(reference feature.Server) caserunner.Config {
-	probed := &caserunner.Probed{Server: env.Server, Reference: &caserunner.Probed{Server: reference}}
+	probed := &caserunner.Probed{Server: env.Server, Hook: env.Hook, Reference: &caserunner.Probed{Server: reference}}
 	return caserunner.Config{Oracle: env.Oracle, Target: env.Target, Probed: probed}
 }
 

@@ -145,12 +145,15 @@ func (r *runner) report(ctx context.Context, i uint64, c triage.Candidate) {
 	r.mu.Lock()
 	c.Seed, c.Episode = r.state.Seed, int(i)
 	r.queued++
+	if isFailure(c) {
+		r.queuedFailures++
+	}
 	r.pending[i].left++
 	r.pending[i].failed = r.pending[i].failed || isFailure(c)
 	r.mu.Unlock()
 	switch {
 	case r.tri.Count(c):
-		r.filed(i)
+		r.filed(c)
 	case r.opts.Serial:
 		r.file(ctx, c, 0)
 	default:
@@ -196,15 +199,18 @@ func (r *runner) file(ctx context.Context, c triage.Candidate, behind int) {
 	if _, err := r.tri.Add(ctx, c); err != nil {
 		r.fail(err)
 	}
-	r.filed(uint64(c.Episode))
+	r.filed(c)
 }
 
-// filed notes that a candidate of episode i is done.
-func (r *runner) filed(i uint64) {
+// filed notes that a candidate is done.
+func (r *runner) filed(c triage.Candidate) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.queued--
-	r.pending[i].left--
+	if isFailure(c) {
+		r.queuedFailures--
+	}
+	r.pending[uint64(c.Episode)].left--
 	r.count()
 }
 

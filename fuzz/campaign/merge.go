@@ -92,6 +92,11 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 				s.Lacks = append(s.Lacks, l)
 			}
 		}
+		for _, line := range p.Untested {
+			if !slices.Contains(s.Untested, line) {
+				s.Untested = append(s.Untested, line)
+			}
+		}
 		for _, share := range p.Shares {
 			s.addShare(share)
 		}
@@ -102,6 +107,7 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 		s.Partial.Packets += p.Partial.Packets
 		s.Totals.join(&p.Totals)
 		s.Withheld.Merge(p.Withheld)
+		s.Bugs = s.Bugs.With(p.Bugs)
 	}
 	s.Policy.OnlyNew = !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.OnlyNew })
 	s.Policy.FailFlaky = slices.ContainsFunc(parts, func(p *part) bool { return p.Policy.FailFlaky })
@@ -204,7 +210,14 @@ func joinCoverage(parts []*part, reached map[string]uint64) []Coverage {
 			missing, totals[c.Class] = append(missing, c.Missing...), max(totals[c.Class], c.Total)
 		}
 	}
-	return coverage(reached, missing, totals)
+	joined := coverage(reached, missing, totals)
+	for i, c := range joined {
+		// Two fuzzers may have different tokens in one class.
+		if c.Total > 0 && slices.ContainsFunc(parts, func(p *part) bool { return p.Engine != parts[0].Engine }) {
+			joined[i].Total = max(c.Total, c.Reached+len(c.Missing))
+		}
+	}
+	return joined
 }
 
 func joinCorpora(dir string, parts []*part) (kept int, err error) {
@@ -228,7 +241,7 @@ func (s *Summary) joinFindings(parts []*part) error {
 	from := map[*triage.Group]*part{}
 	for _, p := range parts {
 		for _, g := range p.Findings {
-			key := fmt.Sprint(g.Ruling.IsInherited(), g.Cause) // a new failure may have the cause of an inherited one
+			key := fmt.Sprint(g.Ruling.IsInherited(), cmp.Or(g.BugID, g.Cause)) // a new failure may have the cause of an inherited one
 			old := best[key]
 			if old == nil {
 				own := *g

@@ -118,12 +118,12 @@ func TestMergeRefusesDifferentBuilds(t *testing.T) {
 	}
 }
 
-// What only one shard has, such as a missing feature or no complete episode, is not outweighed by the others.
+// What only one shard has, such as a missing feature or no input that was compared, is not outweighed by the others.
 func TestMergeIsAsBadAsItsWorstShard(t *testing.T) {
 	for want, change := range map[int]func(*campaign.Options, *fake){
 		verdict.ExitDivergence: func(o *campaign.Options, _ *fake) { o.Lacks = []campaign.Lack{{Cause: "lacks scripts"}} },
 		verdict.ExitUnknown:    func(o *campaign.Options, e *fake) { o.Triage.Target, e.finds = o.Triage.Oracle, always },
-		verdict.ExitUsage:      func(o *campaign.Options, e *fake) { o.Duration, e.none = time.Millisecond, true },
+		verdict.ExitUsage:      func(o *campaign.Options, _ *fake) { o.Duration = time.Nanosecond },
 	} {
 		o, e := options(t, quiet()), &fake{t: t}
 		o.Shard = campaign.Shard{Index: 2, Count: 3}

@@ -43,7 +43,7 @@ func wantSections(t *testing.T, sum *campaign.Summary, isNew, fixed, inherited b
 	if err != nil {
 		t.Fatal(err)
 	}
-	for section, want := range map[string]bool{"1. **CRASH** ": isNew, "### Fixed\n": fixed, "### Inherited\n": inherited} {
+	for section, want := range map[string]bool{"1. **CHANGED (TARGET-CRASH)** ": isNew, "### Fixed\n": fixed, "### Inherited\n": inherited} {
 		if strings.Contains(string(text), "\n"+section) != want {
 			t.Errorf("section %s: want %v in\n%s", section, want, text)
 		}
@@ -181,7 +181,7 @@ func TestRareDifferences(t *testing.T) {
 		o := options(t, out)
 		o.Triage.Target, o.Triage.OnlyNew = faketest.New(nil), tc.onlyNew
 		sum := run(t, &seeing{fake{t: t}, strings.Fields(tc.notes)}, o)
-		if sum.ExitCode != tc.want || tc.want == 0 && !strings.Contains(out.String(), "\nrare ") {
+		if sum.ExitCode != tc.want || tc.want == 0 && !strings.Contains(out.String(), "\nunclear ") {
 			t.Errorf("%+v: exit code %d\n%s", tc, sum.ExitCode, out)
 		}
 	}

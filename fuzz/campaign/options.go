@@ -26,10 +26,17 @@ type Options struct {
 	Execs    uint64
 	// Patient makes Duration the time for searching alone. Trials take theirs besides, and only the deadline of the context ends one.
 	Patient bool
+	// Rejoin, if not nil, is called after the last episode and its trials. It returns once nothing else uses the drivers, because the
+	// campaign then has all failures judged that are left in the register.
+	Rejoin func()
 	// SetUp is how long the caller took to prepare. It is taken from the few seconds after Duration in which findings are still confirmed.
 	SetUp time.Duration
 	// Lacks are the features that the engine leaves out. One that is not accepted fails the campaign.
 	Lacks []Lack
+	// Untested has a line for each other thing that it leaves out.
+	Untested []string
+	// LeftOut says why some engines of [RunInTurns] cannot run, so that no time is kept for them.
+	LeftOut map[string]string
 	// UntilFinding ends the campaign at the first confirmed finding that is not known.
 	UntilFinding bool
 	// FailFlaky is that of [outcome.Policy].
@@ -53,6 +60,8 @@ type Options struct {
 	Out      io.Writer
 	JSON     bool
 	Terminal bool
+	// Brief leaves the details out of the text, and writes progress to a log only twice a minute.
+	Brief bool
 	// NoSummary keeps the summary out of Out, for a caller that combines it with others.
 	NoSummary bool
 	// Every is the time between two progress lines. Zero means 5 s, or half a second on a terminal.

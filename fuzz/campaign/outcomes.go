@@ -1,15 +1,8 @@
 package campaign
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -32,7 +25,8 @@ func (s *Summary) count() outcome.Counts {
 		steps.Add(g.Outcome(), max(1, g.Count))
 	}
 	steps.Merge(s.Withheld)
-	if rare := steps[outcome.Rare]; rare > maxRare*max(1, s.Merged) {
+	steps.Add(outcome.Different, len(s.replayedFailures()))
+	if rare := steps[outcome.Rare]; rare-s.rareEchoes() > maxRare*max(1, s.Merged) {
 		steps.Add(outcome.Rare, -rare)
 		steps.Add(outcome.Unconfirmed, rare)
 	}
@@ -62,50 +56,26 @@ func (s *Summary) count() outcome.Counts {
 	return outcome.Counts{Steps: steps, Facts: t.Facts}
 }
 
+// rareEchoes counts the rare differences that share their pipeline with an earlier one. A single race, such as that of a key which expires,
+// changes all the replies that read its result.
+func (s *Summary) rareEchoes() (n int) {
+	seen := map[string]bool{}
+	for _, g := range s.Findings {
+		if g.Outcome() != outcome.Rare || g.Pipeline == "" {
+			continue
+		}
+		if seen[g.Pipeline] {
+			n++
+		}
+		seen[g.Pipeline] = true
+	}
+	return n
+}
+
 // verdictOf returns how reports show a group under a policy.
 func verdictOf(g *triage.Group, p outcome.Policy) verdict.Verdict {
 	if p.Exit(g.Outcome()) == outcome.ExitOK {
 		return verdict.Known
 	}
 	return g.Verdict()
-}
-
-// writeRulings prints a line for each inherited, fixed or rare fault that is not shown as a finding.
-func (s *Summary) writeRulings(b *strings.Builder, shown []*triage.Group) {
-	listed := map[string]bool{} // an invariant that both sides break may have a group for each
-	for _, g := range s.Findings {
-		word := "inherited"
-		switch {
-		case slices.Contains(shown, g):
-			continue
-		case g.Outcome() == outcome.Rare:
-			seen := strings.TrimSuffix(safetext.Cut(g.Title, maxShown)+"; "+g.Rates, "; ")
-			fmt.Fprintf(b, "rare       %s; a campaign may have %d\n  replay   %s\n", seen, maxRare, g.Replay)
-			continue
-		case g.Outcome() == outcome.Sighted:
-			fmt.Fprintf(b, "sighted    %s; %s\n  replay   %s\n", safetext.Cut(g.Title, maxShown), g.Rates, g.Replay)
-			continue
-		case g.Ruling.IsFixed():
-			word = "fixed"
-		case !g.Ruling.IsInherited():
-			continue
-		case g.Kind.OfOracle() && g.Kind != triage.OracleCorrupt: // the target's failure has the line
-			continue
-		}
-		what := causekey.Parse(g.Cause).Name()
-		if listed[word+what] {
-			continue
-		}
-		listed[word+what] = true
-		if g.Bug != "" {
-			what += "; " + g.Bug
-		}
-		if g.Remembered {
-			what += "; remembered"
-		}
-		fmt.Fprintf(b, "%-10s %s (%d times)\n", word, safetext.Cut(what, maxShown), g.Count)
-	}
-	if len(s.Withheld) > 0 {
-		fmt.Fprintf(b, "withheld   inputs with %s: %s; %s=show lists them\n", outcome.MayHaveShipped, s.Withheld, evidence.ShippedVariable)
-	}
 }

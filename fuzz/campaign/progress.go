@@ -22,6 +22,8 @@ type progress struct {
 	json      bool
 	terminal  bool
 	noSummary bool
+	brief     bool
+	engine    string
 	every     time.Duration
 	drawn     bool // the terminal shows a status that the next output replaces
 	// shown counts the lines that were printed, by their first words.
@@ -50,15 +52,27 @@ func newProgress(o Options) *progress {
 	if p.w == nil {
 		p.w = io.Discard
 	}
-	if p.every == 0 {
-		if p.every = 5 * time.Second; p.terminal {
-			p.every = time.Second / 2
-		}
+	p.brief = o.Brief && !o.JSON
+	switch {
+	case p.every != 0:
+	case p.terminal:
+		p.every = redrawPeriod
+	case p.brief:
+		p.every = briefPeriod
+	default:
+		p.every = logPeriod
 	}
 	return p
 }
 
 const (
+	// These are the times between two statuses. Even a brief log needs some, because CI systems kill a job that is silent for minutes.
+	redrawPeriod = time.Second / 2
+	logPeriod    = 5 * time.Second
+	briefPeriod  = 30 * time.Second
+	// findingsShown is how many findings are announced, and maxShown how many bytes of each.
+	findingsShown = 15
+	maxShown      = 300
 	// firstLine is when a status is shown whether or not anything was compared. A new Redis node has just begun to serve by then.
 	firstLine = 3 * time.Second
 	// startupPoll is how often the status is checked for the first result, which is shown at once.
@@ -68,7 +82,7 @@ const (
 // start prints the status periodically until the returned function is called.
 func (p *progress) start(r *runner) (end func()) {
 	before := r.state.Totals.Commands + r.state.Totals.Packets
-	p.last, p.lastAt = before, r.start
+	p.last, p.lastAt, p.engine = before, r.start, r.eng.Name()
 	done := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -128,6 +142,9 @@ func (p *progress) status(s Status) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
+	if p.brief && !p.terminal && now.Sub(p.lastAt) < p.every/2 { // a log needs no sign that the campaign has begun
+		return
+	}
 	if secs := now.Sub(p.lastAt).Seconds(); secs > 0 {
 		s.Rate = max(0, float64(s.Commands+s.Packets)-float64(p.last)) / secs
 	}
@@ -136,10 +153,43 @@ func (p *progress) status(s Status) {
 	case p.json:
 		_ = p.object(s) // a write error is reported with the summary
 	case p.terminal:
-		fmt.Fprintf(p.w, "\r\x1b[K%s", s)
+		fmt.Fprintf(p.w, "\r\x1b[K%s", p.text(s))
 		p.drawn = true
 	default:
-		fmt.Fprintln(p.w, s)
+		fmt.Fprintln(p.w, p.text(s))
+	}
+}
+
+// text returns the line of progress. A brief one fits into 80 columns, so that a terminal can redraw it.
+func (p *progress) text(s Status) string {
+	if !p.brief {
+		return s.String()
+	}
+	found := 0
+	for _, n := range s.Findings {
+		found += n
+	}
+	took := (time.Duration(s.TookMS) * time.Millisecond).Round(time.Second)
+	line := fmt.Sprintf("fuzz %s: %s, %d inputs, %d found", p.engine, took, s.Commands+s.Packets, found)
+	if s.Waiting > 0 {
+		line += fmt.Sprintf(", %d to confirm", s.Waiting)
+	}
+	return line
+}
+
+// turn announces the turn of a fuzzer. A brief log has the first of each, and enough others never to fall silent.
+func (p *progress) turn(engine string) {
+	line := safetext.Line("== fuzz " + engine)
+	p.shown[line]++
+	due := p.shown[line] == 1 || time.Since(p.lastAt) >= p.every
+	switch {
+	case p.json:
+	case p.brief && p.terminal:
+		fmt.Fprint(p.w, "\r\x1b[K"+line+"\r")
+		p.drawn = true
+	case !p.brief || due:
+		fmt.Fprintln(p.w, line)
+		p.lastAt = time.Now()
 	}
 }
 
@@ -191,9 +241,10 @@ func (p *progress) found(g *triage.Group) {
 		return
 	}
 	switch {
+	case p.brief && p.terminal: // the status counts it
 	case g.Verdict() != verdict.Fail || g.Ruling.IsInherited():
 	case g.Inherited != "":
-		p.line("found, as in Redis,", g.Cause)
+		p.line("found a documented bug:", g.Cause)
 	default:
 		p.line("found", g.Cause)
 	}
@@ -203,7 +254,7 @@ func (p *progress) found(g *triage.Group) {
 func (p *progress) seen(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.json && !evidence.HidesShipped(false) { // it may turn out to have shipped
+	if !p.json && !p.brief && !evidence.HidesShipped(false) { // it may turn out to have shipped
 		p.line("reducing", what)
 	}
 }
@@ -225,7 +276,7 @@ func (p *progress) summary(s *Summary) error {
 		return nil
 	}
 	if !p.json {
-		return s.WriteText(p.w)
+		return s.print(p.w, !p.brief)
 	}
 	return p.object(struct {
 		Type string `json:"type"`

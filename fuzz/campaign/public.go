@@ -45,8 +45,8 @@ func (s *Summary) public() *Summary {
 		SchemaVersion: s.SchemaVersion, PacketID: s.PacketID, Command: s.Command, Dir: s.Dir, Engine: s.Engine, Seed: s.Seed, Shard: s.Shard,
 		Merged: s.Merged, Missing: s.Missing, Corpus: s.Corpus, Oracle: s.Oracle, Target: s.Target, Control: s.Control, ByInput: s.ByInput,
 		Build: s.Build, Pipeline: s.Pipeline, Error: s.Error, TookMS: s.TookMS, Lives: s.Lives, Interrupted: s.Interrupted, Partial: s.Partial,
-		Unsuited: s.Unsuited,
-		Stream:   s.Stream, Coverage: s.Coverage, Kept: s.Kept, Lacks: s.Lacks, Shares: s.Shares, Outcomes: s.Outcomes, Policy: s.Policy,
+		Unsuited: s.Unsuited, Untested: s.Untested,
+		Stream: s.Stream, Coverage: s.Coverage, Kept: s.Kept, Lacks: s.Lacks, Shares: s.Shares, Outcomes: s.Outcomes, Policy: s.Policy,
 		ExitCode: s.ExitCode, Withheld: maps.Clone(s.Withheld), Findings: []*triage.Group{}, ByKind: map[cause.Kind]int{},
 		Totals: Totals{
 			Episodes: t.Episodes, Cases: t.Cases, Commands: t.Commands, Packets: t.Packets, Windows: t.Windows, Restarts: t.Restarts,
@@ -63,7 +63,9 @@ func (s *Summary) public() *Summary {
 			out.Withheld.Add(g.Outcome(), max(1, g.Count))
 		}
 	}
-	if len(out.Findings) == len(s.Findings) && (len(t.Remarks) == 0 || s.Oracle == noOracle) { // a remark may name a failure of the reference
+	out.Bugs = s.Bugs.Public(func(id string) bool { return out.groupOf(id) != nil })
+	out.Withheld.Add(outcome.Different, len(s.replayedFailures()))
+	if len(out.Findings) == len(s.Findings) && s.showsBugs() && s.showsRemarks() {
 		return s
 	}
 	return out
@@ -87,7 +89,7 @@ func (s *Summary) printable() *Summary {
 }
 
 // publicFile matches the files of a finding that come from its reduced input. The others have all that its episode sent.
-var publicFile = lazyre.New(`^(repro\.\w+|finding\.json|(diff|history)\.txt|samples\.jsonl|bus\.pcapng|timeline\.html|(oracle|target)[-.].*)$`)
+var publicFile = lazyre.New(`^(repro\.\w+|finding\.json|README\.md|(diff|history)\.txt|samples\.jsonl|bus\.pcapng|timeline\.html|(oracle|target)[-.].*)$`)
 
 // OmitShipped leaves only the public result in the directory of a finished campaign, if [evidence.OmitsShipped]. The outcomes and the exit
 // code stay as they are. If anything is withheld, the campaign cannot be resumed.
@@ -144,6 +146,7 @@ func (s *Summary) withheldCases() (out []evidence.CaseEntry) {
 	return out
 }
 
-func (s *Summary) withholdsWhatFails() bool {
-	return slices.ContainsFunc(s.withheldCases(), func(c evidence.CaseEntry) bool { return c.Verdict != verdict.Known })
+// showsRemarks reports whether no remark can name a failure of the reference.
+func (s *Summary) showsRemarks() bool {
+	return len(s.Totals.Remarks) == 0 || s.Oracle == noOracle
 }

@@ -41,6 +41,8 @@ type runner struct {
 	// decided ends with the first confirmed finding against the target, and completed with the first episode that has a result.
 	decided, completed context.Context
 	decide, complete   context.CancelFunc
+	// confirming ends the trials. It is nil without a duration.
+	confirming *time.Timer
 	// oracleName names the oracle in log.jsonl.
 	oracleName string
 	start      time.Time
@@ -48,18 +50,19 @@ type runner struct {
 
 	saving sync.Mutex // one episode at a time writes the state or the timeline
 
-	mu         sync.Mutex
-	state      State
-	pending    map[uint64]*episode       // begun, not counted yet: by index
-	harvested  uint64                    // the first episode that has not offered its cases to the corpus
-	progressed chan struct{}             // signals that harvested has grown
-	corpus     map[string]*scenario.Case // the cases of state.Kept, by name
-	seen       map[string]bool           // the tokens of the harvested episodes
-	kept       int                       // cases put into the corpus
-	queued     int                       // candidates that are not filed yet
-	failed     error                     // the first error, which ends the campaign
-	stop       context.CancelFunc        // stops running episodes
-	progress   *progress
+	mu             sync.Mutex
+	state          State
+	pending        map[uint64]*episode       // begun, not counted yet: by index
+	harvested      uint64                    // the first episode that has not offered its cases to the corpus
+	progressed     chan struct{}             // signals that harvested has grown
+	corpus         map[string]*scenario.Case // the cases of state.Kept, by name
+	seen           map[string]bool           // the tokens of the harvested episodes
+	kept           int                       // cases put into the corpus
+	queued         int                       // candidates that are not filed yet
+	queuedFailures int                       // those of them that are no differences
+	failed         error                     // the first error, which ends the campaign
+	stop           context.CancelFunc        // stops running episodes
+	progress       *progress
 }
 
 // Run runs a campaign, and writes, prints and returns its summary. The summary is nil only if the campaign could not start. An interruption
@@ -90,11 +93,16 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	for range r.opts.Workers {
 		workers.Go(func() { r.queue.work(func(c triage.Candidate, behind int) { r.file(filing, c, behind) }) })
 	}
-	shown := r.progress.start(r)
-	r.runEpisodes(context.WithValue(running, overtimeKey{}, filing), filing)
+	shown := sync.OnceFunc(r.progress.start(r))
+	rejoin := r.linger(running, shown)
+	running = context.WithValue(running, overtimeKey{}, filing)
+	tended := r.review(running)
+	r.runEpisodes(running, filing)
+	tended()
 	r.queue.close()
 	workers.Wait()
-	if err := errors.Join(r.tri.Close(), corpus.AddInherited(filepath.Join(r.dir, "corpus"), r.tri.Learned())); err != nil {
+	rejoin()
+	if err := r.tri.Close(); err != nil {
 		r.fail(err)
 	}
 	shown()
@@ -114,6 +122,9 @@ func begin(eng Engine, opts Options) (*runner, error) {
 		eng: eng, opts: opts, start: opts.Now(), pending: map[uint64]*episode{}, seen: map[string]bool{},
 		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{}, queue: newQueue(), target: opts.Target,
 		register: register.Of(opts.Triage.Oracle, opts.Triage.Target),
+	}
+	if eng, ok := eng.(Lingering); ok {
+		r.register = eng.Register()
 	}
 	r.decided, r.decide = context.WithCancel(context.Background())
 	r.completed, r.complete = context.WithCancel(context.Background())
@@ -157,6 +168,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	t.Memory.Inherited = map[string]bool{}
 	maps.Copy(t.Memory.Inherited, opts.Triage.Memory.Inherited)
 	maps.Copy(t.Memory.Inherited, earlier)
+	r.connect(&t)
 	r.tri = triage.New(t)
 	r.tri.Restore(r.state.Groups)
 	return r, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -36,8 +37,7 @@ type Summary struct {
 	Target        string   `json:"target"`
 	// Control is set if the oracle was run against itself, and must find nothing.
 	Control bool `json:"control,omitempty"`
-	// ByInput is set for a turn of an engine that judges its inputs one by one. The user has not chosen the turn's time, so it need not
-	// complete an episode.
+	// Deprecated: ByInput is never set, because no campaign has to complete an episode.
 	ByInput bool `json:"judged_by_input,omitempty"`
 	// Build identifies the target's executable. A stored summary may have none.
 	Build       string          `json:"target_build,omitempty"`
@@ -54,6 +54,10 @@ type Summary struct {
 	Kept        int             `json:"corpus_kept"` // cases added to Dir/corpus since the last start
 	Findings    []*triage.Group `json:"findings"`
 	Lacks       []Lack          `json:"lacks,omitempty"`
+	// Untested has a line for each thing that the engines leave out for these servers.
+	Untested []string `json:"untested,omitempty"`
+	// Bugs is nil unless the campaign has a stored collection.
+	Bugs *tracker.News `json:"collection,omitempty"`
 	// Withheld counts the hits of the findings that a public summary leaves out.
 	Withheld outcome.Tally `json:"withheld,omitempty"`
 	// Shares has one for each engine of a campaign in which several have taken turns.
@@ -95,8 +99,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 	if eng, ok := r.eng.(Lacking); ok {
 		s.Lacks = slices.Concat(s.Lacks, eng.Lacks())
 	}
-	_, overlaps := r.eng.(Overlapping)
-	s.Pipeline, s.ByInput = evidence.Pipeline(), overlaps && r.opts.NoSummary
+	s.Pipeline, s.Untested = evidence.Pipeline(), r.opts.Untested
 	s.Control = r.opts.Triage.Oracle != nil && r.opts.Triage.Oracle == r.opts.Triage.Target
 	if r.failed != nil {
 		s.Error = r.failed.Error()
@@ -105,6 +108,9 @@ func (r *runner) summary(interrupted bool) *Summary {
 	slices.SortStableFunc(s.Findings, bySeverity)
 	for _, g := range s.Findings {
 		s.ByKind[g.Kind]++
+	}
+	if !r.opts.NoSummary {
+		s.Bugs = r.opts.Triage.Bugs.News()
 	}
 	s.Outcomes, s.Policy = s.count(), r.policy()
 	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
@@ -123,14 +129,29 @@ func rank(g *triage.Group) int {
 	return len(order)*slices.Index(order, verdictOf(g, outcome.Policy{OnlyNew: true})) + slices.Index(order, g.Verdict())
 }
 
-func (s *Summary) lacksUnaccepted() bool {
-	return slices.ContainsFunc(s.Lacks, func(l Lack) bool { return l.Known == "" })
+const noTime = "the time ran out while the servers were started and probed; use a longer --max-time, or --execs"
+
+// whyNothing says why no input was compared. It is empty if one was, even in an episode that was cut off.
+func (s *Summary) whyNothing() string {
+	switch t := &s.Totals; {
+	case t.Abandoned > 0 && t.Episodes == t.Abandoned && s.Partial.Commands == 0:
+		return "the machine was too busy for the reference as well"
+	case t.Commands+t.Packets > t.Stopped:
+		return ""
+	case t.Stopped > 0:
+		return "the time ran out before the first check; use a longer --max-time, or --execs"
+	case t.Episodes == 0:
+		return noTime
+	case total(t.Held) > 0:
+		return "every input was held back"
+	}
+	return "every episode ended in its set-up; slotdiff doctor says what the target lacks"
 }
 
 // incomplete says why the absence of findings proves nothing, or is empty.
 func (s *Summary) incomplete() string {
-	switch t, nothing := &s.Totals, s.Totals.Commands+s.Totals.Packets == 0; {
-	case s.Error != "" && nothing:
+	switch t, nothing := &s.Totals, s.whyNothing(); {
+	case s.Error != "" && nothing != "":
 		return "nothing was compared: " + s.Error
 	case s.Error != "":
 		return s.Error
@@ -140,17 +161,8 @@ func (s *Summary) incomplete() string {
 		return "missing shards: " + strings.Join(s.Missing, ", ")
 	case t.Unconfirmed > 0:
 		return fmt.Sprintf("%d differences were seen and not confirmed; run longer, or use --resume", t.Unconfirmed)
-	case t.Episodes == 0 && s.ByInput && !nothing:
-	case t.Episodes == 0 && nothing:
-		return "nothing was compared: the time ran out while the servers were started and probed; use a longer --max-time, or --execs"
-	case t.Episodes == 0:
-		return "no episode was completed; use a longer --max-time, or --execs"
-	case t.Episodes == t.Abandoned:
-		return "no episode was completed: the machine was too busy for the reference as well"
-	case nothing && total(t.Held) > 0:
-		return "nothing was compared: every input was held back"
-	case nothing:
-		return "nothing was compared: every episode ended in its set-up; slotdiff doctor says what the target lacks"
+	case nothing != "":
+		return "nothing was compared: " + nothing
 	}
 	for _, share := range s.Shares {
 		if share.Incomplete != "" {
@@ -208,6 +220,9 @@ func coverage(reached map[string]uint64, wanted []string, totals map[string]int)
 		c := Coverage{name, counts[name], totals[name], missing[name]}
 		if name == pairsClass {
 			c.Reached, c.Total = pairsIn(reached)
+		}
+		if name == "pair" { // each state that the swarm has seen, with each command and event
+			c.Total = cmp.Or(c.Total, counts["state"]*(totals["command"]+totals["event"]))
 		}
 		out = append(out, c)
 	}

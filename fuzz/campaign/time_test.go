@@ -81,22 +81,6 @@ func TestMaxTimeIsTheTime(t *testing.T) {
 	}
 }
 
-// A finding that takes a minute to dismiss takes that from the later turns.
-func TestTurnConfirmsAtTheExpenseOfLaterOnes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		o, began := options(t, quiet()), time.Now()
-		o.Execs, o.Duration, o.Triage.OnlyNew = 0, 3*time.Minute, true
-		needs := map[string]time.Duration{"a": time.Minute}
-		sum, err := campaign.RunInTurns(t.Context(), []string{"a", "b", "c", "d", "e"},
-			func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
-				return campaign.Run(ctx, lateEngine{suspect(needs[name])}, o)
-			}, o)
-		if took := time.Since(began); err != nil || took != o.Duration || sum.ExitCode != 0 {
-			t.Errorf("after %v: %v, %v", took, sum.Outcomes, err)
-		}
-	})
-}
-
 // overtimeEngine has episodes that go on for as long as they may.
 type overtimeEngine struct{}
 
@@ -164,6 +148,175 @@ func TestSearchMakesRoomForTrials(t *testing.T) {
 			run(t, e, o)
 			if took := time.Since(began).Round(time.Second); took != tc.took || e.besides.Load() > 0 {
 				t.Errorf("%s: it took %v, and %d episodes began during the trial", what, took, e.besides.Load())
+			}
+		})
+	}
+}
+
+// Whatever the first engine does, the others have their third of the time, less what each keeps free for confirming.
+func TestNoTurnTakesTheTimeOfOthers(t *testing.T) {
+	for what, tc := range map[string]struct {
+		duration, probe, trial time.Duration
+		want                   int
+	}{
+		"an endless probe":                       {3 * time.Minute, time.Hour, 0, 0},
+		"an endless trial":                       {3 * time.Minute, 0, time.Hour, 2},
+		"a trial that needs the later turns too": {12 * time.Minute, 0, 170 * time.Second, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o, began := options(t, quiet()), time.Now()
+			o.Execs, o.Duration, o.Triage.OnlyNew = 0, tc.duration, true
+			turn := func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
+				eng, err := campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
+					if name != "a" || o.Resume != "" {
+						return lateEngine{}, nil
+					}
+					select {
+					case <-time.After(tc.probe):
+					case <-ctx.Done():
+					}
+					return lateEngine{suspect(tc.trial)}, ctx.Err()
+				})
+				if err != nil {
+					return nil, err
+				}
+				return campaign.Run(ctx, eng, o)
+			}
+			sum, err := campaign.RunInTurns(t.Context(), []string{"a", "b", "c"}, turn, o)
+			if took := time.Since(began); err != nil || took > tc.duration+15*time.Second || sum.ExitCode != tc.want {
+				t.Fatalf("%s: after %v: %+v, %v", what, took, sum, err)
+			}
+			for _, share := range sum.Shares[1:] {
+				if share.TookMS < (tc.duration/3 - 12*time.Second).Milliseconds() {
+					t.Errorf("%s: %+v", what, share)
+				}
+			}
+		})
+	}
+}
+
+func TestOptionalProbesLeaveTimeForEpisodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := options(t, quiet())
+		o.Execs, o.Duration, o.Triage.OnlyNew = 0, 30*time.Second, true
+		turn := func(ctx context.Context, _ string, o campaign.Options) (*campaign.Summary, error) {
+			eng, err := campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
+				endless, cancel := campaign.ForOptionalProbes(ctx)
+				defer cancel()
+				<-endless.Done()
+				return lateEngine{}, ctx.Err()
+			})
+			if err != nil {
+				return nil, err
+			}
+			return campaign.Run(ctx, eng, o)
+		}
+		sum, err := campaign.RunInTurns(t.Context(), []string{"a", "b"}, turn, o)
+		if err != nil || sum.ExitCode != 0 || sum.Shares[0].Episodes == 0 {
+			t.Errorf("%+v, %v", sum, err)
+		}
+	})
+}
+
+// On a busy machine, the probes of each engine may take all of its turn.
+func TestFirstEpisodeOutlastsItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := options(t, quiet())
+		o.Execs, o.Duration, o.Triage.OnlyNew = 0, 30*time.Second, true
+		turn := func(ctx context.Context, _ string, o campaign.Options) (*campaign.Summary, error) {
+			eng, err := campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) {
+				probes, cancel := context.WithTimeout(ctx, 26*time.Second) // the first turn may take 27
+				defer cancel()
+				<-probes.Done()
+				return lingering{lateEngine{}, register.Of(nil, o.Triage.Target).Apart()}, ctx.Err()
+			})
+			if err != nil {
+				return nil, err
+			}
+			return campaign.Run(ctx, eng, o)
+		}
+		sum, err := campaign.RunInTurns(t.Context(), []string{"a", "b"}, turn, o)
+		if err != nil || sum.ExitCode != 0 || sum.Shares[0].Episodes == 0 {
+			t.Errorf("%+v, %v", sum, err)
+		}
+	})
+}
+
+// lingering is [trying] on servers of its own.
+type lingering struct {
+	campaign.Engine
+	own register.Register
+}
+
+func (e lingering) Register() register.Register { return e.own }
+
+// A trial goes on beside the later turns, which search for all of their time. Only the end of the campaign cuts it off.
+func TestTrialOutlastsItsTurn(t *testing.T) {
+	for _, tc := range []struct {
+		duration, needs time.Duration
+		cutOff          bool
+	}{
+		{3 * time.Minute, 100 * time.Second, false},
+		{3 * time.Minute, 185 * time.Second, false},
+		{3 * time.Minute, time.Hour, true},
+		{12 * time.Minute, 200 * time.Second, false},
+		{12 * time.Minute, 10 * time.Minute, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			o, began := options(t, quiet()), time.Now()
+			o.Execs, o.Duration = 0, tc.duration
+			o.Triage.OnlyNew, o.Triage.Target = true, triage.Watch(o.Triage.Target)
+			first := &trying{Register: register.Of(nil, o.Triage.Target).Apart(), needs: tc.needs}
+			turn := func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
+				if name == "a" {
+					return campaign.Run(ctx, lingering{first, first.Register}, o)
+				}
+				return campaign.Run(ctx, lateEngine{}, o)
+			}
+			sum, err := campaign.RunInTurns(t.Context(), []string{"a", "b", "c"}, turn, o)
+			if took := time.Since(began); err != nil || took > tc.duration+15*time.Second {
+				t.Fatalf("%+v: after %v: %v", tc, took, err)
+			}
+			if sum.TookMS > time.Since(began).Milliseconds() {
+				t.Errorf("%+v: the summary counts %d ms, of %v", tc, sum.TookMS, time.Since(began))
+			}
+			if cutOff := sum.Shares[0].Episodes < 5; cutOff != tc.cutOff || first.besides.Load() > 0 {
+				t.Errorf("%+v: %+v, and %d of its episodes began during the trial", tc, sum.Shares[0], first.besides.Load())
+			}
+			for _, share := range sum.Shares[1:] {
+				if time.Duration(share.Episodes)*time.Second < tc.duration/3-12*time.Second {
+					t.Errorf("%+v: %+v", tc, share)
+				}
+			}
+		})
+	}
+}
+
+// lateDifference is a [lateEngine] whose suspect is a difference.
+type lateDifference struct{ lateEngine }
+
+func (e lateDifference) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
+	stats, found, err := e.lateEngine.Episode(ctx, seed)
+	for i := range found {
+		found[i].Kind = triage.Divergence
+	}
+	return stats, found, err
+}
+
+func TestDifferenceIsTriedBesideLaterTurns(t *testing.T) {
+	for needs, want := range map[time.Duration]int{2 * time.Minute: outcome.ExitOK, time.Hour: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			o, began := options(t, quiet()), time.Now()
+			o.Execs, o.Duration, o.Triage.OnlyNew = 0, 3*time.Minute, true
+			turn := func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
+				if name == "a" {
+					return campaign.Run(ctx, lateDifference{lateEngine{suspect(needs)}}, o)
+				}
+				return campaign.Run(ctx, lateEngine{}, o)
+			}
+			sum, err := campaign.RunInTurns(t.Context(), []string{"a", "b", "c"}, turn, o)
+			if took := time.Since(began); err != nil || took > o.Duration+15*time.Second || sum.ExitCode != want {
+				t.Errorf("a trial of %v: after %v: %+v, %v", needs, took, sum, err)
 			}
 		})
 	}

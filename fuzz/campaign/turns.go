@@ -11,9 +11,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -41,22 +40,6 @@ type Share struct {
 	Incomplete string `json:"incomplete,omitempty"`
 }
 
-// The time is spent in up to maxRounds rounds, in which an engine gets usualTurn or more on average. A turn is not cut shorter, because it
-// starts servers and repeats the episodes that the last one did not finish.
-const (
-	maxRounds = 4
-	usualTurn = time.Minute
-)
-
-// worths are the engines' shares of the time until they have found something. They follow the faults that each finds alone
-// (docs/dev/figures.md). An engine that is not listed has one share.
-var worths = map[string]float64{"swarm": 9, "bus": 3, "cases": 4, "commands": 2}
-
-// firstEpisodes are the times that are kept for engines whose turn proves nothing without a complete episode, and whose episodes are long.
-var firstEpisodes = map[string]time.Duration{"cluster": 30 * time.Second}
-
-func worth(engine string) float64 { return max(1, worths[engine]) }
-
 // contender is an engine that takes turns.
 type contender struct {
 	name string
@@ -65,6 +48,10 @@ type contender struct {
 	// weight is from its worth, if its last turn found nothing, to four times that. It is zero once the engine gets no more turns.
 	weight  float64
 	leftOut string
+	// owes is how much of its later turns it has spent on confirming.
+	owes time.Duration
+	// lingering is its last turn while the trials of that go on, and otherwise nil.
+	lingering *turn
 }
 
 // RunInTurns shares a campaign's time among engines, by what each is still finding, and writes and prints one summary. Each engine has a
@@ -78,19 +65,16 @@ func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) 
 		return nil, err
 	}
 	out := newProgress(opts)
-	ctx = register.Shared(ctx)
 	failed := takeTurns(ctx, all, opts, func(ctx context.Context, c *contender, d time.Duration) (*Summary, error) {
 		own := opts
 		own.Duration, own.Dir, own.Resume = d, filepath.Join(dir, enginesDir, c.name), ""
 		if c.last != nil {
 			own.Resume = filepath.Join(own.Dir, "latest")
 		}
-		if !out.json {
-			fmt.Fprintln(out.w, safetext.Line("== fuzz "+c.name))
-		}
+		out.turn(c.name)
 		return turn(ctx, c.name, own)
 	})
-	s, err := combine(ctx, dir, all, failed)
+	s, err := combine(ctx, dir, all, opts.Triage, failed)
 	if s == nil {
 		return nil, cmp.Or(failed, err)
 	}
@@ -118,7 +102,10 @@ func openTurns(engines []string, opts *Options) (dir string, all []*contender, e
 		return "", nil, err
 	}
 	for _, name := range engines {
-		c := &contender{name: name, weight: worth(name)}
+		c := &contender{name: name, weight: profileOf(name).worth}
+		if why := opts.LeftOut[name]; why != "" {
+			c.leaveOut(why)
+		}
 		all = append(all, c)
 		_, state, err := readState(filepath.Join(dir, enginesDir, name, "latest"))
 		if errors.Is(err, fs.ErrNotExist) {
@@ -132,102 +119,95 @@ func openTurns(engines []string, opts *Options) (dir string, all []*contender, e
 	return dir, all, nil
 }
 
-// turnLimits says when a turn must have ended, and whether an earlier one has found something.
-type turnLimits struct {
-	end     time.Time
-	failing bool
-}
-
-// maxFirstEpisode is how much of the later turns' time an engine may take to complete its first episode.
-const maxFirstEpisode = 40 * time.Second
-
-// takeTurns runs the rounds. A turn may confirm its findings at the expense of the later ones. Until something is found, it leaves
-// them half of their first turns, and every engine runs. After that, none begins that would have no time to confirm what it finds.
-func takeTurns(ctx context.Context, all []*contender, opts Options, run func(context.Context, *contender, time.Duration) (*Summary, error)) error {
-	const overtime = maxOvertime - stopTime
-	var failed error
-	end := opts.Now().Add(opts.Duration)
-	rounds := min(max(1, opts.Duration/time.Duration(len(all))/usualTurn), maxRounds)
-	if opts.Execs > 0 {
-		rounds = 1
+// takeTurns runs the engines as a [schedule] says. An engine's error ends only its own turns.
+func takeTurns(ctx context.Context, all []*contender, opts Options, run func(context.Context, *contender, time.Duration) (*Summary, error)) (failed error) {
+	found := false
+	end := func(c *contender, t *turn) {
+		found = found || t.summary.against() > c.last.against()
+		failed = errors.Join(failed, c.note(t.summary, t.err))
+		c.lingering = nil
 	}
-	least, reserved := make([]time.Duration, len(all)), time.Duration(0)
-	for i, c := range all {
-		least[i] = max(c.shareOf(opts.Duration/rounds/2, all), min(firstEpisodes[c.name], opts.Duration/6))
-		reserved += least[i]
-	}
-	for round := range rounds {
-		roundEnd := opts.Now().Add(end.Sub(opts.Now()) / (rounds - round))
-		for i, c := range all {
-			if c.weight == 0 {
-				continue
-			}
-			d, spare := c.shareOf(roundEnd.Sub(opts.Now()), all[i:]), end.Sub(opts.Now())
-			if round == 0 {
-				d, reserved = max(d, least[i]/2), reserved-least[i]
-			}
-			failing := slices.ContainsFunc(all, (*contender).hasFound)
-			if round > 0 && d < usualTurn/4 || failing && spare < least[i] && opts.Execs == 0 {
-				continue
-			}
-			if !failing {
-				spare -= reserved
-			}
-			turn := ctx
-			if opts.Duration > 0 {
-				turn = context.WithValue(ctx, turnKey{}, turnLimits{time.Now().Add(max(d, spare+overtime)), failing})
-			}
-			s, err := run(turn, c, d)
-			if why, unsuited := errors.AsType[UnsuitedError](err); unsuited {
-				c.leftOut, c.weight = "left out: "+string(why), 0
-				continue
-			}
-			failed = errors.Join(failed, err)
-			if s == nil || ctx.Err() != nil || opts.UntilFinding && s.against() > c.last.against() {
-				return failed
-			}
-			c.weigh(s)
-			if err != nil { // the campaign cannot pass, but the others may still find something
-				c.weight = 0
-			} else if s.noSetUpWorks() {
-				c.leftOut, c.weight = "left out: its set-ups fail on the reference too; see slotdiff doctor", 0
+	rejoin := func(within time.Duration, some ...*contender) {
+		for _, c := range some {
+			if c.lingering != nil && c.lingering.endsWithin(within) {
+				end(c, c.lingering)
 			}
 		}
 	}
+	over := func() bool { return ctx.Err() != nil || opts.UntilFinding && found }
+	s := newSchedule(all, opts)
+	for c, own := range s.turns {
+		if c.lingering != nil { // its trials get the time first
+			began := s.now()
+			rejoin(own.search, c)
+			waited := s.now().Sub(began)
+			own = slot{own.search - waited, own.limit - waited}
+			if over() {
+				break
+			}
+			if c.lingering != nil || c.weight == 0 || own.search < profileOf(c.name).episode {
+				continue
+			}
+		}
+		t, ended := s.take(ctx, own.limit, func(ctx context.Context) (*Summary, error) { return run(ctx, c, own.search) })
+		for _, other := range all {
+			if other.lingering != nil {
+				other.lingering.sharedUntil = s.now()
+			}
+		}
+		if ended {
+			end(c, t)
+		} else {
+			c.lingering = t
+		}
+		rejoin(0, all...)
+		if over() {
+			break
+		}
+	}
+	rejoin(never, all...) // its timetable ends it
 	return failed
 }
 
-// shareOf returns an engine's part of the time that is left for several.
-func (c *contender) shareOf(left time.Duration, waiting []*contender) time.Duration {
-	var sum float64
-	for _, other := range waiting {
-		sum += other.weight
+// note takes the result of a turn, and returns an error that counts for the campaign.
+func (c *contender) note(s *Summary, err error) error {
+	switch why, unsuited := errors.AsType[UnsuitedError](err); {
+	case unsuited:
+		c.leaveOut(string(why))
+	case err != nil:
+		c.leaveOut("it has ended with an error")
+		return err
+	case s.Totals.Episodes > s.Totals.Abandoned && s.Totals.Commands+s.Totals.Packets == 0:
+		c.leaveOut(s.whyNothing())
+	default:
+		c.weigh(s)
 	}
-	return time.Duration(float64(left) * c.weight / sum)
+	return nil
 }
 
-// weigh takes the result of a turn. A new finding doubles the engine's next share, and so does coverage that has grown by a tenth.
+func (c *contender) leaveOut(why string) { c.leftOut, c.weight = why, 0 }
+
+// A new finding multiplies an engine's next share by reward, and so does coverage that has grown by fullGrowth. Both are small, so that no
+// engine starves.
+const (
+	reward     = 2
+	fullGrowth = 0.1
+)
+
+// weigh takes the result of a turn.
 func (c *contender) weigh(s *Summary) {
-	c.weight = 2
+	c.weight = reward
 	if c.last != nil {
 		had := float64(len(c.last.Totals.Tokens))
-		c.weight = 1 + min(1, max(0, 10*(float64(len(s.Totals.Tokens))-had)/max(1, had)))
+		growth := max(0, float64(len(s.Totals.Tokens))-had) / max(1, had)
+		c.weight = 1 + (reward-1)*min(1, growth/fullGrowth)
 	}
 	if s.against() > c.last.against() {
-		c.weight *= 2
+		c.weight *= reward
 	}
-	c.weight *= worth(c.name)
+	c.weight *= profileOf(c.name).worth
 	c.last = s
 }
-
-// noSetUpWorks reports whether the episodes have compared nothing because neither of two builds could be set up for them.
-func (s *Summary) noSetUpWorks() bool {
-	t := &s.Totals
-	shared := t.Ruled[outcome.ReferenceLacks] + t.Ruled[outcome.ReferenceStops]
-	return s.Policy.OnlyNew && t.Episodes > 0 && t.Commands+t.Packets == 0 && shared > 0
-}
-
-func (c *contender) hasFound() bool { return c.last.against() > 0 }
 
 // against counts the findings that only the target has. s may be nil.
 func (s *Summary) against() (n int) {
@@ -243,20 +223,24 @@ func (s *Summary) against() (n int) {
 }
 
 // combine joins the campaigns of the engines in dir. The summary is nil if none has run.
-func combine(ctx context.Context, dir string, all []*contender, failed error) (*Summary, error) {
+func combine(ctx context.Context, dir string, all []*contender, shared triage.Options, failed error) (*Summary, error) {
+	reference := register.BuildOf(shared.Oracle)
+	const leftOut = "left out: "
 	var parts []*part
 	var shares []Share
 	for _, c := range all {
 		p, err := readPart(filepath.Join(dir, enginesDir, c.name, "latest"))
 		if errors.Is(err, fs.ErrNotExist) {
-			shares = append(shares, Share{Engine: c.name, LeftOut: cmp.Or(c.leftOut, "the campaign ended before its turn")})
+			shares = append(shares, Share{Engine: c.name, LeftOut: leftOut + cmp.Or(c.leftOut, "the campaign ended before its turn")})
 			continue
 		} else if err != nil {
 			return nil, err
 		}
 		parts = append(parts, p)
-		share := Share{Engine: c.name, TookMS: p.TookMS, Episodes: p.Totals.Episodes, LeftOut: c.leftOut}
-		if c.leftOut == "" {
+		share := Share{Engine: c.name, TookMS: p.TookMS, Episodes: p.Totals.Episodes}
+		if why := p.whyNothing(); why != "" {
+			share.LeftOut = leftOut + cmp.Or(c.leftOut, why)
+		} else if !p.Unsuited {
 			share.Incomplete = p.incomplete()
 		}
 		shares = append(shares, share)
@@ -274,7 +258,7 @@ func combine(ctx context.Context, dir string, all []*contender, failed error) (*
 	}
 	s.Engine, s.Shard, s.Shares, s.Interrupted, s.TookMS = Combined, parts[0].Shard, shares, ctx.Err() != nil, 0
 	for _, g := range s.Findings { // the reference may have had it in a later turn
-		g.ReferenceFailed = g.ReferenceFailed || register.In(ctx).Reference.Has(g.Signature)
+		g.ReferenceFailed = g.ReferenceFailed || reference.Has(g.Signature)
 	}
 	for _, share := range shares {
 		s.TookMS += share.TookMS
@@ -282,6 +266,7 @@ func combine(ctx context.Context, dir string, all []*contender, failed error) (*
 	if failed != nil {
 		s.Error = failed.Error()
 	}
+	s.Bugs = shared.Bugs.News()
 	s.Outcomes = s.count()
 	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
 	_, err = s.write(summariesOf(parts)...)

@@ -67,7 +67,7 @@ func (e endsInSetUp) Episode(context.Context, uint64) (campaign.Stats, []triage.
 	return campaign.Stats{Ruled: e.ruled}, nil, nil
 }
 
-// An engine is left out only if the other build is seen to fail its set-ups too, and the campaign passes only if another one compares something.
+// An engine that compares nothing is left out and counted, and the campaign passes only if another one compares something.
 func TestEngineWithoutASetUp(t *testing.T) {
 	for _, tc := range []struct {
 		engines   string
@@ -75,9 +75,9 @@ func TestEngineWithoutASetUp(t *testing.T) {
 		want      int
 	}{
 		{"neither-sets-up quiet", true, 0},
-		{"neither-sets-up quiet", false, 3},
+		{"neither-sets-up quiet", false, 0},
 		{"neither-sets-up", true, 3},
-		{"compares-nothing quiet", true, 3},
+		{"compares-nothing quiet", true, 0},
 	} {
 		o := options(t, quiet())
 		o.Duration, o.Triage.OnlyNew = time.Minute, tc.twoBuilds
@@ -120,7 +120,7 @@ func TestTimeGoesToWhatStillFinds(t *testing.T) {
 func TestExitCodeOfTurns(t *testing.T) {
 	t.Parallel()
 	for engines, want := range map[string]int{
-		"quiet unsuited": 0, "slow finds": 1, "finds broken": 1, "quiet broken": 3, "quiet stuck": 3,
+		"quiet unsuited": 0, "broken finds": 1, "finds broken": 1, "quiet broken": 3, "quiet stuck": 0,
 		"gives-up quiet": 0, "gives-up": 3, "fails quiet": 3, "fails finds": 1,
 	} {
 		o := options(t, quiet())
@@ -172,8 +172,8 @@ func TestTurnsAreResumedAndMerged(t *testing.T) {
 	}
 }
 
-// Once the campaign fails, no engine begins that would have no time to confirm what it finds. The summary says so.
-func TestNoTurnWithoutTimeAfterAFinding(t *testing.T) {
+// No engine begins after the end of the campaign, for example if the machine was suspended. The summary says so.
+func TestNoTurnAfterTheEnd(t *testing.T) {
 	t.Parallel()
 	out := quiet()
 	ts, o := &turns{t: t}, options(t, out)
@@ -192,16 +192,6 @@ func TestSharesFollowTheYields(t *testing.T) {
 	}
 }
 
-// However long an earlier turn takes, more is kept for the long episodes of fuzz cluster than for an engine with the same share.
-func TestTimeIsKeptForACluster(t *testing.T) {
-	ts, o := &turns{t: t}, options(t, quiet())
-	o.Duration, o.Execs = 3*time.Minute, 0
-	if _, err := ts.run(o, "slow", "cluster", "sweep", "cases", "commands"); err != nil ||
-		fmt.Sprint(ts.given["cluster"], ts.given["sweep"]) != "[15s] [5s]" {
-		t.Errorf("%v, %v", ts.given, err)
-	}
-}
-
 // unending compares something in an episode that it never completes.
 type unending struct{ *fake }
 
@@ -210,10 +200,10 @@ func (e unending) Begin(ctx context.Context, _ campaign.Episode) func() (campaig
 	return func() (campaign.Stats, error) { return campaign.Stats{Commands: 1}, ctx.Err() }
 }
 
-// Only in a turn are the inputs of an unfinished episode enough.
-func TestTurnNeedsNoCompleteEpisode(t *testing.T) {
+// The inputs of an unfinished episode are enough.
+func TestCampaignNeedsNoCompleteEpisode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for inTurn, want := range map[bool]int{true: 0, false: 3} {
+		for inTurn, want := range map[bool]int{true: 0, false: 0} {
 			o := options(t, quiet())
 			o.Duration, o.Execs, o.NoSummary = time.Minute, 0, inTurn
 			if sum := run(t, unending{&fake{t: t}}, o); sum.ExitCode != want {
@@ -221,4 +211,24 @@ func TestTurnNeedsNoCompleteEpisode(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOnlyEnginesThatFitAreBegun(t *testing.T) {
+	for d, want := range map[time.Duration]string{
+		5 * time.Second:  "map[swarm:[5s]]",
+		30 * time.Second: "map[commands:[10s] swarm:[20s]]",
+		time.Minute:      "map[bus:[10s] cases:[12s] commands:[10s] swarm:[28s]]",
+		3 * time.Minute:  "map[bus:[20s] cases:[27s] cluster:[45s] commands:[13s] swarm:[1m0s] sweep:[15s]]",
+	} {
+		out := quiet()
+		ts, o := &turns{t: t}, options(t, out)
+		o.Duration, o.Execs = d, 0
+		sum, err := ts.run(o, "swarm", "commands", "bus", "cases", "sweep", "cluster")
+		if err != nil || sum.ExitCode != 0 || fmt.Sprint(ts.given) != want {
+			t.Errorf("%v: %v, %v", d, ts.given, err)
+		}
+		if says := strings.Contains(out.String(), "it needs --max-time 3m0s"); says != (d < 3*time.Minute) {
+			t.Errorf("%v:\n%s", d, out)
+		}
+	}
 }

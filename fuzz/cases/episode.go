@@ -16,6 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/caseinput"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 // Episode implements campaign.Engine.
@@ -49,7 +51,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 			if ch.sheet { // the matrix holds back single cells
 				return false
 			}
-			why := e.held(ctx, c)
+			why := cmp.Or(e.held(ctx, c), e.heldForOpenBug(c, ep.Seed))
 			if why != "" {
 				stats.Held[why]++
 			}
@@ -92,6 +94,15 @@ func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
 	}
 	if runner.StaysLocal(c, loopback.In(ctx)) != nil {
 		return loopback.Held
+	}
+	return ""
+}
+
+// heldForOpenBug is like held for a mutant with the trigger of an open bug.
+func (e *Engine) heldForOpenBug(c *scenario.Case, seed uint64) string {
+	avoided := caseinput.Avoidable(e.env.Bugs.Avoided(e.name, seed))
+	if len(avoided) > 0 && slices.ContainsFunc(caseinput.Names(c), func(name string) bool { return slices.Contains(avoided, name) }) {
+		return tracker.HeldAs
 	}
 	return ""
 }

@@ -104,7 +104,7 @@ func TestSweepCoversPairs(t *testing.T) {
 	g := sum.Findings[0]
 	saved, err := os.ReadFile(g.Path)
 	if text := string(saved); err != nil || !strings.Contains(text, "\nnode a one=yes three=no\n") || strings.Contains(text, "UPTIME") ||
-		!strings.Contains(g.Replay, " --new") || !strings.Contains(out.String(), "covered 12 of 12 pairs") {
+		!strings.Contains(g.Replay, " --new") || !strings.Contains(out.String(), "pairs of directives' values: 12 of 12") {
 		t.Errorf("%v\n%s\n%s", err, saved, &out)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
@@ -146,13 +147,22 @@ func (p *session) ask(ctx context.Context, queries [][]string) (*difference, []r
 		_ = s.probe.Write(b) // the read fails too
 	}
 	var raw [2][]byte
+	var errs [2]error
+	var reading sync.WaitGroup // the time for one side's replies must not pass in the wait for the other's
 	for i, s := range p.bed.sides {
-		var errs [2]error
-		if raw[i], p.ends[i], errs[i] = s.probe.Frames(len(queries), nil, p.ends[i][:0]); errs[i] != nil {
-			p.bed.intact = false // the connection is out of step
-			d, err := p.bed.explain(ctx, p.stateDifference(queries, len(p.ends[i])), errs)
-			return d, nil, err
+		reading.Go(func() { raw[i], p.ends[i], errs[i] = s.probe.Frames(len(queries), nil, p.ends[i][:0]) })
+	}
+	reading.Wait()
+	if errs != [2]error{} {
+		answered := min(len(p.ends[oracleSide]), len(p.ends[targetSide]))
+		for i := range errs {
+			if len(p.ends[i]) > answered {
+				errs[i] = nil
+			}
 		}
+		p.bed.intact = false // the connection is out of step
+		d, err := p.bed.explain(ctx, p.stateDifference(queries, answered), errs)
+		return d, nil, err
 	}
 	fold := p.bed.folders()
 	var replies []resp.Value

@@ -55,7 +55,7 @@ func (bed *testbed) probeDirectives() (disputed [][2]string, err error) {
 		var accepted [2][]string
 		for i, s := range bed.sides {
 			if d.Defaults[i], accepted[i], err = s.acceptedValues(d.Name, d.Values); err != nil {
-				return nil, fmt.Errorf("%s: CONFIG SET %s: %w", s.name, d.Name, err)
+				return nil, sideError{s, fmt.Errorf("CONFIG SET %s: %w", d.Name, err)}
 			}
 		}
 		onlyOne := func(v string) bool { return slices.Contains(accepted[0], v) != slices.Contains(accepted[1], v) }

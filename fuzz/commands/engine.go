@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -55,6 +56,8 @@ type Options struct {
 	ShrinkBudget time.Duration
 	// Corpus holds cases whose commands are mixed into streams.
 	Corpus []*scenario.Case
+	// Bugs has those whose commands are left out. It may be nil.
+	Bugs *tracker.Collection
 	// Deprecated: Situations are ignored.
 	Situations Situations
 	// Progress receives one line about each slow step, and one about what is left out for the target. It may be nil.
@@ -129,8 +132,13 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		e.bed.close()
 		stats.Cut, e.lastSent, err = 1, nil, nil
 	}
+	if failed, ok := errors.AsType[sideError](err); ok && failed.side.index == oracleSide && e.opts.OnlyNew {
+		err = campaign.UnsuitedError(err.Error()) // a young server may be its own reference
+	}
 	if err != nil && ctx.Err() != nil {
-		e.queueInterrupted()
+		if cut := e.queueInterrupted(); cut {
+			stats.Cut = 1
+		}
 		err = ctx.Err()
 	}
 	stats.Restarts, stats.Accepted, stats.Bugs = e.bed.restarts-restarts, e.acceptedHits, e.bugHits
@@ -175,11 +183,15 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	}
 	shrunk := 0
 	for _, d := range ep.seen {
+		earlier := len(e.queued)
 		if e.worthShrinking(d) && shrunk < maxShrunk && err == nil && ctx.Err() == nil && e.opts.ShrinkBudget > 0 {
 			shrunk++
 			err = e.queueShrunk(ctx, seed, ep.topo, ep.ops(d), d)
 		} else {
 			e.queue(ep.topo, ep.tail(d), d, seed, false)
+		}
+		if len(e.queued) > earlier && d.window >= 0 {
+			e.queued[len(e.queued)-1].Pipeline = fmt.Sprintf("%d/%d", seed, d.window)
 		}
 	}
 	if err = cmp.Or(err, ctx.Err()); err != nil {

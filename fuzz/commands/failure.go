@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
@@ -15,13 +16,28 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
+// sideError is why one side could not be probed or set up.
+type sideError struct {
+	side *side
+	err  error
+}
+
+func (e sideError) Error() string { return e.side.name + ": " + e.err.Error() }
+
+func (e sideError) Unwrap() error { return e.err }
+
 // setUp calls build. If a server has died or hangs since it answered its last commands, those become a candidate, and build is called
-// again with new servers.
+// again with new servers. So it is if the target of two builds refuses, and a refusal that does not last becomes a candidate too.
 func (e *Engine) setUp(ctx context.Context, build func() error) error {
+	var refusals []error
 	for {
 		err := e.bed.ended()
 		if err == nil {
 			err = build()
+		}
+		if err == nil && refusals != nil {
+			note := "set-up: " + refusals[0].Error()
+			e.queued = append(e.queued, triage.Candidate{Case: caseOf(e.bed.topo, nil, note, 0), Kind: triage.Divergence, Note: note, Small: true})
 		}
 		if err == nil || ctx.Err() != nil {
 			return ctx.Err()
@@ -36,6 +52,10 @@ func (e *Engine) setUp(ctx context.Context, build func() error) error {
 			return ctx.Err()
 		}
 		e.bed.close()
+		if failed == nil && e.isRefusalOfNewBuild(err) && len(refusals) < maxRefusals {
+			refusals = append(refusals, err)
+			continue
+		}
 		if failed != nil && e.lastSent == nil {
 			e.queue(e.bed.topo, nil, failed, 0, true) // the set-up itself is to blame, and would fail again
 		}
@@ -45,6 +65,14 @@ func (e *Engine) setUp(ctx context.Context, build func() error) error {
 		e.bed.restarts++
 		e.queueLastSent(failed)
 	}
+}
+
+// maxRefusals is how often a set-up is repeated. One in eight that is refused by chance then ends one set-up in 4,000.
+const maxRefusals = 3
+
+func (e *Engine) isRefusalOfNewBuild(err error) bool {
+	refused, ok := errors.AsType[sideError](err)
+	return e.opts.OnlyNew && declined(err) && ok && refused.side.index == targetSide
 }
 
 // reuse is setUp for a short list of commands; see [testbed.reuse].
@@ -59,19 +87,29 @@ func (e *Engine) queueLastSent(d *difference) {
 	e.queue(t, tail(ops, d), d, 0, false)
 }
 
+// bothStalled reports whether both servers were alive and silent when the time ran out.
+func (bed *testbed) bothStalled() bool {
+	return bed.ended() == nil && bed.sides[oracleSide].stalled.Load() && bed.sides[targetSide].stalled.Load()
+}
+
 // queueInterrupted looks for a server that had died or stalled when the time ran out. It takes longer to confirm a hang than a
-// campaign may have left, and without this candidate such a campaign would pass.
-func (e *Engine) queueInterrupted() {
+// campaign may have left, and without this candidate such a campaign would pass. If both of two builds had stalled, the stream is only
+// cut, as with [errBothSilent].
+func (e *Engine) queueInterrupted() (cut bool) {
+	if e.opts.OnlyNew && e.bed.bothStalled() {
+		return true
+	}
 	for _, s := range slices.Backward(e.bed.sides[:]) {
 		switch crashed := s.crash(); {
 		case e.lastSent == nil:
 		case crashed != nil:
 			e.queueLastSent(crashed.with(e.bed.sides[oracleSide].crash()))
-		case s.stalled.Load():
+		case s.stalled.Load() && s.node != nil: // it may have been stopped since
 			what := fmt.Sprintf("%s: no reply for %v when the time ran out", s.name, stallTime)
 			e.queueLastSent(&difference{window: -1, fault: faultHang, side: s.index, what: what, log: s.node.Log(), late: true})
 		}
 	}
+	return false
 }
 
 // crash returns the end of a server that has ended, or nil.
@@ -149,8 +187,10 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 			}
 		}
 		if ctx.Err() != nil {
-			if client.IsTimeout(err) {
-				bed.sides[i].stalled.Store(true)
+			for side, err := range errs {
+				if client.IsTimeout(err) {
+					bed.sides[side].stalled.Store(true)
+				}
 			}
 			return nil, ctx.Err()
 		}

@@ -3,6 +3,7 @@ package commands
 import (
 	"context"
 	"errors"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -67,6 +68,28 @@ func TestHangAtTheDeadline(t *testing.T) {
 	}
 }
 
+// If the reference is silent too, the stream counts as cut. That misses a new hang in the same window as an old one.
+func TestBothBuildsHangAtTheDeadline(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	for _, both := range []bool{false, true} {
+		e := unprobedEngine(t, Options{Oracle: d, Target: d, OnlyNew: true, Commands: 500, ShrinkBudget: -1})
+		episodes(t, e, 1)
+		errs := [2]error{targetSide: os.ErrDeadlineExceeded}
+		if both {
+			errs[oracleSide] = os.ErrDeadlineExceeded
+		}
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		if _, err := e.bed.explain(ended, &difference{}, errs); !errors.Is(err, context.Canceled) {
+			t.Fatal(err)
+		}
+		if cut := e.queueInterrupted(); cut != both || (e.queued == nil) != both {
+			t.Errorf("both are silent: %t; cut: %t; candidates: %d", both, cut, len(e.queued))
+		}
+	}
+}
+
 // reportingNode is a server that logs a UBSan report once it has executed a WATCH, and keeps running.
 type reportingNode struct {
 	oracle.Node
@@ -123,5 +146,54 @@ func TestHangInTheSetUp(t *testing.T) {
 	_, found, err := newEngine(t, Options{Oracle: d, Target: target}).Episode(t.Context(), 1)
 	if err == nil || len(found) != 1 || found[0].Kind != triage.TargetHang {
 		t.Errorf("got %v and %+v", err, found)
+	}
+}
+
+// A refusal that does not last goes to the judge, and the campaign goes on. A steady one is an error.
+func TestRefusalInTheSetUp(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := unprobedEngine(t, Options{Oracle: d, Target: d, OnlyNew: true, Commands: 500, ShrinkBudget: -1})
+	episodes(t, e, 1)
+	topo := e.bed.topo
+	refusing := func(times int) error {
+		return e.setUp(t.Context(), func() error {
+			if times--; times >= 0 {
+				return sideError{e.bed.sides[targetSide], errRefused}
+			}
+			return e.bed.build(t.Context(), topo)
+		})
+	}
+	if err := refusing(1); err != nil || len(e.queued) != 1 || !strings.Contains(e.queued[0].Note, "is refused") {
+		t.Errorf("after one refusal: %v and %+v", err, e.queued)
+	}
+	if err := refusing(100); !errors.Is(err, errRefused) {
+		t.Errorf("after a steady refusal: %v", err)
+	}
+}
+
+// A server that has stalled is stopped and blamed. If the time runs out before its successor has started, there is no log to read.
+func TestDeadlineAfterAStalledServerWasStopped(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
+	episodes(t, e, 1)
+	e.bed.sides[targetSide].stalled.Store(true)
+	e.stopFailed()
+	e.queueInterrupted()
+	if e.queued != nil {
+		t.Errorf("it is blamed again: %+v", e.queued)
+	}
+}
+
+// A query of the state that neither side answers is no difference.
+func TestBothSidesFailAQuery(t *testing.T) {
+	t.Parallel()
+	d := oracletest.Redis(t)
+	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
+	episodes(t, e, 1)
+	p := &session{bed: e.bed, coverage: newCoverage()}
+	if differs, _, err := p.ask(t.Context(), [][]string{{"QUIT"}, {"DBSIZE"}}); differs != nil || !errors.Is(err, errBothSilent) {
+		t.Errorf("got %+v, %v", differs, err)
 	}
 }

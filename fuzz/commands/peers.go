@@ -3,7 +3,6 @@ package commands
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -20,25 +19,27 @@ func (bed *testbed) buildWithPeers(ctx context.Context, t *cmdgen.Topology) erro
 	for _, s := range bed.sides {
 		if s.node != nil && (s.reconnect() != nil || !s.flush()) {
 			if s.failure(ctx, "FLUSHALL") != nil {
-				return fmt.Errorf("%s: no reply to FLUSHALL", s.name)
+				return sideError{s, errors.New("no reply to FLUSHALL")}
 			}
 			s.stop() // a server without FLUSHALL is emptied by a restart
 		}
 		if s.node == nil {
 			if err := bed.startCluster(ctx, s, t); err != nil {
-				return fmt.Errorf("%s: %w", s.name, err)
+				return sideError{s, err}
 			}
 		} else if bed.layout != cmdgen.LayoutOpenSlots {
 			continue
 		}
 		if err := s.applyTopology(ctx, t); err != nil {
-			return fmt.Errorf("%s: %w", s.name, err)
+			return sideError{s, err}
 		}
 	}
 	serves := func(v resp.Value) bool { return !strings.HasPrefix(string(v.Str), "CLUSTERDOWN") }
 	for _, s := range bed.sides {
-		if err := s.await(ctx, "the cluster to be up", serves, "GET", t.Groups[cmdgen.PlaceOwned][0].Tag); err != nil {
-			return err
+		for _, read := range []string{"GET", "EXISTS"} { // a young server may answer one of them without routing it
+			if err := s.await(ctx, "the cluster to be up", serves, read, t.Groups[cmdgen.PlaceOwned][0].Tag); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -66,7 +67,7 @@ func (bed *testbed) startCluster(ctx context.Context, s *side, t *cmdgen.Topolog
 		} else {
 			s.peers = append(s.peers, n)
 		}
-		id, err := s.idOf(ctx, n)
+		id, err := idOf(ctx, n, s.missing|server.Late)
 		if err != nil {
 			return err
 		}
@@ -82,16 +83,16 @@ func (bed *testbed) startCluster(ctx context.Context, s *side, t *cmdgen.Topolog
 }
 
 // idOf asks a node for its id. A node that does not say gets one from the topology hook.
-func (s *side) idOf(ctx context.Context, n oracle.Node) (string, error) {
+func idOf(ctx context.Context, n oracle.Node, missing client.Missing) (string, error) {
 	c, err := client.Dial(ctx, n.Addr(), replyTimeout)
 	if err != nil {
 		return "", err
 	}
 	defer c.Close()
 	switch {
-	case s.missing&client.NoClusterMyID == 0:
+	case missing&client.NoClusterMyID == 0:
 		return c.Text("CLUSTER", "MYID")
-	case s.missing&client.NoClusterNodes == 0:
+	case missing&client.NoClusterNodes == 0:
 		if text, err := c.Text("CLUSTER", "NODES"); err == nil {
 			if self, err := client.ReadNodes(text); err == nil {
 				return self.ID, nil

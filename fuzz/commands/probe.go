@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -104,13 +105,9 @@ func (e *Engine) failsOnReference(ctx context.Context, t *cmdgen.Topology) bool 
 	return control.build(ctx, t) != nil && ctx.Err() == nil
 }
 
-// unanswered is the error for a query of the probe that the oracle has failed on. A young server may be its own reference.
+// unanswered is the error for a query of the probe that the oracle has failed on.
 func (e *Engine) unanswered(query string, err error) error {
-	err = fmt.Errorf("oracle: %s: %w", query, err)
-	if e.opts.OnlyNew {
-		return campaign.UnsuitedError(err.Error())
-	}
-	return err
+	return sideError{e.bed.sides[oracleSide], fmt.Errorf("%s: %w", query, err)}
 }
 
 // needPuppets are the commands whose replies depend on how the cluster was built: they show epochs, links or migrations.
@@ -138,6 +135,11 @@ func (e *Engine) probeCommands(ctx context.Context, t *cmdgen.Topology) error {
 			if err := e.probeCommand(ctx, t, c, args); err != nil {
 				return err
 			}
+		}
+	}
+	for _, query := range client.Optional { // the checks would end every trial with one, and the feature probe's crash gets its ruling
+		if e.bed.server.Fatal&query.Bit != 0 {
+			sup.Omit(cat.Named(query.Example))
 		}
 	}
 	info, _, err := e.tryOnTarget(ctx, t, []string{"INFO", "clients"})

@@ -3,10 +3,17 @@ package commands
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
+	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 )
+
+// timeForWrites is what a campaign of two builds must have left to probe each write. On a slow server that takes half a minute, and two
+// builds seldom differ in one. The streams still find a difference, but each then ends at it.
+const timeForWrites = time.Minute
 
 // probeWrites runs every write command on both sides, with a key of each type to work on. Nothing can be compared after a command that
 // leaves other data on the target, so every stream would end there. Such a command becomes a candidate, and streams leave it out.
@@ -18,6 +25,9 @@ func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing
 	data, err := e.probeData(ctx, t, home)
 	if err != nil {
 		return 0, err
+	}
+	if e.opts.OnlyNew && !campaign.Allows(ctx, timeForWrites) {
+		return 0, nil
 	}
 	for i := range cat.All {
 		c := &cat.All[i]
@@ -124,5 +134,9 @@ func (e *Engine) trial(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op)
 		e.stopFailed() // a server that stays slow would make every later trial wait
 	}
 	e.queueReports(t, ops)
+	if errors.Is(err, errBothSilent) {
+		e.stopFailed()
+		return nil, nil
+	}
 	return d, err
 }

@@ -307,7 +307,7 @@ func (e *Engine) execute(ctx context.Context, p *session, t *cmdgen.Topology, op
 		p.send(w)
 		d, err := p.receive(ctx)
 		if errors.Is(err, errBothSilent) { // the command that would unblock a client was dropped
-			e.bed.intact = false
+			e.bed.intact, p.tainted = false, true
 			return nil, nil
 		}
 		if err != nil || p.tainted {

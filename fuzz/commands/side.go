@@ -191,7 +191,7 @@ func (s *side) refusal(args []string, reply resp.Value) error {
 	if !reply.IsError() {
 		return nil
 	}
-	return fmt.Errorf("%s: %s %w: %+.100q", s.name, strings.Join(args[:min(3, len(args))], " "), errRefused, reply.Str)
+	return sideError{s, fmt.Errorf("%s %w: %+.100q", strings.Join(args[:min(3, len(args))], " "), errRefused, reply.Str)}
 }
 
 // do sends a set-up command that must succeed.

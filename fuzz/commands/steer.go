@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 )
@@ -70,4 +71,19 @@ func (s *steering) crashed(cause string, sup *cmdgen.Support, sent []*cmdgen.Win
 	c.hits++
 	c.frequent = c.frequent || c.hits > 1 && c.hits*frequentShare >= s.streams
 	c.suspects = slices.DeleteFunc(c.suspects, func(id uint16) bool { return !executed[id] })
+}
+
+// skipping returns what a stream may execute without some commands, such as "CLIENT KILL".
+func skipping(all *cmdgen.Support, commands []string) *cmdgen.Support {
+	if len(commands) == 0 {
+		return all
+	}
+	less := *all
+	less.Skipped = slices.Clone(all.Skipped)
+	for _, name := range commands {
+		if c := all.Catalog.Named(strings.Fields(name)); c != nil {
+			less.Skipped[c.ID] = true
+		}
+	}
+	return &less
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
@@ -133,12 +134,12 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	e.gaps.tls = transport.In(ctx)
+	e.gaps.tls, e.gaps.dial = transport.In(ctx), dialer.In(ctx)
 	if why := e.gaps.incomparable(); compares && why != "" {
 		compares, e.notes = false, []string{"nothing is compared, and the target only has to survive: " + why}
 	}
 	e.notes = append(e.notes, e.gaps.notes(compares)...)
-	if compares && e.compared().Shared {
+	if compares && e.compared(0).Shared {
 		e.notes = append(e.notes, "the reference and the target speak different dialects of the bus, so only what both have is compared")
 	}
 	if e.hidden, err = state.Hide(slices.Concat(env.Views, e.gaps.views())); err != nil {
@@ -251,8 +252,8 @@ func forEach[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int))
 }
 
 // compared returns the options of the episodes that run on both sides.
-func (e *Engine) compared() busgen.Options {
-	o := busgen.Options{Detour: e.steer.detour(), Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect}
+func (e *Engine) compared(seed uint64) busgen.Options {
+	o := busgen.Options{Detour: e.detour(seed), Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect}
 	if o.Shared = feature.ReferenceDialect(e.env.Oracle.Identity(), e.env.Target.Identity(), o.Dialect) != o.Dialect; o.Shared {
 		o.Dialect = bus.Redis
 	}
@@ -268,7 +269,7 @@ func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result)
 		return nil
 	}
 	e.greeted = true
-	ep := e.compared().Episode(b.Seed)
+	ep := e.compared(b.Seed).Episode(b.Seed)
 	defer ep.Free()
 	ln := e.lanes[0]
 	ln.hasty = true
@@ -293,7 +294,7 @@ func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result)
 func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first *busgen.Episode) {
 	results = make([]result, subEpisodes)
 	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
-		ep := e.compared().Episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
+		ep := e.compared(b.Seed).Episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
 		results[i] = e.compareOn(ctx, ln, ep)
 		e.underway.Add(results[i].Packets)
 		done := ep.Free
@@ -344,7 +345,7 @@ func (e *Engine) runSolos(ctx context.Context, b *batch, first, n int) []result 
 	forEach(ctx, e.solos[:min(len(e.solos), n)], n, func(ln *solo, i int) {
 		seed := campaign.EpisodeSeed(b.Seed, uint64(subEpisodes+first+i))
 		o := busgen.Options{
-			Solo: true, Bytewise: i%2 == 1, Detour: e.steer.detour(), Untainted: seed%3 == 0,
+			Solo: true, Bytewise: i%2 == 1, Detour: e.detour(seed), Untainted: seed%3 == 0,
 			Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect,
 		}
 		ep := o.Episode(seed)

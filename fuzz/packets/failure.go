@@ -142,6 +142,19 @@ var linkName = lazyre.New(`\b[pqru]/(out2?|in)\b`)
 
 // sameFailure reports whether two failures probably have the same cause.
 func sameFailure(a, b *failure) bool {
-	return a.kind == b.kind && a.onBoth() == b.onBoth() && a.failed == b.failed && a.persistent.String() == b.persistent.String() &&
-		(a.failed != "" || cause.Fold(a.text) == cause.Fold(b.text) || a.about == b.about)
+	if !sameSymptom(a, b) {
+		return false
+	}
+	return a.failed != "" || sameSubject(a, b) // a signature needs no subject
+}
+
+// sameSymptom reports whether the same sides have failed in the same way, or differ in the same part of most packets.
+func sameSymptom(a, b *failure) bool {
+	sameSides := a.kind == b.kind && a.onBoth() == b.onBoth()
+	return sameSides && a.failed == b.failed && a.persistent.String() == b.persistent.String()
+}
+
+// sameSubject reports whether two differences are about the same thing, whatever their values.
+func sameSubject(a, b *failure) bool {
+	return a.about == b.about || cause.Fold(a.text) == cause.Fold(b.text)
 }

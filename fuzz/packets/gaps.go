@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
@@ -25,8 +26,9 @@ type gaps struct {
 	commands map[string]bool
 	// uncounted is set if CLUSTER INFO does not count received packets. Then nothing can fence a link that the node dialed.
 	uncounted bool
-	// tls is the transport of the campaign.
-	tls *transport.TLS
+	// tls and dial are the transport of the campaign.
+	tls  *transport.TLS
+	dial dialer.Func
 }
 
 // surveyed are sample commands that the feature probe does not test one by one. A node may refuse them, but not as unknown.
@@ -185,7 +187,7 @@ func emptyConf() string {
 func (g *gaps) notes(compares bool) (lines []string) {
 	if len(g.commands) > 0 {
 		names := strings.Join(slices.Sorted(maps.Keys(g.commands)), ", ")
-		lines = append(lines, "left out, because the target refuses them: "+strings.Replace(names, "MEET", "MEET with a bus port", 1))
+		lines = append(lines, "commands that the target refuses: "+strings.Replace(names, "MEET", "MEET with a bus port", 1))
 	}
 	if views := g.views(); compares && len(views) > 0 {
 		lines = append(lines, "states are compared without "+strings.Join(views, ",")+", which the target cannot show")

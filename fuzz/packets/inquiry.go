@@ -99,16 +99,22 @@ func (e *Engine) asksFirst(out *outcome) bool {
 	return out.onBoth || (out.compared == nil || out.kind == triage.TargetCrash) && e.steer.repeated(e.gaps.Dialect, out) == nil
 }
 
+// askFirst gives such a failure its trial.
+func (e *Engine) askFirst(ctx context.Context, out *outcome) {
+	if !e.asksFirst(out) {
+		return
+	}
+	// The steps lack the queries of a comparison, so if the reference survives them, triage asks again with the case.
+	if answer := e.ask(campaign.Overtime(ctx), out); out.compared == nil || answer.IsInherited() {
+		out.asked = answer
+	}
+}
+
 // inquire asks the reference about a failure, reduces it if it is new, learns its trigger and returns it as a case. When ctx ends, it
 // returns what it has.
 func (e *Engine) inquire(ctx context.Context, b *batch, out *outcome) *triage.Candidate {
 	pool, small, d := e.inspectors.pools[out.kind], out, e.gaps.Dialect
-	if e.asksFirst(out) {
-		// The steps lack the queries of a comparison, so if the reference survives them, triage asks again with the case.
-		if answer := e.ask(campaign.Overtime(ctx), out); out.compared == nil || answer.IsInherited() {
-			out.asked = answer
-		}
-	}
+	e.askFirst(ctx, out)
 	if out.asked.IsInherited() {
 		if out.compared != nil && out.signature.OfMemory() { // the oracle may have shown it only when it was asked
 			e.corrupts.Store(true)

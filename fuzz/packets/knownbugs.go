@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -13,6 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -27,6 +30,7 @@ func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result) 
 	slices.SortStableFunc(cases, func(a, b *scenario.Case) int { return cmp.Compare(urgency(a), urgency(b)) })
 	results = make([]result, len(cases))
 	forEach(ctx, make([]struct{}, e.parallel), len(cases), func(_ struct{}, i int) {
+		register.Of(e.env.Oracle, e.env.Target).Await(ctx) // a fork fails dozens of them, faster than a short campaign can try them
 		r := &results[i]
 		if *r = e.tryKnownBug(ctx, cases[i], e.aloneConfig()); r.candidate != nil || r.Held != nil {
 			e.steer.avoid(twin.Judge(cases[i]))
@@ -58,6 +62,14 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 	if hold := e.quirks.HeldBy(c); hold != "" {
 		return result{Stats: campaign.Stats{Held: map[string]uint64{"quirk:" + hold: 1}}}
 	}
+	var reference sync.WaitGroup
+	var asked *inquiry.Answer
+	asking, stopAsking := context.WithCancel(campaign.Overtime(ctx)) // the search may end between the two results
+	defer reference.Wait()
+	defer stopAsking()
+	if c.Header.RedisBug.Effect == "hang" && e.env.OnlyNew && e.references != nil {
+		reference.Go(func() { asked = e.hangOfReference(asking, c) })
+	}
 	res := runner.Run(ctx, c, cfg)
 	for left := attempts(c) - 1; left > 0 && res.Verdict == verdict.Pass; left-- {
 		res = runner.Run(ctx, c, cfg)
@@ -80,6 +92,21 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 		r.candidate = &triage.Candidate{
 			Case: c, Kind: causes[0].Kind, Note: "known bug " + c.Header.RedisBug.Name, Small: true, Result: res,
 		}
+		if causes[0].Kind == triage.TargetHang {
+			reference.Wait()
+			r.candidate.Asked = asked
+		}
 	}
 	return r
+}
+
+// hangOfReference is nil unless the reference hangs on a case. Both builds run it at once, because it takes most of a short turn to see a
+// hang, and no time would be left to ask afterward.
+func (e *Engine) hangOfReference(ctx context.Context, c *scenario.Case) *inquiry.Answer {
+	cfg := e.aloneConfig()
+	cfg.Target, cfg.Proven = e.env.Oracle, nil
+	if causes := cause.Of(c, runner.Run(ctx, c, cfg)); causes == nil || causes[0].Kind != triage.TargetHang {
+		return nil
+	}
+	return &inquiry.Answer{OnBoth: true}
 }

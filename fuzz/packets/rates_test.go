@@ -7,50 +7,40 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
+// Nothing here may listen, so the lanes have no ports for their actors, and the failure is neither reduced nor run as a case with puppets.
 func TestErrorRatesOfPackets(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	sound, broken := minimal{fatal: bus.RuleDebugDrop}, minimal{fatal: bus.RulePublishLengthWraps}
-	server, err := feature.Probe(t.Context(), sound, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
 	list := fuzztest.Quirks(t)
 	steps, _ := busgen.Sweep(bus.Redis, list)
-	fatal := steps[slices.IndexFunc(steps, func(st busgen.Step) bool { return bus.Check(st.Frame).Rule == broken.fatal })]
-	input := trial{steps: []busgen.Step{{Do: busgen.DoSend, Link: onePing().Ops[1].Link, Frame: fatal.Frame}}}
-	driver := func(b *ratetest.Build) oracle.Driver {
-		return fuzztest.StartWith(sound, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
-			if spec.Name != "survey" && b.Fails() {
-				return broken.Start(ctx, spec)
-			}
-			return sound.Start(ctx, spec)
-		})
-	}
-	ratetest.Check(t, 10, func(t *testing.T, reference, target *ratetest.Build) bool {
-		env := campaign.Env{Oracle: driver(reference), Target: driver(target), Server: *server, Quirks: list, OnlyNew: true}
-		e, err := OpenGarbage(t.Context(), env, 1)
-		if err != nil {
-			t.Fatal(err)
+	packet := steps[slices.IndexFunc(steps, func(st busgen.Step) bool { return bus.Check(st.Frame).Rule == bus.RulePublishLengthWraps })]
+	input := trial{steps: []busgen.Step{{Do: busgen.DoSend, Link: onePing().Ops[1].Link, Frame: packet.Frame}}}
+	ratetest.CheckOnServers(t, "", func(ctx context.Context, t *testing.T, s ratetest.Sides) bool {
+		e := &Engine{env: campaign.Env{Oracle: s.Reference, Target: s.Target, OnlyNew: true}, quirks: list, gaps: gaps{dial: dialer.In(ctx)}}
+		pool := func(d oracle.Driver) chan *solo {
+			lanes := make(chan *solo, 1)
+			lanes <- unopenedSolo(d, &e.gaps, nil)
+			return lanes
 		}
-		defer e.Close()
-		out, err := e.solos[0].run(t.Context(), input)
+		e.references, e.inspectors.pools = pool(s.Reference), map[triage.Kind]chan *solo{triage.TargetCrash: pool(s.Target)}
+		out, err := unopenedSolo(s.Target, &e.gaps, nil).run(ctx, input)
 		if err != nil || out.kind != triage.TargetCrash {
 			t.Fatalf("%+v, %v", out, err)
 		}
-		tri := triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), OnlyNew: true})
-		tri.Stop() // the engine's trial has to decide, because a case may miss a race
-		g, err := tri.Add(t.Context(), *e.inquire(t.Context(), &batch{}, out))
+		e.askFirst(ctx, out)
+		ended, end := context.WithCancel(ctx)
+		end()
+		g, err := triage.New(triage.Options{Oracle: s.Reference, Target: s.Target, OnlyNew: true}).Add(ended, *e.inquire(ended, &batch{}, out))
 		if err != nil {
 			t.Fatal(err)
 		}

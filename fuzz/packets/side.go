@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +11,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -129,7 +128,7 @@ func (s *side) background() context.Context {
 	if s.gaps == nil {
 		return context.Background()
 	}
-	return transport.With(context.Background(), s.gaps.tls)
+	return transport.With(dialer.With(context.Background(), s.gaps.dial), s.gaps.tls)
 }
 
 // connect opens the connection for commands.
@@ -383,8 +382,7 @@ func (s *side) awaitDial(a, n int, within time.Duration) error {
 
 func (s *side) dial(l busgen.Link) error {
 	s.closeLink(l)
-	dialer := net.Dialer{Timeout: replyTimeout, KeepAlive: -1} // keep-alive costs four system calls for a link that lasts a moment
-	nc, err := resources.Noted(dialer.Dial("tcp", s.node.BusAddr().String()))
+	nc, err := dialer.Dial(s.background(), s.node.BusAddr(), replyTimeout)
 	if err != nil {
 		return err
 	}

@@ -89,10 +89,16 @@ const (
 	tick = 120 * time.Millisecond
 )
 
-func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) {
+// unopenedSolo returns a lane whose actors have no ports yet.
+func unopenedSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) *solo {
 	ln := &solo{sent: sent}
 	ln.s = &side{name: "target", driver: target, gaps: g, anyID: true, newLink: make(chan struct{}), Bindings: busgen.Bindings{Ports: &ln.ports}}
 	copy(ln.s.Mark[:], busgen.Mark)
+	return ln
+}
+
+func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) {
+	ln := unopenedSolo(target, g, sent)
 	if err := ln.open(ln.s); err != nil {
 		ln.close()
 		return nil, err

@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/caseinput"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -226,4 +228,19 @@ func (s *steering) blame(d bus.Dialect, steps []busgen.Step, culprit *busgen.Ste
 		return float64(s.blamed[t]) / float64(1+s.blamed[t]+s.survived[t])
 	}
 	return slices.MaxFunc(list, func(a, b busgen.Trait) int { return cmp.Compare(score(a), score(b)) })
+}
+
+// detour adds the triggers of the open bugs to what this campaign has learned to leave out.
+func (e *Engine) detour(seed uint64) busgen.Detour {
+	d, avoided := e.steer.detour(), caseinput.Avoidable(e.env.Bugs.Avoided(e.Name(), seed))
+	if len(avoided) == 0 {
+		return d
+	}
+	d.Refuses = func(args []string, frame []byte) bool {
+		if len(frame) > 0 {
+			return slices.Contains(avoided, caseinput.Packet(frame))
+		}
+		return slices.Contains(avoided, strings.Join(args[:min(2, len(args))], " "))
+	}
+	return d
 }

@@ -72,6 +72,8 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 		}
 	}
 	var controls atomic.Int32
+	var alone soloRuns
+	alone.note(&f, failureAmong(f.runCauses, true))
 	in.Rerun = func(ctx context.Context) judge.Sample {
 		res, causes := t.run(ctx, f.reduced, f.runOptions(end))
 		i := f.shownBy(causes)
@@ -79,9 +81,9 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 		s := relevant(answersAt(res, last, i >= 0 && (f.cause.Kind != Divergence || deciding(res).Line == last.Line)))
 		if asks {
 			s.Reference, s.Target = placed(f.reduced, f.reduced, failureAmong(causes, true)), placed(f.reduced, f.reduced, failureAmong(causes, false))
+			alone.note(&f, s.Reference)
 		}
-		// The reference has not run, or was stopped with the target before its own failure could show.
-		if asks && policy.TwoBuilds && s.Reference.Failure == "" && (f.reduced.Header.TargetOnly || s.Target.Failure != "") {
+		if asks && policy.TwoBuilds && alone.needed(&f, s) {
 			s.Reference = t.onReference(ctx, &f, int(controls.Add(1))-1)
 		}
 		mu.Lock()
@@ -99,6 +101,22 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 		out.ruled = outcome.Busy
 	}
 	return out
+}
+
+// soloRuns decides which reruns of two builds also run on the reference alone. It may have been stopped with the target, before its own
+// failure could show. Once that has shown in a run of both, a second chance in each rerun would only inflate the reference's rate.
+type soloRuns struct{ showsTogether atomic.Bool }
+
+// note takes what the reference has shown in a run of both.
+func (r *soloRuns) note(f *finding, reference judge.Shown) {
+	if reference.Failure == f.cause.signature {
+		r.showsTogether.Store(true)
+	}
+}
+
+func (r *soloRuns) needed(f *finding, s judge.Sample) bool {
+	stoppedEarly := s.Target.Failure != "" && !r.showsTogether.Load()
+	return s.Reference.Failure == "" && (f.reduced.Header.TargetOnly || stoppedEarly)
 }
 
 // failureOf describes a failure of the target for the judge.

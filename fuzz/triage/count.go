@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // seen tracks the hits of a folded note, or of a cause before reduction.
@@ -78,6 +79,8 @@ func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 		return false
 	case c.onBoth(): // a higher rate would also show in hits of the target alone
 		return doubled && t.opts.OnlyNew
+	case g.Ruling == outcome.Duplicate, g.BugID != "" && c.Subject == nil && t.reducing.Err() == nil: // a symptom does not say which bug it is
+		return !c.Again || doubled
 	case ruling == judge.Noise || ruling == judge.Inherited || g.Ruling.IsFixed() && t.opts.OnlyNew:
 		return true
 	case ruling == judge.Unconfirmed:
@@ -108,6 +111,7 @@ func (t *Triage) Restore(groups []*Group) {
 	for _, g := range groups {
 		own := *g
 		t.rejudge(&own)
+		t.resume(&own)
 		t.groups = append(t.groups, &own)
 		t.byKey[own.key()] = &own
 		t.saved[&own] = *g

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -40,6 +42,10 @@ type finding struct {
 	remembered bool
 	// whoever is set if it is to be reduced even if the reference has it too.
 	whoever bool
+	// open is the bug that it belongs to, if that was known before its trial.
+	open *tracker.Bug
+	// files are the page and the script of its bug.
+	files []evidence.File
 }
 
 func (f *finding) runOptions(end bool) runOptions {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -60,10 +61,16 @@ type Group struct {
 	Bug string `json:"reference_bug,omitempty"`
 	// Inherited names the known bug of Redis that the input triggers. It excuses nothing, but the target's own faults are listed first.
 	Inherited string `json:"inherited_bug,omitempty"`
+	// BugID is that of its bug in the collection. It is empty unless the group fails the campaign, or is a duplicate of an open bug.
+	BugID string `json:"bug_id,omitempty"`
+	// Page is empty for a failure of the oracle. A stored group may have none.
+	Page bugpage.Page `json:"page,omitzero"`
 	// Seed and Episode are those of the first hit. Episode is -1 for a failure that no episode reported.
 	Seed    uint64 `json:"seed"`
 	Episode int    `json:"episode"`
 	Note    string `json:"note,omitempty"` // of the first hit
+	// Pipeline is the [Candidate]'s of that hit.
+	Pipeline string `json:"pipeline,omitempty"`
 }
 
 // Ruled returns a group with the counts of a trial. Unless the trial has left it open, what is fatal counts as reproduced by the run in which
@@ -135,7 +142,7 @@ func (g *Group) ruling() judge.Ruling {
 // Verdict returns how a report shows the group, unless only what is new counts.
 func (g *Group) Verdict() verdict.Verdict {
 	switch {
-	case g.Known != "" || g.ruling() == judge.Noise:
+	case g.Known != "" || g.Ruling == outcome.Duplicate || g.ruling() == judge.Noise:
 		return verdict.Known
 	case g.ruling() == judge.Unconfirmed:
 		return verdict.Unknown
@@ -165,10 +172,14 @@ func (g *Group) named(c cause.Cause) cause.Cause {
 }
 
 // key identifies a group. It has the ruling, because the cause of a stored group may not show it.
-func (g *Group) key() string { return fmt.Sprint(g.ruling(), g.Cause) }
+func (g *Group) key() string { return fmt.Sprint(g.ruling(), cmp.Or(g.BugID, g.Cause)) }
 
-// folder names the directory of a group with a cause. A new failure may have the same cause as an inherited one.
+// folder names the directory of a group with a cause. A new failure may have the same cause as an inherited one, and so
+// may two bugs.
 func (g *Group) folder(c cause.Cause) string {
+	if g.BugID != "" {
+		c.Trigger += " " + g.BugID
+	}
 	if g.Ruling.IsInherited() {
 		return "inherited-" + c.Slug()
 	}

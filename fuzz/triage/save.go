@@ -31,7 +31,11 @@ func (t *Triage) save(f *finding) (*Group, error) {
 	if t.opts.OnlyNew && f.ruled.IsInherited() && f.cause.signature.Crashed() { // it is saved once, whatever has led to it
 		f.cause.Trigger = ""
 	}
-	full := t.describe(f)
+	full, bug := t.describe(f), t.bugOf(f)
+	if f.open != nil {
+		bug.ID, bug.Status = f.open.ID, f.open.Status
+	}
+	f.files = t.track(&full, bug)
 	g, old := t.reserve(full)
 	if old {
 		return g, nil
@@ -65,6 +69,7 @@ func (t *Triage) describe(f *finding) Group {
 	}
 	g.Kind, g.Cause, g.Title, g.Digest = f.cause.Kind, g.named(f.cause.Cause).Key(), f.cause.Title, f.result.OutputDigest
 	g.Note, g.Seed, g.Episode = f.candidate.Note, f.candidate.Seed, f.candidate.Episode
+	g.Pipeline = f.candidate.Pipeline
 	g.Inherited, g.Remembered = f.candidate.Inherited(), f.remembered
 	if f.report.Tries > 0 {
 		g.Reduction = f.report.String()
@@ -252,7 +257,7 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
 			files = append(files, evidence.File{Name: name, Data: []byte(text)})
 		}
 	}
-	return t.writeFolder(g, files)
+	return t.writeFolder(g, append(files, f.files...))
 }
 
 // writeFolder writes the files of a group and its finding.json, all or none.

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 // Subject is a candidate that is not a case, such as a fault schedule. It runs its own trial and reduces itself, and is grouped and saved like
@@ -34,6 +35,8 @@ type Investigation struct {
 	Files []evidence.File
 	// Replay returns the command that replays that file.
 	Replay func(path string) string
+	// Bug is the subject for a collection, with its id if the engine has filed it. If it is nil, it is made from the files.
+	Bug *tracker.Bug
 }
 
 // ResultOf returns the result for the log of a subject whose input has a digest.
@@ -64,6 +67,11 @@ func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) 
 	full.Cause, full.Title, full.Digest, full.Seed, full.Episode = ca.Key(), ca.Title, found.Result.OutputDigest, c.Seed, c.Episode
 	t.excuseBug(&full)
 	t.rejudge(&full)
+	if found.Bug == nil {
+		found.Bug = plainBug(ca, found)
+	}
+	found.Files = append(found.Files, t.track(&full, found.Bug)...)
+	found.Group = full
 	g, old := t.reserve(full)
 	if old {
 		return g, t.shorten(g, found)
@@ -92,6 +100,7 @@ func (t *Triage) shorten(g *Group, found *Investigation) error {
 		return nil
 	}
 	g.Steps, g.Reduction, g.Confirmed, g.Times = later.Steps, later.Reduction, later.Confirmed, later.Times
+	g.Kind, g.Cause, g.Title, g.Signature, g.Page = later.Kind, later.Cause, later.Title, later.Signature, later.Page
 	g.ReferenceFailed = g.ReferenceFailed || later.ReferenceFailed
 	return t.writeFolder(g, found.Files)
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -53,6 +54,8 @@ type Candidate struct {
 	Kind Kind
 	// Note is one line on what was sent and what each side answered.
 	Note string
+	// Pipeline, if not empty, is the same for differences in the replies to one batch of requests.
+	Pipeline string
 	// Seed is the campaign's seed and Episode the episode's index. The seed also determines the IDs of the case's puppets.
 	Seed    uint64
 	Episode int
@@ -100,6 +103,11 @@ type Options struct {
 	// Unrecorded is set if the oracle is not one of the builds that were recorded. The table of bugs then only names its failures.
 	Unrecorded bool
 	Memory     Memory
+	// Bugs has the known bugs, and gets the new ones. It may be nil. Bench runs their reproducers, and is nil for an engine that reports cases.
+	Bugs  *tracker.Collection
+	Bench tracker.Bench
+	// Fuzzer and Build name the engine and the target for a bug's record and page.
+	Fuzzer, Build string
 	// Dir gets one directory per group. If it is empty, nothing is saved.
 	Dir string
 	// ReduceBudget limits the reduction of one finding. Zero means [reduce.DefaultBudget].
@@ -157,7 +165,6 @@ func New(opts Options) *Triage {
 		opts: opts, budget: opts.ReduceBudget, register: register.Of(opts.Oracle, opts.Target),
 		byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
 	}
-	t.register.Recall(opts.Memory.Inherited)
 	t.running, t.stop = context.WithCancel(context.Background())
 	t.reducing, t.stopReducing = context.WithCancel(t.running)
 	return t
@@ -402,8 +409,7 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 
 // file rules on a finding, reduces it if it may count, and returns its group.
 func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
-	digest := t.digestOf(f)
-	f.remembered = t.recalls(digest, f.candidate.Seed)
+	f.remembered = t.recalls(t.digestOf(f), f.candidate.Seed)
 	if f.cause.Kind.OfOracle() {
 		if err := t.askTarget(ctx, f); err != nil {
 			return nil, err
@@ -412,12 +418,12 @@ func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
 		f.ruled = f.asSeenOnBoth()
 	}
 	accepted := f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" // reduction could change only the trigger
-	if accepted || f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew {
+	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew
+	if accepted || excused || t.isOpenBug(ctx, f) {
 		f.reduced, _ = cut(f.original, f.result)
 		f.once = true
 	} else {
 		t.reduce(ctx, f)
-		t.remember(digest, f)
 	}
 	return t.save(f)
 }

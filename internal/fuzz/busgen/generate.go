@@ -59,6 +59,9 @@ const FailedBefore = "failed-before"
 
 // shuns reports whether an op has a trait that is left out.
 func (g *generator) shuns(op *Op) bool {
+	if g.Detour.Refuses != nil && g.Detour.Refuses(op.Args, op.Frame) {
+		return true
+	}
 	if len(g.Detour.Traits) == 0 {
 		return false
 	}

@@ -38,6 +38,8 @@ type Detour struct {
 	Rules   map[string]bool
 	Hazards map[Hazard]bool
 	Traits  map[Trait]bool
+	// Refuses, if not nil, reports whether a command or a packet is left out of all episodes.
+	Refuses func(args []string, frame []byte) bool
 	// Tainting are the rules that corrupt the target's state and let it run. Some solo episodes break them all the same, to see what
 	// follows.
 	Tainting map[string]bool

@@ -27,6 +27,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/timeline"
+	"github.com/slotdiff/slotdiff/internal/fuzz/schedulebench"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
@@ -41,8 +43,6 @@ type Options struct {
 	Plan plan.Options
 	// Old is the server that rolling upgrades start from, or nil.
 	Old oracle.Driver
-	// Hook is the target's topology hook, or empty.
-	Hook string
 	// Schedule, if not nil, is run in every episode, and is not reduced.
 	Schedule *sim.Schedule
 	// Workers is how many episodes run at once. Zero means as many as the processors can carry.
@@ -54,6 +54,7 @@ type Engine struct {
 	opts           Options
 	oracle, target live.Side
 	baseline       *baseline.Baseline
+	bugs           *tracker.Collection
 	// control is set if the target is the oracle's own server, so that its crashes are the oracle's.
 	control bool
 	// onlyNew and unrecorded are those of [campaign.Env].
@@ -61,7 +62,7 @@ type Engine struct {
 	register            register.Register
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
-	// LeftOut says which of the requested faults are not injected, and why. lost are those that the target is to blame for.
+	// LeftOut says which of the requested faults, and why. lost are those that the target is to blame for.
 	LeftOut []string
 	lost    []campaign.Lack
 	// reference detects the known bugs of the oracle, and load is what its clusters show of the machine.
@@ -82,11 +83,12 @@ type Engine struct {
 func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, reference: bugs.Detect(env.Oracle.Identity())}
 	e.register = register.Of(env.Oracle, env.Target)
+	e.bugs = env.Bugs
 	e.makeRoom()
 	e.opts.Plan.Upgrade = opts.Old != nil
 	e.onlyNew, e.unrecorded = env.OnlyNew, env.Unrecorded
 	e.control = opts.Old == nil && !env.OnlyNew && env.Target.Identity().String() == env.Oracle.Identity().String()
-	judge, err := e.probe(ctx, env.Oracle, nil, "")
+	judge, err := e.probe(ctx, env.Oracle, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -96,17 +98,22 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	}
 	e.lost = nil // what the oracle cannot do is not the target's lack
 	if env.Target != env.Oracle {
-		if e.target.New, err = e.probe(ctx, env.Target, &env.Server, opts.Hook); err != nil {
+		if e.target.New, err = e.probe(ctx, env.Target, &env.Server); err != nil {
 			return nil, err
 		}
+		own, err := feature.Of(ctx, env.Target)
+		if err != nil {
+			return nil, err
+		}
+		e.target.New.Lacks |= own.Lacks & judge.Lacks // env leaves out what both sides lack
 		e.target.Old = e.target.New
 	}
 	if opts.Old != nil {
-		if e.target.Old, err = e.probe(ctx, e.register.Reference.Watch(opts.Old), nil, opts.Hook); err != nil {
+		if e.target.Old, err = e.probe(ctx, e.register.Reference.Watch(opts.Old), nil); err != nil {
 			return nil, err
 		}
 		if e.opts.Plan.Faults.Has(plan.AtomicMigrate) && !e.target.Old.MigratesLike(e.target.New) {
-			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults are left out: the old and the new version migrate slots with different protocols", plan.AtomicMigrate))
+			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults: the old and the new version migrate slots with different protocols", plan.AtomicMigrate))
 			e.opts.Plan.Faults &^= plan.AtomicMigrate
 		}
 	}
@@ -119,21 +126,21 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	return e, nil
 }
 
-// probe finds out what a server supports, and leaves the rest out. found is the result of the feature probe, if that has run.
-func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Server, hook string) (s *live.Server, err error) {
+// probe finds out what a server supports, and leaves the rest out. found replaces its features, unless it is nil.
+func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Server) (s *live.Server, err error) {
 	if found == nil {
-		if found, err = feature.Probe(ctx, d, nil); err != nil {
+		if found, err = feature.Of(ctx, d); err != nil {
 			return nil, fmt.Errorf("probing %s: %w", d.Identity().Short(), err)
 		}
 	}
-	if s, err = live.Probe(ctx, d, *found, hook); err != nil {
+	if s, err = live.Probe(ctx, d, *found, feature.HookOf(ctx, d)); err != nil {
 		return nil, err
 	}
 	e.without |= s.Lacks
 	why := s.Unsupported()
 	for _, faults := range slices.Sorted(maps.Keys(why)) {
 		if lost := faults & e.opts.Plan.Faults; lost != 0 {
-			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults are left out for %s: %s", lost, d.Identity().Short(), why[faults]))
+			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults for %s: %s", lost, d.Identity().Short(), why[faults]))
 			e.opts.Plan.Faults &^= lost
 			if s.Wants()&lost.Features() == 0 { // otherwise the feature is reported
 				e.lost = append(e.lost, campaign.Lack{Cause: fmt.Sprintf("%s %s faults", verdict.Lacks, lost), Evidence: why[faults]})
@@ -185,8 +192,9 @@ func (e *Engine) AllTokens() []string {
 // Episode implements [campaign.Engine].
 func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
 	s := e.opts.Schedule
+	var held map[string]uint64
 	if s == nil {
-		s = plan.Generate(seed, e.opts.Plan)
+		s, held = schedulebench.Bench{}.Avoid(e.bugs, plan.Generate(seed, e.opts.Plan), seed)
 	}
 	sides := []live.Side{e.target}
 	if e.opts.Schedule != nil || plan.NeedsReference(s) { // otherwise the judge runs it, if an invariant fails
@@ -196,12 +204,14 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	if target.Starved && len(target.Violations) == 0 && err == nil && e.starvesItself(ctx, s) {
 		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
 	}
-	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference)}
+	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}
 	if err == nil {
 		stats.Tokens, stats.Timeline = target.Tokens, timeline.Page("Episode", marshal(s), target, reference)
 	}
 	if target.Complete || len(target.Violations) > 0 {
 		stats.Commands = target.Operations
+	} else if err != nil {
+		stats.Stopped = stats.Packets
 	}
 	if len(sides) == 1 {
 		stats.Facts.Add(outcome.InvariantsOnly, check.Measurements*len(target.Rounds))

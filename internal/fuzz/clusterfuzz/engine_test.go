@@ -11,18 +11,21 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
+	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // fakeEngine has a target that fails whenever n3 is upgraded. The oracle does so from its run number oracleFrom on.
@@ -183,11 +186,32 @@ func TestLostKindOfFaultIsALack(t *testing.T) {
 	d := faketest.New(nil)
 	d.Caps &^= oracle.CapPause
 	e := &Engine{opts: Options{Plan: plan.Options{Faults: plan.Kill | plan.Pause}}}
-	if _, err := e.probe(t.Context(), d, &feature.Server{}, ""); err != nil {
+	if _, err := e.probe(t.Context(), d, &feature.Server{}); err != nil {
 		t.Fatal(err)
 	}
 	if lacks := e.Lacks(); len(lacks) != 1 || lacks[0].Cause != "lacks pause faults" || lacks[0].Known != "" {
 		t.Errorf("%+v", lacks)
+	}
+}
+
+// The campaign's description of the target leaves out what both builds lack. The engine puts that back, and nothing else.
+func TestFailoverThatBothBuildsLack(t *testing.T) {
+	t.Parallel()
+	without := func() oracle.Driver {
+		return fuzztest.Configured(oracletest.Redis(t), [2]string{"user", "default on nopass ~* &* +@all -cluster|failover"})
+	}
+	for _, both := range []bool{true, false} {
+		env := campaign.Env{Oracle: oracletest.Redis(t), Target: without(), OnlyNew: true}
+		if both {
+			env.Oracle = without()
+		}
+		e, err := New(t.Context(), env, Options{Plan: plan.Options{Shards: 3, Faults: plan.Kill}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := e.target.Lacks().Has(feature.Failover); got != both {
+			t.Errorf("both lack failover: %t; the target is released from it: %t", both, got)
+		}
 	}
 }
 

@@ -169,8 +169,11 @@ func (s *suspect) Investigate(ctx, reducing context.Context, times int) (_ *tria
 	if s.ofOracle || ruling == outcome.Waived || seldom && s.trustsTable() {
 		g.Bug = s.knownBug(s.violation)
 	}
+	files := s.files(&p)
+	bug := s.asBug(files[0].Data)
+	bug.Reduced = reduction != "" && reducing.Err() == nil
 	return &triage.Investigation{
-		Group: g, Result: triage.ResultOf(s, sha256.Sum256(marshal(p.schedule)), began), Files: s.files(&p), Replay: s.Replay,
+		Group: g, Result: triage.ResultOf(s, sha256.Sum256(marshal(p.schedule)), began), Files: files, Replay: s.Replay, Bug: bug,
 	}, nil
 }
 

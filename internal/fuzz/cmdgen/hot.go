@@ -19,6 +19,8 @@ type Hot struct {
 	Groups     []string
 	Keys       int
 	SharedKeys bool
+	// Named has the keys of the hot slot that a group uses in the place of new ones. It may be nil.
+	Named map[string][]string
 	// Tag is the hash tag of the next call's keys.
 	Tag string
 	// Optional is the probability of an optional argument, Odd that of an extreme value, Large that of a large one, and Damaged that of
@@ -204,10 +206,21 @@ func (h *Hot) one(a *arg) {
 	}
 }
 
+// IsGeneral reports whether the commands of a group work on keys of any type, or on none.
+func IsGeneral(group string) bool {
+	return slices.Contains([]string{"", "generic", "connection", "server", "cluster", "scripting", "pubsub", "transactions"}, group)
+}
+
+// foreignKeyChance is low because a key that has got another group's type refuses the commands of its own.
+const foreignKeyChance = 0.01
+
 // Key returns a key, usually one for the commands of a group.
 func (h *Hot) Key(group string) string {
-	if !slices.Contains(h.Groups, group) || h.Chance(0.04) {
+	if IsGeneral(group) || h.Chance(foreignKeyChance) {
 		group = pick(h.Rand, h.Groups)
+	}
+	if named := h.Named[group]; named != nil && h.Tag == trace.HotTag {
+		return pick(h.Rand, named)
 	}
 	if h.SharedKeys {
 		group = "k"

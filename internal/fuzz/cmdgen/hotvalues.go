@@ -22,6 +22,7 @@ var hotWords = map[string][]string{
 	"section": {"clients", "everything", "keyspace", "replication"}, "category": {"write"}, "parameter": {"maxmemory*"},
 	"metric": {"key-count", "cpu-usec", "network-bytes-out"}, "type": {"string", "hash", "stream"}, "event": {"command", "fork"},
 	"replicationid": {"?"}, "task-id": {trace.Reply.Of("CLUSTER")}, "capability": {"redirect"}, "numranges": {"1"},
+	"numlocal": {"0", "0", "1"}, "numreplicas": {"0", "1", "1", "2"},
 	"longitude": {"0", "13.4", "13.5", "180", "-180"}, "latitude": {"0", "38.1", "38.2", "85.05112878"},
 }
 
@@ -86,6 +87,9 @@ func (h *Hot) valueFor(u use, a *arg) string {
 	case useIndex, useBig:
 		if !h.command.Keyed && h.command.group != "generic" || strings.Contains(h.command.Name, "rand") || h.command.group == "module" {
 			return h.oneOf("0", "1", "1", "2", "5", "-1", "-5", "100") // the size of the reply or of an allocation may follow it
+		}
+		if strings.Contains(a.name, "count") || strings.Contains(a.name, "limit") { // few commands take a negative one
+			return h.usually(append([]string{"0", "0", "-1", "-1", "-2"}, limits...), "1", "1", "2", "3", "10")
 		}
 		return h.usually(limits, "0", "1", "1", "2", "3", "10", "-1", "-2")
 	case useBit:

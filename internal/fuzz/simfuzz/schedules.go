@@ -15,6 +15,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/fuzz/schedulebench"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
@@ -26,6 +28,8 @@ type Schedules struct {
 	Options sim.Options
 	// Only, if not nil, is run in place of the generated schedules, and is not reduced.
 	Only *sim.Schedule
+	// Bugs may be nil.
+	Bugs *tracker.Collection
 }
 
 // Name implements [campaign.Engine].
@@ -37,11 +41,12 @@ func (*Schedules) CountsSeeds() {}
 // Episode implements [campaign.Engine].
 func (e *Schedules) Episode(_ context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
 	s := e.Only
+	var held map[string]uint64
 	if s == nil {
-		s = schedule.Generate(seed, e.Nodes)
+		s, held = schedulebench.Bench{Simulated: true}.Avoid(e.Bugs, schedule.Generate(seed, e.Nodes), seed)
 	}
 	st, err := sim.Run(s, e.Options)
-	stats := campaign.Stats{Packets: st.Frames, Measures: map[string]float64{
+	stats := campaign.Stats{Packets: st.Frames, Held: held, Measures: map[string]float64{
 		"steps": float64(st.Steps), "seconds of virtual time": (time.Duration(st.Millis) * time.Millisecond).Seconds(),
 		"elections won": float64(st.Elections), "elections won only under Redis's lax vote counting": float64(st.Unsound),
 	}}
@@ -81,9 +86,12 @@ func (v *violated) Investigate(_, reducing context.Context, _ int) (*triage.Inve
 		stop()
 	}
 	text, err := schedule.Save(reducing, v.schedule, v.Options.Plant, v.violation)
-	return investigation(v, evidence.File{Name: "repro" + schedule.Ext, Data: text}, func(path string) string {
+	found := investigation(v, evidence.File{Name: "repro" + schedule.Ext, Data: text}, func(path string) string {
 		return evidence.CommandLine("replay", path)
-	}), err
+	})
+	found.Bug = schedulebench.Bug(text, v.Cause(), "")
+	found.Bug.Hits, found.Bug.Runs, found.Bug.Reduced = 1, 1, reducing.Err() == nil
+	return found, err
 }
 
 // investigation returns the result for a subject that needs no second run.
@@ -92,4 +100,21 @@ func investigation(s triage.Subject, file evidence.File, replay func(path string
 		Group: triage.Ruled(judge.Tally{}, judge.Fatal), Result: triage.ResultOf(s, sha256.Sum256(file.Data), time.Now()),
 		Files: []evidence.File{file}, Replay: replay,
 	}
+}
+
+// Bench returns what runs the engine's reproducers.
+func (e *Schedules) Bench() tracker.Bench { return schedulebench.Bench{Simulated: true, Run: e.show} }
+
+func (e *Schedules) show(ctx context.Context, s *sim.Schedule, of *tracker.Bug) (_ *tracker.Bug, reached bool) {
+	_, err := sim.Run(s, sim.Options{Plant: e.Options.Plant})
+	violation, broken := errors.AsType[*sim.Broken](err)
+	if !broken {
+		return nil, err == nil
+	}
+	v := &violated{&Schedules{Options: e.Options, Only: s}, s, violation}
+	found, err := v.Investigate(ctx, ctx, 0)
+	if err != nil || of.Cause != "" && of.Cause != v.Cause().Key() {
+		return nil, false
+	}
+	return found.Bug, true
 }

@@ -61,6 +61,8 @@ func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 		}
 		if v != nil && views != nil && polls%10 == 1 {
 			o.repair(ctx, views, polls > 1)
+		} else if v != nil && polls%10 == 1 && o.awaitsHook() { // a node may have restarted without its topology
+			_ = o.build(ctx) // the views say whether it has helped
 		}
 		return v
 	})

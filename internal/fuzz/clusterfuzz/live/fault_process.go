@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
@@ -90,6 +92,10 @@ func (o *operator) started(ctx context.Context, m *member, n oracle.Node) error 
 			})
 		}
 	})
+	if o.awaitsHook() {
+		o.name(ctx, m)
+		return nil
+	}
 	var v *check.View
 	if err := o.await(ctx, hangLimit, func() (why *record.Violation) {
 		var err error
@@ -108,6 +114,19 @@ func (o *operator) started(ctx context.Context, m *member, n oracle.Node) error 
 		return record.Violated(record.Restarts, "a node has another id after a restart", "%s was %s and is %s", m.name, m.id, v.Self.ID)
 	}
 	return nil
+}
+
+// awaitsHook reports whether a node that has just started may have no view until the hook has run.
+func (o *operator) awaitsHook() bool { return (o.Old.Late|o.New.Late)&client.NoClusterNodes != 0 }
+
+// name gives such a node the id that it reports, or else one for the hook to assign. The views later show whether it has kept it.
+func (o *operator) name(ctx context.Context, m *member) {
+	reply, _ := m.do(ctx, "CLUSTER", "MYID") // the hook fails if the node does not answer
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if m.id == "" {
+		o.identify(m, cmp.Or(client.Listing(reply), puppet.ID(0, m.name).String()))
+	}
 }
 
 // markDown records that the operator ends a node, and returns it. It returns nil for a node that is down already.

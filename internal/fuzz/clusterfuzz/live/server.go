@@ -78,10 +78,10 @@ func Probe(ctx context.Context, d oracle.Driver, found feature.Server, hook stri
 		}
 		return s, nil
 	}
-	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe", Directives: all})
+	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Directives: all})
 	if err != nil {
 		s.tryEach(ctx, all)
-		if n, err = d.Start(ctx, oracle.NodeSpec{Name: "probe", Directives: s.accepted(all)}); err != nil {
+		if n, err = feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Directives: s.accepted(all)}); err != nil {
 			return nil, err
 		}
 	}

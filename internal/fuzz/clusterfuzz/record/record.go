@@ -13,7 +13,7 @@ import (
 // Check names one property that a cluster must have. Baselines store the names, so they must not change.
 type Check string
 
-// The checks. docs/dev/cluster.md describes each.
+// The checks. docs/reference/cluster.md describes each.
 const (
 	Crash        Check = "crash"
 	Logged       Check = "logged"

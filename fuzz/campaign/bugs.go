@@ -1,0 +1,111 @@
+package campaign
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+)
+
+// This file has what a campaign does with its collection of bugs.
+
+// The replays of the known bugs may take one of reviewShare parts of the time, and at least minReview. The long ones are then reduced beside
+// the search, for one of tendShare parts.
+const (
+	reviewShare = 2
+	minReview   = 15 * time.Second
+	tendShare   = 2
+)
+
+// connect tells triage about the engine and the build.
+func (r *runner) connect(t *triage.Options) {
+	t.Fuzzer, t.Build = r.eng.Name(), tracker.Sighting(r.target, r.start)
+	if eng, ok := r.eng.(tracker.Fuzzer); ok {
+		t.Bench = eng.Bench()
+	}
+	if t.Bugs != nil {
+		t.Bugs.Tests(t.Build)
+	}
+}
+
+// review replays the stored bugs, and begins to reduce the long ones. wait returns once that has ended.
+func (r *runner) review(ctx context.Context) (wait func()) {
+	bugs, bench := r.opts.Triage.Bugs, r.tri.Bench()
+	if _, own := r.eng.(tracker.Fuzzer); !bugs.IsStored() || !own && r.opts.Triage.Target == nil {
+		return func() {}
+	}
+	budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
+	replaying, cancel := context.WithTimeout(ctx, max(minReview, cmp.Or(r.opts.Duration/reviewShare, never)))
+	defer cancel()
+	if err := bugs.Review(replaying, bench); err != nil {
+		r.fail(fmt.Errorf("--bugs: %w", err))
+	}
+	var tending sync.WaitGroup
+	tending.Go(func() {
+		limited, cancel := context.WithTimeout(ctx, cmp.Or(r.opts.Duration/tendShare, budget))
+		defer cancel()
+		bugs.Tend(limited, bench, budget)
+	})
+	if r.opts.Serial && r.opts.Concurrency <= 1 { // the driver may have no servers to spare
+		tending.Wait()
+	}
+	return tending.Wait
+}
+
+// groupOf returns the finding by which a bug fails the campaign, or nil.
+func (s *Summary) groupOf(id string) *triage.Group {
+	if at := slices.IndexFunc(s.Findings, func(g *triage.Group) bool { return g.BugID == id }); at >= 0 {
+		return s.Findings[at]
+	}
+	return nil
+}
+
+// listedBugs returns those that are not withheld.
+func (s *Summary) listedBugs() []*bugpage.Page {
+	if s.Bugs == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.Bugs.Bugs), func(p *bugpage.Page) bool { return p.ID == tracker.Withheld(p.ID) })
+}
+
+// replayedFailures returns the bugs that fail the campaign without a finding: they are back, or a killed campaign has left them unreported.
+func (s *Summary) replayedFailures() []*bugpage.Page {
+	return slices.DeleteFunc(s.listedBugs(), func(p *bugpage.Page) bool { return !tracker.Status(p.Status).Fails() || s.groupOf(p.ID) != nil })
+}
+
+// showsBugs is set if no bug of the collection has to be withheld. Any that an earlier campaign has found may have shipped since.
+func (s *Summary) showsBugs() bool {
+	return s.Oracle == noOracle && !evidence.OmitsShipped() || !slices.ContainsFunc(s.listedBugs(), func(p *bugpage.Page) bool {
+		g := s.groupOf(p.ID)
+		return g == nil || !s.isPublic(g)
+	})
+}
+
+// addBugs adds the collection to the campaign as a run.
+func (s *Summary) addBugs(run *evidence.Summary) {
+	if s.Bugs == nil {
+		return
+	}
+	run.Bugs.Headline = s.Bugs.Headline()
+	run.Bugs.Others = slices.DeleteFunc(s.listedBugs(), func(p *bugpage.Page) bool { return tracker.Status(p.Status).Fails() })
+	for _, p := range s.replayedFailures() {
+		c := evidence.CaseEntry{
+			Case: "bugs/" + p.ID, Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed, Verdict: verdict.Fail, Cause: p.Title, Bug: p,
+			ReplayCmd: p.Replay, Artifacts: []string{}, Phases: []evidence.Phase{},
+		}
+		if !s.showsBugs() {
+			c.Private = []int{0}
+		}
+		run.Cases = append(run.Cases, c)
+	}
+}

@@ -1,0 +1,153 @@
+package campaign
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
+)
+
+// This file collects what package report says of a campaign besides its findings.
+
+func (s *Summary) took() time.Duration { return time.Duration(s.TookMS) * time.Millisecond }
+
+func (s *Summary) overview() *overview.Campaign {
+	t, what := &s.Totals, s.Engine
+	if what == Combined {
+		what = "fuzzing"
+	}
+	o := &overview.Campaign{Control: s.Control, Incomplete: s.incomplete(), Details: s.details()}
+	o.Counts = fmt.Sprintf("%s of %s: seed %d, shard %s, %d episodes, %d commands, %d packets, %d windows in %s",
+		what, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, t.Windows, s.took().Round(10*time.Millisecond))
+	if len(s.Withheld) > 0 {
+		o.Withheld = fmt.Sprintf("inputs with %s: %s; %s=show lists them", outcome.MayHaveShipped, s.Withheld.ByWord(), evidence.ShippedVariable)
+	} else if s.Merged == 0 && s.Interrupted {
+		o.Resume = s.Dir
+	}
+	for _, share := range s.Shares {
+		spent := (time.Duration(share.TookMS) * time.Millisecond).Round(time.Second)
+		o.Fuzzers = append(o.Fuzzers, overview.Fuzzer{Name: share.Engine, Work: cmp.Or(share.LeftOut, fmt.Sprintf("%d episodes in %s", share.Episodes, spent))})
+	}
+	for _, c := range s.Coverage {
+		met := c.Reached
+		if c.Total > 0 { // an engine may reach more than it lists
+			met = min(met, c.Total-len(c.Missing))
+		}
+		o.Coverage = append(o.Coverage, overview.Coverage{Kind: c.Class, Met: met, Total: c.Total, Missing: c.Missing})
+	}
+	return o
+}
+
+// leftOut has a line for each thing that the campaign has passed over without failing for it.
+func (s *Summary) leftOut() (lines []string) {
+	if s.Bugs != nil && s.Bugs.Undecided > 0 {
+		lines = append(lines, fmt.Sprintf("bugs that were not replayed to a result: %d; they show too seldom, or need another fuzzer or more time", s.Bugs.Undecided))
+	}
+	lines = append(lines, s.Untested...)
+	for _, l := range s.Lacks {
+		if l.Known != "" {
+			lines = append(lines, fmt.Sprintf("the target %s; accepted: %s", l.Cause, l.Known))
+		}
+	}
+	if n := total(s.Totals.Held); n > 0 {
+		lines = append(lines, fmt.Sprintf("inputs that are unsafe, undefined, or have failed before: %d", n))
+	}
+	return lines
+}
+
+// details returns the counts that only -v shows.
+func (s *Summary) details() []string {
+	var b strings.Builder
+	t, took := &s.Totals, s.took()
+	if p := s.Partial; p.Commands+p.Packets > 0 {
+		fmt.Fprintf(&b, "of these, %d commands and %d packets belong to episodes that were cut off\n", p.Commands, p.Packets)
+	}
+	if t.Cases > 0 && took > 0 {
+		fmt.Fprintf(&b, "ran %d mutated cases, %.0f a minute\n", t.Cases, float64(t.Cases)/took.Minutes())
+	}
+	if t.Restarts > 0 {
+		fmt.Fprintf(&b, "%d servers were restarted\n", t.Restarts)
+	}
+	if t.Cut > 0 {
+		fmt.Fprintf(&b, "%d streams ended early: both sides deviated from the fuzzer's model in the same way\n", t.Cut)
+	}
+	if t.Abandoned > 0 {
+		fmt.Fprintf(&b, "%d episodes were given up because the machine was too busy for the reference as well\n", t.Abandoned)
+	}
+	if t.Flaky > 0 {
+		fmt.Fprintf(&b, "an earlier release has ignored %d differences that did not reproduce\n", t.Flaky)
+	}
+	writeCounts(&b, "held back", "inputs", t.Held)
+	s.writeExcuses(&b)
+	t.writeMeasures(&b)
+	if s.Kept > 0 {
+		fmt.Fprintf(&b, "kept %d cases that reached something new in %s/corpus (reuse them with --corpus)\n", s.Kept, s.Dir)
+	}
+	if s.Merged > 0 {
+		fmt.Fprintf(&b, "merged %d shards: %s\n", s.Merged, s.Dir)
+	} else {
+		fmt.Fprintf(&b, "evidence: %s (continue with --resume %s)\n", s.Dir, s.Dir)
+	}
+	lines := strings.Split(strings.TrimSpace(b.String()), "\n")
+	if s.Bugs != nil {
+		lines = append(lines, s.Bugs.Joined...)
+	}
+	return lines
+}
+
+// A line of counts has namesShown names, of at most maxName bytes. summary.json has all.
+const (
+	namesShown = 4
+	maxName    = 60
+)
+
+// writeExcuses counts the answers that masks, the reference's own variation, its bugs and the baseline have excused.
+func (s *Summary) writeExcuses(b *strings.Builder) {
+	varies, bugs, accepted := map[string]uint64{}, map[string]uint64{}, map[string]uint64{}
+	maps.Copy(bugs, s.Totals.Bugs)
+	maps.Copy(accepted, s.Totals.Accepted)
+	for _, g := range s.Findings {
+		switch n := uint64(g.Count); {
+		case g.Bug != "" && g.Known != "":
+			bugs[g.Bug] += n
+		case g.Known != "":
+			accepted[g.Cause] += n
+		case g.Noise > 0:
+			varies[g.Cause] += n
+		}
+	}
+	fmt.Fprintf(b, "excused by masks: %d answers\n", s.Totals.Masked)
+	writeCounts(b, "seen to vary on the reference", "answers", varies)
+	fmt.Fprintf(b, "excused by bugs of the reference: %s\n", counts("answers", bugs))
+	fmt.Fprintf(b, "excused by the baseline: %s\n", counts("answers", accepted))
+}
+
+func writeCounts(b *strings.Builder, what, unit string, byName map[string]uint64) {
+	if len(byName) > 0 {
+		fmt.Fprintf(b, "%s: %s\n", what, counts(unit, byName))
+	}
+}
+
+// counts returns a total with its most frequent parts.
+func counts(unit string, byName map[string]uint64) string {
+	var parts []string
+	most := func(x, y string) int { return cmp.Or(cmp.Compare(byName[y], byName[x]), cmp.Compare(x, y)) }
+	for i, name := range slices.SortedFunc(maps.Keys(byName), most) {
+		if i < namesShown {
+			parts = append(parts, fmt.Sprintf("%d %s", byName[name], safetext.Cut(name, maxName)))
+		} else if i == namesShown {
+			parts = append(parts, fmt.Sprintf("%d more kinds", len(byName)-i))
+		}
+	}
+	if parts == nil {
+		return "0 " + unit
+	}
+	return fmt.Sprintf("%d %s (%s)", total(byName), unit, strings.Join(parts, "; "))
+}

@@ -1,0 +1,29 @@
+package campaign
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Three separate races in one pipeline pass too, which is what the rule misses. Each is still counted.
+func TestRareDifferencesOfOnePipeline(t *testing.T) {
+	for _, tc := range []struct {
+		pipelines []string
+		want      outcome.Outcome
+	}{
+		{[]string{"1/1", "1/1", "1/1"}, outcome.Rare},
+		{[]string{"1/1", "1/1", "1/2"}, outcome.Rare},
+		{[]string{"1/1", "1/1", "1/2", "2/1"}, outcome.Unconfirmed},
+		{[]string{"", "", ""}, outcome.Unconfirmed},
+	} {
+		var s Summary
+		for _, p := range tc.pipelines {
+			s.Findings = append(s.Findings, &triage.Group{Kind: triage.Divergence, Count: 1, Ruling: outcome.Rare, Pipeline: p})
+		}
+		if got := s.count().Steps; got[tc.want] != len(tc.pipelines) {
+			t.Errorf("%q: want all %s, got %v", tc.pipelines, tc.want, got)
+		}
+	}
+}

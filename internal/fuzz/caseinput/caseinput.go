@@ -1,0 +1,70 @@
+// Package caseinput names the commands and packets that a case sends. The trigger of a bug in a case consists of such names.
+package caseinput
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
+
+// packetPrefix keeps the packet PING apart from the command.
+const packetPrefix = "packet "
+
+// Packet returns the name of a packet.
+func Packet(frame []byte) string { return packetPrefix + cause.PacketName(frame) }
+
+// Names has one for each step of a case. It is empty for a step that only waits, reads or starts something.
+func Names(c *scenario.Case) []string {
+	packets := map[*scenario.Step]string{}
+	for _, p := range runner.Packets(c) {
+		packets[p.Step] = Packet(p.Frame)
+	}
+	var names []string
+	for _, st := range c.Steps() {
+		name := packets[st]
+		if name == "" && !runner.HasCondition(st) {
+			name = command.FindString(strings.TrimPrefix(runner.Describe(c, st), "send "))
+		}
+		names = append(names, name)
+	}
+	return names
+}
+
+var command = lazyre.New(`^[A-Z].*`)
+
+// setsUp matches the inputs without which a fuzzer cannot build a cluster or fill it.
+var setsUp = lazyre.New(`^(` + packetPrefix + `(PING|PONG|MEET|MFSTART)|SET|CLUSTER (MEET|ADDSLOTS|ADDSLOTSRANGE))$`)
+
+var reveals = lazyre.New(`^(PING|CLUSTER (SAVECONFIG|NODES))$`)
+
+// Trigger returns the last input of a case up to a line, which is zero for the end. With state it has the one before too, because a wrong
+// value comes from the command that wrote it. So it has after a command that only brings a corrupt state to light.
+func Trigger(c *scenario.Case, line int, state bool) (trigger []string) {
+	steps, most := c.StepList(), 1
+	if state {
+		most = 2
+	}
+	for i, name := range slices.Backward(Names(c)) {
+		closing := name == packetPrefix+causekey.ClosingPacket && c.Header.Source == causekey.BusEpisode
+		if later := line > 0 && steps[i].Line > line; later || closing || name == "" {
+			continue
+		}
+		if trigger == nil && reveals.MatchString(name) {
+			most = 2
+		}
+		if len(trigger) < most && !slices.Contains(trigger, name) {
+			trigger = slices.Insert(trigger, 0, name)
+		}
+	}
+	return trigger
+}
+
+// Avoidable returns those of some inputs that a fuzzer can do without.
+func Avoidable(names []string) []string {
+	return slices.DeleteFunc(names, func(name string) bool { return setsUp.MatchString(name) || reveals.MatchString(name) })
+}
