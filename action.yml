@@ -10,6 +10,8 @@ inputs:
     required: true
   changed-since:
     description: A git revision. The summary lists the lines changed since then that did not run. The target must be built with coverage.
+  base:
+    description: The git revision of the reference, unless it was built in a checkout of its own. The swarm favors what has changed since.
   baseline:
     description: A file of accepted differences. The default is slotdiff-baseline.txt, if there is one.
   args:
@@ -58,6 +60,7 @@ runs:
         TARGET: ${{ inputs.target }}
         REFERENCE: ${{ inputs.reference }}
         CHANGED_SINCE: ${{ inputs.changed-since }}
+        BASE_REVISION: ${{ inputs.base }}
         BASELINE: ${{ inputs.baseline }}
         ARGS: ${{ inputs.args }}
         SLOTDIFF_SHIPPED_CRASHES: ${{ inputs.shipped-crashes }}
@@ -69,6 +72,7 @@ runs:
         set -- --target "$TARGET" --oracle "$REFERENCE" --format github --out "$out"
         case $REFERENCE in recorded | recorded:*) ;; *) set -- "$@" --new ;; esac
         if [ -n "$CHANGED_SINCE" ]; then set -- "$@" --changed-since "$CHANGED_SINCE"; fi
+        if [ -n "$BASE_REVISION" ]; then set -- "$@" --base "$BASE_REVISION"; fi
         if [ -z "$BASELINE" ] && [ -f slotdiff-baseline.txt ]; then BASELINE=slotdiff-baseline.txt; fi
         if [ -n "$BASELINE" ]; then set -- "$@" --baseline "$BASELINE"; fi
         set -f # patterns are for slotdiff

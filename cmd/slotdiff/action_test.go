@@ -89,6 +89,7 @@ func TestAction(t *testing.T) {
 	}{
 		{map[string]string{"reference": server, "args": "cluster/myid* --seed 7"}, verdict.ExitOK, " pass in ", "--new"},
 		{map[string]string{"reference": "recorded", "args": "broken.case"}, verdict.ExitDivergence, "::error file=broken.case", "recorded"},
+		{map[string]string{"reference": "recorded", "args": "broken.case", "base": "v0"}, verdict.ExitUsage, "--base v0: ", ""},
 		{map[string]string{"reference": "recorded", "args": "broken.case", "changed-since": "v0"}, verdict.ExitUsage, "--changed-since v0: ", ""},
 		{map[string]string{"reference": "recorded", "args": "broken.case", "baseline": "no such"}, verdict.ExitUsage, "no such", ""},
 		{map[string]string{}, 1, "the input reference is missing", ""},

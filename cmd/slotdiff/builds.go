@@ -26,6 +26,22 @@ func (s *session) baseCommit(ctx context.Context) (*linecov.Base, error) {
 	return commit, prefixed("--base "+s.base, err)
 }
 
+// changeSince returns the diff from a commit to the work tree of the target, or else to the current one. It is empty if base is nil.
+func (s *session) changeSince(ctx context.Context, base *linecov.Base) string {
+	if base == nil {
+		return ""
+	}
+	dir := "."
+	if own := checkoutOf(ctx, s.target); own != nil {
+		dir = own.Root
+	}
+	diff, err := base.Diff(ctx, dir)
+	if err != nil {
+		s.warn("fuzz swarm cannot favor what has changed since the base commit: " + safetext.Line(err.Error()))
+	}
+	return diff
+}
+
 // spend marks the entries for one change that the reference's commit has, in whichever file. base may be nil.
 func (s *session) spend(ctx context.Context, rules *gate.Gate, base *linecov.Base) {
 	if base == nil || !s.gate.New {

@@ -24,7 +24,7 @@ The sets tuning, held-out and data-loss have faults that no case catches. The de
 	f := cmd.Flags()
 	f.StringSliceVar(&o.Fuzzers, "fuzzers", fuzzerOrder, "`names` of the fuzzers to run")
 	f.DurationVar(&o.Duration, "max-time", combinedDuration, "time for a fault, which the fuzzers share equally")
-	f.Uint64Var(&o.Seed, "seed", 1, "random seed")
+	seedFlag(f, &o.Seed)
 	f.StringVar(&o.Oracle, "oracle", "process", "the reference server; a path in it must be absolute")
 	f.StringVar(&o.Program, "program", "", "measure the slotdiff in this `file`, such as an earlier release")
 	f.StringVar(&o.Dir, "out", "", "keep the campaigns in this `folder`")

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -118,7 +119,7 @@ func TestOldReportHidesNoNewOneFromTheSwarm(t *testing.T) {
 	old, next := failing(t, sound, fmt.Sprintf(report, "aged"), ""), failing(t, sound, fmt.Sprintf(report, "aged")+fmt.Sprintf(report, "fresh"), "")
 	w.write(t, "one.trace", "swarm 1\nnodes master\nmaster/c do PING\n")
 	code, out := w.tool(t, "fuzz", "swarm", "--replay", "one.trace", "--execs", "1", "--new", "--oracle", old, "--target", next)
-	if code != verdict.ExitDivergence || !regexp.MustCompile(`(?s)\ninherited [^\n]*aged.*cause [^\n]*fresh`).MatchString(out) {
+	if code != verdict.ExitDivergence || !regexp.MustCompile(`(?s)cause [^\n]*fresh.*\ninherited [^\n]*aged`).MatchString(out) {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
 }
@@ -147,17 +148,30 @@ func TestWhatARunWithholds(t *testing.T) {
 	}
 }
 
-func TestWhichRunsEndWithTheSwarm(t *testing.T) {
+func TestWhichRunsHaveTheSwarm(t *testing.T) {
 	for _, tc := range []struct {
-		shard               string
-		two, allCases, want bool
-	}{{"", true, true, true}, {"1/4", true, true, true}, {"2/4", true, true, false}, {"", true, false, false}, {"", false, true, false}} {
+		shard, flags  string
+		two, allCases bool
+		want          string
+	}{
+		{"", "", true, true, "400 from 0, 0s"},
+		{"1/3", "", true, true, "134 from 0, 0s"},
+		{"2/3", "", true, true, "133 from 134, 0s"},
+		{"3/3", "", true, true, "133 from 267, 0s"},
+		{"", "", true, false, "0 from 0, 0s"},
+		{"", "", false, true, "0 from 0, 0s"},
+		{"", "--swarm-episodes 5", true, false, "5 from 0, 0s"},
+		{"1/4", "--swarm-time 30s", true, true, "0 from 0, 30s"},
+		{"2/4", "--swarm-time 30s", true, true, "0 from 0, 0s"},
+		{"", "--swarm-time 0", true, true, "0 from 0, 0s"},
+	} {
 		var p swarmPhase
 		fl, o := pflag.NewFlagSet("run", pflag.ContinueOnError), suiteOptions{}
 		p.flag(fl)
 		o.gate.New, o.shard = tc.two, tc.shard
-		if err := p.choose(fl, &o, tc.allCases); err != nil || (p.duration > 0) != tc.want {
-			t.Errorf("%+v: %v, %v", tc, p.duration, err)
+		err := errors.Join(fl.Parse(strings.Fields(tc.flags)), p.choose(fl, &o, tc.allCases))
+		if got := fmt.Sprintf("%d from %d, %v", p.share(), p.first(), p.duration); err != nil || got != tc.want {
+			t.Errorf("%+v: %s, %v", tc, got, err)
 		}
 	}
 }

@@ -13,15 +13,20 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 )
 
-// fuzzers are those that slotdiff fuzz runs in turns, and fuzzerOrder is their order. The quickest to find something comes first. The
-// others follow by the time that they need to confirm a finding, of which the last has least. That is the swarm, from whose large share
-// the others can then borrow.
+// fuzzers are those that slotdiff fuzz runs in turns, and fuzzerOrder is their order. Those that find most in a short time come
+// first, because a short campaign leaves out the last.
 var (
 	fuzzers = map[string]func() *cobra.Command{
 		"commands": fuzzCommandsCommand, "bus": fuzzBusCommand, "cases": fuzzCasesCommand, "sweep": fuzzSweepCommand, "cluster": fuzzClusterCommand,
 		"swarm": fuzzSwarmCommand,
 	}
-	fuzzerOrder = []string{"bus", "cluster", "sweep", "cases", "commands", "swarm"}
+	fuzzerOrder = []string{"swarm", "commands", "bus", "cases", "sweep", "cluster"}
+)
+
+// selfChecking is the annotation of a fuzzer's command that runs with --oracle none. Any other then ends with errNoReference.
+const (
+	selfChecking   = "self-checking"
+	errNoReference = campaign.UnsuitedError("it needs a reference")
 )
 
 // combinedDuration applies to slotdiff fuzz without --max-time or --execs.
@@ -41,8 +46,9 @@ One run of this command is a campaign. It consists of episodes, each of which is
 generated input. A finding is a difference or a crash, saved with the input that reproduces it.
 
 See docs/reference/fuzzing.md.`,
-		Example: `slotdiff fuzz --target "cmd:./my-server" --max-time 30m`,
-		Args:    cobra.NoArgs,
+		Example: `slotdiff fuzz --target "cmd:./my-server" --max-time 30m --seed random
+slotdiff fuzz --oracle none --target "cmd:./my-server" --seed random`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if otherFlag(cmd) == "" {
 				return cmd.Help()
@@ -50,7 +56,7 @@ See docs/reference/fuzzing.md.`,
 			return f.runInTurns(cmd, engines)
 		},
 	}
-	f.define(cmd, campaignUse{hook: true})
+	f.define(cmd, campaignUse{favorsChange: true})
 	fl := cmd.Flags()
 	fl.StringSliceVar(&engines, "fuzzers", fuzzerOrder, "`names` of the fuzzers to run")
 	fl.Int("parallel", 0, "pass this --parallel to each fuzzer")
@@ -71,8 +77,11 @@ type turn struct {
 
 type turnKey struct{}
 
-func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) error {
+func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) (err error) {
 	shard, err := f.check()
+	if err == nil {
+		err = f.loadBugs(cmd.Context())
+	}
 	if err != nil {
 		return fmt.Errorf("fuzz: %w", err)
 	}
@@ -82,10 +91,24 @@ func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) error {
 	}
 	opts := campaign.Options{
 		Seed: f.seed, Shard: shard, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding, Dir: f.out, Resume: f.resume,
-		Out: cmd.OutOrStdout(), JSON: f.format == "json",
+		Out: cmd.OutOrStdout(), JSON: f.format == "json", Brief: !f.verbose, Terminal: isTerminal(cmd.OutOrStdout()),
 	}
 	if f.duration == 0 && f.execs == 0 {
 		opts.Duration = combinedDuration
+	}
+	began := time.Now()
+	if err := f.open(cmd, f.oracle != noOracle && !slices.Equal(chosen, []string{"swarm"})); err != nil {
+		return f.recordFailure(campaign.Combined, shard, fmt.Errorf("fuzz: %w", err))
+	}
+	defer func() { err = errors.Join(err, f.opened.Close()) }()
+	opts.SetUp, opts.Triage.Oracle, opts.Triage.Bugs = time.Since(began), f.opened.Oracle, f.bugs
+	if f.oracle == noOracle {
+		opts.LeftOut = map[string]string{}
+		for _, name := range chosen {
+			if fuzzers[name]().Annotations[selfChecking] == "" {
+				opts.LeftOut[name] = string(errNoReference)
+			}
+		}
 	}
 	run := func(ctx context.Context, engine string, opts campaign.Options) (*campaign.Summary, error) {
 		return f.runTurn(ctx, cmd, engine, opts)
@@ -94,7 +117,7 @@ func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) error {
 	if sum == nil {
 		return f.recordFailure(campaign.Combined, shard, err)
 	}
-	return exitWith(sum.ExitCode, errors.Join(err, sum.OmitShipped()))
+	return exitWith(sum.ExitCode, errors.Join(err, f.conclude(sum)))
 }
 
 // runTurn runs the command of one fuzzer with the flags that slotdiff fuzz was given.
@@ -114,9 +137,6 @@ func (f *campaignFlags) runTurn(ctx context.Context, from *cobra.Command, engine
 		}
 	}
 	own.reduceBudget, _ = cmd.Flags().GetDuration("max-reduce-time") // define has added it
-	if cmd.Flags().Lookup("topology-hook") == nil {
-		own.gate.TopologyHook = ""
-	}
 	cmd.SetContext(context.WithValue(ctx, turnKey{}, t))
 	cmd.SetOut(from.OutOrStdout())
 	cmd.SetErr(from.ErrOrStderr())

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -25,9 +24,10 @@ own nodes.conf.
 
 Packets that are unsafe for Redis go to the target alone, which must survive, keep answering and
 restart from its own state. To leave some of them out, add a "hold" line to the baseline. With
---control, none of them is sent.`,
-		example:  "slotdiff fuzz bus --seed 1 --max-time 60s",
-		features: feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
+--control, none of them is sent. With --oracle none, this is fuzz garbage.`,
+		example:      "slotdiff fuzz bus --seed random --max-time 60s",
+		selfChecking: true,
+		features:     feature.Admin | feature.Bus | feature.NodesConf | feature.PubSub,
 		unsuited: func(env campaign.Env) error {
 			if env.Server.Lacks.Has(feature.Bus) {
 				return errors.New("the target does not speak Redis's bus")
@@ -46,6 +46,8 @@ func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 		f.BoolVar(&generatedOnly, "generated-only", false, "leave out the built-in packets and cases that break Redis")
 	}
 	inProcess := use.engine
+	var notes []string
+	use.leftOut = func() []string { return notes }
 	use.engine = func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
 		if env.Target == nil {
 			return inProcess(ctx, env)
@@ -59,9 +61,7 @@ func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 			return nil, err
 		}
 		e.GeneratedOnly = generatedOnly
-		for _, note := range e.Notes() {
-			fmt.Fprintln(cmd.ErrOrStderr(), note)
-		}
+		notes = e.Notes()
 		return e, nil
 	}
 	cmd = campaignCommand(use)

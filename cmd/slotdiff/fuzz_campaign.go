@@ -23,18 +23,18 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -51,26 +51,29 @@ type campaignUse struct {
 	parallel string
 	// unsuited, if not nil, says why slotdiff fuzz leaves the engine out for a target, or returns nil.
 	unsuited func(env campaign.Env) error
-	// hook is set for an engine that can use --topology-hook.
-	hook bool
 	// targetOnly is set for an engine that needs no oracle.
 	targetOnly bool
-	// selfChecking is set for an engine that can do without an oracle.
-	selfChecking bool
+	// selfChecking is set for an engine that runs with --oracle none, and comparesNothing if it loses no check by that. A recording then
+	// stands for none too.
+	selfChecking, comparesNothing bool
 	// inProcess, if not nil, reports whether the engine tests the bundled node inside this process, and needs no server. Unless targetOnly
 	// is set it always does, and the command has no flags for servers.
 	inProcess func() bool
+	// favorsChange is set for an engine that reads the Change of its Env.
+	favorsChange bool
 	// help, if not empty, replaces campaignHelp.
 	help string
 	// adjust, if not nil, is called after engine and may change the campaign's options.
 	adjust func(env campaign.Env, opts *campaign.Options)
+	// leftOut, if not nil, is called after engine. It has a line for each thing that the engine does not test on these servers.
+	leftOut func() []string
 	// engine makes the engine once the sides are open.
 	engine func(ctx context.Context, env campaign.Env) (campaign.Engine, error)
 }
 
 // campaignFlags are those that all campaigns share.
 type campaignFlags struct {
-	suiteOptions // only oracle, target, gate, seed, format and out have flags here
+	suiteOptions // only oracle, target, base, gate, seed, format, verbose and out have flags here
 	control      bool
 	duration     time.Duration
 	execs        uint64
@@ -82,8 +85,13 @@ type campaignFlags struct {
 	workers      int
 	parallel     int
 	learn        bool
-	// builds has what the probe has found out about two builds, by topology hook. All turns share it.
-	builds map[string]*runner.Probed
+	bugsDir      string
+	// bugs is the collection, which all turns share.
+	bugs *tracker.Collection
+	// opened are the sides, which all turns share. It is nil for an engine without servers.
+	opened *gate.Suite
+	// change is [campaign.Env].Change.
+	change string
 	// inTurn is set if the campaign is one of those that slotdiff fuzz combines.
 	inTurn bool
 }
@@ -107,7 +115,7 @@ Exit codes:
   0  no findings, or only what a mask, a known bug of Redis or the baseline excuses
   1  a finding against the target, or a missing feature that is not accepted
   2  a difference that did not repeat or was not confirmed in time, or a new fault of Redis
-  3  usage error, an interruption, or no episode was completed
+  3  usage error, an interruption, or nothing was compared
 
 See docs/reference/fuzzing.md.`
 
@@ -123,11 +131,15 @@ func campaignCommand(use campaignUse) *cobra.Command {
 				return err
 			}
 			sum, err := f.run(cmd, use)
+			savedIn(cmd.Context()).summary = sum
 			if sum == nil {
 				return err
 			}
 			return exitWith(sum.ExitCode, err)
 		},
+	}
+	if use.selfChecking {
+		cmd.Annotations = map[string]string{selfChecking: "yes"}
 	}
 	f.define(cmd, use)
 	return cmd
@@ -137,26 +149,30 @@ func campaignCommand(use campaignUse) *cobra.Command {
 func (f *campaignFlags) define(cmd *cobra.Command, use campaignUse) {
 	fl := cmd.Flags()
 	f.oracle, f.target, f.workers = string(oracle.SpecRecorded), defaultTarget, 1
-	f.builds = map[string]*runner.Probed{}
 	if use.inProcess == nil || use.targetOnly {
 		f.serverFlags(fl, use)
 	}
 	f.gate.baselineFlag(fl)
 	f.gate.updateFlag(fl)
-	fl.Uint64Var(&f.seed, "seed", 1, "random seed")
+	seedFlag(fl, &f.seed)
 	fl.DurationVar(&f.duration, "max-time", 0, "stop after this time (10s if --execs is not given either)")
+	fl.StringVar(&f.bugsDir, "bugs", "", "keep each bug in this `folder`, and fail only for new ones")
 	fl.Uint64Var(&f.execs, "execs", 0, "stop after this many episodes")
 	fl.BoolVar(&f.untilFinding, "fail-fast", false, "stop at the first finding against the target")
 	fl.StringVar(&f.shard, "shard", "1/1", "run shard `i/n` of the episodes")
 	fl.StringVar(&f.resume, "resume", "", "resume the campaign in this `folder`")
 	fl.DurationVar(&f.reduceBudget, "max-reduce-time", reduce.DefaultBudget, "time limit for reducing one finding")
 	fl.StringVar(&f.format, "format", "text", "output format: text or json")
+	fl.BoolVarP(&f.verbose, "verbose", "v", false, "show every finding, all counts and the coverage")
 	fl.StringVar(&f.out, "out", campaign.DefaultDir, "`folder` for campaigns")
 	alias(fl, "duration", "max-time")
 	alias(fl, "until-finding", "fail-fast")
 	alias(fl, "reduce-budget", "max-reduce-time")
 	if use.parallel != "" {
 		fl.IntVar(&f.parallel, "parallel", 0, use.parallel)
+	}
+	if use.favorsChange {
+		fl.StringVar(&f.base, "base", "", "let the swarm favor what has changed since this git `revision` (default: that of the reference's checkout)")
 	}
 	if use.flags != nil {
 		use.flags(fl)
@@ -179,11 +195,7 @@ func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 		f.garbageFlags(fl)
 	}
 	fl.StringVar(&f.target, "target", defaultTarget, "the server under test, such as cmd:./my-server")
-	if use.hook {
-		f.gate.featureFlags(fl)
-	} else {
-		f.gate.withoutFlag(fl)
-	}
+	f.gate.featureFlags(fl)
 	fl.StringVar(&f.corpus, "corpus", "", "`folder` of seed cases to use in addition to the suite")
 	fl.IntVar(&f.workers, "workers", 6, "findings to confirm and reduce in parallel") // they mostly wait
 }
@@ -204,6 +216,8 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 		return shard, errors.New("--max-time and --max-reduce-time: want a positive time")
 	case f.control && f.target != defaultTarget:
 		return shard, errors.New("--control uses the reference as the target; remove --target")
+	case f.oracle == noOracle && (f.control || f.gate.New):
+		return shard, errors.New("--new and --control need a reference; remove --oracle none")
 	case f.control && f.gate.New:
 		return shard, errors.New("--control must find nothing, new or not; remove --new")
 	case f.control && f.learn:
@@ -230,6 +244,9 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.Summary, err error) {
 	ctx, began := cmd.Context(), time.Now()
 	shard, err := f.check()
+	if err == nil {
+		err = f.loadBugs(ctx)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
@@ -238,39 +255,36 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 			err = f.recordFailure(use.name, shard, err)
 		}
 	}()
-	rules, err := gate.New(f.gate.Options)
-	if err != nil {
-		return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
+	if f.oracle == noOracle && !use.selfChecking && !use.targetOnly {
+		return nil, fmt.Errorf("fuzz %s: %w", use.name, errNoReference)
 	}
 	s := newSession(cmd, f.suiteOptions)
-	s.control = f.control
 	target := oracle.Identity{Product: bundled.Product, How: oracle.Bundled}
-	env, seeds, header := campaign.Env{Baseline: rules.Baseline}, seeds{}, ""
+	var rules *gate.Gate
+	var env campaign.Env
+	var seeds seeds
 	if use.inProcess != nil && use.inProcess() {
 		if transport.In(ctx) != nil {
 			return nil, fmt.Errorf("fuzz %s: the bundled node has no TLS; with --tls, name a server with --target", use.name)
 		}
+		if rules, err = gate.New(f.gate.Options); err != nil {
+			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
+		}
+		env.Baseline = rules.Baseline
 		env.Baseline.BindForFuzzing(target)
 	} else {
-		sides, openErr := s.open(rules.WithLeaks(ctx))
-		if openErr != nil {
-			return nil, fmt.Errorf("fuzz %s: %w", use.name, openErr)
+		if !f.inTurn {
+			if err := f.open(cmd, f.oracle != noOracle && !use.targetOnly && !use.comparesNothing); err != nil {
+				return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
+			}
+			defer func() { err = errors.Join(err, f.opened.Close()) }()
 		}
-		defer func() { err = errors.Join(err, sides.Close()) }()
-		if target, header = sides.Target.Identity(), sides.Details(); use.targetOnly && !f.gate.New {
-			header = "target " + target.String()
-		} else if sides.Oracle == nil && (!use.selfChecking || f.gate.New) {
-			return nil, fmt.Errorf("fuzz %s: needs a live reference. %s", use.name, strings.Join(sides.Why, "\n"))
-		}
-		if env, seeds, err = f.env(ctx, sides, rules); err != nil {
+		ctx, rules, target = f.opened.Context(ctx), f.opened.Gate, f.opened.Target.Identity()
+		if env, seeds, err = f.env(); err != nil {
 			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 		}
 	}
-	if f.inTurn && use.unsuited != nil {
-		if why := use.unsuited(env); why != nil {
-			return nil, campaign.UnsuitedError(why.Error())
-		}
-	}
+	env.Bugs, env.Change = f.bugs, f.change
 	opts := f.options(s, env) // before the holds are added, so triage sees only the oracle's bugs
 	var less []string
 	if env.Target != nil {
@@ -278,9 +292,12 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 		}
 	}
-	eng, err := use.engine(ctx, env)
+	eng, err := f.newEngine(ctx, use, env)
 	if err != nil {
-		return nil, err
+		if f.resume != "" || register.Of(env.Oracle, env.Target).Unruled() == nil {
+			return nil, err
+		}
+		eng, use = unmade{use.name, err}, campaignUse{name: use.name}
 	}
 	if c, ok := eng.(io.Closer); ok { // before the sides that its servers belong to
 		defer func() { err = errors.Join(err, c.Close()) }()
@@ -304,17 +321,34 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	if use.adjust != nil {
 		use.adjust(env, &opts)
 	}
-	if f.format == "text" && header != "" {
-		fmt.Fprintln(s.stdout, safetext.Lines(strings.Join(append([]string{header}, less...), "\n")))
+	opts.Untested = f.untested(cmd, use, less)
+	if done, err := savedIn(ctx).before(ctx, eng); done {
+		return nil, err
 	}
 	opts.Duration, opts.SetUp = afterSetUp(opts.Duration, time.Since(began))
 	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
 		err = errors.Join(err, f.writeLists(s, rules.Baseline, target, sum))
 	}
-	if sum != nil && !f.inTurn {
-		err = errors.Join(err, sum.OmitShipped())
+	if sum != nil && !f.inTurn && !savedIn(ctx).aside {
+		err = errors.Join(err, f.conclude(sum))
 	}
 	return sum, err
+}
+
+// untested returns what an engine leaves out, and then what the baseline does. It prints the former if no result will.
+func (f *campaignFlags) untested(cmd *cobra.Command, use campaignUse, byBaseline []string) (lines []string) {
+	if use.leftOut == nil {
+		return byBaseline
+	}
+	s := savedIn(cmd.Context())
+	for _, line := range use.leftOut() {
+		line = strings.TrimPrefix(line, "left out: ")
+		if f.format != "text" || s.aside || s.first != nil {
+			fmt.Fprintln(cmd.ErrOrStderr(), safetext.Line("left out: "+line))
+		}
+		lines = append(lines, line)
+	}
+	return append(lines, byBaseline...)
 }
 
 // recordFailure notes why a shard could not start, or merge would take an earlier result for this shard's. It returns the error to report.
@@ -366,7 +400,8 @@ type seeds struct {
 }
 
 // env returns the engine's configuration: the cases of the suite and the corpus, the baseline, and what the target lacks.
-func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate.Gate) (env campaign.Env, seeds seeds, err error) {
+func (f *campaignFlags) env() (env campaign.Env, seeds seeds, err error) {
+	sides := f.opened.Sides
 	list, err := quirks.Load()
 	if err != nil {
 		return env, seeds, err
@@ -398,7 +433,8 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	}
 	seeds.all, seeds.own = corpus.Digest(cases), corpus.Digest(cases[ours:])
 	fit := max(1, resources.Files()/(2*resources.SideFiles(2))) // the smallest episodes; larger ones wait for their files
-	env = campaign.Env{Oracle: sides.Oracle, Target: sides.Target, Quirks: list, Corpus: cases, Parallel: min(f.parallel, fit)}
+	env = envOf(f.opened)
+	env.Quirks, env.Corpus, env.Parallel = list, cases, min(f.parallel, fit)
 	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
 		if _, limited := d.(oracle.Limited); limited && f.parallel > 1 {
 			return env, seeds, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")
@@ -407,26 +443,7 @@ func (f *campaignFlags) env(ctx context.Context, sides *sides.Sides, rules *gate
 	if f.control {
 		return env, seeds, nil
 	}
-	env.Baseline = rules.Baseline
-	env.OnlyNew, env.Unrecorded = f.gate.New, !sides.IsRecordedBuild()
-	id := sides.Target.Identity()
-	if id.BuildID == bundled.Product { // a command that starts the bundled node has its missing commands too
-		id.Product = bundled.Product
-	}
-	env.Baseline.Against(sides.Reference)
-	if env.SendsKnownBugs() {
-		env.Baseline.SendKnownBugs()
-	}
-	env.Baseline.BindForFuzzing(id)
 	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
-	probed, err := f.probe(ctx, rules, env)
-	if err != nil {
-		return env, seeds, err
-	}
-	env.Server, env.Hook = probed.Server, probed.Hook
-	if probed.Reference != nil {
-		env.SetReference(probed.Reference.Server)
-	}
 	return env, seeds, nil
 }
 
@@ -436,12 +453,10 @@ func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json", NoSummary: f.inTurn,
 		Triage: triage.Options{
 			Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), Baseline: env.Baseline, Quirks: env.Quirks,
-			ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords(), OnlyNew: env.OnlyNew, Unrecorded: env.Unrecorded,
+			ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords(), OnlyNew: env.OnlyNew, Unrecorded: env.Unrecorded, Bugs: env.Bugs,
 		},
 	}
-	if file, isFile := s.stdout.(*os.File); isFile {
-		opts.Terminal = report.Terminal(file).Live
-	}
+	opts.Brief, opts.Terminal = !f.verbose, isTerminal(s.stdout)
 	opts.Triage.OracleFlag, opts.Triage.TargetFlag = f.namedServers()
 	if f.control {
 		opts.Triage.Command = "control"
@@ -456,7 +471,11 @@ func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 
 // replayOf returns the replay command for a case file, with the flags that differ from the defaults.
 func replayOf(ctx context.Context, file string, o *suiteOptions) string {
-	r := evidence.Replay{Case: filepath.ToSlash(file), Mode: "strict", Seed: o.seed, Flags: evidence.Flags(nil, loopback.In(ctx).Nets())}
+	words := o.gate.featureWords()
+	if o.gate.New {
+		words = append(words, "--new")
+	}
+	r := evidence.Replay{Case: filepath.ToSlash(file), Mode: "strict", Seed: o.seed, Flags: evidence.Flags(words, loopback.In(ctx).Nets())}
 	r.Oracle, r.Target = o.namedServers()
 	return evidence.ReplayCommand(r)
 }

@@ -33,10 +33,9 @@ that a generator rarely reaches.
 
 With a --max-time of 45s or more, it also runs long histories of failovers, replication,
 blocked clients and slot migration.`,
-		example:  "slotdiff fuzz cases --seed 1 --max-time 60s",
+		example:  "slotdiff fuzz cases --seed random --max-time 60s",
 		features: feature.All &^ feature.Debug, // Redis itself has DEBUG off by default
 		parallel: "mutants to run at once (default: depends on the CPU count)",
-		hook:     true,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&batch, "batch", cases.DefaultBatch, "mutants per episode")
 		},

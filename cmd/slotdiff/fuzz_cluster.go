@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,12 +14,9 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
-	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -57,9 +52,10 @@ With --upgrade-from, each episode is a rolling upgrade to the target.`,
 
 --shard, --resume, --baseline and the exit codes work as for the other fuzzers.
 See docs/reference/cluster.md.`,
-		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m
+		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m --seed random
   slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
-		hook: true, flags: c.flags, engine: c.newEngine, adjust: c.adjust,
+		flags: c.flags, engine: c.newEngine,
+		leftOut: func() []string { return c.engine.LeftOut }, adjust: c.adjust,
 		unsuited: func(env campaign.Env) error {
 			return cmp.Or(live.Unsuited(env.Oracle, feature.Server{}, ""), live.Unsuited(env.Target, env.Server, env.Hook), live.Apart(env.Server, env.Hook))
 		},
@@ -144,15 +140,11 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 
 func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
 	fl := c.cmd.Flags()
-	c.opts.Hook = fl.Lookup("topology-hook").Value.String()
 	if c.engine, err = clusterfuzz.New(ctx, env, c.opts); err != nil {
 		return nil, fmt.Errorf("fuzz cluster: %w", err)
 	}
-	for _, line := range c.engine.LeftOut {
-		if fl.Changed("faults") && c.faults != "all" {
-			return nil, fmt.Errorf("fuzz cluster: --faults %s: %s", c.faults, line)
-		}
-		fmt.Fprintln(c.cmd.ErrOrStderr(), safetext.Line(line))
+	if len(c.engine.LeftOut) > 0 && fl.Changed("faults") && c.faults != "all" {
+		return nil, fmt.Errorf("fuzz cluster: --faults %s: %s", c.faults, c.engine.LeftOut[0])
 	}
 	return c.engine, nil
 }
@@ -177,60 +169,4 @@ func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
 	c.engine.Replay = func(path string) string {
 		return evidence.CommandLine(append([]string{"fuzz", "cluster", "--replay", path}, words...)...)
 	}
-}
-
-// replayLive runs fuzz cluster or fuzz swarm with --replay, if the arguments of replay name a schedule, a trace, or a finding that has one.
-// The user's flags override the recorded ones.
-func replayLive(from *cobra.Command, args []string) (done bool, err error) {
-	fuzzerOf := map[string]func() *cobra.Command{".schedule": fuzzClusterCommand, trace.Ext: fuzzSwarmCommand}
-	file, flags := args[0], []replay.Flag(nil)
-	if len(args) > 1 || fuzzerOf[filepath.Ext(file)] == nil {
-		if !replay.IsEvidence(file) {
-			return false, nil
-		}
-		record, _ := replay.Find(file, strings.Join(args[1:], "")) // replay reports the error
-		if file, flags, done = record.Schedule(); !done {
-			file, flags, done = record.Trace()
-		}
-		if !done {
-			return false, nil
-		}
-	}
-	flags = slices.DeleteFunc(flags, func(f replay.Flag) bool {
-		if f.Name == "control" {
-			return from.Flags().Changed("target")
-		}
-		adopted := []string{"oracle", "target", "upgrade-from", "without", "topology-hook", "tls", "new"}
-		return from.Flags().Changed(f.Name) || !slices.Contains(adopted, f.Name)
-	})
-	words := []string{"--replay", file}
-	for _, f := range flags {
-		words = append(words, "--"+f.Name+"="+f.Value)
-	}
-	return true, replayWith(fuzzerOf[filepath.Ext(file)](), from, words)
-}
-
-// replayWith runs a fuzzer on words and the flags of the command replay. If only is not empty, other flags do not concern the fuzzer.
-func replayWith(cmd, from *cobra.Command, words []string, only ...string) error {
-	from.Flags().Visit(func(f *pflag.Flag) {
-		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" // a run repeats these in every replay command
-		if ofCases || only != nil && !slices.Contains(only, f.Name) {
-			return
-		}
-		values := []string{f.Value.String()}
-		if list, ok := f.Value.(pflag.SliceValue); ok {
-			values = list.GetSlice()
-		}
-		for _, value := range values {
-			words = append(words, "--"+strings.Replace(f.Name, "times", "execs", 1)+"="+value)
-		}
-	})
-	fmt.Fprintln(from.ErrOrStderr(), safetext.Line("running "+evidence.CommandLine(append([]string{"fuzz", cmd.Name()}, words...)...)))
-	cmd.SetContext(from.Context())
-	cmd.SetOut(from.OutOrStdout())
-	cmd.SetErr(from.ErrOrStderr())
-	if err := cmd.ParseFlags(words); err != nil {
-		return fmt.Errorf("replay: %w; this file is replayed by another command, so give only the flags in slotdiff help fuzz %s", err, cmd.Name())
-	}
-	return cmd.RunE(cmd, nil)
 }

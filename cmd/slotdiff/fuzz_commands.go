@@ -27,11 +27,10 @@ CONFIG SET.
 The two peers are scripted. For a target without Redis's bus they are real
 nodes, joined by CLUSTER commands or by --topology-hook. A target that allows
 neither is fuzzed as one node that owns every slot.`,
-		example:  "slotdiff fuzz commands --seed 1 --max-time 60s",
+		example:  "slotdiff fuzz commands --seed random --max-time 60s",
 		features: commands.Features,
 		parallel: "episodes to run at once, each on servers of its own (default 1)",
 		adjust:   func(env campaign.Env, opts *campaign.Options) { opts.Concurrency = env.Parallel },
-		hook:     true,
 		flags: func(f *pflag.FlagSet) {
 			f.IntVar(&opts.Window, "window", commands.DefaultWindow, "maximum commands per window")
 			f.IntVar(&opts.Commands, "batch", commands.DefaultCommands, "commands per episode")
@@ -41,7 +40,7 @@ neither is fuzzed as one node that owns every slot.`,
 			f.BoolVar(&opts.Lockstep, "lockstep", false, "send one command at a time")
 		},
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
-			opts.Oracle, opts.Target, opts.Corpus = env.Oracle, env.Target, env.Corpus
+			opts.Oracle, opts.Target, opts.Corpus, opts.Bugs = env.Oracle, env.Target, env.Corpus, env.Bugs
 			opts.Probed, opts.Baseline, opts.OnlyNew = env.Probed(), env.Baseline, env.OnlyNew
 			opts.SendKnownBugs = env.SendsKnownBugs()
 			opts.Progress = lineWriter(os.Stderr)

@@ -28,7 +28,7 @@ failure is tried on that build too, and only new ones count.
 
 With --socket, or with no flags but --seed and --execs, it runs slotdiff fuzz leaks instead,
 as scripts for earlier releases expect. Name a server with --target to send it garbage.`,
-		example:    `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m`,
+		example:    `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m --seed random`,
 		targetOnly: true,
 	}
 	// This command is an alias of fuzz leaks with --socket, or without any flag of a campaign.

@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/simfuzz"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 // scheduleFuzz holds the flags of fuzz schedule.
@@ -51,7 +52,8 @@ the violation. No baseline accepts a panic.`,
 			alias(fl, "plant", "fault")
 			fl.StringVar(&f.trace, "trace", "", "with --replay: write every step to this `file`")
 		},
-		engine: func(context.Context, campaign.Env) (campaign.Engine, error) {
+		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
+			f.Bugs = env.Bugs
 			return f, prefixed("fuzz schedule", f.open())
 		},
 		adjust: func(_ campaign.Env, opts *campaign.Options) {
@@ -100,22 +102,8 @@ func readSchedule(file string) (*sim.Schedule, error) {
 	return s, prefixed(file, s.UnmarshalText(text))
 }
 
-// replaySimulated runs fuzz schedule --replay if the arguments of replay select a schedule for the simulator. It injects the fault that
-// the file names.
-func replaySimulated(from *cobra.Command, args []string) (done bool, err error) {
-	file, err := findSchedule(args, from.Flags().Changed("target"))
-	if file == "" {
-		return err != nil, err
-	}
-	text, err := textfile.ReadFile(file)
-	if err != nil {
-		return true, err
-	}
-	words := []string{"--replay", file}
-	if fault := schedule.FaultOf(text); fault != "" {
-		words = append(words, "--fault", string(fault))
-	}
-	return true, replayWith(fuzzScheduleCommand(), from, words, "baseline", "out", "format")
+func isForSimulator(s *sim.Schedule, hasTarget bool) bool {
+	return s.Engine == sim.Simulator || s.Engine == "" && !hasTarget && plan.Validate(s, plan.All) != nil
 }
 
 // findSchedule returns the schedule for the simulator that the arguments of replay select, or "" if they are about something else. A file
@@ -123,9 +111,9 @@ func replaySimulated(from *cobra.Command, args []string) (done bool, err error) 
 // campaigns, which come first.
 func findSchedule(args []string, hasTarget bool) (string, error) {
 	dir, name := args[0], strings.Join(args[1:], "")
-	if len(args) == 1 && filepath.Ext(dir) == schedule.Ext {
+	if len(args) == 1 && tracker.KindOfFile(dir) == tracker.Schedule {
 		s, err := readSchedule(dir)
-		if schedule.IsFinding(dir) || err == nil && s.Engine == "" && !hasTarget && plan.Validate(s, plan.All) != nil {
+		if schedule.IsFinding(dir) || err == nil && isForSimulator(s, hasTarget) {
 			return dir, err
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,10 +15,10 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -43,16 +42,15 @@ a few keys. No node may crash or hang, each request must get one reply, and the 
 be the same on a replica, after a restart and after a migration.
 
 A violation is reduced to a few steps, which later episodes leave out. The reference only
-says whether it has the same fault. With --oracle recorded there is none, and every
-violation counts.`,
+says whether it has the same fault. With --oracle none, every violation counts.`,
 		help: `
 
 --new, --shard, --resume, --baseline and the exit codes work as for the other fuzzers.
 See docs/reference/swarm.md.`,
-		example: `slotdiff fuzz swarm --oracle recorded --target cmd:./my-server --max-time 5m
+		example: `slotdiff fuzz swarm --oracle none --target cmd:./my-server --seed random
 slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
-		parallel: "episodes to run at once (default: by the processors)",
-		hook:     true, selfChecking: true,
+		parallel:     "episodes to run at once (default: by the processors)",
+		selfChecking: true, comparesNothing: true, favorsChange: true,
 		flags: func(fl *pflag.FlagSet) {
 			fl.StringVar(&file, "replay", "", "run only the trace in this `file`")
 			fl.Lookup("max-time").Usage = "stop after this time (1m if --execs is not given either)"
@@ -72,11 +70,9 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 			if engine, err = newSwarm(ctx, env, file); err != nil {
 				return nil, fmt.Errorf("fuzz swarm: %w", err)
 			}
-			for _, line := range engine.LeftOut {
-				fmt.Fprintln(cmd.ErrOrStderr(), safetext.Line("left out: "+line))
-			}
 			return engine, nil
 		},
+		leftOut: func() []string { return engine.LeftOut },
 		adjust: func(_ campaign.Env, opts *campaign.Options) {
 			adjustSwarm(engine, opts)
 			switch {
@@ -105,13 +101,22 @@ func newSwarm(ctx context.Context, env campaign.Env, file string) (_ *swarm.Engi
 		return nil, err
 	}
 	servers := vocabulary.ForSwarm(ctx, slices.DeleteFunc([]oracle.Driver{env.Target, env.Oracle}, func(d oracle.Driver) bool { return d == nil })...)
+	for _, s := range servers {
+		found, err := feature.Of(ctx, s.Driver)
+		if err != nil {
+			return nil, err
+		}
+		if s.Driver == env.Target {
+			s.Server = env.Server
+		} else {
+			s.Server = env.Reference
+		}
+		s.Lacks |= found.Lacks & feature.Commands // env leaves out what both sides lack
+		s.Hook = feature.HookOf(ctx, s.Driver)
+	}
 	opts.Target = servers[0]
-	opts.Target.Server, opts.Target.Hook = env.Server, env.Hook
 	if env.Oracle != nil {
 		opts.Reference = servers[1]
-		if opts.Reference.Server = env.Reference; env.OnlyNew {
-			opts.Reference.Hook = env.Hook
-		}
 	}
 	return swarm.New(ctx, env, opts)
 }
@@ -119,9 +124,7 @@ func newSwarm(ctx context.Context, env campaign.Env, file string) (_ *swarm.Engi
 // adjustSwarm fits an engine and the options of its campaign to each other.
 func adjustSwarm(engine *swarm.Engine, opts *campaign.Options) {
 	opts.Serial, opts.Concurrency, opts.Corpus, opts.Own = true, 8*engine.Parallel, "", ""
-	if engine.ReduceBudget = opts.Triage.ReduceBudget; opts.Resume != "" {
-		engine.Recall(strings.TrimSuffix(opts.Resume, "state.json"))
-	}
+	engine.ReduceBudget = opts.Triage.ReduceBudget
 	t := opts.Triage
 	flags := slices.Clone(t.Flags)
 	if t.OracleFlag != "" {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,8 +14,8 @@ import (
 )
 
 func fuzzSweepCommand() *cobra.Command {
-	var cmd *cobra.Command
-	cmd = campaignCommand(campaignUse{
+	var leftOut []string
+	return campaignCommand(campaignUse{
 		name:  "sweep",
 		short: "Run the test cases with other server settings",
 		long: `Runs each test case with a random choice of settings: slot statistics, an append-only
@@ -26,13 +25,14 @@ pause, a master or a real replica.
 With --new, it also runs cases that are generated from the commands and directives that the two
 builds list. It combines directives such as appendonly and maxmemory-policy so that every pair of
 values is tried.`,
-		example:  "slotdiff fuzz sweep --max-time 5m",
+		example:  "slotdiff fuzz sweep --seed random --max-time 5m",
 		features: feature.All &^ feature.Debug,
 		parallel: "variants to run at once (default: depends on the CPU count)",
+		leftOut:  func() []string { return leftOut },
 		engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
 			engine, refused, err := cases.NewSweep(ctx, env)
 			if refused != nil {
-				fmt.Fprintln(cmd.ErrOrStderr(), "left out, because a side does not start with them:", strings.Join(refused, ", "))
+				leftOut = []string{"settings with which a side does not start: " + strings.Join(refused, ", ")}
 			}
 			if err != nil || !env.OnlyNew {
 				return engine, err
@@ -42,7 +42,6 @@ values is tried.`,
 			return engine, nil
 		},
 	})
-	return cmd
 }
 
 // referenceOf returns the features of the first of two builds, for the cases that are made from their tables.

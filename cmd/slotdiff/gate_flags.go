@@ -54,10 +54,6 @@ func (g *gateFlags) featureFlags(f *pflag.FlagSet) {
 		"shell `command` that gives the target a topology, which it reads as JSON; for servers without Redis's CLUSTER commands")
 	f.IntVar(&g.Slowdown, "slowdown", 0,
 		"wait `N` times longer than usual before the target counts as silent or hung; 0 picks N from the target's measured speed")
-	g.withoutFlag(f)
-}
-
-func (g *gateFlags) withoutFlag(f *pflag.FlagSet) {
 	f.Var(featuresValue{&g.Without}, "without", "treat these `features` as missing, even if the target has them; slotdiff doctor lists their names")
 }
 

@@ -58,7 +58,7 @@ Global flags:
 Run {{.CommandPath}} [command] --help for details.
 {{- end}}
 {{- if isFirstScreen .}}
-Run slotdiff help for the exit codes and the commands for developing slotdiff.
+Run slotdiff help for more commands, the words of a result and the exit codes.
 {{- end}}
 `
 
@@ -139,7 +139,7 @@ func setHelp(root *cobra.Command) {
 	cobra.AddTemplateFunc("isFirstScreen", isFirstScreen)
 	cobra.AddTemplateFunc("groups", func(cmd *cobra.Command) []*cobra.Group {
 		if groups := cmd.Groups(); groups != nil {
-			return slices.DeleteFunc(slices.Clone(groups), func(g *cobra.Group) bool { return g.ID == developGroup && isFirstScreen(cmd) })
+			return slices.DeleteFunc(slices.Clone(groups), func(g *cobra.Group) bool { return g.ID != mainGroup && isFirstScreen(cmd) })
 		}
 		return []*cobra.Group{{Title: "Commands"}}
 	})
@@ -164,6 +164,14 @@ func columns() int {
 		return min(w, helpMaxWidth)
 	}
 	return helpWidth
+}
+
+func wordsHelp() string {
+	lines := []string{"Results:"}
+	for _, w := range outcome.Words() {
+		lines = append(lines, fmt.Sprintf("  %-12s  %s", w, w.Meaning()))
+	}
+	return strings.Join(lines, "\n")
 }
 
 func exitCodesHelp() string {

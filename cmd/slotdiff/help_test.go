@@ -99,3 +99,13 @@ func TestBriefHelp(t *testing.T) {
 		t.Errorf("the full help describes %d flags:\n%s", len(flags), full)
 	}
 }
+
+func TestFirstScreenListsSixCommands(t *testing.T) {
+	var names []string
+	for _, m := range regexp.MustCompile(`(?m)^  ([a-z-]+)  +[A-Z]`).FindAllStringSubmatch(helpOutput(t, "--help"), -1) {
+		names = append(names, m[1])
+	}
+	if got := strings.Join(names, " "); got != "run fuzz replay reduce doctor merge" {
+		t.Errorf("it lists %s", got)
+	}
+}

@@ -74,7 +74,7 @@ does not pay off, or off although it would.`,
 	f.IntVar(&rounds, "rounds", 300, "timing rounds for each kind of command")
 	f.DurationVar(&span, "profile-time", time.Minute, "how long to profile the two nodes")
 	alias(f, "profile", "profile-time")
-	f.Uint64Var(&seed, "seed", 1, "random seed")
+	seedFlag(f, &seed)
 	f.StringVar(&out, "out", out, "`directory` for the four files")
 	return cmd
 }

@@ -51,7 +51,7 @@ func (s *session) liveSheets(ctx context.Context, suite *gate.Suite) ([]*scenari
 		return nil, nil
 	}
 	builds, lacks := [2]oracle.Driver{suite.Oracle, suite.Target}, suite.Probed.Lacks|suite.Probed.Reference.Lacks
-	sheets, err := vocabulary.Sheets(slowdown.With(ctx, suite.Slowdown()), builds, lacks)
+	sheets, err := vocabulary.Sheets(slowdown.With(ctx, suite.Slowdown()), builds, lacks, suite.Baseline.Predates())
 	if err != nil || sheets == nil && !slices.ContainsFunc(patterns, isLive) {
 		return nil, err
 	}

@@ -140,6 +140,7 @@ func flagError(cmd *cobra.Command, err error) error {
 }
 
 const (
+	mainGroup    = "Commands"
 	setUpGroup   = "Set up"
 	developGroup = "Develop slotdiff"
 )
@@ -151,7 +152,7 @@ Gate a pull request or a release, and fail only for what it changes:
   slotdiff run --new --oracle cmd:./last-release --target cmd:./my-server
 
 Fuzz a server with generated commands, packets and failovers:
-  slotdiff fuzz --new --target cmd:./my-server --max-time 10m
+  slotdiff fuzz --new --target cmd:./my-server --max-time 10m --seed random
 
 Reproduce a difference from the files of a failed run:
   slotdiff replay artifacts/runs/latest redirect/moved_after_claim`
@@ -162,17 +163,18 @@ func root() *cobra.Command {
 		Use:           "slotdiff",
 		Version:       versionText(info),
 		Short:         "Prove on the wire that a Redis Cluster implementation behaves like Redis",
-		Long:          rootHelp + "\n\n" + exitCodesHelp(),
+		Long:          rootHelp + "\n\n" + wordsHelp() + "\n\n" + exitCodesHelp(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
+	cmd.PersistentPreRunE = announceSeed
 	cmd.SetFlagErrorFunc(flagError)
 	cmd.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	cmd.Flags().Bool("version", false, "print the version") // cobra would take -v for it
 	starts := func(c *cobra.Command) *cobra.Command { return allowNet(completeFlags(c)) }
 	overTLS := func(c *cobra.Command) *cobra.Command { return tlsFlag(starts(c)) }
-	addGroup(cmd, "Test a server", overTLS(doctorCommand()), overTLS(runCommand()), overTLS(replayCommand()), fuzzCommand())
-	addGroup(cmd, "Read the results", mergeCommand(), reportCommand(), decodeCommand(), reduceCommand())
+	addGroup(cmd, mainGroup, overTLS(runCommand()), fuzzCommand(), overTLS(replayCommand()), reduceCommand(), overTLS(doctorCommand()), mergeCommand())
+	addGroup(cmd, "Read the evidence", reportCommand(), decodeCommand())
 	addGroup(cmd, "Find and write cases", listCommand(), coverageCommand(), importCommand(), starts(recordCommand()), overTLS(controlCommand()))
 	addGroup(cmd, setUpGroup, oracleCommand())
 	addGroup(cmd, developGroup, calibrateCommand(), benchCommand(), leverCommand(), verifyPackCommand())

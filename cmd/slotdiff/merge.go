@@ -22,9 +22,10 @@ import (
 
 // merging holds the flags of merge.
 type merging struct {
-	out, junit, format string
-	gate               gateFlags
-	rules              *gate.Gate
+	out, junit, format, bugs string
+	verbose                  bool
+	gate                     gateFlags
+	rules                    *gate.Gate
 
 	stdout io.Writer
 }
@@ -44,11 +45,16 @@ missing, the exit code is nonzero.
 
 A single shard cannot know whether a baseline entry is still needed. Pass the same
 --baseline to merge to list the entries that no shard used. If the shards ran with
---update-baseline, merge --update-baseline adds what all of them found to one file.`,
+--update-baseline, merge --update-baseline adds what all of them found to one file.
+
+With --bugs, each DIR is the collection of bugs of a shard instead.`,
 		Example: "slotdiff merge shards/*",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m.stdout = cmd.OutOrStdout()
+			if m.bugs != "" {
+				return m.mergeBugs(args)
+			}
 			return m.merge(args)
 		},
 	}
@@ -58,6 +64,8 @@ A single shard cannot know whether a baseline entry is still needed. Pass the sa
 	fl.StringVar(&m.junit, "junit", "", "also write the JUnit report to this `file`")
 	fl.StringVar(&m.format, "format", "text", "output format: text, json or github")
 	fl.StringArrayVar(&m.gate.Baselines, "baseline", nil, "list the unused entries of this `file` (repeatable)")
+	fl.StringVar(&m.bugs, "bugs", "", "merge collections of bugs into this `folder`")
+	fl.BoolVarP(&m.verbose, "verbose", "v", false, "show all counts")
 	m.gate.staleFlag(fl)
 	m.gate.newFlag(fl)
 	m.gate.updateFlag(fl)
@@ -136,17 +144,15 @@ func (m *merging) campaigns(dirs []string) error {
 		enc.SetEscapeHTML(false)
 		enc.SetIndent("", "  ")
 		err = errors.Join(err, enc.Encode(sum))
-	case report.GitHub:
-		err = errors.Join(err, m.print(run, sum.Dir))
 	default:
-		err = errors.Join(err, sum.WriteText(m.stdout))
+		err = errors.Join(err, m.print(run, sum.Dir))
 	}
 	return m.end(run, err)
 }
 
 // print shows a merged run as run does at its end.
 func (m *merging) print(sum *evidence.Summary, dir string, notes ...string) error {
-	out := newPrinter(m.stdout, m.format, false)
+	out := newPrinter(m.stdout, m.format, m.verbose)
 	for _, note := range append(report.Untested(sum), notes...) {
 		out.Note(note)
 	}

@@ -4,12 +4,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // The nightly workflow runs for two nights, with one short episode of the bundled node against itself in each.
@@ -30,9 +32,18 @@ func TestNightlyWorkflow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cache := t.TempDir()
+	if _, err := exec.LookPath("gpg"); err != nil {
+		oracletest.Unavailable(t, err)
+	}
+	const secret = "zebrafish"
+	cache, isFirst := t.TempDir(), true
 	night := func(id string) (sum campaign.Summary) {
-		w, artifact := newWorkspace(t, "GITHUB_RUN_ID="+id), t.TempDir()
+		w, artifact := newWorkspace(t, "GITHUB_RUN_ID="+id, "PASSPHRASE=a b", "GNUPGHOME="+t.TempDir()), t.TempDir()
+		defer w.run(t, "sh", "gpgconf --kill gpg-agent")
+		if isFirst {
+			w.write(t, "bugs/"+secret+"/bug.txt", "bug 1\ntitle: "+secret+"\n")
+			isFirst = false
+		}
 		for k, v := range doc.Env {
 			w.env = append(w.env, k+"="+v)
 		}
@@ -42,11 +53,15 @@ func TestNightlyWorkflow(t *testing.T) {
 			`if test "$2" = --new; then set -- "$@" --oracle cmd:./last-release --execs 1 --fuzzers commands; fi`+"\nexec "+tool+` "$@"`)
 		for _, st := range doc.Jobs["fuzz"].Steps {
 			path := filepath.Join(w.dir, st.With["path"])
+			stored := filepath.Join(cache, st.With["path"])
 			switch action, _, _ := strings.Cut(st.Uses, "@"); action {
 			case "actions/cache/restore":
-				copyAll(t, path, cache)
+				if err := os.MkdirAll(stored, 0o755); err != nil {
+					t.Fatal(err)
+				}
+				copyAll(t, path, stored)
 			case "actions/cache/save":
-				copyAll(t, cache, path)
+				copyAll(t, stored, path)
 			case "actions/upload-artifact":
 				copyAll(t, artifact, path)
 			case "":
@@ -56,10 +71,16 @@ func TestNightlyWorkflow(t *testing.T) {
 			}
 		}
 		setuptest.Decode(t, setuptest.Read(t, filepath.Join(artifact, "summary.json")), &sum)
+		if leaked := slices.Concat(setuptest.FilesWith(t, cache, secret), setuptest.FilesWith(t, artifact, secret)); len(leaked) > 0 {
+			t.Errorf("the bug is readable in %v", leaked)
+		}
+		if got := sum.Bugs.Headline(); got != "0 new, 0 fixed, 1 open" {
+			t.Errorf("night %s: %s", id, got)
+		}
 		return sum
 	}
 	first, second := night("20000000001"), night("20000000002")
-	kept, err := os.ReadDir(cache)
+	kept, err := os.ReadDir(filepath.Join(cache, "corpus"))
 	if first.Seed == second.Seed || first.Corpus == second.Corpus || len(kept) == 0 {
 		t.Errorf("seeds %d and %d, corpora %.8s and %.8s, %d cases kept, %v", first.Seed, second.Seed, first.Corpus, second.Corpus, len(kept), err)
 	}

@@ -55,12 +55,23 @@ func TestPopulation(t *testing.T) {
 	if _, err := fmt.Sscanf(*population, "%d-%d", &first, &last); err != nil {
 		t.Fatalf("-population: %v", err)
 	}
-	spec := buildMock(t)
+	spec, hook := buildMock(t), buildHook(t)
 	for seed := first; seed <= last; seed++ {
 		server := flawed.Draw(seed)
 		regressed := server
 		regressed.Regressed = true
 		y := young{server, seed, spec(server), spec(regressed)}
+		t.Run(fmt.Sprint("campaign/", seed), func(t *testing.T) {
+			t.Parallel()
+			own, args := server, []string{"fuzz", "--new", "--seed", fmt.Sprint(seed), "--fuzzers=swarm,commands,bus,cases", "--max-time=6m", "--execs=1", "--parallel=1"}
+			if own.Managed = seed%4 == 2; own.Managed {
+				own.OwnBus, args = true, append(args, "--topology-hook", hook)
+			}
+			code, out := plainWorkspace(t).tool(t, append(args, "--oracle", spec(own), "--target", spec(own))...)
+			if wantNoBlame(t, code, out); code == outcome.ExitNothing {
+				t.Errorf("no fuzzer could test %+v", own)
+			}
+		})
 		for name, law := range map[string]func(*testing.T){"run": y.isNotBlamed, "fuzz": y.isNotBlamedByFuzzers, "update": y.isRedUntilUpdated, "doctor": y.hasWhatDoctorSays} {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
 				t.Parallel()
@@ -211,7 +222,7 @@ func TestYoungShapes(t *testing.T) {
 		"a fuzzer that only the target hinders": {},
 	} {
 		t.Run(name, func(t *testing.T) {
-			code, out := plainWorkspace(t).tool(t, "fuzz", "--fuzzers=swarm,commands", "--new", "--execs=1", "--fail-fast", "--max-reduce-time=1s",
+			code, out := plainWorkspace(t).tool(t, "fuzz", "--fuzzers=swarm,commands,bus,cases", "--new", "--execs=1", "--fail-fast", "--max-reduce-time=1s",
 				"--oracle", spec(tc.reference), "--target", spec(flawed.Server{Malformed: "COMMAND"}))
 			if (code == verdict.ExitOK) != tc.leftOut || strings.Contains(out, "commands  left out") != tc.leftOut {
 				t.Errorf("exit code %d\n%s", code, out)
@@ -220,7 +231,7 @@ func TestYoungShapes(t *testing.T) {
 	}
 	t.Run("its own bus and no ROLE", func(t *testing.T) {
 		server := spec(flawed.Server{OwnBus: true, Missing: []string{"ROLE"}})
-		code, out := plainWorkspace(t).tool(t, "fuzz", "cases", "--new", "--oracle", server, "--target", server, "--execs=1", "--batch=3")
+		code, out := plainWorkspace(t).tool(t, "fuzz", "cases", "-v", "--new", "--oracle", server, "--target", server, "--execs=1", "--batch=3")
 		if code != verdict.ExitOK || strings.Contains(out, "ROLE says") || !strings.Contains(out, string(outcome.ReferenceLacks)) {
 			t.Errorf("exit code %d\n%s", code, out)
 		}

@@ -37,3 +37,8 @@ func lineWriter(w io.Writer) func(string) {
 		fmt.Fprintln(w, safetext.Lines(line))
 	}
 }
+
+func isTerminal(w io.Writer) bool {
+	f, isFile := w.(*os.File)
+	return isFile && report.Terminal(f).Live
+}

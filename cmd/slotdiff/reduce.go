@@ -14,12 +14,11 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 func reduceCommand() *cobra.Command {
@@ -33,7 +32,8 @@ func reduceCommand() *cobra.Command {
 as it still fails in the same way. Removes unneeded steps, arguments, packets and fields, and
 shortens slot ranges, numbers and names. The reduced case expects the reference's answers.
 
-A .trace file of fuzz swarm is reduced on the target alone.`,
+It also takes a trace, a schedule, and the folder of a bug or a finding. A trace is
+reduced on the target alone.`,
 		Example:           "slotdiff reduce original.case --output small.case",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeCases,
@@ -45,11 +45,16 @@ A .trace file of fuzz swarm is reduced on the target alone.`,
 			if err := opt.check(); err != nil {
 				return err
 			}
-			if strings.HasSuffix(args[0], trace.Ext) {
-				opt.oracle = gate.Recorded // no reference is started
-				return newSession(cmd, opt).reduceTrace(cmd.Context(), args[0], budget, output)
+			file, err := fileOf(args[0], evidence.DefaultDir)
+			if err != nil {
+				return fmt.Errorf("reduce: %w", err)
 			}
-			c, err := oneCase("reduce", args[0])
+			if in, err := findSaved([]string{file}, cmd.Flags().Changed("target")); err != nil {
+				return fmt.Errorf("reduce: %w", err)
+			} else if in != nil {
+				return newSession(cmd, opt).reduceSaved(cmd, in, budget, output)
+			}
+			c, err := oneCase("reduce", file)
 			if err != nil {
 				return err
 			}
@@ -60,15 +65,17 @@ A .trace file of fuzz swarm is reduced on the target alone.`,
 	f.StringVar(&opt.oracle, "oracle", defaultOracle, "the reference server; see slotdiff oracle list")
 	f.StringVar(&opt.target, "target", defaultTarget, "the server under test")
 	f.StringVar(&opt.gate.Mode, "mode", "strict", "strict: the target must match Redis byte for byte")
-	f.Uint64Var(&opt.seed, "seed", 1, "random seed")
+	seedFlag(f, &opt.seed)
 	f.DurationVar(&budget, "max-time", reduce.DefaultBudget, "stop after this time")
+	opt.gate.featureFlags(f)
+	opt.gate.newFlag(f)
 	alias(f, "budget", "max-time")
 	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case)")
 	return tlsFlag(allowNet(completeFlags(cmd)))
 }
 
 func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Duration, output string) (err error) {
-	sides, err := s.openLive(ctx)
+	sides, err := s.openFuzzing(ctx, !c.Header.TargetOnly)
 	if err != nil {
 		return fmt.Errorf("reduce: %w", err)
 	}
@@ -79,7 +86,8 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 			output = strings.ReplaceAll(c.Name(), "/", "_") + ".reduced" + scenario.Ext
 		}
 	}
-	t := triage.New(triage.Options{Oracle: sides.Oracle, Target: sides.Target, ReduceBudget: budget})
+	env := envOf(sides)
+	t := triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), OnlyNew: env.OnlyNew, ReduceBudget: budget})
 	g, small, err := t.Reduce(ctx, triage.Candidate{Case: c, Seed: s.seed})
 	if err != nil {
 		return err
@@ -92,34 +100,44 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 	return nil
 }
 
-func (s *session) reduceTrace(ctx context.Context, file string, budget time.Duration, output string) (err error) {
-	saved, err := textfile.ReadFile(file)
-	if err != nil {
-		return fmt.Errorf("reduce: %w", err)
+// reduceSaved reduces a trace or a schedule, for the bug that it was saved for.
+func (s *session) reduceSaved(from *cobra.Command, in *saved, budget time.Duration, output string) error {
+	in.first = func(ctx context.Context, bench tracker.Bench) (done bool, _ error) {
+		seen := tracker.Replay(ctx, bench, in.bug, 0)
+		if !seen.Shows() {
+			return true, fmt.Errorf("the target passes this %s in %d runs, so there is nothing to reduce", in.bug.Kind[1:], seen.Runs)
+		}
+		seen.Shown.Hits, seen.Shown.Runs = in.bug.Hits+seen.Hits, in.bug.Runs+seen.Runs
+		limited, cancel := context.WithTimeout(campaign.WithOvertime(ctx), budget)
+		defer cancel()
+		small := bench.Shrink(limited, seen.Shown)
+		if small == nil {
+			return true, errors.Join(ctx.Err(), fmt.Errorf("nothing smaller fails reliably with %q; try a longer --max-time", seen.Shown.Title))
+		}
+		return true, s.writeReduced(ctx, in, small, output)
 	}
-	rules, err := gate.New(s.gate.Options)
+	wrap := func(err error) error { return prefixed("reduce: "+in.file, err) }
+	return in.runAside(from, true, wrap, "--max-reduce-time", budget.String())
+}
+
+func (s *session) writeReduced(ctx context.Context, in *saved, small *tracker.Bug, output string) error {
+	ext := string(small.Kind)
+	output = cmp.Or(output, strings.TrimSuffix(in.file, ext)+".reduced"+ext)
+	err, written := os.WriteFile(output, small.Text, 0o644), output
+	if script := output + ".py"; small.Script != nil {
+		err, written = cmp.Or(err, os.WriteFile(script, small.Script, 0o644)), output+" and "+script
+	}
 	if err != nil {
 		return err
 	}
-	suite, err := rules.Open(ctx, s.sides())
-	if err != nil {
-		return fmt.Errorf("reduce: %w", err)
+	ending := ""
+	if !small.Reduced {
+		ending = "; not fully reduced, so try again on the result"
 	}
-	defer func() { err = errors.Join(err, suite.Close()) }()
-	engine, err := newSwarm(ctx, campaign.Env{Target: suite.Target, Server: suite.Probed.Server}, file)
-	if err != nil {
-		return fmt.Errorf("reduce: %w", err)
+	if in.needsOnlyTarget() {
+		s.oracle, s.gate.New = noOracle, false
 	}
-	defer func() { err = errors.Join(err, engine.Close()) }()
-	engine.ReduceBudget = budget
-	small, report, err := engine.Reduce(ctx, string(saved))
-	if err != nil {
-		return fmt.Errorf("reduce: %s: %w", file, err)
-	}
-	output = cmp.Or(output, strings.TrimSuffix(file, trace.Ext)+".reduced"+trace.Ext)
-	if err := os.WriteFile(output, small, 0o644); err != nil {
-		return fmt.Errorf("reduce: %w", err)
-	}
-	fmt.Fprintf(safetext.Writer{W: s.stdout}, "%s\nwritten to %s\nreplay: %s\n", report, output, replayOf(ctx, output, &s.suiteOptions))
+	fmt.Fprintf(safetext.Writer{W: s.stdout}, "reduced from %d steps to %d%s\n%s\nreproduced in %d of %d runs\nwritten to %s\nreplay: %s\n",
+		in.bug.Steps, small.Steps, ending, small.Title, small.Hits, small.Runs, written, replayOf(ctx, output, &s.suiteOptions))
 	return nil
 }

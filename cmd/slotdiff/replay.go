@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -37,11 +38,11 @@ func replayCommand() *cobra.Command {
 The arguments are one of:
 
   CASE          its name, or a .case file
-  DIR           a finding's folder, or a run with one failure
+  DIR           the folder of a bug or a finding, or a run with one failure
   DIR NAME      a run or campaign, and a case or finding in it
   log.jsonl:N   line N of a run's log
   [DIR] LINE    a line of log.jsonl, or - for standard input
-  SCHEDULE      a .schedule or .trace file, or a DIR [NAME] with one
+  SCHEDULE      a schedule or a trace, or a DIR [NAME] with one
   INPUT         bus bytes from libFuzzer, AFL++, cargo-fuzz or go test -fuzz
   FOLDER        their crashing inputs, which are then grouped by cause
 
@@ -98,19 +99,20 @@ type replayer struct {
 
 	confirmation *replay.Confirmation // nil unless the case is a finding
 	results      []*verdict.Result
+	// replayed is the same as confirmation for a trace or a schedule.
+	replayed *tracker.Result
 }
 
-func (r *replayer) replay(args []string, bisect bool) error {
-	if bisect && (strings.HasSuffix(args[0], ".schedule") || strings.HasSuffix(args[0], ".trace")) {
-		return errors.New("--bisect takes a case or an input, not a schedule or a trace")
+func (r *replayer) replay(args []string, bisect bool) (err error) {
+	if len(args) == 1 && !replay.HasFlags(args[0]) {
+		if args[0], err = fileOf(args[0], r.opt.out); err != nil {
+			return fmt.Errorf("replay: %w", err)
+		}
 	}
-	if !bisect {
-		if done, err := replaySimulated(r.cmd, args); done {
-			return err
-		}
-		if done, err := replayLive(r.cmd, args); done {
-			return err
-		}
+	if s, err := findSaved(args, r.cmd.Flags().Changed("target")); err != nil {
+		return err
+	} else if s != nil {
+		return r.replaySaved(s, bisect)
 	}
 	cases, err := r.findAll(args)
 	if errors.Is(err, replay.ErrNoEvidence) && len(args) == 1 {

@@ -30,6 +30,9 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 		finding = replay.FindingOf(filepath.FromSlash(cases[0].Path))
 	}
 	if finding != nil {
+		if finding.Seed != 0 && !r.cmd.Flags().Changed("seed") {
+			s.seed = finding.Seed
+		}
 		s.before = func(ctx context.Context, suite *gate.Suite) string {
 			r.confirmation = new(finding.Confirm(ctx, suite, cases[0], s.seed, s.times))
 			return r.confirmation.String()
@@ -45,7 +48,7 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 	err := r.explain(s.run(ctx, cases))
 	passed := !slices.ContainsFunc(r.results, func(r *verdict.Result) bool { return r.Verdict != verdict.Pass })
 	if c := r.confirmation; err == nil && passed && c != nil && c.Shown && !s.control {
-		return &exitError{verdict.ExitDivergence, errors.New("the finding is flaky: it reproduced, but the next run passed; repeat it with --times 20")}
+		return &exitError{verdict.ExitDivergence, errors.New("the finding is unclear: it reproduced, but the next run passed; repeat it with --times 20")}
 	}
 	return err
 }
@@ -57,7 +60,15 @@ const bisectBad, bisectSkip, bisectAbort = 1, 125, 255
 func (r *replayer) forBisect(ctx context.Context, err error) error {
 	code, c := bisectSkip, r.confirmation
 	switch {
-	case ctx.Err() != nil, r.results == nil && !r.targetUnusable(err): // it would be the same for every commit
+	case ctx.Err() != nil:
+		code = bisectAbort
+	case r.replayed.Shows():
+		code = bisectBad
+	case r.replayed != nil:
+		if r.replayed.Gone {
+			code = verdict.ExitOK
+		}
+	case r.results == nil && !r.targetUnusable(err): // it would be the same for every commit
 		code = bisectAbort
 	case c != nil && (c.Shown || slices.ContainsFunc(r.results, c.ShownBy)):
 		code = bisectBad

@@ -52,6 +52,9 @@ TLS.
 --changed-since REVISION lists the changed lines that no case ran. Build the target with
 gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 
+A trace, a schedule or the folder of a bug runs as a regression test. A collection of fuzz --bugs
+stands for its fixed bugs.
+
 ` + patternHelp + selectionHelp,
 		Example: `slotdiff run --new --oracle cmd:./last-release --target cmd:./my-server
   slotdiff run 'redirect/*' --target cmd:./my-server --baseline baseline.txt`,
@@ -72,10 +75,19 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 			if notTested.failUnreached && (opt.shard != "" || restOf != "") {
 				return errors.New("--fail-unreached needs all its cases in one run; leave out --shard and --rest-of")
 			}
-			live := liveSelection{wanted: opt.gate.New, patterns: args, profiles: profiles}
-			cases, invalid, err := live.storedCases(m)
+			regressions := regressionTests{from: cmd}
+			patterns, err := regressions.take(args, &opt)
 			if err != nil {
 				return err
+			}
+			var live liveSelection
+			var cases []*scenario.Case
+			var invalid error
+			if len(patterns) > 0 || len(args) == 0 {
+				live = liveSelection{wanted: opt.gate.New, patterns: patterns, profiles: profiles}
+				if cases, invalid, err = live.storedCases(m); err != nil {
+					return err
+				}
 			}
 			cases = opt.ofShard(cases)
 			everyProfile := len(args) == 0 && len(profiles) == 0
@@ -93,6 +105,9 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 				return err
 			}
 			if list {
+				for _, s := range regressions.list {
+					fmt.Fprintln(cmd.OutOrStdout(), s.name())
+				}
 				return withInvalid(printList(cmd.OutOrStdout(), cases, false), invalid)
 			}
 			if err := checkOutput(opt.junit, opt.out); err != nil {
@@ -101,7 +116,7 @@ gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
 			s.everyProfile, s.live, s.swarm = everyProfile, live, phase
-			s.untested = notTested
+			s.untested, s.regressions = notTested, regressions
 			s.untested.names = everyProfile
 			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
 			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -43,6 +44,7 @@ type session struct {
 	untested     untested
 	live         liveSelection
 	swarm        swarmPhase
+	regressions  regressionTests
 	// acceptsFindings is set if the baseline accepts a failure that belongs to no case.
 	acceptsFindings bool
 	// skippedFailures has a sentence if such a failure is left out instead.
@@ -59,24 +61,34 @@ func newSession(cmd *cobra.Command, o suiteOptions) *session {
 }
 
 func (s *session) sides() sides.Options {
-	return sides.Options{Oracle: s.oracle, Target: s.target, Control: s.control, Pace: s.pace, Progress: lineWriter(s.stderr)}
+	o := sides.Options{Oracle: s.oracle, Target: s.target, Control: s.control, Pace: s.pace, Progress: lineWriter(s.stderr)}
+	if o.Oracle == noOracle && s.command != "run" { // the case of a finding has its expected answers
+		o.Oracle = gate.Recorded
+	}
+	return o
 }
 
-// open starts the two sides, for a command that runs no suite on them.
-func (s *session) open(ctx context.Context) (*sides.Sides, error) { return sides.Open(ctx, s.sides()) }
-
-// openLive is open for a command that cannot use the recording as its oracle.
+// openLive starts the two sides without a probe, for a command that only measures them.
 func (s *session) openLive(ctx context.Context) (*sides.Sides, error) {
-	opened, err := s.open(ctx)
+	opened, err := sides.Open(ctx, s.sides())
 	if err == nil && opened.Oracle == nil {
 		return nil, errors.Join(errors.New("needs a live reference. "+strings.Join(opened.Why, "\n")), opened.Close())
 	}
 	return opened, err
 }
 
+// needsReference reports whether a live reference would add anything to a run. The saved inputs of bugs open their own servers.
+func (s *session) needsReference(list []*scenario.Case) bool {
+	if s.control || s.gate.New {
+		return true
+	}
+	onlySaved := len(list) == 0 && s.regressions.list != nil
+	return !onlySaved && !needNoOracle(list)
+}
+
 // run runs the cases and returns an exitError with the run's code, or nil.
 func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
-	if needNoOracle(list) && !s.control && !s.gate.New {
+	if !s.needsReference(list) {
 		s.oracle = gate.Recorded // Redis is neither fetched nor started
 	}
 	ctx, err = isolate(ctx, list, s.stderr, s.oracle, s.target)
@@ -99,11 +111,15 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, end()) }()
+	if s.swarm.searches() {
+		s.swarm.change = s.changeSince(ctx, cmp.Or(base, s.untested.base))
+	}
 	suite, err := rules.Open(measured, s.sides())
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, suite.Close()) }()
+	ctx = suite.Context(ctx)
 	if err := s.untested.check(ctx, suite.Target); err != nil {
 		return err
 	}
@@ -162,7 +178,13 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		},
 	}
 	run.Added = s.added(ctx, suite)
+	var counters atomic.Int64
+	run.Counting = func(cases int) { counters.Store(int64(cases)) }
+	defer report.Doing(out, func() string { return countersStatus(counters.Load()) })()
+	swarming := s.beginSwarm(ctx, suite, out)
 	outcome := suite.Run(ctx, list, run)
+	swarming.awaitSearch(outcome)
+	hide := report.Doing(out, func() string { return "preparing the report" })
 	var accepting []*verdict.Result
 	if s.command == "run" && (evidence.Pipeline() != "" || s.format == "github") {
 		accepting = suite.Accepting(ctx, list, run, outcome, time.Since(began))
@@ -174,26 +196,32 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	}
 	fullRun := s.allCases && outcome.NotRun == nil
 	notTested, problems := s.untested.find(ctx, suite, list, outcome.Results, dir)
+	hide()
+	hide = report.Doing(out, func() string { return "checking the servers' logs" })
 	unruled, unruledErr := s.unruledParts(ctx, suite, outcome, time.Since(began))
-	parts, err := s.swarmParts(ctx, suite, outcome, time.Since(began), out.Note)
+	hide()
+	parts, err := swarming.finish(ctx, outcome)
 	problems = errors.Join(problems, unruledErr, prefixed("fuzz swarm", err))
+	saved, err := s.regressions.parts(s.gate.New)
+	parts, problems = slices.Concat(unruled, parts, saved), errors.Join(problems, err)
 	for _, r := range unpublished {
 		publish(r)
 	}
 	for _, r := range accepting {
 		markPrivate(suite, r)
 	}
-	for _, p := range append(unruled, parts...) {
-		_, err := dir.AddFinding(p.Result, p.Files, p.Input)
+	for _, p := range parts {
+		_, err := dir.AddBug(p.Result, p.Files, p.Input, p.Page)
 		writeErr = cmp.Or(writeErr, err)
 	}
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		sum.Shard, sum.Selection, sum.Builds = s.shard, s.divided, builds
+		sum.Pairs = s.swarm.pairs
 		for i := range sum.Causes {
 			sum.Causes[i].Steps = crashes[sum.Causes[i].Cause]
 		}
-		if len(list) == 0 && s.shard != "" {
+		if len(list)+len(saved) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
 		sum.Untested, sum.Offer = notTested, rules.Baseline.Offered(sum.With(accepting))
@@ -220,15 +248,20 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	if s.after != nil {
 		notes = append(notes, s.after(outcome.Results)...)
 	}
-	if outcome.NotRun != nil && s.command == "run" {
-		notes = append(notes, "to run only the rest, repeat the command with --rest-of "+path)
-	}
 	for _, note := range append(report.Untested(sum), notes...) {
 		out.Note(note)
 	}
 	err = errors.Join(problems, writeErr, prefixed("print", out.End(sum, path)))
 	s.warn(suite.Fallback(s.oracle))
 	return exitWith(sum.ExitCode, err)
+}
+
+// countersStatus is the part of the progress line for the cases whose counters are being tried.
+func countersStatus(cases int64) string {
+	if cases == 0 {
+		return ""
+	}
+	return fmt.Sprintf("counters: %d in reruns", cases)
 }
 
 // begin prints the head of the report.

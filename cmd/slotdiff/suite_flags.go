@@ -38,6 +38,9 @@ const (
 	defaultTarget = sides.DefaultTarget
 )
 
+// noOracle is the --oracle of a campaign without a reference.
+const noOracle = string(oracle.SpecNone)
+
 // namedServers returns --oracle and --target for a replay command. Each is empty if it is the default.
 func (o *suiteOptions) namedServers() (oracleFlag, targetFlag string) {
 	if o.oracle != defaultOracle {
@@ -54,14 +57,14 @@ func (o *suiteOptions) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.gate.Mode, "mode", runner.Strict,
 		"strict: the target must match Redis byte for byte; hardened: it may differ where it logs an allowed defense against bad input; "+
 			"both: strict, then hardened")
-	f.Uint64Var(&o.seed, "seed", 1, "random seed")
+	seedFlag(f, &o.seed)
 	f.IntVar(&o.parallel, "parallel", 0, "cases to run in parallel; 0 picks a number for the machine and the servers")
 	f.IntVar(&o.pace, "pace", 0,
 		"speed up the bundled node's clock `N` times while a step waits; needs recorded answers. 0 means 10 with those, otherwise 1")
 	f.DurationVar(&o.lag, "lag", 0, "delay steps and packets at random by up to this `time`, to expose races in a case")
 	f.StringVar(&o.junit, "junit", "", "also write the JUnit report to this `file`")
 	f.StringVar(&o.format, "format", "text", "output format: text, json or github")
-	f.BoolVarP(&o.verbose, "verbose", "v", false, "show the choice of servers and each case")
+	f.BoolVarP(&o.verbose, "verbose", "v", false, "show the servers, each case and all counts")
 	f.StringVar(&o.out, "out", evidence.DefaultDir, "`directory` for the run directories")
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -96,6 +97,47 @@ func TestUpgradeThatLosesTheData(t *testing.T) {
 	sum, out := runNew(t, t.TempDir(), redisWith(t, "", ""), redisWith(t, "", "--dbfilename new.rdb"), "matrix/live_files_upgrade_rdb", "--retries", "0")
 	if sum.ExitCode != 1 || !strings.Contains(out, "DBSIZE") {
 		t.Errorf("exit %d with %+v", sum.ExitCode, sum.Causes)
+	}
+}
+
+func TestPreload(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	w, steps := plainWorkspace(t), [][2]string{
+		{"node a", "ok"},
+		{"a CLUSTER ADDSLOTSRANGE 0 16383", "+OK"},
+		{"wait a within=20s\nCLUSTER INFO | cluster_state", "cluster_state:ok"},
+		{"a preload without=geoadd,SETBIT", "ok"},
+		{"a INFO stats | total_error_replies", "total_error_replies:0"},
+		{"a OBJECT ENCODING {b}used-quicklist", `"quicklist"`},
+		{"a STRLEN {b}used-large", ":20000"},
+		{"a FCALL kept 0", ":1"},
+		{"a EXISTS {b}used-geo {b}used-bits {b}expired-fields", ":0"},
+	}
+	text := ""
+	for _, step := range steps {
+		text += step[0] + "\n----\n" + step[1] + "\n\n"
+	}
+	w.write(t, "own.case", text)
+	if code, out := w.tool(t, "run", "own.case", "--oracle", "recorded", "--target", redisWith(t, "", "")); code != 0 {
+		t.Errorf("exit code %d\n%s", code, out)
+	}
+}
+
+// The sheet has five steps, and preload is the sixth.
+func TestOldBaselineKeepsTheEarlierState(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	redis := redisWith(t, "", "")
+	for format, current := range map[string]bool{"format 5": false, "format 6": true} {
+		dir := t.TempDir()
+		setuptest.WriteProgram(t, filepath.Join(dir, "known.txt"), format+"\n")
+		sum, _ := runNew(t, dir, redis, redis, "matrix/live_alone_client_unblock", "--baseline", "known.txt")
+		preloaded := sum.Outcomes.Steps[outcome.Equal] == 6
+		warned := strings.Contains(strings.Join(sum.LeftOut, " "), "predates format 6")
+		if sum.ExitCode != 0 || preloaded != current || warned == current {
+			t.Errorf("%s: exit %d, preloaded: %t, left out: %q", format, sum.ExitCode, preloaded, sum.LeftOut)
+		}
 	}
 }
 

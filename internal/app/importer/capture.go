@@ -6,12 +6,11 @@ import (
 	"io"
 	"iter"
 	"net/netip"
-	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/app/session"
 	"github.com/slotdiff/slotdiff/internal/app/traffic"
-	"github.com/slotdiff/slotdiff/wire/resp"
+	"github.com/slotdiff/slotdiff/internal/base/clitext"
 )
 
 // importCapture converts a capture, raw packets or a hex dump.
@@ -80,7 +79,7 @@ func (r *clientReader) read(e *traffic.Event) *session.Action {
 	case known:
 		delete(r.unanswered, e.Request)
 		a := r.Actions[i]
-		a.Reply = replyLines(*e.Reply)
+		a.Reply = clitext.Lines(*e.Reply)
 		if a.MayBlock() {
 			a.Took = e.At.Sub(e.Request.At)
 		}
@@ -110,32 +109,4 @@ func (r *clientReader) command(e *traffic.Event) *session.Action {
 	}
 	r.unanswered[e] = len(r.Actions) - 1
 	return a
-}
-
-// replyLines prints a reply as redis-cli does, without the indentation.
-func replyLines(v resp.Value) (lines []string) {
-	switch {
-	case v.IsError():
-		return []string{"(error) " + string(v.Str)}
-	case v.IsNull():
-		return []string{"(nil)"}
-	case v.Kind == resp.Integer:
-		return []string{"(integer) " + strconv.FormatInt(v.Int, 10)}
-	case v.Kind == resp.Double:
-		return []string{"(double) " + string(v.Str)}
-	case v.Kind == resp.Boolean:
-		return []string{"(" + strconv.FormatBool(v.Int != 0) + ")"}
-	case v.Kind == resp.SimpleString:
-		return []string{string(v.Str)}
-	case !v.Kind.IsAggregate():
-		return []string{resp.Quote(v.Str)}
-	case len(v.Elems) == 0:
-		return []string{"(empty array)"}
-	}
-	for i, elem := range v.Elems {
-		member := replyLines(elem)
-		member[0] = strconv.Itoa(i+1) + ") " + member[0]
-		lines = append(lines, member...)
-	}
-	return lines
 }

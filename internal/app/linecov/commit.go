@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 )
 
@@ -63,4 +64,20 @@ func (b *Base) BelongsTo(ctx context.Context, dir string) bool {
 	head, _ := output(ctx, dir, "git", "cat-file", "commit", "HEAD") // dir may be in no repository
 	ours := origin(dir)
 	return strings.Contains(string(head), "\nparent "+b.Commit+"\n") || ours != "" && ours == origin(b.Root)
+}
+
+// Diff returns the changes from the commit to the tracked files of the work tree that dir is in. That may be a shallow clone which lacks
+// the commit.
+func (b *Base) Diff(ctx context.Context, dir string) (string, error) {
+	out, err := output(ctx, b.Root, "git", "rev-parse", "--git-path", "objects")
+	if err != nil {
+		return "", err
+	}
+	objects := strings.TrimSuffix(string(out), "\n")
+	if !filepath.IsAbs(objects) {
+		objects = filepath.Join(b.Root, objects)
+	}
+	env := []string{"GIT_ALTERNATE_OBJECT_DIRECTORIES=" + strconv.Quote(objects)}
+	out, err = outputWith(ctx, env, dir, "git", "diff", "--no-color", "--no-ext-diff", "--no-textconv", "--find-renames", b.Commit, "--")
+	return string(out), err
 }

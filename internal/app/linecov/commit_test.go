@@ -2,6 +2,7 @@ package linecov
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -29,5 +30,20 @@ func TestMissingFileIsNotAnUnreadableOne(t *testing.T) {
 	}
 	if _, err := base.FilesMatching(ctx, "old"); err == nil {
 		t.Error("a lost object counts as no match")
+	}
+}
+
+// CI makes a shallow clone for each build, so neither has the other's commit.
+func TestDiffBetweenShallowClones(t *testing.T) {
+	t.Chdir(t.TempDir())
+	shell(t, git+`git init -q origin; cd origin; echo old >f; git add .; git commit -qm one; git clone -q --depth 1 "file://$PWD" ../base
+echo 'r hexpire' >new.tcl; git add .; git commit -qm two; git clone -q --depth 1 "file://$PWD" ../change; echo edited >../change/f`)
+	base, err := Resolve(t.Context(), "base", "HEAD")
+	if err != nil {
+		t.Fatal(err)
+	}
+	diff, err := base.Diff(t.Context(), "change")
+	if err != nil || !strings.Contains(diff, "\n+r hexpire\n") || !strings.Contains(diff, "\n-old\n+edited\n") {
+		t.Errorf("%v\n%s", err, diff)
 	}
 }

@@ -140,9 +140,15 @@ func tool(variable, usual string) string { return cmp.Or(os.Getenv(variable), us
 
 // output runs a program in dir, and returns what it prints.
 func output(ctx context.Context, dir, program string, args ...string) ([]byte, error) {
+	return outputWith(ctx, nil, dir, program, args...)
+}
+
+// outputWith is [output] with more variables in the environment.
+func outputWith(ctx context.Context, env []string, dir, program string, args ...string) ([]byte, error) {
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir, cmd.Stderr = dir, &stderr
+	cmd.Env = append(cmd.Environ(), env...)
 	out, err := cmd.Output()
 	if err != nil {
 		said, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n")

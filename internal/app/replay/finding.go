@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
@@ -20,12 +21,17 @@ import (
 type Finding struct {
 	Kind  string `json:"kind"`
 	Cause string `json:"cause"`
+	// Seed is that in the record of a bug. It is zero for a finding, whose replay command has it.
+	Seed uint64 `json:"-"`
 }
 
-// FindingOf returns the finding whose case is in a file. It returns nil if no finding.json with a cause is next to it.
+// FindingOf returns the finding whose case is in a file. It returns nil if no finding.json or record of a bug with a cause is next to it.
 func FindingOf(file string) *Finding {
 	if filepath.Base(file) != reproFile {
 		return nil
+	}
+	if b, err := tracker.ReadFile(file); err == nil && b.Cause != "" && tracker.IsFolder(filepath.Dir(file)) {
+		return &Finding{Kind: causekey.Parse(b.Cause).Kind, Cause: b.Cause, Seed: b.Seed}
 	}
 	var f Finding
 	text, err := readText(filepath.Join(filepath.Dir(file), findingFile))

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 const (
@@ -69,6 +70,9 @@ func parseRecord(text []byte, dir string) (Record, error) {
 		r.Name, r.Finding, r.ref = path.Base(path.Dir(filepath.ToSlash(line.Path))), true, reproFile
 	}
 	for _, ref := range line.ArtifactRefs {
+		if path.Base(ref) == tracker.Trace.File() { // [Record.Trace] finds it next to the case
+			ref = path.Join(path.Dir(ref), reproFile)
+		}
 		if base := path.Base(ref); (base == reproFile || base == scheduleFile) && filepath.IsLocal(ref) {
 			if r.ref = ref; strings.HasPrefix(ref, "findings/") {
 				r.Name, r.Finding = path.Base(path.Dir(ref)), true
@@ -145,6 +149,11 @@ func IsEvidence(arg string) bool {
 	return err == nil && info.IsDir() || withLine.MatchString(arg) || slices.Contains([]string{".json", ".jsonl"}, filepath.Ext(arg))
 }
 
+// HasFlags reports whether a directory is that of a finding or of a run's case, for which [Find] has the flags.
+func HasFlags(dir string) bool {
+	return IsEvidence(dir) && !tracker.IsFolder(dir) && (exists(filepath.Join(dir, findingFile)) || tracker.ReproducerIn(dir) != "")
+}
+
 // Find returns the record that an [IsEvidence] argument stands for. name selects one of several, and may be empty if only one failed.
 func Find(source, name string) (Record, error) {
 	records, err := recordsOf(source)
@@ -182,7 +191,7 @@ func recordsOf(source string) ([]Record, error) {
 		}
 		return readRecords(source, 0)
 	}
-	if !exists(filepath.Join(source, findingFile)) && exists(filepath.Join(source, reproFile)) {
+	if !exists(filepath.Join(source, findingFile)) && tracker.ReproducerIn(source) != "" {
 		return []Record{ofCaseFolder(source)}, nil
 	}
 	files := search(source, func(file string) bool { return path.Base(file) == logFile || path.Base(file) == findingFile })

@@ -3,10 +3,11 @@ package replay
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 // scheduleFile is the reduced schedule in the folder of a finding of fuzz cluster.
@@ -23,13 +24,14 @@ func (r Record) Schedule() (file string, flags []Flag, ok bool) {
 	return filepath.Join(filepath.Dir(r.File), scheduleFile), flags, err == nil
 }
 
-// Trace returns the trace of a finding of fuzz swarm that has no case, and the flags of its command. ok is false for any other record.
-func (r Record) Trace() (file string, flags []Flag, ok bool) {
-	words, err := shellquote.Split(r.Command)
-	at := slices.Index(words, "replay") + 1
-	if err != nil || at == 0 || at == len(words) || filepath.Ext(words[at]) != trace.Ext || r.File == "" {
-		return "", nil, false
+// Trace returns the trace of a finding of fuzz swarm that has no case, and the flags of its command. file is empty for any other record.
+func (r Record) Trace() (file string, flags []Flag) {
+	file = filepath.Join(filepath.Dir(r.File), tracker.Trace.File())
+	flags, _, err := r.Flags()
+	if replaysCase := exists(r.File) && !strings.Contains(r.Command, tracker.Trace.File()); r.File == "" || replaysCase {
+		return "", nil
+	} else if err != nil || !exists(file) {
+		return "", nil
 	}
-	flags, err = parseFlags(words[at+1:])
-	return filepath.Join(filepath.Dir(r.File), filepath.Base(words[at])), flags, err == nil
+	return file, flags
 }

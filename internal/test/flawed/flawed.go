@@ -25,6 +25,8 @@ type Server struct {
 	WrongRole bool
 	// OwnBus ignores nodes.conf and the packets of puppets.
 	OwnBus bool
+	// Managed leaves the topology to the user Operator, and shows none after a start until that user has logged in. No seed has that flaw.
+	Managed bool
 	// Slow delays every assignment of slots, and Unsteady refuses the first one on some of its nodes.
 	Slow, Unsteady bool
 	// Regressed gives ECHO a wrong answer. No seed has that flaw.

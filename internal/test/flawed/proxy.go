@@ -18,10 +18,13 @@ import (
 // Panic is what a server logs when it crashes.
 const Panic = "zebrafish overflow"
 
+// Operator is the user as whom the hook of internal/tools/standin logs in.
+const Operator = "operator"
+
 // Proxy gives one node the flaws of a server.
 type Proxy struct {
 	Server
-	inMulti, assigned atomic.Bool
+	inMulti, assigned, operated atomic.Bool
 }
 
 // canned begins the argument of an ECHO whose rest is sent as the reply. The node thus keeps the replies in order.
@@ -40,6 +43,7 @@ func (p *Proxy) Relay(client, node net.Conn) {
 			_, _ = client.Write(p.reply(v)) // the other direction ends too
 		}
 	}()
+	operator := false
 	for r := resp.NewReader(client, resp.Limits{}); ; {
 		v, err := r.Read()
 		if err != nil || len(v.Elems) == 0 {
@@ -49,7 +53,14 @@ func (p *Proxy) Relay(client, node net.Conn) {
 		for _, e := range v.Elems {
 			words = append(words, string(e.Str))
 		}
-		if own := p.answer(words); own != "" {
+		var own string
+		if p.Managed && len(words) == 3 && words[0] == "AUTH" && words[1] == Operator {
+			operator, own = true, "+OK"
+			p.operated.Store(true)
+		} else if !operator {
+			own = p.answer(words)
+		}
+		if own != "" {
 			words = []string{"ECHO", canned + own + "\r\n"}
 		}
 		_, _ = node.Write(resp.AppendCommandStrings(nil, words...)) // the other direction ends too
@@ -63,10 +74,15 @@ func (p *Proxy) answer(words []string) string {
 		return slices.ContainsFunc(names, func(name string) bool { return name != "" && strings.HasPrefix(line, name+" ") })
 	}
 	switch {
+	case p.Managed && is("CLUSTER MYID"): // its hook cannot assign an id
 	case is(p.Crashes):
 		p.crash()
 	case p.inMulti.Load() && !is("PING", "ECHO", "EXEC", "DISCARD"):
 		return "+QUEUED"
+	case p.Managed && is("CLUSTER") && !p.operated.Load():
+		return "-CLUSTERDOWN The cluster is not initialized"
+	case p.Managed && is("CLUSTER") && !is("CLUSTER NODES", "CLUSTER INFO", "CLUSTER SLOTS", "CLUSTER KEYSLOT"):
+		return "-ERR unknown subcommand"
 	case is(p.Missing...):
 		return "-ERR unknown command " + strconv.Quote(words[0])
 	case is(p.Stubs...):

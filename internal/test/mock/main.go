@@ -42,6 +42,9 @@ func main() {
 			panic(err)
 		}
 	}
+	if young.Managed { // its nodes have to reach each other
+		nodeArgs = append(nodeArgs, "--bind-source-addr", "127.0.0.2", "--cluster-announce-ip", "127.0.0.2")
+	}
 	if young.OwnBus {
 		nodeArgs = append(nodeArgs, "--cluster-config-file", "own.state")
 	}

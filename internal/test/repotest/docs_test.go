@@ -20,7 +20,7 @@ var byHand = []string{
 	"README.md", "baseline.md", "cluster.md", "fuzzing.md", "import.md", "library.md", "limits.md", "matrix.md", "modes.md", "node.md", "porting.md",
 	"references.md", "snapshots.md", "starting.md", "tls.md", "tutorial.md", "untested.md", "valkey.md", "verdicts.md",
 	"calibrate.md", "contract.md", "engines.md", "figures.md", "fuzzers.md", "hardened.md", "judge.md", "reports.md", "runs.md",
-	"simulation.md", "swarm.md",
+	"simulation.md", "swarm.md", "bugs.md", "traces.md",
 }
 
 // The pages of docs are what their generator writes today: a registry that
@@ -35,7 +35,7 @@ func TestDocsAreFresh(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	const node = "docs/dev/node.md" // It has one generated table.
+	const node = "docs/reference/node.md" // It has one generated table.
 	if err := os.WriteFile(filepath.Join(tmp, node), []byte(read(t, node)), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// The tests that the page on verdicts names for its promises exist.
+// The tests that the page on the judge names exist.
 func TestPromisesNameTheirTests(t *testing.T) {
 	var tests strings.Builder
 	err := filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
@@ -106,13 +106,13 @@ func TestPromisesNameTheirTests(t *testing.T) {
 		}
 		return err
 	})
-	names := regexp.MustCompile("`(Test\\w+|\\w+\\.txtar)`").FindAllStringSubmatch(read(t, "docs/reference/verdicts.md"), -1)
+	names := regexp.MustCompile("`(Test\\w+|\\w+\\.txtar)`").FindAllStringSubmatch(read(t, "docs/dev/judge.md"), -1)
 	if err != nil || len(names) == 0 {
 		t.Fatalf("the page names %d tests: %v", len(names), err)
 	}
 	for _, m := range names {
 		if !strings.Contains(tests.String(), "func "+m[1]+"(") {
-			t.Errorf("docs/reference/verdicts.md names %s, which does not exist", m[1])
+			t.Errorf("docs/dev/judge.md names %s, which does not exist", m[1])
 		}
 	}
 }
@@ -136,6 +136,21 @@ func TestIndexHasEveryPackage(t *testing.T) {
 	for _, p := range allPackages(t) {
 		if !strings.Contains(text, "`"+p.path()+"`") {
 			t.Errorf("%s is missing in docs/dev/packages.md: give it a comment, and run go generate ./...", p.path())
+		}
+	}
+}
+
+// A user's page may point to docs/dev for a method or a measurement. How to use something belongs in docs/reference.
+func TestUsersPagesStandAlone(t *testing.T) {
+	background := []string{"README.md", "contract.md", "figures.md", "judge.md", "valkey.md"}
+	for _, name := range pages(t, root) {
+		if !below(name, "docs") || below(name, "docs/dev") {
+			continue
+		}
+		for _, m := range link.FindAllStringSubmatch(read(t, name), -1) {
+			if to := path.Join(path.Dir(name), m[1]); below(to, "docs/dev") && !slices.Contains(background, path.Base(to)) {
+				t.Errorf("%s sends its reader to %s", name, to)
+			}
 		}
 	}
 }

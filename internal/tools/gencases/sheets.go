@@ -50,7 +50,7 @@ func sheets(rows []*matrix.Row) (out []*scenario.Case) {
 		}
 		kinds[kind] = append(kinds[kind], r)
 	}
-	for _, t := range matrix.Templates(sheetsText, sheetHeader) {
+	for _, t := range matrix.Templates(sheetHeader, sheetsText) {
 		c, err := t.Sheet(func(kind string) []*matrix.Row {
 			if kinds[kind] == nil {
 				panic("sheets.txt: " + t.Name + ": unknown kind of rows " + kind)

@@ -52,8 +52,8 @@ func main() {
 		"dev/coverage.md":             coverage,
 		"dev/packages.md":             func(b *bytes.Buffer) error { return packageIndex(b, *source) },
 	}
-	if err := nodeTable("docs/dev/node.md"); err != nil {
-		fail("dev/node.md", err)
+	if err := nodeTable("docs/reference/node.md"); err != nil {
+		fail("reference/node.md", err)
 	}
 	if err := pinRecipes(*source); err != nil {
 		fail("ci", err)

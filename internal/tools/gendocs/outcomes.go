@@ -9,8 +9,11 @@ import (
 )
 
 func outcomes(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Outcomes\n\nEach step, final state, fact of a snapshot and input of a fuzzer has one of these outcomes. "+
-		"The columns give the exit code that it asks for; see [Verdicts](verdicts.md).\n")
+	fmt.Fprint(b, "# Outcomes\n\nThe terminal, summary.md and report.html describe a result with seven words. A [bug](bugs.md) is also new or open.\n\n"+
+		"| word | meaning |\n|---|---|\n")
+	for _, w := range outcome.Words() {
+		fmt.Fprintf(b, "| [%s](#%s) | %s |\n", w, strings.ReplaceAll(string(w), " ", "-"), w.Meaning())
+	}
 	fmt.Fprint(b, "\n## Exit codes\n\n| code | meaning |\n|--:|---|\n")
 	for code, meaning := range outcome.ExitMeanings {
 		fmt.Fprintf(b, "| %d | %s |\n", code, meaning)
@@ -18,14 +21,23 @@ func outcomes(b *bytes.Buffer) error {
 	fmt.Fprint(b, "\nThey are the same for `run`, `replay`, `control`, `merge` and the fuzzers. If several apply, 1 wins over 2 and 2 over 3. "+
 		"A missing or failed shard gives 3, and with `--fail-stale` a stale entry of a baseline gives 1. "+
 		"If slotdiff itself runs out of files or memory, it always exits with 3.\n")
-	for _, kind := range outcome.Kinds() {
-		fmt.Fprintf(b, "\n## %s\n\n| outcome | meaning | exit | `--new` | `--fail-flaky` |\n|---|---|--:|--:|--:|\n", strings.ToUpper(string(kind[:1]))+string(kind[1:]))
+	fmt.Fprint(b, forScripts)
+	for _, w := range outcome.Words() {
+		fmt.Fprintf(b, "\n## %s\n\n| outcome | meaning | kind | exit | `--new` | `--fail-flaky` |\n|---|---|---|--:|--:|--:|\n", strings.ToUpper(string(w[:1]))+string(w[1:]))
 		for _, r := range outcome.All() {
-			if r.Kind == kind {
-				fmt.Fprintf(b, "| `%s` | %s | %d | %d | %d |\n", r.Outcome, r.Meaning, r.Exit,
+			if r.Word == w {
+				fmt.Fprintf(b, "| `%s` | %s | %s | %d | %d | %d |\n", r.Outcome, r.Meaning, r.Kind, r.Exit,
 					outcome.Policy{OnlyNew: true}.Exit(r.Outcome), outcome.Policy{FailFlaky: true}.Exit(r.Outcome))
 			}
 		}
 	}
 	return nil
 }
+
+const forScripts = "\n## Counts for scripts\n\n" +
+	"A line such as `9 pass, 1 known in 3s` and the table of profiles count cases by the verdicts of summary.json: `pass`, `fail`, " +
+	"`known` (it differs, but passes), `skip`, `unknown` and `oracle-fault` (the reference has failed). " +
+	"A `flaky` case has passed only when it was retried.\n\n" +
+	"Each step, final state, fact of a snapshot and input of a fuzzer has one of the outcomes below. " +
+	"The lines `steps:`, `final states:`, `facts:` and `inputs:` count them by kind; `-v` and summary.json name them. " +
+	"The last three columns give the exit code that an outcome asks for; see [Verdicts](verdicts.md).\n"
