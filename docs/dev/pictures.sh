@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Makes the pictures of the README: the report of a run with --new, and one episode of fuzz cluster.
+# Makes the pictures of the manual: the reports of a run with --new and of a campaign with a new bug, and one episode of fuzz cluster.
 set -euo pipefail
-run=$(realpath "${1:?usage: pictures.sh RUN-DIRECTORY}")
+run=$(realpath "${1:?usage: pictures.sh RUN-DIRECTORY CAMPAIGN-DIRECTORY}")
+campaign=$(realpath "${2:?name the directory of a campaign too}")
 cd "$(dirname "$0")/../.."
 browser=$(.ci/browser)
 work=$(mktemp -d)
@@ -18,5 +19,6 @@ shoot() { # PAGE PICTURE HEIGHT
     ./slotdiff report "$run"
     ./slotdiff fuzz cluster --oracle process --seed 1 --execs 1 --replicas 1 --faults kill,failover --out fuzz
 )
-shoot "$run/report.html" report.png 224 # ends above the input of a crash
+shoot "$run/report.html" report.png 783 # ends below the stack and the rate of a crash
+shoot "$campaign/report.html" bug.png 761 # ends above the replay command
 shoot "$work/fuzz/latest/timeline.html" timeline.png 620

@@ -27,7 +27,7 @@ for node in nodes:  # a node that is listed as a replica starts replicating by i
     call(node["host"], node["port"], "CLUSTERX", "SETNODEID", node["id"])
     call(node["host"], node["port"], "CLUSTERX", "SETNODES", "\n".join(map(line, nodes)), topology["revision"])
 
-if move := topology.get("migrate"):  # this part was run only against a mock
+if move := topology.get("migrate"):
     source = next(node for node in nodes if node["id"] == move["from"])
     call(source["host"], source["port"], "CLUSTERX", "MIGRATE", move["slot"], move["to"], "sync")
     print("migrated")
