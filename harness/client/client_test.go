@@ -160,6 +160,46 @@ func TestReadNodes(t *testing.T) {
 	}
 }
 
+// A node may change its role between two queries of a check. One that only contradicts itself is broken, even for a moment.
+func TestRoleChangesDuringCheck(t *testing.T) {
+	const m, s = "master", "slave"
+	for name, tc := range map[string]struct {
+		nodes, role []string // the successive answers, of which the last repeats
+		broken      bool
+	}{
+		"a promotion":             {nodes: []string{s, m}, role: []string{m}},
+		"a demotion":              {nodes: []string{m, s}, role: []string{s}},
+		"ROLE is wrong once":      {nodes: []string{m}, role: []string{s, m}, broken: true},
+		"wrong after a promotion": {nodes: []string{s, m}, role: []string{m, s}, broken: true},
+		"the role keeps changing": {nodes: []string{s, m, s, m, s, m}, role: []string{m}, broken: true},
+	} {
+		next := func(answers *[]string) string {
+			first := (*answers)[0]
+			if len(*answers) > 1 {
+				*answers = (*answers)[1:]
+			}
+			return first
+		}
+		c := dial(t, serve(t, func(cmd string) string {
+			switch cmd {
+			case "CLUSTER NODES":
+				if next(&tc.nodes) == m {
+					return string(resp.AppendBulk(nil, []byte(sound)))
+				}
+				asReplica := strings.NewReplacer("myself,", "", " slave ", " myself,slave ").Replace(sound)
+				return string(resp.AppendBulk(nil, []byte(asReplica)))
+			case "ROLE":
+				return string(resp.AppendCommandStrings(nil, next(&tc.role)))
+			}
+			return "+PONG\r\n"
+		}))
+		_, _, err := c.Check(NoInfoReplication | NoDBSize)
+		if (err != nil) != tc.broken || err != nil && !strings.Contains(err.Error(), "ROLE says") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestInvariants(t *testing.T) {
 	answers := map[string]string{
 		"PING": "+PONG\r\n", "ROLE": "*1\r\n$6\r\nmaster\r\n",

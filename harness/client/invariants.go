@@ -23,6 +23,14 @@ func (c *Conn) Invariants() (id string, err error) {
 // Check is [Conn.Invariants] for a server that is missing some commands: they are not sent, and the invariants that rest on them are
 // not checked. locked is set if the node asks for a password. id is empty without CLUSTER NODES.
 func (c *Conn) Check(missing Missing) (id string, locked bool, err error) {
+	return c.check(missing, roleChanges)
+}
+
+// roleChanges is how often a node may change its role during one check. Two allow for a failover that is undone at once.
+const roleChanges = 2
+
+// check starts over if the node changes its role between two queries, because a pipeline is not atomic.
+func (c *Conn) check(missing Missing, changesLeft int) (id string, locked bool, err error) {
 	unless := func(m Missing, command ...string) []string {
 		if missing&m != 0 {
 			return []string{"PING"}
@@ -55,12 +63,25 @@ func (c *Conn) Check(missing Missing) (id string, locked bool, err error) {
 		return "", false, err
 	}
 	if err := checkRole(self, missing, r[2], string(r[3].Str)); err != nil {
+		if changesLeft > 0 && c.hasLeftRole(self.Role) {
+			return c.check(missing, changesLeft-1)
+		}
 		return "", false, err
 	}
 	if r[4].Int > 0 && missing&(NoKeys|NoCountKeysInSlot|NoGetKeysInSlot) == 0 {
 		err = c.checkKeys(self.Whole)
 	}
 	return self.ID, false, err
+}
+
+// hasLeftRole reports whether CLUSTER NODES now gives the node another role.
+func (c *Conn) hasLeftRole(role string) bool {
+	nodes, err := c.Text("CLUSTER", "NODES")
+	if err != nil {
+		return false
+	}
+	self, err := ReadNodes(nodes)
+	return err == nil && self.Role != role
 }
 
 func (c *Conn) denies(reply resp.Value) bool {
