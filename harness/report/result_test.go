@@ -90,3 +90,10 @@ func TestUnfinishedResultSaysHowToGoOn(t *testing.T) {
 		contains(t, endOf(t, s, Options{}), "result: incomplete: ", want+"\n")
 	}
 }
+
+func TestInconclusiveCampaignWithoutFindingsSaysWhy(t *testing.T) {
+	night := greenNight()
+	night.ExitCode = outcome.ExitInconclusive
+	night.Outcomes.Steps.Add(outcome.Unconfirmed, 1)
+	contains(t, endOf(t, night, Options{}), "result: inconclusive: too many differences did not repeat", "--times 20")
+}
