@@ -23,10 +23,24 @@ func (v *variant) mentions(from int, pattern *lazyre.Regexp) bool {
 // forget removes the conditions that a setting makes false, from an index on. Such a wait then takes the answer at rest.
 func (v *variant) forget(from int, pattern *lazyre.Regexp) {
 	for i := from; i < len(v.steps()); i++ {
-		if st := &v.steps()[i]; slices.ContainsFunc(slices.Concat(st.Input, st.Expect), pattern.MatchString) {
+		if st := &v.steps()[i]; isAbout(st, pattern) {
 			st.Expect = nil
 		}
 	}
+}
+
+func isAbout(st *scenario.Step, pattern *lazyre.Regexp) bool {
+	return slices.ContainsFunc(slices.Concat(st.Input, st.Expect), pattern.MatchString)
+}
+
+// shortTimeout matches a node timeout below [maxSweepWait].
+var shortTimeout = lazyre.New(`cluster-node-timeout[ =]\d{1,4}\b`)
+
+// awaitsTimeout reports whether a condition that [variant.forget] would remove may depend on the node timeout. The node is then not at
+// rest, and a race would decide the answer.
+func (v *variant) awaitsTimeout(from int, pattern *lazyre.Regexp) bool {
+	isForgotten := func(st scenario.Step) bool { return runner.HasCondition(&st) && isAbout(&st, pattern) }
+	return v.mentions(0, shortTimeout) && slices.ContainsFunc(v.steps()[from:], isForgotten)
 }
 
 // pipeline returns the steps that send commands on a connection and read their replies.
@@ -160,7 +174,7 @@ func (v *variant) followPeer() bool {
 		at = afterActors(v.steps())
 	}
 	masters := v.puppets(at, "role=master")
-	if masters == nil || v.mentions(0, scriptsTransfer) {
+	if masters == nil || v.mentions(0, scriptsTransfer) || v.awaitsTimeout(at, showsOwnRole) {
 		return false
 	}
 	v.forget(at, showsOwnRole)

@@ -14,17 +14,24 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// withKeys returns a case of the suite under both settings that add keys.
-func withKeys(t *testing.T, name string) *scenario.Case {
+// variantOf returns a case of the suite under some settings.
+func variantOf(t *testing.T, name string, settings ...string) (*scenario.Case, error) {
 	t.Helper()
 	text, err := os.ReadFile("../../cases/" + name + scenario.Ext)
 	if err != nil {
 		t.Fatal(err)
 	}
 	c, err := scenario.Parse(name+scenario.Ext, text)
-	if err == nil {
-		c, err = cases.Variant(c, "keys of every type", "keys")
+	if err != nil {
+		t.Fatal(err)
 	}
+	return cases.Variant(c, settings...)
+}
+
+// withKeys returns a case of the suite under both settings that add keys.
+func withKeys(t *testing.T, name string) *scenario.Case {
+	t.Helper()
+	c, err := variantOf(t, name, "keys of every type", "keys")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,5 +65,15 @@ func TestAddedKeysSurviveAForcedFailover(t *testing.T) {
 	}
 	if got := res.Steps[len(res.Steps)-1].Oracle.Given(); !slices.Equal(got, []string{":8"}) {
 		t.Errorf("the master has %q keys, want the 8 that were added", got)
+	}
+}
+
+// A wait without its condition would race with the node timeout.
+func TestWaitForATimeoutKeepsItsCondition(t *testing.T) {
+	t.Parallel()
+	for name, applies := range map[string]bool{"state/pfail_in_majority_stays_ok": false, "redirect/moved_after_claim": true} {
+		if _, err := variantOf(t, name, "a peer as its master"); (err == nil) != applies {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }
