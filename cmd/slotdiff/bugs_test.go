@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -71,5 +73,19 @@ func TestReplaySpeaksOfTheFindingItself(t *testing.T) {
 	code, out := w.tool(t, "replay", "old.trace", "--times", "1", "--oracle", "none", "--target", redisWith(t, "", ""))
 	if before, _, _ := strings.Cut(out, "a replica differs"); code != 1 || !strings.Contains(before, "the finding does not reproduce in 1 runs: signal 11 in f") {
 		t.Errorf("exit code %d\n%s", code, out)
+	}
+}
+
+func TestReplayOfAnIntermittentBugRunsUntilItHasAReport(t *testing.T) {
+	const asked = 4
+	shown := new(tracker.Bug)
+	for _, r := range []*tracker.Result{nil, {Runs: asked}, {Shown: shown, Hits: asked, Runs: asked}} {
+		if got := (&saved{replayed: r}).episodes(asked); got != asked {
+			t.Errorf("%+v: %d episodes", r, got)
+		}
+	}
+	got := (&saved{replayed: &tracker.Result{Shown: shown, Hits: 2, Runs: asked}}).episodes(asked)
+	if missed := math.Pow(0.5, float64(got)); missed > 0.01 {
+		t.Errorf("%d episodes miss a bug of every second run with a chance of %.2f", got, missed)
 	}
 }

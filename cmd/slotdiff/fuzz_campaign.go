@@ -325,6 +325,9 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	if done, err := savedIn(ctx).before(ctx, eng); done {
 		return nil, err
 	}
+	if opts.UntilFinding {
+		opts.Execs = savedIn(ctx).episodes(opts.Execs)
+	}
 	opts.Duration, opts.SetUp = afterSetUp(opts.Duration, time.Since(began))
 	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
 		err = errors.Join(err, f.writeLists(s, rules.Baseline, target, sum))

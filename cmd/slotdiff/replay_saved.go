@@ -24,6 +24,7 @@ func (r *replayer) replaySaved(s *saved, bisect bool) error {
 	if name := cmp.Or(s.bug.Title, s.bug.Cause, s.bug.Heading(), string(s.bug.Signature)); name != "" || bisect || times > 1 {
 		s.first = func(ctx context.Context, bench tracker.Bench) (done bool, _ error) {
 			r.replayed = new(tracker.Replay(ctx, bench, s.bug, times))
+			s.replayed = r.replayed
 			out := r.cmd.OutOrStdout()
 			if r.opt.format != "text" {
 				out = r.cmd.ErrOrStderr()
@@ -40,7 +41,7 @@ func (r *replayer) replaySaved(s *saved, bisect bool) error {
 	r.note("running %s", evidence.CommandLine(append([]string{"fuzz", s.fuzzer.Name()}, words...)...))
 	err := s.run(r.cmd, r.cmd.OutOrStdout(), words)
 	if passed := err == nil && s.summary != nil && len(s.summary.Findings)+len(s.summary.Withheld) == 0; passed && r.replayed.Shows() {
-		return &exitError{verdict.ExitDivergence, errors.New("the finding is unclear: it reproduced, but the next runs passed")}
+		return &exitError{verdict.ExitDivergence, errors.New("the finding reproduced at first, so the exit code is 1, although the runs in the report passed")}
 	}
 	return err
 }

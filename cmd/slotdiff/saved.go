@@ -34,6 +34,8 @@ type saved struct {
 	recorded []replay.Flag
 	// first, if not nil, is called once the servers are open. If it returns true, the fuzzer runs no campaign.
 	first func(context.Context, tracker.Bench) (done bool, err error)
+	// replayed is what first has seen, or nil.
+	replayed *tracker.Result
 	// aside is set if the caller decides what is published of the campaign.
 	aside   bool
 	summary *campaign.Summary
@@ -53,6 +55,17 @@ func (s *saved) before(ctx context.Context, eng campaign.Engine) (done bool, err
 		return false, nil
 	}
 	return s.first(ctx, fuzzer.Bench())
+}
+
+// episodes returns how many a campaign that stops at its first finding may run. If the bug has just shown in only some runs, those that
+// were asked for could all miss it, and the report would say that nothing was found.
+func (s *saved) episodes(asked uint64) uint64 {
+	r := s.replayed
+	if asked == 0 || !r.Shows() || r.Hits == r.Runs {
+		return asked
+	}
+	needed, _ := (&tracker.Reproducer{Hits: r.Hits, Runs: r.Runs}).Replays()
+	return max(asked, uint64(needed))
 }
 
 // findSaved returns nil unless some arguments name a trace, a schedule, or a finding that has one and no case.
