@@ -290,7 +290,10 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 	sum.Seed = r.seed // that of the command which repeats the run
 	parts, readErr := swarm.Parts(p.prefix(), sum, began)
 	r.parts, r.findings = parts, sum.Findings
-	return errors.Join(err, readErr, ctx.Err())
+	if ctx.Err() != nil {
+		err = errors.Join(err, fmt.Errorf("interrupted after %d episodes", sum.Totals.Episodes))
+	}
+	return errors.Join(err, readErr)
 }
 
 // status is the phase's part of the progress line. engine is nil while the servers are probed.
