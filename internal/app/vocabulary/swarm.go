@@ -5,17 +5,17 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/drive"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // ForSwarm returns what each server says about itself, for fuzz swarm. One that lists no commands gets those of Redis 8.6.
-func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*drive.Server) {
+func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.Server) {
 	guesses := append(hiddenNames(drivers...), "rdb-key-save-delay", "key-load-delay", "loading-process-events-interval-bytes")
 	for _, d := range drivers {
 		t := ask(ctx, d, withHabits, guesses...)
-		s := &drive.Server{Driver: d, Catalog: t.catalog, Hints: t.hints, Directives: map[string]drive.Directive{}}
+		s := &swarm.Server{Driver: d, Catalog: t.catalog, Hints: t.hints, Directives: map[string]swarm.Directive{}}
 		if len(s.Catalog.All) == 0 {
 			s.Catalog = cmdgen.LoadCatalog()
 		} else {
@@ -23,7 +23,7 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*drive.S
 		}
 		for name, value := range members(t.directives.reply) {
 			if c := t.choices[name]; plainName.MatchString(name) {
-				s.Directives[name] = drive.Directive{Default: string(value.Str), Others: c.others, AtStart: c.atStart}
+				s.Directives[name] = swarm.Directive{Default: string(value.Str), Others: c.others, AtStart: c.atStart}
 			}
 		}
 		for _, mode := range t.modes {

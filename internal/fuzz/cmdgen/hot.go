@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/fuzz/swarm/trace"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
 // This file makes the calls of fuzz swarm. Nothing compares their replies, so they may depend on the time and on other clients.

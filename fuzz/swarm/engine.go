@@ -1,0 +1,242 @@
+// Package swarm is the engine of `slotdiff fuzz swarm`. An episode runs one trace on a cluster of the target, which is checked against
+// itself. A reference is needed only to say whether a violation is new.
+//
+// The packages below it define traces (trace), draw them (draw), run them (drive) and read what they have reached (reach).
+// This one has each violation judged (trial.go),
+// reduces its trace (reduce.go), saves it (finding.go), and leaves its trigger out of later episodes (trigger.go). A violation of
+// a known bug needs none of that (known.go).
+package swarm
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Options say what an engine runs.
+type Options struct {
+	// Target is the server under test. Reference may be nil, and every violation then counts.
+	Target, Reference *drive.Server
+	// Trace, if not nil, is run in every episode, and is not reduced.
+	Trace *trace.Trace
+}
+
+// runner runs traces on one build. It is a [drive.Pool], except in tests.
+type runner interface {
+	Run(context.Context, *trace.Trace, drive.Options) (*drive.Result, error)
+	Late() []*drive.Result
+	Close() error
+}
+
+// Engine is a [campaign.Engine]. Its episodes may run concurrently.
+type Engine struct {
+	// ReduceBudget limits the reduction of one trace.
+	ReduceBudget time.Duration
+	// Replay returns the command that runs the trace or the case in a file. It must be set if findings are saved.
+	Replay func(path string) string
+	// LeftOut has a line for each kind of input that the servers do not allow.
+	LeftOut []string
+	// Favored has the commands and directives that the change under test names.
+	Favored []string
+	// Parallel is how many traces of episodes run at once. More episodes wait for their clusters, or investigate what they have seen.
+	Parallel int
+	// Beside is set if other work keeps the processors busy. Wide rounds of reruns then save no time.
+	Beside bool
+
+	opts Options
+	env  campaign.Env
+	menu *draw.Menu
+	// reference is nil if there is none.
+	target, reference runner
+	findsLeaks        bool
+	lacks             []campaign.Lack
+	register          register.Register
+	// episodes counts those that are under way, with their investigations. ran counts those that have run their trace, and
+	// investigated those of them that have not ended.
+	episodes, ran, investigated atomic.Int32
+	// running has a unit for each episode's trace, trying for each rerun, and reducing for each reduction.
+	running, trying, reducing *semaphore.Weighted
+	// aside has one for each episode that begins while reductions is positive. A reduction is a long chain of runs, each of which would
+	// otherwise wait for the processors behind dozens of episodes.
+	aside      *semaphore.Weighted
+	reductions atomic.Int32
+	// unproven has the units of running that are withheld, one for each episode that has yet to be complete. If most episodes fail, a full
+	// queue of them would leave more trials than a campaign has time for.
+	unproven  atomic.Int32
+	obstacles obstacles
+	traits    *traits
+	bugs      *tracker.Collection
+	table     []*rowTrial
+	// opening is held while the violations of a run are looked up and opened, and filing guards findings.
+	opening, filing sync.Mutex
+	// findings are those that fail the campaign. A later violation may only be another hit of one.
+	findings []*finding
+}
+
+// One episode in leakCheckEvery of a sanitizer build has a cluster of its own, which is checked for leaks.
+const leakCheckEvery = 8
+
+// Replays is how often a saved trace is run before it counts as passing.
+const Replays = 24
+
+// Name implements [campaign.Engine].
+func (*Engine) Name() string { return "swarm" }
+
+// TrialTime is what a campaign of two builds keeps free at its end: enough for a violation that returns in none of its reruns.
+func (*Engine) TrialTime() time.Duration { return 30 * time.Second }
+
+// Register implements [campaign.Lingering].
+func (e *Engine) Register() register.Register { return e.register }
+
+// Period implements [campaign.Rotating].
+func (*Engine) Period() uint64 { return draw.Period }
+
+// AllTokens implements [campaign.Total].
+func (e *Engine) AllTokens() []string {
+	if e.menu == nil {
+		return nil
+	}
+	return e.menu.Tokens()
+}
+
+// Lacks implements [campaign.Lacking].
+func (e *Engine) Lacks() []campaign.Lack {
+	return campaign.AcceptLacks(e.env.Baseline, e.Name(), e.lacks)
+}
+
+// Progress returns how many episodes have run their trace, and how many of those are being investigated.
+func (e *Engine) Progress() (ran, investigated int) {
+	return int(e.ran.Load()), int(e.investigated.Load())
+}
+
+// Rest stops the clusters that wait for a trace. Later runs get new ones.
+func (e *Engine) Rest() {
+	for _, build := range []runner{e.target, e.reference} {
+		if pool, ok := build.(*drive.Pool); ok {
+			pool.Rest()
+		}
+	}
+}
+
+// Close stops the clusters.
+func (e *Engine) Close() error {
+	if e.reference == nil {
+		return e.target.Close()
+	}
+	return errors.Join(e.target.Close(), e.reference.Close())
+}
+
+// Episode implements [campaign.Engine]. It investigates its own violations, because their causes are known only once they are reduced.
+func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats, _ []triage.Candidate, _ error) {
+	e.episodes.Add(1)
+	defer e.episodes.Add(-1)
+	if err := e.running.Acquire(ctx, 1); err != nil {
+		return stats, nil, err
+	}
+	e.register.Await(ctx)
+	t := e.opts.Trace
+	release := func() {}
+	if e.reductions.Load() > 0 && e.aside.Acquire(ctx, 1) == nil {
+		release = func() { e.aside.Release(1) }
+	}
+	var plan *reach.Plan
+	if t == nil {
+		t, plan = e.menu.Trace(seed)
+		t, stats.Held = e.avoid(t, seed)
+		t, stats.Held = e.thin(t, seed, stats.Held)
+	}
+	fresh := e.opts.Trace != nil || e.findsLeaks && seed%leakCheckEvery == 0
+	res, err := e.run(ctx, e.target, t, drive.Options{Fresh: fresh, Queued: !fresh})
+	release()
+	defer e.makeRoom(res)()
+	stats.Commands, stats.Facts, stats.Digest = uint64(res.Replies), res.Facts, sha256.Sum256(t.Text())
+
+	e.ran.Add(1)
+	e.investigated.Add(1)
+	defer e.investigated.Add(-1)
+	if plan != nil {
+		e.learn(&stats, reach.Read(plan, res, e.opts.Target.Catalog))
+	}
+
+	in := &inquiry{Engine: e, ctx: campaign.Overtime(ctx), episode: ctx}
+	e.opening.Lock()
+	for _, seen := range append(e.target.Late(), res) {
+		for _, v := range seen.Violations {
+			in.open(seen, v)
+		}
+	}
+	e.opening.Unlock()
+	in.wait.Wait()
+	stats.Ruled.Add(outcome.Duplicate, in.duplicates)
+	return stats, in.found, errors.Join(err, in.err)
+}
+
+// makeRoom lets further episodes begin after the run of one. Among many obstacles, one that has failed keeps its place until it calls leave.
+func (e *Engine) makeRoom(res *drive.Result) (leave func()) {
+	if res.Complete {
+		e.obstacles.pass(e.traits.features(res.Trace))
+	}
+	switch abound := e.obstacles.abound(); {
+	case abound && res.Violations != nil:
+		return func() { e.running.Release(1) }
+	case !abound && res.Complete && e.unproven.Add(-1) >= 0:
+		e.running.Release(1)
+	}
+	e.running.Release(1)
+	return func() {}
+}
+
+func (e *Engine) learn(stats *campaign.Stats, reached *reach.Episode) {
+	stats.Tokens = e.menu.Learn(reached)
+	stats.Measures = map[string]float64{"drawn commands": float64(reached.Commands), "drawn commands with an error": float64(reached.Errors)}
+}
+
+// run runs a trace on a build, and adds its violations to the register. The reference's clusters have no node of the target.
+func (e *Engine) run(ctx context.Context, build runner, t *trace.Trace, o drive.Options) (*drive.Result, error) {
+	ctx = register.Begin(ctx, e.inputOf(t))
+	res, err := build.Run(ctx, t, o)
+	for _, v := range res.Violations {
+		switch {
+		case v.Waited && o.Patience != 0: // it proves nothing
+		case v.OfReference || build == e.reference:
+			e.register.Reference.Add(ctx, v.Signature(), v.Detail)
+		default:
+			e.register.Target.Add(ctx, v.Signature(), v.Detail)
+		}
+	}
+	return res, err
+}
+
+// inputOf describes a trace for the register.
+func (e *Engine) inputOf(t *trace.Trace) register.Input {
+	return register.Input{
+		Name: nameOf(t), File: func() (string, []byte) { return TraceFile, t.Text() },
+		Claimed: func() bool { return e.episodes.Load() > 0 },
+		Repeat: func(ctx context.Context, d oracle.Driver) {
+			build := e.reference
+			if d == e.opts.Target.Driver {
+				build = e.target
+			}
+			_, _ = e.run(ctx, build, t, drive.Options{Fresh: true}) // the register has its failures
+		},
+	}
+}
+
+func nameOf(t *trace.Trace) string { return fmt.Sprintf("trace %.8x", sha256.Sum256(t.Text())) }

@@ -1,0 +1,281 @@
+// Package drive runs the traces of `slotdiff fuzz swarm` on clusters of real servers, and checks each cluster against itself.
+//
+// A run has four phases: the steps (steps.go), the end of every connection (drain.go), the checks of the quiet cluster (verify.go), and a
+// reset, after which the cluster serves the next trace (pool.go). What a cluster must still do follows from the steps alone (promise.go).
+// Who is to blame for a violation is left to package swarm.
+package drive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+)
+
+// Check names what a cluster must do.
+type Check string
+
+// The checks. docs/reference/swarm.md explains each.
+const (
+	Crash     Check = "crash"
+	Hang      Check = "hang"
+	Logged    Check = "logged"
+	Replies   Check = "replies"
+	Blocked   Check = "blocked"
+	Clients   Check = "clients"
+	Converges Check = "converges"
+	Replicas  Check = "replicas"
+	Restarts  Check = "restarts"
+	Migrates  Check = "migrates"
+	Placement Check = "placement"
+	Durable   Check = "lost-writes"
+)
+
+// Violation is a check that has failed.
+type Violation struct {
+	Check Check
+	// Cause is the same whenever the check fails in this way, and Detail has the values.
+	Cause, Detail string
+	// Aspect is that in which two copies of the data differ. It is empty for other checks.
+	Aspect string
+	// Located is set if Cause names a place in the server's code. Otherwise different bugs may share it.
+	Located bool
+	// Waited is set if it takes the run's patience to see it.
+	Waited bool
+	// OfReference is set if a node of the reference's build has failed in a mixed cluster.
+	OfReference bool
+}
+
+func violated(check Check, cause, format string, args ...any) *Violation {
+	return &Violation{Check: check, Cause: cause, Detail: fmt.Sprintf(format, args...)}
+}
+
+func (v *Violation) Error() string { return v.Cause + ": " + v.Detail }
+
+// Fatal reports whether a server has crashed, hangs, or has logged a sanitizer's report.
+func (v *Violation) Fatal() bool { return v.Check == Crash || v.Check == Hang || v.Check == Logged }
+
+// Signature is the same for violations that look alike.
+func (v *Violation) Signature() failure.Signature {
+	switch v.Check {
+	case Crash:
+		return failure.Crash(v.Cause)
+	case Hang:
+		return failure.Hang
+	case Logged:
+		return failure.Logged(v.Cause)
+	}
+	return failure.Invariant(string(v.Check) + " " + v.Cause)
+}
+
+// mild matches the signatures of wrong data and of a wrong number of replies.
+var mild = lazyre.New(`^invariant (replicas|blocked|(restarts|migrates) .* changes|replies (a request has|a node closes)) `)
+
+// IsMild reports whether a run goes on at once after a violation, and leaves a cluster that can be used again.
+func IsMild(s failure.Signature) bool { return mild.MatchString(string(s)) }
+
+// Result is what one run has shown.
+type Result struct {
+	// Trace has the steps that were run, and History the episodes that the cluster had served before.
+	Trace   *trace.Trace
+	History []*trace.Trace
+	// Stepped is set if the run got through all its steps, and Complete if through its checks too.
+	Stepped, Complete bool
+	Violations        []*Violation
+	// Refusal is what the server or its hook has said to an operation that it would not begin.
+	Refusal string
+	// Replies counts those that clients have read, and Facts the checks that have passed or did not apply.
+	Replies int
+	Facts   outcome.Tally
+	// Took is the time since the run has got its cluster.
+	Took time.Duration
+	// Spent is set if the cluster could not be used again.
+	Spent bool
+	// Logs is nil unless there is a violation.
+	Logs    map[trace.Role]string
+	Clients []Client
+}
+
+// Find returns the violation with a signature, or nil.
+func (r *Result) Find(s failure.Signature) *Violation {
+	if i := slices.IndexFunc(r.Violations, func(v *Violation) bool { return v.Signature() == s }); i >= 0 {
+		return r.Violations[i]
+	}
+	return nil
+}
+
+// CouldShow reports whether the run got far enough for a violation. A check that ends it does not keep the steps from crashing a node.
+func (r *Result) CouldShow(v *Violation) bool {
+	if r.Complete || r.Find(v.Signature()) != nil {
+		return true
+	}
+	return v.Check == Crash && r.Stepped && !slices.ContainsFunc(r.Violations, (*Violation).Fatal)
+}
+
+func (r *Result) add(v *Violation) {
+	if v != nil && r.Find(v.Signature()) == nil {
+		r.Violations = append(r.Violations, v)
+	}
+}
+
+// record takes the result of a check, which is nil if it has passed. Once the run is given up, its nodes are killed, and no check
+// means anything.
+func (r *run) record(v *Violation) {
+	if r.ctx.Err() != nil || v != nil && r.leavesOut(v.Check.Ability()) {
+		return
+	}
+	if r.add(v); v == nil {
+		r.Facts.Add(outcome.Equal, 1)
+	}
+}
+
+// Patience is how long a node may take to answer, and a cluster to converge. A manual failover that is abandoned pauses writes for five seconds.
+const Patience = 9 * time.Second
+
+// Options say how a trace is run.
+type Options struct {
+	// Queued is set for a run that waits for its turn on a cluster, behind all that are not.
+	Queued bool
+	// Fresh demands a cluster that runs no other trace. One of a sanitizer build is ended cleanly, so that its leaks are this trace's.
+	Fresh bool
+	// Spares is how many more such clusters to have ready, because forming one takes seconds.
+	Spares int
+	// Patience replaces [Patience] unless it is zero. With less, a violation that is [Violation].Waited proves nothing.
+	Patience time.Duration
+	// Limit, unless it is zero, is the time after which the run is given up without an error.
+	Limit time.Duration
+	// Only, if not empty, is the check in question. Once it has failed, the slow ones are left out.
+	Only Check
+}
+
+// run is an episode in progress.
+type run struct {
+	*cluster
+	Result
+	promises
+	options Options
+	// recording is the context of the register, and before counts the trace's steps before this episode.
+	recording context.Context
+	before    int
+	// at is the number of the current step in the whole trace, and loading has the connections of [trace.Load].
+	at      int
+	loading []net.Conn
+	// conns are the open connections by their actors, and all has every one that there has been.
+	conns map[string]*conn
+	all   []*conn
+	// lastReplies has a string for each operand of [trace.Reply].
+	lastReplies sync.Map
+	// open is set while the hot slot is being migrated by hand.
+	open bool
+	// moved is set once the hook has been asked for a migration.
+	moved bool
+	// layout is nil until the checks have found one.
+	layout *layout
+}
+
+// Run runs a trace on a cluster of the pool. The error is that of ctx, or the harness's own.
+func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
+	c, err := p.take(ctx, &t.Setup, o)
+	if c == nil {
+		return &Result{Trace: t}, err
+	}
+	for _, n := range c.nodes {
+		register.Assign(ctx, n.Node)
+	}
+	res := &Result{Trace: t.With(nil), History: slices.Clip(c.history)}
+	began, limited := time.Now(), ctx
+	if o.Limit > 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, o.Limit)
+		defer cancel()
+	}
+	interruptible := context.AfterFunc(limited, c.abort)
+	if err == nil {
+		c.patience = slowdown.Limit(c.ctx, cmp.Or(o.Patience, Patience))
+		err = c.serve(ctx, t, o, res)
+	}
+	if !interruptible() {
+		err, c.spent = ctx.Err(), true
+		res.Stepped, res.Complete = false, false
+	}
+	if declined, ok := errors.AsType[declinedError](err); ok {
+		res.Facts.Add(outcome.Unavailable, 1)
+		res.Refusal, err, c.spent = declined.Error(), nil, true
+	}
+	v, ended := errors.AsType[*Violation](err)
+	c.spent = c.spent || err != nil
+	if crashed := c.crashed(); crashed != nil || ended {
+		res.add(cmp.Or(crashed, v)) // a crash explains why the other nodes do not converge
+		err, c.spent = nil, true
+	}
+	if res.Violations != nil {
+		res.Logs = c.logs()
+	}
+	res.Spent, res.Took = c.spent, time.Since(began)
+	p.release(c, o)
+	return res, err
+}
+
+// serve runs the episodes of a trace, and fills in its result. The earlier ones are only the history of the last, so their wrong data and
+// replies do not count.
+func (c *cluster) serve(ctx context.Context, t *trace.Trace, o Options, res *Result) error {
+	episodes, before := t.Episodes(), 0
+	for i, episode := range episodes {
+		r := &run{cluster: c, Result: Result{Trace: episode}, recording: ctx, before: before, conns: map[string]*conn{}}
+		last := i == len(episodes)-1
+		if last {
+			r.options = o
+		}
+		err := r.execute()
+		for _, c := range r.all {
+			c.close()
+			res.Replies += c.state().answered
+			res.Clients = append(res.Clients, c.client())
+		}
+		for _, v := range r.Violations {
+			if last || v.Fatal() {
+				res.add(v)
+			}
+		}
+		res.Facts.Merge(r.Facts)
+		res.Refusal = r.Refusal
+		res.Trace, res.Stepped, res.Complete = r.Trace.After(episodes[:i]), last && r.Stepped, last && err == nil
+		if c.history, before = append(c.history, episode), before+len(episode.Steps)+1; err != nil || c.spent {
+			return err
+		}
+	}
+	return nil
+}
+
+// execute returns the violation that has ended the run, if any. Others are only recorded.
+func (r *run) execute() error {
+	r.promises = promisesOf(r.Trace, r.server.Catalog)
+	for _, phase := range []func() error{r.steps, r.drain, r.verify, r.reset} {
+		if err := phase(); err != nil {
+			return err
+		}
+		r.Stepped = true
+	}
+	reports := r.logged()
+	for _, v := range reports {
+		r.add(v)
+	}
+	if reports == nil {
+		r.record(nil)
+	}
+	if r.options.Fresh && r.server.Driver.Identity().FindsLeaks {
+		r.checkLeaks()
+	}
+	return nil
+}

@@ -1,0 +1,146 @@
+package drive
+
+import (
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/slot"
+)
+
+// layout is a topology on which all nodes agree.
+type layout struct {
+	// owner serves the hot slot, home the first slot, and away the last. They are one node in a cluster of one shard.
+	owner, home, away *node
+	// masters has the master of each replica.
+	masters map[*node]*node
+}
+
+// top returns the master of a node's shard.
+func (l *layout) top(n *node) *node {
+	for range len(l.masters) {
+		if m := l.masters[n]; m != nil {
+			n = m
+		}
+	}
+	return n
+}
+
+// ownerOf returns the master of a slot. Only the hot slot ever moves.
+func (l *layout) ownerOf(s uint16) *node {
+	switch {
+	case s == trace.HotSlot:
+		return l.owner
+	case s < slot.Count/2:
+		return l.home
+	}
+	return l.away
+}
+
+// peer returns the master that does not serve the hot slot.
+func (l *layout) peer() *node {
+	if l.owner == l.home {
+		return l.away
+	}
+	return l.home
+}
+
+// syncWithin is how long a step waits for the replicas.
+const syncWithin = 2 * time.Second
+
+// startDelay is how long a master refuses keys after it has started.
+const startDelay = 2 * time.Second
+
+// settle waits until the nodes agree, the hot slot is served, and the replicas have caught up.
+func (c *cluster) settle() (*layout, error) {
+	l, pending, err := c.converge(c.patience + startDelay)
+	if err == nil && pending != nil {
+		pending.Waited = true
+		return nil, pending
+	}
+	return l, err
+}
+
+// converge is settle with another limit. pending is what was still missing then.
+func (c *cluster) converge(within time.Duration) (l *layout, pending *Violation, err error) {
+	if err := c.each((*node).wake); err != nil {
+		return nil, nil, err
+	}
+	_, err = c.poll(within, func() (_ bool, err error) {
+		if pending, err = c.manage(); pending != nil || err != nil {
+			return false, err
+		}
+		if l, pending, err = c.agreement(); pending == nil && err == nil {
+			pending, err = c.lag(l)
+		}
+		return pending == nil, err
+	})
+	return l, pending, err
+}
+
+// agreement returns the layout, or else what the nodes disagree on.
+func (c *cluster) agreement() (l *layout, pending *Violation, err error) {
+	first := c.nodes[0]
+	l = &layout{first, first, first, map[*node]*node{}}
+	for _, n := range c.nodes {
+		queries := [][]string{{"GET", trace.Counter}, {"CLUSTER", "NODES"}}
+		replies, err := n.ask(queries[:min(2, len(c.nodes))]...)
+		if err != nil {
+			return nil, nil, err
+		}
+		if len(c.nodes) > 1 {
+			view := c.viewOf(n, client.Listing(replies[1]), l.masters)
+			if slices.Contains(view[:], nil) || n != first && view != [3]*node{l.owner, l.home, l.away} {
+				return nil, violated(Converges, "the nodes disagree on who serves a slot", "%s says\n%s", n.role, replies[1].Str), nil
+			}
+			l.owner, l.home, l.away = view[0], view[1], view[2]
+		}
+		if got := replies[0]; got.IsError() && !isRedirect(got) {
+			return nil, violated(Converges, "a node does not serve keys", "%s answers %s", n.role, got.Str), nil
+		}
+	}
+	return l, nil, nil
+}
+
+// viewOf returns the owners of the hot, the first and the last slot by a node's CLUSTER NODES, and adds its master to masters.
+func (c *cluster) viewOf(n *node, text string, masters map[*node]*node) (owners [3]*node) {
+	for _, line := range client.NodeLines(text) {
+		for _, m := range c.nodes {
+			if line.ID == n.id && line.Master == m.id {
+				masters[n] = m
+			}
+			for i, s := range [3]uint16{trace.HotSlot, 0, slot.Count - 1} {
+				if line.ID == m.id && line.Slots.Has(s) {
+					owners[i] = m
+				}
+			}
+		}
+	}
+	return owners
+}
+
+// lag returns the first replica that is not where its master is. A server that reports neither link nor offset has none.
+func (c *cluster) lag(l *layout) (pending *Violation, err error) {
+	for _, n := range c.nodes {
+		if l.masters[n] == nil {
+			continue
+		}
+		var ahead, own state.Info
+		if ahead, err = l.masters[n].info("replication"); err == nil {
+			own, err = n.info("replication")
+		}
+		const offset = "master_repl_offset"
+		switch {
+		case err != nil:
+			return nil, err
+		case own["master_link_status"] == "down":
+			return violated(Converges, "a replica does not synchronize", "the link of %s stays down", n.role), nil
+		case own[offset] != ahead[offset]:
+			return violated(Converges, "a replica is not at its master's offset", "%s is at %s, and %s at %s",
+				n.role, own[offset], l.masters[n].role, ahead[offset]), nil
+		}
+	}
+	return nil, nil
+}

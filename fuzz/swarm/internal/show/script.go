@@ -1,0 +1,270 @@
+package show
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// helpers is a module whose definitions are two blank lines apart. A script gets those that it uses.
+//
+//go:embed helpers.py
+var helpers string
+
+// endings has the call that looks for a violation of each check, once the clients have left.
+var endings = map[drive.Check]string{
+	drive.Clients: "check_clients()", drive.Converges: "settle()", drive.Replicas: "check_replicas()", drive.Placement: "check_placement()",
+	drive.Durable: "check_counter()", drive.Crash: "check_alive()", drive.Hang: "check_alive()", drive.Logged: "check_logs()",
+}
+
+// Script returns a program that shows a violation with only the server's binary, in at most so many attempts. It is nil for a cluster that
+// takes more: certificates, a second build, or the user's hook.
+func Script(t *trace.Trace, v *drive.Violation, s *drive.Server, attempts int) []byte {
+	if !t.IsPlain() || s.Hook != "" || s.Lacks.Has(feature.RedisConf) {
+		return nil
+	}
+	p := &program{trace: t, server: s, calls: map[string][][]string{}}
+	p.form()
+	for i := range t.Steps {
+		for _, n := range t.NodesOf(&t.Steps[i]) {
+			p.step(n, &t.Steps[i])
+		}
+	}
+	p.end(v)
+	own := fmt.Sprintf("def steps() -> None:\n    %s\n\n\nCONFIG = [\n%s]\nATTEMPTS = %d", strings.Join(p.lines, "\n    "), p.config(), attempts)
+	head := "#!/usr/bin/env python3\n# " + safetext.Line(v.Cause) + `
+# Usage: python3 repro.py PATH/TO/SERVER. It exits with 1 if the bug shows, with 0 if not, and with 2 if it cannot tell.
+`
+	return []byte(head + linked(own, "main(steps, CONFIG, ATTEMPTS)\n"))
+}
+
+var (
+	functionName = lazyre.New(`^def (\w+\()`)
+	// use matches the call of a function, as "name(", and the use of a module, as "name.".
+	use = lazyre.New(`[.\w"]*\w[(.]`)
+)
+
+// definition is a block of the helpers.
+type definition struct {
+	// call is empty for a class or variables, which every script gets.
+	text, call string
+	uses       []string
+}
+
+var definitions = sync.OnceValue(func() (all []definition) {
+	for _, text := range strings.Split(strings.TrimSpace(helpers), "\n\n\n")[1:] {
+		d := definition{text: text, uses: usesIn(text)}
+		if m := functionName.FindStringSubmatch(text); m != nil {
+			d.call = m[1]
+		}
+		all = append(all, d)
+	}
+	return all
+})
+
+func usesIn(text string) []string {
+	uses := use.FindAllString(text, -1)
+	for i, u := range uses {
+		uses[i] = u[:strings.IndexAny(u, "(.")+1]
+	}
+	return uses
+}
+
+// linked puts the imports before a text, and the helpers that it needs between it and the last line.
+func linked(own, last string) string {
+	used := map[string]bool{}
+	for todo := append(usesIn(own+"\n"+last), ""); len(todo) > 0; todo = todo[1:] {
+		for _, d := range definitions() {
+			if d.call == todo[0] && !used[d.call] {
+				todo = append(todo, d.uses...)
+			}
+		}
+		used[todo[0]] = true
+	}
+	imports, _, _ := strings.Cut(helpers, "\n\n")
+	lines := slices.DeleteFunc(strings.Split(imports, "\n"), func(line string) bool {
+		return !strings.HasPrefix(line, "from ") && !used[strings.TrimPrefix(line, "import ")+"."]
+	})
+	blocks := []string{strings.Join(lines, "\n"), own}
+	for _, d := range definitions() {
+		if used[d.call] {
+			blocks = append(blocks, d.text)
+		}
+	}
+	return strings.Join(append(blocks, last), "\n\n\n")
+}
+
+// program is the body of a script's function steps.
+type program struct {
+	trace  *trace.Trace
+	server *drive.Server
+	lines  []string
+	// calls are those of each connection's next script.
+	calls map[string][][]string
+}
+
+func (p *program) add(format string, args ...any) {
+	p.lines = append(p.lines, fmt.Sprintf(format, args...))
+}
+
+func (p *program) config() (text string) {
+	listed := func(name string) bool {
+		_, ok := p.server.Directives[name]
+		return ok || name == "cluster-enabled"
+	}
+	// The other defaults only keep transcripts the same.
+	matters := []string{"cluster-enabled", "save", "enable-debug-command", "enable-protected-configs", "cluster-bus-port-protected-mode"}
+	defaults := oracle.Defaults(func(name string) bool { return listed(name) && slices.Contains(matters, name) })
+	for _, d := range slices.Concat(defaults, p.server.StartDirectives(&p.trace.Setup)) {
+		text += "    " + literal(d[0]+" "+cmp.Or(d[1], "''")) + ",\n"
+	}
+	return text
+}
+
+func (p *program) form() {
+	if slices.Contains(p.trace.Start, [2]string{"aclfile", trace.ACLFile}) {
+		p.add("FILES[%q] = %q", trace.ACLFile, drive.Users)
+	}
+	if p.trace.Has(trace.Other) {
+		p.add(`serve("master", 0, 8191)`)
+		p.add(`serve("other", 8192, 16383)`)
+	} else {
+		p.add(`serve("master", 0, 16383)`)
+	}
+	for _, pair := range [][2]trace.Role{{trace.Replica, trace.Master}, {trace.Spare, trace.Other}} {
+		if p.trace.Has(pair[0]) {
+			p.add("replicate(%q, %q)", pair[0], pair[1])
+		}
+	}
+	var actors []string
+	for _, s := range p.trace.Steps {
+		for _, n := range p.trace.NodesOf(&s) {
+			if actor := literal(string(n) + "/" + s.Conn); s.Conn != "" && !slices.Contains(actors, actor) {
+				actors = append(actors, actor)
+			}
+		}
+	}
+	p.add("begin(%s)", strings.Join(actors, ", "))
+}
+
+func (p *program) step(n trace.Role, s *trace.Step) {
+	switch actor := literal(string(n) + "/" + s.Conn); s.Verb {
+	case trace.Await:
+		p.add("wait_for(%s, %d, %s, %s)", actor, s.N, literal(s.Until), p.arguments(n, s.Args))
+	case trace.Garble:
+		p.add("garble(%s, %s)", actor, literal(trace.Garbage[s.Args[0]]))
+	case trace.Do, trace.Send, trace.Queue, trace.Inline:
+		p.add("%s(%s, %s)", s.Verb, actor, p.arguments(n, s.Args))
+	case trace.Tear:
+		p.add("tear(%s, %d, %s)", actor, s.N, p.arguments(n, s.Args))
+	case trace.Call:
+		p.calls[actor] = append(p.calls[actor], s.Args)
+	case trace.Eval:
+		p.add("do(%s, %s)", actor, p.arguments(n, trace.Script(s, p.calls[actor])))
+		delete(p.calls, actor)
+	case trace.Mute, trace.Close:
+		p.add("%s(%s)", s.Verb, actor)
+	case trace.Pause, trace.Resume, trace.Kill, trace.Restart:
+		p.add("%s(%q)", s.Verb, n)
+	case trace.Truncate, trace.Load:
+		p.add("%s(%q, %d)", s.Verb, n, s.N)
+	case trace.Sleep:
+		p.add("time.sleep(%g)", float64(s.N)/1000)
+	case trace.Open:
+		p.add("open_slot()")
+	case trace.Sync, trace.Handover, trace.Reset:
+		p.add("%s()", s.Verb)
+	}
+}
+
+// end does what the harness does after the last step, as far as the violation may need it.
+func (p *program) end(v *drive.Violation) {
+	steps := p.trace.Steps
+	if slices.ContainsFunc(steps, mayStopANode) {
+		p.add("revive()")
+	}
+	if v.Check == drive.Blocked {
+		p.add("check_blocked()")
+	}
+	if v.Check == drive.Replies {
+		p.add("check_replies()")
+		return
+	}
+	p.add("release()")
+	for _, s := range steps {
+		if s.Is("CONFIG", "SET") && len(s.Args) == 4 && drive.IsLifted(s.Args[2]) {
+			p.add("everywhere(%s)", p.arguments("", []string{"CONFIG", "SET", s.Args[2], p.server.Standard(&p.trace.Setup, s.Args[2])}))
+		}
+	}
+	if slices.ContainsFunc(steps, func(s trace.Step) bool { return s.Verb == trace.Open }) {
+		p.add("close_slot()")
+	}
+	for _, s := range steps {
+		if s.Verb == trace.Check {
+			p.add("check_after(lambda: %s)", p.operation(s.Args[0]))
+		}
+	}
+	p.add("%s", cmp.Or(endings[v.Check], "settle()"))
+}
+
+func mayStopANode(s trace.Step) bool {
+	return slices.Contains([]trace.Verb{trace.Pause, trace.Kill, trace.Truncate}, s.Verb) || s.Is("SHUTDOWN")
+}
+
+func (p *program) operation(name string) string {
+	return map[string]string{
+		trace.AfterReload: "reload()", trace.AfterRestart: "shut_down_and_start()", trace.AfterHandover: "handover()", trace.AfterMigration: "migrate()",
+	}[name]
+}
+
+func (p *program) arguments(n trace.Role, args []string) string {
+	words := make([]string, len(args))
+	for i, arg := range args {
+		words[i] = p.expression(n, arg)
+	}
+	return strings.Join(words, ", ")
+}
+
+func (p *program) expression(n trace.Role, arg string) string {
+	kind, operand := trace.Cut(arg)
+	number, _ := strconv.Atoi(operand) // the parser has checked those that must be numbers
+	node := trace.Role(operand)
+	if !p.trace.Has(node) {
+		node = trace.Master
+	}
+	return cmp.Or(map[trace.Placeholder]string{
+		trace.NodeID:   fmt.Sprintf("IDS[%q]", node),
+		trace.Port:     fmt.Sprintf("PORTS[%q]", node),
+		trace.BusPort:  fmt.Sprintf("PORTS[%q] + 10000", node),
+		trace.Addr:     fmt.Sprintf(`"%s:" + str(PORTS[%q])`, trace.Host, node),
+		trace.ClientID: fmt.Sprintf("client(%s).id", literal(string(n)+"/"+operand)),
+		trace.Reply:    fmt.Sprintf("last_reply(%s)", literal(operand)),
+		trace.Millis:   fmt.Sprintf("int(time.time() * 1000) + %d", number),
+		trace.Seconds:  fmt.Sprintf("int(time.time()) + %d", number),
+		trace.Bytes:    fmt.Sprintf("value(%d)", number),
+	}[kind], literal(arg))
+}
+
+// literal quotes bytes for Python, which sends each character as one byte.
+func literal(text string) string {
+	out := []byte{'"'}
+	for _, c := range []byte(text) {
+		if c < ' ' || c > '~' || strings.ContainsRune(`"\`, rune(c)) {
+			out = fmt.Appendf(out, `\x%02x`, c)
+		} else {
+			out = append(out, c)
+		}
+	}
+	return string(append(out, '"'))
+}

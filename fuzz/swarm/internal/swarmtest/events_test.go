@@ -1,0 +1,123 @@
+package swarmtest
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/used"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+// Redis lists fewer links right after the step that the event cut-bus draws.
+func TestCutBusCutsALink(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	s := vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]
+	var cuts atomic.Int64
+	s = behindProxy(t, s, fault{"DEBUG", func(s *session, args []string) [][]string {
+		if args[1] == "CLUSTERLINK" {
+			links := []string{"CLUSTER", "LINKS"}
+			got := s.directly([]string{"MULTI"}, links, args, links, []string{"EXEC"})[4].Elems
+			cuts.Add(int64(len(got[0].Elems) - len(got[2].Elems)))
+		}
+		return [][]string{ping}
+	}})
+	menu := draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes[:2]})
+	for seed := range uint64(1000) {
+		if tr, plan := menu.Trace(seed); slices.ContainsFunc(plan.Events, func(v *reach.Event) bool { return v.Name == "cut-bus" }) {
+			tr = tr.Without(func(s trace.Step) bool { return !s.Is("DEBUG", "CLUSTERLINK") })
+			if res, err := poolOf(t, s, nil).Run(t.Context(), tr, drive.Options{}); err != nil || res.Violations != nil || cuts.Load() == 0 {
+				t.Errorf("%d links were cut; %v, %v\n%s", cuts.Load(), res.Violations, err, tr.Text())
+			}
+			return
+		}
+	}
+	t.Error("no trace has the event")
+}
+
+// Each event gets the traces that begin with it. Their commands and directives may rightly keep it from its effect, so it has several.
+func TestEveryEventShowsItsEffect(t *testing.T) {
+	longtest.Slow(t)
+	const attempts, atOnce = 12, 6
+	for name, series := range map[string]string{"redis": "8.6", "valkey": "9"} {
+		t.Run(name, func(t *testing.T) {
+			s := vocabulary.ForSwarm(t.Context(), oracletest.Server(t, name, series))[0]
+			p := poolOf(t, s, nil)
+			menu := draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes})
+			if menu.LeftOut != nil {
+				t.Fatal(menu.LeftOut)
+			}
+			events := slices.DeleteFunc(menu.Tokens(), func(token string) bool { return !strings.HasPrefix(token, "event:") })
+			seeds := map[string][]uint64{}
+			for seed := range uint64(2000) {
+				if _, plan := menu.Trace(seed); plan.Events != nil {
+					token := reach.EventToken(plan.Events[0].Name)
+					seeds[token] = append(seeds[token], seed)
+				}
+			}
+			judge.Repeat(t.Context(), len(events), atOnce, func(i int) bool {
+				own := seeds[events[i]]
+				for _, seed := range own[:min(attempts, len(own))] {
+					tr, plan := menu.Trace(seed)
+					res, err := p.Run(t.Context(), tr.Without(func(s trace.Step) bool { return s.Verb == trace.Check }), drive.Options{})
+					if err == nil && slices.Contains(reach.NewLedger(nil).Add(reach.Read(plan, res, s.Catalog)), events[i]) {
+						return true
+					}
+				}
+				t.Errorf("%s has no effect with the first of the seeds %v", events[i], own)
+				return false
+			})
+		})
+	}
+}
+
+func TestUsedStateHasEveryEncoding(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	oracletest.Release(t, "redis", "8.6.3")
+	tr := parse(t, lone+"master/c do PING\n")
+	send := func(args ...string) {
+		tr.Steps = append(tr.Steps, trace.Step{Node: trace.Master, Conn: "c", Verb: trace.Queue, Args: args, Mark: 1})
+	}
+	for _, part := range used.Parts() {
+		for _, command := range part.Commands {
+			send(command...)
+		}
+		for _, key := range part.Keys {
+			send("TYPE", key)
+			send("OBJECT", "ENCODING", key)
+			if part.Name == "hyperloglog" {
+				send("PFDEBUG", "ENCODING", key)
+			}
+		}
+	}
+	res, err := poolOf(t, vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0], nil).Run(t.Context(), tr, drive.Options{})
+	if err != nil || res.Violations != nil {
+		t.Fatal(res.Violations, err)
+	}
+	var said []string
+	for _, a := range res.Clients[0].Answers[1:] {
+		if a.IsError() {
+			t.Errorf("%.40q: %s", tr.Steps[a.Step-1].Args, a.Reply)
+		}
+		lines := strings.Fields(string(a.Reply))
+		said = append(said, lines[len(lines)-1])
+	}
+	for _, want := range []string{
+		"+string int", "+string embstr", "+string raw", "+sparse", "+dense", "+list listpack", "+list quicklist", "+set intset", "+set listpack",
+		"+set hashtable", "+zset listpack", "+zset skiplist", "+hash listpack", "+hash listpackex", "+hash hashtable", "+stream stream", "+vectorset",
+	} {
+		if !strings.Contains(strings.Join(said, " "), want+" ") {
+			t.Errorf("no key is %s", want)
+		}
+	}
+}

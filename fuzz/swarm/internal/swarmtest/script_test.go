@@ -1,0 +1,59 @@
+package swarmtest
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/show"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+// A script exits with 1 on Redis, and with 0 without the step that has the bug. The rows mostly wait, so several run at once.
+func TestScriptsShowTheirBugs(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	if _, err := exec.LookPath("python3"); err != nil {
+		oracletest.Unavailable(t, err)
+	}
+	const (
+		unpropagated = "master/c do EVAL \"redis.set_repl(0) redis.call('SET', KEYS[1], 'w')\" 1 {b}k\n"
+		data         = "master/c do SET {b}k \"\\xff\\\"\"\nmaster/c do XADD {b}s 1 f @bytes:100\nmaster/c do HSET {b}h f @ms:1\n"
+	)
+	rows := []struct {
+		check          drive.Check
+		sound, failing string
+	}{
+		{drive.Crash, "nodes master\nmaster load 10\nmaster/c tear 50 ECHO @client:c\nmaster kill\nmaster restart\n", "master/d do DEBUG SEGFAULT\n"},
+		{drive.Replicas, "nodes master replica\n" + data + "replica pause\nmaster/c call INCR {b}n\nmaster/c eval 1\n", unpropagated},
+		{drive.Restarts, "nodes master\nstart appendonly yes\nreset\n" + data + "check reload\ncheck restart\n", unpropagated},
+		{drive.Replies, "nodes master\nmaster/c queue BLPOP {b}l 0\nmaster/c do PING\nmaster/s do SUBSCRIBE a b\n", "master/d do CLIENT REPLY SKIP\n"},
+		{
+			drive.Replies, "nodes master\nmaster/c inline ECHO \"a \\xff\"\nmaster/g garble count\nmaster/c await 100 PONG PING\n",
+			"master/d inline CLIENT REPLY SKIP\n",
+		},
+		{drive.Durable, "nodes master\nmaster/c do INCR {b}acknowledged\n", "master/c do FLUSHALL\n"},
+		{
+			drive.Placement, "nodes master other\n" + data + "check handover\n",
+			"other/c do CLUSTER SETSLOT 7365 IMPORTING @id:master\nother/c do ASKING\nother/c do SET {c}k v\n",
+		},
+	}
+	s, server, dir := vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0], oracletest.Binary(t).Argv, t.TempDir()
+	s.Prepare(t.Context())
+	judge.Repeat(t.Context(), 2*len(rows), len(rows), func(i int) bool {
+		row, want := rows[i/2], i%2
+		cmd := exec.CommandContext(t.Context(), "python3", append([]string{"-"}, server...)...)
+		cmd.Env = append(os.Environ(), "TMPDIR="+dir)
+		cmd.Stdin = bytes.NewReader(show.Script(parse(t, row.sound+strings.Repeat(row.failing, want)), &drive.Violation{Check: row.check}, s, 1))
+		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want || bytes.Contains(out, []byte("BUG: ")) != (want == 1) {
+			t.Errorf("%s: want exit code %d, got %v\n%s", row.check, want, cmd.ProcessState, out)
+		}
+		return true
+	})
+}

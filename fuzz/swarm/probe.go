@@ -1,0 +1,170 @@
+package swarm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Episodes mostly wait for their servers' timers, so each processor gets tracesPerCPU. filesPerTrace includes the clusters that wait.
+const (
+	tracesPerCPU  = 4
+	filesPerTrace = 150
+)
+
+// Unsuited says why the engine cannot run on a driver's servers, or returns nil. d may be nil.
+func Unsuited(d oracle.Driver) error {
+	if d != nil && !d.Capabilities().Has(oracle.CapMany|oracle.CapFresh|oracle.CapKill|oracle.CapRestart) {
+		return campaign.UnsuitedError(d.Identity().Short() + ": slotdiff must start and kill the nodes itself; name a cmd:, process: or container: server")
+	}
+	return nil
+}
+
+// New finds out what the servers allow. Its clusters last until ctx ends or the engine is closed.
+func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
+	opts.Target.Prepare(ctx)
+	target := drive.NewPool(ctx, opts.Target, opts.Reference)
+	e := newEngine(env, opts, target)
+	e.findsLeaks, target.Input = opts.Target.Driver.Identity().FindsLeaks, e.inputOf
+	if opts.Reference != nil {
+		opts.Reference.Prepare(ctx)
+		reference := drive.NewPool(ctx, opts.Reference, nil)
+		e.reference, reference.Input = reference, e.inputOf
+	}
+	if opts.Trace != nil {
+		e.LeftOut = opts.Target.LeftOut(opts.Trace)
+		e.probeReload(ctx, opts.Trace)
+		return e, nil
+	}
+	offer := draw.Offer{Target: opts.Target}
+	if env.OnlyNew {
+		offer.Reference = opts.Reference
+		if opts.Reference.Unblocks && !opts.Target.Unblocks {
+			e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " CLIENT UNBLOCK", Evidence: "only the reference answers it"})
+		}
+	}
+	refused := e.probeStarts(ctx, &offer)
+	shapes, err := e.probeShapes(ctx, target, &offer)
+	offer.Shapes = shapes
+	if e.menu = draw.NewMenu(offer); err == nil && !e.menu.HasData() {
+		err = campaign.UnsuitedError("the target lists no command that works on keys")
+	}
+	if err != nil {
+		return nil, errors.Join(err, e.Close())
+	}
+	if refused != nil {
+		e.LeftOut = append(e.LeftOut, "what a server does not start with: "+strings.Join(refused, ", "))
+	}
+	e.LeftOut = append(e.LeftOut, e.menu.LeftOut...)
+	e.Favored = e.menu.Favor(env.Change)
+	return e, nil
+}
+
+func newEngine(env campaign.Env, opts Options, target runner) *Engine {
+	e := &Engine{opts: opts, env: env, target: target, traits: newTraits(opts.Target.Catalog), register: register.Of(env.Oracle, env.Target).Apart()}
+	e.Parallel = cmp.Or(env.Parallel, max(1, min(tracesPerCPU*resources.CPUs(), resources.Files()/filesPerTrace)))
+	e.running, e.reducing = semaphore.NewWeighted(int64(drive.Queue*e.Parallel)), semaphore.NewWeighted(int64(1+e.Parallel/2))
+	e.trying, e.aside = semaphore.NewWeighted(int64(e.width())), semaphore.NewWeighted(int64(1+e.Parallel/2))
+	if half := drive.Queue * e.Parallel / 2; env.OnlyNew && e.running.TryAcquire(int64(half)) {
+		e.unproven.Store(int32(half))
+	}
+	e.bugs = cmp.Or(env.Bugs, new(tracker.Collection))
+	for _, row := range tracker.Table() {
+		e.table = append(e.table, &rowTrial{Bug: row})
+	}
+	return e
+}
+
+// probeStarts offers what is chosen when a node starts, and returns the rest. What only the target of two builds refuses is in the
+// register, and so becomes a finding.
+func (e *Engine) probeStarts(ctx context.Context, offer *draw.Offer) (refused []string) {
+	for _, directives := range draw.Starts(offer.Target) {
+		if offer.Target.StartsWith(ctx, directives...) {
+			offer.Starts = append(offer.Starts, directives)
+		} else {
+			refused = append(refused, directives[0][0])
+		}
+	}
+	if transport.In(ctx) != nil { // every cluster has TLS
+		return refused
+	}
+	target, reference := whyNoTLS(ctx, offer.Target), whyNoTLS(ctx, e.opts.Reference)
+	if offer.TLS = target == "" && reference == ""; !offer.TLS {
+		refused = append(refused, "TLS")
+	}
+	if e.env.OnlyNew && reference == "" && target == feature.RefusesTLS { // the register has a crash
+		e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " TLS", Evidence: target})
+	}
+	return refused
+}
+
+// whyNoTLS is empty for a server that has TLS, and for none.
+func whyNoTLS(ctx context.Context, s *drive.Server) string {
+	switch {
+	case s == nil:
+		return ""
+	case s.Lacks.Has(feature.TLS) || s.Hook != "":
+		return "it is left out"
+	case s.Directives["tls-port"].Default == "":
+		return feature.RefusesTLS
+	}
+	return feature.ProbeTLS(ctx, s.Driver)
+}
+
+// probeShapes returns the clusters that form. It also finds out which checks they pass while they are quiet.
+func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, offer *draw.Offer) (shapes [][]trace.Role, _ error) {
+	s, _ := e.decider()
+	start := offer.Usual()
+	wanted := slices.Clone(trace.Shapes)
+	if why := cmp.Or(live.Unsuited(s.Driver, s.Server, s.Hook), live.Apart(s.Server, s.Hook)); why != nil {
+		wanted, e.LeftOut = wanted[:1], append(e.LeftOut, "all nodes but one: "+why.Error())
+	} else if s.Lacks.Has(feature.Replication) && !(s.Managed() && s.Evidence[feature.Replication] != feature.Unwanted) { // it may have its own kind
+		wanted = slices.DeleteFunc(wanted, func(shape []trace.Role) bool { return slices.Contains(shape, trace.Replica) })
+		e.LeftOut = append(e.LeftOut, "replicas, because the server lacks "+feature.Replication.Title())
+	}
+	// The clusters of the first episodes form meanwhile.
+	small, large := draw.UsualShapes(wanted)
+	target.Warm(trace.Setup{Nodes: small, Start: start}, e.Parallel/2)
+	target.Warm(trace.Setup{Nodes: large, Start: start}, e.Parallel/4)
+	var plain []*quiet
+	for _, shape := range wanted {
+		plain = append(plain, e.quietWith("", trace.Setup{Nodes: shape, Start: start}))
+	}
+	e.runQuiet(ctx, slices.Concat(plain, e.quietOperations(offer, wanted))...)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	for i, q := range plain {
+		why := q.unformed()
+		if why == nil {
+			shapes = append(shapes, wanted[i])
+			continue
+		}
+		what := fmt.Sprintf("clusters of %v", wanted[i])
+		if e.LeftOut = append(e.LeftOut, what+": "+why.Error()); !e.env.OnlyNew && q.result.Refusal == "" {
+			e.lacks = append(e.lacks, campaign.Lack{Cause: verdict.Lacks + " " + what, Evidence: why.Error()})
+		}
+	}
+	if shapes == nil {
+		return nil, campaign.UnsuitedError("not even one node serves keys (" + plain[0].unformed().Error() + "); see slotdiff doctor")
+	}
+	return shapes, nil
+}

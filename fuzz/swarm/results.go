@@ -1,0 +1,109 @@
+package swarm
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	caserunner "github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Part is what a campaign adds to a run of cases: its checks, or one finding with its files.
+type Part struct {
+	*verdict.Result
+	// Files is by name, and Input names the one to replay. Without one, the whole run is repeated.
+	Files map[string][]byte
+	Input string
+	// Page is nil for the checks.
+	Page *bugpage.Page
+}
+
+// Parts returns a campaign as results of a run, whose names have a prefix. Its checks count as facts.
+func Parts(prefix string, sum *campaign.Summary, began time.Time) ([]Part, error) {
+	checks := resultOf(prefix+"episodes", sum, began)
+	checks.Verdict, checks.End, checks.Duration = verdict.Pass, outcome.Equal, time.Since(began)
+	checks.Facts.Merge(sum.Totals.Facts)
+	checks.Facts.Merge(sum.Totals.Ruled)
+	checks.Facts.Add(outcome.Held, int(sum.Totals.Held[heldAs]))
+	if sum.Totals.Episodes == 0 && len(sum.Findings) == 0 {
+		checks.Verdict, checks.Unreached, checks.Cause = verdict.Skip, outcome.Stopped, "no episode was completed; give it longer with --swarm-time"
+	}
+	findings, err := Findings(prefix, sum, began)
+	return append([]Part{{Result: checks}}, findings...), err
+}
+
+// Findings returns those of a campaign as results of a run, whose names have a prefix.
+func Findings(prefix string, sum *campaign.Summary, began time.Time) (parts []Part, _ error) {
+	for _, g := range sum.Findings {
+		p := Part{resultOf(prefix+filepath.Base(g.Dir), sum, began), map[string][]byte{}, filepath.Base(g.Path), g.Page.OrNil()}
+		entries, err := os.ReadDir(g.Dir)
+		for _, e := range entries {
+			if name := e.Name(); err == nil && isKept(name) {
+				p.Files[name], err = os.ReadFile(filepath.Join(g.Dir, name))
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		if p.describe(g, sum.Policy); g.Replay == "" {
+			p.Input = ""
+		}
+		parts = append(parts, p)
+	}
+	return parts, nil
+}
+
+// isKept reports whether a file of a finding goes into the run directory. The unreduced trace may have other failures that have shipped.
+func isKept(name string) bool {
+	return name != "finding.json" && !(strings.HasPrefix(name, "original.") && evidence.OmitsShipped())
+}
+
+func resultOf(name string, sum *campaign.Summary, began time.Time) *verdict.Result {
+	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(name+sum.Stream)))
+	return &verdict.Result{
+		Case: name, Scenario: contract.NoScenario, Mode: caserunner.Strict, Seed: sum.Seed, Started: began, InputDigest: digest, OutputDigest: digest,
+	}
+}
+
+// describe gives the result one step, which has the trace and its violation.
+func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
+	o := g.Outcome()
+	p.Verdict = cmp.Or(map[int]verdict.Verdict{outcome.ExitOK: verdict.Known, outcome.ExitDifferent: verdict.Fail}[policy.Exit(o)], verdict.Unknown)
+	kind := cmp.Or(map[cause.Kind]verdict.FaultKind{cause.TargetCrash: verdict.FaultCrash, cause.TargetHang: verdict.FaultHang}[g.Kind], verdict.FaultInvariant)
+	step := verdict.Step{
+		Line: 1, Text: "the input of the harness itself", Verdict: p.Verdict, Outcome: o,
+		Oracle: new(verdict.Answer), Target: &verdict.Answer{Fault: &verdict.Fault{Kind: kind, Node: "cluster", Detail: g.Title}},
+	}
+	switch t, err := trace.Parse(TraceFile, string(p.Files[TraceFile])); {
+	case g.Replay == "":
+	case err != nil:
+		step.Text = "the steps in " + p.Input
+	case len(t.Steps) > 2*fewCommands:
+		step.Text = fmt.Sprintf("the %d steps in %s", len(t.Steps), TraceFile)
+	default:
+		_, text, _ := strings.Cut(string(t.Text()), "\n")
+		step.Text = strings.TrimSpace(strings.Replace(text, "\n\n", "\n", 1))
+	}
+	c := verdict.Cause{Key: cause.Stable(g.Cause), Kind: string(g.Kind), Title: g.Title, Line: step.Line, Known: g.Known, Rates: g.Rates}
+	if o != outcome.Different && o != outcome.Accepted {
+		c.Outcome = o
+	}
+	if !judge.Public(o, true, g.ReferenceFailed) {
+		p.Private = []int{step.Line}
+	}
+	p.Steps, p.Causes, p.Planned, p.Cause, p.Reason = []verdict.Step{step}, []verdict.Cause{c}, 1, g.Title, contract.ReasonGeneral
+}
