@@ -97,11 +97,15 @@ func (e *Engine) Resume(h rdb.Head) {
 	}
 }
 
-// ExpiredWhileDown follows Resume. It puts the deletion of the keys that Load left out into the backlog, since replicas still have them.
+// ExpiredWhileDown follows Resume, or a reload. It propagates the deletion of the keys that Load left out, since replicas and an open
+// append-only file still have them.
 func (e *Engine) ExpiredWhileDown(keys [][]byte) {
 	for _, key := range keys {
+		if e.DB.Holds(string(key)) { // DEBUG RELOAD NOFLUSH has kept a newer one
+			continue
+		}
 		e.propagation.AlsoDelete(e.settings.LazyFreeLazyExpire, key)
-		e.propagation.Commit()
+		e.propagation.CommitIfIdle()
 	}
 }
 

@@ -39,6 +39,10 @@ func TestSideEffectsArePropagated(t *testing.T) {
 			pending + "XADD b MINID ~ 5 DELREF 6 f v",
 			pending + "XACK b g 5; XTRIM b MINID ~ 6 ACKED",
 		},
+		"delref-is-not-replicated": {
+			pending + "XTRIM b MAXLEN 1; XDELEX b DELREF IDS 1 4",
+			pending + "XDEL b 5; XDELEX b DELREF IDS 2 5 9",
+		},
 		"entries-read-is-not-replicated": {
 			entries + "XGROUP CREATE b g 4 ENTRIESREAD 2; XREADGROUP GROUP g c STREAMS b >",
 			entries + "XSETID b 5 ENTRIESADDED 9223372036854775807; XGROUP CREATE b g 4 ENTRIESREAD 9223372036854775807; XREADGROUP GROUP g c STREAMS b >",

@@ -18,23 +18,25 @@ func (h *host) Reload(merge bool) error {
 		return err
 	}
 	defer f.Close()
-	keys, expired := 0, 0
+	keys := 0
+	var expired [][]byte
 	head, err := rdb.Read(f, s.engine.VerifiesFiles(), func(k rdb.Key) error {
 		if merge {
 			s.engine.DB.Delete(k.Name)
 		}
-		switch loaded, isNew := s.engine.Load(k, true); {
+		switch loaded, isNew := s.engine.Load(k, !s.engine.DB.KeepExpired); {
 		case !isNew:
 			return fmt.Errorf("RDB has duplicated key %q", k.Name)
 		case loaded:
 			keys++
 		default:
-			expired++
+			expired = append(expired, k.Name)
 		}
 		return nil
 	})
 	if err == nil {
-		s.engine.Loaded(keys, expired)
+		s.engine.Loaded(keys, len(expired))
+		s.engine.ExpiredWhileDown(expired)
 		err = s.engine.AddHead(head, merge)
 	}
 	return err

@@ -57,6 +57,7 @@ var detectors = map[string]detector{
 	EmptyConsumerIsNotReplicated:        {unreplicated: func(argv [][]byte) bool { return is(argv[0], "XREADGROUP", "XCLAIM", "XAUTOCLAIM") }},
 	"redelivery-is-not-replicated":      {unreplicated: readsPending},
 	"acked-trim-is-not-replicated":      {unreplicated: trimsWithinANode},
+	"delref-is-not-replicated":          {unreplicated: func(argv [][]byte) bool { return is(argv[0], "XDELEX") && index(argv, "DELREF") > 0 }},
 	"failed-bitfield-is-not-replicated": {unreplicated: func(argv [][]byte) bool { return is(argv[0], "BITFIELD") && index(argv, "FAIL") > 0 }},
 
 	// A check of a running cluster names these itself.

@@ -14,6 +14,8 @@ func TestUnreplicated(t *testing.T) {
 		"XADD k DELREF MINID ~ 5 6 f v":         "acked-trim",
 		"XTRIM k MINID 5 ACKED":                 "",
 		"XTRIM k MINID ~ 5":                     "",
+		"XDELEX k DELREF IDS 1 5":               "delref",
+		"XDELEX k ACKED IDS 1 5":                "",
 		"bitfield k overflow fail set u8 0 999": "failed-bitfield",
 		"BITFIELD k SET u8 0 999":               "",
 	} {

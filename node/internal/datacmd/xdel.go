@@ -97,6 +97,15 @@ func mayDelete(s *stream.Stream, id stream.ID, refs stream.References) bool {
 	return refs != stream.Acknowledged || !s.Referenced(id)
 }
 
+func isPending(s *stream.Stream, id stream.ID) bool {
+	for _, g := range s.Groups {
+		if g.Pending.Get(id) != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // xdelEx mirrors t_stream.c:xdelexCommand.
 func xdelEx(ks *Keyspace, c *client.Conn) {
 	s, ok := ks.streamTarget(c, c.Argv[1])
@@ -118,6 +127,7 @@ func xdelEx(ks *Keyspace, c *client.Conn) {
 	n := 0
 	c.Array(len(ids))
 	for _, id := range ids {
+		releases := refs == stream.DeleteReferences && isPending(s, id)
 		switch {
 		case !mayDelete(s, id, refs):
 			c.Int(entryReferenced)
@@ -125,6 +135,7 @@ func xdelEx(ks *Keyspace, c *client.Conn) {
 			n++
 			c.Int(entryDeleted)
 		default:
+			ks.propagation.AddChanges(cstr.BoolInt(releases)) // Redis does not (delref-is-not-replicated)
 			c.Int(noEntry)
 		}
 	}
