@@ -46,6 +46,13 @@ func (p *Port) Release() {
 // dialing it for a while, and must not reach an unrelated node.
 func AcquirePort() (*Port, error) { return ports.acquire() }
 
+// VirtualPort returns a pair for a server that opens no real port. Nothing is reserved.
+func VirtualPort(client uint16) *Port {
+	p := &Port{client: client}
+	p.once.Do(func() {})
+	return p
+}
+
 // KeepPorts prevents the reuse of pairs that are released from now on, until done is called. Use it when a peer that will dial those ports
 // has yet to start. done is idempotent.
 func KeepPorts() (done func()) { return ports.keep() }

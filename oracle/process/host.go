@@ -125,7 +125,7 @@ func (d *Driver) newHost() (h *host, err error) {
 		return nil, err
 	}
 	h.cmd.Stdout = w
-	err = spawnWithSlack(h.cmd, timerSlack)
+	err = spawn(h.cmd, spawnOptions{slack: timerSlack})
 	w.Close()
 	if err != nil {
 		out.Close()

@@ -41,6 +41,9 @@ func (n *node) endCleanly() {
 	if !n.d.id.FindsLeaks || inc == nil || !inc.expectExit() {
 		return
 	}
+	if inc.scheduler != nil { // only its scheduler can reach it; the real port of that number is somebody else's
+		return
+	}
 	_ = inc.freeze(syscall.SIGCONT) // a server that stays paused is killed
 	c := probe.ClientOver(n.TLS, n.Addr())
 	defer c.Close()

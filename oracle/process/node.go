@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/scheduled"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -180,12 +181,15 @@ func (n *node) launch(ctx context.Context) error {
 		cmd.Env = append(cmd.Env, crash.AnnounceLeakCheck(cmd.Env))
 	}
 	inc := n.newIncarnation(cmd)
+	if inc.scheduler = scheduled.In(ctx); inc.scheduler != nil {
+		cmd.Env = inc.scheduler.Env(cmd.Env)
+	}
 	r, w, err := os.Pipe()
 	if err != nil {
 		return n.startError("start", err)
 	}
 	inc.cmd.Stdout, inc.cmd.Stderr = w, w
-	err = spawn(inc.cmd)
+	err = spawn(inc.cmd, spawnOptions{fixedAddresses: inc.scheduler != nil})
 	w.Close()
 	if err != nil {
 		r.Close()

@@ -219,6 +219,15 @@ func (d *Driver) process(place launch.Place) (*exec.Cmd, error) {
 	return cmd, nil
 }
 
+// spawnOptions have an effect only on Linux.
+type spawnOptions struct {
+	// slack lets the kernel coalesce the process's wakeups. Zero keeps the default of 50 µs. Without it, a Go program that is idle every
+	// other millisecond, as a host is, spends a tenth of its time in the short sleeps of its runtime's monitor.
+	slack time.Duration
+	// fixedAddresses turns off address space randomization, if the system allows that. Servers order some things by their addresses.
+	fixedAddresses bool
+}
+
 var (
 	errNotRunning = errors.New("the server is not running")
 	errNoEffect   = errors.New("the signal had no effect")

@@ -22,6 +22,8 @@ const readyLine = "Ready to accept connections"
 func (n *node) verify(ctx context.Context, inc *incarnation) error {
 	await := n.awaitRedis
 	switch {
+	case inc.scheduler != nil:
+		return n.awaitScheduled(ctx, inc)
 	case inc.family != nil:
 		await = n.awaitCommand
 	case inc.host == nil:
@@ -71,6 +73,16 @@ func (n *node) awaitRedis(ctx context.Context, inc *incarnation) (info probe.Inf
 		return info, n.abandon(inc, "check identity", fmt.Errorf("the server says it listens on port %d, not %d", info.Port, n.Port.Client()))
 	}
 	return info, nil
+}
+
+func (n *node) awaitScheduled(ctx context.Context, inc *incarnation) error {
+	if err := inc.scheduler.AwaitReady(ctx, n.Addr(), inc.done); err != nil {
+		return n.abandon(inc, "wait for readiness", err)
+	}
+	if inc.hasEnded() {
+		return n.endedEarly(inc)
+	}
+	return nil
 }
 
 // awaitCommand waits until a user's server answers PING.

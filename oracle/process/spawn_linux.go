@@ -7,29 +7,23 @@ import (
 	"runtime"
 	"sync"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
 
 // spawn starts cmd in its own process group, so that Ctrl-C at the terminal reaches only slotdiff. The kernel kills it when slotdiff dies.
-func spawn(cmd *exec.Cmd) error { return spawnWithSlack(cmd, 0) }
-
-// spawnWithSlack is spawn with a timer slack, which lets the kernel coalesce the process's wakeups. Zero keeps the default of 50 µs.
-// Without it, a Go program that is idle every other millisecond, as a host is, spends a tenth of its time in the short sleeps of its
-// runtime's monitor.
-func spawnWithSlack(cmd *exec.Cmd, slack time.Duration) error {
+func spawn(cmd *exec.Cmd, o spawnOptions) error {
 	spawner.Do(func() { go spawnLoop() })
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	done := make(chan error)
-	spawnQueue <- spawnRequest{cmd, slack, done}
+	spawnQueue <- spawnRequest{cmd, o, done}
 	return <-done
 }
 
 type spawnRequest struct {
-	cmd   *exec.Cmd
-	slack time.Duration
-	done  chan<- error
+	cmd *exec.Cmd
+	spawnOptions
+	done chan<- error
 }
 
 var (
@@ -44,10 +38,21 @@ func spawnLoop() {
 	for req := range spawnQueue {
 		// The child inherits the slack, and 0 restores this thread's default. If the call fails, the child just has the default.
 		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(req.slack), 0, 0, 0)
-		err := req.cmd.Start()
+		err := req.start()
 		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 0, 0, 0, 0)
 		req.done <- err
 	}
+}
+
+// start lends the child the thread's personality. A container may forbid changing that.
+func (req spawnRequest) start() error {
+	const addrNoRandomize = 0x0040000
+	if req.fixedAddresses {
+		if old, _, errno := unix.RawSyscall(unix.SYS_PERSONALITY, addrNoRandomize, 0, 0); errno == 0 {
+			defer unix.RawSyscallNoError(unix.SYS_PERSONALITY, old, 0, 0)
+		}
+	}
+	return req.cmd.Start()
 }
 
 // awaitExit returns true when the child has ended, without reaping it.

@@ -15,7 +15,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -76,7 +75,7 @@ func open(memory string) (d *Dir, swept []string, err error) {
 			return nil, swept, fmt.Errorf("sweep: %w", err)
 		}
 	}
-	path := filepath.Join(base, fmt.Sprintf("%s%d-%06x", prefix, os.Getpid(), rand.IntN(1<<24)))
+	path := filepath.Join(base, fmt.Sprintf("%s%07d-%06x", prefix, os.Getpid(), rand.IntN(1<<24)))
 	if err := os.Mkdir(path, 0o700); err != nil {
 		return nil, swept, err
 	}
@@ -107,7 +106,8 @@ func (d *Dir) Node(name string) (string, error) {
 	d.seen[name]++
 	n := d.seen[name]
 	d.mu.Unlock()
-	dir := filepath.Join(d.path, name+"."+strconv.Itoa(n))
+	// The length of the path shows in a server's byte counts, so it is the same for each node of a name.
+	dir := filepath.Join(d.path, fmt.Sprintf("%s.%06d", name, n))
 	return dir, os.Mkdir(dir, 0o700)
 }
 

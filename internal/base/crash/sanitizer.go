@@ -63,11 +63,12 @@ func readSanitizer(r *Report, lines []string) int {
 	return len(lines)
 }
 
-// sanitizerFunction returns the function of a frame, or its module and offset if it has no symbol. It is empty for a runtime's frame.
+// sanitizerFunction returns the function of a frame, or its module and offset if it has no symbol. It is empty for a runtime's frame,
+// and for one of the library that slotdiff preloads.
 func sanitizerFunction(frame string) string {
 	m := frameSuffix.FindStringSubmatch(frame)
 	name, where := strings.TrimSuffix(frame, m[0]), m[0]
-	if containsAny(where, "libsanitizer/", "compiler-rt/", "sysdeps/", "/usr/include/", "/rustc/") || systemLibrary.MatchString(where) {
+	if containsAny(where, "libsanitizer/", "compiler-rt/", "sysdeps/", "/usr/include/", "/rustc/", "/slotdiff/preload/") || systemLibrary.MatchString(where) {
 		return ""
 	}
 	if name == "" || name == "<null>" {

@@ -1,0 +1,31 @@
+// This file decides whether the program is the server, and reads its settings from the environment.
+#include "preload.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+struct settings settings;
+
+// A wrapper script passes the library on to every program that it runs. The server is the one with Redis's event loop, whose
+// symbols it exports for its own stack traces.
+static bool is_server(void) {
+    return dlsym(RTLD_DEFAULT, "aeMain") != NULL;
+}
+
+static uint64_t number_in(const char *variable) {
+    const char *value = getenv(variable);
+    return value ? strtoull(value, NULL, 10) : 0;
+}
+
+__attribute__((constructor)) static void start(void) {
+    settings.known = true;
+    const char *world = getenv("SLOTDIFF_VIRTUAL_WORLD");
+    if (!world || !is_server())
+        return;
+    snprintf(settings.world, sizeof settings.world, "%s", world);
+    settings.seed = number_in("SLOTDIFF_VIRTUAL_SEED");
+    settings.number = (int)number_in("SLOTDIFF_VIRTUAL_NUMBER");
+    clock_set((micros)number_in("SLOTDIFF_VIRTUAL_TIME"), false);
+    process_begin();
+    threads_begin();
+}

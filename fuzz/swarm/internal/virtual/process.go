@@ -1,0 +1,114 @@
+package virtual
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// This file gives turns to processes. preload/turn.c has the other end of the protocol.
+
+// These say what a process waits for besides its deadline. They are those of enum waker in preload.h.
+const (
+	byEventLoop = 1
+	byAnyone    = 2
+)
+
+// process is a server, or a child that it has forked.
+type process struct {
+	node *Node
+	// conn carries its turns, and a read from it waits for one slice. eventLoop is a copy of its epoll descriptor, or -1.
+	conn, pidfd, eventLoop int
+
+	// deadline and wakers are from its last report. seen is the world's activity at that moment.
+	deadline time.Time
+	wakers   int64
+	seen     int
+}
+
+func (p *process) close() { closeAll(p.conn, p.pidfd, p.eventLoop) }
+
+// realSlice is how long one wait in real time takes. Limits count slices, so that a stall of slotdiff itself uses up only one.
+const realSlice = 50 * time.Millisecond
+
+func isReadable(fd int, within time.Duration) bool {
+	n, _ := retry(func() (int, error) {
+		return unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(within.Milliseconds()))
+	})
+	return n > 0
+}
+
+func (w *World) awaitReadable(fd int) bool {
+	return w.await(func() bool { return isReadable(fd, realSlice) })
+}
+
+// await repeats a wait of one slice until it succeeds. It returns false after the limit of a turn, or when the world ends.
+func (w *World) await(wait func() bool) bool {
+	for range w.config.TurnLimit / realSlice {
+		if wait() {
+			return true
+		}
+		if w.ctx.Err() != nil {
+			break
+		}
+	}
+	return false
+}
+
+// admit adds the next process that has connected. It returns nil if that has ended already, or was never forked.
+func (w *World) admit(n *Node) *process {
+	p := &process{node: n, conn: -1, pidfd: -1, eventLoop: -1}
+	err := p.accept(w.scheduler, w.awaitReadable)
+	if err == nil {
+		w.processes = append(w.processes, p)
+		return p
+	}
+	p.close()
+	if !errors.Is(err, unix.ESRCH) {
+		w.fail(err)
+	}
+	return nil
+}
+
+// These are the fields of a report, each of which has eight bytes.
+const (
+	reportNow = iota
+	reportDeadline
+	reportWakers
+	reportProgressed
+	reportForks
+	reportFields
+)
+
+// giveTurn returns when the process waits again, or has ended.
+func (w *World) giveTurn(p *process) {
+	var grant [16]byte
+	binary.NativeEndian.PutUint64(grant[:], uint64(w.now.UnixMicro()))
+	if n := p.node; p == n.server && n.clockRuns {
+		grant[8], n.clockRuns = 1, false
+	}
+	_, _ = unix.Write(p.conn, grant[:]) // it fails if the process has ended, which the read notices
+	var report [8 * reportFields]byte
+	var length int
+	if !w.await(func() bool {
+		var err error
+		length, err = retry(func() (int, error) { return unix.Read(p.conn, report[:]) })
+		return !errors.Is(err, unix.EAGAIN)
+	}) {
+		w.fail(ErrStalled)
+		return
+	}
+	if length != len(report) {
+		p.node.noteExit(p)
+		return
+	}
+	field := func(i int) int64 { return int64(binary.NativeEndian.Uint64(report[8*i:])) }
+	w.advance(time.UnixMicro(field(reportNow)))
+	w.activity += int(field(reportProgressed))
+	p.deadline, p.wakers, p.seen = time.UnixMicro(field(reportDeadline)), field(reportWakers), w.activity
+	for range field(reportForks) {
+		w.admit(p.node)
+	}
+}

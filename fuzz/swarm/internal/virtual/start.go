@@ -1,0 +1,115 @@
+package virtual
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/scheduled"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+const (
+	// A start takes up to maxStartTime, by the seed. That is one period of a server's timer, so the nodes' timers can have any phase.
+	maxStartTime = 100 * time.Millisecond
+	// readyWithin is how long a server may take from there to its event loop.
+	readyWithin = 20 * time.Second
+)
+
+// start is one start of a server. It is a [scheduled.Scheduler].
+type start struct {
+	node   *Node
+	number int
+	// hasRealPort is set if the driver has reserved the node's port, so that a server which ignores the library may listen there.
+	hasRealPort bool
+}
+
+func (n *Node) nextStart() *start {
+	w := n.world
+	w.starts++
+	w.Sleep(time.Duration(w.random(-int64(w.starts)) % uint64(maxStartTime)).Truncate(time.Microsecond))
+	return &start{node: n, number: w.starts}
+}
+
+func (s *start) Env(usual []string) []string {
+	w := s.node.world
+	return append(usual,
+		prepend(usual, "LD_PRELOAD", w.config.Library),
+		prepend(usual, "ASAN_OPTIONS", "verify_asan_link_order=0"), // the library passes its calls on to the sanitizer's
+		"SLOTDIFF_VIRTUAL_WORLD="+w.name,
+		fmt.Sprintf("SLOTDIFF_VIRTUAL_SEED=%020d", w.random(int64(s.number))),
+		fmt.Sprint("SLOTDIFF_VIRTUAL_NUMBER=", s.number),
+		fmt.Sprint("SLOTDIFF_VIRTUAL_TIME=", w.now.UnixMicro()))
+}
+
+// prepend returns the entry of an environment with one more member in its list.
+func prepend(env []string, name, first string) string {
+	rest := ""
+	for _, entry := range env {
+		if value, ok := strings.CutPrefix(entry, name+"="); ok {
+			rest = ":" + value
+		}
+	}
+	return name + "=" + first + rest
+}
+
+var errIgnoresLibrary = errors.New("it is not a dynamically linked server with Redis's event loop")
+
+func (s *start) AwaitReady(ctx context.Context, addr netip.AddrPort, ended <-chan struct{}) error {
+	n, w := s.node, s.node.world
+	n.ended = ended
+	for n.server == nil && w.ctx.Err() == nil {
+		select {
+		case <-ended:
+			return nil
+		case <-ctx.Done():
+			w.fail(ErrStalled)
+		default:
+		}
+		if isReadable(w.scheduler, realSlice) {
+			n.server = w.admit(n)
+		} else if s.hasRealPort && accepts(ctx, addr) {
+			return errIgnoresLibrary
+		}
+	}
+	if !w.RunUntil(readyWithin, func() bool { return !n.Busy() }) {
+		w.fail(ErrStalled)
+	}
+	return context.Cause(w.ctx)
+}
+
+func accepts(ctx context.Context, addr netip.AddrPort) bool {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr.String())
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+// Check starts a server once, and says why it cannot take turns. It uses a reserved port, because such a server would really open it.
+func Check(ctx context.Context, config Config, d oracle.Driver) error {
+	w, err := New(ctx, config)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	s := (&Node{world: w}).nextStart()
+	s.hasRealPort = true
+	started, err := d.Start(scheduled.With(ctx, s), oracle.NodeSpec{Name: "probe"})
+	if exit, exited := errors.AsType[*oracle.ExitError](err); exited {
+		return fmt.Errorf("it ends with %s when the library is preloaded", exit.Status)
+	} else if failed, ok := errors.AsType[*oracle.StartError](err); ok {
+		return failed.Cause
+	} else if err != nil {
+		return err
+	}
+	defer func() { _ = started.Stop() }() // the driver's Close reports what is left
+	if _, err := w.Dial(started.Addr(), func([]byte) {}); err != nil {
+		return errors.New("another program stands between it and its clients")
+	}
+	return nil
+}

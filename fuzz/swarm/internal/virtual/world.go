@@ -1,0 +1,203 @@
+// Package virtual runs a cluster of unchanged servers turn by turn, in virtual time. It knows nothing of what the clients send.
+//
+// Each server preloads the library in the folder preload, which takes over its clock, randomness, sockets, threads and forks.
+//
+// Invariant: a server runs only inside a method of its [World], and only one runs at a time. The same calls with the same seed therefore
+// get the same bytes, however busy the machine is.
+package virtual
+
+import (
+	"context"
+	cryptorand "crypto/rand"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
+)
+
+// epoch is the time at which every world begins.
+var epoch = time.Unix(1_800_000_000, 0)
+
+// turnsPerMillisecond is how many turns take that long. Otherwise servers that keep each other busy would stop the clock.
+const turnsPerMillisecond = 200
+
+// ErrStalled says that a server has kept its turn. It may hang, or wait in a way that the library does not know.
+var ErrStalled = errors.New("a server does not end its turn")
+
+// Config describes a world.
+type Config struct {
+	// Library is the result of [Library].
+	Library string
+	Seed    uint64
+	// TurnLimit is how much real time a turn may take.
+	TurnLimit time.Duration
+	// ReadTimeout is how much virtual time a read may take on a connection that was dialed through [World.Context].
+	ReadTimeout time.Duration
+}
+
+// World is some servers, their clients and one clock. Only one goroutine may use it.
+type World struct {
+	config Config
+	ctx    context.Context
+	fail   context.CancelCauseFunc
+	// name begins the names of its sockets. Processes join at the listener scheduler, and die when the listener lifeline closes.
+	name                string
+	scheduler, lifeline int
+
+	now time.Time
+	// turns counts those since the clock last moved.
+	turns int
+	// activity counts all that a process may be waiting for: the turns with progress, the exits, and what clients do.
+	activity int
+
+	processes []*process
+	clients   clients
+	// nodes and starts count the servers and their starts.
+	nodes, starts int
+	// polled and ready are reused by each turn.
+	polled []unix.PollFd
+	ready  []*process
+}
+
+// New returns a world without servers.
+func New(ctx context.Context, config Config) (*World, error) {
+	w := &World{config: config, name: "slotdiff-" + cryptorand.Text(), now: epoch}
+	w.ctx, w.fail = context.WithCancelCause(dialer.With(clock.With(ctx, w), w.dialStream))
+	w.clients.open = map[int]*Conn{}
+	var errs [3]error
+	w.scheduler, errs[0] = listen(w.socketName("scheduler"))
+	w.lifeline, errs[1] = listen(w.socketName("lifeline"))
+	w.clients.poller, errs[2] = newPoller()
+	if err := errors.Join(errs[:]...); err != nil {
+		w.Close()
+		return nil, err
+	}
+	return w, nil
+}
+
+func (w *World) socketName(name string) *unix.SockaddrUnix {
+	return &unix.SockaddrUnix{Name: "@" + w.name + "/" + name}
+}
+
+// Context returns one in which packages clock and dialer use the world. It ends if the world cannot go on, with a cause such as [ErrStalled].
+func (w *World) Context() context.Context { return w.ctx }
+
+// Close closes the connections, and kills the servers that have not been stopped.
+func (w *World) Close() {
+	w.fail(nil)
+	for _, c := range w.clients.open {
+		c.Close()
+	}
+	for _, p := range w.processes {
+		p.close()
+	}
+	closeAll(w.scheduler, w.lifeline, w.clients.poller.fd)
+}
+
+func closeAll(fds ...int) {
+	for _, fd := range fds {
+		if fd >= 0 {
+			unix.Close(fd)
+		}
+	}
+}
+
+// Now implements [clock.Clock].
+func (w *World) Now() time.Time { return w.now }
+
+// Sleep implements [clock.Clock].
+func (w *World) Sleep(d time.Duration) { w.RunUntil(d, func() bool { return false }) }
+
+// RunUntil gives turns until nobody can do anything, and then advances the clock to the next timer, until done is true. It returns false
+// if the limit comes first.
+func (w *World) RunUntil(limit time.Duration, done func() bool) bool {
+	end := w.now.Add(limit)
+	for {
+		quiet := w.settle()
+		if done() {
+			return true
+		}
+		if !w.now.Before(end) || w.ctx.Err() != nil {
+			return false
+		}
+		if !quiet {
+			continue
+		}
+		next := end
+		for _, p := range w.processes {
+			if !p.node.paused && p.deadline.Before(next) {
+				next = p.deadline
+			}
+		}
+		w.advance(next)
+	}
+}
+
+// advance never moves the clock back.
+func (w *World) advance(to time.Time) {
+	if to.After(w.now) {
+		w.now, w.turns = to, 0
+	}
+}
+
+// settle gives turns until nobody can do anything, or they have taken a millisecond.
+func (w *World) settle() (quiet bool) {
+	for range turnsPerMillisecond {
+		ready := w.readyProcesses()
+		if len(ready) == 0 || w.ctx.Err() != nil {
+			return true
+		}
+		w.turns++
+		w.giveTurn(ready[w.random(w.now.UnixNano()+int64(w.turns))%uint64(len(ready))])
+	}
+	w.advance(w.now.Add(time.Millisecond))
+	return false
+}
+
+// random returns the seed's number for a key. A choice does not depend on the earlier ones, so it survives the removal of unrelated input.
+func (w *World) random(key int64) uint64 { return rand.NewPCG(w.config.Seed, uint64(key)).Uint64() }
+
+// readyProcesses serves the clients, and then returns the processes that may be able to do something.
+func (w *World) readyProcesses() []*process {
+	w.serveClients()
+	w.polled, w.ready = w.polled[:0], w.ready[:0]
+	for _, p := range w.processes {
+		w.polled = append(w.polled, unix.PollFd{Fd: int32(p.eventLoop), Events: unix.POLLIN})
+	}
+	if _, err := retry(func() (int, error) { return unix.Poll(w.polled, 0) }); err != nil {
+		w.fail(err)
+	}
+	for i, p := range w.processes {
+		hasEvent := p.wakers&byEventLoop != 0 && w.polled[i].Revents != 0
+		hasNews := p.wakers&byAnyone != 0 && p.seen != w.activity
+		isDue := !p.deadline.After(w.now)
+		if !p.node.paused && (hasEvent || hasNews || isDue) {
+			w.ready = append(w.ready, p)
+		}
+	}
+	return w.ready
+}
+
+// remove forgets a process once the kernel has closed all its sockets.
+func (w *World) remove(p *process) {
+	if !w.awaitReadable(p.pidfd) {
+		w.fail(ErrStalled)
+	}
+	p.close()
+	w.processes = slices.DeleteFunc(w.processes, func(other *process) bool { return other == p })
+	w.activity++
+}
+
+// retry repeats a system call that a signal has interrupted.
+func retry(call func() (int, error)) (int, error) {
+	for {
+		if n, err := call(); !errors.Is(err, unix.EINTR) {
+			return n, err
+		}
+	}
+}

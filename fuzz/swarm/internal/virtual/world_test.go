@@ -1,0 +1,152 @@
+//go:build linux && slow
+
+package virtual
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/oracle"
+	driver "github.com/slotdiff/slotdiff/oracle/process"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// toy returns the driver of testdata/toy.c, behind a wrapper that runs other programs first, and stays its parent.
+func toy(t *testing.T, flags ...string) oracle.Driver {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "toy")
+	if out, err := exec.CommandContext(t.Context(), "cc", append(flags, "-pthread", "-o", program, "testdata/toy.c")...).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	wrapper := setuptest.WriteProgram(t, program+".sh", "#!/bin/sh\ndate | cat\n"+program+" \"$@\"\nexit $?\n")
+	return setuptest.CloseAtEnd(t, must(driver.Open(t.Context(), driver.Options{How: oracle.Command, Binary: driver.Binary{Argv: []string{wrapper, "{port}"}}})))
+}
+
+func configOf(t *testing.T, seed uint64) Config {
+	return Config{Library: must(Library(t.Context())), Seed: seed, TurnLimit: time.Minute}
+}
+
+// send returns where the reply will be.
+func send(n *Node, request string) *string {
+	reply := new(string)
+	must(n.world.Dial(n.Started.Addr(), func(p []byte) { *reply += string(p) })).Send([]byte(request))
+	return reply
+}
+
+func TestSeedDecidesAll(t *testing.T) {
+	d := toy(t, "-rdynamic")
+	run := func(seed uint64) (reply, order string) {
+		w := must(New(t.Context(), configOf(t, seed)))
+		defer w.Close()
+		a, b := must(w.Start(d, oracle.NodeSpec{Name: "a"})), must(w.Start(d, oracle.NodeSpec{Name: "b"}))
+		worked := send(a, "work")
+		w.Sleep(2 * time.Hour)
+		for range 20 {
+			for _, n := range []*Node{a, b} {
+				must(w.Dial(n.Started.Addr(), func([]byte) { order += n.Started.Name() })).Send([]byte("ping"))
+			}
+			w.Sleep(0)
+		}
+		return *worked, order
+	}
+	reply, order := run(1)
+	if !strings.HasPrefix(reply, "1800003660 5010000 ") || len(order) != 40 {
+		t.Fatalf("want the time after an hour and a minute, the first pid, and 40 replies; got %q, %q", reply, order)
+	}
+	if again, sameOrder := run(1); again != reply || sameOrder != order {
+		t.Errorf("one seed gives %q, %q and %q, %q", reply, order, again, sameOrder)
+	}
+	if other, otherOrder := run(2); other == reply || otherOrder == order {
+		t.Errorf("another seed gives %q, %q too", other, otherOrder)
+	}
+}
+
+func TestPauseKillAndRestart(t *testing.T) {
+	w := must(New(t.Context(), configOf(t, 1)))
+	defer w.Close()
+	n := must(w.Start(toy(t, "-rdynamic"), oracle.NodeSpec{Name: "a"}))
+	answersAfter := func(reply *string, err error) bool {
+		return w.RunUntil(time.Hour, func() bool { return *must(reply, err) != "" })
+	}
+	if reply := send(n, "ping"); answersAfter(reply, n.Pause()) || !answersAfter(reply, n.Resume()) {
+		t.Error("want a reply only after the pause")
+	}
+	reply := send(n, "work")
+	w.Sleep(2 * time.Minute)
+	if len(w.processes) != 2 || answersAfter(reply, n.Kill()) || len(w.processes) != 0 || n.Started.Err() != nil {
+		t.Errorf("after the kill of a server with a child: %d processes, %q, %v", len(w.processes), *reply, n.Started.Err())
+	}
+	if err := n.Restart(w.Context()); !answersAfter(send(n, "ping"), err) {
+		t.Error("no reply after the restart")
+	}
+}
+
+// The kernel closes a killed slotdiff's sockets just as Close does.
+func TestEndlessTurnStallsAndEndsWithTheWorld(t *testing.T) {
+	w := must(New(t.Context(), configOf(t, 1)))
+	n := must(w.Start(toy(t, "-rdynamic"), oracle.NodeSpec{Name: "a"}))
+	server := must(unix.Dup(n.server.pidfd))
+	defer unix.Close(server)
+	w.config.TurnLimit = 4 * realSlice
+	send(n, "spin")
+	w.Sleep(time.Second)
+	if err := context.Cause(w.Context()); !errors.Is(err, ErrStalled) || isReadable(server, 0) {
+		t.Errorf("want a stalled server that still runs, got %v", err)
+	}
+	w.Close()
+	if !isReadable(server, time.Minute) {
+		t.Error("the server has outlived its world")
+	}
+}
+
+func TestAddressSanitizerStillChecks(t *testing.T) {
+	w := must(New(t.Context(), configOf(t, 1)))
+	defer w.Close()
+	n := must(w.Start(toy(t, "-rdynamic", "-fsanitize=address"), oracle.NodeSpec{Name: "a"}))
+	reply := send(n, "work")
+	w.Sleep(2 * time.Hour)
+	send(n, "overflow")
+	w.Sleep(0)
+	if exit, ok := errors.AsType[*oracle.ExitError](n.Started.Err()); *reply == "" || !ok || !strings.Contains(exit.Cause, "heap-buffer-overflow in serve") {
+		t.Errorf("want a reply, and then a report that names the server's function; got %q, %v", *reply, n.Started.Err())
+	}
+}
+
+func TestCheck(t *testing.T) {
+	for flag, want := range map[string]error{"-rdynamic": nil, "-static": errIgnoresLibrary} {
+		if err := Check(t.Context(), configOf(t, 1), toy(t, flag)); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", flag, err, want)
+		}
+	}
+}
+
+func TestLibraryIsCachedPrivately(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	path := must(Library(t.Context()))
+	t.Setenv("PATH", t.TempDir())
+	if again, err := Library(t.Context()); again != path || err != nil {
+		t.Errorf("the cached library: %q, %v", again, err)
+	}
+	fails := func(want string, setUp error) {
+		if _, err := Library(t.Context()); setUp != nil || err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("want %q, got %v, %v", want, err, setUp)
+		}
+	}
+	fails("no C compiler", os.Remove(path))
+	fails("other users can write", os.Chmod(filepath.Dir(path), 0o777))
+}

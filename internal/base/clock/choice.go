@@ -1,0 +1,48 @@
+package clock
+
+import (
+	"context"
+	"errors"
+)
+
+// Choice is the value of --clock. The zero value leaves it to a probe.
+type Choice string
+
+// The choices.
+const (
+	Real    Choice = "real"
+	Virtual Choice = "virtual"
+)
+
+func (c Choice) String() string { return string(c) }
+
+// Type implements pflag.Value.
+func (Choice) Type() string { return "string" }
+
+// Set implements pflag.Value.
+func (c *Choice) Set(value string) error {
+	if *c = Choice(value); *c != Real && *c != Virtual {
+		return errors.New("want real or virtual")
+	}
+	return nil
+}
+
+type choiceKey struct{}
+
+// Choose returns a context with the user's choice.
+func Choose(ctx context.Context, c Choice) context.Context {
+	return context.WithValue(ctx, choiceKey{}, c)
+}
+
+// Chosen returns what [Choose] has set.
+func Chosen(ctx context.Context) Choice {
+	c, _ := ctx.Value(choiceKey{}).(Choice)
+	return c
+}
+
+const (
+	// LeftOut begins the line that says why a swarm has stayed in real time.
+	LeftOut = "virtual time, because "
+	// OnlyTargetIsReal is in that line if the reference could have left it. A report repeats it in its headline.
+	OnlyTargetIsReal = "only the reference can run in virtual time"
+)

@@ -1,0 +1,27 @@
+// Package scheduled lets a scheduler take over a server that the process driver starts. Such a server runs only when it is given a turn,
+// and has no real port, so the driver never connects to it. The driver still owns its process, its files and its log.
+package scheduled
+
+import (
+	"context"
+	"net/netip"
+)
+
+// Scheduler takes part in one start of a server.
+type Scheduler interface {
+	// Env returns the server's environment, given the one that it would have had.
+	Env(usual []string) []string
+	// AwaitReady returns once the server is ready, or has ended. ended is closed after that end.
+	AwaitReady(ctx context.Context, addr netip.AddrPort, ended <-chan struct{}) error
+}
+
+type key struct{}
+
+// With returns the context for a start or a restart.
+func With(ctx context.Context, s Scheduler) context.Context { return context.WithValue(ctx, key{}, s) }
+
+// In returns what [With] has set, or nil.
+func In(ctx context.Context) Scheduler {
+	s, _ := ctx.Value(key{}).(Scheduler)
+	return s
+}
