@@ -173,6 +173,7 @@ func (f *campaignFlags) define(cmd *cobra.Command, use campaignUse) {
 	}
 	if use.favorsChange {
 		fl.StringVar(&f.base, "base", "", "let the swarm favor what has changed since this git `revision` (default: that of the reference's checkout)")
+		clockFlag(cmd)
 	}
 	if use.flags != nil {
 		use.flags(fl)

@@ -21,7 +21,7 @@ var flagGroups = []flagGroup{
 	{"Selection", []string{"list", "shard", "rest-of", "mixes", "swarm-episodes", "resume", "corpus", "execs", "seed"}},
 	{"Verdict", []string{"mode", "retries", "allow-additions", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
 	{"Server", []string{"topology-hook", "without", "tls", "slowdown", "allow-net"}},
-	{"Timing", []string{"parallel", "workers", "pace", "lag", "swarm-time"}},
+	{"Timing", []string{"parallel", "workers", "clock", "pace", "lag", "swarm-time"}},
 	{"Output", []string{"format", "junit", "out", "prune-baseline", "help"}},
 }
 

@@ -173,7 +173,8 @@ func root() *cobra.Command {
 	cmd.Flags().Bool("version", false, "print the version") // cobra would take -v for it
 	starts := func(c *cobra.Command) *cobra.Command { return allowNet(completeFlags(c)) }
 	overTLS := func(c *cobra.Command) *cobra.Command { return tlsFlag(starts(c)) }
-	addGroup(cmd, mainGroup, overTLS(runCommand()), fuzzCommand(), overTLS(replayCommand()), reduceCommand(), overTLS(doctorCommand()), mergeCommand())
+	addGroup(cmd, mainGroup,
+		clockFlag(overTLS(runCommand())), fuzzCommand(), clockFlag(overTLS(replayCommand())), reduceCommand(), overTLS(doctorCommand()), mergeCommand())
 	addGroup(cmd, "Read the evidence", reportCommand(), decodeCommand())
 	addGroup(cmd, "Find and write cases", listCommand(), coverageCommand(), importCommand(), starts(recordCommand()), overTLS(controlCommand()))
 	addGroup(cmd, setUpGroup, oracleCommand())

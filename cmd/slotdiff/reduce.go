@@ -71,7 +71,7 @@ reduced on the target alone.`,
 	opt.gate.newFlag(f)
 	alias(f, "budget", "max-time")
 	f.StringVarP(&output, "output", "o", "", "write the reduced case to this `file` (default NAME.reduced.case)")
-	return tlsFlag(allowNet(completeFlags(cmd)))
+	return clockFlag(tlsFlag(allowNet(completeFlags(cmd))))
 }
 
 func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Duration, output string) (err error) {

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -207,7 +208,7 @@ func (r *swarmRun) finish(ctx context.Context, cases gate.Outcome) ([]swarm.Part
 }
 
 func (r *swarmRun) leaveOut(sentence string) {
-	r.swarm.leftOut = []string{sentence}
+	r.swarm.leftOut = append(r.swarm.leftOut, sentence)
 	r.out.Note(sentence)
 }
 
@@ -247,7 +248,11 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 	}
 	made.Store(engine)
 	for _, line := range engine.LeftOut {
-		r.out.Note("fuzz swarm leaves out " + line)
+		if strings.HasPrefix(line, clock.LeftOut) {
+			r.leaveOut("fuzz swarm leaves out " + line)
+		} else {
+			r.out.Note("fuzz swarm leaves out " + line)
+		}
 	}
 	if engine.Favored != nil {
 		r.out.Note(fmt.Sprintf("fuzz swarm favors what the diff names: %.200s", strings.Join(engine.Favored, ", ")))

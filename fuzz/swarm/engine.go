@@ -5,6 +5,8 @@
 // This one has each violation judged (trial.go),
 // reduces its trace (reduce.go), saves it (finding.go), and leaves its trigger out of later episodes (trigger.go). A violation of
 // a known bug needs none of that (known.go).
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
 package swarm
 
 import (

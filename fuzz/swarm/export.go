@@ -68,7 +68,7 @@ type exporter struct {
 
 // export returns nil if no case can have the trace's steps or its check.
 func export(t *trace.Trace, v *drive.Violation, s *drive.Server) *scenario.Case {
-	if !t.IsPlain() || !v.Fatal() && v.Aspect == "" {
+	if !t.IsPlain() || t.FailsOver() || !v.Fatal() && v.Aspect == "" {
 		return nil
 	}
 	x := &exporter{Trace: t, server: s, calls: map[string][][]string{}, unread: map[string]bool{}, stalled: map[trace.Role]bool{}}

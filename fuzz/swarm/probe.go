@@ -51,10 +51,17 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	}
 	if opts.Trace != nil {
 		e.LeftOut = opts.Target.LeftOut(opts.Trace)
+		if err := e.chooseClockOfSaved(ctx); err != nil {
+			return nil, errors.Join(err, e.Close())
+		}
 		e.probeReload(ctx, opts.Trace)
 		return e, nil
 	}
-	offer := draw.Offer{Target: opts.Target}
+	clocks, err := e.chooseClocks(ctx)
+	if err != nil {
+		return nil, errors.Join(err, e.Close())
+	}
+	offer := draw.Offer{Target: opts.Target, Clocks: clocks}
 	if env.OnlyNew {
 		offer.Reference = opts.Reference
 		if opts.Reference.Unblocks && !opts.Target.Unblocks {
@@ -140,10 +147,11 @@ func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, offer *dra
 		wanted = slices.DeleteFunc(wanted, func(shape []trace.Role) bool { return slices.Contains(shape, trace.Replica) })
 		e.LeftOut = append(e.LeftOut, "replicas, because the server lacks "+feature.Replication.Title())
 	}
-	// The clusters of the first episodes form meanwhile.
-	small, large := draw.UsualShapes(wanted)
-	target.Warm(trace.Setup{Nodes: small, Start: start}, e.Parallel/2)
-	target.Warm(trace.Setup{Nodes: large, Start: start}, e.Parallel/4)
+	if offer.Clocks == draw.OnlyReal { // the clusters of the first episodes form meanwhile
+		small, large := draw.UsualShapes(wanted)
+		target.Warm(trace.Setup{Nodes: small, Start: start}, e.Parallel/2)
+		target.Warm(trace.Setup{Nodes: large, Start: start}, e.Parallel/4)
+	}
 	var plain []*quiet
 	for _, shape := range wanted {
 		plain = append(plain, e.quietWith("", trace.Setup{Nodes: shape, Start: start}))

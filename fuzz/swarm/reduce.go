@@ -47,11 +47,15 @@ func (in *inquiry) reduce(ctx context.Context, p *proof) (runs []sighting, tries
 	if p.Hits < p.Runs {
 		r.chances = min(maxChances, 2*p.Runs/max(1, p.Hits))
 	}
-	for _, pass := range []func(){
+	passes := []func(){
 		r.dropEpisodes, r.wakeThreads, r.followEvidence, r.dropWaits, r.dropSetup, r.dropClasses, r.dropParts, r.replaceByLoad,
 		r.steady, r.dropFeatures, r.steady, r.dropSteps, r.simplify, r.replaceBySleep, r.dropSteps,
 		r.replaceByPlainest, r.dropArguments, r.dropSteps, r.simplify, r.dropSetup,
-	} {
+	}
+	if r.trace().Virtual {
+		passes = r.virtualPasses()
+	}
+	for _, pass := range passes {
 		pass()
 	}
 	return append(r.earlier, r.best), r.tries, ctx.Err() == nil
@@ -62,6 +66,9 @@ func (r *reducer) trace() *trace.Trace { return r.best.Trace }
 // width is how many candidates run at once. Those that mostly wait cost little.
 func (r *reducer) width() int {
 	const ifSlow, otherwise, slow = 4, 2, 200 * time.Millisecond
+	if r.trace().Virtual {
+		return 1
+	}
 	if r.best.Waited || r.needsFresh() || r.best.Took > slow {
 		return ifSlow
 	}
@@ -106,13 +113,13 @@ func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 	return hits
 }
 
-// attempt runs a candidate. A short one must fail twice, or luck could take away the step that puts others in order.
+// attempt runs a candidate. In real time a short one must fail twice, or luck could take away the step that puts others in order.
 func (r *reducer) attempt(t *trace.Trace, o drive.Options) sighting {
 	if _, passed := r.passed.Load(nameOf(t)); passed {
 		return sighting{}
 	}
 	s := r.seek(t, o)
-	if s.Violation != nil && len(t.Steps) <= 2*fewCommands {
+	if s.Violation != nil && !t.Virtual && len(t.Steps) <= 2*fewCommands {
 		o.Fresh, o.Spares = o.Fresh || r.careful, max(o.Spares, 1)
 		if s = r.seek(t, o); s.Violation == nil {
 			r.missed.Store(true)
@@ -278,13 +285,17 @@ func (r *reducer) dropFeatures() {
 	})
 }
 
-// keeping returns a trace with some of its steps. A pipeline that loses its last step is sent by the one before.
+// keeping returns a trace with some of its steps. A pipeline that loses its last step is sent by the one before. A trace in virtual time
+// keeps all its sleeps.
 func keeping(t *trace.Trace, keep func(int) bool) *trace.Trace {
 	var steps []trace.Step
 	for i, s := range t.Steps {
-		if last := len(steps) - 1; keep(i) {
+		switch last := len(steps) - 1; {
+		case t.Virtual && isSleep(s):
+			steps = appendSleep(steps, s.N)
+		case keep(i):
 			steps = append(steps, s)
-		} else if last >= 0 && sendsQueued(&s, &steps[last]) {
+		case last >= 0 && sendsQueued(&s, &steps[last]):
 			steps[last].Verb = trace.Do
 		}
 	}
@@ -298,7 +309,10 @@ func sendsQueued(s, before *trace.Step) bool {
 
 func (r *reducer) dropSteps() {
 	t := r.trace()
-	r.dropFrom(len(t.Steps), func(gone map[int]bool) *trace.Trace { return keeping(t, func(i int) bool { return !gone[i] }) })
+	removable := indexesOf(t, func(s trace.Step) bool { return !t.Virtual || !isSleep(s) })
+	r.dropFrom(len(removable), func(gone map[int]bool) *trace.Trace {
+		return keeping(t, func(i int) bool { return !gone[slices.Index(removable, i)] })
+	})
 }
 
 // manySteps is the length above which a trace is cut in large parts.

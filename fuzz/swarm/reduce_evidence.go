@@ -83,7 +83,10 @@ func (r *reducer) followEvidence() {
 
 // widen tries the steps before end that the first choice takes, then those of the first two, and so on.
 func (r *reducer) widen(end int, choices ...func(step int) bool) {
-	const atOnce = 3
+	atOnce := 3
+	if r.trace().Virtual { // no run waits, so running several at once saves nothing
+		atOnce = 1
+	}
 	t, kept := r.trace(), map[int]bool{}
 	needsCheck := r.best.Check != drive.Replicas && r.best.Check != drive.Replies
 	alwaysStays := func(s *trace.Step) bool { return isFrame(s) || needsCheck && s.Verb == trace.Check }

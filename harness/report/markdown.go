@@ -25,7 +25,7 @@ const maxWords = 80
 // Markdown renders a run for a pull request or a CI job summary: the result, what fails the run, and what was compared. The rest is folded.
 func Markdown(s *evidence.Summary) ([]byte, error) {
 	m := &markdown{Summary: s}
-	fmt.Fprintf(m, "## slotdiff %s: %s\n", s.Command, strings.TrimSuffix(summaryTitle(s)+"; "+prose(obstacle(s)), "; "))
+	fmt.Fprintf(m, "## slotdiff %s: %s\n", s.Command, strings.TrimSuffix(summaryTitle(s)+"; "+prose(obstacle(s)), "; ")+clockWarning(s))
 	var fresh, added, open []finding
 	for _, f := range findings(s) {
 		switch {

@@ -41,7 +41,7 @@ func headline(s *evidence.Summary) string {
 	if title == endings[s.ExitCode] && s.Campaign == nil {
 		title += ": " + cmp.Or(casesByWord(s).String(), "no case ran")
 	}
-	return strings.ToUpper(title[:1]) + title[1:]
+	return strings.ToUpper(title[:1]) + title[1:] + clockWarning(s)
 }
 
 // Unfinished says why some cases have no result, or returns "".

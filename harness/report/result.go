@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
@@ -30,7 +31,7 @@ const maxLeftOut = 4
 // resultText says how a run has ended, what it has tested and left out, and what to do next. Scripts read the lines that follow that.
 func resultText(s *evidence.Summary, list []finding, dir string, verbose bool) string {
 	lines := []string{
-		style[worst(s)].Bold(true).Render(fmt.Sprintf("result: %s (exit code %d)", visible(ending(s, list)), s.ExitCode)),
+		style[worst(s)].Bold(true).Render(fmt.Sprintf("result: %s (exit code %d)%s", visible(ending(s, list)), s.ExitCode, clockWarning(s))),
 		"tested: " + visible(tested(s)),
 	}
 	for _, f := range fuzzers(s) {
@@ -56,6 +57,14 @@ func resultText(s *evidence.Summary, list []finding, dir string, verbose bool) s
 		lines = append(lines, faint.Render("report: "+path.Join(dir, "report.html")))
 	}
 	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n") + "\n"
+}
+
+// clockWarning ends a headline if the target has kept the swarm in real time, where it finds less.
+func clockWarning(s *evidence.Summary) string {
+	if slices.ContainsFunc(s.LeftOut, func(line string) bool { return strings.Contains(line, clock.OnlyTargetIsReal) }) {
+		return "; " + clock.OnlyTargetIsReal
+	}
+	return ""
 }
 
 // nothingFound concludes a campaign that has passed.

@@ -166,6 +166,8 @@ func Write(ctx context.Context, w io.Writer, cfg runner.Config, cases []*scenari
 	}
 	p.Stage("trying TLS")
 	writeTLS(ctx, tw, target)
+	p.Stage("trying virtual time")
+	writeClock(ctx, tw, cfg)
 	writeSetUps(tw, &n)
 	fmt.Fprint(tw, "\nprofile\tcases\tcan run\n")
 	for _, name := range profile.Names() {

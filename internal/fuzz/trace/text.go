@@ -27,6 +27,9 @@ const (
 	maxValueBytes = 1 << 30
 )
 
+// MaxSleep is the longest [Sleep], in milliseconds.
+const MaxSleep = 60000
+
 // syntax says what a verb is written with.
 type syntax struct {
 	node, conn bool
@@ -39,7 +42,7 @@ var syntaxes = map[Verb]syntax{
 	Tear: {true, true, 99}, Eval: {true, true, 2000}, Inline: {true, true, 0}, Garble: {true, true, 0}, Await: {true, true, 60000},
 	Pause: {node: true}, Resume: {node: true}, Kill: {node: true}, Restart: {node: true}, Truncate: {node: true, most: maxBytes},
 	Promote: {node: true}, Migrate: {},
-	Load: {node: true, most: 60000}, Sleep: {most: 60000}, Sync: {}, Open: {}, Handover: {}, Check: {}, Reset: {},
+	Load: {node: true, most: 60000}, Sleep: {most: MaxSleep}, Sync: {}, Open: {}, Handover: {}, Check: {}, Reset: {},
 }
 
 // String returns the lines of the set-up. Equal set-ups have equal lines.
@@ -171,8 +174,9 @@ func (t *parser) parseLine(line string) error {
 	}
 	switch words[0] {
 	case "nodes":
-		if t.Nodes = convert[Role](split[1:]); !slices.ContainsFunc(Shapes, func(shape []Role) bool { return slices.Equal(shape, t.Nodes) }) {
-			return fmt.Errorf("nodes: want one of %v", Shapes)
+		shapes := append(slices.Clip(Shapes), ThreeShards)
+		if t.Nodes = convert[Role](split[1:]); !slices.ContainsFunc(shapes, func(shape []Role) bool { return slices.Equal(shape, t.Nodes) }) {
+			return fmt.Errorf("nodes: want one of %v", shapes)
 		}
 	case "start":
 		if len(words) != 3 {

@@ -7,6 +7,8 @@ package trace
 import (
 	"slices"
 	"strings"
+
+	"github.com/slotdiff/slotdiff/slot"
 )
 
 // Role is what a node is when a trace begins. The node keeps that name after a failover.
@@ -18,11 +20,19 @@ const (
 	Replica Role = "replica" // replicates Master
 	Other   Role = "other"   // owns the upper half of the slots
 	Spare   Role = "spare"   // replicates Other
+	Third   Role = "third"   // owns the first third of that half instead
+	Standby Role = "standby" // replicates Third
 	// All stands in a step for each node in turn.
 	All Role = "all"
 )
 
-// Shapes are the clusters that a trace can have, the smallest first.
+// Master returns the node that a role replicates. It is empty for a master.
+func (r Role) Master() Role { return map[Role]Role{Replica: Master, Spare: Other, Standby: Third}[r] }
+
+// ThreeShards is the cluster in which a majority of the masters can replace one that has failed.
+var ThreeShards = []Role{Master, Replica, Other, Spare, Third, Standby}
+
+// Shapes are the other clusters that a trace can have, the smallest first.
 var Shapes = [][]Role{{Master}, {Master, Replica}, {Master, Other}, {Master, Replica, Other, Spare}}
 
 // Most keys have the hash tag HotTag, and so are in HotSlot. WarmTag is that of another slot of [Master].
@@ -41,7 +51,7 @@ const Observer = "observer"
 
 // Setup is what cannot be changed in a running cluster.
 type Setup struct {
-	// Nodes is one of [Shapes].
+	// Nodes is one of [Shapes], or [ThreeShards].
 	Nodes []Role
 	// Start has the directives with which every node starts.
 	Start [][2]string
@@ -55,6 +65,27 @@ type Setup struct {
 
 // Has reports whether the cluster has a node.
 func (s *Setup) Has(r Role) bool { return slices.Contains(s.Nodes, r) }
+
+// FailsOver reports whether the cluster can replace a master by itself.
+func (s *Setup) FailsOver() bool { return s.Has(Third) }
+
+// Shard is a master with the slots that it has when a trace begins.
+type Shard struct {
+	Master      Role
+	First, Last uint16
+}
+
+// Shards returns those of the cluster, in the order of their slots.
+func (s *Setup) Shards() []Shard {
+	const half, twoThirds, last = slot.Count / 2, slot.Count * 2 / 3, slot.Count - 1
+	switch {
+	case s.Has(Third):
+		return []Shard{{Master, 0, half - 1}, {Third, half, twoThirds}, {Other, twoThirds + 1, last}}
+	case s.Has(Other):
+		return []Shard{{Master, 0, half - 1}, {Other, half, last}}
+	}
+	return []Shard{{Master, 0, last}}
+}
 
 // IsPlain reports whether the cluster needs neither certificates nor a second build.
 func (s *Setup) IsPlain() bool { return !s.TLS && s.Reference == nil }
@@ -161,6 +192,20 @@ func (t *Trace) Commands() (n int) {
 
 // With returns a trace with the same set-up and other steps.
 func (t *Trace) With(steps []Step) *Trace { return &Trace{t.Setup, steps} }
+
+// InRealTime returns the same trace on that clock.
+func (t *Trace) InRealTime() *Trace {
+	out := t.With(t.Steps)
+	out.Virtual, out.Seed = false, 0
+	return out
+}
+
+// InVirtualTime returns the same trace on that clock, with a seed.
+func (t *Trace) InVirtualTime(seed uint64) *Trace {
+	out := t.With(t.Steps)
+	out.Virtual, out.Seed = true, seed
+	return out
+}
 
 // After returns the trace behind the earlier episodes of its cluster.
 func (t *Trace) After(history []*Trace) *Trace {

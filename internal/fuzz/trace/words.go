@@ -48,8 +48,8 @@ func checkPlaceholder(arg string) error {
 	switch p, operand := Cut(arg); p {
 	case "", ClientID, Reply:
 	case NodeID, Port, BusPort, Addr:
-		if !slices.Contains(Shapes[len(Shapes)-1], Role(operand)) {
-			return fmt.Errorf("%s: want master, replica, other or spare after the colon", arg)
+		if !slices.Contains(ThreeShards, Role(operand)) {
+			return fmt.Errorf("%s: want master, replica, other, spare, third or standby after the colon", arg)
 		}
 	case Millis, Seconds, Bytes:
 		if n, err := strconv.Atoi(operand); err != nil || p == Bytes && !isLength(n) {

@@ -24,6 +24,8 @@ type Key struct {
 
 	// expiries has the expiry times of the key and of its fields, in Unix milliseconds.
 	expiries map[expiring]int64
+	// readAt is the node's time when the reading began.
+	readAt time.Time
 	// unreadable is set if the node has listed the key both before and after it said that there is no such key.
 	unreadable bool
 }

@@ -26,7 +26,7 @@ func TestWhatIsCompared(t *testing.T) {
 				t.Fatalf("%s: %s, %v", command, reply.Str, err)
 			}
 		}
-		data, err := dataset.Read(conn.Pipeline, func(command ...string) bool { return command[0] != lacks })
+		data, err := dataset.Read(time.Now(), conn.Pipeline, func(command ...string) bool { return command[0] != lacks })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +74,7 @@ func TestWhatIsCompared(t *testing.T) {
 // scripted reads a node that has the keys j and k in so many listings, and gives the same replies for both.
 func scripted(t *testing.T, listings int, kind, expiry string) dataset.Data {
 	t.Helper()
-	data, err := dataset.Read(func(commands ...[]string) (replies []resp.Value, _ error) {
+	data, err := dataset.Read(time.Now(), func(commands ...[]string) (replies []resp.Value, _ error) {
 		for _, command := range commands {
 			raw := map[string]string{"KEYS": "*0", "TYPE": kind, "PEXPIRETIME": expiry, "GET": "+v"}[command[0]]
 			if command[0] == "KEYS" && listings > 0 {

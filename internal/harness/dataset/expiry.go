@@ -29,7 +29,7 @@ const expiryTime = "expiry time"
 // expiring is a key itself, or one of its fields.
 type expiring struct{ aspect, field string }
 
-func isSoon(at int64) bool { return at != never && at < time.Now().Add(soon).UnixMilli() }
+func (k *Key) isSoon(at int64) bool { return at != never && at < k.readAt.Add(soon).UnixMilli() }
 
 // expires adds the expiry times of some fields. The key itself has an empty name.
 func (k *Key) expires(aspect string, fields []string, times ...resp.Value) {
@@ -44,13 +44,13 @@ func (k *Key) livesFor(ttl resp.Value) {
 	const century = 100 * 365 * 24 * 60 * 60 // it keeps the sum from overflowing
 	at := ttl.Int
 	if at >= 0 {
-		at = time.Now().Add(time.Duration(min(at, century)) * time.Second).UnixMilli()
+		at = k.readAt.Add(time.Duration(min(at, century)) * time.Second).UnixMilli()
 	}
 	k.noteExpiry(expiring{aspect: expiryTime}, at)
 }
 
 func (k *Key) noteExpiry(what expiring, at int64) {
-	k.Volatile = k.Volatile || isSoon(at)
+	k.Volatile = k.Volatile || k.isSoon(at)
 	if at != expired {
 		k.expiries[what] = at
 	}
@@ -62,7 +62,7 @@ func (k *Key) expiresAlone(other *Key, slack time.Duration) (_ expiring, found b
 	for _, what := range slices.SortedFunc(maps.Keys(k.expiries), byName) {
 		own := k.expiries[what]
 		theirs, shared := other.expiries[what]
-		if shared && isSoon(own) != isSoon(theirs) && max(own-theirs, theirs-own) > (slack+rough).Milliseconds() {
+		if shared && k.isSoon(own) != k.isSoon(theirs) && max(own-theirs, theirs-own) > (slack+rough).Milliseconds() {
 			return what, true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -20,15 +21,16 @@ type query struct {
 // reader asks in rounds, each of which is one pipeline.
 type reader struct {
 	has  func(command ...string) bool
+	now  time.Time
 	next []query
 	// notFound has the listed keys that TYPE has not found, by name.
 	notFound Data
 }
 
 // Read returns the keys of a node, and its function libraries as if they were keys. ask sends a pipeline, and has reports whether a
-// command may be sent.
-func Read(ask func(...[]string) ([]resp.Value, error), has func(command ...string) bool) (Data, error) {
-	data, r := Data{}, &reader{has: has, notFound: Data{}}
+// command may be sent. now is the node's time.
+func Read(now time.Time, ask func(...[]string) ([]resp.Value, error), has func(command ...string) bool) (Data, error) {
+	data, r := Data{}, &reader{has: has, now: now, notFound: Data{}}
 	r.ask(new(Key), func(names resp.Value) {
 		for _, name := range names.Elems {
 			data[string(name.Str)] = r.readKey(string(name.Str))
@@ -70,7 +72,7 @@ func (r *reader) ask(k *Key, then func(resp.Value), command ...string) {
 func (k *Key) add(aspect, value string) { k.Parts = append(k.Parts, Part{aspect, value}) }
 
 func (r *reader) readKey(name string) *Key {
-	k := &Key{expiries: map[expiring]int64{}}
+	k := &Key{readAt: r.now, expiries: map[expiring]int64{}}
 	value := func(v resp.Value) { k.add("value", text(v)) }
 	r.ask(k, func(v resp.Value) {
 		switch k.Type = string(v.Str); k.Type {

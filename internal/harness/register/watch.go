@@ -31,6 +31,14 @@ func BuildOf(d oracle.Driver) *Build {
 	return newBuild()
 }
 
+// Unwatched returns a driver whose servers get no rows. It is for a probe in which slotdiff itself may be why they fail.
+func Unwatched(d oracle.Driver) oracle.Driver {
+	if watched, ok := d.(*driver); ok {
+		return watched.Driver
+	}
+	return d
+}
+
 type driver struct {
 	oracle.Driver
 	build *Build

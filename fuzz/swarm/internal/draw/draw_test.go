@@ -25,7 +25,7 @@ func redis(without ...string) *drive.Server {
 	table := slices.DeleteFunc(slices.Clone(commands.Table()), func(c commands.Info) bool { return slices.Contains(without, c.Name) })
 	return &drive.Server{Driver: capable{}, Catalog: cmdgen.NewCatalog(table, commands.Docs()), Unblocks: true, ReadsInline: true, Directives: map[string]drive.Directive{
 		"maxmemory": {Default: "0"}, "port": {Default: "7000"}, "dbfilename": {Default: "dump.rdb"}, "lfu-log-factor": {Default: "10"},
-		"maxmemory-policy": {Default: "noeviction"}, "masteruser": {}, "masterauth": {},
+		"maxmemory-policy": {Default: "noeviction"}, "masteruser": {}, "masterauth": {}, "cluster-node-timeout": {Default: "15000"},
 		"key-load-delay": {Default: "0"}, "loading-process-events-interval-bytes": {Default: "2097152"},
 	}}
 }
@@ -62,9 +62,13 @@ func reached(m *Menu, seeds uint64, each func(*trace.Trace)) map[string]int {
 }
 
 func TestTracesAreValidAndStayOnTheMachine(t *testing.T) {
-	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes})
+	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes, Clocks: MostlyVirtual})
+	virtual := 0
 	counts := reached(m, 400, func(tr *trace.Trace) {
-		if back, err := trace.Parse("f", string(tr.Text())); err != nil || len(back.Steps) != len(tr.Steps) {
+		if tr.Virtual && !drive.NeedsRealTime(tr) {
+			virtual++
+		}
+		if back, err := trace.Parse("f", string(tr.Text())); err != nil || len(back.Steps) != len(tr.Steps) || back.String() != tr.String() {
 			t.Fatal(err)
 		}
 		for _, s := range tr.Steps {
@@ -76,6 +80,9 @@ func TestTracesAreValidAndStayOnTheMachine(t *testing.T) {
 			}
 		}
 	})
+	if virtual != 300 {
+		t.Errorf("%d of 400 traces can run in virtual time", virtual)
+	}
 	for _, v := range events() {
 		if counts["event:"+v.name] == 0 {
 			t.Errorf("no trace has the event %s", v.name)

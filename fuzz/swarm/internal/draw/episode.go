@@ -84,7 +84,11 @@ func (m *Menu) Trace(seed uint64) (*trace.Trace, *reach.Plan) {
 	if seed%2 == 1 {
 		e.favored = m.named
 	}
-	e.drawSetup(seed % Period / stint)
+	if m.Clocks.isVirtual(seed) {
+		e.drawVirtualSetup(seed)
+	} else {
+		e.drawSetup(seed % Period / stint)
+	}
 	e.reshapes = e.Chance(reshapeChance)
 	e.counts = e.Chance(countChance)
 	e.spins = slices.Contains(e.Start, [2]string{"io-threads", "2"}) && e.Chance(awakeThreadsChance)
@@ -150,11 +154,14 @@ func (e *episode) drawSetup(number uint64) {
 		s.Nodes, s.Start = small, slices.Concat(s.Start, pick(e, named...))
 		return
 	}
-	if e.Chance(usualSetupChance) {
+	traits := rotation
+	if e.Clocks == MostlyVirtual {
+		traits = realTimeRotation
+	} else if e.Chance(usualSetupChance) {
 		return
 	}
 	r := rand.New(rand.NewPCG(number, setupStream))
-	turn := rotation[number%uint64(len(rotation))]
+	turn := traits[number%uint64(len(traits))]
 	outOfTurn := func() bool { return r.IntN(outOfTurnOneIn) == 0 }
 	has := func(trait string) bool { return trait == turn || outOfTurn() }
 	s.Nodes = small
@@ -167,7 +174,14 @@ func (e *episode) drawSetup(number uint64) {
 		}
 	}
 	s.TLS = has(withTLS) && e.Offer.TLS
-	if mixes := e.common != nil && e.common.data != nil; has(withBothBuilds) && mixes && len(s.Nodes) > 1 {
+	if has(withBothBuilds) {
+		e.mixBuilds(r)
+	}
+}
+
+// mixBuilds gives some nodes to the reference, if there is one.
+func (e *episode) mixBuilds(r *rand.Rand) {
+	if s := &e.Setup; e.common != nil && e.common.data != nil && len(s.Nodes) > 1 {
 		parts := [][]trace.Role{s.Nodes[:1], s.Nodes[1:]}
 		s.Reference = parts[r.IntN(len(parts))]
 		e.tables = e.common
@@ -344,7 +358,7 @@ func sets(s *drive.Server, name string) bool {
 }
 
 func (e *episode) allows(directive, value string) bool {
-	if e.keepsWrites && directive == "maxmemory" {
+	if e.keepsWrites && directive == "maxmemory" || e.Virtual && drive.StartsThreads(directive, value) {
 		return false
 	}
 	return e.reshapes || !drive.Unsettles(directive, value)
@@ -360,6 +374,9 @@ func (e *episode) drawChecks() {
 	if !reloads { // nothing cheaper shows whether it can write its data out and read it back
 		chances[trace.AfterHandover], chances[trace.AfterMigration] = reloadCheckChance, reloadCheckChance
 	}
+	if e.Virtual {
+		chances[trace.AfterRestart] = virtualRestartCheckChance
+	}
 	if e.restarted { // it must also load what it has written behind the files that it has found or repaired
 		chances[trace.AfterRestart] = 1
 	}
@@ -367,6 +384,9 @@ func (e *episode) drawChecks() {
 	isCostly := func(operation string) bool { return operation != trace.AfterReload }
 	if !e.isUsed && slices.ContainsFunc(operations, isCostly) {
 		e.load(some(e, carriedPartChance, used.Parts()))
+	}
+	if len(operations) > 0 {
+		e.waitBeforeLoading()
 	}
 	for _, operation := range operations {
 		e.Steps = append(e.Steps, trace.Step{Verb: trace.Check, Args: []string{operation}})

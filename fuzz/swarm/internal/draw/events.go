@@ -30,8 +30,8 @@ type event struct {
 	directives string
 	// loses is set if a cluster may then lose writes, and moves if it hands the keys to another node, which must lose none.
 	loses, moves bool
-	// slow is set if it may wait for seconds.
-	slow bool
+	// slow is set if it may wait for seconds, and virtual if only episodes in virtual time have it.
+	slow, virtual bool
 	// add adds its steps, with the proofs of its effect.
 	add func(*episode)
 }
@@ -44,7 +44,9 @@ type occurrence struct {
 	nodes []trace.Role
 }
 
-func events() []*event { return slices.Concat(clientEvents, nodeEvents, clusterEvents) }
+func events() []*event {
+	return slices.Concat(clientEvents, nodeEvents, clusterEvents, []*event{longWait, automaticFailover})
+}
 
 // setting returns the condition that CONFIG SET takes some directives.
 func setting(names ...string) func(*drive.Server) bool {
@@ -82,7 +84,8 @@ func migrates(s *drive.Server) bool {
 
 func (e *episode) drawEvents() {
 	for _, v := range e.events {
-		if v.fits(e.Setup.Nodes) && !(e.spins && v.slow) {
+		takesTooLong := e.spins && v.slow || v.virtual && !e.Virtual
+		if v.fits(e.Setup.Nodes) && !takesTooLong {
 			e.possible = append(e.possible, slices.Repeat([]*event{v}, v.weight)...)
 		}
 	}
@@ -93,7 +96,7 @@ func (e *episode) drawEvents() {
 	if len(named) > 0 && e.Chance(favoredChance) {
 		e.happenings = append(e.happenings, pick(e, named...))
 	}
-	if at := slices.IndexFunc(e.happenings, func(v *event) bool { return v.moves }); at >= 0 && e.Chance(keepsWritesChance) {
+	if at := slices.IndexFunc(e.happenings, func(v *event) bool { return v.moves }); at >= 0 && !e.FailsOver() && e.Chance(keepsWritesChance) {
 		e.keepWritesThrough(e.happenings[at])
 	}
 }

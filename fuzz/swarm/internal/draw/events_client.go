@@ -28,11 +28,14 @@ var clientEvents = []*event{
 // idleTimes are in milliseconds. They outlast the shortest timeouts and expiry times, the longer ones, and a turn of the server's timer.
 var idleTimes = []int{5, 40, 130}
 
-func (e *episode) idle() {
+func (e *episode) idle() { e.outlast("2", idleTimes) }
+
+// outlast waits for one of some times, and demands that a key with a shorter life is gone by then.
+func (e *episode) outlast(life string, times []int) {
 	const key = trace.HotTag + "timer"
-	e.operate(e.serving, "SET", key, "1", "PX", "2")
+	e.operate(e.serving, "SET", key, "1", "PX", life)
 	e.shows(`^\+OK`, e.mark(reach.Mark{}))
-	e.sleep(idleTimes...)
+	e.sleep(times...)
 	e.shows("^:0", e.ask(e.serving, "EXISTS", key))
 }
 

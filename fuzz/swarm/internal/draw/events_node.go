@@ -182,6 +182,7 @@ func (e *episode) restartAfter(n trace.Role, end func()) {
 		e.promote("TAKEOVER")
 	}
 	e.meanwhile()
+	e.waitBeforeLoading()
 	e.restart(n)
 	restarted()
 	if n == e.serving {

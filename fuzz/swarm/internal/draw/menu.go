@@ -28,6 +28,7 @@ type Offer struct {
 	// Starts are the results of [Starts] with which the target starts.
 	Starts [][][2]string
 	TLS    bool
+	Clocks Clocks
 }
 
 // Usual returns the directives that every cluster starts with.
@@ -79,11 +80,17 @@ func NewMenu(o Offer) *Menu {
 	if o.Reference != nil {
 		m.common = tablesOf(o.Reference, o.Target, false)
 	}
+	shapes := o.Shapes
+	if slices.ContainsFunc(shapes, func(shape []trace.Role) bool { return slices.Contains(shape, trace.Spare) }) {
+		shapes = append(slices.Clip(shapes), trace.ThreeShards)
+	}
 	var lacking []string
 	for _, e := range events() {
-		if e.allowedBy(o.Target) && slices.ContainsFunc(o.Shapes, e.fits) {
+		switch {
+		case e.virtual && o.Clocks == OnlyReal: // the line about the clock stands for it
+		case e.allowedBy(o.Target) && slices.ContainsFunc(shapes, e.fits):
 			m.events = append(m.events, e)
-		} else {
+		default:
 			lacking = append(lacking, e.name)
 		}
 	}

@@ -29,6 +29,33 @@ const (
 // rotation has the trait that each stint is sure to get, so that a short campaign sees them all.
 var rotation = []string{"io-threads", "appendonly", withBothBuilds, "io-threads", "appendonly", withTLS}
 
+// realTimeRotation replaces it if the other episodes run in virtual time.
+var realTimeRotation = []string{"io-threads", withTLS}
+
+// These decide an episode in virtual time.
+const (
+	// appendOnlyChance is high because the file is a third copy of the data to check. startDirectiveChance is that of the other start-ups.
+	appendOnlyChance     = 0.4
+	startDirectiveChance = 0.1
+	// threeShardsChance and bothBuildsChance are low because six nodes cost more, and a mixed cluster lacks the new commands.
+	threeShardsChance = 0.08
+	bothBuildsChance  = 0.08
+	// earlyReturnChance leaves most elections undisturbed.
+	earlyReturnChance = 0.25
+	// pauseChance lets a few batches fall into one millisecond, as they do in real time.
+	pauseChance = 0.25
+	// lateLoadChance also leaves files whose keys have yet to expire.
+	lateLoadChance = 0.5
+	// virtualRestartCheckChance only has to pay for the start of a process.
+	virtualRestartCheckChance = 0.2
+)
+
+// These are in milliseconds. The long ones outlast the drawn expiry times and timeouts of 1, 2, 5 and 15 seconds, and ten seconds of pings.
+var (
+	pauses    = []int{1, 1, 2, 4}
+	longWaits = []int{1100, 1100, 1100, 3100, 3100, 6100, 16000}
+)
+
 // These decide the course of an episode.
 const (
 	// reshapeChance is low because such an episode loses most checks, and its cluster.

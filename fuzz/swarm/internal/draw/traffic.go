@@ -101,6 +101,7 @@ func (e *episode) traffic(batches int) {
 			e.intervene()
 		}
 		e.batch()
+		e.passTime()
 		if len(e.refusing) > 0 && e.Chance(liftChance) {
 			e.set(trace.All, e.refusing[0], "0")
 			e.refusing = e.refusing[1:]

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
@@ -17,7 +16,7 @@ const (
 )
 
 // awaitState repeats the command of [trace.Await], which has been sent once. Other steps need nothing more.
-func (r *run) awaitState(c *conn, s *trace.Step, timer *time.Timer) {
+func (r *run) awaitState(c *conn, s *trace.Step) {
 	if s.Verb != trace.Await || c.node.paused {
 		return
 	}
@@ -26,14 +25,13 @@ func (r *run) awaitState(c *conn, s *trace.Step, timer *time.Timer) {
 		within = min(within, stalledWait)
 	}
 	wanted := regexp.MustCompile(s.Until) // the parser has checked it
-	end := time.Now().Add(within)
-	for pause := time.Millisecond; time.Now().Before(end) && r.ctx.Err() == nil; pause = min(2*pause, awaitEvery) {
-		timer.Reset(time.Until(end))
-		if !c.await(timer) || c.state().closed || wanted.Match(c.lastAnswer()) {
+	end := r.now().Add(within)
+	for pause := time.Millisecond; r.now().Before(end) && r.ctx.Err() == nil; pause = min(2*pause, awaitEvery) {
+		if !r.world.await(c, end.Sub(r.now())) || c.state().closed || wanted.Match(c.lastAnswer()) {
 			return
 		}
-		workload.Sleep(r.ctx, pause)
-		r.connStep(c, s, timer)
+		r.sleep(pause)
+		r.connStep(c, s)
 	}
 }
 

@@ -13,11 +13,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
-	"github.com/slotdiff/slotdiff/slot"
 )
 
 var hotSlot = strconv.Itoa(trace.HotSlot)
@@ -26,6 +24,7 @@ var hotSlot = strconv.Itoa(trace.HotSlot)
 type cluster struct {
 	setup  trace.Setup
 	server *Server
+	world  world
 	nodes  []*node
 	manager
 	// ctx lasts as long as the cluster, and has its transport. cancel ends it.
@@ -61,13 +60,13 @@ func (c *cluster) each(f func(*node) error) error {
 // Half of that time must have gone into pauses, so that a stall of this process is not taken for one of a server.
 func (c *cluster) poll(within time.Duration, look func() (bool, error)) (done bool, err error) {
 	const longest = 120 * time.Millisecond
-	end, pause := time.Now().Add(within), time.Millisecond
+	end, pause := c.now().Add(within), time.Millisecond
 	for paused := time.Duration(0); c.ctx.Err() == nil; {
-		late := !time.Now().Before(end) && paused >= within/2
+		late := !c.now().Before(end) && paused >= within/2
 		if done, err = look(); done || err != nil || late {
 			return done, err
 		}
-		workload.Sleep(c.ctx, pause)
+		c.sleep(pause)
 		paused, pause = paused+pause, min(3*pause, longest)
 	}
 	return false, c.ctx.Err()
@@ -81,11 +80,10 @@ func (c *cluster) form(reference *Server) error {
 		if slices.Contains(c.setup.Reference, role) {
 			n.server = reference
 		}
-		started, err := n.server.Driver.Start(c.ctx, specWith(role, n.server.StartDirectives(&c.setup)))
-		if err != nil {
+		if err := c.world.start(n, specWith(role, n.server.StartDirectives(&c.setup))); err != nil {
 			return n.startFailure(err)
 		}
-		n.Node, c.nodes = started, append(c.nodes, n)
+		c.nodes = append(c.nodes, n)
 		if err := n.identify(); err != nil {
 			return err
 		}
@@ -135,19 +133,12 @@ func (n *node) identify() error {
 
 func (c *cluster) member(n *node) topology.Node {
 	m := topology.Node{Name: string(n.role), ID: n.id, Addr: n.Addr(), Bus: n.BusAddr()}
-	switch n.role {
-	case trace.Master:
-		m.Epoch = 1
-		if m.Slots.AddRange(0, slot.Count/2-1); !c.setup.Has(trace.Other) {
-			m.Slots.AddRange(slot.Count/2, slot.Count-1)
+	m.Master = string(n.role.Master())
+	for i, shard := range c.setup.Shards() {
+		if shard.Master == n.role {
+			m.Epoch = uint64(i + 1)
+			m.Slots.AddRange(shard.First, shard.Last)
 		}
-	case trace.Other:
-		m.Epoch = 2
-		m.Slots.AddRange(slot.Count/2, slot.Count-1)
-	case trace.Replica:
-		m.Master = string(trace.Master)
-	default:
-		m.Master = string(trace.Other)
 	}
 	return m
 }

@@ -3,14 +3,10 @@ package drive
 import (
 	"bytes"
 	"errors"
-	"io"
-	"net"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
-	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -72,21 +68,18 @@ type progress struct {
 	violation *Violation
 }
 
-// conn is a client of a trace. One goroutine sends on it and never blocks. Another reads its replies.
+// conn is a client of a trace. One goroutine sends on it and never blocks. In real time, another reads its replies.
 type conn struct {
-	actor string
-	node  *node
-	nc    net.Conn
+	actor  string
+	run    *run
+	node   *node
+	socket socket
 	// unsent goes out with the next write, and calls with the next script.
 	unsent        []byte
 	calls         [][]string
 	inTransaction bool
 	// drained says that every request had its reply when unsent was last empty.
 	drained bool
-	// written is closed when all that was flushed is in the socket. idle signals that no request is open any more.
-	written, idle chan struct{}
-	// reading is held while the connection is muted.
-	reading sync.Mutex
 	muted   bool
 	// killed is set if a step has killed the process at the other end.
 	killed bool
@@ -99,6 +92,10 @@ type conn struct {
 	answers  []Answer
 	// garbled is set once a malformed request has been sent.
 	garbled bool
+	// partial is the beginning of the next reply. ignores is set once the node has begun to send something else than RESP, as it may.
+	partial []byte
+	scanner resp.Scanner
+	ignores bool
 }
 
 const malformedReply = "a reply is not well formed"
@@ -108,14 +105,14 @@ var endMarkers = [][]string{{"ECHO", "end-of-trace"}, {"end-of-trace"}}
 
 // connect returns nil if the node does not listen.
 func (r *run) connect(n *node, actor string) *conn {
-	nc, err := client.Open(r.ctx, n.Addr(), r.patience)
-	if err != nil {
+	const most = 128 << 20 // more than the limit of a client's output buffer
+	c := &conn{actor: actor, run: r, node: n, replies: map[int][]byte{}}
+	c.scanner.Limits = resp.Limits{MaxBulk: most, MaxLine: most, MaxElems: most}
+	var err error
+	if c.socket, err = r.world.open(c); err != nil {
 		return nil
 	}
-	c := &conn{actor: actor, node: n, nc: nc, written: make(chan struct{}), idle: make(chan struct{}, 1), replies: map[int][]byte{}}
-	close(c.written)
 	r.conns[actor], r.all = c, append(r.all, c)
-	go c.read(&r.lastReplies)
 	return c
 }
 
@@ -128,6 +125,9 @@ func (c *conn) state() progress {
 // queue adds a request to the next write, and returns its length.
 func (c *conn) queue(q request) int {
 	c.mu.Lock()
+	if len(c.unsent) == 0 {
+		c.drained = len(c.open) == 0 && c.answered > 0 && c.manner == counted
+	}
 	q.paired = c.manner == counted
 	c.open, c.manner = append(c.open, q), max(c.manner, c.mannerAfter(q.args))
 	if q.garbage != "" {
@@ -172,91 +172,67 @@ func MayBlock(c *cmdgen.Command) bool {
 	return c != nil && (c.Blocks || c.Name == "shutdown" || strings.HasPrefix(c.Name, "wait"))
 }
 
-// flush writes what is queued, except for some bytes at the end. drained says that the node has read all that came before, so that a short
-// write cannot block. A write that fails also ends the reader.
-func (c *conn) flush(keep int, drained bool) {
-	const short = 8 << 10
-	out := c.unsent[:len(c.unsent)-keep]
-	if c.unsent = c.unsent[len(out):]; drained && len(out) < short && isClosed(c.written) {
-		_, _ = c.nc.Write(out)
-		return
-	}
-	before, done := c.written, make(chan struct{})
-	c.written = done
-	go func() {
-		defer close(done)
-		<-before
-		_, _ = c.nc.Write(out)
-	}()
+// flush writes what is queued, except for some bytes at the end.
+func (c *conn) flush(keep int) {
+	c.socket.Send(c.unsent[:len(c.unsent)-keep])
+	c.unsent, c.drained = c.unsent[len(c.unsent)-keep:], false
 }
 
-// await waits until no request is open, or the timer fires.
-func (c *conn) await(limit *time.Timer) bool {
-	for {
-		if s := c.state(); len(s.open) == 0 || s.closed || s.ended {
-			return true
-		}
-		select {
-		case <-c.idle:
-		case <-limit.C:
-			return false
-		}
-	}
+// isIdle reports whether no request is open.
+func (c *conn) isIdle() bool {
+	s := c.state()
+	return len(s.open) == 0 || s.closed || s.ended
 }
 
 func (c *conn) mute(on bool) {
-	if on && !c.muted {
-		c.reading.Lock()
-	} else if !on && c.muted {
-		c.reading.Unlock()
-	}
 	c.muted = on
+	c.socket.Mute(on)
 }
 
 func (c *conn) close() {
 	c.mu.Lock()
 	c.closed = true
 	c.mu.Unlock()
-	c.nc.Close()
-	c.mute(false)
+	c.socket.Close()
 }
 
-// Read implements io.Reader for the goroutine that reads replies.
-func (c *conn) Read(p []byte) (int, error) {
-	c.reading.Lock()
-	c.reading.Unlock() //nolint:staticcheck // it only waits for the end of a mute
-	return c.nc.Read(p)
+// receive takes the bytes that have arrived, or nil if the node has closed the connection.
+func (c *conn) receive(p []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.closed:
+	case p == nil:
+		c.transcribe(nil)
+		c.closed, c.dropped = true, !c.ended
+	case c.ignores:
+	case len(c.partial) == 0:
+		c.partial = append(c.partial, c.takeAll(p)...)
+	default:
+		c.partial = c.takeAll(append(c.partial, p...))
+	}
 }
 
-func (c *conn) read(lastReplies *sync.Map) {
-	const most = 128 << 20 // more than the limit of a client's output buffer
-	in := resp.NewReader(c, resp.Limits{MaxBulk: most, MaxLine: most, MaxElems: most})
+// takeAll takes the complete replies, and returns the rest. c.mu is held.
+func (c *conn) takeAll(p []byte) []byte {
 	for {
-		raw, err := in.ReadRaw()
-		_, malformed := errors.AsType[*resp.FormatError](err)
-		if malformed && c.state().manner == unframed { // later steps must find it open, or they would go to a new connection
-			_, _ = io.Copy(io.Discard, c)
-		}
-		c.mu.Lock()
-		if malformed && c.manner != unframed {
-			c.violate(violated(Replies, malformedReply, "%s: %v in %.80q", c.actor, err, in.Buffered()))
-		} else if err == nil && raw[0] != byte(resp.Push) {
-			c.take(raw, lastReplies)
-		}
-		if err != nil && !c.closed {
+		n, err := c.scanner.Scan(p)
+		switch {
+		case errors.Is(err, resp.ErrIncomplete):
+			return p
+		case err != nil && c.manner == unframed: // later steps must find it open, or they would go to a new connection
+			c.ignores = true
+			return nil
+		case err != nil:
+			c.violate(violated(Replies, malformedReply, "%s: %v in %.80q", c.actor, err, p))
 			c.closed, c.dropped = true, !c.ended
+			return nil
 		}
-		idle := c.closed || c.ended || len(c.open) == 0
-		c.mu.Unlock()
-		if idle {
-			select {
-			case c.idle <- struct{}{}:
-			default:
-			}
+		c.transcribe(p[:n])
+		if p[0] != byte(resp.Push) {
+			c.take(p[:n])
 		}
-		if err != nil {
-			return
-		}
+		p = p[n:]
 	}
 }
 
@@ -268,7 +244,7 @@ func (c *conn) violate(v *Violation) {
 }
 
 // take pairs a reply with the oldest open request. c.mu is held.
-func (c *conn) take(raw []byte, lastReplies *sync.Map) {
+func (c *conn) take(raw []byte) {
 	if c.ended {
 		return
 	}
@@ -305,8 +281,8 @@ func (c *conn) take(raw []byte, lastReplies *sync.Map) {
 	case kind == resp.Integer && q.counts:
 		c.acknowledged++
 	case kind == resp.Bulk && raw[1] != '-' && len(raw) < maxKeptReply:
-		if _, wanted := lastReplies.Load(q.args[0]); wanted {
-			lastReplies.Store(q.args[0], string(raw[bytes.IndexByte(raw, '\n')+1:len(raw)-2]))
+		if _, wanted := c.run.lastReplies.Load(q.args[0]); wanted {
+			c.run.lastReplies.Store(q.args[0], string(raw[bytes.IndexByte(raw, '\n')+1:len(raw)-2]))
 		}
 	}
 }

@@ -17,12 +17,12 @@ func (r *run) drain() error {
 		n.resume()
 	}
 	for _, c := range r.all {
-		if s := c.state(); !s.closed {
+		if !c.state().closed {
 			for _, marker := range endMarkers {
 				c.queue(request{args: marker})
 			}
 			c.mute(false)
-			c.flush(0, len(s.open) == 0 && s.answered > 0 && s.manner == counted)
+			c.flush(0)
 		}
 	}
 	err := r.awaitReplies()
@@ -51,7 +51,7 @@ const writeWait = time.Second
 
 // disconnect closes a connection behind all that the trace has sent on it. No reply shows that for one such as a replica's.
 func (r *run) disconnect(c *conn) {
-	_, _ = r.poll(writeWait, func() (bool, error) { return isClosed(c.written), nil }) // it fails only if the run is given up
+	_, _ = r.poll(writeWait, func() (bool, error) { return c.socket.Flushed(), nil }) // it fails only if the run is given up
 	c.close()
 }
 
@@ -76,12 +76,10 @@ func (c *conn) waits() bool {
 }
 
 func (r *run) awaitReplies() error {
-	timer := time.NewTimer(replyWait)
-	defer timer.Stop()
 	lift := sync.OnceValue(r.liftLimits)
 	for _, c := range r.all {
-		if timer.Reset(replyWait); c.waits() {
-			c.await(timer)
+		if c.waits() {
+			r.world.await(c, replyWait)
 		}
 		for c.waits() {
 			if err := lift(); err != nil {

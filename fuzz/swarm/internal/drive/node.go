@@ -23,6 +23,8 @@ import (
 // node is one server of a cluster.
 type node struct {
 	oracle.Node
+	// control takes the place of those methods of Node.
+	control control
 	cluster *cluster
 	server  *Server
 	role    trace.Role
@@ -89,12 +91,12 @@ func (n *node) wake() error {
 	}
 	n.admin.Close()
 	n.noteRestart()
-	return n.startFailure(n.Restart(n.cluster.ctx))
+	return n.startFailure(n.control.Restart(n.cluster.ctx))
 }
 
 func (n *node) resume() {
 	if n.paused {
-		_ = n.Resume() // it fails only if the node has ended, which the next request notices
+		_ = n.control.Resume() // it fails only if the node has ended, which the next request notices
 		n.paused = false
 	}
 }

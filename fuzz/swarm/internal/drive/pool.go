@@ -160,7 +160,7 @@ func (p *Pool) notify() {
 }
 
 func (p *Pool) form(d *demand, setup trace.Setup) {
-	c := &cluster{setup: setup, server: p.Server, patience: slowdown.Limit(p.ctx, Patience)}
+	c := &cluster{setup: setup, server: p.Server, world: realWorld{}, patience: slowdown.Limit(p.ctx, Patience)}
 	if c.ctx, c.cancel = context.WithCancel(p.ctx); setup.TLS {
 		c.ctx = transport.With(c.ctx, transport.Trusted())
 	}

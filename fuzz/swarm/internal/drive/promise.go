@@ -63,6 +63,10 @@ func promisesOf(t *trace.Trace, catalog *cmdgen.Catalog) (p promises) {
 			p.note(s, catalog)
 		}
 	}
+	if t.FailsOver() { // a replica may take over from any master that is silent, without the last writes
+		p.elects = true
+		p.mayLose = p.mayLose || slices.ContainsFunc(t.Steps, func(s trace.Step) bool { return s.Verb == trace.Pause })
+	}
 	p.killsMaster = killed[trace.Master]
 	p.mayLose = p.mayLose || p.mayExit || p.combinesDisruptions(len(killed) > 0, opened)
 	return p

@@ -1,7 +1,8 @@
 // Package drive runs the traces of `slotdiff fuzz swarm` on clusters of real servers, and checks each cluster against itself.
 //
-// A run has four phases: the steps (steps.go), the end of every connection (drain.go), the checks of the quiet cluster (verify.go), and a
-// reset, after which the cluster serves the next trace (pool.go). What a cluster must still do follows from the steps alone (promise.go).
+// A run has four phases: the steps (steps.go), the end of every connection (drain.go), the checks of the quiet cluster (verify.go), and in
+// real time a reset, after which the cluster serves the next trace (pool.go). In virtual time each run has new servers (world.go).
+// What a cluster must still do follows from the steps alone (promise.go).
 // Who is to blame for a violation is left to package swarm.
 package drive
 
@@ -98,13 +99,16 @@ type Result struct {
 	// Replies counts those that clients have read, and Facts the checks that have passed or did not apply.
 	Replies int
 	Facts   outcome.Tally
-	// Took is the time since the run has got its cluster.
-	Took time.Duration
+	// Took is the time since the run has got its cluster, and Durations that of each step of its last episode. Both are by the servers' clock.
+	Took      time.Duration
+	Durations []time.Duration
 	// Spent is set if the cluster could not be used again.
 	Spent bool
 	// Logs is nil unless there is a violation.
 	Logs    map[trace.Role]string
 	Clients []Client
+	// Transcript is nil unless the options ask for it, and the run was in virtual time.
+	Transcript Transcript
 }
 
 // Find returns the violation with a signature, or nil.
@@ -143,7 +147,7 @@ func (r *run) record(v *Violation) {
 // Patience is how long a node may take to answer, and a cluster to converge. A manual failover that is abandoned pauses writes for five seconds.
 const Patience = 9 * time.Second
 
-// Options say how a trace is run.
+// Options say how a trace is run. In virtual time Spares and Limit do not apply, and Patience only limits a turn.
 type Options struct {
 	// Queued is set for a run that waits for its turn on a cluster, behind all that are not.
 	Queued bool
@@ -157,6 +161,8 @@ type Options struct {
 	Limit time.Duration
 	// Only, if not empty, is the check in question. Once it has failed, the slow ones are left out.
 	Only Check
+	// Transcribe asks for [Result].Transcript.
+	Transcribe bool
 }
 
 // run is an episode in progress.
@@ -184,8 +190,14 @@ type run struct {
 	layout *layout
 }
 
-// Run runs a trace on a cluster of the pool. The error is that of ctx, or the harness's own.
+// Run runs a trace. One that cannot run in virtual time gets a cluster of the pool, and the result's trace says so. The error is that of
+// ctx, or the harness's own.
 func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
+	takesTurns := p.Server.TakesTurns() && (t.Reference == nil || p.reference.TakesTurns())
+	if t.Virtual && takesTurns && !NeedsRealTime(t) {
+		return p.runVirtual(ctx, t, o)
+	}
+	t = t.InRealTime()
 	c, err := p.take(ctx, &t.Setup, o)
 	if c == nil {
 		return &Result{Trace: t}, err
@@ -209,6 +221,14 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 		err, c.spent = ctx.Err(), true
 		res.Stepped, res.Complete = false, false
 	}
+	err = c.conclude(res, err)
+	res.Spent, res.Took = c.spent, time.Since(began)
+	p.release(c, o)
+	return res, err
+}
+
+// conclude adds to a result what has ended its run, and returns the error that is not the servers'.
+func (c *cluster) conclude(res *Result, err error) error {
 	if declined, ok := errors.AsType[declinedError](err); ok {
 		res.Facts.Add(outcome.Unavailable, 1)
 		res.Refusal, err, c.spent = declined.Error(), nil, true
@@ -222,9 +242,7 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 	if res.Violations != nil {
 		res.Logs = c.logs()
 	}
-	res.Spent, res.Took = c.spent, time.Since(began)
-	p.release(c, o)
-	return res, err
+	return err
 }
 
 // serve runs the episodes of a trace, and fills in its result. The earlier ones are only the history of the last, so their wrong data and
@@ -249,7 +267,7 @@ func (c *cluster) serve(ctx context.Context, t *trace.Trace, o Options, res *Res
 			}
 		}
 		res.Facts.Merge(r.Facts)
-		res.Refusal = r.Refusal
+		res.Refusal, res.Transcript, res.Durations = r.Refusal, r.Transcript, r.Durations
 		res.Trace, res.Stepped, res.Complete = r.Trace.After(episodes[:i]), last && r.Stepped, last && err == nil
 		if c.history, before = append(c.history, episode), before+len(episode.Steps)+1; err != nil || c.spent {
 			return err

@@ -34,6 +34,8 @@ type Server struct {
 	Unable map[Ability]string
 	// base has those of baseDirectives that it starts with.
 	base [][2]string
+	// library is the one for virtual time. It is empty if the server does not take turns.
+	library string
 }
 
 // Directive is a setting of a server.

@@ -7,13 +7,15 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
-	"github.com/slotdiff/slotdiff/slot"
 )
 
 // layout is a topology on which all nodes agree.
 type layout struct {
 	// owner serves the hot slot, home the first slot, and away the last. They are one node in a cluster of one shard.
 	owner, home, away *node
+	// shards are those of the set-up, and tops has the node that now serves each.
+	shards []trace.Shard
+	tops   []*node
 	// masters has the master of each replica.
 	masters map[*node]*node
 }
@@ -30,13 +32,10 @@ func (l *layout) top(n *node) *node {
 
 // ownerOf returns the master of a slot. Only the hot slot ever moves.
 func (l *layout) ownerOf(s uint16) *node {
-	switch {
-	case s == trace.HotSlot:
+	if s == trace.HotSlot {
 		return l.owner
-	case s < slot.Count/2:
-		return l.home
 	}
-	return l.away
+	return l.tops[slices.IndexFunc(l.shards, func(shard trace.Shard) bool { return s <= shard.Last })]
 }
 
 // peer returns the master that does not serve the hot slot.
@@ -83,7 +82,7 @@ func (c *cluster) converge(within time.Duration) (l *layout, pending *Violation,
 // agreement returns the layout, or else what the nodes disagree on.
 func (c *cluster) agreement() (l *layout, pending *Violation, err error) {
 	first := c.nodes[0]
-	l = &layout{first, first, first, map[*node]*node{}}
+	l = &layout{owner: first, home: first, away: first, shards: c.setup.Shards(), tops: []*node{first}, masters: map[*node]*node{}}
 	for _, n := range c.nodes {
 		queries := [][]string{{"GET", trace.Counter}, {"CLUSTER", "NODES"}}
 		replies, err := n.ask(queries[:min(2, len(c.nodes))]...)
@@ -91,11 +90,12 @@ func (c *cluster) agreement() (l *layout, pending *Violation, err error) {
 			return nil, nil, err
 		}
 		if len(c.nodes) > 1 {
-			view := c.viewOf(n, client.Listing(replies[1]), l.masters)
-			if slices.Contains(view[:], nil) || n != first && view != [3]*node{l.owner, l.home, l.away} {
+			view := c.viewOf(n, client.Listing(replies[1]), l)
+			if slices.Contains(view, nil) || n != first && !slices.Equal(view, append([]*node{l.owner}, l.tops...)) {
 				return nil, violated(Converges, "the nodes disagree on who serves a slot", "%s says\n%s", n.role, replies[1].Str), nil
 			}
-			l.owner, l.home, l.away = view[0], view[1], view[2]
+			l.owner, l.tops = view[0], view[1:]
+			l.home, l.away = l.tops[0], l.tops[len(l.tops)-1]
 		}
 		if got := replies[0]; got.IsError() && !isRedirect(got) {
 			return nil, violated(Converges, "a node does not serve keys", "%s answers %s", n.role, got.Str), nil
@@ -104,14 +104,19 @@ func (c *cluster) agreement() (l *layout, pending *Violation, err error) {
 	return l, nil, nil
 }
 
-// viewOf returns the owners of the hot, the first and the last slot by a node's CLUSTER NODES, and adds its master to masters.
-func (c *cluster) viewOf(n *node, text string, masters map[*node]*node) (owners [3]*node) {
+// viewOf returns the owners of the hot slot and of each shard by a node's CLUSTER NODES, and adds its master to a layout.
+func (c *cluster) viewOf(n *node, text string, l *layout) []*node {
+	slots := []uint16{trace.HotSlot}
+	for _, shard := range l.shards {
+		slots = append(slots, shard.Last)
+	}
+	owners := make([]*node, len(slots))
 	for _, line := range client.NodeLines(text) {
 		for _, m := range c.nodes {
 			if line.ID == n.id && line.Master == m.id {
-				masters[n] = m
+				l.masters[n] = m
 			}
-			for i, s := range [3]uint16{trace.HotSlot, 0, slot.Count - 1} {
+			for i, s := range slots {
 				if line.ID == m.id && line.Slots.Has(s) {
 					owners[i] = m
 				}

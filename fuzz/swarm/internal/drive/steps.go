@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -19,14 +18,14 @@ func (r *run) steps() error {
 	r.shutsDown, r.stepping = r.mayExit, true
 	defer func() { r.stepping = false }()
 	r.prepare()
-	timer := time.NewTimer(time.Hour)
-	defer timer.Stop()
 	defer register.At(r.recording, 0)
 	defer r.endLoad()
 	for i := range r.Trace.Steps {
 		r.at = r.before + i + 1
 		register.At(r.recording, r.at)
-		err := cmp.Or(r.step(&r.Trace.Steps[i], timer), r.ctx.Err())
+		began := r.now()
+		err := cmp.Or(r.step(&r.Trace.Steps[i]), r.ctx.Err())
+		r.Durations = append(r.Durations, r.now().Sub(began))
 		if v := r.crashed(); v != nil {
 			err = v
 		}
@@ -53,10 +52,9 @@ func (r *run) prepare() {
 			}
 		}
 	}
-	timer := time.NewTimer(time.Second)
-	defer timer.Stop()
+	end := r.now().Add(time.Second)
 	for _, c := range r.all {
-		if !c.await(timer) {
+		if !r.world.await(c, end.Sub(r.now())) {
 			return
 		}
 	}
@@ -74,18 +72,18 @@ func (r *run) conn(n *node, name string) *conn {
 	}
 	if c = r.connect(n, actor); c != nil && name != fence && n.server.Has("client|id") {
 		c.queue(request{args: []string{"CLIENT", "ID"}})
-		c.flush(0, false)
+		c.flush(0)
 	}
 	return c
 }
 
-func (r *run) step(s *trace.Step, timer *time.Timer) error {
+func (r *run) step(s *trace.Step) error {
 	switch s.Verb {
 	case trace.Load:
 		r.beginLoad(r.Trace.NodesOf(s))
 		fallthrough
 	case trace.Sleep:
-		workload.Sleep(r.ctx, time.Duration(s.N)*time.Millisecond)
+		r.sleep(time.Duration(s.N) * time.Millisecond)
 	case trace.Sync:
 		_, _, err := r.converge(syncWithin)
 		return err
@@ -104,8 +102,8 @@ func (r *run) step(s *trace.Step, timer *time.Timer) error {
 					return err
 				}
 			} else if c := r.conn(n, s.Conn); c != nil {
-				r.connStep(c, s, timer)
-				r.awaitState(c, s, timer)
+				r.connStep(c, s)
+				r.awaitState(c, s)
 			}
 		}
 	}
@@ -125,7 +123,7 @@ func (r *run) noteKill(n *node, s *trace.Step) {
 func (n *node) step(s *trace.Step) error {
 	switch s.Verb {
 	case trace.Pause:
-		n.paused = n.paused || n.Pause() == nil // it fails for a node that is down
+		n.paused = n.paused || n.control.Pause() == nil // it fails for a node that is down
 	case trace.Resume:
 		n.resume()
 	case trace.Restart:
@@ -135,14 +133,14 @@ func (n *node) step(s *trace.Step) error {
 		_, err := n.cluster.manage() // the checks try again after a failure
 		return err
 	default:
-		if n.resume(); n.Kill() == nil && s.Verb == trace.Truncate {
+		if n.resume(); n.control.Kill() == nil && s.Verb == trace.Truncate {
 			return n.truncate(s.N)
 		}
 	}
 	return nil
 }
 
-func (r *run) connStep(c *conn, s *trace.Step, timer *time.Timer) {
+func (r *run) connStep(c *conn, s *trace.Step) {
 	q := request{args: r.resolve(c.node, s.Args), step: r.at, keep: s.Mark != 0 || s.Verb == trace.Await, inline: s.Verb == trace.Inline}
 	if s.IsCommand() && loopback.MayDial([]byte(q.args[0])) && loopback.In(r.ctx).Command(q.args...) != nil {
 		r.Facts.Add(outcome.Held, 1)
@@ -154,7 +152,9 @@ func (r *run) connStep(c *conn, s *trace.Step, timer *time.Timer) {
 		return
 	case trace.Close:
 		r.disconnect(c)
-		r.fence(c.node, timer)
+		if !c.node.paused {
+			r.world.deliver(r, c, s, false)
+		}
 		return
 	case trace.Call:
 		c.calls = append(c.calls, q.args)
@@ -165,53 +165,27 @@ func (r *run) connStep(c *conn, s *trace.Step, timer *time.Timer) {
 	case trace.Garble:
 		q.garbage = trace.Garbage[s.Args[0]]
 	}
-	if state := c.state(); len(c.unsent) == 0 {
-		c.drained = len(state.open) == 0 && state.answered > 0 && state.manner == counted
-	}
-	length, drained, keep := c.queue(q), c.drained, 0
+	length, keep := c.queue(q), 0
 	switch s.Verb {
 	case trace.Queue:
 		return
 	case trace.Tear:
-		if keep, c.drained = length-length*s.N/100, false; s.N == 0 {
+		if keep = length - length*s.N/100; s.N == 0 {
 			keep = len(q.args[len(q.args)-1]) + len("\r\n")
 		}
 	}
-	if c.flush(keep, drained); s.Verb == trace.Send || c.node.paused {
-		return
+	answersNext := c.drained && keep == 0 && !c.muted
+	c.flush(keep)
+	if s.Verb != trace.Send && !c.node.paused {
+		r.world.deliver(r, c, s, answersNext)
 	}
-	answersNext := drained && keep == 0 && !c.muted
-	if timer.Reset(replyWait); answersNext && c.await(timer) {
-		return
-	}
-	timer.Reset(replyWait)
-	select {
-	case <-c.written:
-	case <-timer.C:
-	}
-	r.fence(c.node, timer)
 }
 
-// A reply that takes longer than replyWait may be that of a blocked client, and one to a fence that takes longer than fenceWait that of a
-// node which serves nobody.
+// A reply that takes longer than replyWait may be that of a blocked client. A node that reads nothing for deliveryWait may serve nobody.
 const (
-	replyWait = 2 * time.Millisecond
-	fenceWait = 100 * time.Millisecond
-	// fence names the connection of the fences. No file can have that name.
-	fence = ""
+	replyWait    = 2 * time.Millisecond
+	deliveryWait = 100 * time.Millisecond
 )
-
-// fence waits for a reply on another connection, which shows that a node has read what was sent before. This keeps the steps in order.
-func (r *run) fence(n *node, timer *time.Timer) {
-	c := r.conn(n, fence)
-	if c == nil || n.paused || len(c.state().open) > 0 {
-		return
-	}
-	c.queue(request{args: []string{"PING"}})
-	c.flush(0, c.state().answered > 0)
-	timer.Reset(fenceWait)
-	c.await(timer)
-}
 
 // resolve replaces the placeholders in a command for a node.
 func (r *run) resolve(n *node, args []string) []string {
@@ -239,9 +213,9 @@ func (r *run) valueOf(n *node, p trace.Placeholder, operand string) string {
 	case trace.Addr:
 		return named.Addr().String()
 	case trace.Millis:
-		return strconv.FormatInt(time.Now().UnixMilli()+number, 10)
+		return strconv.FormatInt(r.now().UnixMilli()+number, 10)
 	case trace.Seconds:
-		return strconv.FormatInt(time.Now().Unix()+number, 10)
+		return strconv.FormatInt(r.now().Unix()+number, 10)
 	case trace.Bytes:
 		return used.Value(int(number))
 	case trace.Reply:

@@ -22,6 +22,7 @@ func (r *run) verify() error {
 	if r.reshaped {
 		return r.verifySurvival()
 	}
+	r.awaitElections()
 	checks := []func() error{r.checkClients, r.completeMigrations, r.checkData, r.checkStream, r.checkCounter}
 	quick := len(checks) // two of them belong to one [Check]
 	for _, s := range r.Trace.Steps {
@@ -44,6 +45,14 @@ func (r *run) verify() error {
 	return nil
 }
 
+// awaitElections lets a failover end that the last steps may have caused. A replica that has lost an election tries again after four node
+// timeouts, and at least four seconds.
+func (r *run) awaitElections() {
+	if r.setup.FailsOver() {
+		r.sleep(Patience)
+	}
+}
+
 // twoTicks is how many milliseconds a server's timer needs to fire twice.
 const twoTicks = 220
 
@@ -51,7 +60,7 @@ const twoTicks = 220
 func (r *run) verifySurvival() error {
 	r.spent = true
 	r.Facts.Add(outcome.NotPromised, len([]Check{Clients, Converges, Replicas, Placement, Durable}))
-	if err := r.step(&trace.Step{Verb: trace.Sleep, N: twoTicks}, nil); err != nil {
+	if err := r.step(&trace.Step{Verb: trace.Sleep, N: twoTicks}); err != nil {
 		return err
 	}
 	return r.each(func(n *node) error {
@@ -216,7 +225,7 @@ func (r *run) checkStream() error {
 }
 
 func (r *run) read(n *node) (dataset.Data, error) {
-	return dataset.Read(n.ask, func(command ...string) bool {
+	return dataset.Read(r.now(), n.ask, func(command ...string) bool {
 		return n.server.Catalog.Named(command) != nil && (command[0] != "FUNCTION" || r.commands["FUNCTION"])
 	})
 }
@@ -277,6 +286,9 @@ func (r *run) checkLeaks() {
 	for _, n := range r.nodes {
 		if sanitized, ok := n.Node.(crash.Sanitized); ok {
 			sanitized.Exit()
+		}
+		if r.setup.Virtual && (!n.admin.Closed() || n.dial() == nil) { // the driver cannot reach it
+			_, _ = n.send([][]string{{"SHUTDOWN", "NOSAVE", "NOW", "FORCE"}}) // there is no reply
 		}
 		leaks := crash.Leaks(n.Log())
 		for _, leak := range leaks {

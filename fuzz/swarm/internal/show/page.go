@@ -53,6 +53,12 @@ func setupOf(s *trace.Setup) string {
 	if s.Has(trace.Other) {
 		roles[trace.Master] = "serves the slots 0 to 8191"
 	}
+	if s.FailsOver() {
+		for _, shard := range s.Shards() {
+			roles[shard.Master] = fmt.Sprintf("serves the slots %d to %d", shard.First, shard.Last)
+		}
+		roles[trace.Standby] = roles[trace.Spare]
+	}
 	var parts []string
 	for _, n := range s.Nodes {
 		part := fmt.Sprintf("%q %s", n, roles[n])

@@ -136,15 +136,12 @@ func (p *program) form() {
 	if slices.Contains(p.trace.Start, [2]string{"aclfile", trace.ACLFile}) {
 		p.add("FILES[%q] = %q", trace.ACLFile, drive.Users)
 	}
-	if p.trace.Has(trace.Other) {
-		p.add(`serve("master", 0, 8191)`)
-		p.add(`serve("other", 8192, 16383)`)
-	} else {
-		p.add(`serve("master", 0, 16383)`)
+	for _, shard := range p.trace.Shards() {
+		p.add("serve(%q, %d, %d)", shard.Master, shard.First, shard.Last)
 	}
-	for _, pair := range [][2]trace.Role{{trace.Replica, trace.Master}, {trace.Spare, trace.Other}} {
-		if p.trace.Has(pair[0]) {
-			p.add("replicate(%q, %q)", pair[0], pair[1])
+	for _, n := range p.trace.Nodes {
+		if n.Master() != "" {
+			p.add("replicate(%q, %q)", n, n.Master())
 		}
 	}
 	var actors []string

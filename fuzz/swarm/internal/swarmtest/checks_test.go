@@ -77,7 +77,7 @@ func poolWith(t *testing.T, f fault) *drive.Pool {
 }
 
 // poolOf returns a pool that is closed after the test. reference may be nil.
-func poolOf(t *testing.T, s, reference *drive.Server) *drive.Pool {
+func poolOf(t testing.TB, s, reference *drive.Server) *drive.Pool {
 	t.Helper()
 	s.Prepare(t.Context())
 	if reference != nil {

@@ -47,12 +47,17 @@ func TestCutBusCutsALink(t *testing.T) {
 // Each event gets the traces that begin with it. Their commands and directives may rightly keep it from its effect, so it has several.
 func TestEveryEventShowsItsEffect(t *testing.T) {
 	longtest.Slow(t)
+	t.Run("real", func(t *testing.T) { testEvents(t, draw.OnlyReal) })
+	t.Run("virtual", func(t *testing.T) { testEvents(t, draw.OnlyVirtual) })
+}
+
+func testEvents(t *testing.T, clocks draw.Clocks) {
 	const attempts, atOnce = 12, 6
-	for name, series := range map[string]string{"redis": "8.6", "valkey": "9"} {
+	for name, series := range references {
 		t.Run(name, func(t *testing.T) {
-			s := vocabulary.ForSwarm(t.Context(), oracletest.Server(t, name, series))[0]
-			p := poolOf(t, s, nil)
-			menu := draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes})
+			p := virtualPool(t, oracletest.Server(t, name, series))
+			s := p.Server
+			menu := draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes, Clocks: clocks})
 			if menu.LeftOut != nil {
 				t.Fatal(menu.LeftOut)
 			}

@@ -1,6 +1,7 @@
 package swarmtest
 
 import (
+	"flag"
 	"slices"
 	"testing"
 
@@ -14,7 +15,10 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// Each trace of the table of bugs fails as it says, on the first release that its row lists. They mostly wait, so several run at once.
+var seedCount = flag.Uint64("seeds", 2, "under how many seeds each trace of the table runs in virtual time")
+
+// Each trace of the table of bugs fails as it says, on the first release that its row lists, and on both clocks. In real time they
+// mostly wait, so several run at once.
 func TestTracesOfTheTableShowTheirBugs(t *testing.T) {
 	longtest.Slow(t)
 	byRelease := map[bugs.Release][]*tracker.Bug{}
@@ -29,7 +33,7 @@ func TestTracesOfTheTableShowTheirBugs(t *testing.T) {
 		t.Run(string(release), func(t *testing.T) {
 			t.Parallel()
 			id := release.Identity()
-			p := poolOf(t, vocabulary.ForSwarm(t.Context(), oracletest.Server(t, id.Product, id.Version))[0], nil)
+			p := virtualPool(t, oracletest.Server(t, id.Product, id.Version))
 			judge.Repeat(t.Context(), len(list), 6, func(i int) bool {
 				b := list[i]
 				tr, err := trace.Parse(b.Row, string(b.Text))
@@ -37,14 +41,39 @@ func TestTracesOfTheTableShowTheirBugs(t *testing.T) {
 					t.Error(err)
 					return false
 				}
-				res, err := p.Run(t.Context(), tr, drive.Options{Fresh: true})
-				crashes := tracker.IsFatal(b.Signature) && slices.ContainsFunc(res.Violations, (*drive.Violation).Fatal)
-				if res.Find(b.Signature) == nil && !crashes {
-					t.Errorf("%s: want %q, got %v, %v", b.Row, b.Signature, res.Violations, err)
+				runs := []*trace.Trace{tr}
+				for seed := range *seedCount {
+					runs = append(runs, tr.InVirtualTime(seed))
+				}
+				for _, tr := range runs {
+					res, err := p.Run(t.Context(), tr, drive.Options{Fresh: true})
+					crashes := tracker.IsFatal(b.Signature) && slices.ContainsFunc(res.Violations, (*drive.Violation).Fatal)
+					if res.Find(b.Signature) == nil && !crashes {
+						t.Errorf("%s: want %q, got %v, %v\n%s", b.Row, b.Signature, res.Violations, err, tr)
+					}
+					if res.Trace.Virtual != tr.Virtual && !drive.NeedsRealTime(tr) {
+						t.Errorf("%s has not run in virtual time", b.Row)
+					}
 				}
 				return true
 			})
 		})
+	}
+}
+
+func TestBundledNodeKeepsEffectsThatRedisLoses(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	p := poolOf(t, serverWith(t, fault{}), nil)
+	for _, row := range []string{"delref-is-not-replicated", "reload-hides-an-expiry"} {
+		tr, err := trace.Read("../../../../fixtures/traces/" + row + trace.Ext)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tr.Nodes = []trace.Role{trace.Master, trace.Replica}
+		if res, err := p.Run(t.Context(), tr, drive.Options{}); !res.Complete || res.Violations != nil {
+			t.Errorf("%s: %v, %v", row, res.Violations, err)
+		}
 	}
 }
 

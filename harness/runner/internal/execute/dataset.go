@@ -46,5 +46,5 @@ func (n *node) readData(ctx context.Context) (dataset.Data, error) {
 	if _, err := conn.Do("READONLY"); err != nil {
 		return nil, err
 	}
-	return dataset.Read(conn.Pipeline, func(...string) bool { return true })
+	return dataset.Read(time.Now(), conn.Pipeline, func(...string) bool { return true })
 }

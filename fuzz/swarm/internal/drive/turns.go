@@ -1,0 +1,101 @@
+package drive
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/virtual"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// This file finds out which servers and which traces can run in virtual time.
+
+// allocatorThread is the directive for jemalloc's background thread, which is started past the library.
+const allocatorThread = "jemalloc-bg-thread"
+
+// StartsThreads reports whether a directive's value gives a server threads that cannot take turns. I/O threads spin while they wait.
+func StartsThreads(name, value string) bool {
+	return strings.EqualFold(name, "io-threads") && value != "1" || strings.EqualFold(name, allocatorThread) && value != "no"
+}
+
+// NeedsRealTime reports whether a trace has TLS, such threads, background load or earlier episodes.
+func NeedsRealTime(t *trace.Trace) bool {
+	if t.TLS || slices.ContainsFunc(t.Start, func(d [2]string) bool { return StartsThreads(d[0], d[1]) }) {
+		return true
+	}
+	return slices.ContainsFunc(t.Steps, func(s trace.Step) bool {
+		if s.Is("CONFIG", "SET") && len(s.Args) > 3 {
+			return StartsThreads(s.Args[2], s.Args[3])
+		}
+		return s.Verb == trace.Load || s.Verb == trace.Reset
+	})
+}
+
+// TakesTurns reports whether [Server.EnableTurns] has succeeded.
+func (s *Server) TakesTurns() bool { return s.library != "" }
+
+// EnableTurns lets the server run traces in virtual time, or says why it cannot. Otherwise all of them run in real time.
+func (s *Server) EnableTurns(ctx context.Context) (err error) {
+	switch how := s.Driver.Identity().How; {
+	case how == oracle.Bundled:
+		return errors.New("it is a Go program")
+	case how != oracle.Process && how != oracle.Command:
+		return errors.New("slotdiff does not start it as a process")
+	case s.Hook != "":
+		return errors.New("its topology hook needs real ports")
+	case transport.In(ctx) != nil:
+		return errors.New("TLS needs real time")
+	}
+	config := s.virtualConfig(ctx, 0, Patience)
+	if config.Library, err = virtual.Library(ctx); err != nil {
+		return err
+	}
+	if err := virtual.Check(ctx, config, register.Unwatched(s.Driver)); err != nil {
+		return err
+	}
+	s.library = config.Library
+	return nil
+}
+
+// DisableTurns takes [Server.EnableTurns] back.
+func (s *Server) DisableTurns() { s.library = "" }
+
+//go:embed probe.trace
+var probeTrace string
+
+// Repeats runs a trace twice in virtual time, and says what is wrong with that. The library may be to blame, so the register gets no rows.
+func (s *Server) Repeats(ctx context.Context) error {
+	t, err := trace.Parse("probe.trace", probeTrace)
+	if err != nil {
+		panic(err)
+	}
+	unwatched := *s
+	unwatched.Driver = register.Unwatched(s.Driver)
+	var runs [2]*Result
+	var both errgroup.Group
+	for i := range runs {
+		both.Go(func() (err error) {
+			runs[i], err = runInWorld(ctx, &unwatched, nil, t, Options{Transcribe: true})
+			if err == nil && !runs[i].Complete {
+				return fmt.Errorf("a simple trace fails there: %s", runs[i].Violations[0].Cause)
+			}
+			return err
+		})
+	}
+	if err := both.Wait(); err != nil {
+		return err
+	}
+	if runs[0].Transcript.Diff(runs[1].Transcript) != "" {
+		return errors.New("two runs with one seed get different replies")
+	}
+	return nil
+}

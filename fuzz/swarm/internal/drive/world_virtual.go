@@ -1,0 +1,103 @@
+package drive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/virtual"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// virtualWorld runs a cluster in virtual time. A step takes no time there, unless it waits.
+type virtualWorld struct{ *virtual.World }
+
+func (w virtualWorld) start(n *node, spec oracle.NodeSpec) error {
+	spec.Directives = slices.Concat(spec.Directives, n.server.listed([][2]string{{allocatorThread, "no"}}))
+	started, err := w.Start(n.server.Driver, spec)
+	if err == nil {
+		n.Node, n.control = started.Started, started
+	}
+	return err
+}
+
+func (w virtualWorld) open(c *conn) (socket, error) { return w.Dial(c.node.Addr(), c.receive) }
+
+func (w virtualWorld) await(c *conn, limit time.Duration) bool { return w.RunUntil(limit, c.isIdle) }
+
+func (w virtualWorld) deliver(_ *run, c *conn, s *trace.Step, _ bool) {
+	n := c.node.control.(*virtual.Node)
+	if s.Verb == trace.Eval && s.N > 0 {
+		n.LetClockRun()
+	}
+	w.RunUntil(deliveryWait, func() bool { return !n.Busy() })
+}
+
+// A run in virtual time never waits, so more of them than processors would only slow down those in real time. Queued runs line up apart,
+// so that the others can pass them.
+var (
+	processors = semaphore.NewWeighted(int64(resources.CPUs()))
+	queue      = semaphore.NewWeighted(int64(resources.CPUs()))
+)
+
+func (s *Server) virtualConfig(ctx context.Context, seed uint64, patience time.Duration) virtual.Config {
+	limit := slowdown.Limit(slowdown.With(ctx, s.Slowdown), patience)
+	return virtual.Config{Library: s.library, Seed: seed, TurnLimit: limit, ReadTimeout: Patience}
+}
+
+// runVirtual runs a trace on new servers in virtual time. The library may be why one stops answering, so real time decides on a hang.
+func (p *Pool) runVirtual(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
+	res, err := runInWorld(ctx, p.Server, p.reference, t, o)
+	if !errors.Is(err, virtual.ErrStalled) && !res.hangs() {
+		return res, err
+	}
+	o.Fresh, o.Queued = true, false
+	if res, err = p.Run(ctx, t.InRealTime(), o); !res.hangs() {
+		res.Complete = false
+		res.Facts.Add(outcome.Undecided, 1)
+	}
+	return res, err
+}
+
+func (r *Result) hangs() bool {
+	return slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == Hang })
+}
+
+func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Options) (*Result, error) {
+	res := &Result{Trace: t.With(nil), Spent: true}
+	if o.Queued {
+		if err := queue.Acquire(ctx, 1); err != nil {
+			return res, err
+		}
+		defer queue.Release(1)
+	}
+	if err := processors.Acquire(ctx, 1); err != nil {
+		return res, err
+	}
+	defer processors.Release(1)
+	w, err := virtual.New(ctx, s.virtualConfig(ctx, t.Seed, cmp.Or(o.Patience, Patience)))
+	if err != nil {
+		return res, err
+	}
+	defer w.Close()
+	c := &cluster{setup: t.Setup, server: s, world: virtualWorld{w}, patience: Patience, spent: true}
+	c.ctx, c.cancel = context.WithCancel(w.Context())
+	if err = c.form(reference); err == nil {
+		began := c.now()
+		err = c.serve(ctx, t, o, res)
+		res.Took = c.now().Sub(began)
+	}
+	if cause := context.Cause(w.Context()); cause != nil {
+		err, res.Stepped, res.Complete = cause, false, false
+	}
+	err = c.conclude(res, err)
+	return res, errors.Join(err, c.stop())
+}
