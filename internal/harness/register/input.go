@@ -96,8 +96,8 @@ func (in *Input) Again(ctx context.Context, d oracle.Driver) []failure.Signature
 	return slices.Clone(run.failures[BuildOf(d)])
 }
 
-// TryStart is the probe of whether a server starts with some directives. It records a refusal too, because a probe that leaves those
-// directives out would otherwise hide it.
+// TryStart is the probe of whether a server starts with some directives. It records a refusal or a hang too, because a probe that leaves
+// those directives out would otherwise hide it.
 func TryStart(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error {
 	var settings []string
 	for _, directive := range spec.Directives {
@@ -108,8 +108,15 @@ func TryStart(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error 
 	err := startAndStop(ctx, d, spec)
 	if exit, exited := errors.AsType[*oracle.ExitError](err); exited && !exit.Crashed {
 		BuildOf(d).Add(ctx, failure.Refusal(with), exit.Log)
+	} else if neverGotReady(err) && ctx.Err() == nil {
+		BuildOf(d).Add(ctx, failure.Refusal(with), err.Error())
 	}
 	return err
+}
+
+func neverGotReady(err error) bool {
+	failed, ok := errors.AsType[*oracle.StartError](err)
+	return ok && failed.OfServer() && errors.Is(failed.Cause, context.DeadlineExceeded)
 }
 
 func startAndStop(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error {

@@ -3,6 +3,7 @@ package register_test
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -66,6 +67,21 @@ func TestStartsThatFail(t *testing.T) {
 		_ = register.TryStart(t.Context(), d, oracle.NodeSpec{Directives: [][2]string{{"io-threads", "2"}}})
 		if rows := r.Unruled(); len(rows) != 1 || !slices.Equal(rows[0].Input.Again(t.Context(), d), []failure.Signature{want}) {
 			t.Errorf("%+v, want %s", rows, want)
+		}
+	}
+}
+
+func TestHangAtTheStartIsARefusal(t *testing.T) {
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	for ctx, want := range map[context.Context]bool{t.Context(): true, ended: false} {
+		r := register.New()
+		d := r.Target.Watch(fuzztest.StartWith(faketest.New(nil), func(context.Context, oracle.NodeSpec, int) (oracle.Node, error) {
+			return nil, &oracle.StartError{Addr: netip.MustParseAddrPort("127.0.0.1:1"), Cause: context.DeadlineExceeded}
+		}))
+		_ = register.TryStart(ctx, d, oracle.NodeSpec{Directives: [][2]string{{"io-threads", "2"}}})
+		if r.Target.Has(failure.Refusal("io-threads 2")) != want {
+			t.Errorf("the probe's own context: %v; rows: %v", ctx.Err(), r.Unruled())
 		}
 	}
 }
