@@ -43,9 +43,10 @@ func Script(t *trace.Trace, v *drive.Violation, s *drive.Server, attempts int) [
 	}
 	p.end(v)
 	own := fmt.Sprintf("def steps() -> None:\n    %s\n\n\nCONFIG = [\n%s]\nATTEMPTS = %d", strings.Join(p.lines, "\n    "), p.config(), attempts)
-	head := "#!/usr/bin/env python3\n# " + safetext.Line(v.Cause) + `
+	// Python reads "coding: NAME" in the first two lines as a directive, so the server's message comes after them.
+	head := `#!/usr/bin/env python3
 # Usage: python3 repro.py PATH/TO/SERVER. It exits with 1 if the bug shows, with 0 if not, and with 2 if it cannot tell.
-`
+# ` + safetext.Line(v.Cause) + "\n"
 	return []byte(head + linked(own, "main(steps, CONFIG, ATTEMPTS)\n"))
 }
 
