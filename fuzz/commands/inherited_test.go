@@ -162,14 +162,10 @@ func TestStallThatTheReferenceHasLater(t *testing.T) {
 					return b
 				})
 			}
-			budget := 15 * time.Second
-			if referenceStalls { // its stall ends the replays, which take seconds each on a busy machine
-				budget = 5 * time.Minute
-			}
 			e := unprobedEngine(t, Options{
 				Oracle:   stalling(func() bool { return referenceStalls && targetStalls.Load() > 2 }),
 				Target:   stalling(func() bool { return targetStalls.Add(1) > 0 }),
-				Commands: 5000, Window: 8, Only: []string{"blpop"}, ShrinkBudget: budget,
+				Commands: 5000, Window: 8, Only: []string{"blpop"}, ShrinkBudget: 15 * time.Second,
 			})
 			_, found, err := e.Episode(t.Context(), 4) // the node of this seed serves its slots
 			if err != nil || len(found) != 1 || (found[0].Asked != nil && found[0].Asked.Varies) != referenceStalls {

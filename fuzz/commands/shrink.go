@@ -8,8 +8,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -86,44 +86,42 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 	return s
 }
 
-// stallVaries reports whether the target has stalled behind a blocking command, and the reference does so too in a replay. Such a stall
-// is seen within a second, so the replays go on until it would be a rare accident that only the target has had it.
+// stallVaries reports whether the target has stalled behind a blocking command, and the reference does so too in a replay.
 func (s *shrinker) stallVaries() bool {
-	const replays = 32
-	policy := judge.PolicyFor(true, 1)
-	policy.Limit = replays
-	return s.want.behindBlock && s.want.answers[targetSide] == "nothing" && s.referenceIsSilentToo(s.ops, policy)
+	return s.want.behindBlock && s.want.answers[targetSide] == "nothing" && s.referenceIsSilentToo(s.ops, true)
 }
 
-// referenceIsSilentToo has the judge replay a stream to which a reply of the target has not come.
-func (s *shrinker) referenceIsSilentToo(ops []cmdgen.Op, policy judge.Policy) bool {
-	silent, reference := judge.Shown{Failure: "no reply"}, s.e.bed.sides[oracleSide]
-	in := judge.Input{Rerun: func(context.Context) (run judge.Sample) {
+// referenceIsSilentToo replays a stream to which a reply of the target has not come. That decides a verdict, so the deadline for shrinking
+// does not apply.
+func (s *shrinker) referenceIsSilentToo(ops []cmdgen.Op, quick bool) bool {
+	reference := s.e.bed.sides[oracleSide]
+	return inquiry.Stall{Quick: quick, Replay: func() (_, _ bool, _ error) {
 		before := reference.silences
-		if run.Hit = s.try(s.topo, ops); reference.silences > before {
-			run.Reference = silent
-		}
-		return run
-	}}
-	return judge.Try(s.ctx, in, judge.Observation{Class: judge.Broken, Seen: judge.Sample{Target: silent}}, policy).Ruling == judge.Inherited
+		stalls := s.replay(s.topo, ops)
+		return stalls, reference.silences > before, s.err
+	}}.IsShared(s.ctx)
 }
 
 // referenceVaries is called after a replay that has not shown the difference. It reports whether that is a reply which never came, and the
 // reference leaves the same stream unanswered only now and then. silences is its count before the replay.
 func (s *shrinker) referenceVaries(ops []cmdgen.Op, silences int) bool {
-	const replays = 8
 	switch s.want.answers {
 	case [2]string{oracleSide: "nothing", targetSide: anyReply}:
 		return s.agreed // the reference has answered, or the target has its stall too
 	case [2]string{oracleSide: anyReply, targetSide: "nothing"}:
-		return s.e.bed.sides[oracleSide].silences > silences || s.referenceIsSilentToo(ops, judge.Retrying(replays))
+		return s.e.bed.sides[oracleSide].silences > silences || s.referenceIsSilentToo(ops, false)
 	}
 	return false
 }
 
-// try runs ops, and keeps them if they show the difference.
+// try is replay while there is time to shrink.
 func (s *shrinker) try(t *cmdgen.Topology, ops []cmdgen.Op) bool {
-	if s.err != nil || s.ctx.Err() != nil || time.Now().After(s.deadline) {
+	return !time.Now().After(s.deadline) && s.replay(t, ops)
+}
+
+// replay runs ops, and keeps them if they show the difference.
+func (s *shrinker) replay(t *cmdgen.Topology, ops []cmdgen.Op) bool {
+	if s.err != nil || s.ctx.Err() != nil {
 		return false
 	}
 	var got *difference

@@ -9,8 +9,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
 	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -33,39 +31,11 @@ func onLane(ctx context.Context, pool chan *solo, out *outcome) failures.Signatu
 // ask gives both sides the steps on which the target has failed. They end where the failure came, because a new crash may look just like
 // an old one that needs more. It returns nil if the question is still open, so that triage asks it with the case.
 func (e *Engine) ask(ctx context.Context, out *outcome) *inquiry.Answer {
-	in := judge.Input{Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
-		return judge.Sample{Reference: judge.Shown{Failure: onLane(ctx, e.references, out)}}
-	}}
-	in.Rerun = func(ctx context.Context) (s judge.Sample) {
-		if e.env.OnlyNew {
-			s = in.Control(ctx, 0, false)
-		}
-		s.Target.Failure = onLane(ctx, e.inspectors.pools[out.kind], out)
-		return s
-	}
-	policy := judge.PolicyFor(e.env.OnlyNew, triage.DefaultTimes)
-	if out.kind == triage.TargetHang { // each rerun would take seconds, and triage asks again
-		policy = judge.Retrying(0)
-	}
-	seen := judge.Sample{Target: judge.Shown{Failure: out.signature}, Reference: judge.Shown{Unfinished: out.compared == nil}}
-	if out.onBoth {
-		seen.Reference = seen.Target
-	}
-	in.Register = register.Of(e.env.Oracle, e.env.Target)
-	if policy.TwoBuilds { // a race takes dozens of reruns, each of which waits for a cron tick
-		in.Parallel = triage.DefaultTimes
-		turn := in.Register.Turn(out.signature) // trials that share the lanes would all end late
-		turn.Lock()
-		defer turn.Unlock()
-	}
-	trial := judge.Try(ctx, in, judge.Observation{Place: out.name, Class: judge.Fatal, Duty: judge.Survive, Seen: seen, Fuzzed: true}, policy)
-	if trial.Outcome() == outcomes.Unasked || trial.Ruling == judge.Unconfirmed {
-		return nil
-	}
-	if trial.Ruling == judge.Inherited { // triage may only count it under another name
-		judge.Enter(in.Register, out.signature, trial.Outcome())
-	}
-	return &inquiry.Answer{Tally: trial.Tally, Reference: trial.OfOtherSide(), Trials: trial.Saved()}
+	return inquiry.Failure{
+		Place: out.name, Signature: out.signature, Hang: out.kind == triage.TargetHang, Compared: out.compared != nil, OnBoth: out.onBoth,
+		OnTarget:    func(ctx context.Context) failures.Signature { return onLane(ctx, e.inspectors.pools[out.kind], out) },
+		OnReference: func(ctx context.Context) failures.Signature { return onLane(ctx, e.references, out) },
+	}.Ask(ctx, register.Of(e.env.Oracle, e.env.Target), e.env.OnlyNew)
 }
 
 // inherit returns a failure that the reference has too, as it is. Later episodes leave its trigger out. If that is not the last step, it is
@@ -123,29 +93,22 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBu
 		defer other.close()
 		lanes <- other
 	}
-	run := func(ctx context.Context) (r judge.Sample) {
+	run := func(ctx context.Context) (r inquiry.Answers) {
 		ln := <-lanes
 		defer func() { lanes <- ln }()
 		ln.witnessed = map[string]string{}
 		got, err := ln.run(ctx, e, false)
-		if r.Hit = got != nil && got.place == f.place; r.Hit {
-			r.Target.Answer = got.whole[1:]
+		if r.Differ = got != nil && got.place == f.place; r.Differ {
+			r.Target = got.whole[1:]
 		}
 		// A view has one place for all looks, so it counts only if the run got as far.
-		if answer, ok := ln.witnessed[f.place]; ok && err == nil && (f.view == "" || got == nil && ln.cut == "" || r.Hit) {
-			if r.Reference.Answer = []string{answer}; !r.Hit {
+		if answer, ok := ln.witnessed[f.place]; ok && err == nil && (f.view == "" || got == nil && ln.cut == "" || r.Differ) {
+			if r.Reference = []string{answer}; !r.Differ {
 				r.Target = r.Reference
 			}
 		}
 		return r
 	}
-	in := judge.Input{Parallel: len(lanes), Rerun: run, Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
-		return judge.Sample{Reference: run(ctx).Reference}
-	}}
-	seen := judge.Sample{Hit: true, Reference: judge.Shown{Answer: f.whole[:1]}, Target: judge.Shown{Answer: f.whole[1:]}}
-	o := judge.Observation{Place: f.place, Class: judge.Difference, Seen: seen, Exact: true}
-	if trial := judge.Try(ctx, in, o, judge.PolicyFor(twoBuilds, triage.DefaultTimes)); trial.Ruling == judge.Noise {
-		return &inquiry.Answer{Varies: true, Trials: trial.Saved()}
-	}
-	return nil
+	seen := inquiry.Answers{Reference: f.whole[:1], Target: f.whole[1:], Differ: true}
+	return inquiry.Difference{Place: f.place, Seen: seen, Rerun: run, Parallel: len(lanes)}.Ask(ctx, twoBuilds)
 }

@@ -1,4 +1,5 @@
-// Package inquiry carries what an engine has found out about the reference to triage, so that it is not asked twice.
+// Package inquiry asks the reference about a stream of packets or commands, on the engine's own servers. A case sends at another pace, and
+// may not have the same race. The engine only makes the runs, and passes the [Answer] on to triage, so that nothing is asked twice.
 package inquiry
 
 import (
@@ -22,3 +23,6 @@ type Answer struct {
 
 // IsInherited reports whether the judge has ruled so. a may be nil.
 func (a *Answer) IsInherited() bool { return a != nil && a.Ruling == judge.Inherited }
+
+// Unchecked counts the checks that an engine has left out, because it has seen the reference not follow their policy.
+func Unchecked(n int) outcome.Tally { return judge.Unchecked(n) }
