@@ -79,12 +79,12 @@ func TestReplaySpeaksOfTheFindingItself(t *testing.T) {
 func TestReplayOfAnIntermittentBugRunsUntilItHasAReport(t *testing.T) {
 	const asked = 4
 	shown := new(tracker.Bug)
-	for _, r := range []*tracker.Result{nil, {Runs: asked}, {Shown: shown, Hits: asked, Runs: asked}} {
+	for _, r := range []*tracker.Result{nil, {Runs: asked}, {Present: tracker.Yes, Shown: shown, Hits: asked, Runs: asked}} {
 		if got := (&saved{replayed: r}).episodes(asked); got != asked {
 			t.Errorf("%+v: %d episodes", r, got)
 		}
 	}
-	got := (&saved{replayed: &tracker.Result{Shown: shown, Hits: 2, Runs: asked}}).episodes(asked)
+	got := (&saved{replayed: &tracker.Result{Present: tracker.Yes, Shown: shown, Hits: 2, Runs: asked}}).episodes(asked)
 	if missed := math.Pow(0.5, float64(got)); missed > 0.01 {
 		t.Errorf("%d episodes miss a bug of every second run with a chance of %.2f", got, missed)
 	}

@@ -7,13 +7,19 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // loadBugs reads the collection of --bugs, unless an earlier turn has. Without the flag, a campaign has one in memory.
@@ -30,6 +36,7 @@ func (f *campaignFlags) loadBugs(ctx context.Context) (err error) {
 	if f.bugs, err = tracker.Load(f.bugsDir); err != nil {
 		return fmt.Errorf("--bugs: %w", err)
 	}
+	f.bugs.FailuresOnly = f.failuresOnly
 	f.bugs.Replay = func(file string) string {
 		words := slices.Concat([]string{"replay", filepath.Dir(file)}, f.gate.featureWords(), transport.Flags(ctx))
 		reference, target := f.namedServers()
@@ -46,10 +53,50 @@ func (f *campaignFlags) loadBugs(ctx context.Context) (err error) {
 
 // conclude ends a campaign whose summary has been printed. Nobody may read that of an interrupted one, so its bugs stay new.
 func (f *campaignFlags) conclude(sum *campaign.Summary) error {
+	err := errors.Join(sum.OmitShipped(), writeJobSummary(sum))
 	if sum.Interrupted {
-		return sum.OmitShipped()
+		return err
 	}
-	return errors.Join(sum.OmitShipped(), prefixed("--bugs", f.bugs.Reported()))
+	return errors.Join(err, prefixed("--bugs", f.bugs.Reported()))
+}
+
+func writeJobSummary(sum *campaign.Summary) error {
+	if os.Getenv(stepSummary) == "" {
+		return nil
+	}
+	run, err := sum.JobSummary()
+	return errors.Join(err, writeStepSummary(run))
+}
+
+// reportedCommit matches the field of INFO. A server that was built outside a checkout has only zeros there.
+var reportedCommit = lazyre.New(`_git_sha1:(0*[1-9a-f][0-9a-f]*)`)
+
+// commitOf returns the commit that a server reports, or else that of the checkout which holds its program. It may be empty.
+func commitOf(ctx context.Context, d oracle.Driver, spec string) string {
+	if m := reportedCommit.FindStringSubmatch(serverInfo(ctx, d)); m != nil {
+		return m[1]
+	}
+	if head := checkoutOf(ctx, spec); head != nil {
+		return fmt.Sprintf("%.9s", head.Commit)
+	}
+	return ""
+}
+
+// serverInfo is empty if a server does not answer INFO. The fuzzers report that.
+func serverInfo(ctx context.Context, d oracle.Driver) string {
+	const patience = 5 * time.Second
+	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe"})
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
+	conn, err := client.Dial(ctx, n.Addr(), patience)
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	reply, _ := conn.Do("INFO", "server")
+	return string(reply.Str)
 }
 
 // mergeBugs is slotdiff merge --bugs.
@@ -68,5 +115,16 @@ func (m *merging) mergeBugs(dirs []string) error {
 	}
 	added, err := into.Merge(dirs...)
 	fmt.Fprintln(m.stdout, safetext.Line(fmt.Sprintf("bugs in %s: %d, of which %d were added", m.bugs, len(tracker.Folders(m.bugs)), added)))
-	return prefixed("merge", err)
+	return prefixed("merge", errors.Join(err, unreadable(into.News().Problems)))
+}
+
+// unreadable returns nil if there are no problems. Each names a bug, so a public log only counts them.
+func unreadable(problems []string) error {
+	switch {
+	case len(problems) == 0:
+		return nil
+	case evidence.HidesShipped(false):
+		return fmt.Errorf("files of bugs that cannot be read: %d; %s=show lists them", len(problems), evidence.ShippedVariable)
+	}
+	return errors.New(strings.Join(problems, "\n"))
 }

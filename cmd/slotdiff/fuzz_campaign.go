@@ -86,6 +86,9 @@ type campaignFlags struct {
 	parallel     int
 	learn        bool
 	bugsDir      string
+	failuresOnly bool
+	// commit is [campaign.Options].Commit.
+	commit string
 	// bugs is the collection, which all turns share.
 	bugs *tracker.Collection
 	// opened are the sides, which all turns share. It is nil for an engine without servers.
@@ -190,6 +193,7 @@ func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 		fl.BoolVar(&f.control, "control", false, "use a second instance of the reference as the target, which must find nothing")
 		f.gate.newFlag(fl)
 		fl.BoolVar(&f.gate.FailFlaky, "fail-flaky", false, "also exit with 1 for a failure of the target that did not reproduce")
+		fl.BoolVar(&f.failuresOnly, "failures-only", false, "fail only for crashes, hangs and broken checks; just list changed answers")
 		fl.BoolVar(&f.learn, "learn", false, "append new differences to the target's list in fixtures/versions")
 		hide(fl, "learn") // it is for maintainers; users have --update-baseline
 	} else {
@@ -221,6 +225,8 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 		return shard, errors.New("--new and --control need a reference; remove --oracle none")
 	case f.control && f.gate.New:
 		return shard, errors.New("--control must find nothing, new or not; remove --new")
+	case f.control && f.failuresOnly:
+		return shard, errors.New("--control must find nothing; remove --failures-only")
 	case f.control && f.learn:
 		return shard, errors.New("--control has no differences to learn; remove --learn")
 	case f.control && (f.gate.Baselines != nil || f.gate.Update || f.gate.Without != 0):
@@ -256,7 +262,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 			err = f.recordFailure(use.name, shard, err)
 		}
 	}()
-	if f.oracle == noOracle && !use.selfChecking && !use.targetOnly {
+	if f.oracle == noOracle && !use.selfChecking && !use.targetOnly && !savedIn(ctx).asksOnlyTarget() {
 		return nil, fmt.Errorf("fuzz %s: %w", use.name, errNoReference)
 	}
 	s := newSession(cmd, f.suiteOptions)
@@ -323,7 +329,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 		use.adjust(env, &opts)
 	}
 	opts.Untested = f.untested(cmd, use, less)
-	if done, err := savedIn(ctx).before(ctx, eng); done {
+	if done, err := savedIn(ctx).before(ctx, eng, opts.Triage); done {
 		return nil, err
 	}
 	if opts.UntilFinding {
@@ -460,6 +466,7 @@ func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
 			ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords(), OnlyNew: env.OnlyNew, Unrecorded: env.Unrecorded, Bugs: env.Bugs,
 		},
 	}
+	opts.Commit, opts.Triage.FailuresOnly = f.commit, f.failuresOnly
 	opts.Brief, opts.Terminal = !f.verbose, isTerminal(s.stdout)
 	opts.Triage.OracleFlag, opts.Triage.TargetFlag = f.namedServers()
 	if f.control {

@@ -53,7 +53,9 @@ the violation. No baseline accepts a panic.`,
 			fl.StringVar(&f.trace, "trace", "", "with --replay: write every step to this `file`")
 		},
 		engine: func(_ context.Context, env campaign.Env) (campaign.Engine, error) {
-			f.Bugs = env.Bugs
+			if env.Bugs.IsStored() { // otherwise a schedule depends only on its seed
+				f.Avoid = env.Bugs.Avoidance(f.Name())
+			}
 			return f, prefixed("fuzz schedule", f.open())
 		},
 		adjust: func(_ campaign.Env, opts *campaign.Options) {

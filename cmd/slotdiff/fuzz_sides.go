@@ -54,8 +54,14 @@ func (f *campaignFlags) open(cmd *cobra.Command, needsReference bool) (err error
 		return err
 	}
 	f.change = s.changeSince(cmd.Context(), base)
-	if f.opened, err = s.openFuzzing(cmd.Context(), needsReference); err != nil || f.format != "text" {
+	if f.opened, err = s.openFuzzing(cmd.Context(), needsReference); err != nil {
 		return err
+	}
+	if f.bugs.IsStored() {
+		f.commit = commitOf(f.opened.Context(cmd.Context()), f.opened.Target, f.target)
+	}
+	if f.format != "text" {
+		return nil
 	}
 	header := f.opened.Headline(f.oracle)
 	if f.verbose {

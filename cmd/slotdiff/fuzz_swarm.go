@@ -27,6 +27,8 @@ const (
 	swarmReduceBudget = 75 * time.Second
 	// swarmReplaysAtOnce is how many clusters run the trace of --replay.
 	swarmReplaysAtOnce = 6
+	// swarmWorkers is how many violations may at least be confirmed and reduced at once. They mostly wait for their clusters.
+	swarmWorkers = 8
 )
 
 func fuzzSwarmCommand() *cobra.Command {
@@ -123,8 +125,7 @@ func newSwarm(ctx context.Context, env campaign.Env, file string) (_ *swarm.Engi
 
 // adjustSwarm fits an engine and the options of its campaign to each other.
 func adjustSwarm(engine *swarm.Engine, opts *campaign.Options) {
-	opts.Serial, opts.Concurrency, opts.Corpus, opts.Own = true, 8*engine.Parallel, "", ""
-	engine.ReduceBudget = opts.Triage.ReduceBudget
+	opts.Concurrency, opts.Workers, opts.Corpus, opts.Own = engine.Concurrency(), max(swarmWorkers, engine.Parallel), "", ""
 	t := opts.Triage
 	flags := slices.Clone(t.Flags)
 	if t.OracleFlag != "" {

@@ -19,7 +19,7 @@ type flagGroup struct {
 var flagGroups = []flagGroup{
 	{"Common", []string{"target", "oracle", "new", "profile", "baseline", "update-baseline", "bugs", "max-time", "fail-fast", "verbose"}},
 	{"Selection", []string{"list", "shard", "rest-of", "mixes", "swarm-episodes", "resume", "corpus", "execs", "seed"}},
-	{"Verdict", []string{"mode", "retries", "allow-additions", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
+	{"Verdict", []string{"mode", "retries", "allow-additions", "failures-only", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
 	{"Server", []string{"topology-hook", "without", "tls", "slowdown", "allow-net"}},
 	{"Timing", []string{"parallel", "workers", "clock", "pace", "lag", "swarm-time"}},
 	{"Output", []string{"format", "junit", "out", "prune-baseline", "help"}},

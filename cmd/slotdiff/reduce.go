@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -103,12 +102,12 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 // reduceSaved reduces a trace or a schedule, for the bug that it was saved for.
 func (s *session) reduceSaved(from *cobra.Command, in *saved, budget time.Duration, output string) error {
 	in.first = func(ctx context.Context, bench tracker.Bench) (done bool, _ error) {
-		seen := tracker.Replay(ctx, bench, in.bug, 0)
+		seen := tracker.Replay(ctx, bench, in.bug, tracker.Effort{})
 		if !seen.Shows() {
 			return true, fmt.Errorf("the target passes this %s in %d runs, so there is nothing to reduce", in.bug.Kind[1:], seen.Runs)
 		}
 		seen.Shown.Hits, seen.Shown.Runs = in.bug.Hits+seen.Hits, in.bug.Runs+seen.Runs
-		limited, cancel := context.WithTimeout(campaign.WithOvertime(ctx), budget)
+		limited, cancel := context.WithTimeout(ctx, budget)
 		defer cancel()
 		small := bench.Shrink(limited, seen.Shown)
 		if small == nil {

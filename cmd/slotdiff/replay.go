@@ -69,12 +69,14 @@ for run, except with --bisect:
 			return names, cobra.ShellCompDirectiveDefault
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			r := replayer{cmd: cmd, opt: &opt, inputs: map[string]replay.Input{}}
-			err := r.replay(args, bisect)
-			if bisect && !wasRerun(err) {
-				return r.forBisect(cmd.Context(), err)
-			}
-			return err
+			return replayEach(args, func(args []string) error {
+				r := replayer{cmd: cmd, opt: &opt, inputs: map[string]replay.Input{}}
+				err := r.replay(args, bisect)
+				if bisect && !wasRerun(err) {
+					return r.forBisect(cmd.Context(), err)
+				}
+				return err
+			})
 		},
 	}
 	cmd.Flags().BoolVar(&bisect, "bisect", false, "exit as git bisect run expects: 0 good, 1 bad, 125 could not test")
@@ -99,7 +101,7 @@ type replayer struct {
 
 	confirmation *replay.Confirmation // nil unless the case is a finding
 	results      []*verdict.Result
-	// replayed is the same as confirmation for a trace or a schedule.
+	// replayed is the same as confirmation for a trace, a schedule, or the case of a bug.
 	replayed *tracker.Result
 }
 
@@ -108,6 +110,9 @@ func (r *replayer) replay(args []string, bisect bool) (err error) {
 		if args[0], err = fileOf(args[0], r.opt.out); err != nil {
 			return fmt.Errorf("replay: %w", err)
 		}
+	}
+	if err := r.demandTarget(args[0]); err != nil {
+		return fmt.Errorf("replay: %w", err)
 	}
 	if s, err := findSaved(args, r.cmd.Flags().Changed("target")); err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -25,14 +26,15 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 		s.command, s.control, s.target = "control", true, ""
 	}
 	s.live = r.live
-	var finding *replay.Finding
+	var file string
 	if len(cases) > 0 {
-		finding = replay.FindingOf(filepath.FromSlash(cases[0].Path))
+		file = filepath.FromSlash(cases[0].Path)
 	}
-	if finding != nil {
-		if finding.Seed != 0 && !r.cmd.Flags().Changed("seed") {
-			s.seed = finding.Seed
+	if isOfBug(file) {
+		if err := r.askFirst(s, cases[0], file); err != nil {
+			return err
 		}
+	} else if finding := replay.FindingOf(file); finding != nil {
 		s.before = func(ctx context.Context, suite *gate.Suite) string {
 			r.confirmation = new(finding.Confirm(ctx, suite, cases[0], s.seed, s.times))
 			return r.confirmation.String()
@@ -50,32 +52,49 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 	if c := r.confirmation; err == nil && passed && c != nil && c.Shown && !s.control {
 		return &exitError{verdict.ExitDivergence, errors.New("the finding is unclear: it reproduced, but the next run passed; repeat it with --times 20")}
 	}
+	if err == nil && passed {
+		return r.despitePass(file)
+	}
 	return err
 }
 
-// The exit codes of git bisect run, besides 0 for a good commit.
-const bisectBad, bisectSkip, bisectAbort = 1, 125, 255
+// askFirst makes a session begin by saying whether the target has the bug of a case. It gets a reference only if the user has named one.
+func (r *replayer) askFirst(s *session, c *scenario.Case, file string) error {
+	b, err := tracker.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	flags := r.cmd.Flags()
+	if flags.Changed("seed") {
+		b.Seed = s.seed
+	}
+	s.seed = b.Seed
+	if len(c.Header.Mixes) == 0 && !s.gate.New {
+		c.Header.TargetOnly = c.Header.TargetOnly || b.Signature != ""
+		if !flags.Changed("oracle") {
+			s.oracle = gate.Recorded
+		}
+	}
+	s.before = func(ctx context.Context, suite *gate.Suite) string { return r.ask(ctx, caseBench(suite), b) }
+	return nil
+}
 
 // forBisect translates the result of a replay for git bisect run, to which the usual codes 2 and 3 would mean "bad".
 func (r *replayer) forBisect(ctx context.Context, err error) error {
-	code, c := bisectSkip, r.confirmation
+	code, c := replay.BisectSkip, r.confirmation
 	switch {
 	case ctx.Err() != nil:
-		code = bisectAbort
-	case r.replayed.Shows():
-		code = bisectBad
+		code = replay.BisectAbort
 	case r.replayed != nil:
-		if r.replayed.Gone {
-			code = verdict.ExitOK
-		}
+		code = replay.BisectCode(r.replayed)
 	case r.results == nil && !r.targetUnusable(err): // it would be the same for every commit
-		code = bisectAbort
+		code = replay.BisectAbort
 	case c != nil && (c.Shown || slices.ContainsFunc(r.results, c.ShownBy)):
-		code = bisectBad
+		code = replay.BisectBad
 	case c != nil && c.Reached, c == nil && err == nil:
 		code = verdict.ExitOK
 	case c == nil && slices.ContainsFunc(r.results, func(r *verdict.Result) bool { return r.Verdict == verdict.Fail }):
-		code = bisectBad
+		code = replay.BisectBad
 	}
 	if e, ok := errors.AsType[*exitError](err); ok {
 		err = e.err
@@ -97,7 +116,7 @@ func (r *replayer) targetUnusable(err error) bool {
 func abortBisect(args []string, err error) error {
 	bisects := slices.ContainsFunc(args, func(arg string) bool { return arg == "--bisect" || arg == "--bisect=true" })
 	if _, judged := errors.AsType[*exitError](err); bisects && err != nil && !judged {
-		return &exitError{bisectAbort, err}
+		return &exitError{replay.BisectAbort, err}
 	}
 	return err
 }

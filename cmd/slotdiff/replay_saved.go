@@ -5,60 +5,117 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
+	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
 // replaySaved replays a trace or a schedule. If it was saved for a bug, it first says whether that very bug is still there.
 func (r *replayer) replaySaved(s *saved, bisect bool) error {
-	flags, times := r.cmd.Flags(), 0
-	if flags.Changed("times") {
-		times = r.opt.times
-	}
-	if name := cmp.Or(s.bug.Title, s.bug.Cause, s.bug.Heading(), string(s.bug.Signature)); name != "" || bisect || times > 1 {
+	flags := r.cmd.Flags()
+	if nameOfBug(s.bug) != "" || bisect || r.opt.times > 1 {
 		s.first = func(ctx context.Context, bench tracker.Bench) (done bool, _ error) {
-			r.replayed = new(tracker.Replay(ctx, bench, s.bug, times))
+			answer := r.ask(ctx, bench, s.bug)
 			s.replayed = r.replayed
 			out := r.cmd.OutOrStdout()
 			if r.opt.format != "text" {
 				out = r.cmd.ErrOrStderr()
 			}
-			fmt.Fprintln(out, safetext.Line(describeReplay(r.replayed, name)))
+			fmt.Fprintln(out, answer)
 			return bisect, nil
 		}
 	}
-	ofCollection := tracker.IsFolder(filepath.Dir(s.file)) && !flags.Changed("oracle") && !flags.Changed("new")
+	ofCollection := isOfBug(s.file) && !flags.Changed("oracle") && !flags.Changed("new")
 	words := s.words(r.cmd, bisect || ofCollection, func(f *pflag.Flag) bool {
 		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" // a run repeats these in every replay command
 		return !ofCases && f.Name != "bisect"
 	})
 	r.note("running %s", evidence.CommandLine(append([]string{"fuzz", s.fuzzer.Name()}, words...)...))
 	err := s.run(r.cmd, r.cmd.OutOrStdout(), words)
-	if passed := err == nil && s.summary != nil && len(s.summary.Findings)+len(s.summary.Withheld) == 0; passed && r.replayed.Shows() {
-		return &exitError{verdict.ExitDivergence, errors.New("the finding reproduced at first, so the exit code is 1, although the runs in the report passed")}
+	switch {
+	case err != nil || bisect || s.summary != nil && len(s.summary.Findings)+len(s.summary.Withheld) > 0:
+		return err
+	case s.summary == nil && r.replayed.Shows():
+		return exitWith(verdict.ExitDivergence, nil)
 	}
-	return err
+	return r.despitePass(s.file)
 }
 
-func describeReplay(r *tracker.Result, name string) (text string) {
+// despitePass returns the error for a replay whose report has passed, although the bug is not known to be gone.
+func (r *replayer) despitePass(file string) error {
 	switch {
-	case r.Shows():
-		text, name = fmt.Sprintf("the finding reproduces in %d of %d runs", r.Hits, r.Runs), cmp.Or(name, r.Shown.Title)
-	case r.Gone:
-		text = fmt.Sprintf("the finding does not reproduce in %d runs", r.Runs)
-	case r.Runs > 0:
-		text = fmt.Sprintf("the finding has not shown in %d runs, which are too few for its rate; try --times", r.Runs)
-	default:
-		text = "the finding could not be tested, because its runs end early or lack a directive"
+	case r.replayed.Shows():
+		return &exitError{verdict.ExitDivergence, errors.New("the finding reproduced at first, so the exit code is 1, although the runs in the report passed")}
+	case r.replayed != nil && r.replayed.Runs == 0 && isOfBug(file):
+		return &exitError{outcome.ExitInconclusive, errors.New(replay.Sentence(r.replayed))}
+	}
+	return nil
+}
+
+func nameOfBug(b *tracker.Bug) string {
+	return cmp.Or(b.Title, b.Cause, b.Heading(), string(b.Signature))
+}
+
+// ask finds out whether the target has a bug, and returns a line that says so.
+func (r *replayer) ask(ctx context.Context, bench tracker.Bench, b *tracker.Bug) string {
+	var effort tracker.Effort
+	if r.cmd.Flags().Changed("times") {
+		effort.Times = r.opt.times
+	}
+	r.replayed = new(tracker.Replay(ctx, bench, b, effort))
+	name := nameOfBug(b)
+	switch {
+	case r.replayed.Shows():
+		name = cmp.Or(name, r.replayed.Shown.Title)
+	case r.replayed.Present == tracker.Unknown && r.replayed.Other != nil:
+		name = r.replayed.Other.Title
 	}
 	if name == "" || evidence.OmitsShipped() {
-		return text
+		return replay.Sentence(r.replayed)
 	}
-	return text + ": " + name
+	return safetext.Line(replay.Sentence(r.replayed) + ": " + name)
+}
+
+// replayEach replays every reproducer of a bug's folder until one fails. Any other arguments are replayed as they are.
+func replayEach(args []string, one func(args []string) error) (first error) {
+	if len(args) > 1 || !tracker.IsFolder(args[0]) {
+		return one(args)
+	}
+	files := tracker.Reproducers(args[0])
+	if files == nil {
+		return one(args)
+	}
+	for _, file := range files {
+		err := one([]string{file})
+		exit, judged := errors.AsType[*exitError](err)
+		switch {
+		case err == nil || judged && exit.code == verdict.ExitOK:
+		case judged && (exit.code == replay.BisectSkip || exit.code == outcome.ExitInconclusive): // another may yet show the bug
+			first = cmp.Or(first, err)
+		default:
+			return err
+		}
+	}
+	return first
+}
+
+// demandTarget returns an error if the bug of another server would be tested on the bundled node. A record has no command to take
+// instead, because anyone who can edit it could then run a program.
+func (r *replayer) demandTarget(file string) error {
+	if !isOfBug(file) || r.cmd.Flags().Changed("target") {
+		return nil
+	}
+	b, err := tracker.ReadFile(file)
+	if err != nil || b.First == "" || strings.Contains(b.First, ", "+bundled.Product) {
+		return err
+	}
+	return fmt.Errorf("name the server to test, as in --target cmd:./my-server; this bug was found on %s", b.First)
 }

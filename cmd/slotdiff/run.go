@@ -106,7 +106,7 @@ stands for its fixed bugs.
 			}
 			if list {
 				for _, s := range regressions.list {
-					fmt.Fprintln(cmd.OutOrStdout(), s.name())
+					fmt.Fprintln(cmd.OutOrStdout(), regressions.nameOf(s))
 				}
 				return withInvalid(printList(cmd.OutOrStdout(), cases, false), invalid)
 			}

@@ -2,8 +2,11 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,30 +14,40 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
-// regressionTests are the traces and schedules among the arguments of run.
+// regressionTests are the traces, schedules and bugs among the arguments of run.
 type regressionTests struct {
 	from *cobra.Command
 	list []*saved
+	// problems has a line for each record that cannot be read.
+	problems []string
 }
 
 // take returns the other arguments. The folder of a bug or a finding stands for its reproducer, and a collection for those of its fixed bugs.
 func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []string, _ error) {
 	shard, _ := parseShard(o.shard) // it has been checked
 	for _, arg := range args {
-		files, err := regressionFiles(arg, o.out)
+		files, err := r.filesOf(arg, o.out)
 		if err != nil {
 			return nil, err
 		}
 		for _, file := range files {
-			if kind := tracker.KindOfFile(file); kind != tracker.Trace && kind != tracker.Schedule {
+			if kind := tracker.KindOfFile(file); kind != tracker.Trace && kind != tracker.Schedule && !isOfBug(file) {
 				patterns = append(patterns, file)
 				continue
 			}
 			s, err := findSaved([]string{file}, r.from.Flags().Changed("target"))
+			if s == nil && err == nil {
+				s = &saved{file: file}
+				s.bug, err = tracker.ReadFile(file)
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -46,52 +59,98 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 	return patterns, nil
 }
 
-func regressionFiles(arg, out string) (files []string, _ error) {
-	folders := tracker.Folders(arg)
-	if folders == nil {
+func (r *regressionTests) filesOf(arg, out string) ([]string, error) {
+	if tracker.IsFolder(arg) {
+		if files := tracker.Reproducers(arg); files != nil {
+			return files, nil
+		}
+	}
+	if tracker.Folders(arg) == nil {
 		file, err := fileOf(arg, out)
 		return []string{file}, err
 	}
-	for _, folder := range folders {
-		if file := tracker.ReproducerIn(folder); file != "" {
-			if b, err := tracker.ReadFile(file); err != nil {
-				return nil, err
-			} else if b.Status == tracker.Fixed {
-				files = append(files, file)
-			}
-		}
-	}
+	files, problems := tracker.FixedReproducers(arg)
 	if files == nil {
-		return nil, fmt.Errorf("no bug in %s is fixed yet; to run an open one, name its folder", arg)
+		return nil, cmp.Or(unreadable(problems), fmt.Errorf("no bug in %s is fixed yet; to run an open one, name its folder", arg))
 	}
+	r.problems = append(r.problems, problems...)
 	return files, nil
 }
 
-// parts runs each often enough for its rate. Unless two builds are compared, the reference excuses nothing.
-func (r *regressionTests) parts(twoBuilds bool) (all []swarm.Part, problems error) {
-	for _, s := range r.list {
-		began := time.Now()
-		collect := func(err error) error {
-			if s.summary == nil || s.summary.ExitCode == verdict.ExitUsage {
-				return err
-			}
-			parts, err := swarm.Parts(s.name()+"/", s.summary, began)
-			if len(parts) > 1 && s.summary.ExitCode != verdict.ExitOK { // its other checks are no test that passes
-				parts = parts[1:]
-			}
-			all = append(all, parts...)
-			return err
-		}
-		more := []string{"--fail-fast"}
-		if runs, _ := s.bug.Replays(); s.bug.Kind == tracker.Trace {
-			more = append(more, "--execs", strconv.Itoa(runs))
-		}
-		problems = errors.Join(problems, s.runAside(r.from, !twoBuilds, collect, more...))
-	}
-	return all, problems
+// mixesServers matches the header of a case that needs a live reference.
+var mixesServers = lazyre.New(`(?m)^mixes:`)
+
+// needNoReference reports whether there are tests, and the run's own reference would add nothing to them.
+func (r *regressionTests) needNoReference() bool {
+	return r.list != nil && !slices.ContainsFunc(r.list, func(s *saved) bool { return mixesServers.Match(s.bug.Text) })
 }
 
-// name begins the names of its results in a run.
-func (s *saved) name() string {
+// parts runs the tests.
+func (r *regressionTests) parts(ctx context.Context, suite *gate.Suite) (all []swarm.Part, problems error) {
+	for _, s := range r.list {
+		run := r.runFile
+		if isOfBug(s.file) {
+			run = r.runBug
+		}
+		parts, err := run(ctx, suite, s)
+		all, problems = append(all, parts...), errors.Join(problems, err)
+	}
+	return all, errors.Join(problems, unreadable(r.problems))
+}
+
+// runBug fails if the target has a bug, whatever the reference does.
+func (r *regressionTests) runBug(ctx context.Context, suite *gate.Suite, s *saved) (_ []swarm.Part, err error) {
+	began := time.Now()
+	s.first = func(ctx context.Context, bench tracker.Bench) (done bool, _ error) {
+		if _, err := bench.Read(ctx, s.file, s.bug); err != nil {
+			return true, unreadable([]string{err.Error()})
+		}
+		s.replayed = new(tracker.Replay(ctx, bench, s.bug, tracker.Effort{}))
+		return true, ctx.Err()
+	}
+	if s.fuzzer == nil {
+		_, err = s.first(ctx, caseBench(suite))
+	} else {
+		err = s.runAside(r.from, true, func(err error) error { return err })
+	}
+	if s.replayed == nil || ctx.Err() != nil {
+		return nil, err
+	}
+	res, failed := replay.AsTest(r.nameOf(s), s.bug, s.replayed, suite.Baseline, began)
+	p := swarm.Part{Result: res}
+	if failed != nil {
+		p.Input, p.Page = s.bug.Kind.File(), failed.Described()
+		p.Files = map[string][]byte{p.Input: s.bug.Text}
+		p.Private = []int{res.Steps[0].Line} // any stored bug may have shipped
+	}
+	return []swarm.Part{p}, err
+}
+
+// runFile runs a trace or a schedule as a campaign, in which any failure counts. Unless two builds are compared, the reference excuses nothing.
+func (r *regressionTests) runFile(_ context.Context, suite *gate.Suite, s *saved) (parts []swarm.Part, err error) {
+	began := time.Now()
+	collect := func(err error) error {
+		if s.summary == nil || s.summary.ExitCode == verdict.ExitUsage {
+			return err
+		}
+		parts, err = swarm.Parts(r.nameOf(s)+"/", s.summary, began)
+		if len(parts) > 1 && s.summary.ExitCode != verdict.ExitOK { // its other checks are no test that passes
+			parts = parts[1:]
+		}
+		return err
+	}
+	more := []string{"--fail-fast"}
+	if s.bug.Kind == tracker.Trace {
+		more = append(more, "--execs", strconv.Itoa(s.bug.Attempts()))
+	}
+	err = s.runAside(r.from, !suite.Pair, collect, more...)
+	return parts, err
+}
+
+// nameOf begins the names of a test's results. The id of a bug spells out its trigger, so a public run only numbers the bugs.
+func (r *regressionTests) nameOf(s *saved) string {
+	if s.bug.ID != "" && evidence.HidesShipped(os.Getenv(stepSummary) != "") {
+		return fmt.Sprintf("saved/bug-%d", slices.Index(r.list, s)+1)
+	}
 	return "saved/" + strings.Trim(oddInName.ReplaceAllString(cmp.Or(s.bug.ID, s.file), "_"), "_")
 }

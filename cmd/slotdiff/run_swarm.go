@@ -18,10 +18,13 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
@@ -230,6 +233,7 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 	env := campaign.Env{
 		Oracle: suite.Oracle, Target: suite.Target, OnlyNew: true, Unrecorded: true, Baseline: suite.Baseline,
 		Server: suite.Probed.Server, Reference: suite.Probed.Reference.Server, Hook: suite.Probed.Hook, Change: p.change,
+		Bugs: new(tracker.Collection),
 	}
 	if !r.followsCases() {
 		env.Parallel = tracesBeside * resources.CPUs()
@@ -266,6 +270,7 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 		Seed: r.seed + p.first(), Execs: p.share(), Duration: duration, Patient: true, Dir: dir, Out: io.Discard,
 		FailFlaky: r.gate.FailFlaky, Triage: r.triageOf(suite),
 	}
+	opts.Triage.Bugs = env.Bugs
 	var took time.Duration
 	opts.Rejoin = func() {
 		took = time.Since(began)
@@ -286,6 +291,9 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 		r.leaveOut(fmt.Sprintf("fuzz swarm had time for only %d of its %d episodes.", ran, p.share()))
 	default:
 		r.out.Note(fmt.Sprintf("fuzz swarm ran %d episodes and their trials in %v", ran, took.Round(time.Second)))
+	}
+	if len(sum.Avoided) > 0 && !evidence.HidesShipped(r.format == "github") {
+		r.out.Note("fuzz swarm has left out " + avoid.Describe(sum.Avoided))
 	}
 	for _, c := range sum.Coverage {
 		if c.Class == "pair" && c.Total > 0 {

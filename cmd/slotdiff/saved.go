@@ -16,16 +16,20 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
 // This file lets replay, reduce and run take whatever a fuzzer has saved. They run a case themselves, and hand a trace or a schedule to the
 // command of its fuzzer.
 
-// saved is a trace or a schedule. While its fuzzer runs, it is in the context.
+// saved is a trace, a schedule, or the case of a bug, which has no fuzzer. While its fuzzer runs, it is in the context.
 type saved struct {
 	file   string
 	bug    *tracker.Bug
@@ -49,12 +53,27 @@ func savedIn(ctx context.Context) *saved {
 	return cmp.Or(s, new(saved))
 }
 
-func (s *saved) before(ctx context.Context, eng campaign.Engine) (done bool, err error) {
-	fuzzer, ok := eng.(tracker.Fuzzer)
-	if s.first == nil || !ok {
+func (s *saved) before(ctx context.Context, eng campaign.Engine, opts triage.Options) (done bool, err error) {
+	opts.Engine, _ = eng.(subject.Engine)
+	if s.first == nil || opts.Engine == nil {
 		return false, nil
 	}
-	return s.first(ctx, fuzzer.Bench())
+	t := triage.New(opts)
+	defer context.AfterFunc(ctx, t.Stop)()
+	done, err = s.first(ctx, t.Bench())
+	return done || opts.Oracle == nil && s.fuzzer.Name() == "cluster", err // its episodes need a reference
+}
+
+// isOfBug reports whether a file is the reproducer in the folder of a bug.
+func isOfBug(file string) bool {
+	dir := filepath.Dir(file)
+	return tracker.IsFolder(dir) && tracker.ReproducerIn(dir) == filepath.Clean(file)
+}
+
+// caseBench runs the cases of bugs on the servers of a run.
+func caseBench(suite *gate.Suite) tracker.Bench {
+	env := envOf(suite)
+	return triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()}).Bench()
 }
 
 // episodes returns how many a campaign that stops at its first finding may run. If the bug has just shown in only some runs, those that
@@ -64,7 +83,7 @@ func (s *saved) episodes(asked uint64) uint64 {
 	if asked == 0 || !r.Shows() || r.Hits == r.Runs {
 		return asked
 	}
-	needed, _ := (&tracker.Reproducer{Hits: r.Hits, Runs: r.Runs}).Replays()
+	needed := (&tracker.Reproducer{Hits: r.Hits, Runs: r.Runs}).Attempts()
 	return max(asked, uint64(needed))
 }
 
@@ -110,8 +129,13 @@ var mixesBuilds = lazyre.New(`(?m)^\s*reference\s`)
 
 // needsOnlyTarget reports whether the file's bug shows without a reference.
 func (s *saved) needsOnlyTarget() bool {
+	if s.fuzzer.Name() == "cluster" {
+		return isOfBug(s.file) && clusterfuzz.NeedsOnlyTarget(s.bug.Text, s.bug.Signature)
+	}
 	return s.bug.Kind == tracker.Trace && !mixesBuilds.Match(s.bug.Text)
 }
+
+func (s *saved) asksOnlyTarget() bool { return s.first != nil && s.needsOnlyTarget() }
 
 // serverFlags are those that say how the servers are started.
 var serverFlags = []string{"oracle", "target", "new", "upgrade-from", "without", "topology-hook", "tls", "fault"}

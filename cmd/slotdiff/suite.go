@@ -82,7 +82,7 @@ func (s *session) needsReference(list []*scenario.Case) bool {
 	if s.control || s.gate.New {
 		return true
 	}
-	onlySaved := len(list) == 0 && s.regressions.list != nil
+	onlySaved := len(list) == 0 && s.regressions.needNoReference()
 	return !onlySaved && !needNoOracle(list)
 }
 
@@ -202,7 +202,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	hide()
 	parts, err := swarming.finish(ctx, outcome)
 	problems = errors.Join(problems, unruledErr, prefixed("fuzz swarm", err))
-	saved, err := s.regressions.parts(s.gate.New)
+	saved, err := s.regressions.parts(ctx, suite)
 	parts, problems = slices.Concat(unruled, parts, saved), errors.Join(problems, err)
 	for _, r := range unpublished {
 		publish(r)

@@ -3,7 +3,6 @@ package campaign
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 )
@@ -20,19 +20,17 @@ import (
 // This file has what a campaign does with its collection of bugs.
 
 // The replays of the known bugs may take one of reviewShare parts of the time, and at least minReview. The long ones are then reduced beside
-// the search, for one of tendShare parts.
+// the search, for one of reduceShare parts.
 const (
 	reviewShare = 2
 	minReview   = 15 * time.Second
-	tendShare   = 2
+	reduceShare = 2
 )
 
 // connect tells triage about the engine and the build.
 func (r *runner) connect(t *triage.Options) {
-	t.Fuzzer, t.Build = r.eng.Name(), tracker.Sighting(r.target, r.start)
-	if eng, ok := r.eng.(tracker.Fuzzer); ok {
-		t.Bench = eng.Bench()
-	}
+	t.Fuzzer, t.Build = r.eng.Name(), tracker.Sighting(r.target, r.opts.Commit, r.start)
+	t.Engine, _ = r.eng.(subject.Engine)
 	if t.Bugs != nil {
 		t.Bugs.Tests(t.Build)
 	}
@@ -41,25 +39,23 @@ func (r *runner) connect(t *triage.Options) {
 // review replays the stored bugs, and begins to reduce the long ones. wait returns once that has ended.
 func (r *runner) review(ctx context.Context) (wait func()) {
 	bugs, bench := r.opts.Triage.Bugs, r.tri.Bench()
-	if _, own := r.eng.(tracker.Fuzzer); !bugs.IsStored() || !own && r.opts.Triage.Target == nil {
+	if _, own := r.eng.(subject.Engine); !bugs.IsStored() || !own && r.opts.Triage.Target == nil {
 		return func() {}
 	}
 	budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
 	replaying, cancel := context.WithTimeout(ctx, max(minReview, cmp.Or(r.opts.Duration/reviewShare, never)))
 	defer cancel()
-	if err := bugs.Review(replaying, bench); err != nil {
-		r.fail(fmt.Errorf("--bugs: %w", err))
-	}
-	var tending sync.WaitGroup
-	tending.Go(func() {
-		limited, cancel := context.WithTimeout(ctx, cmp.Or(r.opts.Duration/tendShare, budget))
+	bugs.Review(replaying, bench)
+	var reducing sync.WaitGroup
+	reducing.Go(func() {
+		limited, cancel := context.WithTimeout(ctx, cmp.Or(r.opts.Duration/reduceShare, budget))
 		defer cancel()
-		bugs.Tend(limited, bench, budget)
+		bugs.Reduce(limited, bench, budget)
 	})
 	if r.opts.Serial && r.opts.Concurrency <= 1 { // the driver may have no servers to spare
-		tending.Wait()
+		reducing.Wait()
 	}
-	return tending.Wait
+	return reducing.Wait
 }
 
 // groupOf returns the finding by which a bug fails the campaign, or nil.
@@ -75,7 +71,7 @@ func (s *Summary) listedBugs() []*bugpage.Page {
 	if s.Bugs == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(s.Bugs.Bugs), func(p *bugpage.Page) bool { return p.ID == tracker.Withheld(p.ID) })
+	return slices.DeleteFunc(slices.Clone(s.Bugs.Bugs), func(p *bugpage.Page) bool { return tracker.IsWithheld(p.ID) })
 }
 
 // replayedFailures returns the bugs that fail the campaign without a finding: they are back, or a killed campaign has left them unreported.
@@ -85,7 +81,10 @@ func (s *Summary) replayedFailures() []*bugpage.Page {
 
 // showsBugs is set if no bug of the collection has to be withheld. Any that an earlier campaign has found may have shipped since.
 func (s *Summary) showsBugs() bool {
-	return s.Oracle == noOracle && !evidence.OmitsShipped() || !slices.ContainsFunc(s.listedBugs(), func(p *bugpage.Page) bool {
+	if s.Oracle == noOracle && !evidence.OmitsShipped() {
+		return true
+	}
+	return !s.Bugs.HasUnlisted() && !slices.ContainsFunc(s.listedBugs(), func(p *bugpage.Page) bool {
 		g := s.groupOf(p.ID)
 		return g == nil || !s.isPublic(g)
 	})

@@ -106,7 +106,58 @@ func TestOnlyOpenBugsAreAvoided(t *testing.T) {
 	o := options(t, quiet())
 	o.Execs, o.Triage.Target, o.Triage.Bugs = 1, dyingOf("TTL"), bugs
 	run(t, finding{}, o)
-	if got := bugs.Avoided("finding", 1); err != nil || !slices.Equal(got, []string{"TTL"}) {
-		t.Error(got, err)
+	drawn := map[string]int{}
+	for seed := range uint64(100) {
+		drawn[strings.Join(bugs.Avoided("finding", seed), " ")]++
+	}
+	if err != nil || len(drawn) != 2 || drawn[""] == 0 || drawn["TTL"] < drawn[""] {
+		t.Error(drawn, err)
+	}
+}
+
+func TestFailuresOnlyListsChangedAnswers(t *testing.T) {
+	t.Parallel()
+	for answer, want := range map[string]int{"+other\r\n": 0, "die": 1} {
+		dir, o := t.TempDir(), options(t, quiet())
+		bugs, err := tracker.Load(dir)
+		target := faketest.New(map[string]string{"GET FOO": answer})
+		o.Execs, o.Triage = 1, triage.Options{Oracle: dyingOf(), Target: target, OnlyNew: true, FailuresOnly: true, Bugs: bugs}
+		sum := run(t, finding{{Case: parse(t, getFoo), Kind: triage.Divergence}}, o)
+		page := string(setuptest.Read(t, filepath.Join(sum.Dir, "summary.md")))
+		if err != nil || sum.ExitCode != want || len(tracker.Folders(dir)) != want || !strings.Contains(page, "GET") {
+			t.Errorf("%q: exit code %d with %v, %v\n%s", answer, sum.ExitCode, tracker.Folders(dir), err, page)
+		}
+	}
+}
+
+// Its page has a diff, and its case has the right answers.
+func TestWrongAnswerIsReplayedWithoutAReference(t *testing.T) {
+	t.Parallel()
+	dir, wrong := t.TempDir(), faketest.New(map[string]string{"GET FOO": "+other\r\n"})
+	bugs, err := tracker.Load(dir)
+	o := options(t, quiet())
+	o.Execs, o.Triage = 1, triage.Options{Oracle: dyingOf(), Target: wrong, Bugs: bugs}
+	run(t, finding{{Case: parse(t, getFoo), Kind: triage.Divergence}}, o)
+	if page := setuptest.Read(t, filepath.Join(tracker.Folders(dir)[0], tracker.PageFile)); err != nil || !strings.Contains(string(page), "\n++other") {
+		t.Errorf("%v\n%s", err, page)
+	}
+	for target, want := range map[*faketest.Driver]tracker.Answer{wrong: tracker.Yes, dyingOf(): tracker.No, dyingOf("GET"): tracker.Unknown} {
+		bench := triage.New(triage.Options{Target: target}).Bench()
+		if got := tracker.Replay(t.Context(), bench, bugs.Unfixed(tracker.Case)[0], tracker.Effort{}); got.Present != want {
+			t.Errorf("want %q, got %+v", want, got)
+		}
+	}
+}
+
+// An engine calls a case small even if its shrinking has run out of time.
+func TestUnfinishedReductionIsNotMarkedReduced(t *testing.T) {
+	t.Parallel()
+	bugs, err := tracker.Load(t.TempDir())
+	tri := triage.New(triage.Options{Oracle: dyingOf(), Target: dyingOf("GET"), Bugs: bugs})
+	tri.StopReducing()
+	long := parse(t, strings.Replace(getFoo, "a GET foo\n", strings.Repeat("a ECHO x\n----\n\n", 20)+"a GET foo\n", 1))
+	_, addErr := tri.Add(t.Context(), triage.Candidate{Case: long, Kind: triage.TargetCrash, Small: true})
+	if filed := bugs.Unfixed(tracker.Case); len(filed) != 1 || filed[0].Reduced {
+		t.Error(filed, err, addErr)
 	}
 }

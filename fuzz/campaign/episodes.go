@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // episode has begun but is not in the totals yet.
@@ -38,7 +39,6 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 	defer running.Wait()
 	shard, first := r.state.Shard, r.state.Next
 	left := r.opts.Execs - min(r.opts.Execs, r.state.Totals.Episodes)
-	slots := make(chan struct{}, max(1, r.opts.Concurrency))
 	for i := first; ctx.Err() == nil; i = shard.after(i + 1) {
 		if r.opts.Execs > 0 {
 			if left == 0 {
@@ -53,19 +53,17 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 			n := eng.Period()
 			seed += (r.state.Seed%n+i)%n - seed%n
 		}
-		report := func(c triage.Candidate) { r.report(filing, i, c) }
+		report := func(c triage.Candidate) { r.report(filing, ctx, i, c) }
 		eng, overlaps := r.eng.(Overlapping)
-		if !overlaps {
-			slots <- struct{}{}
-		}
-		r.queue.catchUp(ctx)
+		r.queue.catchUp(ctx, r.concurrency)
 		if r.register.Await(ctx); ctx.Err() != nil || filing.Err() != nil {
 			return
 		}
 		if !overlaps {
 			r.begin(i)
+			leave := r.queue.enter()
 			running.Go(func() {
-				defer func() { <-slots }()
+				defer leave()
 				stats, found, err := r.eng.Episode(ctx, seed)
 				r.keepTimeline(&stats)
 				r.finish(ctx, i, stats, found, err, report)
@@ -90,6 +88,17 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 			r.finish(ctx, i, stats, nil, err, report)
 		})
 	}
+}
+
+// While triage needs room, the search keeps one of slowShare parts of its episodes.
+const slowShare = 6
+
+// concurrency returns how many episodes may be under way now.
+func (r *runner) concurrency() int {
+	if r.tri.NeedsRoom() {
+		return max(1, r.opts.Concurrency/slowShare)
+	}
+	return max(1, r.opts.Concurrency)
 }
 
 // Collect runs one episode to its end and returns its candidates, as [Engine.Episode] does.
@@ -141,7 +150,7 @@ func (r *runner) begin(i uint64) {
 }
 
 // report hands a candidate to a worker, or files it at once if that takes no time or no worker may start servers.
-func (r *runner) report(ctx context.Context, i uint64, c triage.Candidate) {
+func (r *runner) report(ctx, search context.Context, i uint64, c triage.Candidate) {
 	r.mu.Lock()
 	c.Seed, c.Episode = r.state.Seed, int(i)
 	r.queued++
@@ -151,9 +160,13 @@ func (r *runner) report(ctx context.Context, i uint64, c triage.Candidate) {
 	r.pending[i].left++
 	r.pending[i].failed = r.pending[i].failed || isFailure(c)
 	r.mu.Unlock()
+	known, err := r.tri.Screen(ctx, search, &c)
+	if err != nil {
+		r.fail(err)
+	}
 	switch {
-	case r.tri.Count(c):
-		r.filed(c)
+	case known || r.tri.Count(c):
+		r.filed(c, known)
 	case r.opts.Serial:
 		r.file(ctx, c, 0)
 	default:
@@ -196,21 +209,26 @@ func (r *runner) file(ctx context.Context, c triage.Candidate, behind int) {
 		left = min(left, r.opts.Duration-r.opts.Now().Sub(r.start))
 	}
 	r.tri.LimitReductions(max(time.Nanosecond, left/time.Duration(1+behind/r.opts.Workers)))
-	if _, err := r.tri.Add(ctx, c); err != nil {
+	g, err := r.tri.Add(ctx, c)
+	if err != nil {
 		r.fail(err)
 	}
-	r.filed(c)
+	r.filed(c, g == nil && err == nil)
 }
 
-// filed notes that a candidate is done.
-func (r *runner) filed(c triage.Candidate) {
+// filed notes that a candidate is done. The hit of a known bug has no group, so its episode counts it.
+func (r *runner) filed(c triage.Candidate, known bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.queued--
 	if isFailure(c) {
 		r.queuedFailures--
 	}
-	r.pending[uint64(c.Episode)].left--
+	ep := r.pending[uint64(c.Episode)]
+	if known {
+		ep.stats.Ruled.Add(outcome.Duplicate, 1)
+	}
+	ep.left--
 	r.count()
 }
 

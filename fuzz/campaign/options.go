@@ -50,6 +50,8 @@ type Options struct {
 	Triage triage.Options
 	// Target identifies the target. It defaults to the identity of Triage.Target, which is nil for an engine that starts no server.
 	Target oracle.Identity
+	// Commit is the one that the target was built from. It is empty if that is not known.
+	Commit string
 	// Workers is how many candidates are triaged at once. Zero means 2.
 	Workers int
 	// Serial triages candidates between episodes, for drivers that cannot start more servers while the engine's are running.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
@@ -28,6 +29,9 @@ func (s *Summary) overview() *overview.Campaign {
 		what, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, t.Windows, s.took().Round(10*time.Millisecond))
 	if len(s.Withheld) > 0 {
 		o.Withheld = fmt.Sprintf("inputs with %s: %s; %s=show lists them", outcome.MayHaveShipped, s.Withheld.ByWord(), evidence.ShippedVariable)
+		if s.Bugs != nil && s.Bugs.Index != "" {
+			o.Withheld += ", and " + s.Bugs.Index + " names the bugs"
+		}
 	} else if s.Merged == 0 && s.Interrupted {
 		o.Resume = s.Dir
 	}
@@ -48,7 +52,14 @@ func (s *Summary) overview() *overview.Campaign {
 // leftOut has a line for each thing that the campaign has passed over without failing for it.
 func (s *Summary) leftOut() (lines []string) {
 	if s.Bugs != nil && s.Bugs.Undecided > 0 {
-		lines = append(lines, fmt.Sprintf("bugs that were not replayed to a result: %d; they show too seldom, or need another fuzzer or more time", s.Bugs.Undecided))
+		lines = append(lines, fmt.Sprintf("bugs that were not replayed to a result: %d; a race needs more nights, and others another fuzzer or more time", s.Bugs.Undecided))
+	}
+	if s.Bugs != nil && s.Bugs.Unreadable > 0 {
+		lines = append(lines, fmt.Sprintf("files of bugs that cannot be read: %d; %s lists them", s.Bugs.Unreadable, s.Bugs.Index))
+		lines = append(lines, s.Bugs.Problems...)
+	}
+	if len(s.Avoided) > 0 {
+		lines = append(lines, avoid.Describe(s.Avoided))
 	}
 	lines = append(lines, s.Untested...)
 	for _, l := range s.Lacks {

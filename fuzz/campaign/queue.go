@@ -15,12 +15,13 @@ const maxQueued = 256
 // queue holds the candidates that wait for a worker. The target's own faults leave before those that Redis has too, and of these the
 // most severe first. Those with one text leave one at a time, so that no worker waits for another.
 type queue struct {
-	mu      sync.Mutex
-	changed sync.Cond
-	waiting []job
-	taken   map[string]bool // the texts that workers have
-	filed   map[string]bool // the texts that they have had
-	closed  bool
+	mu       sync.Mutex
+	changed  sync.Cond
+	waiting  []job
+	taken    map[string]int  // how many workers have each text
+	filed    map[string]bool // the texts that they have had
+	episodes int             // those under way, unless the engine overlaps them itself
+	closed   bool
 }
 
 // job is a candidate with its text and its severity.
@@ -38,7 +39,7 @@ func (j *job) before(other *job) bool {
 }
 
 func newQueue() *queue {
-	q := &queue{taken: map[string]bool{}, filed: map[string]bool{}}
+	q := &queue{taken: map[string]int{}, filed: map[string]bool{}}
 	q.changed.L = &q.mu
 	return q
 }
@@ -65,15 +66,23 @@ func (q *queue) put(c triage.Candidate) {
 	})
 }
 
+func (q *queue) mayLeave(j job) bool { return j.text == "" || q.taken[j.text] == 0 || j.Overlaps() }
+
 // behind reports whether candidates wait that will cost time. Further hits of the first candidate with a text are likely to be only counted.
 func (q *queue) behind() bool {
-	return slices.ContainsFunc(q.waiting, func(w job) bool { return !q.taken[w.text] || q.filed[w.text] })
+	return slices.ContainsFunc(q.waiting, func(w job) bool { return q.mayLeave(w) || q.filed[w.text] })
 }
 
-// catchUp waits until the workers are not behind, or ctx ends.
-func (q *queue) catchUp(ctx context.Context) {
+// catchUp waits until the workers are not behind and fewer episodes than a limit are under way, or ctx ends.
+func (q *queue) catchUp(ctx context.Context, limit func() int) {
 	defer context.AfterFunc(ctx, func() { q.update(nil, func() {}) })()
-	q.update(func() bool { return !q.behind() || ctx.Err() != nil }, func() {})
+	q.update(func() bool { return !q.behind() && q.episodes < limit() || ctx.Err() != nil }, func() {})
+}
+
+// enter counts an episode as under way, until leave is called.
+func (q *queue) enter() (leave func()) {
+	q.update(nil, func() { q.episodes++ })
+	return func() { q.update(nil, func() { q.episodes-- }) }
 }
 
 func (q *queue) close() { q.update(nil, func() { q.closed = true }) }
@@ -84,14 +93,14 @@ func (q *queue) work(file func(c triage.Candidate, behind int)) {
 		var c job
 		at, behind := -1, map[string]bool{}
 		q.update(func() bool {
-			at = slices.IndexFunc(q.waiting, func(w job) bool { return !q.taken[w.text] })
+			at = slices.IndexFunc(q.waiting, q.mayLeave)
 			return at >= 0 || q.closed && len(q.waiting) == 0
 		}, func() {
 			if at < 0 {
 				return
 			}
 			c, q.waiting = q.waiting[at], slices.Concat(q.waiting[:at], q.waiting[at+1:])
-			q.taken[c.text] = c.text != ""
+			q.taken[c.text]++
 			for _, w := range q.waiting {
 				behind[w.text] = true
 			}
@@ -102,7 +111,7 @@ func (q *queue) work(file func(c triage.Candidate, behind int)) {
 		}
 		file(c.Candidate, len(behind))
 		q.update(nil, func() {
-			delete(q.taken, c.text)
+			q.taken[c.text]--
 			q.filed[c.text] = true
 		})
 	}

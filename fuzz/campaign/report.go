@@ -35,6 +35,15 @@ func (s *Summary) write(shards ...*Summary) (*evidence.Summary, error) {
 	return run, cmp.Or(err, logErr)
 }
 
+// JobSummary returns the campaign for the page of a CI job, which anyone may be able to read.
+func (s *Summary) JobSummary() (*evidence.Summary, error) {
+	lines, err := readLog(s.Dir)
+	if evidence.HidesShipped(true) {
+		s = s.public()
+	}
+	return s.asRun([]*Summary{s}, lines), err
+}
+
 // WriteText prints the summary with all its details.
 func (s *Summary) WriteText(w io.Writer) error { return s.print(w, true) }
 

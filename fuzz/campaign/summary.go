@@ -56,6 +56,8 @@ type Summary struct {
 	Lacks       []Lack          `json:"lacks,omitempty"`
 	// Untested has a line for each thing that the engines leave out for these servers.
 	Untested []string `json:"untested,omitempty"`
+	// Avoided has the commands and other features that some episodes have lacked because of known bugs.
+	Avoided []string `json:"avoided,omitempty"`
 	// Bugs is nil unless the campaign has a stored collection.
 	Bugs *tracker.News `json:"collection,omitempty"`
 	// Withheld counts the hits of the findings that a public summary leaves out.
@@ -99,6 +101,13 @@ func (r *runner) summary(interrupted bool) *Summary {
 	if eng, ok := r.eng.(Lacking); ok {
 		s.Lacks = slices.Concat(s.Lacks, eng.Lacks())
 	}
+	if r.opts.Triage.FailuresOnly {
+		s.Lacks = slices.Clone(s.Lacks)
+		for i := range s.Lacks {
+			s.Lacks[i].Known = cmp.Or(s.Lacks[i].Known, "--failures-only lists missing features")
+		}
+	}
+	s.Avoided = r.opts.Triage.Bugs.Avoidance(s.Engine).Avoided()
 	s.Pipeline, s.Untested = evidence.Pipeline(), r.opts.Untested
 	s.Control = r.opts.Triage.Oracle != nil && r.opts.Triage.Oracle == r.opts.Triage.Target
 	if r.failed != nil {
@@ -129,7 +138,10 @@ func rank(g *triage.Group) int {
 	return len(order)*slices.Index(order, verdictOf(g, outcome.Policy{OnlyNew: true})) + slices.Index(order, g.Verdict())
 }
 
-const noTime = "the time ran out while the servers were started and probed; use a longer --max-time, or --execs"
+const (
+	noTime  = "the time ran out while the servers were started and probed; use a longer --max-time, or --execs"
+	noSetUp = "every episode ended in its set-up; slotdiff doctor says what the target lacks"
+)
 
 // whyNothing says why no input was compared. It is empty if one was, even in an episode that was cut off.
 func (s *Summary) whyNothing() string {
@@ -145,7 +157,7 @@ func (s *Summary) whyNothing() string {
 	case total(t.Held) > 0:
 		return "every input was held back"
 	}
-	return "every episode ended in its set-up; slotdiff doctor says what the target lacks"
+	return noSetUp
 }
 
 // incomplete says why the absence of findings proves nothing, or is empty.

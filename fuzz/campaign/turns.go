@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -222,6 +223,22 @@ func (s *Summary) against() (n int) {
 	return n
 }
 
+// An engine that has had the time for ampleEpisodes cannot blame the clock for comparing nothing.
+const ampleEpisodes = 6
+
+// targetMayObstruct reports whether the target may be why an engine has compared nothing. The campaign is then incomplete, because only
+// the user, the machine or the first of two builds may narrow it.
+func (s *Summary) targetMayObstruct(engine string) bool {
+	t := &s.Totals
+	switch onReference := t.Ruled[outcome.ReferenceLacks]+t.Ruled[outcome.ReferenceStops] > 0; {
+	case s.Unsuited, s.Policy.OnlyNew && onReference:
+		return false
+	case t.Episodes == 0:
+		return s.took() >= ampleEpisodes*profileOf(engine).episode
+	}
+	return s.whyNothing() == noSetUp
+}
+
 // combine joins the campaigns of the engines in dir. The summary is nil if none has run.
 func combine(ctx context.Context, dir string, all []*contender, shared triage.Options, failed error) (*Summary, error) {
 	reference := register.BuildOf(shared.Oracle)
@@ -238,7 +255,7 @@ func combine(ctx context.Context, dir string, all []*contender, shared triage.Op
 		}
 		parts = append(parts, p)
 		share := Share{Engine: c.name, TookMS: p.TookMS, Episodes: p.Totals.Episodes}
-		if why := p.whyNothing(); why != "" {
+		if why := p.whyNothing(); why != "" && !p.targetMayObstruct(c.name) {
 			share.LeftOut = leftOut + cmp.Or(c.leftOut, why)
 		} else if !p.Unsuited {
 			share.Incomplete = p.incomplete()

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,10 +45,14 @@ func (ts *turns) turn(ctx context.Context, name string, o campaign.Options) (*ca
 	}
 	ts.given[name], ts.now = append(ts.given[name], o.Duration.Round(time.Second)), ts.now.Add(o.Duration)
 	o.Duration, o.Execs, o.NoSummary, o.Now = 0, uint64(len(ts.given[name])), true, nil
-	if name == "stuck" {
+	if name == "stuck" || name == "cut-off" {
 		o.Duration = time.Millisecond
 	}
-	var eng campaign.Engine = &fake{t: ts.t, finds: func(int) bool { return name == "finds" }, none: name == "stuck"}
+	var eng campaign.Engine = &fake{t: ts.t, finds: func(int) bool { return name == "finds" }, none: name == "cut-off"}
+	if name == "stuck" {
+		s := &stuck{Engine: eng}
+		eng, o.Now = s, s.now
+	}
 	if err := map[string]error{"gives-up": campaign.UnsuitedError("no slots"), "fails": errors.New("no reply")}[name]; err != nil {
 		eng = stopsWith{eng, err}
 	}
@@ -55,6 +60,24 @@ func (ts *turns) turn(ctx context.Context, name string, o campaign.Options) (*ca
 		eng = endsInSetUp{eng, ruled}
 	}
 	return campaign.Run(ctx, eng, o)
+}
+
+// stuck is an engine that compares nothing, although an hour passes after the start of its campaign.
+type stuck struct {
+	campaign.Engine
+	began atomic.Bool
+}
+
+func (s *stuck) now() time.Time {
+	if s.began.Swap(true) {
+		return time.Time{}.Add(time.Hour)
+	}
+	return time.Time{}
+}
+
+func (*stuck) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	<-ctx.Done()
+	return campaign.Stats{}, nil, ctx.Err()
 }
 
 // endsInSetUp is an engine whose episodes compare nothing.
@@ -67,7 +90,7 @@ func (e endsInSetUp) Episode(context.Context, uint64) (campaign.Stats, []triage.
 	return campaign.Stats{Ruled: e.ruled}, nil, nil
 }
 
-// An engine that compares nothing is left out and counted, and the campaign passes only if another one compares something.
+// An engine is left out only if the other build is seen to fail its set-ups too, and the campaign passes only if another one compares something.
 func TestEngineWithoutASetUp(t *testing.T) {
 	for _, tc := range []struct {
 		engines   string
@@ -75,9 +98,9 @@ func TestEngineWithoutASetUp(t *testing.T) {
 		want      int
 	}{
 		{"neither-sets-up quiet", true, 0},
-		{"neither-sets-up quiet", false, 0},
+		{"neither-sets-up quiet", false, 3},
 		{"neither-sets-up", true, 3},
-		{"compares-nothing quiet", true, 0},
+		{"compares-nothing quiet", true, 3},
 	} {
 		o := options(t, quiet())
 		o.Duration, o.Triage.OnlyNew = time.Minute, tc.twoBuilds
@@ -120,7 +143,7 @@ func TestTimeGoesToWhatStillFinds(t *testing.T) {
 func TestExitCodeOfTurns(t *testing.T) {
 	t.Parallel()
 	for engines, want := range map[string]int{
-		"quiet unsuited": 0, "broken finds": 1, "finds broken": 1, "quiet broken": 3, "quiet stuck": 0,
+		"quiet unsuited": 0, "broken finds": 1, "finds broken": 1, "quiet broken": 3, "quiet stuck": 3, "quiet cut-off": 0,
 		"gives-up quiet": 0, "gives-up": 3, "fails quiet": 3, "fails finds": 1,
 	} {
 		o := options(t, quiet())

@@ -16,8 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
 	"github.com/slotdiff/slotdiff/internal/fuzz/caseinput"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 // Episode implements campaign.Engine.
@@ -100,9 +100,9 @@ func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
 
 // heldForOpenBug is like held for a mutant with the trigger of an open bug.
 func (e *Engine) heldForOpenBug(c *scenario.Case, seed uint64) string {
-	avoided := caseinput.Avoidable(e.env.Bugs.Avoided(e.name, seed))
+	avoided := e.env.Bugs.Avoided(e.name, seed)
 	if len(avoided) > 0 && slices.ContainsFunc(caseinput.Names(c), func(name string) bool { return slices.Contains(avoided, name) }) {
-		return tracker.HeldAs
+		return avoid.HeldAs
 	}
 	return ""
 }

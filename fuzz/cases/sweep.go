@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/base/parallel"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -42,7 +42,7 @@ func NewSweep(ctx context.Context, env campaign.Env) (e *Engine, refused []strin
 	if len(s.cases) == 0 {
 		return nil, nil, fmt.Errorf("fuzz sweep: %w", campaign.UnsuitedError("the target can run none of the cases as they are written; see slotdiff doctor"))
 	}
-	starts := judge.Repeat(ctx, len(settings), min(4, cap(e.slots)), func(i int) bool { return e.startsWith(ctx, settings[i]) })
+	starts := parallel.Repeat(ctx, len(settings), min(4, cap(e.slots)), func(i int) bool { return e.startsWith(ctx, settings[i]) })
 	if ctx.Err() != nil {
 		return nil, nil, ctx.Err()
 	}

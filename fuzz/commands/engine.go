@@ -17,9 +17,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -57,7 +57,7 @@ type Options struct {
 	// Corpus holds cases whose commands are mixed into streams.
 	Corpus []*scenario.Case
 	// Bugs has those whose commands are left out. It may be nil.
-	Bugs *tracker.Collection
+	Bugs avoid.Source
 	// Deprecated: Situations are ignored.
 	Situations Situations
 	// Progress receives one line about each slow step, and one about what is left out for the target. It may be nil.

@@ -5,9 +5,8 @@ import (
 	"crypto/sha256"
 	"math/rand/v2"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/caseinput"
+	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
@@ -41,11 +40,14 @@ func (e *Engine) newEpisode(seed uint64) *episode {
 	ep := &episode{e: e, seed: seed, topo: cmdgen.NewTopology(rand.New(rand.NewPCG(seed, 1)), e.bed.layout), causes: map[string]bool{}}
 	ep.topo.Config = cmdgen.DrawConfig(seed, e.bed.support.Directives)
 	ep.support = e.steer.support(e.target, seed)
-	avoided := caseinput.Avoidable(e.opts.Bugs.Avoided(e.Name(), seed))
+	var avoided []string
+	if e.opts.Bugs != nil {
+		avoided = e.opts.Bugs.Avoided(e.Name(), seed)
+	}
 	ep.support = skipping(ep.support, avoided)
 	ep.gen = cmdgen.NewGenerator(seed, ep.topo, nodeIDs(), ep.support, e.opts.Window)
 	for range avoided {
-		ep.gen.Held[tracker.HeldAs]++
+		ep.gen.Held[avoid.HeldAs]++
 	}
 	ep.gen.NoWaits = e.bed.sides[oracleSide].stallsBehindBlock
 	ep.gen.Snippets = e.snippets

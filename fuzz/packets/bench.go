@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/internal/base/parallel"
 	"github.com/slotdiff/slotdiff/internal/base/rounds"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // Speed is in packets a second. Packets is the rate of the complete fuzzer on both sides. Ceiling is the rate of the same episodes,
@@ -109,7 +109,7 @@ func (b *benchRound) bare(ctx context.Context) (float64, error) {
 // onLanes calls f for all lanes concurrently.
 func (e *Engine) onLanes(f func(i int, ln *lane) error) error {
 	n := len(e.lanes)
-	return errors.Join(judge.Repeat(context.Background(), n, n, func(i int) error { return f(i, e.lanes[i]) })...)
+	return errors.Join(parallel.Repeat(context.Background(), n, n, func(i int) error { return f(i, e.lanes[i]) })...)
 }
 
 // bare performs the steps of an episode with the same waits, and ignores everything that comes back.

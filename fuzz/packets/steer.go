@@ -232,7 +232,7 @@ func (s *steering) blame(d bus.Dialect, steps []busgen.Step, culprit *busgen.Ste
 
 // detour adds the triggers of the open bugs to what this campaign has learned to leave out.
 func (e *Engine) detour(seed uint64) busgen.Detour {
-	d, avoided := e.steer.detour(), caseinput.Avoidable(e.env.Bugs.Avoided(e.Name(), seed))
+	d, avoided := e.steer.detour(), e.env.Bugs.Avoided(e.Name(), seed)
 	if len(avoided) == 0 {
 		return d
 	}

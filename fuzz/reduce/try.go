@@ -6,8 +6,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/parallel"
 	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 type reducer struct {
@@ -39,7 +39,7 @@ func (r *reducer) try(candidates []*scenario.Case) []int {
 		candidates[i], fresh = parsed, append(fresh, i)
 	}
 	// An interrupted run proves nothing, and Repeat leaves it out.
-	return slices.Concat(judge.Repeat(r.ctx, len(fresh), r.parallel, func(k int) []int {
+	return slices.Concat(parallel.Repeat(r.ctx, len(fresh), r.parallel, func(k int) []int {
 		if r.shows(r.ctx, candidates[fresh[k]]) {
 			return fresh[k : k+1]
 		}

@@ -34,7 +34,12 @@ func Save(ctx context.Context, s *sim.Schedule, fault sim.Fault, violation *sim.
 		}
 		return ok
 	})
-	head := fmt.Sprintf("# seed %d, reduced from %d events to %d\n# %v\n", s.Seed, len(s.Events), len(small.Events), violation)
+	return Text(small, len(s.Events), fault, violation)
+}
+
+// Text returns the file of a schedule that has been reduced from so many events.
+func Text(small *sim.Schedule, from int, fault sim.Fault, violation *sim.Broken) ([]byte, error) {
+	head := fmt.Sprintf("# seed %d, reduced from %d events to %d\n# %v\n", small.Seed, from, len(small.Events), violation)
 	if fault != "" {
 		head += "# plant: " + string(fault) + "\n"
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/parallel"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // This file chooses between real and virtual time.
@@ -77,10 +77,10 @@ func (e *Engine) chooseClockOfSaved(ctx context.Context) error {
 	if clock.Chosen(ctx) == clock.Virtual && !t.Virtual {
 		t = t.InVirtualTime(1)
 	}
-	if !t.Virtual {
+	if !t.Virtual && !e.env.Bugs.IsStored() { // the stored bugs have their own clocks
 		return nil
 	}
-	if drive.NeedsRealTime(t) && clock.Chosen(ctx) != clock.Real {
+	if t.Virtual && drive.NeedsRealTime(t) && clock.Chosen(ctx) != clock.Real {
 		return errors.New("a trace with TLS, threads, load or reset cannot run in virtual time; use --clock real")
 	}
 	clocks, err := e.chooseClocks(ctx)
@@ -99,7 +99,7 @@ func (e *Engine) rateInRealTime(ctx context.Context, t *trace.Trace, v *drive.Vi
 	if !t.Virtual {
 		return ""
 	}
-	runs := judge.Repeat(ctx, realRuns, realRuns, func(int) *drive.Result {
+	runs := parallel.Repeat(ctx, realRuns, realRuns, func(int) *drive.Result {
 		res, _ := e.run(ctx, e.target, t.InRealTime(), drive.Options{Fresh: true, Only: v.Check}) // after an error it could not show
 		return res
 	})

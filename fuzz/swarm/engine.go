@@ -2,9 +2,7 @@
 // itself. A reference is needed only to say whether a violation is new.
 //
 // The packages below it define traces (trace), draw them (draw), run them (drive) and read what they have reached (reach).
-// This one has each violation judged (trial.go),
-// reduces its trace (reduce.go), saves it (finding.go), and leaves its trigger out of later episodes (trigger.go). A violation of
-// a known bug needs none of that (known.go).
+// This one lets triage rerun a trace (input.go), describes its violations (finding.go) and shrinks it (shrink.go).
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package swarm
@@ -14,11 +12,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/semaphore"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
@@ -26,8 +21,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -49,15 +42,13 @@ type runner interface {
 
 // Engine is a [campaign.Engine]. Its episodes may run concurrently.
 type Engine struct {
-	// ReduceBudget limits the reduction of one trace.
-	ReduceBudget time.Duration
 	// Replay returns the command that runs the trace or the case in a file. It must be set if findings are saved.
 	Replay func(path string) string
 	// LeftOut has a line for each kind of input that the servers do not allow.
 	LeftOut []string
 	// Favored has the commands and directives that the change under test names.
 	Favored []string
-	// Parallel is how many traces of episodes run at once. More episodes wait for their clusters, or investigate what they have seen.
+	// Parallel is how many traces of episodes run at once. More episodes wait for their clusters.
 	Parallel int
 	// Beside is set if other work keeps the processors busy. Wide rounds of reruns then save no time.
 	Beside bool
@@ -70,26 +61,9 @@ type Engine struct {
 	findsLeaks        bool
 	lacks             []campaign.Lack
 	register          register.Register
-	// episodes counts those that are under way, with their investigations. ran counts those that have run their trace, and
-	// investigated those of them that have not ended.
-	episodes, ran, investigated atomic.Int32
-	// running has a unit for each episode's trace, trying for each rerun, and reducing for each reduction.
-	running, trying, reducing *semaphore.Weighted
-	// aside has one for each episode that begins while reductions is positive. A reduction is a long chain of runs, each of which would
-	// otherwise wait for the processors behind dozens of episodes.
-	aside      *semaphore.Weighted
-	reductions atomic.Int32
-	// unproven has the units of running that are withheld, one for each episode that has yet to be complete. If most episodes fail, a full
-	// queue of them would leave more trials than a campaign has time for.
-	unproven  atomic.Int32
-	obstacles obstacles
-	traits    *traits
-	bugs      *tracker.Collection
-	table     []*rowTrial
-	// opening is held while the violations of a run are looked up and opened, and filing guards findings.
-	opening, filing sync.Mutex
-	// findings are those that fail the campaign. A later violation may only be another hit of one.
-	findings []*finding
+	traits            *traits
+	// running and ran count episodes, and pending the violations that triage has yet to finish with.
+	running, ran, pending atomic.Int32
 }
 
 // One episode in leakCheckEvery of a sanitizer build has a cluster of its own, which is checked for leaks.
@@ -123,9 +97,9 @@ func (e *Engine) Lacks() []campaign.Lack {
 	return campaign.AcceptLacks(e.env.Baseline, e.Name(), e.lacks)
 }
 
-// Progress returns how many episodes have run their trace, and how many of those are being investigated.
+// Progress returns how many episodes have run their trace, and how many violations are being investigated.
 func (e *Engine) Progress() (ran, investigated int) {
-	return int(e.ran.Load()), int(e.investigated.Load())
+	return int(e.ran.Load()), int(e.pending.Load())
 }
 
 // Rest stops the clusters that wait for a trace. Later runs get new ones.
@@ -145,65 +119,36 @@ func (e *Engine) Close() error {
 	return errors.Join(e.target.Close(), e.reference.Close())
 }
 
-// Episode implements [campaign.Engine]. It investigates its own violations, because their causes are known only once they are reduced.
-func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats, _ []triage.Candidate, _ error) {
-	e.episodes.Add(1)
-	defer e.episodes.Add(-1)
-	if err := e.running.Acquire(ctx, 1); err != nil {
-		return stats, nil, err
-	}
-	e.register.Await(ctx)
+// Episode implements [campaign.Engine].
+func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats, found []triage.Candidate, _ error) {
+	e.running.Add(1)
+	defer e.running.Add(-1)
 	t := e.opts.Trace
-	release := func() {}
-	if e.reductions.Load() > 0 && e.aside.Acquire(ctx, 1) == nil {
-		release = func() { e.aside.Release(1) }
-	}
 	var plan *reach.Plan
 	if t == nil {
 		t, plan = e.menu.Trace(seed)
 		t, stats.Held = e.avoid(t, seed)
-		t, stats.Held = e.thin(t, seed, stats.Held)
 	}
 	fresh := e.opts.Trace != nil || e.findsLeaks && seed%leakCheckEvery == 0
 	res, err := e.run(ctx, e.target, t, drive.Options{Fresh: fresh, Queued: !fresh})
-	release()
-	defer e.makeRoom(res)()
 	stats.Commands, stats.Facts, stats.Digest = uint64(res.Replies), res.Facts, sha256.Sum256(t.Text())
-
 	e.ran.Add(1)
-	e.investigated.Add(1)
-	defer e.investigated.Add(-1)
 	if plan != nil {
 		e.learn(&stats, reach.Read(plan, res, e.opts.Target.Catalog))
 	}
-
-	in := &inquiry{Engine: e, ctx: campaign.Overtime(ctx), episode: ctx}
-	e.opening.Lock()
 	for _, seen := range append(e.target.Late(), res) {
 		for _, v := range seen.Violations {
-			in.open(seen, v)
+			f := e.failureOf(sighting{seen, v})
+			e.pending.Add(1)
+			f.Done = func() { e.pending.Add(-1) }
+			found = append(found, triage.Candidate{Failure: f})
 		}
 	}
-	e.opening.Unlock()
-	in.wait.Wait()
-	stats.Ruled.Add(outcome.Duplicate, in.duplicates)
-	return stats, in.found, errors.Join(err, in.err)
+	return stats, found, err
 }
 
-// makeRoom lets further episodes begin after the run of one. Among many obstacles, one that has failed keeps its place until it calls leave.
-func (e *Engine) makeRoom(res *drive.Result) (leave func()) {
-	if res.Complete {
-		e.obstacles.pass(e.traits.features(res.Trace))
-	}
-	switch abound := e.obstacles.abound(); {
-	case abound && res.Violations != nil:
-		return func() { e.running.Release(1) }
-	case !abound && res.Complete && e.unproven.Add(-1) >= 0:
-		e.running.Release(1)
-	}
-	e.running.Release(1)
-	return func() {}
-}
+// Concurrency returns how many episodes may be under way, including those that wait for a cluster.
+func (e *Engine) Concurrency() int { return drive.Queue * e.Parallel }
 
 func (e *Engine) learn(stats *campaign.Stats, reached *reach.Episode) {
 	stats.Tokens = e.menu.Learn(reached)
@@ -230,7 +175,7 @@ func (e *Engine) run(ctx context.Context, build runner, t *trace.Trace, o drive.
 func (e *Engine) inputOf(t *trace.Trace) register.Input {
 	return register.Input{
 		Name: nameOf(t), File: func() (string, []byte) { return TraceFile, t.Text() },
-		Claimed: func() bool { return e.episodes.Load() > 0 },
+		Claimed: func() bool { return e.running.Load() > 0 || e.pending.Load() > 0 },
 		Repeat: func(ctx context.Context, d oracle.Driver) {
 			build := e.reference
 			if d == e.opts.Target.Driver {

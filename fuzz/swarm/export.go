@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,35 +11,35 @@ import (
 	caserunner "github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/parallel"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/used"
 )
 
 // caseRuns is how often a case must show a violation in a row.
 const caseRuns = 2
 
-// caseOf returns the text of a case that shows a finding every time, or nil. The steps of a case have a fixed order.
-func (in *inquiry) caseOf(f *finding) []byte {
-	if !f.isSmallAndSteady() || in.opts.Trace != nil || in.env.Target == nil {
+// asCase returns the text of a case that shows a finding every time, or nil. The steps of a case have a fixed order.
+func (f finding) asCase(ctx context.Context, p subject.Proof) []byte {
+	e := f.engine
+	if !p.Counts || !p.Small || p.Hits < p.Runs || e.opts.Trace != nil || e.env.Target == nil {
 		return nil
 	}
-	c := export(f.Trace, f.Violation, in.opts.Target)
+	c := export(f.Trace, f.Violation, e.opts.Target)
 	if c == nil {
 		return nil
 	}
-	shown := judge.Repeat(in.ctx, caseRuns, caseRuns, func(int) bool {
-		cfg := caserunner.Config{Target: in.env.Target, Probed: in.env.Probed(), Mode: caserunner.Strict, Seed: 1}
-		return shows(caserunner.Run(in.ctx, c, cfg), f.Violation)
+	shown := parallel.Repeat(ctx, caseRuns, caseRuns, func(int) bool {
+		cfg := caserunner.Config{Target: e.env.Target, Probed: e.env.Probed(), Mode: caserunner.Strict, Seed: 1}
+		return shows(caserunner.Run(ctx, c, cfg), f.Violation)
 	})
 	if len(shown) < caseRuns || slices.Contains(shown, false) {
 		return nil
 	}
 	return scenario.Format(c)
 }
-
-func (f *finding) isSmallAndSteady() bool { return f.isSmall() && f.Hits >= f.Runs }
 
 // shows reports whether the first fault in a run of a case is a violation.
 func shows(res *verdict.Result, v *drive.Violation) bool {

@@ -2,48 +2,55 @@ package swarm
 
 import (
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/show"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// finding is a violation that has been investigated. It is a [triage.Subject].
-type finding struct {
-	*Engine
-	proof
-	original *trace.Trace
-	began    time.Time
-	// reduced is set if the trace has only what matters, and reduction says how it got smaller.
-	reduced   bool
-	reduction string
-	tries     int
-	// row is its name in the table of bugs, and listed its trigger in the baseline. Both may be missing.
-	row    string
-	listed *string
-	// continues is the id of the bug whose unfinished reduction it has taken up, if any.
-	continues string
-	// filed is the bug that it belongs to, or nil.
-	filed *tracker.Bug
-	// asCase is the text of a case that shows the same, or nil.
-	asCase []byte
+// This file describes violations to triage.
+
+// TraceFile is the name of a finding's trace.
+const TraceFile = "repro" + trace.Ext
+
+// sighting is a run of a trace. Violation is the one in question, and nil if the run has not shown it.
+type sighting struct {
+	*drive.Result
+	*drive.Violation
 }
 
-// Cause implements [triage.Subject].
-func (f *finding) Cause() cause.Cause {
-	v := f.Violation
+// finding is a sighting as [subject.Evidence] and [subject.Hints].
+type finding struct {
+	engine *Engine
+	sighting
+}
+
+func (e *Engine) failureOf(s sighting) *subject.Failure {
+	return &subject.Failure{
+		Evidence: finding{e, s}, Engine: e, Input: e.asInput(s.Trace),
+		Kind: kindOf(s.Violation), Signature: s.Signature(), Cause: causeOf(s.Violation), Located: s.Located, Mixed: s.OfReference,
+	}
+}
+
+func kindOf(v *drive.Violation) subject.Kind {
+	switch {
+	case v.Fatal() && v.Waited:
+		return subject.Stall
+	case v.Fatal():
+		return subject.Fatal
+	case v.Check == drive.Durable:
+		return subject.DataLoss
+	}
+	return subject.Broken
+}
+
+func causeOf(v *drive.Violation) cause.Cause {
 	detail, _, _ := strings.Cut(v.Detail, "\n")
 	c := cause.Cause{Kind: cause.Invariant, Core: "swarm " + string(v.Check) + ": " + v.Cause, Title: v.Cause + ": " + detail}
 	switch v.Check {
@@ -55,101 +62,78 @@ func (f *finding) Cause() cause.Cause {
 		c.Core = "logged " + v.Cause
 	}
 	if v.OfReference { // the target's part is only what it has sent to that node
+		const inMixed = "a node of the reference fails in a cluster with the target: "
 		c.Kind, c.Core, c.Title = cause.Invariant, "swarm mixed: "+inMixed+v.Cause, inMixed+c.Title
-	}
-	switch {
-	case v.Located:
-	case f.listed != nil:
-		c.Trigger = *f.listed
-	case f.isSmall():
-		c.Trigger = strings.Join(slices.Sorted(slices.Values(f.traits.triggerOf(f.Trace).own())), ", ")
-	case f.counts(): // a baseline must not accept the symptom for other traces
-		c.Trigger = nameOf(f.Trace)
-	case c.Kind == cause.Invariant:
-		c.Trigger = "a long trace"
 	}
 	return c
 }
 
-func (f *finding) isSmall() bool { return f.reduced || len(f.Trace.Steps) <= tracker.FewSteps }
-
-// asBug returns the finding for a collection.
-func (f *finding) asBug() *tracker.Bug { return f.asBugWithRate(f.Hits, f.Runs) }
-
-// asBugWithRate is for a known bug, which keeps the rate of its trial.
-func (f *finding) asBugWithRate(hits, runs int) *tracker.Bug {
-	b := tracker.OfText(f.traceText())
-	b.Fuzzer, b.Cause, b.Row, b.Status = f.Name(), f.Cause().Key(), f.row, tracker.New
-	if f.excused() || f.listed != nil {
-		b.Status = tracker.Open
+func (f finding) Describe(p subject.Proof) subject.Description {
+	server := f.engine.opts.Target
+	d := subject.Description{Symptom: f.Cause, Text: f.text(p), Page: show.Page(f.Result, f.Violation, server)}
+	if p.Small {
+		d.Script = show.Script(f.Trace, f.Violation, server, p.Attempts)
 	}
-	if f.reference != nil {
-		b.Inherited = tracker.AnswerOf(f.Ruling == judge.Inherited)
-	}
-	if b.Hits, b.Runs = hits, runs; f.isSmall() {
-		attempts, _ := b.Replays()
-		b.Trigger, b.Script = f.traits.triggerOf(f.Trace).own(), show.Script(f.Trace, f.Violation, f.opts.Target, attempts)
-	}
-	b.Title, b.Page = tracker.Title(b.Trigger, f.Violation.Cause), show.Page(f.Result, f.Violation, f.opts.Target)
-	return b
+	return d
 }
 
-const inMixed = "a node of the reference fails in a cluster with the target: "
-
-// Judged marks a subject on which the judge has ruled, so that triage files each one under its own ruling.
-func (*finding) Judged() {}
-
-// Investigate implements [triage.Subject].
-func (f *finding) Investigate(context.Context, context.Context, int) (*triage.Investigation, error) {
-	g := triage.Ruled(f.Tally, classOf(f.Violation))
-	if g.Rule(f.Outcome()); f.Ruling == judge.Inherited {
-		g.OutOfTime = false
-	}
-	g.Signature, g.ReferenceFailed = f.Signature(), f.referenceFailed
-	g.Steps, g.Reduction = len(f.Trace.Steps), f.reduction
-	bug := f.asBug()
-	if f.filed != nil {
-		bug.ID, bug.Status, bug.Row = f.filed.ID, f.filed.Status, f.filed.Row
-	}
-	result := triage.ResultOf(f, sha256.Sum256(f.Trace.Text()), f.began)
-	return &triage.Investigation{Group: g, Result: result, Files: f.files(), Replay: f.Replay, Bug: bug}, nil
-}
-
-// TraceFile is the name of a finding's trace.
-const TraceFile = "repro" + trace.Ext
-
-// traceText returns the trace under comments that say how it fails.
-func (f *finding) traceText() []byte {
-	head := "# " + strings.ReplaceAll(strings.TrimSpace(f.Violation.Error()), "\n", "\n# ") + "\n# " + f.rate() + "\n"
-	mark := tracker.FoundMark
-	if f.reduced {
-		mark = tracker.ReducedMark
+// text returns the trace under comments that say how it fails.
+func (f finding) text(p subject.Proof) []byte {
+	head := "# " + strings.ReplaceAll(strings.TrimSpace(f.Error()), "\n", "\n# ") + "\n# " + p.Rate + "\n"
+	mark := subject.FoundMark
+	if p.Reduced {
+		mark = subject.ReducedMark
 	}
 	head += mark + string(f.Signature()) + "\n"
 	return append([]byte(head), f.Trace.Text()...)
 }
 
-func (f *finding) files() (files []evidence.File) {
-	if f.asCase != nil {
-		files = append(files, evidence.File{Name: "repro" + scenario.Ext, Data: f.asCase})
+func (f finding) Files(ctx context.Context, p subject.Proof) (files []evidence.File) {
+	if text := f.asCase(ctx, p); text != nil {
+		files = append(files, evidence.File{Name: "repro" + scenario.Ext, Data: text})
 	}
 	files = append(files,
-		evidence.File{Name: TraceFile, Data: f.traceText()},
-		evidence.File{Name: "original" + trace.Ext, Data: f.original.Text()})
-	if samples := f.trials.Text(evidence.OmitsShipped()); samples != nil {
-		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: samples})
-	}
+		evidence.File{Name: TraceFile, Data: f.text(p)},
+		evidence.File{Name: "original" + trace.Ext, Data: p.Original.Input.Text()})
 	for role, log := range f.Logs {
 		files = append(files, evidence.File{Name: "target-" + string(role) + ".log", Data: []byte(log)})
 	}
 	return files
 }
 
-func (f *finding) rate() string {
-	if f.Rates != "" {
-		return "seen " + f.Rates
-	} else if f.Runs == 0 && f.Ruling == judge.Inherited {
-		return "seen once on each side"
+// Alternatives has the trace with I/O threads that need no load to wake them, and then behind the earlier episodes of its cluster. A
+// cluster keeps something of those, such as a rewritten append-only file.
+func (f finding) Alternatives() (others []*subject.Failure) {
+	traces := []*trace.Trace{f.engine.withAwakeThreads(f.Trace)}
+	if len(f.History) > 0 {
+		traces = append(traces, f.Trace.After(f.History))
 	}
-	return fmt.Sprintf("reproduced in %d of %d runs", f.Hits, f.Runs)
+	for _, t := range traces {
+		if t != nil {
+			other := *f.Result
+			other.Trace, other.History, other.Clients = t, nil, nil
+			others = append(others, f.engine.failureOf(sighting{&other, f.Violation}))
+		}
+	}
+	return others
+}
+
+// Suspects includes the last request of a client that gets no reply, because the client may be stuck behind that.
+func (f finding) Suspects() (features []string) {
+	if f.Complete {
+		return nil
+	}
+	steps := slices.Clone((&reducer{best: f.sighting}).failingSteps())
+	for _, c := range f.Clients {
+		for _, n := range []int{c.Answered, c.Waiting} {
+			if n > 0 && n <= len(f.Trace.Steps) && f.Trace.Steps[n-1].Actor() == actorName.FindString(f.Detail) {
+				steps = append(steps, f.Trace.Steps[n-1])
+			}
+		}
+	}
+	for i := range steps {
+		features = append(features, f.engine.traits.withClasses(&steps[i])...)
+	}
+	slices.Sort(features)
+	return slices.Compact(features)
 }

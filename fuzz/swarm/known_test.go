@@ -2,12 +2,17 @@ package swarm
 
 import (
 	"bytes"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -16,9 +21,13 @@ import (
 // night runs a campaign with the collection in a directory. Unless only is nil, that trace is its one episode.
 func night(t *testing.T, dir string, seed uint64, target model, only *trace.Trace) *campaign.Summary {
 	t.Helper()
-	e := engineOf(nil, target, false)
+	return nightOf(t, dir, seed, engineOf(nil, target, false), only)
+}
+
+func nightOf(t *testing.T, dir string, seed uint64, e *Engine, only *trace.Trace) *campaign.Summary {
+	t.Helper()
 	var err error
-	if e.bugs, err = tracker.Load(dir); err != nil {
+	if e.env.Bugs, err = tracker.Load(dir); err != nil {
 		t.Fatal(err)
 	}
 	e.opts.Trace = only
@@ -27,7 +36,7 @@ func night(t *testing.T, dir string, seed uint64, target model, only *trace.Trac
 			o.Execs = 1
 		}
 	})
-	if err := e.bugs.Reported(); err != nil {
+	if err := e.env.Bugs.Reported(); err != nil {
 		t.Fatal(err)
 	}
 	return sum
@@ -43,7 +52,7 @@ func wantNight(t *testing.T, sum *campaign.Summary, headline string, exit int) {
 }
 
 func TestTwoBugsWithOneSymptom(t *testing.T) {
-	for _, symptom := range []*drive.Violation{crashIn("f"), differs} {
+	for _, symptom := range []*drive.Violation{{Check: drive.Crash, Cause: "exit status 1"}, differs} {
 		t.Run(string(symptom.Check), func(t *testing.T) {
 			t.Parallel()
 			dir, stays := t.TempDir(), failsOn(symptom, "HSET")
@@ -65,7 +74,71 @@ func TestTwoBugsWithOneSymptom(t *testing.T) {
 	}
 }
 
-func TestSamenessIsTested(t *testing.T) {
+// They share a folder, which is fixed only when both are.
+func TestTwoBugsWithOneStack(t *testing.T) {
+	t.Parallel()
+	dir, zadd, hset := t.TempDir(), failsOn(crashIn("f"), "ZADD"), failsOn(crashIn("f"), "HSET")
+	wantNight(t, night(t, dir, 1, either(zadd, hset), nil), "1 new, 0 fixed, 0 open", 1)
+	wantNight(t, night(t, dir, 2, zadd, traceOf("PING")), "0 new, 0 fixed, 1 open", 0)
+	wantNight(t, night(t, dir, 3, hset, traceOf("PING")), "0 new, 0 fixed, 1 open", 0)
+	wantNight(t, night(t, dir, 4, sound, traceOf("PING")), "0 new, 1 fixed, 0 open", 0)
+}
+
+// The first bug is filed as a regression, and the next release has it.
+func TestOldStackExcusesNoRegression(t *testing.T) {
+	t.Parallel()
+	dir, old := t.TempDir(), failsOn(crashIn("f"), "ZADD", "ZREM")
+	worse := failsOn(crashIn("f"), "ZREM")
+	wantNight(t, nightOf(t, dir, 1, engineOf(sound, old, true), traceOf("ZADD k 1 a", "ZREM k a")), "1 new, 0 fixed, 0 open", 1)
+	wantNight(t, nightOf(t, dir, 2, engineOf(old, worse, true), traceOf("ZREM k a")), "1 new, 0 fixed, 1 open", 1)
+	wantNight(t, nightOf(t, dir, 3, engineOf(old, worse, true), traceOf("ZREM k a")), "0 new, 0 fixed, 2 open", 0)
+}
+
+// Its trial could only have shown it to be that bug. This misses a second rare bug with the stack, but not one with another.
+func TestUnconfirmedCrashWithAKnownStack(t *testing.T) {
+	t.Parallel()
+	for function, exit := range map[string]int{"f": outcome.ExitOK, "g": outcome.ExitInconclusive} {
+		dir, old := t.TempDir(), failsOn(crashIn("f"), "ZADD")
+		var runs atomic.Int32
+		thrice := func(*trace.Trace) *drive.Violation {
+			return map[bool]*drive.Violation{true: crashIn(function)}[runs.Add(1) <= 3]
+		}
+		e := engineOf(sound, either(old, thrice), true)
+		nightOf(t, dir, 1, engineOf(sound, old, true), traceOf("ZADD k 1 a"))
+		record := filepath.Join(tracker.Folders(dir)[0], tracker.RecordFile) // a reduction would use up those runs
+		setuptest.Write(t, record, strings.Replace(string(setuptest.Read(t, record)), "reduced: no", "reduced: yes", 1))
+		wantNight(t, nightOf(t, dir, 2, e, traceOf("GET k")), "0 new, 0 fixed, 1 open", exit)
+	}
+}
+
+func TestNewCrashInTheSetUpOfAnOpenBug(t *testing.T) {
+	t.Parallel()
+	dir, old := t.TempDir(), failsOn(crashIn("old"), "SSUBSCRIBE", "EXEC")
+	night(t, dir, 1, old, traceOf("SSUBSCRIBE k", "MULTI", "EXEC"))
+	wantNight(t, night(t, dir, 2, either(failsOn(crashIn("f"), "SSUBSCRIBE"), old), traceOf("SSUBSCRIBE k")), "1 new, 0 fixed, 1 open", 1)
+	sum := night(t, dir, 3, old, traceOf("PING"))
+	wantNight(t, sum, "0 new, 1 fixed, 1 open", 0)
+	if open := sum.Bugs.Bugs[1]; !strings.Contains(open.Steps, "EXEC") {
+		t.Errorf("%+v", open)
+	}
+}
+
+// This is what screening misses: the first hits of a second bug that has the symptom of an open one, and its trigger in its set-up.
+func TestSecondBugBehindAKnownTriggerIsSampled(t *testing.T) {
+	t.Parallel()
+	e := engineOf(nil, either(failsOn(differs, "LPUSH", "LPOS"), failsOn(differs, "LPOS", "LREM")), false)
+	tri := triageOf(e)
+	var reported []bool
+	for _, tr := range append([]*trace.Trace{traceOf("LPUSH k a", "LPOS k a")}, slices.Repeat([]*trace.Trace{traceOf("LPOS k a", "LREM k 0 a")}, 3)...) {
+		g, err := tri.Add(t.Context(), triage.Candidate{Failure: e.failureOf(sighting{resultWith(tr, true, differs), differs})})
+		reported = append(reported, err == nil && g != nil)
+	}
+	if !slices.Equal(reported, []bool{true, false, false, true}) || len(tri.Groups()) != 2 {
+		t.Errorf("reported: %v, in %d groups", reported, len(tri.Groups()))
+	}
+}
+
+func TestSameness(t *testing.T) {
 	known, crash := traceOf("LPUSH k a", "LPOS k a"), crashIn("f")
 	old := failsOn(crash, "LPOS")
 	for name, row := range map[string]struct {
@@ -74,9 +147,9 @@ func TestSamenessIsTested(t *testing.T) {
 		same   bool
 	}{
 		"other data":                     {old, traceOf("RPUSH k b", "LPOS k b"), true},
-		"another stack":                  {either(failsOn(crashIn("g"), "RPUSH", "LPOS"), old), traceOf("RPUSH k b", "LPOS k b"), true},
-		"it stays without the trigger":   {either(failsOn(crash, "LREM"), old), traceOf("LPOS k a", "LREM k 0 a"), false},
-		"it lacks the trigger":           {either(failsOn(crash, "LREM"), old), traceOf("LREM k 0 a"), false},
+		"another stack":                  {either(failsOn(crashIn("g"), "RPUSH", "LPOS"), old), traceOf("RPUSH k b", "LPOS k b"), false},
+		"another option":                 {old, traceOf("LPOS k a RANK 1"), true},
+		"another command":                {either(failsOn(crash, "LREM"), old), traceOf("LREM k 0 a"), true},
 		"wrong data in place of a crash": {either(failsOn(differs, "RPUSH", "LPOS"), old), traceOf("RPUSH k b", "LPOS k b"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -116,7 +189,7 @@ func TestLoadIsKeptAsOneStep(t *testing.T) {
 		}
 		return failsOn(crashIn("f"), "LPOS")(tr)
 	}, false)
-	small := e.Shrink(t.Context(), tracker.OfText(padded("LPOS k a").Text()))
+	small := triageOf(e).Bench().Shrink(t.Context(), tracker.OfText(padded("LPOS k a").Text()))
 	if !bytes.HasSuffix(small.Text, []byte("\n\nmaster load 1000\nmaster/c1 do LPOS k a\n")) {
 		t.Errorf("%s", small.Text)
 	}
@@ -132,8 +205,8 @@ func TestReductionStartsFromTheEvidence(t *testing.T) {
 			Trace: padded("LPOS {b}list a"), Logs: map[trace.Role]string{trace.Master: "------ CURRENT CLIENT INFO ------\nid=7 addr="},
 			Clients: []drive.Client{{Node: trace.Master, ID: "6", Waiting: 3}, {Node: trace.Master, ID: "7", Waiting: 201}},
 		}
-		in := &inquiry{Engine: engineOf(nil, failsOn(v, "LPOS"), false), alone: true}
-		r := &reducer{inquiry: in, ctx: t.Context(), best: sighting{res, v}, chances: 1}
+		s := &shrinker{Engine: engineOf(nil, failsOn(v, "LPOS"), false)}
+		r := &reducer{shrinker: s, ctx: t.Context(), best: sighting{res, v}, chances: 1}
 		if r.followEvidence(); len(r.trace().Steps) != 1 {
 			t.Errorf("%s: %d steps after %d runs", v.Check, len(r.trace().Steps), r.tries)
 		}
@@ -157,37 +230,17 @@ func TestBugOfTheTableIsNotInvestigated(t *testing.T) {
 	}
 }
 
-// A trial with the same symptom may take the rest of a campaign. If a known bug waited for it, this test would not end.
+// A trial with the same symptom may take the rest of a campaign, so the hit of a known bug must not get into the queue.
 func TestKnownBugWaitsForNoTrial(t *testing.T) {
 	t.Parallel()
 	consumers := &drive.Violation{Check: drive.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
 	bug := failsOn(consumers, "XAUTOCLAIM")
 	e := engineOf(bug, bug, true)
-	turn := e.register.Turn(consumers.Signature())
-	turn.Lock()
-	defer turn.Unlock()
 	seen := traceOf("XAUTOCLAIM {b}k g c 0 0")
 	seen.Nodes = trace.Shapes[1]
-	in := &inquiry{Engine: e, ctx: t.Context(), episode: t.Context()}
-	if f := in.investigate(sighting{resultWith(seen, true, consumers), consumers}, 1); f != nil {
-		t.Errorf("it has had a trial of its own: %+v", f.Tally)
-	}
-}
-
-// Two of three conditions are enough for the same stack. So a second bug that shares those is missed until the first is fixed.
-func TestMostOfATriggerIsTheSameBug(t *testing.T) {
-	t.Parallel()
-	on := func(commands ...string) (model, *trace.Trace) {
-		return failsOn(crashIn("f"), commands...), traceOf(commands...)
-	}
-	old, known := on("MULTI", "READONLY", "BGSAVE")
-	for want, commands := range map[string][]string{"0 new": {"MULTI", "READONLY", "SAVE"}, "1 new": {"MULTI", "ASKING", "SAVE"}} {
-		dir := t.TempDir()
-		night(t, dir, 1, old, known)
-		other, found := on(commands...)
-		if got := night(t, dir, 2, either(old, other), found).Bugs.Headline(); !strings.HasPrefix(got, want) {
-			t.Errorf("%v: %s", commands, got)
-		}
+	c := triage.Candidate{Failure: e.failureOf(sighting{resultWith(seen, true, consumers), consumers})}
+	if known, err := triageOf(e).Screen(t.Context(), t.Context(), &c); !known || err != nil {
+		t.Error("it waits for a trial of its own", err)
 	}
 }
 
@@ -206,20 +259,28 @@ func TestRaceIsMadeSteady(t *testing.T) {
 	}, false)
 	long := tracker.OfText(traceOf(slices.Concat([]string{"EXPIRE k 0"}, slices.Repeat([]string{"TTL k"}, 30), []string{"LPOS k a"})...).Text())
 	long.Hits, long.Runs = 1, 3
-	if small := e.Shrink(t.Context(), long); small.Steps != 3 || small.Hits != small.Runs {
+	if small := triageOf(e).Bench().Shrink(t.Context(), long); small.Steps != 3 || small.Hits != small.Runs {
 		t.Errorf("%s", small.Text)
 	}
 }
 
-// This also hides a second bug under that directive.
-func TestWrongDataUnderADirectiveIsOneBug(t *testing.T) {
+func TestWrongDataAfterAnyWriteIsOneBug(t *testing.T) {
 	t.Parallel()
-	target := either(failsOn(differs, "CONFIG", "LPUSH"), failsOn(differs, "CONFIG", "SADD"))
-	for directive, want := range map[string]string{"maxmemory 1": "0 new", "appendonly yes": "1 new"} {
-		dir := t.TempDir()
-		night(t, dir, 1, target, traceOf("CONFIG SET "+directive, "LPUSH k a"))
-		if got := night(t, dir, 2, target, traceOf("CONFIG SET "+directive, "SADD k a")).Bugs.Headline(); !strings.HasPrefix(got, want) {
-			t.Errorf("%s: %s", directive, got)
+	for want, writes := range map[int][]string{1: {"SADD", "HSET", "RPUSH", "SET"}, 2: {"SADD", "HSET", "SET"}} {
+		target := model(sound)
+		for _, write := range writes {
+			v := &drive.Violation{Check: drive.Replicas, Cause: "a replica differs from its master in the value of " + write}
+			target = either(target, failsOn(v, write))
+		}
+		e := engineOf(nil, target, false)
+		for _, tr := range []*trace.Trace{traceOf("SADD k a"), traceOf("HSET k a b")} {
+			f := e.failureOf(sighting{resultWith(tr, true, target(tr)), target(tr)})
+			if _, err := triageOf(e).Add(t.Context(), triage.Candidate{Failure: f}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := len(e.env.Bugs.Unfixed(tracker.Trace)); got != want {
+			t.Errorf("%v: %d bugs", writes, got)
 		}
 	}
 }
@@ -227,7 +288,7 @@ func TestWrongDataUnderADirectiveIsOneBug(t *testing.T) {
 func TestScriptIsOneTriggerWhicheverCommandSendsIt(t *testing.T) {
 	t.Parallel()
 	dir, target := t.TempDir(), func(tr *trace.Trace) *drive.Violation {
-		return map[bool]*drive.Violation{true: crashIn("f")}[bytes.Contains(tr.Text(), []byte("error("))]
+		return map[bool]*drive.Violation{true: differs}[bytes.Contains(tr.Text(), []byte("error("))]
 	}
 	night(t, dir, 1, target, traceOf("EVAL error({}) 0"))
 	wantNight(t, night(t, dir, 2, target, traceOf("SCRIPT LOAD error({})", "EVALSHA 367b 0")), "0 new, 0 fixed, 1 open", 0)
@@ -238,9 +299,35 @@ func TestCheckThatIsLeftOutFixesNothing(t *testing.T) {
 	t.Parallel()
 	e, b := engineOf(nil, sound, false), tracker.OfText(traceOf("LPOS k a").Text())
 	b.Signature = differs.Signature()
-	before := tracker.Replay(t.Context(), e, b, 1)
+	before := tracker.Replay(t.Context(), triageOf(e).Bench(), b, tracker.Effort{Times: 1})
 	e.opts.Target.Unable = map[drive.Ability]string{differs.Check.Ability(): "refused"}
-	if after := tracker.Replay(t.Context(), e, b, 1); !before.Gone || after.Gone {
+	if after := tracker.Replay(t.Context(), triageOf(e).Bench(), b, tracker.Effort{Times: 1}); before.Present != tracker.No || after.Present != tracker.Unknown {
 		t.Errorf("with the check: %+v, without: %+v", before, after)
 	}
+}
+
+// Python takes "coding:" in the first two lines for the encoding of the file.
+func TestServerMessageIsNoDirectiveOfTheScript(t *testing.T) {
+	t.Parallel()
+	v := &drive.Violation{Check: drive.Crash, Cause: "panic Unknown encoding: 3"}
+	script := engineOf(nil, sound, false).failureOf(sighting{resultWith(traceOf("PING"), true, v), v}).Describe(subject.Proof{Small: true}).Script
+	if before, _, found := bytes.Cut(script, []byte("coding:")); !found || bytes.Count(before, []byte("\n")) < 2 {
+		t.Errorf("%.300s", script)
+	}
+}
+
+func TestVirtualTraceMustPassUnderManySeeds(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	night(t, dir, 1, underSeeds(1, 0), inVirtualTime(traceOf("STRLEN k")))
+	wantNight(t, night(t, dir, 2, underSeeds(1000, 25), traceOf("PING")), "0 new, 0 fixed, 1 open", 0)
+}
+
+func TestVirtualTraceIsNotFixedInRealTime(t *testing.T) {
+	t.Parallel()
+	dir, e := t.TempDir(), engineOf(nil, nil, false)
+	e.target = &pool{run: func(tr *trace.Trace, _ drive.Options) *drive.Result { return resultWith(tr.InRealTime(), false) }}
+	night(t, dir, 1, underSeeds(1, 0), inVirtualTime(traceOf("STRLEN k")))
+	wantNight(t, nightOf(t, dir, 2, e, traceOf("PING")), "0 new, 0 fixed, 1 open", 0)
+	wantNight(t, night(t, dir, 3, sound, traceOf("PING")), "0 new, 1 fixed, 0 open", 0)
 }

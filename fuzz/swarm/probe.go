@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
@@ -18,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -88,15 +85,6 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 func newEngine(env campaign.Env, opts Options, target runner) *Engine {
 	e := &Engine{opts: opts, env: env, target: target, traits: newTraits(opts.Target.Catalog), register: register.Of(env.Oracle, env.Target).Apart()}
 	e.Parallel = cmp.Or(env.Parallel, max(1, min(tracesPerCPU*resources.CPUs(), resources.Files()/filesPerTrace)))
-	e.running, e.reducing = semaphore.NewWeighted(int64(drive.Queue*e.Parallel)), semaphore.NewWeighted(int64(1+e.Parallel/2))
-	e.trying, e.aside = semaphore.NewWeighted(int64(e.width())), semaphore.NewWeighted(int64(1+e.Parallel/2))
-	if half := drive.Queue * e.Parallel / 2; env.OnlyNew && e.running.TryAcquire(int64(half)) {
-		e.unproven.Store(int32(half))
-	}
-	e.bugs = cmp.Or(env.Bugs, new(tracker.Collection))
-	for _, row := range tracker.Table() {
-		e.table = append(e.table, &rowTrial{Bug: row})
-	}
 	return e
 }
 

@@ -12,13 +12,14 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
 // reducer makes a trace smaller while the target still shows a violation.
 type reducer struct {
-	*inquiry
+	*shrinker
 	// ctx ends the reduction.
 	ctx context.Context
 	// best is the last run that has shown it, and earlier are those before.
@@ -41,9 +42,9 @@ const hastyPatience = 1500 * time.Millisecond
 // maxChances bounds the runs of a candidate for a violation that does not always come.
 const maxChances = 4
 
-// reduce returns ever smaller runs with a violation, from the first to the smallest. complete is false if ctx has ended first.
-func (in *inquiry) reduce(ctx context.Context, p *proof) (runs []sighting, tries int, complete bool) {
-	r := &reducer{inquiry: in, ctx: ctx, best: p.sighting, chances: 1, careful: len(p.Trace.Steps) <= 2*fewCommands}
+// reduce returns ever smaller runs with a violation, from the first to the smallest.
+func (s *shrinker) reduce(ctx context.Context, first sighting, p subject.Proof) (runs []sighting, tries int) {
+	r := &reducer{shrinker: s, ctx: ctx, best: first, chances: 1, careful: len(first.Trace.Steps) <= 2*fewCommands}
 	if p.Hits < p.Runs {
 		r.chances = min(maxChances, 2*p.Runs/max(1, p.Hits))
 	}
@@ -58,7 +59,7 @@ func (in *inquiry) reduce(ctx context.Context, p *proof) (runs []sighting, tries
 	for _, pass := range passes {
 		pass()
 	}
-	return append(r.earlier, r.best), r.tries, ctx.Err() == nil
+	return append(r.earlier, r.best), r.tries
 }
 
 func (r *reducer) trace() *trace.Trace { return r.best.Trace }

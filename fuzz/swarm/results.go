@@ -18,7 +18,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -102,7 +101,7 @@ func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 	if o != outcome.Different && o != outcome.Accepted {
 		c.Outcome = o
 	}
-	if !judge.Public(o, true, g.ReferenceFailed) {
+	if !g.Public() {
 		p.Private = []int{step.Line}
 	}
 	p.Steps, p.Causes, p.Planned, p.Cause, p.Reason = []verdict.Step{step}, []verdict.Cause{c}, 1, g.Title, contract.ReasonGeneral

@@ -145,11 +145,9 @@ func TestCrashesUnderTwoNames(t *testing.T) {
 	t.Parallel()
 	for ofReference, want := range map[string]outcome.Outcome{"ZADD": outcome.Inherited, "HSET": outcome.Different} {
 		e := engineOf(failsOn(crashIn("old"), ofReference), failsOn(crashIn("f"), "ZADD"), true)
-		in := &inquiry{Engine: e, ctx: t.Context(), episode: t.Context()}
-		e.register.Sight(crashIn("f").Signature())
-		f := in.investigate(sighting{&drive.Result{Trace: traceOf("HSET k a b", "ZADD z 1 a")}, crashIn("f")}, 1)
-		if found, _ := f.Investigate(t.Context(), t.Context(), 0); found.Group.Outcome() != want {
-			t.Errorf("the reference crashes on %s: %+v", ofReference, found.Group)
+		f := e.failureOf(sighting{&drive.Result{Trace: traceOf("HSET k a b", "ZADD z 1 a")}, crashIn("f")})
+		if g, err := triageOf(e).Add(t.Context(), triage.Candidate{Failure: f}); err != nil || g.Outcome() != want {
+			t.Errorf("the reference crashes on %s: %+v, %v", ofReference, g, err)
 		}
 	}
 }
@@ -191,6 +189,37 @@ func TestWhatACampaignPublishes(t *testing.T) {
 		unfolded, _, _ := strings.Cut(string(setuptest.Read(t, filepath.Join(sum.Dir, "summary.md"))), "<details>")
 		if strings.Contains(unfolded, "### Unclear") != (row.want == outcome.Sighted) {
 			t.Errorf("%s:\n%s", name, unfolded)
+		}
+	}
+}
+
+// underSeeds crashes in virtual time if the seed has a remainder.
+func underSeeds(modulus, remainder uint64) model {
+	return func(t *trace.Trace) *drive.Violation {
+		return map[bool]*drive.Violation{true: crashIn("f")}[t.Virtual && t.Seed%modulus == remainder]
+	}
+}
+
+func inVirtualTime(t *trace.Trace) *trace.Trace {
+	t.Virtual, t.Seed = true, 1000
+	return t
+}
+
+func TestReferenceGetsOtherSeeds(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct {
+		reference, target model
+		want              outcome.Outcome
+	}{
+		"new under one seed":            {sound, underSeeds(1000, 0), outcome.Different},
+		"old under the same seed":       {underSeeds(10, 0), underSeeds(10, 0), outcome.Inherited},
+		"old under other seeds":         {underSeeds(10, 7), underSeeds(10, 0), outcome.Inherited},
+		"an old race that always comes": {underSeeds(10, 7), underSeeds(1, 0), outcome.Different},
+	} {
+		e := engineOf(row.reference, row.target, true)
+		e.opts.Trace = inVirtualTime(traceOf("STRLEN k"))
+		if g := groupsOf(t.Context(), t, e)[0]; g.Outcome() != row.want {
+			t.Errorf("%s: %s, %s", name, g.Outcome(), g.Rates)
 		}
 	}
 }

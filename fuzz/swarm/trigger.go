@@ -2,15 +2,13 @@ package swarm
 
 import (
 	"cmp"
-	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
@@ -22,8 +20,8 @@ type trigger struct {
 	conditions, general []string
 	// access is the last command on a key, with its last option. It is empty if any such command will do.
 	access string
-	// hasOption is set if access has one, and hasMode if a condition is a directive that does more than choose how data is stored.
-	hasOption, hasMode bool
+	// hasMode is set if a condition is a directive that does more than choose how data is stored.
+	hasMode bool
 }
 
 func (ts *traits) triggerOf(t *trace.Trace) *trigger {
@@ -40,14 +38,15 @@ func (ts *traits) triggerOf(t *trace.Trace) *trigger {
 		switch cl := ts.classOfPlainest(s); {
 		case s.Verb == trace.Check:
 			tr.setting = append(tr.setting, narrowest)
+		case s.Is("EVALSHA") && slices.ContainsFunc(tr.conditions, isCode): // it only runs that script
 		case cl != nil && cl.feature == "":
 			anyAccess = narrowest
 		case cl != nil:
 			tr.require(cl.feature, cl.feature)
-		case strings.HasSuffix(narrowest, "extreme number"), strings.HasPrefix(narrowest, codePrefix):
+		case strings.HasSuffix(narrowest, "extreme number"), isCode(narrowest):
 			tr.require(narrowest, narrowest)
 		case ts.isKeyed(s):
-			tr.access, tr.hasOption = narrowest, len(features) > 1
+			tr.access = narrowest
 		default:
 			tr.require(narrowest, features[0])
 			tr.hasMode = tr.hasMode || s.Is("CONFIG", "SET") && drive.IsLifted(narrowest)
@@ -58,6 +57,8 @@ func (ts *traits) triggerOf(t *trace.Trace) *trigger {
 	}
 	return tr
 }
+
+func isCode(feature string) bool { return strings.HasPrefix(feature, codePrefix) }
 
 func (ts *traits) isKeyed(s *trace.Step) bool {
 	c := ts.catalog.Named(s.Args)
@@ -83,40 +84,17 @@ func (tr *trigger) own() []string {
 	return tr.setting
 }
 
-// isNarrow is false for the mere name of a command, which may well have several bugs.
-func (tr *trigger) isNarrow() bool { return tr.hasOption || len(tr.own()) > 1 }
-
-// equals reports whether two triggers have the same features of their own. other may be nil.
-func (tr *trigger) equals(other *trigger) bool {
-	return other != nil && slices.Equal(slices.Sorted(slices.Values(tr.own())), slices.Sorted(slices.Values(other.own())))
-}
-
-// mostOf returns those of the trigger's features that are present, and whether they are more than half and include its command. One condition
-// of several can often be met in another way: a large value arrives in two parts, just as a torn request does.
-func (tr *trigger) mostOf(features []string, present map[string]bool) (shared []string, enough bool) {
-	shared = slices.DeleteFunc(slices.Clone(features), func(f string) bool { return !present[f] })
-	if slices.Contains(features, tr.access) && !present[tr.access] {
-		return nil, false
-	}
-	return shared, len(shared) == len(features) || 2*len(shared) > len(features)
-}
-
-// needs returns what a failure must depend on to be the bug with this trigger and a signature. The more alike the symptoms are, the less
-// of the trigger it takes. small says that the failure's trace is. alike is false if no dependence would make it the same bug.
-func (tr *trigger) needs(known, found failure.Signature, small bool) (features []string, alike bool) {
+// needs returns what a failure depends on if it is the bug with this trigger and a signature. alike is false for unrelated symptoms.
+func (tr *trigger) needs(known, found failure.Signature) (features []string, alike bool) {
 	switch {
-	case known == found && tracker.IsLocated(known) && tr.general != nil:
+	case known == found && known.HasStack() && tr.general != nil:
 		return tr.general, true
 	case tr.spoilsData(known) && isWrongData(found):
 		return tr.besidesStorage(), true
 	case known == found, aspectOf(known) != "" && aspectOf(known) == aspectOf(found):
 		return tr.own(), true
-	case !small || tr.own() == nil:
-		return nil, false
-	case tracker.IsFatal(known):
-		return tr.own(), tracker.IsFatal(found)
 	}
-	return tr.own(), tr.isNarrow() && isWrongData(known) && isWrongData(found)
+	return tr.own(), tr.own() != nil && known.Crashed() && found.Crashed()
 }
 
 // spoilsData reports whether a bug is wrong data under a directive. Many commands and types then show it.
@@ -127,13 +105,10 @@ func (tr *trigger) besidesStorage() []string {
 	return slices.DeleteFunc(slices.Clone(tr.conditions), func(f string) bool { return !drive.IsLifted(f) })
 }
 
-// isMild reports whether a bug leaves its cluster usable, and needs no directive.
-func (tr *trigger) isMild(s failure.Signature) bool { return drive.IsMild(s) && !tr.hasMode }
-
 // avoided returns the features of which a trace should lack one.
 func (tr *trigger) avoided(s failure.Signature) []string {
 	switch {
-	case tracker.IsLocated(s) && tr.general != nil:
+	case s.HasStack() && tr.general != nil:
 		return removable(withFeature(tr.general, tr.access))
 	case tr.spoilsData(s):
 		return removable(tr.besidesStorage())
@@ -154,8 +129,16 @@ func aspectOf(s failure.Signature) string {
 
 func isWrongData(s failure.Signature) bool { return aspectOf(s) != "" || checkOf(s) == drive.Replicas }
 
-// checkOf returns the check of a signature that is not a crash or a hang.
+// checkOf returns the check that a violation with a signature breaks.
 func checkOf(s failure.Signature) drive.Check {
+	switch {
+	case s.Ended():
+		return drive.Crash
+	case s == failure.Hang:
+		return drive.Hang
+	case s == failure.Logged(s.Place()):
+		return drive.Logged
+	}
 	check, _, _ := strings.Cut(s.Place(), " ")
 	return drive.Check(check)
 }
@@ -174,26 +157,12 @@ func hasAll(present map[string]bool, features []string) bool {
 }
 
 // heldAs is the reason under which a campaign counts the steps that are left out.
-const heldAs = tracker.HeldAs
+const heldAs = avoid.HeldAs
 
-// avoid leaves one feature of each known bug's trigger out of a trace, and counts the steps. The seed chooses it, so that each still meets
-// all others.
-//
-// A mild bug may need only a command as common as XREADGROUP, behind which other bugs would hide. Every other trace therefore keeps it.
+// avoid leaves a part of each trigger that is in the way out of a trace, and counts the steps.
 func (e *Engine) avoid(t *trace.Trace, seed uint64) (_ *trace.Trace, held map[string]uint64) {
-	present, r := sync.OnceValue(func() map[string]bool { return e.traits.features(t) }), rand.New(rand.NewPCG(seed, 1))
-	keepsMild := r.IntN(2) == 0
-	var dropped []string
-	for _, b := range e.bugs.Unfixed(tracker.Trace) {
-		tr := e.triggerOf(b)
-		if tr == nil || keepsMild && tr.isMild(b.Signature) {
-			continue
-		}
-		if own := tr.avoided(b.Signature); len(own) > 0 && hasAll(present(), slices.Concat(own, tr.setting)) {
-			f := own[r.IntN(len(own))]
-			present()[f], dropped = false, append(dropped, f)
-		}
-	}
+	in := e.asInput(t)
+	dropped := e.env.Bugs.Avoidance(e.Name()).Draw(seed, func(feature string) bool { return in.Has([]string{feature}) })
 	if dropped == nil {
 		return t, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -12,9 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/caseinput"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // caseBench is the [tracker.Bench] for cases.
@@ -22,14 +20,19 @@ type caseBench struct{ *Triage }
 
 func (caseBench) Takes(b *tracker.Bug) bool { return b.Kind == tracker.Case }
 
-func (caseBench) Check(ctx context.Context, file string, b *tracker.Bug) error {
+func (caseBench) Read(ctx context.Context, file string, b *tracker.Bug) (*tracker.Bug, error) {
 	c, err := caseOf(file, b)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return runner.StaysLocal(c, loopback.In(ctx))
+	read := *b
+	if read.Trigger == nil {
+		read.Trigger = caseinput.Trigger(c, 0, readsState(b.Cause))
+	}
+	return &read, runner.StaysLocal(c, loopback.In(ctx))
 }
 
+// caseOf returns the case of a bug. A failure needs only the target, and one of the reference must not end its run.
 func caseOf(file string, b *tracker.Bug) (*scenario.Case, error) {
 	c, err := scenario.Parse(file, b.Text)
 	if err != nil {
@@ -39,77 +42,68 @@ func caseOf(file string, b *tracker.Bug) (*scenario.Case, error) {
 	if err := runner.Check(c); err != nil {
 		return nil, err
 	}
-	return prepare(Candidate{Case: c}, "")
-}
-
-// isAlike reports whether a failure or a difference has the symptom of a bug. A reduced case has only one thing to crash on.
-func isAlike(b *tracker.Bug, key string, signature failure.Signature, reduced bool) bool {
-	if b.Cause == "" { // it names no symptom, so any counts
-		return true
-	}
-	if reduced && tracker.IsFatal(b.Signature) && tracker.IsFatal(signature) {
-		return true
-	}
-	own, other := causekey.Parse(b.Cause), causekey.Parse(key)
-	own.After, other.After = "", ""
-	return own == other
-}
-
-func (caseBench) Needs(known, found *tracker.Bug) (features []string, alike bool) {
-	trigger := known.Trigger
-	if trigger == nil { // it has not been run
-		if c, err := caseOf(tracker.Case.File(), known); err == nil {
-			trigger = caseinput.Trigger(c, 0, readsState(known.Cause))
-		}
-	}
-	// Two parts of a packet or a command may crash a server in two places, and the trigger does not tell them apart.
-	return trigger, isAlike(known, found.Cause, found.Signature, false) && slices.Equal(trigger, found.Trigger)
+	c.Header.TargetOnly = c.Header.TargetOnly || b.Signature != "" && len(c.Header.Mixes) == 0
+	return c, nil
 }
 
 func readsState(key string) bool {
 	return causekey.Parse(key).Kind == causekey.Divergence && causekey.SeverityOf(key) == causekey.Data
 }
 
-func (t caseBench) Show(ctx context.Context, b *tracker.Bug, without ...string) (_ *tracker.Bug, reached bool) {
-	f, reached := t.sight(ctx, b, without)
-	if f == nil {
-		return nil, reached
+func (t caseBench) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
+	found, failures, complete := t.show(ctx, b)
+	at := slices.IndexFunc(failures, b.IsShownBy)
+	if at >= 0 && t.mayHaveShipped(b, attempt) && CanAsk(t.opts.Oracle, t.opts.Target) && t.onReference(ctx, found[at], 0).Failure == b.Signature {
+		failures[at].Inherited = tracker.Yes
 	}
-	return t.bugOf(f), true
+	return failures, complete
 }
 
-// sight runs the case of a bug. A failure needs only the target, and one of the reference must not end its run.
-func (t caseBench) sight(ctx context.Context, b *tracker.Bug, without []string) (_ *finding, reached bool) {
+// show runs the case of a bug, and returns each fault of the target as a finding and as a bug. Without a reference, the answers that
+// were saved with the case count as right.
+func (t caseBench) show(ctx context.Context, b *tracker.Bug) (found []*finding, failures []*tracker.Bug, complete bool) {
 	c, err := caseOf(tracker.Case.File(), b)
-	if err != nil || b.Signature == "" && t.opts.Oracle == nil {
-		return nil, false
+	recorded := err == nil && t.opts.Oracle == nil && !c.Header.TargetOnly
+	if err == nil && !recorded {
+		c, err = prepare(Candidate{Case: c}, "")
 	}
-	names := caseinput.Names(c)
-	c.Keep(func(i int, _ *scenario.Step) bool { return !slices.Contains(without, names[i]) })
-	c.Header.TargetOnly = c.Header.TargetOnly || b.Signature != "" && len(c.Header.Mixes) == 0
-	if c, err = reparse(c); err != nil {
-		return nil, without != nil // the other steps depend on those
+	if err != nil {
+		return nil, nil, false
 	}
-	res, causes := t.run(ctx, c, runOptions{seed: b.Seed, end: true})
-	at := slices.IndexFunc(causes, func(n named) bool { return !n.Kind.OfOracle() && isAlike(b, n.Key(), n.signature, b.Reduced) })
-	if at < 0 {
-		return nil, res.Verdict == verdict.Pass || without != nil && ctx.Err() == nil
+	res, causes := t.run(ctx, c, runOptions{seed: b.Seed, end: true, recorded: recorded, sought: b.Cause})
+	for _, n := range causes {
+		if !n.Kind.OfOracle() {
+			f := &finding{cause: n, candidate: Candidate{Case: c, Seed: b.Seed}, original: c, reduced: c, result: res, whoever: true}
+			found, failures = append(found, f), append(failures, t.bugNamedLike(b, f))
+		}
 	}
-	if b.ID != "" && causes[at].signature != "" {
-		judge.Enter(t.register, causes[at].signature, outcome.Duplicate)
+	enterKnown(t.register, b, failures)
+	return found, failures, res.Verdict == verdict.Pass || res.Verdict == verdict.Known && res.EndedEarly == ""
+}
+
+// bugNamedLike names a difference by the part of the answer that a stored bug is about, if that differs. The baseline of its campaign
+// has chosen that part.
+func (t caseBench) bugNamedLike(stored *tracker.Bug, f *finding) *tracker.Bug {
+	b := t.bugOf(f)
+	if b.IsAnswer() && slices.ContainsFunc(cause.Parts(f.reduced, f.result, deciding(f.result)), func(p verdict.Cause) bool {
+		return isCause(p, stored.Cause)
+	}) {
+		b.Cause = stored.Cause
 	}
-	return &finding{cause: causes[at], candidate: Candidate{Case: c, Seed: b.Seed}, original: c, reduced: c, result: res, whoever: true}, true
+	return b
 }
 
 func (t caseBench) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
-	f, _ := t.sight(ctx, b, nil)
-	if f == nil {
+	found, failures, _ := t.show(ctx, b)
+	at := slices.IndexFunc(failures, b.IsShownBy)
+	if at < 0 || t.opts.Oracle == nil && !found[at].reduced.Header.TargetOnly { // a smaller case needs its answers
 		return nil
 	}
-	if t.reduce(ctx, f); f.report.Tries == 0 {
+	t.reduce(ctx, found[at])
+	if found[at].report.Tries == 0 {
 		return nil
 	}
-	return t.bugOf(f)
+	return t.bugOf(found[at])
 }
 
 // bugOf returns a finding for a collection.
@@ -121,7 +115,8 @@ func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	b := tracker.OfText(scenario.Format(c))
 	b.Cause, b.Signature, b.Row = f.cause.Key(), f.cause.signature, f.candidate.Inherited()
 	b.Seed, b.Hits, b.Runs = f.candidate.runSeed(), f.tally.Hits, f.tally.Runs
-	b.Reduced = f.candidate.Small || f.report.Tries > 0 && !f.report.OutOfTime
+	catalogued := f.candidate.Small && f.candidate.Result != nil && b.Row != ""
+	b.Reduced = catalogued || f.report.Tries > 0 && !f.report.OutOfTime
 	b.Trigger = caseinput.Trigger(f.reduced, f.cause.step, readsState(b.Cause))
 	b.Page = pageOf(f)
 	b.Title = tracker.Title(slices.DeleteFunc(slices.Clone(b.Trigger), func(name string) bool { return strings.HasPrefix(f.cause.Core, name) }), f.cause.Core)

@@ -66,7 +66,11 @@ func (t *Triage) Count(c Candidate) bool {
 		return false
 	}
 	defer s.turn.Unlock()
-	return t.count(s, c)
+	counted := t.count(s, c)
+	if counted {
+		c.done()
+	}
+	return counted
 }
 
 // worthTrying reports whether the nth hit of a group is tried. What does not count never absorbs a hit: another crash in the same function
@@ -74,19 +78,20 @@ func (t *Triage) Count(c Candidate) bool {
 // because two bugs may look alike until they are reduced.
 func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	doubled := bits.OnesCount(uint(n)) == 1
+	reducible := c.Subject == nil && c.Failure == nil && t.reducing.Err() == nil
 	switch ruling := g.ruling(); {
 	case c.settled():
 		return false
 	case c.onBoth(): // a higher rate would also show in hits of the target alone
 		return doubled && t.opts.OnlyNew
-	case g.Ruling == outcome.Duplicate, g.BugID != "" && c.Subject == nil && t.reducing.Err() == nil: // a symptom does not say which bug it is
+	case g.Ruling == outcome.Duplicate, g.BugID != "" && reducible: // a symptom does not say which bug it is
 		return !c.Again || doubled
 	case ruling == judge.Noise || ruling == judge.Inherited || g.Ruling.IsFixed() && t.opts.OnlyNew:
 		return true
 	case ruling == judge.Unconfirmed:
 		return doubled && t.running.Err() == nil
 	}
-	return doubled && bits.TrailingZeros(uint(n))%2 == 0 && !c.Again && c.Subject == nil && t.reducing.Err() == nil
+	return doubled && bits.TrailingZeros(uint(n))%2 == 0 && !c.Again && reducible
 }
 
 // reserve counts a hit of the group that has the cause and the ruling of full. If there is none, it makes one for the caller to publish.

@@ -195,3 +195,6 @@ func (g *Group) Learnable() bool {
 func (g *Group) Severity() cause.Severity {
 	return cause.SeverityOf(strings.Replace(g.Cause, unconfirmedWord, "", 1))
 }
+
+// Public reports whether a run with a reference may publish the group's failure.
+func (g *Group) Public() bool { return judge.Public(g.Outcome(), true, g.ReferenceFailed) }

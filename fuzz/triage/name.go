@@ -119,6 +119,9 @@ func (t *Triage) rejudge(g *Group) {
 		b.AddFinding(v)
 	}
 	g.Known = b.AcceptFinding(v)
+	if g.Known == "" && t.onlyLists(g.Kind) {
+		g.Known = onlyListed
+	}
 }
 
 // Masked reports whether the answers that ended a run of a case are equal under the masks for fuzzing.

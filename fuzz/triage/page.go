@@ -2,15 +2,16 @@ package triage
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/diff"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 )
@@ -27,23 +28,37 @@ func pageOf(f *finding) *bugpage.Page {
 	log := f.candidate.Log
 	for _, st := range f.reduced.Steps() {
 		p.Steps += promptFor(st) + "\n"
-		if at := slices.IndexFunc(f.result.Steps, func(ran verdict.Step) bool { return ran.Line == st.Line }); at >= 0 {
+		at := slices.IndexFunc(f.result.Steps, func(ran verdict.Step) bool { return ran.Line == st.Line })
+		if inDiff := f.cause.fault == nil && at == len(f.result.Steps)-1; at >= 0 && !inDiff {
 			if answer := strings.Join(f.result.Steps[at].Target.Given(), "\n"); answer != "" && answer != "ok" {
 				p.Steps += answer + "\n"
 			}
 		}
 	}
 	if f.cause.fault == nil {
-		const most = 400
 		p.Expected = "The reference's answer to the last step."
 		if n := len(f.result.Steps); n > 0 {
-			p.Expected = "The reference answers " + safetext.Ellipsis(strings.Join(f.result.Steps[n-1].Oracle.Given(), " "), most)
+			p.Diff = shortDiff(&f.result.Steps[n-1])
 		}
 	} else if side := f.result.Sides[verdict.Target]; side != nil {
 		log = cmp.Or(side.NodeLogs[f.cause.fault.Node], log)
 	}
 	p.Stack = stackIn(log)
 	return p.Clipped()
+}
+
+// shortDiff returns the first lines in which the answers to a step differ, with a little context.
+func shortDiff(st *verdict.Step) string {
+	const most = 20
+	want := st.Oracle.Given()
+	if want == nil {
+		want = st.Want
+	}
+	lines := strings.Split(strings.TrimSpace(diff.Unified("reference", "target", want, st.Target.Given())), "\n")
+	if len(lines) > most {
+		lines = append(lines[:most], fmt.Sprintf("... %d more lines ...", len(lines)-most))
+	}
+	return strings.Join(lines, "\n")
 }
 
 var sendsCommand = lazyre.New(`^(\S+) ([A-Z])`)

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -25,6 +27,10 @@ type runOptions struct {
 	alone bool
 	// asTarget, with alone, puts the oracle in the place of the target, which the harness treats a little differently.
 	asTarget bool
+	// recorded holds the target to the answers in the case.
+	recorded bool
+	// sought, if not empty, is the key of the only difference that ends the run.
+	sought string
 }
 
 // run runs a case on both sides without its recording, or on the oracle alone.
@@ -33,7 +39,10 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 	t.runs++
 	t.mu.Unlock()
 	cfg := runner.Config{
-		Oracle: t.opts.Oracle, Target: t.opts.Target, Probed: t.opts.Probed, Seed: h.seed, Mode: mode, Explore: true, SkipEnd: !h.end,
+		Oracle: t.opts.Oracle, Target: t.opts.Target, Probed: t.opts.Probed, Seed: h.seed, Mode: mode, Explore: !h.recorded, SkipEnd: !h.end,
+	}
+	if h.sought != "" {
+		cfg.Causes = onlyCause(h.sought)
 	}
 	switch {
 	case h.asTarget:
@@ -51,6 +60,29 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 		return res, nil // an interrupted run proves nothing
 	}
 	return res, name(t.opts.Baseline, c, res)
+}
+
+// onlyCause accepts all differences but one. The campaign that found it may have had a baseline, and another build may differ elsewhere.
+func onlyCause(key string) func(*scenario.Case, *verdict.Result, *verdict.Step) []verdict.Cause {
+	return func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
+		parts := cause.Parts(c, res, step)
+		for i, p := range parts {
+			if p.Kind == string(Divergence) && !isCause(p, key) {
+				parts[i].Known = "not the finding"
+			}
+		}
+		return parts
+	}
+}
+
+// isCause reports whether a part of a difference has a key, whatever has led to either.
+func isCause(p verdict.Cause, key string) bool {
+	core := func(key string) causekey.Key {
+		parsed := causekey.Parse(cause.Stable(key))
+		parsed.After = ""
+		return parsed
+	}
+	return core(p.Key) == core(key) || core(p.General) == core(key)
 }
 
 // ofBuilds returns [Options].Probed if it describes the reference too, and otherwise nil.

@@ -81,6 +81,9 @@ func (t *Triage) describe(f *finding) Group {
 		f.cause.addTo(t.opts.Baseline)
 	}
 	g.Known = f.cause.accepted(t.opts.Baseline)
+	if g.Known == "" && t.onlyLists(g.Kind) {
+		g.Known = onlyListed
+	}
 	if g.Known == "" && t.opts.Known != nil {
 		g.Known, _ = t.opts.Known(f.cause.general, t.opts.Target.Identity())
 	}

@@ -15,8 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
-// Subject is a candidate that is not a case, such as a fault schedule. It runs its own trial and reduces itself, and is grouped and saved like
-// any other.
+// Subject is a candidate that has no input to run again, such as a series of measurements. It is grouped and saved like any other.
 type Subject interface {
 	// Cause names the fault.
 	Cause() cause.Cause
@@ -35,15 +34,19 @@ type Investigation struct {
 	Files []evidence.File
 	// Replay returns the command that replays that file.
 	Replay func(path string) string
-	// Bug is the subject for a collection, with its id if the engine has filed it. If it is nil, it is made from the files.
+	// Bug is the subject for a collection, with its id if it has been filed. If it is nil, it is made from the files.
 	Bug *tracker.Bug
 }
 
 // ResultOf returns the result for the log of a subject whose input has a digest.
 func ResultOf(s Subject, input [sha256.Size]byte, began time.Time) *verdict.Result {
+	return resultOf(s.Cause(), input, began)
+}
+
+func resultOf(c cause.Cause, input [sha256.Size]byte, began time.Time) *verdict.Result {
 	return &verdict.Result{
 		Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: began, Duration: time.Since(began),
-		InputDigest: fmt.Sprintf("%x", input), OutputDigest: fmt.Sprintf("%x", sha256.Sum256([]byte(s.Cause().Key()))),
+		InputDigest: fmt.Sprintf("%x", input), OutputDigest: fmt.Sprintf("%x", sha256.Sum256([]byte(c.Key()))),
 	}
 }
 

@@ -2,14 +2,15 @@ package triage
 
 import (
 	"cmp"
-	"context"
 	"path/filepath"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // This file connects groups with the campaign's collection of bugs.
@@ -19,15 +20,38 @@ func (t *Triage) Bench() tracker.Bench {
 	if t.opts.Bench != nil {
 		return t.opts.Bench
 	}
+	if t.opts.Engine != nil {
+		return inputBench{t, t.opts.Engine.Format()}
+	}
 	return caseBench{t}
 }
+
+// enterKnown tells the register which failures in a replay are those of a filed bug. Any other crash is left to [Triage.Close].
+func enterKnown(r register.Register, b *tracker.Bug, failures []*tracker.Bug) {
+	for _, got := range failures {
+		if b.ID != "" && got.Signature != "" && b.IsShownBy(got) {
+			judge.Enter(r, got.Signature, outcome.Duplicate)
+		}
+	}
+}
+
+// mayHaveShipped reports whether the replay of a filed bug also asks the reference. Once that has the bug too, its stack must no longer
+// excuse an input on which only the target fails.
+func (t *Triage) mayHaveShipped(b *tracker.Bug, attempt int) bool {
+	return t.opts.OnlyNew && b.ID != "" && b.Inherited != tracker.Yes && b.Signature != "" && attempt == 0
+}
+
+// onlyListed is the reason for which [Options].FailuresOnly accepts a difference.
+const onlyListed = "--failures-only lists changed answers"
+
+func (t *Triage) onlyLists(k Kind) bool { return t.opts.FailuresOnly && k == Divergence }
 
 // counts reports whether a group is a confirmed fault of the target that fails the campaign.
 func (t *Triage) counts(g *Group) bool {
 	return outcome.Policy{OnlyNew: t.opts.OnlyNew}.Exit(g.Outcome()) == outcome.ExitDifferent && !g.Kind.OfOracle()
 }
 
-// track gives a group its page, and files its bug in a stored collection unless the engine has. A hit of an open bug is a duplicate. It
+// track gives a group its page, and files its bug in a stored collection unless it is filed. A hit of an open bug is a duplicate. It
 // returns the files that the bug adds to the group's folder.
 func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 	if g.Kind.OfOracle() {
@@ -42,10 +66,10 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 		if found.Signature != "" && CanAsk(t.opts.Oracle, t.opts.Target) {
 			found.Inherited = tracker.AnswerOf(g.Ruling.IsInherited())
 		}
-		filed := t.opts.Bugs.File(t.running, t.Bench(), found)
+		filed := t.opts.Bugs.File(found)
 		found.ID, found.Status = filed.ID, filed.Status
 	}
-	if counts && found.ID != "" && !found.Status.Fails() {
+	if counts && found.ID != "" && !found.Status.Fails() || t.isUnprovenHit(g, found) {
 		g.Rule(outcome.Duplicate)
 	}
 	if counts {
@@ -59,24 +83,41 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 	return found.Files()
 }
 
-// isFirstInherited reports whether a group is an old failure of the target that the campaign has not met before. The swarm files its own.
+// isFirstInherited reports whether a group is an old failure of the target that the campaign has not met before.
 func (t *Triage) isFirstInherited(g *Group) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return g.Ruling.IsInherited() && g.Signature.OfProcess() && g.Signature != failure.Hang && t.byKey[g.key()] == nil
 }
 
-// isOpenBug reports whether a finding goes away without the trigger of a known bug, and so needs no trial and no reduction. For a bug that
-// the reference had too, that is left to the judge.
-func (t *Triage) isOpenBug(ctx context.Context, f *finding) bool {
-	if !t.opts.Bugs.IsStored() || f.cause.Kind.OfOracle() {
+// match returns the stored bug that a failure is even if only the target has it, or nil.
+func (t *Triage) match(found tracker.Bug) *tracker.Bug {
+	if !t.bugs.IsStored() {
+		return nil
+	}
+	if t.opts.Oracle != nil {
+		found.Inherited = tracker.No
+	}
+	return t.bugs.Match(&found)
+}
+
+// isUnprovenHit reports whether a failure that was not confirmed has the stack of an open bug. Its trial could only have shown it to be that.
+func (t *Triage) isUnprovenHit(g *Group, found *tracker.Bug) bool {
+	return g.Outcome() == outcome.Unconfirmed && found.Signature.HasStack() && t.match(*found) != nil
+}
+
+// isOpenBug reports whether a finding is a stored bug by the same way, and so needs no trial and no reduction.
+func (t *Triage) isOpenBug(f *finding) bool {
+	if !t.bugs.IsStored() || f.cause.Kind.OfOracle() {
 		return false
 	}
-	open := slices.DeleteFunc(t.opts.Bugs.Unfixed(tracker.Case), func(b *tracker.Bug) bool {
-		return b.Inherited == tracker.Yes || !b.IsSmall()
-	})
 	f.reduced, _ = cut(f.original, f.result)
-	f.open, _ = tracker.Explain(ctx, caseBench{t}, open, t.bugOf(f))
+	found := t.bugOf(f)
+	if slices.ContainsFunc(t.bugs.Unfixed(tracker.Case), func(b *tracker.Bug) bool {
+		return b.IsSmall() && slices.Equal(b.Trigger, found.Trigger) && tracker.Same(b, found)
+	}) {
+		f.open = t.match(*found)
+	}
 	return f.open != nil
 }
 
@@ -86,6 +127,10 @@ func (t *Triage) resume(g *Group) {
 		return
 	}
 	b, err := tracker.ReadFile(tracker.ReproducerIn(filepath.Join(t.opts.Dir, filepath.Base(g.Dir))))
+	if err == nil && t.Bench().Takes(b) {
+		read, _ := t.Bench().Read(t.running, g.Path, b) // it only adds the trigger
+		b = cmp.Or(read, b)
+	}
 	if err != nil || g.BugID == "" && (!b.Reduced || t.opts.Bugs.IsStored()) {
 		return
 	}

@@ -1,5 +1,5 @@
-// Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces the case,
-// records the oracle's answers, names the cause, groups the hits of each cause, and saves the case with a replay command.
+// Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces its input,
+// matches it with the known bugs, and saves it with a replay command. The input is a case (finding.go), or a trace or a schedule (failure.go).
 //
 // An engine reports whatever looks wrong, whether or not it comes again, unless a mask or the baseline excuses it. Candidates of one kind
 // whose notes are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should
@@ -25,6 +25,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -83,8 +84,11 @@ type Candidate struct {
 	Stable bool
 	// Asked is set if the engine has given the reference the input on which the target failed. After a trial it is not asked again.
 	Asked *inquiry.Answer
-	// Subject, if not nil, is a candidate that is not a case. Then only Seed and Episode are used besides it.
+	// Failure and Subject, if not nil, are candidates that are not cases. Then only Seed and Episode are used besides them.
+	Failure *subject.Failure
 	Subject Subject
+	// job is set by [Triage.Screen].
+	job *job
 	// judged is set by a [Pair].
 	judged *judged
 }
@@ -103,9 +107,13 @@ type Options struct {
 	// Unrecorded is set if the oracle is not one of the builds that were recorded. The table of bugs then only names its failures.
 	Unrecorded bool
 	Memory     Memory
-	// Bugs has the known bugs, and gets the new ones. It may be nil. Bench runs their reproducers, and is nil for an engine that reports cases.
-	Bugs  *tracker.Collection
-	Bench tracker.Bench
+	// FailuresOnly accepts every different answer, so that only crashes, hangs and broken checks count.
+	FailuresOnly bool
+	// Bugs has the known bugs, and gets the new ones. It may be nil.
+	Bugs *tracker.Collection
+	// Engine runs their reproducers, and is nil for an engine that reports cases. Bench, if not nil, takes its place.
+	Engine subject.Engine
+	Bench  tracker.Bench
 	// Fuzzer and Build name the engine and the target for a bug's record and page.
 	Fuzzer, Build string
 	// Dir gets one directory per group. If it is empty, nothing is saved.
@@ -148,6 +156,8 @@ type Triage struct {
 	announcing sync.Mutex // orders the calls of OnGroup
 	byText     sync.Map   // *seen by the text of a note or a cause
 	register   register.Register
+	bugs       *tracker.Collection // that of the options, or one in memory
+	failures   failures
 
 	mu     sync.Mutex
 	groups []*Group
@@ -162,7 +172,7 @@ type Triage struct {
 func New(opts Options) *Triage {
 	opts.Times = cmp.Or(opts.Times, DefaultTimes)
 	t := &Triage{
-		opts: opts, budget: opts.ReduceBudget, register: register.Of(opts.Oracle, opts.Target),
+		opts: opts, budget: opts.ReduceBudget, register: register.Of(opts.Oracle, opts.Target), bugs: cmp.Or(opts.Bugs, new(tracker.Collection)),
 		byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
 	}
 	t.running, t.stop = context.WithCancel(context.Background())
@@ -216,6 +226,8 @@ func (c *Candidate) Text() string {
 	switch _, judged := c.Subject.(interface{ Judged() }); {
 	case judged: // filing it takes no time, and its ruling may differ from that of earlier hits
 		return ""
+	case c.Failure != nil:
+		return "failure " + c.Failure.Cause.Key()
 	case c.Subject != nil:
 		return "subject " + c.Subject.Cause().Key()
 	case c.settled():
@@ -254,19 +266,26 @@ func (c *Candidate) runSeed() uint64 {
 
 // Severity estimates the severity of a candidate's cause.
 func (c *Candidate) Severity() cause.Severity {
+	if c.Failure != nil {
+		return c.Failure.Cause.Severity()
+	}
 	if c.Subject != nil {
 		return c.Subject.Cause().Severity()
 	}
 	return cause.SeverityOf(cmp.Or(c.Key, string(c.Kind)+" "+c.Note))
 }
 
-// Add confirms, reduces and files a candidate, unless it is another hit of a finding. It returns a copy of the group. If ctx ends, the
-// candidate is filed as after [Triage.Stop]. The error is about an invalid candidate or a file.
+// Add confirms, reduces and files a candidate, unless it is another hit of a finding. It returns a copy of the group, or nil for a
+// Failure that [Triage.Screen] would now set aside. If ctx ends, the candidate is filed as after [Triage.Stop].
+// The error is about an invalid candidate or a file.
 func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 	ctx, cancel := until(ctx, t.running)
 	defer cancel()
+	defer c.done()
 	try := func() (*Group, error) {
 		switch {
+		case c.Failure != nil:
+			return t.addFailure(ctx, c)
 		case c.Subject != nil:
 			return t.addSubject(ctx, c)
 		case c.judged != nil:
@@ -274,7 +293,7 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 		}
 		return t.add(ctx, c)
 	}
-	if text := c.Text(); text != "" {
+	if text := c.Text(); text != "" && (c.Failure == nil || !isSeparable(c.Failure)) {
 		g, err = t.tryOrCount(text, c, try)
 	} else {
 		g, err = try()
@@ -419,7 +438,7 @@ func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
 	}
 	accepted := f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" // reduction could change only the trigger
 	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew
-	if accepted || excused || t.isOpenBug(ctx, f) {
+	if accepted || excused || t.onlyLists(f.cause.Kind) || t.isOpenBug(f) {
 		f.reduced, _ = cut(f.original, f.result)
 		f.once = true
 	} else {

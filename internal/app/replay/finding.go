@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
@@ -21,17 +21,14 @@ import (
 type Finding struct {
 	Kind  string `json:"kind"`
 	Cause string `json:"cause"`
-	// Seed is that in the record of a bug. It is zero for a finding, whose replay command has it.
-	Seed uint64 `json:"-"`
+	// Signature is empty for a different answer, and in the findings of early releases.
+	Signature failure.Signature `json:"signature"`
 }
 
-// FindingOf returns the finding whose case is in a file. It returns nil if no finding.json or record of a bug with a cause is next to it.
+// FindingOf returns the finding whose case is in a file. It returns nil if no finding.json with a cause is next to it.
 func FindingOf(file string) *Finding {
 	if filepath.Base(file) != reproFile {
 		return nil
-	}
-	if b, err := tracker.ReadFile(file); err == nil && b.Cause != "" && tracker.IsFolder(filepath.Dir(file)) {
-		return &Finding{Kind: causekey.Parse(b.Cause).Kind, Cause: b.Cause, Seed: b.Seed}
 	}
 	var f Finding
 	text, err := readText(filepath.Join(filepath.Dir(file), findingFile))
@@ -42,9 +39,14 @@ func FindingOf(file string) *Finding {
 	return &f
 }
 
-// is reports whether a cause is the finding's. The key of a crash names functions, which differ between builds, so its kind decides.
+// is reports whether a cause is the finding's. A crash must have its stack. Without one, the kind of failure decides.
 func (f *Finding) is(c verdict.Cause) bool {
-	return c.Key == cause.Stable(f.Cause) || c.General == f.Cause || causekey.Fatal(f.Kind) && c.Kind == f.Kind
+	if c.Key == cause.Stable(f.Cause) || c.General == f.Cause {
+		return true
+	}
+	own, got := causekey.Parse(cause.Stable(f.Cause)), causekey.Parse(c.Key)
+	own.After, got.After = "", ""
+	return causekey.Fatal(f.Kind) && c.Kind == f.Kind && (own == got || !f.Signature.HasStack())
 }
 
 // ShownBy reports whether a result has the finding's cause, accepted or not.

@@ -1,5 +1,5 @@
 // Package clusterfuzz is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and, unless
-// invariants decide, on one of the oracle. Every violation is reported, and package judge decides whether it counts.
+// invariants decide, on one of the oracle. Every violation is reported, and triage decides whether it counts.
 //
 // The packages below it draw the schedules (plan), run them (live, workload), hold the rules (check, history) and draw runs (timeline).
 package clusterfuzz
@@ -22,16 +22,16 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/check"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/timeline"
-	"github.com/slotdiff/slotdiff/internal/fuzz/schedulebench"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
+	"github.com/slotdiff/slotdiff/internal/fuzz/scheduleinput"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -54,12 +54,13 @@ type Engine struct {
 	opts           Options
 	oracle, target live.Side
 	baseline       *baseline.Baseline
-	bugs           *tracker.Collection
+	// avoid is nil without a stored collection, so that a schedule depends only on its seed.
+	avoid *avoid.List
+	// alone is set if there is no oracle.
+	alone bool
 	// control is set if the target is the oracle's own server, so that its crashes are the oracle's.
-	control bool
-	// onlyNew and unrecorded are those of [campaign.Env].
-	onlyNew, unrecorded bool
-	register            register.Register
+	control  bool
+	register register.Register
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
 	// LeftOut says which of the requested faults, and why. lost are those that the target is to blame for.
@@ -79,14 +80,18 @@ type Engine struct {
 	run func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error)
 }
 
-// New probes the servers.
+// New probes the servers. Without an oracle, the engine can only replay and reduce the schedules of bugs.
 func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
+	if env.Oracle == nil {
+		return newAlone(ctx, env, opts)
+	}
 	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, reference: bugs.Detect(env.Oracle.Identity())}
 	e.register = register.Of(env.Oracle, env.Target)
-	e.bugs = env.Bugs
+	if env.Bugs.IsStored() {
+		e.avoid = env.Bugs.Avoidance(e.Name())
+	}
 	e.makeRoom()
 	e.opts.Plan.Upgrade = opts.Old != nil
-	e.onlyNew, e.unrecorded = env.OnlyNew, env.Unrecorded
 	e.control = opts.Old == nil && !env.OnlyNew && env.Target.Identity().String() == env.Oracle.Identity().String()
 	judge, err := e.probe(ctx, env.Oracle, nil)
 	if err != nil {
@@ -124,6 +129,19 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		return e, plan.Validate(s, e.opts.Plan.Faults)
 	}
 	return e, nil
+}
+
+func newAlone(ctx context.Context, env campaign.Env, opts Options) (_ *Engine, err error) {
+	if opts.Schedule == nil || opts.Old != nil || plan.Upgrades(opts.Schedule) {
+		return nil, errors.New("it needs a reference")
+	}
+	e := &Engine{opts: opts, run: live.Run, register: register.Of(nil, env.Target), alone: true}
+	e.makeRoom()
+	if e.target.New, err = e.probe(ctx, env.Target, &env.Server); err != nil {
+		return nil, err
+	}
+	e.target.Old = e.target.New
+	return e, plan.Validate(opts.Schedule, e.opts.Plan.Faults)
 }
 
 // probe finds out what a server supports, and leaves the rest out. found replaces its features, unless it is nil.
@@ -194,7 +212,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	s := e.opts.Schedule
 	var held map[string]uint64
 	if s == nil {
-		s, held = schedulebench.Bench{}.Avoid(e.bugs, plan.Generate(seed, e.opts.Plan), seed)
+		s, held = scheduleinput.Avoid(e.avoid, plan.Generate(seed, e.opts.Plan), seed)
 	}
 	sides := []live.Side{e.target}
 	if e.opts.Schedule != nil || plan.NeedsReference(s) { // otherwise the judge runs it, if an invariant fails
@@ -218,7 +236,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	} else {
 		_, stats.Facts = check.Compare(target, reference)
 	}
-	stats.Facts.Merge(judge.Unchecked(len(e.waivers.Keys())))
+	stats.Facts.Merge(inquiry.Unchecked(len(e.waivers.Keys())))
 	if target.Starved {
 		stats.Abandoned = 1
 	}
@@ -229,7 +247,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	var found []triage.Candidate
 	for _, v := range reference.Violations {
 		if v.Check == record.Crash {
-			found = append(found, triage.Candidate{Subject: &suspect{e, s, v, reference, target, true}})
+			found = append(found, e.candidateOf(s, v, reference, target, true))
 		} else if bug := e.knownBug(v); bug != "" {
 			stats.Remarks = append(stats.Remarks, "the reference showed its bug "+bug)
 		} else {
@@ -240,7 +258,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		stats.Remarks = append(stats.Remarks, "this was not checked, because the reference does it too: "+key)
 	}
 	for _, v := range target.Violations {
-		found = append(found, triage.Candidate{Subject: &suspect{e, s, v, target, reference, v.Check == record.Crash && e.control}})
+		found = append(found, e.candidateOf(s, v, target, reference, v.Check == record.Crash && e.control))
 	}
 	return stats, found, err
 }
@@ -315,7 +333,7 @@ func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, 
 // runSide runs a schedule on one side, and adds its violations to the register.
 func (e *Engine) runSide(ctx context.Context, s *sim.Schedule, side live.Side, opts live.Options) (*record.Run, error) {
 	ctx = register.Begin(ctx, register.Input{
-		Name: nameOf(s), File: func() (string, []byte) { return scheduleFile, saved(s) },
+		Name: e.inputOf(s).Name(), File: func() (string, []byte) { return scheduleFile, saved(s) },
 		Repeat: func(ctx context.Context, d oracle.Driver) {
 			side := e.target
 			if d == e.oracle.New.Driver {
@@ -341,9 +359,6 @@ func (e *Engine) runSide(ctx context.Context, s *sim.Schedule, side live.Side, o
 // scheduleFile is the name of a finding's schedule.
 const scheduleFile = "repro.schedule"
 
-// nameOf names a schedule for the register.
-func nameOf(s *sim.Schedule) string { return fmt.Sprintf("schedule %.8x", sha256.Sum256(marshal(s))) }
-
 // knownBug returns the bug of the reference that a violation shows, or "". The cause of a crash is the server's own report.
 func (e *Engine) knownBug(v *record.Violation) string {
 	if e.reference.Has(v.Resembles) {
@@ -352,13 +367,7 @@ func (e *Engine) knownBug(v *record.Violation) string {
 	return e.reference.Shown(v.Cause)
 }
 
-func marshal(s *sim.Schedule) []byte {
-	text, err := s.MarshalText()
-	if err != nil {
-		panic(err) // a schedule always marshals
-	}
-	return text
-}
+func marshal(s *sim.Schedule) []byte { return scheduleinput.Base{Schedule: s}.Text() }
 
 // saved returns the text of a schedule's file, which names this engine.
 func saved(s *sim.Schedule) []byte {

@@ -56,12 +56,17 @@ func fakeEngine(oracleFrom int) *Engine {
 
 func investigate(t *testing.T, e *Engine) *triage.Group {
 	t.Helper()
+	return investigateWith(t, e, false)
+}
+
+func investigateWith(t *testing.T, e *Engine, onlyNew bool) *triage.Group {
+	t.Helper()
 	_, found, err := e.Episode(t.Context(), 1)
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%d candidates, %v", len(found), err)
 	}
 	t.Chdir(t.TempDir())
-	g, err := triage.New(triage.Options{Dir: "relative"}).Add(t.Context(), found[0])
+	g, err := triage.New(triage.Options{Dir: "relative", OnlyNew: onlyNew}).Add(t.Context(), found[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -311,7 +316,6 @@ func TestRareViolation(t *testing.T) {
 		{record.Integrity, 1, true, outcome.Unconfirmed},
 	} {
 		e := fakeEngine(0)
-		e.onlyNew = c.onlyNew
 		var runs atomic.Int32
 		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {
 			run := &record.Run{Complete: true}
@@ -320,7 +324,7 @@ func TestRareViolation(t *testing.T) {
 			}
 			return run, nil
 		}
-		if g := investigate(t, e); g.Outcome() != c.want {
+		if g := investigateWith(t, e, c.onlyNew); g.Outcome() != c.want {
 			t.Errorf("%+v: %s, %+v", c, g.Outcome(), g)
 		}
 	}

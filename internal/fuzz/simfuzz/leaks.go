@@ -2,9 +2,11 @@ package simfuzz
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/garbage"
@@ -74,5 +76,8 @@ func (l *leak) Investigate(_, _ context.Context, _ int) (*triage.Investigation, 
 		words = append(words, "--socket")
 	}
 	file := evidence.File{Name: "samples.txt", Data: fmt.Appendln(text, l.err)}
-	return investigation(l, file, func(string) string { return evidence.CommandLine(words...) }), nil
+	return &triage.Investigation{
+		Group: triage.Group{Confirmed: 1, Times: 1}, Result: triage.ResultOf(l, sha256.Sum256(file.Data), time.Now()),
+		Files: []evidence.File{file}, Replay: func(string) string { return evidence.CommandLine(words...) },
+	}, nil
 }

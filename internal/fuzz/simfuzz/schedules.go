@@ -4,7 +4,6 @@ package simfuzz
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
@@ -15,10 +14,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/fuzz/schedulebench"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
+	"github.com/slotdiff/slotdiff/internal/fuzz/scheduleinput"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // Schedules is a [campaign.Engine] that simulates one cluster in each episode.
@@ -28,8 +28,8 @@ type Schedules struct {
 	Options sim.Options
 	// Only, if not nil, is run in place of the generated schedules, and is not reduced.
 	Only *sim.Schedule
-	// Bugs may be nil.
-	Bugs *tracker.Collection
+	// Avoid may be nil.
+	Avoid *avoid.List
 }
 
 // Name implements [campaign.Engine].
@@ -43,7 +43,7 @@ func (e *Schedules) Episode(_ context.Context, seed uint64) (campaign.Stats, []t
 	s := e.Only
 	var held map[string]uint64
 	if s == nil {
-		s, held = schedulebench.Bench{Simulated: true}.Avoid(e.Bugs, schedule.Generate(seed, e.Nodes), seed)
+		s, held = scheduleinput.Avoid(e.Avoid, schedule.Generate(seed, e.Nodes), seed)
 	}
 	st, err := sim.Run(s, e.Options)
 	stats := campaign.Stats{Packets: st.Frames, Held: held, Measures: map[string]float64{
@@ -51,26 +51,61 @@ func (e *Schedules) Episode(_ context.Context, seed uint64) (campaign.Stats, []t
 		"elections won": float64(st.Elections), "elections won only under Redis's lax vote counting": float64(st.Unsound),
 	}}
 	if violation, ok := errors.AsType[*sim.Broken](err); ok {
-		return stats, []triage.Candidate{{Subject: &violated{e, s, violation}}}, nil
+		return stats, []triage.Candidate{{Failure: (&violated{input: e.inputOf(s), violation: violation}).failure()}}, nil
 	} else if err != nil {
 		return stats, nil, fmt.Errorf("seed %d: %w", s.Seed, err)
 	}
 	return stats, nil, nil
 }
 
-// violated is a schedule that breaks an invariant. It is a [triage.Subject].
+// Format implements [subject.Engine].
+func (e *Schedules) Format() subject.Format {
+	f := scheduleinput.Format(true, func(s *sim.Schedule) subject.Input { return e.inputOf(s) })
+	f.Replay = func(path string) string { return evidence.CommandLine("replay", path) }
+	f.Register, f.Avoid, f.Given = register.New(), e.Avoid, e.Only != nil
+	return f
+}
+
+// input is a schedule as a [subject.Input].
+type input struct {
+	scheduleinput.Base
+	engine *Schedules
+}
+
+func (e *Schedules) inputOf(s *sim.Schedule) input { return input{scheduleinput.Base{Schedule: s}, e} }
+
+// simulate returns nil for a schedule that breaks no invariant.
+func (in input) simulate() (*violated, error) {
+	_, err := sim.Run(in.Schedule, sim.Options{Plant: in.engine.Options.Plant})
+	if violation, ok := errors.AsType[*sim.Broken](err); ok {
+		return &violated{input: in, violation: violation}, nil
+	}
+	return nil, err
+}
+
+func (in input) Run(context.Context, subject.Request) (target, reference subject.Run, _ error) {
+	v, err := in.simulate()
+	if v != nil {
+		return subject.Run{Failures: []*subject.Failure{v.failure()}}, reference, nil
+	}
+	return subject.Run{Reached: err == nil, Complete: err == nil}, reference, err
+}
+
+// violated is a schedule that breaks an invariant, as [subject.Evidence].
 type violated struct {
-	*Schedules
-	schedule  *sim.Schedule
+	input     input
 	violation *sim.Broken
 }
 
-// Cause implements [triage.Subject].
-func (v *violated) Cause() cause.Cause {
+func (v *violated) failure() *subject.Failure {
+	return &subject.Failure{Evidence: v, Engine: v.input.engine, Input: v.input, Kind: subject.Fatal, Cause: v.cause()}
+}
+
+func (v *violated) cause() cause.Cause {
 	listed, acceptable := schedule.Cause(v.violation)
 	c := cause.Cause{
 		Kind: cause.Invariant, Core: causekey.Parse(listed.Key).Name(),
-		Title: fmt.Sprintf("seed %d, event %d breaks %v", v.schedule.Seed, v.violation.Event, v.violation),
+		Title: fmt.Sprintf("seed %d, event %d breaks %v", v.input.Schedule.Seed, v.violation.Event, v.violation),
 	}
 	if !acceptable {
 		c.Kind = cause.TargetCrash
@@ -78,43 +113,36 @@ func (v *violated) Cause() cause.Cause {
 	return c
 }
 
-// Investigate implements [triage.Subject]. A simulation is deterministic, so the run that has shown the violation is its proof.
-func (v *violated) Investigate(_, reducing context.Context, _ int) (*triage.Investigation, error) {
-	if v.Only != nil {
-		var stop context.CancelFunc
-		reducing, stop = context.WithCancel(reducing)
-		stop()
-	}
-	text, err := schedule.Save(reducing, v.schedule, v.Options.Plant, v.violation)
-	found := investigation(v, evidence.File{Name: "repro" + schedule.Ext, Data: text}, func(path string) string {
-		return evidence.CommandLine("replay", path)
+func (v *violated) Shrink(ctx context.Context, _ subject.Proof, _ func(*subject.Failure)) (stages []*subject.Failure, tries int, _ error) {
+	const maxTries = 2000
+	stages = []*subject.Failure{v.failure()}
+	schedule.Reduce(v.input.Schedule, maxTries, func(try *sim.Schedule) bool {
+		if ctx.Err() != nil {
+			return false
+		}
+		tries++
+		again, _ := v.input.engine.inputOf(try).simulate() // a schedule that cannot run has not shown it
+		if again == nil || again.violation.Cause() != v.violation.Cause() {
+			return false
+		}
+		stages = append(stages[:1], again.failure())
+		return true
 	})
-	found.Bug = schedulebench.Bug(text, v.Cause(), "")
-	found.Bug.Hits, found.Bug.Runs, found.Bug.Reduced = 1, 1, reducing.Err() == nil
-	return found, err
+	return stages, tries, nil
 }
 
-// investigation returns the result for a subject that needs no second run.
-func investigation(s triage.Subject, file evidence.File, replay func(path string) string) *triage.Investigation {
-	return &triage.Investigation{
-		Group: triage.Ruled(judge.Tally{}, judge.Fatal), Result: triage.ResultOf(s, sha256.Sum256(file.Data), time.Now()),
-		Files: []evidence.File{file}, Replay: replay,
+func (v *violated) Describe(p subject.Proof) subject.Description {
+	events := v.input.Steps()
+	if p.Original != nil {
+		events = p.Original.Input.Steps()
 	}
+	text, err := schedule.Text(v.input.Schedule, events, v.input.engine.Options.Plant, v.violation)
+	if err != nil {
+		panic(err) // a schedule always marshals
+	}
+	return scheduleinput.Describe(text, v.cause(), "")
 }
 
-// Bench returns what runs the engine's reproducers.
-func (e *Schedules) Bench() tracker.Bench { return schedulebench.Bench{Simulated: true, Run: e.show} }
-
-func (e *Schedules) show(ctx context.Context, s *sim.Schedule, of *tracker.Bug) (_ *tracker.Bug, reached bool) {
-	_, err := sim.Run(s, sim.Options{Plant: e.Options.Plant})
-	violation, broken := errors.AsType[*sim.Broken](err)
-	if !broken {
-		return nil, err == nil
-	}
-	v := &violated{&Schedules{Options: e.Options, Only: s}, s, violation}
-	found, err := v.Investigate(ctx, ctx, 0)
-	if err != nil || of.Cause != "" && of.Cause != v.Cause().Key() {
-		return nil, false
-	}
-	return found.Bug, true
+func (v *violated) Files(_ context.Context, p subject.Proof) []evidence.File {
+	return []evidence.File{{Name: "repro" + schedule.Ext, Data: v.Describe(p).Text}}
 }

@@ -1,23 +1,24 @@
-// Package tracker follows bugs from one campaign to the next. A bug's identity is its small reproducer, not its symptom.
+// Package tracker follows bugs from one campaign to the next. [Same] says whether a failure is a known bug, [Replay] whether a target has
+// one, and a [Collection] keeps a folder for each. How a reproducer is run is left to each fuzzer's [Bench], and who is to blame to
+// package judge.
 //
-// A [Collection] has one folder for each bug (folder.go). It tests whether a failure is a known bug (same.go), and replays and reduces the
-// known ones (review.go). How a reproducer is run is left to each fuzzer's [Bench], and who is to blame to package judge.
+// Invariant: a collection only grows. No reproducer is deleted or replaced by that of another failure, nothing that a person has written is
+// lost, and a bug that has not changed leaves its files as they are.
 package tracker
 
 import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // Status is where a bug is in its life.
@@ -29,18 +30,23 @@ const (
 	Back  Status = "back"
 	Open  Status = "open"
 	Fixed Status = "fixed"
+	// Intended is only set by people. Such a bug is not replayed, and never fails a campaign.
+	Intended Status = "intended"
+	// duplicate is only in files, in place of [Open] for a record that belongs to another bug.
+	duplicate Status = "duplicate"
 )
 
 // Fails reports whether a bug with the status fails a campaign.
 func (s Status) Fails() bool { return s == New || s == Back }
 
-// Answer is yes or no. It is empty if nobody has asked.
+// Answer is yes, no or unknown.
 type Answer string
 
 // The answers.
 const (
-	Yes Answer = "yes"
-	No  Answer = "no"
+	Yes     Answer = "yes"
+	No      Answer = "no"
+	Unknown Answer = ""
 )
 
 // AnswerOf returns yes for true.
@@ -62,9 +68,14 @@ type Bug struct {
 	Signature failure.Signature
 	// Inherited says whether the reference had it too.
 	Inherited Answer
-	// First and Last are the builds that had it, and FixedIn the first that did not. Each has its date.
-	First, Last, FixedIn string
-	Note                 string
+	// These are builds, each with its date. First and Last had the bug, but Last is updated only when the record changes anyway. FixedIn
+	// is that of its latest fix, and BackIn that of its latest return.
+	First, Last, FixedIn, BackIn string
+	// DuplicateOf is the id of the bug that it belongs to, or [keptApart]. It is usually empty.
+	DuplicateOf string
+	// ReducedFrom is the text of a filed reproducer that this one is a smaller form of, or nil.
+	ReducedFrom []byte
+	Note        string
 	// Row is its name in the table of the references' bugs, if it has one.
 	Row string
 	Reproducer
@@ -77,54 +88,37 @@ type Reproducer struct {
 	Kind Kind
 	Text []byte
 	Seed uint64
+	// Virtual is set if it runs in virtual time.
+	Virtual bool
 	// Hits of Runs have shown the bug.
 	Hits, Runs int
+	// Passes counts the runs since the last that has shown it.
+	Passes int
 	// Reduced is set if a reduction has ended by itself.
 	Reduced bool
 	Steps   int
-	// Trigger, Page and Script follow from a run. A bug that was only read from its folder has none of them.
+	// Trigger names what a small reproducer needs, such as its commands and directives.
 	Trigger []string
-	Page    *bugpage.Page
-	Script  []byte
+	// Page and Script follow from a run. A bug that was only read from its folder has neither.
+	Page   *bugpage.Page
+	Script []byte
 }
-
-// FewSteps is the length up to which a reproducer says what triggers its bug, even if its reduction was cut short.
-const FewSteps = 12
 
 // IsSmall reports whether a reproducer has little more than its trigger.
-func (r *Reproducer) IsSmall() bool { return r.Reduced || r.Steps <= FewSteps }
+func (r *Reproducer) IsSmall() bool { return r.Reduced || r.Steps <= subject.FewSteps }
 
-// improves reports whether a reproducer is shorter than another, and at least half as reliable.
-func (r *Reproducer) improves(old *Reproducer) bool {
-	if r.Hits == 0 || old.Hits == 0 {
-		return r.Hits > 0
-	}
-	smaller := r.Steps < old.Steps || r.Steps == old.Steps && r.Reduced && !old.Reduced
-	return smaller && 2*r.Hits*old.Runs >= old.Hits*r.Runs
-}
+// keptApart is what people write after "duplicate of:" so that no campaign joins a bug with another.
+const keptApart = "none"
 
-const (
-	// missChance is the most with which the replays of a bug that is still there may all pass.
-	missChance = 0.01
-	// usualReplays are for a file that states no rate. They find a failure of one run in five.
-	usualReplays = 24
-	// maxReplays are enough for a failure of one run in 14.
-	maxReplays = 64
-	// tokenReplays are for a bug that is too rare to be shown fixed.
-	tokenReplays = 4
-)
-
-// Replays returns how many runs must pass before the bug counts as gone. enough is false if no affordable number does.
-func (r *Reproducer) Replays() (n int, enough bool) {
-	if r.Runs == 0 {
-		return usualReplays, true
+// parent returns the id of the record that this one belongs to, or "".
+func (b *Bug) parent() string {
+	if folder, _, isVariant := strings.Cut(b.ID, "/"); isVariant {
+		return folder
 	}
-	rate := float64(r.Hits) / float64(r.Runs+1) // as if the next run had passed, because a few hits in a row prove no certainty
-	needed := math.Ceil(math.Log(missChance) / math.Log(1-rate))
-	if r.Hits == 0 || needed > maxReplays {
-		return tokenReplays, false
+	if b.DuplicateOf == keptApart {
+		return ""
 	}
-	return max(int(needed), judge.OftenEnough), true
+	return b.DuplicateOf
 }
 
 // Described returns the bug's page, with what the collection knows.
@@ -141,7 +135,7 @@ func (b *Bug) Described() *bugpage.Page {
 	case b.Runs > 0:
 		p.Rate = fmt.Sprintf("Seen once, and in none of %d reruns.", b.Runs)
 	}
-	if b.Inherited != "" {
+	if b.Inherited != Unknown {
 		p.Rate += map[Answer]string{Yes: " The reference has it too.", No: " The reference does not have it."}[b.Inherited]
 	}
 	if b.Script != nil {

@@ -1,13 +1,10 @@
 package tracker
 
 import (
-	"bytes"
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,56 +12,115 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Collection has the bugs that a campaign knows. It is safe for concurrent use. The zero value is empty, and stores nothing.
+// Unexported methods that take or return entries require mu, unless they lock it themselves.
 type Collection struct {
 	// Replay, if not nil, returns the command that replays a file.
 	Replay func(file string) string
+	// FailuresOnly leaves the bugs that are different answers as they are.
+	FailuresOnly bool
 
 	dir string
-	// filing is held from the test of a failure until it is filed, so that one bug does not get two folders.
-	filing sync.Mutex
+	// salt keeps the public alias of a bug from giving its id away.
+	salt []byte
 
 	mu sync.Mutex
 	// build names the target, with the date.
 	build   string
 	entries []*entry
-	// joined has a line for each folder that has turned out to be another's bug.
-	joined []string
-	err    error
+	// joined has a line for each folder that has turned out to be a duplicate, and problems one for each that cannot be read.
+	joined, problems []string
+	// avoidance is by fuzzer.
+	avoidance map[string]*avoid.List
+	err       error
 }
 
-// entry is a bug with what this campaign has learned about it.
+// entry is one record with what this campaign has learned about it. A bug consists of a main entry, which has its status, and any
+// number of duplicates, which add their reproducers.
 type entry struct {
 	*Bug
-	// variants are other small inputs that have been shown to be this bug.
-	variants []*Bug
-	// was is its status before the campaign. It is empty for a bug that the campaign has found.
+	// duplicateOf is the main entry of its bug, or nil if it is that itself.
+	duplicateOf *entry
+	// was is its status before the campaign. It is empty for a record that the campaign has added.
 	was Status
-	// claimed is set once a review has taken it, and replayed once that has a result. reducing is the same as claimed for a reduction.
-	claimed, replayed, reducing bool
+	// present is what the campaign has found out about this reproducer.
+	present Answer
+	// damaged is set if its folder could not be read in full. It is then never written.
+	damaged bool
+	// claimed is set once a review has taken it, and reducing once a reduction has.
+	claimed, reducing bool
 }
 
-// Load reads the collection in a directory, which it creates if necessary.
+func (e *entry) main() *entry { return cmp.Or(e.duplicateOf, e) }
+
+// reproduces reports whether an entry has a reproducer that is not known to pass.
+func (e *entry) reproduces() bool {
+	if e.Kind == "" || e.present == Yes {
+		return e.Kind != ""
+	}
+	return e.main().was != Fixed && e.Passes < e.passesNeeded()
+}
+
+// Load opens the collection in a directory, which it creates if necessary. A folder that cannot be read is no error: [News] reports it.
 func Load(dir string) (*Collection, error) {
 	if IsFolder(dir) {
 		return nil, fmt.Errorf("%s is the folder of one bug; name the directory above it", dir)
 	}
-	err := os.MkdirAll(dir, 0o755)
-	if err == nil {
-		_, err = os.ReadDir(dir)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
 	}
+	if _, err := os.ReadDir(dir); err != nil {
+		return nil, err
+	}
+	c := read(dir)
+	return c, c.loadSalt()
+}
+
+// read returns the collection in a directory, and writes nothing.
+func read(dir string) *Collection {
 	c := &Collection{dir: dir}
 	for _, folder := range Folders(dir) {
-		b, problem := readFolder(folder)
-		if err = errors.Join(err, problem); problem == nil {
-			c.entries = append(c.entries, &entry{Bug: b, was: b.Status})
+		id := filepath.Base(folder)
+		c.readEntry(id)
+		for _, variant := range Folders(filepath.Join(folder, variantsDir)) {
+			c.readEntry(path.Join(id, variantsDir, filepath.Base(variant)))
 		}
 	}
 	slices.SortStableFunc(c.entries, func(a, b *entry) int { return strings.Compare(a.First, b.First) }) // it begins with the date
-	return c, err
+	c.problems = append(c.problems, c.link()...)
+	return c
+}
+
+func (c *Collection) readEntry(id string) {
+	b, err := readFolder(c.Folder(id))
+	if err != nil {
+		c.problems = append(c.problems, err.Error())
+	}
+	b.ID = id
+	c.entries = append(c.entries, &entry{Bug: b, was: b.Status, damaged: err != nil})
+}
+
+// link points each duplicate at the main entry of its bug. One that leads to none counts as a bug of its own.
+func (c *Collection) link() (problems []string) {
+	for _, e := range c.entries {
+		main := e
+		for hops := 0; main != nil && main.parent() != "" && hops < len(c.entries); hops++ {
+			main = c.find(main.parent())
+		}
+		e.duplicateOf = nil
+		switch {
+		case main == nil || main.parent() != "":
+			file := filepath.Join(c.Folder(e.ID), RecordFile)
+			problems = append(problems, fmt.Sprintf("%s: duplicate of %q: that leads to a missing folder, or in a circle", file, e.parent()))
+		case main != e:
+			e.duplicateOf = main
+		}
+	}
+	return problems
 }
 
 // IsStored reports whether the collection outlasts the campaign. c may be nil.
@@ -75,10 +131,14 @@ func (c *Collection) Folder(id string) string { return filepath.Join(c.dir, id) 
 
 const buildWord = ", build "
 
-// Sighting describes a build on a day, as a record has it: with the id that the server reports, and the digest of its program.
-func Sighting(id oracle.Identity, now time.Time) string {
+// Sighting describes a build on a day, as a record has it: with its commit, which may be empty, the id that the server reports, and the
+// digest of its program.
+func Sighting(id oracle.Identity, commit string, now time.Time) string {
 	const digits = 8
 	text := now.UTC().Format(time.DateOnly) + ", " + id.Short()
+	if commit != "" {
+		text += ", commit " + commit
+	}
 	digest := safetext.Prefix(strings.TrimPrefix(id.Digest, "sha256:"), digits)
 	if build := strings.Trim(id.BuildID+"/"+digest, "/"); build != "" {
 		text += buildWord + build
@@ -93,178 +153,62 @@ func (c *Collection) Tests(build string) {
 	c.build = build
 }
 
-// Unfixed returns the bugs of a kind that the target has as far as is known, each once for every known way to it.
+// Unfixed returns the reproducers of a kind that fail on the target, as far as is known.
 func (c *Collection) Unfixed(kind Kind) []*Bug {
-	return c.where(func(e *entry) bool { return e.Kind == kind && e.Status != Fixed })
+	return c.snapshot(func(e *entry) bool { return e.Kind == kind && e.reproduces() })
 }
 
-func (c *Collection) where(chosen func(*entry) bool) (list []*Bug) {
+func (c *Collection) snapshot(chosen func(*entry) bool) (list []*Bug) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, e := range c.entries {
-		if chosen(e) {
-			list = append(append(list, e.Bug), e.variants...)
-		}
+	for _, e := range c.where(chosen) {
+		list = append(list, e.Bug)
 	}
 	return list
 }
 
-// HeldAs is the reason under which a campaign counts what it leaves out for a known bug.
-const HeldAs = "failed-before"
-
-// Avoided returns what an episode of a fuzzer leaves out: the last input in the trigger of each bug that its replay has shown. A different
-// answer ends no server, and other bugs may hide behind its command, so that stays in every other episode. c may be nil.
-func (c *Collection) Avoided(fuzzer string, seed uint64) (inputs []string) {
-	if c == nil {
-		return nil
-	}
-	keepsMild := rand.New(rand.NewPCG(seed, 1)).IntN(2) == 0
-	for _, b := range c.where(func(e *entry) bool { return e.Fuzzer == fuzzer && e.replayed && e.Status != Fixed }) {
-		if kept := keepsMild && b.Signature == ""; len(b.Trigger) > 0 && !kept {
-			inputs = append(inputs, b.Trigger[len(b.Trigger)-1])
-		}
-	}
-	return inputs
+func (c *Collection) where(chosen func(*entry) bool) []*entry {
+	return slices.DeleteFunc(slices.Clone(c.entries), func(e *entry) bool { return !chosen(e) })
 }
 
-// find returns nil if no bug has the id. c.mu is held.
-func (c *Collection) find(id string) *entry {
-	if at := slices.IndexFunc(c.entries, func(e *entry) bool { return e.ID == id }); at >= 0 {
+// first returns nil if no entry is chosen.
+func (c *Collection) first(chosen func(*entry) bool) *entry {
+	if at := slices.IndexFunc(c.entries, chosen); at >= 0 {
 		return c.entries[at]
 	}
 	return nil
 }
 
-// update changes a bug and its folder. c.mu is held.
+func (c *Collection) find(id string) *entry {
+	return c.first(func(e *entry) bool { return e.ID == id })
+}
+
+// family returns all entries of the bug that one belongs to.
+func (c *Collection) family(of *entry) []*entry {
+	return c.where(func(e *entry) bool { return e.main() == of.main() })
+}
+
+// update changes an entry and its folder.
 func (c *Collection) update(e *entry, change func(*Bug)) {
 	earlier := e.Bug
 	e.Bug = new(*earlier)
 	change(e.Bug)
-	c.store(e.Bug, earlier)
+	if !e.damaged {
+		c.store(e.Bug, earlier)
+	}
 }
 
-// store requires c.mu.
 func (c *Collection) store(b, earlier *Bug) {
 	if c.dir != "" {
 		c.err = cmp.Or(c.err, b.write(c.Folder(b.ID), earlier))
 	}
 }
 
-// File returns the bug that a confirmed failure belongs to, which it adds unless it is a known one. The failure's status is [New] if it
-// fails the campaign, and otherwise [Open]. It has an id only if it was made from that bug's reproducer.
-func (c *Collection) File(ctx context.Context, bench Bench, found *Bug) *Bug {
-	c.filing.Lock()
-	defer c.filing.Unlock()
-	known := c.sameAs(ctx, bench, found)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if known == nil {
-		return c.add(found)
-	}
-	e := c.find(known.ID)
-	if found.replaces(e.Bug) && e.Reduced {
-		e.variants = append(e.variants, e.Bug)
-	} else if found.IsSmall() && found.Hits > 0 {
-		variant := *found
-		variant.ID = e.ID
-		e.variants = append(e.variants, &variant)
-	}
-	c.update(e, func(b *Bug) {
-		worse := found.isWorseThan(b)
-		if b.Status == Fixed || found.replaces(b) {
-			b.adopt(found)
-		}
-		if worse && b.Status == Open { // a crash is worth a report of its own
-			b.Status = found.Status
-		}
-		b.Row = cmp.Or(b.Row, found.Row)
-		c.seen(e, b)
-	})
-	return e.Bug
-}
-
-// sameAs returns the bug that a failure belongs to, or nil. The failure may also be the smaller form of a bug whose trigger had more than it needs.
-func (c *Collection) sameAs(ctx context.Context, bench Bench, found *Bug) *Bug {
-	unfixed := c.Unfixed(found.Kind)
-	if at := slices.IndexFunc(unfixed, func(b *Bug) bool { return b.ID == found.ID }); at >= 0 {
-		return unfixed[at]
-	}
-	if known, _ := Explain(ctx, bench, unfixed, found); known != nil {
-		return known
-	}
-	for _, old := range unfixed {
-		if found.IsSmall() && old.Inherited == found.Inherited {
-			if same, _ := Explain(ctx, bench, []*Bug{found}, old); same != nil {
-				return old
-			}
-		}
-	}
-	known, _ := Explain(ctx, bench, c.where(func(e *entry) bool { return e.Status == Fixed }), found)
-	return known
-}
-
-func (b *Bug) isWorseThan(other *Bug) bool { return IsFatal(b.Signature) && !IsFatal(other.Signature) }
-
-// replaces reports whether one way to a bug is the better one to keep: it crashes the server, or else it is shorter.
-func (b *Bug) replaces(old *Bug) bool {
-	return b.isWorseThan(old) || !old.isWorseThan(b) && b.improves(&old.Reproducer)
-}
-
-// adopt gives a bug the reproducer of another failure. The title of one that was reported reduced stays, because people may have
-// edited or quoted it.
-func (b *Bug) adopt(other *Bug) {
-	title := other.Title
-	if b.Reduced && b.Status != New && !other.isWorseThan(b) {
-		title = b.Title
-	}
-	b.Reproducer, b.Cause, b.Signature = other.Reproducer, other.Cause, other.Signature
-	b.Title = title
-}
-
-// seen notes that the target has a bug. c.mu is held.
-func (c *Collection) seen(e *entry, b *Bug) {
-	b.Last, b.FixedIn = c.build, ""
-	e.claimed, e.replayed = true, e.was != ""
-	switch {
-	case e.was == Fixed:
-		b.Status = Back
-	case b.Status == Fixed: // only its old reproducer has passed
-		b.Status = e.was
-	}
-}
-
-// add requires c.mu.
-func (c *Collection) add(found *Bug) *Bug {
-	b := *found
-	var salt []byte
-	if !b.IsSmall() { // its trigger is not known, and its symptom is no identity
-		salt = b.Text
-	}
-	for b.ID = cmp.Or(b.ID, b.Row, b.newID(salt)); c.find(b.ID) != nil; {
-		b.ID = b.newID(append([]byte(b.ID), b.Text...))
-	}
-	b.First, b.Last = c.build, c.build
-	c.entries = append(c.entries, &entry{Bug: &b, claimed: true})
-	c.store(&b, nil)
-	return &b
-}
-
-// Resume adds a bug that the campaign had found before it was resumed. If it failed the campaign then, it still does.
-func (c *Collection) Resume(found *Bug) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	isSame := func(e *entry) bool { return e.ID == found.ID || bytes.Equal(e.Text, found.Text) }
-	if at := slices.IndexFunc(c.entries, isSame); at < 0 {
-		c.add(found)
-	} else if e := c.entries[at]; found.Status.Fails() && e.Status == Open {
-		c.update(e, func(b *Bug) { b.Status = found.Status })
-	}
-}
-
-// Reported opens the bugs that a campaign has reported as new or back. It returns the first error in writing any folder.
+// Reported writes the index, and opens the bugs that a campaign has reported as new or back. It returns the first error in writing any file.
 func (c *Collection) Reported() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.writeIndex()
 	for _, e := range c.entries {
 		if e.Status.Fails() {
 			c.update(e, func(b *Bug) { b.Status = Open })

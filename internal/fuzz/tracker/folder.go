@@ -2,10 +2,13 @@ package tracker
 
 import (
 	"bytes"
+	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -21,6 +24,16 @@ const (
 	ScriptFile = "repro.py"
 )
 
+// variantsDir, in a bug's folder, has a folder for each further reproducer.
+const variantsDir = "variants"
+
+// earlierDir returns where a bug's folder keeps a reproducer that has been reduced since.
+func earlierDir(folder string, text []byte) string {
+	return filepath.Join(folder, "earlier", digestOf(text))
+}
+
+func digestOf(text []byte) string { return fmt.Sprintf("%.4x", sha256.Sum256(text)) }
+
 // IsFolder reports whether a directory is that of a bug.
 func IsFolder(dir string) bool { return exists(filepath.Join(dir, RecordFile)) }
 
@@ -35,25 +48,59 @@ func Folders(dir string) (folders []string) {
 	return folders
 }
 
-func readFolder(dir string) (*Bug, error) {
-	if file := ReproducerIn(dir); file != "" {
-		if kind := KindOfFile(file); filepath.Base(file) != kind.File() {
-			return nil, fmt.Errorf("%s: by its content, this file must be named %s", file, kind.File())
-		}
-		return ReadFile(file)
+// Reproducers returns the files of the bug in a folder: its own first, and then those of its variants and its duplicates.
+func Reproducers(folder string) (files []string) {
+	c := read(filepath.Join(folder, ".."))
+	if own := ReproducerIn(folder); own != "" {
+		files = append(files, own)
 	}
-	b := new(Bug)
-	return b, b.readRecord(dir)
+	abs, _ := filepath.Abs(folder) // without a working directory, nothing was read either
+	id := filepath.Base(abs)
+	return append(files, c.files(func(e *entry) bool { return e.ID != id && (e.main().ID == id || e.parent() == id) })...)
+}
+
+// FixedReproducers returns the files of all fixed bugs in a directory, and a line for each record that cannot be read.
+func FixedReproducers(dir string) (files, problems []string) {
+	c := read(dir)
+	return c.files(func(e *entry) bool { return e.main().Status == Fixed && !e.damaged }), c.problems
+}
+
+func (c *Collection) files(chosen func(*entry) bool) (files []string) {
+	for _, b := range c.snapshot(chosen) {
+		if b.Kind != "" {
+			files = append(files, filepath.Join(c.Folder(b.ID), b.Kind.File()))
+		}
+	}
+	return files
+}
+
+// readFolder returns as much of a bug as can be read, also with an error.
+func readFolder(dir string) (b *Bug, err error) {
+	switch file := ReproducerIn(dir); {
+	case file == "":
+	case filepath.Base(file) != KindOfFile(file).File():
+		err = fmt.Errorf("%s: by its content, this file must be named %s", file, KindOfFile(file).File())
+	default:
+		b, err = ReadFile(file)
+	}
+	if b == nil {
+		b = new(Bug)
+		err = cmp.Or(err, b.readRecord(dir))
+	}
+	return b, err
 }
 
 func (b *Bug) readRecord(dir string) error {
+	b.ID, b.Status = filepath.Base(dir), Open
+	if above := filepath.Dir(dir); filepath.Base(above) == variantsDir && IsFolder(filepath.Dir(above)) {
+		b.ID = path.Join(filepath.Base(filepath.Dir(above)), variantsDir, b.ID)
+	}
+	b.Title = b.ID
 	file := filepath.Join(dir, RecordFile)
 	text, err := readText(file)
 	if err != nil {
 		return err
 	}
-	b.ID, b.Status = filepath.Base(dir), Open
-	b.Title = b.ID
 	return b.parseRecord(file, text)
 }
 
@@ -70,41 +117,53 @@ func (b *Bug) Files() []evidence.File {
 	return files
 }
 
+// ownFiles names those that describe a bug's reproducer.
+func (b *Bug) ownFiles() []string { return []string{b.Kind.File(), PageFile, ScriptFile} }
+
 // write brings a bug's folder up to date. earlier is nil for a new bug. Each file is replaced atomically, and the record comes last, so a
 // kill leaves no bug without its reproducer.
 func (b *Bug) write(dir string, earlier *Bug) error {
-	record, err := readText(filepath.Join(dir, RecordFile))
-	switch missing := errors.Is(err, fs.ErrNotExist); {
-	case missing && earlier != nil: // the user has deleted it meanwhile
+	if isNew := earlier == nil; isNew == IsFolder(dir) { // meanwhile, another shard has found it or the user has deleted it
 		return nil
-	case err == nil && earlier == nil: // another shard has found it meanwhile
-		return nil
-	case missing:
-		err = os.MkdirAll(dir, 0o755)
 	}
-	var files []evidence.File
-	if b.Kind != "" && (earlier == nil || !bytes.Equal(earlier.Text, b.Text)) {
-		files = append(files, evidence.File{Name: b.Kind.File(), Data: b.Text})
-		os.Remove(filepath.Join(dir, ScriptFile)) // it has the old steps
-	}
-	if b.Page != nil {
-		files = append(files, b.Files()...)
-	}
-	for _, f := range append(files, evidence.File{Name: RecordFile, Data: b.record(record, earlier)}) {
-		if err == nil {
-			err = fileutil.Replace(filepath.Join(dir, f.Name), f.Data)
-		}
-	}
-	return err
-}
-
-// remove deletes a bug's own files. The folder stays if the user has put others there.
-func (b *Bug) remove(dir string) error {
-	if err := os.RemoveAll(filepath.Join(dir, RecordFile)); err != nil {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for _, name := range []string{PageFile, ScriptFile, b.Kind.File(), "."} {
-		os.Remove(filepath.Join(dir, name))
+	if b.Kind != "" && (earlier == nil || !bytes.Equal(earlier.Text, b.Text)) {
+		if err := b.writeReproducer(dir); err != nil {
+			return err
+		}
 	}
-	return nil
+	if b.Page != nil {
+		for _, f := range b.Files() {
+			if err := writeIfMissing(filepath.Join(dir, f.Name), f.Data); err != nil {
+				return err
+			}
+		}
+	}
+	return b.writeRecord(filepath.Join(dir, RecordFile), earlier)
+}
+
+// writeReproducer first moves the one that the folder has to [earlierDir], with its page and its script.
+func (b *Bug) writeReproducer(dir string) error {
+	file := filepath.Join(dir, b.Kind.File())
+	old, _ := readText(file) // it only names the directory
+	for _, name := range b.ownFiles() {
+		from := filepath.Join(dir, name)
+		err := copyIfMissing(filepath.Join(earlierDir(dir, old), name), from)
+		if err == nil && from != file {
+			err = os.Remove(from)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return fileutil.Replace(file, b.Text)
+}
+
+func writeIfMissing(file string, data []byte) error {
+	if exists(file) {
+		return nil
+	}
+	return cmp.Or(os.MkdirAll(filepath.Dir(file), 0o755), fileutil.Replace(file, data))
 }

@@ -2,6 +2,7 @@ package tracker
 
 import (
 	"cmp"
+	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
@@ -14,11 +15,18 @@ import (
 // News is what a campaign has to say about a stored collection.
 type News struct {
 	// Bugs has those that fail the campaign first, and none that an earlier campaign has found fixed. A withheld one has only its status,
-	// and a digest for its id.
+	// and its alias for its id.
 	Bugs []*bugpage.Page `json:"bugs"`
 	// Undecided counts the bugs that keep their status because their replay has no result.
 	Undecided int      `json:"not_replayed,omitempty"`
 	Joined    []string `json:"joined,omitempty"`
+	// Intended counts the bugs with that status.
+	Intended int `json:"intended,omitempty"`
+	// Unreadable counts the files that cannot be read, and Problems has a line for each unless it is withheld.
+	Unreadable int      `json:"unreadable,omitempty"`
+	Problems   []string `json:"problems,omitempty"`
+	// Index is the path of the collection's [IndexFile].
+	Index string `json:"index,omitempty"`
 }
 
 var statusOrder = []Status{New, Back, Fixed, Open}
@@ -30,15 +38,15 @@ func (c *Collection) News() *News {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	n := &News{Bugs: []*bugpage.Page{}, Joined: slices.Clone(c.joined)}
-	for _, e := range c.entries {
-		if e.was != "" && !e.replayed {
-			n.Undecided++
-		}
-		if e.was == Fixed && e.Status == Fixed {
+	n := &News{Bugs: []*bugpage.Page{}, Joined: slices.Clone(c.joined), Problems: slices.Clone(c.problems), Index: filepath.Join(c.dir, IndexFile)}
+	n.Undecided, n.Unreadable = len(c.where(c.isUndecided)), len(c.problems)
+	for _, e := range c.listed() {
+		if e.Status == Intended {
+			n.Intended++
 			continue
 		}
 		p := e.Described()
+		p.Alias = alias(c.salt, e.ID)
 		if e.Kind != "" && c.Replay != nil {
 			p.Replay = c.Replay(filepath.Join(c.Folder(e.ID), e.Kind.File()))
 		}
@@ -46,6 +54,14 @@ func (c *Collection) News() *News {
 	}
 	n.sort()
 	return n
+}
+
+// isUndecided reports whether an entry is a bug that has neither shown nor passed in this campaign.
+func (c *Collection) isUndecided(e *entry) bool {
+	has := func(a Answer) bool {
+		return slices.ContainsFunc(c.family(e), func(other *entry) bool { return other.present == a })
+	}
+	return e.duplicateOf == nil && c.isFollowed(e) && !has(Yes) && has(Unknown)
 }
 
 func (n *News) sort() {
@@ -74,12 +90,36 @@ func (n *News) Headline() string {
 // withheldPrefix begins the id of a bug that is only counted.
 const withheldPrefix = "withheld-"
 
-// Withheld returns what stands for an id in public. Shards need it to count a bug once.
-func Withheld(id string) string {
-	if strings.HasPrefix(id, withheldPrefix) {
-		return id
+// IsWithheld reports whether an id is only an alias.
+func IsWithheld(id string) bool { return strings.HasPrefix(id, withheldPrefix) }
+
+// alias returns what stands for an id in public. Shards need it to count a bug once.
+func alias(salt []byte, id string) string {
+	return fmt.Sprintf("%s%.3x", withheldPrefix, sha256.Sum256(append(slices.Clip(salt), id...)))
+}
+
+// aliasOf also takes a page that is withheld, or from a summary that has no aliases.
+func aliasOf(p *bugpage.Page) string {
+	if IsWithheld(p.ID) {
+		return p.ID
 	}
-	return fmt.Sprintf("%s%.3x", withheldPrefix, sha256.Sum256([]byte(id)))
+	return cmp.Or(p.Alias, alias(nil, p.ID))
+}
+
+// saltFile has a random text. Without it, anyone could compute the aliases of the bugs in the public table.
+const saltFile = ".salt"
+
+func (c *Collection) loadSalt() (err error) {
+	file := filepath.Join(c.dir, saltFile)
+	if err = writeIfMissing(file, []byte(rand.Text()+"\n")); err == nil {
+		c.salt, err = readText(file)
+	}
+	return err
+}
+
+// HasUnlisted reports whether a result may name bugs, or their triggers, that are not among Bugs. n may be nil.
+func (n *News) HasUnlisted() bool {
+	return n != nil && (len(n.Joined)+len(n.Problems) > 0 || n.Intended > 0)
 }
 
 // Public returns the news in which all but some bugs are only counted. n may be nil.
@@ -87,10 +127,10 @@ func (n *News) Public(isPublic func(id string) bool) *News {
 	if n == nil {
 		return nil
 	}
-	out := &News{Bugs: slices.Clone(n.Bugs), Undecided: n.Undecided}
+	out := &News{Bugs: slices.Clone(n.Bugs), Undecided: n.Undecided, Unreadable: n.Unreadable, Index: n.Index}
 	for i, p := range out.Bugs {
 		if !isPublic(p.ID) {
-			out.Bugs[i] = &bugpage.Page{ID: Withheld(p.ID), Status: p.Status}
+			out.Bugs[i] = &bugpage.Page{ID: aliasOf(p), Status: p.Status}
 		}
 	}
 	return out
@@ -101,10 +141,12 @@ func (n *News) With(other *News) *News {
 	if n == nil || other == nil {
 		return cmp.Or(n, other)
 	}
-	out := &News{Bugs: slices.Clone(n.Bugs), Undecided: min(n.Undecided, other.Undecided)}
+	out := &News{Bugs: slices.Clone(n.Bugs), Undecided: min(n.Undecided, other.Undecided), Intended: max(n.Intended, other.Intended)}
+	out.Unreadable, out.Index = max(n.Unreadable, other.Unreadable), n.Index
 	out.Joined = slices.Compact(slices.Sorted(slices.Values(slices.Concat(n.Joined, other.Joined))))
+	out.Problems = slices.Compact(slices.Sorted(slices.Values(slices.Concat(n.Problems, other.Problems))))
 	for _, p := range other.Bugs {
-		at := slices.IndexFunc(out.Bugs, func(own *bugpage.Page) bool { return Withheld(own.ID) == Withheld(p.ID) })
+		at := slices.IndexFunc(out.Bugs, func(own *bugpage.Page) bool { return own.ID == p.ID || aliasOf(own) == aliasOf(p) })
 		if at < 0 {
 			out.Bugs = append(out.Bugs, p)
 		} else if Status(p.Status).outweighs(Status(out.Bugs[at].Status)) {

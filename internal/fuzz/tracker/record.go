@@ -8,11 +8,15 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
-// formatLine is the first line of a record that is not a comment.
-const formatLine = "bug 1"
+// formatLine is the first line of a record that is not a comment. Format 1 has fewer fields, and becomes format 2 when it is next changed.
+const formatLine = "bug 2"
+
+var knownFormat = lazyre.New(`^\s*bug\s+[12]\s*$`)
 
 // field is a line of a record, "name: value".
 type field struct {
@@ -34,18 +38,21 @@ func (b *Bug) fields() []field {
 	reduced := AnswerOf(b.Reduced)
 	return []field{
 		textField("title", &b.Title),
-		textField("status", &b.Status, New, Back, Open, Fixed),
+		b.statusField(),
+		textField("duplicate of", &b.DuplicateOf),
 		textField("note", &b.Note),
 		textField("known as", &b.Row),
 		{"rate", fmt.Sprintf("%d of %d", b.Hits, b.Runs), b.setRate},
+		b.passesField(),
 		{"reduced", string(reduced), func(value string) error {
 			b.Reduced = Answer(value) == Yes
 			return textField("", &reduced, Yes, No).set(value)
 		}},
-		textField("inherited", &b.Inherited, Yes, No, ""),
+		textField("inherited", &b.Inherited, Yes, No, Unknown),
 		textField("first seen", &b.First),
 		textField("last seen", &b.Last),
 		textField("fixed in", &b.FixedIn),
+		textField("back in", &b.BackIn),
 		textField("fuzzer", &b.Fuzzer),
 		{"seed", strconv.FormatUint(b.Seed, 10), func(value string) (err error) {
 			if b.Seed, err = strconv.ParseUint(value, 10, 64); err != nil {
@@ -55,7 +62,43 @@ func (b *Bug) fields() []field {
 		}},
 		textField("cause", &b.Cause),
 		textField("signature", &b.Signature),
+		{"trigger", safetext.Line(strings.Join(b.Trigger, ", ")), func(value string) error {
+			if value != "" {
+				b.Trigger = strings.Split(value, ", ")
+			}
+			return nil
+		}},
 	}
+}
+
+// statusField shows a duplicate as such, because only the status of its bug counts.
+func (b *Bug) statusField() field {
+	shown := b.Status
+	if shown == Open && b.parent() != "" {
+		shown = duplicate
+	}
+	return field{"status", string(shown), func(value string) error {
+		err := textField("", &b.Status, New, Back, Open, Fixed, Intended, duplicate).set(value)
+		if b.Status == duplicate {
+			b.Status = Open
+		}
+		return err
+	}}
+}
+
+func (b *Bug) passesField() field {
+	f := field{name: "passes", set: func(value string) error {
+		n, err := strconv.ParseUint(cmp.Or(value, "0"), 10, 31)
+		if err != nil {
+			return errors.New("want a number")
+		}
+		b.Passes = int(n)
+		return nil
+	}}
+	if b.Passes > 0 {
+		f.value = strconv.Itoa(b.Passes)
+	}
+	return f
 }
 
 func (b *Bug) setRate(value string) error {
@@ -72,8 +115,8 @@ func cutField(line string) (name, value string) {
 	return strings.ToLower(strings.TrimSpace(name)), strings.TrimSpace(value)
 }
 
-// parseRecord sets the fields that a record has. An error names the file and the line.
-func (b *Bug) parseRecord(file string, text []byte) error {
+// parseRecord sets the fields that a record has, also those after a bad line. The error names the file and the first such line.
+func (b *Bug) parseRecord(file string, text []byte) (first error) {
 	fields, seen, begun := b.fields(), map[string]bool{}, false
 	for i, line := range strings.Split(string(text), "\n") {
 		line = strings.TrimSpace(line)
@@ -81,7 +124,7 @@ func (b *Bug) parseRecord(file string, text []byte) error {
 		var err error
 		switch at := slices.IndexFunc(fields, func(f field) bool { return f.name == name }); {
 		case line == "" || line[0] == '#':
-		case !begun && strings.Join(strings.Fields(line), " ") == formatLine:
+		case !begun && knownFormat.MatchString(line):
 			begun = true
 		case !begun:
 			err = fmt.Errorf("want %q; this is no record of a bug, or one of a later release", formatLine)
@@ -92,34 +135,65 @@ func (b *Bug) parseRecord(file string, text []byte) error {
 		default:
 			seen[name], err = true, fields[at].set(value)
 		}
-		if err != nil {
-			return fmt.Errorf("%s:%d: %.40q: %w", file, i+1, line, err)
+		if err != nil && first == nil {
+			first = fmt.Errorf("%s:%d: %.40q: %w", file, i+1, line, err)
 		}
 	}
-	if !begun {
+	if !begun && first == nil {
 		return fmt.Errorf("%s: the record is empty; it begins with the line %q", file, formatLine)
 	}
-	return nil
+	return first
 }
 
-// record returns the text of a record, in which only the fields that differ from those of an earlier state are rewritten. So comments stay,
-// and so does what the user has edited during a campaign. Both text and earlier are nil for a new record.
-func (b *Bug) record(text []byte, earlier *Bug) []byte {
-	lines := strings.Split(strings.TrimSpace(cmp.Or(string(text), formatLine)), "\n")
-	for i, f := range b.fields() {
-		if earlier != nil && earlier.fields()[i].value == f.value {
-			continue
+// writeRecord rewrites only the fields that differ from those of an earlier state, which is nil for a new record. A field that the user
+// has edited meanwhile stays, and so do comments.
+func (b *Bug) writeRecord(file string, earlier *Bug) error {
+	text, changed := []byte(formatLine), b.fields()
+	if earlier != nil {
+		var err error
+		if text, err = readText(file); err != nil {
+			return err
 		}
-		line := strings.TrimSpace(f.name + ": " + f.value)
-		at := slices.IndexFunc(lines, func(line string) bool {
-			name, _ := cutField(line)
-			return name == f.name
-		})
-		if at >= 0 {
-			lines[at] = line
-		} else if f.value != "" || f.name == "note" {
-			lines = append(lines, line)
+		changed = b.changedFields(earlier, text)
+	}
+	if changed == nil {
+		return nil
+	}
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	if at := slices.IndexFunc(lines, knownFormat.MatchString); at >= 0 {
+		lines[at] = formatLine
+	}
+	for _, f := range changed {
+		lines = f.writeTo(lines)
+	}
+	return fileutil.Replace(file, []byte(strings.Join(lines, "\n")+"\n"))
+}
+
+// changedFields returns those that differ from an earlier state, and still have their earlier value in the text of the record.
+func (b *Bug) changedFields(earlier *Bug, text []byte) (changed []field) {
+	stored := *earlier
+	_ = stored.parseRecord("", text) // the next campaign reports a bad line
+	before, onDisk := earlier.fields(), stored.fields()
+	for i, f := range b.fields() {
+		if f.value != before[i].value && strings.TrimSpace(onDisk[i].value) == strings.TrimSpace(before[i].value) {
+			changed = append(changed, f)
 		}
 	}
-	return []byte(strings.Join(lines, "\n") + "\n")
+	return changed
+}
+
+// writeTo sets the field's line. An empty field has none, except for the note, which invites the user.
+func (f field) writeTo(lines []string) []string {
+	var own []string
+	if f.value != "" || f.name == "note" {
+		own = []string{strings.TrimSpace(f.name + ": " + f.value)}
+	}
+	at := slices.IndexFunc(lines, func(line string) bool {
+		name, _ := cutField(line)
+		return name == f.name
+	})
+	if at < 0 {
+		return append(lines, own...)
+	}
+	return slices.Replace(lines, at, at+1, own...)
 }

@@ -3,26 +3,23 @@ package tracker
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/base/parallel"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 )
 
+// This file has what a campaign does with the stored bugs: it replays them, reduces the long ones, and joins duplicates.
+
 // claim returns the entries of a bench for which take is true. take marks them, because several fuzzers run cases.
-func (c *Collection) claim(bench Bench, take func(*entry) bool) (list []*entry) {
+func (c *Collection) claim(bench Bench, take func(*entry) bool) []*entry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, e := range c.entries {
-		if bench.Takes(e.Bug) && take(e) {
-			list = append(list, e)
-		}
-	}
-	return list
+	return c.where(func(e *entry) bool { return bench.Takes(e.Bug) && take(e) })
 }
 
 func (c *Collection) current(e *entry) *Bug {
@@ -31,146 +28,138 @@ func (c *Collection) current(e *entry) *Bug {
 	return e.Bug
 }
 
-// reviewedAtOnce is how many bugs are replayed at once.
-const reviewedAtOnce = 6
-
-// Review replays the bugs that a bench can run, and notes which are fixed and which are back. One without a result keeps its status. The
-// error is about a reproducer that cannot be read.
-func (c *Collection) Review(ctx context.Context, bench Bench) (err error) {
-	due := c.claim(bench, func(e *entry) (free bool) {
-		free, e.claimed = !e.claimed, true
-		return free
-	})
-	for _, e := range due {
-		b := c.current(e)
-		err = errors.Join(err, bench.Check(ctx, filepath.Join(c.Folder(b.ID), b.Kind.File()), b))
-	}
-	if err != nil || due == nil {
-		return err
-	}
-	judge.Repeat(ctx, len(due), reviewedAtOnce, func(i int) bool {
-		c.note(due[i], Replay(ctx, bench, c.current(due[i]), 0))
-		return true
-	})
-	if ctx.Err() != nil { // a later turn may have the time
-		c.claim(bench, func(e *entry) bool {
-			e.claimed = e.replayed || e.was == ""
-			return false
-		})
-	}
-	c.joinDuplicates(ctx, bench) // shards, or people, may have added one bug twice
-	return nil
+// isFollowed reports whether campaigns replay an entry.
+func (c *Collection) isFollowed(e *entry) bool {
+	return e.main().Status != Intended && !(c.FailuresOnly && e.IsAnswer())
 }
 
-// maxCounted is the number of runs from which a rate is halved, so that it follows the recent builds.
-const maxCounted = 100
+// reviewedAtOnce is how many reproducers are replayed at once.
+const reviewedAtOnce = 6
+
+// Review replays the reproducers that a bench can run, and notes which bugs are fixed and which are back. One without an answer keeps its
+// status.
+func (c *Collection) Review(ctx context.Context, bench Bench) {
+	due := c.claim(bench, func(e *entry) (free bool) {
+		free, e.claimed = !e.claimed, true
+		return free && c.prepare(ctx, bench, e) && c.isFollowed(e)
+	})
+	parallel.Repeat(ctx, len(due), reviewedAtOnce, func(i int) bool {
+		b := c.current(due[i])
+		c.note(due[i], Replay(ctx, bench, b, Effort{passed: b.Passes, most: campaignRuns}))
+		return true
+	})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range due {
+		e.claimed = e.present != Unknown || ctx.Err() == nil // a later turn may have the time
+		c.closeIfFixed(e.main())
+	}
+	c.joinDuplicates() // shards, or people, may have added one bug twice
+}
+
+// prepare reports whether a reproducer can be run. It adds the trigger to a record of format 1.
+func (c *Collection) prepare(ctx context.Context, bench Bench, e *entry) bool {
+	b, err := bench.Read(ctx, filepath.Join(c.Folder(e.ID), e.Kind.File()), e.Bug)
+	if err != nil {
+		c.problems = append(c.problems, err.Error())
+		return false
+	}
+	e.Bug = b
+	return true
+}
 
 func (c *Collection) note(e *entry, r Result) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case r.Shown != nil:
+	case r.Shows():
 		c.update(e, func(b *Bug) {
-			c.seen(e, b)
-			b.Steps, b.Trigger, b.Page, b.Script = r.Shown.Steps, r.Shown.Trigger, r.Shown.Page, r.Shown.Script
-			b.Cause, b.Signature = r.Shown.Cause, r.Shown.Signature // a function may have been renamed
-			b.Hits, b.Runs = b.Hits+r.Hits, b.Runs+r.Runs
-			if b.Runs >= maxCounted {
-				b.Hits, b.Runs = (b.Hits+1)/2, (b.Runs+1)/2
+			b.Page, b.Script = r.Shown.Page, r.Shown.Script
+			b.Cause, b.Signature = cmp.Or(b.Cause, r.Shown.Cause), cmp.Or(b.Signature, r.Shown.Signature)
+			b.lowerRate(r)
+			if r.Shown.Inherited == Yes && !b.isRace() { // it has shipped since, or was found without a reference
+				b.Inherited = Yes
 			}
 		})
-	case r.Gone && e.isRaceOf(c.build): // it is rarer than it seemed
-		c.update(e, func(b *Bug) { b.Runs += r.Runs })
-	case r.Gone && !e.replayed:
-		e.replayed = true
-		c.update(e, func(b *Bug) { b.Status, b.FixedIn = Fixed, cmp.Or(b.FixedIn, c.build) })
+		c.seen(e)
+	case e.present == Yes: // the search has met it meanwhile
+	case e.main().Status == Fixed:
+		e.present = r.Present
+	case !e.isRaceOf(c.build):
+		e.present = r.Present
+		c.update(e, func(b *Bug) { b.Passes = min(b.Passes+r.Runs, b.passesNeeded()) })
 	}
 }
 
-// isRaceOf reports whether a bug that does not always show was last seen on a build, which therefore has no fix.
-func (b *Bug) isRaceOf(build string) bool {
-	_, last, _ := strings.Cut(b.Last, buildWord)
-	return b.Hits < b.Runs && last != "" && strings.HasSuffix(build, buildWord+last)
+// lowerRate adds a replay to the rate if the bug took clearly longer to show than that says. Otherwise the record stays as it is.
+func (b *Bug) lowerRate(r Result) {
+	misses := r.Runs - r.Hits
+	if b.Passes < b.passesNeeded() { // the passes of a fixed build say nothing about the bug
+		misses += b.Passes
+	}
+	if misses > 0 && (!b.isRace() || float64(misses)*b.rate() > rateMargin) {
+		b.Hits, b.Runs = b.Hits+r.Hits, b.Runs+r.Hits+misses
+	}
 }
 
-// Tend reduces the bugs of earlier campaigns that are still long, the shortest first, until ctx ends. Each gets at most a budget.
-func (c *Collection) Tend(ctx context.Context, bench Bench, budget time.Duration) {
+// isRaceOf reports whether a race was seen on a build, which therefore has no fix.
+func (b *Bug) isRaceOf(build string) bool {
+	_, last, _ := strings.Cut(b.Last, buildWord)
+	return b.isRace() && last != "" && strings.HasSuffix(build, buildWord+last)
+}
+
+// closeIfFixed marks a bug as fixed once all its reproducers have passed often enough.
+func (c *Collection) closeIfFixed(main *entry) {
+	mayFail := func(e *entry) bool { return e.present == Yes || e.damaged || e.Kind != "" && e.present != No }
+	if main.Status != Fixed && !slices.ContainsFunc(c.family(main), mayFail) {
+		c.update(main, func(b *Bug) { b.Status, b.FixedIn = Fixed, c.build })
+	}
+}
+
+// Reduce shrinks the stored reproducers that are still long, the shortest first, until ctx ends. Each gets at most a budget.
+func (c *Collection) Reduce(ctx context.Context, bench Bench, budget time.Duration) {
 	const atOnce = 2
 	due := c.claim(bench, func(e *entry) (long bool) {
-		long = e.Page != nil && e.replayed && !e.reducing && e.mayShrink()
+		long = e.was != "" && e.present == Yes && !e.reducing && !e.damaged && e.mayShrink()
 		e.reducing = e.reducing || long
 		return long
 	})
 	slices.SortStableFunc(due, func(a, b *entry) int { return c.current(a).Steps - c.current(b).Steps })
-	judge.Repeat(ctx, len(due), atOnce, func(i int) bool {
+	parallel.Repeat(ctx, len(due), atOnce, func(i int) bool {
 		limited, cancel := context.WithTimeout(ctx, budget)
 		defer cancel()
 		if small := bench.Shrink(limited, c.current(due[i])); small != nil {
 			c.shrunk(due[i], small)
-			c.joinDuplicates(ctx, bench)
 		}
 		return true
 	})
 }
 
 // mayShrink is also true for a long reproducer whose reduction has ended, because luck decides how far that of a race gets.
-func (r *Reproducer) mayShrink() bool { return !r.Reduced || r.Steps > FewSteps && r.Hits < r.Runs }
+func (r *Reproducer) mayShrink() bool { return !r.Reduced || r.Steps > subject.FewSteps && r.isRace() }
 
 func (c *Collection) shrunk(e *entry, small *Bug) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if small.Steps <= e.Steps { // the search may have found a smaller one meanwhile
-		c.update(e, func(b *Bug) {
-			b.adopt(small)
-			b.Row = cmp.Or(b.Row, small.Row)
-		})
+	gains := small.Steps < e.Steps || small.Steps == e.Steps && small.Reduced && !e.Reduced
+	if gains && (e.IsShownBy(small) || e.check() == small.check()) {
+		c.update(e, func(b *Bug) { b.adoptReduced(small) })
+		c.joinDuplicates()
 	}
 }
 
-func (c *Collection) joinDuplicates(ctx context.Context, bench Bench) {
-	for _, e := range slices.Backward(c.claim(bench, func(e *entry) bool { return e.replayed })) {
-		c.joinWithKnown(ctx, bench, e)
-	}
-}
-
-// joinWithKnown tests whether a bug of an earlier campaign is another open one. The older folder stays, with the better reproducer and both
-// notes.
-func (c *Collection) joinWithKnown(ctx context.Context, bench Bench, e *entry) {
-	c.filing.Lock()
-	defer c.filing.Unlock()
-	b := c.current(e)
-	if b.Status != Open || b.Page == nil {
-		return
-	}
-	isOther := func(other *entry) bool { return other != e && other.Status == Open && other.replayed }
-	known, _ := Explain(ctx, bench, c.where(isOther), b)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if known == nil || c.find(b.ID) == nil {
-		return
-	}
-	kept, gone := c.find(known.ID), e
-	if slices.Index(c.entries, gone) < slices.Index(c.entries, kept) {
-		kept, gone = gone, kept
-	}
-	c.update(kept, func(b *Bug) {
-		if b.Note, b.Row = joinNotes(b.Note, gone.Note), cmp.Or(b.Row, gone.Row); gone.replaces(b) {
-			b.adopt(gone.Bug)
-		}
+// joinDuplicates marks each open bug that is the [Same] as an older one. Both keep their folders.
+func (c *Collection) joinDuplicates() {
+	open := c.where(func(e *entry) bool {
+		identified := e.Signature.HasStack() || e.IsSmall()
+		return e.duplicateOf == nil && e.Status == Open && e.present == Yes && identified
 	})
-	if c.err == nil {
-		c.err = gone.remove(c.Folder(gone.ID))
+	for i, e := range open {
+		at := slices.IndexFunc(open[:i], func(older *entry) bool { return Same(older.Bug, e.Bug) })
+		if at >= 0 && e.DuplicateOf == "" {
+			c.update(e, func(b *Bug) { b.DuplicateOf = open[at].ID })
+			c.joined = append(c.joined, fmt.Sprintf("%s is a duplicate of %s", e.ID, open[at].ID))
+			c.link()
+		}
 	}
-	c.entries = slices.DeleteFunc(c.entries, func(other *entry) bool { return other == gone })
-	c.joined = append(c.joined, fmt.Sprintf("%s is the same bug as %s, which replaces it", gone.ID, kept.ID))
-}
-
-func joinNotes(a, b string) string {
-	switch {
-	case strings.Contains(a, b):
-		return a
-	case strings.Contains(b, a):
-		return b
-	}
-	return a + "; " + b
 }

@@ -2,152 +2,88 @@ package tracker
 
 import (
 	"bytes"
-	"context"
 	"slices"
+	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
-// Bench runs the reproducers of one kind on the target. It is safe for concurrent use.
-type Bench interface {
-	// Takes reports whether a reproducer is of that kind.
-	Takes(b *Bug) bool
-	// Check returns why a reproducer cannot be read. file is for the message.
-	Check(ctx context.Context, file string, b *Bug) error
-	// Show runs a reproducer once, without some of its features. It returns the bug as the run has shown it. If that is nil, reached says
-	// whether the run has got far enough to show it.
-	Show(ctx context.Context, b *Bug, without ...string) (shown *Bug, reached bool)
-	// Needs returns the features of a known bug's trigger. alike is false if a failure lacks one, or has a symptom of another sort.
-	Needs(known, found *Bug) (features []string, alike bool)
-	// Shrink returns the bug with a smaller reproducer, or with the same one if nothing can go. It is nil if ctx ends before any progress.
-	Shrink(ctx context.Context, b *Bug) *Bug
-}
-
-// Explain returns the first of some bugs that a failure belongs to: it goes away without each feature of that bug's trigger. If there is
-// none, needless has the features of their triggers without which it stays.
-func Explain(ctx context.Context, bench Bench, suspects []*Bug, found *Bug) (_ *Bug, needless []string) {
-	for _, known := range suspects {
-		if areDistinct(known, found) {
-			continue
-		}
-		if isIdentical(known, found) || cannotBeTold(known, found) {
-			return known, nil
-		} else if bench == nil || !bench.Takes(found) {
-			continue
-		}
-		features, alike := bench.Needs(known, found)
-		same := alike && !slices.ContainsFunc(features, func(f string) bool { return slices.Contains(needless, f) })
-		for i := 0; same && i < len(features); i++ {
-			r := repeat(ctx, bench, found, found.checks(), append(slices.Clip(needless), features[i])...)
-			if same = r.Gone; r.Shown != nil {
-				needless = append(needless, features[i])
-			}
-		}
-		if same {
-			return known, nil
-		}
+// Same reports whether a failure is a known bug. It runs nothing.
+//
+// A failure with a stack is the bug with that stack. A failure without one is the bug that breaks the same check with the same reduced
+// input. An input on which only the target fails is never the same bug as one on which the reference fails too.
+func Same(known, found *Bug) bool {
+	switch {
+	case known.Inherited != found.Inherited && known.Inherited != Unknown && found.Inherited != Unknown:
+		return false
+	case known.Signature.HasStack() || found.Signature.HasStack():
+		return known.Signature.SamePlace(found.Signature)
 	}
-	return nil, needless
+	return known.Kind == found.Kind && known.check() == found.check() && sameInput(known, found)
 }
 
-// areDistinct reports whether no run can show a failure to be a bug: the table has both, or the reference has only the bug.
-func areDistinct(known, found *Bug) bool {
-	otherRow := known.Row != "" && found.Row != "" && known.Row != found.Row
-	onlyOnTarget := known.Inherited == Yes && found.Inherited == No
-	return known.Kind != found.Kind || otherRow || onlyOnTarget
-}
-
-// isIdentical reports whether no run is needed. A failure has got its row by this very test.
-func isIdentical(known, found *Bug) bool {
-	if found.Row != "" && found.Row == known.Row {
+// sameInput compares two reproducers by their triggers. While neither is reduced, only their symptoms can tell them apart.
+func sameInput(a, b *Bug) bool {
+	switch {
+	case bytes.Equal(a.Text, b.Text):
 		return true
+	case !a.IsSmall() && !b.IsSmall():
+		return a.symptom() == b.symptom()
+	case len(a.Trigger) == 0 && a.IsSmall() != b.IsSmall(): // one needs no input, and the other's trigger is unknown
+		return false
 	}
-	return found.Cause == known.Cause && bytes.Equal(found.Text, known.Text)
+	return covers(a.Trigger, b.Trigger) && covers(b.Trigger, a.Trigger)
 }
 
-// maxChecks bounds the runs without one feature. A rarer failure may be taken for a known bug whose trigger it has. Later episodes lack that
-// trigger, and so find it again.
-const maxChecks = 8
-
-// checks returns how many runs must pass without a feature: one for a failure that always comes, and otherwise enough to expect it thrice.
-func (r *Reproducer) checks() int {
-	const expected = 3
-	if r.Hits == r.Runs || r.Hits == 0 {
-		return 1
-	}
-	return min(maxChecks, expected*r.Runs/r.Hits)
-}
-
-// Result is what the runs of a reproducer have shown.
-type Result struct {
-	// Shown is nil unless Hits is positive. Runs counts only those that got far enough.
-	Shown      *Bug
-	Hits, Runs int
-	// Gone is set if all the runs that were asked for have passed.
-	Gone bool
-}
-
-// Shows reports whether any run has shown the bug. r may be nil.
-func (r *Result) Shows() bool { return r != nil && r.Shown != nil }
-
-// atOnce is how many runs of a reproducer go on at once. They mostly wait for their servers.
-const atOnce = 4
-
-// repeat runs a reproducer until it shows its bug, at most n times. The first run is alone, because it usually does.
-func repeat(ctx context.Context, bench Bench, b *Bug, n int, without ...string) (r Result) {
-	for batch := 1; r.Runs < n && r.Shown == nil; batch = atOnce {
-		if !r.add(ctx, bench, b, min(batch, n-r.Runs), without) {
-			return r
+// covers reports whether each feature of one trigger is in another. A bare command stands for itself with any option, because a reduction
+// cannot always drop a needless one.
+func covers(trigger, other []string) bool {
+	for _, feature := range other {
+		if !slices.ContainsFunc(trigger, func(own string) bool {
+			return strings.HasPrefix(own+" ", feature+" ") || strings.HasPrefix(feature, own+" ")
+		}) {
+			return false
 		}
 	}
-	r.Gone = r.Shown == nil
-	return r
+	return true
 }
 
-// add makes more runs, and reports whether any has got far enough.
-func (r *Result) add(ctx context.Context, bench Bench, b *Bug, n int, without []string) bool {
-	before := r.Runs
-	for _, run := range judge.Repeat(ctx, n, atOnce, func(int) (run Result) {
-		run.Shown, run.Gone = bench.Show(ctx, b, without...)
-		return run
-	}) {
-		if run.Shown != nil {
-			r.Shown, r.Hits = run.Shown, r.Hits+1
-		}
-		if run.Shown != nil || run.Gone {
-			r.Runs++
-		}
+// symptom says how a bug shows, whatever has led to it. It is empty if that was not saved.
+func (b *Bug) symptom() string {
+	if b.Signature.HasStack() || b.Kind == Trace || b.Cause == "" {
+		return b.Signature.Place()
 	}
-	return r.Runs > before
+	key := causekey.Parse(b.Cause)
+	key.After = ""
+	return key.String()
 }
 
-// Replay runs a reproducer so many times. If that is zero, it runs until the bug shows, or often enough for its rate.
-func Replay(ctx context.Context, bench Bench, b *Bug, times int) (r Result) {
-	if times > 0 {
-		r.add(ctx, bench, b, times, nil)
-		r.Gone = r.Shown == nil && r.Runs == times
-		return r
+// check names the check that a failure breaks. The symptom of a trace adds details to it, such as the type of the key that differs.
+func (b *Bug) check() string {
+	if b.Kind != Trace || IsFatal(b.Signature) {
+		return b.symptom()
 	}
-	n, enough := b.Replays()
-	r = repeat(ctx, bench, b, n)
-	r.Gone = r.Gone && enough
-	return r
+	check, _, _ := strings.Cut(b.symptom(), " ")
+	return check
 }
 
-// cannotBeTold reports whether a crash that was not reduced has the stack of a bug whose trigger is not known either, so that there is
-// nothing to test. One that fails no campaign is not worth a second folder either.
-func cannotBeTold(known, found *Bug) bool {
-	sameStack := found.Signature == known.Signature && IsLocated(found.Signature)
-	excused := found.ID == "" && found.Status == Open
-	return sameStack && !found.IsSmall() && (!known.IsSmall() || excused)
+// IsShownBy reports whether a failure in a run of the bug's own reproducer is that bug. A file that names no symptom takes any failure.
+func (b *Bug) IsShownBy(got *Bug) bool {
+	switch {
+	case b.Signature == "" && b.Cause != "" && b.Kind != Trace:
+		return b.symptom() == (&Bug{Cause: got.Cause}).symptom()
+	case b.Cause == "" && b.Signature != "":
+		return b.Signature.SamePlace(got.Signature)
+	case b.symptom() != "":
+		return b.symptom() == got.symptom()
+	}
+	saved, _, _ := strings.Cut(b.Heading(), ":")
+	return b.Kind != Trace || saved == "" || strings.HasPrefix(got.Heading(), saved+":")
 }
 
-// IsLocated reports whether a signature names a place in the server's code.
-func IsLocated(s failure.Signature) bool { return (s.Crashed() || s.Leaks()) && !s.Vague() }
+// IsAnswer reports whether a bug is only a different answer, and no crash, hang or broken check.
+func (b *Bug) IsAnswer() bool { return strings.HasPrefix(b.Cause, causekey.Divergence+" ") }
 
-// IsFatal reports whether a signature is that of a crash or a hang. One bug that corrupts memory has many of those.
+// IsFatal reports whether a signature is that of a crash or a hang.
 func IsFatal(s failure.Signature) bool { return s.Crashed() || s == failure.Hang }
-
-// Fuzzer is implemented by an engine whose reproducers are not cases.
-type Fuzzer interface{ Bench() Bench }

@@ -11,17 +11,12 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// These begin the comment of a trace that has its signature.
-const (
-	ReducedMark = "# reduced for: "
-	FoundMark   = "# not reduced; found for: "
-)
-
 var (
-	markedSignature = lazyre.New(`(?m)^(` + ReducedMark + `|` + FoundMark + `)(.*\S)`)
+	markedSignature = lazyre.New(`(?m)^(` + subject.ReducedMark + `|` + subject.FoundMark + `)(.*\S)`)
 	statedRate      = lazyre.New(`(?m)^# (?:reproduced(?: in)?|seen in) (\d+) of (\d+)`)
 )
 
@@ -48,7 +43,7 @@ func OfText(text []byte) *Bug {
 	b := &Bug{Reproducer: Reproducer{Kind: KindOf(text), Text: text, Seed: 1}}
 	b.Steps = stepsIn(text)
 	if m := markedSignature.FindStringSubmatch(string(text)); m != nil {
-		b.Signature, b.Reduced = failure.Signature(m[2]), m[1] == ReducedMark
+		b.Signature, b.Reduced = failure.Signature(m[2]), m[1] == subject.ReducedMark
 	}
 	if m := statedRate.FindStringSubmatch(string(text)); m != nil {
 		_ = b.setRate(m[1] + " of " + m[2]) // it is only a comment

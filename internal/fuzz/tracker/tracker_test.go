@@ -3,43 +3,44 @@ package tracker
 import (
 	"bytes"
 	"context"
-	"errors"
+	"fmt"
 	"math"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// bench is a server that crashes on a trace with one of some words. The trigger of a bug is its last word.
+// bench is a server that crashes on a trace with one of some words, in a function of that name.
 type bench []string
 
-func (bench) Takes(b *Bug) bool                         { return b.Kind == Trace }
-func (bench) Check(context.Context, string, *Bug) error { return nil }
-func (bench) Shrink(context.Context, *Bug) *Bug         { return nil }
+func (bench) Takes(b *Bug) bool                                      { return b.Kind == Trace }
+func (bench) Read(_ context.Context, _ string, b *Bug) (*Bug, error) { return b, nil }
+func (bench) Shrink(_ context.Context, b *Bug) *Bug {
+	small := crashOn(b.Trigger...)
+	small.Reduced = true
+	return small
+}
 
-func (x bench) Show(_ context.Context, b *Bug, without ...string) (*Bug, bool) {
+func (x bench) Show(_ context.Context, b *Bug, _ int) ([]*Bug, bool) {
 	for word := range strings.FieldsSeq(string(b.Text)) {
-		if slices.Contains(x, word) && !slices.Contains(without, word) {
-			shown := *b
-			shown.Page = new(bugpage.Page)
-			return &shown, true
+		if slices.Contains(x, word) {
+			return []*Bug{crashOn(word)}, false
 		}
 	}
 	return nil, true
 }
 
-func (bench) Needs(known, found *Bug) ([]string, bool) {
-	words := strings.Fields(string(known.Text))
-	return words[len(words)-1:], known.IsSmall() && bytes.Contains(found.Text, []byte(words[len(words)-1]))
-}
-
 func crashOn(steps ...string) *Bug {
 	b := OfText([]byte("swarm 1\nnodes master\n" + strings.Join(steps, "\n") + "\n"))
-	b.Title, b.Status, b.Signature, b.Hits, b.Runs, b.Page = strings.Join(steps, " "), New, "crash in f", 3, 3, new(bugpage.Page)
+	b.Title, b.Status, b.Hits, b.Runs, b.Page = strings.Join(steps, " "), New, 3, 3, new(bugpage.Page)
+	b.Trigger = steps[len(steps)-1:]
+	b.Signature = failure.Crash("in " + b.Trigger[0])
 	return b
 }
 
@@ -54,15 +55,15 @@ func load(t *testing.T, dir, build string) *Collection {
 }
 
 // campaign replays a collection and files some failures, and returns its headline.
-func campaign(t *testing.T, dir, build string, x bench, found ...*Bug) string {
+func campaign(t *testing.T, dir, build string, x Bench, found ...*Bug) string {
 	t.Helper()
 	c := load(t, dir, build)
-	err := c.Review(t.Context(), x)
+	c.Review(t.Context(), x)
 	for _, b := range found {
-		c.File(t.Context(), x, b)
+		c.File(b)
 	}
 	headline := c.News().Headline()
-	if err = errors.Join(err, c.Reported()); err != nil {
+	if err := c.Reported(); err != nil {
 		t.Fatal(err)
 	}
 	return headline
@@ -70,7 +71,7 @@ func campaign(t *testing.T, dir, build string, x bench, found ...*Bug) string {
 
 func TestKilledCampaignLeavesItsBugsNew(t *testing.T) {
 	dir := t.TempDir()
-	load(t, dir, "1").File(t.Context(), nil, crashOn("GET"))
+	load(t, dir, "1").File(crashOn("GET"))
 	setuptest.Write(t, filepath.Join(dir, "half-written", Trace.File()), "swa")
 	for _, want := range []string{"1 new, 0 fixed, 0 open", "0 new, 0 fixed, 1 open"} {
 		if got := campaign(t, dir, "2", bench{"GET"}); got != want {
@@ -81,13 +82,11 @@ func TestKilledCampaignLeavesItsBugsNew(t *testing.T) {
 
 func TestEditsAreKept(t *testing.T) {
 	dir := t.TempDir()
-	campaign(t, dir, "1", nil, crashOn("GET"))
+	campaign(t, dir, "1", bench{}, crashOn("GET"))
 	running, file := load(t, dir, "2"), filepath.Join(Folders(dir)[0], RecordFile)
 	edited := strings.Replace(string(setuptest.Read(t, file)), "note:", "# ask again\nNote : see #12: soon", 1)
 	setuptest.Write(t, file, "\ufeff"+strings.ReplaceAll(edited, "\n", " \r\n"))
-	if err := running.Review(t.Context(), bench{}); err != nil {
-		t.Fatal(err)
-	}
+	running.Review(t.Context(), bench{})
 	b, err := readFolder(Folders(dir)[0])
 	if err != nil || b.Note != "see #12: soon" || b.First+b.Last+b.FixedIn != "112" || !bytes.Contains(setuptest.Read(t, file), []byte("# ask again")) {
 		t.Errorf("%+v, %v", b, err)
@@ -97,49 +96,68 @@ func TestEditsAreKept(t *testing.T) {
 func TestBadRecordNamesItsLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                        "the record is empty",
-		"bug 2":                   "bug.txt:1: ",
+		"bug 3":                   "bug.txt:1: ",
 		"bug 1\nstatus: closed":   `bug.txt:2: "status: closed": want one of`,
 		"bug 1\n\nrate: 4 of 3":   "bug.txt:3: ",
 		"bug 1\n<<<<<<< HEAD":     "no such field",
 		"bug 1\nnote: a\nnote: b": "given twice",
+		"bug 2\nduplicate of: b":  "in a circle",
+		"bug 2\nduplicate of: c":  "a missing folder",
 	} {
 		dir := t.TempDir()
 		setuptest.Write(t, filepath.Join(dir, "b", RecordFile), text)
-		if _, err := Load(dir); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: got %v, want %q", text, err, want)
+		if got := load(t, dir, "1").News().Problems; len(got) != 1 || !strings.Contains(got[0], want) {
+			t.Errorf("%q: got %v, want %q", text, got, want)
 		}
 	}
 }
 
 func TestReplaysSufficeForTheRate(t *testing.T) {
 	for _, r := range []Reproducer{{Hits: 3, Runs: 3}, {Hits: 1, Runs: 3}, {Hits: 6, Runs: 60}} {
-		if n, enough := r.Replays(); !enough || math.Pow(1-float64(r.Hits)/float64(r.Runs), float64(n)) > missChance {
+		if n := r.passesNeeded(); n > maxRuns || math.Pow(1-float64(r.Hits)/float64(r.Runs), float64(n)) > missChance {
 			t.Errorf("%d of %d gets %d replays", r.Hits, r.Runs, n)
 		}
 	}
 	dir, rare := t.TempDir(), crashOn("GET")
 	rare.Hits, rare.Runs = 1, 60
-	if campaign(t, dir, "1", nil, rare); campaign(t, dir, "2", bench{}) != "0 new, 0 fixed, 1 open" {
+	if campaign(t, dir, "1", bench{}, rare); campaign(t, dir, "2", bench{}) != "0 new, 0 fixed, 1 open" {
 		t.Error("a bug that is too rare to replay counts as fixed")
 	}
 }
 
-// This is what the rule for crashes without a known trigger misses: a second bug with the same stack, until one of them is reduced.
-func TestLongCrashesWithOneStackShareAFolder(t *testing.T) {
-	dir, x := t.TempDir(), bench{"GET", "TTL"}
-	long := func(last string) *Bug { return crashOn(append(slices.Repeat([]string{"PING"}, FewSteps), last)...) }
-	if got := campaign(t, dir, "1", x, long("GET"), long("TTL")); got != "1 new, 0 fixed, 0 open" {
-		t.Error(got)
+func TestSame(t *testing.T) {
+	const stack, wrong = "crash in f", "invariant replicas differ in a list"
+	bug := func(s failure.Signature, inherited Answer, steps int, trigger ...string) *Bug {
+		text := fmt.Append(nil, s, steps, trigger)
+		return &Bug{Signature: s, Inherited: inherited, Reproducer: Reproducer{Kind: Trace, Text: text, Steps: steps, Trigger: trigger}}
 	}
-	if got := campaign(t, dir, "2", x, crashOn("TTL")); got != "1 new, 0 fixed, 1 open" {
-		t.Error(got)
+	for name, row := range map[string]struct {
+		known, found *Bug
+		same         bool
+	}{
+		"a known stack":                      {bug(stack, No, 1, "GET"), bug(stack, No, 1, "TTL"), true},
+		"a new stack":                        {bug(stack, No, 1, "GET"), bug("crash in g", No, 1, "GET"), false},
+		"an old stack, only on the target":   {bug(stack, Yes, 1, "GET"), bug(stack, No, 1, "GET"), false},
+		"the stack of a regression, on both": {bug(stack, No, 1, "GET"), bug(stack, Yes, 1, "TTL"), false},
+		"no frames":                          {bug("crash signal 11", No, 1, "GET"), bug("crash signal 11", No, 1, "TTL"), false},
+		"the same check and input":           {bug(wrong, No, 1, "DEL"), bug("invariant replicas differ in a set", No, 2, "DEL"), true},
+		"another check":                      {bug(wrong, No, 1, "DEL"), bug("invariant replies are missing", No, 1, "DEL"), false},
+		"a needless option":                  {bug(wrong, No, 1, "SET GET"), bug(wrong, No, 1, "SET"), true},
+		"another option":                     {bug(wrong, No, 1, "SET GET"), bug(wrong, No, 1, "SET NX"), false},
+		"more input":                         {bug(wrong, No, 1, "DEL"), bug(wrong, No, 2, "MULTI", "DEL"), false},
+		"only one is reduced":                {bug(wrong, No, 0), bug(wrong, No, 99), false},
+		"missed while neither is reduced":    {bug(wrong, No, 98), bug(wrong, No, 99), true},
+	} {
+		if Same(row.known, row.found) != row.same {
+			t.Errorf("%s: want %v", name, row.same)
+		}
 	}
 }
 
 func TestShardsAreMerged(t *testing.T) {
 	all, a, b, x := t.TempDir(), t.TempDir(), t.TempDir(), bench{"GET", "TTL"}
 	for _, dir := range []string{all, a, b} {
-		campaign(t, dir, "2027-01-01, old", nil, crashOn("DEL"))
+		campaign(t, dir, "2027-01-01, old", bench{}, crashOn("DEL"))
 	}
 	noted := crashOn("PING", "GET")
 	noted.Note = "reported"
@@ -148,11 +166,18 @@ func TestShardsAreMerged(t *testing.T) {
 	if added, err := load(t, all, "").Merge(a, b); err != nil || added != 3 {
 		t.Fatal(added, err)
 	}
-	if got := campaign(t, all, "2027-01-03, next", x); got != "0 new, 0 fixed, 2 open" || len(Folders(all)) != 3 {
+	if got := campaign(t, all, "2027-01-03, next", x); got != "0 new, 0 fixed, 2 open" || len(Folders(all)) != 4 {
 		t.Errorf("%s in %v", got, Folders(all))
 	}
-	if !slices.ContainsFunc(load(t, all, "").Unfixed(Trace), func(b *Bug) bool { return b.Note == "reported" && b.Steps == 1 }) {
-		t.Error("the note or the shorter reproducer is lost")
+	// A shard that has not seen the join does not undo it, and one that has passes it on.
+	for into, from := range map[string]string{all: a, b: all} {
+		c := load(t, into, "")
+		if _, err := c.Merge(from); err != nil || c.News().Headline() != "0 new, 0 fixed, 2 open" {
+			t.Error(c.News().Headline(), err)
+		}
+	}
+	if kept := load(t, b, "").Unfixed(Trace); len(kept) != 3 || !slices.ContainsFunc(kept, func(b *Bug) bool { return b.Note == "reported" }) {
+		t.Error("the note or a reproducer is lost")
 	}
 }
 
@@ -169,8 +194,8 @@ func TestKindComesFromTheContent(t *testing.T) {
 func TestOpenBugThatCrashesIsReportedAgain(t *testing.T) {
 	dir, mild := t.TempDir(), crashOn("GET")
 	mild.Signature = "invariant replicas differ"
-	campaign(t, dir, "1", nil, mild)
-	if got := campaign(t, dir, "2", bench{"GET"}, crashOn("PING", "GET")); got != "1 new, 0 fixed, 0 open" {
+	campaign(t, dir, "1", bench{}, mild)
+	if got := campaign(t, dir, "2", bench{"GET"}, crashOn("PING", "GET")); got != "1 new, 0 fixed, 1 open" {
 		t.Error(got)
 	}
 }
@@ -179,9 +204,45 @@ func TestRaceIsNotFixedInTheBuildThatHadIt(t *testing.T) {
 	for build, want := range map[string]string{"a": "0 new, 0 fixed, 1 open", "b": "0 new, 1 fixed, 0 open"} {
 		dir, race := t.TempDir(), crashOn("GET")
 		race.Hits = 2
-		campaign(t, dir, "2027-01-01, build a", nil, race)
-		if got := campaign(t, dir, "2027-01-02, build "+build, bench{}); got != want {
+		campaign(t, dir, "2027-01-01, build a", bench{}, race)
+		if got := campaign(t, dir, "2027-01-02, build "+build, bench{}); got != "0 new, 0 fixed, 1 open" {
+			t.Errorf("after one night on build %s: %s", build, got)
+		}
+		if got := campaign(t, dir, "2027-01-03, build "+build, bench{}); got != want {
 			t.Errorf("build %s: %s", build, got)
 		}
+	}
+}
+
+// racy has its bugs only in every nth run.
+type racy struct {
+	bench
+	n    int32
+	runs atomic.Int32
+}
+
+func (x *racy) Show(ctx context.Context, b *Bug, attempt int) ([]*Bug, bool) {
+	if x.runs.Add(1)%x.n != 0 {
+		return nil, true
+	}
+	return x.bench.Show(ctx, b, attempt)
+}
+
+func TestRaceThatIsRarerThanItsRateStaysOpen(t *testing.T) {
+	for _, n := range []int32{10, 40} {
+		dir, race, x := t.TempDir(), crashOn("GET"), &racy{bench: bench{"GET"}, n: n}
+		race.Hits = 2
+		campaign(t, dir, "0", x, race)
+		for night := range 10 {
+			if got := campaign(t, dir, fmt.Sprint("day, build ", night), x); got != "0 new, 0 fixed, 1 open" {
+				t.Fatalf("one run in %d, night %d: %s", n, night, got)
+			}
+		}
+	}
+}
+
+func TestAnotherCrashIsNoAnswer(t *testing.T) {
+	if r := Replay(t.Context(), bench{"TTL"}, crashOn("TTL", "GET"), Effort{}); r.Present != Unknown || r.Other == nil {
+		t.Errorf("%+v", r)
 	}
 }

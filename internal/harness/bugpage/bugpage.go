@@ -16,8 +16,10 @@ type Page struct {
 	// ID and Status are those in a collection of bugs.
 	ID     string `json:"id,omitempty"`
 	Status string `json:"status,omitempty"`
-	Title  string `json:"title"`
-	Note   string `json:"note,omitempty"`
+	// Alias stands for the id where that is withheld.
+	Alias string `json:"alias,omitempty"`
+	Title string `json:"title"`
+	Note  string `json:"note,omitempty"`
 	// Row is the bug's name in the table of the references' bugs, with its upstream threads.
 	Row   string `json:"known_as,omitempty"`
 	Build string `json:"build,omitempty"`
@@ -31,6 +33,8 @@ type Page struct {
 	Expected string `json:"expected,omitempty"`
 	Actual   string `json:"actual,omitempty"`
 	Stack    string `json:"stack,omitempty"`
+	// Diff shows a wrong answer against the right one.
+	Diff string `json:"diff,omitempty"`
 	// Script is the command that shows the bug without slotdiff, and Replay the one that does with it.
 	Script string `json:"script,omitempty"`
 	Replay string `json:"replay_cmd,omitempty"`
@@ -67,6 +71,7 @@ func (p *Page) Parts() (parts []Part) {
 		{"Steps", caveat, clip(p.Steps)},
 		{"Expected", p.Expected, ""},
 		{"Actual", p.Actual, clip(p.Stack)},
+		{"Difference", "", clip(p.Diff)},
 		{"Rate", p.Rate, ""},
 		{"Reproduce", "", strings.TrimSpace(p.Script + "\n" + p.Replay)},
 	} {
@@ -95,6 +100,7 @@ var programFolder = lazyre.New(`(?m)^/[^\s(:]*/`)
 // Clipped returns the page without that, and without the lines that [Page.Parts] leaves out.
 func (p Page) Clipped() *Page {
 	p.Steps, p.Stack = clip(p.Steps), clip(programFolder.ReplaceAllString(p.Stack, ""))
+	p.Diff = clip(p.Diff)
 	return &p
 }
 

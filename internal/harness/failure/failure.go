@@ -114,7 +114,7 @@ func fold(line string) Signature {
 	return Signature(values.ReplaceAllString(strings.TrimSpace(line), "_"))
 }
 
-// Refusal returns the signature of a server that exits, without a crash, if it is started with some directives.
+// Refusal returns the signature of a server that exits without a crash, or never gets ready, if it is started with some directives.
 func Refusal(directives string) Signature { return refused + Signature(directives) }
 
 // Refuses reports whether a failure is a [Refusal].
@@ -144,6 +144,14 @@ var vague = lazyre.New(`^(hang|crash (signal: [a-z ]+|exit status \d+|the server
 
 // Vague reports whether a signature says so little that unrelated bugs are likely to share it.
 func (s Signature) Vague() bool { return vague.MatchString(string(s)) }
+
+// bareSignal matches the report of a stripped program, which has no frames.
+var bareSignal = lazyre.New(`^signal \d+$`)
+
+// HasStack reports whether a signature names a place in the server's code.
+func (s Signature) HasStack() bool {
+	return (s.Crashed() || s.Leaks()) && !s.Vague() && !bareSignal.MatchString(s.Place())
+}
 
 // Resembles reports whether two failures may come from one input that corrupts memory. Such an input makes a server crash now here and
 // now there, hang, or send garbage, or else it breaks now one invariant and now another.

@@ -8,8 +8,8 @@ package judge
 
 import (
 	"context"
-	"sync"
 
+	"github.com/slotdiff/slotdiff/internal/base/parallel"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -72,30 +72,9 @@ type targetFirst struct{}
 // can decide a race every time, so two builds take turns.
 func TargetFirst(ctx context.Context) bool { return ctx.Value(targetFirst{}) == true }
 
-// Repeat calls run n times, at most parallel at once, and returns the results in order. It leaves out the calls during which ctx ended,
-// because an interrupted run proves nothing.
-func Repeat[T any](ctx context.Context, n, parallel int, run func(i int) T) []T {
-	results, complete := make([]T, n), make([]bool, n)
-	room := make(chan struct{}, max(1, parallel))
-	var wg sync.WaitGroup
-	for i := 0; i < n && ctx.Err() == nil; i++ {
-		room <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-room }()
-			if ctx.Err() == nil {
-				results[i] = run(i)
-				complete[i] = ctx.Err() == nil
-			}
-		})
-	}
-	wg.Wait()
-	var out []T
-	for i, r := range results {
-		if complete[i] {
-			out = append(out, r)
-		}
-	}
-	return out
+// Repeat is [parallel.Repeat], by which all samples are taken.
+func Repeat[T any](ctx context.Context, n, width int, run func(i int) T) []T {
+	return parallel.Repeat(ctx, n, width, run)
 }
 
 // isLaterRound reports whether the sequential test of two builds has begun, whose rounds may have any size.

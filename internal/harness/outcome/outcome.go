@@ -119,7 +119,7 @@ var rules = []Rule{
 	{Outcome: Accepted, Word: WordAccepted, Kind: KindExcused, Meaning: "A baseline accepts the difference."},
 	{
 		Outcome: Duplicate, Word: WordAccepted, Kind: KindExcused,
-		Meaning: "A fuzzer has met a bug that it knows already: the failure goes away without that bug's trigger.",
+		Meaning: "A fuzzer has met a bug that it knows already.",
 	},
 	{
 		Outcome: Added, Word: WordAccepted, Kind: KindExcused,

@@ -173,6 +173,12 @@ var importRules = []importRule{
 		Reason: "the core predicts what a packet does and never judges it; servers are met over the wire, through oracle's interfaces",
 	},
 	{
+		From:        []string{"fuzz", "internal/fuzz"},
+		Except:      []string{"fuzz/campaign", "fuzz/triage", "internal/fuzz/inquiry", "internal/fuzz/tracker"},
+		NotDirectly: []string{judgePath, module + "/internal/fuzz/tracker"},
+		Reason:      "an engine only runs, shrinks and describes an input; who is to blame and which bug it is are decided elsewhere",
+	},
+	{
 		From: []string{"cases", "fixtures"}, Ours: []string{"fixtures", "cases"},
 		Reason: "they are data",
 	},
@@ -237,6 +243,7 @@ func TestImportRulesBite(t *testing.T) {
 		"slot":            module + "/wire/bus",
 		"wire/bus":        module + "/wire/resp",
 		"node/cluster":    "sync",
+		"fuzz/swarm":      judgePath,
 		"node/store":      "net/http",
 		"cases":           module + "/slot",
 		"cmd/slotdiff":    "github.com/testcontainers/testcontainers-go/wait",

@@ -10,8 +10,10 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -80,18 +82,23 @@ func (capable) Capabilities() oracle.Capabilities { return oracle.AllCapabilitie
 
 func engineOf(reference, target model, twoBuilds bool) *Engine {
 	s := &drive.Server{Driver: capable{}, Catalog: cmdgen.LoadCatalog()}
-	e := newEngine(campaign.Env{OnlyNew: twoBuilds}, Options{Target: s}, &target)
-	e.menu, e.ReduceBudget, e.Replay = draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes}), time.Hour, func(path string) string { return path }
+	e := newEngine(campaign.Env{OnlyNew: twoBuilds, Bugs: new(tracker.Collection)}, Options{Target: s}, &target)
+	e.menu, e.Replay = draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes}), func(path string) string { return path }
 	if reference != nil {
 		e.reference = &reference
 	}
 	return e
 }
 
+func triageOf(e *Engine) *triage.Triage {
+	return triage.New(triage.Options{Engine: e, OnlyNew: e.env.OnlyNew, Bugs: e.env.Bugs, ReduceBudget: time.Hour})
+}
+
 func runCampaign(t *testing.T, e *Engine, failFlaky bool, changes ...func(*campaign.Options)) *campaign.Summary {
 	t.Helper()
 	opts := campaign.Options{Seed: 1, Execs: 100, Dir: t.TempDir(), Serial: true, FailFlaky: failFlaky, Target: oracle.Identity{How: oracle.Bundled}}
-	opts.Triage.OnlyNew, opts.Triage.Bugs, opts.Triage.Baseline = e.env.OnlyNew, e.bugs, e.env.Baseline
+	opts.Triage.OnlyNew, opts.Triage.Bugs, opts.Triage.Baseline = e.env.OnlyNew, e.env.Bugs, e.env.Baseline
+	opts.Triage.ReduceBudget = time.Hour
 	for _, change := range changes {
 		change(&opts)
 	}
@@ -146,7 +153,7 @@ func TestAFindingIsReducedAndThenLeftOut(t *testing.T) {
 	}
 	resumed := runCampaign(t, engineOf(nil, bug, false), false, func(o *campaign.Options) { o.Resume, o.Execs = sum.Dir, 200 })
 	if len(resumed.Findings) != 1 || resumed.Findings[0].Count != 1 || resumed.ExitCode != 1 {
-		t.Error("a resumed campaign has sent the trigger again")
+		t.Error("a resumed campaign has reported the bug again")
 	}
 }
 

@@ -1,0 +1,141 @@
+package swarm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// This file lets triage run traces.
+
+const (
+	// firstRound is how many reruns triage begins with.
+	firstRound = triage.DefaultTimes
+	// widestRound gets a violation that never returns through its 24 reruns in two more rounds. Each waits two seconds for its clusters.
+	widestRound = 11
+)
+
+// Format implements [subject.Engine].
+func (e *Engine) Format() subject.Format {
+	return subject.Format{
+		Takes: func(ext string, _ []byte) bool { return ext == trace.Ext }, Parse: e.parse, Replay: e.Replay,
+		Register: e.register, Avoid: e.env.Bugs.Avoidance(e.Name()), HasReference: e.reference != nil, Given: e.opts.Trace != nil,
+		Reruns: min(widestRound, firstRound*e.Parallel), Waits: !e.Beside,
+	}
+}
+
+func (e *Engine) parse(ctx context.Context, file string, text []byte) (subject.Input, error) {
+	t, err := trace.Parse(file, string(text))
+	if err != nil {
+		return nil, err
+	}
+	if err := loopback.In(ctx).Start(t.Start, nil); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	if e.opts.Trace != nil {
+		t = e.onChosenClock(ctx, t)
+	}
+	return e.asInput(t), nil
+}
+
+// onChosenClock applies --clock to a saved trace.
+func (e *Engine) onChosenClock(ctx context.Context, t *trace.Trace) *trace.Trace {
+	switch choice := clock.Chosen(ctx); {
+	case choice == clock.Real:
+		return t.InRealTime()
+	case choice == clock.Virtual && !t.Virtual && !drive.NeedsRealTime(t):
+		return t.InVirtualTime(1)
+	}
+	return t
+}
+
+// input is a trace as a [subject.Separable].
+type input struct {
+	engine   *Engine
+	trace    *trace.Trace
+	features func() map[string]bool
+}
+
+func (e *Engine) asInput(t *trace.Trace) subject.Separable {
+	return input{e, t, sync.OnceValue(func() map[string]bool { return e.traits.features(t) })}
+}
+
+func (in input) Name() string      { return nameOf(in.trace) }
+func (in input) Text() []byte      { return in.trace.Text() }
+func (in input) Steps() int        { return len(in.trace.Steps) }
+func (in input) Virtual() bool     { return in.trace.Virtual }
+func (in input) trigger() *trigger { return in.engine.traits.triggerOf(in.trace) }
+func (in input) Trigger() []string { return in.trigger().own() }
+
+func (in input) Avoidable(s failure.Signature) []string { return in.trigger().avoided(s) }
+
+func (in input) Needs(known, found failure.Signature) ([]string, bool) {
+	features, ok := in.trigger().needs(known, found)
+	return removable(features), ok
+}
+
+func (in input) Has(features []string) bool { return hasAll(in.features(), features) }
+
+func (input) Removable(features []string) []string { return removable(features) }
+
+func (in input) Without(features ...string) subject.Separable {
+	return in.engine.asInput(in.engine.traits.without(in.trace, features...))
+}
+
+func (in input) Fits() bool {
+	return slices.ContainsFunc(in.engine.menu.Shapes, func(shape []trace.Role) bool { return slices.Equal(shape, in.trace.Nodes) })
+}
+
+func (in input) Run(ctx context.Context, r subject.Request) (target, reference subject.Run, err error) {
+	e, t := in.engine, in.trace
+	if t.Reference != nil && e.reference == nil {
+		return target, reference, nil
+	}
+	if t.Virtual && r.Reseed != 0 {
+		t = new(*t)
+		t.Seed += uint64(r.Reseed)
+	}
+	o := drive.Options{Fresh: !r.Quick || needsFresh(t, r.Sought), Only: checkOf(r.Sought)}
+	var both sync.WaitGroup
+	var referenceErr error
+	if r.Reference {
+		both.Go(func() { reference, referenceErr = e.rerun(ctx, e.reference, t, o) })
+	}
+	if r.Target {
+		target, err = e.rerun(ctx, e.target, t, o)
+	}
+	both.Wait()
+	return target, reference, errors.Join(err, referenceErr)
+}
+
+func (e *Engine) rerun(ctx context.Context, build runner, t *trace.Trace, o drive.Options) (subject.Run, error) {
+	res, err := e.run(ctx, build, t, o)
+	run := subject.Run{Reached: res.CouldShow(&drive.Violation{Check: o.Only})}
+	// Servers that cannot take turns run a virtual trace in real time, where it may pass although they have its bug.
+	run.Complete = err == nil && e.hasChecked(res, o.Only) && res.Trace.Virtual == t.Virtual
+	whole := *res
+	whole.Trace = t // the run may have ended before the last step
+	for _, v := range res.Violations {
+		run.Failures = append(run.Failures, e.failureOf(sighting{&whole, v}))
+	}
+	return run, err
+}
+
+// hasChecked reports whether a run has got to its end with all its directives, and has not left a check out.
+func (e *Engine) hasChecked(res *drive.Result, check drive.Check) bool {
+	if (check == drive.Restarts || check == drive.Migrates) && res.Facts[outcome.Unavailable]+res.Facts[outcome.Undecided] > 0 {
+		return false
+	}
+	return res.Complete && e.opts.Target.Can(check.Ability()) && e.opts.Target.LeftOut(res.Trace) == nil
+}

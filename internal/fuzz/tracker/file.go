@@ -1,0 +1,158 @@
+package tracker
+
+import (
+	"bytes"
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+)
+
+// This file adds the failures that a search has found to a collection.
+
+// maxReproducers bounds the failing reproducers of one bug, because each is replayed every night.
+const maxReproducers = 8
+
+// File returns the bug that a confirmed failure belongs to, which it adds unless it is a known one. The failure's status is [New] if it
+// fails the campaign, and otherwise [Open].
+func (c *Collection) File(found *Bug) *Bug {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if e := c.first(found.isReductionOf); e != nil {
+		c.update(e, func(b *Bug) { b.adoptReduced(found) })
+		return e.main().Bug
+	}
+	e := c.match(found)
+	switch {
+	case e == nil:
+		e = c.add(found)
+	case c.isWorthKeeping(found, e):
+		e = c.addVariant(e.main(), found)
+		c.update(e.main(), func(b *Bug) { b.Last = c.build })
+	}
+	c.seen(e)
+	return e.main().Bug
+}
+
+func (b *Bug) isReductionOf(e *entry) bool {
+	return b.ReducedFrom != nil && bytes.Equal(b.ReducedFrom, e.Text) && b.Inherited == e.Inherited
+}
+
+// match returns the entry that is the [Same] as a failure, or nil. It prefers a reproducer that still fails, and then one with that input.
+func (c *Collection) match(found *Bug) *entry {
+	return cmp.Or(
+		c.first(func(e *entry) bool { return Same(e.Bug, found) && e.reproduces() && e.standsFor(found) }),
+		c.first(func(e *entry) bool { return Same(e.Bug, found) && e.reproduces() }),
+		c.first(func(e *entry) bool { return Same(e.Bug, found) && e.main().Status != Fixed }),
+		c.first(func(e *entry) bool { return Same(e.Bug, found) }),
+	)
+}
+
+func (e *entry) standsFor(found *Bug) bool {
+	return e.Kind == found.Kind && e.symptom() == found.symptom() && slices.Equal(e.Trigger, found.Trigger)
+}
+
+// isWorthKeeping reports whether a failure is another way to the bug that it matches. The bug is not fixed until that passes too.
+func (c *Collection) isWorthKeeping(found *Bug, matched *entry) bool {
+	switch {
+	case found.Kind == "" || bytes.Equal(found.Text, matched.Text):
+		return false
+	case !matched.reproduces():
+		return true
+	}
+	failing := slices.DeleteFunc(c.family(matched), func(e *entry) bool { return !e.reproduces() })
+	return found.IsSmall() && !matched.standsFor(found) && len(failing) < maxReproducers
+}
+
+// Met notes that the search has run into the symptom and the trigger of a known reproducer. Only a stack proves that it was that bug.
+func (c *Collection) Met(b *Bug) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if b.Signature.HasStack() {
+		c.seen(c.find(b.ID))
+	}
+}
+
+// Match returns the unfixed bug that a failure would be filed under, or nil.
+func (c *Collection) Match(found *Bug) *Bug {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if e := c.match(found); e != nil && e.reproduces() {
+		return e.main().Bug
+	}
+	return nil
+}
+
+// seen notes that the target has the failure of an entry. That changes no file of a bug which was open and failing.
+func (c *Collection) seen(e *entry) {
+	e.present, e.claimed = Yes, true
+	if e.Passes > 0 {
+		c.update(e, func(b *Bug) { b.Passes, b.Last = 0, c.build })
+	}
+	switch main := e.main(); {
+	case main.Status != Fixed:
+	case main.was == Fixed:
+		c.update(main, func(b *Bug) { b.Status, b.BackIn, b.Last = Back, c.build, c.build })
+	default: // this campaign has called it fixed too soon
+		c.update(main, func(b *Bug) { b.Status, b.FixedIn, b.Last = main.was, "", c.build })
+	}
+}
+
+func (c *Collection) add(found *Bug) *entry {
+	var salt []byte
+	if !found.IsSmall() { // its trigger is not known, so two shards may mean different bugs
+		salt = found.Text
+	}
+	id := cmp.Or(found.ID, found.Row, found.newID(salt))
+	for c.find(id) != nil {
+		id = found.newID(append([]byte(id), found.Text...))
+	}
+	return c.insert(id, *found)
+}
+
+// addVariant keeps another reproducer of a bug, in a folder below that of the bug.
+func (c *Collection) addVariant(main *entry, found *Bug) *entry {
+	variant := *found
+	variant.Status = Open
+	e := c.find(variantID(main.ID, found))
+	if e == nil {
+		e = c.insert(variantID(main.ID, found), variant)
+	}
+	e.duplicateOf = main
+	return e
+}
+
+func variantID(of string, variant *Bug) string {
+	folder, _, _ := strings.Cut(of, "/")
+	return path.Join(folder, variantsDir, digestOf(variant.Text))
+}
+
+func (c *Collection) insert(id string, b Bug) *entry {
+	b.ID, b.First, b.Last = id, c.build, c.build
+	e := &entry{Bug: &b, claimed: true, present: Yes}
+	c.entries = append(c.entries, e)
+	c.store(&b, nil)
+	return e
+}
+
+// adoptReduced gives a bug a smaller form of its own reproducer. A title that may be the user's stays.
+func (b *Bug) adoptReduced(small *Bug) {
+	title := b.Title
+	if b.Status == New || strings.HasSuffix(small.Title, strings.TrimPrefix(title, Title(b.Trigger, ""))) {
+		title = small.Title
+	}
+	b.Reproducer, b.Cause, b.Row = small.Reproducer, small.Cause, cmp.Or(b.Row, small.Row)
+	b.Title, b.Signature = title, small.Signature
+}
+
+// Resume adds a bug that the campaign had found before it was resumed. If it failed the campaign then, it still does.
+func (c *Collection) Resume(found *Bug) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.first(func(e *entry) bool { return e.ID == found.ID || bytes.Equal(e.Text, found.Text) })
+	if e == nil {
+		c.add(found)
+	} else if found.Status.Fails() && e.Status == Open && e.duplicateOf == nil {
+		c.update(e, func(b *Bug) { b.Status = found.Status })
+	}
+}

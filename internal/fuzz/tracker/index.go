@@ -1,0 +1,129 @@
+package tracker
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
+
+// IndexFile lists the bugs of a collection. GitHub shows it as the front page of a repository, and DIR/* still matches only bugs.
+const IndexFile = ".github/README.md"
+
+// indexMark begins an index. A file without it is the user's.
+const indexMark = "<!-- slotdiff rewrites this file for as long as it begins with this line. -->\n"
+
+var sections = []struct {
+	status  Status
+	heading string
+}{{New, "New"}, {Back, "Back"}, {Fixed, "Fixed"}, {Open, "Open"}, {Intended, "Intended"}}
+
+func (c *Collection) writeIndex() {
+	if c.dir == "" {
+		return
+	}
+	file, text := filepath.Join(c.dir, IndexFile), c.index()
+	old, err := readText(file)
+	if err == nil && (bytes.Equal(old, text) || !bytes.HasPrefix(old, []byte(indexMark))) {
+		return
+	}
+	c.err = cmp.Or(c.err, os.MkdirAll(filepath.Dir(file), 0o755), fileutil.Replace(file, text))
+}
+
+// index has no date of its own, so a night without news leaves it as it is.
+func (c *Collection) index() []byte {
+	text := []byte(indexMark + "# Bugs\n\nThis is the result of the latest campaign. Each bug links to its steps and its reproducer.\n")
+	listed := c.listed()
+	for _, s := range sections {
+		entries := slices.DeleteFunc(slices.Clone(listed), func(e *entry) bool { return c.section(e) != s.status })
+		if len(entries) > 0 {
+			text = fmt.Appendf(text, "\n## %s (%d)\n\n%s", s.heading, len(entries), table(entries))
+		}
+	}
+	if old := c.where(func(e *entry) bool { return e.duplicateOf == nil && e.wasFixedEarlier() }); len(old) > 0 {
+		text = fmt.Appendf(text, "\n<details><summary>Fixed earlier (%d)</summary>\n\n%s\n</details>\n", len(old), table(old))
+	}
+	if c.problems != nil {
+		text = append(text, "\n## Files that cannot be read\n\n"...)
+	}
+	for _, problem := range c.problems {
+		text = fmt.Appendf(text, "- %s\n", cell(problem))
+	}
+	return text
+}
+
+// section returns the status under which a bug is listed. A merge gets bugs that their shards have already reported, and so opened.
+func (c *Collection) section(e *entry) Status {
+	switch merged := c.build == ""; {
+	case merged && e.Status == Open && e.was == Fixed:
+		return Back
+	case merged && e.Status == Open && e.was == "" && e.Inherited != Yes:
+		return New
+	}
+	return e.Status
+}
+
+func (e *entry) wasFixedEarlier() bool { return e.was == Fixed && e.Status == Fixed }
+
+// listed returns the bugs that a result names, the worst first.
+func (c *Collection) listed() []*entry {
+	list := c.where(func(e *entry) bool { return e.duplicateOf == nil && !e.wasFixedEarlier() })
+	slices.SortFunc(list, func(a, b *entry) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(causekey.SeverityOf(a.Cause), causekey.SeverityOf(b.Cause)), cmp.Compare(a.ID, b.ID))
+	})
+	return list
+}
+
+// effects are what a bug can do, the worst first.
+var effects = []string{"crash", "hang", "broken check", "wrong answer"}
+
+// effect returns an index of effects.
+func (b *Bug) effect() int {
+	return slices.Index([]bool{b.Signature.Crashed(), IsFatal(b.Signature), !b.IsAnswer(), true}, true)
+}
+
+func (b *Bug) rank() int {
+	if b.isCataloguedPacket() {
+		return len(effects)
+	}
+	return b.effect()
+}
+
+// isCataloguedPacket reports whether a bug is one of the dozens of packets that are known to break Redis, and so most of its forks.
+func (b *Bug) isCataloguedPacket() bool { return b.Kind == Case && b.Row != "" }
+
+func table(entries []*entry) string {
+	rows := "| bug | effect | in the reference | first seen | note |\n|---|---|---|---|---|\n"
+	var packets []string
+	for _, e := range entries {
+		if e.isCataloguedPacket() {
+			packets = append(packets, link(e.Row, e.ID))
+			continue
+		}
+		first, _, _ := strings.Cut(e.First, buildWord)
+		rows += fmt.Sprintf("| %s | %s | %s | %s | %s |\n", link(e.Title, e.ID), effects[e.effect()], e.Inherited, cell(first), noteCell(e.Note))
+	}
+	if packets != nil {
+		rows += fmt.Sprintf("| <details><summary>Catalogued bus packets (%d)</summary>%s</details> | | | | |\n", len(packets), strings.Join(packets, ", "))
+	}
+	return rows
+}
+
+func link(text, id string) string { return fmt.Sprintf("[%s](../%s)", cell(text), url.PathEscape(id)) }
+
+var markup = lazyre.New("[\\\\`*_\\[\\]<>|&~$@#]")
+
+// cell escapes text, which may come from a server.
+func cell(text string) string { return markup.ReplaceAllString(safetext.Line(text), `\$0`) }
+
+// noteCell keeps the user's own Markdown, such as a link.
+func noteCell(note string) string { return strings.ReplaceAll(safetext.Line(note), "|", `\|`) }
