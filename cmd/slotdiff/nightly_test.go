@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 // The nightly workflow runs for two nights, with one short episode of the bundled node against itself in each.
@@ -32,18 +32,22 @@ func TestNightlyWorkflow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := exec.LookPath("gpg"); err != nil {
-		oracletest.Unavailable(t, err)
-	}
 	const secret = "zebrafish"
-	cache, isFirst := t.TempDir(), true
-	night := func(id string) (sum campaign.Summary) {
-		w, artifact := newWorkspace(t, "GITHUB_RUN_ID="+id, "PASSPHRASE=a b", "GNUPGHOME="+t.TempDir()), t.TempDir()
-		defer w.run(t, "sh", "gpgconf --kill gpg-agent")
-		if isFirst {
-			w.write(t, "bugs/"+secret+"/bug.txt", "bug 1\ntitle: "+secret+"\n")
-			isFirst = false
+	cache, maintainer, remote := t.TempDir(), plainWorkspace(t), t.TempDir()
+	git := func(w *workspace, script string) string {
+		t.Helper()
+		code, out := w.run(t, "sh", script)
+		if code != 0 {
+			t.Fatalf("%s: exit code %d\n%s", script, code, out)
 		}
+		return out
+	}
+	const push = " && git add . && git -c user.name=m -c user.email=m@localhost commit -qm edit && git push -qu origin HEAD"
+	git(maintainer, "git init -q --bare "+remote+" && git clone -q "+remote+" bugs")
+	maintainer.write(t, "bugs/"+secret+"/bug.txt", "bug 1\ntitle: "+secret+"\n")
+	git(maintainer, "cd bugs"+push)
+	night := func(id string) (sum campaign.Summary) {
+		w, artifact := newWorkspace(t, "GITHUB_RUN_ID="+id), t.TempDir()
 		for k, v := range doc.Env {
 			w.env = append(w.env, k+"="+v)
 		}
@@ -55,6 +59,11 @@ func TestNightlyWorkflow(t *testing.T) {
 			path := filepath.Join(w.dir, st.With["path"])
 			stored := filepath.Join(cache, st.With["path"])
 			switch action, _, _ := strings.Cut(st.Uses, "@"); action {
+			case "actions/checkout":
+				if st.With["repository"] != "" { // the maintainer edits a record during the night
+					git(w, "git clone -q "+remote+" "+path)
+					git(maintainer, "cd bugs && git pull -q && echo '# "+id+"' >>"+secret+"/bug.txt"+push)
+				}
 			case "actions/cache/restore":
 				if err := os.MkdirAll(stored, 0o755); err != nil {
 					t.Fatal(err)
@@ -65,7 +74,7 @@ func TestNightlyWorkflow(t *testing.T) {
 			case "actions/upload-artifact":
 				copyAll(t, artifact, path)
 			case "":
-				if code, out := w.run(t, "bash", st.Run); code != 0 {
+				if code, out := w.run(t, "bash", st.Run); code != 0 || strings.Contains(out, secret) {
 					t.Fatalf("%s: exit code %d\n%s", st.Run, code, out)
 				}
 			}
@@ -80,6 +89,10 @@ func TestNightlyWorkflow(t *testing.T) {
 		return sum
 	}
 	first, second := night("20000000001"), night("20000000002")
+	stored := git(maintainer, "cd bugs && git pull -q && cat */bug.txt "+tracker.IndexFile)
+	if !strings.Contains(stored, "# 20000000001\n# 20000000002") || !strings.Contains(stored, "## Open (1)") {
+		t.Errorf("the edits or the index are lost:\n%s", stored)
+	}
 	kept, err := os.ReadDir(filepath.Join(cache, "corpus"))
 	if first.Seed == second.Seed || first.Corpus == second.Corpus || len(kept) == 0 {
 		t.Errorf("seeds %d and %d, corpora %.8s and %.8s, %d cases kept, %v", first.Seed, second.Seed, first.Corpus, second.Corpus, len(kept), err)

@@ -1,7 +1,8 @@
 # A GitHub workflow that fuzzes a server every night, with a new seed, and with the corpus and the bugs of the nights before.
-# Copy it to .github/workflows/, change the marked lines, and add a long random passphrase as the repository's secret BUGS_PASSPHRASE.
-# Pull requests can read a public repository's caches, so the bugs are encrypted. To read them, download the artifact "bugs" and run
-#   gpg --decrypt bugs.tar.gpg | tar x
+# It fails for a crash, a hang or a broken check that is new or back. Changed answers are the gate's business, and are only listed.
+# 1. Create a private repository for the bugs, with a first commit. Its front page will list them, and you edit their records there.
+# 2. Give it a deploy key with write access, and add the private key to this repository as the secret BUGS_KEY.
+# 3. Copy this file to .github/workflows/, and change the marked lines.
 name: redis-cluster-fuzzing
 
 on:
@@ -13,6 +14,7 @@ env:
   TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
   ORACLE: auto # Redis; a fork names its last release, such as "cmd:./last-release"
   SLOTDIFF_SHIPPED_CRASHES: omit # crashes that ORACLE has too stay out of the uploads; or show
+  BUGS: my-org/my-server-bugs # the private repository
   DURATION: 2h
 concurrency: redis-cluster-fuzzing # each night starts from the last
 
@@ -34,44 +36,34 @@ jobs:
           path: corpus
           key: corpus-${{ github.run_id }}
           restore-keys: corpus-
-      - uses: actions/cache/restore@v4
+      - uses: actions/checkout@v5
+        id: bugs
         with:
-          path: sealed
-          key: bugs-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: bugs-
-      - name: Decrypt the bugs
-        id: decrypt
-        shell: bash
-        env:
-          PASSPHRASE: ${{ secrets.BUGS_PASSPHRASE }}
-        run: |
-          : "${PASSPHRASE:?add the secret BUGS_PASSPHRASE}"
-          mkdir -p bugs sealed
-          if [ -f sealed/bugs.tar.gpg ]; then
-            gpg --batch --quiet --no-symkey-cache --passphrase-fd 3 --decrypt sealed/bugs.tar.gpg 3<<<"$PASSPHRASE" | tar x
-          fi
+          repository: ${{ env.BUGS }}
+          ssh-key: ${{ secrets.BUGS_KEY }}
+          path: bugs
       - name: Fuzz
         # The id of the run is new each night, and stays the same when a job is run again.
         run: |
           if [ -d corpus ]; then set -- --corpus corpus; fi
-          slotdiff fuzz --new --oracle "$ORACLE" --target "$TARGET" --seed "$GITHUB_RUN_ID" --max-time "$DURATION" --bugs bugs --out results "$@"
-      - name: Encrypt the bugs
-        id: encrypt
-        if: ${{ always() && steps.decrypt.outcome == 'success' }}
-        shell: bash
-        env:
-          PASSPHRASE: ${{ secrets.BUGS_PASSPHRASE }}
-        run: tar c bugs | gpg --batch --yes --no-symkey-cache --passphrase-fd 3 --symmetric --output sealed/bugs.tar.gpg 3<<<"$PASSPHRASE"
-      - uses: actions/cache/save@v4
-        if: ${{ always() && steps.encrypt.outcome == 'success' }}
-        with:
-          path: sealed
-          key: bugs-${{ github.run_id }}-${{ github.run_attempt }}
-      - uses: actions/upload-artifact@v6
-        if: ${{ always() && steps.encrypt.outcome == 'success' }}
-        with:
-          name: bugs
-          path: sealed
+          slotdiff fuzz --new --failures-only --oracle "$ORACLE" --target "$TARGET" \
+            --seed "$GITHUB_RUN_ID" --max-time "$DURATION" --bugs bugs --out results "$@"
+      - name: Push the bugs
+        if: ${{ always() && steps.bugs.outcome == 'success' }}
+        # What people have pushed meanwhile wins. Git's output would name the bugs in this log.
+        run: |
+          cd bugs
+          git config user.name slotdiff
+          git config user.email slotdiff@localhost
+          git add --all
+          if git diff --cached --quiet; then exit 0; fi
+          git commit --quiet --message "Fuzz $GITHUB_SHA"
+          night=$(git rev-parse HEAD)
+          if ! { git pull --rebase --strategy-option ours && git push; } >/dev/null 2>&1; then
+            git push --quiet origin "$night:refs/heads/night-$night"
+            echo "::error::The bugs could not be merged. They are on the branch night-$night of $BUGS."
+            exit 1
+          fi
       - name: Keep what reached something new
         if: ${{ !cancelled() }}
         run: |
