@@ -5,13 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/base/parallel"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
 // This file chooses between real and virtual time.
@@ -89,24 +86,4 @@ func (e *Engine) chooseClockOfSaved(ctx context.Context) error {
 	}
 	e.opts.Trace = t
 	return err
-}
-
-// realRuns is how often a finding of virtual time is tried in real time.
-const realRuns = 3
-
-// rateInRealTime says how often the target shows a violation of a small trace without the library. It is empty for a trace in real time.
-func (e *Engine) rateInRealTime(ctx context.Context, t *trace.Trace, v *drive.Violation) string {
-	if !t.Virtual {
-		return ""
-	}
-	runs := parallel.Repeat(ctx, realRuns, realRuns, func(int) *drive.Result {
-		res, _ := e.run(ctx, e.target, t.InRealTime(), drive.Options{Fresh: true, Only: v.Check}) // after an error it could not show
-		return res
-	})
-	runs = slices.DeleteFunc(runs, func(res *drive.Result) bool { return !res.CouldShow(v) })
-	if len(runs) == 0 {
-		return "no run in real time was completed"
-	}
-	hits := slices.DeleteFunc(slices.Clone(runs), func(res *drive.Result) bool { return res.Find(v.Signature()) == nil })
-	return fmt.Sprintf("%d of %d runs in real time", len(hits), len(runs))
 }

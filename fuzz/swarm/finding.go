@@ -80,6 +80,9 @@ func (f finding) Describe(p subject.Proof) subject.Description {
 // text returns the trace under comments that say how it fails.
 func (f finding) text(p subject.Proof) []byte {
 	head := "# " + strings.ReplaceAll(strings.TrimSpace(f.Error()), "\n", "\n# ") + "\n# " + p.Rate + "\n"
+	if p.RealTime != "" {
+		head += subject.RealTimeMark + p.RealTime + "\n"
+	}
 	mark := subject.FoundMark
 	if p.Reduced {
 		mark = subject.ReducedMark
@@ -89,12 +92,14 @@ func (f finding) text(p subject.Proof) []byte {
 }
 
 func (f finding) Files(ctx context.Context, p subject.Proof) (files []evidence.File) {
+	files = []evidence.File{{Name: TraceFile, Data: f.text(p)}}
 	if text := f.asCase(ctx, p); text != nil {
 		files = append(files, evidence.File{Name: "repro" + scenario.Ext, Data: text})
 	}
-	files = append(files,
-		evidence.File{Name: TraceFile, Data: f.text(p)},
-		evidence.File{Name: "original" + trace.Ext, Data: p.Original.Input.Text()})
+	if !f.Trace.Virtual { // the steps of a case have a fixed order, so it is then the better one to replay
+		slices.Reverse(files)
+	}
+	files = append(files, evidence.File{Name: "original" + trace.Ext, Data: p.Original.Input.Text()})
 	for role, log := range f.Logs {
 		files = append(files, evidence.File{Name: "target-" + string(role) + ".log", Data: []byte(log)})
 	}

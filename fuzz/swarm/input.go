@@ -102,9 +102,10 @@ func (in input) Run(ctx context.Context, r subject.Request) (target, reference s
 	if t.Reference != nil && e.reference == nil {
 		return target, reference, nil
 	}
-	if t.Virtual && r.Reseed != 0 {
-		t = new(*t)
-		t.Seed += uint64(r.Reseed)
+	if r.RealTime {
+		t = t.InRealTime()
+	} else if t.Virtual {
+		t = t.InVirtualTime(t.Seed + uint64(r.Reseed))
 	}
 	o := drive.Options{Fresh: !r.Quick || needsFresh(t, r.Sought), Only: checkOf(r.Sought)}
 	var both sync.WaitGroup

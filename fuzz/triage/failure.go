@@ -181,6 +181,7 @@ func (j *job) file(ctx context.Context, p proof) *Group {
 	tracked := isSeparable(f) && j.isBug(&p)
 	if tracked {
 		p.row, p.listed = j.rowOf(ctx, &p), j.listedAs(ctx, &p)
+		p.realTime = j.rateInRealTime(ctx, &p)
 	}
 	bug, told := j.asBug(&p), p.forEngine()
 	if tracked {
@@ -262,7 +263,7 @@ func (j *job) trustsTable() bool { return !j.opts.Unrecorded && !j.format.Given 
 
 func (p *proof) forEngine() subject.Proof {
 	t := p.trial
-	out := subject.Proof{Hits: t.Hits, Runs: t.Runs, Reduced: p.reduced, Small: p.isSmall(), Original: p.original}
+	out := subject.Proof{Hits: t.Hits, Runs: t.Runs, Reduced: p.reduced, Small: p.isSmall(), Original: p.original, RealTime: p.realTime}
 	out.Attempts = (&tracker.Reproducer{Hits: t.Hits, Runs: t.Runs}).Attempts()
 	switch {
 	case t.Rates != "":

@@ -3,6 +3,7 @@ package triage
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -29,6 +30,8 @@ type proof struct {
 	// reduced is set if the input has only what matters, and reduction says how it got smaller.
 	reduced   bool
 	reduction string
+	// realTime is [subject.Proof].RealTime.
+	realTime string
 	// reducedFrom is [tracker.Bug].ReducedFrom.
 	reducedFrom []byte
 	// row is its name in the table of bugs, and listed its trigger in the baseline. Both may be missing.
@@ -292,4 +295,26 @@ func (j *job) rateOverSeeds(ctx context.Context, p *proof, b *tracker.Bug) {
 	if r := tracker.Replay(ctx, inputBench{j.Triage, j.format}, b, tracker.Effort{Times: seeds}); r.Shows() {
 		b.Hits, b.Runs = r.Hits, r.Runs
 	}
+}
+
+// rateInRealTime says how often a small input in virtual time fails without slotdiff's library in the server.
+func (j *job) rateInRealTime(ctx context.Context, p *proof) string {
+	if !p.failure.Input.Virtual() || !p.isSmall() || j.format.Given {
+		return ""
+	}
+	f, hits, runs := p.failure, 0, 0
+	for _, run := range judge.Repeat(ctx, DefaultTimes, DefaultTimes, func(int) subject.Run {
+		run, _ := j.run(ctx, f.Input, subject.Request{Target: true, Sought: f.Signature, RealTime: true})
+		return run
+	}) {
+		if run.Find(f.Signature) != nil {
+			hits, runs = hits+1, runs+1
+		} else if run.Reached {
+			runs++
+		}
+	}
+	if runs == 0 {
+		return "not completed"
+	}
+	return fmt.Sprintf("%d of %d runs", hits, runs)
 }

@@ -123,6 +123,9 @@ func (j *job) dependsOn(ctx context.Context, f *subject.Failure, features []stri
 
 // returnsOn reports whether a failure comes again, or it may have gone away by itself. That of an inherited bug must come on the reference.
 func (j *job) returnsOn(ctx context.Context, f *subject.Failure, reference bool) bool {
+	if f.Input.Virtual() && !reference {
+		return true
+	}
 	ours, theirs := j.run(ctx, f.Input, subject.Request{Target: !reference, Reference: reference, Sought: f.Signature, Quick: true})
 	return ours.Find(f.Signature) != nil || theirs.Find(f.Signature) != nil
 }

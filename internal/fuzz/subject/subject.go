@@ -23,6 +23,9 @@ const (
 	FoundMark   = "# not reduced; found for: "
 )
 
+// RealTimeMark begins the comment with [Proof].RealTime.
+const RealTimeMark = "# in real time: "
+
 // Engine is implemented by an engine that reports its findings as a [Failure].
 type Engine interface{ Format() Format }
 
@@ -90,6 +93,8 @@ type Request struct {
 	Quick bool
 	// Reseed is added to the seed of an input in virtual time.
 	Reseed int
+	// RealTime runs such an input in real time instead.
+	RealTime bool
 }
 
 // Run is what one side has shown. It is zero for a side that has not run.
@@ -172,6 +177,8 @@ type Proof struct {
 	// Hits of Runs have shown it, and Rate says so in words. Attempts is how many runs are worth making to see it.
 	Hits, Runs, Attempts int
 	Rate                 string
+	// RealTime is the rate in real time of a small input in virtual time. It is empty for any other.
+	RealTime string
 	// Reduced is set if its reduction has ended by itself, and Small also if the input has at most [FewSteps].
 	Reduced, Small bool
 	// Counts is set if it fails the campaign.

@@ -124,6 +124,8 @@ func (b *Bug) parent() string {
 // Described returns the bug's page, with what the collection knows.
 func (b *Bug) Described() *bugpage.Page {
 	p := cmp.Or(b.Page, new(bugpage.Page)).Clipped()
+	_, rest, _ := strings.Cut(string(b.Text), "\n"+subject.RealTimeMark)
+	p.RealTime, _, _ = strings.Cut(rest, "\n")
 	p.ID, p.Status, p.Title, p.Note, p.Build = b.ID, string(b.Status), b.Title, b.Note, b.Last
 	p.Unreduced = !b.IsSmall()
 	if row := bugs.Named(b.Row); row != nil {

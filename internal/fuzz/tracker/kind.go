@@ -91,7 +91,7 @@ func exists(file string) bool {
 }
 
 // notAStep matches the other lines of a trace or a schedule.
-var notAStep = lazyre.New(`^\s*(#|$|(swarm|nodes|start|tls|reference|cluster)\s)`)
+var notAStep = lazyre.New(`^\s*(#|$|(swarm|nodes|start|tls|reference|clock|cluster)\s)`)
 
 func stepsIn(text []byte) (n int) {
 	if KindOf(text) == Case {

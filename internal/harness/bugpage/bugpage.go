@@ -24,6 +24,8 @@ type Page struct {
 	Row   string `json:"known_as,omitempty"`
 	Build string `json:"build,omitempty"`
 	Rate  string `json:"rate,omitempty"`
+	// RealTime is the rate in real time of a bug that was found in virtual time.
+	RealTime string `json:"real_time,omitempty"`
 	// Unreduced is set if most of the steps may be needless.
 	Unreduced bool `json:"unreduced,omitempty"`
 	// Setup describes the cluster in a sentence, and Config has the directives of its nodes.
@@ -73,6 +75,7 @@ func (p *Page) Parts() (parts []Part) {
 		{"Actual", p.Actual, clip(p.Stack)},
 		{"Difference", "", clip(p.Diff)},
 		{"Rate", p.Rate, ""},
+		{"In real time", p.RealTime, ""},
 		{"Reproduce", "", strings.TrimSpace(p.Script + "\n" + p.Replay)},
 	} {
 		if part.Text != "" || part.Block != "" {

@@ -1,0 +1,60 @@
+//go:build linux
+
+package main
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+// withRedis returns a function that runs slotdiff in a directory, where ./redis is Redis, and ./unloaded one that preloads nothing.
+func withRedis(t *testing.T) (dir string, run func(line string, code int, want string, env ...string)) {
+	t.Helper()
+	oracletest.Release(t, "redis", "8.6.3")
+	dir, redis := t.TempDir(), "exec "+shellquote.Join(oracletest.Binary(t).Argv...)+` "$@"`
+	setuptest.WriteProgram(t, filepath.Join(dir, "redis"), "#!/bin/sh\n"+redis)
+	setuptest.WriteProgram(t, filepath.Join(dir, "unloaded"), "#!/bin/sh\nunset LD_PRELOAD\n"+redis)
+	return dir, func(line string, code int, want string, env ...string) {
+		t.Helper()
+		cmd := exec.CommandContext(t.Context(), "slotdiff", strings.Fields(line)...)
+		cmd.Dir, cmd.Env = dir, append(cmd.Environ(), env...)
+		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), want) {
+			t.Fatalf("slotdiff %s: want exit code %d and %q, got %v\n%s", line, code, want, cmd.ProcessState, out)
+		}
+	}
+}
+
+// The field's timer runs out during forty waits that have nothing to do with it.
+func TestReductionKeepsTheTimeThatATimerNeeds(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	dir, run := withRedis(t)
+	const head = "swarm 1\nnodes master\nstart appendonly yes\nclock virtual seed 7\n\n" +
+		"master/c1 do HSET {b}h f v\nmaster/c1 do HPEXPIRE {b}h 1000 FIELDS 1 f\nmaster/c1 do HPERSIST {b}h FIELDS 1 f\n"
+	setuptest.Write(t, filepath.Join(dir, "a.trace"), head+strings.Repeat("master/c2 await 50 never INCR {b}n\n", 40)+"check restart\n")
+	run("reduce a.trace --target redis@8.6", 0, "from 44 steps to 5")
+	if got := string(setuptest.Read(t, filepath.Join(dir, "a.reduced.trace"))); !strings.HasSuffix(got, head+"sleep 1500\ncheck restart\n") {
+		t.Error(got)
+	}
+	run("replay a.reduced.trace --oracle none --target redis@8.6 --times 1", 1, "changes the set of keys")
+}
+
+func TestResultSaysWhyTimeIsReal(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	dir, run := withRedis(t)
+	setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do PING\n")
+	const swarm = "fuzz swarm --replay a.trace --execs 1 "
+	run(swarm+"--new --oracle cmd:./redis --target cmd:./unloaded", 0, "(exit code 0); only the reference can run in virtual time")
+	run(swarm+"--oracle none --target cmd:./unloaded --clock virtual", 3, "--clock virtual: the target cannot take turns")
+	run(swarm+"--oracle none --target cmd:./redis", 0, "no C compiler", "PATH="+dir, "XDG_CACHE_HOME="+dir)
+	run(swarm+"--clock fast", 3, "want real or virtual")
+}

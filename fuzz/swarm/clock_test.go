@@ -1,0 +1,30 @@
+package swarm
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+)
+
+// The page keeps the rate when a later night writes it again.
+func TestPageHasTheRateInRealTime(t *testing.T) {
+	t.Parallel()
+	for want, alsoInRealTime := range map[string]bool{"3 of 3 runs": true, "0 of 3 runs": false} {
+		dir := t.TempDir()
+		for seed := range uint64(2) {
+			e := engineOf(nil, func(tr *trace.Trace) *drive.Violation {
+				if (tr.Virtual || alsoInRealTime) && slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Is("STRLEN") }) {
+					return differs
+				}
+				return nil
+			}, false)
+			e.menu.Clocks = draw.OnlyVirtual
+			if bugs := nightOf(t, dir, seed, e, nil).Bugs.Bugs; len(bugs) != 1 || bugs[0].RealTime != want {
+				t.Fatalf("night %d: want one bug with %q, got %+v", seed, want, bugs)
+			}
+		}
+	}
+}
