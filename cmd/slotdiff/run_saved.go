@@ -51,7 +51,8 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 			if err != nil {
 				return nil, err
 			}
-			if shard.Index == 0 {
+			taken := slices.ContainsFunc(r.list, func(old *saved) bool { return old.file == s.file }) // a duplicate also comes with its bug
+			if shard.Index == 0 && !taken {
 				r.list = append(r.list, s)
 			}
 		}

@@ -1,12 +1,14 @@
 package swarm
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
@@ -62,5 +64,42 @@ func TestOpenBugDoesNotHideItsCommand(t *testing.T) {
 	var text strings.Builder
 	if err := sum.WriteText(&text); err != nil || !strings.Contains(text.String(), "because of known bugs: ZADD") {
 		t.Errorf("%v\n%s", err, &text)
+	}
+}
+
+// A gate meets a regression of one episode in 90 beside an inherited crash of the same command, in one episode of 14.
+func TestRegressionBesideAnInheritedCrash(t *testing.T) {
+	longtest.Skip(t)
+	isZADD := func(s trace.Step) bool { return s.Is("ZADD") }
+	onKey := func(key string) model {
+		return func(tr *trace.Trace) *drive.Violation {
+			return map[bool]*drive.Violation{true: crashIn(key)}[slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Is("ZADD", key) })]
+		}
+	}
+	share, menu := 0.0, engineOf(nil, nil, false).menu
+	for seed := range uint64(200) {
+		if tr, _ := menu.Trace(seed); slices.ContainsFunc(tr.Steps, isZADD) {
+			share += 1.0 / 200
+		}
+	}
+	caught := 0
+	for seed := range uint64(20) {
+		e, random := engineOf(onKey("old"), nil, true), rand.New(rand.NewPCG(seed, 0))
+		e.target = &pool{run: func(tr *trace.Trace, o drive.Options) *drive.Result {
+			if at := slices.IndexFunc(tr.Steps, isZADD); o.Queued && at >= 0 {
+				if x := random.Float64() * share; x < 1.0/90+1.0/14 {
+					tr.Steps[at].Args = []string{"ZADD", map[bool]string{true: "new", false: "old"}[x < 1.0/90], "1", "a"}
+				}
+			}
+			res, _ := either(onKey("old"), onKey("new")).Run(t.Context(), tr, o) // a model has no errors
+			return res
+		}}
+		if runCampaign(t, e, false, func(o *campaign.Options) { o.Seed, o.Execs, o.UntilFinding = seed, 400, true }).ExitCode == 1 {
+			caught++
+		}
+	}
+	t.Logf("caught with %d of 20 seeds", caught)
+	if caught < 18 {
+		t.Fail()
 	}
 }

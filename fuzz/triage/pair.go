@@ -137,7 +137,7 @@ func (t *Triage) addJudged(ctx context.Context, c Candidate) (*Group, error) {
 	for _, v := range c.Result.Causes {
 		f.rates = cmp.Or(f.rates, v.Rates)
 	}
-	if j.outcome != outcome.Different {
+	if j.outcome != outcome.Different || t.onlyLists(f.cause.Kind) {
 		f.tally = f.tally.Until(ctx)
 		if f.once {
 			f.ruled = j.outcome

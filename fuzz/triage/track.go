@@ -66,7 +66,7 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 		if found.Signature != "" && CanAsk(t.opts.Oracle, t.opts.Target) {
 			found.Inherited = tracker.AnswerOf(g.Ruling.IsInherited())
 		}
-		filed := t.opts.Bugs.File(found)
+		filed := t.opts.Bugs.File(t.withTrigger(found))
 		found.ID, found.Status = filed.ID, filed.Status
 	}
 	if counts && found.ID != "" && !found.Status.Fails() || t.isUnprovenHit(g, found) {
@@ -121,16 +121,21 @@ func (t *Triage) isOpenBug(f *finding) bool {
 	return f.open != nil
 }
 
+// withTrigger completes a bug that was made from a file alone.
+func (t *Triage) withTrigger(b *tracker.Bug) *tracker.Bug {
+	if bench := t.Bench(); b.Trigger == nil && bench.Takes(b) {
+		read, _ := bench.Read(t.running, b.Kind.File(), b) // the next review reports an error
+		return cmp.Or(read, b)
+	}
+	return b
+}
+
 // resume adds the bug of a restored group to the collection. A folder that cannot be read teaches nothing.
 func (t *Triage) resume(g *Group) {
 	if t.opts.Bugs == nil || !t.counts(g) && !g.Ruling.IsInherited() {
 		return
 	}
 	b, err := tracker.ReadFile(tracker.ReproducerIn(filepath.Join(t.opts.Dir, filepath.Base(g.Dir))))
-	if err == nil && t.Bench().Takes(b) {
-		read, _ := t.Bench().Read(t.running, g.Path, b) // it only adds the trigger
-		b = cmp.Or(read, b)
-	}
 	if err != nil || g.BugID == "" && (!b.Reduced || t.opts.Bugs.IsStored()) {
 		return
 	}
@@ -141,5 +146,5 @@ func (t *Triage) resume(g *Group) {
 	if g.Ruling.IsInherited() {
 		b.Inherited = tracker.Yes
 	}
-	t.opts.Bugs.Resume(b)
+	t.opts.Bugs.Resume(t.withTrigger(b))
 }
