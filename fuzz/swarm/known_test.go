@@ -230,6 +230,16 @@ func TestBugOfTheTableIsNotInvestigated(t *testing.T) {
 	}
 }
 
+func TestTracesOfOneRowShareAFolder(t *testing.T) {
+	t.Parallel()
+	consumers := &drive.Violation{Check: drive.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
+	dir := t.TempDir()
+	wantNight(t, night(t, dir, 1, either(failsOn(consumers, "XAUTOCLAIM"), failsOn(consumers, "XCLAIM")), nil), "1 new, 0 fixed, 0 open", 1)
+	if files := tracker.Reproducers(tracker.Folders(dir)[0]); len(files) < 2 {
+		t.Error(files)
+	}
+}
+
 // A trial with the same symptom may take the rest of a campaign, so the hit of a known bug must not get into the queue.
 func TestKnownBugWaitsForNoTrial(t *testing.T) {
 	t.Parallel()

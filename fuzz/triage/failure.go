@@ -279,7 +279,8 @@ func (p *proof) forEngine() subject.Proof {
 // asBug returns a failure for a collection.
 func (j *job) asBug(p *proof) *tracker.Bug {
 	b := describe(p.failure, p.forEngine())
-	b.Fuzzer, b.Cause, b.Row, b.ReducedFrom, b.Status = j.opts.Fuzzer, p.cause().Key(), p.row, p.reducedFrom, tracker.New
+	b.Fuzzer, b.Cause, b.Status = j.opts.Fuzzer, p.cause().Key(), tracker.New
+	b.Row, b.OfTable, b.ReducedFrom = p.row, p.ofTable, p.reducedFrom
 	if p.excused() || p.listed != nil {
 		b.Status = tracker.Open
 	}

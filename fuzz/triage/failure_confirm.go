@@ -37,6 +37,8 @@ type proof struct {
 	// row is its name in the table of bugs, and listed its trigger in the baseline. Both may be missing.
 	row    string
 	listed *string
+	// ofTable is set if the input is from that row.
+	ofTable bool
 }
 
 // then returns a later proof with the samples of both.

@@ -155,7 +155,7 @@ func (j *job) tryRow(ctx context.Context, row *tracker.Bug, in subject.Separable
 	own := j.sighted(f)
 	p := own.confirm(ctx, f, true)
 	if rest, _ := own.dependsOn(ctx, f, in.Avoidable(f.Signature), 1); rest == f {
-		p.row, p.reduced = row.Row, true
+		p.row, p.ofTable, p.reduced = row.Row, true, true
 	} else { // the server fails on anything, or on a command that only makes the data
 		p = own.reduceIfWorthIt(ctx, p)
 	}

@@ -78,6 +78,8 @@ type Bug struct {
 	Note        string
 	// Row is its name in the table of the references' bugs, if it has one.
 	Row string
+	// OfTable is set if its reproducer is one of that row's own.
+	OfTable bool
 	Reproducer
 }
 

@@ -45,7 +45,13 @@ func (c *Collection) match(found *Bug) *entry {
 		c.first(func(e *entry) bool { return Same(e.Bug, found) && e.reproduces() }),
 		c.first(func(e *entry) bool { return Same(e.Bug, found) && e.main().Status != Fixed }),
 		c.first(func(e *entry) bool { return Same(e.Bug, found) }),
+		c.first(found.isListedWith),
 	)
+}
+
+// isListedWith reports whether the table of bugs gives a reproducer as another way to an entry's bug. A new stack is still a new bug.
+func (b *Bug) isListedWith(e *entry) bool {
+	return b.OfTable && b.Row == e.Row && b.Inherited == e.Inherited && !b.Signature.HasStack()
 }
 
 func (e *entry) standsFor(found *Bug) bool {
