@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -87,5 +88,14 @@ func TestReplayOfAnIntermittentBugRunsUntilItHasAReport(t *testing.T) {
 	got := (&saved{replayed: &tracker.Result{Present: tracker.Yes, Shown: shown, Hits: 2, Runs: asked}}).episodes(asked)
 	if missed := math.Pow(0.5, float64(got)); missed > 0.01 {
 		t.Errorf("%d episodes miss a bug of every second run with a chance of %.2f", got, missed)
+	}
+}
+
+func TestCommitIsTheOneThatTheServerReports(t *testing.T) {
+	for reported, want := range map[string]string{"0a1b2c3d": "0a1b2c3d", "00000000": ""} {
+		d := faketest.New(map[string]string{"INFO SERVER": "$25\r\nredis_git_sha1:" + reported + "\r\n\r\n"})
+		if got := commitOf(t.Context(), d, defaultTarget); got != want {
+			t.Errorf("%s: got %q", reported, got)
+		}
 	}
 }

@@ -52,7 +52,7 @@ func (s *Summary) overview() *overview.Campaign {
 // leftOut has a line for each thing that the campaign has passed over without failing for it.
 func (s *Summary) leftOut() (lines []string) {
 	if s.Bugs != nil && s.Bugs.Undecided > 0 {
-		lines = append(lines, fmt.Sprintf("bugs that were not replayed to a result: %d; a race needs more nights, and others another fuzzer or more time", s.Bugs.Undecided))
+		lines = append(lines, fmt.Sprintf("bugs that were not replayed to a result: %d; they need more nights, more time or another fuzzer", s.Bugs.Undecided))
 	}
 	if s.Bugs != nil && s.Bugs.Unreadable > 0 {
 		lines = append(lines, fmt.Sprintf("files of bugs that cannot be read: %d; %s lists them", s.Bugs.Unreadable, s.Bugs.Index))

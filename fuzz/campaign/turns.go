@@ -230,7 +230,9 @@ const ampleEpisodes = 6
 // the user, the machine or the first of two builds may narrow it.
 func (s *Summary) targetMayObstruct(engine string) bool {
 	t := &s.Totals
-	switch onReference := t.Ruled[outcome.ReferenceLacks]+t.Ruled[outcome.ReferenceStops] > 0; {
+	onReference := t.Ruled[outcome.ReferenceLacks]+t.Ruled[outcome.ReferenceStops] > 0 ||
+		slices.ContainsFunc(s.Findings, func(g *triage.Group) bool { return g.Ruling.IsInherited() || g.Kind.OfOracle() })
+	switch {
 	case s.Unsuited, s.Policy.OnlyNew && onReference:
 		return false
 	case t.Episodes == 0:
