@@ -13,9 +13,16 @@ import (
 // virtualPasses needs none of those that make a failure steady.
 func (r *reducer) virtualPasses() []func() {
 	return []func(){
-		r.replaceWaits, r.followEvidence, r.dropWaits, r.dropAllSleeps, r.dropSetup, r.dropClasses, r.dropParts, r.dropFeatures,
+		r.dropUnreached, r.replaceWaits, r.followEvidence, r.dropWaits, r.dropAllSleeps, r.dropSetup, r.dropClasses, r.dropParts, r.dropFeatures,
 		r.dropSteps, r.replaceWaits, r.dropSleeps, r.simplify, r.dropSteps,
 		r.replaceByPlainest, r.dropArguments, r.dropSteps, r.simplify, r.dropSetup, r.dropSleeps, r.shortenSleeps,
+	}
+}
+
+// dropUnreached tries without the steps after the one that has ended the run.
+func (r *reducer) dropUnreached() {
+	if t, reached := r.trace(), len(r.best.Durations); reached < len(t.Steps) {
+		r.try(0, t.With(t.Steps[:reached]))
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -43,6 +45,7 @@ func (e *episode) drawVirtualSetup(seed uint64) {
 			s.Start = slices.Concat(s.Start, directives)
 		}
 	}
+	e.setsTimers = s.AppendOnly() && e.Chance(timersChance)
 	if slices.Contains(e.events, automaticFailover) && e.Chance(threeShardsChance) {
 		s.Nodes = trace.ThreeShards
 		s.Start = append(slices.Clip(s.Start), [2]string{"cluster-node-timeout", strconv.Itoa(shortNodeTimeout)})
@@ -51,6 +54,22 @@ func (e *episode) drawVirtualSetup(seed uint64) {
 	if e.Chance(bothBuildsChance) {
 		e.mixBuilds(e.Rand)
 	}
+}
+
+var aboutTimers = lazyre.New(`(expire|expireat|persist|[gs]etex)$`)
+
+// timerCommands returns some of those that set or remove the expiry times of an act's keys. Few other episodes have two of them.
+func (e *episode) timerCommands() (commands []cmdgen.Drawable) {
+	if !e.setsTimers {
+		return nil
+	}
+	for _, c := range e.all {
+		fitsKeys := c.Group() == "generic" || slices.Contains(e.Groups, c.Group())
+		if fitsKeys && aboutTimers.MatchString(c.Name) && e.either() {
+			commands = append(commands, c)
+		}
+	}
+	return commands
 }
 
 // passTime adds the short pauses that steps in real time have by themselves.
@@ -62,7 +81,7 @@ func (e *episode) passTime() {
 
 // waitBeforeLoading may let timers run out between the writes to a node's files and their loading.
 func (e *episode) waitBeforeLoading() {
-	if e.Virtual && e.Chance(lateLoadChance) {
+	if e.setsTimers || e.Virtual && e.Chance(lateLoadChance) {
 		e.sleep(longWaits...)
 	}
 }

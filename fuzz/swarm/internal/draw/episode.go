@@ -45,6 +45,8 @@ type episode struct {
 	listening map[client]bool
 	// spins is set if I/O threads are always awake. They take a processor while the episode waits, so it has no slow events.
 	spins bool
+	// setsTimers is set if the episode favors the commands about expiry times, and then waits for those.
+	setsTimers bool
 	// isUsed is set if the episode begins with the state of package used. keyCount is about how many keys it has.
 	isUsed   bool
 	keyCount int
@@ -219,6 +221,7 @@ func (e *episode) drawCommands() {
 		add(pick(e, e.families[group]...))
 		add(some(e, pick(e, dataShares...), e.families[group])...)
 	}
+	add(e.timerCommands()...)
 	add(some(e, pick(e, genericShares...), e.families["generic"])...)
 	for _, family := range some(e, pick(e, sideFamilyShares...), e.rest) {
 		add(some(e, pick(e, sideCommandShares...), e.families[family])...)
@@ -377,7 +380,8 @@ func (e *episode) drawChecks() {
 	if e.Virtual {
 		chances[trace.AfterRestart] = virtualRestartCheckChance
 	}
-	if e.restarted { // it must also load what it has written behind the files that it has found or repaired
+	// A restarted node must also load what it has written behind the files that it has found or repaired.
+	if e.restarted || e.setsTimers {
 		chances[trace.AfterRestart] = 1
 	}
 	operations = slices.DeleteFunc(operations, func(operation string) bool { return !e.Chance(chances[operation]) })

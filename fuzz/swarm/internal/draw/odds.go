@@ -40,6 +40,8 @@ const (
 	// threeShardsChance and bothBuildsChance are low because six nodes cost more, and a mixed cluster lacks the new commands.
 	threeShardsChance = 0.08
 	bothBuildsChance  = 0.08
+	// timersChance is for the episodes with that file, which replays their expiry times after they have passed.
+	timersChance = 0.4
 	// earlyReturnChance leaves most elections undisturbed.
 	earlyReturnChance = 0.25
 	// pauseChance lets a few batches fall into one millisecond, as they do in real time.

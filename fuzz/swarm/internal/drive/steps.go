@@ -13,7 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/used"
 )
 
-// steps runs the steps in order. If a node crashes, the trace is cut there.
+// steps runs the steps in order. If a node crashes, a trace in real time is cut there. In virtual time a shorter one would be another
+// run, because it opens fewer connections.
 func (r *run) steps() error {
 	r.shutsDown, r.stepping = r.mayExit, true
 	defer func() { r.stepping = false }()
@@ -30,7 +31,9 @@ func (r *run) steps() error {
 			err = v
 		}
 		if err != nil {
-			r.Trace = r.Trace.With(r.Trace.Steps[:i+1])
+			if !r.setup.Virtual {
+				r.Trace = r.Trace.With(r.Trace.Steps[:i+1])
+			}
 			return err
 		}
 	}

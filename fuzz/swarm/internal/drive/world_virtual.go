@@ -41,11 +41,11 @@ func (w virtualWorld) deliver(_ *run, c *conn, s *trace.Step, _ bool) {
 	w.RunUntil(deliveryWait, func() bool { return !n.Busy() })
 }
 
-// A run in virtual time never waits, so more of them than processors would only slow down those in real time. Queued runs line up apart,
-// so that the others can pass them.
+// A run in virtual time never waits, so more of them than processors would only slow down those in real time. A reduction is a long chain
+// of short reruns, which must not wait for episodes.
 var (
-	processors = semaphore.NewWeighted(int64(resources.CPUs()))
-	queue      = semaphore.NewWeighted(int64(resources.CPUs()))
+	rerunSlots   = semaphore.NewWeighted(int64(resources.CPUs()))
+	episodeSlots = semaphore.NewWeighted(int64(resources.CPUs()))
 )
 
 func (s *Server) virtualConfig(ctx context.Context, seed uint64, patience time.Duration) virtual.Config {
@@ -73,16 +73,14 @@ func (r *Result) hangs() bool {
 
 func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Options) (*Result, error) {
 	res := &Result{Trace: t.With(nil), Spent: true}
+	slots := rerunSlots
 	if o.Queued {
-		if err := queue.Acquire(ctx, 1); err != nil {
-			return res, err
-		}
-		defer queue.Release(1)
+		slots = episodeSlots
 	}
-	if err := processors.Acquire(ctx, 1); err != nil {
+	if err := slots.Acquire(ctx, 1); err != nil {
 		return res, err
 	}
-	defer processors.Release(1)
+	defer slots.Release(1)
 	w, err := virtual.New(ctx, s.virtualConfig(ctx, t.Seed, cmp.Or(o.Patience, Patience)))
 	if err != nil {
 		return res, err
