@@ -7,7 +7,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/session"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -138,29 +137,8 @@ func (b *builder) wait(h *host, query string, condition ...string) {
 	b.slowSteps++
 }
 
-// behavior matches the directives of a server's command line that are kept. Others concern files, ports or the machine.
-var behavior = lazyre.New(`^(cluster-(allow-.*|require-full-coverage|node-timeout|(replica|slave)-(no-failover|validity-factor)|` +
-	`migration-barrier|slot-stats-enabled|preferred-endpoint-type|announce-(hostname|human-nodename))|appendonly|maxmemory(-policy)?|` +
-	`notify-keyspace-events|repl-diskless-.*|lazyfree-.*|replica-(read-only|serve-stale-data)|min-replicas-.*)$`)
-
-// given matches the directives that the harness sets, so that leaving them out needs no note.
-var given = lazyre.New(
-	`^(port|bind|dir|save|daemonize|logfile|loglevel|pidfile|protected-mode|cluster-(enabled|config-file)|enable-.*)$`)
-
 func (b *builder) startNode(h *host) {
-	for _, a := range b.Actions {
-		if a.Event == nil || a.Event.Kind != session.EventStart || b.at(a.Addr) != h {
-			continue
-		}
-		for _, d := range a.Event.Directives {
-			if behavior.MatchString(d[0]) {
-				h.directives = append(h.directives, d)
-			} else if !given.MatchString(d[0]) {
-				b.Note(a.Where, "the directive %.40s was left out", d[0])
-			}
-		}
-		break
-	}
+	b.configure(h)
 	add := func(needed bool, name, value string) {
 		if needed && h.directive(name) == "" {
 			h.directives = append(h.directives, [2]string{name, value})
@@ -188,6 +166,7 @@ func (b *builder) setUp() {
 	for _, h := range b.hosts {
 		b.startNode(h)
 	}
+	b.noteUnusedConfigs()
 	if !b.Standalone {
 		b.meet(!uses("CLUSTER SET-CONFIG-EPOCH"))
 	}

@@ -2,6 +2,7 @@ package session
 
 import (
 	"html"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -21,6 +22,8 @@ type line struct {
 	// quotation is set if a quoted line starts like a command, but is prose. See [markQuotations].
 	quotation bool
 }
+
+func (l line) where() string { return "line " + strconv.Itoa(l.number) }
 
 var (
 	fence      = lazyre.New("^(```+|~~~+)\\s*[\\w-]*$|^</?pre>(</?code>)?$")

@@ -54,10 +54,12 @@ func (r *textReader) prose(l line, plain, follows bool) {
 	case plain && r.inlineCommands(l.text):
 	case plain && !strings.HasPrefix(l.text, "#") && !strings.HasPrefix(l.text, "//"):
 		r.Note(r.where(), "skipped: not a command of Redis")
-	case isCommand(l.text) && l.block > 0:
+	case isCommand(l.text) && l.block > 0, isCompleteCommand(l.text):
 		r.Note(r.where(), "skipped: it looks like a command, but has no prompt")
 	case follows && !strings.HasPrefix(l.text, "#"):
 		r.Note(r.where(), "this was not taken for the answer to the command before it")
+	default:
+		r.ignore(l, "has no command, answer or configuration")
 	}
 }
 
@@ -129,6 +131,9 @@ func (r *textReader) isWish(l line) bool {
 	}
 	switch _, rest, ok := cutPrompt(l); {
 	case (!ok || rest == "") && !hasCLICommand(l.text) && !isCommand(l.text):
+		if r.wished {
+			r.ignore(l, "is in a section on the expected behavior")
+		}
 	case r.wished:
 		r.Note(r.where(), "skipped: the command is in a section on the expected behavior")
 	default:

@@ -13,6 +13,7 @@ type Session struct {
 	Format   string // with its article: "a MONITOR log"
 	Actions  []*Action
 	Listings []*Listing
+	Configs  []*Config
 	IDs      map[string]string // the address of the node that an id belongs to
 	Limit    int
 	Dropped  int  // actions beyond the limit

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 
@@ -30,8 +31,11 @@ var (
 // textReader reads a transcript, a file of commands or a MONITOR log.
 type textReader struct {
 	*Session
-	lines []line
-	at    int
+	lines  []line
+	blocks []block
+	// firstAddr returns the node of the first prompt that names one, or "".
+	firstAddr func() string
+	at        int
 
 	terminals
 	output  output // of the line that was typed last
@@ -60,13 +64,11 @@ func (s *Session) ReadText(data []byte) error {
 	r.shell = shell.Shell{Substitute: r.substitute, Commands: commandsOf, Note: func(text string) { r.Note(r.where(), "%s", text) }}
 	markQuotations(r.lines)
 	r.showsMulti = strings.Contains(text, "(TX)")
-	typed := slices.ContainsFunc(r.lines, func(l line) bool {
-		_, rest, ok := cutPrompt(l)
-		return ok && isCommand(rest) && !strings.EqualFold(rest, "monitor") || hasCLICommand(l.text)
-	})
+	r.blocks, r.firstAddr = findBlocks(r.lines), sync.OnceValue(func() string { return firstAddress(r.lines) })
+	typed := slices.ContainsFunc(r.lines, isTyped)
 	monitored := !typed && slices.ContainsFunc(r.lines, func(l line) bool { return monitorLine.MatchString(l.text) })
 	// A report without prompts has its commands in code blocks, if it has any there.
-	inBlocks := slices.ContainsFunc(r.lines, func(l line) bool { return l.block > 0 && isCommand(l.text) })
+	inBlocks := slices.ContainsFunc(r.lines, func(l line) bool { return l.block > 0 && r.blocks[l.block].config == nil && isCommand(l.text) })
 	switch s.Format = "a file of commands"; {
 	case typed:
 		s.Format = "a redis-cli transcript"
@@ -75,7 +77,8 @@ func (s *Session) ReadText(data []byte) error {
 	}
 	for ; r.at < len(r.lines); r.at++ {
 		l := r.lines[r.at]
-		if err := r.line(l, monitored, !typed && !monitored && (l.block > 0 || !inBlocks)); err != nil {
+		plain := !monitored && (r.blocks[l.block].bare || !typed && (l.block > 0 || !inBlocks))
+		if err := r.line(l, monitored, plain); err != nil {
 			return fmt.Errorf("%s: %w", r.where(), err)
 		}
 	}
@@ -86,7 +89,7 @@ func (s *Session) ReadText(data []byte) error {
 	return nil
 }
 
-func (r *textReader) where() string { return "line " + strconv.Itoa(r.lines[r.at].number) }
+func (r *textReader) where() string { return r.lines[r.at].where() }
 
 // line reads the current line. plain says that it needs no prompt to be a command.
 func (r *textReader) line(l line, monitored, plain bool) error {
@@ -94,7 +97,7 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 		r.monitored(m[1], m[2], m[3], monitored)
 		return nil
 	}
-	if r.isWish(l) || r.output.isField(l.text) && r.output.take(l.text) || r.listed(l.text) {
+	if r.isWish(l) || r.configured(l) || r.output.isField(l.text) && r.output.take(l.text) || r.listed(l.text) {
 		return nil
 	}
 	if text, ok := strings.CutPrefix(l.text, InstructionPrefix); ok {
@@ -122,6 +125,9 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 		r.closeOutput()
 		r.current.bare = false
 	case (plain || r.current.bare) && isCommand(l.text) && !r.output.expects(l.text):
+		if r.blocks[l.block].bare && r.current.addr == "" {
+			r.current.addr = r.firstAddr()
+		}
 		return r.command(l.text, promptInfo{})
 	case r.output.take(l.text):
 	case reported.ErrorText(l.text) != "" && len(r.Actions) > 0 && r.Actions[len(r.Actions)-1].awaitsReply():
