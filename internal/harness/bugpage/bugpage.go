@@ -7,8 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kballard/go-shellquote"
+
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // Page describes a bug. Any field but Title may be empty.
@@ -37,6 +40,8 @@ type Page struct {
 	Stack    string `json:"stack,omitempty"`
 	// Diff shows a wrong answer against the right one.
 	Diff string `json:"diff,omitempty"`
+	// Arguments are those of the server, as [JoinArguments] writes them.
+	Arguments string `json:"server_arguments,omitempty"`
 	// Script is the command that shows the bug without slotdiff, and Replay the one that does with it.
 	Script string `json:"script,omitempty"`
 	Replay string `json:"replay_cmd,omitempty"`
@@ -76,13 +81,39 @@ func (p *Page) Parts() (parts []Part) {
 		{"Difference", "", clip(p.Diff)},
 		{"Rate", p.Rate, ""},
 		{"In real time", p.RealTime, ""},
-		{"Reproduce", "", strings.TrimSpace(p.Script + "\n" + p.Replay)},
+		{"Reproduce", "", strings.TrimSpace(p.Script + "\n" + p.replay())},
 	} {
 		if part.Text != "" || part.Block != "" {
 			parts = append(parts, Part{part.Label, safetext.Line(part.Text), safetext.Lines(part.Block)})
 		}
 	}
 	return parts
+}
+
+// anyBuild is the target in a replay command that leaves the program to the reader.
+const anyBuild = "cmd:./my-server"
+
+// replay returns the replay command. The reader's build needs the same arguments as the one that was tested.
+func (p *Page) replay() string {
+	command, isOpen := strings.CutSuffix(p.Replay, anyBuild)
+	if !isOpen {
+		return p.Replay
+	}
+	return command + shellquote.Join(strings.TrimSpace(anyBuild+" "+p.Arguments))
+}
+
+// JoinArguments quotes words as --target reads them.
+func JoinArguments(words []string) string {
+	return strings.NewReplacer(`\{`, "{", `\}`, "}").Replace(shellquote.Join(words...))
+}
+
+// ArgumentsOf returns the arguments of a server, with their placeholders. It is nil if the server takes only a configuration file.
+func ArgumentsOf(id oracle.Identity) []string {
+	program := slices.IndexFunc(id.Argv, func(word string) bool { return !strings.Contains(word, "=") }) // variables precede it
+	if id.How != oracle.Command || slices.Equal(id.Argv[program+1:], []string{"{conf}"}) {
+		return nil
+	}
+	return id.Argv[program+1:]
 }
 
 // clip keeps the beginning and the end of a long text.

@@ -112,8 +112,12 @@ def start(node: str) -> None:
     for name, text in FILES.items():
         with open(f"{node}/{name}", "w") as f:
             f.write(text.replace("PORT", str(port)))
+    values = {"{port}": port, "{busport}": port + 10000, "{dir}": os.path.abspath(node), "{conf}": "server.conf"}
+    command = [re.sub(r"{\w+}", lambda m: str(values.get(m[0], m[0])), word) for word in sys.argv[1:]]
+    if command == sys.argv[1:]:
+        command.append("server.conf")
     with open(f"{node}/log", "ab") as log:
-        NODES[node] = subprocess.Popen([*sys.argv[1:], "server.conf"], cwd=node, stdout=log, stderr=log)
+        NODES[node] = subprocess.Popen(command, cwd=node, stdout=log, stderr=log)
     assert until(lambda: listens(port) and ask(node, "PING") == "PONG"), f"{node} does not start"
     if node not in IDS:
         for other in IDS:
@@ -463,11 +467,12 @@ def check_logs() -> None:
         assert not reports, f"{node} has logged: {reports[0]}"
 
 
-def main(scenario: Callable[[], None], config: List[str], attempts: int) -> None:
+def main(scenario: Callable[[], None], config: List[str], arguments: List[str], attempts: int) -> None:
     if len(sys.argv) < 2 or not shutil.which(sys.argv[1]):
         print("usage: python3 repro.py PATH/TO/SERVER")
         sys.exit(2)
     sys.argv[1] = os.path.abspath(str(shutil.which(sys.argv[1])))
+    sys.argv[2:] = sys.argv[2:] or arguments
     FILES["server.conf"] = "\n".join(["port PORT", "bind 127.0.0.1", *config, ""])
     for _ in range(attempts):
         os.chdir(tempfile.mkdtemp(prefix="repro-"))

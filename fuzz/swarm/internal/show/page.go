@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/clitext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -37,9 +38,13 @@ var expectations = map[drive.Check]string{
 func Page(res *drive.Result, v *drive.Violation, s *drive.Server) *bugpage.Page {
 	detail, more, _ := strings.Cut(v.Detail, "\n")
 	p := &bugpage.Page{
-		Setup: setupOf(&res.Trace.Setup), Config: "cluster-enabled yes", Steps: transcript(res),
+		Setup: setupOf(&res.Trace.Setup), Arguments: bugpage.JoinArguments(bugpage.ArgumentsOf(s.Driver.Identity())), Steps: transcript(res),
 		Expected: expectations[v.Check], Actual: v.Cause + ": " + detail, Stack: more,
 	}
+	if s.Lacks.Has(feature.RedisConf) {
+		return p.Clipped()
+	}
+	p.Config = "cluster-enabled yes"
 	for _, d := range s.StartDirectives(&res.Trace.Setup) {
 		p.Config += "\n" + d[0] + " " + cmp.Or(d[1], `""`)
 	}

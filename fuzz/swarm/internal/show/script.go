@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -31,7 +31,7 @@ var endings = map[drive.Check]string{
 // Script returns a program that shows a violation with only the server's binary, in at most so many attempts. It is nil for a cluster that
 // takes more: certificates, a second build, or the user's hook.
 func Script(t *trace.Trace, v *drive.Violation, s *drive.Server, attempts int) []byte {
-	if !t.IsPlain() || s.Hook != "" || s.Lacks.Has(feature.RedisConf) {
+	if !t.IsPlain() || s.Hook != "" {
 		return nil
 	}
 	p := &program{trace: t, server: s, calls: map[string][][]string{}}
@@ -42,12 +42,13 @@ func Script(t *trace.Trace, v *drive.Violation, s *drive.Server, attempts int) [
 		}
 	}
 	p.end(v)
-	own := fmt.Sprintf("def steps() -> None:\n    %s\n\n\nCONFIG = [\n%s]\nATTEMPTS = %d", strings.Join(p.lines, "\n    "), p.config(), attempts)
+	own := fmt.Sprintf("def steps() -> None:\n    %s\n\n\nCONFIG = [\n%s]\nARGUMENTS = [%s]\nATTEMPTS = %d",
+		strings.Join(p.lines, "\n    "), p.config(), p.serverArguments(), attempts)
 	// Python reads "coding: NAME" in the first two lines as a directive, so the server's message comes after them.
 	head := `#!/usr/bin/env python3
-# Usage: python3 repro.py PATH/TO/SERVER. It exits with 1 if the bug shows, with 0 if not, and with 2 if it cannot tell.
+# Usage: python3 repro.py PATH/TO/SERVER [ARGUMENTS]. It exits with 1 if the bug shows, with 0 if not, and with 2 if it cannot tell.
 # ` + safetext.Line(v.Cause) + "\n"
-	return []byte(head + linked(own, "main(steps, CONFIG, ATTEMPTS)\n"))
+	return []byte(head + linked(own, "main(steps, CONFIG, ARGUMENTS, ATTEMPTS)\n"))
 }
 
 var (
@@ -117,6 +118,14 @@ type program struct {
 
 func (p *program) add(format string, args ...any) {
 	p.lines = append(p.lines, fmt.Sprintf(format, args...))
+}
+
+func (p *program) serverArguments() string {
+	var words []string
+	for _, word := range bugpage.ArgumentsOf(p.server.Driver.Identity()) {
+		words = append(words, strconv.Quote(word))
+	}
+	return cmp.Or(strings.Join(words, ", "), `"{conf}"`)
 }
 
 func (p *program) config() (text string) {
