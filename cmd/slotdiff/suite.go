@@ -347,7 +347,7 @@ func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evid
 		Dir: s.out, Command: s.command, Args: os.Args[1:], Seed: s.seed, BuiltIn: !checkout.Here(), Recorded: opened.Recorded(),
 		Target: &target, TargetFlags: append(s.gate.featureWords(), transport.Flags(ctx)...),
 		AllowNet: loopback.In(ctx).Nets(), Baseline: s.gate.Baselines, Policy: s.gate.Policy(),
-		Render: report.HTML, Markdown: report.Markdown,
+		Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,
 	}
 	if s.gate.New {
 		opt.TargetFlags = append(opt.TargetFlags, "--new")

@@ -63,6 +63,8 @@ type Options struct {
 	Render func(*Summary) ([]byte, error)
 	// Markdown makes summary.md from the summary. It may be nil.
 	Markdown func(*Summary) ([]byte, error)
+	// Table makes the files of the compatibility table. It may be nil.
+	Table func(*Summary) []File
 	// Now is the clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -346,6 +348,11 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 	})
 	r.render("report.html", r.opts.Render)
 	r.render("summary.md", r.opts.Markdown)
+	if r.opts.Table != nil {
+		for _, f := range r.opts.Table(s) {
+			r.write(f.Name, f.Data)
+		}
+	}
 	if s.Offer != nil {
 		r.write(OfferFile, []byte(s.Offer.Text()))
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
@@ -22,8 +23,8 @@ type Score struct {
 	NotRun int `json:"not_run"`
 	// Skipped cases were left out for a reason that is not the target's.
 	Skipped int `json:"skipped"`
-	// Next is what to implement next: the most severe cause, accepted or not, and of those the one in the most cases. It is never a
-	// fault of the oracle, or something that the topology hook replaces. NextCases is the number of its cases.
+	// Next is what to implement next: the cause that stops the most cases, then the most severe, then the most frequent. It is never an
+	// intended difference, a fault of the oracle, or something that the topology hook replaces. NextCases is the number of its cases.
 	Next      string `json:"next,omitempty"`
 	NextCases int    `json:"next_cases,omitempty"`
 }
@@ -32,22 +33,25 @@ type Score struct {
 func scores(cases []CaseEntry) []Score {
 	var out []Score
 	for _, name := range profile.Names() {
-		s, blocks := Score{Profile: name}, map[string]int{}
+		s, shows, stops := Score{Profile: name}, map[string]int{}, map[string]int{}
 		for i := range cases {
 			if c := &cases[i]; c.Profile == name {
 				s.add(c)
 				for _, key := range c.Causes {
 					if c.canFix(key) {
-						blocks[key]++
+						shows[key]++
+						if c.isStoppedBy(key) {
+							stops[key]++
+						}
 					}
 				}
 			}
 		}
-		if len(blocks) > 0 {
-			s.Next = slices.MinFunc(slices.Collect(maps.Keys(blocks)), func(a, b string) int {
-				return cmp.Or(causekey.Order(a)-causekey.Order(b), cmp.Compare(blocks[b], blocks[a]), cmp.Compare(a, b))
+		if len(shows) > 0 {
+			s.Next = slices.MinFunc(slices.Collect(maps.Keys(shows)), func(a, b string) int {
+				return cmp.Or(stops[b]-stops[a], causekey.Order(a)-causekey.Order(b), shows[b]-shows[a], cmp.Compare(a, b))
 			})
-			s.NextCases = blocks[s.Next]
+			s.NextCases = shows[s.Next]
 		}
 		if s != (Score{Profile: name}) {
 			out = append(out, s)
@@ -59,7 +63,15 @@ func scores(cases []CaseEntry) []Score {
 // canFix reports whether a cause of the case is for the target's author to fix.
 func (c *CaseEntry) canFix(key string) bool {
 	return !causekey.OfOracle(causekey.Parse(key).Kind) &&
-		!slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Cause == key && d.Replaced })
+		!slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Cause == key && (d.Replaced || d.Intended) })
+}
+
+// isStoppedBy reports whether a cause has kept the rest of the case from being compared.
+func (c *CaseEntry) isStoppedBy(key string) bool {
+	if !c.NotRun && c.Outcomes.Steps[outcome.AfterFailure]+c.Outcomes.Steps[outcome.AfterExcuse] == 0 {
+		return false
+	}
+	return slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Cause == key && d.Line == c.Differences[len(c.Differences)-1].Line })
 }
 
 func (s *Score) add(c *CaseEntry) {

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
+	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -92,6 +93,8 @@ type Summary struct {
 	// Untested is what the run says nothing about.
 	Untested *Untested `json:"untested,omitempty"`
 	Builds   Builds    `json:"builds,omitzero"`
+	// Progress relates the run to earlier ones of the same servers.
+	Progress overview.Progress `json:"progress,omitzero"`
 	// Offer is nil unless a CI job has found changes that a baseline can accept.
 	Offer *Offer `json:"offer,omitempty"`
 	// Bugs is empty unless a campaign has a collection of bugs.
@@ -181,6 +184,10 @@ type CaseEntry struct {
 	Phases []Phase           `json:"phases"`
 	// Grids is what became of the cells, if the case has the rows of a matrix.
 	Grids []verdict.Grid `json:"grids,omitempty"`
+	// Answers is what the case adds to the compatibility table.
+	Answers scorecard.Answers `json:"answers,omitempty"`
+	// LastLine is that of the last step that was compared. A stored summary may lack it.
+	LastLine int `json:"last_line,omitempty"`
 }
 
 // Difference is one hit of a cause in a case; see [verdict.Cause].
@@ -201,6 +208,9 @@ type Difference struct {
 	New    bool `json:"new,omitempty"`
 	Varies bool `json:"varies,omitempty"`
 	// A stored summary may lack the rest.
+
+	// Intended is set if it is accepted, and that is not still to be reviewed.
+	Intended bool `json:"intended,omitempty"`
 	// Ruling is set for a crash, a hang or a broken invariant that two builds have shown to be inherited or fixed.
 	Ruling  outcome.Outcome `json:"ruling,omitempty"`
 	Title   string          `json:"title,omitempty"`
@@ -226,6 +236,7 @@ func differences(causes []verdict.Cause) (out []Difference) {
 		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
 		d.Title, d.Line, d.Origin, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Origin, c.Subject, c.Want, c.Got, c.Cell
 		d.Rates, d.EffectOf, d.Added = c.Rates, c.EffectOf, c.Added
+		d.Intended = d.Known && !d.New && !strings.Contains(c.Known, outcome.NotReviewed)
 		if isRuledFailure(c) {
 			d.Ruling = c.Outcome
 		}
@@ -352,7 +363,7 @@ func Entry(res *verdict.Result, replay string, artifacts []string) CaseEntry {
 		Again: again, DurationMS: millis(res.Duration), Profile: res.Profile, NotRun: res.NotRun,
 		FailsAsNotRun: res.FailsAsNotRun(), InputDigest: res.InputDigest, OutputDigest: res.OutputDigest,
 		ReplayCmd: replay, Artifacts: nonNil(artifacts), Makes: makes, Differences: differences(res.Causes), Phases: phases(res.Steps),
-		Grids: res.Grids, ReferenceFailures: referenceFailures(res), Private: res.Private,
+		Grids: res.Grids, ReferenceFailures: referenceFailures(res), Private: res.Private, Answers: answersOf(res), LastLine: lastLine(res),
 	}
 	if entry.Outcomes.Has(outcome.ReferenceBug) {
 		entry.ReferenceBugs = 1

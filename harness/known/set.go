@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -129,7 +130,7 @@ func (s *Set) use(d *Differences, u use) string {
 	s.used[u], s.used[use{entry: e}] = true, true
 	reason := e.Reason
 	if !e.Reviewed {
-		reason += " (not reviewed)"
+		reason += outcome.NotReviewed
 	}
 	return fmt.Sprintf("%s (%s:%d)", reason, d.File, e.Line)
 }

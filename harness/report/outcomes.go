@@ -132,9 +132,12 @@ func asidesText(s *evidence.Summary, retried, verbose bool) string {
 }
 
 // countsText has the lines that count comparisons for scripts. Only -v names the outcomes.
-func countsText(s *evidence.Summary, verbose bool) string {
+func countsText(s *evidence.Summary, opts Options) string {
+	if !opts.forScripts() {
+		return ""
+	}
 	format := outcome.Tally.Brief
-	if verbose {
+	if opts.Verbose {
 		format = outcome.Tally.String
 	}
 	var b strings.Builder

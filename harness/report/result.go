@@ -29,16 +29,20 @@ var endings = map[int]string{
 const maxLeftOut = 4
 
 // resultText says how a run has ended, what it has tested and left out, and what to do next. Scripts read the lines that follow that.
-func resultText(s *evidence.Summary, list []finding, dir string, verbose bool) string {
+func resultText(s *evidence.Summary, list []finding, dir string, opts Options) string {
+	duration, tally := "", Tally(s)
+	if !opts.forScripts() {
+		duration, tally = ", in "+took(s.DurationMS), ""
+	}
 	lines := []string{
 		style[worst(s)].Bold(true).Render(fmt.Sprintf("result: %s (exit code %d)%s", visible(ending(s, list)), s.ExitCode, clockWarning(s))),
-		"tested: " + visible(tested(s)),
+		"tested: " + visible(tested(s)) + duration,
 	}
 	for _, f := range fuzzers(s) {
 		lines = append(lines, fmt.Sprintf("  %-9s %s", f.Name, f.Value))
 	}
 	reasons := leftOut(s)
-	if more := len(reasons) - maxLeftOut; more > 1 && !verbose {
+	if more := len(reasons) - maxLeftOut; more > 1 && !opts.Verbose {
 		reasons = append(reasons[:maxLeftOut], fmt.Sprintf("%d more things, which the report lists", more))
 	}
 	for _, reason := range reasons {
@@ -47,7 +51,7 @@ func resultText(s *evidence.Summary, list []finding, dir string, verbose bool) s
 	for _, step := range nextSteps(s, list, dir) {
 		lines = append(lines, "next: "+step)
 	}
-	lines = append(lines, Tally(s), s.Bugs.Headline)
+	lines = append(lines, tally, s.Bugs.Headline)
 	if len(list) > 0 {
 		lines = append(lines, conclusion(s, list))
 	} else if s.Campaign != nil && s.Campaign.Incomplete == "" && s.ExitCode == outcome.ExitOK {
@@ -203,9 +207,22 @@ func nextSteps(s *evidence.Summary, list []finding, dir string) (steps []string)
 	add(some(func(f *finding) bool { return f.evidence != "" }),
 		"slotdiff doctor shows what needs each missing feature. To accept that it is missing, add --baseline FILE --update-baseline")
 	add(unclear || hasTooManyRare(s, list), "replay what is unclear with --times 20, to see which server goes wrong and how often")
+	add(isRun && len(s.Cases) > 1 && (differs || fatal) && evidence.Pipeline() == "", rerunAdvice(dir))
 	add(true, switchAdvice(s))
 	add(true, howToFinish(s, dir))
 	return steps
+}
+
+// rerunAdvice says how to repeat the failed cases of the run in a directory. It is empty if there is none.
+func rerunAdvice(dir string) string {
+	if dir == "" {
+		return ""
+	}
+	words := []string{"run", "--failed"}
+	if out := path.Dir(dir); out != evidence.DefaultDir {
+		words = append(words, "--out", out)
+	}
+	return "after a fix, repeat only what has failed: " + evidence.CommandLine(words...)
 }
 
 // howToFinish says how to complete a run or a campaign, or is empty.

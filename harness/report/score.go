@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/charmbracelet/x/ansi"
@@ -9,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // scored reports whether a run is shown with the score of its profiles. One case has no score worth a table.
@@ -16,7 +18,7 @@ func scored(s *evidence.Summary) bool { return len(s.Profiles) > 0 && len(s.Case
 
 // nextHeading heads the column of [next].
 func nextHeading(sum *evidence.Summary) string {
-	if sum.BetweenReleases() {
+	if !slices.ContainsFunc(sum.Profiles, func(s evidence.Score) bool { return next(sum, s) != "" }) {
 		return ""
 	}
 	return "implement next"
@@ -27,18 +29,31 @@ func next(sum *evidence.Summary, s evidence.Score) string {
 	if s.Next == "" || sum.BetweenReleases() {
 		return ""
 	}
-	key := causekey.Parse(visible(s.Next))
-	if key.Kind == verdict.Lacks || key.Kind == causekey.Divergence || key.Kind == causekey.TargetHang { // the subject says "hang"
-		key.Kind = ""
+	return fmt.Sprintf("%s (%s)", ansi.Truncate(visible(toImplement(sum, s.Next)), maxCause, "…"), plural(s.NextCases, "case"))
+}
+
+// toImplement names a cause for the one who has to fix it.
+func toImplement(sum *evidence.Summary, cause string) string {
+	key := causekey.Parse(cause)
+	at := slices.IndexFunc(sum.Causes, func(e evidence.CauseEntry) bool { return e.Cause == cause })
+	switch {
+	case cause == causekey.MissingCommand(key.Subject):
+		return key.Subject
+	case key.Kind == causekey.Divergence && at >= 0:
+		return firstLine(sum.Causes[at].Title)
+	case key.Kind == causekey.TargetCrash || key.Kind == causekey.SetUp:
+		return strings.TrimPrefix(cause, "target-")
 	}
-	what := strings.TrimPrefix(strings.TrimSpace(key.String()), "target-")
-	return fmt.Sprintf("%s (%s)", ansi.Truncate(what, 56, "…"), plural(s.NextCases, "case"))
+	return key.Name()
 }
 
 // scoreText is the score as a table for the terminal. It says little about two builds, so there it takes -v.
-func scoreText(s *evidence.Summary, verbose bool) string {
-	if !scored(s) || s.Policy.OnlyNew && !verbose {
+func scoreText(s *evidence.Summary, opts Options) string {
+	if !scored(s) || s.Policy.OnlyNew && !opts.Verbose {
 		return ""
+	}
+	if !opts.forScripts() {
+		return scoreInWords(s, opts.lineWidth())
 	}
 	const row = "%-9s  %6v  %6v  %5v  %7v  %s"
 	var b strings.Builder
@@ -47,6 +62,23 @@ func scoreText(s *evidence.Summary, verbose bool) string {
 		b.WriteString(strings.TrimRight(fmt.Sprintf(row, p.Profile, p.Passed, p.Failed, p.Known, p.NotRun, next(s, p)), " ") + "\n")
 	}
 	return b.String() + "\n"
+}
+
+// scoreInWords is the score with the words of the result in place of verdicts.
+func scoreInWords(s *evidence.Summary, width int) string {
+	rows, words := scoreRows(s), wordsIn(s)
+	line := func(name string, cell func(outcome.Word) any, next string) string {
+		text := fmt.Sprintf("%-9s", name)
+		for _, w := range words {
+			text += fmt.Sprintf("  %*v", len(w), cell(w))
+		}
+		return ansi.Truncate(strings.TrimSpace(text+"  "+next), width, "…")
+	}
+	text := faint.Render(line("profile", func(w outcome.Word) any { return w }, nextHeading(s))) + "\n"
+	for _, row := range rows {
+		text += line(row.Name, func(w outcome.Word) any { return row.Counts[w] }, row.Next) + "\n"
+	}
+	return text + "\n"
 }
 
 // scoreMarkdown is the score as a Markdown table.

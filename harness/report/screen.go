@@ -52,9 +52,9 @@ func writeFindings(b *strings.Builder, s *evidence.Summary, bad []finding, opts 
 // want of a feature shares one line.
 func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Options) {
 	list := slices.DeleteFunc(slices.Clone(all), func(f finding) bool { return f.isLack() && f.lead[0] == 0 })
-	rows, width := maxLines, logWidth
+	rows, width := maxLines, opts.lineWidth()
 	if opts.Live {
-		rows, width = min(maxLines, max(minLines, cmp.Or(opts.Height, 100)-otherLines)), opts.Width-1
+		rows = min(maxLines, max(minLines, cmp.Or(opts.Height, 100)-otherLines))
 	}
 	shown := list[:min(rows, len(list))]
 	places := 0

@@ -43,6 +43,17 @@ type Options struct {
 	HideShipped bool
 }
 
+// forScripts reports whether the output has the lines that count by verdicts and outcomes. On a terminal they take -v.
+func (o Options) forScripts() bool { return !o.Live || o.Verbose }
+
+// lineWidth is the width to which the rows of a table are cut.
+func (o Options) lineWidth() int {
+	if o.Live {
+		return o.Width - 1
+	}
+	return logWidth
+}
+
 // Terminal returns options for a file: Live with its width if it is a terminal.
 func Terminal(f *os.File) Options {
 	width, height, err := term.GetSize(f.Fd())
@@ -51,6 +62,9 @@ func Terminal(f *os.File) Options {
 
 // plainPeriod is how often progress is written to a log. CI systems kill a job that is silent for a few minutes.
 const plainPeriod = 30 * time.Second
+
+// maxNamed is how many cases a terminal names while they run. The end of the run has the causes of all.
+const maxNamed = 3
 
 // maxCause is how many columns of a cause the line of a case shows.
 const maxCause = 100
@@ -86,6 +100,7 @@ type terminal struct {
 	pending  map[string]int  // cases that did not pass and wait for their cause to be confirmed
 	waiting  int             // the sum of pending
 	seen     map[string]bool // causes that have been printed
+	named    int             // cases that have got a line on a terminal
 	drawn    bool            // a progress line is on the screen
 	stop     chan struct{}
 	finished sync.WaitGroup
@@ -161,8 +176,13 @@ func (t *terminal) finish(key string, e evidence.CaseEntry) {
 		t.others[w]++
 	}
 	reported := t.reported(&e)
-	if t.opts.Verbose || t.worthALine(&e, reported) {
+	switch {
+	case !t.opts.Verbose && !t.worthALine(&e, reported):
+	case t.opts.forScripts():
 		t.println(caseLine(&e, reported, t.opts.Verbose))
+	case t.named < maxNamed:
+		t.named++
+		t.println(ansi.Truncate(caseLine(&e, reported, false), t.opts.lineWidth(), "…"))
 	}
 	t.draw()
 }
@@ -262,10 +282,10 @@ func (t *terminal) End(s *evidence.Summary, dir string) error {
 	if verbose {
 		b.WriteString(campaignDetails(s))
 	}
-	if counts := scoreText(s, verbose) + asidesText(s, brief, verbose) + countsText(s, verbose); counts != "" {
+	if counts := scoreText(s, t.opts) + asidesText(s, brief, verbose) + countsText(s, t.opts) + progressText(s, t.opts) + compatibilityText(s); counts != "" {
 		b.WriteString(counts + "\n")
 	}
-	b.WriteString(resultText(s, list, dir, verbose))
+	b.WriteString(resultText(s, list, dir, t.opts))
 	_, err := io.WriteString(t.w, styledOnly(b.String()))
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
 )
 
 // Source says where an answer comes from.
@@ -98,6 +99,8 @@ type Step struct {
 	Target  *Answer
 	// References is what each real server answered. It is set only under --oracle recorded:any, in a step that differs.
 	References []Opinion
+	// Score is what the step adds to the compatibility table, if it turns out to be compared.
+	Score scorecard.Answers
 }
 
 // Opinion is one answer to a step, and the servers that gave it.
@@ -150,6 +153,8 @@ type Result struct {
 	// Grids and Singles are set for a case with the rows of a matrix.
 	Grids   []Grid
 	Singles []Single
+	// Skipped is what a case that a baseline has left out adds to the compatibility table.
+	Skipped scorecard.Answers
 	// Steps lists every step reached, in order.
 	Steps    []Step
 	Started  time.Time

@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -275,7 +276,13 @@ func (s *Suite) config(r Run) runner.Config {
 		Seed: r.Seed, Lag: r.Lag, Lie: r.Relay, FailFast: r.FailFast,
 		Causes: s.causesWith(r.Added), Omit: s.Baseline.Omit(), OmitIn: s.Baseline.OmitIn, Like: s.Baseline.Recordings,
 		ReferenceLacks: s.referenceLacks, Snapshot: s.Baseline.CoversSnapshots(), Listed: s.Baseline.ListsAll,
-		OldChecks: s.Baseline.Predates().Has(checks.Strict), OnlyNew: s.opts.New, Beyond: s.beyondReference,
+		OldChecks: s.Baseline.Predates().Has(checks.Strict), OnlyNew: s.opts.New,
+		Beyond: func(c *scenario.Case) (string, outcome.Outcome) {
+			if why, reason := s.beyondReference(c); why != "" || !r.SkipSlow || s.opts.New {
+				return why, reason
+			}
+			return s.tooSlow(c), outcome.TooSlow
+		},
 		Skip: func(c *scenario.Case) string {
 			why := s.Baseline.Skip(c.Name())
 			if beyond, _ := s.beyondReference(c); beyond != "" {
@@ -283,9 +290,6 @@ func (s *Suite) config(r Run) runner.Config {
 			}
 			if why == "" && r.Skip != nil {
 				why = r.Skip(c)
-			}
-			if why == "" && r.SkipSlow && !s.opts.New {
-				why = s.tooSlow(c)
 			}
 			return why
 		},

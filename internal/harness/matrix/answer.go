@@ -142,11 +142,13 @@ func Accepted(block []string) bool {
 // IsUnreached reports whether an answer says that an earlier cell got no reply.
 func IsUnreached(answer string) bool { return answer == notReached }
 
+// IsSent reports whether an answer is the server's.
+func IsSent(answer string) bool { return !IsHeld(answer) && !IsUnreached(answer) }
+
 // Differing returns the indexes of the cells that were sent to both sides, and have different answers.
 func Differing(want, got []string) (indexes []int) {
-	unsent := func(answer string) bool { return IsHeld(answer) || IsUnreached(answer) }
 	for i := range want {
-		if want[i] != got[i] && !unsent(want[i]) && !unsent(got[i]) {
+		if want[i] != got[i] && IsSent(want[i]) && IsSent(got[i]) {
 			indexes = append(indexes, i)
 		}
 	}

@@ -61,6 +61,7 @@ const (
 	Overridden       Outcome = "override"
 	Unavailable      Outcome = "unavailable"
 	Skipped          Outcome = "skipped"
+	TooSlow          Outcome = "too-slow"
 	NotSent          Outcome = "packet-not-sent"
 	AfterFailure     Outcome = "after-failure"
 	AfterExcuse      Outcome = "after-excuse"
@@ -251,6 +252,11 @@ var rules = []Rule{
 		Outcome: Skipped, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
 		Reason:  "a baseline or a flag says so",
 		Meaning: "A baseline or a flag leaves it out.",
+	},
+	{
+		Outcome: TooSlow, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
+		Reason:  "slow on a live reference; name a case to run it",
+		Meaning: "The case waits more than 30 seconds for a live reference, and no pattern has selected it.",
 	},
 	{
 		Outcome: NotSent, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,

@@ -62,3 +62,6 @@ func (t Tally) ByWord() ByWord {
 	}
 	return counts
 }
+
+// NotReviewed follows the reason of a baseline's entry that is still marked new.
+const NotReviewed = " (not reviewed)"

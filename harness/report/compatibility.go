@@ -1,0 +1,151 @@
+package report
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
+)
+
+// These are the files of the compatibility table.
+const (
+	tableFile = "compatibility.md"
+	badgeFile = "compatibility.json"
+)
+
+// compatibility is the table as every format shows it.
+type compatibility struct {
+	Target, Reference string
+	Groups            []scorecard.Group
+	All               scorecard.Group
+	// Scope has sentences on what the table is made from.
+	Scope []string
+}
+
+// compatibilityOf returns nil for a run that has no answers to count.
+func compatibilityOf(s *evidence.Summary) *compatibility {
+	answers := maps.Clone(s.Progress.Kept)
+	for i := range s.Cases {
+		answers.Merge(s.Cases[i].Answers)
+	}
+	if len(answers) == 0 || s.Command != "run" {
+		return nil
+	}
+	c := new(compatibility)
+	c.Groups, c.All = answers.Table()
+	c.Target, c.Reference = sides(s)
+	c.Target = strings.TrimSuffix(c.Target, asTarget)
+	add := func(applies bool, format string, args ...any) {
+		if applies {
+			c.Scope = append(c.Scope, fmt.Sprintf(format, args...))
+		}
+	}
+	var lacks []string
+	for _, e := range s.Causes {
+		if e.Kind == verdict.Lacks {
+			lacks = append(lacks, causekey.Parse(e.Cause).Lacked())
+		}
+	}
+	slices.Sort(lacks)
+	add(!s.Live, "The reference's answers are recorded ones.")
+	add(true, "The run had %s, of which %d could not be compared.", plural(len(s.Cases)+len(s.NotRun), "case"), casesByWord(s)[outcome.WordNotCompared])
+	add(s.Progress.KeptCases > 0, "The results of %s come from earlier runs.", plural(s.Progress.KeptCases, "other case"))
+	add(lacks != nil, "Missing features, whose cases are not in the score: %s.", strings.Join(lacks, ", "))
+	add(true, "A difference counts even if a baseline accepts it.")
+	add(c.All.Skipped > 0, "So do the %d answers in the cases that the baseline skips.", c.All.Skipped)
+	return c
+}
+
+// Compatibility returns the table, or nil.
+func (p *pageData) Compatibility() *compatibility { return compatibilityOf(p.Summary) }
+
+// Headline states the score.
+func (c *compatibility) Headline() string {
+	return fmt.Sprintf("%d of %d answers (%s) equal those of %s", c.All.Same, c.All.Total(), c.All.Percent(), c.Reference)
+}
+
+// Statuses lists the columns that count commands.
+func (*compatibility) Statuses() []scorecard.Status {
+	return []scorecard.Status{scorecard.Same, scorecard.Differs, scorecard.Missing, scorecard.Untested}
+}
+
+// Where says in which situation or case an example was seen.
+func (*compatibility) Where(e scorecard.Example) string {
+	return cmp.Or(situation(verdict.Cell{Call: e.Request, Situation: e.Situation}), e.Case)
+}
+
+// compatibilityText is the score as a line for the terminal. One case has no score worth a line.
+func compatibilityText(s *evidence.Summary) string {
+	c := compatibilityOf(s)
+	if c == nil || len(s.Cases)+s.Progress.KeptCases == 1 {
+		return ""
+	}
+	line := "compatibility: " + visible(c.Headline())
+	if gain := c.All.Same - s.Progress.SameBefore; s.Progress.Cases > 0 && gain != 0 {
+		line += fmt.Sprintf(", %+d since the last run", gain)
+	}
+	return line + "\n"
+}
+
+// Compatibility returns the table as Markdown, and its score for a badge. Neither has a time or a path of the run, so they can be committed.
+func Compatibility(s *evidence.Summary) []evidence.File {
+	c := compatibilityOf(s)
+	if c == nil {
+		return nil
+	}
+	return []evidence.File{{Name: tableFile, Data: c.markdown()}, {Name: badgeFile, Data: c.badge()}}
+}
+
+// badge has the form that an endpoint badge of shields.io reads.
+func (c *compatibility) badge() []byte {
+	text, _ := json.MarshalIndent(map[string]any{ // strings and numbers cannot fail
+		"schemaVersion": 1, "label": "same as " + c.Reference, "message": fmt.Sprintf("%s of %d answers", c.All.Percent(), c.All.Total()), "color": "blue",
+	}, "", "  ")
+	return append(text, '\n')
+}
+
+func (c *compatibility) markdown() []byte {
+	var b bytes.Buffer
+	fmt.Fprintf(&b, "# Compatibility of %s\n\n**%s**, as measured by slotdiff.\n\n%s\n\n", prose(c.Target), prose(c.Headline()), prose(strings.Join(c.Scope, " ")))
+	b.WriteString("| group | same answers | share | commands: same | differs | missing | untested |\n|---|--:|--:|--:|--:|--:|--:|\n")
+	for _, g := range append([]scorecard.Group{c.All}, c.Groups...) {
+		fmt.Fprintf(&b, "| %s | %d of %d | %s |", g.Name, g.Same, g.Total(), g.Percent())
+		for _, status := range c.Statuses() {
+			fmt.Fprintf(&b, " %d |", len(g.With(status)))
+		}
+		b.WriteString("\n")
+	}
+	for _, g := range c.Groups {
+		c.writeGroup(&b, g)
+	}
+	return b.Bytes()
+}
+
+func (c *compatibility) writeGroup(b *bytes.Buffer, g scorecard.Group) {
+	cell := func(text string) string { return strings.ReplaceAll(code(text), "|", `\|`) }
+	fmt.Fprintf(b, "\n## %s\n", g.Name)
+	head := "\n| command | status | same answers | example |\n|---|---|--:|---|\n"
+	for _, r := range g.Rows {
+		if r.Status() == scorecard.Untested {
+			continue
+		}
+		example := ""
+		if e := r.Example; r.Status() == scorecard.Differs {
+			example = fmt.Sprintf("%s gives %s, not %s (%s)", cell(e.Request), cell(e.Got), cell(e.Want), prose(c.Where(e)))
+		}
+		fmt.Fprintf(b, "%s| %s | %s | %d of %d | %s |\n", head, prose(r.Name), r.Status(), r.Same, r.Total(), example)
+		head = ""
+	}
+	if names := g.With(scorecard.Untested); names != nil {
+		fmt.Fprintf(b, "\nUntested: %s.\n", prose(strings.Join(names, ", ")))
+	}
+}

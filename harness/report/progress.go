@@ -1,0 +1,45 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
+)
+
+// maxChanges is how many causes with one trend a run names without -v.
+const maxChanges = 3
+
+// progressText says what has changed since the cases last ran. A replay says it of every difference.
+func progressText(s *evidence.Summary, opts Options) string {
+	if s.Progress.Cases == 0 {
+		return ""
+	}
+	isReplay := s.Command == "replay"
+	var counts []string
+	var b strings.Builder
+	for _, trend := range overview.Trends() {
+		changes := slices.DeleteFunc(slices.Clone(s.Progress.Changes), func(c overview.Change) bool { return c.Trend != trend })
+		if len(changes) == 0 || trend == overview.StillWrong && !isReplay {
+			continue
+		}
+		counts = append(counts, fmt.Sprint(len(changes), " ", trend))
+		switch {
+		case isReplay || opts.Verbose:
+		case trend == overview.NewlyReached || trend == overview.NotReached: // a baseline alone causes these
+			continue
+		default:
+			changes = changes[:min(len(changes), maxChanges)]
+		}
+		for _, c := range changes {
+			where := " (" + plural(len(c.Cases), "case") + ")"
+			fmt.Fprintln(&b, ansi.Truncate(fmt.Sprintf("  %s: %s", trend, visible(firstLine(c.Title))), opts.lineWidth()-len(where), "…")+where)
+		}
+	}
+	return "since the last run: " + cmp.Or(strings.Join(counts, ", "), "nothing is newly right or wrong") + "\n" + b.String()
+}

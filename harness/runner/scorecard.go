@@ -1,0 +1,134 @@
+package runner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/panel"
+	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
+)
+
+// This file counts the answers of a case for the compatibility table. A baseline lets a case go on after a difference, and must not change
+// the score. So the steps after the first difference never count, except for rows, which do not depend on each other.
+
+// scores reports whether the answers of the run are the target's own, and are held to those of an authority.
+func (r *run) scores() bool {
+	return r.cfg.inSuite && r.cfg.probedTarget() && !r.cfg.OnlyNew && !r.cfg.despiteMissing && !r.c.Header.TargetOnly && !r.traits.Mixed
+}
+
+// scoreSteps sets [verdict.Step].Score for the steps other than rows, and clears it where a row does not count.
+func (r *run) scoreSteps() {
+	counts := r.scores()
+	for i := range r.res.Steps {
+		step := &r.res.Steps[i]
+		at, found := slices.BinarySearchFunc(r.c.Steps, step.Line, func(st *Reading, line int) int { return st.Step.Line - line })
+		switch {
+		case !counts || !found || step.Target == nil:
+			step.Score = nil
+		case verb.Has[*verb.Row](r.c.Steps[at]):
+			counts = !step.Faulty()
+		default:
+			counts = step.Verdict == verdict.Pass
+			if request := r.request(r.c.Steps[at]); request != nil && (!counts || !r.onlyPrepares(r.c.Steps[at])) {
+				r.scoreStep(step, request)
+			}
+		}
+	}
+}
+
+// onlyPrepares reports whether a step is set-up, which hundreds of cases repeat, or may have been replaced by the builder.
+func (r *run) onlyPrepares(st *Reading) bool {
+	step := r.plan.Of(st)
+	return step.Setup || step.Role != plan.RoleNone && r.builders[verdict.Target].Builds()
+}
+
+// request returns the one command that a step shows the answer to, or nil.
+func (r *run) request(st *Reading) []scenario.Word {
+	if q := verb.QuestionOf(st.Op); q != nil && q.View == "" {
+		return q.Words
+	}
+	if recv, ok := st.Op.(*Recv); ok && recv.Count == 1 {
+		return verb.Pending(r.c.Steps, st.Step)
+	}
+	return nil
+}
+
+func (r *run) scoreStep(step *verdict.Step, request []scenario.Word) {
+	want, got := step.Reference(), step.Target.Lines
+	name, ofRedis := scorecard.RowOf(verb.CommandName(request))
+	if !ofRedis && panel.IsError(want) || step.Target.Unexecuted != "" {
+		return
+	}
+	count := scorecard.Count{Executed: len(got) > 0 && isExecuted(got[0])}
+	if step.Verdict == verdict.Pass || slices.Equal(want, got) {
+		count.Same = 1
+	} else {
+		count.Different, count.Unknown = 1, step.Target.NoCommand
+		count.Example = r.example(strings.Join(verb.Spell(request), " "), "", want, got)
+	}
+	step.Score.Add(name, count)
+}
+
+// scoreCell counts a cell that both sides have answered.
+func (r *run) scoreCell(step *verdict.Step, cell *matrix.Cell, want, got string) {
+	name, _ := scorecard.RowOf(cell.Row.Command())
+	count := scorecard.Count{Executed: isExecuted(got)}
+	if want == got {
+		count.Same = 1
+	} else {
+		count.Different, count.Unknown = 1, matrix.Missing(step.Target.Lines) && name == cell.Row.Name
+		count.Example = r.example(matrix.Spell(cell.Call), cell.Column.Name, matrix.Lines(want), matrix.Lines(got))
+	}
+	step.Score.Add(name, count)
+}
+
+func isExecuted(reply string) bool {
+	return !strings.HasPrefix(reply, "-") && !strings.HasPrefix(reply, "+QUEUED") && !strings.Contains(reply, " is refused: ")
+}
+
+// example shows two answers from the first line on in which they differ.
+func (r *run) example(request, situation string, want, got []string) scorecard.Example {
+	const maxLines, maxBytes = 12, 120
+	same := 0
+	for same < min(len(want), len(got))-1 && want[same] == got[same] {
+		same++
+	}
+	excerpt := func(lines []string) string {
+		var parts []string
+		if same > 0 {
+			parts = append(parts, "…")
+		}
+		for _, line := range lines[same:min(len(lines), same+maxLines)] {
+			parts = append(parts, strings.TrimLeft(line, " |"))
+		}
+		if len(lines) > same+maxLines {
+			parts = append(parts, "…")
+		}
+		return safetext.Ellipsis(strings.Join(parts, " "), maxBytes)
+	}
+	return scorecard.Example{Case: r.res.Case, Request: safetext.Ellipsis(request, maxBytes), Situation: situation, Want: excerpt(want), Got: excerpt(got)}
+}
+
+// scoreSkipped counts the answers of a case that could run, if a baseline had not left it out.
+func (r *run) scoreSkipped() {
+	if !r.scores() || r.missing != 0 || r.res.Unreached != outcome.Skipped && r.res.Unreached != outcome.NewCase {
+		return
+	}
+	sheet := matrix.SheetOf(r.c.Case)
+	for _, st := range r.c.Steps {
+		command, n := verb.CommandName(r.request(st)), 1
+		if row, ok := st.Op.(*verb.Row); ok {
+			command, n = row.Command(), len(sheet.Cells(st.Step.Line))
+		}
+		if name, ofRedis := scorecard.RowOf(command); ofRedis && !r.onlyPrepares(st) {
+			r.res.Skipped.Add(name, scorecard.Count{Skipped: n})
+		}
+	}
+}

@@ -1,0 +1,95 @@
+// Package scorecard counts, for each command, how many of a target's answers equal the reference's, and arranges the counts as a
+// compatibility table. The runner decides which answers count, and package report formats the table.
+package scorecard
+
+import (
+	"fmt"
+	"math"
+	"strings"
+)
+
+// Count is about the answers to one command, or to several.
+type Count struct {
+	Same      int `json:"same,omitempty"`
+	Different int `json:"different,omitempty"`
+	// Skipped answers are those of the cases that a baseline leaves out. They lower the score, so that skipping a case cannot raise it.
+	Skipped int `json:"skipped,omitempty"`
+	// Unknown is set if the target has said that it lacks the command, and Executed if it has answered with anything but an error.
+	Unknown  bool `json:"unknown,omitempty"`
+	Executed bool `json:"executed,omitempty"`
+	// Example is one of the different answers.
+	Example Example `json:"example,omitzero"`
+}
+
+// Example is a request with the parts in which its two answers differ.
+type Example struct {
+	Case    string `json:"case"`
+	Request string `json:"request"`
+	// Situation is the column of a cell. It is empty for a step of its own.
+	Situation string `json:"situation,omitempty"`
+	Want      string `json:"want"`
+	Got       string `json:"got"`
+}
+
+// better returns the example that a reader learns more from, whatever their order: one that the reference executes, and then a simple one.
+func better(a, b Example) Example {
+	cost := func(e Example) int {
+		const refused = 1 << 20
+		switch length := len(e.Request) + len(e.Situation); {
+		case e == Example{}:
+			return math.MaxInt
+		case strings.HasPrefix(e.Want, "-"):
+			return refused + length
+		default:
+			return length
+		}
+	}
+	if a == b || cost(a) < cost(b) || cost(a) == cost(b) && fmt.Sprint(a) < fmt.Sprint(b) {
+		return a
+	}
+	return b
+}
+
+func (c Count) plus(d Count) Count {
+	return Count{
+		Same: c.Same + d.Same, Different: c.Different + d.Different, Skipped: c.Skipped + d.Skipped,
+		Unknown: c.Unknown || d.Unknown, Executed: c.Executed || d.Executed, Example: better(c.Example, d.Example),
+	}
+}
+
+// Total is the number of answers that the score is a share of.
+func (c Count) Total() int { return c.Same + c.Different + c.Skipped }
+
+// Percent is the share of the same answers. It is rounded down, so that 100% means all, and empty if there are none to count.
+func (c Count) Percent() string {
+	if c.Total() == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%g%%", float64(1000*c.Same/c.Total())/10)
+}
+
+// Answers has the counts by command, under names such as "GET" and "CLUSTER NODES". The zero value is ready to use.
+type Answers map[string]Count
+
+// Add counts further answers to a command.
+func (a *Answers) Add(command string, c Count) {
+	if *a == nil {
+		*a = Answers{}
+	}
+	(*a)[command] = (*a)[command].plus(c)
+}
+
+// Merge adds other counts.
+func (a *Answers) Merge(other Answers) {
+	for command, c := range other {
+		a.Add(command, c)
+	}
+}
+
+// Sum is the count of all commands together.
+func (a Answers) Sum() (sum Count) {
+	for _, c := range a {
+		sum = sum.plus(c)
+	}
+	return sum
+}
