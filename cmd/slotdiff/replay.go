@@ -98,6 +98,7 @@ type replayer struct {
 	servers []string                // the recorded flags that name a server, as "--target"
 	inputs  map[string]replay.Input // by the file name of the case that sends each
 	live    liveSelection
+	earlier *evidence.CaseEntry // the result in the run that is replayed, or nil
 
 	confirmation *replay.Confirmation // nil unless the case is a finding
 	results      []*verdict.Result
@@ -186,6 +187,7 @@ func (r *replayer) find(args []string) (*scenario.Case, error) {
 	if err != nil {
 		return nil, fmt.Errorf("replay: %w", err)
 	}
+	r.earlier = record.Result(r.opt.gate.Mode)
 	return r.caseOf(record)
 }
 

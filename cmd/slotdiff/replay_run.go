@@ -25,7 +25,7 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 	if r.control {
 		s.command, s.control, s.target = "control", true, ""
 	}
-	s.live = r.live
+	s.live, s.replayed = r.live, r.earlier
 	var file string
 	if len(cases) > 0 {
 		file = filepath.FromSlash(cases[0].Path)

@@ -20,6 +20,7 @@ func runCommand() *cobra.Command {
 	var profiles []string
 	var notTested untested
 	var phase swarmPhase
+	var failed failedSelection
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
 		Short: "Run the test cases on both servers, and compare the answers",
@@ -49,6 +50,10 @@ default run includes it if the reference or the target speaks Valkey's dialect o
 tls is about what TLS changes; --new includes it if both builds have TLS. --tls runs any case over
 TLS.
 
+--failed repeats the cases that failed when they last ran, with the servers and flags of the last
+run. Patterns narrow them. A run's directory before the patterns selects that run instead, and
+starts the commands that it has recorded.
+
 --changed-since REVISION lists the changed lines that no case ran. Build the target with
 gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
 
@@ -59,6 +64,12 @@ stands for its fixed bugs.
 		Example: `slotdiff run --new --oracle cmd:./last-release --target cmd:./my-server
   slotdiff run 'redirect/*' --target cmd:./my-server --baseline baseline.txt`,
 		ValidArgsFunction: completeCases,
+		PreRunE: func(cmd *cobra.Command, args []string) error {
+			if !failed.wanted {
+				return nil
+			}
+			return prefixed("--failed", failed.adopt(cmd, args, &opt))
+		},
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			defer func() {
 				if !list {
@@ -74,6 +85,11 @@ stands for its fixed bugs.
 			}
 			if notTested.failUnreached && (opt.shard != "" || restOf != "") {
 				return errors.New("--fail-unreached needs all its cases in one run; leave out --shard and --rest-of")
+			}
+			if failed.wanted {
+				if args, err = failed.patterns(cmd, args, &opt); err != nil {
+					return prefixed("--failed", err)
+				}
 			}
 			regressions := regressionTests{from: cmd}
 			patterns, err := regressions.take(args, &opt)
@@ -116,7 +132,7 @@ stands for its fixed bugs.
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
 			s.everyProfile, s.live, s.swarm = everyProfile, live, phase
-			s.untested, s.regressions = notTested, regressions
+			s.untested, s.regressions, s.failed = notTested, regressions, failed
 			s.untested.names = everyProfile
 			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
 			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
@@ -138,6 +154,7 @@ stands for its fixed bugs.
 	notTested.flags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
 	cmd.Flags().StringVar(&restOf, "rest-of", "", "run only the selected cases that the run in this `directory` did not get to")
+	cmd.Flags().BoolVar(&failed.wanted, "failed", false, "run the cases that failed last time, with the same servers and flags")
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
 	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed),
 		"mixed clusters to run: listed (those in the case's header) or all (every assignment of servers to nodes)")

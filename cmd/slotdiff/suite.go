@@ -45,6 +45,9 @@ type session struct {
 	live         liveSelection
 	swarm        swarmPhase
 	regressions  regressionTests
+	failed       failedSelection
+	// replayed is the result that a replay repeats. It may be nil.
+	replayed *evidence.CaseEntry
 	// acceptsFindings is set if the baseline accepts a failure that belongs to no case.
 	acceptsFindings bool
 	// skippedFailures has a sentence if such a failure is left out instead.
@@ -88,6 +91,7 @@ func (s *session) needsReference(list []*scenario.Case) bool {
 
 // run runs the cases and returns an exitError with the run's code, or nil.
 func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
+	historyFile := s.historyFile(ctx)
 	if !s.needsReference(list) {
 		s.oracle = gate.Recorded // Redis is neither fetched nor started
 	}
@@ -96,6 +100,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	s.gate.ProbeTLS = slices.ContainsFunc(list, runner.NeedsTLS)
+	s.gate.SingleNode = !s.everyProfile && !s.gate.New && !slices.ContainsFunc(list, gate.NeedsPair)
 	s.gate.Complete = s.everyProfile && !s.incomplete
 	rules, err := gate.New(s.gate.Options)
 	if err != nil {
@@ -218,6 +223,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		sum.Shard, sum.Selection, sum.Builds = s.shard, s.divided, builds
 		sum.Pairs = s.swarm.pairs
+		s.recordProgress(historyFile, sum)
 		for i := range sum.Causes {
 			sum.Causes[i].Steps = crashes[sum.Causes[i].Cause]
 		}
@@ -344,7 +350,7 @@ func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evid
 		target.Digest = commandDigest(target.Argv)
 	}
 	opt := evidence.Options{
-		Dir: s.out, Command: s.command, Args: os.Args[1:], Seed: s.seed, BuiltIn: !checkout.Here(), Recorded: opened.Recorded(),
+		Dir: s.out, Command: s.command, Args: slices.Concat(os.Args[1:], s.failed.adopted), Seed: s.seed, BuiltIn: !checkout.Here(), Recorded: opened.Recorded(),
 		Target: &target, TargetFlags: append(s.gate.featureWords(), transport.Flags(ctx)...),
 		AllowNet: loopback.In(ctx).Nets(), Baseline: s.gate.Baselines, Policy: s.gate.Policy(),
 		Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,

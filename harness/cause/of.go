@@ -154,7 +154,7 @@ func ofAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step) Cause 
 	d := compare(want, have)
 	out := Cause{
 		Kind: Divergence, Core: coreOf(what, d.class), Mirror: coreOf(what, compare(have, want).class),
-		Title: fmt.Sprintf("%s: %s, not %s", what, d.got, d.want),
+		Title: title(what, d.got, d.want),
 	}
 	if d.header != "" && packetVerb(what) {
 		out.Core, out.Mirror = coreOf(anyPacket, d.header), coreOf(anyPacket, compare(have, want).header)

@@ -96,7 +96,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 				v.Key = joined.String()
 			}
 			v.Subject, v.Want, v.Got = a.name, safetext.Cut(p.want, maxValue), safetext.Cut(p.got, maxValue)
-			v.Title = fmt.Sprintf("%s: %s, not %s", v.Subject, v.Got, v.Want)
+			v.Title = title(v.Subject, v.Got, v.Want)
 			if name := step.Target.Unexecuted; name != "" {
 				v.Key, v.Title, v.Follows = causekey.MissingCommand(name), name+": "+unknown, true
 			}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
@@ -124,7 +123,7 @@ func (cfg Config) whole(c *scenario.Case) *scenario.Case {
 // takesSnapshots reports whether the sides have what a final snapshot needs.
 func (cfg Config) takesSnapshots() bool {
 	p := cfg.Probed
-	return cfg.Snapshot && (p == nil || p.Reference == nil || (p.hooksBoth() || p.common().Lacks&plan.SnapshotNeeds == 0) && !p.AvoidsQueries())
+	return cfg.Snapshot && !(p.isPair() && p.AvoidsQueries())
 }
 
 // referenceAlone returns the configuration that runs a case on the oracle, with the same input as in a run on both sides.

@@ -51,7 +51,7 @@ func (r *run) withoutSnapshot() outcome.Outcome {
 		return outcome.ReferenceStops
 	case r.judge.MissesCommand():
 		return outcome.ReferenceLacks
-	case p.hooksBoth() && r.cfg.Mode != Hardened:
+	case p.isPair() && r.cfg.Mode != Hardened:
 	case r.cfg.Mode == Hardened,
 		b != nil && (b.Builds() || p.common().Lacks&plan.SnapshotNeeds != 0),
 		p != nil && r.plan.NoFailover && !p.Takes(plan.NoFailover):

@@ -5,6 +5,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
@@ -50,8 +51,13 @@ func (p *Probed) common() feature.Server {
 	return out
 }
 
-// hooksBoth reports whether two builds get their topologies from the hook. They are then in one state, though not in that of Redis.
-func (p *Probed) hooksBoth() bool { return p != nil && p.Reference != nil && p.Hook != "" }
+// isPair reports whether the sides are two builds. They are always set up alike, though not always as Redis would be.
+func (p *Probed) isPair() bool { return p != nil && p.Reference != nil }
+
+// buildsBoth reports whether two builds may get their topologies in another way than a case says.
+func (p *Probed) buildsBoth() bool {
+	return p.isPair() && (p.Hook != "" || p.common().Lacks&plan.SnapshotNeeds != 0)
+}
 
 // canStartPeers reports whether a driver has nodes to spare for the puppets of a case.
 func canStartPeers(d oracle.Driver) bool {

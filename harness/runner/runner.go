@@ -47,7 +47,7 @@ type prepared struct {
 func prepare(source *scenario.Case, cfg Config) prepared {
 	c := verb.Parse(source)
 	p := prepared{c: c, traits: plan.TraitsOf(c)}
-	if cfg.probedTarget() && cfg.Probed.hooksBoth() {
+	if cfg.probedTarget() && cfg.Probed.buildsBoth() {
 		p.plan = plan.NewForAnySetUp(c)
 	} else if cfg.probedTarget() || cfg.ReferenceLacks != 0 {
 		p.plan = plan.New(c)
@@ -230,7 +230,7 @@ func (r *run) step(ctx context.Context, phase string, st *Reading) (*verdict.Ste
 // lockstep runs one step on all sides, and returns their answers with the one that is wanted.
 func (r *run) lockstep(ctx context.Context, phase string, st *Reading) (*verdict.Step, compare.Observed) {
 	step, remarks := r.sides.Step(ctx, phase, st)
-	seen := compare.Observed{Unreadable: remarks.Unreadable, Impossible: remarks.Impossible, LastLogLine: remarks.LastLogLine}
+	seen := compare.Observed{Unreadable: remarks.Unreadable, Impossible: remarks.Impossible, LastLogLine: remarks.LastLogLine, Needs: remarks.Needs}
 	seen.Unbuilt, seen.ReferenceUnbuilt = r.builders[verdict.Target].Failure(), r.builders[verdict.Oracle].Failure()
 	if b := r.builders[verdict.Target]; b != nil && r.cfg.Explore && step.Oracle != nil {
 		b.Align(step)

@@ -219,10 +219,11 @@ func notes(target oracle.Driver, probed *runner.Probed, n *census) (out []string
 		out = append(out, "Topologies are built by the hook.")
 	case probed.Lacks.Has(feature.Meet):
 		out = append(out, "Topologies of one node are built with CLUSTER commands. Those of several need CLUSTER MEET.")
-	case n.withHook > 0 && probed.Lacks.Has(feature.Admin):
-		out = append(out, fmt.Sprintf("A topology hook (--topology-hook, see docs/reference/porting.md) would unlock %d cases.", n.withHook))
 	case probed.Lacks&(feature.Bus|feature.NodesConf) != 0 && !probed.Lacks.Has(feature.Admin):
 		out = append(out, "Topologies that clients can see are built from real nodes, with CLUSTER commands.")
+	}
+	if n.withHook > 0 && !probed.ClusterOff {
+		out = append(out, fmt.Sprintf("A topology hook (--topology-hook, see docs/reference/porting.md) would unlock %d cases.", n.withHook))
 	}
 	return out
 }

@@ -315,3 +315,19 @@ func exists(file string) bool {
 	_, err := os.Stat(file)
 	return !errors.Is(err, fs.ErrNotExist)
 }
+
+// Result returns what the summary of its run says of the case in a mode. It is nil if the saved case is not in such a run.
+func (r Record) Result(mode string) *evidence.CaseEntry {
+	dir, inRun := strings.CutSuffix(r.File, filepath.FromSlash(r.ref))
+	if !inRun || r.ref == "" {
+		return nil
+	}
+	sum, err := evidence.ReadSummary(dir)
+	if err != nil { // the case can be replayed without it
+		return nil
+	}
+	if at := slices.IndexFunc(sum.Cases, func(c evidence.CaseEntry) bool { return c.Case == r.Name && c.Mode == mode }); at >= 0 {
+		return &sum.Cases[at]
+	}
+	return nil
+}

@@ -68,12 +68,19 @@ const meetTimeout = 4 * time.Second
 // notAReplica matches how most servers refuse CLUSTER FAILOVER on a master. It only saves trying the command on a replica.
 var notAReplica = lazyre.New(`(?i)\b(replica|slave|master|primary)\b`)
 
+// OfPair are the features that may take two nodes to find.
+const OfPair = Meet | Failover
+
 // askPair joins a second node to the first, and has it fail over. refusal is what the first has said to CLUSTER FAILOVER.
 // A server that has answered a MEET packet is not kept waiting for it unless its failover is in doubt.
 func (p *prober) askPair(ctx context.Context, refusal string) {
 	failover := refusal == "" || notAReplica.MatchString(refusal)
 	if refusal == "" { // a master cannot have done it
 		p.untried(Failover)
+	}
+	if sidesIn(ctx).Single {
+		p.untried(OfPair)
+		return
 	}
 	var second oracle.Node
 	if _, limited := p.driver.(oracle.Limited); !limited && p.driver.Capabilities().Has(oracle.CapMany) &&

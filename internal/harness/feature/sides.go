@@ -20,6 +20,8 @@ type Sides struct {
 	// Stock is a reference that is no build of the target, so that the hook is not for it. It may be nil.
 	Stock oracle.Driver
 
+	// Single is set if no case depends on [OfPair]. The probe then starts no second node, and does not wait for the two to meet.
+	Single bool
 	// found has the last Server of each driver, as the probe has returned it.
 	found sync.Map
 }

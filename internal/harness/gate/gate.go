@@ -53,6 +53,8 @@ type Options struct {
 	NoProbe bool
 	// ProbeTLS makes Open find out whether the sides have TLS, for cases that need it.
 	ProbeTLS bool
+	// SingleNode is [feature.Sides].Single; see [NeedsPair].
+	SingleNode bool
 	// FailStale fails a run if an entry of Baselines is unused or has expired.
 	FailStale bool
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -67,3 +68,6 @@ func (s *Suite) probeTLS(ctx context.Context) error {
 	}
 	return nil
 }
+
+// NeedsPair reports whether a case may depend on what the probe finds with a second node.
+func NeedsPair(c *scenario.Case) bool { return runner.DemandOf(c).MayNeed()&feature.OfPair != 0 }

@@ -103,7 +103,7 @@ func (g *Gate) On(target oracle.Driver) *Suite {
 
 func (g *Gate) bind(s *sides.Sides) *Suite {
 	suite := &Suite{Gate: g, Sides: s}
-	suite.probes.Hook = g.opts.TopologyHook
+	suite.probes.Hook, suite.probes.Single = g.opts.TopologyHook, g.opts.SingleNode
 	if !g.opts.New {
 		suite.probes.Stock = s.Oracle
 	}

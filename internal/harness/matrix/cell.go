@@ -86,6 +86,9 @@ var values = map[string][]Helper{
 // HasType reports whether keys of a type can be created.
 func HasType(name string) bool { return values[name] != nil }
 
+// Keys returns the keys of the call. Each has a hash tag.
+func (c *Cell) Keys() []string { return c.keys }
+
 // Existing returns the keys that must exist before the call. Cells that do not write share theirs.
 func (c *Cell) Existing() []string {
 	switch {

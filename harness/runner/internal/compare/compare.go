@@ -55,6 +55,8 @@ type Observed struct {
 	Impossible string
 	// LastLogLine is the last line in the log of a server that has refused to start.
 	LastLogLine string
+	// Needs is the line of a refused command whose effect the step has waited for, or zero.
+	Needs int
 	// Unbuilt is why the topology was not built, or nil. ReferenceUnbuilt is the same for the other of two builds.
 	Unbuilt, ReferenceUnbuilt *topology.Error
 }
@@ -137,6 +139,7 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 		j.judgeSurvival(st, step, seen)
 	case isRow:
 		j.judgeRow(row, step)
+	case j.endsForRefusal(st, step, seen):
 	case !j.judgeUnbuilt(step, seen):
 		j.judgeImpossible(step, seen)
 		j.judgeSetup(st, step, seen)

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
@@ -33,6 +34,10 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 	} else if same && !step.Faulty() && j.missingCommand.blocks(st) != "" && waitedInVain(st, o.Lines) {
 		step.Verdict, step.Outcome = verdict.Skip, outcome.ReferenceLacks
 		j.stopEarly(j.missingCommand.need, step.Outcome)
+		return
+	} else if same && !step.Faulty() && seen.Needs != 0 && waitedInVain(st, o.Lines) && !slices.Equal(o.Lines, st.Step.Expect) {
+		step.Verdict, step.Outcome = verdict.Skip, outcome.ReferenceLacks
+		j.stopEarly(fmt.Sprintf("needs the command at line %d, which both sides refuse", seen.Needs), step.Outcome)
 		return
 	} else {
 		j.Check(step)

@@ -73,6 +73,16 @@ func (j *Judge) judgeSetup(st *verb.Reading, step *verdict.Step, seen Observed) 
 	j.notRun(step, why)
 }
 
+// endsForRefusal ends the case at a step that has waited in vain for the effect of a refused command, and reports whether it did.
+// The refusal is the difference, and has been accepted. This step and the rest are not compared.
+func (j *Judge) endsForRefusal(st *verb.Reading, step *verdict.Step, seen Observed) bool {
+	if seen.Needs == 0 || j.res.Verdict != verdict.Known || step.Faulty() || judgeStep(step) != verdict.Fail || !waitedInVain(st, step.Target.Lines) {
+		return false
+	}
+	j.end(step, fmt.Sprintf("it waits for an effect of line %d, which the target has refused", seen.Needs))
+	return true
+}
+
 // judgeSilence ends a case after a command that got no reply, if the baseline lists that difference. Every later command on that
 // connection would wait as long, or take the reply of the one before it.
 func (j *Judge) judgeSilence(st *verb.Reading, step *verdict.Step) {

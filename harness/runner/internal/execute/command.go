@@ -30,6 +30,9 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 	if err == nil && out.replyPending && len(out.Lines) == 1 && c.outlasts(ctx) {
 		out, err = c.node.answer(ctx, c.node.conns[c.Conn], args, op.Fields)
 	}
+	if err == nil && out.replyPending && c.mustServeWrites() {
+		err = c.node.checkWrites(ctx)
+	}
 	if c.side.pair && out.replyPending && !slices.Contains(c.Step.Original(), verb.Nothing) {
 		c.node.conns[c.Conn].Close() // later commands would wait as long, or take this one's reply
 		if err == nil && c.mustAnswer() {
@@ -251,7 +254,7 @@ func (c *call) allow(ctx context.Context, d time.Duration) (end time.Time, resto
 	if c.side.adrift { // if the other side gets it, this one has the rendezvous
 		d = min(d, minWait)
 	}
-	return time.Now().Add(slowdown.Limit(ctx, d)), c.side.clock.accelerate(waitThreshold)
+	return time.Now().Add(slowdown.Limit(ctx, c.side.atMost(d))), c.side.clock.accelerate(waitThreshold)
 }
 
 func (c *call) recvReplies(ctx context.Context, op *verb.Recv) (Output, error) {

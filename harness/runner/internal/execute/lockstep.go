@@ -90,12 +90,15 @@ type Remarks struct {
 	Impossible string
 	// LastLogLine is the last line in the log of a server that has refused to start, in this step or before.
 	LastLogLine string
+	// Needs is the line of a refused command whose effect the step has waited for, and only briefly. It is zero for any other step.
+	Needs int
 }
 
 // Lockstep is the sides of one case. Only one goroutine may use it.
 type Lockstep struct {
-	cfg   Config
-	sides []*side
+	cfg      Config
+	sides    []*side
+	refusals refusals
 }
 
 // New returns sides on which nothing has started. The caller must call [Lockstep.Close].
@@ -145,8 +148,8 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	var wg sync.WaitGroup
 	var before chan struct{}
 	var leaveGate func()
-	patience := l.cfg.Patience
-	if l.last().adrift || l.sides[0].adrift {
+	patience, needs := l.cfg.Patience, l.shortenWait(st)
+	if l.last().adrift || l.sides[0].adrift || l.cfg.Pair && needs != 0 {
 		patience = slowdown.Limit(ctx, minWait)
 	}
 	together, reference := newRendezvous(patience, len(l.sides), st), newReferenceAnswer(l.cfg.Foreign && !l.cfg.Pair)
@@ -185,6 +188,8 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 	if o, t := step.Oracle, step.Target; l.cfg.Pair && o != nil && t != nil && (o.Surplus || t.Surplus) && l.allHaveSurplus(st) {
 		o.Surplus, t.Surplus = false, false
 	}
+	remarks.Needs = needs
+	l.noteRefusal(st, step)
 	return step, remarks
 }
 

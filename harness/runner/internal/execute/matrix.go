@@ -59,6 +59,9 @@ func (c *call) row(ctx context.Context) (Output, error) {
 		if err == nil && out.replyPending {
 			err = c.node.ping(ctx)
 		}
+		if err == nil && out.replyPending {
+			err = c.node.checkWrites(ctx, cells[len(answers)].Keys()...)
+		}
 		answers = matrix.Abort(cells, answers, strings.Join(append(out.Lines, verb.Closed)[:1], ""))
 	}
 	return Output{Kind: rowKind, Lines: matrix.Encode(cells, answers)}, err

@@ -66,7 +66,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 	look func(ctx context.Context, last bool) (Output, error),
 ) (Output, error) {
 	goal := c.side.goal(c.Step)
-	end := time.Now().Add(slowdown.Limit(ctx, within))
+	end := time.Now().Add(slowdown.Limit(ctx, c.side.atMost(within)))
 	defer c.side.clock.accelerate(waitThreshold)()
 	most := waitMax
 	if n.logged() != nil {

@@ -106,6 +106,13 @@ func (t *Traits) Stalls() bool {
 	})
 }
 
+// PausesWrites reports whether a healthy node may delay writes in the case: on request, or for a failover, a migration or a shutdown.
+func (t *Traits) PausesWrites() bool {
+	return slices.ContainsFunc(t.steps, func(st *verb.Reading) bool {
+		return hasTerm(st.Step.Text(), []string{"PAUSE", "FAILOVER", "MFSTART", "MIGRATION", "MIGRATESLOTS", "SYNCSLOTS", "SHUTDOWN"})
+	})
+}
+
 // TimedCounters returns the counters of PUBLISH packets that timing decides in the case. A packet for a dead peer counts as sent if a dial
 // happens to be in progress. Of a link that is dropped for its backlog, the peer reads some part of what the kernel has taken.
 func (t *Traits) TimedCounters() (counters []string) {

@@ -1,6 +1,7 @@
 package verb
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -106,4 +107,15 @@ var verbHold = &Verb{
 		return op
 	},
 	lines: true, fixed: -1,
+}
+
+// Awaits reports whether a step waits for a node to show or to send something to a client.
+func Awaits(st *Reading) bool {
+	switch op := st.Op.(type) {
+	case *Wait:
+		return !op.Always
+	case *Recv:
+		return !slices.Contains(st.Step.Expect, Nothing)
+	}
+	return Has[*Agree](st)
 }
