@@ -237,3 +237,12 @@ func TestYoungShapes(t *testing.T) {
 		}
 	})
 }
+
+func TestDoctorSuggestsAHookWithoutGossip(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	server := buildMock(t)(flawed.Server{OwnBus: true, Missing: []string{"CLUSTER MEET"}})
+	if code, out := plainWorkspace(t).tool(t, "doctor", "--target", server); code != verdict.ExitOK || !strings.Contains(out, "--topology-hook") {
+		t.Errorf("exit code %d\n%s", code, out)
+	}
+}

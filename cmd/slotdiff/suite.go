@@ -172,7 +172,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	var unpublished []*verdict.Result
 	began, run := time.Now(), gate.Run{
 		Seed: s.seed, Parallel: s.parallel, Lag: s.lag, FailFast: s.failFast, MaxTime: s.maxTime, SkipSlow: s.unnamed, Skip: held,
-		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, public),
+		Extend: vocabulary.Extend, Started: out.Running, Pending: announceRetries(out, public || isTerminal(s.stdout) && !s.verbose),
 		Finished: func(r *verdict.Result) {
 			if public && suite.Oracle != nil && r.TargetFailed() {
 				report.Held(out, r.Case, r.Mode)
@@ -304,8 +304,8 @@ func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario
 }
 
 // announceRetries returns a callback that prints one line for each of the first few causes. The end of the run lists them all.
-// A public log gets none, because only the retries show whether the reference fails in a case.
-func announceRetries(out report.Printer, public bool) func(*verdict.Result) {
+// With quiet it prints none: a terminal counts them in its progress line, and a public log must wait to see whether the reference fails too.
+func announceRetries(out report.Printer, quiet bool) func(*verdict.Result) {
 	const maxLines, maxCause = 5, 120
 	announced := map[string]bool{}
 	return func(r *verdict.Result) {
@@ -314,7 +314,7 @@ func announceRetries(out report.Printer, public bool) func(*verdict.Result) {
 			return
 		}
 		report.Pending(out, r.Case, r.Mode)
-		if key := cause.Shown(r); !public && !announced[key] && len(announced) < maxLines {
+		if key := cause.Shown(r); !quiet && !announced[key] && len(announced) < maxLines {
 			announced[key] = true
 			out.Note(fmt.Sprintf("%-12s %s [%s]  did not pass, will be retried: %s", "retry", r.Case, r.Mode,
 				safetext.Ellipsis(safetext.Line(r.Cause), maxCause)))

@@ -39,7 +39,15 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 	written := map[string]bool{}
 	faults := b.faulty(sum)
 	sections, fresh := []known.Section{{Severity: causekey.Crash, Entries: slices.Concat(faults, b.skips(unstable(sum)))}}, 0
-	for _, entry := range sum.Entries(func(h evidence.Hit) bool { return h.New }) {
+	shuffled := randomOrders(sum)
+	if shuffled != nil {
+		e := known.Difference{Cause: causekey.AnyOrder, Reason: "members come in a random order, as in " + describe(shuffled[0]), Once: b.once}
+		sections, fresh = append(sections, known.Section{Severity: causekey.Wording, Entries: []known.Difference{e}}), 1
+	}
+	for _, key := range shuffled.Keys() {
+		written[key] = true
+	}
+	for _, entry := range sum.Entries(func(h evidence.Hit) bool { return h.New && (shuffled == nil || !h.Reordered) }) {
 		s := known.Section{Severity: causekey.SeverityOf(entry[0].Cause), Entries: b.entries(entry)}
 		sections, fresh = append(sections, s), fresh+len(s.Entries)
 		for _, key := range entry.Keys() {
@@ -60,10 +68,10 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 	}
 	notes = append(notes, note)
 	if sum.Interrupted && fresh > 0 {
-		notes = append(notes, "the run ended early; where a value was seen only once, the entry accepts any value in that step")
+		notes = append(notes, "the run ended early; where a value was seen only once, its entry does not pin it")
 	}
 	if names := varying(sum); names != nil && !sum.Interrupted {
-		notes = append(notes, fmt.Sprintf("the target's answer varies in %s, where the new entries accept any value in that step: %s",
+		notes = append(notes, fmt.Sprintf("the target's answer varies in %s, where the new entries do not pin the value; a difference in another part of the answer still fails: %s",
 			count(len(names), "case", "cases"), strings.Join(firstFew(names, ""), ", ")))
 	}
 	if names := unstable(sum); names != nil {
@@ -76,6 +84,15 @@ func (b *Baseline) Write(sum *evidence.Summary) (notes []string, err error) {
 			count(n, "case", "cases"), b.file))
 	}
 	return notes, b.verify(sum)
+}
+
+// randomOrders returns the new differences in order alone, if one of them varies. The next run may then show others, in any case.
+func randomOrders(sum *evidence.Summary) evidence.Hits {
+	hits := slices.Concat(sum.Entries(func(h evidence.Hit) bool { return h.New && h.Reordered })...)
+	if !slices.ContainsFunc(hits, func(h evidence.Hit) bool { return h.Varies }) {
+		return nil
+	}
+	return hits
 }
 
 // verify reads the file back, and returns an error unless it accepts every difference that the run has passed as new.
@@ -102,7 +119,7 @@ func (b *Baseline) verify(sum *evidence.Summary) error {
 // varying names the cases with a new difference whose value is not the same in every run.
 func varying(sum *evidence.Summary) (names []string) {
 	for i := range sum.Cases {
-		if c := &sum.Cases[i]; slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Varies && d.Value != "" }) {
+		if c := &sum.Cases[i]; slices.ContainsFunc(c.Differences, func(d evidence.Difference) bool { return d.Varies && d.Value != "" && !d.Reordered }) {
 			names = append(names, c.Case)
 		}
 	}
@@ -143,7 +160,10 @@ func (b *Baseline) Unlisted(sum *evidence.Summary) {
 }
 
 func hitOf(c *evidence.CaseEntry, d evidence.Difference) known.Hit {
-	return known.Hit{Cause: d.Cause, Case: c.Case, General: d.General, Exact: d.Exact, Follows: d.Follows, Step: d.Step, Value: d.Value, Parts: d.Parts}
+	return known.Hit{
+		Cause: d.Cause, Case: c.Case, General: d.General, Exact: d.Exact, Follows: d.Follows, Step: d.Step, Value: d.Value, Parts: d.Parts,
+		Reordered: d.Reordered,
+	}
 }
 
 // causeOf is the text of the entry for a group of keys.

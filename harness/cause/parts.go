@@ -75,6 +75,7 @@ func partsOfAnswers(c *scenario.Case, res *verdict.Result, step *verdict.Step, g
 	byMember := map[string][]verdict.Cause{}
 	for _, a := range differingParts(c, res, step) {
 		after := sync.OnceValue(func() string { return trigger(c, cmp.Or(a.multi, step.Line)) })
+		general.Reordered = a.cell == nil && isReordered(causekey.Key{Subject: a.name}.Command(), step.Text, a.want, a.got)
 		for _, p := range split(a.name, a.want, a.got, step.Target.Refusals) {
 			v := general
 			key := causekey.Key{Kind: string(Divergence), Subject: a.name, Got: p.class}
@@ -177,6 +178,7 @@ func addPart(list []verdict.Cause, v verdict.Cause) []verdict.Cause {
 	}
 	list[i].Value = fingerprint(list[i].Value, v.Exact, v.Value)
 	list[i].Parts += v.Parts
+	list[i].Reordered = list[i].Reordered && v.Reordered
 	if list[i].Key != v.Key { // it stands for more than wording now
 		list[i].Key = list[i].Exact
 	}

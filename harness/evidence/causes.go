@@ -54,6 +54,10 @@ func (g *causes) add(res *verdict.Result, replay string) (keys []string) {
 		if slices.Contains(keys, c.Key) || isRuledFailure(c) || isOpen(c) && res.Verdict != verdict.Fail {
 			continue
 		}
+		// A baseline may accept the cause in one step, and not in a later one.
+		if at := slices.IndexFunc(res.Causes, func(o verdict.Cause) bool { return o.Key == c.Key && o.Known == "" && o.Outcome == "" && !o.Follows }); at >= 0 {
+			c = res.Causes[at]
+		}
 		keys = append(keys, c.Key)
 		*g = append(*g, CauseEntry{
 			Cause: c.Key, Kind: c.Kind, Title: c.Title, Count: 1, Case: res.Case, Line: c.Line, Reason: res.Reason, Known: c.Known,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -110,6 +111,9 @@ func (c *CaseEntry) ruled() (out []Ruled) {
 func faultTitle(d Difference) string {
 	if d.Cause == Withheld {
 		return outcome.Shipped
+	}
+	if strings.HasSuffix(d.Title, failure.WritesHang) {
+		return "hang: " + failure.WritesHang
 	}
 	key := causekey.Parse(d.Cause)
 	switch key.Kind = strings.TrimPrefix(strings.TrimPrefix(key.Kind, "oracle-"), "target-"); key.Kind {

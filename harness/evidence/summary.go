@@ -211,6 +211,8 @@ type Difference struct {
 
 	// Intended is set if it is accepted, and that is not still to be reviewed.
 	Intended bool `json:"intended,omitempty"`
+	// Reordered is set if only an order differs that the command does not promise.
+	Reordered bool `json:"reordered,omitempty"`
 	// Ruling is set for a crash, a hang or a broken invariant that two builds have shown to be inherited or fixed.
 	Ruling  outcome.Outcome `json:"ruling,omitempty"`
 	Title   string          `json:"title,omitempty"`
@@ -235,7 +237,7 @@ func differences(causes []verdict.Cause) (out []Difference) {
 		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value, Parts: c.Parts}
 		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
 		d.Title, d.Line, d.Origin, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Origin, c.Subject, c.Want, c.Got, c.Cell
-		d.Rates, d.EffectOf, d.Added = c.Rates, c.EffectOf, c.Added
+		d.Rates, d.EffectOf, d.Added, d.Reordered = c.Rates, c.EffectOf, c.Added, c.Reordered
 		d.Intended = d.Known && !d.New && !strings.Contains(c.Known, outcome.NotReviewed)
 		if isRuledFailure(c) {
 			d.Ruling = c.Outcome

@@ -20,7 +20,7 @@ type Hit struct {
 	At               time.Time // zero: no entry has expired
 	// These are the fields of [verdict.Cause]. They may be empty.
 	General, Exact, Step, Value, Parts, Input string
-	Follows                                   bool
+	Follows, Reordered                        bool
 
 	// onceRedis is the version under which an entry may also call the target redis, or empty.
 	onceRedis string
@@ -30,6 +30,7 @@ type Hit struct {
 func HitOf(v verdict.Cause, name string) Hit {
 	return Hit{
 		Cause: v.Key, Case: name, General: v.General, Exact: v.Exact, Step: v.Step, Value: v.Value, Parts: v.Parts, Input: v.Input, Follows: v.Follows,
+		Reordered: v.Reordered,
 	}
 }
 
@@ -137,6 +138,9 @@ func (d *Differences) find(h *Hit) use {
 		if e := d.named(h, key.String()); e != nil {
 			return use{entry: e}
 		}
+	}
+	if e := d.named(h, causekey.AnyOrder); e != nil && h.Reordered {
+		return use{entry: e}
 	}
 	return use{entry: d.ofGroup(h)}
 }

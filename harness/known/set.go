@@ -167,7 +167,7 @@ func (s *Set) about(e *Difference) bool {
 func (s *Set) Wide(d *Differences) (lines []int) {
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !e.aboutBugs() && !OfServer(e.Cause) && !isWording(e.Cause) &&
+		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !e.aboutBugs() && !OfServer(e.Cause) && !isWording(e.Cause) && e.Cause != causekey.AnyOrder &&
 			causekey.Parse(e.Cause).Subject != causekey.Counter && (e.Case == "" || strings.ContainsAny(e.Case, "*?[")) {
 			lines = append(lines, e.Line)
 		}

@@ -49,13 +49,7 @@ func compatibilityOf(s *evidence.Summary) *compatibility {
 			c.Scope = append(c.Scope, fmt.Sprintf(format, args...))
 		}
 	}
-	var lacks []string
-	for _, e := range s.Causes {
-		if e.Kind == verdict.Lacks {
-			lacks = append(lacks, causekey.Parse(e.Cause).Lacked())
-		}
-	}
-	slices.Sort(lacks)
+	lacks := missingFeatures(s)
 	add(!s.Live, "The reference's answers are recorded ones.")
 	add(true, "The run had %s, of which %d could not be compared.", plural(len(s.Cases)+len(s.NotRun), "case"), casesByWord(s)[outcome.WordNotCompared])
 	add(s.Progress.KeptCases > 0, "The results of %s come from earlier runs.", plural(s.Progress.KeptCases, "other case"))
@@ -63,6 +57,20 @@ func compatibilityOf(s *evidence.Summary) *compatibility {
 	add(true, "A difference counts even if a baseline accepts it.")
 	add(c.All.Skipped > 0, "So do the %d answers in the cases that the baseline skips.", c.All.Skipped)
 	return c
+}
+
+func missingFeatures(s *evidence.Summary) (names []string) {
+	keys := slices.Clone(s.Progress.KeptLacks)
+	for _, e := range s.Causes {
+		keys = append(keys, e.Cause)
+	}
+	for _, key := range keys {
+		if k := causekey.Parse(key); k.Kind == verdict.Lacks {
+			names = append(names, k.Lacked())
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // Compatibility returns the table, or nil.

@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -378,4 +379,17 @@ func TestProgressCountsPendingCases(t *testing.T) {
 	term.Done(evidence.CaseEntry{Case: "a", Mode: "strict", Verdict: verdict.Pass})
 	term.Done(evidence.CaseEntry{Case: "b", Mode: "strict", Verdict: verdict.Fail})
 	want("2/10 done, 0 running, 0s, 1 changed")
+}
+
+func TestATerminalCountsInOneVocabulary(t *testing.T) {
+	s := sample()
+	s.Outcomes.Steps, s.Profiles = outcome.Tally{outcome.Equal: 1}, []evidence.Score{{Profile: "routing", Passed: 1}}
+	for _, opts := range []Options{{Live: true}, {Live: true, Verbose: true}, {}} {
+		got := printed(t, Text, opts, s)
+		for _, line := range []string{"steps: 1", "1 pass, 2 fail", "passed  failed"} {
+			if strings.Contains(got, line) != (opts.Verbose || !opts.Live) {
+				t.Errorf("%q with %+v:\n%s", line, opts, got)
+			}
+		}
+	}
 }

@@ -79,7 +79,7 @@ func writeTable(b *strings.Builder, s *evidence.Summary, all []finding, opts Opt
 	b.WriteString("\n" + row("", "severity", unit, "cause", "first in"))
 	for i := range shown {
 		f := &shown[i]
-		b.WriteString(row(f.class, f.rank(), f.count, visible(f.titled(f.summary())), visible(f.at())))
+		b.WriteString(row(f.class, f.rank(), f.count, visible(f.titled(f.withoutCommonStart(f.summary()))), visible(f.at())))
 	}
 	if rest := list[len(shown):]; len(rest) > 0 {
 		fmt.Fprintf(b, "%d more in the report: %s\n", len(rest), byRank(rest))
@@ -133,6 +133,23 @@ func (f *finding) summary() string {
 		return causekey.List(g.Theme, f.members())
 	}
 	return firstLine(f.title)
+}
+
+// withoutCommonStart shortens the two values in a title if they begin alike for so long that a row would show no difference.
+func (f *finding) withoutCommonStart(title string) string {
+	const long = 24
+	if f.hits == nil {
+		return title
+	}
+	got, want := strings.SplitAfter(f.hits[0].Got, " "), strings.SplitAfter(f.hits[0].Want, " ")
+	same := 0
+	for same < min(len(got), len(want))-1 && got[same] == want[same] {
+		same++
+	}
+	if start := strings.Join(got[:same], ""); len(start) > long {
+		return strings.Replace(title, start, "… ", 2)
+	}
+	return title
 }
 
 // byRank counts findings by their first column: "3 routing, 20 data".

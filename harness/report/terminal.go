@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -182,6 +183,9 @@ func (t *terminal) finish(key string, e evidence.CaseEntry) {
 		t.println(caseLine(&e, reported, t.opts.Verbose))
 	case t.named < maxNamed:
 		t.named++
+		if at := slices.IndexFunc(e.Differences, func(d evidence.Difference) bool { return !d.Known }); at >= 0 {
+			e.Cause = cmp.Or(e.Differences[at].Title, e.Cause)
+		}
 		t.println(ansi.Truncate(caseLine(&e, reported, false), t.opts.lineWidth(), "…"))
 	}
 	t.draw()

@@ -191,6 +191,8 @@ type Cause struct {
 	Exact string
 	// Follows is set if the difference only follows from an earlier step, whose cause Key is.
 	Follows bool
+	// Reordered is set if the answers have the same members, in an order that the command does not promise.
+	Reordered bool
 	// Origin is the line of an earlier step that differs, if two builds lose this difference without that step, or lose both without
 	// the input before it. It is zero otherwise.
 	Origin int

@@ -20,6 +20,9 @@ const (
 	RDBVersion      = "RDB version"
 )
 
+// AnyOrder is the entry of a baseline that accepts the members of a reply in any order, where the command promises none.
+const AnyOrder = "order"
+
 // RDBVersionRead is the group of a payload that only one side restores.
 var RDBVersionRead = Group{RDBVersion, "read"}
 

@@ -21,6 +21,9 @@ type Signature string
 // Hang is the signature of every hang. The request that goes unanswered need not be the one that caused it.
 const Hang Signature = "hang"
 
+// WritesHang describes the hang of a server that PING does not show.
+const WritesHang = "it answers PING, but no longer a write"
+
 // SetUp is the signature of a topology that could not be built.
 const SetUp Signature = "set-up"
 

@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -24,13 +25,13 @@ func TestSkipSlow(t *testing.T) {
 	g.Baseline.Bind(oracle.Identity{}, runner.Strict)
 	live, recorded := &Suite{Gate: g, Sides: &sides.Sides{Oracle: struct{ oracle.Driver }{}}}, &Suite{Gate: g, Sides: &sides.Sides{}}
 	for _, c := range list {
-		if skipped := live.config(Run{SkipSlow: true}).Skip(c) != ""; skipped != (c.Name() == slow) {
-			t.Errorf("%s under SkipSlow: skipped is %v", c.Name(), skipped)
+		if why, reason := live.config(Run{SkipSlow: true}).Beyond(c); (why != "" && reason == outcome.TooSlow) != (c.Name() == slow) {
+			t.Errorf("%s under SkipSlow: %q, %s", c.Name(), why, reason)
 		}
-		if why := live.config(Run{}).Skip(c); why != "" {
+		if why, _ := live.config(Run{}).Beyond(c); why != "" {
 			t.Errorf("%s without SkipSlow: %s", c.Name(), why)
 		}
-		if why := recorded.config(Run{SkipSlow: true}).Skip(c); why != "" {
+		if why, _ := recorded.config(Run{SkipSlow: true}).Beyond(c); why != "" {
 			t.Errorf("%s against the recording: %s", c.Name(), why)
 		}
 	}

@@ -76,7 +76,7 @@ func (h *History) Add(cases []evidence.CaseEntry) {
 	}
 }
 
-// Failed names the cases whose last result needs attention, in order.
+// Failed names the cases whose last result needs attention, in order. One that lacks a feature has not run, and is not among them.
 func (h *History) Failed() (names []string) {
 	for _, r := range h.Results {
 		if r.Failed {
@@ -119,7 +119,13 @@ func (h *History) Compare(cases []evidence.CaseEntry, partial bool) (p overview.
 	if partial {
 		for _, r := range others {
 			p.Kept.Merge(r.Answers)
+			for _, d := range r.Differences {
+				if d.Place == atStart && !slices.Contains(p.KeptLacks, d.Cause) {
+					p.KeptLacks = append(p.KeptLacks, d.Cause)
+				}
+			}
 		}
+		slices.Sort(p.KeptLacks)
 		p.KeptCases, p.SameBefore = len(others), p.SameBefore+p.Kept.Sum().Same
 	}
 	if p.Cases+p.KeptCases == 0 {

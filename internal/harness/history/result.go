@@ -32,7 +32,7 @@ const (
 	atEnd   = math.MaxInt32
 )
 
-// difference is one, accepted or not.
+// difference is one, accepted or not. Those in order alone are left out, because they come and go by chance.
 type difference struct {
 	Cause string `json:"cause"`
 	Title string `json:"title"`
@@ -49,9 +49,9 @@ func resultOf(c *evidence.CaseEntry) result {
 		own := difference{Cause: d.Cause, Title: cmp.Or(d.Title, d.Cause), Place: cmp.Or(d.Line, atEnd)}
 		kind := causekey.Parse(d.Cause).Kind
 		if kind == causekey.Lacks {
-			own.Title, own.Place = d.Cause, atStart
+			own.Title, own.Place, r.Failed = d.Cause, atStart, false
 		}
-		if slices.Contains(c.Causes, d.Cause) && !causekey.OfOracle(kind) && !r.has(own) {
+		if slices.Contains(c.Causes, d.Cause) && !causekey.OfOracle(kind) && !d.Reordered && !r.has(own) {
 			r.Differences, r.Reached = append(r.Differences, own), max(r.Reached, own.Place)
 		}
 	}

@@ -36,7 +36,7 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 			again := func(r *verdict.Result) bool {
 				return shows(r) && (c.Pair == nil || slices.Equal(stepAt(r, v.Line).Want, o.step.Want))
 			}
-			if o.step != nil && len(run.Steps) > 0 && c.retry(ctx, o, 1, again).Ruling != Confirmed {
+			if o.step != nil && len(run.Steps) > 0 && c.retry(ctx, o, 1, again).Ruling != Confirmed && !c.mayBeRightByChance(v) {
 				o.ruled, o.tally = c.ruleOnAnswer(ctx, o, shows)
 			}
 			if len(c.masks) > masks { // the step has other causes without its noise
@@ -74,6 +74,9 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 	}
 	return res
 }
+
+// mayBeRightByChance reports whether a difference from an authority need not come again to be written: a random order is often the right one.
+func (c *Case) mayBeRightByChance(v *verdict.Cause) bool { return v.Reordered && c.Pair == nil }
 
 // indexOf finds the same difference in the same step, whatever its values.
 func indexOf(causes []verdict.Cause, v verdict.Cause) int {

@@ -11,6 +11,8 @@ type Progress struct {
 	// Kept has the last answers of the KeptCases cases that a partial run has left out. They complete its compatibility table.
 	Kept      scorecard.Answers `json:"kept_answers,omitempty"`
 	KeptCases int               `json:"kept_cases,omitempty"`
+	// KeptLacks has the causes of those that could not run for a missing feature.
+	KeptLacks []string `json:"kept_lacks,omitempty"`
 	// SameBefore is how many answers of the same table equaled the reference's before the run.
 	SameBefore int `json:"same_before"`
 }

@@ -21,6 +21,10 @@ type Server struct {
 	// Malformed gets a reply that is not RESP, Twice gets two replies, and Crashes ends the server. Each is a command, or empty.
 	// Crashes may also name a type of packet, as in "packet UPDATE".
 	Malformed, Twice, Crashes string
+	// Disabled are commands that it knows and refuses, although cases wait for their effects.
+	Disabled []string
+	// Locks is a command after which SET and DEL never return, on any connection.
+	Locks string
 	// WrongRole makes ROLE contradict CLUSTER NODES, so that an invariant never holds.
 	WrongRole bool
 	// OwnBus ignores nodes.conf and the packets of puppets.
@@ -43,7 +47,7 @@ var commands = strings.Split("GET,SET,DEL,MGET,INCR,TTL,TYPE,KEYS,DBSIZE,FLUSHAL
 var fields = strings.Fields("redis_version redis_mode role cluster_enabled blocked_clients master_repl_offset cluster_state " +
 	"cluster_known_nodes cluster_slots_assigned cluster_current_epoch")
 
-// Draw returns the server of a seed, which has three to five kinds of flaw.
+// Draw returns the server of a seed, which has three to five kinds of flaw, and may also make cases wait in vain.
 func Draw(seed uint64) (s Server) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	some := func(names []string, most int) (out []string) {
@@ -67,6 +71,12 @@ func Draw(seed uint64) (s Server) {
 	}
 	for _, i := range r.Perm(len(kinds))[:3+r.IntN(3)] {
 		kinds[i]()
+	}
+	if r.IntN(3) == 0 {
+		s.Disabled = some([]string{"CLIENT TRACKING", "SUBSCRIBE", "SSUBSCRIBE", "BGSAVE", "BGREWRITEAOF"}, 3)
+	}
+	if r.IntN(6) == 0 {
+		s.Locks = some([]string{"WAIT", "COPY", "SAVE"}, 1)[0]
 	}
 	return s
 }

@@ -24,7 +24,7 @@ const Operator = "operator"
 // Proxy gives one node the flaws of a server.
 type Proxy struct {
 	Server
-	inMulti, assigned, operated atomic.Bool
+	inMulti, assigned, operated, locked atomic.Bool
 }
 
 // canned begins the argument of an ECHO whose rest is sent as the reply. The node thus keeps the replies in order.
@@ -85,6 +85,12 @@ func (p *Proxy) answer(words []string) string {
 		return "-ERR unknown subcommand"
 	case is(p.Missing...):
 		return "-ERR unknown command " + strconv.Quote(words[0])
+	case is(p.Disabled...):
+		return "-ERR this is turned off"
+	case is(p.Locks):
+		p.locked.Store(true)
+	case p.locked.Load() && is("SET", "DEL"):
+		select {}
 	case is(p.Stubs...):
 		return "+OK"
 	case is(p.Malformed):

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -30,5 +31,20 @@ func TestFlawsOfAnotherShape(t *testing.T) {
 				t.Errorf("want %q, got %s", row.want, r)
 			}
 		})
+	}
+}
+
+func TestBuildsWithTheirOwnBusCompareFinalStates(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	p := open(t, build{OwnBus: true}, build{OwnBus: true, Swaps: map[string]string{"CLUSTER ADDSLOTS 77": "CLUSTER ADDSLOTS 78"}})
+	for slot, want := range map[string]int{"76": outcome.ExitOK, "77": outcome.ExitDifferent} {
+		c, err := scenario.Parse("slot.case", []byte("node a\n----\nok\n\na CLUSTER ADDSLOTS "+slot+"\n----\n+OK\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := p.run(t, c); r.exit() != want || r.Ends.Of(outcome.KindNotCompared) > 0 {
+			t.Errorf("slot %s: %s", slot, r)
+		}
 	}
 }

@@ -4,13 +4,19 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/kballard/go-shellquote"
+
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/show"
+	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -56,4 +62,31 @@ func TestScriptsShowTheirBugs(t *testing.T) {
 		}
 		return true
 	})
+}
+
+func TestPageAndScriptOfAServerWithFlags(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	if _, err := exec.LookPath("python3"); err != nil {
+		oracletest.Unavailable(t, err)
+	}
+	const flags = " --bind 127.0.0.1 --port {port} --cluster-enabled yes --enable-debug-command yes"
+	program := filepath.Join(t.TempDir(), "server")
+	setuptest.WriteProgram(t, program, "#!/bin/sh\nexec "+shellquote.Join(oracletest.Binary(t).Argv...)+` "$@"`)
+	opened, err := sides.Open(t.Context(), sides.Options{Oracle: "recorded", Target: "cmd:" + program + flags})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer opened.Close()
+	s, v := vocabulary.ForSwarm(t.Context(), opened.Target)[0], &drive.Violation{Check: drive.Crash}
+	steps := parse(t, "nodes master\nmaster/c do DEBUG SEGFAULT\n")
+	bug := tracker.Bug{Reproducer: tracker.Reproducer{Kind: tracker.Trace, Page: show.Page(&drive.Result{Trace: steps}, v, s)}}
+	if page := string(bug.Files()[0].Data); !strings.Contains(page, "--target 'cmd:./my-server"+flags+"'") {
+		t.Errorf("the page lacks the flags:\n%s", page)
+	}
+	cmd := exec.CommandContext(t.Context(), "python3", "-", program)
+	cmd.Env, cmd.Stdin = append(os.Environ(), "TMPDIR="+t.TempDir()), bytes.NewReader(show.Script(steps, v, s, 1))
+	if out, _ := cmd.CombinedOutput(); !bytes.Contains(out, []byte("BUG: master has ended")) {
+		t.Errorf("%v\n%s", cmd.ProcessState, out)
+	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
 // A server that never releases a lock may still answer PING, while every write waits for its time limit. This file names that as one hang.
@@ -25,7 +26,7 @@ func (n *node) checkWrites(ctx context.Context, keys ...string) error {
 	defer conn.Close()
 	for _, prefix := range append([]string{""}, keys...) {
 		if _, err := conn.Do("DEL", prefix+client.CheckKey); client.IsTimeout(err) && ctx.Err() == nil {
-			hang := verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: "it answers PING, but no longer a write on a new connection", Timing: true}
+			hang := verdict.Fault{Kind: verdict.FaultHang, Node: n.name, Detail: failure.WritesHang, Timing: true}
 			return cmp.Or(n.ping(ctx), error(&faultError{hang}))
 		}
 	}

@@ -1,0 +1,30 @@
+package baseline
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/harness/runner"
+)
+
+func TestARandomOrderIsAcceptedInEveryCase(t *testing.T) {
+	const key = "divergence HKEYS: in array bulk of another value"
+	for _, varies := range []bool{false, true} {
+		name := file(t, "")
+		d := evidence.Difference{Cause: key, Title: "HKEYS", Step: "aaaaaa", Value: "bbbbbbbb", New: true, Reordered: true, Varies: varies}
+		_, err := load(t, true, name).Write(&evidence.Summary{
+			Causes: []evidence.CauseEntry{{Cause: key, Case: "data/one"}},
+			Cases:  []evidence.CaseEntry{{Case: "data/one", Mode: runner.Strict, Causes: []string{key}, Differences: []evidence.Difference{d}}},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, reordered := range []bool{false, true} {
+			reason, _ := load(t, false, name).AcceptHit(known.Hit{Cause: key, Case: "data/other", Reordered: reordered})
+			if (reason != "") != (varies && reordered) {
+				t.Errorf("varies: %t, reordered: %t, accepted: %q", varies, reordered, reason)
+			}
+		}
+	}
+}

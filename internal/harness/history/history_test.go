@@ -1,0 +1,52 @@
+package history
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+)
+
+// ran returns a case that got to a line, with a difference there unless cause is empty.
+func ran(line int, cause string) evidence.CaseEntry {
+	c := evidence.CaseEntry{Case: "c", LastLine: line}
+	if cause != "" {
+		c.Causes, c.Differences = []string{cause}, []evidence.Difference{{Cause: cause, Line: line}}
+	}
+	return c
+}
+
+func TestTrends(t *testing.T) {
+	edited := ran(9, "")
+	edited.InputDigest = "other"
+	for want, pair := range map[string][2]evidence.CaseEntry{
+		"x newly right":                            {ran(5, "x"), ran(9, "")},
+		"x newly wrong":                            {ran(9, ""), ran(5, "x")},
+		"x still wrong":                            {ran(5, "x"), ran(5, "x")},
+		"y wrong in another way":                   {ran(5, "x"), ran(5, "y")},
+		"y newly reached and wrong, x newly right": {ran(5, "x"), ran(7, "y")},
+		"y newly wrong, x no longer reached":       {ran(5, "x"), ran(3, "y")},
+		"lacks ACL newly right":                    {ran(0, "lacks ACL"), ran(9, "")},
+		"lacks ACL no longer reached":              {ran(0, "lacks ACL"), ran(0, "")},
+		"":                                         {ran(5, "x"), edited},
+	} {
+		var got []string
+		for _, c := range Of(pair[0]).Compare(pair[1:], false).Changes {
+			got = append(got, c.Title+" "+string(c.Trend))
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestADamagedFileStartsOver(t *testing.T) {
+	file := File(t.TempDir(), "a server")
+	if err := os.WriteFile(file, []byte(`{"version":1,"res`), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if h, err := Read(file); err == nil || !strings.Contains(err.Error(), file) || len(h.Results) != 0 {
+		t.Errorf("got %v, %v", h, err)
+	}
+}
