@@ -3,17 +3,22 @@ package evidence
 import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
 )
 
 // answersOf adds up the answers of a case for the compatibility table. An accepted difference is a difference.
-func answersOf(res *verdict.Result) (all scorecard.Answers) {
+func answersOf(res *verdict.Result) (all outcome.Answers) {
 	for i := range res.Steps {
 		step := &res.Steps[i]
 		switch o := res.OutcomeOf(step); o.Word() {
 		case outcome.WordSame, outcome.WordChanged, outcome.WordAccepted, outcome.WordFixed:
 			if o != outcome.Varies && step.Verdict != verdict.OracleFault { // or else the reference has no answer to equal
 				all.Merge(step.Score)
+			}
+		default:
+			for command, score := range step.Score {
+				if score.Unknown { // it is missing even if the reference lacks it too
+					all.Add(command, outcome.Score{Unknown: true})
+				}
 			}
 		}
 	}

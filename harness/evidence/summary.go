@@ -15,7 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
-	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -185,7 +184,7 @@ type CaseEntry struct {
 	// Grids is what became of the cells, if the case has the rows of a matrix.
 	Grids []verdict.Grid `json:"grids,omitempty"`
 	// Answers is what the case adds to the compatibility table.
-	Answers scorecard.Answers `json:"answers,omitempty"`
+	Answers outcome.Answers `json:"answers,omitempty"`
 	// LastLine is that of the last step that was compared. A stored summary may lack it.
 	LastLine int `json:"last_line,omitempty"`
 }

@@ -37,11 +37,11 @@ func compatibilityOf(s *evidence.Summary) *compatibility {
 	for i := range s.Cases {
 		answers.Merge(s.Cases[i].Answers)
 	}
-	if len(answers) == 0 || s.Command != "run" {
+	if answers.Sum().Total() == 0 || s.Command != "run" {
 		return nil
 	}
 	c := new(compatibility)
-	c.Groups, c.All = answers.Table()
+	c.Groups, c.All = scorecard.Table(answers)
 	c.Target, c.Reference = sides(s)
 	c.Target = strings.TrimSuffix(c.Target, asTarget)
 	add := func(applies bool, format string, args ...any) {
@@ -87,7 +87,7 @@ func (*compatibility) Statuses() []scorecard.Status {
 }
 
 // Where says in which situation or case an example was seen.
-func (*compatibility) Where(e scorecard.Example) string {
+func (*compatibility) Where(e outcome.Example) string {
 	return cmp.Or(situation(verdict.Cell{Call: e.Request, Situation: e.Situation}), e.Case)
 }
 

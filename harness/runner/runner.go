@@ -270,6 +270,7 @@ func (r *run) finish() *verdict.Result {
 	r.addGrids()
 	r.scoreSteps()
 	r.scoreSkipped()
+	r.scoreLacking()
 	if res.Verdict == verdict.Fail && r.cfg.Known != nil && r.cfg.Target != nil {
 		if why, ok := r.cfg.Known(r.c.Case, r.cfg.Target.Identity(), r.cfg.Mode); ok {
 			res.Verdict, res.Cause = verdict.Known, why

@@ -66,35 +66,42 @@ func (r *run) scoreStep(step *verdict.Step, request []scenario.Word) {
 	if !ofRedis && panel.IsError(want) || step.Target.Unexecuted != "" {
 		return
 	}
-	count := scorecard.Count{Executed: len(got) > 0 && isExecuted(got[0])}
-	if step.Verdict == verdict.Pass || slices.Equal(want, got) {
+	count := outcome.Score{Executed: len(got) > 0 && isExecuted(got[0])}
+	count.Unknown = step.Target.NoCommand && name == verb.CommandName(request)
+	switch same := step.Verdict == verdict.Pass || slices.Equal(want, got); {
+	case same && count.Unknown: // the reference lacks it too
+	case same:
 		count.Same = 1
-	} else {
-		count.Different, count.Unknown = 1, step.Target.NoCommand
+	default:
+		count.Different = 1
 		count.Example = r.example(strings.Join(verb.Spell(request), " "), "", want, got)
 	}
 	step.Score.Add(name, count)
 }
 
-// scoreCell counts a cell that both sides have answered.
+// scoreCell counts the reply to the call of a cell that both sides have answered. What the other clients and the preparing commands of the
+// cell get is no answer to that call.
 func (r *run) scoreCell(step *verdict.Step, cell *matrix.Cell, want, got string) {
-	name, _ := scorecard.RowOf(cell.Row.Command())
-	count := scorecard.Count{Executed: isExecuted(got)}
-	if want == got {
+	name, ofRedis := scorecard.RowOf(cell.Row.Command())
+	wantReply, gotReply := cell.Reply(want), cell.Reply(got)
+	if len(wantReply) == 0 || len(gotReply) == 0 || !ofRedis && !isExecuted(want) {
+		return
+	}
+	count := outcome.Score{Executed: isExecuted(got), Unknown: matrix.Missing(step.Target.Lines) && name == cell.Row.Name}
+	if slices.Equal(wantReply, gotReply) {
 		count.Same = 1
 	} else {
-		count.Different, count.Unknown = 1, matrix.Missing(step.Target.Lines) && name == cell.Row.Name
-		count.Example = r.example(matrix.Spell(cell.Call), cell.Column.Name, matrix.Lines(want), matrix.Lines(got))
+		count.Different, count.Example = 1, r.example(matrix.Spell(cell.Call), cell.Column.Name, wantReply, gotReply)
 	}
 	step.Score.Add(name, count)
 }
 
 func isExecuted(reply string) bool {
-	return !strings.HasPrefix(reply, "-") && !strings.HasPrefix(reply, "+QUEUED") && !strings.Contains(reply, " is refused: ")
+	return !strings.HasPrefix(reply, "-") && !strings.HasPrefix(reply, "+QUEUED")
 }
 
 // example shows two answers from the first line on in which they differ.
-func (r *run) example(request, situation string, want, got []string) scorecard.Example {
+func (r *run) example(request, situation string, want, got []string) outcome.Example {
 	const maxLines, maxBytes = 12, 120
 	same := 0
 	for same < min(len(want), len(got))-1 && want[same] == got[same] {
@@ -113,7 +120,7 @@ func (r *run) example(request, situation string, want, got []string) scorecard.E
 		}
 		return safetext.Ellipsis(strings.Join(parts, " "), maxBytes)
 	}
-	return scorecard.Example{Case: r.res.Case, Request: safetext.Ellipsis(request, maxBytes), Situation: situation, Want: excerpt(want), Got: excerpt(got)}
+	return outcome.Example{Case: r.res.Case, Request: safetext.Ellipsis(request, maxBytes), Situation: situation, Want: excerpt(want), Got: excerpt(got)}
 }
 
 // scoreSkipped counts the answers of a case that could run, if a baseline had not left it out.
@@ -128,7 +135,25 @@ func (r *run) scoreSkipped() {
 			command, n = row.Command(), len(sheet.Cells(st.Step.Line))
 		}
 		if name, ofRedis := scorecard.RowOf(command); ofRedis && !r.onlyPrepares(st) {
-			r.res.Skipped.Add(name, scorecard.Count{Skipped: n})
+			r.res.Skipped.Add(name, outcome.Score{Skipped: n})
+		}
+	}
+}
+
+// scoreLacking notes the commands whose rows are left out because the target lacks their feature.
+func (r *run) scoreLacking() {
+	if !r.scores() || r.res.Grids == nil {
+		return
+	}
+	hasColumns := false // if not, it is the situation that needs the feature
+	for _, st := range r.c.Steps {
+		switch op := st.Op.(type) {
+		case *verb.Columns:
+			hasColumns = r.holds(st.Step.Conds)
+		case *verb.Row:
+			if name, ofRedis := scorecard.RowOf(op.Name); ofRedis && hasColumns && !r.holds(st.Step.Conds) {
+				r.res.Skipped.Add(name, outcome.Score{Unknown: true})
+			}
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
 )
 
 // Source says where an answer comes from.
@@ -100,7 +99,7 @@ type Step struct {
 	// References is what each real server answered. It is set only under --oracle recorded:any, in a step that differs.
 	References []Opinion
 	// Score is what the step adds to the compatibility table, if it turns out to be compared.
-	Score scorecard.Answers
+	Score outcome.Answers
 }
 
 // Opinion is one answer to a step, and the servers that gave it.
@@ -153,8 +152,8 @@ type Result struct {
 	// Grids and Singles are set for a case with the rows of a matrix.
 	Grids   []Grid
 	Singles []Single
-	// Skipped is what a case that a baseline has left out adds to the compatibility table.
-	Skipped scorecard.Answers
+	// Skipped is what the steps that were left out add to the compatibility table.
+	Skipped outcome.Answers
 	// Steps lists every step reached, in order.
 	Steps    []Step
 	Started  time.Time

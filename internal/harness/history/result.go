@@ -9,7 +9,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
-	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
 )
 
 // result is what is kept of a case.
@@ -19,9 +18,9 @@ type result struct {
 	Input  string `json:"input_digest"`
 	Failed bool   `json:"failed,omitempty"`
 	// Reached is the last place that was compared.
-	Reached     int               `json:"reached"`
-	Differences []difference      `json:"differences,omitempty"`
-	Answers     scorecard.Answers `json:"answers,omitempty"`
+	Reached     int             `json:"reached"`
+	Differences []difference    `json:"differences,omitempty"`
+	Answers     outcome.Answers `json:"answers,omitempty"`
 }
 
 // A place in a case is a line, or one of these.

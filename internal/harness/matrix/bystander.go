@@ -85,3 +85,12 @@ func (c *Cell) Blame(wanted, given string) (command string, want, got []string) 
 	}
 	return c.Row.Command(), want, got
 }
+
+// Reply returns the lines of an answer that the call itself got. It is nil if the call could not be prepared.
+func (c *Cell) Reply(answer string) []string {
+	if helper, _, refused := strings.Cut(answer, isRefused); refused && !strings.Contains(helper, " ") {
+		return nil
+	}
+	own, _ := c.split(answer)
+	return own
+}

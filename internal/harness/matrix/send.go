@@ -38,6 +38,9 @@ const (
 	noBounds   = "no bounds"
 )
 
+// isRefused follows the name of a helper in the answer of a cell whose call it could not prepare.
+const isRefused = " is refused: "
+
 const queued, aborted = "+QUEUED", "-EXECABORT"
 
 // Send sends the cells of a row, one after another, and returns an answer for each. Nothing is sent that triggers a bug of the reference.
@@ -118,7 +121,7 @@ func (c *Cell) send(s Server) (lines []string, err error) {
 	}
 	for i, h := range before {
 		if replies[i].IsError() {
-			return []string{h.Command[0] + " is refused: " + resp.Quote(replies[i].Str)}, nil
+			return []string{h.Command[0] + isRefused + resp.Quote(replies[i].Str)}, nil
 		}
 	}
 	replies = replies[len(before):]

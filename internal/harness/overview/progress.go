@@ -1,6 +1,6 @@
 package overview
 
-import "github.com/slotdiff/slotdiff/internal/harness/scorecard"
+import "github.com/slotdiff/slotdiff/internal/harness/outcome"
 
 // Progress relates a run to earlier ones of the same servers. It is zero for the first.
 type Progress struct {
@@ -9,8 +9,8 @@ type Progress struct {
 	// Changes has what has become of the causes in those cases.
 	Changes []Change `json:"changes,omitempty"`
 	// Kept has the last answers of the KeptCases cases that a partial run has left out. They complete its compatibility table.
-	Kept      scorecard.Answers `json:"kept_answers,omitempty"`
-	KeptCases int               `json:"kept_cases,omitempty"`
+	Kept      outcome.Answers `json:"kept_answers,omitempty"`
+	KeptCases int             `json:"kept_cases,omitempty"`
 	// KeptLacks has the causes of those that could not run for a missing feature.
 	KeptLacks []string `json:"kept_lacks,omitempty"`
 	// SameBefore is how many answers of the same table equaled the reference's before the run.

@@ -1,3 +1,5 @@
+// Package scorecard arranges the scores of commands as a compatibility table. The runner decides which answers count, and package report
+// formats the table.
 package scorecard
 
 import (
@@ -8,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Status sums up a command.
@@ -24,7 +27,7 @@ const (
 // Row is a command of the table.
 type Row struct {
 	Name string
-	Count
+	outcome.Score
 }
 
 // Status returns that of the command.
@@ -43,7 +46,7 @@ func (r Row) Status() Status {
 // Group is a group of COMMAND DOCS, such as "string".
 type Group struct {
 	Name string
-	Count
+	outcome.Score
 	Rows []Row
 }
 
@@ -83,7 +86,7 @@ func RowOf(command string) (name string, ofRedis bool) {
 }
 
 // Table returns every command of Redis, and any other that has answers, by group and as a whole. Groups and rows are sorted by name.
-func (a Answers) Table() (byGroup []Group, all Group) {
+func Table(a outcome.Answers) (byGroup []Group, all Group) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(groups())), maps.Keys(a))
 	groupOf := func(name string) string { return cmp.Or(groups()[name], "other") }
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(groupOf(a), groupOf(b)), cmp.Compare(a, b)) })
@@ -93,7 +96,7 @@ func (a Answers) Table() (byGroup []Group, all Group) {
 			byGroup = append(byGroup, Group{Name: groupOf(name)})
 		}
 		for _, g := range []*Group{&byGroup[len(byGroup)-1], &all} {
-			g.Count, g.Rows = g.plus(a[name]), append(g.Rows, Row{name, a[name]})
+			g.Score, g.Rows = g.Plus(a[name]), append(g.Rows, Row{name, a[name]})
 		}
 	}
 	return byGroup, all

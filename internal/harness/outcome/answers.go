@@ -1,6 +1,4 @@
-// Package scorecard counts, for each command, how many of a target's answers equal the reference's, and arranges the counts as a
-// compatibility table. The runner decides which answers count, and package report formats the table.
-package scorecard
+package outcome
 
 import (
 	"fmt"
@@ -8,13 +6,13 @@ import (
 	"strings"
 )
 
-// Count is about the answers to one command, or to several.
-type Count struct {
+// Score counts the answers to one command, or to several, for the compatibility table.
+type Score struct {
 	Same      int `json:"same,omitempty"`
 	Different int `json:"different,omitempty"`
 	// Skipped answers are those of the cases that a baseline leaves out. They lower the score, so that skipping a case cannot raise it.
 	Skipped int `json:"skipped,omitempty"`
-	// Unknown is set if the target has said that it lacks the command, and Executed if it has answered with anything but an error.
+	// Unknown is set if the target lacks the command or its feature, and Executed if it has answered with anything but an error.
 	Unknown  bool `json:"unknown,omitempty"`
 	Executed bool `json:"executed,omitempty"`
 	// Example is one of the different answers.
@@ -50,18 +48,19 @@ func better(a, b Example) Example {
 	return b
 }
 
-func (c Count) plus(d Count) Count {
-	return Count{
+// Plus returns the sum of two scores.
+func (c Score) Plus(d Score) Score {
+	return Score{
 		Same: c.Same + d.Same, Different: c.Different + d.Different, Skipped: c.Skipped + d.Skipped,
 		Unknown: c.Unknown || d.Unknown, Executed: c.Executed || d.Executed, Example: better(c.Example, d.Example),
 	}
 }
 
 // Total is the number of answers that the score is a share of.
-func (c Count) Total() int { return c.Same + c.Different + c.Skipped }
+func (c Score) Total() int { return c.Same + c.Different + c.Skipped }
 
 // Percent is the share of the same answers. It is rounded down, so that 100% means all, and empty if there are none to count.
-func (c Count) Percent() string {
+func (c Score) Percent() string {
 	if c.Total() == 0 {
 		return ""
 	}
@@ -69,14 +68,14 @@ func (c Count) Percent() string {
 }
 
 // Answers has the counts by command, under names such as "GET" and "CLUSTER NODES". The zero value is ready to use.
-type Answers map[string]Count
+type Answers map[string]Score
 
 // Add counts further answers to a command.
-func (a *Answers) Add(command string, c Count) {
+func (a *Answers) Add(command string, c Score) {
 	if *a == nil {
 		*a = Answers{}
 	}
-	(*a)[command] = (*a)[command].plus(c)
+	(*a)[command] = (*a)[command].Plus(c)
 }
 
 // Merge adds other counts.
@@ -87,9 +86,9 @@ func (a *Answers) Merge(other Answers) {
 }
 
 // Sum is the count of all commands together.
-func (a Answers) Sum() (sum Count) {
+func (a Answers) Sum() (sum Score) {
 	for _, c := range a {
-		sum = sum.plus(c)
+		sum = sum.Plus(c)
 	}
 	return sum
 }
