@@ -17,9 +17,9 @@ import (
 
 // liveSelection selects among the sheets for two builds, which exist only once both are open. Its zero value selects none.
 type liveSelection struct {
-	wanted             bool
-	patterns, profiles []string
-	rest               []string // the cases that --rest-of leaves; nil without it
+	wanted                       bool
+	patterns, profiles, commands []string
+	rest                         []string // the cases that --rest-of leaves; nil without it
 }
 
 func isLive(pattern string) bool { return strings.HasPrefix(pattern, vocabulary.LivePrefix) }
@@ -58,6 +58,7 @@ func (s *session) liveSheets(ctx context.Context, suite *gate.Suite) ([]*scenari
 	if sheets, err = scenario.Select(sheets, patterns); err != nil {
 		return nil, err
 	}
+	sheets, _ = catalog.Sending(sheets, l.commands) // a stored case sends each, so no sheet has to
 	shard, err := parseShard(s.shard)
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
@@ -17,7 +18,7 @@ func runCommand() *cobra.Command {
 	var opt suiteOptions
 	var list bool
 	var mixes, restOf string
-	var profiles []string
+	var profiles, commands []string
 	var notTested untested
 	var phase swarmPhase
 	var failed failedSelection
@@ -100,13 +101,16 @@ stands for its fixed bugs.
 			var cases []*scenario.Case
 			var invalid error
 			if len(patterns) > 0 || len(args) == 0 {
-				live = liveSelection{wanted: opt.gate.New, patterns: patterns, profiles: profiles}
+				live = liveSelection{wanted: opt.gate.New, patterns: patterns, profiles: profiles, commands: commands}
 				if cases, invalid, err = live.storedCases(m); err != nil {
 					return err
 				}
 			}
+			if cases, err = catalog.Sending(cases, commands); err != nil {
+				return prefixed("--command", err)
+			}
 			cases = opt.ofShard(cases)
-			everyProfile := len(args) == 0 && len(profiles) == 0
+			everyProfile := len(args) == 0 && len(profiles) == 0 && len(commands) == 0
 			if everyProfile && restOf != "" { // that run has shown whether they apply
 				own, err := profileCases(true, true)
 				if err != nil {
@@ -134,7 +138,8 @@ stands for its fixed bugs.
 			s.everyProfile, s.live, s.swarm = everyProfile, live, phase
 			s.untested, s.regressions, s.failed = notTested, regressions, failed
 			s.untested.names = everyProfile
-			s.allCases = len(args) == 0 && len(profiles) == 0 && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
+			s.partial = failed.wanted || len(commands) > 0
+			s.allCases = everyProfile && opt.shard == "" && restOf == "" && m == scenario.MixesListed && invalid == nil
 			return withInvalid(opt.recordFailure(cmd.Name(), s.run(cmd.Context(), cases)), invalid)
 		},
 	}
@@ -154,6 +159,7 @@ stands for its fixed bugs.
 	notTested.flags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
 	cmd.Flags().StringVar(&restOf, "rest-of", "", "run only the selected cases that the run in this `directory` did not get to")
+	cmd.Flags().StringSliceVar(&commands, "command", nil, "run only the cases that send one of these `commands`")
 	cmd.Flags().BoolVar(&failed.wanted, "failed", false, "run the cases that failed last time, with the same servers and flags")
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
 	cmd.Flags().StringVar(&mixes, "mixes", string(scenario.MixesListed),

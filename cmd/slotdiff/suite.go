@@ -40,6 +40,7 @@ type session struct {
 	allCases     bool // every case was selected
 	unnamed      bool // the cases were selected without a name or pattern
 	everyProfile bool // neither a pattern nor a profile narrows the selection
+	partial      bool // earlier results of the other cases complete the compatibility table
 	incomplete   bool // some selected files were left out because they have errors
 	untested     untested
 	live         liveSelection

@@ -31,7 +31,7 @@ func (s *session) recordProgress(file string, sum *evidence.Summary) {
 		s.replayed.Case = sum.Cases[0].Case // the saved copy of a case has another name
 		past.Add([]evidence.CaseEntry{*s.replayed})
 	}
-	sum.Progress = past.Compare(sum.Cases, s.failed.wanted)
+	sum.Progress = past.Compare(sum.Cases, s.partial)
 	past.Add(slices.DeleteFunc(slices.Clone(sum.Cases), func(c evidence.CaseEntry) bool { return !isSelectable(c.Case) }))
 	if err := past.Write(file); err != nil {
 		s.warn(fmt.Sprintf("the results cannot be kept for the next run: %v", err))
