@@ -60,14 +60,23 @@ func (r *run) request(st *Reading) []scenario.Word {
 	return nil
 }
 
+// nameOf returns the command of a request, with its subcommand if it has one.
+func nameOf(request []scenario.Word) string {
+	two := strings.ToUpper(strings.Join(verb.Spell(request[:min(2, len(request))]), " "))
+	if name, ofRedis := scorecard.RowOf(two); ofRedis && name == two {
+		return name
+	}
+	return verb.CommandName(request)
+}
+
 func (r *run) scoreStep(step *verdict.Step, request []scenario.Word) {
 	want, got := step.Reference(), step.Target.Lines
-	name, ofRedis := scorecard.RowOf(verb.CommandName(request))
+	name, ofRedis := scorecard.RowOf(nameOf(request))
 	if !ofRedis && panel.IsError(want) || step.Target.Unexecuted != "" {
 		return
 	}
 	count := outcome.Score{Executed: len(got) > 0 && isExecuted(got[0])}
-	count.Unknown = step.Target.NoCommand && name == verb.CommandName(request)
+	count.Unknown = step.Target.NoCommand && name == nameOf(request)
 	switch same := step.Verdict == verdict.Pass || slices.Equal(want, got); {
 	case same && count.Unknown: // the reference lacks it too
 	case same:
@@ -100,25 +109,25 @@ func isExecuted(reply string) bool {
 	return !strings.HasPrefix(reply, "-") && !strings.HasPrefix(reply, "+QUEUED")
 }
 
-// example shows two answers from the first line on in which they differ.
+// example shows two answers, each on one line. Of a long beginning that they share, it keeps only the last words.
 func (r *run) example(request, situation string, want, got []string) outcome.Example {
-	const maxLines, maxBytes = 12, 120
+	const wordsBefore, wordsAfter, maxBytes = 4, 60, 120
+	words := func(lines []string) (all []string) {
+		for _, line := range lines {
+			all = append(all, strings.Split(strings.TrimLeft(line, " |"), " ")...)
+		}
+		return all
+	}
+	want, got = words(want), words(got)
 	same := 0
-	for same < min(len(want), len(got))-1 && want[same] == got[same] {
+	for same < min(len(want), len(got)) && want[same] == got[same] {
 		same++
 	}
-	excerpt := func(lines []string) string {
-		var parts []string
-		if same > 0 {
-			parts = append(parts, "…")
+	excerpt := func(words []string) string {
+		if words = words[:min(len(words), same+wordsAfter)]; same > 2*wordsBefore {
+			words = append([]string{"…"}, words[same-wordsBefore:]...)
 		}
-		for _, line := range lines[same:min(len(lines), same+maxLines)] {
-			parts = append(parts, strings.TrimLeft(line, " |"))
-		}
-		if len(lines) > same+maxLines {
-			parts = append(parts, "…")
-		}
-		return safetext.Ellipsis(strings.Join(parts, " "), maxBytes)
+		return safetext.Ellipsis(strings.Join(words, " "), maxBytes)
 	}
 	return outcome.Example{Case: r.res.Case, Request: safetext.Ellipsis(request, maxBytes), Situation: situation, Want: excerpt(want), Got: excerpt(got)}
 }
@@ -130,7 +139,7 @@ func (r *run) scoreSkipped() {
 	}
 	sheet := matrix.SheetOf(r.c.Case)
 	for _, st := range r.c.Steps {
-		command, n := verb.CommandName(r.request(st)), 1
+		command, n := nameOf(r.request(st)), 1
 		if row, ok := st.Op.(*verb.Row); ok {
 			command, n = row.Command(), len(sheet.Cells(st.Step.Line))
 		}
