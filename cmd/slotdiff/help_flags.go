@@ -18,10 +18,10 @@ type flagGroup struct {
 // flagGroups orders the flags of a command that has many. A flag that is in none belongs to the command's own point, and comes first too.
 var flagGroups = []flagGroup{
 	{"Common", []string{"target", "oracle", "new", "profile", "baseline", "update-baseline", "bugs", "max-time", "fail-fast", "verbose"}},
-	{"Selection", []string{"failed", "command", "list", "shard", "rest-of", "mixes", "swarm-episodes", "resume", "corpus", "execs", "seed"}},
+	{"Selection", []string{"failed", "command", "list", "shard", "rest-of", "mixes", "resume", "corpus", "execs", "seed"}},
 	{"Verdict", []string{"mode", "retries", "allow-additions", "failures-only", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
 	{"Server", []string{"topology-hook", "without", "tls", "slowdown", "allow-net"}},
-	{"Timing", []string{"parallel", "workers", "clock", "pace", "lag", "swarm-time"}},
+	{"Timing", []string{"parallel", "workers", "clock", "pace", "lag", "swarm-episodes", "swarm-time"}},
 	{"Output", []string{"format", "junit", "out", "prune-baseline", "help"}},
 }
 

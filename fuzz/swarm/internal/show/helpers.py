@@ -112,8 +112,10 @@ def start(node: str) -> None:
     for name, text in FILES.items():
         with open(f"{node}/{name}", "w") as f:
             f.write(text.replace("PORT", str(port)))
-    values = {"{port}": port, "{busport}": port + 10000, "{dir}": os.path.abspath(node), "{conf}": "server.conf"}
-    command = [re.sub(r"{\w+}", lambda m: str(values.get(m[0], m[0])), word) for word in sys.argv[1:]]
+    values = {"{port}": str(port), "{busport}": str(port + 10000), "{dir}": os.path.abspath(node), "{conf}": "server.conf"}
+    command = sys.argv[1:]
+    for placeholder, text in values.items():
+        command = [word.replace(placeholder, text) for word in command]
     if command == sys.argv[1:]:
         command.append("server.conf")
     with open(f"{node}/log", "ab") as log:
