@@ -68,17 +68,17 @@ func scoreText(s *evidence.Summary, opts Options) string {
 func scoreInWords(s *evidence.Summary, width int) string {
 	rows, words := scoreRows(s), wordsIn(s)
 	line := func(name string, cell func(outcome.Word) any, next string) string {
-		text := fmt.Sprintf("%-9s", name)
+		cells := []string{fmt.Sprintf("%-9s", name)}
 		for _, w := range words {
-			text += fmt.Sprintf("  %*v", len(w), cell(w))
+			cells = append(cells, fmt.Sprintf("%*v", len(w), cell(w)))
 		}
-		return ansi.Truncate(strings.TrimSpace(text+"  "+next), width, "…")
+		return ansi.Truncate(strings.TrimSpace(strings.Join(append(cells, next), "  ")), width, "…")
 	}
-	text := faint.Render(line("profile", func(w outcome.Word) any { return w }, nextHeading(s))) + "\n"
+	lines := []string{faint.Render(line("profile", func(w outcome.Word) any { return w }, nextHeading(s)))}
 	for _, row := range rows {
-		text += line(row.Name, func(w outcome.Word) any { return row.Counts[w] }, row.Next) + "\n"
+		lines = append(lines, line(row.Name, func(w outcome.Word) any { return row.Counts[w] }, row.Next))
 	}
-	return text + "\n"
+	return strings.Join(lines, "\n") + "\n\n"
 }
 
 // scoreMarkdown is the score as a Markdown table.

@@ -35,7 +35,7 @@ func hasContent(l line) bool { return l.block > 0 && l.text != "" && !strings.Ha
 
 // findBlocks returns the blocks by their number. The first is empty, and stands for the text outside them.
 func findBlocks(lines []line) []block {
-	blocks := make([]block, 1)
+	blocks := []block{{}}
 	for _, l := range lines {
 		for len(blocks) <= l.block {
 			blocks = append(blocks, block{})

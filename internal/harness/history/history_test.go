@@ -20,23 +20,26 @@ func ran(line int, cause string) evidence.CaseEntry {
 func TestTrends(t *testing.T) {
 	edited := ran(9, "")
 	edited.InputDigest = "other"
-	for want, pair := range map[string][2]evidence.CaseEntry{
-		"x newly right":                            {ran(5, "x"), ran(9, "")},
-		"x newly wrong":                            {ran(9, ""), ran(5, "x")},
-		"x still wrong":                            {ran(5, "x"), ran(5, "x")},
-		"y wrong in another way":                   {ran(5, "x"), ran(5, "y")},
-		"y newly reached and wrong, x newly right": {ran(5, "x"), ran(7, "y")},
-		"y newly wrong, x no longer reached":       {ran(5, "x"), ran(3, "y")},
-		"lacks ACL newly right":                    {ran(0, "lacks ACL"), ran(9, "")},
-		"lacks ACL no longer reached":              {ran(0, "lacks ACL"), ran(0, "")},
-		"":                                         {ran(5, "x"), edited},
+	for _, tc := range []struct {
+		want      string
+		last, now evidence.CaseEntry
+	}{
+		{"x newly right", ran(5, "x"), ran(9, "")},
+		{"x newly wrong", ran(9, ""), ran(5, "x")},
+		{"x still wrong", ran(5, "x"), ran(5, "x")},
+		{"y wrong in another way", ran(5, "x"), ran(5, "y")},
+		{"y newly reached and wrong, x newly right", ran(5, "x"), ran(7, "y")},
+		{"y newly wrong, x no longer reached", ran(5, "x"), ran(3, "y")},
+		{"lacks ACL newly right", ran(0, "lacks ACL"), ran(9, "")},
+		{"lacks ACL no longer reached", ran(0, "lacks ACL"), ran(0, "")},
+		{"", ran(5, "x"), edited},
 	} {
 		var got []string
-		for _, c := range Of(pair[0]).Compare(pair[1:], false).Changes {
+		for _, c := range Of(tc.last).Compare([]evidence.CaseEntry{tc.now}, false).Changes {
 			got = append(got, c.Title+" "+string(c.Trend))
 		}
-		if strings.Join(got, ", ") != want {
-			t.Errorf("got %q, want %q", got, want)
+		if strings.Join(got, ", ") != tc.want {
+			t.Errorf("got %q, want %q", got, tc.want)
 		}
 	}
 }
