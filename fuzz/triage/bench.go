@@ -115,8 +115,8 @@ func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	b := tracker.OfText(scenario.Format(c))
 	b.Cause, b.Signature, b.Row = f.cause.Key(), f.cause.signature, f.candidate.Inherited()
 	b.Seed, b.Hits, b.Runs = f.candidate.runSeed(), f.tally.Hits, f.tally.Runs
-	catalogued := f.candidate.Small && f.candidate.Result != nil && b.Row != ""
-	b.Reduced = catalogued || f.report.Tries > 0 && !f.report.OutOfTime
+	cataloged := f.candidate.Small && f.candidate.Result != nil && b.Row != ""
+	b.Reduced = cataloged || f.report.Tries > 0 && !f.report.OutOfTime
 	b.Trigger = caseinput.Trigger(f.reduced, f.cause.step, readsState(b.Cause))
 	b.Page = pageOf(f)
 	b.Title = tracker.Title(slices.DeleteFunc(slices.Clone(b.Trigger), func(name string) bool { return strings.HasPrefix(f.cause.Core, name) }), f.cause.Core)

@@ -19,7 +19,12 @@ import (
 // This file turns the answer of [tracker.Replay] into what replay, --bisect and run report.
 
 // The exit codes of git bisect run.
-const BisectGood, BisectBad, BisectSkip, BisectAbort = 0, 1, 125, 255
+const (
+	BisectGood  = 0
+	BisectBad   = 1
+	BisectSkip  = 125
+	BisectAbort = 255
+)
 
 // BisectCode returns the exit code for an answer.
 func BisectCode(r *tracker.Result) int {

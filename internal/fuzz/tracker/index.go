@@ -92,30 +92,30 @@ func (b *Bug) effect() int {
 }
 
 func (b *Bug) rank() int {
-	if b.isCataloguedPacket() {
+	if b.isCatalogedPacket() {
 		return len(effects)
 	}
 	return b.effect()
 }
 
-// isCataloguedPacket reports whether a bug is one of the dozens of packets that are known to break Redis, and so most of its forks.
-func (b *Bug) isCataloguedPacket() bool { return b.Kind == Case && b.Row != "" }
+// isCatalogedPacket reports whether a bug is one of the dozens of packets that are known to break Redis, and so most of its forks.
+func (b *Bug) isCatalogedPacket() bool { return b.Kind == Case && b.Row != "" }
 
 func table(entries []*entry) string {
-	rows := "| bug | effect | in the reference | first seen | note |\n|---|---|---|---|---|\n"
+	rows := []byte("| bug | effect | in the reference | first seen | note |\n|---|---|---|---|---|\n")
 	var packets []string
 	for _, e := range entries {
-		if e.isCataloguedPacket() {
+		if e.isCatalogedPacket() {
 			packets = append(packets, link(e.Row, e.ID))
 			continue
 		}
 		first, _, _ := strings.Cut(e.First, buildWord)
-		rows += fmt.Sprintf("| %s | %s | %s | %s | %s |\n", link(e.Title, e.ID), effects[e.effect()], e.Inherited, cell(first), noteCell(e.Note))
+		rows = fmt.Appendf(rows, "| %s | %s | %s | %s | %s |\n", link(e.Title, e.ID), effects[e.effect()], e.Inherited, cell(first), noteCell(e.Note))
 	}
 	if packets != nil {
-		rows += fmt.Sprintf("| <details><summary>Catalogued bus packets (%d)</summary>%s</details> | | | | |\n", len(packets), strings.Join(packets, ", "))
+		rows = fmt.Appendf(rows, "| <details><summary>Cataloged bus packets (%d)</summary>%s</details> | | | | |\n", len(packets), strings.Join(packets, ", "))
 	}
-	return rows
+	return string(rows)
 }
 
 func link(text, id string) string { return fmt.Sprintf("[%s](../%s)", cell(text), url.PathEscape(id)) }
