@@ -14,6 +14,8 @@ import (
 	"sync"
 	"testing"
 	"testing/iotest"
+
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // childEnv makes the test binary reserve a port and wait to be killed.
@@ -272,6 +274,7 @@ func TestPortsTakenByOthers(t *testing.T) {
 }
 
 func TestPortsAcrossProcesses(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), childEnv+"=1")

@@ -120,6 +120,7 @@ func inNamespaces(t *testing.T) bool {
 // Real Redis and the bundled node are told of an address that is not on loopback. A listener there gets no connection, whether
 // the cases are isolated or refused, unless the network is allowed: then it gets one from every case.
 func TestNothingLeavesLoopback(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	if !inNamespaces(t) {
 		return
@@ -217,6 +218,7 @@ func TestNothingLeavesLoopback(t *testing.T) {
 
 // A command that does not start in the namespace runs outside it, and only the cases that need isolation are refused.
 func TestIsolationFallsBack(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	if !inNamespaces(t) {
 		return
@@ -260,6 +262,7 @@ func TestWithoutProc(t *testing.T) {
 
 // An engine outside the namespace would start servers that cannot be reached.
 func TestEngineOfAnotherNetwork(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	if os.Getenv(inNamespace) == "" {
 		if _, err := container.Available(t.Context()); err != nil {

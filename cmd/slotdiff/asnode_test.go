@@ -5,10 +5,13 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // Started as a node, the program does not initialize the libraries of the harness that are slow to start.
 func TestNodeStartsBeforeTheHarness(t *testing.T) {
+	longtest.Slow(t)
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -74,6 +74,7 @@ var provisioning = regexp.MustCompile(`(?m)^(reading the package lists|downloadi
 
 // Every command that a page shows with its output prints that output. Those of a guide build on each other, in an empty folder.
 func TestExamplesOfPages(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	count := 0
 	for _, page := range pages(t) {
@@ -116,6 +117,7 @@ func TestExamplesOfPages(t *testing.T) {
 
 // The tutorial's report gives the result that the page shows.
 func TestTutorialReport(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	oracletest.Binary(t) // or the test is skipped
 	blocks := fencedCode.FindAllStringSubmatch(string(setuptest.Read(t, checkoutDir+"/docs/reference/tutorial.md")), 3)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -29,6 +30,7 @@ func TestEveryCommandIsInTheGreenList(t *testing.T) {
 
 // Without the released commits, as in a shallow clone, .ci/api has compared nothing.
 func TestAPICheckNeedsTheReleases(t *testing.T) {
+	longtest.Slow(t)
 	script := setuptest.Read(t, "../../.ci/api")
 	dir := t.TempDir()
 	file := setuptest.Write(t, filepath.Join(dir, ".ci", "api"), script)

@@ -37,6 +37,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestScripts(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	// The scripts start servers hundreds of times, and these small programs start much faster than this executable.
 	bin := t.TempDir()
@@ -59,7 +60,6 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, params)
 	// These wait for time limits, run campaigns, repeat crashes, follow a project through many runs, or have doctor build a hundred clusters.
 	t.Run("slow", func(t *testing.T) {
-		longtest.Slow(t)
 		t.Parallel()
 		params.Dir = "testdata/slow"
 		testscript.Run(t, params)

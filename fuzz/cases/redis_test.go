@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cases"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -14,6 +15,7 @@ import (
 
 // Mutants of a small case show no difference between live Redis and the bundled node.
 func TestMutantsOnRedis(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	e := engine(t, gets, 8, campaign.Env{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t)})
 	stats, found, err := campaign.Collect(t.Context(), e, 1, nil)
@@ -24,6 +26,7 @@ func TestMutantsOnRedis(t *testing.T) {
 
 // Neither do the variants of a sweep, and both servers take all its settings.
 func TestSweepOnRedis(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	e, refused, err := cases.NewSweep(t.Context(), campaign.Env{
 		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Quirks: fuzztest.Quirks(t),

@@ -20,6 +20,7 @@ import (
 
 // A server that dies after its stream is a finding of that stream, and the campaign continues.
 func TestDeathAfterStream(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
@@ -53,6 +54,7 @@ func TestCrashWithoutAPlace(t *testing.T) {
 
 // The time runs out before a hang can be confirmed. The episode must still return it.
 func TestHangAtTheDeadline(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
@@ -70,6 +72,7 @@ func TestHangAtTheDeadline(t *testing.T) {
 
 // If the reference is silent too, the stream counts as cut. That misses a new hang in the same window as an old one.
 func TestBothBuildsHangAtTheDeadline(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	for _, both := range []bool{false, true} {
@@ -112,6 +115,7 @@ func (n *reportingNode) NextReport() *crash.Report {
 
 // A report from a target that keeps running is one candidate, whose case has the command that caused it. The stream continues.
 func TestLoggedReport(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	target := fuzztest.Wrapping(d, func(n oracle.Node) oracle.Node { return &reportingNode{Node: n} })
@@ -151,6 +155,7 @@ func TestHangInTheSetUp(t *testing.T) {
 
 // A refusal that does not last goes to the judge, and the campaign goes on. A steady one is an error.
 func TestRefusalInTheSetUp(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	e := unprobedEngine(t, Options{Oracle: d, Target: d, OnlyNew: true, Commands: 500, ShrinkBudget: -1})
@@ -174,6 +179,7 @@ func TestRefusalInTheSetUp(t *testing.T) {
 
 // A server that has stalled is stopped and blamed. If the time runs out before its successor has started, there is no log to read.
 func TestDeadlineAfterAStalledServerWasStopped(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
@@ -188,6 +194,7 @@ func TestDeadlineAfterAStalledServerWasStopped(t *testing.T) {
 
 // A query of the state that neither side answers is no difference.
 func TestBothSidesFailAQuery(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})

@@ -76,6 +76,7 @@ func editing(t *testing.T, d oracle.Driver, edit func([]byte) []byte) oracle.Dri
 
 // A reply that neither side can be understood in ends its stream, and not the campaign.
 func TestBothSidesFailToAnswer(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	e := unprobedEngine(t, Options{Oracle: garbling(t, d), Target: garbling(t, d), Commands: 5000})
@@ -222,6 +223,7 @@ func TestTailKeepsWindows(t *testing.T) {
 
 // A crash that both sides have after the same commands is reported as that, and once.
 func TestCrashOfBothSides(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	e := unprobedEngine(t, Options{Oracle: d, Target: fuzztest.Configured(d), Commands: 500})

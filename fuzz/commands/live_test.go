@@ -39,6 +39,7 @@ func unprobedEngine(t *testing.T, opts Options) *Engine {
 
 // Redis is compared with itself, so any candidate is a bug of the fuzzer. The seeds draw every directive between them.
 func TestOracleAgreesWithItself(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	e := newEngine(t, Options{Oracle: d, Target: d, Commands: 2000, ShrinkBudget: -1})
@@ -70,6 +71,7 @@ func TestOracleAgreesWithItself(t *testing.T) {
 
 // Redis still has every bug that is checked for, and the bundled node has none.
 func TestQuirkChecks(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	e := newEngine(t, Options{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t)})
 	var ep *episode

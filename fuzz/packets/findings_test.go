@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -42,6 +43,7 @@ func TestEveryQuirkHasItsCase(t *testing.T) {
 
 // A finding in which Redis cannot start from its own nodes.conf reproduces every time, although it says that it was recorded from Redis.
 func TestRestartFindingsReproduce(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	cfg := runner.Config{
 		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Seed: 1, Mode: runner.Strict, Proven: new(runner.Proven),

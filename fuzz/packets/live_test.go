@@ -29,6 +29,7 @@ func openEngine(t *testing.T, env campaign.Env, lanes int) *Engine {
 
 // With Redis on both sides, any finding or wrong prediction is a bug in the fuzzer.
 func TestOracleAgreesWithItself(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	list := fuzztest.Quirks(t)
 	d := oracletest.Redis(t)
@@ -61,6 +62,7 @@ func TestOracleAgreesWithItself(t *testing.T) {
 
 // A crash during the reset is a finding of the run before it.
 func TestCrashDuringReset(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
@@ -83,6 +85,7 @@ func TestCrashDuringReset(t *testing.T) {
 
 // Once the oracle has died of its memory on one lane, no lane uses a server twice. A crash of the target alone changes nothing.
 func TestServersAreNotReusedAfterCorruption(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := oracletest.Redis(t)
 	lanes := openEngine(t, campaign.Env{Oracle: d, Target: d}, 2).lanes

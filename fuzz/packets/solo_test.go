@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/busgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -178,6 +179,7 @@ func holdAllBut(t *testing.T, wanted []string, more ...string) (list *quirks.Lis
 
 // Redis as the target fails the known bugs that no hold puts aside, each as its own cause, and solo episodes then leave them out.
 func TestKnownBugsGoToTheTarget(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	wanted := []string{"wide-extension", "stale-lengths", "shard-id-short"}
 	list, held := holdAllBut(t, append(wanted, "far-extension", "shard-id-malformed")) // their terms select the wanted ones too
@@ -219,6 +221,7 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 
 // A campaign whose target crashes on an unsafe packet exits with 1 and says that Redis has the same bug.
 func TestUnsafePacketFailsTheCampaign(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	list, _ := holdAllBut(t, []string{"module-type-255"}, "rule=ext-out-of-bounds,ext-length-wide")
 	env := campaign.Env{Target: oracletest.Redis(t), Quirks: list}

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -21,6 +22,7 @@ func known(_ *scenario.Case, _ *verdict.Result, step *verdict.Step) []verdict.Ca
 // The bundled node survives in both modes what ends, hangs or corrupts Redis, and serves its clients. In strict mode its log says what was done
 // about it. In hardened mode its ledger does: an allowed defense, or none where slots, roles or a failover would diverge.
 func TestFindings(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	cases := casetest.Load(t, os.DirFS("../../fixtures/findings"))
 	target := oracletest.Bundled(t)
@@ -58,6 +60,7 @@ func TestFindings(t *testing.T) {
 
 // The windows that are printed are those of the node: quiet ones, then two that are breached and end the defenses.
 func TestWindows(t *testing.T) {
+	longtest.Slow(t)
 	c, err := WindowsCase()
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -63,6 +64,7 @@ func TestFaultsApply(t *testing.T) {
 
 // Of all faults in a source a process has the one that is chosen.
 func TestCombine(t *testing.T) {
+	longtest.Slow(t)
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"go.mod":                               "module github.com/slotdiff/slotdiff\n\ngo 1.24\n",

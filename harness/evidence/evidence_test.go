@@ -19,6 +19,7 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -409,6 +410,7 @@ func TestWriteFileStaysInside(t *testing.T) {
 
 // The words of the replay command survive a shell unchanged.
 func TestReplayCommand(t *testing.T) {
+	longtest.Slow(t)
 	plain := ReplayCommand(Replay{Case: "redirect/moved_after_claim", Mode: "strict", Seed: 1<<64 - 1})
 	if want := "slotdiff replay redirect/moved_after_claim --mode strict --seed 18446744073709551615"; plain != want {
 		t.Errorf("got  %s\nwant %s", plain, want)

@@ -57,6 +57,7 @@ ok
 `
 
 func TestFactsOfRedis(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	text, _, err := runner.Record(t.Context(), "x.case", []byte(reported+"\nsnapshot\n----\n"), oracletest.Redis(t), 1)
 	if err != nil {
@@ -107,6 +108,7 @@ func (n outdatedNode) ReadFile(name string) ([]byte, error) {
 }
 
 func TestSavedFacts(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	never := &forgetful{node, func() bool { return true }}
@@ -136,6 +138,7 @@ func TestSavedFacts(t *testing.T) {
 }
 
 func TestFinalSnapshot(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	always := func(name string) oracle.Driver { return &named{redis, func() string { return name }} }
@@ -213,6 +216,7 @@ func TestRareStateOfTheReference(t *testing.T) {
 
 // A fact that always differs does not bring one with it that varies on the reference, unless the target's value is none of the reference's.
 func TestSteadyFactBesideAVaryingOne(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	const epoch = "a saved current-epoch: 3 (outdated)"
@@ -239,6 +243,7 @@ func TestSteadyFactBesideAVaryingOne(t *testing.T) {
 
 // A target that cannot be given a directive is not blamed for the flag that the oracle has from it.
 func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	other := &named{node, func() string { return "other" }} // a snapshot would show it
@@ -266,6 +271,7 @@ func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
 
 // A difference that the baseline accepts does not make a case flaky if it comes only once. Another one beside it still does.
 func TestAcceptedFactNeedsNoProof(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	once := func() func() bool {
@@ -301,6 +307,7 @@ func (d *relabeled) Identity() oracle.Identity { return d.id }
 
 // Nothing says whether Redis has changed the final state. That excuses only the bundled node, and the result shows the difference.
 func TestSnapshotOfASubstitute(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	later := &relabeled{&named{redis, func() string { return "later" }}, oracle.Identity{Product: "redis", Version: "8.6.99"}}
@@ -320,6 +327,7 @@ func TestSnapshotOfASubstitute(t *testing.T) {
 }
 
 func TestDeniedInvariantsAreCounted(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	cfg := runner.Config{Target: oracletest.Redis(t), Mode: runner.Strict}
 	for rule, want := range map[string]int{"-role": 1, "-cluster|saveconfig": 1, "-echo": 0} {
@@ -333,6 +341,7 @@ func TestDeniedInvariantsAreCounted(t *testing.T) {
 
 // A node that refuses one probe is checked again after the next step.
 func TestRefusedProbeDoesNotEndTheChecks(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	cfg := runner.Config{Target: oracletest.Redis(t), Mode: runner.Strict}
 	const text = `node a rename-command="ROLE r" user="default on nopass ~* +@all -ping"

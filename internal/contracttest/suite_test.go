@@ -37,6 +37,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestFR_P2C_007_STRICT(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	level(t, strict)
 }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -39,6 +40,7 @@ func TestUnixSocketAndPIDFile(t *testing.T) {
 
 // daemonize gives the shell back at once, and the node runs on.
 func TestDaemonize(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	exe, port := buildNode(t, dir), freePort(t)

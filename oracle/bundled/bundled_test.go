@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -34,6 +35,7 @@ func TestMain(m *testing.M) {
 
 // The program built of cmd/slotnode.
 func TestBuilt(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	d := oracletest.Bundled(t)
 	if id := d.Identity(); id.Product != bundled.Product || id.How != oracle.Bundled || id.Digest == "" {
@@ -54,6 +56,7 @@ func TestBuilt(t *testing.T) {
 
 // Nodes that share a process end independently: by a crash, by a kill, or by themselves.
 func TestShared(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	d := oracletest.Bundled(t)
 	nodes := map[string]oracle.Node{}
@@ -142,6 +145,7 @@ func TestShared(t *testing.T) {
 
 // A node's clock can run faster than real time, and keeps its rate over a restart.
 func TestPaced(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	d := oracletest.Bundled(t)
 	if p, ok := d.(oracle.Paced); !ok || !p.Paced() {

@@ -54,6 +54,7 @@ func saved(t *testing.T, n oracle.Node) []byte {
 
 // The node writes what Redis writes, and each starts from what the other wrote.
 func TestNodesConfBothWays(t *testing.T) {
+	longtest.Slow(t)
 	real, ours := oracletest.Redis(t), oracletest.Bundled(t)
 	start := func(d oracle.Driver, name string, conf []byte) []byte {
 		return saved(t, oracletest.Start(t, d, oracle.NodeSpec{

@@ -120,6 +120,7 @@ func do(t *testing.T, n oracle.Node, args ...any) (any, error) {
 }
 
 func TestNodeLife(t *testing.T) {
+	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -211,6 +212,7 @@ func testNodeLife(t *testing.T, d *container.Driver, shared bool) {
 
 // A container is used again, and the next node sees nothing of the one before.
 func TestReuse(t *testing.T) {
+	longtest.Slow(t)
 	d := open(t)
 	first, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a", Directives: [][2]string{{"maxmemory-policy", "allkeys-lru"}}, Files: map[string][]byte{"note": []byte("x")}})
 	if err != nil {
@@ -300,6 +302,7 @@ func TestStubborn(t *testing.T) {
 }
 
 func TestBadDirective(t *testing.T) {
+	longtest.Slow(t)
 	d := open(t)
 	_, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a", Directives: [][2]string{{"maxmemory", "much"}}})
 	var e *oracle.StartError
@@ -447,6 +450,7 @@ func TestSweepAfterSIGKILL(t *testing.T) {
 }
 
 func TestNoEngine(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	for host, want := range map[string]string{
 		"unix://" + filepath.Join(t.TempDir(), "dead.sock"): "no engine answers",
@@ -463,6 +467,7 @@ func TestNoEngine(t *testing.T) {
 }
 
 func TestNoImage(t *testing.T) {
+	longtest.Slow(t)
 	begin(t)
 	for _, image := range []string{"localhost/slotdiff-absent:1", "localhost/absent:1"} {
 		_, err := container.Open(t.Context(), container.Options{Image: image})
@@ -473,6 +478,7 @@ func TestNoImage(t *testing.T) {
 }
 
 func TestWrongVersion(t *testing.T) {
+	longtest.Slow(t)
 	begin(t)
 	_, err := container.Open(t.Context(), container.Options{Version: "7.0"})
 	if err == nil || !strings.Contains(err.Error(), "want 7.0") {

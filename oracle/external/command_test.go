@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
@@ -168,6 +169,7 @@ func TestFailedStartNamesItsCause(t *testing.T) {
 }
 
 func TestServerThatNeverGetsReady(t *testing.T) {
+	longtest.Slow(t)
 	project(t, nil)
 	_, err := process.Open(t.Context(), process.Options{
 		Binary: process.Binary{Argv: []string{"sh", "-c", "exec sleep 60"}}, How: oracle.Command, StartTimeout: 50 * time.Millisecond,

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
@@ -30,6 +31,7 @@ func do(t *testing.T, a netip.AddrPort, args ...any) any {
 }
 
 func TestAddresses(t *testing.T) {
+	longtest.Slow(t)
 	real := oracletest.Redis(t)
 	a := oracletest.Start(t, real, oracle.NodeSpec{Name: "a"})
 	b := oracletest.Start(t, real, oracle.NodeSpec{Name: "b"})
@@ -154,6 +156,7 @@ func TestAddressOfASmallServer(t *testing.T) {
 }
 
 func TestAddressesRefused(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	real := oracletest.Redis(t)
 	n := oracletest.Start(t, real, oracle.NodeSpec{Name: "a"})
@@ -193,6 +196,7 @@ func TestAddressesRefused(t *testing.T) {
 }
 
 func TestCommand(t *testing.T) {
+	longtest.Slow(t)
 	bin := oracletest.Binary(t)
 	// A relative path, options of its own, a wrapper that is not replaced by the
 	// server, and one that logs nothing.

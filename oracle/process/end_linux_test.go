@@ -5,9 +5,12 @@ package process_test
 import (
 	"fmt"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 func TestNodesEndWithAKilledTool(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	cmd, pids := startTool(t)
 	if err := cmd.Process.Kill(); err != nil {

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -88,6 +89,7 @@ func startTool(t *testing.T) (*exec.Cmd, []int) {
 }
 
 func TestToolIsInterrupted(t *testing.T) {
+	longtest.Slow(t)
 	noLeftovers(t)
 	cmd, pids := startTool(t)
 	// As a terminal does it: the whole group of the tool.
@@ -106,6 +108,7 @@ func TestToolIsInterrupted(t *testing.T) {
 }
 
 func TestToolIsKilled(t *testing.T) {
+	longtest.Slow(t)
 	noLeftovers(t)
 	cmd, pids := startTool(t)
 	if err := cmd.Process.Kill(); err != nil {

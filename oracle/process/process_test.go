@@ -79,6 +79,7 @@ func await(t *testing.T, what string, cond func() bool) {
 }
 
 func TestNodeLife(t *testing.T) {
+	longtest.Slow(t)
 	noLeftovers(t)
 	d := open(t, process.Options{Binary: oracletest.Binary(t), Product: "redis", Version: "8.6"})
 	id := d.Identity()
@@ -192,6 +193,7 @@ func TestNodeLife(t *testing.T) {
 
 // A pair of ports that the caller holds outlives the node: the next one gets it.
 func TestPortOfTheCaller(t *testing.T) {
+	longtest.Slow(t)
 	d := oracletest.Redis(t)
 	port, err := oracle.AcquirePort()
 	if err != nil {
@@ -228,6 +230,7 @@ func TestPortOfTheCaller(t *testing.T) {
 }
 
 func TestCrashAndExit(t *testing.T) {
+	longtest.Slow(t)
 	noLeftovers(t)
 	d := open(t, process.Options{Binary: oracletest.Binary(t)})
 	n := oracletest.Start(t, d, oracle.NodeSpec{})
@@ -251,6 +254,7 @@ func TestCrashAndExit(t *testing.T) {
 }
 
 func TestBadDirective(t *testing.T) {
+	longtest.Slow(t)
 	noLeftovers(t)
 	d := open(t, process.Options{Binary: oracletest.Binary(t)})
 	_, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a", Directives: [][2]string{{"maxmemory", "much"}}})
@@ -274,6 +278,7 @@ func script(t *testing.T, text string) []string {
 }
 
 func TestBadBinaries(t *testing.T) {
+	longtest.Slow(t)
 	noLeftovers(t)
 	for _, c := range []struct {
 		name string
@@ -302,6 +307,7 @@ func TestBadBinaries(t *testing.T) {
 }
 
 func TestStartIsCancelled(t *testing.T) {
+	longtest.Slow(t)
 	noLeftovers(t)
 	// Hangs as a node only, so that the driver opens.
 	bin := oracletest.Binary(t)
@@ -329,6 +335,7 @@ func TestStartIsCancelled(t *testing.T) {
 
 // Another server takes the port between its reservation and the bind. The driver must notice, and take another.
 func TestPortClash(t *testing.T) {
+	longtest.Slow(t)
 	bin := oracletest.Binary(t)
 	noLeftovers(t)
 	server := strings.Join(bin.Argv, " ")

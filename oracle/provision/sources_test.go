@@ -22,6 +22,7 @@ import (
 
 	"github.com/ulikunitz/xz"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -133,6 +134,7 @@ func TestReleaseArchive(t *testing.T) {
 
 // A build has TLS as soon as the machine has OpenSSL's headers, and one without TLS says why.
 func TestReleaseArchiveWithTLS(t *testing.T) {
+	longtest.Slow(t)
 	bin := buildMachine(t)
 	pinArchive(t, stubRelease(t))
 	archive := os.Getenv(archiveVariable)

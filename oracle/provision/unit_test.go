@@ -10,10 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 func TestCompareDeb(t *testing.T) {
+	longtest.Slow(t)
 	// In rising order; equal neighbors are joined by "=".
 	rising := []string{
 		"1.0~~", "1.0~rc1", "1.0 = 1.0-0 = 0:1.0 = 1.00", "1.0-1~deb12u1", "1.0-1", "1.0-1+b1", "1.0-2", "1.0-10",

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -112,6 +113,7 @@ func mustOpen(t *testing.T) (*Dir, []string) {
 }
 
 func TestSweepAfterSIGKILL(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	run, path, pid := startChild(t, "own")
 
@@ -146,6 +148,7 @@ func TestSweepAfterSIGKILL(t *testing.T) {
 }
 
 func TestSweepSparesOtherProcesses(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	run, path, pid := startChild(t, "stranger")
 	run.Process.Kill()

@@ -70,6 +70,7 @@ func TestReportsOnRedis(t *testing.T) {
 }
 
 func TestTextInputsOnRedis(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	for name, want := range map[string]string{
@@ -138,6 +139,7 @@ func election(t *testing.T, voters ...int) []byte {
 }
 
 func TestWinnerIsPromoted(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	for how, voters := range map[string][]int{"FORCE": {0, 1}, "TAKEOVER": {0}} {

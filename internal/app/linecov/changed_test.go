@@ -78,6 +78,7 @@ func listed(t *testing.T, build string) string {
 }
 
 func TestKindsOfChanges(t *testing.T) {
+	longtest.Slow(t)
 	const edit = "sed -i 's/votes < needed/votes <= needed/' "
 	for _, tc := range []struct{ name, change, want string }{
 		{"a deleted check", "sed -i 5,6d votes.c", "1 votes.c:5"},
@@ -128,6 +129,7 @@ func failover(votes, needed int) []bool {
 
 // Children write their own counters. One that dies halfway through a file takes nothing from those before and after it.
 func TestChildThatDiesWhileItWrites(t *testing.T) {
+	longtest.Slow(t)
 	var text, calls strings.Builder
 	for i := range 300 {
 		fmt.Fprintf(&text, "int f%d(int x) { return x > 1 ? x : %[1]d; }\n", i)

@@ -154,6 +154,7 @@ func useRustsLLVM(t *testing.T) {
 
 // The branches that killed and exiting processes took are not listed, however often the counters are read. The one that none took is.
 func TestChanges(t *testing.T) {
+	longtest.Slow(t)
 	for _, tc := range []struct {
 		file, text, build, function string
 		lines, untaken              int
@@ -204,6 +205,7 @@ func TestChanges(t *testing.T) {
 }
 
 func TestProgramWithoutCounters(t *testing.T) {
+	longtest.Slow(t)
 	repository(t, "toy.c", toyC)
 	for _, build := range []string{"gcc -o toy toy.c", "gcc --coverage -s -o toy toy.c"} {
 		shell(t, build)
@@ -215,6 +217,7 @@ func TestProgramWithoutCounters(t *testing.T) {
 }
 
 func TestChangesThatCannotBeTrusted(t *testing.T) {
+	longtest.Slow(t)
 	base := repository(t, "toy.c", toyC)
 	setuptest.Write(t, "added.c", "void f(void) {}\n")
 	setuptest.Write(t, "notes.txt", "no code\n")

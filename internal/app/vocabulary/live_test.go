@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -35,6 +36,7 @@ func sheetsOf(t *testing.T, a, b oracle.Driver) map[string]string {
 }
 
 func TestSheetsOfRealServers(t *testing.T) {
+	longtest.Slow(t)
 	redis, valkey := oracletest.Redis(t), oracletest.Server(t, "valkey", "9")
 	sheets := sheetsOf(t, redis, valkey)
 	if diff := cmp.Diff(sheets, sheetsOf(t, valkey, redis)); diff != "" {
@@ -131,6 +133,7 @@ func TestOnlyAnAcceptedInputReaches(t *testing.T) {
 }
 
 func TestEveryValueOfAChoiceIsSet(t *testing.T) {
+	longtest.Slow(t)
 	redis := oracletest.Redis(t)
 	both, _ := askBoth(t.Context(), [2]oracle.Driver{redis, redis})
 	all := strings.Join(slices.Collect(maps.Values(sheetsOf(t, redis, redis))), "")

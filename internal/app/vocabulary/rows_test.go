@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -45,6 +46,7 @@ func TestCommandOfTheTargetIsHeldToItsKeys(t *testing.T) {
 }
 
 func TestRowsOfTheReference(t *testing.T) {
+	longtest.Slow(t)
 	oracletest.Release(t, "redis", "8.6")
 	redis := oracletest.Redis(t)
 	if rows := added(t, redis, redis, "matrix/own_slot", "matrix/directives"); rows != nil {

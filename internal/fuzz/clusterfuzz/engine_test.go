@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/record"
@@ -201,6 +202,7 @@ func TestLostKindOfFaultIsALack(t *testing.T) {
 
 // The campaign's description of the target leaves out what both builds lack. The engine puts that back, and nothing else.
 func TestFailoverThatBothBuildsLack(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	without := func() oracle.Driver {
 		return fuzztest.Configured(oracletest.Redis(t), [2]string{"user", "default on nopass ~* &* +@all -cluster|failover"})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -39,6 +40,7 @@ func TestLoopbackGuardAcceptsPrograms(t *testing.T) {
 
 // TestBundledNodeAgrees sends the same programs to Redis and to the bundled node, and compares the bytes of the replies.
 func TestBundledNodeAgrees(t *testing.T) {
+	longtest.Slow(t)
 	const batch, mostReported = 200, 10
 	var conns [2]*client.Conn
 	for i, d := range []oracle.Driver{oracletest.Redis(t), oracletest.Bundled(t)} {

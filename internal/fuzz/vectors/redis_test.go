@@ -12,15 +12,20 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // TestReactions checks the table against Redis, with a new server for each packet.
-func TestReactions(t *testing.T) { checkReactions(t, bus.Redis, oracletest.Redis(t)) }
+func TestReactions(t *testing.T) {
+	longtest.Slow(t)
+	checkReactions(t, bus.Redis, oracletest.Redis(t))
+}
 
 func TestValkeyReactions(t *testing.T) {
+	longtest.Slow(t)
 	checkReactions(t, bus.Valkey, oracletest.Server(t, "valkey", "9.1"))
 }
 

@@ -8,12 +8,14 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 func TestReadOfARealServer(t *testing.T) {
+	longtest.Slow(t)
 	n, err := oracletest.Server(t, "valkey", "9").Start(t.Context(), oracle.NodeSpec{Name: "a", Directives: [][2]string{
 		{"cluster-slot-stats-enabled", "yes"}, {"commandlog-request-larger-than", "100"}, {"cluster-allow-reads-when-down", "yes"},
 	}})

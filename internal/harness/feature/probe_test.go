@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -25,6 +26,7 @@ func probe(t *testing.T, d oracle.Driver) *Server {
 }
 
 func TestRedisLacksNothing(t *testing.T) {
+	longtest.Slow(t)
 	if s := probe(t, oracletest.Redis(t)); s.Lacks != 0 || s.Missing != 0 || s.Refused != nil || s.StartsFull ||
 		s.Problems != nil || s.ClusterOff || s.Dialect != bus.Redis || s.MigratesSlots || !s.HasSecret {
 		t.Errorf("%+v", s)
@@ -32,6 +34,7 @@ func TestRedisLacksNothing(t *testing.T) {
 }
 
 func TestValkeyShowsItsDialect(t *testing.T) {
+	longtest.Slow(t)
 	if s := probe(t, oracletest.Server(t, "valkey", "9.1")); s.Dialect != bus.Valkey || !s.MigratesSlots || s.HasSecret {
 		t.Errorf("%+v", s)
 	}
@@ -144,6 +147,7 @@ func TestSlowdownGrowsWithTheTimings(t *testing.T) {
 }
 
 func TestRedisShowsEveryEffect(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	s := probe(t, redis)

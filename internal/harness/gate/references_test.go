@@ -62,6 +62,7 @@ func TestFixesProfile(t *testing.T) {
 // Valkey under each way of naming its own answers. The cases show a command that it lacks, a crash, a bug of its own, a bug of Redis, a
 // plain difference, and a feature that it lacks although no command of the case is refused.
 func TestValkeyAgainstItsAnswers(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	oracletest.Release(t, "valkey", "9.1")
 	names := []string{
@@ -104,6 +105,7 @@ func TestValkeyAgainstItsAnswers(t *testing.T) {
 // Valkey's own cases run on a target that speaks its dialect, whatever the reference is, and on no other. A mixed case has one cause, and a
 // puppet leaves out the secret.
 func TestDialectsDecideWhatRuns(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	oracletest.Release(t, "valkey", "9.1")
 	oracletest.Binary(t)

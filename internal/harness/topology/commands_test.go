@@ -91,6 +91,7 @@ func testCommands(t *testing.T, aclRule string, transactions int) {
 
 // A single node is asked for its view once before it gets its slots, and once afterwards.
 func TestSingleNodeIsReadTwice(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	n := oracletest.Start(t, oracletest.Redis(t), oracle.NodeSpec{Name: "a"})
 	conn, err := client.Dial(t.Context(), n.Addr(), 10*time.Second)

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -90,6 +91,7 @@ func recorder(t *testing.T) (netip.AddrPort, <-chan string) {
 }
 
 func TestRecipesCanBePasted(t *testing.T) {
+	longtest.Slow(t)
 	for _, recipe := range []string{"kvrocks.py", "dragonfly.py"} {
 		text := string(setuptest.Read(t, "../../../docs/hooks/"+recipe))
 		line := regexp.MustCompile(`(?ms)^slotdiff run .*?"$`).FindString(text)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -26,6 +27,7 @@ func TestDroppedReleaseIsSkippedVisibly(t *testing.T) {
 }
 
 func TestCommandDecides(t *testing.T) {
+	longtest.Slow(t)
 	oracletest.Release(t, "redis", "8.6")
 	for command, passes := range map[string]bool{"true": true, "false": false} {
 		if err := run(t.Context(), []string{"redis@8.6", command}, t.Output()); (err == nil) != passes {

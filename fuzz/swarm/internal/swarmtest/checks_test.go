@@ -114,6 +114,7 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 
 // A step that releases the server from a check hides a fault from it, and that is counted.
 func TestWhatIsNotPromisedIsMissed(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	p := poolWith(t, losesCount)
 	for _, step := range []string{
@@ -131,6 +132,7 @@ func TestWhatIsNotPromisedIsMissed(t *testing.T) {
 
 // A client that could not learn its id is still unblocked at the end, and gets its reply. The check that it misses is counted.
 func TestBlockedClientWithoutAnID(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	p := poolWith(t, fault{"CLIENT", func(_ *session, args []string) [][]string {
 		if args[1] == "ID" {
@@ -178,6 +180,7 @@ func TestClustersAreReset(t *testing.T) {
 
 // A command that names another machine does not reach a node.
 func TestAddressesStayOnLoopback(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	p := poolWith(t, fault{"MIGRATE", func(*session, []string) [][]string {
 		t.Error("the proxy has got the command")
@@ -190,6 +193,7 @@ func TestAddressesStayOnLoopback(t *testing.T) {
 }
 
 func TestMisspelledDirectiveIsNamed(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	lines := serverWith(t, fault{}).LeftOut(parse(t, lone+"start appendonly yes\nstart io-thread 4\n"))
 	if len(lines) != 1 || !strings.Contains(lines[0], "start io-thread") {

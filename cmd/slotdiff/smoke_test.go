@@ -13,6 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
+// This file has the only quick tests that start processes: one on real Redis for each of the three uses.
+
 // passOnRedis runs a command against live Redis. It must exit with 0, and its summary.json is decoded.
 func passOnRedis(t *testing.T, line string, summary any) {
 	t.Helper()
@@ -48,5 +50,16 @@ func TestFuzzClusterOnRedis(t *testing.T) {
 	passOnRedis(t, "fuzz cluster --faults none --replicas 0 --execs 1", &sum)
 	if sum.Totals.Episodes == 0 || sum.Totals.Commands == 0 {
 		t.Errorf("%s against %s: %+v", sum.Target, sum.Oracle, sum.Totals)
+	}
+}
+
+// The replay of a known bug of Redis shows it.
+func TestReplayOnRedis(t *testing.T) {
+	t.Parallel()
+	oracletest.Release(t, "redis", "8.6.3")
+	const file = "../../fixtures/traces/failed-bitfield-is-not-replicated.trace"
+	cmd := exec.CommandContext(t.Context(), "slotdiff", "replay", file, "--oracle", "none", "--target", "redis@8.6", "--out", t.TempDir())
+	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), "a replica differs from its master") {
+		t.Errorf("%v\n%s", cmd.ProcessState, out)
 	}
 }
