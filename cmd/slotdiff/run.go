@@ -121,7 +121,7 @@ stands for its fixed bugs.
 			if cases, err = live.notRunIn(restOf, cases); err != nil {
 				return err
 			}
-			if err := phase.choose(cmd.Flags(), &opt, everyProfile); err != nil {
+			if err := phase.choose(cmd.Flags(), &opt, len(args) == 0 && len(profiles) == 0); err != nil {
 				return err
 			}
 			if list {

@@ -67,7 +67,7 @@ func (p *swarmPhase) flag(fl *pflag.FlagSet) {
 	fl.DurationVar(&p.duration, "swarm-time", 0, "in place of those episodes, search for this long after the cases of the first shard")
 }
 
-// choose drops the phase unless it was asked for, or the run has all cases.
+// choose drops the phase unless it was asked for, or the run has all cases. The rest of a stopped run has it too.
 func (p *swarmPhase) choose(fl *pflag.FlagSet, o *suiteOptions, allCases bool) error {
 	shard, _ := parseShard(o.shard) // it has been checked
 	byTime, byCount := fl.Changed("swarm-time"), fl.Changed("swarm-episodes")
@@ -203,8 +203,8 @@ func (r *swarmRun) finish(ctx context.Context, cases gate.Outcome) ([]swarm.Part
 	defer r.stop()
 	r.release()
 	r.running.Wait()
-	if !r.counts(cases) {
-		return nil, nil
+	if !r.counts(cases) { // a confirmed failure stands, however far the search has got
+		return slices.DeleteFunc(r.parts, func(p swarm.Part) bool { return p.Verdict != verdict.Fail }), nil
 	}
 	r.noteAccepted(r.findings)
 	return r.parts, r.err
