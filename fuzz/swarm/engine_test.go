@@ -80,6 +80,8 @@ type capable struct{ oracle.Driver }
 
 func (capable) Capabilities() oracle.Capabilities { return oracle.AllCapabilities }
 
+func (capable) Identity() oracle.Identity { return oracle.Identity{} }
+
 func engineOf(reference, target model, twoBuilds bool) *Engine {
 	s := &drive.Server{Driver: capable{}, Catalog: cmdgen.LoadCatalog()}
 	e := newEngine(campaign.Env{OnlyNew: twoBuilds, Bugs: new(tracker.Collection)}, Options{Target: s}, &target)

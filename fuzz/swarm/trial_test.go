@@ -49,7 +49,7 @@ func groupsOf(ctx context.Context, t *testing.T, e *Engine) []*triage.Group {
 
 func TestErrorRatesOfTraces(t *testing.T) {
 	t.Parallel()
-	opts := Options{Target: &drive.Server{Catalog: cmdgen.NewCatalog(nil, nil)}, Trace: traceOf("STRLEN k")}
+	opts := Options{Target: &drive.Server{Driver: capable{}, Catalog: cmdgen.NewCatalog(nil, nil)}, Trace: traceOf("STRLEN k")}
 	racy := func(b *ratetest.Build) *model {
 		return new(model(func(*trace.Trace) *drive.Violation { return map[bool]*drive.Violation{true: crashIn("f")}[b.Fails()] }))
 	}
