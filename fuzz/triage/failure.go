@@ -183,7 +183,7 @@ func (j *job) file(ctx context.Context, p proof) *Group {
 		p.row, p.listed = j.rowOf(ctx, &p), j.listedAs(ctx, &p)
 		p.realTime = j.rateInRealTime(ctx, &p)
 	}
-	bug, told := j.asBug(&p), p.forEngine()
+	bug, facts := j.asBug(&p), p.forEngine()
 	if tracked {
 		j.rateOverSeeds(ctx, &p, bug)
 		filed := j.bugs.File(bug)
@@ -192,8 +192,8 @@ func (j *job) file(ctx context.Context, p proof) *Group {
 	if p.isSmall() && j.isBug(&p) {
 		j.format.Avoid.Hit(f.Input.Avoidable(f.Signature)...)
 	}
-	told.Counts = p.counts() && bug.Status.Fails()
-	files := f.Files(ctx, told)
+	facts.Counts = p.counts() && bug.Status.Fails()
+	files := f.Files(ctx, facts)
 	if samples := p.trials.Text(evidence.OmitsShipped()); samples != nil {
 		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: samples})
 	}
@@ -201,7 +201,7 @@ func (j *job) file(ctx context.Context, p proof) *Group {
 		Group: j.groupOf(&p), Result: resultOf(p.cause(), sha256.Sum256(f.Input.Text()), p.began), Files: files, Replay: j.format.Replay, Bug: bug,
 	})
 	j.fail(err)
-	if tracked && told.Counts && err == nil {
+	if tracked && facts.Counts && err == nil {
 		r := &reported{p, g, bug.Text}
 		j.failures.reported.Store(f.Signature, r)
 		j.failures.reported.Store(p.original.Signature, r)
