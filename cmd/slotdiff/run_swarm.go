@@ -26,6 +26,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
 	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
@@ -58,6 +59,9 @@ const (
 	ampleTime = 4
 	// tracesBeside is how many traces a processor runs beside the cases. More would only need more clusters.
 	tracesBeside = 2
+	// loneTracesBeside replaces it for a server that runs only as a single node. Such a cluster is cheap, and a young server's old bugs keep
+	// many of its traces waiting for a timeout.
+	loneTracesBeside = 6
 	// filesForBoth is the least limit on open files that the cases, which plan with all of them, leave enough of.
 	filesForBoth = 1 << 14
 )
@@ -237,6 +241,9 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 	}
 	if !r.followsCases() {
 		env.Parallel = tracesBeside * resources.CPUs()
+		if env.Hook == "" && env.Reference.Lacks&(feature.Admin|feature.Meet) != 0 {
+			env.Parallel = loneTracesBeside * resources.CPUs()
+		}
 	}
 	engine, err := newSwarm(ctx, env, "")
 	if why, unsuited := errors.AsType[campaign.UnsuitedError](err); unsuited {

@@ -28,10 +28,14 @@ const (
 
 // Format implements [subject.Engine].
 func (e *Engine) Format() subject.Format {
+	reruns := firstRound * e.Parallel
+	if !e.Beside { // one trial may then take them all
+		reruns = min(widestRound, reruns)
+	}
 	return subject.Format{
 		Takes: func(ext string, _ []byte) bool { return ext == trace.Ext }, Parse: e.parse, Replay: e.Replay,
 		Register: e.register, Avoid: e.env.Bugs.Avoidance(e.Name()), HasReference: e.reference != nil, Given: e.opts.Trace != nil,
-		Reruns: min(widestRound, firstRound*e.Parallel), Waits: !e.Beside,
+		Reruns: reruns, Waits: !e.Beside,
 	}
 }
 
