@@ -2,25 +2,17 @@ package show
 
 import (
 	"cmp"
-	_ "embed"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/oracle"
 )
-
-// helpers is a module whose definitions are two blank lines apart. A script gets those that it uses.
-//
-//go:embed helpers.py
-var helpers string
 
 // endings has the call that looks for a violation of each check, once the clients have left.
 var endings = map[drive.Check]string{
@@ -48,63 +40,7 @@ func Script(t *trace.Trace, v *drive.Violation, s *drive.Server, attempts int) [
 	head := `#!/usr/bin/env python3
 # Usage: python3 repro.py PATH/TO/SERVER [ARGUMENTS]. It exits with 1 if the bug shows, with 0 if not, and with 2 if it cannot tell.
 # ` + safetext.Line(v.Cause) + "\n"
-	return []byte(head + linked(own, "main(steps, CONFIG, ARGUMENTS, ATTEMPTS)\n"))
-}
-
-var (
-	functionName = lazyre.New(`^def (\w+\()`)
-	// use matches the call of a function, as "name(", and the use of a module, as "name.".
-	use = lazyre.New(`[.\w"]*\w[(.]`)
-)
-
-// definition is a block of the helpers.
-type definition struct {
-	// call is empty for a class or variables, which every script gets.
-	text, call string
-	uses       []string
-}
-
-var definitions = sync.OnceValue(func() (all []definition) {
-	for _, text := range strings.Split(strings.TrimSpace(helpers), "\n\n\n")[1:] {
-		d := definition{text: text, uses: usesIn(text)}
-		if m := functionName.FindStringSubmatch(text); m != nil {
-			d.call = m[1]
-		}
-		all = append(all, d)
-	}
-	return all
-})
-
-func usesIn(text string) []string {
-	uses := use.FindAllString(text, -1)
-	for i, u := range uses {
-		uses[i] = u[:strings.IndexAny(u, "(.")+1]
-	}
-	return uses
-}
-
-// linked puts the imports before a text, and the helpers that it needs between it and the last line.
-func linked(own, last string) string {
-	used := map[string]bool{}
-	for todo := append(usesIn(own+"\n"+last), ""); len(todo) > 0; todo = todo[1:] {
-		for _, d := range definitions() {
-			if d.call == todo[0] && !used[d.call] {
-				todo = append(todo, d.uses...)
-			}
-		}
-		used[todo[0]] = true
-	}
-	imports, _, _ := strings.Cut(helpers, "\n\n")
-	lines := slices.DeleteFunc(strings.Split(imports, "\n"), func(line string) bool {
-		return !strings.HasPrefix(line, "from ") && !used[strings.TrimPrefix(line, "import ")+"."]
-	})
-	blocks := []string{strings.Join(lines, "\n"), own}
-	for _, d := range definitions() {
-		if used[d.call] {
-			blocks = append(blocks, d.text)
-		}
-	}
-	return strings.Join(append(blocks, last), "\n\n\n")
+	return []byte(head + withHelpers(own, "main(steps, CONFIG, ARGUMENTS, ATTEMPTS)\n"))
 }
 
 // program is the body of a script's function steps.
