@@ -51,6 +51,8 @@ type fake struct {
 	err   error            // of the second episode
 	wait  bool             // until the end of the campaign, from the second episode on
 	none  bool             // waits in the first already
+	// onWait, if not nil, is called before an episode waits.
+	onWait func()
 }
 
 func (f *fake) Name() string { return "fake" }
@@ -64,6 +66,9 @@ func (f *fake) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tria
 		return campaign.Stats{}, nil, f.err
 	}
 	if f.wait && n > 0 || f.none {
+		if f.onWait != nil {
+			f.onWait()
+		}
 		<-ctx.Done()
 		return campaign.Stats{Commands: 7, Packets: 9, Tokens: []string{"rule:b"}}, nil, ctx.Err()
 	}
@@ -320,8 +325,8 @@ func TestEngineError(t *testing.T) {
 // An interrupted campaign says so, and its state has only complete episodes.
 func TestInterrupt(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	e := &fake{t: t, wait: true}
-	time.AfterFunc(50*time.Millisecond, cancel)
+	defer cancel()
+	e := &fake{t: t, wait: true, onWait: cancel}
 	sum, err := campaign.Run(ctx, e, options(t, quiet()))
 	if err != nil || !sum.Interrupted || sum.Totals.Episodes != 1 || sum.ExitCode != 3 {
 		t.Errorf("%v, %+v", err, sum)

@@ -3,6 +3,8 @@ package commands
 import (
 	"context"
 	"errors"
+	"net"
+	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -12,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -52,6 +55,16 @@ func TestCrashWithoutAPlace(t *testing.T) {
 	}
 }
 
+type watchedConn struct {
+	net.Conn
+	beforeRead func()
+}
+
+func (c watchedConn) Read(b []byte) (int, error) {
+	c.beforeRead()
+	return c.Conn.Read(b)
+}
+
 // The time runs out before a hang can be confirmed. The episode must still return it.
 func TestHangAtTheDeadline(t *testing.T) {
 	longtest.Slow(t)
@@ -59,13 +72,22 @@ func TestHangAtTheDeadline(t *testing.T) {
 	d := oracletest.Redis(t)
 	e := unprobedEngine(t, Options{Oracle: d, Target: d, Commands: 500, ShrinkBudget: -1})
 	episodes(t, e, 1)
-	if err := e.bed.sides[targetSide].node.Pause(); err != nil {
+	paused := e.bed.sides[targetSide].node
+	if err := paused.Pause(); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*stallTime)
+	// The time counts from the first read that hangs, however long the episode takes to get there.
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+	ctx = dialer.With(ctx, func(addr netip.AddrPort) (net.Conn, error) {
+		c, err := dialer.Dial(t.Context(), addr, replyTimeout)
+		if err != nil || addr != paused.Addr() {
+			return c, err
+		}
+		return watchedConn{c, func() { time.AfterFunc(stallTime, cancel) }}, nil
+	})
 	_, found, err := e.Episode(ctx, 2)
-	if !errors.Is(err, context.DeadlineExceeded) || len(found) != 1 || found[0].Kind != triage.TargetHang {
+	if !errors.Is(err, context.Canceled) || len(found) != 1 || found[0].Kind != triage.TargetHang {
 		t.Fatalf("got %v and %+v", err, found)
 	}
 }

@@ -3,10 +3,12 @@ package garbage
 import (
 	"context"
 	"errors"
+	"net"
+	"net/netip"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -82,8 +84,12 @@ func TestGrowthIsNoticed(t *testing.T) {
 func TestInterrupt(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	began := time.Now()
-	if _, err := Socket(ctx, Options{Packets: packetsPerReset}); !errors.Is(err, context.Canceled) || time.Since(began) >= replyTimeout {
-		t.Errorf("%v after %v", err, time.Since(began))
+	dials := 0
+	ctx = dialer.With(ctx, func(netip.AddrPort) (net.Conn, error) {
+		dials++
+		return nil, context.Canceled
+	})
+	if _, err := Socket(ctx, Options{Packets: packetsPerReset}); !errors.Is(err, context.Canceled) || dials > 1 {
+		t.Errorf("%v after %d attempts to connect", err, dials)
 	}
 }

@@ -68,13 +68,14 @@ func TestDrawnTracesRepeat(t *testing.T) {
 }
 
 // A server that sleeps for an hour hangs on both clocks. A script that seldom reads the clock it waits for only keeps its turn.
+// It needs a tenth of a processor second in real time, and has the limit that the product gives any server.
 func TestOnlyRealTimeShowsAHang(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	p := virtualPool(t, oracletest.Redis(t))
 	steps := []string{"DEBUG SLEEP 3600", `EVAL "local t = os.clock() repeat for i = 1, 3e6 do end until os.clock() > t + 0.1" 0`}
 	judge.Repeat(t.Context(), len(steps), len(steps), func(i int) bool {
-		res, err := p.Run(t.Context(), parse(t, lone+"clock virtual seed 1\nmaster/c do "+steps[i]), drive.Options{Patience: 4 * time.Second})
+		res, err := p.Run(t.Context(), parse(t, lone+"clock virtual seed 1\nmaster/c do "+steps[i]), drive.Options{})
 		hangs, uncompared := res.Find(failure.Hang) != nil, res.Facts[outcome.Undecided] > 0
 		if err != nil || res.Trace.Virtual || res.Complete || hangs != (i == 0) || hangs == uncompared {
 			t.Errorf("%s: %v, %v, %v", steps[i], res.Violations, res.Facts, err)
