@@ -38,34 +38,37 @@ func crash(_ *rand.Rand, reference, target bool) judge.Sample {
 	return failures(when(reference, here), when(target, here))
 }
 
-// Each trial begins with a run in which the target has the fault and the sides differ, or both crash. The manual states these bounds, and
+// promise has the rates of a fault on two builds, and the least and the most share of trials in which the target may be blamed.
+type promise struct{ reference, target, least, most float64 }
+
+func promises() []promise {
+	rows := []promise{{0, 1, 1, 1}, {0, 0.2, 0.9, 1}, {0, 0.05, 0.5, 1}, {0.2, 1, 0.95, 1}}
+	for _, p := range []float64{0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.35, 0.5, 0.8} {
+		rows = append(rows, promise{p, p, 0, 0.005})
+	}
+	return rows
+}
+
+// The rulings on random answers depend on more than counts, so their rates are sampled.
+// Each trial begins with a run in which the target has the fault and the sides differ. The manual states these bounds, and
 // -v prints the rates.
 func TestErrorRates(t *testing.T) {
-	type rates struct{ reference, target, least, most float64 }
-	rows := []rates{{0, 1, 1, 1}, {0, 0.2, 0.9, 1}, {0, 0.05, 0.5, 1}, {0.2, 1, 0.95, 1}}
-	for _, p := range []float64{0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.35, 0.5, 0.8} {
-		rows = append(rows, rates{p, p, 0, 0.005})
-	}
-	for name, run := range map[string]fault{"answer": wrongAnswer, "garbage": garbage, "beside noise": besideNoise, "crash": crash} {
+	for name, run := range map[string]fault{"garbage": garbage, "beside noise": besideNoise} {
 		t.Run(name, func(t *testing.T) {
 			class, policy := judge.Difference, judge.PolicyFor(true, 6)
-			switch name {
-			case "crash":
-				class, policy = judge.Fatal, twoBuilds
-			case "beside noise":
+			longtest.Slow(t)
+			if name == "beside noise" {
 				longtest.Skip(t)
-			default:
-				longtest.Slow(t)
 			}
 			t.Parallel()
 			random := rand.New(rand.NewPCG(1, 2))
-			for _, row := range rows {
+			for _, row := range promises() {
 				rulings, reruns, trials := map[judge.Ruling]float64{}, 0.0, 3000.0
 				if row.least > 0 {
 					trials = 600
 				}
 				for range int(trials) {
-					both := name != "answer" && random.Float64() < row.reference
+					both := random.Float64() < row.reference
 					got := fill(judge.Observation{Class: class, Seen: run(random, both, true)}, policy, func(int) judge.Sample {
 						return run(random, random.Float64() < row.reference, random.Float64() < row.target)
 					})
@@ -74,7 +77,7 @@ func TestErrorRates(t *testing.T) {
 				}
 				blamed, open := rulings[judge.Confirmed]/trials, rulings[judge.Unconfirmed]/trials
 				t.Logf("reference %g, target %g: %.2f %% new, %.2f %% unconfirmed, %.0f reruns", row.reference, row.target, 100*blamed, 100*open, reruns/trials)
-				if blamed < row.least || blamed > row.most || class == judge.Difference && row.least == 0 && open > 0.01 {
+				if blamed < row.least || blamed > row.most || row.least == 0 && open > 0.01 {
 					t.Errorf("%+v: the rulings are %v", row, rulings)
 				}
 			}
