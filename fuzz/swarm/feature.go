@@ -145,11 +145,14 @@ func (ts *traits) featuresOf(s *trace.Step) (features []string) {
 		case arg[0] >= 'A' && arg[0] <= 'Z' && ts.options[c][arg] > 0:
 			features = append(features, name+" "+arg)
 		case cmdgen.IsExtreme(arg):
-			features = append(features, name+" with an extreme number")
+			features = append(features, name+withExtreme)
 		}
 	}
 	return features
 }
+
+// withExtreme ends the feature of a command that has a number near the limit of a type.
+const withExtreme = " with an extreme number"
 
 // hasSubcommand takes a nil c for an unknown command. No table lists the subcommands of DEBUG.
 func hasSubcommand(c *cmdgen.Command, args []string) bool {

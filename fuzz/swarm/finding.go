@@ -72,6 +72,7 @@ func (f finding) Describe(p subject.Proof) subject.Description {
 	server := f.engine.opts.Target
 	d := subject.Description{Symptom: f.Cause, Text: f.text(p), Page: show.Page(f.Result, f.Violation, server)}
 	if p.Small {
+		d.Trigger = f.engine.traits.headline(f.Trace, p.Reduced)
 		d.Script = show.Script(f.Trace, f.Violation, server, p.Attempts)
 	}
 	return d

@@ -51,7 +51,7 @@ func (s *shrinker) reduce(ctx context.Context, first sighting, p subject.Proof) 
 	passes := []func(){
 		r.dropEpisodes, r.wakeThreads, r.followEvidence, r.dropWaits, r.dropSetup, r.dropClasses, r.dropParts, r.replaceByLoad,
 		r.steady, r.dropFeatures, r.steady, r.dropSteps, r.simplify, r.replaceBySleep, r.dropSteps,
-		r.replaceByPlainest, r.dropArguments, r.dropSteps, r.simplify, r.dropSetup,
+		r.replaceByPlainest, r.dropArguments, r.simplifyNumbers, r.dropSteps, r.simplify, r.dropSetup,
 	}
 	if r.trace().Virtual {
 		passes = r.virtualPasses()

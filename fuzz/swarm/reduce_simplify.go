@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
@@ -146,6 +147,35 @@ func (r *reducer) dropArguments() {
 		}
 		return t.With(steps)
 	})
+}
+
+// ordinaryNumbers take the place of an extreme one. The second is for a time to live, a size or a limit, for which the first is too small.
+var ordinaryNumbers = []string{"1", "100000"}
+
+// simplifyNumbers replaces the extreme numbers that a violation does not need, so that they do not become part of the trigger.
+func (r *reducer) simplifyNumbers() {
+	for i := 0; i < len(r.trace().Steps) && r.trace().Commands() <= 2*fewCommands; i++ {
+		s := r.trace().Steps[i]
+		if c := r.traits.catalog.Named(s.Args); !s.IsCommand() || c == nil || c.MayDial() || s.Is("CONFIG") {
+			continue
+		}
+		for at, arg := range s.Args {
+			if cmdgen.IsExtreme(arg) {
+				r.try(r.spares(), withArgument(r.trace(), i, at, ordinaryNumbers)...)
+			}
+		}
+	}
+}
+
+// withArgument returns a copy of a trace for each value of one argument of a step.
+func withArgument(t *trace.Trace, step, at int, values []string) (candidates []*trace.Trace) {
+	for _, value := range values {
+		steps := slices.Clone(t.Steps)
+		steps[step].Args = slices.Clone(steps[step].Args)
+		steps[step].Args[at] = value
+		candidates = append(candidates, t.With(steps))
+	}
+	return candidates
 }
 
 // replaceByPlainest finds the commands for which any other of a class would do, so that they do not become part of the trigger.

@@ -15,7 +15,7 @@ func (r *reducer) virtualPasses() []func() {
 	return []func(){
 		r.dropUnreached, r.replaceWaits, r.followEvidence, r.dropWaits, r.dropAllSleeps, r.dropSetup, r.dropClasses, r.dropParts, r.dropFeatures,
 		r.dropSteps, r.replaceWaits, r.dropSleeps, r.simplify, r.dropSteps,
-		r.replaceByPlainest, r.dropArguments, r.dropSteps, r.simplify, r.dropSetup, r.dropSleeps, r.shortenSleeps,
+		r.replaceByPlainest, r.dropArguments, r.simplifyNumbers, r.dropSteps, r.simplify, r.dropSetup, r.dropSleeps, r.shortenSleeps,
 	}
 }
 

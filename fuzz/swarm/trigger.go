@@ -43,7 +43,7 @@ func (ts *traits) triggerOf(t *trace.Trace) *trigger {
 			anyAccess = narrowest
 		case cl != nil:
 			tr.require(cl.feature, cl.feature)
-		case strings.HasSuffix(narrowest, "extreme number"), isCode(narrowest):
+		case strings.HasSuffix(narrowest, withExtreme), isCode(narrowest):
 			tr.require(narrowest, narrowest)
 		case ts.isKeyed(s):
 			tr.access = narrowest
@@ -56,6 +56,26 @@ func (ts *traits) triggerOf(t *trace.Trace) *trigger {
 		tr.access = cmp.Or(tr.access, anyAccess)
 	}
 	return tr
+}
+
+// headline returns the trigger for the title of a bug. Only a reduction shows that an option or a value matters, so the commands of any
+// other trace go by their names alone.
+func (ts *traits) headline(t *trace.Trace, reduced bool) (names []string) {
+	own := ts.triggerOf(t).own()
+	if reduced {
+		return own
+	}
+	commandOf := map[string]string{}
+	for i := range t.Steps {
+		features := ts.featuresOf(&t.Steps[i])
+		for _, f := range features {
+			commandOf[f] = features[0]
+		}
+	}
+	for _, f := range own {
+		names = withFeature(names, cmp.Or(commandOf[f], f))
+	}
+	return names
 }
 
 func isCode(feature string) bool { return strings.HasPrefix(feature, codePrefix) }

@@ -118,7 +118,7 @@ func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	cataloged := f.candidate.Small && f.candidate.Result != nil && b.Row != ""
 	b.Reduced = cataloged || f.report.Tries > 0 && !f.report.OutOfTime
 	b.Trigger = caseinput.Trigger(f.reduced, f.cause.step, readsState(b.Cause))
-	b.Page = pageOf(f)
+	b.Page = t.withArguments(pageOf(f))
 	b.Title = tracker.Title(slices.DeleteFunc(slices.Clone(b.Trigger), func(name string) bool { return strings.HasPrefix(f.cause.Core, name) }), f.cause.Core)
 	return b
 }

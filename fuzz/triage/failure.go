@@ -278,7 +278,7 @@ func (p *proof) forEngine() subject.Proof {
 
 // asBug returns a failure for a collection.
 func (j *job) asBug(p *proof) *tracker.Bug {
-	b := describe(p.failure, p.forEngine())
+	b := j.bugOfFailure(p.failure, p.forEngine())
 	b.Fuzzer, b.Cause, b.Status = j.opts.Fuzzer, p.cause().Key(), tracker.New
 	b.Row, b.OfTable, b.ReducedFrom = p.row, p.ofTable, p.reducedFrom
 	if p.excused() || p.listed != nil {
@@ -293,14 +293,17 @@ func (j *job) asBug(p *proof) *tracker.Bug {
 	return b
 }
 
-func describe(f *subject.Failure, p subject.Proof) *tracker.Bug {
+func (t *Triage) bugOfFailure(f *subject.Failure, p subject.Proof) *tracker.Bug {
 	d := f.Describe(p)
 	b := tracker.OfText(d.Text)
 	b.Cause, b.Signature, b.Steps, b.Virtual = f.Cause.Key(), f.Signature, f.Input.Steps(), f.Input.Virtual()
-	b.Hits, b.Runs, b.Reduced, b.Page, b.Script = p.Hits, p.Runs, p.Reduced, d.Page, d.Script
+	b.Hits, b.Runs, b.Reduced, b.Page, b.Script = p.Hits, p.Runs, p.Reduced, t.withArguments(d.Page), d.Script
 	if b.IsSmall() {
 		b.Trigger = f.Input.Trigger()
 	}
-	b.Title = tracker.Title(b.Trigger, d.Symptom)
+	if d.Trigger == nil {
+		d.Trigger = b.Trigger
+	}
+	b.Title = tracker.Title(d.Trigger, d.Symptom)
 	return b
 }

@@ -44,7 +44,7 @@ func (x inputBench) show(ctx context.Context, b *tracker.Bug, attempt int) (run 
 	run.Complete = run.Complete && err == nil
 	told := subject.Proof{Hits: b.Hits, Runs: b.Runs, Attempts: b.Attempts(), Rate: "seen in a replay", Reduced: b.Reduced, Small: b.IsSmall()}
 	for _, f := range run.Failures {
-		got := describe(f, told)
+		got := x.bugOfFailure(f, told)
 		if reference.Find(f.Signature) != nil {
 			got.Inherited = tracker.Yes
 		}

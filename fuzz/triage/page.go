@@ -47,6 +47,14 @@ func pageOf(f *finding) *bugpage.Page {
 	return p.Clipped()
 }
 
+// withArguments adds the target's arguments to a page, which may be nil. Its replay command needs them to start the server.
+func (t *Triage) withArguments(p *bugpage.Page) *bugpage.Page {
+	if p != nil && t.opts.Target != nil {
+		p.Arguments = bugpage.JoinArguments(bugpage.ArgumentsOf(t.opts.Target.Identity()))
+	}
+	return p
+}
+
 // shortDiff returns the first lines in which the answers to a step differ, with a little context.
 func shortDiff(st *verdict.Step) string {
 	const most = 20
@@ -75,14 +83,14 @@ func stackIn(log string) string {
 }
 
 // plainBug describes an investigation that has no bug of its own, by its first file and its logs.
-func plainBug(ca cause.Cause, found *Investigation) *tracker.Bug {
+func (t *Triage) plainBug(ca cause.Cause, found *Investigation) *tracker.Bug {
 	b := new(tracker.Bug)
 	if text := found.Files[0].Data; tracker.KindOf(text) != "" && !strings.HasSuffix(found.Files[0].Name, ".log") {
 		b = tracker.OfText(text)
 	}
 	b.Cause, b.Signature, b.Title = ca.Key(), found.Group.Signature, tracker.Title(nil, ca.Title)
 	b.Hits, b.Runs = found.Group.Confirmed, found.Group.Times
-	b.Page = &bugpage.Page{Steps: string(b.Text), Expected: mustSurvive, Actual: ca.Title}
+	b.Page = t.withArguments(&bugpage.Page{Steps: string(b.Text), Expected: mustSurvive, Actual: ca.Title})
 	for _, file := range found.Files {
 		if strings.HasSuffix(file.Name, ".log") {
 			b.Page.Stack = cmp.Or(b.Page.Stack, stackIn(string(file.Data)))

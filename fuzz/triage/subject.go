@@ -71,7 +71,7 @@ func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) 
 	t.excuseBug(&full)
 	t.rejudge(&full)
 	if found.Bug == nil {
-		found.Bug = plainBug(ca, found)
+		found.Bug = t.plainBug(ca, found)
 	}
 	found.Files = append(found.Files, t.track(&full, found.Bug)...)
 	found.Group = full

@@ -193,6 +193,8 @@ type Description struct {
 	Symptom string
 	Text    []byte
 	Page    *bugpage.Page
+	// Trigger, if not nil, replaces that of the input in the title.
+	Trigger []string
 	// Script shows the failure without slotdiff. It may be nil.
 	Script []byte
 }

@@ -73,14 +73,14 @@ func (p *Page) Parts() (parts []Part) {
 	for _, part := range []Part{
 		{"Note", p.Note, ""},
 		{"Known as", p.Row, ""},
-		{"Build", p.Build, ""},
-		{"Configuration", p.Setup, clip(p.Config)},
 		{"Steps", caveat, clip(p.Steps)},
 		{"Expected", p.Expected, ""},
 		{"Actual", p.Actual, clip(p.Stack)},
 		{"Difference", "", clip(p.Diff)},
 		{"Rate", p.Rate, ""},
 		{"In real time", p.RealTime, ""},
+		{"Build", p.Build, ""},
+		{"Configuration", p.Setup, clip(p.Config)},
 		{"Reproduce", "", strings.TrimSpace(p.Script + "\n" + p.replay())},
 	} {
 		if part.Text != "" || part.Block != "" {
