@@ -220,6 +220,8 @@ type Difference struct {
 	Subject string          `json:"subject,omitempty"`
 	Want    string          `json:"want,omitempty"`
 	Got     string          `json:"got,omitempty"`
+	// Data is [verdict.Cause].Data.
+	Data string `json:"data,omitempty"`
 	// EffectOf is the cause from which a counter follows.
 	EffectOf string `json:"effect_of,omitempty"`
 	// Added has the kind and the names of what the target has gained, if the builds differ in nothing else here.
@@ -236,7 +238,7 @@ func differences(causes []verdict.Cause) (out []Difference) {
 		d := Difference{Cause: c.Key, Exact: c.Exact, Follows: c.Follows, Replaced: c.Replaced, Step: c.Step, Value: c.Value, Parts: c.Parts}
 		d.Bug, d.Remark, d.Known, d.New, d.Varies = c.Bug, c.Remark, c.Known != "", c.New, c.New && c.Varies
 		d.Title, d.Line, d.Origin, d.Subject, d.Want, d.Got, d.Cell = c.Title, c.Line, c.Origin, c.Subject, c.Want, c.Got, c.Cell
-		d.Rates, d.EffectOf, d.Added, d.Reordered = c.Rates, c.EffectOf, c.Added, c.Reordered
+		d.Rates, d.EffectOf, d.Added, d.Reordered, d.Data = c.Rates, c.EffectOf, c.Added, c.Reordered, c.Data
 		d.Intended = d.Known && !d.New && !strings.Contains(c.Known, outcome.NotReviewed)
 		if isRuledFailure(c) {
 			d.Ruling = c.Outcome

@@ -59,6 +59,9 @@ func (f *finding) stepped() string {
 	if step != nil {
 		text += difference(c, step) + opinions(step)
 	}
+	if len(f.hits) > 0 {
+		text += optional("data", visible(f.hits[0].Data))
+	}
 	if i := slices.IndexFunc(c.Differences, func(d evidence.Difference) bool { return d.Remark != "" }); i >= 0 {
 		text += labeled("bug", c.Differences[i].Remark)
 	}

@@ -30,6 +30,8 @@ type causeView struct {
 	Steps string
 	Diff  []diffLine
 	Open  bool // it starts expanded
+	// namesData is set if the title has a key and its values, which say more than the digests in the answers.
+	namesData bool
 }
 
 // diffLine is a line of an answer. Its class is want or got if only one side has it.
@@ -88,6 +90,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 			e.Title = e.Cause + ": " + e.Title
 		}
 		v := add(e.Cause, e)
+		v.namesData = f.hits[0].Data != ""
 		if v.Apart = visible(f.apart); v.Mark == "" {
 			v.Key = e.Cause
 		}
@@ -150,7 +153,7 @@ func causes(s *evidence.Summary, cases []*caseView, ids anchors) []*causeView {
 		return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(b.Count, a.Count))
 	})
 	for _, c := range out {
-		if c.First == nil || c.Mark != "" || c.Short.Got != nil {
+		if c.First == nil || c.Mark != "" || c.Short.Got != nil || c.namesData {
 			continue
 		}
 		for i := range c.First.Steps {

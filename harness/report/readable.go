@@ -86,6 +86,9 @@ func sentence(h evidence.Hit, change bool) string {
 	switch {
 	case k.Got == causekey.UnknownCommand && k.Want == "":
 		return fmt.Sprintf("%s is %san unknown command", code(h.OneSided()), now)
+	case h.Data != "":
+		aspect, values, _ := strings.Cut(h.Data, ", ")
+		return fmt.Sprintf("The data differs in %s, %s", prose(aspect), code(values))
 	case h.Subject == "" || h.Follows:
 		return code(h.Title)
 	case strings.HasPrefix(k.Got, causekey.LacksFields):

@@ -134,14 +134,18 @@ func newRun(p prepared, cfg Config) *run {
 	return r
 }
 
+func (r *run) chooseSides() {
+	if r.cfg.Oracle != nil {
+		r.setUp = append(r.setUp, r.side(verdict.Oracle, r.cfg.Oracle))
+	}
+	if r.cfg.Target != nil {
+		r.setUp = append(r.setUp, r.side(verdict.Target, r.cfg.Target))
+	}
+}
+
 func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	r := newRun(p, cfg)
-	if cfg.Oracle != nil {
-		r.setUp = append(r.setUp, r.side(verdict.Oracle, cfg.Oracle))
-	}
-	if cfg.Target != nil {
-		r.setUp = append(r.setUp, r.side(verdict.Target, cfg.Target))
-	}
+	r.chooseSides()
 	if cfg.Skip != nil {
 		if why := cfg.Skip(r.c.Case); why != "" {
 			return r.skip(why, outcome.Skipped)
@@ -170,6 +174,7 @@ func runOnce(ctx context.Context, p prepared, cfg Config) *verdict.Result {
 	r.registerFaults(ctx)
 	r.judgeSnapshot(ctx, snapshot)
 	r.judgeFiltered(ctx)
+	r.explainDigests(ctx)
 	r.res.Facts.Add(outcome.Denied, r.sides.Denied())
 	r.res.Facts.Add(outcome.Unavailable, r.sides.Unchecked())
 	r.judge.Conclude(r.referenceLacks())

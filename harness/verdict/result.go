@@ -179,6 +179,8 @@ type Cause struct {
 	Bug, Remark string
 	// Subject is the command or verb, and Want and Got are the parts of its answers that differ. They are empty unless two answers differ.
 	Subject, Want, Got string
+	// Data names the key that differs and both of its values, if Want and Got are digests. It is empty if that is not known.
+	Data string
 	// Cell is the first cell that shows it, if the step is a row of a matrix.
 	Cell Cell
 	// Input is what was sent: the step, and for one that reads earlier replies, the steps before it.

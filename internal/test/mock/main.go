@@ -104,6 +104,9 @@ func proxy(c net.Conn, backend, mode string, args []string) {
 			_, _ = c.Write(bytes.Repeat([]byte("+PONG\r\n"), bytes.Count(b, ping))) // the next read fails too
 			b = bytes.ReplaceAll(b, ping, nil)
 		}
+		if mode == "replace" { // its arguments are two texts of the same length
+			b = bytes.ReplaceAll(b, []byte(args[0]), []byte(args[1]))
+		}
 		if mode == "edit" && edit(c, backend, b, args) {
 			return
 		}
