@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	registry "github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -104,10 +104,7 @@ func TestFuzzFindsAFault(t *testing.T) {
 	longtest.Skip(t)
 	oracletest.Redis(t)
 	t.Chdir("../../..")
-	program := filepath.Join(t.TempDir(), "slotdiff")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/slotdiff").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	program := setuptest.Build(t, t.TempDir(), "./cmd/slotdiff")
 	const name = "fail-length-counts-gossip"
 	faults := slices.DeleteFunc(slices.Clone(registry.Yardstick()), func(f registry.Fault) bool { return f.Name != name })
 	y, err := Fuzz(t.Context(), Fuzzing{Program: program, Oracle: "process", Fuzzers: []string{"bus"}, Episodes: 2, Seed: 1}, faults, t.Output())

@@ -6,18 +6,39 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
 	"testing"
 )
 
-// Build compiles a main package into dir, and returns the path of the program. It uses go run, which unlike go build keeps the linked
-// program in the build cache.
+// programs has a function that returns the executable of a main package, by the package's directory.
+var programs sync.Map
+
+// Build puts the program of a main package into dir, and returns its path. The tests of one process share one build. Those of other
+// processes find it in the build cache, where go run, unlike go build, keeps the linked program.
 func Build(t testing.TB, dir, pkg string) string {
 	t.Helper()
-	program := filepath.Join(dir, filepath.Base(pkg))
-	if out, err := exec.CommandContext(t.Context(), "go", "run", "-exec", "cp", pkg, program).CombinedOutput(); err != nil {
-		t.Fatalf("build %s: %v\n%s", pkg, err, out)
+	source, err := filepath.Abs(pkg)
+	check(t, err)
+	build, _ := programs.LoadOrStore(source, sync.OnceValues(func() ([]byte, error) { return compile(pkg) }))
+	executable, err := build.(func() ([]byte, error))()
+	check(t, err)
+	// A child that another test forks meanwhile would keep the file open for writing, and it could not be executed.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	return WriteProgram(t, filepath.Join(dir, filepath.Base(pkg)), executable)
+}
+
+func compile(pkg string) ([]byte, error) {
+	var messages strings.Builder
+	cmd := exec.CommandContext(context.Background(), "go", "run", "-exec", "cat", pkg)
+	cmd.Stderr = &messages
+	executable, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("build %s: %w\n%s", pkg, err, &messages)
 	}
-	return program
+	return executable, nil
 }
 
 // CompileAlone compiles some files of the current package into a program, which starts much faster than the whole test executable.
@@ -29,8 +50,8 @@ func CompileAlone(files ...string) (program string, remove func()) {
 	}
 	program, remove = filepath.Join(dir, "server"), func() { _ = os.RemoveAll(dir) }
 	args := append([]string{"test", "-c", "-vet=off", "-ldflags=-s", "-o", program}, files...)
-	compile := exec.CommandContext(context.Background(), "go", args...)
-	if out, err := compile.CombinedOutput(); err != nil {
+	cmd := exec.CommandContext(context.Background(), "go", args...)
+	if out, err := cmd.CombinedOutput(); err != nil {
 		remove()
 		panic(fmt.Sprintf("compile %s: %v\n%s", files, err, out))
 	}
