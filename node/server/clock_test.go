@@ -6,13 +6,16 @@ import (
 	"strconv"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-func TestClockRate(t *testing.T) {
-	now := time.Now().UnixMicro()
+func TestClockRate(t *testing.T) { synctest.Test(t, testClockRate) }
+
+func testClockRate(t *testing.T) {
+	now := time.Now().Add(-time.Millisecond).UnixMicro() // the fake clock stands still
 	r := rate{times: 10, at: now, shows: now + 1_000_000}
 	a, b := newClock(r), newClock(r) // of two nodes
 	for range 3 {
