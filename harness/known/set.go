@@ -163,12 +163,24 @@ func (s *Set) about(e *Difference) bool {
 	return e.isAbout(s.product, s.version, s.onceRedis) && (e.Mode == "" || slices.Contains(s.modes, e.Mode))
 }
 
+// belongsToCases reports whether an entry accepts a difference that particular cases show, and not one of the whole server.
+func (e *Difference) belongsToCases() bool {
+	showsAnywhere := OfServer(e.Cause) || isWording(e.Cause) || e.Cause == causekey.AnyOrder
+	isCounter := causekey.Parse(e.Cause).Subject == causekey.Counter
+	accepts := !e.Skips && !e.aboutBugs()
+	return accepts && !showsAnywhere && !isCounter
+}
+
+// coversUnnamedCases reports whether an entry has neither a list of cases nor the full name of one.
+func (e *Difference) coversUnnamedCases() bool {
+	return e.Listing == nil && (e.Case == "" || strings.ContainsAny(e.Case, "*?["))
+}
+
 // Wide returns the lines of the entries that accept a difference in cases which they do not name one by one.
 func (s *Set) Wide(d *Differences) (lines []int) {
 	for i := range d.Entries {
 		e := &d.Entries[i]
-		if s.about(e) && !e.Expired(s.now) && e.Listing == nil && !e.Skips && !e.aboutBugs() && !OfServer(e.Cause) && !isWording(e.Cause) && e.Cause != causekey.AnyOrder &&
-			causekey.Parse(e.Cause).Subject != causekey.Counter && (e.Case == "" || strings.ContainsAny(e.Case, "*?[")) {
+		if s.about(e) && !e.Expired(s.now) && e.belongsToCases() && e.coversUnnamedCases() {
 			lines = append(lines, e.Line)
 		}
 	}

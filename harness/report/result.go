@@ -178,6 +178,11 @@ func mostFirst(counts map[string]int) []string {
 	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) })
 }
 
+// isLocalSuite reports whether several cases have run outside CI, where the user can repeat those that failed.
+func isLocalSuite(s *evidence.Summary) bool {
+	return s.Command == "run" && len(s.Cases) > 1 && evidence.Pipeline() == ""
+}
+
 // nextSteps says what the user can do about a result.
 func nextSteps(s *evidence.Summary, list []finding, dir string) (steps []string) {
 	add := func(applies bool, step string) {
@@ -197,7 +202,8 @@ func nextSteps(s *evidence.Summary, list []finding, dir string) (steps []string)
 	fatal := some(func(f *finding) bool { return f.fatal })
 	differs := some(func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && f.evidence == "" })
 	isBug := fatal || differs && s.Witness == noReference
-	unclear := some(func(f *finding) bool { return f.class != verdict.Fail }) || len(list) == 0 && len(s.Unsteady) > 0
+	onlyFlaky := len(list) == 0 && len(s.Unsteady) > 0
+	unclear := onlyFlaky || some(func(f *finding) bool { return f.class != verdict.Fail })
 	add(fatal && isRun, "replay the failure and fix it. A baseline cannot accept a crash or a hang; --update-baseline proposes a line that skips the case")
 	add(isBug && isCampaign && s.Bugs.Headline == "", "replay the failure and fix it. With --bugs DIR, a bug fails only the campaign that finds it")
 	add(s.Bugs.Headline != "" && failingBugs(s) != nil, "fix or report each new bug; its folder has a page for that. Later campaigns count it as open, and pass")
@@ -207,7 +213,7 @@ func nextSteps(s *evidence.Summary, list []finding, dir string) (steps []string)
 	add(some(func(f *finding) bool { return f.evidence != "" }),
 		"slotdiff doctor shows what needs each missing feature. To accept that it is missing, add --baseline FILE --update-baseline")
 	add(unclear || hasTooManyRare(s, list), "replay what is unclear with --times 20, to see which server goes wrong and how often")
-	add(isRun && len(s.Cases) > 1 && (differs || fatal) && evidence.Pipeline() == "", rerunAdvice(dir))
+	add((differs || fatal) && isLocalSuite(s), rerunAdvice(dir))
 	add(true, switchAdvice(s))
 	add(true, howToFinish(s, dir))
 	return steps

@@ -1,5 +1,8 @@
 package policy
 
+// This file is the decision model of contract FR-P2C-007, which names its states and actions. Bayes' rule turns the evidence in an input into
+// a belief about its state, and the node takes the action with the least expected loss.
+
 // State is the hidden, true nature of an input.
 type State uint8
 
@@ -28,7 +31,7 @@ const (
 // String is "A0", "A1" or "A2".
 func (a Action) String() string { return "A" + string('0'+rune(a)) }
 
-// Loss is the cost of each action in each state.
+// Loss is the cost of each action in each state. The contract gives these numbers.
 var Loss = [states][actions]float64{
 	S0: {A0: 0, A1: 1, A2: 7},
 	S1: {A0: 8, A1: 2, A2: 4},
@@ -51,6 +54,8 @@ const (
 	kinds
 )
 
+// The likelihoods are chosen, not measured. A correct peer almost never shows any evidence, so one kind outweighs the [Prior] of S0. An
+// anomaly alone then leads to A1, and a drift alone to A2.
 var evidence = [kinds]struct {
 	name string
 	// likelihood is the probability of this evidence in each state.
@@ -81,7 +86,7 @@ func Kinds() []Evidence {
 // Belief is the probability of each state. A posterior sums to 1.
 type Belief [states]float64
 
-// Prior is the belief about an input before any evidence.
+// Prior is the belief about an input before any evidence. It is sure enough of S0 to choose A0.
 var Prior = Belief{S0: 0.97, S1: 0.02, S2: 0.01}
 
 // Posterior returns the belief about an input with the given evidence. Each kind counts once, in any order, and the kinds are treated as

@@ -19,6 +19,21 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
+const (
+	// Cases mostly wait, so each processor gets at least minMutantsPerCPU at once. maxMutantsPerCPU bounds the servers that start together.
+	minMutantsPerCPU = 3
+	maxMutantsPerCPU = 16
+	// startAttempts is how often a mutant must fail to start, so that one failure of the machine does not kill it.
+	startAttempts = 2
+	// Tapes are replayed in batches that double from firstTapes, which kill most mutants, up to maxTapes.
+	firstTapes = 4
+	maxTapes   = 64
+	// The search for good candidates ends once it has candidatesPerRun weak ones for each case that may run.
+	candidatesPerRun = 32
+	// unmutated is the number of the node without a mutant. Mutants count from 1.
+	unmutated = 0
+)
+
 // Mutation selects mutants, and limits the work on each.
 type Mutation struct {
 	// Patterns are files, directories and functions. None selects all.
@@ -125,9 +140,9 @@ func Mutants(ctx context.Context, o Options, selection Mutation) (_ []registry.T
 
 // atOnce is how many mutants are tried at a time. With a limit, it is as many as fit into Parallel.
 func (m *mutator) atOnce() int {
-	n := 3 * resources.CPUs()
+	n := minMutantsPerCPU * resources.CPUs()
 	if m.limit > 0 {
-		n = max(n, min(m.Parallel/m.limit, 16*resources.CPUs()))
+		n = max(n, min(m.Parallel/m.limit, maxMutantsPerCPU*resources.CPUs()))
 	}
 	return n
 }
@@ -199,16 +214,17 @@ func (m *mutator) runBatch(ctx context.Context, t *registry.Trial, number int, c
 	return nil
 }
 
-// startMutant opens the node with a mutant. A mutant that does not start is killed, and the driver is nil. That takes two failures, each
+// startMutant opens the node with a mutant. A mutant that does not start is killed, and the driver is nil. Each failure must be
 // followed by a successful start without the mutant: otherwise the machine is at fault, which is an error.
 func (m *mutator) startMutant(ctx context.Context, t *registry.Trial, number int) (oracle.Driver, error) {
 	var failure error
-	for range 2 {
+	for range startAttempts {
 		node, err := m.start(ctx, number)
-		if failure = err; err == nil {
+		if err == nil {
 			return node, nil
 		}
-		control, err := m.start(ctx, 0)
+		failure = err
+		control, err := m.start(ctx, unmutated)
 		if err == nil {
 			err = control.Close()
 		}
@@ -231,7 +247,7 @@ func (m *mutator) candidates(ctx context.Context, mutant *registry.Mutant, numbe
 			return
 		}
 		var by [tape.Asked + 1][]*scenario.Case
-		for rest, size := cases, 4; len(rest) > 0; size = min(2*size, 64) {
+		for rest, size := cases, firstTapes; len(rest) > 0; size = min(2*size, maxTapes) {
 			dirs := make([]string, min(size, len(rest)))
 			for i := range dirs {
 				dirs[i] = m.traces[rest[i].Name()].dir
@@ -251,8 +267,8 @@ func (m *mutator) candidates(ctx context.Context, mutant *registry.Mutant, numbe
 				return
 			}
 			by[tape.Asked], rest = nil, rest[len(differ):]
-			if m.limit >= 0 && len(by[tape.Plain])+len(by[tape.Times]) > 32*m.limit {
-				break // far more than may run; a better candidate is not worth the search
+			if m.limit >= 0 && len(by[tape.Plain])+len(by[tape.Times]) > candidatesPerRun*m.limit {
+				break
 			}
 		}
 		likely, others := partition(append(by[tape.Plain], by[tape.Times]...), seesMoreThanReplies)

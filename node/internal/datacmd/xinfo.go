@@ -39,29 +39,43 @@ func replyProgress(c *client.Conn, s *stream.Stream, g *stream.Group) {
 	replyIfKnown(c, lag, known)
 }
 
+// defaultInfoCount is how many entries XINFO STREAM FULL lists if COUNT is missing or negative.
+const defaultInfoCount = 10
+
+// parseInfoOptions reads the [FULL [COUNT count]] of XINFO STREAM. Unless ok is set, it has replied with an error.
+func parseInfoOptions(c *client.Conn) (full bool, count int64, ok bool) {
+	switch options := c.Argv[3:]; {
+	case len(options) == 0:
+		return false, 0, true
+	case len(options) == 1 && table.IsOption(options[0], "full"):
+		return true, defaultInfoCount, true
+	case len(options) == 3 && table.IsOption(options[0], "full") && table.IsOption(options[1], "count"):
+		count, ok = c.IntArg(options[2])
+		if count < 0 {
+			count = defaultInfoCount
+		}
+		return true, count, ok
+	}
+	c.SubcommandSyntaxError()
+	return false, 0, false
+}
+
 // xinfoStream mirrors t_stream.c:xinfoReplyWithStreamInfo.
 func xinfoStream(ks *Keyspace, c *client.Conn) {
 	s := ks.infoStream(c)
 	if s == nil {
 		return
 	}
-	full, count := len(c.Argv) > 3, int64(10)
-	if n := len(c.Argv); full {
-		if n != 4 && n != 6 || !table.IsOption(c.Argv[3], "full") || n == 6 && !table.IsOption(c.Argv[4], "count") {
-			c.SubcommandSyntaxError()
-			return
-		}
-		if n == 6 {
-			var ok bool
-			if count, ok = c.IntArg(c.Argv[5]); !ok {
-				return
-			}
-			if count < 0 {
-				count = 10
-			}
-		}
+	full, count, ok := parseInfoOptions(c)
+	if !ok {
+		return
 	}
-	c.Map(16 - cstr.BoolInt(full))
+	const commonFields = 14 // with "groups"
+	if full {
+		c.Map(commonFields + 1)
+	} else {
+		c.Map(commonFields + 2)
+	}
 	c.IntField("length", int64(s.Length))
 	c.IntField("radix-tree-keys", int64(s.TreeKeys()))
 	c.IntField("radix-tree-nodes", int64(s.TreeNodes()))
@@ -86,15 +100,21 @@ func xinfoStream(ks *Keyspace, c *client.Conn) {
 		return
 	}
 	c.IntField("groups", int64(len(s.Groups)))
-	for _, last := range []bool{false, true} {
-		c.Text([]string{"first-entry", "last-entry"}[cstr.BoolInt(last)])
-		if it := s.Range(stream.ID{}, stream.MaxID, last); it.Next() {
-			c.Array(2)
-			replyStreamEntry(c, &it)
-		} else {
-			c.Null()
-		}
+	c.Text("first-entry")
+	replyEdgeEntry(c, s, false)
+	c.Text("last-entry")
+	replyEdgeEntry(c, s, true)
+}
+
+// replyEdgeEntry replies with the first or the last entry, or with null for an empty stream.
+func replyEdgeEntry(c *client.Conn, s *stream.Stream, last bool) {
+	it := s.Range(stream.ID{}, stream.MaxID, last)
+	if !it.Next() {
+		c.Null()
+		return
 	}
+	c.Array(2)
+	replyStreamEntry(c, &it)
 }
 
 // replyFullGroup replies with a group and its consumers, listing up to count pending entries for each (0 for all).

@@ -31,13 +31,9 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 		j.judgeRow(row, step)
 	} else if unknown, _ := j.noteMissingCommand(st, step); unknown {
 		step.Verdict, step.Outcome = verdict.Pass, outcome.ReferenceLacks
-	} else if same && !step.Faulty() && j.missingCommand.blocks(st) != "" && waitedInVain(st, o.Lines) {
+	} else if need := j.unmetNeed(st, o.Lines, seen); need != "" && same && !step.Faulty() {
 		step.Verdict, step.Outcome = verdict.Skip, outcome.ReferenceLacks
-		j.stopEarly(j.missingCommand.need, step.Outcome)
-		return
-	} else if same && !step.Faulty() && seen.Needs != 0 && waitedInVain(st, o.Lines) && !slices.Equal(o.Lines, st.Step.Expect) {
-		step.Verdict, step.Outcome = verdict.Skip, outcome.ReferenceLacks
-		j.stopEarly(fmt.Sprintf("needs the command at line %d, which both sides refuse", seen.Needs), step.Outcome)
+		j.stopEarly(need, step.Outcome)
 		return
 	} else {
 		j.Check(step)
@@ -50,10 +46,25 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 	default:
 		// Without a node, or with a reply that is still to be read, the sides would differ in every later step.
 		unread := seen.Unreadable || o.Surplus || t.Surplus
-		j.over = !same && unread || mayRefuse(st) && !slices.Equal(t.Lines, step.Want) ||
-			o.Fault != nil && !broken(o) || t.Fault != nil && !broken(t)
+		lacksNode := mayRefuse(st) && !slices.Equal(t.Lines, step.Want)
+		j.over = !same && unread || lacksNode || cannotGoOn(o) || cannotGoOn(t)
 	}
 }
+
+// unmetNeed says which missing or refused command a step has waited for in vain. It is empty for any other step.
+func (j *Judge) unmetNeed(st *verb.Reading, got []string, seen Observed) string {
+	switch {
+	case !waitedInVain(st, got):
+		return ""
+	case j.missingCommand.blocks(st) != "":
+		return j.missingCommand.need
+	case seen.Needs != 0 && !slices.Equal(got, st.Step.Expect):
+		return fmt.Sprintf("needs the command at line %d, which both sides refuse", seen.Needs)
+	}
+	return ""
+}
+
+func cannotGoOn(a *verdict.Answer) bool { return a.Fault != nil && !broken(a) }
 
 // mayRefuse reports whether a step starts a server, whose refusal is an answer.
 func mayRefuse(st *verb.Reading) bool {
