@@ -101,7 +101,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	s.gate.ProbeTLS = slices.ContainsFunc(list, runner.NeedsTLS)
-	s.gate.SingleNode = !s.everyProfile && !s.gate.New && !slices.ContainsFunc(list, gate.NeedsPair)
+	if !s.everyProfile && !s.gate.New {
+		s.gate.ProbeFor = append([]*scenario.Case{}, list...) // not nil, even without cases
+	}
 	s.gate.Complete = s.everyProfile && !s.incomplete
 	rules, err := gate.New(s.gate.Options)
 	if err != nil {
@@ -156,6 +158,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		out.Note(s.before(ctx, suite))
 	}
 	var writeErr error // is the first error in writing the run directory
+	announceFixes := s.fixAnnouncer(historyFile, out)
 	publish := func(r *verdict.Result) {
 		markPrivate(suite, r)
 		entry, err := dir.Add(r)
@@ -164,6 +167,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 			out.Note(err.Error())
 		}
 		out.Done(entry)
+		announceFixes(entry)
 		if r.Verdict == verdict.Pass {
 			r.Sides = nil // nothing shows the traffic and logs of a case that passed, and they would fill the heap
 		}

@@ -7,8 +7,11 @@ import (
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/history"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
 // historyFile is that of the servers, as the flags describe them.
@@ -35,5 +38,26 @@ func (s *session) recordProgress(file string, sum *evidence.Summary) {
 	past.Add(slices.DeleteFunc(slices.Clone(sum.Cases), func(c evidence.CaseEntry) bool { return !isSelectable(c.Case) }))
 	if err := past.Write(file); err != nil {
 		s.warn(fmt.Sprintf("the results cannot be kept for the next run: %v", err))
+	}
+}
+
+// maxAnnounced is how many fixes a round prints before its end. Its result counts all.
+const maxAnnounced = 5
+
+// fixAnnouncer returns what prints the newly right causes of a case as soon as it ends. The cases of --failed that still fail may wait
+// for their timeouts much longer.
+func (s *session) fixAnnouncer(file string, out report.Printer) func(evidence.CaseEntry) {
+	if !s.failed.wanted || evidence.HidesShipped(s.format == "github") {
+		return func(evidence.CaseEntry) {}
+	}
+	past, _ := history.Read(file) // recordProgress warns of an error
+	announced := map[string]bool{}
+	return func(c evidence.CaseEntry) {
+		for _, change := range past.Compare([]evidence.CaseEntry{c}, false).Changes {
+			if change.Trend == overview.NewlyRight && !announced[change.Title] && len(announced) < maxAnnounced {
+				announced[change.Title] = true
+				out.Note(fmt.Sprintf("%s in %s: %s", change.Trend, c.Case, safetext.Line(change.Title)))
+			}
+		}
 	}
 }

@@ -34,6 +34,3 @@ func (d Demand) AsWritten(server feature.Server, hook bool, driver oracle.Driver
 	w, _ := d.plan.Choose(server, hook, canStartPeers(driver))
 	return w == plan.AsWritten
 }
-
-// MayNeed returns every feature whose lack can keep the case from running on some server.
-func (d Demand) MayNeed() feature.Set { return d.plan.MayNeed() }

@@ -78,7 +78,7 @@ func (p *prober) askPair(ctx context.Context, refusal string) {
 	if refusal == "" { // a master cannot have done it
 		p.untried(Failover)
 	}
-	if sidesIn(ctx).Single {
+	if needed := sidesIn(ctx).NeedsPair; needed != nil && !needed(p.found, p.driver) {
 		p.untried(OfPair)
 		return
 	}

@@ -20,8 +20,9 @@ type Sides struct {
 	// Stock is a reference that is no build of the target, so that the hook is not for it. It may be nil.
 	Stock oracle.Driver
 
-	// Single is set if no case depends on [OfPair]. The probe then starts no second node, and does not wait for the two to meet.
-	Single bool
+	// NeedsPair reports whether anything depends on [OfPair], given the other features of a server. If not, the probe starts no second node,
+	// and does not wait for the two to meet. If it is nil, something does.
+	NeedsPair func(Server, oracle.Driver) bool
 	// found has the last Server of each driver, as the probe has returned it.
 	found sync.Map
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -53,8 +54,8 @@ type Options struct {
 	NoProbe bool
 	// ProbeTLS makes Open find out whether the sides have TLS, for cases that need it.
 	ProbeTLS bool
-	// SingleNode is [feature.Sides].Single; see [NeedsPair].
-	SingleNode bool
+	// ProbeFor, if not nil, has all the cases that will run. The probe then waits for two nodes to meet only if one of them needs that.
+	ProbeFor []*scenario.Case
 	// FailStale fails a run if an entry of Baselines is unused or has expired.
 	FailStale bool
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -69,5 +70,13 @@ func (s *Suite) probeTLS(ctx context.Context) error {
 	return nil
 }
 
-// NeedsPair reports whether a case may depend on what the probe finds with a second node.
-func NeedsPair(c *scenario.Case) bool { return runner.DemandOf(c).MayNeed()&feature.OfPair != 0 }
+// needsPair is [feature.Sides].NeedsPair. The answer matters if it decides whether a case runs, or how it is set up.
+func (g *Gate) needsPair(has feature.Server, d oracle.Driver) bool {
+	has.Lacks |= g.opts.Without
+	lacks, hook := has, g.opts.TopologyHook != ""
+	lacks.Lacks |= feature.OfPair
+	return g.opts.ProbeFor == nil || slices.ContainsFunc(g.opts.ProbeFor, func(c *scenario.Case) bool {
+		demand := runner.DemandOf(c)
+		return demand.Blocking(has, hook, d) != demand.Blocking(lacks, hook, d) || demand.AsWritten(has, hook, d) != demand.AsWritten(lacks, hook, d)
+	})
+}

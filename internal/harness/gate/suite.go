@@ -103,7 +103,7 @@ func (g *Gate) On(target oracle.Driver) *Suite {
 
 func (g *Gate) bind(s *sides.Sides) *Suite {
 	suite := &Suite{Gate: g, Sides: s}
-	suite.probes.Hook, suite.probes.Single = g.opts.TopologyHook, g.opts.SingleNode
+	suite.probes.Hook, suite.probes.NeedsPair = g.opts.TopologyHook, g.needsPair
 	if !g.opts.New {
 		suite.probes.Stock = s.Oracle
 	}

@@ -88,15 +88,6 @@ func (p *Step) changes() bool {
 // Declares reports whether the case uses puppets, nodes.conf or administrative CLUSTER commands.
 func (p *Plan) Declares() bool { return p.asWritten != 0 }
 
-// MayNeed returns every feature that [Plan.Choose] can find missing.
-func (p *Plan) MayNeed() feature.Set {
-	needs := p.Needs | p.asWritten | feature.Admin
-	if p.several {
-		needs |= feature.Meet
-	}
-	return needs
-}
-
 // Login returns the user and the password of the case, or nil.
 func (p *Plan) Login() []string { return p.c.Header.Login }
 
