@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
-	"github.com/slotdiff/slotdiff/fuzz/packets"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
@@ -114,7 +114,7 @@ func benchBus(ctx context.Context, s *sides.Sides, rounds int) ([]reading, error
 	if err != nil {
 		return nil, err
 	}
-	e, err := packets.New(campaign.Env{Oracle: s.Oracle, Target: s.Target, Quirks: list}, 0)
+	e, err := bus.New(campaign.Env{Oracle: s.Oracle, Target: s.Target, Quirks: list}, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -79,13 +79,13 @@ func TestReplaySpeaksOfTheFindingItself(t *testing.T) {
 
 func TestReplayOfAnIntermittentBugRunsUntilItHasAReport(t *testing.T) {
 	const asked = 4
-	shown := new(tracker.Bug)
-	for _, r := range []*tracker.Result{nil, {Runs: asked}, {Present: tracker.Yes, Shown: shown, Hits: asked, Runs: asked}} {
+	shown := new(bugs.Bug)
+	for _, r := range []*bugs.Result{nil, {Runs: asked}, {Present: bugs.Yes, Shown: shown, Hits: asked, Runs: asked}} {
 		if got := (&saved{replayed: r}).episodes(asked); got != asked {
 			t.Errorf("%+v: %d episodes", r, got)
 		}
 	}
-	got := (&saved{replayed: &tracker.Result{Present: tracker.Yes, Shown: shown, Hits: 2, Runs: asked}}).episodes(asked)
+	got := (&saved{replayed: &bugs.Result{Present: bugs.Yes, Shown: shown, Hits: 2, Runs: asked}}).episodes(asked)
 	if missed := math.Pow(0.5, float64(got)); missed > 0.01 {
 		t.Errorf("%d episodes miss a bug of every second run with a chance of %.2f", got, missed)
 	}

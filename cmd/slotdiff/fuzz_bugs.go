@@ -10,14 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -28,19 +27,19 @@ func (f *campaignFlags) loadBugs(ctx context.Context) (err error) {
 	case f.bugs != nil:
 		return nil
 	case f.bugsDir == "":
-		f.bugs = new(tracker.Collection)
+		f.bugs = new(bugs.Collection)
 		return nil
 	case f.control:
 		return errors.New("--control must find nothing; remove --bugs")
 	}
-	if f.bugs, err = tracker.Load(f.bugsDir); err != nil {
+	if f.bugs, err = bugs.Load(f.bugsDir); err != nil {
 		return fmt.Errorf("--bugs: %w", err)
 	}
 	f.bugs.FailuresOnly = f.failuresOnly
 	f.bugs.Replay = func(file string) string {
 		words := slices.Concat([]string{"replay", filepath.Dir(file)}, f.gate.featureWords(), transport.Flags(ctx))
 		reference, target := f.namedServers()
-		if reference != "" && filepath.Ext(file) != trace.Ext {
+		if reference != "" && filepath.Ext(file) != string(bugs.Trace) {
 			words = append(words, "--oracle", reference)
 		}
 		if target != "" {
@@ -105,16 +104,16 @@ func (m *merging) mergeBugs(dirs []string) error {
 		if _, err := os.ReadDir(dir); err != nil {
 			return fmt.Errorf("merge: %w", err)
 		}
-		if runs, _ := evidence.FindRuns(dir); runs != nil || tracker.IsFolder(dir) { // it is an error to find none
+		if runs, _ := evidence.FindRuns(dir); runs != nil || bugs.IsFolder(dir) { // it is an error to find none
 			return fmt.Errorf("merge: %s is no collection of bugs; with --bugs, name the directories that the shards were given as --bugs", dir)
 		}
 	}
-	into, err := tracker.Load(m.bugs)
+	into, err := bugs.Load(m.bugs)
 	if err != nil {
 		return fmt.Errorf("--bugs: %w", err)
 	}
 	added, err := into.Merge(dirs...)
-	fmt.Fprintln(m.stdout, safetext.Line(fmt.Sprintf("bugs in %s: %d, of which %d were added", m.bugs, len(tracker.Folders(m.bugs)), added)))
+	fmt.Fprintln(m.stdout, safetext.Line(fmt.Sprintf("bugs in %s: %d, of which %d were added", m.bugs, len(bugs.Folders(m.bugs)), added)))
 	return prefixed("merge", errors.Join(err, unreadable(into.News().Problems)))
 }
 

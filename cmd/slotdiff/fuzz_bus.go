@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/packets"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -41,7 +41,7 @@ restart from its own state. To leave some of them out, add a "hold" line to the 
 func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 	lanes, generatedOnly := 0, false
 	use.flags = func(f *pflag.FlagSet) {
-		f.IntVar(&lanes, "parallel", packets.DefaultLanes, "servers of each side to fuzz in parallel")
+		f.IntVar(&lanes, "parallel", bus.DefaultLanes, "servers of each side to fuzz in parallel")
 		alias(f, "lanes", "parallel")
 		f.BoolVar(&generatedOnly, "generated-only", false, "leave out the built-in packets and cases that break Redis")
 	}
@@ -52,9 +52,9 @@ func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 		if env.Target == nil {
 			return inProcess(ctx, env)
 		}
-		open := packets.Open
+		open := bus.Open
 		if use.targetOnly {
-			open = packets.OpenGarbage
+			open = bus.OpenGarbage
 		}
 		e, err := open(ctx, env, lanes)
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
@@ -29,7 +30,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -90,7 +90,7 @@ type campaignFlags struct {
 	// commit is [campaign.Options].Commit.
 	commit string
 	// bugs is the collection, which all turns share.
-	bugs *tracker.Collection
+	bugs *bugs.Collection
 	// opened are the sides, which all turns share. It is nil for an engine without servers.
 	opened *gate.Suite
 	// change is [campaign.Env].Change.
@@ -317,7 +317,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 		target.Digest = commandDigest(target.Argv)
 	}
 	if env.Oracle != nil {
-		opts.Triage.Memory = triage.Memory{Build: buildOf(env.Oracle.Identity()), Inherited: seeds.inherited}
+		opts.Triage.Memory.Build, opts.Triage.Memory.Inherited = buildOf(env.Oracle.Identity()), seeds.inherited
 	}
 	opts.Target, opts.Triage.AllowNet = target, loopback.In(ctx).Nets()
 	opts.Triage.Flags = append(opts.Triage.Flags, transport.Flags(ctx)...)

@@ -12,20 +12,18 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sides"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
 // clusterFuzz are the flags of fuzz cluster, and what it has opened.
 type clusterFuzz struct {
 	cmd                         *cobra.Command
-	opts                        clusterfuzz.Options
+	opts                        cluster.Options
 	faults, upgradeFrom, replay string
-	engine                      *clusterfuzz.Engine
+	engine                      *cluster.Engine
 }
 
 // Defaults that differ from those of other campaigns, because an episode takes about half a minute.
@@ -57,7 +55,7 @@ See docs/reference/cluster.md.`,
 		flags: c.flags, engine: c.newEngine,
 		leftOut: func() []string { return c.engine.LeftOut }, adjust: c.adjust,
 		unsuited: func(env campaign.Env) error {
-			return cmp.Or(live.Unsuited(env.Oracle, feature.Server{}, ""), live.Unsuited(env.Target, env.Server, env.Hook), live.Apart(env.Server, env.Hook))
+			return cmp.Or(cluster.Unsuited(env.Oracle, feature.Server{}, ""), cluster.Unsuited(env.Target, env.Server, env.Hook))
 		},
 	})
 	run := c.cmd.RunE
@@ -74,9 +72,9 @@ See docs/reference/cluster.md.`,
 }
 
 func (c *clusterFuzz) flags(fl *pflag.FlagSet) {
-	fl.IntVar(&c.opts.Plan.Shards, "masters", plan.MinShards, fmt.Sprintf("masters in each cluster, %d to %d", plan.MinShards, plan.MaxShards))
-	fl.IntVar(&c.opts.Plan.Replicas, "replicas", 0, fmt.Sprintf("replicas of each master, 0 to %d (default: each seed draws 1 or 2)", plan.MaxReplicas))
-	fl.StringVar(&c.faults, "faults", "all", "`kinds` of fault: all, none, or some of "+strings.ReplaceAll(plan.All.String(), ",", ", "))
+	fl.IntVar(&c.opts.Plan.Shards, "masters", cluster.MinShards, fmt.Sprintf("masters in each cluster, %d to %d", cluster.MinShards, cluster.MaxShards))
+	fl.IntVar(&c.opts.Plan.Replicas, "replicas", 0, fmt.Sprintf("replicas of each master, 0 to %d (default: each seed draws 1 or 2)", cluster.MaxReplicas))
+	fl.StringVar(&c.faults, "faults", "all", "`kinds` of fault: all, none, or some of "+strings.ReplaceAll(cluster.AllFaults.String(), ",", ", "))
 	fl.StringVar(&c.upgradeFrom, "upgrade-from", "", "start every node as this `server`, then replace them one at a time by the target")
 	fl.BoolVar(&c.opts.Plan.Rollback, "rollback", false, "with --upgrade-from: go back to the old version afterwards")
 	fl.StringVar(&c.replay, "replay", "", "run only the schedule in this `file`")
@@ -99,10 +97,10 @@ func reduceFor(fl *pflag.FlagSet, d time.Duration) {
 func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 	fl, p := c.cmd.Flags(), &c.opts.Plan
 	switch {
-	case p.Shards < plan.MinShards || p.Shards > plan.MaxShards:
-		return fmt.Errorf("--masters %d: want %d to %d", p.Shards, plan.MinShards, plan.MaxShards)
-	case p.Replicas < 0 || p.Replicas > plan.MaxReplicas:
-		return fmt.Errorf("--replicas %d: want 0 to %d", p.Replicas, plan.MaxReplicas)
+	case p.Shards < cluster.MinShards || p.Shards > cluster.MaxShards:
+		return fmt.Errorf("--masters %d: want %d to %d", p.Shards, cluster.MinShards, cluster.MaxShards)
+	case p.Replicas < 0 || p.Replicas > cluster.MaxReplicas:
+		return fmt.Errorf("--replicas %d: want 0 to %d", p.Replicas, cluster.MaxReplicas)
 	case c.opts.Workers < 0:
 		return fmt.Errorf("--parallel %d: want at least 1, or 0 to choose automatically", c.opts.Workers)
 	case p.Rollback && c.upgradeFrom == "":
@@ -115,14 +113,14 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 	if fl.Changed("workers") {
 		c.opts.Workers, _ = fl.GetInt("workers") // campaignCommand has defined it, and checks it
 	}
-	if p.Faults, err = plan.ParseFaults(c.faults); err != nil {
+	if err := c.opts.SetFaults(c.faults); err != nil {
 		return fmt.Errorf("--faults: %w", err)
 	}
 	if c.replay != "" {
 		if c.opts.Schedule, err = readSchedule(c.replay); err != nil {
 			return err
 		}
-		if err := plan.Validate(c.opts.Schedule, plan.All); err != nil {
+		if err := cluster.Validate(c.opts.Schedule); err != nil {
 			return fmt.Errorf("%s: %w", c.replay, err)
 		}
 	}
@@ -140,7 +138,7 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 
 func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
 	fl := c.cmd.Flags()
-	if c.engine, err = clusterfuzz.New(ctx, env, c.opts); err != nil {
+	if c.engine, err = cluster.New(ctx, env, c.opts); err != nil {
 		return nil, fmt.Errorf("fuzz cluster: %w", err)
 	}
 	if len(c.engine.LeftOut) > 0 && fl.Changed("faults") && c.faults != "all" {

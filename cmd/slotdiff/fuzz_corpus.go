@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
-	"github.com/slotdiff/slotdiff/internal/fuzz/vectors"
+	"github.com/slotdiff/slotdiff/internal/harness/vectors"
 )
 
 func fuzzCorpusCommand() *cobra.Command {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/garbage"
-	"github.com/slotdiff/slotdiff/internal/fuzz/simfuzz"
+	"github.com/slotdiff/slotdiff/fuzz/leaks"
 )
 
 // leakPackets is how many packets the leak check sends without --execs.
@@ -32,8 +32,8 @@ as scripts for earlier releases expect. Name a server with --target to send it g
 		targetOnly: true,
 	}
 	// This command is an alias of fuzz leaks with --socket, or without any flag of a campaign.
-	leaks := &simfuzz.Leaks{}
-	use.inProcess = func() bool { return leaks.Socket || otherFlag(cmd, "seed", "execs") == "" }
+	engine := &leaks.Engine{}
+	use.inProcess = func() bool { return engine.Socket || otherFlag(cmd, "seed", "execs") == "" }
 	use.adjust = func(_ campaign.Env, opts *campaign.Options) {
 		if use.inProcess() {
 			opts.Execs = 1
@@ -44,18 +44,18 @@ as scripts for earlier releases expect. Name a server with --target to send it g
 			return nil, fmt.Errorf("fuzz garbage: --socket belongs to fuzz leaks, which does not take --%s; remove one of them", other)
 		}
 		fmt.Fprintln(cmd.ErrOrStderr(), "running slotdiff fuzz leaks; name a server with --target to send it garbage")
-		return leakCheck(cmd, leaks)
+		return leakCheck(cmd, engine)
 	}
 	cmd = packetsCommand(use)
 	cmd.MarkFlagsRequiredTogether("new", "oracle")
-	cmd.Flags().BoolVar(&leaks.Socket, "socket", false, "")
+	cmd.Flags().BoolVar(&engine.Socket, "socket", false, "")
 	hide(cmd.Flags(), "socket")
 	return cmd
 }
 
 func fuzzLeaksCommand() *cobra.Command {
 	var cmd *cobra.Command
-	leaks := &simfuzz.Leaks{}
+	engine := &leaks.Engine{}
 	cmd = campaignCommand(campaignUse{
 		name:  "leaks",
 		short: "Check the bundled node for leaks under mutated packets",
@@ -66,26 +66,26 @@ the first tenth of the run.`,
 		example:   "slotdiff fuzz leaks --socket --execs 1000000",
 		inProcess: func() bool { return true },
 		flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&leaks.Socket, "socket", false, "run the complete node, and send over loopback")
+			f.BoolVar(&engine.Socket, "socket", false, "run the complete node, and send over loopback")
 			f.Lookup("execs").Usage = fmt.Sprintf("packets to send (default %d)", leakPackets)
 		},
 		adjust: func(_ campaign.Env, opts *campaign.Options) { opts.Execs = 1 },
-		engine: func(context.Context, campaign.Env) (campaign.Engine, error) { return leakCheck(cmd, leaks) },
+		engine: func(context.Context, campaign.Env) (campaign.Engine, error) { return leakCheck(cmd, engine) },
 	})
 	return cmd
 }
 
 // leakCheck completes the engine of the leak check from the flags of a command.
-func leakCheck(cmd *cobra.Command, leaks *simfuzz.Leaks) (campaign.Engine, error) {
-	leaks.Packets = leakPackets
+func leakCheck(cmd *cobra.Command, engine *leaks.Engine) (campaign.Engine, error) {
+	engine.Packets = leakPackets
 	if cmd.Flags().Changed("execs") {
-		leaks.Packets, _ = cmd.Flags().GetUint64("execs") // campaignCommand has defined it
+		engine.Packets, _ = cmd.Flags().GetUint64("execs") // campaignCommand has defined it
 	}
-	if leaks.Packets == 0 {
+	if engine.Packets == 0 {
 		return nil, fmt.Errorf("fuzz %s: --execs 0: nothing would be sent", cmd.Name())
 	}
-	leaks.Sampled = func(s garbage.Sample) { fmt.Fprintln(cmd.ErrOrStderr(), s) }
-	return leaks, nil
+	engine.Sampled = func(s garbage.Sample) { fmt.Fprintln(cmd.ErrOrStderr(), s) }
+	return engine, nil
 }
 
 // otherFlag returns the name of a flag that was given and is not among names, or "".

@@ -12,19 +12,18 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
-	"github.com/slotdiff/slotdiff/internal/fuzz/simfuzz"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 // scheduleFuzz holds the flags of fuzz schedule.
 type scheduleFuzz struct {
-	simfuzz.Schedules
+	schedule.Engine
 	replay, trace, fault string
 	traceFile            *os.File
 }
@@ -105,7 +104,7 @@ func readSchedule(file string) (*sim.Schedule, error) {
 }
 
 func isForSimulator(s *sim.Schedule, hasTarget bool) bool {
-	return s.Engine == sim.Simulator || s.Engine == "" && !hasTarget && plan.Validate(s, plan.All) != nil
+	return s.Engine == sim.Simulator || s.Engine == "" && !hasTarget && cluster.Validate(s) != nil
 }
 
 // findSchedule returns the schedule for the simulator that the arguments of replay select, or "" if they are about something else. A file
@@ -113,7 +112,7 @@ func isForSimulator(s *sim.Schedule, hasTarget bool) bool {
 // campaigns, which come first.
 func findSchedule(args []string, hasTarget bool) (string, error) {
 	dir, name := args[0], strings.Join(args[1:], "")
-	if len(args) == 1 && tracker.KindOfFile(dir) == tracker.Schedule {
+	if len(args) == 1 && bugs.KindOfFile(dir) == bugs.Schedule {
 		s, err := readSchedule(dir)
 		if schedule.IsFinding(dir) || err == nil && isForSimulator(s, hasTarget) {
 			return dir, err

@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -92,7 +91,7 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 func newSwarm(ctx context.Context, env campaign.Env, file string) (_ *swarm.Engine, err error) {
 	var opts swarm.Options
 	if file != "" {
-		if opts.Trace, err = trace.Read(file); err != nil {
+		if opts.Trace, err = swarm.ReadTrace(file); err != nil {
 			return nil, err
 		}
 		if err := loopback.In(ctx).Start(opts.Trace.Start, nil); err != nil {

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 // The nightly workflow runs for two nights, with one short episode of the bundled node against itself in each.
@@ -89,7 +89,7 @@ func TestNightlyWorkflow(t *testing.T) {
 		return sum
 	}
 	first, second := night("20000000001"), night("20000000002")
-	stored := git(maintainer, "cd bugs && git pull -q && cat */bug.txt "+tracker.IndexFile)
+	stored := git(maintainer, "cd bugs && git pull -q && cat */bug.txt "+bugs.IndexFile)
 	if !strings.Contains(stored, "# 20000000001\n# 20000000002") || !strings.Contains(stored, "## Open (1)") {
 		t.Errorf("the edits or the index are lost:\n%s", stored)
 	}

@@ -11,13 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 func reduceCommand() *cobra.Command {
@@ -101,8 +101,8 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 
 // reduceSaved reduces a trace or a schedule, for the bug that it was saved for.
 func (s *session) reduceSaved(from *cobra.Command, in *saved, budget time.Duration, output string) error {
-	in.first = func(ctx context.Context, bench tracker.Bench) (done bool, _ error) {
-		seen := tracker.Replay(ctx, bench, in.bug, tracker.Effort{})
+	in.first = func(ctx context.Context, bench bugs.Bench) (done bool, _ error) {
+		seen := bugs.Replay(ctx, bench, in.bug, bugs.Effort{})
 		if !seen.Shows() {
 			return true, fmt.Errorf("the target passes this %s in %d runs, so there is nothing to reduce", in.bug.Kind[1:], seen.Runs)
 		}
@@ -119,7 +119,7 @@ func (s *session) reduceSaved(from *cobra.Command, in *saved, budget time.Durati
 	return in.runAside(from, true, wrap, "--max-reduce-time", budget.String())
 }
 
-func (s *session) writeReduced(ctx context.Context, in *saved, small *tracker.Bug, output string) error {
+func (s *session) writeReduced(ctx context.Context, in *saved, small *bugs.Bug, output string) error {
 	ext := string(small.Kind)
 	output = cmp.Or(output, strings.TrimSuffix(in.file, ext)+".reduced"+ext)
 	err, written := os.WriteFile(output, small.Text, 0o644), output

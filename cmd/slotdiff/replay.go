@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -21,7 +22,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -103,7 +103,7 @@ type replayer struct {
 	confirmation *replay.Confirmation // nil unless the case is a finding
 	results      []*verdict.Result
 	// replayed is the same as confirmation for a trace, a schedule, or the case of a bug.
-	replayed *tracker.Result
+	replayed *bugs.Result
 }
 
 func (r *replayer) replay(args []string, bisect bool) (err error) {

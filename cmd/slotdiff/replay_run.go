@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -60,7 +60,7 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 
 // askFirst makes a session begin by saying whether the target has the bug of a case. It gets a reference only if the user has named one.
 func (r *replayer) askFirst(s *session, c *scenario.Case, file string) error {
-	b, err := tracker.ReadFile(file)
+	b, err := bugs.ReadFile(file)
 	if err != nil {
 		return err
 	}

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
@@ -22,7 +22,7 @@ import (
 func (r *replayer) replaySaved(s *saved, bisect bool) error {
 	flags := r.cmd.Flags()
 	if nameOfBug(s.bug) != "" || bisect || r.opt.times > 1 {
-		s.first = func(ctx context.Context, bench tracker.Bench) (done bool, _ error) {
+		s.first = func(ctx context.Context, bench bugs.Bench) (done bool, _ error) {
 			answer := r.ask(ctx, bench, s.bug)
 			s.replayed = r.replayed
 			out := r.cmd.OutOrStdout()
@@ -60,22 +60,22 @@ func (r *replayer) despitePass(file string) error {
 	return nil
 }
 
-func nameOfBug(b *tracker.Bug) string {
+func nameOfBug(b *bugs.Bug) string {
 	return cmp.Or(b.Title, b.Cause, b.Heading(), string(b.Signature))
 }
 
 // ask finds out whether the target has a bug, and returns a line that says so.
-func (r *replayer) ask(ctx context.Context, bench tracker.Bench, b *tracker.Bug) string {
-	var effort tracker.Effort
+func (r *replayer) ask(ctx context.Context, bench bugs.Bench, b *bugs.Bug) string {
+	var effort bugs.Effort
 	if r.cmd.Flags().Changed("times") {
 		effort.Times = r.opt.times
 	}
-	r.replayed = new(tracker.Replay(ctx, bench, b, effort))
+	r.replayed = new(bugs.Replay(ctx, bench, b, effort))
 	name := nameOfBug(b)
 	switch {
 	case r.replayed.Shows():
 		name = cmp.Or(name, r.replayed.Shown.Title)
-	case r.replayed.Present == tracker.Unknown && r.replayed.Other != nil:
+	case r.replayed.Present == bugs.Unknown && r.replayed.Other != nil:
 		name = r.replayed.Other.Title
 	}
 	if name == "" || evidence.OmitsShipped() {
@@ -86,10 +86,10 @@ func (r *replayer) ask(ctx context.Context, bench tracker.Bench, b *tracker.Bug)
 
 // replayEach replays every reproducer of a bug's folder until one fails. Any other arguments are replayed as they are.
 func replayEach(args []string, one func(args []string) error) (first error) {
-	if len(args) > 1 || !tracker.IsFolder(args[0]) {
+	if len(args) > 1 || !bugs.IsFolder(args[0]) {
 		return one(args)
 	}
-	files := tracker.Reproducers(args[0])
+	files := bugs.Reproducers(args[0])
 	if files == nil {
 		return one(args)
 	}
@@ -113,7 +113,7 @@ func (r *replayer) demandTarget(file string) error {
 	if !isOfBug(file) || r.cmd.Flags().Changed("target") {
 		return nil
 	}
-	b, err := tracker.ReadFile(file)
+	b, err := bugs.ReadFile(file)
 	if err != nil || b.First == "" || strings.Contains(b.First, ", "+bundled.Product) {
 		return err
 	}

@@ -13,12 +13,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
@@ -39,14 +39,14 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 			return nil, err
 		}
 		for _, file := range files {
-			if kind := tracker.KindOfFile(file); kind != tracker.Trace && kind != tracker.Schedule && !isOfBug(file) {
+			if kind := bugs.KindOfFile(file); kind != bugs.Trace && kind != bugs.Schedule && !isOfBug(file) {
 				patterns = append(patterns, file)
 				continue
 			}
 			s, err := findSaved([]string{file}, r.from.Flags().Changed("target"))
 			if s == nil && err == nil {
 				s = &saved{file: file}
-				s.bug, err = tracker.ReadFile(file)
+				s.bug, err = bugs.ReadFile(file)
 			}
 			if err != nil {
 				return nil, err
@@ -61,16 +61,16 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 }
 
 func (r *regressionTests) filesOf(arg, out string) ([]string, error) {
-	if tracker.IsFolder(arg) {
-		if files := tracker.Reproducers(arg); files != nil {
+	if bugs.IsFolder(arg) {
+		if files := bugs.Reproducers(arg); files != nil {
 			return files, nil
 		}
 	}
-	if tracker.Folders(arg) == nil {
+	if bugs.Folders(arg) == nil {
 		file, err := fileOf(arg, out)
 		return []string{file}, err
 	}
-	files, problems := tracker.FixedReproducers(arg)
+	files, problems := bugs.FixedReproducers(arg)
 	if files == nil {
 		return nil, cmp.Or(unreadable(problems), fmt.Errorf("no bug in %s is fixed yet; to run an open one, name its folder", arg))
 	}
@@ -102,11 +102,11 @@ func (r *regressionTests) parts(ctx context.Context, suite *gate.Suite) (all []s
 // runBug fails if the target has a bug, whatever the reference does.
 func (r *regressionTests) runBug(ctx context.Context, suite *gate.Suite, s *saved) (_ []swarm.Part, err error) {
 	began := time.Now()
-	s.first = func(ctx context.Context, bench tracker.Bench) (done bool, _ error) {
+	s.first = func(ctx context.Context, bench bugs.Bench) (done bool, _ error) {
 		if _, err := bench.Read(ctx, s.file, s.bug); err != nil {
 			return true, unreadable([]string{err.Error()})
 		}
-		s.replayed = new(tracker.Replay(ctx, bench, s.bug, tracker.Effort{}))
+		s.replayed = new(bugs.Replay(ctx, bench, s.bug, bugs.Effort{}))
 		return true, ctx.Err()
 	}
 	if s.fuzzer == nil {
@@ -141,7 +141,7 @@ func (r *regressionTests) runFile(_ context.Context, suite *gate.Suite, s *saved
 		return err
 	}
 	more := []string{"--fail-fast"}
-	if s.bug.Kind == tracker.Trace {
+	if s.bug.Kind == bugs.Trace {
 		more = append(more, "--execs", strconv.Itoa(s.bug.Attempts()))
 	}
 	err = s.runAside(r.from, !suite.Pair, collect, more...)

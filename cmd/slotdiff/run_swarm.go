@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
@@ -23,8 +24,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -237,7 +236,7 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 	env := campaign.Env{
 		Oracle: suite.Oracle, Target: suite.Target, OnlyNew: true, Unrecorded: true, Baseline: suite.Baseline,
 		Server: suite.Probed.Server, Reference: suite.Probed.Reference.Server, Hook: suite.Probed.Hook, Change: p.change,
-		Bugs: new(tracker.Collection),
+		Bugs: new(bugs.Collection),
 	}
 	if !r.followsCases() {
 		env.Parallel = tracesBeside * resources.CPUs()
@@ -300,7 +299,7 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 		r.out.Note(fmt.Sprintf("fuzz swarm ran %d episodes and their trials in %v", ran, took.Round(time.Second)))
 	}
 	if len(sum.Avoided) > 0 && !evidence.HidesShipped(r.format == "github") {
-		r.out.Note("fuzz swarm has left out " + avoid.Describe(sum.Avoided))
+		r.out.Note("fuzz swarm has left out " + sum.DescribeAvoided())
 	}
 	for _, c := range sum.Coverage {
 		if c.Class == "pair" && c.Total > 0 {

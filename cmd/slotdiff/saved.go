@@ -14,15 +14,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
-	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
@@ -32,14 +31,14 @@ import (
 // saved is a trace, a schedule, or the case of a bug, which has no fuzzer. While its fuzzer runs, it is in the context.
 type saved struct {
 	file   string
-	bug    *tracker.Bug
+	bug    *bugs.Bug
 	fuzzer *cobra.Command
 	// recorded are the flags that come with the file. The user's override them.
 	recorded []replay.Flag
 	// first, if not nil, is called once the servers are open. If it returns true, the fuzzer runs no campaign.
-	first func(context.Context, tracker.Bench) (done bool, err error)
+	first func(context.Context, bugs.Bench) (done bool, err error)
 	// replayed is what first has seen, or nil.
-	replayed *tracker.Result
+	replayed *bugs.Result
 	// aside is set if the caller decides what is published of the campaign.
 	aside   bool
 	summary *campaign.Summary
@@ -54,24 +53,25 @@ func savedIn(ctx context.Context) *saved {
 }
 
 func (s *saved) before(ctx context.Context, eng campaign.Engine, opts triage.Options) (done bool, err error) {
-	opts.Engine, _ = eng.(subject.Engine)
-	if s.first == nil || opts.Engine == nil {
+	if s.first == nil {
 		return false, nil
 	}
-	t := triage.New(opts)
-	defer context.AfterFunc(ctx, t.Stop)()
-	done, err = s.first(ctx, t.Bench())
+	bench := bugs.BenchOf(ctx, eng, opts)
+	if bench == nil {
+		return false, nil
+	}
+	done, err = s.first(ctx, bench)
 	return done || opts.Oracle == nil && s.fuzzer.Name() == "cluster", err // its episodes need a reference
 }
 
 // isOfBug reports whether a file is the reproducer in the folder of a bug.
 func isOfBug(file string) bool {
 	dir := filepath.Dir(file)
-	return tracker.IsFolder(dir) && tracker.ReproducerIn(dir) == filepath.Clean(file)
+	return bugs.IsFolder(dir) && bugs.ReproducerIn(dir) == filepath.Clean(file)
 }
 
 // caseBench runs the cases of bugs on the servers of a run.
-func caseBench(suite *gate.Suite) tracker.Bench {
+func caseBench(suite *gate.Suite) bugs.Bench {
 	env := envOf(suite)
 	return triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()}).Bench()
 }
@@ -83,7 +83,7 @@ func (s *saved) episodes(asked uint64) uint64 {
 	if asked == 0 || !r.Shows() || r.Hits == r.Runs {
 		return asked
 	}
-	needed := (&tracker.Reproducer{Hits: r.Hits, Runs: r.Runs}).Attempts()
+	needed := (&bugs.Reproducer{Hits: r.Hits, Runs: r.Runs}).Attempts()
 	return max(asked, uint64(needed))
 }
 
@@ -105,17 +105,17 @@ func findSaved(args []string, hasTarget bool) (s *saved, err error) {
 	case len(args) == 1:
 		s.file = args[0]
 	}
-	switch kind := tracker.KindOfFile(s.file); {
+	switch kind := bugs.KindOfFile(s.file); {
 	case simulated:
 		s.fuzzer = fuzzScheduleCommand()
-	case kind == tracker.Schedule:
+	case kind == bugs.Schedule:
 		s.fuzzer = fuzzClusterCommand()
-	case kind == tracker.Trace:
+	case kind == bugs.Trace:
 		s.fuzzer = fuzzSwarmCommand()
 	default:
 		return nil, nil
 	}
-	if s.bug, err = tracker.ReadFile(s.file); err != nil {
+	if s.bug, err = bugs.ReadFile(s.file); err != nil {
 		return nil, err
 	}
 	if fault := schedule.FaultOf(s.bug.Text); simulated && fault != "" {
@@ -130,9 +130,9 @@ var mixesBuilds = lazyre.New(`(?m)^\s*reference\s`)
 // needsOnlyTarget reports whether the file's bug shows without a reference.
 func (s *saved) needsOnlyTarget() bool {
 	if s.fuzzer.Name() == "cluster" {
-		return isOfBug(s.file) && clusterfuzz.NeedsOnlyTarget(s.bug.Text, s.bug.Signature)
+		return isOfBug(s.file) && cluster.NeedsOnlyTarget(s.bug.Text, s.bug.Signature)
 	}
-	return s.bug.Kind == tracker.Trace && !mixesBuilds.Match(s.bug.Text)
+	return s.bug.Kind == bugs.Trace && !mixesBuilds.Match(s.bug.Text)
 }
 
 func (s *saved) asksOnlyTarget() bool { return s.first != nil && s.needsOnlyTarget() }
@@ -202,12 +202,12 @@ func (s *saved) runAside(from *cobra.Command, alone bool, then func(error) error
 // fileOf returns the file that an argument stands for: the reproducer in the folder of a bug or a finding, or a copy below dir of a case whose
 // name does not say what it is. Any other argument is returned as it is.
 func fileOf(arg, dir string) (string, error) {
-	if file := tracker.ReproducerIn(arg); file != "" {
+	if file := bugs.ReproducerIn(arg); file != "" {
 		return file, nil
-	} else if tracker.IsFolder(arg) {
-		return "", fmt.Errorf("%s has no reproducer; its %s says where the bug was seen", arg, tracker.PageFile)
+	} else if bugs.IsFolder(arg) {
+		return "", fmt.Errorf("%s has no reproducer; its %s says where the bug was seen", arg, bugs.PageFile)
 	}
-	if scenario.IsFile(arg) || tracker.KindOfFile(arg) != tracker.Case {
+	if scenario.IsFile(arg) || bugs.KindOfFile(arg) != bugs.Case {
 		return arg, nil
 	}
 	text, err := os.ReadFile(arg)

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 

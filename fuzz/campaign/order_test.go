@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 )
 
 // overlapping offers a case and reports a candidate in its first episode. It closes used when an episode is given that case.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
@@ -59,7 +59,7 @@ func (s *Summary) leftOut() (lines []string) {
 		lines = append(lines, s.Bugs.Problems...)
 	}
 	if len(s.Avoided) > 0 {
-		lines = append(lines, avoid.Describe(s.Avoided))
+		lines = append(lines, s.DescribeAvoided())
 	}
 	lines = append(lines, s.Untested...)
 	for _, l := range s.Lacks {
@@ -72,6 +72,9 @@ func (s *Summary) leftOut() (lines []string) {
 	}
 	return lines
 }
+
+// DescribeAvoided returns [Summary].Avoided as a phrase.
+func (s *Summary) DescribeAvoided() string { return avoid.Describe(s.Avoided) }
 
 // details returns the counts that only -v shows.
 func (s *Summary) details() []string {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 )
 

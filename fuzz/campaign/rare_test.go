@@ -3,7 +3,7 @@ package campaign
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 

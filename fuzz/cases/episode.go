@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caseinput"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
-	"github.com/slotdiff/slotdiff/internal/fuzz/caseinput"
 )
 
 // Episode implements campaign.Engine.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

@@ -3,7 +3,7 @@ package commands
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 )
 
 // The two servers' clocks may be 20 s apart, whatever the unit of the reply.

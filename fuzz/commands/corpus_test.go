@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 )
 
 // An episode with new coverage becomes one corpus entry, which reads back with its tokens.

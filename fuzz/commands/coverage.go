@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 )
 
 // coverage holds the pairs of command and reply class that an episode has reached.

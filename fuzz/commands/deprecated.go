@@ -3,9 +3,9 @@ package commands
 import (
 	"math/rand/v2"
 
-	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 )
 
 // Situations are ignored.

@@ -5,8 +5,8 @@ import (
 	"crypto/sha256"
 	"math/rand/v2"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/avoid"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 )
 
 // pool runs episodes at once, each on the servers of an idle engine. The engine that gets the first episode speaks for all.

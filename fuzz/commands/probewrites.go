@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 )
 
 // timeForWrites is what a campaign of two builds must have left to probe each write. On a slow server that takes half a minute, and two

@@ -1,6 +1,6 @@
 package commands
 
-import "github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+import "github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 
 // Refusal is a command that streams never execute.
 type Refusal struct{ Command, Reason string }

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/fuzz/inquiry"
-	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
+	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
 	"github.com/slotdiff/slotdiff/slot"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 )
 
 // steering keeps streams away from the inherited crashes that end many of them. It spends no run on finding a trigger: that is among the

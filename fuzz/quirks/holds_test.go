@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
-	"github.com/slotdiff/slotdiff/internal/fuzz/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 )
 
 // Holds apply to every version, and match with or without the oracle's bugs.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/parallel"
-	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 )
 
 type reducer struct {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/harness/textfile"
@@ -15,7 +16,7 @@ import (
 )
 
 // Ext is the extension of a saved finding.
-const Ext = ".schedule"
+const Ext = scheduleinput.Ext
 
 // maxTries limits the runs that the reduction of a finding may take.
 const maxTries = 2000

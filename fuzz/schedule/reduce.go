@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/fuzz/shrink"
 )
 
 // Reduce shrinks a schedule while fails returns true, in at most so many tries. It drops shorter and shorter runs of events, then

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
 // crashingAt is a build whose master crashes at a command, which is then the open request of a client.

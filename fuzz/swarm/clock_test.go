@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
 // The page keeps the rate when a later night writes it again.

@@ -9,13 +9,13 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/cluster"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/live"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -129,7 +129,7 @@ func (e *Engine) probeShapes(ctx context.Context, target *drive.Pool, offer *dra
 	s, _ := e.decider()
 	start := offer.Usual()
 	wanted := slices.Clone(trace.Shapes)
-	if why := cmp.Or(live.Unsuited(s.Driver, s.Server, s.Hook), live.Apart(s.Server, s.Hook)); why != nil {
+	if why := cluster.Unsuited(s.Driver, s.Server, s.Hook); why != nil {
 		wanted, e.LeftOut = wanted[:1], append(e.LeftOut, "all nodes but one: "+why.Error())
 	} else if s.Lacks.Has(feature.Replication) && !(s.Managed() && s.Evidence[feature.Replication] != feature.Unwanted) { // it may have its own kind
 		wanted = slices.DeleteFunc(wanted, func(shape []trace.Role) bool { return slices.Contains(shape, trace.Replica) })

@@ -10,9 +10,9 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
 // quiet is a trace with at most one operation, and no load. It shows whether a cluster forms, or whether an ability can be used.

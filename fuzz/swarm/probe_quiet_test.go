@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
 // slowToForm is a build whose clusters need half a minute.

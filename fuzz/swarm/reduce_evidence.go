@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
 // This file has the first pass of a reduction. A violation usually names its step, its client or its key, and one run of a good guess saves

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 )
 
 // This file has the passes of a reduction that replace steps by plainer ones.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 )
 
 // This file has the passes that reduce the waits of a trace in virtual time. All other passes keep its sleeps, so that removing steps does

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/fuzz/subject"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 

@@ -6,17 +6,17 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file turns the answer of [tracker.Replay] into what replay, --bisect and run report.
+// This file turns the answer of [bugs.Replay] into what replay, --bisect and run report.
 
 // The exit codes of git bisect run.
 const (
@@ -27,16 +27,16 @@ const (
 )
 
 // BisectCode returns the exit code for an answer.
-func BisectCode(r *tracker.Result) int {
-	return map[tracker.Answer]int{tracker.Yes: BisectBad, tracker.No: BisectGood, tracker.Unknown: BisectSkip}[r.Present]
+func BisectCode(r *bugs.Result) int {
+	return map[bugs.Answer]int{bugs.Yes: BisectBad, bugs.No: BisectGood, bugs.Unknown: BisectSkip}[r.Present]
 }
 
 // Sentence gives an answer in words, without naming the bug.
-func Sentence(r *tracker.Result) string {
+func Sentence(r *bugs.Result) string {
 	switch {
-	case r.Present == tracker.Yes:
+	case r.Present == bugs.Yes:
 		return fmt.Sprintf("the finding reproduces in %d of %d runs", r.Hits, r.Runs)
-	case r.Present == tracker.No:
+	case r.Present == bugs.No:
 		return fmt.Sprintf("the finding does not reproduce in %d runs", r.Runs)
 	case r.Other != nil:
 		return "the finding could not be tested, because another failure ends its runs"
@@ -47,7 +47,7 @@ func Sentence(r *tracker.Result) string {
 }
 
 // AsTest returns an answer as the result of a regression test with a name. failed is the failure that the result shows, or nil.
-func AsTest(name string, b *tracker.Bug, r *tracker.Result, accepted *baseline.Baseline, began time.Time) (_ *verdict.Result, failed *tracker.Bug) {
+func AsTest(name string, b *bugs.Bug, r *bugs.Result, accepted *baseline.Baseline, began time.Time) (_ *verdict.Result, failed *bugs.Bug) {
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(name)))
 	res := &verdict.Result{
 		Case: name, Scenario: contract.NoScenario, Mode: runner.Strict, Seed: b.Seed, Started: began, Duration: time.Since(began),
@@ -55,7 +55,7 @@ func AsTest(name string, b *tracker.Bug, r *tracker.Result, accepted *baseline.B
 	}
 	step := verdict.Step{Line: 1, Text: "the steps in " + b.Kind.File(), Oracle: new(verdict.Answer), Target: new(verdict.Answer)}
 	switch {
-	case r.Shows() || r.Present == tracker.Unknown && r.Other != nil:
+	case r.Shows() || r.Present == bugs.Unknown && r.Other != nil:
 		failed = cmp.Or(r.Shown, r.Other)
 		res.Causes, res.Cause, res.Reason = []verdict.Cause{causeOf(b, failed, accepted)}, failed.Title, contract.ReasonGeneral
 		step.Verdict, step.Outcome, step.Target.Fault = verdict.Fail, outcome.Different, faultOf(failed)
@@ -64,7 +64,7 @@ func AsTest(name string, b *tracker.Bug, r *tracker.Result, accepted *baseline.B
 		}
 	case r.Runs > 0: // a race may be too rare for any test to rule it out
 		step.Verdict, step.Outcome, res.End = verdict.Pass, outcome.Equal, outcome.Equal
-		if r.Present == tracker.Unknown {
+		if r.Present == bugs.Unknown {
 			res.Facts.Add(outcome.Undecided, 1)
 		}
 	default:
@@ -75,7 +75,7 @@ func AsTest(name string, b *tracker.Bug, r *tracker.Result, accepted *baseline.B
 }
 
 // causeOf prefers the stored cause, which has the trigger that a baseline lists.
-func causeOf(stored, failed *tracker.Bug, accepted *baseline.Baseline) verdict.Cause {
+func causeOf(stored, failed *bugs.Bug, accepted *baseline.Baseline) verdict.Cause {
 	key := failed.Cause
 	if stored.IsShownBy(failed) {
 		key = cmp.Or(stored.Cause, key)
@@ -87,7 +87,7 @@ func causeOf(stored, failed *tracker.Bug, accepted *baseline.Baseline) verdict.C
 	return c
 }
 
-func faultOf(b *tracker.Bug) *verdict.Fault {
+func faultOf(b *bugs.Bug) *verdict.Fault {
 	kinds := map[cause.Kind]verdict.FaultKind{cause.TargetCrash: verdict.FaultCrash, cause.TargetHang: verdict.FaultHang}
 	return &verdict.Fault{Kind: cmp.Or(kinds[cause.Kind(causekey.Parse(b.Cause).Kind)], verdict.FaultInvariant), Node: "cluster", Detail: b.Title}
 }

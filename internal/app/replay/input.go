@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
-	"github.com/slotdiff/slotdiff/internal/fuzz/vectors"
+	"github.com/slotdiff/slotdiff/internal/harness/vectors"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 

@@ -15,12 +15,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
 )
 
 const (
@@ -70,7 +70,7 @@ func parseRecord(text []byte, dir string) (Record, error) {
 		r.Name, r.Finding, r.ref = path.Base(path.Dir(filepath.ToSlash(line.Path))), true, reproFile
 	}
 	for _, ref := range line.ArtifactRefs {
-		if path.Base(ref) == tracker.Trace.File() { // [Record.Trace] finds it next to the case
+		if path.Base(ref) == bugs.Trace.File() { // [Record.Trace] finds it next to the case
 			ref = path.Join(path.Dir(ref), reproFile)
 		}
 		if base := path.Base(ref); (base == reproFile || base == scheduleFile) && filepath.IsLocal(ref) {
@@ -151,7 +151,7 @@ func IsEvidence(arg string) bool {
 
 // HasFlags reports whether a directory is that of a finding or of a run's case, for which [Find] has the flags.
 func HasFlags(dir string) bool {
-	return IsEvidence(dir) && !tracker.IsFolder(dir) && (exists(filepath.Join(dir, findingFile)) || tracker.ReproducerIn(dir) != "")
+	return IsEvidence(dir) && !bugs.IsFolder(dir) && (exists(filepath.Join(dir, findingFile)) || bugs.ReproducerIn(dir) != "")
 }
 
 // Find returns the record that an [IsEvidence] argument stands for. name selects one of several, and may be empty if only one failed.
@@ -191,7 +191,7 @@ func recordsOf(source string) ([]Record, error) {
 		}
 		return readRecords(source, 0)
 	}
-	if !exists(filepath.Join(source, findingFile)) && tracker.ReproducerIn(source) != "" {
+	if !exists(filepath.Join(source, findingFile)) && bugs.ReproducerIn(source) != "" {
 		return []Record{ofCaseFolder(source)}, nil
 	}
 	files := search(source, func(file string) bool { return path.Base(file) == logFile || path.Base(file) == findingFile })

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/tracker"
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 )
 
 // scheduleFile is the reduced schedule in the folder of a finding of fuzz cluster.
@@ -26,9 +26,9 @@ func (r Record) Schedule() (file string, flags []Flag, ok bool) {
 
 // Trace returns the trace of a finding of fuzz swarm that has no case, and the flags of its command. file is empty for any other record.
 func (r Record) Trace() (file string, flags []Flag) {
-	file = filepath.Join(filepath.Dir(r.File), tracker.Trace.File())
+	file = filepath.Join(filepath.Dir(r.File), bugs.Trace.File())
 	flags, _, err := r.Flags()
-	if replaysCase := exists(r.File) && !strings.Contains(r.Command, tracker.Trace.File()); r.File == "" || replaysCase {
+	if replaysCase := exists(r.File) && !strings.Contains(r.Command, bugs.Trace.File()); r.File == "" || replaysCase {
 		return "", nil
 	} else if err != nil || !exists(file) {
 		return "", nil

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -47,7 +47,7 @@ func sessionOf(ctx context.Context, n oracle.Node) session {
 var bullet = lazyre.New(`^\s+\* ([A-Z][A-Z-]+)$`)
 
 // hintsOf returns the words that HELP lists below each subcommand.
-func hintsOf(do session, catalog *cmdgen.Catalog) map[string][]string {
+func hintsOf(do session, catalog *calls.Catalog) map[string][]string {
 	hints := map[string][]string{}
 	for _, c := range sorted(catalog) {
 		container, isHelp := strings.CutSuffix(c.Name, "|help")
@@ -81,7 +81,7 @@ func modesOf(do session, t tables) (modes []string) {
 			continue
 		}
 		kind, r, _ := c.PairRows(t.hints[c.Name])
-		if kind != cmdgen.KindKeyless || !r.Has(matrix.Alone) || r.Name == "RESET" || r.Name == "HELLO" {
+		if kind != calls.KindKeyless || !r.Has(matrix.Alone) || r.Name == "RESET" || r.Name == "HELLO" {
 			continue
 		}
 		for _, call := range r.Calls[:r.Options] {

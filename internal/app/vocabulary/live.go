@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
@@ -79,30 +79,30 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 				r.Calls = append(r.Calls, []string{"CONFIG", "GET", directive})
 			}
 		}
-		if kind == cmdgen.KindAdmin {
+		if kind == calls.KindAdmin {
 			r.Calls = slices.Concat(long.Calls, r.Calls) // they name slots of their own, which later calls may have taken away
 			r.Options += long.Options
 		}
 		add(kind, r, true)
-		if kind == cmdgen.KindHeld {
+		if kind == calls.KindHeld {
 			continue
 		}
 		add("long-"+kind, long, true)
 		add("cursor", r, slices.Contains(r.Calls[0], matrix.Cursor))
-		add("cluster-report", r, kind == cmdgen.KindReport && (strings.HasPrefix(name, "cluster|") || name == "role" || name == "info"))
-		add("job-report", r, kind == cmdgen.KindReport && strings.Contains(name, "migration"))
-		add("keyless-read", r, kind == cmdgen.KindKeyless && !r.Has(matrix.Writes))
+		add("cluster-report", r, kind == calls.KindReport && (strings.HasPrefix(name, "cluster|") || name == "role" || name == "info"))
+		add("job-report", r, kind == calls.KindReport && strings.Contains(name, "migration"))
+		add("keyless-read", r, kind == calls.KindKeyless && !r.Has(matrix.Writes))
 		sameType := func(o *matrix.Row) bool { return o.Type == r.Type }
-		add("each-type", only(r, 0), kind == cmdgen.KindKeyed && !r.Has(matrix.Writes) && !slices.ContainsFunc(kinds["each-type"], sameType))
+		add("each-type", only(r, 0), kind == calls.KindKeyed && !r.Has(matrix.Writes) && !slices.ContainsFunc(kinds["each-type"], sameType))
 		add("removal", only(r, 0), removes.MatchString(name))
-		add("write", only(r, 0), kind == cmdgen.KindKeyed && r.Has(matrix.Writes) && !r.Has(matrix.Alone))
+		add("write", only(r, 0), kind == calls.KindKeyed && r.Has(matrix.Writes) && !r.Has(matrix.Alone))
 	}
 	return kinds
 }
 
-// rowsOf is [cmdgen.Command.PairRows] with the calls of both builds. Where they disagree about the kind, the more careful one counts.
+// rowsOf is [calls.Command.PairRows] with the calls of both builds. Where they disagree about the kind, the more careful one counts.
 func rowsOf(name string, both [2]tables) (kind string, r, long *matrix.Row) {
-	care := []string{cmdgen.KindKeyless, cmdgen.KindKeyed, cmdgen.KindReport, cmdgen.KindAdmin, cmdgen.KindExit, cmdgen.KindHeld}
+	care := []string{calls.KindKeyless, calls.KindKeyed, calls.KindReport, calls.KindAdmin, calls.KindExit, calls.KindHeld}
 	for _, t := range both {
 		c := t.catalog.ByName[name]
 		if c == nil {
@@ -176,21 +176,21 @@ func variantsOf(t matrix.Template, both [2]tables, kinds map[string][]*matrix.Ro
 	switch family {
 	case "live_reports":
 		groups := map[string][]*matrix.Row{}
-		for _, r := range kinds[cmdgen.KindReport] {
+		for _, r := range kinds[calls.KindReport] {
 			groups[reportGroup(r)] = append(groups[reportGroup(r)], r)
 		}
 		for _, name := range slices.Sorted(maps.Keys(groups)) {
 			out = append(out, named(name, groups[name]...))
 		}
 	case "live_alone", "live_admin", "live_busy", "live_flushing":
-		for _, r := range kinds[cmdgen.KindAdmin] {
+		for _, r := range kinds[calls.KindAdmin] {
 			alone := lacks&forPuppets != 0 || ofClients.MatchString(r.Name)
 			if alone == (family == "live_alone") && (alone || family == "live_admin" || strings.HasPrefix(r.Name, "CLUSTER ")) {
 				out = append(out, named(r.Name, r))
 			}
 		}
 	case "live_exit":
-		for _, r := range kinds[cmdgen.KindExit] {
+		for _, r := range kinds[calls.KindExit] {
 			for i, call := range r.Calls[:r.Options] {
 				out = append(out, named(strings.Join(call, " "), only(r, i)))
 			}

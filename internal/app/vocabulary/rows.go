@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -20,7 +20,7 @@ func Extend(ctx context.Context, reference, target oracle.Driver, cases []*scena
 	if !slices.ContainsFunc(cases, endsInRow) {
 		return cases
 	}
-	known, added := cmdgen.LoadCatalog(), []*matrix.Row(nil)
+	known, added := calls.LoadCatalog(), []*matrix.Row(nil)
 	if reference != nil {
 		if theirs := ask(ctx, reference, withCatalog); theirs.commands.err == nil {
 			known = theirs.catalog
@@ -48,12 +48,12 @@ func endsInRow(c *scenario.Case) bool {
 }
 
 // sorted returns the commands of a live server, which lists them in the order of a hash table.
-func sorted(c *cmdgen.Catalog) []*cmdgen.Command {
-	return slices.SortedFunc(maps.Values(c.ByName), func(a, b *cmdgen.Command) int { return strings.Compare(a.Name, b.Name) })
+func sorted(c *calls.Catalog) []*calls.Command {
+	return slices.SortedFunc(maps.Values(c.ByName), func(a, b *calls.Command) int { return strings.Compare(a.Name, b.Name) })
 }
 
 // newCalls returns the calls with keys that the recorded rows do not have.
-func newCalls(reference *cmdgen.Catalog) (rows []*matrix.Row) {
+func newCalls(reference *calls.Catalog) (rows []*matrix.Row) {
 	for _, c := range sorted(reference) {
 		if r := c.NewRow(); r != nil {
 			rows = append(rows, r)
@@ -73,7 +73,7 @@ func newDirectives(names set) (rows []*matrix.Row) {
 }
 
 // specified returns a row for each command with keys that only the target has.
-func specified(target, reference *cmdgen.Catalog) (rows []*matrix.Row) {
+func specified(target, reference *calls.Catalog) (rows []*matrix.Row) {
 	for _, c := range sorted(target) {
 		if r := c.SpecifiedRow(); r != nil && reference.ByName[c.Name] == nil {
 			rows = append(rows, r)

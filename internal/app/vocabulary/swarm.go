@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -17,7 +17,7 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.S
 		t := ask(ctx, d, withHabits, guesses...)
 		s := &swarm.Server{Driver: d, Catalog: t.catalog, Hints: t.hints, Directives: map[string]swarm.Directive{}}
 		if len(s.Catalog.All) == 0 {
-			s.Catalog = cmdgen.LoadCatalog()
+			s.Catalog = calls.LoadCatalog()
 		} else {
 			completeFlags(s.Catalog)
 		}
@@ -37,12 +37,12 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.S
 }
 
 // completeFlags adds what a table in the form before Redis 7 does not say: which commands work on keys, and which block.
-func completeFlags(catalog *cmdgen.Catalog) {
+func completeFlags(catalog *calls.Catalog) {
 	if get := catalog.ByName["get"]; get == nil || get.Keyed {
 		return
 	}
 	for name, c := range catalog.ByName {
-		if recorded := cmdgen.LoadCatalog().ByName[name]; recorded != nil {
+		if recorded := calls.LoadCatalog().ByName[name]; recorded != nil {
 			c.Keyed, c.Blocks = recorded.Keyed, recorded.Blocks
 		} else {
 			c.Keyed = c.FirstKey != 0

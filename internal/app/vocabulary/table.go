@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -54,7 +54,7 @@ func withAdmins(table []commands.Info) []commands.Info {
 	}
 	out := slices.Clone(table)
 	for i, c := range out {
-		if recorded := cmdgen.LoadCatalog().ByName[c.Name]; recorded == nil && c.FirstKey == 0 || recorded != nil && isAdmin(recorded.Info) {
+		if recorded := calls.LoadCatalog().ByName[c.Name]; recorded == nil && c.FirstKey == 0 || recorded != nil && isAdmin(recorded.Info) {
 			out[i].Flags = append(slices.Clip(c.Flags), "admin")
 		}
 	}
@@ -64,7 +64,7 @@ func withAdmins(table []commands.Info) []commands.Info {
 // withSubcommands adds the recorded subcommands of each command for which a server lists none, as Redis did before 7.0.
 func withSubcommands(table []commands.Info) []commands.Info {
 	out := slices.Clone(table)
-	for _, sub := range cmdgen.LoadCatalog().All {
+	for _, sub := range calls.LoadCatalog().All {
 		container, _, isSub := strings.Cut(sub.Name, "|")
 		if at := slices.IndexFunc(table, func(c commands.Info) bool { return c.Name == container && !c.Container }); isSub && at >= 0 {
 			out[at].Container = true

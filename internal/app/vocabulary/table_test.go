@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 )
 
 // The table is like that of Kvrocks, which calls every command readonly or write.
 func TestSparseTableIsCompleted(t *testing.T) {
 	table := []commands.Info{{Name: "get", FirstKey: 1}, {Name: "blpop", FirstKey: 1}, {Name: "own", FirstKey: 1}, {Name: "monitor"}, {Name: "clusterx"}}
-	catalog := cmdgen.NewCatalog(withAdmins(table), nil)
+	catalog := calls.NewCatalog(withAdmins(table), nil)
 	completeFlags(catalog)
 	for name, c := range catalog.ByName {
 		operates := name == "monitor" || name == "clusterx"

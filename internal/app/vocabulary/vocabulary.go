@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -37,7 +37,7 @@ type listing struct {
 // tables is what a server says about itself.
 type tables struct {
 	commands, directives listing
-	catalog              *cmdgen.Catalog // nil unless it was asked for
+	catalog              *calls.Catalog // nil unless it was asked for
 	// These are what withHabits adds.
 	hints   map[string][]string
 	modes   []string
@@ -94,7 +94,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 	ctx = register.Probing(ctx, "the probe of commands and directives", func(ctx context.Context, d oracle.Driver) { ask(ctx, d, level, guesses...) })
 	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
-		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: cmdgen.NewCatalog(nil, nil)}
+		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: calls.NewCatalog(nil, nil)}
 	}
 	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
 	list := func(collect func(set, []resp.Value), request ...string) listing {
@@ -121,7 +121,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 		if level >= withHabits {
 			table = withSubcommands(withAdmins(table))
 		}
-		t.catalog = cmdgen.NewCatalog(table, readDocs(docs.reply))
+		t.catalog = calls.NewCatalog(table, readDocs(docs.reply))
 	}
 	if level >= withHabits {
 		do := sessionOf(ctx, n)

@@ -15,10 +15,11 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
+	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
-	"github.com/slotdiff/slotdiff/fuzz/packets"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -27,8 +28,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/plan"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -101,14 +100,14 @@ var fuzzers = []fuzzer{
 		name: "bus", execs: 1, quick: []kind{wrongRare},
 		faulty: &faulty{Trigger: "LINKS", Late: 40, From: "RCmb", To: "\x55", Offset: slotBits, Every: 1000},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
-			return packets.Open(ctx, env, 2)
+			return bus.Open(ctx, env, 2)
 		},
 	},
 	{
 		name: "garbage", execs: 1, quick: []kind{crashOnce},
 		faulty: &faulty{Trigger: "\r\nPING\r\n", Late: 200, From: "myself,", To: "mysilf,", Every: 5},
 		open: func(ctx context.Context, _ *testing.T, env campaign.Env) (campaign.Engine, error) {
-			return packets.Open(ctx, env, 2)
+			return bus.Open(ctx, env, 2)
 		},
 	},
 	{
@@ -119,7 +118,11 @@ var fuzzers = []fuzzer{
 			if err := s.UnmarshalText([]byte(everyNodeAMaster)); err != nil {
 				return nil, err
 			}
-			e, err := clusterfuzz.New(ctx, env, clusterfuzz.Options{Plan: plan.Options{Faults: plan.Failover}, Schedule: s, Workers: 1})
+			opts := cluster.Options{Schedule: s, Workers: 1}
+			if err := opts.SetFaults("failover"); err != nil {
+				return nil, err
+			}
+			e, err := cluster.New(ctx, env, opts)
 			if err == nil {
 				e.Replay = func(path string) string { return path }
 			}

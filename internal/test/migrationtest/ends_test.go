@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/history"
-	"github.com/slotdiff/slotdiff/internal/fuzz/clusterfuzz/workload"
-	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/workload"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )

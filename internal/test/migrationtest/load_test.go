@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/writeledger"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 )
 
 // tags are hash tags of slots 0 and up.

@@ -165,7 +165,7 @@ var importRules = []importRule{
 		Reason: "what judges a finding knows oracle's interfaces, never a driver, and does not lean on the tested",
 	},
 	{
-		From: []string{"fuzz/twin", "fuzz/quirks", "fuzz/triage", "fuzz/campaign", "fuzz/cases", "fuzz/packets"},
+		From: []string{"fuzz/twin", "fuzz/quirks", "fuzz/internal/triage", "fuzz/campaign", "fuzz/cases", "fuzz/bus"},
 		Never: []string{
 			"node/server", "node/command", "oracle/process", "oracle/container", "oracle/provision", "oracle/bundled", "oracle/external", "oracle/choose",
 			"github.com/testcontainers/testcontainers-go", "github.com/spf13/cobra", "testing",
@@ -173,9 +173,9 @@ var importRules = []importRule{
 		Reason: "the core predicts what a packet does and never judges it; servers are met over the wire, through oracle's interfaces",
 	},
 	{
-		From:        []string{"fuzz", "internal/fuzz"},
-		Except:      []string{"fuzz/campaign", "fuzz/triage", "internal/fuzz/inquiry", "internal/fuzz/tracker"},
-		NotDirectly: []string{judgePath, module + "/internal/fuzz/tracker"},
+		From:        []string{"fuzz"},
+		Except:      []string{"fuzz/bugs", "fuzz/campaign", "fuzz/triage", "fuzz/internal/triage", "fuzz/internal/inquiry", "fuzz/internal/tracker"},
+		NotDirectly: []string{judgePath, module + "/fuzz/internal/tracker", module + "/fuzz/bugs"},
 		Reason:      "an engine only runs, shrinks and describes an input; who is to blame and which bug it is are decided elsewhere",
 	},
 	{

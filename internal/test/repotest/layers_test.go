@@ -14,7 +14,7 @@ var layers = [][]string{
 	{"node"},
 	{"oracle"},
 	{"harness", "internal/harness"},
-	{"fuzz", "internal/fuzz"},
+	{"fuzz"},
 	{"internal/app"},
 	{"cmd", "internal/tools", "internal/test", "internal/contracttest"},
 }

@@ -4,8 +4,8 @@ import (
 	_ "embed" // the sheets
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/fuzz/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
@@ -18,8 +18,8 @@ const rowsFile = "internal/harness/matrix/rows.txt"
 var sheetsText string
 
 func rows() (out []*matrix.Row) {
-	for i := range cmdgen.LoadCatalog().All {
-		out = append(out, cmdgen.LoadCatalog().All[i].Row())
+	for i := range calls.LoadCatalog().All {
+		out = append(out, calls.LoadCatalog().All[i].Row())
 	}
 	return out
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
 // This file adds the steps with which a trace asks the server what it has reached.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 )
 
 // answered returns a run in which each command gets the reply of a function.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 )
 
 const (

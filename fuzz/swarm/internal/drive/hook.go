@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 )

@@ -5,8 +5,8 @@ import (
 	"io"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 

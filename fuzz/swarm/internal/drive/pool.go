@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/fuzz/trace"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 

@@ -1,0 +1,28 @@
+// Package bus fuzzes the cluster bus. It generates episodes of packets from seeds, sends the same bytes to Redis and to the target, and
+// reports each difference as a case.
+//
+// Package busgen generates the episodes, and its model predicts how many answers to wait for. If both sides deviate from the model in the
+// same way, the episode ends and the summary counts it as cut. Package buscase writes the cases.
+//
+// Packets go out in windows of up to 128 on one link, with one write and one fence. The fence is a PING that repeats the actor's last
+// header; its PONG proves that the window was processed. On a link that the node dialed, the node's packet counter serves as the fence.
+// Answers are compared after each window. CLUSTER NODES, INFO, SLOTS, LINKS, ROLE and the messages of a subscriber are compared every 256
+// packets and at the end; SHARDS, nodes.conf and the facts of a snapshot only at the end. Package state reads them. A server is started
+// from every nodes.conf of a new shape.
+//
+// A difference is reproduced and shrunk on the same pair of nodes. Package triage then confirms, reduces and groups it.
+//
+// A crash or hang of the target is tried on the reference (reference.go). If it is new, it is shrunk on servers of its own while the fuzzing
+// goes on (inquiry.go). Later episodes leave its trigger out (steer.go), so once the target has failed, what a seed sends also depends on
+// timing.
+//
+// Inputs that are unsafe for Redis go to the target alone: one packet per reject rule (sweep.go), the known bugs of Redis (knownbugs.go),
+// then solo episodes, each on a new server that only has to survive (solo.go). Without an oracle the engine does nothing else. Whatever the
+// target lacks is left out (gaps.go).
+//
+// Episodes are in the dialect of the bus that the probe found.
+//
+// A case writes each packet separately, so a bug that needs two packets in one read does not reproduce from a case.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
+package bus

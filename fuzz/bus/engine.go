@@ -1,0 +1,500 @@
+package bus
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// DefaultLanes is the number of node pairs. While some wait for a cron tick, the others keep the processors busy.
+const DefaultLanes = 8
+
+// solosPerEpisode is the number of solo episodes that accompany subEpisodes compared episodes. There are manySolos if nothing is compared,
+// or once a solo episode has broken the target.
+const (
+	solosPerEpisode = 2
+	manySolos       = subEpisodes / 2
+)
+
+// Engine implements [campaign.Engine] for fuzz bus and fuzz garbage.
+type Engine struct {
+	// GeneratedOnly leaves out the sweep and the known bugs of Redis, to measure what generation finds. It must be set before the first episode.
+	GeneratedOnly bool
+
+	env    campaign.Env
+	lanes  []*lane
+	solos  []*solo
+	proven proven
+	quirks *quirks.List
+	gaps   gaps
+	hidden state.Hidden
+	notes  []string
+	lost   []campaign.Lack
+	seen   repeats
+	// garbage is set if only solo episodes run.
+	garbage bool
+	// parallel is how many servers of the target may run at once for one purpose.
+	parallel int
+	// inspectors reduce the failures of the target, and steer learns from them.
+	inspectors inspectors
+	// references get the steps on which the target has failed. It is nil if the oracle cannot be asked.
+	references chan *solo
+	// locating is held while the trigger of an inherited failure is looked for.
+	locating sync.Mutex
+	steer    steering
+	// restarted is shared by the cases that run on the target alone.
+	restarted runner.Proven
+	// swept is set once the sweep and the known bugs of Redis have been tried.
+	swept bool
+	// greeted is set once the first starts of the target have been compared.
+	greeted bool
+	// underway counts the packets of the running campaign episodes.
+	underway atomic.Uint64
+	corrupts atomic.Bool // see [lane]
+
+	mu sync.Mutex
+	// omit is left out of packet comparisons. It comes from the baselines and from persistent differences that were reported.
+	omit bus.Omit
+}
+
+var (
+	_ campaign.Engine      = (*Engine)(nil)
+	_ campaign.Overlapping = (*Engine)(nil)
+	_ campaign.Total       = (*Engine)(nil)
+	_ campaign.Underway    = (*Engine)(nil)
+)
+
+// New is [Open] without a context.
+func New(env campaign.Env, lanes int) (*Engine, error) { return Open(context.Background(), env, lanes) }
+
+// Open returns an engine with that many lanes, or DefaultLanes for 0. Without an oracle it runs only solo episodes. If the oracle is also
+// the target, it only compares, because Redis would not survive a solo episode. Servers start with the first episode, except for one that
+// is probed for its commands.
+func Open(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
+	return newEngine(ctx, env, lanes, env.Oracle == nil)
+}
+
+// OpenGarbage is [Open] for an engine that runs only solo episodes. An oracle gets nothing but the inputs on which the target has failed.
+func OpenGarbage(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
+	return newEngine(ctx, env, lanes, true)
+}
+
+func newEngine(ctx context.Context, env campaign.Env, lanes int, garbage bool) (*Engine, error) {
+	e := &Engine{env: env, garbage: garbage, quirks: env.Quirks, omit: env.Omit, parallel: cmp.Or(max(lanes, 0), DefaultLanes)}
+	if err := e.open(ctx); err != nil {
+		return nil, errors.Join(fmt.Errorf("fuzz %s: %w", e.Name(), err), e.Close())
+	}
+	return e, nil
+}
+
+func (e *Engine) open(ctx context.Context) (err error) {
+	env := &e.env
+	if e.quirks == nil {
+		if e.quirks, err = quirks.Load(); err != nil {
+			return err
+		}
+	}
+	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
+		if _, limited := d.(oracle.Limited); limited {
+			e.parallel = 1
+		}
+	}
+	compares, soloLanes := !e.garbage, 0
+	if env.Oracle != env.Target {
+		if e.gaps, err = survey(ctx, env.Target, env.Server); err != nil {
+			return err
+		}
+		soloLanes = e.parallel
+	} else {
+		e.gaps.Dialect = feature.DialectOf(env.Oracle.Identity())
+	}
+	if compares && env.OnlyNew && len(e.gaps.commands) > 0 { // without --new, a gap is only a note
+		if err := e.findLost(ctx); err != nil {
+			return err
+		}
+	}
+	e.gaps.tls, e.gaps.dial = transport.In(ctx), dialer.In(ctx)
+	if why := e.gaps.incomparable(); compares && why != "" {
+		compares, e.notes = false, []string{"nothing is compared, and the target only has to survive: " + why}
+	}
+	e.notes = append(e.notes, e.gaps.notes(compares)...)
+	if compares && e.compared(0).Shared {
+		e.notes = append(e.notes, "the reference and the target speak different dialects of the bus, so only what both have is compared")
+	}
+	if e.hidden, err = state.Hide(slices.Concat(env.Views, e.gaps.views())); err != nil {
+		return err
+	}
+	if compares {
+		for range e.parallel {
+			ln, err := newLane(env.Oracle, env.Target, &e.gaps, &e.proven, &e.corrupts, e.quirks)
+			if err != nil {
+				return err
+			}
+			ln.omit, ln.hidden = env.Omit, e.hidden
+			if len(e.hidden) > 0 { // the snapshot of a case cannot leave out a view
+				ln.noFacts = outcomes.Unavailable
+			} else if !env.Baseline.Current() {
+				ln.noFacts = outcomes.OldBaseline
+			}
+			e.lanes = append(e.lanes, ln)
+		}
+	}
+	for range soloLanes {
+		ln, err := newSolo(env.Target, &e.gaps, &e.underway)
+		if err != nil {
+			return err
+		}
+		e.solos = append(e.solos, ln)
+	}
+	if _, limited := env.Target.(oracle.Limited); limited || soloLanes == 0 {
+		return nil
+	}
+	if triage.CanAsk(env.Oracle, env.Target) {
+		if e.references, err = e.inspectors.pool(env.Oracle, &e.gaps, referenceLanes); err != nil {
+			return err
+		}
+	}
+	return e.inspectors.open(env.Target, &e.gaps)
+}
+
+// Notes say what the engine leaves out because the target lacks it.
+func (e *Engine) Notes() []string { return e.notes }
+
+// Close ends all servers of the engine.
+func (e *Engine) Close() error {
+	for _, ln := range e.lanes {
+		ln.close()
+	}
+	for _, ln := range slices.Concat(e.solos, e.inspectors.all) {
+		ln.close()
+	}
+	return nil
+}
+
+// Name is "bus", or "garbage" if nothing is to be compared.
+func (e *Engine) Name() string {
+	if e.garbage {
+		return "garbage"
+	}
+	return "bus"
+}
+
+// subEpisodes is the number of episodes per campaign seed. It does not depend on the lanes, so the seed alone determines what is sent.
+const subEpisodes = 4 * DefaultLanes
+
+// Episode runs the episodes of a seed, and waits for their reductions.
+func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
+	return campaign.Collect(ctx, e, seed, nil)
+}
+
+// Begin runs the episodes of a seed, one per lane at a time. wait waits for the reductions of the target's failures.
+func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (campaign.Stats, error)) {
+	b := &batch{Episode: ep}
+	greeted := e.compareStarts(ctx, b)
+	var alone []result
+	var wg sync.WaitGroup
+	wg.Go(func() { alone = e.sendUnsafe(ctx, b) })
+	if e.parallel == 1 {
+		wg.Wait()
+	}
+	results, first := e.compare(ctx, b)
+	b.compared.Store(true)
+	wg.Wait()
+	st, err := sum(ctx, slices.Concat(alone, results, greeted))
+	if first != nil {
+		omit := e.omitted()
+		st.Case = func() *scenario.Case {
+			c := caseOf(first, nil, e.hidden, &e.gaps)
+			c.Header.Omit = omit.String()
+			return c
+		}
+	}
+	return func() (campaign.Stats, error) {
+		b.inquiries.Wait()
+		e.underway.Add(-st.Packets)
+		return st, err
+	}
+}
+
+// forEach calls do for every index below n, each time with a free lane, until ctx ends.
+func forEach[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int)) {
+	var next atomic.Int64
+	var wg sync.WaitGroup
+	for _, ln := range lanes {
+		wg.Go(func() {
+			for i := int(next.Add(1)) - 1; i < n && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
+				do(ln, i)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// compared returns the options of the episodes that run on both sides.
+func (e *Engine) compared(seed uint64) busgen.Options {
+	o := busgen.Options{Detour: e.detour(seed), Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect}
+	if o.Shared = feature.ReferenceDialect(e.env.Oracle.Identity(), e.env.Target.Identity(), o.Dialect) != o.Dialect; o.Shared {
+		o.Dialect = bus.Redis
+	}
+	return o
+}
+
+// firstStarts is on how many starts of the target a campaign compares the handshake before anything else.
+const firstStarts = 6
+
+// compareStarts looks, once, for a fault that comes with only some starts. Most later starts are for solo episodes, which compare nothing.
+func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result) {
+	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.lanes) == 0 || e.greeted {
+		return nil
+	}
+	e.greeted = true
+	ep := e.compared(b.Seed).Episode(b.Seed)
+	defer ep.Free()
+	ln := e.lanes[0]
+	ln.hasty = true
+	defer func() {
+		ln.hasty = false
+		ln.sides[1].stop()
+	}()
+	for len(results) < firstStarts && ctx.Err() == nil {
+		ln.sides[1].stop()
+		r := e.compareOn(ctx, ln, ep.With(nil, ep.Met))
+		r = result{Stats: campaign.Stats{Restarts: r.Restarts}, candidate: r.candidate, failure: r.failure, err: r.err}
+		found := r.candidate != nil || r.failure != nil || r.err != nil
+		e.submit(ctx, b, &r, func() {})
+		if results = append(results, r); found {
+			break
+		}
+	}
+	return results
+}
+
+// compare runs the episodes of a seed on both sides. It keeps the first, which may join the corpus, and frees the others.
+func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first *busgen.Episode) {
+	results = make([]result, subEpisodes)
+	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
+		ep := e.compared(b.Seed).Episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
+		results[i] = e.compareOn(ctx, ln, ep)
+		e.underway.Add(results[i].Packets)
+		done := ep.Free
+		if i == 0 {
+			first, done = ep, func() {}
+		}
+		e.submit(ctx, b, &results[i], done)
+	})
+	if _, limited := e.env.Target.(oracle.Limited); limited && len(e.lanes) > 0 {
+		e.lanes[0].sides[1].stop() // the solo episodes and triage need the server
+	} else if len(e.lanes) > 0 {
+		e.lanes[0].renew()
+	}
+	return results, first
+}
+
+// sendUnsafe sends the target what is unsafe for the oracle: the sweep and the known bugs of Redis once, and the solo episodes of a seed.
+// Every second solo episode mutates bytes instead of fields. Once a solo episode has broken the target, they go on until the comparisons
+// are done.
+func (e *Engine) sendUnsafe(ctx context.Context, b *batch) (results []result) {
+	if len(e.solos) == 0 {
+		return nil
+	}
+	if !e.swept && !e.GeneratedOnly {
+		e.swept = true
+		swept, failures := e.sweep(ctx)
+		results = append(e.tryKnownBugs(ctx, b), swept, e.reportSweep(ctx, b, failures))
+		if slices.ContainsFunc(results, func(r result) bool { return r.candidate != nil }) {
+			return results // they are confirmed before the solo episodes take the processors
+		}
+	}
+	first, n := 0, solosPerEpisode
+	for {
+		if len(e.lanes) == 0 || len(e.steer.detour().Hazards) > 0 {
+			n = manySolos
+		}
+		results = append(results, e.runSolos(ctx, b, first, n)...)
+		first += n
+		if len(e.lanes) == 0 || len(e.steer.detour().Hazards) == 0 || e.parallel == 1 || b.compared.Load() || ctx.Err() != nil {
+			return results
+		}
+	}
+}
+
+// runSolos runs n solo episodes of a seed, from the one with the index first.
+func (e *Engine) runSolos(ctx context.Context, b *batch, first, n int) []result {
+	results := make([]result, n)
+	forEach(ctx, e.solos[:min(len(e.solos), n)], n, func(ln *solo, i int) {
+		seed := campaign.EpisodeSeed(b.Seed, uint64(subEpisodes+first+i))
+		o := busgen.Options{
+			Solo: true, Bytewise: i%2 == 1, Detour: e.detour(seed), Untainted: seed%3 == 0,
+			Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect,
+		}
+		ep := o.Episode(seed)
+		results[i] = ln.episode(ctx, ep, o.Detour.Tainting)
+		e.submit(ctx, b, &results[i], ep.Free)
+	})
+	return results
+}
+
+// sum adds up the results of the episodes of a seed.
+func sum(ctx context.Context, results []result) (campaign.Stats, error) {
+	st := campaign.Stats{Held: map[string]uint64{}}
+	tokens := map[string]bool{}
+	var failure error
+	h := sha256.New()
+	for i := range results {
+		r := &results[i]
+		st.Add(&r.Stats)
+		if r.err == nil {
+			maps.Copy(tokens, r.tokens)
+		} else { // the episode did not get to the checks at its end
+			st.Stopped += r.Packets
+		}
+		if r.Digest != [sha256.Size]byte{} { // the known bugs are tried again after a resume
+			h.Write(r.Digest[:])
+		}
+		if ctx.Err() == nil {
+			failure = cmp.Or(failure, r.err) // the others are mostly the same
+		}
+	}
+	st.Tokens = slices.Sorted(maps.Keys(tokens))
+	h.Sum(st.Digest[:0])
+	return st, cmp.Or(failure, ctx.Err())
+}
+
+// result is what came of one compared episode, solo episode or known bug. The zero value stands for one that did not run.
+type result struct {
+	campaign.Stats
+	tokens map[string]bool
+	// candidate is ready to be reported. failure is one of the target that has yet to be reduced.
+	candidate *triage.Candidate
+	failure   *outcome
+	// strays are the crashes of the target that have come while the candidate was reduced.
+	strays []*outcome
+	err    error
+}
+
+// compareOn runs an episode on a lane. A difference is shrunk there, if it comes again, and reported in any case. A crash or hang of the
+// target is left to the inspectors, which need no oracle.
+func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r result) {
+	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
+	started := ln.started
+	ln.omit, ln.masked, ln.dropped, ln.facts = e.omitted(), 0, 0, nil
+	f, err := ln.run(ctx, ep, false)
+	r.Packets, r.Windows, r.Masked, r.LinkClosed = ln.sent, ln.waited, ln.masked, ln.dropped
+	r.Facts.Merge(ln.facts)
+	if ln.cut != "" {
+		r.Cut = 1
+	}
+	if err != nil {
+		r.err = fmt.Errorf("seed %d: %w", ep.Seed, err)
+		return r
+	}
+	if f != nil {
+		report := func(shrink bool) *triage.Candidate {
+			small, last := upTo(ep, f), f
+			if shrink {
+				small, last, r.strays = ln.shrink(ctx, small, f)
+			}
+			c := caseOf(small, last, ln.hidden, ln.gaps)
+			c.Header.Omit = ln.omit.String()
+			if last != f { // it has come again
+				e.leaveOut(last.persistent)
+			}
+			var asked *inquiry.Answer
+			lasting := last != f && !last.persistent.IsZero()
+			if shrink && !lasting {
+				asked = ln.varies(campaign.Overtime(ctx), small, last, e.env.OnlyNew)
+			}
+			return &triage.Candidate{
+				Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report, Asked: asked,
+				Late: last.overdue, Stable: shrink && !lasting && asked == nil && last.answers != nil,
+				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
+			}
+		}
+		out := f.outcome(ep)
+		onBoth := f.onBoth() && e.env.Oracle != e.env.Target
+		switch {
+		case e.inspects(out, onBoth):
+			out.compared, out.onBoth = report(false), onBoth
+			r.failure = out
+		case onBoth:
+			r.candidate = report(false)
+			r.candidate.Asked, r.candidate.Key = &inquiry.Answer{OnBoth: true}, f.how()
+		case f.bothHang && e.env.OnlyNew: // the input or the machine may be to blame
+			r.candidate = report(false)
+			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, &inquiry.Answer{OnBoth: true}, "hang of both sides"
+		case f.kind.OfOracle() && e.env.OnlyNew:
+			r.candidate = report(false)
+		default:
+			r.candidate = e.seen.candidate(f.signature(), report)
+		}
+	}
+	r.Restarts = uint64(ln.started - started)
+	return r
+}
+
+// inspects reports whether the inspectors take a failure of a compared episode.
+func (e *Engine) inspects(out *outcome, onBoth bool) bool {
+	if !out.fatal() || e.inspectors.all == nil {
+		return false
+	}
+	if onBoth {
+		return e.references != nil
+	}
+	return !e.steer.needsLane(out)
+}
+
+func (e *Engine) omitted() bus.Omit {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.omit
+}
+
+// leaveOut stops comparing a persistent difference once it is reported. It would otherwise end every episode at its first packet.
+func (e *Engine) leaveOut(o bus.Omit) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.omit = e.omit.Join(o)
+}
+
+// Underway returns how many packets the running episode has sent.
+func (e *Engine) Underway() (commands, packets uint64) { return 0, e.underway.Load() }
+
+// AllTokens lists the rules and packet types that an episode can reach. Tokens from the model's log are not known in advance.
+func (e *Engine) AllTokens() []string {
+	var all []string
+	for _, r := range e.gaps.Dialect.Rules() {
+		if !unreachable[r] {
+			all = append(all, "rule:"+r.String())
+		}
+	}
+	for t := range bus.Type(bus.TypeCount + 1) {
+		for _, action := range []bus.Action{bus.Accept, bus.Ignore} {
+			all = append(all, "packet:"+busgen.TypeToken(t)+":"+action.String())
+		}
+	}
+	return all
+}
+
+// unreachable are the rules that no byte stream triggers, at least not without a DEBUG command.
+var unreachable = map[bus.Rule]bool{bus.RuleFrameLength: true, bus.RuleDebugDrop: true}

@@ -1,0 +1,61 @@
+package bus
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
+	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
+)
+
+// health returns a crash or hang of either side, or nil.
+func (ln *lane) health(op int, note string) *failure {
+	crashed := [2]triage.Kind{triage.OracleCrash, triage.TargetCrash}
+	hang := [2]triage.Kind{triage.OracleHang, triage.TargetHang}
+	var errs [2]error
+	var wg sync.WaitGroup
+	for i, s := range ln.sides {
+		if !isClosed(s.quit) {
+			wg.Go(func() { errs[i] = client.Health(s.background(), s.node) }) // triage checks again with a longer timeout
+		} else if s.hasCrashed() { // the wait was interrupted, perhaps for the other side
+			errs[i] = client.Ended(s.node)
+		}
+	}
+	wg.Wait()
+	var failed [2]*failure
+	for i, s := range ln.sides {
+		err := errs[i]
+		if err == nil {
+			continue
+		}
+		f := &failure{hang[i], difference{text: fmt.Sprintf("%s: hang: %s", s.name, note), failed: failures.Hang}, op}
+		if errors.Is(err, client.ErrEnded) {
+			end := s.node.Err()
+			text := fmt.Sprintf("%s: crash: %v", s.name, cmp.Or(end, errors.New(note)))
+			f = &failure{crashed[i], difference{text: text, exit: crashName(end), failed: failures.Exit(end)}, op}
+		}
+		f.log, failed[i] = s.node.Log(), f
+		s.stop()
+	}
+	return ln.ofBoth(failed)
+}
+
+// corruption returns a sanitizer's report or a broken invariant of either side, or nil.
+func (ln *lane) corruption(op int) *failure {
+	var failed [2]*failure
+	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
+		s := ln.sides[i]
+		if report := crash.Survived(s.node); report != nil {
+			d := difference{text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log(), failed: failures.Logged(report.Key())}
+			s.stop() // a process reports each place once
+			failed[i] = &failure{kind, d, op}
+		} else if s.broken != nil {
+			failed[i] = &failure{kind, s.broke(": ", s.fold(s.broken.Error())), op}
+		}
+	}
+	return ln.ofBoth(failed)
+}

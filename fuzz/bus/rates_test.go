@@ -1,0 +1,49 @@
+package bus
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/test/ratetest"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Nothing here may listen, so the lanes have no ports for their actors, and the failure is neither reduced nor run as a case with puppets.
+func TestErrorRatesOfPackets(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	list := fuzztest.Quirks(t)
+	steps, _ := busgen.Sweep(bus.Redis, list)
+	packet := steps[slices.IndexFunc(steps, func(st busgen.Step) bool { return bus.Check(st.Frame).Rule == bus.RulePublishLengthWraps })]
+	input := trial{steps: []busgen.Step{{Do: busgen.DoSend, Link: onePing().Ops[1].Link, Frame: packet.Frame}}}
+	ratetest.CheckOnServers(t, "", func(ctx context.Context, t *testing.T, s ratetest.Sides) bool {
+		e := &Engine{env: campaign.Env{Oracle: s.Reference, Target: s.Target, OnlyNew: true}, quirks: list, gaps: gaps{dial: dialer.In(ctx)}}
+		pool := func(d oracle.Driver) chan *solo {
+			lanes := make(chan *solo, 1)
+			lanes <- unopenedSolo(d, &e.gaps, nil)
+			return lanes
+		}
+		e.references, e.inspectors.pools = pool(s.Reference), map[triage.Kind]chan *solo{triage.TargetCrash: pool(s.Target)}
+		out, err := unopenedSolo(s.Target, &e.gaps, nil).run(ctx, input)
+		if err != nil || out.kind != triage.TargetCrash {
+			t.Fatalf("%+v, %v", out, err)
+		}
+		e.askFirst(ctx, out)
+		ended, end := context.WithCancel(ctx)
+		end()
+		g, err := triage.New(triage.Options{Oracle: s.Reference, Target: s.Target, OnlyNew: true}).Add(ended, *e.inquire(ended, &batch{}, out))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return g.Outcome() == outcomes.Different
+	})
+}

@@ -1,0 +1,114 @@
+package bus
+
+import (
+	"context"
+	"maps"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+)
+
+// referenceLanes is how many servers of the reference may run for questions about the target's failures.
+const referenceLanes = 4
+
+// onLane sends the steps of an outcome to a new server on a lane of a pool, and returns how that fails.
+func onLane(ctx context.Context, pool chan *solo, out *outcome) failures.Signature {
+	select {
+	case ln := <-pool:
+		defer func() { pool <- ln }()
+		ln.silent = out.unanswered
+		got, _ := ln.run(ctx, out.trial) // a server that could not be run has not failed
+		return got.signature
+	case <-ctx.Done():
+		return ""
+	}
+}
+
+// ask gives both sides the steps on which the target has failed. They end where the failure came, because a new crash may look just like
+// an old one that needs more. It returns nil if the question is still open, so that triage asks it with the case.
+func (e *Engine) ask(ctx context.Context, out *outcome) *inquiry.Answer {
+	return inquiry.Failure{
+		Place: out.name, Signature: out.signature, Hang: out.kind == triage.TargetHang, Compared: out.compared != nil, OnBoth: out.onBoth,
+		OnTarget:    func(ctx context.Context) failures.Signature { return onLane(ctx, e.inspectors.pools[out.kind], out) },
+		OnReference: func(ctx context.Context) failures.Signature { return onLane(ctx, e.references, out) },
+	}.Ask(ctx, register.Of(e.env.Oracle, e.env.Target), e.env.OnlyNew)
+}
+
+// inherit returns a failure that the reference has too, as it is. Later episodes leave its trigger out. If that is not the last step, it is
+// looked for on the reference, whose failures on the way need no explanation.
+func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
+	switch {
+	case out.lastHazards() != nil || e.references == nil || ctx.Err() != nil || !e.steer.worthLocating(out):
+		e.steer.shun(e.gaps.Dialect, out, out)
+	case e.locating.TryLock(): // one at a time, so that the search neither holds up the questions nor takes the processors
+		ln := <-e.references
+		ln.silent = out.unanswered
+		e.steer.shun(e.gaps.Dialect, out, ln.shrink(ctx, out, true))
+		e.references <- ln
+		e.locating.Unlock()
+	}
+	c := out.compared
+	if c == nil {
+		c = e.candidateOf(ctx, out, out.seed)
+	}
+	c.Asked = out.asked
+	c.Key, _, _ = strings.Cut(out.name, ` "`)
+	return c
+}
+
+// firstMark makes the mark of a run unlike any number, and unlike the rest of an actor's ID.
+const firstMark = 0xd00000
+
+// unmark restores the canonical IDs in what the last run has shown, so that it can be compared with another run. f may be nil.
+func (ln *lane) unmark(f *failure) {
+	canonical := func(text string) string { return strings.ReplaceAll(text, string(ln.sides[0].Mark[:]), busgen.Mark) }
+	if f != nil {
+		f.place, f.whole = canonical(f.place), [2]string{canonical(f.whole[0]), canonical(f.whole[1])}
+	}
+	for place, answer := range maps.Clone(ln.witnessed) {
+		delete(ln.witnessed, place)
+		ln.witnessed[canonical(place)] = canonical(answer)
+	}
+}
+
+// varies returns nil unless the oracle gives the target's answer too, in the place of a difference. It asks on the lane, because a case sends
+// its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a round
+// get lanes of their own.
+func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBuilds bool) *inquiry.Answer {
+	if f.place == "" {
+		return nil
+	}
+	lanes := make(chan *lane, triage.DefaultTimes)
+	lanes <- ln
+	defer func() { ln.witnessed = nil }()
+	for ln.corrupts.Load() && len(lanes) < cap(lanes) {
+		other, err := ln.sibling()
+		if err != nil {
+			break // fewer lanes only take longer
+		}
+		defer other.close()
+		lanes <- other
+	}
+	run := func(ctx context.Context) (r inquiry.Answers) {
+		ln := <-lanes
+		defer func() { lanes <- ln }()
+		ln.witnessed = map[string]string{}
+		got, err := ln.run(ctx, e, false)
+		if r.Differ = got != nil && got.place == f.place; r.Differ {
+			r.Target = got.whole[1:]
+		}
+		// A view has one place for all looks, so it counts only if the run got as far.
+		if answer, ok := ln.witnessed[f.place]; ok && err == nil && (f.view == "" || got == nil && ln.cut == "" || r.Differ) {
+			if r.Reference = []string{answer}; !r.Differ {
+				r.Target = r.Reference
+			}
+		}
+		return r
+	}
+	seen := inquiry.Answers{Reference: f.whole[:1], Target: f.whole[1:], Differ: true}
+	return inquiry.Difference{Place: f.place, Seen: seen, Rerun: run, Parallel: len(lanes)}.Ask(ctx, twoBuilds)
+}

@@ -1,0 +1,96 @@
+package bus
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+)
+
+// shrinkTime limits the shrinking of an episode. Triage then reduces the case more slowly and more thoroughly.
+const shrinkTime = 20 * time.Second
+
+// crashTime is how long after an input a server may still crash from it.
+const crashTime = 300 * time.Millisecond
+
+// retrySettleTime replaces settleTime while shrinking. Most states converge within one tick.
+const retrySettleTime = 400 * time.Millisecond
+
+// upTo returns the episode without the ops after a failure.
+func upTo(e *busgen.Episode, f *failure) *busgen.Episode {
+	return e.With(slices.Clone(e.Ops[:min(len(e.Ops), f.op+1)]), e.Met)
+}
+
+// outcome returns a failure as one that the target may have alone, on the steps of the episode that lead to it.
+func (f *failure) outcome(e *busgen.Episode) *outcome {
+	out := &outcome{kind: f.kind, signature: f.failed, name: cmp.Or(f.exit, noAnswer), log: f.log, seed: e.Seed}
+	if out.fatal() {
+		out.trial = trial{met: e.Met, steps: upTo(e, f).Script().Steps}
+	}
+	return out
+}
+
+// shrink removes the ops that a failure does not need. It runs on the same lane, where an episode costs only a tick. It returns the
+// smallest episode and its failure, or its arguments if the episode does not reproduce it. strays are the target's other crashes.
+func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (_ *busgen.Episode, _ *failure, strays []*outcome) {
+	deadline := campaign.ShrinkUntil(ctx, shrinkTime)
+	best, last := *e, f
+	ln.settle = retrySettleTime
+	defer func() { ln.settle = 0 }()
+	if f.kind == triage.OracleCrash || f.kind == triage.TargetCrash {
+		ln.linger = crashTime
+		deadline = campaign.ShrinkUntil(ctx, 3*shrinkTime)
+		defer func() { ln.linger = 0 }()
+	}
+	try := func(ops []busgen.Op, met []int) bool {
+		if time.Now().After(deadline) || ctx.Err() != nil {
+			return false
+		}
+		c := best.With(ops, met)
+		if c.Unsafe(ln.quirks) {
+			return false
+		}
+		got, err := ln.run(ctx, c, false)
+		if got != nil && got.kind == triage.TargetCrash && got.failed != f.failed {
+			strays = append(strays, got.outcome(c))
+		}
+		if err != nil || got == nil || !sameFailure(got, f) {
+			return false
+		}
+		best, last = *c, got
+		best.Ops = best.Ops[:min(len(best.Ops), got.op+1)]
+		return true
+	}
+	reproduced := try(best.Ops, best.Met)
+	if !reproduced { // the failure may depend on timing
+		reproduced = try(best.Ops, best.Met)
+	}
+	if !reproduced {
+		return e, f, strays
+	}
+	for lo, hi := range shrink.Spans(ctx, func() int { return len(best.Ops) }) {
+		try(slices.Concat(best.Ops[:lo], best.Ops[hi:]), best.Met)
+	}
+	for _, a := range slices.Clone(best.Met) {
+		if len(best.Met) > 1 {
+			try(best.Ops, without(best.Met, a))
+		}
+	}
+	for i := range best.Ops {
+		if i < len(best.Ops) && best.Ops[i].Times > 1 {
+			ops := slices.Clone(best.Ops)
+			ops[i].Times = 0
+			try(ops, best.Met)
+		}
+	}
+	return &best, last, strays
+}
+
+func without(actors []int, a int) []int {
+	return slices.DeleteFunc(slices.Clone(actors), func(x int) bool { return x == a })
+}

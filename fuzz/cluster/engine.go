@@ -1,0 +1,368 @@
+// Package cluster is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and, unless
+// invariants decide, on one of the oracle. Every violation is reported, and triage decides whether it counts.
+//
+// The packages below it draw the schedules (plan), run them (live), hold the rules (check) and plot runs (timeline). The clients and the
+// check of their history are in internal/harness/workload.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/timeline"
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
+	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Engine is a [campaign.Engine].
+type Engine struct {
+	opts           Options
+	oracle, target live.Side
+	baseline       *baseline.Baseline
+	// avoid is nil without a stored collection, so that a schedule depends only on its seed.
+	avoid *avoid.List
+	// alone is set if there is no oracle.
+	alone bool
+	// control is set if the target is the oracle's own server, so that its crashes are the oracle's.
+	control  bool
+	register register.Register
+	// without are the features that some server lacks, so that all clients do the same.
+	without feature.Set
+	// LeftOut says which of the requested faults, and why. lost are those that the target is to blame for.
+	LeftOut []string
+	lost    []campaign.Lack
+	// reference detects the known bugs of the oracle, and load is what its clusters show of the machine.
+	reference bugs.Detectors
+	load      live.Load
+	// waivers are the policies that the oracle does not follow.
+	waivers live.Waivers
+	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
+	Replay func(path string) string
+	// Workers is how many episodes run at once at most, and room has a unit for each node that may run.
+	Workers int
+	room    *semaphore.Weighted
+	// run is live.Run, except in tests.
+	run func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error)
+}
+
+// New probes the servers. Without an oracle, the engine can only replay and reduce the schedules of bugs.
+func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
+	if env.Oracle == nil {
+		return newAlone(ctx, env, opts)
+	}
+	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, reference: bugs.Detect(env.Oracle.Identity())}
+	e.register = register.Of(env.Oracle, env.Target)
+	if env.Bugs.IsStored() {
+		e.avoid = env.Bugs.Avoidance(e.Name())
+	}
+	e.makeRoom()
+	e.opts.Plan.Upgrade = opts.Old != nil
+	e.control = opts.Old == nil && !env.OnlyNew && env.Target.Identity().String() == env.Oracle.Identity().String()
+	judge, err := e.probe(ctx, env.Oracle, nil)
+	if err != nil {
+		return nil, err
+	}
+	e.oracle, e.target = live.Side{Old: judge, New: judge, Reference: true}, live.Side{Old: judge, New: judge}
+	if spacesNoVotes(ctx, env) {
+		e.waivers.Add(&record.Violation{Check: record.Votes, Cause: check.VotesTooSoon})
+	}
+	e.lost = nil // what the oracle cannot do is not the target's lack
+	if env.Target != env.Oracle {
+		if e.target.New, err = e.probe(ctx, env.Target, &env.Server); err != nil {
+			return nil, err
+		}
+		own, err := feature.Of(ctx, env.Target)
+		if err != nil {
+			return nil, err
+		}
+		e.target.New.Lacks |= own.Lacks & judge.Lacks // env leaves out what both sides lack
+		e.target.Old = e.target.New
+	}
+	if opts.Old != nil {
+		if e.target.Old, err = e.probe(ctx, e.register.Reference.Watch(opts.Old), nil); err != nil {
+			return nil, err
+		}
+		if e.opts.Plan.Faults.Has(plan.AtomicMigrate) && !e.target.Old.MigratesLike(e.target.New) {
+			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults: the old and the new version migrate slots with different protocols", plan.AtomicMigrate))
+			e.opts.Plan.Faults &^= plan.AtomicMigrate
+		}
+	}
+	if s := opts.Schedule; s != nil {
+		if plan.Upgrades(s) && opts.Old == nil {
+			return nil, errors.New("the schedule is a rolling upgrade: name the old version with --upgrade-from")
+		}
+		return e, plan.Validate(s, e.opts.Plan.Faults)
+	}
+	return e, nil
+}
+
+func newAlone(ctx context.Context, env campaign.Env, opts Options) (_ *Engine, err error) {
+	if opts.Schedule == nil || opts.Old != nil || plan.Upgrades(opts.Schedule) {
+		return nil, errors.New("it needs a reference")
+	}
+	e := &Engine{opts: opts, run: live.Run, register: register.Of(nil, env.Target), alone: true}
+	e.makeRoom()
+	if e.target.New, err = e.probe(ctx, env.Target, &env.Server); err != nil {
+		return nil, err
+	}
+	e.target.Old = e.target.New
+	return e, plan.Validate(opts.Schedule, e.opts.Plan.Faults)
+}
+
+// probe finds out what a server supports, and leaves the rest out. found replaces its features, unless it is nil.
+func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Server) (s *live.Server, err error) {
+	if found == nil {
+		if found, err = feature.Of(ctx, d); err != nil {
+			return nil, fmt.Errorf("probing %s: %w", d.Identity().Short(), err)
+		}
+	}
+	if s, err = live.Probe(ctx, d, *found, feature.HookOf(ctx, d)); err != nil {
+		return nil, err
+	}
+	e.without |= s.Lacks
+	why := s.Unsupported()
+	for _, faults := range slices.Sorted(maps.Keys(why)) {
+		if lost := faults & e.opts.Plan.Faults; lost != 0 {
+			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults for %s: %s", lost, d.Identity().Short(), why[faults]))
+			e.opts.Plan.Faults &^= lost
+			if s.Wants()&lost.Features() == 0 { // otherwise the feature is reported
+				e.lost = append(e.lost, campaign.Lack{Cause: fmt.Sprintf("%s %s faults", verdict.Lacks, lost), Evidence: why[faults]})
+			}
+		}
+	}
+	return s, nil
+}
+
+// Lacks implements [campaign.Lacking]. A kind of fault that cannot be injected into the target fails the campaign until it is accepted.
+func (e *Engine) Lacks() []campaign.Lack {
+	return campaign.AcceptLacks(e.baseline, e.Name(), e.lost)
+}
+
+// Needs returns the features that the faults need. The target's substitute for a feature will do.
+func (e *Engine) Needs(faults plan.Faults) feature.Set {
+	return faults.Features() &^ (e.target.New.Lacks &^ e.target.New.Wants())
+}
+
+// Period implements [campaign.Rotating].
+func (*Engine) Period() uint64 { return plan.Themes }
+
+// Name implements [campaign.Engine].
+func (*Engine) Name() string { return "cluster" }
+
+// Digest identifies all that governs the schedules, apart from the seed. Shards and resumed campaigns must agree in it.
+func (e *Engine) Digest() string {
+	text := fmt.Sprintf("%+v %s", e.opts.Plan, e.target.Old.Driver.Identity())
+	if e.opts.Schedule != nil {
+		text += string(marshal(e.opts.Schedule))
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
+}
+
+// AllTokens implements [campaign.Total]. It lists what the enabled faults are meant to bring about.
+func (e *Engine) AllTokens() []string {
+	tokens := []string{"event:restart-with-data"}
+	for token, needs := range map[string]plan.Faults{
+		"event:failover": plan.Kill | plan.Failover, "event:manual-failover": plan.Failover,
+		"event:migration": plan.Migrate, "event:atomic-migration": plan.AtomicMigrate,
+	} {
+		if e.opts.Plan.Faults.Has(needs) && e.opts.Schedule == nil {
+			tokens = append(tokens, token)
+		}
+	}
+	return tokens
+}
+
+// Episode implements [campaign.Engine].
+func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
+	s := e.opts.Schedule
+	var held map[string]uint64
+	if s == nil {
+		s, held = scheduleinput.Avoid(e.avoid, plan.Generate(seed, e.opts.Plan), seed)
+	}
+	sides := []live.Side{e.target}
+	if e.opts.Schedule != nil || plan.NeedsReference(s) { // otherwise the judge runs it, if an invariant fails
+		sides = append(sides, e.oracle)
+	}
+	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
+	if target.Starved && len(target.Violations) == 0 && err == nil && e.starvesItself(ctx, s) {
+		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
+	}
+	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}
+	if err == nil {
+		stats.Tokens, stats.Timeline = target.Tokens, timeline.Page("Episode", marshal(s), target, reference)
+	}
+	if target.Complete || len(target.Violations) > 0 {
+		stats.Commands = target.Operations
+	} else if err != nil {
+		stats.Stopped = stats.Packets
+	}
+	if len(sides) == 1 {
+		stats.Facts.Add(outcome.InvariantsOnly, check.Measurements*len(target.Rounds))
+	} else {
+		_, stats.Facts = check.Compare(target, reference)
+	}
+	stats.Facts.Merge(inquiry.Unchecked(len(e.waivers.Keys())))
+	if target.Starved {
+		stats.Abandoned = 1
+	}
+	if target.Undecided > 0 {
+		stats.Undecided = uint64(target.Undecided)
+		stats.Remarks = append(stats.Remarks, "the search for a linearizable order of a key's operations ran out of time")
+	}
+	var found []triage.Candidate
+	for _, v := range reference.Violations {
+		if v.Check == record.Crash {
+			found = append(found, e.candidateOf(s, v, reference, target, true))
+		} else if bug := e.knownBug(v); bug != "" {
+			stats.Remarks = append(stats.Remarks, "the reference showed its bug "+bug)
+		} else {
+			stats.Remarks = append(stats.Remarks, "the reference itself failed "+v.Key())
+		}
+	}
+	for _, key := range e.waivers.Keys() {
+		stats.Remarks = append(stats.Remarks, "this was not checked, because the reference does it too: "+key)
+	}
+	for _, v := range target.Violations {
+		found = append(found, e.candidateOf(s, v, target, reference, v.Check == record.Crash && e.control))
+	}
+	return stats, found, err
+}
+
+// starvesItself reports whether it is the target that overloads the machine under a schedule: the reference alone gets to the end, and
+// the target alone is given up again.
+func (e *Engine) starvesItself(ctx context.Context, s *sim.Schedule) bool {
+	if reference, _, err := e.runOn(ctx, s, live.Options{}, e.oracle); err != nil || !reference.Complete || reference.Starved {
+		return false
+	}
+	target, _, _ := e.runOn(ctx, s, live.Options{}, e.target) // a run that ends with an error was not given up
+	return target.Starved
+}
+
+// measures counts the failovers in the rounds that were checked, and compares the sides if both got to the end.
+func measures(target, judge *record.Run) map[string]float64 {
+	m := map[string]float64{}
+	for _, round := range target.Rounds {
+		m["checked failovers, automatic or forced"] += float64(round.Failovers - round.Manual)
+		m["checked failovers, manual"] += float64(round.Manual)
+	}
+	if !target.Complete || !judge.Complete {
+		return m
+	}
+	for side, run := range map[string]*record.Run{"target": target, "oracle": judge} {
+		m["acknowledged writes lost, "+side] = float64(len(run.Lost))
+		m["client errors, "+side] = float64(len(run.Errors))
+		if target.Recovery > 0 && judge.Recovery > 0 {
+			m["seconds to recover, "+side] = run.Recovery.Seconds()
+		}
+	}
+	return m
+}
+
+// nodesPerCPU bounds the nodes that run at once. Many more would starve the relays, and the clusters would fail by themselves.
+const nodesPerCPU = 24
+
+// makeRoom sets how many episodes and nodes may run at once. Confirmation and reduction take theirs from the same allowance.
+func (e *Engine) makeRoom() {
+	least, most := e.opts.Plan.Sizes()
+	if s := e.opts.Schedule; s != nil {
+		least, most = s.Nodes, s.Nodes
+	}
+	nodes := cmp.Or(2*most*e.opts.Workers, nodesPerCPU*resources.CPUs())
+	nodes = max(2*most, min(nodes, resources.Files()/resources.SideFiles(most)*most))
+	e.room, e.Workers = semaphore.NewWeighted(int64(nodes)), cmp.Or(e.opts.Workers, nodes/(2*least))
+}
+
+// runOn runs a schedule on one side or two, and adds to each run where it did much worse than the other. They start together, so that they
+// meet the same load of the machine. The record of a side that did not run is empty.
+func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) (first, second *record.Run, _ error) {
+	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, &e.waivers
+	runs, errs := [2]*record.Run{{}, {}}, make([]error, len(sides))
+	if err := e.room.Acquire(ctx, int64(s.Nodes*len(sides))); err != nil {
+		return runs[0], runs[1], err
+	}
+	var wg sync.WaitGroup
+	for i, side := range sides {
+		wg.Go(func() {
+			defer e.room.Release(int64(s.Nodes))
+			runs[i], errs[i] = e.runSide(ctx, s, side, opts)
+		})
+	}
+	wg.Wait()
+	for i, run := range runs {
+		worse, _ := check.Compare(run, runs[1-i])
+		run.Violations = append(slices.DeleteFunc(run.Violations, e.waivers.Has), worse...)
+	}
+	return runs[0], runs[1], errors.Join(errs...)
+}
+
+// runSide runs a schedule on one side, and adds its violations to the register.
+func (e *Engine) runSide(ctx context.Context, s *sim.Schedule, side live.Side, opts live.Options) (*record.Run, error) {
+	ctx = register.Begin(ctx, register.Input{
+		Name: e.inputOf(s).Name(), File: func() (string, []byte) { return scheduleFile, saved(s) },
+		Repeat: func(ctx context.Context, d oracle.Driver) {
+			side := e.target
+			if d == e.oracle.New.Driver {
+				side = e.oracle
+			}
+			_, _, _ = e.runOn(ctx, s, opts, side) // the register has its failures
+		},
+	})
+	run, err := e.run(ctx, s, side, opts)
+	build := e.register.Target
+	if side.Reference {
+		build = e.register.Reference
+	}
+	for _, v := range run.Violations {
+		if v.Crash == "" || side.Old == side.New { // in an upgrade, only the drivers know which build has crashed
+			register.At(ctx, v.Steps)
+			build.Add(ctx, v.Signature(), v.Detail)
+		}
+	}
+	return run, err
+}
+
+// scheduleFile is the name of a finding's schedule.
+const scheduleFile = "repro.schedule"
+
+// knownBug returns the bug of the reference that a violation shows, or "". The cause of a crash is the server's own report.
+func (e *Engine) knownBug(v *record.Violation) string {
+	if e.reference.Has(v.Resembles) {
+		return v.Resembles
+	}
+	return e.reference.Shown(v.Cause)
+}
+
+func marshal(s *sim.Schedule) []byte { return scheduleinput.Base{Schedule: s}.Text() }
+
+// saved returns the text of a schedule's file, which names this engine.
+func saved(s *sim.Schedule) []byte {
+	named := *s
+	named.Engine = sim.Servers
+	return marshal(&named)
+}

@@ -1,0 +1,154 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/timeline"
+	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/schedule"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+)
+
+// finding is a violation that one side has shown, as [subject.Evidence].
+type finding struct {
+	input     input
+	violation *record.Violation
+	// failed is the run with the violation, and other that of the other side.
+	failed, other *record.Run
+	ofOracle      bool
+}
+
+// candidateOf reports a violation in an episode.
+func (e *Engine) candidateOf(s *sim.Schedule, v *record.Violation, failed, other *record.Run, ofOracle bool) triage.Candidate {
+	in := e.inputOf(s).leadingTo(v, failed)
+	f := (&finding{in, v, failed, other, ofOracle}).failure()
+	f.Beside = in.runOf(other, failed, !ofOracle)
+	return triage.Candidate{Failure: f}
+}
+
+func (f *finding) failure() *subject.Failure {
+	e, v := f.input.engine, f.violation
+	return &subject.Failure{
+		Evidence: f, Engine: e, Input: f.input, Kind: f.kind(), Signature: v.Signature(), Cause: f.cause(), Step: v.Steps,
+		Control: e.control, Waived: func() bool { return e.waivers.Has(v) }, Row: e.knownBug(v),
+	}
+}
+
+func (f *finding) cause() cause.Cause {
+	kind := cause.Invariant
+	switch {
+	case f.ofOracle:
+		kind = cause.OracleCrash
+	case f.violation.Check == record.Crash:
+		kind = cause.TargetCrash
+	case f.violation.Check == record.Hang:
+		kind = cause.TargetHang
+	}
+	detail, _, _ := strings.Cut(f.violation.Detail, "\n")
+	return cause.Cause{Kind: kind, Core: "cluster " + f.violation.Key(), Title: f.violation.Cause + ": " + detail}
+}
+
+// racy are the checks that Redis itself fails now and then, through races in its gossip.
+var racy = []record.Check{record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves, record.Saved, record.Routes}
+
+func (f *finding) kind() subject.Kind {
+	switch v := f.violation; {
+	case v.Check == record.Crash || v.Check == record.Logged || v.Check == record.Hang && f.other.Find(v) == nil:
+		return subject.Fatal
+	case isMeasurement(v.Signature()):
+		return subject.Measurement
+	case slices.Contains(racy, v.Check) || f.input.engine.knownBug(v) != "":
+		return subject.Racy
+	}
+	return subject.Broken
+}
+
+// Shrink returns only the first stage and the last, because confirming one takes minutes.
+func (f *finding) Shrink(ctx context.Context, _ subject.Proof, _ func(*subject.Failure)) (stages []*subject.Failure, tries int, _ error) {
+	stages = []*subject.Failure{f.failure()}
+	tried := map[string]*subject.Failure{}
+	dropEvents(f.input.Schedule, func(try *sim.Schedule) bool {
+		text := string(marshal(try))
+		if _, known := tried[text]; !known && ctx.Err() == nil {
+			tried[text] = f.shownBy(ctx, try)
+		}
+		if tried[text] != nil {
+			stages = append(stages[:1], tried[text])
+		}
+		return tried[text] != nil
+	})
+	return stages, len(tried), nil
+}
+
+// dropEvents goes on from each smaller schedule that fails. Runs take seconds, so it starts with the likeliest gains: all events, and each
+// kind of event that occurs often.
+func dropEvents(small *sim.Schedule, fails func(*sim.Schedule) bool) {
+	if fails(&sim.Schedule{Setup: small.Setup}) {
+		return
+	}
+	for _, op := range sim.Ops() {
+		rest := slices.DeleteFunc(slices.Clone(small.Events), func(ev sim.Event) bool { return reflect.TypeOf(ev.Op) == reflect.TypeOf(op) })
+		if try := (&sim.Schedule{Setup: small.Setup, Events: rest}); len(small.Events)-len(rest) >= 2 && fails(try) {
+			small = try
+		}
+	}
+	// Shorter gaps would save little time and make the violation rarer.
+	const maxTries = 1000
+	schedule.Reduce(small, maxTries, func(try *sim.Schedule) bool {
+		if len(try.Events) == len(small.Events) || !fails(try) {
+			return false
+		}
+		small = try
+		return true
+	})
+}
+
+// shownBy runs a schedule once on the accused side, and returns the violation if it comes again.
+func (f *finding) shownBy(ctx context.Context, try *sim.Schedule) *subject.Failure {
+	sought := f.violation.Signature()
+	target, reference, err := f.input.with(try).Run(ctx, subject.Request{Target: !f.ofOracle, Reference: f.ofOracle, Sought: sought})
+	switch {
+	case err != nil:
+		return nil
+	case f.ofOracle:
+		return reference.Find(sought)
+	}
+	return target.Find(sought)
+}
+
+func (f *finding) Describe(p subject.Proof) subject.Description {
+	head := fmt.Sprintf("# %s\n# reproduced %d of %d\n", f.violation.Key(), p.Hits, p.Runs)
+	if p.Runs == 0 {
+		head = fmt.Sprintf("# %s\n# seen once, and not run again\n", f.violation.Key())
+	}
+	_, detail, _ := strings.Cut(f.violation.Detail, "\n")
+	return scheduleinput.Describe(append([]byte(head), saved(f.input.Schedule)...), f.cause(), detail)
+}
+
+func (f *finding) Files(_ context.Context, p subject.Proof) []evidence.File {
+	target, reference, side := f.failed, f.other, "target"
+	if f.ofOracle {
+		target, reference, side = reference, target, "oracle"
+	}
+	files := []evidence.File{
+		{Name: scheduleFile, Data: f.Describe(p).Text},
+		{Name: "original.schedule", Data: saved(f.input.drawn)},
+		{Name: "timeline.html", Data: timeline.Page(f.violation.Key(), f.input.Text(), target, reference)},
+		{Name: "history.txt", Data: f.failed.History},
+	}
+	for _, lane := range f.failed.Lanes {
+		files = append(files,
+			evidence.File{Name: side + "-" + lane.Name + ".log", Data: []byte(lane.Log)},
+			evidence.File{Name: side + "-" + lane.Name + ".nodes", Data: []byte(lane.View)})
+	}
+	return files
+}

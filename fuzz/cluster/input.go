@@ -1,0 +1,92 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
+	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+)
+
+// This file lets triage run schedules.
+
+// Format implements [subject.Engine].
+func (e *Engine) Format() subject.Format {
+	f := scheduleinput.Format(false, func(s *sim.Schedule) subject.Input { return e.inputOf(s) })
+	f.Replay, f.Register, f.Avoid = e.Replay, e.register, e.avoid
+	f.HasReference, f.Paired, f.Given = !e.alone, !e.alone, e.opts.Schedule != nil
+	return f
+}
+
+// input is a schedule as a [subject.Input].
+type input struct {
+	scheduleinput.Base
+	engine  *Engine
+	options live.Options
+	// drawn is the schedule of the episode, of which this one is a part.
+	drawn *sim.Schedule
+}
+
+func (e *Engine) inputOf(s *sim.Schedule) input {
+	return input{Base: scheduleinput.Base{Schedule: s}, engine: e, drawn: s}
+}
+
+func (in input) with(s *sim.Schedule) input {
+	in.Schedule = s
+	return in
+}
+
+// leadingTo returns the part of a drawn schedule that leads to a violation, with the next event for the time that passes before it.
+func (in input) leadingTo(v *record.Violation, failed *record.Run) input {
+	in.options.NoRestart = !slices.ContainsFunc(failed.Events, func(ev record.Event) bool { return ev.Text == live.RestartStep })
+	if n := v.Steps + 1; in.engine.opts.Schedule == nil && n <= in.Steps() {
+		return in.with(&sim.Schedule{Setup: in.Schedule.Setup, Events: in.Schedule.Events[:n]})
+	}
+	return in
+}
+
+// isMeasurement reports whether a failure is a figure that is much worse than the other side's, and so takes both sides to show.
+func isMeasurement(s failure.Signature) bool {
+	check, _, _ := strings.Cut(string(s), ": ")
+	return check == string(record.RecoveryTime) || check == string(record.LostWrites)
+}
+
+// NeedsOnlyTarget reports whether the failure of a saved schedule shows without any other server.
+func NeedsOnlyTarget(text []byte, s failure.Signature) bool {
+	var saved sim.Schedule
+	return saved.UnmarshalText(text) == nil && s != "" && !isMeasurement(s) && !plan.Upgrades(&saved)
+}
+
+func (in input) Run(ctx context.Context, r subject.Request) (target, reference subject.Run, err error) {
+	e := in.engine
+	if plan.Upgrades(in.Schedule) && !e.opts.Plan.Upgrade {
+		return target, reference, nil
+	}
+	var ours, theirs *record.Run
+	switch {
+	case r.Target && r.Reference || isMeasurement(r.Sought):
+		ours, theirs, err = e.runOn(ctx, in.Schedule, in.options, e.target, e.oracle)
+	case r.Target:
+		ours, theirs, err = e.runOn(ctx, in.Schedule, in.options, e.target)
+	default:
+		theirs, ours, err = e.runOn(ctx, in.Schedule, in.options, e.oracle)
+	}
+	return in.runOf(ours, theirs, false), in.runOf(theirs, ours, true), err
+}
+
+// runOf describes the run of one side.
+func (in input) runOf(own, other *record.Run, ofOracle bool) subject.Run {
+	// A schedule without an upgrade stays on the old build, if there is one.
+	onTarget := plan.Upgrades(in.Schedule) == in.engine.opts.Plan.Upgrade
+	run := subject.Run{Reached: own.Complete, Complete: own.Complete && !own.Starved && onTarget}
+	for _, v := range own.Violations {
+		run.Failures = append(run.Failures, (&finding{in, v, own, other, ofOracle}).failure())
+	}
+	return run
+}

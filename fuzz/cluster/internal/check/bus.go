@@ -1,0 +1,141 @@
+package check
+
+import (
+	"cmp"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Bus checks the packets that the relays pass on. Packets of different links arrive in any order, so the checks rely on cause and effect:
+// the relay sees a request before its receiver does, and a vote after it was cast.
+type Bus struct {
+	mu sync.Mutex
+	// timeout is the node timeout, and quorum the least number of masters that can be a majority. Both are zero until they are known.
+	timeout  time.Duration
+	quorum   int
+	packets  uint64
+	nodes    map[string]*busNode // by name
+	requests []*request
+	voted    map[string]uint64 // the highest epoch of a vote, by the voter's id
+}
+
+// busNode is what the checks know of one node.
+type busNode struct {
+	started time.Time
+	// dir holds its nodes.conf. It is empty if the node is down or its files cannot be read.
+	dir  string
+	view *View
+	// skewed is set once a pause, or a cut or delay of what it sends, has made the relay's times a poor measure of its own.
+	skewed bool
+	// announced is the highest config epoch that it has sent as a master.
+	announced uint64
+	// failed has the ids that it may ever have flagged as failed.
+	failed map[string]bool
+	// masters has the master that each peer named in its last PING or PONG to this node.
+	masters map[string]bus.ID
+	// reports has the time of the last failure report that it has received, by the suspect and then by the reporting master.
+	reports map[bus.ID]map[string]time.Time
+	// outdated has the series of packets in which it claims slots that their receiver knows to have a newer owner, by receiver.
+	outdated map[string]series
+}
+
+// NewBus returns the checks of a bus that has carried nothing yet.
+func NewBus() *Bus {
+	return &Bus{nodes: map[string]*busNode{}, voted: map[string]uint64{}}
+}
+
+// Configure sets the node timeout, and the number of masters that every node knows of.
+func (b *Bus) Configure(timeout time.Duration, masters int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.timeout, b.quorum = timeout, (masters-1)/2+1 // a node may count one master less during a failover
+}
+
+// node returns the state of a node. b.mu is held.
+func (b *Bus) node(name string) *busNode {
+	if b.nodes[name] == nil {
+		b.nodes[name] = &busNode{
+			failed: map[string]bool{}, masters: map[string]bus.ID{}, reports: map[bus.ID]map[string]time.Time{}, outdated: map[string]series{},
+		}
+	}
+	return b.nodes[name]
+}
+
+// Restarted records that a node has lost its memory. dir is where its files are now, or empty.
+func (b *Bus) Restarted(name, dir string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	n := b.node(name)
+	n.started, n.dir, n.view = time.Now(), dir, nil
+	clear(n.outdated)
+}
+
+// Skew records that a node was paused, or that what it sends is held back.
+func (b *Bus) Skew(name string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.node(name).skewed = true
+}
+
+// Polled records a node's latest view.
+func (b *Bus) Polled(name string, v *View) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	n := b.node(name)
+	n.view = v
+	for _, line := range v.Lines {
+		if line.Has("fail") {
+			n.failed[line.ID] = true
+		}
+	}
+}
+
+// Observe checks one packet. punctual says that nothing has lately delayed the two nodes or the links between them.
+func (b *Bus) Observe(ev relay.TraceEvent, punctual bool) *record.Violation {
+	packet := bus.View(ev.Bytes)
+	if ev.Fate == relay.Held || !packet.Whole() { // a held packet is traced again when it is released
+		return nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.packets++
+	from, to := b.node(ev.From), b.node(ev.To)
+	switch packet.Type() {
+	case bus.TypeMeet:
+		to.noteReports(ev)
+	case bus.TypePing, bus.TypePong:
+		to.masters[ev.From] = packet.ReplicaOf()
+		to.noteReports(ev)
+		if packet.Flags().Any(bus.FlagMaster) && packet.ConfigEpoch() > from.announced {
+			from.announced = packet.ConfigEpoch()
+			return checkSaved(ev.From, from.dir, packet)
+		}
+		return b.checkClaim(ev, punctual)
+	case bus.TypeFail:
+		if body := ev.Bytes[bus.HeaderLen:]; len(body) >= len(bus.ID{}) {
+			id := string(body[:len(bus.ID{})])
+			from.failed[id], to.failed[id] = true, true
+			return b.checkQuorum(ev, bus.ID(body), punctual)
+		}
+	case bus.TypeAuthRequest:
+		return b.noteRequest(ev)
+	case bus.TypeAuthAck:
+		wrong := b.checkVote(ev, packet)
+		if wrong != nil && !wrong.Policy {
+			return wrong
+		}
+		return cmp.Or(checkSaved(ev.From, from.dir, packet), wrong)
+	}
+	return nil
+}
+
+// Inspected returns the number of packets that were checked.
+func (b *Bus) Inspected() uint64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.packets
+}

@@ -1,0 +1,282 @@
+// Package live runs a fault schedule on a cluster of real servers under a workload, and checks the cluster while and after it runs.
+//
+// The operator, in the files fault_*.go, changes the cluster. The observer, in verify_*.go, watches it and applies the rules of packages
+// check and history; it cannot call the operator. They meet in the cluster's exposure, which says what is promised after the faults so far.
+//
+// No check may fail because the machine is busy. Time limits therefore stretch while the reference is slow too, and what is promised to
+// clients follows from the failovers that were observed. Comparing two products is left to package cluster.
+package live
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/topology"
+	"github.com/slotdiff/slotdiff/internal/harness/workload"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Side is the servers of one cluster.
+type Side struct {
+	// New is the server under test. Old is the one that an upgrade starts from; it is New if there is none.
+	Old, New *Server
+	// Reference is set for the oracle's side, whose delays show the load of the machine.
+	Reference bool
+}
+
+// Lacks returns the features that either version lacks.
+func (s Side) Lacks() feature.Set { return s.Old.Lacks | s.New.Lacks }
+
+// cluster is what the [operator] and the [observer] share: the nodes, the record, and what has happened to them so far.
+type cluster struct {
+	Side
+	setup   sim.Setup
+	began   time.Time
+	members []*member
+	net     *network
+	bus     *check.Bus
+	load    *workload.Workload // nil until the cluster is formed
+	// timeout is the servers' node timeout, and durable says whether they have an append-only file.
+	timeout time.Duration
+	durable bool
+	// settings are the schedule's directives that both versions accept.
+	settings map[string]string
+
+	machine *Load
+	waivers *Waivers
+	// sleep is workload.Sleep, except in tests.
+	sleep func(context.Context, time.Duration) bool
+	// abort ends the run. background waits for monitors and timers.
+	abort      context.CancelFunc
+	background sync.WaitGroup
+
+	mu  sync.Mutex
+	run record.Run
+	// err is a failure of the harness or the machine.
+	err      error
+	exposure exposure
+	// round is the one in progress.
+	round record.Round
+	// steps counts the events of the schedule that have begun.
+	steps int
+	// masters has the last node that was seen to become the master of each shard, and everMasters all of them.
+	masters     []*member
+	everMasters map[*member]bool
+	// faults counts kills, pauses and cuts since the cluster last converged, and beheaded is the shard's master if killing it was the first.
+	faults   int
+	beheaded *member
+	// fairSince is when that master was killed, if no earlier election of its shard can still affect the next one.
+	fairSince time.Time
+	// contested has the last time at which each shard had a failed node or a manual failover.
+	contested map[int]time.Time
+	// slowed is set if links were delayed since then, changed if the operator has changed the topology, and stopped if a node was ended.
+	slowed, changed, stopped bool
+	// disturbed is set by the first fault of the run.
+	disturbed bool
+	// forced is set once a failover has been asked for that skips the checks of a replica's data.
+	forced bool
+	// unelected is set once a node may have become a master without votes.
+	unelected bool
+	// isolations and lags are those of [history.History].
+	isolations, lags []history.Isolation
+	tokens           map[string]bool
+}
+
+// observer polls the nodes and applies the checks. It starts and stops the clients, but never changes a node's role or network.
+type observer struct {
+	*cluster
+	// keys are all that clients have written, and kept their contents at the end of the last round. waiters were parked then.
+	keys    writeledger.Ledger
+	kept    check.Dataset
+	waiters []*waiter
+	// The round in progress began at roundBegan, with the current epoch at epoch. cluster.mu guards both.
+	roundBegan time.Time
+	epoch      uint64
+}
+
+// operator forms the cluster, injects the faults and repairs them. It asks its observer for the nodes' views and for the checks.
+type operator struct {
+	*cluster
+	observer *observer
+	builder  topology.Builder
+	// migration waits for the migration in progress.
+	migration sync.WaitGroup
+
+	// cluster.mu guards the rest. ending is set once the schedule has ended, and all nodes are to run.
+	ending  bool
+	retired []string // ids that all nodes are to forget
+}
+
+func newOperator(c *cluster) *operator {
+	return &operator{cluster: c, observer: &observer{cluster: c}}
+}
+
+func (c *cluster) now() time.Duration { return time.Since(c.began) }
+
+// locked runs f with c.mu held.
+func (c *cluster) locked(f func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f()
+}
+
+// violate records a violation, if v is one, and ends the run. A policy that the reference breaks is waived instead. c.mu is held.
+func (c *cluster) violate(v *record.Violation) {
+	if v != nil && v.Policy && c.Reference {
+		c.waivers.Add(v)
+	} else if v != nil && !c.waivers.Has(v) && c.run.Find(v) == nil {
+		v.At, v.Steps = cmp.Or(v.At, c.now()), c.steps
+		c.run.Violations = append(c.run.Violations, v)
+		c.abort()
+	}
+}
+
+// fail ends the run because of a violation or of another error.
+func (c *cluster) fail(ctx context.Context, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch v, ok := errors.AsType[*record.Violation](err); {
+	case err == nil || ctx.Err() != nil:
+	case ok:
+		c.violate(v)
+	default:
+		c.err = err
+		c.abort()
+	}
+}
+
+// open reserves the ports and starts the relays.
+func (c *cluster) open() (err error) {
+	var names []string
+	for i := range c.setup.Nodes {
+		names = append(names, "n"+strconv.Itoa(i))
+	}
+	c.net = newNetwork(names)
+	if c.Old.busRelay && c.New.busRelay {
+		cfg := relay.Config{Stream: c.Lacks().Has(feature.Bus), DropUnopened: true, TLS: c.New.tls}
+		if !cfg.Stream {
+			cfg.Trace = func(ev relay.TraceEvent) {
+				if v := c.bus.Observe(ev, c.net.punctual(ev.From, ev.To) && !c.machine.busySince(ev.At)); v != nil {
+					c.locked(func() { c.violate(v) })
+				}
+			}
+		}
+		c.net.bus = relay.New(cfg)
+	}
+	if c.Old.dataRelay && c.New.dataRelay {
+		c.net.data = relay.New(relay.Config{Stream: true, DropUnopened: true, TLS: c.New.tls})
+	}
+	for i, name := range names {
+		m := &member{index: i, name: name, server: c.Old, shard: i % c.setup.Masters, down: true, lane: record.Lane{Name: name}}
+		m.idle = make(chan connection, 3)
+		c.members = append(c.members, m)
+		if m.port, err = oracle.AcquirePort(); err != nil {
+			return err
+		}
+		if m.front, err = oracle.AcquirePort(); err != nil {
+			return err
+		}
+		m.addr = loopback(m.port.Client())
+		if m.announced, err = listen(c.net.data, m, m.front.Client(), m.addr); err != nil {
+			return err
+		}
+		if m.bus, err = listen(c.net.bus, m, m.front.Bus(), loopback(m.port.Bus())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func loopback(port uint16) netip.AddrPort {
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port)
+}
+
+// listen returns the address by which peers reach a port of a node: its relay's, if there is one.
+func listen(net *relay.Net, m *member, port uint16, target netip.AddrPort) (netip.AddrPort, error) {
+	if net == nil {
+		return target, nil
+	}
+	front, err := net.Listen(m.name, port)
+	if err != nil {
+		return front, err
+	}
+	net.KnowSource(m.name, sourceOf(m.index))
+	return front, net.Serve(m.name, target)
+}
+
+// spec returns how a server is started as a member.
+func (c *cluster) spec(m *member, s *Server) oracle.NodeSpec {
+	settings, err := plan.Directives(&c.setup)
+	must(err) // the schedule was validated
+	relays := slices.DeleteFunc(s.relayDirectives(m.index, m.front), func(d [2]string) bool {
+		return c.net.bus == nil || d[0] == s.announcePort() && c.net.data == nil
+	})
+	all := slices.Concat(tuning, relays, timingDirectives(c.setup.Timeout, c.setup.Validity, c.setup.Barrier), settings)
+	return oracle.NodeSpec{Name: m.name, Port: m.port, Directives: s.accepted(all)}
+}
+
+// identify records the id of a node. c.mu is held.
+func (c *cluster) identify(m *member, id string) {
+	m.id, m.seen = id, nil
+	if c.net.bus != nil && len(id) == len(bus.ID{}) {
+		c.net.bus.Know(m.name, bus.IDFrom(id))
+	}
+}
+
+// byID returns the member that has an id now, or nil. c.mu is held.
+func (c *cluster) byID(id string) *member {
+	if i := slices.IndexFunc(c.members, func(m *member) bool { return m.id == id }); i >= 0 {
+		return c.members[i]
+	}
+	return nil
+}
+
+// running returns the members that are neither down nor paused.
+func (c *cluster) running() (list []*member) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, m := range c.members {
+		if !m.down && !m.paused {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// fault records a kill, a pause or a cut. c.mu is held.
+func (c *cluster) fault() {
+	c.faults++
+	c.disturbed = true
+	c.exposure.fault()
+}
+
+// show adds a change to a node's lane, if it is one. c.mu is held.
+func (c *cluster) show(m *member, change record.Change) {
+	if n := len(m.lane.Changes); n > 0 {
+		if change.At = m.lane.Changes[n-1].At; change == m.lane.Changes[n-1] {
+			return
+		}
+	}
+	change.At, m.changed = c.now(), time.Now()
+	m.lane.Changes = append(m.lane.Changes, change)
+}
+
+// movesReplicas reports whether the rules of replica migration apply, and every shard still has its own nodes. c.mu is held.
+func (c *cluster) movesReplicas() bool {
+	return !c.exposure.reshuffled && !c.Lacks().Has(feature.Bus) && !c.Old.refused[migrationBarrier] && !c.New.refused[migrationBarrier]
+}

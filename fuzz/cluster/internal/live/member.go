@@ -1,0 +1,143 @@
+package live
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// member is one node of the cluster, over all its restarts and versions.
+type member struct {
+	index int
+	name  string
+	// port is where it listens, and front where its relays do.
+	port, front *oracle.Port
+	// addr is the client port. announced and bus are the addresses that its peers use.
+	addr, announced, bus netip.AddrPort
+	idle                 chan connection
+	// signals orders pausing and resuming, and polling the polls.
+	signals, polling sync.Mutex
+
+	// cluster.mu guards the rest.
+	server *Server
+	node   oracle.Node
+	id     string
+	// dir holds its nodes.conf. It is empty if that cannot be read.
+	dir string
+	// life changes whenever the node is killed, started or reset, so that a reply from before can be recognized.
+	life         int
+	down, paused bool
+	// outside is set once the node has been reset, so that it must be introduced to the others again.
+	outside bool
+	// shard is that of the node's data.
+	shard int
+	// stale is set from a restart or a change of master until the cluster has converged.
+	stale bool
+	// copied is set once the node has been a replica. Its append-only file is incomplete for a while after each full sync.
+	copied bool
+	// invited is set while a manual failover to this node is expected.
+	invited bool
+	// replaced is when it last lost its shard to another master. It is zero if it never has.
+	replaced time.Time
+	// asked is when it was last sent CLUSTER FAILOVER, and stalled when a poll of it last took longer than stalledPoll.
+	asked, stalled time.Time
+	// asReplica is its last view as a replica. orphanedAt is its first offset since it lost contact with its master, or zero.
+	asReplica  *check.View
+	orphanedAt uint64
+	// seen is the last poll of this identity. It may be of an earlier life.
+	seen *check.View
+	// changed is when it last changed its state or its master.
+	changed time.Time
+	lane    record.Lane
+}
+
+// connection keeps the socket, which another goroutine may close.
+type connection struct {
+	*client.Conn
+	socket net.Conn
+}
+
+// replyTimeout is how long the operator waits for a node.
+const replyTimeout = 5 * time.Second
+
+// ask sends commands in one pipeline. An error reply is no error.
+func (m *member) ask(ctx context.Context, commands ...[]string) (replies []resp.Value, err error) {
+	var conn connection
+	select {
+	case conn = <-m.idle:
+	default:
+		if conn.socket, err = client.Open(ctx, m.addr, replyTimeout); err != nil {
+			return nil, err
+		}
+		conn.Conn = client.New(conn.socket, replyTimeout)
+	}
+	stop := context.AfterFunc(ctx, func() { conn.socket.Close() })
+	replies, err = conn.Pipeline(commands...)
+	if stop() && err == nil {
+		select {
+		case m.idle <- conn:
+			return replies, nil
+		default:
+		}
+	}
+	conn.Close()
+	return replies, err
+}
+
+// refusal is an error reply.
+type refusal struct{ node, command, reply string }
+
+func (r *refusal) Error() string {
+	return fmt.Sprintf("%s refuses %s: %.200q", r.node, r.command, r.reply)
+}
+
+// do sends one command. An error reply is returned as a *refusal.
+func (m *member) do(ctx context.Context, args ...string) (resp.Value, error) {
+	replies, err := m.ask(ctx, args)
+	if err != nil {
+		return resp.Value{}, fmt.Errorf("%s: %w", m.name, err)
+	}
+	if replies[0].IsError() {
+		command := args[0]
+		if command == "CLUSTER" {
+			command += " " + args[1]
+		}
+		return replies[0], &refusal{m.name, command, string(replies[0].Str)}
+	}
+	return replies[0], nil
+}
+
+func (m *member) hangUp() {
+	for {
+		select {
+		case conn := <-m.idle:
+			conn.Close()
+		default:
+			return
+		}
+	}
+}
+
+// look returns what the node says of the cluster. With offset, it also asks how far the node has replicated.
+func (m *member) look(ctx context.Context, offset bool) (*check.View, error) {
+	asked := time.Now()
+	replies, err := m.ask(ctx, state.TopologyQueries(offset)...)
+	if err != nil {
+		return nil, err
+	}
+	v, err := check.ParseView(replies[0], replies[1:]...)
+	if err == nil {
+		v.Asked = asked
+	}
+	return v, err
+}

@@ -1,0 +1,148 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/workload"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+)
+
+// ErrSetup says that a node could not be started, for a reason that may be the machine's.
+var ErrSetup = errors.New("cannot start a node")
+
+// RestartStep is the text of the last event of a run.
+const RestartStep = "restart all nodes"
+
+// Options say what a run leaves out.
+type Options struct {
+	// Without are features whose commands the clients do not send, although this side has them.
+	Without feature.Set
+	// NoRestart skips the last check, which restarts all nodes.
+	NoRestart bool
+	// Load and Waivers are shared by the runs of a campaign. They may be nil.
+	Load    *Load
+	Waivers *Waivers
+}
+
+// Run runs a schedule that [plan.Validate] accepts.
+// The error is ctx's or the harness's own; what the servers do wrong is in the record, which is never nil.
+func Run(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
+	began := time.Now()
+	run, err := runOnce(ctx, s, side, opts)
+	// On a busy machine, a start or a handshake can time out.
+	if errors.Is(err, ErrSetup) || run.Fails(record.Forms) && err == nil && (side.Reference || opts.Load.busySince(began)) {
+		run, err = runOnce(ctx, s, side, opts)
+	}
+	return run, err
+}
+
+func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
+	ctx, abort := context.WithCancel(outer)
+	defer abort()
+	o := newOperator(&cluster{
+		Side: side, setup: s.Setup, began: time.Now(), bus: check.NewBus(), abort: abort, sleep: workload.Sleep, machine: opts.Load,
+		waivers: opts.Waivers, everMasters: map[*member]bool{}, contested: map[int]time.Time{}, tokens: map[string]bool{},
+		exposure: newExposure(s.Masters),
+	})
+	if o.run.Server = side.New.Driver.Identity().Short(); side.Old != side.New {
+		o.run.Server = side.Old.Driver.Identity().Short() + " to " + o.run.Server
+	}
+	err := o.open()
+	if err == nil {
+		o.masters = slices.Clone(o.members[:s.Masters])
+		for _, m := range o.masters {
+			o.everMasters[m] = true
+		}
+		err = o.step("form the cluster", func() ([]*member, error) { return nil, o.form(ctx) })
+	}
+	if err == nil {
+		err = o.exercise(ctx, s.Events, opts)
+	}
+	o.fail(ctx, err)
+	o.run.Took = o.now()
+	o.heal()
+	err = o.close()
+	o.run.Packets, o.run.Tokens = o.bus.Inspected(), slices.Sorted(maps.Keys(o.tokens))
+	return &o.run, errors.Join(outer.Err(), o.err, err)
+}
+
+// exercise runs the events under the workload, then the final checks.
+func (o *operator) exercise(ctx context.Context, events []sim.Event, opts Options) error {
+	for _, m := range o.members {
+		o.background.Go(func() { o.observer.monitor(ctx, m) })
+	}
+	o.load = o.newWorkload(opts.Without)
+	if err := o.converge(ctx, defaultPatience); err != nil {
+		return err
+	}
+	if err := o.observer.preload(ctx); err != nil {
+		return err
+	}
+	o.fail(ctx, o.runEvents(ctx, events)) // which also ends the operations in flight
+	o.load.Close()
+	o.recordOps()
+	if ctx.Err() == nil {
+		o.locked(func() { o.violate(o.bus.Grounds()) })
+	}
+	if ctx.Err() != nil || opts.NoRestart {
+		return nil //nolint:nilerr // a violation has ended the run, and is recorded
+	}
+	return o.step(RestartStep, func() ([]*member, error) { return nil, o.restartAll(ctx) })
+}
+
+func (o *operator) newWorkload(without feature.Set) *workload.Workload {
+	cfg := workload.Config{Seed: o.setup.Seed, Slots: plan.HotSlots(&o.setup), Lacks: without | o.Lacks(), Now: o.now, TLS: o.New.tls}
+	if !cfg.Lacks.Has(feature.Replication) {
+		cfg.Replicas = plan.Replicas(&o.setup)
+	}
+	if plan.Light(&o.setup) {
+		cfg.Pause = 120 * time.Millisecond
+	}
+	for _, m := range o.members {
+		cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.addr, Announced: m.announced})
+	}
+	return workload.New(cfg)
+}
+
+// runEvents applies the events, and ends the last round.
+func (o *operator) runEvents(ctx context.Context, events []sim.Event) error {
+	o.observer.beginRound(ctx)
+	for _, ev := range events {
+		if !o.sleep(ctx, time.Duration(ev.After)*time.Millisecond) {
+			return ctx.Err()
+		}
+		if err := o.apply(ctx, ev.Op); err != nil {
+			return err
+		}
+	}
+	return o.step("heal and check", func() ([]*member, error) { return nil, o.endRound(ctx, defaultPatience, true) })
+}
+
+// recordOps puts the clients' operations on the record.
+func (o *operator) recordOps() {
+	h := history.History{Ops: o.load.Ops()}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if op.Outcome != history.OK {
+			o.run.Errors = append(o.run.Errors, op.Return)
+			continue
+		}
+		o.run.Operations++
+		o.tokens["client:"+string(op.Kind)] = true
+		if op.Confirmed {
+			o.tokens["client:wait"] = true
+		}
+	}
+	o.run.History = h.Text()
+}

@@ -1,0 +1,54 @@
+package live
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+)
+
+// checkViews returns the views, or nil if a node does not answer, and the first way in which they are not those of a healthy cluster.
+func (ob *observer) checkViews(ctx context.Context) (views, *record.Violation) {
+	all, err := ob.pollAll(ctx)
+	if err != nil || len(all) == 0 {
+		return nil, record.Violated(record.Converges, "a node does not answer", "%v", err)
+	}
+	var nodes []check.Node
+	for _, v := range all {
+		nodes = append(nodes, check.Node{Name: v.name, View: v.View})
+	}
+	return all, check.Agree(nodes, len(ob.members), !ob.Lacks().Has(feature.Bus))
+}
+
+// checkReplication checks that each replica has reached the offset that its master had a moment ago.
+func (ob *observer) checkReplication(ctx context.Context, all views) *record.Violation {
+	for _, v := range all {
+		master := all.byID(v.Self.Master)
+		if master == nil || ob.mayNotSync(v.member, master.member) {
+			continue
+		}
+		ahead, _ := master.do(ctx, "INFO", "replication") // a server that does not say is not waited for
+		behind, _ := v.do(ctx, "INFO", "replication")
+		if state.ParseInfo(behind)["master_link_status"] == "down" {
+			return record.Violated(record.Converges, "a replica does not connect to its master", "%s to %s", v.name, master.name)
+		}
+		want, _ := strconv.ParseInt(state.ParseInfo(ahead)["master_repl_offset"], 10, 64)
+		if got, err := strconv.ParseInt(state.ParseInfo(behind)["slave_repl_offset"], 10, 64); err == nil && got < want-offsetSlack {
+			return record.Violated(record.Converges, "a replica does not catch up", "%s is at %d and %s at %d", v.name, got, master.name, want)
+		}
+	}
+	return nil
+}
+
+// offsetSlack is how many bytes a replica may be behind: one small write that is still in the relay.
+const offsetSlack = 64
+
+// mayNotSync reports whether a replica is older than its master, whose snapshots it may not be able to read.
+func (ob *observer) mayNotSync(replica, master *member) bool {
+	ob.mu.Lock()
+	defer ob.mu.Unlock()
+	return ob.Old != ob.New && replica.server == ob.Old && master.server == ob.New
+}

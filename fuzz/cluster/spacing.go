@@ -1,0 +1,28 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// spacingCase asks a master for a second vote at once, in its only step that expects nothing.
+const spacingCase = "failover/vote_again_too_soon"
+
+// spacesNoVotes reports whether the reference grants that vote. Real elections come so close too seldom to show it when a violation is
+// confirmed.
+func spacesNoVotes(ctx context.Context, env campaign.Env) bool {
+	at := slices.IndexFunc(env.Corpus, func(c *scenario.Case) bool { return c.Name() == spacingCase })
+	if at < 0 {
+		return false
+	}
+	c := env.Corpus[at].Clone()
+	last := slices.IndexFunc(c.StepList(), func(st *scenario.Step) bool { return slices.Equal(st.Expect, []string{"nothing"}) })
+	c.Keep(func(i int, _ *scenario.Step) bool { return i <= last })
+	res := runner.Run(ctx, c, runner.Config{Oracle: env.Oracle, Mode: runner.Strict, Explore: true, SkipEnd: true})
+	return len(res.Steps) == last+1 && strings.HasPrefix(strings.Join(res.Steps[last].Oracle.Given(), "\n"), "FAILOVER_AUTH_ACK")
+}

@@ -1,0 +1,26 @@
+package cluster
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+func TestReferenceIsAskedAboutTheSpacingOfVotes(t *testing.T) {
+	t.Parallel()
+	longtest.Slow(t)
+	cases, err := scenario.Load(catalog.FS())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if spacesNoVotes(t.Context(), campaign.Env{Oracle: oracletest.Redis(t), Corpus: cases}) {
+		t.Error("Redis does not space its votes")
+	}
+	if !spacesNoVotes(t.Context(), campaign.Env{Oracle: oracletest.Server(t, "valkey", "9"), Corpus: cases}) {
+		t.Error("Valkey spaces its votes")
+	}
+}

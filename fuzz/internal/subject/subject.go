@@ -1,0 +1,200 @@
+// Package subject is the contract between triage and an engine whose inputs are not cases, such as traces and fault schedules. The engine
+// runs, shrinks and describes an input. Triage decides how often, who is to blame, and which bug it is.
+package subject
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+)
+
+// FewSteps is the length up to which an input says what triggers its bug, even if its reduction was cut short.
+const FewSteps = 12
+
+// These begin the comment in which a saved input has its signature.
+const (
+	ReducedMark = "# reduced for: "
+	FoundMark   = "# not reduced; found for: "
+)
+
+// RealTimeMark begins the comment with [Proof].RealTime.
+const RealTimeMark = "# in real time: "
+
+// Engine is implemented by an engine that reports its findings as a [Failure].
+type Engine interface{ Format() Format }
+
+// Format describes the inputs of an engine, and how it runs them.
+type Format struct {
+	// Takes reports whether a saved input with an extension is for this engine, and Parse reads it. file is for the error.
+	Takes func(ext string, text []byte) bool
+	Parse func(ctx context.Context, file string, text []byte) (Input, error)
+	// Replay returns the command that runs a saved input.
+	Replay func(path string) string
+	// Register gets the failures of all runs.
+	Register register.Register
+	// Avoid learns which triggers are in the way of the search. It may be nil.
+	Avoid *avoid.List
+	// HasReference is set if inputs can run on a reference.
+	HasReference bool
+	// Paired is set if an input does not fix its timing, so that both sides must always run together, under the same load.
+	Paired bool
+	// Simulated is set if one run is the proof.
+	Simulated bool
+	// Given is set if the user has supplied the only input, which is then not reduced.
+	Given bool
+	// Reruns bounds those that go on at once over all trials. It is zero if the engine bounds them itself.
+	Reruns int
+	// Waits is set if runs mostly wait on idle processors, so that wide rounds of reruns save time.
+	Waits bool
+}
+
+// Input is a trace or a schedule. It is immutable, and safe for concurrent use.
+type Input interface {
+	// Name identifies it in the register, and Text is its file without comments.
+	Name() string
+	Text() []byte
+	Steps() int
+	// Trigger names what a small input consists of.
+	Trigger() []string
+	// Avoidable returns the features of a small input of which a search should lack one, to get past its failure.
+	Avoidable(failure.Signature) []string
+	// Virtual reports whether it runs in virtual time: a run then repeats exactly, and another seed meets other races.
+	Virtual() bool
+	// Run runs it on the requested sides at once. The error is the harness's own.
+	Run(context.Context, Request) (target, reference Run, _ error)
+}
+
+// Separable is an input with so many features that unrelated bugs share their symptoms. Triage tells them apart by leaving features out.
+type Separable interface {
+	Input
+	Has(features []string) bool
+	// Removable returns those of some features that an input can really be rid of.
+	Removable(features []string) []string
+	Without(features ...string) Separable
+	// Needs returns the features of a small input with a known failure that another input must depend on, if its failure may be the same
+	// bug. ok is false if the symptoms are unrelated.
+	Needs(known, found failure.Signature) (features []string, ok bool)
+	// Fits reports whether the servers allow its set-up.
+	Fits() bool
+}
+
+// Request says how to run an input.
+type Request struct {
+	Target, Reference bool
+	// Sought is the failure in question. It is empty if that is not known.
+	Sought failure.Signature
+	// Quick allows servers that have run other inputs.
+	Quick bool
+	// Reseed is added to the seed of an input in virtual time.
+	Reseed int
+	// RealTime runs such an input in real time instead.
+	RealTime bool
+}
+
+// Run is what one side has shown. It is zero for a side that has not run.
+type Run struct {
+	Failures []*Failure
+	// Reached is set if the run got to where the sought failure shows, and Complete if it also left nothing of the input out.
+	Reached, Complete bool
+}
+
+// Find returns the failure with a signature, or nil.
+func (r Run) Find(s failure.Signature) *Failure {
+	if at := slices.IndexFunc(r.Failures, func(f *Failure) bool { return f.Signature == s }); at >= 0 {
+		return r.Failures[at]
+	}
+	return nil
+}
+
+// Kind says what a failure violates, and what else could explain it.
+type Kind int
+
+// The kinds.
+const (
+	Fatal       Kind = iota // a crash, a hang or a sanitizer's report
+	Stall                   // a hang that a busy machine could cause
+	DataLoss                // an acknowledged write is gone
+	Broken                  // a check that no timing excuses
+	Racy                    // a check that healthy servers fail now and then
+	Measurement             // a figure that is much worse than the other side's
+)
+
+// IsFatal reports whether a server has crashed, hangs, or has logged a sanitizer's report.
+func (k Kind) IsFatal() bool { return k == Fatal || k == Stall }
+
+// Failure is one failure in one run.
+type Failure struct {
+	Evidence
+	Engine Engine
+	// Input leads to the failure.
+	Input     Input
+	Kind      Kind
+	Signature failure.Signature
+	// Cause has no trigger. Located is set if it needs none, because it names a place in the server's code.
+	Cause   cause.Cause
+	Located bool
+	// Step is how far the input had got, or zero if that is not known.
+	Step int
+	// Beside is the other side's run in the same episode.
+	Beside Run
+	// Mixed is set if a node of the reference has failed in a cluster with the target, and Control if both sides are the same server.
+	Mixed, Control bool
+	// Waived, if not nil, reports whether the check is a policy that the reference has by now been seen not to follow.
+	Waived func() bool
+	// Row is the bug of the reference that the failure looks like, if the table of bugs has one.
+	Row string
+	// Done, if not nil, is called once triage has finished with a failure that the engine has reported.
+	Done func()
+}
+
+// Evidence is what an engine can do with the run behind a failure.
+type Evidence interface {
+	// Shrink returns the failure on ever smaller inputs, beginning with its own, and how many runs that took. It stops when ctx ends. It
+	// passes any other crash that it meets to stray, possibly concurrently.
+	Shrink(ctx context.Context, p Proof, stray func(*Failure)) (stages []*Failure, tries int, _ error)
+	// Describe runs nothing.
+	Describe(Proof) Description
+	// Files returns the folder of a finding. The first file is the one to replay.
+	Files(context.Context, Proof) []evidence.File
+}
+
+// Hints is evidence that says more about a failure which does not return or is not reduced.
+type Hints interface {
+	// Alternatives returns the failure with inputs on which it is more likely to return.
+	Alternatives() []*Failure
+	// Suspects returns the features of the requests that were open when the failure ended its run.
+	Suspects() []string
+}
+
+// Proof is what triage has found out about a failure.
+type Proof struct {
+	// Hits of Runs have shown it, and Rate says so in words. Attempts is how many runs are worth making to see it.
+	Hits, Runs, Attempts int
+	Rate                 string
+	// RealTime is the rate in real time of a small input in virtual time. It is empty for any other.
+	RealTime string
+	// Reduced is set if its reduction has ended by itself, and Small also if the input has at most [FewSteps].
+	Reduced, Small bool
+	// Counts is set if it fails the campaign.
+	Counts bool
+	// Original is the failure before its reduction.
+	Original *Failure
+}
+
+// Description is a failure for its reader.
+type Description struct {
+	// Symptom is a short phrase for the title, and Text the reproducer's file.
+	Symptom string
+	Text    []byte
+	Page    *bugpage.Page
+	// Trigger, if not nil, replaces that of the input in the title.
+	Trigger []string
+	// Script shows the failure without slotdiff. It may be nil.
+	Script []byte
+}

@@ -1,0 +1,171 @@
+// Package tracker follows bugs from one campaign to the next. [Same] says whether a failure is a known bug, [Replay] whether a target has
+// one, and a [Collection] keeps a folder for each. How a reproducer is run is left to each fuzzer's [Bench], and who is to blame to
+// package judge.
+//
+// Invariant: a collection only grows. No reproducer is deleted or replaced by that of another failure, nothing that a person has written is
+// lost, and a bug that has not changed leaves its files as they are.
+package tracker
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+)
+
+// Status is where a bug is in its life.
+type Status string
+
+// The statuses. A bug stays New or Back until a campaign has reported it, so that one which was killed hides nothing.
+const (
+	New   Status = "new"
+	Back  Status = "back"
+	Open  Status = "open"
+	Fixed Status = "fixed"
+	// Intended is only set by people. Such a bug is not replayed, and never fails a campaign.
+	Intended Status = "intended"
+	// duplicate is only in files, in place of [Open] for a record that belongs to another bug.
+	duplicate Status = "duplicate"
+)
+
+// Fails reports whether a bug with the status fails a campaign.
+func (s Status) Fails() bool { return s == New || s == Back }
+
+// Answer is yes, no or unknown.
+type Answer string
+
+// The answers.
+const (
+	Yes     Answer = "yes"
+	No      Answer = "no"
+	Unknown Answer = ""
+)
+
+// AnswerOf returns yes for true.
+func AnswerOf(yes bool) Answer {
+	if yes {
+		return Yes
+	}
+	return No
+}
+
+// Bug is a failure with its reproducer. One that a collection has returned must not be changed.
+type Bug struct {
+	// ID is the name of its folder. It is empty for a failure that is not filed, and has no row in the table of bugs.
+	ID     string
+	Status Status
+	Fuzzer string
+	// Cause is the key of its finding. Signature is empty for a different answer. If both are empty, any failure is the bug.
+	Cause     string
+	Signature failure.Signature
+	// Inherited says whether the reference had it too.
+	Inherited Answer
+	// These are builds, each with its date. First and Last had the bug, but Last is updated only when the record changes anyway. FixedIn
+	// is that of its latest fix, and BackIn that of its latest return.
+	First, Last, FixedIn, BackIn string
+	// DuplicateOf is the id of the bug that it belongs to, or [keptApart]. It is usually empty.
+	DuplicateOf string
+	// ReducedFrom is the text of a filed reproducer that this one is a smaller form of, or nil.
+	ReducedFrom []byte
+	Note        string
+	// Row is its name in the table of the references' bugs, if it has one.
+	Row string
+	// OfTable is set if its reproducer is one of that row's own.
+	OfTable bool
+	Reproducer
+}
+
+// Reproducer is an input, and what it was seen to do.
+type Reproducer struct {
+	Title string
+	// Kind and Text are empty for a failure that no file repeats, such as a crash in a probe.
+	Kind Kind
+	Text []byte
+	Seed uint64
+	// Virtual is set if it runs in virtual time.
+	Virtual bool
+	// Hits of Runs have shown the bug.
+	Hits, Runs int
+	// Passes counts the runs since the last that has shown it.
+	Passes int
+	// Reduced is set if a reduction has ended by itself.
+	Reduced bool
+	Steps   int
+	// Trigger names what a small reproducer needs, such as its commands and directives.
+	Trigger []string
+	// Page and Script follow from a run. A bug that was only read from its folder has neither.
+	Page   *bugpage.Page
+	Script []byte
+}
+
+// IsSmall reports whether a reproducer has little more than its trigger.
+func (r *Reproducer) IsSmall() bool { return r.Reduced || r.Steps <= subject.FewSteps }
+
+// keptApart is what people write after "duplicate of:" so that no campaign joins a bug with another.
+const keptApart = "none"
+
+// parent returns the id of the record that this one belongs to, or "".
+func (b *Bug) parent() string {
+	if folder, _, isVariant := strings.Cut(b.ID, "/"); isVariant {
+		return folder
+	}
+	if b.DuplicateOf == keptApart {
+		return ""
+	}
+	return b.DuplicateOf
+}
+
+// Described returns the bug's page, with what the collection knows.
+func (b *Bug) Described() *bugpage.Page {
+	p := cmp.Or(b.Page, new(bugpage.Page)).Clipped()
+	_, rest, _ := strings.Cut(string(b.Text), "\n"+subject.RealTimeMark)
+	p.RealTime, _, _ = strings.Cut(rest, "\n")
+	p.ID, p.Status, p.Title, p.Note, p.Build = b.ID, string(b.Status), b.Title, b.Note, b.Last
+	p.Unreduced = !b.IsSmall()
+	if row := bugs.Named(b.Row); row != nil {
+		p.Row = strings.Join(append([]string{row.Name}, row.Upstream...), ", ")
+	}
+	switch {
+	case b.Hits > 0:
+		p.Rate = fmt.Sprintf("%d of %d runs.", b.Hits, b.Runs)
+	case b.Runs > 0:
+		p.Rate = fmt.Sprintf("Seen once, and in none of %d reruns.", b.Runs)
+	}
+	if b.Inherited != Unknown {
+		p.Rate += map[Answer]string{Yes: " The reference has it too.", No: " The reference does not have it."}[b.Inherited]
+	}
+	if b.Script != nil {
+		p.Script = "python3 " + ScriptFile + " ./my-server"
+	}
+	return p
+}
+
+// Title names a bug by its trigger and its symptom.
+func Title(trigger []string, symptom string) string {
+	const most = 200
+	if len(trigger) > 0 {
+		symptom = strings.Join(trigger, ", ") + ": " + symptom
+	}
+	return safetext.Ellipsis(safetext.Line(symptom), most)
+}
+
+var notInID = lazyre.New(`[^a-z0-9]+`)
+
+// newID returns the first words of the title, and a digest. Shards that reduce a bug to one trigger give it one id.
+func (b *Bug) newID(salt []byte) string {
+	const most = 48
+	words := notInID.ReplaceAllString(strings.ToLower(b.Title), "-")
+	if len(words) > most {
+		words = words[:max(strings.LastIndex(words[:most+1], "-"), most/2)]
+	}
+	digest := sha256.Sum256(fmt.Append(slices.Clip(salt), b.Kind, b.Cause, slices.Sorted(slices.Values(b.Trigger))))
+	return fmt.Sprintf("%s-%.3x", cmp.Or(strings.Trim(words, "-"), "bug"), digest)
+}

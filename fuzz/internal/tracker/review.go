@@ -1,0 +1,165 @@
+package tracker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/internal/base/parallel"
+)
+
+// This file has what a campaign does with the stored bugs: it replays them, reduces the long ones, and joins duplicates.
+
+// claim returns the entries of a bench for which take is true. take marks them, because several fuzzers run cases.
+func (c *Collection) claim(bench Bench, take func(*entry) bool) []*entry {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.where(func(e *entry) bool { return bench.Takes(e.Bug) && take(e) })
+}
+
+func (c *Collection) current(e *entry) *Bug {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return e.Bug
+}
+
+// isFollowed reports whether campaigns replay an entry.
+func (c *Collection) isFollowed(e *entry) bool {
+	return e.main().Status != Intended && !(c.FailuresOnly && e.IsAnswer())
+}
+
+// reviewedAtOnce is how many reproducers are replayed at once.
+const reviewedAtOnce = 6
+
+// Review replays the reproducers that a bench can run, and notes which bugs are fixed and which are back. One without an answer keeps its
+// status.
+func (c *Collection) Review(ctx context.Context, bench Bench) {
+	due := c.claim(bench, func(e *entry) (free bool) {
+		free, e.claimed = !e.claimed, true
+		return free && c.prepare(ctx, bench, e) && c.isFollowed(e)
+	})
+	parallel.Repeat(ctx, len(due), reviewedAtOnce, func(i int) bool {
+		b := c.current(due[i])
+		c.note(due[i], Replay(ctx, bench, b, Effort{passed: b.Passes, most: campaignRuns}))
+		return true
+	})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range due {
+		e.claimed = e.present != Unknown || ctx.Err() == nil // a later turn may have the time
+		c.closeIfFixed(e.main())
+	}
+	c.joinDuplicates() // shards, or people, may have added one bug twice
+}
+
+// prepare reports whether a reproducer can be run. It adds the trigger to a record of format 1.
+func (c *Collection) prepare(ctx context.Context, bench Bench, e *entry) bool {
+	b, err := bench.Read(ctx, filepath.Join(c.Folder(e.ID), e.Kind.File()), e.Bug)
+	if err != nil {
+		c.problems = append(c.problems, err.Error())
+		return false
+	}
+	e.Bug = b
+	return true
+}
+
+func (c *Collection) note(e *entry, r Result) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case r.Shows():
+		c.update(e, func(b *Bug) {
+			b.Page, b.Script = r.Shown.Page, r.Shown.Script
+			b.Cause, b.Signature = cmp.Or(b.Cause, r.Shown.Cause), cmp.Or(b.Signature, r.Shown.Signature)
+			b.lowerRate(r)
+			if r.Shown.Inherited == Yes && !b.isRace() { // it has shipped since, or was found without a reference
+				b.Inherited = Yes
+			}
+		})
+		c.seen(e)
+	case e.present == Yes: // the search has met it meanwhile
+	case e.main().Status == Fixed:
+		e.present = r.Present
+	case !e.isRaceOf(c.build):
+		e.present = r.Present
+		c.update(e, func(b *Bug) { b.Passes = min(b.Passes+r.Runs, b.passesNeeded()) })
+	}
+}
+
+// lowerRate adds a replay to the rate if the bug took clearly longer to show than that says. Otherwise the record stays as it is.
+func (b *Bug) lowerRate(r Result) {
+	misses := r.Runs - r.Hits
+	if b.Passes < b.passesNeeded() { // the passes of a fixed build say nothing about the bug
+		misses += b.Passes
+	}
+	if misses > 0 && (!b.isRace() || float64(misses)*b.rate() > rateMargin) {
+		b.Hits, b.Runs = b.Hits+r.Hits, b.Runs+r.Hits+misses
+	}
+}
+
+// isRaceOf reports whether a race was seen on a build, which therefore has no fix.
+func (b *Bug) isRaceOf(build string) bool {
+	_, last, _ := strings.Cut(b.Last, buildWord)
+	return b.isRace() && last != "" && strings.HasSuffix(build, buildWord+last)
+}
+
+// closeIfFixed marks a bug as fixed once all its reproducers have passed often enough.
+func (c *Collection) closeIfFixed(main *entry) {
+	mayFail := func(e *entry) bool { return e.present == Yes || e.damaged || e.Kind != "" && e.present != No }
+	if main.Status != Fixed && !slices.ContainsFunc(c.family(main), mayFail) {
+		c.update(main, func(b *Bug) { b.Status, b.FixedIn = Fixed, c.build })
+	}
+}
+
+// Reduce shrinks the stored reproducers that are still long, the shortest first, until ctx ends. Each gets at most a budget.
+func (c *Collection) Reduce(ctx context.Context, bench Bench, budget time.Duration) {
+	const atOnce = 2
+	due := c.claim(bench, func(e *entry) (long bool) {
+		long = e.was != "" && e.present == Yes && !e.reducing && !e.damaged && e.mayShrink()
+		e.reducing = e.reducing || long
+		return long
+	})
+	slices.SortStableFunc(due, func(a, b *entry) int { return c.current(a).Steps - c.current(b).Steps })
+	parallel.Repeat(ctx, len(due), atOnce, func(i int) bool {
+		limited, cancel := context.WithTimeout(ctx, budget)
+		defer cancel()
+		if small := bench.Shrink(limited, c.current(due[i])); small != nil {
+			c.shrunk(due[i], small)
+		}
+		return true
+	})
+}
+
+// mayShrink is also true for a long reproducer whose reduction has ended, because luck decides how far that of a race gets.
+func (r *Reproducer) mayShrink() bool { return !r.Reduced || r.Steps > subject.FewSteps && r.isRace() }
+
+func (c *Collection) shrunk(e *entry, small *Bug) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	gains := small.Steps < e.Steps || small.Steps == e.Steps && small.Reduced && !e.Reduced
+	if gains && (e.IsShownBy(small) || e.check() == small.check()) {
+		c.update(e, func(b *Bug) { b.adoptReduced(small) })
+		c.joinDuplicates()
+	}
+}
+
+// joinDuplicates marks each open bug that is the [Same] as an older one. Both keep their folders.
+func (c *Collection) joinDuplicates() {
+	open := c.where(func(e *entry) bool {
+		identified := e.Signature.HasStack() || e.IsSmall()
+		return e.duplicateOf == nil && e.Status == Open && e.present == Yes && identified
+	})
+	for i, e := range open {
+		at := slices.IndexFunc(open[:i], func(older *entry) bool { return Same(older.Bug, e.Bug) })
+		if at >= 0 && e.DuplicateOf == "" {
+			c.update(e, func(b *Bug) { b.DuplicateOf = open[at].ID })
+			c.joined = append(c.joined, fmt.Sprintf("%s is a duplicate of %s", e.ID, open[at].ID))
+			c.link()
+		}
+	}
+}

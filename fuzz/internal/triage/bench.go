@@ -1,0 +1,124 @@
+package triage
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/caseinput"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
+
+// caseBench is the [tracker.Bench] for cases.
+type caseBench struct{ *Triage }
+
+func (caseBench) Takes(b *tracker.Bug) bool { return b.Kind == tracker.Case }
+
+func (caseBench) Read(ctx context.Context, file string, b *tracker.Bug) (*tracker.Bug, error) {
+	c, err := caseOf(file, b)
+	if err != nil {
+		return nil, err
+	}
+	read := *b
+	if read.Trigger == nil {
+		read.Trigger = caseinput.Trigger(c, 0, readsState(b.Cause))
+	}
+	return &read, runner.StaysLocal(c, loopback.In(ctx))
+}
+
+// caseOf returns the case of a bug. A failure needs only the target, and one of the reference must not end its run.
+func caseOf(file string, b *tracker.Bug) (*scenario.Case, error) {
+	c, err := scenario.Parse(file, b.Text)
+	if err != nil {
+		return nil, err
+	}
+	c.Loose = true
+	if err := runner.Check(c); err != nil {
+		return nil, err
+	}
+	c.Header.TargetOnly = c.Header.TargetOnly || b.Signature != "" && len(c.Header.Mixes) == 0
+	return c, nil
+}
+
+func readsState(key string) bool {
+	return causekey.Parse(key).Kind == causekey.Divergence && causekey.SeverityOf(key) == causekey.Data
+}
+
+func (t caseBench) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
+	found, failures, complete := t.show(ctx, b)
+	at := slices.IndexFunc(failures, b.IsShownBy)
+	if at >= 0 && t.mayHaveShipped(b, attempt) && CanAsk(t.opts.Oracle, t.opts.Target) && t.onReference(ctx, found[at], 0).Failure == b.Signature {
+		failures[at].Inherited = tracker.Yes
+	}
+	return failures, complete
+}
+
+// show runs the case of a bug, and returns each fault of the target as a finding and as a bug. Without a reference, the answers that
+// were saved with the case count as right.
+func (t caseBench) show(ctx context.Context, b *tracker.Bug) (found []*finding, failures []*tracker.Bug, complete bool) {
+	c, err := caseOf(tracker.Case.File(), b)
+	recorded := err == nil && t.opts.Oracle == nil && !c.Header.TargetOnly
+	if err == nil && !recorded {
+		c, err = prepare(Candidate{Case: c}, "")
+	}
+	if err != nil {
+		return nil, nil, false
+	}
+	res, causes := t.run(ctx, c, runOptions{seed: b.Seed, end: true, recorded: recorded, sought: b.Cause})
+	for _, n := range causes {
+		if !n.Kind.OfOracle() {
+			f := &finding{cause: n, candidate: Candidate{Case: c, Seed: b.Seed}, original: c, reduced: c, result: res, whoever: true}
+			found, failures = append(found, f), append(failures, t.bugNamedLike(b, f))
+		}
+	}
+	enterKnown(t.register, b, failures)
+	return found, failures, res.Verdict == verdict.Pass || res.Verdict == verdict.Known && res.EndedEarly == ""
+}
+
+// bugNamedLike names a difference by the part of the answer that a stored bug is about, if that differs. The baseline of its campaign
+// has chosen that part.
+func (t caseBench) bugNamedLike(stored *tracker.Bug, f *finding) *tracker.Bug {
+	b := t.bugOf(f)
+	if b.IsAnswer() && slices.ContainsFunc(cause.Parts(f.reduced, f.result, deciding(f.result)), func(p verdict.Cause) bool {
+		return isCause(p, stored.Cause)
+	}) {
+		b.Cause = stored.Cause
+	}
+	return b
+}
+
+func (t caseBench) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
+	found, failures, _ := t.show(ctx, b)
+	at := slices.IndexFunc(failures, b.IsShownBy)
+	if at < 0 || t.opts.Oracle == nil && !found[at].reduced.Header.TargetOnly { // a smaller case needs its answers
+		return nil
+	}
+	t.reduce(ctx, found[at])
+	if found[at].report.Tries == 0 {
+		return nil
+	}
+	return t.bugOf(found[at])
+}
+
+// bugOf returns a finding for a collection.
+func (t *Triage) bugOf(f *finding) *tracker.Bug {
+	c, err := record(f.reduced, f.result, t.opts.Oracle)
+	if err != nil {
+		c = f.reduced // publish reports it
+	}
+	b := tracker.OfText(scenario.Format(c))
+	b.Cause, b.Signature, b.Row = f.cause.Key(), f.cause.signature, f.candidate.Inherited()
+	b.Seed, b.Hits, b.Runs = f.candidate.runSeed(), f.tally.Hits, f.tally.Runs
+	cataloged := f.candidate.Small && f.candidate.Result != nil && b.Row != ""
+	b.Reduced = cataloged || f.report.Tries > 0 && !f.report.OutOfTime
+	b.Trigger = caseinput.Trigger(f.reduced, f.cause.step, readsState(b.Cause))
+	b.Page = t.withArguments(pageOf(f))
+	b.Title = tracker.Title(slices.DeleteFunc(slices.Clone(b.Trigger), func(name string) bool { return strings.HasPrefix(f.cause.Core, name) }), f.cause.Core)
+	return b
+}

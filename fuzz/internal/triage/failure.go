@@ -1,0 +1,309 @@
+package triage
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"math/bits"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// This file leads the failure of a trace or a schedule to its bug. Hits of known bugs are set aside (failure_known.go). Any other is
+// confirmed (failure_confirm.go), reduced (failure_reduce.go), matched and filed.
+
+// failures is what a Triage keeps from one such failure to the next.
+type failures struct {
+	// reruns has a slot for each rerun that may go on at once. [Triage].mu guards its creation.
+	reruns chan struct{}
+	// reported has a *reported by signature, for the last failure with it that has failed the campaign.
+	reported sync.Map
+	// table has a *sync.Once for each trace of the table of bugs.
+	table sync.Map
+	// beingReduced has the signatures of the excused failures that are, and reductions counts those that the search makes room for.
+	beingReduced sync.Map
+	reductions   atomic.Int32
+}
+
+// reported is a failure that has its group. text is its reproducer as it was filed.
+type reported struct {
+	proof
+	group *Group
+	text  []byte
+}
+
+// job is the work on one reported failure, and on the crashes that come up on the way.
+type job struct {
+	*Triage
+	format subject.Format
+	// origin has the seed and the episode.
+	origin Candidate
+	// search ends with the campaign's search. Confirming goes on for longer.
+	search context.Context
+	// nth counts the failures with this signature so far. It is zero for a stored reproducer.
+	nth int
+	// screened are the known bugs that the failure has been held against, and likely is set if it depends on the trigger of one.
+	screened []*tracker.Bug
+	likely   bool
+	// others waits for the jobs of those crashes, and err is the first error of any.
+	others *sync.WaitGroup
+	err    *atomic.Pointer[error]
+}
+
+func (t *Triage) newJob(search context.Context, format subject.Format, origin Candidate) *job {
+	return &job{Triage: t, format: format, origin: origin, search: search, others: new(sync.WaitGroup), err: new(atomic.Pointer[error])}
+}
+
+// sighted returns the job for a failure that has just come up.
+func (j *job) sighted(f *subject.Failure) *job {
+	next := j.newJob(j.search, j.format, j.origin)
+	next.others, next.err = j.others, j.err
+	if !f.Cause.Kind.OfOracle() {
+		next.nth = j.format.Register.Sight(f.Signature)
+	}
+	return next
+}
+
+func (t *Triage) jobFor(search context.Context, c Candidate) *job {
+	return t.newJob(search, c.Failure.Engine.Format(), c).sighted(c.Failure)
+}
+
+func (j *job) fail(err error) {
+	if err != nil {
+		j.err.CompareAndSwap(nil, &err)
+	}
+}
+
+func (j *job) wait() error {
+	j.others.Wait()
+	return *cmp.Or(j.err.Load(), new(error))
+}
+
+func (j *job) run(ctx context.Context, in subject.Input, r subject.Request) (target, reference subject.Run) {
+	target, reference, err := in.Run(ctx, r)
+	if ctx.Err() == nil {
+		j.fail(err)
+	}
+	return target, reference
+}
+
+// stray gives a crash that is new to the campaign a job of its own. What it passes over is left to [Triage.Close].
+func (j *job) stray(ctx context.Context, f *subject.Failure) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.nth > 0 && isSeparable(f) && f.Kind.IsFatal() && j.format.Register.Pooled("", f.Signature).Sightings == 0 {
+		next := j.sighted(f)
+		j.others.Go(func() { next.triage(ctx, f) })
+	}
+}
+
+func isSeparable(f *subject.Failure) bool {
+	_, ok := f.Input.(subject.Separable)
+	return ok
+}
+
+func (t *Triage) addFailure(ctx context.Context, c Candidate) (*Group, error) {
+	j := c.job
+	if j == nil {
+		j = t.jobFor(ctx, c)
+	}
+	g := j.triage(ctx, c.Failure)
+	return g, j.wait()
+}
+
+// alwaysExamined is how many failures with one signature are looked into in full. Two bugs may look alike until they are reduced, so
+// later ones are too, whenever their number has doubled.
+const alwaysExamined = 3
+
+func (j *job) hasDoubled() bool { return j.nth > alwaysExamined && bits.OnesCount(uint(j.nth)) == 1 }
+
+func (j *job) isDue() bool {
+	return !j.format.Given && j.search.Err() == nil && (j.nth <= alwaysExamined || j.hasDoubled() || j.bugs.IsStored())
+}
+
+// triage returns the group of a failure, or nil if it is a hit of a known bug.
+func (j *job) triage(ctx context.Context, f *subject.Failure) *Group {
+	if f = j.screen(ctx, f); f == nil { // the failure before it in the queue may have become a known bug
+		return nil
+	}
+	entry, _ := j.failures.reported.Load(f.Signature)
+	earlier, _ := entry.(*reported)
+	if earlier != nil && !j.isDue() {
+		return j.countAs(earlier)
+	}
+	var continued []byte
+	if earlier != nil && earlier.isBetterStart(f) {
+		f, continued = earlier.failure, earlier.text
+	}
+	p := j.prove(ctx, f)
+	if hints, ok := f.Evidence.(subject.Hints); ok && p.excused() {
+		for _, feature := range hints.Suspects() {
+			j.format.Avoid.Hit(feature)
+		}
+	}
+	p = j.reduceIfWorthIt(ctx, p)
+	switch {
+	case j.likely && !p.reduced:
+		return nil
+	case earlier != nil && !p.isSmall() && !p.excused():
+		return j.countAs(earlier)
+	}
+	p.reducedFrom = continued
+	return j.file(ctx, p)
+}
+
+// isBetterStart reports whether an unfinished reduction should go on in place of that of a new failure.
+func (r *reported) isBetterStart(f *subject.Failure) bool {
+	return !r.reduced && r.trial.Hits == r.trial.Runs && r.failure.Input.Steps() < f.Input.Steps()
+}
+
+func (j *job) countAs(r *reported) *Group {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.hit(r.group, j.origin.Episode)
+	return r.group
+}
+
+// file saves a failure that has had its trial. The bug of a separable input is filed even without a stored collection, because its
+// symptom does not identify it.
+func (j *job) file(ctx context.Context, p proof) *Group {
+	f := p.failure
+	tracked := isSeparable(f) && j.isBug(&p)
+	if tracked {
+		p.row, p.listed = j.rowOf(ctx, &p), j.listedAs(ctx, &p)
+		p.realTime = j.rateInRealTime(ctx, &p)
+	}
+	bug, facts := j.asBug(&p), p.forEngine()
+	if tracked {
+		j.rateOverSeeds(ctx, &p, bug)
+		filed := j.bugs.File(bug)
+		bug.ID, bug.Status, bug.Row = filed.ID, filed.Status, filed.Row
+	}
+	if p.isSmall() && j.isBug(&p) {
+		j.format.Avoid.Hit(f.Input.Avoidable(f.Signature)...)
+	}
+	facts.Counts = p.counts() && bug.Status.Fails()
+	files := f.Files(ctx, facts)
+	if samples := p.trials.Text(evidence.OmitsShipped()); samples != nil {
+		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: samples})
+	}
+	g, err := j.saveSubject(j.origin, p.cause(), &Investigation{
+		Group: j.groupOf(&p), Result: resultOf(p.cause(), sha256.Sum256(f.Input.Text()), p.began), Files: files, Replay: j.format.Replay, Bug: bug,
+	})
+	j.fail(err)
+	if tracked && facts.Counts && err == nil {
+		r := &reported{p, g, bug.Text}
+		j.failures.reported.Store(f.Signature, r)
+		j.failures.reported.Store(p.original.Signature, r)
+	}
+	return g
+}
+
+// isBug reports whether the target is known to have a failure, and a collection can recognize it or must report it.
+func (j *job) isBug(p *proof) bool {
+	if p.excused() {
+		return p.isSmall() || j.bugs.IsStored() && p.failure.Signature.HasStack()
+	}
+	return p.counts() || p.trial.Ruling == judge.Confirmed && p.outcome() == ""
+}
+
+// cause adds the trigger to that of a separable input.
+func (p *proof) cause() cause.Cause {
+	f, c := p.failure, p.failure.Cause
+	switch {
+	case f.Located || !isSeparable(f):
+	case p.listed != nil:
+		c.Trigger = *p.listed
+	case p.isSmall():
+		c.Trigger = strings.Join(slices.Sorted(slices.Values(f.Input.Trigger())), ", ")
+	case p.counts(): // a baseline must not accept the symptom for other inputs
+		c.Trigger = f.Input.Name()
+	case c.Kind == cause.Invariant:
+		c.Trigger = "a long trace"
+	}
+	return c
+}
+
+func (j *job) groupOf(p *proof) Group {
+	f, tally, class := p.failure, p.trial.Tally, p.trial.Table.Class
+	if p.asSeen {
+		class = judge.Fatal
+	}
+	g := Ruled(tally, class)
+	g.Rule(p.outcome())
+	if j.format.Paired {
+		g.Doubt(tally)
+	}
+	g.Steps, g.Reduction = f.Input.Steps(), p.reduction
+	g.OutOfTime = g.OutOfTime && tally.Ruling != judge.Inherited
+	g.ReferenceFailed = g.ReferenceFailed || !j.format.Paired && j.format.Register.Reference.On(f.Input.Name()) != nil
+	if !f.Cause.Kind.OfOracle() || f.Control {
+		g.Signature = f.Signature
+	}
+	// A race of the reference excuses a target that has it now and then, and not one that has it as a rule.
+	seldom := tally.Ruling == judge.Rare || tally.Ruling == judge.Unconfirmed && !tally.OutOfTime
+	if f.Cause.Kind.OfOracle() || p.outcome() == outcome.Waived || seldom && j.trustsTable() {
+		g.Bug = f.Row
+	}
+	return g
+}
+
+// trustsTable reports whether the table of bugs may speak for the reference. A replay sets nothing aside.
+func (j *job) trustsTable() bool { return !j.opts.Unrecorded && !j.format.Given }
+
+func (p *proof) forEngine() subject.Proof {
+	t := p.trial
+	out := subject.Proof{Hits: t.Hits, Runs: t.Runs, Reduced: p.reduced, Small: p.isSmall(), Original: p.original, RealTime: p.realTime}
+	out.Attempts = (&tracker.Reproducer{Hits: t.Hits, Runs: t.Runs}).Attempts()
+	switch {
+	case t.Rates != "":
+		out.Rate = "seen " + t.Rates
+	case t.Runs == 0 && t.Ruling == judge.Inherited:
+		out.Rate = "seen once on each side"
+	default:
+		out.Rate = fmt.Sprintf("reproduced in %d of %d runs", t.Hits, t.Runs)
+	}
+	return out
+}
+
+// asBug returns a failure for a collection.
+func (j *job) asBug(p *proof) *tracker.Bug {
+	b := j.bugOfFailure(p.failure, p.forEngine())
+	b.Fuzzer, b.Cause, b.Status = j.opts.Fuzzer, p.cause().Key(), tracker.New
+	b.Row, b.OfTable, b.ReducedFrom = p.row, p.ofTable, p.reducedFrom
+	if p.excused() || p.listed != nil {
+		b.Status = tracker.Open
+	}
+	if j.format.HasReference {
+		b.Inherited = tracker.AnswerOf(p.trial.Ruling == judge.Inherited)
+	}
+	if j.format.Simulated {
+		b.Hits, b.Runs = 1, 1
+	}
+	return b
+}
+
+func (t *Triage) bugOfFailure(f *subject.Failure, p subject.Proof) *tracker.Bug {
+	d := f.Describe(p)
+	b := tracker.OfText(d.Text)
+	b.Cause, b.Signature, b.Steps, b.Virtual = f.Cause.Key(), f.Signature, f.Input.Steps(), f.Input.Virtual()
+	b.Hits, b.Runs, b.Reduced, b.Page, b.Script = p.Hits, p.Runs, p.Reduced, t.withArguments(d.Page), d.Script
+	if b.IsSmall() {
+		b.Trigger = f.Input.Trigger()
+	}
+	if d.Trigger == nil {
+		d.Trigger = b.Trigger
+	}
+	b.Title = tracker.Title(d.Trigger, d.Symptom)
+	return b
+}

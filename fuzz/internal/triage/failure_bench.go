@@ -1,0 +1,84 @@
+package triage
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+)
+
+// inputBench is the [tracker.Bench] for the traces or the schedules of an engine.
+type inputBench struct {
+	*Triage
+	format subject.Format
+}
+
+func (x inputBench) Takes(b *tracker.Bug) bool { return x.format.Takes(string(b.Kind), b.Text) }
+
+func (x inputBench) Read(ctx context.Context, file string, b *tracker.Bug) (*tracker.Bug, error) {
+	in, err := x.format.Parse(ctx, file, b.Text)
+	if err != nil {
+		return nil, err
+	}
+	read := *b
+	read.Steps, read.Virtual = in.Steps(), in.Virtual()
+	if read.Trigger == nil && read.IsSmall() {
+		read.Trigger = in.Trigger()
+	}
+	return &read, nil
+}
+
+func (x inputBench) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
+	run, failures := x.show(ctx, b, attempt)
+	return failures, run.Complete
+}
+
+// show returns a run, and a description of each of its failures.
+func (x inputBench) show(ctx context.Context, b *tracker.Bug, attempt int) (run subject.Run, failures []*tracker.Bug) {
+	in, err := x.format.Parse(ctx, b.Kind.File(), b.Text)
+	if err != nil {
+		return run, nil
+	}
+	run, reference, err := in.Run(ctx, subject.Request{Target: true, Reference: x.mayHaveShipped(b, attempt), Sought: b.Signature, Reseed: attempt})
+	run.Complete = run.Complete && err == nil
+	told := subject.Proof{Hits: b.Hits, Runs: b.Runs, Attempts: b.Attempts(), Rate: "seen in a replay", Reduced: b.Reduced, Small: b.IsSmall()}
+	for _, f := range run.Failures {
+		got := x.bugOfFailure(f, told)
+		if reference.Find(f.Signature) != nil {
+			got.Inherited = tracker.Yes
+		}
+		failures = append(failures, got)
+	}
+	enterKnown(x.format.Register, b, failures)
+	return run, failures
+}
+
+func (x inputBench) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
+	for attempt := 0; attempt < b.Attempts() && ctx.Err() == nil; attempt++ {
+		run, failures := x.show(ctx, b, attempt)
+		if at := slices.IndexFunc(failures, b.IsShownBy); at >= 0 {
+			return x.shrink(ctx, run.Failures[at])
+		}
+	}
+	return nil
+}
+
+// shrink confirms its result even after limit has ended.
+func (x inputBench) shrink(limit context.Context, f *subject.Failure) *tracker.Bug {
+	ctx, cancel := until(context.WithoutCancel(limit), x.running)
+	defer cancel()
+	x.failures.reductions.Add(1)
+	defer x.failures.reductions.Add(-1)
+	j := x.newJob(limit, x.format, Candidate{})
+	p := j.reduceFailure(ctx, limit, j.confirm(ctx, f, false))
+	if p.reduction == "" {
+		return nil
+	}
+	if isSeparable(f) {
+		p.row = j.rowOf(ctx, &p)
+	}
+	b := j.asBug(&p)
+	j.rateOverSeeds(ctx, &p, b)
+	return b
+}

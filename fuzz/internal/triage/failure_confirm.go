@@ -1,0 +1,322 @@
+package triage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// proof is a failure with its trial.
+type proof struct {
+	// failure is from a run of the input that was tried, and original is the one before any reduction.
+	failure, original *subject.Failure
+	trial             judge.Trial
+	// trials also has the samples of the inputs that were tried before.
+	trials outcome.Trials
+	began  time.Time
+	// asSeen is set if it needed no reruns.
+	asSeen bool
+	// reduced is set if the input has only what matters, and reduction says how it got smaller.
+	reduced   bool
+	reduction string
+	// realTime is [subject.Proof].RealTime.
+	realTime string
+	// reducedFrom is [tracker.Bug].ReducedFrom.
+	reducedFrom []byte
+	// row is its name in the table of bugs, and listed its trigger in the baseline. Both may be missing.
+	row    string
+	listed *string
+	// ofTable is set if the input is from that row.
+	ofTable bool
+}
+
+// then returns a later proof with the samples of both.
+func (p *proof) then(later proof) proof {
+	later.trials, later.began = slices.Concat(p.trials, later.trials), p.began
+	return later
+}
+
+// outcome is empty for a failure of the target that nothing excuses.
+func (p *proof) outcome() outcome.Outcome {
+	if !p.failure.Cause.Kind.OfOracle() {
+		return p.trial.Outcome()
+	}
+	seen := judge.Sample{Reference: judge.Shown{Failure: p.failure.Signature}}
+	if p.failure.Control || p.trial.Shared > 0 {
+		seen.Target = seen.Reference
+	}
+	return judge.AsSeen(judge.Observation{Class: judge.Fatal, OfReference: true, Seen: seen}).Outcome()
+}
+
+// excused reports whether the reference has the failure too, and that lets it pass.
+func (p *proof) excused() bool {
+	return p.trial.Ruling == judge.Inherited && p.outcome() != outcome.InheritedUnsafe
+}
+
+// returns reports whether the input has shown the failure again, on either side.
+func (p *proof) returns() bool { return p.trial.Hits+p.trial.Shared > 0 }
+
+// counts reports whether the failure has come again, and nothing excuses it.
+func (p *proof) counts() bool {
+	return p.outcome() == outcome.InheritedUnsafe || p.trial.Ruling == judge.Confirmed && p.trial.Hits > 0
+}
+
+func (p *proof) isSmall() bool { return p.reduced || p.failure.Input.Steps() <= subject.FewSteps }
+
+// prove has the judge try a failure, and if it does not return, the engine's alternatives.
+func (j *job) prove(ctx context.Context, f *subject.Failure) proof {
+	p := j.confirm(ctx, f, false)
+	if hints, ok := f.Evidence.(subject.Hints); ok && !p.returns() {
+		for _, other := range hints.Alternatives() {
+			if !p.returns() && !p.trial.OutOfTime {
+				p = p.then(j.confirm(ctx, other, false))
+			}
+		}
+	}
+	return p
+}
+
+// needsReruns reports whether they could change what a failure counts as.
+func (j *job) needsReruns(f *subject.Failure) bool {
+	switch twoBuilds := j.opts.OnlyNew; {
+	case j.format.Simulated, f.Beside.Find(f.Signature) != nil && !twoBuilds:
+		return false
+	case f.Cause.Kind.OfOracle():
+		return !twoBuilds && f.Row == ""
+	case f.Cause.Kind == cause.Invariant && j.opts.Baseline != nil && !isSeparable(f):
+		return j.opts.Baseline.Listed(verdict.Cause{Key: cause.Stable(f.Cause.Key())}) == ""
+	}
+	return true
+}
+
+// confirm has the judge try one input on new servers. If it is reduced, crashes of two builds are the same whatever each calls them.
+func (j *job) confirm(ctx context.Context, f *subject.Failure, reduced bool) proof {
+	s, o := &sampler{job: j, seen: f}, j.observationOf(f, reduced)
+	p := proof{began: time.Now(), asSeen: !j.needsReruns(f)}
+	switch {
+	case p.asSeen:
+		p.trial = judge.AsSeen(o)
+	case f.Input.Virtual() && j.format.HasReference:
+		p.trial, p.trials = s.tryExact(ctx, o)
+	default:
+		p.trial = s.try(ctx, o, false)
+	}
+	p.failure, p.trials = cmp.Or(s.last.Load(), f), append(p.trials, p.trial.Saved()...)
+	p.original = p.failure
+	return p
+}
+
+func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation {
+	o := judge.Observation{Place: f.Cause.Core, Class: classOf(f), Duty: j.dutyOf(f), Racy: j.format.Paired}
+	o.Seen = judge.Sample{Hit: true, Target: judge.Shown{Failure: f.Signature, Step: f.Step}}
+	if j.format.HasReference {
+		o.Seen.Reference = counterpart(f, subject.Run{}, f.Beside)
+	}
+	if j.format.Paired {
+		o.Reduced = j.opts.OnlyNew // the step of a failure is known
+		o.Listed = o.Class == judge.Fatal && f.Row != "" && !f.Cause.Kind.OfOracle() && j.trustsTable()
+	} else {
+		o.Reduced, o.Fuzzed = reduced, reduced && f.Kind.IsFatal()
+	}
+	return o
+}
+
+func classOf(f *subject.Failure) judge.Class {
+	switch f.Kind {
+	case subject.Fatal:
+		return judge.Fatal
+	case subject.Racy, subject.Measurement:
+		return judge.Difference
+	}
+	return judge.Broken
+}
+
+func (j *job) dutyOf(f *subject.Failure) judge.Duty {
+	switch {
+	case f.Mixed, j.opts.OnlyNew && !j.format.Paired:
+		return judge.Conform
+	case f.Kind.IsFatal() || f.Kind == subject.DataLoss:
+		return judge.Survive
+	case f.Waived != nil && f.Waived():
+		return judge.Released
+	case f.Kind == subject.Measurement:
+		return judge.KeepUp
+	}
+	return judge.Hold
+}
+
+// sampler makes the runs of one trial. Its samples have the accused side in the place of the target.
+type sampler struct {
+	*job
+	seen *subject.Failure
+	// last is the failure in the latest run with the input's own seed that has shown it.
+	last atomic.Pointer[subject.Failure]
+}
+
+func (s *sampler) input() judge.Input {
+	in := judge.Input{Parallel: cmp.Or(s.format.Reruns, s.opts.Times), Slow: s.format.Waits}
+	if !s.seen.Cause.Kind.OfOracle() {
+		in.Register, in.Name = s.format.Register, s.seen.Input.Name()
+	}
+	if isProbablyOld(s.seen) { // on a young server some such trial is always open, so the search cannot wait for them
+		in.Register = in.Register.Apart()
+	}
+	return in
+}
+
+// try compares rates. With reseed, each rerun has another seed.
+func (s *sampler) try(ctx context.Context, o judge.Observation, reseed bool) judge.Trial {
+	in, policy := s.input(), judge.PolicyFor(s.opts.OnlyNew, s.opts.Times)
+	policy.Sights = policy.TwoBuilds && !s.format.Paired
+	both := policy.TwoBuilds || s.format.Paired
+	var seeds atomic.Int32
+	in.Rerun = func(ctx context.Context) judge.Sample {
+		r := subject.Request{Target: true, Reference: both}
+		if reseed {
+			r.Reseed = int(seeds.Add(1))
+		}
+		return s.sample(ctx, r)
+	}
+	if !both && s.format.HasReference {
+		in.Control = s.control
+	}
+	return judge.Try(ctx, in, o, policy)
+}
+
+func (s *sampler) control(ctx context.Context, n int, _ bool) judge.Sample {
+	return s.sample(ctx, subject.Request{Reference: true, Reseed: n})
+}
+
+// tryExact is for an input that repeats exactly, and so needs no rates. The same seed may take another build past a race that both
+// have, so the reference gets other seeds too. Only if that leaves a doubt are the rates of two builds compared.
+func (s *sampler) tryExact(ctx context.Context, o judge.Observation) (_ judge.Trial, earlier outcome.Trials) {
+	in := s.input()
+	in.Control = s.control
+	in.Rerun = func(ctx context.Context) judge.Sample { return s.sample(ctx, subject.Request{Target: true}) }
+	policy := judge.PolicyFor(false, s.opts.Times)
+	policy.Thorough = true
+	t := judge.Try(ctx, in, o, policy)
+	survives := t.OfOtherSide() == "" && !slices.ContainsFunc(t.Table.Controls, func(c judge.Sample) bool { return c.Reference.Unfinished })
+	isNew := t.Hits > 0 && t.Hits == t.Runs && survives && !t.OutOfTime
+	if isOld := t.Shared > 0 && t.Controls == 1; isNew || isOld || !s.opts.OnlyNew {
+		return t, nil
+	}
+	if t.Shared > 0 {
+		o.Seen.Reference = o.Seen.Target
+	}
+	return s.try(ctx, o, t.Shared > 0), t.Saved()
+}
+
+func (s *sampler) sample(ctx context.Context, r subject.Request) (out judge.Sample) {
+	defer s.takeRerun(ctx)()
+	if ctx.Err() != nil {
+		return out // the judge leaves out a run during which ctx has ended
+	}
+	r.Sought = s.seen.Signature
+	accused, other := s.run(ctx, s.seen.Input, r)
+	for _, f := range accused.Failures {
+		s.stray(ctx, f)
+	}
+	if s.seen.Cause.Kind.OfOracle() {
+		accused, other = other, accused
+	}
+	if r.Reference {
+		out.Reference = counterpart(s.seen, accused, other)
+	}
+	again := accused.Find(s.seen.Signature)
+	if again == nil {
+		out.Target.Unfinished = r.Target && !accused.Reached
+		return out
+	}
+	if r.Reseed == 0 {
+		s.last.Store(again)
+	}
+	out.Hit, out.Target = true, judge.Shown{Failure: s.seen.Signature, Step: s.seen.Step}
+	return out
+}
+
+// takeRerun waits until another rerun may begin, or ctx has ended.
+func (j *job) takeRerun(ctx context.Context) (release func()) {
+	if j.format.Reruns == 0 {
+		return func() {}
+	}
+	j.mu.Lock()
+	if j.failures.reruns == nil {
+		j.failures.reruns = make(chan struct{}, j.format.Reruns)
+	}
+	j.mu.Unlock()
+	select {
+	case j.failures.reruns <- struct{}{}:
+		return func() { <-j.failures.reruns }
+	case <-ctx.Done():
+		return func() {}
+	}
+}
+
+// counterpart returns what the other side has shown in the place of a failure.
+func counterpart(f *subject.Failure, accused, other subject.Run) judge.Shown {
+	alike := func(r subject.Run) (signatures []failure.Signature) {
+		for _, got := range r.Failures {
+			if got.Signature == f.Signature || got.Kind.IsFatal() && f.Kind.IsFatal() {
+				signatures = append(signatures, got.Signature)
+			}
+		}
+		return signatures
+	}
+	// A report that the accused side logs too is another failure. A crash ends the run, so it may have taken the place of this one.
+	besides := slices.DeleteFunc(alike(accused), failure.Signature.Ended)
+	shown := judge.Shown{Failure: judge.Counterpart(f.Signature, besides, alike(other))}
+	if shown.Failure == f.Signature {
+		shown.Step = f.Step
+		return shown
+	}
+	if renamed := other.Find(shown.Failure); renamed != nil {
+		shown.Step = renamed.Step
+	}
+	shown.Unfinished = !other.Reached
+	return shown
+}
+
+// rateOverSeeds gives a stored bug in virtual time its rate under other seeds. On the next build, its own seed is like any other.
+func (j *job) rateOverSeeds(ctx context.Context, p *proof, b *tracker.Bug) {
+	const seeds = 8
+	if !b.Virtual || !j.bugs.IsStored() || !p.isSmall() {
+		return
+	}
+	if r := tracker.Replay(ctx, inputBench{j.Triage, j.format}, b, tracker.Effort{Times: seeds}); r.Shows() {
+		b.Hits, b.Runs = r.Hits, r.Runs
+	}
+}
+
+// rateInRealTime says how often a small input in virtual time fails without slotdiff's library in the server.
+func (j *job) rateInRealTime(ctx context.Context, p *proof) string {
+	if !p.failure.Input.Virtual() || !p.isSmall() || j.format.Given {
+		return ""
+	}
+	f, hits, runs := p.failure, 0, 0
+	for _, run := range judge.Repeat(ctx, DefaultTimes, DefaultTimes, func(int) subject.Run {
+		run, _ := j.run(ctx, f.Input, subject.Request{Target: true, Sought: f.Signature, RealTime: true})
+		return run
+	}) {
+		if run.Find(f.Signature) != nil {
+			hits, runs = hits+1, runs+1
+		} else if run.Reached {
+			runs++
+		}
+	}
+	if runs == 0 {
+		return "not completed"
+	}
+	return fmt.Sprintf("%d of %d runs", hits, runs)
+}

@@ -1,0 +1,174 @@
+package triage
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// This file spares the hits of known bugs their trial and their reduction. It only counts them: what goes into a folder has been reduced,
+// and matched by [tracker.Same].
+
+// Screen reports whether a candidate is a hit of a known bug, which counts as a duplicate and needs no [Triage.Add]. It takes a few runs at
+// most, so that such hits do not queue up behind a reduction. search ends with the campaign's search.
+func (t *Triage) Screen(ctx, search context.Context, c *Candidate) (known bool, _ error) {
+	if c.Failure == nil {
+		return false, nil
+	}
+	ctx, cancel := until(ctx, t.running)
+	defer cancel()
+	c.job = t.jobFor(search, *c)
+	rest := c.job.screen(ctx, c.Failure)
+	err := c.job.wait()
+	if rest == nil {
+		c.done()
+		return true, err
+	}
+	rest.Done, c.Failure = c.Failure.Done, rest
+	return false, err
+}
+
+func (c *Candidate) done() {
+	if c.Failure != nil && c.Failure.Done != nil {
+		c.Failure.Done()
+	}
+}
+
+// Overlaps reports whether a candidate needs a trial of its own whatever becomes of the others with its text, so that it need not wait for them.
+func (c *Candidate) Overlaps() bool { return c.Failure != nil && isProbablyOld(c.Failure) }
+
+// isProbablyOld reports whether the reference has shown the symptom of a separable input.
+func isProbablyOld(f *subject.Failure) bool {
+	r := f.Engine.Format().Register
+	return isSeparable(f) && (r.Excused(f.Signature) > 0 && r.Reference.Has(f.Signature) || r.Pooled("", f.Signature).Examined)
+}
+
+// screen returns nil for a hit of a known bug. Otherwise it returns the failure, if possible on an input without the triggers of such bugs,
+// so that its reduction cannot slip to one of them.
+func (j *job) screen(ctx context.Context, f *subject.Failure) *subject.Failure {
+	if !isSeparable(f) || j.format.Given {
+		return f
+	}
+	if j.likely {
+		return j.sampled(f)
+	}
+	j.tryTable(ctx, f)
+	for _, b := range j.bugs.Unfixed(tracker.Trace) {
+		if slices.ContainsFunc(j.screened, func(old *tracker.Bug) bool { return bytes.Equal(old.Text, b.Text) }) {
+			continue
+		}
+		j.screened = append(j.screened, b)
+		known, features, ok := j.resembles(ctx, b, f)
+		hasStack, inherited := b.Signature.HasStack() || f.Signature.HasStack(), b.Inherited == tracker.Yes && j.format.HasReference
+		if !ok || hasStack && !b.Signature.SamePlace(f.Signature) {
+			continue
+		}
+		if inherited || !hasStack {
+			if f, ok = j.dependsOn(ctx, f, features, 1); !ok || !j.returnsOn(ctx, f, inherited) {
+				continue
+			}
+		}
+		j.format.Avoid.Hit(known.Avoidable(b.Signature)...)
+		j.bugs.Met(b)
+		judge.Enter(j.format.Register, f.Signature, outcome.Duplicate)
+		if inherited || hasStack {
+			return nil
+		}
+		j.likely = true
+		return j.sampled(f)
+	}
+	return f
+}
+
+// sampled lets some failures that depend on a known trigger be reduced all the same: a second bug may need that trigger for its set-up.
+func (j *job) sampled(f *subject.Failure) *subject.Failure {
+	if j.hasDoubled() && j.search.Err() == nil {
+		return f
+	}
+	return nil
+}
+
+// resembles reports whether a failure has a symptom like that of a known bug, and the features that the bug needs.
+func (j *job) resembles(ctx context.Context, b *tracker.Bug, f *subject.Failure) (known subject.Separable, features []string, ok bool) {
+	if !b.IsSmall() {
+		return nil, nil, false
+	}
+	in, _ := j.format.Parse(ctx, b.Kind.File(), b.Text) // the review reports an error
+	if known, ok = in.(subject.Separable); ok {
+		features, ok = known.Needs(b.Signature, f.Signature)
+	}
+	return known, features, ok && f.Input.(subject.Separable).Has(features)
+}
+
+// dependsOn reports whether a failure stays away for so many runs without each of some features. If it comes without one, that run's
+// failure is returned in its place.
+func (j *job) dependsOn(ctx context.Context, f *subject.Failure, features []string, runs int) (_ *subject.Failure, depends bool) {
+	for _, feature := range slices.Repeat(features, runs) {
+		run, _ := j.run(ctx, f.Input.(subject.Separable).Without(feature), subject.Request{Target: true, Sought: f.Signature, Quick: true})
+		if rest := run.Find(f.Signature); rest != nil {
+			return rest, false
+		}
+		if !run.Complete {
+			return f, false
+		}
+	}
+	return f, true
+}
+
+// returnsOn reports whether a failure comes again, or it may have gone away by itself. That of an inherited bug must come on the reference.
+func (j *job) returnsOn(ctx context.Context, f *subject.Failure, reference bool) bool {
+	if f.Input.Virtual() && !reference {
+		return true
+	}
+	ours, theirs := j.run(ctx, f.Input, subject.Request{Target: !reference, Reference: reference, Sought: f.Signature, Quick: true})
+	return ours.Find(f.Signature) != nil || theirs.Find(f.Signature) != nil
+}
+
+// tryTable runs the traces of the table of bugs that might explain a failure, each once. One that the target fails on is confirmed and
+// filed like any reduced input, which takes far less than reducing the failure to it.
+func (j *job) tryTable(ctx context.Context, f *subject.Failure) {
+	var trials sync.WaitGroup
+	for _, row := range tracker.Table() {
+		if in, _, ok := j.resembles(ctx, row, f); ok && in.Fits() {
+			once, _ := j.failures.table.LoadOrStore(row, new(sync.Once))
+			trials.Go(func() { once.(*sync.Once).Do(func() { j.tryRow(ctx, row, in) }) })
+		}
+	}
+	trials.Wait()
+}
+
+func (j *job) tryRow(ctx context.Context, row *tracker.Bug, in subject.Separable) {
+	isFiled := func(b *tracker.Bug) bool { return b.Row == row.Row && slices.Equal(b.Trigger, in.Trigger()) }
+	if slices.ContainsFunc(j.bugs.Unfixed(tracker.Trace), isFiled) {
+		return
+	}
+	f := j.showRow(ctx, row, in)
+	if f == nil {
+		return
+	}
+	own := j.sighted(f)
+	p := own.confirm(ctx, f, true)
+	if rest, _ := own.dependsOn(ctx, f, in.Avoidable(f.Signature), 1); rest == f {
+		p.row, p.ofTable, p.reduced = row.Row, true, true
+	} else { // the server fails on anything, or on a command that only makes the data
+		p = own.reduceIfWorthIt(ctx, p)
+	}
+	own.file(ctx, p)
+}
+
+// showRow returns the target's failure on a trace of the table, or nil. The table only names bugs, so a crash may have any stack.
+func (j *job) showRow(ctx context.Context, row *tracker.Bug, in subject.Input) *subject.Failure {
+	run, _, _ := in.Run(ctx, subject.Request{Target: true, Sought: row.Signature}) // a server that cannot run it has not shown it
+	for _, f := range run.Failures {
+		if f.Signature == row.Signature || tracker.IsFatal(row.Signature) && tracker.IsFatal(f.Signature) {
+			return f
+		}
+	}
+	return nil
+}

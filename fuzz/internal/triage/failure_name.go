@@ -1,0 +1,84 @@
+package triage
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// This file looks the failure of a separable input up in the table of the references' bugs, and in the baseline.
+
+// needs reports whether a failure goes away without each of some features. A race gets enough runs to expect it thrice.
+func (j *job) needs(ctx context.Context, p *proof, features []string) bool {
+	const expected, most = 3, 8
+	runs := 1
+	if t := p.trial; t.Hits > 0 && t.Hits < t.Runs {
+		runs = min(most, expected*t.Runs/t.Hits)
+	}
+	_, depends := j.dependsOn(ctx, p.failure, features, runs)
+	return depends
+}
+
+// rowOf returns the row of a bug that the target has, if the failure needs that bug's trigger. Otherwise it is empty.
+func (j *job) rowOf(ctx context.Context, p *proof) string {
+	if p.row != "" || !p.isSmall() && !j.format.Given {
+		return p.row
+	}
+	for _, row := range tracker.Table() {
+		in, features, ok := j.resembles(ctx, row, p.failure)
+		if !ok || !j.needs(ctx, p, features) {
+			continue
+		}
+		if shown := j.showRow(ctx, row, in); shown != nil && (!shown.Located || shown.Signature.SamePlace(p.failure.Signature)) {
+			return row.Row
+		}
+	}
+	return ""
+}
+
+// listedAs returns the trigger under which the baseline accepts a failure, or nil. An entry without a trigger is a bare symptom. It accepts
+// a saved input only if its reason still quotes that very observation.
+func (j *job) listedAs(ctx context.Context, p *proof) *string {
+	b, own := j.opts.Baseline, p.failure.Cause
+	if b == nil || own.Kind != cause.Invariant || p.failure.Located {
+		return nil
+	}
+	bare := cause.Stable(own.Key())
+	for _, list := range b.Lists() {
+		for _, entry := range list.Entries {
+			after, hasTrigger := strings.CutPrefix(entry.Cause, bare+afterWord)
+			switch {
+			case entry.Cause == bare && observation(entry.Reason) == observation(own.Title) && j.format.Given:
+				return new("")
+			case hasTrigger && j.hasListed(ctx, p, strings.Split(after, ", ")) && b.Listed(verdict.Cause{Key: entry.Cause}) != "":
+				return &after
+			}
+		}
+	}
+	return nil
+}
+
+// observation leaves out of a title which reply was one too many. That depends on whether it came before the next request was sent.
+func observation(title string) string {
+	before, _, _ := strings.Cut(title, ": reply ")
+	return before
+}
+
+// hasListed reports whether a failure needs the trigger of an entry. That has whatever some reduction has left, so a reduced failure may
+// also need only a part of it.
+func (j *job) hasListed(ctx context.Context, p *proof, listed []string) bool {
+	in := p.failure.Input.(subject.Separable)
+	isUnlisted := func(own string) bool {
+		return !slices.ContainsFunc(listed, func(feature string) bool { return strings.HasPrefix(feature+" ", own+" ") })
+	}
+	if p.reduced && in.Trigger() != nil && !slices.ContainsFunc(in.Trigger(), isUnlisted) {
+		return true
+	}
+	listed = in.Removable(listed)
+	return in.Has(listed) && j.needs(ctx, p, listed)
+}

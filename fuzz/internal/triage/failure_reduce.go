@@ -1,0 +1,119 @@
+package triage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// NeedsRoom reports whether the search should slow down. A reduction is a long chain of runs, each of which would otherwise wait for the
+// processors behind dozens of episodes.
+func (t *Triage) NeedsRoom() bool { return t.failures.reductions.Load() > 0 }
+
+// isWorthReducing is true for a failure that may count. One that cannot is reduced only for a stored collection, or if it keeps getting in
+// the way.
+func (j *job) isWorthReducing(p *proof) bool {
+	switch o := p.outcome(); {
+	case j.format.Given:
+		return false
+	case j.format.Simulated:
+		return true
+	case !p.returns():
+		return false
+	case !isSeparable(p.failure): // its runs take seconds, and a smaller one would get the same ruling
+		return p.trial.Ruling == judge.Confirmed && (o == "" || o.IsFixed() && !j.opts.OnlyNew)
+	case p.excused():
+		return j.hasDoubled() || j.bugs.IsStored()
+	default:
+		return o != outcome.Sighted
+	}
+}
+
+// reduceIfWorthIt gives a reduction its time. The search waits for what may be new in one of two builds. Any other separable input is
+// reduced beside the search, and not after it.
+func (j *job) reduceIfWorthIt(ctx context.Context, p proof) proof {
+	if !j.isWorthReducing(&p) {
+		return p
+	}
+	if !isSeparable(p.failure) {
+		return j.reduceWithin(ctx, ctx, j.reduceOptions().Budget, p)
+	}
+	if p.excused() {
+		if _, taken := j.failures.beingReduced.LoadOrStore(p.failure.Signature, true); taken {
+			return p
+		}
+		defer j.failures.beingReduced.Delete(p.failure.Signature)
+	}
+	if !j.likely && (!p.excused() || j.bugs.IsStored()) {
+		j.failures.reductions.Add(1)
+		defer j.failures.reductions.Add(-1)
+	}
+	limit := j.search
+	if j.opts.OnlyNew && !p.excused() && !j.likely {
+		defer j.format.Register.Open()()
+		limit = ctx
+	}
+	return j.reduceWithin(ctx, limit, cmp.Or(j.opts.ReduceBudget, reduce.DefaultBudget), p)
+}
+
+func (j *job) reduceWithin(ctx, limit context.Context, budget time.Duration, p proof) proof {
+	limit, release := until(limit, j.reducing)
+	defer release()
+	limit, cancel := context.WithTimeout(limit, budget)
+	defer cancel()
+	return j.reduceFailure(ctx, limit, p)
+}
+
+// reduceFailure returns the proof of the smallest input that gets the same ruling. It shrinks until limit ends, and confirms until ctx does.
+func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
+	const rounds = 2 // the second is for a reduction that has ended, but of which only an earlier stage has passed its trial
+	tries := 0
+	for round := 0; round < rounds && !p.reduced && limit.Err() == nil; round++ {
+		stages, n, err := p.failure.Shrink(limit, p.forEngine(), func(f *subject.Failure) { j.stray(ctx, f) })
+		j.fail(err)
+		tries += n
+		small, ok := j.confirmSmallest(ctx, &p, stages, limit.Err() == nil)
+		if !ok {
+			break
+		}
+		small.original = p.original
+		small.reduction = fmt.Sprintf("from %d steps to %d in %d runs", p.original.Input.Steps(), small.failure.Input.Steps(), tries)
+		p = p.then(small)
+	}
+	return p
+}
+
+// confirmSmallest goes back to earlier stages if it must, because a reduction may have followed a rare run, or one that only looked stuck.
+func (j *job) confirmSmallest(ctx context.Context, old *proof, stages []*subject.Failure, complete bool) (_ proof, ok bool) {
+	last := len(stages) - 1
+	for _, at := range slices.Compact([]int{last, len(stages) * 2 / 3, len(stages) / 3}) {
+		reduced := complete && at == last
+		if last < 0 || at == 0 && !reduced {
+			break
+		}
+		p := j.confirm(ctx, stages[at], reduced || stages[at].Input.Steps() <= subject.FewSteps)
+		if p.reduced = reduced; p.asSeen && old.asSeen || p.replaces(old) {
+			return p, true
+		}
+	}
+	return proof{}, false
+}
+
+// replaces reports whether the proof of a smaller input may take the place of another. A reduction can slip from a new bug to an old one
+// with the same symptom, so it excuses only an input that the reference has not survived.
+func (p *proof) replaces(old *proof) bool {
+	switch {
+	case !p.returns() || p.trial.OutOfTime:
+		return false
+	case p.trial.Ruling == judge.Inherited:
+		return old.trial.Ruling != judge.Confirmed || isSeparable(p.failure) && old.trial.OfOtherSide() != ""
+	}
+	return p.trial.Ruling == judge.Confirmed
+}

@@ -1,0 +1,100 @@
+package triage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/diff"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+)
+
+// mustSurvive is what a page expects in the place of a failure.
+const mustSurvive = "The server keeps running and answering, and its state stays consistent."
+
+// pageOf shows the steps of a finding with the target's answers.
+func pageOf(f *finding) *bugpage.Page {
+	p := &bugpage.Page{
+		Setup:    "Each step 'node' starts a server with cluster-enabled yes. A 'puppet' is a scripted peer on the cluster bus.",
+		Expected: mustSurvive, Actual: f.cause.Title,
+	}
+	log := f.candidate.Log
+	for _, st := range f.reduced.Steps() {
+		p.Steps += promptFor(st) + "\n"
+		at := slices.IndexFunc(f.result.Steps, func(ran verdict.Step) bool { return ran.Line == st.Line })
+		if inDiff := f.cause.fault == nil && at == len(f.result.Steps)-1; at >= 0 && !inDiff {
+			if answer := strings.Join(f.result.Steps[at].Target.Given(), "\n"); answer != "" && answer != "ok" {
+				p.Steps += answer + "\n"
+			}
+		}
+	}
+	if f.cause.fault == nil {
+		p.Expected = "The reference's answer to the last step."
+		if n := len(f.result.Steps); n > 0 {
+			p.Diff = shortDiff(&f.result.Steps[n-1])
+		}
+	} else if side := f.result.Sides[verdict.Target]; side != nil {
+		log = cmp.Or(side.NodeLogs[f.cause.fault.Node], log)
+	}
+	p.Stack = stackIn(log)
+	return p.Clipped()
+}
+
+// withArguments adds the target's arguments to a page, which may be nil. Its replay command needs them to start the server.
+func (t *Triage) withArguments(p *bugpage.Page) *bugpage.Page {
+	if p != nil && t.opts.Target != nil {
+		p.Arguments = bugpage.JoinArguments(bugpage.ArgumentsOf(t.opts.Target.Identity()))
+	}
+	return p
+}
+
+// shortDiff returns the first lines in which the answers to a step differ, with a little context.
+func shortDiff(st *verdict.Step) string {
+	const most = 20
+	want := st.Oracle.Given()
+	if want == nil {
+		want = st.Want
+	}
+	lines := strings.Split(strings.TrimSpace(diff.Unified("reference", "target", want, st.Target.Given())), "\n")
+	if len(lines) > most {
+		lines = append(lines[:most], fmt.Sprintf("... %d more lines ...", len(lines)-most))
+	}
+	return strings.Join(lines, "\n")
+}
+
+var sendsCommand = lazyre.New(`^(\S+) ([A-Z])`)
+
+func promptFor(st *scenario.Step) string {
+	return strings.ReplaceAll(sendsCommand.ReplaceAllString(st.Text(), "$1> $2"), "\n", "\n    ")
+}
+
+func stackIn(log string) string {
+	if reports := crash.All(log); reports != nil {
+		return cmp.Or(crash.Final(log), reports[0]).Excerpt()
+	}
+	return ""
+}
+
+// plainBug describes an investigation that has no bug of its own, by its first file and its logs.
+func (t *Triage) plainBug(ca cause.Cause, found *Investigation) *tracker.Bug {
+	b := new(tracker.Bug)
+	if text := found.Files[0].Data; tracker.KindOf(text) != "" && !strings.HasSuffix(found.Files[0].Name, ".log") {
+		b = tracker.OfText(text)
+	}
+	b.Cause, b.Signature, b.Title = ca.Key(), found.Group.Signature, tracker.Title(nil, ca.Title)
+	b.Hits, b.Runs = found.Group.Confirmed, found.Group.Times
+	b.Page = t.withArguments(&bugpage.Page{Steps: string(b.Text), Expected: mustSurvive, Actual: ca.Title})
+	for _, file := range found.Files {
+		if strings.HasSuffix(file.Name, ".log") {
+			b.Page.Stack = cmp.Or(b.Page.Stack, stackIn(string(file.Data)))
+		}
+	}
+	return b
+}

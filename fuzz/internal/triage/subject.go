@@ -1,0 +1,109 @@
+package triage
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+)
+
+// Subject is a candidate that has no input to run again, such as a series of measurements. It is grouped and saved like any other.
+type Subject interface {
+	// Cause names the fault.
+	Cause() cause.Cause
+	// Investigate runs the subject again, at least so many times. It stops reducing when reducing ends, and returns what it has when ctx
+	// does.
+	Investigate(ctx, reducing context.Context, times int) (*Investigation, error)
+}
+
+// Investigation is the result of [Subject.Investigate].
+type Investigation struct {
+	// Group is what [Ruled] returns, with Steps, Reduction, Bug and what [Group.Rule] sets.
+	Group Group
+	// Result is for the log.
+	Result *verdict.Result
+	// Files go into the finding's directory. The first is the one to replay.
+	Files []evidence.File
+	// Replay returns the command that replays that file.
+	Replay func(path string) string
+	// Bug is the subject for a collection, with its id if it has been filed. If it is nil, it is made from the files.
+	Bug *tracker.Bug
+}
+
+// ResultOf returns the result for the log of a subject whose input has a digest.
+func ResultOf(s Subject, input [sha256.Size]byte, began time.Time) *verdict.Result {
+	return resultOf(s.Cause(), input, began)
+}
+
+func resultOf(c cause.Cause, input [sha256.Size]byte, began time.Time) *verdict.Result {
+	return &verdict.Result{
+		Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: began, Duration: time.Since(began),
+		InputDigest: fmt.Sprintf("%x", input), OutputDigest: fmt.Sprintf("%x", sha256.Sum256([]byte(c.Key()))),
+	}
+}
+
+// addSubject investigates a subject.
+func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Group, error) {
+	reducing, stop := until(ctx, t.reducing)
+	defer stop()
+	defer time.AfterFunc(t.reduceOptions().Budget, stop).Stop()
+	found, err := c.Subject.Investigate(ctx, reducing, t.opts.Times)
+	if err != nil {
+		return nil, err
+	}
+	return t.saveSubject(c, c.Subject.Cause(), found)
+}
+
+// saveSubject adds an investigation to the group of its cause, which it creates if necessary.
+func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) (*Group, error) {
+	full := found.Group
+	full.Kind = ca.Kind
+	ca = full.named(ca)
+	full.Cause, full.Title, full.Digest, full.Seed, full.Episode = ca.Key(), ca.Title, found.Result.OutputDigest, c.Seed, c.Episode
+	t.excuseBug(&full)
+	t.rejudge(&full)
+	if found.Bug == nil {
+		found.Bug = t.plainBug(ca, found)
+	}
+	found.Files = append(found.Files, t.track(&full, found.Bug)...)
+	found.Group = full
+	g, old := t.reserve(full)
+	if old {
+		return g, t.shorten(g, found)
+	}
+	if t.opts.Dir != "" {
+		full.Dir = filepath.Join(t.opts.Dir, full.folder(ca))
+		full.Path = filepath.Join(full.Dir, found.Files[0].Name)
+		full.Replay, full.Count = found.Replay(evidence.Absolute(full.Path)), 1
+		if err := t.writeFolder(&full, found.Files); err != nil {
+			return nil, err
+		}
+	}
+	found.Result.Seed = c.Seed
+	t.announce(g, full, found.Result)
+	return g, nil
+}
+
+// shorten gives a group the files of a later investigation whose input has at most half as many steps, and fails as reliably.
+func (t *Triage) shorten(g *Group, found *Investigation) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	later := &found.Group
+	// The log already has the group's replay command, so that file must remain.
+	hasFile := slices.ContainsFunc(found.Files, func(f evidence.File) bool { return f.Name == filepath.Base(g.Path) })
+	if g.Dir == "" || !hasFile || 2*later.Steps > g.Steps || later.Confirmed == 0 || later.Confirmed*g.Times < g.Confirmed*later.Times {
+		return nil
+	}
+	g.Steps, g.Reduction, g.Confirmed, g.Times = later.Steps, later.Reduction, later.Confirmed, later.Times
+	g.Kind, g.Cause, g.Title, g.Signature, g.Page = later.Kind, later.Cause, later.Title, later.Signature, later.Page
+	g.ReferenceFailed = g.ReferenceFailed || later.ReferenceFailed
+	return t.writeFolder(g, found.Files)
+}

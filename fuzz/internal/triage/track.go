@@ -1,0 +1,150 @@
+package triage
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+)
+
+// This file connects groups with the campaign's collection of bugs.
+
+// Bench returns what runs the reproducers of the campaign's engine.
+func (t *Triage) Bench() tracker.Bench {
+	if t.opts.Bench != nil {
+		return t.opts.Bench
+	}
+	if t.opts.Engine != nil {
+		return inputBench{t, t.opts.Engine.Format()}
+	}
+	return caseBench{t}
+}
+
+// enterKnown tells the register which failures in a replay are those of a filed bug. Any other crash is left to [Triage.Close].
+func enterKnown(r register.Register, b *tracker.Bug, failures []*tracker.Bug) {
+	for _, got := range failures {
+		if b.ID != "" && got.Signature != "" && b.IsShownBy(got) {
+			judge.Enter(r, got.Signature, outcome.Duplicate)
+		}
+	}
+}
+
+// mayHaveShipped reports whether the replay of a filed bug also asks the reference. Once that has the bug too, its stack must no longer
+// excuse an input on which only the target fails.
+func (t *Triage) mayHaveShipped(b *tracker.Bug, attempt int) bool {
+	return t.opts.OnlyNew && b.ID != "" && b.Inherited != tracker.Yes && b.Signature != "" && attempt == 0
+}
+
+// onlyListed is the reason for which [Options].FailuresOnly accepts a difference.
+const onlyListed = "--failures-only lists changed answers"
+
+func (t *Triage) onlyLists(k Kind) bool { return t.opts.FailuresOnly && k == Divergence }
+
+// counts reports whether a group is a confirmed fault of the target that fails the campaign.
+func (t *Triage) counts(g *Group) bool {
+	return outcome.Policy{OnlyNew: t.opts.OnlyNew}.Exit(g.Outcome()) == outcome.ExitDifferent && !g.Kind.OfOracle()
+}
+
+// track gives a group its page, and files its bug in a stored collection unless it is filed. A hit of an open bug is a duplicate. It
+// returns the files that the bug adds to the group's folder.
+func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
+	if g.Kind.OfOracle() {
+		return nil
+	}
+	counts := t.counts(g)
+	if found.ID == "" && t.opts.Bugs.IsStored() && (counts || t.isFirstInherited(g)) {
+		found.Fuzzer, found.Status = t.opts.Fuzzer, tracker.Open
+		if counts {
+			found.Status = tracker.New
+		}
+		if found.Signature != "" && CanAsk(t.opts.Oracle, t.opts.Target) {
+			found.Inherited = tracker.AnswerOf(g.Ruling.IsInherited())
+		}
+		filed := t.opts.Bugs.File(t.withTrigger(found))
+		found.ID, found.Status = filed.ID, filed.Status
+	}
+	if counts && found.ID != "" && !found.Status.Fails() || t.isUnprovenHit(g, found) {
+		g.Rule(outcome.Duplicate)
+	}
+	if counts {
+		g.BugID = found.ID
+	}
+	if !t.opts.Bugs.IsStored() {
+		found.Status = ""
+	}
+	found.Last = t.opts.Build
+	g.Inherited, g.Page = cmp.Or(g.Inherited, found.Row), *found.Described()
+	return found.Files()
+}
+
+// isFirstInherited reports whether a group is an old failure of the target that the campaign has not met before.
+func (t *Triage) isFirstInherited(g *Group) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return g.Ruling.IsInherited() && g.Signature.OfProcess() && g.Signature != failure.Hang && t.byKey[g.key()] == nil
+}
+
+// match returns the stored bug that a failure is even if only the target has it, or nil.
+func (t *Triage) match(found tracker.Bug) *tracker.Bug {
+	if !t.bugs.IsStored() {
+		return nil
+	}
+	if t.opts.Oracle != nil {
+		found.Inherited = tracker.No
+	}
+	return t.bugs.Match(&found)
+}
+
+// isUnprovenHit reports whether a failure that was not confirmed has the stack of an open bug. Its trial could only have shown it to be that.
+func (t *Triage) isUnprovenHit(g *Group, found *tracker.Bug) bool {
+	return g.Outcome() == outcome.Unconfirmed && found.Signature.HasStack() && t.match(*found) != nil
+}
+
+// isOpenBug reports whether a finding is a stored bug by the same way, and so needs no trial and no reduction.
+func (t *Triage) isOpenBug(f *finding) bool {
+	if !t.bugs.IsStored() || f.cause.Kind.OfOracle() {
+		return false
+	}
+	f.reduced, _ = cut(f.original, f.result)
+	found := t.bugOf(f)
+	if slices.ContainsFunc(t.bugs.Unfixed(tracker.Case), func(b *tracker.Bug) bool {
+		return b.IsSmall() && slices.Equal(b.Trigger, found.Trigger) && tracker.Same(b, found)
+	}) {
+		f.open = t.match(*found)
+	}
+	return f.open != nil
+}
+
+// withTrigger completes a bug that was made from a file alone.
+func (t *Triage) withTrigger(b *tracker.Bug) *tracker.Bug {
+	if bench := t.Bench(); b.Trigger == nil && bench.Takes(b) {
+		read, _ := bench.Read(t.running, b.Kind.File(), b) // the next review reports an error
+		return cmp.Or(read, b)
+	}
+	return b
+}
+
+// resume adds the bug of a restored group to the collection. A folder that cannot be read teaches nothing.
+func (t *Triage) resume(g *Group) {
+	if t.opts.Bugs == nil || !t.counts(g) && !g.Ruling.IsInherited() {
+		return
+	}
+	b, err := tracker.ReadFile(tracker.ReproducerIn(filepath.Join(t.opts.Dir, filepath.Base(g.Dir))))
+	if err != nil || g.BugID == "" && (!b.Reduced || t.opts.Bugs.IsStored()) {
+		return
+	}
+	b.Fuzzer, b.Title, b.Row, b.Status = t.opts.Fuzzer, tracker.Title(nil, g.Title), g.Inherited, tracker.Open
+	if t.counts(g) {
+		b.Status = tracker.New
+	}
+	if g.Ruling.IsInherited() {
+		b.Inherited = tracker.Yes
+	}
+	t.opts.Bugs.Resume(t.withTrigger(b))
+}

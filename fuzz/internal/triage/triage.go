@@ -1,0 +1,448 @@
+// Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces its input,
+// matches it with the known bugs, and saves it with a replay command. The input is a case (finding.go), or a trace or a schedule (failure.go).
+//
+// An engine reports whatever looks wrong, whether or not it comes again, unless a mask or the baseline excuses it. Candidates of one kind
+// whose notes are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should
+// say what was sent and what each side answered, such as `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always run.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
+package triage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// Kind says what sort of finding it is; see package cause.
+type Kind = cause.Kind
+
+// The kinds of finding.
+const (
+	Divergence    = cause.Divergence
+	OracleCrash   = cause.OracleCrash
+	OracleHang    = cause.OracleHang
+	OracleCorrupt = cause.OracleCorrupt
+	TargetCrash   = cause.TargetCrash
+	TargetHang    = cause.TargetHang
+	Invariant     = cause.Invariant
+)
+
+// Candidate is something that an engine saw and that may be a finding.
+type Candidate struct {
+	// Case is self-contained: it starts its nodes and puppets, builds its topology and repeats the input. Expected blocks may be empty,
+	// except for the conditions of wait and hold. Missing header fields are filled in.
+	Case *scenario.Case
+	// Kind is the engine's guess. Running the case decides.
+	Kind Kind
+	// Note is one line on what was sent and what each side answered.
+	Note string
+	// Pipeline, if not empty, is the same for differences in the replies to one batch of requests.
+	Pipeline string
+	// Seed is the campaign's seed and Episode the episode's index. The seed also determines the IDs of the case's puppets.
+	Seed    uint64
+	Episode int
+	// Again is set if the engine has reported the note before, and has not shrunk this case. It is not run if the note is confirmed.
+	Again bool
+	// Undefined is set if Redis leaves the input's effect undefined. Then only a failure of the oracle counts, not a difference.
+	Undefined bool
+	// Small is set if the engine has shrunk the case. Its reduction then gets at most SmallBudget.
+	Small bool
+	// Result is what the engine saw when it ran this very case, or nil. It replaces the first run. A Small case with a Result is not
+	// reduced.
+	Result *verdict.Result
+	// Key is the key of the cause, if the engine knows it. It decides which candidate is confirmed first.
+	Key string
+	// Part, if not nil, is a part of Case that may show the same by itself. The reduction tries it first.
+	Part *scenario.Case
+	// Transcript is what each side answered and Log the log of a server that failed, if there is no Result. They are kept with the finding.
+	Transcript, Log string
+	// Report is the key of a sanitizer's report that the server has survived, if that is what the engine saw.
+	Report string
+	// Late is set for a failure that is only an overdue reply so far, and has to come again.
+	Late bool
+	// Stable is set if the engine has asked the reference about this very difference, and has not seen it vary. What varies in a run of
+	// the case then does not excuse it.
+	Stable bool
+	// Asked is set if the engine has given the reference the input on which the target failed. After a trial it is not asked again.
+	Asked *inquiry.Answer
+	// Failure and Subject, if not nil, are candidates that are not cases. Then only Seed and Episode are used besides them.
+	Failure *subject.Failure
+	Subject Subject
+	// job is set by [Triage.Screen].
+	job *job
+	// judged is set by a [Pair].
+	judged *judged
+}
+
+// SmallBudget bounds the reduction of a case that is small.
+const SmallBudget = 8 * time.Second
+
+// Options configure a Triage.
+type Options struct {
+	// Oracle may be nil if every case is for the target alone.
+	Oracle, Target oracle.Driver
+	// Probed is what the target lacks. It is nil if it lacks nothing.
+	Probed *runner.Probed
+	// OnlyNew says that failures of the oracle do not count, so that no time is spent on confirming and reducing them.
+	OnlyNew bool
+	// Unrecorded is set if the oracle is not one of the builds that were recorded. The table of bugs then only names its failures.
+	Unrecorded bool
+	Memory     Memory
+	// FailuresOnly accepts every different answer, so that only crashes, hangs and broken checks count.
+	FailuresOnly bool
+	// Bugs has the known bugs, and gets the new ones. It may be nil.
+	Bugs *tracker.Collection
+	// Engine runs their reproducers, and is nil for an engine that reports cases. Bench, if not nil, takes its place.
+	Engine subject.Engine
+	Bench  tracker.Bench
+	// Fuzzer and Build name the engine and the target for a bug's record and page.
+	Fuzzer, Build string
+	// Dir gets one directory per group. If it is empty, nothing is saved.
+	Dir string
+	// ReduceBudget limits the reduction of one finding. Zero means [reduce.DefaultBudget].
+	ReduceBudget time.Duration
+	// Parallel is how many cases a reduction runs at once. Zero means [reduce.DefaultParallel].
+	Parallel int
+	// Times is how often a case is run to confirm it. Zero means DefaultTimes.
+	Times int
+	// Quirks identifies findings that are known bugs of the oracle. It may be nil.
+	Quirks *quirks.List
+	// Known looks a cause up among the known differences. It may be nil.
+	Known func(c cause.Cause, target oracle.Identity) (reason string, ok bool)
+	// Baseline accepts differences, and takes the confirmed ones if it is being updated. With it, differences are named as a run of
+	// cases names them. It may be nil.
+	Baseline *baseline.Baseline
+	// OracleFlag and TargetFlag are repeated in replay commands; empty for the defaults.
+	OracleFlag, TargetFlag string
+	AllowNet               []string // repeated too
+	Flags                  []string // further words of replay commands
+	// Command is the subcommand in replay commands. It defaults to "replay".
+	Command string
+	// OnGroup, if set, is called with every new group and the result of its reduced case, one call at a time.
+	OnGroup func(g Group, res *verdict.Result)
+}
+
+// DefaultTimes is how often a reduced case is run to confirm it.
+const DefaultTimes = 3
+
+// Triage collects candidates into groups. It is safe for concurrent use.
+type Triage struct {
+	reducing     context.Context // ends with StopReducing
+	stopReducing context.CancelFunc
+	running      context.Context // ends with Stop
+	stop         context.CancelFunc
+
+	opts Options
+
+	announcing sync.Mutex // orders the calls of OnGroup
+	byText     sync.Map   // *seen by the text of a note or a cause
+	register   register.Register
+	bugs       *tracker.Collection // that of the options, or one in memory
+	failures   failures
+
+	mu     sync.Mutex
+	groups []*Group
+	byKey  map[string]*Group
+	hits   map[*Group]map[int]int // since the start or Restore, by episode
+	saved  map[*Group]Group       // as finding.json has it
+	runs   int
+	budget time.Duration // of a reduction
+}
+
+// New makes an empty Triage.
+func New(opts Options) *Triage {
+	opts.Times = cmp.Or(opts.Times, DefaultTimes)
+	t := &Triage{
+		opts: opts, budget: opts.ReduceBudget, register: register.Of(opts.Oracle, opts.Target), bugs: cmp.Or(opts.Bugs, new(tracker.Collection)),
+		byKey: map[string]*Group{}, hits: map[*Group]map[int]int{}, saved: map[*Group]Group{},
+	}
+	t.running, t.stop = context.WithCancel(context.Background())
+	t.reducing, t.stopReducing = context.WithCancel(t.running)
+	return t
+}
+
+// StopReducing ends the reductions in progress and skips all later ones. Their cases are saved as small as they are by then.
+func (t *Triage) StopReducing() { t.stopReducing() }
+
+// Stop ends every run in progress and starts no more. Add then returns at once: a finding that was confirmed is saved without its
+// reduction, and any other as [Group.OutOfTime].
+func (t *Triage) Stop() { t.stop() }
+
+// until returns a context that also ends when limit does.
+func until(ctx, limit context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	if limit.Err() != nil {
+		cancel()
+	}
+	release := context.AfterFunc(limit, cancel)
+	return ctx, func() {
+		release()
+		cancel()
+	}
+}
+
+// LimitReductions caps the budget of reductions that start from now on.
+func (t *Triage) LimitReductions(budget time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.budget = min(budget, cmp.Or(t.opts.ReduceBudget, reduce.DefaultBudget))
+}
+
+func (t *Triage) reduceOptions() reduce.Options {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return reduce.Options{Budget: cmp.Or(t.budget, reduce.DefaultBudget), Parallel: t.opts.Parallel}
+}
+
+// Runs returns how many cases have been run so far.
+func (t *Triage) Runs() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.runs
+}
+
+// Text is equal for the candidates that count as hits of one bug, and empty for one that is always run. Add takes those with one text in
+// turn.
+func (c *Candidate) Text() string {
+	switch _, judged := c.Subject.(interface{ Judged() }); {
+	case judged: // filing it takes no time, and its ruling may differ from that of earlier hits
+		return ""
+	case c.Failure != nil:
+		return "failure " + c.Failure.Cause.Key()
+	case c.Subject != nil:
+		return "subject " + c.Subject.Cause().Key()
+	case c.settled():
+		return "settled " + noteKey(c.Kind, cmp.Or(c.Key, c.Note))
+	case c.onBoth():
+		return "both " + noteKey(c.Kind, cmp.Or(c.Key, c.Note))
+	case c.Note != "":
+		return noteKey(c.Kind, c.Note)
+	}
+	return ""
+}
+
+// onBoth reports whether the engine has seen the reference fail in the same way, without a trial.
+func (c *Candidate) onBoth() bool { return c.Asked != nil && c.Asked.OnBoth }
+
+// settled reports whether the engine's trial has shown that the target is not to blame, so that the case need not be run.
+func (c *Candidate) settled() bool {
+	return c.Asked != nil && (c.Asked.IsInherited() || c.Asked.Varies)
+}
+
+// Inherited names the known bug of Redis that the candidate's input triggers. It is empty if there is none.
+func (c *Candidate) Inherited() string {
+	if c.Case == nil {
+		return ""
+	}
+	return c.Case.Header.RedisBug.Name
+}
+
+// runSeed returns the seed for the runs of the case: that of the run in which the engine saw it, if there is one.
+func (c *Candidate) runSeed() uint64 {
+	if c.Result != nil {
+		return c.Result.Seed
+	}
+	return c.Seed
+}
+
+// Severity estimates the severity of a candidate's cause.
+func (c *Candidate) Severity() cause.Severity {
+	if c.Failure != nil {
+		return c.Failure.Cause.Severity()
+	}
+	if c.Subject != nil {
+		return c.Subject.Cause().Severity()
+	}
+	return cause.SeverityOf(cmp.Or(c.Key, string(c.Kind)+" "+c.Note))
+}
+
+// Add confirms, reduces and files a candidate, unless it is another hit of a finding. It returns a copy of the group, or nil for a
+// Failure that [Triage.Screen] would now set aside. If ctx ends, the candidate is filed as after [Triage.Stop].
+// The error is about an invalid candidate or a file.
+func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
+	ctx, cancel := until(ctx, t.running)
+	defer cancel()
+	defer c.done()
+	try := func() (*Group, error) {
+		switch {
+		case c.Failure != nil:
+			return t.addFailure(ctx, c)
+		case c.Subject != nil:
+			return t.addSubject(ctx, c)
+		case c.judged != nil:
+			return t.addJudged(ctx, c)
+		}
+		return t.add(ctx, c)
+	}
+	if text := c.Text(); text != "" && (c.Failure == nil || !isSeparable(c.Failure)) {
+		g, err = t.tryOrCount(text, c, try)
+	} else {
+		g, err = try()
+	}
+	return t.copy(g), err
+}
+
+// Reduce confirms and reduces one candidate without filing it. The returned case has the oracle's answers. It is an error if the case does
+// not fail.
+func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Case, error) {
+	original, err := prepare(c, "")
+	if err != nil {
+		return nil, nil, err
+	}
+	res, causes, alone, _ := t.reproduce(ctx, original, c)
+	if err := ctx.Err(); err != nil {
+		return nil, nil, err
+	}
+	if causes == nil {
+		why := "the sides agree"
+		if failed, ok := cause.HarnessFailed(res); ok {
+			why = failed
+		} else if res.Verdict == verdict.Skip {
+			why = res.Cause
+		}
+		return nil, nil, fmt.Errorf("reduce: %s shows no fault: %s", c.Case.Path, why)
+	}
+	f := finding{cause: causes[0], candidate: c, original: original, result: res, alone: alone, whoever: true}
+	t.reduce(ctx, &f)
+	if err := ctx.Err(); err != nil {
+		return nil, nil, err
+	}
+	small, err := record(f.reduced, f.result, t.opts.Oracle)
+	if err != nil {
+		return nil, nil, err
+	}
+	g := t.describe(&f)
+	g.Cause, g.Count, g.Reduction = f.cause.Key(), 1, f.report.String()
+	return &g, small, nil
+}
+
+// add runs a candidate, files its causes, and returns the group of the first.
+func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error) {
+	original, err := prepare(c, fmt.Sprintf("slotdiff fuzz, seed %d, episode %d", c.Seed, c.Episode))
+	if err != nil {
+		return nil, err
+	}
+	if (c.settled() || c.onBoth() && !t.opts.OnlyNew) && c.Result == nil { // against an authority, one hit excuses
+		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
+	}
+	res, causes, alone, missed := t.reproduce(ctx, original, c)
+	if c.onBoth() { // the question is only whether the target has it more often
+		causes = slices.DeleteFunc(causes, func(n named) bool { return n.Kind != c.Kind })
+	}
+	if !slices.ContainsFunc(causes, func(n named) bool { return t.standsFor(n, c) }) {
+		once := finding{candidate: c, original: original, reduced: original, result: res, tally: missed.Until(ctx), trials: missed.Saved()}
+		if first, err = t.saveOnce(ctx, &once); err != nil {
+			return nil, err
+		}
+	}
+	for _, ca := range causes {
+		f := &finding{cause: ca, candidate: c, original: original, result: res, alone: alone, runCauses: causes}
+		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode}, func() (*Group, error) { return t.file(ctx, f) })
+		if err != nil {
+			return nil, err
+		}
+		first = cmp.Or(first, g)
+	}
+	if c.Stable && t.copy(first).ruling() == judge.Noise {
+		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original, result: res})
+	}
+	return first, nil
+}
+
+// standsFor reports whether a cause that a candidate's case shows may take the place of what the engine saw. A difference does not stand
+// for a crash or a missing reply, and one that the baseline accepts not for another one.
+func (t *Triage) standsFor(n named, c Candidate) bool {
+	switch {
+	case c.Asked != nil && n.Kind != c.Kind: // that may be inherited
+		return false
+	case c.Result != nil || n.fault != nil:
+		return true
+	case c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != "" || c.Late:
+		return false
+	}
+	return n.accepted(t.opts.Baseline) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
+}
+
+// reproduce runs a case until it fails: at most Times times, or as often as two builds need to call a difference rare. A suspected failure of
+// the oracle is tried on the oracle alone first, because an earlier difference would end a run of both sides. If no run fails, missed is
+// their trial. res is nil if ctx ended first.
+func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candidate) (
+	res *verdict.Result, causes []named, alone bool, missed judge.Trial,
+) {
+	if c.Result != nil {
+		res = renumbered(c.Result, c.Case, original)
+		if causes = name(t.opts.Baseline, original, res); causes != nil {
+			return res, causes, false, missed
+		}
+	}
+	ofOracle, policy := c.Kind.OfOracle(), judge.Retrying(t.opts.Times)
+	switch {
+	case t.opts.OnlyNew && ofOracle: // one run may name it, and only the target's answer counts
+		policy = judge.Retrying(1)
+	case t.opts.OnlyNew && c.Kind == Divergence:
+		policy = judge.PolicyFor(true, 1)
+	}
+	for _, alone := range []bool{true, false} {
+		if alone && !ofOracle || !alone && ofOracle && (c.Undefined || t.opts.OnlyNew) {
+			continue
+		}
+		var mu sync.Mutex
+		in := judge.Input{Settled: func() bool { return causes != nil }, Rerun: func(ctx context.Context) judge.Sample {
+			run, shown := t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone})
+			mu.Lock()
+			defer mu.Unlock()
+			if causes == nil {
+				res, causes = run, shown
+			}
+			return judge.Sample{Hit: shown != nil}
+		}}
+		sought := finding{cause: named{Cause: cause.Cause{Kind: c.Kind, Core: c.Note}}}
+		if missed = t.try(ctx, &sought, in, judge.Observation{Class: judge.Difference}, policy); causes != nil {
+			return res, causes, alone, judge.Trial{}
+		}
+		if missed.OutOfTime {
+			return nil, nil, false, missed
+		}
+	}
+	return res, nil, false, missed
+}
+
+// file rules on a finding, reduces it if it may count, and returns its group.
+func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
+	f.remembered = t.recalls(t.digestOf(f), f.candidate.Seed)
+	if f.cause.Kind.OfOracle() {
+		if err := t.askTarget(ctx, f); err != nil {
+			return nil, err
+		}
+	} else if f.candidate.Asked.IsInherited() || f.remembered {
+		f.ruled = f.asSeenOnBoth()
+	}
+	accepted := f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" // reduction could change only the trigger
+	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew
+	if accepted || excused || t.onlyLists(f.cause.Kind) || t.isOpenBug(f) {
+		f.reduced, _ = cut(f.original, f.result)
+		f.once = true
+	} else {
+		t.reduce(ctx, f)
+	}
+	return t.save(f)
+}

@@ -1,0 +1,86 @@
+// Package leaks is the engine of `slotdiff fuzz leaks`, which tests the bundled node inside this process. Package garbage generates its input.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
+package leaks
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/garbage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+)
+
+// Engine is a [campaign.Engine] whose episode sends mutated packets to the bundled node, and fails if what the process holds grows.
+type Engine struct {
+	// Options have no seed: that is the episode's.
+	garbage.Options
+	// Socket runs the whole node, and not only its core.
+	Socket bool
+}
+
+// Name implements [campaign.Engine].
+func (*Engine) Name() string { return "leaks" }
+
+// CountsSeeds implements [campaign.Counting].
+func (*Engine) CountsSeeds() {}
+
+// Episode implements [campaign.Engine].
+func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats, found []triage.Candidate, err error) {
+	l, run := &leak{Engine: *e}, garbage.InProcess
+	if e.Socket {
+		run = garbage.Socket
+	}
+	l.Seed = seed
+	l.samples, l.err = run(ctx, l.Options)
+	if n := len(l.samples); n > 0 {
+		stats.Packets = l.samples[n-1].Packets
+	}
+	if ctx.Err() != nil {
+		return stats, nil, ctx.Err()
+	}
+	if l.err == nil {
+		l.err = garbage.Flat(l.samples)
+	}
+	if l.err != nil {
+		found = append(found, triage.Candidate{Subject: l})
+	}
+	return stats, found, nil
+}
+
+// leak is a check that has failed. It is a [triage.Subject].
+type leak struct {
+	Engine
+	samples []garbage.Sample
+	err     error
+}
+
+// Cause implements [triage.Subject]. A node that keeps growing ends as one that panics does, so no baseline accepts either.
+func (l *leak) Cause() cause.Cause {
+	first, _, _ := strings.Cut(l.err.Error(), "\n")
+	return cause.Cause{Kind: cause.TargetCrash, Core: cause.Fold(first), Title: first}
+}
+
+// Investigate implements [triage.Subject].
+func (l *leak) Investigate(_, _ context.Context, _ int) (*triage.Investigation, error) {
+	var text []byte
+	for _, s := range l.samples {
+		text = fmt.Appendln(text, s)
+	}
+	words := []string{"fuzz", "garbage", "--seed", strconv.FormatUint(l.Seed, 10), "--execs", strconv.FormatUint(l.Packets, 10)}
+	if l.Socket {
+		words = append(words, "--socket")
+	}
+	file := evidence.File{Name: "samples.txt", Data: fmt.Appendln(text, l.err)}
+	return &triage.Investigation{
+		Group: triage.Group{Confirmed: 1, Times: 1}, Result: triage.ResultOf(l, sha256.Sum256(file.Data), time.Now()),
+		Files: []evidence.File{file}, Replay: func(string) string { return evidence.CommandLine(words...) },
+	}, nil
+}

@@ -1,0 +1,79 @@
+package workload
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
+)
+
+// subscribers are one subscription on each node.
+type subscribers struct {
+	stop context.CancelFunc
+	wg   sync.WaitGroup
+	// probes are the messages of TryPublish, and reached the nodes that one of them has arrived at. Workload.mu guards both.
+	probes  []string
+	reached []bool
+}
+
+func (w *Workload) subscribe(ctx context.Context) {
+	ctx, w.subs.stop = context.WithCancel(ctx)
+	w.subs.reached = make([]bool, len(w.cfg.Nodes))
+	for node := range w.cfg.Nodes {
+		w.subs.wg.Go(func() {
+			for ok := true; ok; ok = Sleep(ctx, 5*pause) {
+				w.listen(ctx, node)
+			}
+		})
+	}
+}
+
+// listen records a node's messages until the connection or ctx ends.
+func (w *Workload) listen(ctx context.Context, node int) {
+	conn := w.connect(node)
+	defer conn.Close()
+	sub := conn.Subscribe(ctx, channel)
+	defer sub.Close()
+	defer context.AfterFunc(ctx, func() { sub.Close() })()
+	for {
+		m, err := sub.ReceiveMessage(ctx)
+		if err != nil {
+			return
+		}
+		now := w.cfg.Now()
+		w.record(history.Op{
+			Client: clients + 1 + node, Kind: history.Receive, Key: channel, Values: []string{m.Payload},
+			Call: now, Return: now, Outcome: history.OK, Node: node,
+		})
+		w.mu.Lock()
+		w.subs.reached[node] = w.subs.reached[node] || slices.Contains(w.subs.probes, m.Payload)
+		w.mu.Unlock()
+	}
+}
+
+// TryPublish returns a node that no message of its earlier calls has reached, and then publishes another. It returns -1 once all are reached.
+func (w *Workload) TryPublish(ctx context.Context) (node int) {
+	if w.cfg.Lacks&(feature.PubSub|feature.Bus) != 0 { // only Redis's bus is known to carry messages to other nodes
+		return -1
+	}
+	op := w.newOp(history.Publish, channel)
+	w.mu.Lock()
+	node = slices.Index(w.subs.reached, false)
+	w.subs.probes = append(w.subs.probes, op.Values[0])
+	w.mu.Unlock()
+	if node >= 0 {
+		c := w.newClient(clients)
+		defer c.close()
+		c.run(ctx, op, false)
+	}
+	return node
+}
+
+func (s *subscribers) close() {
+	if s.stop != nil {
+		s.stop()
+	}
+	s.wg.Wait()
+}
