@@ -148,8 +148,8 @@ func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campai
 }
 
 func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
-	opts.Serial, opts.Corpus, opts.Own = true, c.engine.Digest(), ""
-	opts.Concurrency = c.engine.Workers
+	opts.Corpus, opts.Own = c.engine.Digest(), ""
+	opts.Concurrency, opts.Workers = c.engine.Workers, c.engine.Workers
 	opts.Lacks = env.Lacking(feature.Transactions | feature.Scripts | feature.PubSub | c.engine.Needs(c.opts.Plan.Faults))
 	switch {
 	case opts.Duration > 0 || opts.Execs > 0:

@@ -59,7 +59,7 @@ the violation. No baseline accepts a panic.`,
 		},
 		adjust: func(_ campaign.Env, opts *campaign.Options) {
 			// --resume compares this text with the one in the saved state, so its words are fixed.
-			opts.Serial, opts.Corpus = true, fmt.Sprintf("%d nodes, plant=%s", f.Nodes, f.fault)
+			opts.Corpus = fmt.Sprintf("%d nodes, plant=%s", f.Nodes, f.fault)
 			if f.Only != nil {
 				opts.Execs, opts.Duration = 1, 0
 			}

@@ -254,7 +254,6 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	if !r.followsCases() {
 		engine.Beside = true
-		engine.Register().Overtake()
 	}
 	made.Store(engine)
 	for _, line := range engine.LeftOut {
@@ -276,7 +275,7 @@ func (r *swarmRun) search(ctx context.Context, rejoin func()) (err error) {
 		Seed: r.seed + p.first(), Execs: p.share(), Duration: duration, Patient: true, Dir: dir, Out: io.Discard,
 		FailFlaky: r.gate.FailFlaky, Triage: r.triageOf(suite),
 	}
-	opts.Triage.Bugs = env.Bugs
+	opts.Triage.Bugs, opts.KeepSearching = env.Bugs, engine.Beside
 	var took time.Duration
 	opts.Rejoin = func() {
 		took = time.Since(began)

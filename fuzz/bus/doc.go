@@ -13,7 +13,7 @@
 // A difference is reproduced and shrunk on the same pair of nodes. Package triage then confirms, reduces and groups it.
 //
 // A crash or hang of the target is tried on the reference (reference.go). If it is new, it is shrunk on servers of its own while the fuzzing
-// goes on (inquiry.go). Later episodes leave its trigger out (steer.go), so once the target has failed, what a seed sends also depends on
+// goes on (report.go). Later episodes leave its trigger out (steer.go), so once the target has failed, what a seed sends also depends on
 // timing.
 //
 // Inputs that are unsafe for Redis go to the target alone: one packet per reject rule (sweep.go), the known bugs of Redis (knownbugs.go),

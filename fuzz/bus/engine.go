@@ -13,7 +13,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -231,7 +230,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 		}
 	}
 	return func() (campaign.Stats, error) {
-		b.inquiries.Wait()
+		b.pending.Wait()
 		e.underway.Add(-st.Packets)
 		return st, err
 	}
@@ -420,7 +419,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			if last != f { // it has come again
 				e.leaveOut(last.persistent)
 			}
-			var asked *inquiry.Answer
+			var asked *triage.Answer
 			lasting := last != f && !last.persistent.IsZero()
 			if shrink && !lasting {
 				asked = ln.varies(campaign.Overtime(ctx), small, last, e.env.OnlyNew)
@@ -439,10 +438,10 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			r.failure = out
 		case onBoth:
 			r.candidate = report(false)
-			r.candidate.Asked, r.candidate.Key = &inquiry.Answer{OnBoth: true}, f.how()
+			r.candidate.Asked, r.candidate.Key = &triage.Answer{OnBoth: true}, f.how()
 		case f.bothHang && e.env.OnlyNew: // the input or the machine may be to blame
 			r.candidate = report(false)
-			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, &inquiry.Answer{OnBoth: true}, "hang of both sides"
+			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, &triage.Answer{OnBoth: true}, "hang of both sides"
 		case f.kind.OfOracle() && e.env.OnlyNew:
 			r.candidate = report(false)
 		default:

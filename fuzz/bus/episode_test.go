@@ -106,7 +106,7 @@ func TestEpisodesFindFaults(t *testing.T) {
 			size := len(ep.Ops)
 			r := e.compareOn(t.Context(), e.lanes[0], ep)
 			if r.failure != nil { // this crash needs the comparison, so it is the next hit that is shrunk
-				e.inquire(t.Context(), &batch{}, r.failure)
+				e.examine(t.Context(), &batch{}, r.failure)
 				r = e.compareOn(t.Context(), e.lanes[0], ep)
 			}
 			if r.err != nil || r.candidate == nil {

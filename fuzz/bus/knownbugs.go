@@ -8,14 +8,12 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -30,7 +28,7 @@ func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result) 
 	slices.SortStableFunc(cases, func(a, b *scenario.Case) int { return cmp.Compare(urgency(a), urgency(b)) })
 	results = make([]result, len(cases))
 	forEach(ctx, make([]struct{}, e.parallel), len(cases), func(_ struct{}, i int) {
-		register.Of(e.env.Oracle, e.env.Target).Await(ctx) // a fork fails dozens of them, faster than a short campaign can try them
+		triage.AwaitResume(ctx) // a fork fails dozens of them, faster than a short campaign can try them
 		r := &results[i]
 		if *r = e.tryKnownBug(ctx, cases[i], e.aloneConfig()); r.candidate != nil || r.Held != nil {
 			e.steer.avoid(twin.Judge(cases[i]))
@@ -63,7 +61,7 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 		return result{Stats: campaign.Stats{Held: map[string]uint64{"quirk:" + hold: 1}}}
 	}
 	var reference sync.WaitGroup
-	var asked *inquiry.Answer
+	var asked *triage.Answer
 	asking, stopAsking := context.WithCancel(campaign.Overtime(ctx)) // the search may end between the two results
 	defer reference.Wait()
 	defer stopAsking()
@@ -102,11 +100,11 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 
 // hangOfReference is nil unless the reference hangs on a case. Both builds run it at once, because it takes most of a short turn to see a
 // hang, and no time would be left to ask afterward.
-func (e *Engine) hangOfReference(ctx context.Context, c *scenario.Case) *inquiry.Answer {
+func (e *Engine) hangOfReference(ctx context.Context, c *scenario.Case) *triage.Answer {
 	cfg := e.aloneConfig()
 	cfg.Target, cfg.Proven = e.env.Oracle, nil
 	if causes := cause.Of(c, runner.Run(ctx, c, cfg)); causes == nil || causes[0].Kind != triage.TargetHang {
 		return nil
 	}
-	return &inquiry.Answer{OnBoth: true}
+	return &triage.Answer{OnBoth: true}
 }

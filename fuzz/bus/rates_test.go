@@ -37,10 +37,9 @@ func TestErrorRatesOfPackets(t *testing.T) {
 		if err != nil || out.kind != triage.TargetCrash {
 			t.Fatalf("%+v, %v", out, err)
 		}
-		e.askFirst(ctx, out)
-		ended, end := context.WithCancel(ctx)
+		ended, end := context.WithCancel(campaign.WithOvertime(ctx))
 		end()
-		g, err := triage.New(triage.Options{Oracle: s.Reference, Target: s.Target, OnlyNew: true}).Add(ended, *e.inquire(ended, &batch{}, out))
+		g, err := triage.New(triage.Options{Oracle: s.Reference, Target: s.Target, OnlyNew: true}).Add(ended, *e.examine(ended, &batch{}, out))
 		if err != nil {
 			t.Fatal(err)
 		}

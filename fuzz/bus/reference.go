@@ -6,10 +6,8 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // referenceLanes is how many servers of the reference may run for questions about the target's failures.
@@ -28,19 +26,29 @@ func onLane(ctx context.Context, pool chan *solo, out *outcome) failures.Signatu
 	}
 }
 
-// ask gives both sides the steps on which the target has failed. They end where the failure came, because a new crash may look just like
-// an old one that needs more. It returns nil if the question is still open, so that triage asks it with the case.
-func (e *Engine) ask(ctx context.Context, out *outcome) *inquiry.Answer {
-	return inquiry.Failure{
-		Place: out.name, Signature: out.signature, Hang: out.kind == triage.TargetHang, Compared: out.compared != nil, OnBoth: out.onBoth,
-		OnTarget:    func(ctx context.Context) failures.Signature { return onLane(ctx, e.inspectors.pools[out.kind], out) },
-		OnReference: func(ctx context.Context) failures.Signature { return onLane(ctx, e.references, out) },
-	}.Ask(ctx, register.Of(e.env.Oracle, e.env.Target), e.env.OnlyNew)
+// streamOf describes a failure to triage. Its steps end where it came, because a new crash may look like an old one that needs more steps.
+func (e *Engine) streamOf(b *batch, out *outcome) triage.StreamFailure {
+	f := triage.StreamFailure{
+		Kind: out.kind, Place: out.name, Signature: out.signature, Compared: out.compared != nil, OnBoth: out.onBoth,
+		Repeated: e.steer.repeated(e.gaps.Dialect, out) != nil,
+		OnTarget: runOnLane(e.inspectors.pools[out.kind], out), Announce: func() { e.announce(b, out) },
+	}
+	if e.references != nil {
+		f.OnReference = runOnLane(e.references, out)
+	}
+	return f
+}
+
+func runOnLane(pool chan *solo, out *outcome) triage.StreamRun {
+	return func(ctx context.Context) failures.Signature { return onLane(ctx, pool, out) }
 }
 
 // inherit returns a failure that the reference has too, as it is. Later episodes leave its trigger out. If that is not the last step, it is
 // looked for on the reference, whose failures on the way need no explanation.
 func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
+	if out.compared != nil && out.signature.OfMemory() { // the oracle may have shown it only when it was asked
+		e.corrupts.Store(true)
+	}
 	switch {
 	case out.lastHazards() != nil || e.references == nil || ctx.Err() != nil || !e.steer.worthLocating(out):
 		e.steer.shun(e.gaps.Dialect, out, out)
@@ -78,7 +86,7 @@ func (ln *lane) unmark(f *failure) {
 // varies returns nil unless the oracle gives the target's answer too, in the place of a difference. It asks on the lane, because a case sends
 // its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a round
 // get lanes of their own.
-func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBuilds bool) *inquiry.Answer {
+func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBuilds bool) *triage.Answer {
 	if f.place == "" {
 		return nil
 	}
@@ -93,7 +101,7 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBu
 		defer other.close()
 		lanes <- other
 	}
-	run := func(ctx context.Context) (r inquiry.Answers) {
+	run := func(ctx context.Context) (r triage.Answers) {
 		ln := <-lanes
 		defer func() { lanes <- ln }()
 		ln.witnessed = map[string]string{}
@@ -109,6 +117,6 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBu
 		}
 		return r
 	}
-	seen := inquiry.Answers{Reference: f.whole[:1], Target: f.whole[1:], Differ: true}
-	return inquiry.Difference{Place: f.place, Seen: seen, Rerun: run, Parallel: len(lanes)}.Ask(ctx, twoBuilds)
+	seen := triage.Answers{Reference: f.whole[:1], Target: f.whole[1:], Differ: true}
+	return triage.StreamDifference{Place: f.place, Seen: seen, Rerun: run, Parallel: len(lanes)}.Ask(ctx, twoBuilds)
 }

@@ -51,10 +51,10 @@ func TestReferenceGetsTheSamePackets(t *testing.T) {
 		compared := *failures[0] // as if the reference had survived the comparison by chance
 		compared.compared = &triage.Candidate{}
 		other := openEngine(t, e.env, 1)
-		if c := other.inquire(t.Context(), &batch{}, &compared); (c.Asked != nil) != inherited {
+		if c := other.examine(t.Context(), &batch{}, &compared); (c.Asked != nil) != inherited {
 			t.Errorf("in a comparison, the target crashes on %s, the reference on %s: %+v", first, fatal, c.Asked)
 		}
-		if c := e.inquire(t.Context(), &batch{}, failures[0]); c.Asked == nil || c.Asked.IsInherited() != inherited {
+		if c := e.examine(t.Context(), &batch{}, failures[0]); c.Asked == nil || c.Asked.IsInherited() != inherited {
 			t.Errorf("the target crashes on %s, the reference on %s: %+v", first, fatal, c.Asked)
 		}
 	}
@@ -82,7 +82,7 @@ func TestCrashDuringAReductionHasItsInput(t *testing.T) {
 	var found []triage.Candidate
 	b := &batch{Episode: campaign.Episode{Report: func(c triage.Candidate) { found = append(found, c) }}}
 	e.submit(t.Context(), b, &result{failure: out}, func() {})
-	b.inquiries.Wait()
+	b.pending.Wait()
 	if len(found) != 2 || !strings.Contains(found[1].Note, stray) || found[1].Case == nil || found[1].Asked == nil || found[1].Asked.IsInherited() {
 		t.Errorf("%+v", found)
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -75,7 +74,7 @@ type outcome struct {
 	// compared, if not nil, is the failure as a case for both sides. It is reported if the target alone does not show it.
 	compared *triage.Candidate
 	// asked is what the reference does with the same steps. It is nil if that is not known.
-	asked *inquiry.Answer
+	asked *triage.Answer
 	// onBoth is set if the reference has failed in the same way in the compared episode.
 	onBoth bool
 	// strays are the crashes and reports with other signatures that parts of the steps have caused during the reduction.

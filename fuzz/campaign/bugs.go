@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
@@ -36,26 +35,24 @@ func (r *runner) connect(t *triage.Options) {
 	}
 }
 
-// review replays the stored bugs, and begins to reduce the long ones. wait returns once that has ended.
-func (r *runner) review(ctx context.Context) (wait func()) {
+// review replays the stored bugs, and begins to reduce the long ones.
+func (r *runner) review(p phases) {
 	bugs, bench := r.opts.Triage.Bugs, r.tri.Bench()
 	if _, own := r.eng.(subject.Engine); !bugs.IsStored() || !own && r.opts.Triage.Target == nil {
-		return func() {}
+		return
 	}
 	budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
-	replaying, cancel := context.WithTimeout(ctx, max(minReview, cmp.Or(r.opts.Duration/reviewShare, never)))
+	replaying, cancel := context.WithTimeout(p.search, max(minReview, cmp.Or(r.opts.Duration/reviewShare, never)))
 	defer cancel()
 	bugs.Review(replaying, bench)
-	var reducing sync.WaitGroup
-	reducing.Go(func() {
-		limited, cancel := context.WithTimeout(ctx, cmp.Or(r.opts.Duration/reduceShare, budget))
+	r.triaging.Go(func() {
+		limited, cancel := context.WithTimeout(p.allSearches, cmp.Or(r.opts.Duration/reduceShare, budget))
 		defer cancel()
 		bugs.Reduce(limited, bench, budget)
 	})
-	if r.opts.Serial && r.opts.Concurrency <= 1 { // the driver may have no servers to spare
-		reducing.Wait()
+	if r.opts.Serial { // the driver may have no servers to spare
+		r.triaging.Wait()
 	}
-	return reducing.Wait
 }
 
 // groupOf returns the finding by which a bug fails the campaign, or nil.

@@ -166,12 +166,10 @@ type Counting interface{ CountsSeeds() }
 // the remainders in turn, because a few random draws would leave some out.
 type Rotating interface{ Period() uint64 }
 
-// Lingering is implemented by an engine whose trials share no server with others. In [RunInTurns], those that are open at the end of its
-// turn go on beside the later turns.
-type Lingering interface {
-	// Register returns the one in which it opens its trials, which is from [register.Register.Apart].
-	Register() register.Register
-}
+// Lingering has no effect.
+//
+// Deprecated: the findings of every engine stay in the queue after its turn.
+type Lingering interface{ Register() register.Register }
 
 // Underway is implemented by an engine with long episodes. It returns what the running episodes have compared so far, or zero if none is
 // running. It is called concurrently with them.

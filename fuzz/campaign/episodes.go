@@ -9,11 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -32,39 +30,28 @@ type episode struct {
 // distance makes what an episode sends independent of which one happens to end first. It also bounds how many overlap.
 const corpusLag = 16
 
-// runEpisodes runs episodes until ctx ends or enough have run. None begins while triage is behind or a failure is open, so little is left to
-// confirm when the time is up. Candidates are filed under filing, which outlasts ctx.
-func (r *runner) runEpisodes(ctx, filing context.Context) {
+// runEpisodes runs episodes until the search ends or enough have run. Their candidates may still be pending when it returns.
+func (r *runner) runEpisodes(p phases) {
 	var running sync.WaitGroup
 	defer running.Wait()
-	shard, first := r.state.Shard, r.state.Next
+	ctx, shard, first := p.search, r.state.Shard, r.state.Next
 	left := r.opts.Execs - min(r.opts.Execs, r.state.Totals.Episodes)
-	for i := first; ctx.Err() == nil; i = shard.after(i + 1) {
-		if r.opts.Execs > 0 {
-			if left == 0 {
-				return
-			}
-			left--
-		}
-		seed := EpisodeSeed(r.state.Seed, i)
-		if _, counts := r.eng.(Counting); counts {
-			seed = r.state.Seed + i
-		} else if eng, rotates := r.eng.(Rotating); rotates {
-			n := eng.Period()
-			seed += (r.state.Seed%n+i)%n - seed%n
-		}
-		report := func(c triage.Candidate) { r.report(filing, ctx, i, c) }
-		eng, overlaps := r.eng.(Overlapping)
-		r.queue.catchUp(ctx, r.concurrency)
-		if r.register.Await(ctx); ctx.Err() != nil || filing.Err() != nil {
+	for i := first; r.opts.Execs == 0 || left > 0; i, left = shard.after(i+1), left-1 {
+		r.source.AwaitRoom(ctx)
+		if ctx.Err() != nil || Overtime(ctx).Err() != nil {
 			return
 		}
+		seed := r.seedOf(i)
+		report := func(c triage.Candidate) { r.report(p, i, c) }
+		eng, overlaps := r.eng.(Overlapping)
 		if !overlaps {
 			r.begin(i)
-			leave := r.queue.enter()
-			running.Go(func() {
-				defer leave()
+			end := r.source.BeginEpisode()
+			running.Add(1)
+			r.triaging.Go(func() {
+				defer end()
 				stats, found, err := r.eng.Episode(ctx, seed)
+				running.Done()
 				r.keepTimeline(&stats)
 				r.finish(ctx, i, stats, found, err, report)
 			})
@@ -90,15 +77,17 @@ func (r *runner) runEpisodes(ctx, filing context.Context) {
 	}
 }
 
-// While triage needs room, the search keeps one of slowShare parts of its episodes.
-const slowShare = 6
-
-// concurrency returns how many episodes may be under way now.
-func (r *runner) concurrency() int {
-	if r.tri.NeedsRoom() {
-		return max(1, r.opts.Concurrency/slowShare)
+// seedOf returns the seed of the episode with an index.
+func (r *runner) seedOf(i uint64) uint64 {
+	seed := EpisodeSeed(r.state.Seed, i)
+	switch eng := r.eng.(type) {
+	case Counting:
+		return r.state.Seed + i
+	case Rotating:
+		n := eng.Period()
+		return seed - seed%n + (r.state.Seed%n+i)%n
 	}
-	return max(1, r.opts.Concurrency)
+	return seed
 }
 
 // Collect runs one episode to its end and returns its candidates, as [Engine.Episode] does.
@@ -149,29 +138,20 @@ func (r *runner) begin(i uint64) {
 	r.pending[i] = &episode{}
 }
 
-// report hands a candidate to a worker, or files it at once if that takes no time or no worker may start servers.
-func (r *runner) report(ctx, search context.Context, i uint64, c triage.Candidate) {
+// report submits a candidate of episode i to triage.
+func (r *runner) report(p phases, i uint64, c triage.Candidate) {
 	r.mu.Lock()
 	c.Seed, c.Episode = r.state.Seed, int(i)
 	r.queued++
-	if isFailure(c) {
-		r.queuedFailures++
-	}
 	r.pending[i].left++
 	r.pending[i].failed = r.pending[i].failed || isFailure(c)
 	r.mu.Unlock()
-	known, err := r.tri.Screen(ctx, search, &c)
-	if err != nil {
-		r.fail(err)
-	}
-	switch {
-	case known || r.tri.Count(c):
+	r.source.Submit(p.confirming, p.allSearches, c, func(known bool, err error) {
+		if err != nil {
+			r.fail(err)
+		}
 		r.filed(c, known)
-	case r.opts.Serial:
-		r.file(ctx, c, 0)
-	default:
-		r.queue.put(c)
-	}
+	})
 }
 
 func isFailure(c triage.Candidate) bool { return c.Kind != triage.Divergence }
@@ -202,28 +182,11 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 	r.saveState(false)
 }
 
-// file passes a candidate to triage. If many are behind it, its reduction gets only a share of the time, so that all are confirmed.
-func (r *runner) file(ctx context.Context, c triage.Candidate, behind int) {
-	left := 2 * cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
-	if r.opts.Duration > 0 {
-		left = min(left, r.opts.Duration-r.opts.Now().Sub(r.start))
-	}
-	r.tri.LimitReductions(max(time.Nanosecond, left/time.Duration(1+behind/r.opts.Workers)))
-	g, err := r.tri.Add(ctx, c)
-	if err != nil {
-		r.fail(err)
-	}
-	r.filed(c, g == nil && err == nil)
-}
-
 // filed notes that a candidate is done. The hit of a known bug has no group, so its episode counts it.
 func (r *runner) filed(c triage.Candidate, known bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.queued--
-	if isFailure(c) {
-		r.queuedFailures--
-	}
 	ep := r.pending[uint64(c.Episode)]
 	if known {
 		ep.stats.Ruled.Add(outcome.Duplicate, 1)

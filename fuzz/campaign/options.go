@@ -26,6 +26,8 @@ type Options struct {
 	Execs    uint64
 	// Patient makes Duration the time for searching alone. Trials take theirs besides, and only the deadline of the context ends one.
 	Patient bool
+	// KeepSearching begins episodes even during the trial of a failure that may be new. It suits a campaign whose trials have no deadline.
+	KeepSearching bool
 	// Rejoin, if not nil, is called after the last episode and its trials. It returns once nothing else uses the drivers, because the
 	// campaign then has all failures judged that are left in the register.
 	Rejoin func()

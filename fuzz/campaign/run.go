@@ -19,7 +19,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -28,21 +27,19 @@ const noOracle = "none"
 
 // runner is a campaign in progress.
 type runner struct {
-	eng   Engine
-	opts  Options
-	dir   string
-	log   *os.File
-	tri   *triage.Triage
-	queue *queue
-	// register has the failures of both sides.
-	register register.Register
+	eng  Engine
+	opts Options
+	dir  string
+	log  *os.File
+	tri  *triage.Triage
+	// source is the engine's end of the triage queue, and triaging waits for the work that is not in that queue yet.
+	source   *triage.Source
+	triaging sync.WaitGroup
 	// target is the identity of the target.
 	target oracle.Identity
 	// decided ends with the first confirmed finding against the target, and completed with the first episode that has a result.
 	decided, completed context.Context
 	decide, complete   context.CancelFunc
-	// confirming ends the trials. It is nil without a duration.
-	confirming *time.Timer
 	// oracleName names the oracle in log.jsonl.
 	oracleName string
 	start      time.Time
@@ -50,19 +47,18 @@ type runner struct {
 
 	saving sync.Mutex // one episode at a time writes the state or the timeline
 
-	mu             sync.Mutex
-	state          State
-	pending        map[uint64]*episode       // begun, not counted yet: by index
-	harvested      uint64                    // the first episode that has not offered its cases to the corpus
-	progressed     chan struct{}             // signals that harvested has grown
-	corpus         map[string]*scenario.Case // the cases of state.Kept, by name
-	seen           map[string]bool           // the tokens of the harvested episodes
-	kept           int                       // cases put into the corpus
-	queued         int                       // candidates that are not filed yet
-	queuedFailures int                       // those of them that are no differences
-	failed         error                     // the first error, which ends the campaign
-	stop           context.CancelFunc        // stops running episodes
-	progress       *progress
+	mu         sync.Mutex
+	state      State
+	pending    map[uint64]*episode       // begun, not counted yet: by index
+	harvested  uint64                    // the first episode that has not offered its cases to the corpus
+	progressed chan struct{}             // signals that harvested has grown
+	corpus     map[string]*scenario.Case // the cases of state.Kept, by name
+	seen       map[string]bool           // the tokens of the harvested episodes
+	kept       int                       // cases put into the corpus
+	queued     int                       // candidates that are not filed yet
+	failed     error                     // the first error, which ends the campaign
+	stop       context.CancelFunc        // ends the search early
+	progress   *progress
 }
 
 // Run runs a campaign, and writes, prints and returns its summary. The summary is nil only if the campaign could not start. An interruption
@@ -73,40 +69,61 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 		return nil, err
 	}
 	defer r.log.Close()
-	running, stop := context.WithCancel(ctx)
-	defer stop()
-	r.stop = stop
 	defer r.decide()
 	defer r.complete()
-	filing, stopFiling := context.WithCancel(ctx)
-	defer stopFiling()
-	defer context.AfterFunc(filing, r.tri.Stop)()
-	if r.opts.Duration > 0 {
-		plan := r.timetable(ctx)
-		var cancel context.CancelFunc
-		running, cancel = context.WithTimeout(context.WithValue(running, timetableKey{}, plan), plan.firstEpisode)
-		defer cancel()
-		defer r.follow(plan, stopFiling)()
-	}
+	plan := r.timetable(ctx)
+	r.source = queueIn(ctx).NewSource(r.tri, r.limits(plan))
+	phases, release := r.follow(r.source.Context(ctx), plan)
+	defer release()
 
-	var workers sync.WaitGroup
-	for range r.opts.Workers {
-		workers.Go(func() { r.queue.work(func(c triage.Candidate, behind int) { r.file(filing, c, behind) }) })
+	hideProgress := sync.OnceFunc(r.progress.start(r))
+	r.review(phases)
+	r.runEpisodes(phases)
+	r.awaitTriage(ctx, hideProgress)
+	if r.opts.Rejoin != nil {
+		r.opts.Rejoin()
 	}
-	shown := sync.OnceFunc(r.progress.start(r))
-	rejoin := r.linger(running, shown)
-	running = context.WithValue(running, overtimeKey{}, filing)
-	reduced := r.review(running)
-	r.runEpisodes(running, filing)
-	reduced()
-	r.queue.close()
-	workers.Wait()
-	rejoin()
 	if err := r.tri.Close(); err != nil {
 		r.fail(err)
 	}
-	shown()
+	hideProgress()
 	return r.end(ctx.Err() != nil)
+}
+
+func (r *runner) limits(plan timetable) triage.Limits {
+	o := &r.opts
+	l := triage.Limits{Workers: o.Workers, Episodes: max(1, o.Concurrency), Serial: o.Serial, KeepSearching: o.KeepSearching}
+	if o.Duration > 0 {
+		l.ReduceUntil = plan.start.Add(plan.reducing)
+	}
+	return l
+}
+
+// awaitTriage returns once all candidates are filed. Other engines take their turns meanwhile, and that time counts as theirs.
+func (r *runner) awaitTriage(ctx context.Context, hideProgress func()) {
+	drained := make(chan struct{})
+	go func() {
+		defer close(drained)
+		r.triaging.Wait()
+		r.source.Drain()
+	}()
+	t, inTurn := timedTurn(ctx)
+	if !inTurn || closesWithin(drained, yieldAfter) || !r.mayYield() {
+		<-drained
+		return
+	}
+	hideProgress()
+	since := r.opts.Now()
+	t.yield(drained)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.took -= r.opts.Now().Sub(since)
+}
+
+// mayYield is false if no deadline ends the tasks, the drivers have no servers for another engine, or a finding has ended the campaign.
+func (r *runner) mayYield() bool {
+	over := r.opts.UntilFinding && r.decided.Err() != nil
+	return r.opts.Duration > 0 && !r.opts.Serial && !over
 }
 
 func begin(eng Engine, opts Options) (*runner, error) {
@@ -120,11 +137,7 @@ func begin(eng Engine, opts Options) (*runner, error) {
 	}
 	r := &runner{
 		eng: eng, opts: opts, start: opts.Now(), pending: map[uint64]*episode{}, seen: map[string]bool{},
-		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{}, queue: newQueue(), target: opts.Target,
-		register: register.Of(opts.Triage.Oracle, opts.Triage.Target),
-	}
-	if eng, ok := eng.(Lingering); ok {
-		r.register = eng.Register()
+		progressed: make(chan struct{}, 1), corpus: map[string]*scenario.Case{}, target: opts.Target,
 	}
 	r.decided, r.decide = context.WithCancel(context.Background())
 	r.completed, r.complete = context.WithCancel(context.Background())

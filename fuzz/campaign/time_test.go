@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
 // suspect takes a time to be dismissed as noise.
@@ -104,7 +103,6 @@ func TestEndOfOvertimeIsNoError(t *testing.T) {
 
 // trying is an engine with episodes of a second. Its fifth has a failure whose trial takes some time.
 type trying struct {
-	register.Register
 	needs             time.Duration
 	episodes, besides atomic.Int32
 	open              atomic.Bool
@@ -119,7 +117,7 @@ func (e *trying) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triag
 	needs := time.Second + time.Microsecond
 	if e.episodes.Add(1) == 5 {
 		synctest.Wait() // for the other episode to begin
-		defer e.Open()()
+		defer triage.PauseSearch(ctx)()
 		defer e.open.Store(false)
 		e.open.Store(true)
 		ctx, needs = campaign.Overtime(ctx), e.needs
@@ -144,7 +142,7 @@ func TestSearchMakesRoomForTrials(t *testing.T) {
 			o, began := options(t, quiet()), time.Now()
 			o.Execs, o.Duration, o.Concurrency, o.Patient = 0, time.Minute, 2, tc.patient
 			o.Triage.OnlyNew, o.Triage.Target = true, triage.Watch(o.Triage.Target)
-			e := &trying{Register: register.Of(nil, o.Triage.Target), needs: tc.needs}
+			e := &trying{needs: tc.needs}
 			run(t, e, o)
 			if took := time.Since(began).Round(time.Second); took != tc.took || e.besides.Load() > 0 {
 				t.Errorf("%s: it took %v, and %d episodes began during the trial", what, took, e.besides.Load())
@@ -228,7 +226,7 @@ func TestFirstEpisodeOutlastsItsTurn(t *testing.T) {
 				probes, cancel := context.WithTimeout(ctx, 26*time.Second) // the first turn may take 27
 				defer cancel()
 				<-probes.Done()
-				return lingering{lateEngine{}, register.Of(nil, o.Triage.Target).Apart()}, ctx.Err()
+				return lateEngine{}, ctx.Err()
 			})
 			if err != nil {
 				return nil, err
@@ -242,13 +240,33 @@ func TestFirstEpisodeOutlastsItsTurn(t *testing.T) {
 	})
 }
 
-// lingering is [trying] on servers of its own.
-type lingering struct {
-	campaign.Engine
-	own register.Register
+// reporting is an engine with episodes of a second. Its fifth reports a suspect whose trial pauses the search.
+type reporting struct {
+	suspect
+	episodes, besides atomic.Int32
+	open              atomic.Bool
 }
 
-func (e lingering) Register() register.Register { return e.own }
+func (*reporting) Name() string { return "reporting" }
+
+func (e *reporting) Episode(ctx context.Context, seed uint64) (campaign.Stats, []triage.Candidate, error) {
+	n := e.episodes.Add(1)
+	if e.open.Load() && n > 6 { // the sixth may be admitted before the trial has begun
+		e.besides.Add(1)
+	}
+	stats, _, err := lateEngine{}.Episode(ctx, seed)
+	if n == 5 {
+		return stats, []triage.Candidate{{Subject: e}}, err
+	}
+	return stats, nil, err
+}
+
+func (e *reporting) Investigate(ctx, reducing context.Context, times int) (*triage.Investigation, error) {
+	defer triage.PauseSearch(ctx)()
+	defer e.open.Store(false)
+	e.open.Store(true)
+	return e.suspect.Investigate(ctx, reducing, times)
+}
 
 // A trial goes on beside the later turns, which search for all of their time. Only the end of the campaign cuts it off.
 func TestTrialOutlastsItsTurn(t *testing.T) {
@@ -266,10 +284,10 @@ func TestTrialOutlastsItsTurn(t *testing.T) {
 			o, began := options(t, quiet()), time.Now()
 			o.Execs, o.Duration = 0, tc.duration
 			o.Triage.OnlyNew, o.Triage.Target = true, triage.Watch(o.Triage.Target)
-			first := &trying{Register: register.Of(nil, o.Triage.Target).Apart(), needs: tc.needs}
+			first := &reporting{suspect: suspect(tc.needs)}
 			turn := func(ctx context.Context, name string, o campaign.Options) (*campaign.Summary, error) {
 				if name == "a" {
-					return campaign.Run(ctx, lingering{first, first.Register}, o)
+					return campaign.Run(ctx, first, o)
 				}
 				return campaign.Run(ctx, lateEngine{}, o)
 			}
@@ -280,7 +298,7 @@ func TestTrialOutlastsItsTurn(t *testing.T) {
 			if sum.TookMS > time.Since(began).Milliseconds() {
 				t.Errorf("%+v: the summary counts %d ms, of %v", tc, sum.TookMS, time.Since(began))
 			}
-			if cutOff := sum.Shares[0].Episodes < 5; cutOff != tc.cutOff || first.besides.Load() > 0 {
+			if cutOff := sum.Outcomes.Steps[outcome.Unconfirmed] > 0; cutOff != tc.cutOff || first.besides.Load() > 0 {
 				t.Errorf("%+v: %+v, and %d of its episodes began during the trial", tc, sum.Shares[0], first.besides.Load())
 			}
 			for _, share := range sum.Shares[1:] {

@@ -26,54 +26,46 @@ const searchShare = 2
 // maxStretch is how many times its duration a patient campaign may take to search. A young server may fail in every episode.
 const maxStretch = 3
 
-// lingerAfter is how long a turn waits for its episodes once the search has ended. One without a trial returns within that time.
-const lingerAfter = time.Second
+// yieldAfter is how long a turn waits for triage before it lets the next begin. If it ends by then, its servers are stopped first.
+const yieldAfter = time.Second
 
 // never is later than any campaign ends.
 const never = 100 * 365 * 24 * time.Hour
 
-// The context of an episode has the timetable, and the context in which findings are confirmed. That of a turn has its [turn].
+// The context of an episode has the timetable, and the context that [Overtime] returns.
 type (
-	turnKey      struct{}
 	timetableKey struct{}
 	overtimeKey  struct{}
 )
 
-// timetable says how long after its start a campaign stops each kind of work.
+// timetable says how long after its start an engine's campaign stops each kind of work. It is unused without a duration.
 type timetable struct {
 	start time.Time
-	// search is when the search ends if no trial moves that.
-	search time.Duration
-	// firstEpisode is for a campaign that has not completed one by the end of its search.
-	firstEpisode, reducing, confirming time.Duration
-	// waited is what [register.Register.Waited] said at the start.
-	waited time.Duration
+	// search is when the search ends if no trial moves that, and firstEpisode when it does if no episode is complete by then.
+	search, firstEpisode time.Duration
+	// shrinking and overtime end the reductions and the trials on the engine's own servers.
+	shrinking, overtime time.Duration
+	// reducing and confirming end all others.
+	reducing, confirming time.Duration
+	// outlivesTurn is set if those go on during the turns of other engines.
+	outlivesTurn bool
+}
+
+// phases has a context for each kind of work, which ends when the [timetable] says so.
+type phases struct {
+	// search is that of the episodes. allSearches also lasts through the turns of other engines.
+	search, allSearches context.Context
+	confirming          context.Context
 }
 
 func (r *runner) timetable(ctx context.Context) timetable {
 	d, plan := r.opts.Duration, timetable{start: time.Now(), search: r.opts.Duration}
-	plan.waited, _ = r.register.Waited()
 	more := min(d/overtimeShare, maxOvertime)
 	if r.policy().OnlyNew {
 		more = maxOvertime
 	}
 	plan.firstEpisode, plan.reducing = d+more, d-min(d/reserveShare, maxReserve)
 	plan.confirming = d + max(0, max(minOvertime, more-stopTime)-r.opts.SetUp)
-	if t, inTurn := ctx.Value(turnKey{}).(*turn); inTurn { // an earlier turn may have used the overtime
-		plan.confirming = t.limit.Sub(plan.start)
-		last := max(plan.confirming/searchShare, plan.confirming-overtime)
-		plan.search, plan.reducing = min(d, last), min(plan.reducing, last)
-		plan.firstEpisode = max(plan.search, min(d+more, plan.confirming-minOvertime))
-		if _, byInput := r.eng.(Overlapping); byInput { // it loses nothing if an episode is cut off
-			plan.firstEpisode = min(max(d, minOvertime), last)
-		}
-		if _, lingers := r.eng.(Lingering); lingers {
-			plan.confirming = t.campaignLimit.Sub(plan.start)
-			plan.reducing = max(plan.reducing, plan.confirming-overtime-maxOvertime)
-			// If the probes have used up the turn, those of the next engine would too, and nothing would be compared.
-			plan.firstEpisode = max(plan.firstEpisode, min(d+more, plan.confirming-stopTime))
-		}
-	}
 	if r.opts.Patient {
 		plan.confirming = never
 		if end, limited := ctx.Deadline(); limited {
@@ -81,7 +73,29 @@ func (r *runner) timetable(ctx context.Context) timetable {
 		}
 		plan.firstEpisode, plan.reducing = maxStretch*d+more, plan.confirming-maxOvertime
 	}
+	plan.shrinking, plan.overtime = plan.reducing, plan.confirming
+	if t, inTurn := timedTurn(ctx); inTurn {
+		r.fitToTurn(&plan, t)
+	}
 	return plan
+}
+
+// fitToTurn ends the engine's own work with its turn, and that of the queue with the whole campaign.
+func (r *runner) fitToTurn(plan *timetable, t *turn) {
+	limit := t.limit.Sub(plan.start)
+	lastSearch := max(limit/searchShare, limit-overtime) // the probes may have used a part of the turn
+	plan.search, plan.shrinking = min(plan.search, lastSearch), min(plan.shrinking, lastSearch)
+	plan.reducing, plan.confirming = plan.shrinking, limit
+	if !r.opts.Serial {
+		plan.outlivesTurn, plan.confirming = true, t.deadline.Sub(plan.start)
+		plan.reducing = max(plan.reducing, plan.confirming-overtime-maxOvertime)
+	}
+	// The first episode may outlast the turn. Otherwise a campaign with slow probes would compare nothing.
+	plan.firstEpisode = max(plan.search, min(plan.firstEpisode, plan.confirming-minOvertime))
+	if _, countsEachInput := r.eng.(Overlapping); countsEachInput {
+		plan.firstEpisode = min(max(r.opts.Duration, minOvertime), lastSearch)
+	}
+	plan.overtime = max(limit, plan.firstEpisode)
 }
 
 // searching returns when the search ends, as things stand. Two builds keep the time for a trial free, but at most half of their own.
@@ -90,45 +104,65 @@ func (r *runner) searching(plan timetable) time.Duration {
 	if !r.policy().OnlyNew {
 		return d
 	}
-	waited, trial := r.register.Waited()
-	trial = min(trial, waited-plan.waited) // a longer one was of another engine
+	paused, trial := r.source.Paused()
 	if eng, ok := r.eng.(interface{ TrialTime() time.Duration }); ok {
 		trial = max(trial, eng.TrialTime())
 	}
 	end := d
 	if r.opts.Patient && r.decided.Err() == nil {
-		end = min(d+waited-plan.waited, maxStretch*d)
+		end = min(d+paused, maxStretch*d)
 	}
 	return min(end, max(d/searchShare, plan.confirming-trial))
 }
 
-// follow ends each kind of work when its time has come, until the function that it returns is called.
-func (r *runner) follow(plan timetable, stopFiling func()) (release func()) {
-	r.confirming = time.AfterFunc(plan.confirming, stopFiling)
-	timers := []*time.Timer{time.AfterFunc(plan.reducing, r.tri.StopReducing), r.confirming}
-	released := make(chan struct{})
-	go func() {
-		left := func() time.Duration { return r.searching(plan) - time.Since(plan.start) }
-		for wait := left(); wait > 0; wait = left() {
-			select {
-			case <-time.After(min(max(wait, time.Millisecond), time.Second)): // a trial moves the end
-			case <-released:
-				return
-			}
+// follow returns the contexts that end as a timetable says, and sets r.stop. release ends them all.
+func (r *runner) follow(ctx context.Context, plan timetable) (p phases, release func()) {
+	ctx, release = context.WithCancel(ctx)
+	until := func(ctx context.Context, d time.Duration) context.Context {
+		if r.opts.Duration == 0 {
+			return ctx
 		}
-		context.AfterFunc(r.completed, r.stop) // the first episode may go on
-		context.AfterFunc(r.decided, r.stop)
-	}()
-	return func() {
-		close(released)
-		for _, t := range timers {
-			t.Stop()
+		ctx, cancel := context.WithCancel(ctx) // with a deadline, a dial would fail before ctx has ended, and look like a hang
+		timer := time.AfterFunc(d, cancel)
+		context.AfterFunc(ctx, func() { timer.Stop() })
+		return ctx
+	}
+	p.confirming = until(ctx, plan.confirming)
+	context.AfterFunc(p.confirming, r.tri.Stop)
+	context.AfterFunc(until(ctx, plan.reducing), r.tri.StopReducing)
+
+	ctx, r.stop = context.WithCancel(context.WithValue(ctx, overtimeKey{}, until(p.confirming, plan.overtime)))
+	p.search = ctx
+	if r.opts.Duration > 0 {
+		search, end := context.WithTimeout(context.WithValue(ctx, timetableKey{}, plan), plan.firstEpisode)
+		p.search = search
+		go r.endSearch(search, plan, end)
+	}
+	p.allSearches = p.search
+	if plan.outlivesTurn {
+		p.allSearches = until(ctx, max(plan.search, plan.reducing))
+	}
+	return p, release
+}
+
+// endSearch calls end once the time for searching is up, and the campaign has a complete episode or a finding.
+func (r *runner) endSearch(search context.Context, plan timetable, end func()) {
+	defer end()
+	left := func() time.Duration { return r.searching(plan) - time.Since(plan.start) }
+	for wait := left(); wait > 0; wait = left() {
+		if closesWithin(search.Done(), min(max(wait, time.Millisecond), time.Second)) { // a trial moves the end
+			return
 		}
+	}
+	select {
+	case <-r.completed.Done():
+	case <-r.decided.Done():
+	case <-search.Done():
 	}
 }
 
-// Overtime returns the context in which to ask the reference about a failure. It outlasts ctx, which is the episode's, for as long as the
-// campaign still confirms findings.
+// Overtime returns the context in which to ask the reference about a failure. It outlasts ctx, which is the episode's, by a few
+// seconds.
 func Overtime(ctx context.Context) context.Context {
 	if overtime, ok := ctx.Value(overtimeKey{}).(context.Context); ok {
 		return overtime
@@ -141,17 +175,17 @@ func WithOvertime(ctx context.Context) context.Context {
 	return context.WithValue(ctx, overtimeKey{}, ctx)
 }
 
-// Allows reports whether the campaign still confirms findings after a time. ctx is the episode's.
+// Allows reports whether [Overtime] lasts for at least d more. ctx is the episode's.
 func Allows(ctx context.Context, d time.Duration) bool {
 	plan, ok := ctx.Value(timetableKey{}).(timetable)
-	return !ok || plan.confirming-time.Since(plan.start) >= d
+	return !ok || plan.overtime-time.Since(plan.start) >= d
 }
 
 // ShrinkUntil returns when an engine has to stop shrinking: after its budget, or shortly before the time is up. An episode may go on for
 // longer than that. ctx is the episode's.
 func ShrinkUntil(ctx context.Context, budget time.Duration) time.Time {
 	if plan, ok := ctx.Value(timetableKey{}).(timetable); ok {
-		budget = min(budget, plan.reducing-time.Since(plan.start))
+		budget = min(budget, plan.shrinking-time.Since(plan.start))
 	}
 	return time.Now().Add(budget)
 }

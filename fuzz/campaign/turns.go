@@ -41,18 +41,16 @@ type Share struct {
 	Incomplete string `json:"incomplete,omitempty"`
 }
 
-// contender is an engine that takes turns.
-type contender struct {
+// participant is an engine that takes turns.
+type participant struct {
 	name string
 	// last is the summary of all its turns so far, or nil.
 	last *Summary
-	// weight is from its worth, if its last turn found nothing, to four times that. It is zero once the engine gets no more turns.
+	// weight is from that of its profile, if its last turn found nothing, to four times that. It is zero once the engine gets no more turns.
 	weight  float64
 	leftOut string
-	// owes is how much of its later turns it has spent on confirming.
-	owes time.Duration
-	// lingering is its last turn while the trials of that go on, and otherwise nil.
-	lingering *turn
+	// turn is its last turn until that has its result, and otherwise nil.
+	turn *turn
 }
 
 // RunInTurns shares a campaign's time among engines, by what each is still finding, and writes and prints one summary. Each engine has a
@@ -66,7 +64,7 @@ func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) 
 		return nil, err
 	}
 	out := newProgress(opts)
-	failed := takeTurns(ctx, all, opts, func(ctx context.Context, c *contender, d time.Duration) (*Summary, error) {
+	failed := takeTurns(ctx, all, opts, func(ctx context.Context, c *participant, d time.Duration) (*Summary, error) {
 		own := opts
 		own.Duration, own.Dir, own.Resume = d, filepath.Join(dir, enginesDir, c.name), ""
 		if c.last != nil {
@@ -84,7 +82,7 @@ func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) 
 
 // openTurns creates the directory of a combined campaign, or reads the one to resume and takes its seed and shard. Every engine that has
 // run in it goes on, so that no finding is lost.
-func openTurns(engines []string, opts *Options) (dir string, all []*contender, err error) {
+func openTurns(engines []string, opts *Options) (dir string, all []*participant, err error) {
 	if opts.Resume == "" {
 		dir, err = newDir(cmp.Or(opts.Dir, DefaultDir), Combined, opts.Now())
 	} else if dir, err = filepath.EvalSymlinks(opts.Resume); err == nil {
@@ -103,7 +101,7 @@ func openTurns(engines []string, opts *Options) (dir string, all []*contender, e
 		return "", nil, err
 	}
 	for _, name := range engines {
-		c := &contender{name: name, weight: profileOf(name).worth}
+		c := &participant{name: name, weight: profileOf(name).weight}
 		if why := opts.LeftOut[name]; why != "" {
 			c.leaveOut(why)
 		}
@@ -121,57 +119,42 @@ func openTurns(engines []string, opts *Options) (dir string, all []*contender, e
 }
 
 // takeTurns runs the engines as a [schedule] says. An engine's error ends only its own turns.
-func takeTurns(ctx context.Context, all []*contender, opts Options, run func(context.Context, *contender, time.Duration) (*Summary, error)) (failed error) {
+func takeTurns(ctx context.Context, all []*participant, opts Options, run func(context.Context, *participant, time.Duration) (*Summary, error)) (failed error) {
 	found := false
-	end := func(c *contender, t *turn) {
-		found = found || t.summary.against() > c.last.against()
-		failed = errors.Join(failed, c.note(t.summary, t.err))
-		c.lingering = nil
-	}
-	rejoin := func(within time.Duration, some ...*contender) {
+	collect := func(within time.Duration, some ...*participant) {
 		for _, c := range some {
-			if c.lingering != nil && c.lingering.endsWithin(within) {
-				end(c, c.lingering)
+			if t := c.turn; t != nil && t.finishWithin(within) {
+				found = found || t.summary.newFindings() > c.last.newFindings()
+				failed = errors.Join(failed, c.note(t.summary, t.err))
+				c.turn = nil
 			}
 		}
 	}
 	over := func() bool { return ctx.Err() != nil || opts.UntilFinding && found }
 	s := newSchedule(all, opts)
-	for c, own := range s.turns {
-		if c.lingering != nil { // its trials get the time first
+	for c, search := range s.turns {
+		ready := c.turn == nil
+		if !ready {
 			began := s.now()
-			rejoin(own.search, c)
-			waited := s.now().Sub(began)
-			own = slot{own.search - waited, own.limit - waited}
-			if over() {
-				break
-			}
-			if c.lingering != nil || c.weight == 0 || own.search < profileOf(c.name).episode {
-				continue
-			}
+			collect(search, c)
+			search -= s.now().Sub(began)
+			ready = c.turn == nil && c.weight > 0 && search >= profileOf(c.name).episode
 		}
-		t, ended := s.take(ctx, own.limit, func(ctx context.Context) (*Summary, error) { return run(ctx, c, own.search) })
-		for _, other := range all {
-			if other.lingering != nil {
-				other.lingering.sharedUntil = s.now()
-			}
+		if ready && !over() {
+			c.turn = s.newTurn(search)
+			c.turn.start(ctx, func(ctx context.Context) (*Summary, error) { return run(ctx, c, search) })
 		}
-		if ended {
-			end(c, t)
-		} else {
-			c.lingering = t
-		}
-		rejoin(0, all...)
+		collect(0, all...)
 		if over() {
 			break
 		}
 	}
-	rejoin(never, all...) // its timetable ends it
+	collect(never, all...) // the campaign's deadline ends their tasks
 	return failed
 }
 
 // note takes the result of a turn, and returns an error that counts for the campaign.
-func (c *contender) note(s *Summary, err error) error {
+func (c *participant) note(s *Summary, err error) error {
 	switch why, unsuited := errors.AsType[UnsuitedError](err); {
 	case unsuited:
 		c.leaveOut(string(why))
@@ -186,7 +169,7 @@ func (c *contender) note(s *Summary, err error) error {
 	return nil
 }
 
-func (c *contender) leaveOut(why string) { c.leftOut, c.weight = why, 0 }
+func (c *participant) leaveOut(why string) { c.leftOut, c.weight = why, 0 }
 
 // A new finding multiplies an engine's next share by reward, and so does coverage that has grown by fullGrowth. Both are small, so that no
 // engine starves.
@@ -196,22 +179,22 @@ const (
 )
 
 // weigh takes the result of a turn.
-func (c *contender) weigh(s *Summary) {
+func (c *participant) weigh(s *Summary) {
 	c.weight = reward
 	if c.last != nil {
 		had := float64(len(c.last.Totals.Tokens))
 		growth := max(0, float64(len(s.Totals.Tokens))-had) / max(1, had)
 		c.weight = 1 + (reward-1)*min(1, growth/fullGrowth)
 	}
-	if s.against() > c.last.against() {
+	if s.newFindings() > c.last.newFindings() {
 		c.weight *= reward
 	}
-	c.weight *= profileOf(c.name).worth
+	c.weight *= profileOf(c.name).weight
 	c.last = s
 }
 
-// against counts the findings that only the target has. s may be nil.
-func (s *Summary) against() (n int) {
+// newFindings counts the findings that only the target has. s may be nil.
+func (s *Summary) newFindings() (n int) {
 	if s == nil {
 		return 0
 	}
@@ -242,7 +225,7 @@ func (s *Summary) targetMayObstruct(engine string) bool {
 }
 
 // combine joins the campaigns of the engines in dir. The summary is nil if none has run.
-func combine(ctx context.Context, dir string, all []*contender, shared triage.Options, failed error) (*Summary, error) {
+func combine(ctx context.Context, dir string, all []*participant, shared triage.Options, failed error) (*Summary, error) {
 	reference := register.BuildOf(shared.Oracle)
 	const leftOut = "left out: "
 	var parts []*part

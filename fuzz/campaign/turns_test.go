@@ -240,8 +240,8 @@ func TestOnlyEnginesThatFitAreBegun(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		5 * time.Second:  "map[swarm:[5s]]",
 		30 * time.Second: "map[commands:[10s] swarm:[20s]]",
-		time.Minute:      "map[bus:[10s] cases:[12s] commands:[10s] swarm:[28s]]",
-		3 * time.Minute:  "map[bus:[20s] cases:[27s] cluster:[45s] commands:[13s] swarm:[1m0s] sweep:[15s]]",
+		time.Minute:      "map[bus:[10s] cases:[10s] commands:[10s] swarm:[30s]]",
+		3 * time.Minute:  "map[bus:[13s] cases:[18s] cluster:[45s] commands:[10s] swarm:[1m19s] sweep:[15s]]",
 	} {
 		out := quiet()
 		ts, o := &turns{t: t}, options(t, out)

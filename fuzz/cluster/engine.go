@@ -25,7 +25,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/timeline"
 	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
@@ -227,7 +226,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	} else {
 		_, stats.Facts = check.Compare(target, reference)
 	}
-	stats.Facts.Merge(inquiry.Unchecked(len(e.waivers.Keys())))
+	stats.Facts.Merge(triage.Unchecked(len(e.waivers.Keys())))
 	if target.Starved {
 		stats.Abandoned = 1
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -258,7 +257,7 @@ func (e *Engine) queue(t *cmdgen.Topology, ops []cmdgen.Op, d *difference, seed 
 		c.Part = caseOf(t, ops, d.note(), seed)
 	}
 	if e.onBoth(d) {
-		c.Asked = &inquiry.Answer{OnBoth: true}
+		c.Asked = &triage.Answer{OnBoth: true}
 	}
 	if d.fault == faultDiffers {
 		c.Key, _ = e.judge(d)
@@ -285,7 +284,7 @@ func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *cmdgen.Topolog
 	} else {
 		e.queue(s.topo, s.ops, cmp.Or(s.last, d), seed, s.minimal)
 		if s.varies || s.onBoth {
-			e.queued[len(e.queued)-1].Asked = &inquiry.Answer{Varies: s.varies, OnBoth: s.onBoth}
+			e.queued[len(e.queued)-1].Asked = &triage.Answer{Varies: s.varies, OnBoth: s.onBoth}
 			delete(e.notes, d.cause()) // the next hit is tried too
 		}
 	}

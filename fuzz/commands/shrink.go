@@ -8,8 +8,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -95,7 +95,7 @@ func (s *shrinker) stallVaries() bool {
 // does not apply.
 func (s *shrinker) referenceIsSilentToo(ops []cmdgen.Op, quick bool) bool {
 	reference := s.e.bed.sides[oracleSide]
-	return inquiry.Stall{Quick: quick, Replay: func() (_, _ bool, _ error) {
+	return triage.StreamStall{Quick: quick, Replay: func() (_, _ bool, _ error) {
 		before := reference.silences
 		stalls := s.replay(s.topo, ops)
 		return stalls, reference.silences > before, s.err

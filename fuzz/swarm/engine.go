@@ -78,9 +78,6 @@ func (*Engine) Name() string { return "swarm" }
 // TrialTime is what a campaign of two builds keeps free at its end: enough for a violation that returns in none of its reruns.
 func (*Engine) TrialTime() time.Duration { return 30 * time.Second }
 
-// Register implements [campaign.Lingering].
-func (e *Engine) Register() register.Register { return e.register }
-
 // Period implements [campaign.Rotating].
 func (*Engine) Period() uint64 { return draw.Period }
 

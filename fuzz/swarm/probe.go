@@ -83,7 +83,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 }
 
 func newEngine(env campaign.Env, opts Options, target runner) *Engine {
-	e := &Engine{opts: opts, env: env, target: target, traits: newTraits(opts.Target.Catalog), register: register.Of(env.Oracle, env.Target).Apart()}
+	e := &Engine{opts: opts, env: env, target: target, traits: newTraits(opts.Target.Catalog), register: register.Of(env.Oracle, env.Target)}
 	e.Parallel = cmp.Or(env.Parallel, max(1, min(tracesPerCPU*resources.CPUs(), resources.Files()/filesPerTrace)))
 	return e
 }

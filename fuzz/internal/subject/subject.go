@@ -48,7 +48,7 @@ type Format struct {
 	Simulated bool
 	// Given is set if the user has supplied the only input, which is then not reduced.
 	Given bool
-	// Reruns bounds those that go on at once over all trials. It is zero if the engine bounds them itself.
+	// Reruns bounds those that go on at once over all trials. If it is zero, each failure takes the place of an episode until it is filed.
 	Reruns int
 	// Waits is set if runs mostly wait on idle processors, so that wide rounds of reruns save time.
 	Waits bool

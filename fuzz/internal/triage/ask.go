@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
@@ -115,7 +114,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	default:
 		f.survival = own.cause.Key()
 		if own.cause.signature == f.cause.signature {
-			own.candidate.Asked = &inquiry.Answer{Tally: trial.Tally}
+			own.candidate.Asked = &Answer{Tally: trial.Tally}
 		}
 		_, err = t.file(ctx, own)
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
@@ -65,7 +64,7 @@ func TestReferenceIsAskedAgainAboutAHang(t *testing.T) {
 	t.Parallel()
 	longtest.Slow(t)
 	hang := map[string]string{"PING": "hang"}
-	c := triage.Candidate{Case: steps("node a", "a PING"), Kind: triage.TargetHang, Note: "no answer", Asked: &inquiry.Answer{}}
+	c := triage.Candidate{Case: steps("node a", "a PING"), Kind: triage.TargetHang, Note: "no answer", Asked: &triage.Answer{}}
 	c.Case.Header.TargetOnly = true
 	if g := add(t, newTriage(t, hang, hang, nil), c); g.Outcome() != outcome.InheritedUnsafe {
 		t.Errorf("%+v", g)

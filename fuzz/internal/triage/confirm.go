@@ -43,7 +43,7 @@ func (f *finding) confirmed() bool {
 // try puts an observation to the judge, and keeps the table for the finding's directory.
 func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Observation, p judge.Policy) judge.Trial {
 	in.Parallel, o.Place = cmp.Or(t.opts.Parallel, reduce.DefaultParallel), f.cause.Key()
-	trial := judge.Try(ctx, in, o, p)
+	trial := tryUrgently(ctx, in, o, p)
 	f.trials = slices.Concat(f.trials, trial.Saved())
 	return trial
 }

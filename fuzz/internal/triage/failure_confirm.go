@@ -169,9 +169,6 @@ func (s *sampler) input() judge.Input {
 	if !s.seen.Cause.Kind.OfOracle() {
 		in.Register, in.Name = s.format.Register, s.seen.Input.Name()
 	}
-	if isProbablyOld(s.seen) { // on a young server some such trial is always open, so the search cannot wait for them
-		in.Register = in.Register.Apart()
-	}
 	return in
 }
 
@@ -191,7 +188,10 @@ func (s *sampler) try(ctx context.Context, o judge.Observation, reseed bool) jud
 	if !both && s.format.HasReference {
 		in.Control = s.control
 	}
-	return judge.Try(ctx, in, o, policy)
+	if isProbablyOld(s.seen) { // a server with many bugs always has such a trial, so the search cannot wait for them
+		return judge.Try(ctx, in, o, policy)
+	}
+	return tryUrgently(ctx, in, o, policy)
 }
 
 func (s *sampler) control(ctx context.Context, n int, _ bool) judge.Sample {

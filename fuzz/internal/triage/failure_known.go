@@ -40,9 +40,6 @@ func (c *Candidate) done() {
 	}
 }
 
-// Overlaps reports whether a candidate needs a trial of its own whatever becomes of the others with its text, so that it need not wait for them.
-func (c *Candidate) Overlaps() bool { return c.Failure != nil && isProbablyOld(c.Failure) }
-
 // isProbablyOld reports whether the reference has shown the symptom of a separable input.
 func isProbablyOld(f *subject.Failure) bool {
 	r := f.Engine.Format().Register

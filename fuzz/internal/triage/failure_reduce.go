@@ -13,10 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// NeedsRoom reports whether the search should slow down. A reduction is a long chain of runs, each of which would otherwise wait for the
-// processors behind dozens of episodes.
-func (t *Triage) NeedsRoom() bool { return t.failures.reductions.Load() > 0 }
-
 // isWorthReducing is true for a failure that may count. One that cannot is reduced only for a stored collection, or if it keeps getting in
 // the way.
 func (j *job) isWorthReducing(p *proof) bool {
@@ -57,7 +53,7 @@ func (j *job) reduceIfWorthIt(ctx context.Context, p proof) proof {
 	}
 	limit := j.search
 	if j.opts.OnlyNew && !p.excused() && !j.likely {
-		defer j.format.Register.Open()()
+		defer PauseSearch(ctx)()
 		limit = ctx
 	}
 	return j.reduceWithin(ctx, limit, cmp.Or(j.opts.ReduceBudget, reduce.DefaultBudget), p)

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -52,7 +51,7 @@ func (t *Triage) describe(f *finding) Group {
 	if g.Rule(f.ruled); !f.cause.Kind.OfOracle() || f.ruled.IsInherited() {
 		g.Signature = f.cause.signature
 	}
-	g.Rates = cmp.Or(f.rates, g.Rates, cmp.Or(f.candidate.Asked, new(inquiry.Answer)).Rates)
+	g.Rates = cmp.Or(f.rates, g.Rates, cmp.Or(f.candidate.Asked, new(Answer)).Rates)
 	if f.entangled || f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime) && !f.once && !f.cause.Kind.OfOracle() {
 		t.withoutReplay(&g, f.tally.OutOfTime || f.entangled)
 	}
@@ -247,7 +246,7 @@ func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
 	small.Path, small.Loose = filepath.ToSlash(g.Path), true
 	res := *f.result
 	res.Case, res.CaseText = small.Path, scenario.Format(small)
-	res.Trials = slices.Concat(cmp.Or(f.candidate.Asked, new(inquiry.Answer)).Trials, res.Trials, f.trials)
+	res.Trials = slices.Concat(cmp.Or(f.candidate.Asked, new(Answer)).Trials, res.Trials, f.trials)
 	entry := evidence.Entry(&res, g.Replay, nil)
 	g.ReferenceFailed = g.ReferenceFailed || entry.ReferenceFailures != nil
 	files, err := evidence.CaseFiles(&res, &entry)

@@ -17,7 +17,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/inquiry"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
@@ -83,7 +82,7 @@ type Candidate struct {
 	// the case then does not excuse it.
 	Stable bool
 	// Asked is set if the engine has given the reference the input on which the target failed. After a trial it is not asked again.
-	Asked *inquiry.Answer
+	Asked *Answer
 	// Failure and Subject, if not nil, are candidates that are not cases. Then only Seed and Episode are used besides them.
 	Failure *subject.Failure
 	Subject Subject

@@ -3,7 +3,12 @@
 // [Try] is the only loop: it runs an [Input] and fills a [Table]. [Rule] reads the table and a [Policy], and returns a ruling or asks for more
 // samples. A failure is weighed with the counts in the register (pool.go), and [Trial.Outcome] says what it counts as. [Public] says whether
 // it may be published. [Case] turns the runs of a case into samples, and the rulings into its result. The package starts no server
-// and reads no case file, and what a mask or a baseline excuses never comes before it.
+// and reads no case file, and what a mask or a baseline excuses never reaches it.
+//
+// A trial is the reruns of one input with their ruling. The accused side is the one that has failed or differed, and a control is a run
+// of the other side alone. An authority is a reference that is right by definition, unlike the first of two builds.
+//
+// Invariant: a ruling depends only on its table and its policy, and a run that was cut short counts for neither side.
 package judge
 
 import (
@@ -13,7 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// Input is the means to repeat a case, an episode of packets or a schedule on fresh servers.
+// Input has the functions that repeat a case, an episode of packets or a schedule on fresh servers.
 type Input struct {
 	// Rerun runs it on both sides. Unless they are two builds, it may leave the side that is not accused to Control.
 	Rerun func(ctx context.Context) Sample
@@ -31,13 +36,15 @@ type Input struct {
 	Name     string
 }
 
+// Pools reports whether the trial of an observation shares its counts with others, as that of a failure of the target does.
+func (in Input) Pools(o Observation) bool {
+	return in.Register.Target != nil && !o.OfReference && o.Seen.Target.Failure != ""
+}
+
 // Try samples an input until [Rule] has a ruling on an observation. If ctx ends first, the samples so far decide.
 func Try(ctx context.Context, in Input, o Observation, p Policy) Trial {
 	table := Table{Observation: o, HasControl: in.Control != nil}
-	pools := in.Register.Target != nil && !o.OfReference && o.Seen.Target.Failure != ""
-	if pools && p.TwoBuilds {
-		defer in.Register.Open()()
-	}
+	pools := in.Pools(o)
 	for {
 		if pools {
 			table.Pooled = in.Register.Pooled(in.Name, o.Seen.Target.Failure)

@@ -40,11 +40,22 @@ type Run struct {
 	failures map[*Build][]failure.Signature
 }
 
-type runKey struct{}
+type (
+	runKey   struct{}
+	claimKey struct{}
+)
+
+// WithClaim returns a context that sets [Input].Claimed for all inputs that begin in it.
+func WithClaim(ctx context.Context, claimed func() bool) context.Context {
+	return context.WithValue(ctx, claimKey{}, claimed)
+}
 
 // Begin returns the context for one run of an input. The failures of the servers that are started in it belong to that input.
 func Begin(ctx context.Context, in Input) context.Context {
 	in.settings = context.WithoutCancel(ctx)
+	if claimed, ok := ctx.Value(claimKey{}).(func() bool); ok {
+		in.Claimed = claimed
+	}
 	outer, _ := ctx.Value(runKey{}).(*Run)
 	return context.WithValue(ctx, runKey{}, &Run{input: &in, outer: outer})
 }
@@ -54,7 +65,7 @@ func Probing(ctx context.Context, name string, repeat func(context.Context, orac
 	return Begin(ctx, Input{Name: name, Probe: true, Repeat: repeat})
 }
 
-// runIn returns the run of a context. Without one, all that can be repeated is the start and the end of a server.
+// runIn returns the run of a context. Without one, it returns a run whose input only starts and stops a server.
 func runIn(ctx context.Context) *Run {
 	if run, ok := ctx.Value(runKey{}).(*Run); ok {
 		return run

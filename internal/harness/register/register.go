@@ -3,6 +3,8 @@
 //
 // Crashes and reports are recorded by the driver that starts the servers (watch.go), so no caller can overlook one. Engines add what only
 // they can see. The package decides nothing: package judge reads the counts, and enters its rulings (trials.go).
+//
+// Invariant: rows are only added, and [Register.Unruled] returns each crash, hang or report of the target until a ruling covers it.
 package register
 
 import (
@@ -18,8 +20,6 @@ import (
 // Register has the two builds of a run. It is safe for concurrent use, and its copies share their content.
 type Register struct {
 	Reference, Target *Build
-	// own is nil unless the register is from [Register.Apart].
-	own *docket
 }
 
 // New returns an empty register.
@@ -37,7 +37,7 @@ type Row struct {
 	Input *Input
 	// Step is the line or the number of the step at which the failure was noticed. It is zero before the first and after the last.
 	Step int
-	// Log is the server's. Only the first row of each signature and purpose has it.
+	// Log is the server's. Only the first row with each key has it.
 	Log string
 }
 
@@ -45,27 +45,27 @@ type Row struct {
 type Build struct {
 	mu   sync.Mutex
 	rows []Row
-	// examples has the index of the first row of each signature and purpose.
-	examples map[topic]int
+	// examples has the index of the first row with each key.
+	examples map[failureKey]int
 	// running has the nodes that have not been stopped.
 	running map[*node]bool
 
 	trials // of the target only
 }
 
-// topic is a failure with the input that it came on. The input is empty if any will do.
-type topic struct{ input, place string }
+// failureKey identifies a failure on one input, or on any input if that is empty.
+type failureKey struct{ input, place string }
 
-// purpose keeps the failures of each probe apart, because no other input may ever reach them.
-func (r Row) purpose() topic {
+// key is equal for the rows that one ruling covers. Each probe has its own keys, because no other input may reach its failures.
+func (r Row) key() failureKey {
 	if r.Input.Probe {
-		return topic{r.Input.Name, r.Signature.Place()}
+		return failureKey{r.Input.Name, r.Signature.Place()}
 	}
-	return topic{place: r.Signature.Place()}
+	return failureKey{place: r.Signature.Place()}
 }
 
 func newBuild() *Build {
-	return &Build{examples: map[topic]int{}, running: map[*node]bool{}, trials: newTrials()}
+	return &Build{examples: map[failureKey]int{}, running: map[*node]bool{}, trials: newTrials()}
 }
 
 // Add records a failure that an engine has seen in the run of a context, unless the driver has recorded it already.
@@ -78,10 +78,10 @@ func (b *Build) add(run *Run, s failure.Signature, log string) {
 	row := Row{Signature: s, Input: run.input, Step: int(run.step.Load())}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if _, seen := b.examples[row.purpose()]; seen {
+	if _, seen := b.examples[row.key()]; seen {
 		row.Input = &Input{Name: run.input.Name, Probe: run.input.Probe} // a night's inputs would fill the heap
 	} else {
-		b.examples[row.purpose()], row.Log = len(b.rows), log
+		b.examples[row.key()], row.Log = len(b.rows), log
 	}
 	b.rows = append(b.rows, row)
 }
@@ -113,7 +113,7 @@ func (b *Build) On(input string) (rows []Row) {
 // Unruled returns an example of each failure of the target that no ruling covers, first those that a file replays. It includes what
 // the running servers have logged.
 //
-// Broken checks are left to the engine that has seen them, because a mere attempt of a reduction may break one by rights.
+// Broken checks are left to the engine that has seen them, because an input that a reduction tries may be invalid, and break one on a correct server.
 func (r Register) Unruled() (rows []Row) {
 	r.Reference.flush()
 	r.Target.flush()

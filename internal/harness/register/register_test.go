@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -105,19 +104,17 @@ func TestClaimedRowWaitsForItsEngine(t *testing.T) {
 		t.Errorf("while it is at work: %+v", rows)
 	}
 	atWork = false
-	if rows := r.Apart().Unruled(); len(rows) != 1 {
+	if rows := r.Unruled(); len(rows) != 1 {
 		t.Errorf("afterwards: %+v", rows)
 	}
 }
 
-// The bubble fails if a search waits.
-func TestSearchThatDoesNotWait(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+func TestClaimCoversInputsWithoutAName(t *testing.T) {
+	for claimed, want := range map[bool]int{true: 0, false: 1} {
 		r := register.New()
-		own := r.Apart()
-		defer own.Open()()
-		r.Await(t.Context())
-		own.Overtake()
-		own.Await(t.Context())
-	})
+		r.Target.Add(register.WithClaim(t.Context(), func() bool { return claimed }), failure.Crash("in f"), "")
+		if rows := r.Unruled(); len(rows) != want {
+			t.Errorf("claimed %v: %+v", claimed, rows)
+		}
+	}
 }

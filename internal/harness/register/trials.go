@@ -1,9 +1,7 @@
 package register
 
 import (
-	"cmp"
 	"slices"
-	"sync"
 
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
@@ -36,22 +34,18 @@ type Pooled struct {
 
 // trials has the counts and the rulings of a build's failures. The build's mutex guards it.
 type trials struct {
-	counts map[topic]Counts
+	counts map[failureKey]Counts
 	// These are by place. excused counts the rulings that let a failure pass, and reported has those that have a finding.
 	sightings, excused map[string]int
 	reported           map[string]bool
 	// tried has the rows that have had a trial of their own.
-	tried map[topic]bool
-	// turns is by place; see [Register.Turn].
-	turns map[string]*sync.Mutex
-	// docket is that of every register which has none of its own.
-	docket docket
+	tried map[failureKey]bool
 }
 
 func newTrials() trials {
 	return trials{
-		counts: map[topic]Counts{}, sightings: map[string]int{}, excused: map[string]int{}, reported: map[string]bool{},
-		tried: map[topic]bool{}, turns: map[string]*sync.Mutex{},
+		counts: map[failureKey]Counts{}, sightings: map[string]int{}, excused: map[string]int{}, reported: map[string]bool{},
+		tried: map[failureKey]bool{},
 	}
 }
 
@@ -66,7 +60,7 @@ func (t *trials) covers(row Row) bool {
 	if place := row.Signature.Place(); t.reported[place] || !row.Input.Probe && t.excused[place] > 0 {
 		return true
 	}
-	return t.tried[row.purpose()]
+	return t.tried[row.key()]
 }
 
 // Pooled returns what is known about a failure on the input with a name, which may be empty.
@@ -74,10 +68,10 @@ func (r Register) Pooled(input string, s failure.Signature) Pooled {
 	elsewhere := r.Reference.Has(s)
 	t, unlock := r.lock()
 	defer unlock()
-	p := Pooled{BySignature: t.counts[topic{place: s.Place()}], Elsewhere: elsewhere, Sightings: t.sightings[s.Place()]}
+	p := Pooled{BySignature: t.counts[failureKey{place: s.Place()}], Elsewhere: elsewhere, Sightings: t.sightings[s.Place()]}
 	p.Examined = p.BySignature.Shared > 0
 	if input != "" {
-		p.ByInput = t.counts[topic{input, s.Place()}]
+		p.ByInput = t.counts[failureKey{input, s.Place()}]
 	}
 	return p
 }
@@ -87,7 +81,7 @@ func (r Register) Count(input string, s failure.Signature, c Counts) {
 	t, unlock := r.lock()
 	defer unlock()
 	for _, name := range slices.Compact([]string{"", input}) {
-		key := topic{name, s.Place()}
+		key := failureKey{name, s.Place()}
 		t.counts[key] = t.counts[key].Plus(c)
 	}
 }
@@ -125,13 +119,5 @@ func (r Register) Report(s failure.Signature) {
 func (r Register) Close(row Row) {
 	t, unlock := r.lock()
 	defer unlock()
-	t.tried[row.purpose()] = true
-}
-
-// Turn returns the lock of a signature. One failure is looked into first, because its ruling may make the others needless.
-func (r Register) Turn(s failure.Signature) *sync.Mutex {
-	t, unlock := r.lock()
-	defer unlock()
-	t.turns[s.Place()] = cmp.Or(t.turns[s.Place()], new(sync.Mutex))
-	return t.turns[s.Place()]
+	t.tried[row.key()] = true
 }

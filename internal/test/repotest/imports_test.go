@@ -174,7 +174,7 @@ var importRules = []importRule{
 	},
 	{
 		From:        []string{"fuzz"},
-		Except:      []string{"fuzz/bugs", "fuzz/campaign", "fuzz/triage", "fuzz/internal/triage", "fuzz/internal/inquiry", "fuzz/internal/tracker"},
+		Except:      []string{"fuzz/bugs", "fuzz/campaign", "fuzz/triage", "fuzz/internal/triage", "fuzz/internal/tracker"},
 		NotDirectly: []string{judgePath, module + "/fuzz/internal/tracker", module + "/fuzz/bugs"},
 		Reason:      "an engine only runs, shrinks and describes an input; who is to blame and which bug it is are decided elsewhere",
 	},

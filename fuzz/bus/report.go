@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -48,7 +49,7 @@ func (in *inspectors) pool(d oracle.Driver, g *gaps, lanes int) (chan *solo, err
 // batch is a campaign episode in progress.
 type batch struct {
 	campaign.Episode
-	inquiries sync.WaitGroup
+	pending sync.WaitGroup
 	// compared is set once its compared episodes have run.
 	compared atomic.Bool
 }
@@ -72,15 +73,15 @@ func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 		done()
 		return
 	}
-	b.inquiries.Go(func() {
+	b.pending.Go(func() {
 		defer done()
 		for ; len(todo) > 0; todo = todo[1:] {
-			b.Report(*e.inquire(ctx, b, todo[0]))
+			b.Report(*e.examine(ctx, b, todo[0]))
 			todo = append(todo, e.steer.unseen(todo[0].strays)...)
 		}
 	})
 	if e.inspectors.all == nil {
-		b.inquiries.Wait()
+		b.pending.Wait()
 	}
 }
 
@@ -91,68 +92,71 @@ func (e *Engine) announce(b *batch, out *outcome) {
 	}
 }
 
-// asksFirst reports whether a failure gets its trial before it is reduced.
-func (e *Engine) asksFirst(out *outcome) bool {
-	if e.references == nil || out.asked != nil {
-		return false
-	}
-	return out.onBoth || (out.compared == nil || out.kind == triage.TargetCrash) && e.steer.repeated(e.gaps.Dialect, out) == nil
-}
-
-// askFirst gives such a failure its trial.
-func (e *Engine) askFirst(ctx context.Context, out *outcome) {
-	if !e.asksFirst(out) {
-		return
-	}
-	// The steps lack the queries of a comparison, so if the reference survives them, triage asks again with the case.
-	if answer := e.ask(campaign.Overtime(ctx), out); out.compared == nil || answer.IsInherited() {
-		out.asked = answer
-	}
-}
-
-// inquire asks the reference about a failure, reduces it if it is new, learns its trigger and returns it as a case. When ctx ends, it
-// returns what it has.
-func (e *Engine) inquire(ctx context.Context, b *batch, out *outcome) *triage.Candidate {
-	pool, small, d := e.inspectors.pools[out.kind], out, e.gaps.Dialect
-	e.askFirst(ctx, out)
-	if out.asked.IsInherited() {
-		if out.compared != nil && out.signature.OfMemory() { // the oracle may have shown it only when it was asked
-			e.corrupts.Store(true)
-		}
+// examine has triage confirm and reduce a failure, learns its trigger and returns it as a case. When ctx ends, it returns what it has.
+func (e *Engine) examine(ctx context.Context, b *batch, out *outcome) *triage.Candidate {
+	f, r := e.streamOf(b, out), &reduction{engine: e, original: out}
+	defer r.release()
+	f.Shrink = func() func(context.Context) bool { return r.run(ctx) }
+	var reduced bool
+	out.asked, reduced = f.Examine(campaign.Overtime(ctx), register.Of(e.env.Oracle, e.env.Target), e.env.OnlyNew)
+	switch {
+	case out.asked.IsInherited():
 		return e.inherit(ctx, out)
+	case r.earlier != nil:
+		return e.repeatOf(ctx, r.earlier, out)
+	case !reduced:
+		r.small = out
 	}
-	if out.asked == nil || out.asked.Reference == "" { // otherwise its reduction may yet show it to be inherited
-		e.announce(b, out)
-	}
-	var ln *solo
-	if pool != nil && e.steer.repeated(d, out) == nil {
-		ln = <-pool
-		defer func() { pool <- ln }()
-	}
-	if earlier := e.steer.repeated(d, out); earlier != nil { // perhaps since this one began to wait
-		again := *earlier
-		if again.Asked == nil && e.references != nil { // triage may find the earlier one inherited, which says nothing about this one
-			again = *cmp.Or(out.compared, e.candidateOf(ctx, out, out.seed))
-			again.Note, again.Asked = earlier.Note, out.asked
-		}
-		again.Again = true
-		return &again
-	}
-	if ln != nil {
-		ln.silent = out.unanswered
-		small = ln.shrink(ctx, out, false)
-	}
-	// The reduction may have slipped from a new crash to an old one in the same function.
-	if small != out && out.asked != nil && onLane(campaign.Overtime(ctx), e.references, small) == small.signature {
-		small = out
-	}
-	c := e.candidateOf(ctx, small, out.seed)
-	if small == out && out.compared != nil {
-		c = out.compared
+	c := out.compared
+	if reduced || c == nil {
+		c = e.candidateOf(ctx, r.small, out.seed)
 	}
 	c.Asked = out.asked
-	e.steer.learn(d, out, small, c)
+	e.steer.learn(e.gaps.Dialect, out, r.small, c)
 	return c
+}
+
+// reduction shrinks one failure. It keeps its lane until release, so that the next failure finds the trigger learned.
+type reduction struct {
+	engine          *Engine
+	original, small *outcome
+	// earlier is the report of a failure with the same trigger, or nil. Nothing is shrunk if there is one.
+	earlier *triage.Candidate
+	lane    *solo
+}
+
+// run implements [triage.StreamFailure].Shrink.
+func (r *reduction) run(ctx context.Context) func(context.Context) bool {
+	e, out := r.engine, r.original
+	if pool := e.inspectors.pools[out.kind]; pool != nil && e.steer.repeated(e.gaps.Dialect, out) == nil {
+		r.lane = <-pool
+	}
+	r.earlier = e.steer.repeated(e.gaps.Dialect, out) // it may have been learned during the wait
+	if r.earlier != nil || r.lane == nil {
+		return nil
+	}
+	r.lane.silent = out.unanswered
+	if r.small = r.lane.shrink(ctx, out, false); r.small == out {
+		return nil
+	}
+	return func(ctx context.Context) bool { return onLane(ctx, e.references, r.small) == r.small.signature }
+}
+
+func (r *reduction) release() {
+	if r.lane != nil {
+		r.engine.inspectors.pools[r.original.kind] <- r.lane
+	}
+}
+
+// repeatOf returns a failure as another hit of an earlier report.
+func (e *Engine) repeatOf(ctx context.Context, earlier *triage.Candidate, out *outcome) *triage.Candidate {
+	again := *earlier
+	if again.Asked == nil && e.references != nil { // triage may find the earlier one inherited, which says nothing about this one
+		again = *cmp.Or(out.compared, e.candidateOf(ctx, out, out.seed))
+		again.Note, again.Asked = earlier.Note, out.asked
+	}
+	again.Again = true
+	return &again
 }
 
 // candidateOf returns a failure as a case for the target alone. A short one is run here, so that triage does not reduce it again.

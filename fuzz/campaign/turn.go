@@ -1,0 +1,124 @@
+package campaign
+
+import (
+	"context"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+)
+
+// turn is one call of [Run] in [RunInTurns]. It searches, waits for its tasks in the campaign's queue, and writes its result.
+//
+// Invariant: only the waiting overlaps with other turns, because the other two steps use the drivers and the baseline as their own.
+type turn struct {
+	queue *triage.Queue
+	// limit is when the engine's probes and episodes must have ended, and deadline when the campaign must. Both may be zero.
+	limit, deadline time.Time
+
+	// yielded is closed if the search has ended before the tasks. The turn then closes drained after them, and waits for resumed.
+	yielded, drained, resumed chan struct{}
+	// suspended is set from yielded to resumed.
+	suspended atomic.Bool
+
+	// done is closed once summary and err are set.
+	done    chan struct{}
+	summary *Summary
+	err     error
+}
+
+type turnKey struct{}
+
+// timedTurn returns the turn of a context. ok is false if there is none, or the campaign has no duration.
+func timedTurn(ctx context.Context) (t *turn, ok bool) {
+	t, ok = ctx.Value(turnKey{}).(*turn)
+	return t, ok && !t.deadline.IsZero()
+}
+
+// queueIn returns the queue of the campaign that a context belongs to.
+func queueIn(ctx context.Context) *triage.Queue {
+	if t, ok := ctx.Value(turnKey{}).(*turn); ok {
+		return t.queue
+	}
+	return triage.NewQueue()
+}
+
+// start returns when the next turn may begin.
+func (t *turn) start(ctx context.Context, run func(context.Context) (*Summary, error)) {
+	t.yielded, t.drained, t.resumed, t.done = make(chan struct{}), make(chan struct{}), make(chan struct{}), make(chan struct{})
+	ctx = register.WithClaim(context.WithValue(ctx, turnKey{}, t), t.suspended.Load)
+	go func() {
+		defer close(t.done)
+		t.summary, t.err = run(ctx)
+	}()
+	select {
+	case <-t.done:
+	case <-t.yielded:
+	}
+}
+
+// yield lets other turns search until drained is closed and the scheduler resumes this one.
+func (t *turn) yield(drained <-chan struct{}) {
+	t.suspended.Store(true)
+	close(t.yielded)
+	<-drained
+	close(t.drained)
+	<-t.resumed
+	t.suspended.Store(false)
+}
+
+// finishWithin reports whether the turn has its result, for which its tasks must end within a time.
+func (t *turn) finishWithin(d time.Duration) bool {
+	if t.suspended.Load() {
+		if !closesWithin(t.drained, d) {
+			return false
+		}
+		close(t.resumed)
+	}
+	<-t.done
+	return true
+}
+
+func closesWithin(c <-chan struct{}, d time.Duration) bool {
+	select {
+	case <-c:
+	case <-time.After(d):
+	}
+	select { // the first select picks at random if both are ready
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// SetUp makes an engine. In a turn of [RunInTurns], the context of build ends if that takes all of the turn, and the engine is left out.
+func SetUp(ctx context.Context, build func(context.Context) (Engine, error)) (Engine, error) {
+	t, inTurn := timedTurn(ctx)
+	if !inTurn {
+		return build(ctx)
+	}
+	ctx, cancel := context.WithCancel(ctx) // the engine may keep it, so it has no deadline
+	timer := time.AfterFunc(time.Until(t.limit), cancel)
+	eng, err := build(ctx)
+	if timer.Stop() {
+		return eng, err
+	}
+	if c, ok := eng.(io.Closer); ok && err == nil {
+		_ = c.Close() // the driver's Close reports what is left
+	}
+	return nil, UnsuitedError(noTime)
+}
+
+// An engine's optional probes get one of probeShare parts of its turn, so that the other is left for episodes.
+const probeShare = 2
+
+// ForOptionalProbes returns the context for the probes that an engine can do without. ctx is that of [SetUp].
+func ForOptionalProbes(ctx context.Context) (context.Context, context.CancelFunc) {
+	if t, inTurn := timedTurn(ctx); inTurn {
+		return context.WithTimeout(ctx, time.Until(t.limit)/probeShare)
+	}
+	return context.WithCancel(ctx)
+}

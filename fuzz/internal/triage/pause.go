@@ -1,0 +1,65 @@
+package triage
+
+import (
+	"context"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+)
+
+// A failure that may be new in one of two builds takes dozens of reruns, and decides the exit code. Its fuzzer pauses for it.
+
+// pauseLog records the calls of [PauseSearch] for one source.
+type pauseLog struct {
+	// active counts those that have not ended, and since is when that count last left zero.
+	active int
+	since  time.Time
+	// total is the paused time before since, and longest the longest single pause that has ended.
+	total, longest time.Duration
+}
+
+// PauseSearch keeps the source of ctx from beginning episodes, until resume is called.
+func PauseSearch(ctx context.Context) (resume func()) {
+	s, began := sourceIn(ctx), time.Now()
+	p := &s.pauses
+	s.queue.update(func() {
+		if p.active++; p.active == 1 {
+			p.since = began
+		}
+	})
+	return func() {
+		s.queue.update(func() {
+			p.longest = max(p.longest, time.Since(began))
+			if p.active--; p.active == 0 {
+				p.total += time.Since(p.since)
+			}
+		})
+	}
+}
+
+// AwaitResume returns once the source of ctx is not paused, or ctx ends. It is for an episode that may report many failures.
+func AwaitResume(ctx context.Context) {
+	s := sourceIn(ctx)
+	s.await(ctx, func() bool { return !s.isPaused() })
+}
+
+func (s *Source) isPaused() bool { return s.pauses.active > 0 && !s.limits.KeepSearching }
+
+// Paused returns for how long the search has been paused in all, and the longest pause that has ended.
+func (s *Source) Paused() (total, longest time.Duration) {
+	s.queue.mu.Lock()
+	defer s.queue.mu.Unlock()
+	p := s.pauses
+	if p.active > 0 {
+		p.total += time.Since(p.since)
+	}
+	return p.total, p.longest
+}
+
+// tryUrgently is [judge.Try], with the search paused if two builds are compared on a failure of the target.
+func tryUrgently(ctx context.Context, in judge.Input, o judge.Observation, p judge.Policy) judge.Trial {
+	if p.TwoBuilds && in.Pools(o) {
+		defer PauseSearch(ctx)()
+	}
+	return judge.Try(ctx, in, o, p)
+}

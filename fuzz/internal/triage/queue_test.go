@@ -1,0 +1,80 @@
+package triage
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+)
+
+func sourceOf(q *Queue, workers int) *Source {
+	return q.NewSource(New(Options{}), Limits{Workers: workers, Episodes: 1})
+}
+
+// block queues a task that runs until the returned function is called.
+func block(t task) (release func()) {
+	released := make(chan struct{})
+	t.run = func(int) { <-released }
+	t.source.queue.add(&t)
+	return func() { close(released) }
+}
+
+// Even a lesser fault of the target alone is confirmed before a crash that Redis has too.
+func TestQueueOrder(t *testing.T) {
+	s := sourceOf(NewQueue(), 1)
+	release := block(task{source: s})
+	var order []string
+	for _, c := range []Candidate{{Kind: TargetCrash, Note: "inherited"}, {Kind: Divergence, Note: "answer"}, {Kind: TargetCrash, Note: "crash"}} {
+		s.queue.add(&task{source: s, inherited: c.Note == "inherited", severity: c.Severity(), run: func(int) { order = append(order, c.Note) }})
+	}
+	release()
+	s.Drain()
+	if want := []string{"crash", "answer", "inherited"}; !slices.Equal(order, want) {
+		t.Errorf("%v, want %v", order, want)
+	}
+}
+
+// The bubble fails if the second source waits for the first.
+func TestSourceIsNotHeldUpByAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := NewQueue()
+		first, second := sourceOf(q, 4), sourceOf(q, 1)
+		for range 5 {
+			defer block(task{source: first})()
+		}
+		defer PauseSearch(first.Context(t.Context()))()
+		second.AwaitRoom(t.Context())
+		block(task{source: second})()
+		second.Drain()
+		first.runOnEngine("", func() {})
+	})
+}
+
+func TestWhatHoldsEpisodesBack(t *testing.T) {
+	pause := func(s *Source) func() { return PauseSearch(s.Context(t.Context())) }
+	for what, tc := range map[string]struct {
+		hold                 func(*Source) (release func())
+		keepSearching, waits bool
+	}{
+		"a pause":                   {pause, false, true},
+		"a pause that is ignored":   {pause, true, false},
+		"a task without a worker":   {func(s *Source) func() { return block(task{source: s, key: "other"}) }, false, true},
+		"another hit of a finding":  {func(s *Source) func() { return block(task{source: s, key: "first"}) }, false, false},
+		"the failure of a schedule": {func(s *Source) func() { return block(task{source: s, key: "first", isEpisode: true}) }, false, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s, admitted := sourceOf(NewQueue(), 1), make(chan bool, 1)
+			s.limits.KeepSearching = tc.keepSearching
+			defer block(task{source: s, key: "first"})()
+			defer tc.hold(s)()
+			go func() {
+				s.AwaitRoom(context.Background())
+				admitted <- true
+			}()
+			synctest.Wait()
+			if waits := len(admitted) == 0; waits != tc.waits {
+				t.Errorf("%s: the search waits: %v", what, waits)
+			}
+		})
+	}
+}

@@ -1,0 +1,137 @@
+package triage
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/reduce"
+)
+
+// Source connects the search of one fuzzer with the [Queue]. It submits the candidates, and holds episodes back while they pile up, so
+// that little is left to confirm when the time is up. A search never waits for the tasks of another source.
+type Source struct {
+	queue  *Queue
+	triage *Triage
+	limits Limits
+
+	// pending counts its waiting and running tasks, workers those that have one, and episodes those that are under way.
+	pending, workers, episodes int
+	// running counts its tasks by key, and finished has the keys of those that have ended.
+	running  map[string]int
+	finished map[string]bool
+	pauses   pauseLog
+}
+
+// Limits say how much a [Source] may do at once.
+type Limits struct {
+	// Workers bounds the candidates that are triaged at once, and Episodes the episodes. Both are at least 1.
+	Workers, Episodes int
+	// Serial makes [Source.Submit] wait until the candidate is filed.
+	Serial bool
+	// KeepSearching admits episodes in spite of [PauseSearch].
+	KeepSearching bool
+	// ReduceUntil is when the last reduction must end. It may be zero.
+	ReduceUntil time.Time
+}
+
+// NewSource returns a source whose candidates t files.
+func (q *Queue) NewSource(t *Triage, l Limits) *Source {
+	return &Source{queue: q, triage: t, limits: l, running: map[string]int{}, finished: map[string]bool{}}
+}
+
+type sourceKey struct{}
+
+// Context returns the context for the episodes and the tasks of the source.
+func (s *Source) Context(ctx context.Context) context.Context {
+	return context.WithValue(ctx, sourceKey{}, s)
+}
+
+// sourceIn returns a source with a queue of its own for work outside a campaign.
+func sourceIn(ctx context.Context) *Source {
+	if s, ok := ctx.Value(sourceKey{}).(*Source); ok {
+		return s
+	}
+	return NewQueue().NewSource(nil, Limits{Workers: 1, Episodes: 1})
+}
+
+// Submit counts a candidate as a hit of an earlier finding or a known bug, or else queues it. search ends with the last search of the
+// campaign. filed is called once; known is set for the hit of a known bug, which has no group.
+func (s *Source) Submit(ctx, search context.Context, c Candidate, filed func(known bool, err error)) {
+	known, screenErr := s.triage.Screen(ctx, search, &c)
+	if known || s.triage.Count(c) {
+		filed(known, screenErr)
+		return
+	}
+	t := &task{source: s, key: c.Text(), inherited: c.Inherited() != "", severity: c.Severity()}
+	if f := c.Failure; f != nil {
+		t.concurrent = isProbablyOld(f) // it needs its own trial, whatever becomes of the others
+		t.isEpisode = f.Engine.Format().Reruns == 0
+	}
+	t.run = func(backlog int) {
+		s.triage.LimitReductions(s.reductionBudget(backlog))
+		g, err := s.triage.Add(ctx, c)
+		filed(g == nil && err == nil, cmp.Or(screenErr, err))
+	}
+	s.queue.add(t)
+	if s.limits.Serial {
+		s.Drain()
+	}
+}
+
+// reductionBudget shares the time among the waiting candidates, so that all are at least confirmed.
+func (s *Source) reductionBudget(backlog int) time.Duration {
+	left := 2 * cmp.Or(s.triage.opts.ReduceBudget, reduce.DefaultBudget)
+	if until := s.limits.ReduceUntil; !until.IsZero() {
+		left = min(left, time.Until(until))
+	}
+	return max(time.Nanosecond, left/time.Duration(1+backlog/s.limits.Workers))
+}
+
+// runOnEngine queues work for the engine's own servers, and waits for it. key may be empty.
+func (s *Source) runOnEngine(key string, work func()) {
+	done := make(chan struct{})
+	s.queue.add(&task{source: s, key: key, onEngine: true, run: func(int) {
+		defer close(done)
+		work()
+	}})
+	<-done
+}
+
+// Drain waits for all tasks of the source.
+func (s *Source) Drain() {
+	s.await(context.Background(), func() bool { return s.pending == 0 })
+}
+
+// AwaitRoom waits until another episode may begin, or ctx ends.
+func (s *Source) AwaitRoom(ctx context.Context) {
+	s.await(ctx, func() bool { return !s.hasBacklog() && !s.isPaused() && s.episodes < s.maxEpisodes() })
+}
+
+// BeginEpisode counts an episode as under way, until end is called.
+func (s *Source) BeginEpisode() (end func()) {
+	s.queue.update(func() { s.episodes++ })
+	return func() { s.queue.update(func() { s.episodes-- }) }
+}
+
+func (s *Source) await(ctx context.Context, ready func() bool) {
+	defer context.AfterFunc(ctx, func() { s.queue.update(func() {}) })()
+	s.queue.updateWhen(func() bool { return ready() || ctx.Err() != nil }, func() {})
+}
+
+// hasBacklog reports whether waiting tasks will cost time. Those behind the first task with their key will probably only be counted.
+func (s *Source) hasBacklog() bool {
+	return slices.ContainsFunc(s.queue.waitingOf(s), func(t *task) bool {
+		return !t.onEngine && (!t.waitsForItsKey() || s.finished[t.key])
+	})
+}
+
+// maxEpisodes is lower during a reduction. That is a long chain of runs, each of which would otherwise wait behind dozens of episodes.
+func (s *Source) maxEpisodes() int {
+	const slowdown = 6
+	if s.triage.failures.reductions.Load() > 0 {
+		return max(1, s.limits.Episodes/slowdown)
+	}
+	return s.limits.Episodes
+}
