@@ -12,14 +12,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// Case is the means to run a case again, so that the judge can rule on what it showed.
+// Case has the functions that rerun a case, so that the judge can rule on what it showed.
 type Case struct {
 	// Retries is the user's limit on the reruns that confirm a failure. Two builds get as many as their test needs. If it is zero, only
 	// the other side is asked.
 	Retries int
 	// Parallel is how many further runs may go on at once.
 	Parallel int
-	// Own is set for a user's own case, in which a reference that varies is a mistake of the case.
+	// Own is set for a user's own case, in which a reference that varies is an error in the case.
 	Own bool
 	// Rerun repeats the case as it first ran, on fresh servers.
 	Rerun func(context.Context) *verdict.Result
@@ -41,13 +41,13 @@ type Case struct {
 
 	reruns, references, targets pool
 	trials                      outcome.Trials
-	failed                      bool               // an observation stands
+	failed                      bool               // an observation counts against the target
 	masks                       map[int]noise.Mask // what has been hidden in all its runs, by line
 }
 
-// Pair is what a case of two builds needs besides.
+// Pair is what a case of two builds needs in addition.
 type Pair struct {
-	// Without returns the means to run the case without the input of some steps, or nil if that would not get any further.
+	// Without returns the case without the input of some steps, or nil if that would not get any further.
 	Without func(steps []*verdict.Step) *Case
 	// Cells splits an answer to the step on a line into its cells. It is nil unless the case is a sheet, and returns nil unless
 	// the step is a row.

@@ -27,7 +27,7 @@ func (c *Case) withoutAdded(ctx context.Context, first *verdict.Result) *verdict
 	if next == nil {
 		return nil
 	}
-	res := c.passOn(next).Decide(ctx, next.Rerun(ctx))
+	res := c.copySettingsTo(next).Decide(ctx, next.Rerun(ctx))
 	for _, st := range steps {
 		if stepAt(res, st.Line) == nil {
 			res.Steps = append(res.Steps, *st)

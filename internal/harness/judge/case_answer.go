@@ -42,7 +42,7 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 	switch {
 	case t.Ruling == Inherited:
 		return outcome.InheritedUnsafe, t
-	case t.Ruling == Noise && c.mustBeSteady(o):
+	case t.Ruling == Noise && c.mustBeStable(o):
 		return outcome.UnstableCase, t
 	case t.Ruling == Noise:
 		return outcome.Varies, t
@@ -111,7 +111,7 @@ func (c *Case) tryAnswer(ctx context.Context, o observation, shows func(*verdict
 }
 
 // aboutAnswer returns the question about a step's answer, without its reader. It takes as many reruns to excuse one as to blame it, because
-// the fields beside the noise are compared in those runs only. A sheet costs too much for that.
+// the fields that do not vary are compared in those runs only. A sheet costs too much for that.
 func (c *Case) aboutAnswer(o observation) question {
 	about := Observation{Class: c.answerClass(), MustReturn: c.onlyLate(o.step)}
 	about.Exact = c.Pair != nil && c.Retries == 0 // the learned mask then decides, in hideNoise
@@ -137,7 +137,7 @@ func (c *Case) cells(line int, a *verdict.Answer) [][]string {
 	return c.Pair.Cells(line, a.Lines)
 }
 
-// tryRecorded is for a step in which the target was held to the recording. To miss that is a failure, which the reference may share.
+// tryRecorded is for a step in which the target was held to the recording. Another answer is a failure, which the reference may share.
 func (c *Case) tryRecorded(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	shown := func(a *verdict.Answer) (s Shown) {
 		if got := a.Given(); got != nil && slices.Equal(got, o.step.Target.Given()) {
@@ -176,8 +176,8 @@ func (c *Case) hideNoise(line int) {
 	}
 }
 
-// mustBeSteady reports whether noise in a step is for the user to mend: it is in a case of their own, and no second build learns a mask.
-func (c *Case) mustBeSteady(o observation) bool {
+// mustBeStable reports whether noise in a step is for the user to fix: it is in a case of their own, and no second build learns a mask.
+func (c *Case) mustBeStable(o observation) bool {
 	return c.Own && c.Pair == nil && o.step.Line != 0
 }
 

@@ -60,10 +60,16 @@ func (c *Case) traceEffects(ctx context.Context, res *verdict.Result) {
 // gone reports whether a run has compared the step of a difference, and does not show it.
 func gone(run *verdict.Result, v *verdict.Cause) bool {
 	st := stepAt(run, v.Line)
-	return st != nil && !st.Faulty() && st.Verdict != verdict.Skip && st.Verdict != verdict.Unknown && indexOf(run.Causes, *v) < 0
+	if st == nil || st.Faulty() {
+		return false
+	}
+	compared := st.Verdict != verdict.Skip && st.Verdict != verdict.Unknown
+	return compared && indexOf(run.Causes, *v) < 0
 }
 
 // isUnexplainedAnswer reports whether a cause is a different answer in a step, for which no ruling, entry or earlier step accounts.
 func isUnexplainedAnswer(v *verdict.Cause) bool {
-	return v.Kind == causekey.Divergence && v.Line > 0 && !v.Follows && v.Outcome == "" && (v.Known == "" || v.New)
+	accepted := v.Known != "" && !v.New
+	explained := v.Follows || v.Outcome != "" || accepted
+	return v.Kind == causekey.Divergence && v.Line > 0 && !explained
 }

@@ -115,7 +115,7 @@ func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accuse
 	return c.keep(c.try(ctx, o, q))
 }
 
-// reaches reports whether a side has had its turn at a step of a run.
+// reaches reports whether a side has executed a step of a run.
 func reaches(r *verdict.Result, side verdict.Source, step int) bool {
 	return slices.ContainsFunc(r.Steps, func(st verdict.Step) bool {
 		return answerOf(&st, side) != nil && (r.End != "" || StepOf(&st) >= step)
@@ -153,8 +153,8 @@ func (c *Case) ruleOnReference(ctx context.Context, o observation, f incident) (
 	}
 }
 
-// Urgent reports whether a result is ruled on at once. The load of the machine explains no crash, and no other case can answer for one in
-// which a side has not had its turn.
+// Urgent reports whether a result is ruled on at once. Load cannot cause a crash, so there is no point in waiting for a quiet machine.
+// Nor can another case confirm a result in which one side has not run.
 func Urgent(r *verdict.Result) bool {
 	certain := func(f incident) bool { return !f.timing }
 	return slices.ContainsFunc(failures(r, verdict.Oracle), certain) && r.Verdict == verdict.OracleFault ||

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// leastToCompare is in how many runs a value must have been seen to count as steady.
+// leastToCompare is in how many runs a value must have been seen to count as stable.
 const leastToCompare = 2
 
 // confirmNew has the differences confirmed that an update of a baseline is about to write. It returns the run that got furthest, because a
@@ -36,7 +36,8 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 			again := func(r *verdict.Result) bool {
 				return shows(r) && (c.Pair == nil || slices.Equal(stepAt(r, v.Line).Want, o.step.Want))
 			}
-			if o.step != nil && len(run.Steps) > 0 && c.retry(ctx, o, 1, again).Ruling != Confirmed && !c.mayBeRightByChance(v) {
+			hasStep := o.step != nil && len(run.Steps) > 0
+			if hasStep && c.retry(ctx, o, 1, again).Ruling != Confirmed && !c.mayBeRightByChance(v) {
 				o.ruled, o.tally = c.ruleOnAnswer(ctx, o, shows)
 			}
 			if len(c.masks) > masks { // the step has other causes without its noise
@@ -87,5 +88,6 @@ func indexOf(causes []verdict.Cause, v verdict.Cause) int {
 
 // supersedes reports whether a rerun has passed more steps than a result that has nothing else to show.
 func supersedes(best, res *verdict.Result) bool {
-	return !NotPassed(res) && res.Flaky() == "" && !NotPassed(best) && len(best.Steps) > len(res.Steps)
+	clean := !NotPassed(res) && res.Flaky() == ""
+	return clean && !NotPassed(best) && len(best.Steps) > len(res.Steps)
 }

@@ -18,18 +18,18 @@ const frequentFailure = 50
 // decideRest repeats a case until nothing is left of it, and returns its result with what the repetitions add.
 func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Result {
 	cases := []*Case{c}
-	for last := res; ctx.Err() == nil && !c.endsAsUsual(last); {
-		next := c.Pair.Without(obstacles(last))
+	for last := res; ctx.Err() == nil && !c.endsInFrequentFailure(last); {
+		next := c.Pair.Without(blockingSteps(last))
 		if next == nil {
 			break
 		}
-		c = c.passOn(next)
+		c = c.copySettingsTo(next)
 		if cases, last = append(cases, c), c.decide(ctx, c.Rerun(ctx)); ctx.Err() == nil {
 			res = join(res, last)
 			c.Pair.Settle(res)
 		}
 	}
-	left := obstacles(res)
+	left := blockingSteps(res)
 	switch {
 	case c.failed && res.End == outcome.AfterExcuse:
 		res.End = outcome.AfterFailure
@@ -46,15 +46,15 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 	return res
 }
 
-// passOn gives another form of the case the settings of this one.
-func (c *Case) passOn(next *Case) *Case {
+// copySettingsTo copies the settings of this case to a variant of it.
+func (c *Case) copySettingsTo(next *Case) *Case {
 	next.Retries, next.Parallel, next.Confirmed, next.Register, next.failed = c.Retries, c.Parallel, c.Confirmed, c.Register, c.failed
 	return next
 }
 
-// endsAsUsual reports whether a run has ended with a crash or a hang that both builds have all the time. A sheet goes on regardless,
+// endsInFrequentFailure reports whether a run has ended with a crash or a hang that both builds have all the time. A sheet goes on regardless,
 // because it does not repeat its earlier rows.
-func (c *Case) endsAsUsual(r *verdict.Result) bool {
+func (c *Case) endsInFrequentFailure(r *verdict.Result) bool {
 	return r.Grids == nil && slices.ContainsFunc(slices.Concat(failures(r, verdict.Target), failures(r, verdict.Oracle)), func(f incident) bool {
 		return f.step == &r.Steps[len(r.Steps)-1] && f.step.Outcome.IsInherited() && c.Register.Excused(f.Failure) > frequentFailure
 	})
@@ -67,12 +67,12 @@ func (c *Case) decideAlone(ctx context.Context, res *verdict.Result) *verdict.Re
 		for _, f := range failures(r, verdict.Target) {
 			switch theirs := find(res, verdict.Oracle, f.Failure).step; {
 			case f.timing || find(res, verdict.Target, f.Failure).step != nil:
-			case theirs != nil: // it only comes later
+			case theirs != nil: // the target has the same failure at a later step
 				theirs.Outcome = outcome.Inherited
 				Enter(c.Register, f.Failure, theirs.Outcome)
 				nameRuling(res, theirs)
 			default:
-				own := c.passOn(&Case{Rerun: c.Target, Reference: c.Reference, Pair: c.Pair}).decide(ctx, r)
+				own := c.copySettingsTo(&Case{Rerun: c.Target, Reference: c.Reference, Pair: c.Pair}).decide(ctx, r)
 				if stands(own) || own.Counts().Has(outcome.Unconfirmed) {
 					return own
 				}
@@ -83,8 +83,8 @@ func (c *Case) decideAlone(ctx context.Context, res *verdict.Result) *verdict.Re
 	return nil
 }
 
-// obstacles returns the step that has ended a run, or else the excused differences because of which its final state was not judged.
-func obstacles(r *verdict.Result) (out []*verdict.Step) {
+// blockingSteps returns the step that has ended a run, or else the excused differences because of which its final state was not judged.
+func blockingSteps(r *verdict.Result) (out []*verdict.Step) {
 	for i := range r.Steps {
 		switch st := &r.Steps[i]; {
 		case st.Line == 0:
@@ -156,7 +156,7 @@ func missesSteps(r *verdict.Result) bool {
 // stands reports whether a result has a failure that nothing excuses.
 func stands(r *verdict.Result) bool { return r.Counts().Has(outcome.Different) }
 
-// stoppedByReference reports whether the repetitions have not got past what the reference fails or varies in. left are the obstacles.
+// stoppedByReference reports whether the repetitions have not got past what the reference fails or varies in. left are the blocking steps.
 func stoppedByReference(res *verdict.Result, left []*verdict.Step) bool {
 	if left == nil {
 		return res.Ruling() != "" && missesSteps(res)

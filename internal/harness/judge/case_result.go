@@ -79,7 +79,7 @@ func mark(res *verdict.Result, o observation) {
 	}
 }
 
-// reword takes the blame for the excused steps of a run from the target.
+// reword changes the verdicts of the excused steps of a run, so that they no longer blame the target.
 func (c *Case) reword(res *verdict.Result) *verdict.Result {
 	for i := range res.Steps {
 		st := &res.Steps[i]
@@ -147,7 +147,8 @@ func isExcusedSetUp(res *verdict.Result, st *verdict.Step) bool {
 	return res.NotRun && st.Verdict == verdict.Skip && st.Outcome != ""
 }
 
-// keepsVerdict reports whether a step has no blame to lose: it has not failed, its failure stands, or both sides have it.
+// keepsVerdict reports whether reword leaves a step as it is: it has not failed, its failure stands, or both sides have it.
 func (c *Case) keepsVerdict(st *verdict.Step) bool {
-	return st.Verdict != verdict.Fail || c.Pair != nil && st.Outcome == "" || st.Outcome.IsInherited()
+	unexcused := c.Pair != nil && st.Outcome == ""
+	return st.Verdict != verdict.Fail || unexcused || st.Outcome.IsInherited()
 }

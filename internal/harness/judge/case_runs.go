@@ -33,7 +33,7 @@ func (c *Case) policy(least int) Policy {
 	if c.Pair == nil || c.Retries == 0 {
 		return Retrying(c.Retries)
 	}
-	p := PolicyFor(true, max(least, len(c.reruns.results)-1)) // the runs so far cost nothing
+	p := PolicyFor(true, max(least, len(c.reruns.results)-1)) // the earlier runs are reused
 	if c.failed {
 		p.Limit = laterReruns
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Duty is what a failure violates.
+// Duty is the requirement that a failure violates.
 type Duty string
 
 // The duties.

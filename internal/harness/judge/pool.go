@@ -35,7 +35,7 @@ func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request
 	case p.TwoBuilds && t.worseOverAllInputs(tally):
 		tally.Ruling = Confirmed
 		return tally, Request{}
-	case ofBoth && (final || staysAway(tally)):
+	case ofBoth && (final || neverReproduced(tally)):
 		tally.Ruling = Inherited
 		return tally, Request{}
 	case p.Sights && tally.Ruling == Rare:
@@ -74,8 +74,8 @@ func (t *Table) isRaceOfBoth(tally Tally) bool {
 	return tally.Hits == 0 && !t.MustReturn && !t.Seen.Target.Failure.Vague()
 }
 
-// crashesBoth reports whether a crash has never come again on an input that crashes the reference. It is what is left of the rule for
-// corrupt memory in a trace, whose thousands of steps may well have an old crash and a new one.
+// crashesBoth reports whether a crash has never come again on an input that crashes the reference. Both crashes may then come from the
+// same corrupt memory. One that does come again is not excused, because a long trace may have an old crash and a new one.
 func (t *Table) crashesBoth(tally Tally) bool {
 	ends := func(run Sample) bool { return run.Reference.Failure.Ended() }
 	return tally.Hits == 0 && t.Seen.Target.Failure.Ended() && slices.ContainsFunc(t.Reruns, ends)
@@ -130,8 +130,8 @@ func decidedByInput(p Policy, tally Tally) bool {
 	return tally.Ruling == Inherited || p.TwoBuilds && tally.Ruling == Confirmed
 }
 
-// staysAway reports whether a failure has had enough reruns to return, and has not.
-func staysAway(tally Tally) bool {
+// neverReproduced reports whether a failure has had enough reruns to return, and has not.
+func neverReproduced(tally Tally) bool {
 	return tally.Hits == 0 && tally.Runs >= LoneReruns
 }
 

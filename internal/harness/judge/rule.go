@@ -40,7 +40,7 @@ type Policy struct {
 }
 
 const (
-	// roundSize is how many runs a round usually has: the fewest that tell always, mostly and seldom apart.
+	// roundSize is how many runs a round usually has: the fewest that distinguish always, mostly and seldom.
 	roundSize = 3
 	// authorityRounds limits the rounds against an authority. Their nine runs leave room for OftenEnough, a majority.
 	authorityRounds = 3
@@ -172,7 +172,7 @@ func (t *Table) explainedNoise() int {
 	return min(hits, 1) * changes(all)
 }
 
-// needsFullRound reports whether single retries must go on after a hit, because the number of controls depends on how steady it is.
+// needsFullRound reports whether single retries must go on after a hit, because the number of controls depends on how reliably it reproduces.
 func (t *Table) needsFullRound(p Policy, tally Tally) bool {
 	return p.Limit > 0 && t.HasControl && tally.Runs < roundSize && tally.Hits > 0 && p.Round == 1
 }

@@ -66,7 +66,7 @@ func (t *Table) failureSymptom() symptom {
 	return s
 }
 
-// same reports whether a side shows the observed failure. The input decides before the name, which changes with the code and the compiler.
+// same reports whether a side shows the observed failure. It relies on the step more than on the signature, which varies between builds.
 func (t *Table) same(seen, got Shown) bool {
 	if got.Failure == seen.Failure {
 		return seen.Failure != ""
@@ -75,7 +75,7 @@ func (t *Table) same(seen, got Shown) bool {
 	if !t.Reduced || got.Step != seen.Step || !bothCrashed {
 		return false
 	}
-	// Chance decides how far a server gets within a step that reads memory which is not its own.
+	// After an invalid read, it is random how far a server gets within the step.
 	return slices.Equal(got.Answer, seen.Answer) || got.Failure.OfMemory() || seen.Failure.OfMemory()
 }
 

@@ -28,7 +28,7 @@ type Shown struct {
 	Failure failure.Signature `json:"failure,omitempty"`
 	// Step is where the failure came. Later steps have larger numbers.
 	Step int `json:"step,omitempty"`
-	// Unfinished is set if the side was not given the input, or if something else has ended its run. It has then survived nothing.
+	// Unfinished is set if the side was not given the input, or if something else has ended its run. The run is then no evidence that it survives.
 	Unfinished bool `json:"unfinished,omitempty"`
 }
 
@@ -57,7 +57,7 @@ type Observation struct {
 	Number bool `json:"number,omitempty"`
 	// MustReturn is set if the other side does not matter unless the observation comes again, as with a timeout.
 	MustReturn bool `json:"must_return,omitempty"`
-	// Reduced is set if a step of the input is one thing that a server can crash on. Crashes at the same step are then the same failure.
+	// Reduced is set if the input is minimal. Two crashes at the same step then count as one failure, even with different stacks.
 	Reduced bool `json:"reduced,omitempty"`
 	// Fuzzed is set if the input may corrupt memory, which shows in another way in each run and each build.
 	Fuzzed bool `json:"fuzzed,omitempty"`
