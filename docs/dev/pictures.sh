@@ -19,6 +19,6 @@ shoot() { # PAGE PICTURE HEIGHT
     ./slotdiff report "$run"
     ./slotdiff fuzz cluster --oracle process --seed 1 --execs 1 --replicas 1 --faults kill,failover --out fuzz
 )
-shoot "$run/report.html" report.png 783 # ends below the stack and the rate of a crash
-shoot "$campaign/report.html" bug.png 761 # ends above the replay command
+shoot "$run/report.html" report.png 588 # ends below the stack and the rate of a crash
+shoot "$campaign/report.html" bug.png 614 # ends above the configuration
 shoot "$work/fuzz/latest/timeline.html" timeline.png 620
