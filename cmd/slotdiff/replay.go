@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/harness/baseline"
@@ -265,9 +266,15 @@ func (r *replayer) caseOf(record replay.Record) (*scenario.Case, error) {
 	return saved, nil
 }
 
+// replayFlags returns the definitions by which a recorded command is read.
+func replayFlags() *pflag.FlagSet {
+	cmd, _, _ := root().Find([]string{"replay"}) // it exists
+	return cmd.Flags()
+}
+
 // adopt sets the flags of a record that the user has not given.
 func (r *replayer) adopt(record replay.Record) error {
-	recorded, control, err := record.Flags()
+	recorded, control, err := record.Flags(replayFlags())
 	if err != nil {
 		return err
 	}

@@ -99,8 +99,8 @@ func findSaved(args []string, hasTarget bool) (s *saved, err error) {
 	case replay.IsEvidence(args[0]):
 		record, _ := replay.Find(args[0], strings.Join(args[1:], "")) // replay reports the error
 		var found bool
-		if s.file, s.recorded, found = record.Schedule(); !found {
-			s.file, s.recorded = record.Trace()
+		if s.file, s.recorded, found = record.Schedule(replayFlags()); !found {
+			s.file, s.recorded = record.Trace(replayFlags())
 		}
 	case len(args) == 1:
 		s.file = args[0]

@@ -2,11 +2,13 @@ package replay
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/kballard/go-shellquote"
+	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
@@ -18,7 +20,8 @@ type Flag struct{ Name, Value string }
 var printfWord = lazyre.New(`^\$\(printf '(.*)'\)$`)
 
 // Flags returns the flags of the recorded command, and whether that compares the oracle with itself. No shell sees the command.
-func (r Record) Flags() (flags []Flag, control bool, err error) {
+// defined has the flags of slotdiff replay, whose values stay as they are.
+func (r Record) Flags(defined *pflag.FlagSet) (flags []Flag, control bool, err error) {
 	if r.Command == "" {
 		return nil, false, nil
 	}
@@ -30,32 +33,48 @@ func (r Record) Flags() (flags []Flag, control bool, err error) {
 	if at < 0 || at+1 == len(words) {
 		return nil, false, fmt.Errorf("%s is not a case; its own command replays it: %s", r.Name, r.Command)
 	}
-	if flags, err = parseFlags(words[at+2:]); err != nil {
+	if flags, err = parseFlags(defined, words[at+2:]); err != nil {
 		return nil, false, fmt.Errorf("replay_cmd %q: %w", r.Command, err)
 	}
 	return flags, words[at] == "control", nil
 }
 
 // parseFlags reads the flags of a recorded command. Stored results have them only as a line for a shell.
-func parseFlags(words []string) (flags []Flag, err error) {
-	for ; len(words) > 0; words = words[1:] {
-		flag, isFlag := strings.CutPrefix(words[0], "--")
-		name, value, joined := strings.Cut(flag, "=")
-		switch {
-		case isFlag && joined:
-		case isFlag && (name == "tls" || name == "new" || name == "allow-additions"):
-			value = "true"
-		case isFlag && len(words) > 1:
-			words, value = words[1:], words[1]
-		default:
-			return nil, fmt.Errorf("%q is not a flag with a value", words[0])
+func parseFlags(defined *pflag.FlagSet, words []string) (flags []Flag, err error) {
+	set := acceptingAll(defined, words)
+	err = set.ParseAll(words, func(f *pflag.Flag, word string) error {
+		value, err := unquote(word)
+		if err != nil {
+			return fmt.Errorf("--%s: %w", f.Name, err)
 		}
-		if m := printfWord.FindStringSubmatch(value); m != nil {
-			if value, err = strconv.Unquote(`"` + m[1] + `"`); err != nil {
-				return nil, fmt.Errorf("--%s: %w", name, err)
-			}
-		}
-		flags = append(flags, Flag{name, value})
+		flags = append(flags, Flag{f.Name, value})
+		return nil
+	})
+	if err == nil && set.NArg() > 0 {
+		return nil, fmt.Errorf("%q is not a flag", set.Arg(0))
 	}
-	return flags, nil
+	return flags, err
+}
+
+// acceptingAll returns the defined flags, and one with a value for each other name among words. Another command or release may have
+// written those, and the caller decides what to leave out.
+func acceptingAll(defined *pflag.FlagSet, words []string) *pflag.FlagSet {
+	set := pflag.NewFlagSet("replay_cmd", pflag.ContinueOnError)
+	set.SetOutput(io.Discard)
+	set.AddFlagSet(defined)
+	for _, word := range words {
+		flag, isFlag := strings.CutPrefix(word, "--")
+		name, _, _ := strings.Cut(flag, "=")
+		if isFlag && set.Lookup(name) == nil {
+			set.String(name, "", "")
+		}
+	}
+	return set
+}
+
+func unquote(word string) (string, error) {
+	if m := printfWord.FindStringSubmatch(word); m != nil {
+		return strconv.Unquote(`"` + m[1] + `"`)
+	}
+	return word, nil
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/pflag"
+
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -76,8 +78,22 @@ func TestReadInput(t *testing.T) {
 func TestFlagsOfARecordedCommand(t *testing.T) {
 	const target = "cmd:sh -c 'x \"$0\"'\t100%"
 	line := evidence.ReplayCommand(evidence.Replay{Case: "my replay.case", Mode: "strict", Seed: 7, Target: target})
-	flags, control, err := Record{Command: evidence.WithCase(line, "a 'b'.case")}.Flags()
+	flags, control, err := Record{Command: evidence.WithCase(line, "a 'b'.case")}.Flags(nil)
 	if want := []Flag{{"mode", "strict"}, {"seed", "7"}, {"target", target}}; err != nil || control || !slices.Equal(flags, want) {
 		t.Errorf("got %q, %v, %v", flags, control, err)
+	}
+}
+
+func TestSwitchOfARecordedCommandTakesNoValue(t *testing.T) {
+	defined := new(pflag.FlagSet)
+	isNew := defined.Bool("new", false, "")
+	flags, _, err := Record{Command: "slotdiff replay x --new --later 1 --seed=2"}.Flags(defined)
+	if want := []Flag{{"new", "true"}, {"later", "1"}, {"seed", "2"}}; err != nil || *isNew || !slices.Equal(flags, want) {
+		t.Errorf("got %q, %v; --new was set: %t", flags, err, *isNew)
+	}
+	for _, damaged := range []string{"--seed", "--new stray"} {
+		if _, _, err := (Record{Command: "slotdiff replay x " + damaged}).Flags(defined); err == nil {
+			t.Errorf("%q is accepted", damaged)
+		}
 	}
 }
