@@ -13,6 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
@@ -159,5 +161,27 @@ func TestUnfinishedReductionIsNotMarkedReduced(t *testing.T) {
 	_, addErr := tri.Add(t.Context(), triage.Candidate{Case: long, Kind: triage.TargetCrash, Small: true})
 	if filed := bugs.Unfixed(tracker.Case); len(filed) != 1 || filed[0].Reduced {
 		t.Error(filed, err, addErr)
+	}
+}
+
+// A build that has lost a feature passes, and the feature's bugs go unseen. The result names and counts it.
+func TestFailuresOnlyMissesALostFeature(t *testing.T) {
+	for _, tc := range []struct {
+		failuresOnly bool
+		counted      outcome.Outcome
+		code         int
+	}{
+		{false, outcome.TargetLacks, 1},
+		{true, outcome.AcceptedLack, 0},
+	} {
+		var env campaign.Env
+		env.Server.Without(feature.Scripts, "it refuses EVAL")
+		out := quiet()
+		o := options(t, out)
+		o.Lacks, o.Triage.OnlyNew, o.Triage.FailuresOnly = env.Lacking(feature.All), true, tc.failuresOnly
+		sum := run(t, &fake{t: t}, o)
+		if sum.ExitCode != tc.code || sum.Outcomes.Steps[tc.counted] != 1 || !strings.Contains(out.String(), "scripts") {
+			t.Errorf("%+v: exit code %d, %v\n%s", tc, sum.ExitCode, sum.Outcomes, out)
+		}
 	}
 }
