@@ -1,13 +1,11 @@
 package main
 
 import (
-	"math"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -74,20 +72,6 @@ func TestReplaySpeaksOfTheFindingItself(t *testing.T) {
 	code, out := w.tool(t, "replay", "old.trace", "--times", "1", "--oracle", "none", "--target", redisWith(t, "", ""))
 	if before, _, _ := strings.Cut(out, "a replica differs"); code != 1 || !strings.Contains(before, "the finding does not reproduce in 1 runs: signal 11 in f") {
 		t.Errorf("exit code %d\n%s", code, out)
-	}
-}
-
-func TestReplayOfAnIntermittentBugRunsUntilItHasAReport(t *testing.T) {
-	const asked = 4
-	shown := new(bugs.Bug)
-	for _, r := range []*bugs.Result{nil, {Runs: asked}, {Present: bugs.Yes, Shown: shown, Hits: asked, Runs: asked}} {
-		if got := (&saved{replayed: r}).episodes(asked); got != asked {
-			t.Errorf("%+v: %d episodes", r, got)
-		}
-	}
-	got := (&saved{replayed: &bugs.Result{Present: bugs.Yes, Shown: shown, Hits: 2, Runs: asked}}).episodes(asked)
-	if missed := math.Pow(0.5, float64(got)); missed > 0.01 {
-		t.Errorf("%d episodes miss a bug of every second run with a chance of %.2f", got, missed)
 	}
 }
 

@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,27 +15,18 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/corpus"
-	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
-	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
-	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
-	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/oracle/bundled"
-	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // campaignUse plugs an engine into the tool: `slotdiff fuzz <name>` with the flags that all campaigns share.
@@ -265,84 +254,52 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	if f.oracle == noOracle && !use.selfChecking && !use.targetOnly && !savedIn(ctx).asksOnlyTarget() {
 		return nil, fmt.Errorf("fuzz %s: %w", use.name, errNoReference)
 	}
-	s := newSession(cmd, f.suiteOptions)
-	target := oracle.Identity{Product: bundled.Product, How: oracle.Bundled}
-	var rules *gate.Gate
-	var env campaign.Env
-	var seeds seeds
-	if use.inProcess != nil && use.inProcess() {
-		if transport.In(ctx) != nil {
-			return nil, fmt.Errorf("fuzz %s: the bundled node has no TLS; with --tls, name a server with --target", use.name)
-		}
-		if rules, err = gate.New(f.gate.Options); err != nil {
+	inProcess := use.inProcess != nil && use.inProcess()
+	if !inProcess && !f.inTurn {
+		if err := f.open(cmd, f.oracle != noOracle && !use.targetOnly && !use.comparesNothing); err != nil {
 			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 		}
-		env.Baseline = rules.Baseline
-		env.Baseline.BindForFuzzing(target)
+		defer func() { err = errors.Join(err, f.opened.Close()) }()
+	}
+	var setup *fuzzing.Setup
+	if inProcess {
+		setup, err = fuzzing.InProcess(ctx, f.gate.Options)
 	} else {
-		if !f.inTurn {
-			if err := f.open(cmd, f.oracle != noOracle && !use.targetOnly && !use.comparesNothing); err != nil {
-				return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
-			}
-			defer func() { err = errors.Join(err, f.opened.Close()) }()
-		}
-		ctx, rules, target = f.opened.Context(ctx), f.opened.Gate, f.opened.Target.Identity()
-		if env, seeds, err = f.env(); err != nil {
-			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
-		}
+		ctx = f.opened.Context(ctx)
+		setup, err = fuzzing.OnServers(f.opened, f.corpus, f.parallel)
 	}
-	env.Bugs, env.Change = f.bugs, f.change
-	opts := f.options(s, env) // before the holds are added, so triage sees only the oracle's bugs
-	var less []string
-	if env.Target != nil {
-		if less, err = env.Without(rules.Baseline.Lists(), target); err != nil {
-			return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
-		}
-	}
-	eng, err := f.newEngine(ctx, use, env)
 	if err != nil {
-		if f.resume != "" || register.Of(env.Oracle, env.Target).Unruled() == nil {
-			return nil, err
-		}
-		eng, use = unmade{use.name, err}, campaignUse{name: use.name}
+		return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
-	if c, ok := eng.(io.Closer); ok { // before the sides that its servers belong to
-		defer func() { err = errors.Join(err, c.Close()) }()
-	}
-	if env.OnlyNew { // only the reference may narrow a campaign
-		use.features |= env.Server.Lacks &^ env.Reference.Lacks
-	}
-	opts.Shard, opts.Corpus, opts.Own, opts.Lacks = shard, seeds.all, seeds.own, env.Lacking(use.features)
-	if target.How == oracle.Command && target.Digest == "" {
-		target.Digest = commandDigest(target.Argv)
-	}
-	if env.Oracle != nil {
-		opts.Triage.Memory.Build, opts.Triage.Memory.Inherited = buildOf(env.Oracle.Identity()), seeds.inherited
-	}
-	opts.Target, opts.Triage.AllowNet = target, loopback.In(ctx).Nets()
-	opts.Triage.Flags = append(opts.Triage.Flags, transport.Flags(ctx)...)
-	if env.OnlyNew {
-		opts.Triage.Flags = append(opts.Triage.Flags, "--new")
-	}
-	opts.Command = strings.TrimPrefix(evidence.CommandLine(os.Args[min(1, len(os.Args)):]...), evidence.Program()+" ")
-	if use.adjust != nil {
-		use.adjust(env, &opts)
-	}
-	opts.Untested = f.untested(cmd, use, less)
-	if done, err := savedIn(ctx).before(ctx, eng, opts.Triage); done {
-		return nil, err
-	}
-	if opts.UntilFinding {
-		opts.Execs = savedIn(ctx).episodes(opts.Execs)
-	}
-	opts.Duration, opts.SetUp = afterSetUp(opts.Duration, time.Since(began))
-	if sum, err = campaign.Run(ctx, eng, opts); sum != nil {
-		err = errors.Join(err, f.writeLists(s, rules.Baseline, target, sum))
+	setup.Env.Bugs, setup.Env.Change = f.bugs, f.change
+	s := newSession(cmd, f.suiteOptions)
+	if sum, err = setup.Run(ctx, f.fuzzer(ctx, cmd, use), f.options(s, shard), began); sum != nil {
+		err = errors.Join(err, f.writeLists(s, setup.Baseline, setup.Target, sum))
 	}
 	if sum != nil && !f.inTurn && !savedIn(ctx).aside {
 		err = errors.Join(err, f.conclude(sum))
 	}
 	return sum, err
+}
+
+func (f *campaignFlags) fuzzer(ctx context.Context, cmd *cobra.Command, use campaignUse) fuzzing.Fuzzer {
+	return fuzzing.Fuzzer{
+		Name: use.name, Features: use.features,
+		New: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
+			return f.newEngine(ctx, use, env)
+		},
+		Prepare: func(eng campaign.Engine, env campaign.Env, opts *campaign.Options) (done bool, err error) {
+			if use.adjust != nil {
+				use.adjust(env, opts)
+			}
+			opts.Untested = f.untested(cmd, use, opts.Untested)
+			done, err = savedIn(ctx).before(ctx, eng, opts.Triage)
+			if opts.UntilFinding {
+				opts.Execs = replay.Episodes(savedIn(ctx).replayed, opts.Execs)
+			}
+			return done, err
+		},
+	}
 }
 
 // untested returns what an engine leaves out, and then what the baseline does. It prints the former if no result will.
@@ -369,13 +326,6 @@ func (f *campaignFlags) recordFailure(engine string, shard campaign.Shard, err e
 	return errors.Join(err, campaign.RecordFailure(f.out, engine, shard, err))
 }
 
-// afterSetUp charges a slow set-up to the campaign's duration, of which it leaves at least a third. It returns the rest of both.
-func afterSetUp(duration, setUp time.Duration) (time.Duration, time.Duration) {
-	const usual = 2 * time.Second
-	charged := min(max(0, setUp-usual), duration*2/3)
-	return duration - charged, setUp - charged
-}
-
 // writeLists writes the new differences where --update-baseline or --learn says.
 func (f *campaignFlags) writeLists(s *session, b *baseline.Baseline, target oracle.Identity, sum *campaign.Summary) error {
 	note, err := b.WriteFindings()
@@ -391,91 +341,18 @@ func (f *campaignFlags) writeLists(s *session, b *baseline.Baseline, target orac
 	return err
 }
 
-// buildOf identifies a server's program and its arguments. It is empty unless both the server and a file say which build it is: the file may
-// be a script that starts any, and a server may report any id.
-func buildOf(id oracle.Identity) string {
-	if id.How == oracle.Command && id.Digest == "" {
-		id.Digest = commandDigest(id.Argv)
-	}
-	if id.BuildID == "" || id.Digest == "" {
-		return ""
-	}
-	return fmt.Sprint(evidence.Build(&id), id.Argv[min(1, len(id.Argv)):])
-}
-
-// seeds has the digests of all seed cases and of those from --corpus, and what that corpus remembers.
-type seeds struct {
-	all, own  string
-	inherited map[string]bool
-}
-
-// env returns the engine's configuration: the cases of the suite and the corpus, the baseline, and what the target lacks.
-func (f *campaignFlags) env() (env campaign.Env, seeds seeds, err error) {
-	sides := f.opened.Sides
-	list, err := quirks.Load()
-	if err != nil {
-		return env, seeds, err
-	}
-	cases, err := scenario.Load(catalog.FS())
-	if err != nil {
-		return env, seeds, err
-	}
-	cases = slices.DeleteFunc(cases, matrix.IsSheet) // they are enumerated, and far too long to vary
-	if sides.Oracle != nil && feature.DialectOf(sides.Oracle.Identity()) == bus.Valkey {
-		own, err := catalog.Valkey()
-		if err != nil {
-			return env, seeds, err
-		}
-		cases = append(cases, slices.DeleteFunc(own, func(c *scenario.Case) bool { return !runner.HasBehaviorOf(c, sides.Oracle.Identity()) })...)
-	}
-	ours := len(cases)
-	if f.corpus != "" {
-		entries, err := corpus.Read(f.corpus)
-		if err == nil {
-			seeds.inherited, err = corpus.ReadInherited(f.corpus)
-		}
-		if err != nil {
-			return env, seeds, err
-		}
-		for _, e := range entries {
-			cases = append(cases, e.Case)
-		}
-	}
-	seeds.all, seeds.own = corpus.Digest(cases), corpus.Digest(cases[ours:])
-	fit := max(1, resources.Files()/(2*resources.SideFiles(2))) // the smallest episodes; larger ones wait for their files
-	env = envOf(f.opened)
-	env.Quirks, env.Corpus, env.Parallel = list, cases, min(f.parallel, fit)
-	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
-		if _, limited := d.(oracle.Limited); limited && f.parallel > 1 {
-			return env, seeds, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")
-		}
-	}
-	if f.control {
-		return env, seeds, nil
-	}
-	env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return env.Baseline.Skip(c.Name()) != "" })
-	return env, seeds, nil
-}
-
-func (f *campaignFlags) options(s *session, env campaign.Env) campaign.Options {
+func (f *campaignFlags) options(s *session, shard campaign.Shard) campaign.Options {
 	opts := campaign.Options{
 		Seed: f.seed, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding, FailFlaky: f.gate.FailFlaky,
 		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json", NoSummary: f.inTurn,
-		Triage: triage.Options{
-			Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), Baseline: env.Baseline, Quirks: env.Quirks,
-			ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords(), OnlyNew: env.OnlyNew, Unrecorded: env.Unrecorded, Bugs: env.Bugs,
-		},
+		Shard: shard, Triage: triage.Options{ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords()},
+		Command: strings.TrimPrefix(evidence.CommandLine(os.Args[min(1, len(os.Args)):]...), evidence.Program()+" "),
 	}
 	opts.Commit, opts.Triage.FailuresOnly = f.commit, f.failuresOnly
 	opts.Brief, opts.Terminal = !f.verbose, isTerminal(s.stdout)
 	opts.Triage.OracleFlag, opts.Triage.TargetFlag = f.namedServers()
 	if f.control {
 		opts.Triage.Command = "control"
-	}
-	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
-		if _, limited := d.(oracle.Limited); limited {
-			opts.Serial, opts.Triage.Parallel = true, 1
-		}
 	}
 	return opts
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -117,7 +118,7 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 		return fmt.Errorf("--faults: %w", err)
 	}
 	if c.replay != "" {
-		if c.opts.Schedule, err = readSchedule(c.replay); err != nil {
+		if c.opts.Schedule, err = replay.ReadSchedule(c.replay); err != nil {
 			return err
 		}
 		if err := cluster.Validate(c.opts.Schedule); err != nil {

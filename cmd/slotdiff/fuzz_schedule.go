@@ -2,22 +2,16 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/harness/textfile"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 )
 
@@ -78,7 +72,7 @@ func (f *scheduleFuzz) open() (err error) {
 	case f.replay == "":
 		return nil
 	}
-	if f.Only, err = readSchedule(f.replay); err != nil || f.trace == "" {
+	if f.Only, err = replay.ReadSchedule(f.replay); err != nil || f.trace == "" {
 		return err
 	}
 	f.traceFile, err = os.Create(f.trace)
@@ -92,58 +86,4 @@ func (f *scheduleFuzz) Close() error {
 		return nil
 	}
 	return f.traceFile.Close()
-}
-
-func readSchedule(file string) (*sim.Schedule, error) {
-	text, err := textfile.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	s := new(sim.Schedule)
-	return s, prefixed(file, s.UnmarshalText(text))
-}
-
-func isForSimulator(s *sim.Schedule, hasTarget bool) bool {
-	return s.Engine == sim.Simulator || s.Engine == "" && !hasTarget && cluster.Validate(s) != nil
-}
-
-// findSchedule returns the schedule for the simulator that the arguments of replay select, or "" if they are about something else. A file
-// that names no engine is one if real clusters cannot run it, unless a target is named. A finding may also lie next to the
-// campaigns, which come first.
-func findSchedule(args []string, hasTarget bool) (string, error) {
-	dir, name := args[0], strings.Join(args[1:], "")
-	if len(args) == 1 && bugs.KindOfFile(dir) == bugs.Schedule {
-		s, err := readSchedule(dir)
-		if schedule.IsFinding(dir) || err == nil && isForSimulator(s, hasTarget) {
-			return dir, err
-		}
-	}
-	if replay.IsEvidence(dir) {
-		record, err := replay.Find(dir, name)
-		if file := filepath.Join(filepath.Dir(record.File), "repro"+schedule.Ext); err == nil && schedule.IsFinding(file) {
-			return file, nil
-		}
-	}
-	var files []string
-	entries, _ := os.ReadDir(dir) // the argument need not be a directory
-	for _, e := range entries {
-		file := filepath.Join(dir, e.Name())
-		if !strings.HasPrefix(e.Name(), name) || !schedule.IsFinding(file) {
-			continue
-		}
-		if e.Name() == name+schedule.Ext {
-			return file, nil
-		}
-		files = append(files, file)
-	}
-	if files == nil {
-		return "", nil
-	}
-	if _, err := replay.Find(dir, name); name == "" && !errors.Is(err, replay.ErrNoEvidence) {
-		return "", nil
-	}
-	if len(files) > 1 {
-		return "", fmt.Errorf("replay: %s has %d schedules; name one:\n  %s", dir, len(files), strings.Join(files, "\n  "))
-	}
-	return files[0], nil
 }

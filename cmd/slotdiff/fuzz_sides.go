@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
@@ -27,22 +26,6 @@ func (s *session) openFuzzing(ctx context.Context, needsReference bool) (*gate.S
 		return nil, errors.Join(errors.New("needs a live reference. "+strings.Join(suite.Why, "\n")), suite.Close())
 	}
 	return suite, err
-}
-
-// envOf describes the sides to an engine.
-func envOf(suite *gate.Suite) campaign.Env {
-	env := campaign.Env{Oracle: suite.Oracle, Target: suite.Target}
-	probed := suite.Probed
-	if probed == nil { // a control
-		return env
-	}
-	env.Baseline, env.Unrecorded = suite.Baseline, !suite.IsRecordedBuild()
-	env.Server, env.Hook = probed.Server, probed.Hook
-	if probed.Reference != nil {
-		env.OnlyNew = true
-		env.SetReference(probed.Reference.Server)
-	}
-	return env
 }
 
 // open opens the sides of a campaign, and prints what they are.
@@ -82,16 +65,4 @@ func (f *campaignFlags) newEngine(ctx context.Context, use campaignUse, env camp
 		}
 	}
 	return campaign.SetUp(ctx, func(ctx context.Context) (campaign.Engine, error) { return use.engine(ctx, env) })
-}
-
-// unmade stands for an engine that could not be made. Its campaign only has the failures of the probes judged.
-type unmade struct {
-	name string
-	why  error
-}
-
-func (u unmade) Name() string { return u.name }
-
-func (u unmade) Episode(context.Context, uint64) (campaign.Stats, []triage.Candidate, error) {
-	return campaign.Stats{}, nil, u.why
 }

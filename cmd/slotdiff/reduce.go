@@ -17,6 +17,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -44,7 +46,7 @@ reduced on the target alone.`,
 			if err := opt.check(); err != nil {
 				return err
 			}
-			file, err := fileOf(args[0], evidence.DefaultDir)
+			file, err := replay.FileOf(args[0], evidence.DefaultDir)
 			if err != nil {
 				return fmt.Errorf("reduce: %w", err)
 			}
@@ -85,7 +87,7 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 			output = strings.ReplaceAll(c.Name(), "/", "_") + ".reduced" + scenario.Ext
 		}
 	}
-	env := envOf(sides)
+	env := fuzzing.EnvOf(sides)
 	t := triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed(), OnlyNew: env.OnlyNew, ReduceBudget: budget})
 	g, small, err := t.Reduce(ctx, triage.Candidate{Case: c, Seed: s.seed})
 	if err != nil {
@@ -102,11 +104,11 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 // reduceSaved reduces a trace or a schedule, for the bug that it was saved for.
 func (s *session) reduceSaved(from *cobra.Command, in *saved, budget time.Duration, output string) error {
 	in.first = func(ctx context.Context, bench bugs.Bench) (done bool, _ error) {
-		seen := bugs.Replay(ctx, bench, in.bug, bugs.Effort{})
+		seen := bugs.Replay(ctx, bench, in.Bug, bugs.Effort{})
 		if !seen.Shows() {
-			return true, fmt.Errorf("the target passes this %s in %d runs, so there is nothing to reduce", in.bug.Kind[1:], seen.Runs)
+			return true, fmt.Errorf("the target passes this %s in %d runs, so there is nothing to reduce", in.Bug.Kind[1:], seen.Runs)
 		}
-		seen.Shown.Hits, seen.Shown.Runs = in.bug.Hits+seen.Hits, in.bug.Runs+seen.Runs
+		seen.Shown.Hits, seen.Shown.Runs = in.Bug.Hits+seen.Hits, in.Bug.Runs+seen.Runs
 		limited, cancel := context.WithTimeout(ctx, budget)
 		defer cancel()
 		small := bench.Shrink(limited, seen.Shown)
@@ -115,13 +117,13 @@ func (s *session) reduceSaved(from *cobra.Command, in *saved, budget time.Durati
 		}
 		return true, s.writeReduced(ctx, in, small, output)
 	}
-	wrap := func(err error) error { return prefixed("reduce: "+in.file, err) }
+	wrap := func(err error) error { return prefixed("reduce: "+in.File, err) }
 	return in.runAside(from, true, wrap, "--max-reduce-time", budget.String())
 }
 
 func (s *session) writeReduced(ctx context.Context, in *saved, small *bugs.Bug, output string) error {
 	ext := string(small.Kind)
-	output = cmp.Or(output, strings.TrimSuffix(in.file, ext)+".reduced"+ext)
+	output = cmp.Or(output, strings.TrimSuffix(in.File, ext)+".reduced"+ext)
 	err, written := os.WriteFile(output, small.Text, 0o644), output
 	if script := output + ".py"; small.Script != nil {
 		err, written = cmp.Or(err, os.WriteFile(script, small.Script, 0o644)), output+" and "+script
@@ -133,10 +135,10 @@ func (s *session) writeReduced(ctx context.Context, in *saved, small *bugs.Bug, 
 	if !small.Reduced {
 		ending = "; not fully reduced, so try again on the result"
 	}
-	if in.needsOnlyTarget() {
+	if in.NeedsOnlyTarget() {
 		s.oracle, s.gate.New = noOracle, false
 	}
 	fmt.Fprintf(safetext.Writer{W: s.stdout}, "reduced from %d steps to %d%s\n%s\nreproduced in %d of %d runs\nwritten to %s\nreplay: %s\n",
-		in.bug.Steps, small.Steps, ending, small.Title, small.Hits, small.Runs, written, replayOf(ctx, output, &s.suiteOptions))
+		in.Bug.Steps, small.Steps, ending, small.Title, small.Hits, small.Runs, written, replayOf(ctx, output, &s.suiteOptions))
 	return nil
 }

@@ -109,7 +109,7 @@ type replayer struct {
 
 func (r *replayer) replay(args []string, bisect bool) (err error) {
 	if len(args) == 1 && !replay.HasFlags(args[0]) {
-		if args[0], err = fileOf(args[0], r.opt.out); err != nil {
+		if args[0], err = replay.FileOf(args[0], r.opt.out); err != nil {
 			return fmt.Errorf("replay: %w", err)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -30,7 +30,7 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 	if len(cases) > 0 {
 		file = filepath.FromSlash(cases[0].Path)
 	}
-	if isOfBug(file) {
+	if replay.IsOfBug(file) {
 		if err := r.askFirst(s, cases[0], file); err != nil {
 			return err
 		}
@@ -75,7 +75,7 @@ func (r *replayer) askFirst(s *session, c *scenario.Case, file string) error {
 			s.oracle = gate.Recorded
 		}
 	}
-	s.before = func(ctx context.Context, suite *gate.Suite) string { return r.ask(ctx, caseBench(suite), b) }
+	s.before = func(ctx context.Context, suite *gate.Suite) string { return r.ask(ctx, fuzzing.CaseReplayer(suite), b) }
 	return nil
 }
 
@@ -160,11 +160,9 @@ func (r *replayer) ofInput(file string) (*scenario.Case, error) {
 	return c, err
 }
 
-var oddInName = lazyre.New(`[^\w-]+`)
-
 func (r *replayer) saveInput(file string, input []byte) (*scenario.Case, error) {
 	name := filepath.Base(file)
-	base := oddInName.ReplaceAllString(name[:min(100, len(name))], "_")
+	base := replay.SafeName(name[:min(100, len(name))])
 	if _, taken := r.inputs[base+scenario.Ext]; taken { // each instance of AFL++ counts from zero
 		base += "-" + strconv.Itoa(len(r.inputs))
 	}

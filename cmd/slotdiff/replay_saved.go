@@ -21,9 +21,9 @@ import (
 // replaySaved replays a trace or a schedule. If it was saved for a bug, it first says whether that very bug is still there.
 func (r *replayer) replaySaved(s *saved, bisect bool) error {
 	flags := r.cmd.Flags()
-	if nameOfBug(s.bug) != "" || bisect || r.opt.times > 1 {
+	if nameOfBug(s.Bug) != "" || bisect || r.opt.times > 1 {
 		s.first = func(ctx context.Context, bench bugs.Bench) (done bool, _ error) {
-			answer := r.ask(ctx, bench, s.bug)
+			answer := r.ask(ctx, bench, s.Bug)
 			s.replayed = r.replayed
 			out := r.cmd.OutOrStdout()
 			if r.opt.format != "text" {
@@ -33,7 +33,7 @@ func (r *replayer) replaySaved(s *saved, bisect bool) error {
 			return bisect, nil
 		}
 	}
-	ofCollection := isOfBug(s.file) && !flags.Changed("oracle") && !flags.Changed("new")
+	ofCollection := replay.IsOfBug(s.File) && !flags.Changed("oracle") && !flags.Changed("new")
 	words := s.words(r.cmd, bisect || ofCollection, func(f *pflag.Flag) bool {
 		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" // a run repeats these in every replay command
 		return !ofCases && f.Name != "bisect"
@@ -46,7 +46,7 @@ func (r *replayer) replaySaved(s *saved, bisect bool) error {
 	case s.summary == nil && r.replayed.Shows():
 		return exitWith(verdict.ExitDivergence, nil)
 	}
-	return r.despitePass(s.file)
+	return r.despitePass(s.File)
 }
 
 // despitePass returns the error for a replay whose report has passed, although the bug is not known to be gone.
@@ -54,7 +54,7 @@ func (r *replayer) despitePass(file string) error {
 	switch {
 	case r.replayed.Shows():
 		return &exitError{verdict.ExitDivergence, errors.New("the finding reproduced at first, so the exit code is 1, although the runs in the report passed")}
-	case r.replayed != nil && r.replayed.Runs == 0 && isOfBug(file):
+	case r.replayed != nil && r.replayed.Runs == 0 && replay.IsOfBug(file):
 		return &exitError{outcome.ExitInconclusive, errors.New(replay.Sentence(r.replayed))}
 	}
 	return nil
@@ -110,7 +110,7 @@ func replayEach(args []string, one func(args []string) error) (first error) {
 // demandTarget returns an error if the bug of another server would be tested on the bundled node. A record has no command to take
 // instead, because anyone who can edit it could then run a program.
 func (r *replayer) demandTarget(file string) error {
-	if !isOfBug(file) || r.cmd.Flags().Changed("target") {
+	if !replay.IsOfBug(file) || r.cmd.Flags().Changed("target") {
 		return nil
 	}
 	b, err := bugs.ReadFile(file)

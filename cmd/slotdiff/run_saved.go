@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -39,19 +40,19 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 			return nil, err
 		}
 		for _, file := range files {
-			if kind := bugs.KindOfFile(file); kind != bugs.Trace && kind != bugs.Schedule && !isOfBug(file) {
+			if kind := bugs.KindOfFile(file); kind != bugs.Trace && kind != bugs.Schedule && !replay.IsOfBug(file) {
 				patterns = append(patterns, file)
 				continue
 			}
 			s, err := findSaved([]string{file}, r.from.Flags().Changed("target"))
 			if s == nil && err == nil {
-				s = &saved{file: file}
-				s.bug, err = bugs.ReadFile(file)
+				s = &saved{Saved: replay.Saved{File: file}}
+				s.Bug, err = bugs.ReadFile(file)
 			}
 			if err != nil {
 				return nil, err
 			}
-			taken := slices.ContainsFunc(r.list, func(old *saved) bool { return old.file == s.file }) // a duplicate also comes with its bug
+			taken := slices.ContainsFunc(r.list, func(old *saved) bool { return old.File == s.File }) // a duplicate also comes with its bug
 			if shard.Index == 0 && !taken {
 				r.list = append(r.list, s)
 			}
@@ -67,7 +68,7 @@ func (r *regressionTests) filesOf(arg, out string) ([]string, error) {
 		}
 	}
 	if bugs.Folders(arg) == nil {
-		file, err := fileOf(arg, out)
+		file, err := replay.FileOf(arg, out)
 		return []string{file}, err
 	}
 	files, problems := bugs.FixedReproducers(arg)
@@ -83,14 +84,14 @@ var mixesServers = lazyre.New(`(?m)^mixes:`)
 
 // needNoReference reports whether there are tests, and the run's own reference would add nothing to them.
 func (r *regressionTests) needNoReference() bool {
-	return r.list != nil && !slices.ContainsFunc(r.list, func(s *saved) bool { return mixesServers.Match(s.bug.Text) })
+	return r.list != nil && !slices.ContainsFunc(r.list, func(s *saved) bool { return mixesServers.Match(s.Bug.Text) })
 }
 
 // parts runs the tests.
 func (r *regressionTests) parts(ctx context.Context, suite *gate.Suite) (all []swarm.Part, problems error) {
 	for _, s := range r.list {
 		run := r.runFile
-		if isOfBug(s.file) {
+		if replay.IsOfBug(s.File) {
 			run = r.runBug
 		}
 		parts, err := run(ctx, suite, s)
@@ -103,25 +104,25 @@ func (r *regressionTests) parts(ctx context.Context, suite *gate.Suite) (all []s
 func (r *regressionTests) runBug(ctx context.Context, suite *gate.Suite, s *saved) (_ []swarm.Part, err error) {
 	began := time.Now()
 	s.first = func(ctx context.Context, bench bugs.Bench) (done bool, _ error) {
-		if _, err := bench.Read(ctx, s.file, s.bug); err != nil {
+		if _, err := bench.Read(ctx, s.File, s.Bug); err != nil {
 			return true, unreadable([]string{err.Error()})
 		}
-		s.replayed = new(bugs.Replay(ctx, bench, s.bug, bugs.Effort{}))
+		s.replayed = new(bugs.Replay(ctx, bench, s.Bug, bugs.Effort{}))
 		return true, ctx.Err()
 	}
 	if s.fuzzer == nil {
-		_, err = s.first(ctx, caseBench(suite))
+		_, err = s.first(ctx, fuzzing.CaseReplayer(suite))
 	} else {
 		err = s.runAside(r.from, true, func(err error) error { return err })
 	}
 	if s.replayed == nil || ctx.Err() != nil {
 		return nil, err
 	}
-	res, failed := replay.AsTest(r.nameOf(s), s.bug, s.replayed, suite.Baseline, began)
+	res, failed := replay.AsTest(r.nameOf(s), s.Bug, s.replayed, suite.Baseline, began)
 	p := swarm.Part{Result: res}
 	if failed != nil {
-		p.Input, p.Page = s.bug.Kind.File(), failed.Described()
-		p.Files = map[string][]byte{p.Input: s.bug.Text}
+		p.Input, p.Page = s.Bug.Kind.File(), failed.Described()
+		p.Files = map[string][]byte{p.Input: s.Bug.Text}
 		p.Private = []int{res.Steps[0].Line} // any stored bug may have shipped
 	}
 	return []swarm.Part{p}, err
@@ -141,8 +142,8 @@ func (r *regressionTests) runFile(_ context.Context, suite *gate.Suite, s *saved
 		return err
 	}
 	more := []string{"--fail-fast"}
-	if s.bug.Kind == bugs.Trace {
-		more = append(more, "--execs", strconv.Itoa(s.bug.Attempts()))
+	if s.Bug.Kind == bugs.Trace {
+		more = append(more, "--execs", strconv.Itoa(s.Bug.Attempts()))
 	}
 	err = s.runAside(r.from, !suite.Pair, collect, more...)
 	return parts, err
@@ -150,8 +151,8 @@ func (r *regressionTests) runFile(_ context.Context, suite *gate.Suite, s *saved
 
 // nameOf begins the names of a test's results. The id of a bug spells out its trigger, so a public run only numbers the bugs.
 func (r *regressionTests) nameOf(s *saved) string {
-	if s.bug.ID != "" && evidence.HidesShipped(os.Getenv(stepSummary) != "") {
+	if s.Bug.ID != "" && evidence.HidesShipped(os.Getenv(stepSummary) != "") {
 		return fmt.Sprintf("saved/bug-%d", slices.Index(r.list, s)+1)
 	}
-	return "saved/" + strings.Trim(oddInName.ReplaceAllString(cmp.Or(s.bug.ID, s.file), "_"), "_")
+	return "saved/" + strings.Trim(replay.SafeName(cmp.Or(s.Bug.ID, s.File)), "_")
 }

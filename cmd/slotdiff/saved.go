@@ -3,11 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -16,13 +14,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/cluster"
-	"github.com/slotdiff/slotdiff/fuzz/schedule"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
 
 // This file lets replay, reduce and run take whatever a fuzzer has saved. They run a case themselves, and hand a trace or a schedule to the
@@ -30,11 +23,8 @@ import (
 
 // saved is a trace, a schedule, or the case of a bug, which has no fuzzer. While its fuzzer runs, it is in the context.
 type saved struct {
-	file   string
-	bug    *bugs.Bug
+	replay.Saved
 	fuzzer *cobra.Command
-	// recorded are the flags that come with the file. The user's override them.
-	recorded []replay.Flag
 	// first, if not nil, is called once the servers are open. If it returns true, the fuzzer runs no campaign.
 	first func(context.Context, bugs.Bench) (done bool, err error)
 	// replayed is what first has seen, or nil.
@@ -64,78 +54,17 @@ func (s *saved) before(ctx context.Context, eng campaign.Engine, opts triage.Opt
 	return done || opts.Oracle == nil && s.fuzzer.Name() == "cluster", err // its episodes need a reference
 }
 
-// isOfBug reports whether a file is the reproducer in the folder of a bug.
-func isOfBug(file string) bool {
-	dir := filepath.Dir(file)
-	return bugs.IsFolder(dir) && bugs.ReproducerIn(dir) == filepath.Clean(file)
-}
-
-// caseBench runs the cases of bugs on the servers of a run.
-func caseBench(suite *gate.Suite) bugs.Bench {
-	env := envOf(suite)
-	return triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()}).Bench()
-}
-
-// episodes returns how many a campaign that stops at its first finding may run. If the bug has just shown in only some runs, those that
-// were asked for could all miss it, and the report would say that nothing was found.
-func (s *saved) episodes(asked uint64) uint64 {
-	r := s.replayed
-	if asked == 0 || !r.Shows() || r.Hits == r.Runs {
-		return asked
-	}
-	needed := (&bugs.Reproducer{Hits: r.Hits, Runs: r.Runs}).Attempts()
-	return max(asked, uint64(needed))
-}
-
-// findSaved returns nil unless some arguments name a trace, a schedule, or a finding that has one and no case.
-func findSaved(args []string, hasTarget bool) (s *saved, err error) {
-	s = &saved{}
-	if s.file, err = findSchedule(args, hasTarget); err != nil {
+// findSaved is [replay.FindSaved] with the fuzzer's command.
+func findSaved(args []string, hasTarget bool) (*saved, error) {
+	found, err := replay.FindSaved(args, hasTarget, replayFlags)
+	if found == nil {
 		return nil, err
 	}
-	simulated := s.file != ""
-	switch {
-	case simulated:
-	case replay.IsEvidence(args[0]):
-		record, _ := replay.Find(args[0], strings.Join(args[1:], "")) // replay reports the error
-		var found bool
-		if s.file, s.recorded, found = record.Schedule(replayFlags()); !found {
-			s.file, s.recorded = record.Trace(replayFlags())
-		}
-	case len(args) == 1:
-		s.file = args[0]
-	}
-	switch kind := bugs.KindOfFile(s.file); {
-	case simulated:
-		s.fuzzer = fuzzScheduleCommand()
-	case kind == bugs.Schedule:
-		s.fuzzer = fuzzClusterCommand()
-	case kind == bugs.Trace:
-		s.fuzzer = fuzzSwarmCommand()
-	default:
-		return nil, nil
-	}
-	if s.bug, err = bugs.ReadFile(s.file); err != nil {
-		return nil, err
-	}
-	if fault := schedule.FaultOf(s.bug.Text); simulated && fault != "" {
-		s.recorded = []replay.Flag{{Name: "fault", Value: string(fault)}}
-	}
-	return s, nil
+	commands := map[string]func() *cobra.Command{"schedule": fuzzScheduleCommand, "cluster": fuzzClusterCommand, "swarm": fuzzSwarmCommand}
+	return &saved{Saved: *found, fuzzer: commands[found.Fuzzer]()}, nil
 }
 
-// mixesBuilds matches the line of a trace that needs a reference.
-var mixesBuilds = lazyre.New(`(?m)^\s*reference\s`)
-
-// needsOnlyTarget reports whether the file's bug shows without a reference.
-func (s *saved) needsOnlyTarget() bool {
-	if s.fuzzer.Name() == "cluster" {
-		return isOfBug(s.file) && cluster.NeedsOnlyTarget(s.bug.Text, s.bug.Signature)
-	}
-	return s.bug.Kind == bugs.Trace && !mixesBuilds.Match(s.bug.Text)
-}
-
-func (s *saved) asksOnlyTarget() bool { return s.first != nil && s.needsOnlyTarget() }
+func (s *saved) asksOnlyTarget() bool { return s.first != nil && s.NeedsOnlyTarget() }
 
 // serverFlags are those that say how the servers are started.
 var serverFlags = []string{"oracle", "target", "new", "upgrade-from", "without", "topology-hook", "tls", "fault"}
@@ -143,14 +72,14 @@ var serverFlags = []string{"oracle", "target", "new", "upgrade-from", "without",
 // words returns the flags for the fuzzer: the recorded ones, and those of the user's that it is to get. With alone, a file that needs no
 // reference gets none.
 func (s *saved) words(from *cobra.Command, alone bool, passes func(*pflag.Flag) bool) []string {
-	given, words := from.Flags(), []string{"--replay", s.file}
-	alone = alone && s.needsOnlyTarget()
+	given, words := from.Flags(), []string{"--replay", s.File}
+	alone = alone && s.NeedsOnlyTarget()
 	add := func(name, value string) {
 		if !alone || name != "oracle" && name != "new" {
 			words = append(words, "--"+name+"="+value)
 		}
 	}
-	for _, f := range s.recorded {
+	for _, f := range s.Recorded {
 		if f.Name == "control" && !given.Changed("target") || slices.Contains(serverFlags, f.Name) && !given.Changed(f.Name) {
 			add(f.Name, f.Value)
 		}
@@ -197,20 +126,4 @@ func (s *saved) runAside(from *cobra.Command, alone bool, then func(error) error
 		return slices.Contains(serverFlags, f.Name) || slices.Contains([]string{"allow-net", "slowdown", "baseline"}, f.Name)
 	})
 	return then(s.run(from, io.Discard, slices.Concat(words, more, []string{"--out", dir})))
-}
-
-// fileOf returns the file that an argument stands for: the reproducer in the folder of a bug or a finding, or a copy below dir of a case whose
-// name does not say what it is. Any other argument is returned as it is.
-func fileOf(arg, dir string) (string, error) {
-	if file := bugs.ReproducerIn(arg); file != "" {
-		return file, nil
-	} else if bugs.IsFolder(arg) {
-		return "", fmt.Errorf("%s has no reproducer; its %s says where the bug was seen", arg, bugs.PageFile)
-	}
-	if scenario.IsFile(arg) || bugs.KindOfFile(arg) != bugs.Case {
-		return arg, nil
-	}
-	text, err := os.ReadFile(arg)
-	copied := filepath.Join(dir, "inputs", oddInName.ReplaceAllString(filepath.Base(arg), "_")+scenario.Ext)
-	return copied, errors.Join(err, os.MkdirAll(filepath.Dir(copied), 0o755), os.WriteFile(copied, text, 0o644))
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/buildid"
 	"github.com/slotdiff/slotdiff/internal/app/doctor"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
@@ -352,7 +353,7 @@ func (s *session) warn(text string) {
 func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evidence.Options {
 	target := opened.Target.Identity()
 	if target.How == oracle.Command && target.Digest == "" {
-		target.Digest = commandDigest(target.Argv)
+		target.Digest = buildid.OfCommand(target.Argv)
 	}
 	opt := evidence.Options{
 		Dir: s.out, Command: s.command, Args: slices.Concat(os.Args[1:], s.failed.adopted), Seed: s.seed, BuiltIn: !checkout.Here(), Recorded: opened.Recorded(),

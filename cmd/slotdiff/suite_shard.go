@@ -1,12 +1,8 @@
 package main
 
 import (
-	"crypto/sha256"
 	"errors"
-	"fmt"
-	"io"
 	"os"
-	"os/exec"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
@@ -29,26 +25,4 @@ func (o *suiteOptions) recordFailure(command string, err error) error {
 		})
 	}
 	return &exitError{verdict.ExitUsage, errors.Join(err, werr)}
-}
-
-// commandDigest identifies the build of a cmd: target, so that merge does not mix two. It covers the program and, for an interpreter,
-// the script that is its first argument. It is empty if neither can be read.
-func commandDigest(argv []string) string {
-	h, read := sha256.New(), false
-	for i, name := range argv[:min(2, len(argv))] {
-		if path, err := exec.LookPath(name); i == 0 && err == nil {
-			name = path
-		}
-		if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
-			continue
-		}
-		if f, err := os.Open(name); err == nil {
-			_, err = io.Copy(h, f)
-			read = errors.Join(err, f.Close()) == nil || read
-		}
-	}
-	if !read {
-		return ""
-	}
-	return fmt.Sprintf("sha256:%x", h.Sum(nil))
 }

@@ -1,6 +1,9 @@
 package replay
 
 import (
+	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -9,6 +12,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/cluster"
+	"github.com/slotdiff/slotdiff/fuzz/schedule"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/harness/textfile"
 )
 
 // scheduleFile is the reduced schedule in the folder of a finding of fuzz cluster.
@@ -35,4 +42,62 @@ func (r Record) Trace(defined *pflag.FlagSet) (file string, flags []Flag) {
 		return "", nil
 	}
 	return file, flags
+}
+
+// ReadSchedule reads the file of a schedule.
+func ReadSchedule(file string) (*sim.Schedule, error) {
+	text, err := textfile.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	s := new(sim.Schedule)
+	if err := s.UnmarshalText(text); err != nil {
+		return s, fmt.Errorf("%s: %w", file, err)
+	}
+	return s, nil
+}
+
+func isForSimulator(s *sim.Schedule, hasTarget bool) bool {
+	return s.Engine == sim.Simulator || s.Engine == "" && !hasTarget && cluster.Validate(s) != nil
+}
+
+// findSchedule returns the schedule for the simulator that the arguments of replay select, or "" if they are about something else. A file
+// that names no engine is one if real clusters cannot run it, unless a target is named. A finding may also lie next to the
+// campaigns, which come first.
+func findSchedule(args []string, hasTarget bool) (string, error) {
+	dir, name := args[0], strings.Join(args[1:], "")
+	if len(args) == 1 && bugs.KindOfFile(dir) == bugs.Schedule {
+		s, err := ReadSchedule(dir)
+		if schedule.IsFinding(dir) || err == nil && isForSimulator(s, hasTarget) {
+			return dir, err
+		}
+	}
+	if IsEvidence(dir) {
+		record, err := Find(dir, name)
+		if file := filepath.Join(filepath.Dir(record.File), "repro"+schedule.Ext); err == nil && schedule.IsFinding(file) {
+			return file, nil
+		}
+	}
+	var files []string
+	entries, _ := os.ReadDir(dir) // the argument need not be a directory
+	for _, e := range entries {
+		file := filepath.Join(dir, e.Name())
+		if !strings.HasPrefix(e.Name(), name) || !schedule.IsFinding(file) {
+			continue
+		}
+		if e.Name() == name+schedule.Ext {
+			return file, nil
+		}
+		files = append(files, file)
+	}
+	if files == nil {
+		return "", nil
+	}
+	if _, err := Find(dir, name); name == "" && !errors.Is(err, ErrNoEvidence) {
+		return "", nil
+	}
+	if len(files) > 1 {
+		return "", fmt.Errorf("replay: %s has %d schedules; name one:\n  %s", dir, len(files), strings.Join(files, "\n  "))
+	}
+	return files[0], nil
 }

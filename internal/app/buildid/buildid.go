@@ -1,0 +1,54 @@
+// Package buildid identifies the build of a server, so that results of two builds are never taken for those of one.
+package buildid
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// WithDigest adds the digest of its program to the identity of a cmd: server.
+func WithDigest(id oracle.Identity) oracle.Identity {
+	if id.How == oracle.Command && id.Digest == "" {
+		id.Digest = OfCommand(id.Argv)
+	}
+	return id
+}
+
+// OfCommand identifies the build of a cmd: target, so that merge does not mix two. It covers the program and, for an interpreter,
+// the script that is its first argument. It is empty if neither can be read.
+func OfCommand(argv []string) string {
+	h, read := sha256.New(), false
+	for i, name := range argv[:min(2, len(argv))] {
+		if path, err := exec.LookPath(name); i == 0 && err == nil {
+			name = path
+		}
+		if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		if f, err := os.Open(name); err == nil {
+			_, err = io.Copy(h, f)
+			read = errors.Join(err, f.Close()) == nil || read
+		}
+	}
+	if !read {
+		return ""
+	}
+	return fmt.Sprintf("sha256:%x", h.Sum(nil))
+}
+
+// Of identifies a server's program and its arguments. It is empty unless both the server and a file say which build it is: the file may
+// be a script that starts any, and a server may report any id.
+func Of(id oracle.Identity) string {
+	id = WithDigest(id)
+	if id.BuildID == "" || id.Digest == "" {
+		return ""
+	}
+	return fmt.Sprint(evidence.Build(&id), id.Argv[min(1, len(id.Argv)):])
+}

@@ -1,0 +1,134 @@
+// Package fuzzing prepares and runs the campaign of one fuzzer on sides that are open. The command parses the flags and prints.
+//
+// Invariant: a server's failure is judged even if it keeps the engine from being made.
+package fuzzing
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/buildid"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/bundled"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Setup is what a campaign tests, and the cases that it starts from.
+type Setup struct {
+	Env    campaign.Env
+	Target oracle.Identity
+	// Baseline is never nil, unlike that of Env.
+	Baseline *baseline.Baseline
+	// corpus is the digest of all seed cases, and own that of the user's.
+	corpus, own string
+	// inherited has the failures that the user's corpus remembers.
+	inherited map[string]bool
+}
+
+// InProcess returns the setup for an engine that tests the bundled node inside this process.
+func InProcess(ctx context.Context, o gate.Options) (*Setup, error) {
+	if transport.In(ctx) != nil {
+		return nil, errors.New("the bundled node has no TLS; with --tls, name a server with --target")
+	}
+	rules, err := gate.New(o)
+	if err != nil {
+		return nil, err
+	}
+	target := oracle.Identity{Product: bundled.Product, How: oracle.Bundled}
+	rules.Baseline.BindForFuzzing(target)
+	return &Setup{Env: campaign.Env{Baseline: rules.Baseline}, Target: target, Baseline: rules.Baseline}, nil
+}
+
+// OnServers returns the setup for open sides. corpusDir and parallel are the user's flags, and may be zero.
+func OnServers(suite *gate.Suite, corpusDir string, parallel int) (_ *Setup, err error) {
+	s := &Setup{Env: EnvOf(suite), Target: buildid.WithDigest(suite.Target.Identity()), Baseline: suite.Baseline}
+	if s.isLimited() && parallel > 1 {
+		return nil, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")
+	}
+	fit := max(1, resources.Files()/(2*resources.SideFiles(2))) // the smallest episodes; larger ones wait for their files
+	s.Env.Parallel = min(parallel, fit)
+	if s.Env.Quirks, err = quirks.Load(); err != nil {
+		return nil, err
+	}
+	return s, s.loadSeeds(corpusDir)
+}
+
+// EnvOf describes the sides to an engine.
+func EnvOf(suite *gate.Suite) campaign.Env {
+	env := campaign.Env{Oracle: suite.Oracle, Target: suite.Target}
+	probed := suite.Probed
+	if probed == nil { // a control
+		return env
+	}
+	env.Baseline, env.Unrecorded = suite.Baseline, !suite.IsRecordedBuild()
+	env.Server, env.Hook = probed.Server, probed.Hook
+	if probed.Reference != nil {
+		env.OnlyNew = true
+		env.SetReference(probed.Reference.Server)
+	}
+	return env
+}
+
+// isLimited reports whether slotdiff cannot start further servers of a side.
+func (s *Setup) isLimited() bool {
+	_, reference := s.Env.Oracle.(oracle.Limited)
+	_, target := s.Env.Target.(oracle.Limited)
+	return reference || target
+}
+
+func (s *Setup) loadSeeds(corpusDir string) error {
+	cases, err := builtInSeeds(s.Env.Oracle)
+	if err != nil {
+		return err
+	}
+	builtIn := len(cases)
+	if corpusDir != "" {
+		entries, err := corpus.Read(corpusDir)
+		if err != nil {
+			return err
+		}
+		if s.inherited, err = corpus.ReadInherited(corpusDir); err != nil {
+			return err
+		}
+		for _, e := range entries {
+			cases = append(cases, e.Case)
+		}
+	}
+	s.corpus, s.own = corpus.Digest(cases), corpus.Digest(cases[builtIn:])
+	b := s.Env.Baseline
+	s.Env.Corpus = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return b != nil && b.Skip(c.Name()) != "" })
+	return nil
+}
+
+// builtInSeeds returns the cases of the suite for a reference, which may be nil.
+func builtInSeeds(reference oracle.Driver) ([]*scenario.Case, error) {
+	cases, err := scenario.Load(catalog.FS())
+	cases = slices.DeleteFunc(cases, matrix.IsSheet) // they are enumerated, and far too long to vary
+	if err != nil || reference == nil || feature.DialectOf(reference.Identity()) != bus.Valkey {
+		return cases, err
+	}
+	own, err := catalog.Valkey()
+	own = slices.DeleteFunc(own, func(c *scenario.Case) bool { return !runner.HasBehaviorOf(c, reference.Identity()) })
+	return append(cases, own...), err
+}
+
+// CaseReplayer runs the cases of bugs on the servers of a run.
+func CaseReplayer(suite *gate.Suite) bugs.Bench {
+	env := EnvOf(suite)
+	return triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()}).Bench()
+}

@@ -1,0 +1,113 @@
+package replay
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/cluster"
+	"github.com/slotdiff/slotdiff/fuzz/schedule"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+)
+
+// Saved is an input that a fuzzer has saved: a trace, a schedule, or the case of a bug.
+type Saved struct {
+	File string
+	Bug  *bugs.Bug
+	// Fuzzer names the one that runs it. It is empty for a case.
+	Fuzzer string
+	// Recorded are the flags that come with the file. The user's override them.
+	Recorded []Flag
+}
+
+// FindSaved returns nil unless some arguments name a trace, a schedule, or a finding that has one and no case.
+// flags returns those that a recorded command may have.
+func FindSaved(args []string, hasTarget bool, flags func() *pflag.FlagSet) (s *Saved, err error) {
+	s = &Saved{}
+	if s.File, err = findSchedule(args, hasTarget); err != nil {
+		return nil, err
+	}
+	simulated := s.File != ""
+	switch {
+	case simulated:
+	case IsEvidence(args[0]):
+		record, _ := Find(args[0], strings.Join(args[1:], "")) // replay reports the error
+		var found bool
+		if s.File, s.Recorded, found = record.Schedule(flags()); !found {
+			s.File, s.Recorded = record.Trace(flags())
+		}
+	case len(args) == 1:
+		s.File = args[0]
+	}
+	switch kind := bugs.KindOfFile(s.File); {
+	case simulated:
+		s.Fuzzer = "schedule"
+	case kind == bugs.Schedule:
+		s.Fuzzer = "cluster"
+	case kind == bugs.Trace:
+		s.Fuzzer = "swarm"
+	default:
+		return nil, nil
+	}
+	if s.Bug, err = bugs.ReadFile(s.File); err != nil {
+		return nil, err
+	}
+	if fault := schedule.FaultOf(s.Bug.Text); simulated && fault != "" {
+		s.Recorded = []Flag{{Name: "fault", Value: string(fault)}}
+	}
+	return s, nil
+}
+
+// mixesBuilds matches the line of a trace that needs a reference.
+var mixesBuilds = lazyre.New(`(?m)^\s*reference\s`)
+
+// NeedsOnlyTarget reports whether the file's bug shows without a reference.
+func (s *Saved) NeedsOnlyTarget() bool {
+	if s.Fuzzer == "cluster" {
+		return IsOfBug(s.File) && cluster.NeedsOnlyTarget(s.Bug.Text, s.Bug.Signature)
+	}
+	return s.Bug.Kind == bugs.Trace && !mixesBuilds.Match(s.Bug.Text)
+}
+
+// IsOfBug reports whether a file is the reproducer in the folder of a bug.
+func IsOfBug(file string) bool {
+	dir := filepath.Dir(file)
+	return bugs.IsFolder(dir) && bugs.ReproducerIn(dir) == filepath.Clean(file)
+}
+
+// FileOf returns the file that an argument stands for: the reproducer in the folder of a bug or a finding, or a copy below dir of a case whose
+// name does not say what it is. Any other argument is returned as it is.
+func FileOf(arg, dir string) (string, error) {
+	if file := bugs.ReproducerIn(arg); file != "" {
+		return file, nil
+	} else if bugs.IsFolder(arg) {
+		return "", fmt.Errorf("%s has no reproducer; its %s says where the bug was seen", arg, bugs.PageFile)
+	}
+	if scenario.IsFile(arg) || bugs.KindOfFile(arg) != bugs.Case {
+		return arg, nil
+	}
+	text, err := os.ReadFile(arg)
+	copied := filepath.Join(dir, "inputs", SafeName(filepath.Base(arg))+scenario.Ext)
+	return copied, errors.Join(err, os.MkdirAll(filepath.Dir(copied), 0o755), os.WriteFile(copied, text, 0o644))
+}
+
+// Episodes returns how many a campaign that stops at its first finding may run. If the bug has just shown in only some runs, those that
+// were asked for could all miss it, and the report would say that nothing was found.
+func Episodes(r *bugs.Result, asked uint64) uint64 {
+	if asked == 0 || !r.Shows() || r.Hits == r.Runs {
+		return asked
+	}
+	needed := (&bugs.Reproducer{Hits: r.Hits, Runs: r.Runs}).Attempts()
+	return max(asked, uint64(needed))
+}
+
+var oddInName = lazyre.New(`[^\w-]+`)
+
+// SafeName replaces the characters that the name of a case cannot have.
+func SafeName(name string) string { return oddInName.ReplaceAllString(name, "_") }
