@@ -103,15 +103,15 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 
 // reduceSaved reduces a trace or a schedule, for the bug that it was saved for.
 func (s *session) reduceSaved(from *cobra.Command, in *saved, budget time.Duration, output string) error {
-	in.first = func(ctx context.Context, bench bugs.Bench) (done bool, _ error) {
-		seen := bugs.Replay(ctx, bench, in.Bug, bugs.Effort{})
+	in.first = func(ctx context.Context, target bugs.Replayer) (done bool, _ error) {
+		seen := bugs.Replay(ctx, target, in.Bug, bugs.Effort{})
 		if !seen.Shows() {
 			return true, fmt.Errorf("the target passes this %s in %d runs, so there is nothing to reduce", in.Bug.Kind[1:], seen.Runs)
 		}
 		seen.Shown.Hits, seen.Shown.Runs = in.Bug.Hits+seen.Hits, in.Bug.Runs+seen.Runs
 		limited, cancel := context.WithTimeout(ctx, budget)
 		defer cancel()
-		small := bench.Shrink(limited, seen.Shown)
+		small := target.Shrink(limited, seen.Shown)
 		if small == nil {
 			return true, errors.Join(ctx.Err(), fmt.Errorf("nothing smaller fails reliably with %q; try a longer --max-time", seen.Shown.Title))
 		}

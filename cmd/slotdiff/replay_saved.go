@@ -22,8 +22,8 @@ import (
 func (r *replayer) replaySaved(s *saved, bisect bool) error {
 	flags := r.cmd.Flags()
 	if nameOfBug(s.Bug) != "" || bisect || r.opt.times > 1 {
-		s.first = func(ctx context.Context, bench bugs.Bench) (done bool, _ error) {
-			answer := r.ask(ctx, bench, s.Bug)
+		s.first = func(ctx context.Context, target bugs.Replayer) (done bool, _ error) {
+			answer := r.ask(ctx, target, s.Bug)
 			s.replayed = r.replayed
 			out := r.cmd.OutOrStdout()
 			if r.opt.format != "text" {
@@ -65,12 +65,12 @@ func nameOfBug(b *bugs.Bug) string {
 }
 
 // ask finds out whether the target has a bug, and returns a line that says so.
-func (r *replayer) ask(ctx context.Context, bench bugs.Bench, b *bugs.Bug) string {
+func (r *replayer) ask(ctx context.Context, target bugs.Replayer, b *bugs.Bug) string {
 	var effort bugs.Effort
 	if r.cmd.Flags().Changed("times") {
 		effort.Times = r.opt.times
 	}
-	r.replayed = new(bugs.Replay(ctx, bench, b, effort))
+	r.replayed = new(bugs.Replay(ctx, target, b, effort))
 	name := nameOfBug(b)
 	switch {
 	case r.replayed.Shows():

@@ -103,11 +103,11 @@ func (r *regressionTests) parts(ctx context.Context, suite *gate.Suite) (all []s
 // runBug fails if the target has a bug, whatever the reference does.
 func (r *regressionTests) runBug(ctx context.Context, suite *gate.Suite, s *saved) (_ []swarm.Part, err error) {
 	began := time.Now()
-	s.first = func(ctx context.Context, bench bugs.Bench) (done bool, _ error) {
-		if _, err := bench.Read(ctx, s.File, s.Bug); err != nil {
+	s.first = func(ctx context.Context, target bugs.Replayer) (done bool, _ error) {
+		if _, err := target.Read(ctx, s.File, s.Bug); err != nil {
 			return true, unreadable([]string{err.Error()})
 		}
-		s.replayed = new(bugs.Replay(ctx, bench, s.Bug, bugs.Effort{}))
+		s.replayed = new(bugs.Replay(ctx, target, s.Bug, bugs.Effort{}))
 		return true, ctx.Err()
 	}
 	if s.fuzzer == nil {

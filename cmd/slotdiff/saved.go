@@ -26,7 +26,7 @@ type saved struct {
 	replay.Saved
 	fuzzer *cobra.Command
 	// first, if not nil, is called once the servers are open. If it returns true, the fuzzer runs no campaign.
-	first func(context.Context, bugs.Bench) (done bool, err error)
+	first func(context.Context, bugs.Replayer) (done bool, err error)
 	// replayed is what first has seen, or nil.
 	replayed *bugs.Result
 	// aside is set if the caller decides what is published of the campaign.
@@ -46,11 +46,11 @@ func (s *saved) before(ctx context.Context, eng campaign.Engine, opts triage.Opt
 	if s.first == nil {
 		return false, nil
 	}
-	bench := bugs.BenchOf(ctx, eng, opts)
-	if bench == nil {
+	target := bugs.ReplayerOf(ctx, eng, opts)
+	if target == nil {
 		return false, nil
 	}
-	done, err = s.first(ctx, bench)
+	done, err = s.first(ctx, target)
 	return done || opts.Oracle == nil && s.fuzzer.Name() == "cluster", err // its episodes need a reference
 }
 

@@ -15,8 +15,8 @@ import (
 type (
 	// Answer is [tracker.Answer].
 	Answer = tracker.Answer
-	// Bench is [tracker.Bench].
-	Bench = tracker.Bench
+	// Replayer is [tracker.Replayer].
+	Replayer = tracker.Replayer
 	// Bug is [tracker.Bug].
 	Bug = tracker.Bug
 	// Collection is [tracker.Collection].
@@ -74,12 +74,12 @@ func KindOfFile(file string) tracker.Kind { return tracker.KindOfFile(file) }
 func ReadFile(file string) (*Bug, error) { return tracker.ReadFile(file) }
 
 // Replay is [tracker.Replay].
-func Replay(ctx context.Context, bench Bench, b *Bug, effort Effort) (r Result) {
-	return tracker.Replay(ctx, bench, b, effort)
+func Replay(ctx context.Context, replayer Replayer, b *Bug, effort Effort) (r Result) {
+	return tracker.Replay(ctx, replayer, b, effort)
 }
 
-// BenchOf returns what runs the traces or the schedules of an engine until ctx ends. It is nil for an engine that reports cases.
-func BenchOf(ctx context.Context, eng campaign.Engine, opts triage.Options) Bench {
+// ReplayerOf returns what runs the traces or the schedules of an engine until ctx ends. It is nil for an engine that reports cases.
+func ReplayerOf(ctx context.Context, eng campaign.Engine, opts triage.Options) Replayer {
 	if opts.Engine, _ = eng.(subject.Engine); opts.Engine == nil {
 		return nil
 	}

@@ -24,7 +24,7 @@ func caseOf(e *busgen.Episode, f *failure, h state.Hidden, g *gaps) *scenario.Ca
 
 // soloCase renders an outcome as a case that runs on the target alone.
 func soloCase(out *outcome, seed uint64, g *gaps) *scenario.Case {
-	return buscase.Solo(buscase.Trial{Seed: seed, Dialect: g.Dialect, Met: out.met, Unanswered: out.unanswered, Steps: out.steps}, g.forCases())
+	return buscase.Solo(buscase.SoloInput{Seed: seed, Dialect: g.Dialect, Met: out.met, Unanswered: out.unanswered, Steps: out.steps}, g.forCases())
 }
 
 // forCases returns what a case must take into account.

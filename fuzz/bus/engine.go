@@ -55,8 +55,8 @@ type Engine struct {
 	garbage bool
 	// parallel is how many servers of the target may run at once for one purpose.
 	parallel int
-	// inspectors reduce the failures of the target, and steer learns from them.
-	inspectors inspectors
+	// reducers reduce the failures of the target, and steer learns from them.
+	reducers reducers
 	// references get the steps on which the target has failed. It is nil if the oracle cannot be asked.
 	references chan *solo
 	// locating is held while the trigger of an inherited failure is looked for.
@@ -170,11 +170,11 @@ func (e *Engine) open(ctx context.Context) (err error) {
 		return nil
 	}
 	if triage.CanAsk(env.Oracle, env.Target) {
-		if e.references, err = e.inspectors.pool(env.Oracle, &e.gaps, referenceLanes); err != nil {
+		if e.references, err = e.reducers.pool(env.Oracle, &e.gaps, referenceLanes); err != nil {
 			return err
 		}
 	}
-	return e.inspectors.open(env.Target, &e.gaps)
+	return e.reducers.open(env.Target, &e.gaps)
 }
 
 // Notes say what the engine leaves out because the target lacks it.
@@ -185,7 +185,7 @@ func (e *Engine) Close() error {
 	for _, ln := range e.lanes {
 		ln.close()
 	}
-	for _, ln := range slices.Concat(e.solos, e.inspectors.all) {
+	for _, ln := range slices.Concat(e.solos, e.reducers.all) {
 		ln.close()
 	}
 	return nil
@@ -271,9 +271,9 @@ func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result)
 	ep := e.compared(b.Seed).Episode(b.Seed)
 	defer ep.Free()
 	ln := e.lanes[0]
-	ln.hasty = true
+	ln.skipsWarmUp = true
 	defer func() {
-		ln.hasty = false
+		ln.skipsWarmUp = false
 		ln.sides[1].stop()
 	}()
 	for len(results) < firstStarts && ctx.Err() == nil {
@@ -332,7 +332,8 @@ func (e *Engine) sendUnsafe(ctx context.Context, b *batch) (results []result) {
 		}
 		results = append(results, e.runSolos(ctx, b, first, n)...)
 		first += n
-		if len(e.lanes) == 0 || len(e.steer.detour().Hazards) == 0 || e.parallel == 1 || b.compared.Load() || ctx.Err() != nil {
+		nothingToOverlap := e.parallel == 1 || b.compared.Load()
+		if len(e.lanes) == 0 || len(e.steer.detour().Hazards) == 0 || nothingToOverlap || ctx.Err() != nil {
 			return results
 		}
 	}
@@ -393,7 +394,7 @@ type result struct {
 }
 
 // compareOn runs an episode on a lane. A difference is shrunk there, if it comes again, and reported in any case. A crash or hang of the
-// target is left to the inspectors, which need no oracle.
+// target is left to the reducers, which need no oracle.
 func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r result) {
 	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
 	started := ln.started
@@ -433,7 +434,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 		out := f.outcome(ep)
 		onBoth := f.onBoth() && e.env.Oracle != e.env.Target
 		switch {
-		case e.inspects(out, onBoth):
+		case e.needsReducer(out, onBoth):
 			out.compared, out.onBoth = report(false), onBoth
 			r.failure = out
 		case onBoth:
@@ -452,9 +453,9 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 	return r
 }
 
-// inspects reports whether the inspectors take a failure of a compared episode.
-func (e *Engine) inspects(out *outcome, onBoth bool) bool {
-	if !out.fatal() || e.inspectors.all == nil {
+// needsReducer reports whether the reducers take a failure of a compared episode.
+func (e *Engine) needsReducer(out *outcome, onBoth bool) bool {
+	if !out.fatal() || e.reducers.all == nil {
 		return false
 	}
 	if onBoth {

@@ -41,10 +41,10 @@ type lane struct {
 	clean, spoiled bool
 	// unlike has the bits in which the headers of the nodes differed when they were new. It is nil until their first handshake.
 	unlike []byte
-	// hasty uses new nodes at once, although for two seconds they show no cluster size. That suits only an episode without slots.
-	hasty bool
-	// linger is how long the end of an episode waits for a crash.
-	linger time.Duration
+	// skipsWarmUp uses new nodes at once, although for two seconds they show no cluster size. That suits only an episode without slots.
+	skipsWarmUp bool
+	// crashWait is how long the end of an episode waits for a crash.
+	crashWait time.Duration
 	// settle is how long the states may take to converge. Zero means settleTime.
 	settle time.Duration
 	// witnessed, if not nil, gets what the oracle last showed in each place; see [difference].
@@ -265,11 +265,11 @@ const settleTime = 2 * time.Second
 
 // judge does the checks at the end of an episode: views, remaining answers, restarts and facts.
 func (ln *lane) judge(ctx context.Context, op int, open busgen.LinkSet, dials *[busgen.ActorCount]int) (*failure, error) {
-	if ln.linger > 0 {
+	if ln.crashWait > 0 {
 		select {
 		case <-ln.sides[0].node.Done():
 		case <-ln.sides[1].node.Done():
-		case <-time.After(ln.linger):
+		case <-time.After(ln.crashWait):
 		}
 	}
 	if f, err := ln.check(ctx, op, func() (difference, error) { return ln.compareViews(true) }); f != nil || err != nil {

@@ -91,7 +91,7 @@ func TestServersAreNotReusedAfterCorruption(t *testing.T) {
 	lanes := openEngine(t, campaign.Env{Oracle: d, Target: d}, 2).lanes
 	prepare := func(ln *lane) (starts int) {
 		t.Helper()
-		ln.hasty, starts = true, ln.started
+		ln.skipsWarmUp, starts = true, ln.started
 		if err := ln.prepare(t.Context(), false); err != nil {
 			t.Fatal(err)
 		}
@@ -115,7 +115,7 @@ func TestStateThatSurvivesAReset(t *testing.T) {
 	t.Parallel()
 	d := oracletest.Redis(t)
 	ln := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1).lanes[0]
-	ln.hasty = true
+	ln.skipsWarmUp = true
 	out := busgen.Link{Actor: busgen.ActorQ, Which: busgen.Out}
 	h := busgen.Template(busgen.ActorQ)
 	h.Type, h.Flags, h.ReplicaOf = bus.TypePing, bus.FlagReplica|bus.FlagMyself, busgen.ActorIDs[busgen.ActorP]
@@ -167,7 +167,7 @@ func TestFactIsFoundAndReplays(t *testing.T) {
 	ep := &busgen.Episode{Met: []int{busgen.ActorP}}
 	find := func(omitted ...string) *failure {
 		ln := openEngine(t, campaign.Env{Oracle: redis, Target: target, Views: omitted}, 1).lanes[0]
-		ln.hasty = true
+		ln.skipsWarmUp = true
 		f, err := ln.run(t.Context(), ep, false)
 		if err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ func TestErrorRatesOfPackets(t *testing.T) {
 	list := fuzztest.Quirks(t)
 	steps, _ := busgen.Sweep(bus.Redis, list)
 	packet := steps[slices.IndexFunc(steps, func(st busgen.Step) bool { return bus.Check(st.Frame).Rule == bus.RulePublishLengthWraps })]
-	input := trial{steps: []busgen.Step{{Do: busgen.DoSend, Link: onePing().Ops[1].Link, Frame: packet.Frame}}}
+	input := soloInput{steps: []busgen.Step{{Do: busgen.DoSend, Link: onePing().Ops[1].Link, Frame: packet.Frame}}}
 	ratetest.CheckOnServers(t, "", func(ctx context.Context, t *testing.T, s ratetest.Sides) bool {
 		e := &Engine{env: campaign.Env{Oracle: s.Reference, Target: s.Target, OnlyNew: true}, quirks: list, gaps: gaps{dial: dialer.In(ctx)}}
 		pool := func(d oracle.Driver) chan *solo {
@@ -32,7 +32,7 @@ func TestErrorRatesOfPackets(t *testing.T) {
 			lanes <- unopenedSolo(d, &e.gaps, nil)
 			return lanes
 		}
-		e.references, e.inspectors.pools = pool(s.Reference), map[triage.Kind]chan *solo{triage.TargetCrash: pool(s.Target)}
+		e.references, e.reducers.pools = pool(s.Reference), map[triage.Kind]chan *solo{triage.TargetCrash: pool(s.Target)}
 		out, err := unopenedSolo(s.Target, &e.gaps, nil).run(ctx, input)
 		if err != nil || out.kind != triage.TargetCrash {
 			t.Fatalf("%+v, %v", out, err)

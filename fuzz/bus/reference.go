@@ -19,7 +19,7 @@ func onLane(ctx context.Context, pool chan *solo, out *outcome) failures.Signatu
 	case ln := <-pool:
 		defer func() { pool <- ln }()
 		ln.silent = out.unanswered
-		got, _ := ln.run(ctx, out.trial) // a server that could not be run has not failed
+		got, _ := ln.run(ctx, out.soloInput) // a server that could not be run has not failed
 		return got.signature
 	case <-ctx.Done():
 		return ""
@@ -31,7 +31,7 @@ func (e *Engine) streamOf(b *batch, out *outcome) triage.StreamFailure {
 	f := triage.StreamFailure{
 		Kind: out.kind, Place: out.name, Signature: out.signature, Compared: out.compared != nil, OnBoth: out.onBoth,
 		Repeated: e.steer.repeated(e.gaps.Dialect, out) != nil,
-		OnTarget: runOnLane(e.inspectors.pools[out.kind], out), Announce: func() { e.announce(b, out) },
+		OnTarget: runOnLane(e.reducers.pools[out.kind], out), Announce: func() { e.announce(b, out) },
 	}
 	if e.references != nil {
 		f.OnReference = runOnLane(e.references, out)
@@ -51,11 +51,11 @@ func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
 	}
 	switch {
 	case out.lastHazards() != nil || e.references == nil || ctx.Err() != nil || !e.steer.worthLocating(out):
-		e.steer.shun(e.gaps.Dialect, out, out)
+		e.steer.avoidInherited(e.gaps.Dialect, out, out)
 	case e.locating.TryLock(): // one at a time, so that the search neither holds up the questions nor takes the processors
 		ln := <-e.references
 		ln.silent = out.unanswered
-		e.steer.shun(e.gaps.Dialect, out, ln.shrink(ctx, out, true))
+		e.steer.avoidInherited(e.gaps.Dialect, out, ln.shrink(ctx, out, true))
 		e.references <- ln
 		e.locating.Unlock()
 	}
@@ -110,7 +110,8 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBu
 			r.Target = got.whole[1:]
 		}
 		// A view has one place for all looks, so it counts only if the run got as far.
-		if answer, ok := ln.witnessed[f.place]; ok && err == nil && (f.view == "" || got == nil && ln.cut == "" || r.Differ) {
+		gotAsFar := f.view == "" || got == nil && ln.cut == "" || r.Differ
+		if answer, ok := ln.witnessed[f.place]; ok && err == nil && gotAsFar {
 			if r.Reference = []string{answer}; !r.Differ {
 				r.Target = r.Reference
 			}

@@ -73,7 +73,7 @@ func TestCrashDuringAReductionHasItsInput(t *testing.T) {
 	ping := onePing().Ops[1]
 	steps, _ := busgen.Sweep(bus.Redis, fuzztest.Quirks(t))
 	fatal := steps[slices.IndexFunc(steps, func(st busgen.Step) bool { return bus.Check(st.Frame).Rule == target.fatal })]
-	out, err := e.solos[0].run(t.Context(), trial{steps: []busgen.Step{
+	out, err := e.solos[0].run(t.Context(), soloInput{steps: []busgen.Step{
 		{Do: busgen.DoSend, Link: ping.Link, Frame: ping.Frame}, {Do: busgen.DoSend, Link: ping.Link, Frame: fatal.Frame},
 	}})
 	if err != nil || out.kind != triage.TargetCrash {

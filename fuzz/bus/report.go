@@ -15,14 +15,14 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// inspectors are the lanes on which failures of the target are reduced while the fuzzing goes on. Each kind of failure has its own, so that
+// reducers are the lanes on which failures of the target are reduced while the fuzzing goes on. Each kind of failure has its own, so that
 // a crash does not wait for a hang, which takes seconds to show. There are none if the target cannot run further servers.
-type inspectors struct {
+type reducers struct {
 	pools map[triage.Kind]chan *solo
 	all   []*solo
 }
 
-func (in *inspectors) open(target oracle.Driver, g *gaps) (err error) {
+func (in *reducers) open(target oracle.Driver, g *gaps) (err error) {
 	in.pools = map[triage.Kind]chan *solo{}
 	for kind, lanes := range map[triage.Kind]int{triage.TargetCrash: 3, triage.TargetHang: 3, triage.Invariant: 1} {
 		if in.pools[kind], err = in.pool(target, g, lanes); err != nil {
@@ -33,7 +33,7 @@ func (in *inspectors) open(target oracle.Driver, g *gaps) (err error) {
 }
 
 // pool returns a number of new lanes for a server.
-func (in *inspectors) pool(d oracle.Driver, g *gaps, lanes int) (chan *solo, error) {
+func (in *reducers) pool(d oracle.Driver, g *gaps, lanes int) (chan *solo, error) {
 	pool := make(chan *solo, lanes)
 	for range lanes {
 		ln, err := newSolo(d, g, nil)
@@ -80,7 +80,7 @@ func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 			todo = append(todo, e.steer.unseen(todo[0].strays)...)
 		}
 	})
-	if e.inspectors.all == nil {
+	if e.reducers.all == nil {
 		b.pending.Wait()
 	}
 }
@@ -128,7 +128,7 @@ type reduction struct {
 // run implements [triage.StreamFailure].Shrink.
 func (r *reduction) run(ctx context.Context) func(context.Context) bool {
 	e, out := r.engine, r.original
-	if pool := e.inspectors.pools[out.kind]; pool != nil && e.steer.repeated(e.gaps.Dialect, out) == nil {
+	if pool := e.reducers.pools[out.kind]; pool != nil && e.steer.repeated(e.gaps.Dialect, out) == nil {
 		r.lane = <-pool
 	}
 	r.earlier = e.steer.repeated(e.gaps.Dialect, out) // it may have been learned during the wait
@@ -144,7 +144,7 @@ func (r *reduction) run(ctx context.Context) func(context.Context) bool {
 
 func (r *reduction) release() {
 	if r.lane != nil {
-		r.engine.inspectors.pools[r.original.kind] <- r.lane
+		r.engine.reducers.pools[r.original.kind] <- r.lane
 	}
 }
 

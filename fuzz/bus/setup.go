@@ -40,7 +40,7 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 		}
 	}
 	for _, s := range ln.sides {
-		if !ln.hasty {
+		if !ln.skipsWarmUp {
 			if err := s.awaitReady(ctx); err != nil {
 				return err
 			}

@@ -30,7 +30,7 @@ func upTo(e *busgen.Episode, f *failure) *busgen.Episode {
 func (f *failure) outcome(e *busgen.Episode) *outcome {
 	out := &outcome{kind: f.kind, signature: f.failed, name: cmp.Or(f.exit, noAnswer), log: f.log, seed: e.Seed}
 	if out.fatal() {
-		out.trial = trial{met: e.Met, steps: upTo(e, f).Script().Steps}
+		out.soloInput = soloInput{met: e.Met, steps: upTo(e, f).Script().Steps}
 	}
 	return out
 }
@@ -43,9 +43,9 @@ func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (_ *b
 	ln.settle = retrySettleTime
 	defer func() { ln.settle = 0 }()
 	if f.kind == triage.OracleCrash || f.kind == triage.TargetCrash {
-		ln.linger = crashTime
+		ln.crashWait = crashTime
 		deadline = campaign.ShrinkUntil(ctx, 3*shrinkTime)
-		defer func() { ln.linger = 0 }()
+		defer func() { ln.crashWait = 0 }()
 	}
 	try := func(ops []busgen.Op, met []int) bool {
 		if time.Now().After(deadline) || ctx.Err() != nil {

@@ -39,8 +39,8 @@ type solo struct {
 	sent *atomic.Uint64
 }
 
-// trial is what a solo lane does with one server.
-type trial struct {
+// soloInput is what a solo lane does with one server.
+type soloInput struct {
 	met   []int
 	steps []busgen.Step
 	// end also checks the node's state and restarts it.
@@ -52,10 +52,10 @@ type trial struct {
 	drain bool
 }
 
-// outcome is the result of a trial.
+// outcome is the result of a soloInput.
 type outcome struct {
-	// trial has the steps up to the failure, including the links that had to be redialed.
-	trial
+	// soloInput has the steps up to the failure, including the links that had to be redialed.
+	soloInput
 	packets, windows uint64
 	reached          busgen.Coverage
 	// kind and signature are empty if nothing failed. name is what the finding is called.
@@ -105,9 +105,9 @@ func newSolo(target oracle.Driver, g *gaps, sent *atomic.Uint64) (*solo, error) 
 	return ln, nil
 }
 
-// run starts a server, performs a trial and stops the server. An error comes from the harness or from ctx.
-func (ln *solo) run(ctx context.Context, t trial) (*outcome, error) {
-	s, out := ln.s, &outcome{trial: trial{met: t.met, drain: t.drain}}
+// run starts a server, performs a soloInput and stops the server. An error comes from the harness or from ctx.
+func (ln *solo) run(ctx context.Context, t soloInput) (*outcome, error) {
+	s, out := ln.s, &outcome{soloInput: soloInput{met: t.met, drain: t.drain}}
 	defer s.stop()
 	if err := ln.begin(ctx); err != nil {
 		return out, err

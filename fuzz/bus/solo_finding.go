@@ -15,7 +15,7 @@ import (
 // episode runs a solo episode. The state is checked at its end unless it breaks a rule that is known to corrupt it.
 func (ln *solo) episode(ctx context.Context, e *busgen.Episode, tainting map[string]bool) (r result) {
 	r = result{Stats: campaign.Stats{Digest: e.Digest(), Held: e.Held}, tokens: map[string]bool{}}
-	t := trial{met: e.Met, steps: e.Script().Steps, end: true}
+	t := soloInput{met: e.Met, steps: e.Script().Steps, end: true}
 	for i := range t.steps {
 		if st := &t.steps[i]; !st.Fence && st.Op < len(e.Ops) {
 			st.Hazards = e.Ops[st.Op].Hazards
@@ -104,7 +104,7 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 	defer func() {
 		out.strays = slices.DeleteFunc(out.strays, func(o *outcome) bool { return triggerOnly || o.signature == best.signature })
 	}()
-	try := func(t trial) bool {
+	try := func(t soloInput) bool {
 		if ctx.Err() != nil {
 			return false
 		}
@@ -132,11 +132,11 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 			continue
 		}
 		guessed = append(guessed, st.Hazards[0])
-		if len(guessed) > maxGuesses || try(trial{met: out.met, steps: ln.leadUp(ctx, out.met, out.steps[:i+1])}) {
+		if len(guessed) > maxGuesses || try(soloInput{met: out.met, steps: ln.leadUp(ctx, out.met, out.steps[:i+1])}) {
 			break
 		}
 	}
-	if best == out && !try(trial{met: out.met, steps: out.steps, stepwise: true}) && !try(trial{met: out.met, steps: out.steps}) {
+	if best == out && !try(soloInput{met: out.met, steps: out.steps, stepwise: true}) && !try(soloInput{met: out.met, steps: out.steps}) {
 		return out
 	}
 	if triggerOnly {
@@ -145,17 +145,17 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 	}
 	// Most parser bugs need only the last packet.
 	for _, n := range []int{1, 2, windowPackets} {
-		if n < len(best.steps) && try(trial{met: best.met, steps: best.steps[len(best.steps)-n:]}) {
+		if n < len(best.steps) && try(soloInput{met: best.met, steps: best.steps[len(best.steps)-n:]}) {
 			break
 		}
 	}
 	for lo, hi := range shrink.Spans(ctx, func() int { return len(best.steps) }) {
 		if hi-lo > 1 || best.steps[lo].Do != busgen.DoDial {
-			try(trial{met: best.met, steps: slices.Concat(best.steps[:lo], best.steps[hi:])})
+			try(soloInput{met: best.met, steps: slices.Concat(best.steps[:lo], best.steps[hi:])})
 		}
 	}
 	for _, a := range slices.Clone(best.met) {
-		try(trial{met: without(best.met, a), steps: best.steps})
+		try(soloInput{met: without(best.met, a), steps: best.steps})
 	}
 	return best
 }

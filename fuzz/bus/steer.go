@@ -29,27 +29,27 @@ type knownFailure struct {
 	hits uint
 	// announced is set once it has been shown.
 	announced bool
-	// fruitless counts the reductions from which nothing was learned.
-	fruitless int
+	// failedReductions counts the reductions from which nothing was learned.
+	failedReductions int
 	// needsLane is set if it came in a comparison and not again on the target alone, as a crash in a query of the state does.
 	needsLane bool
-	// lessons has the reports that led to a detour, and last the latest report.
-	lessons []lesson
-	last    *triage.Candidate
+	// triggers has the reports that led to a detour, and last the latest report.
+	triggers []trigger
+	last     *triage.Candidate
 }
 
-// lesson is one trigger of a failure: its hazards, or else a trait.
-type lesson struct {
+// trigger is what has caused a failure: its hazards, or else a trait.
+type trigger struct {
 	hazards []busgen.Hazard
 	trait   busgen.Trait
 	report  *triage.Candidate
 }
 
 const (
-	// maxShunned bounds the traits that are left out, so that a failure without a trigger cannot use up the generator.
-	maxShunned = 24
-	// maxFruitless is how often a failure is reduced in vain before that is tried less and less often.
-	maxFruitless = 2
+	// maxAvoided bounds the traits that are left out, so that a failure without a trigger cannot use up the generator.
+	maxAvoided = 24
+	// maxFailedReductions is how often a failure is reduced in vain before that is tried less and less often.
+	maxFailedReductions = 2
 )
 
 func (s *steering) detour() busgen.Detour {
@@ -128,39 +128,39 @@ func (s *steering) announces(out *outcome) bool {
 func (s *steering) worthLocating(out *outcome) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.failure(out).fruitless < maxFruitless || powerOfFour(out.hit)
+	return s.failure(out).failedReductions < maxFailedReductions || powerOfFour(out.hit)
 }
 
-// shun leaves out the trigger of an inherited failure, which small shows if it is a reduction of out. It leaves no lesson, because another
+// avoidInherited leaves out the trigger of an inherited failure, which small shows if it is a reduction of out. It records no report, because another
 // failure with the same signature may be new.
-func (s *steering) shun(d bus.Dialect, out, small *outcome) {
+func (s *steering) avoidInherited(d bus.Dialect, out, small *outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if l, found := s.detourAround(d, out, small); !found {
-		s.failure(out).fruitless++
+		s.failure(out).failedReductions++
 	} else if !small.fatal() { // a corrupt state would hide a new one
 		s.current.Hazards = with(s.current.Hazards, l.hazards...)
 	}
 }
 
 // repeated returns an earlier report that stands for a failure, or nil if it is worth a reduction. Episodes that were generated before a
-// lesson still have its trigger.
+// trigger was learned still have it.
 func (s *steering) repeated(d bus.Dialect, out *outcome) *triage.Candidate {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.failure(out)
-	for _, l := range f.lessons {
+	for _, l := range f.triggers {
 		if slices.ContainsFunc(out.suspects(), func(st busgen.Step) bool { return l.triggeredBy(d, &st) }) {
 			return l.report
 		}
 	}
-	if f.fruitless >= maxFruitless && !powerOfFour(out.hit) {
+	if f.failedReductions >= maxFailedReductions && !powerOfFour(out.hit) {
 		return f.last
 	}
 	return nil
 }
 
-func (l *lesson) triggeredBy(d bus.Dialect, st *busgen.Step) bool {
+func (l *trigger) triggeredBy(d bus.Dialect, st *busgen.Step) bool {
 	if l.hazards != nil {
 		return slices.ContainsFunc(st.Hazards, func(h busgen.Hazard) bool { return slices.Contains(l.hazards, h) })
 	}
@@ -172,18 +172,18 @@ func (s *steering) learn(d bus.Dialect, out, small *outcome, report *triage.Cand
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.failure(out)
-	f.last, f.needsLane = report, report != nil && report == out.compared && f.lessons == nil
+	f.last, f.needsLane = report, report != nil && report == out.compared && f.triggers == nil
 	l, found := s.detourAround(d, out, small)
 	if !found {
-		f.fruitless++
+		f.failedReductions++
 		return
 	}
 	l.report = report
-	f.lessons = append(f.lessons, l)
+	f.triggers = append(f.triggers, l)
 }
 
 // detourAround adds the trigger in small to the detour, if it finds one. s.mu is held.
-func (s *steering) detourAround(d bus.Dialect, out, small *outcome) (l lesson, found bool) {
+func (s *steering) detourAround(d bus.Dialect, out, small *outcome) (l trigger, found bool) {
 	l.hazards = small.lastHazards()
 	switch culprit := small.culprit(); {
 	case len(l.hazards) == 1 && small.fatal() && culprit != nil && out.lastHazards() == nil:
@@ -195,7 +195,7 @@ func (s *steering) detourAround(d bus.Dialect, out, small *outcome) (l lesson, f
 		for _, h := range l.hazards {
 			s.current.Tainting = with(s.current.Tainting, h.Rule)
 		}
-	case culprit != nil && small.fatal() && len(s.current.Traits) < maxShunned:
+	case culprit != nil && small.fatal() && len(s.current.Traits) < maxAvoided:
 		l.trait = s.blame(d, out.steps, culprit)
 		s.current.Traits = with(s.current.Traits, l.trait)
 	default:

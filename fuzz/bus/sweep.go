@@ -13,7 +13,7 @@ func (e *Engine) sweep(ctx context.Context) (r result, failures []*outcome) {
 	steps, held := busgen.Sweep(e.gaps.Dialect, e.quirks)
 	r = result{Stats: campaign.Stats{Held: held}, tokens: map[string]bool{}}
 	for len(steps) > 0 {
-		out, err := e.solos[0].run(ctx, trial{steps: steps, drain: true})
+		out, err := e.solos[0].run(ctx, soloInput{steps: steps, drain: true})
 		r.Packets += out.packets
 		r.Windows += out.windows
 		out.reached.Into(r.tokens)

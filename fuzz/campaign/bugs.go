@@ -18,15 +18,15 @@ import (
 
 // This file has what a campaign does with its collection of bugs.
 
-// The replays of the known bugs may take one of reviewShare parts of the time, and at least minReview. The long ones are then reduced beside
-// the search, for one of reduceShare parts.
+// The replays of the known bugs may take 1/reviewShare of the time, and at least minReview. The long ones are then reduced during
+// the search, for 1/reduceShare of it.
 const (
 	reviewShare = 2
 	minReview   = 15 * time.Second
 	reduceShare = 2
 )
 
-// connect tells triage about the engine and the build.
+// connect adds the engine and the build to the options of triage.
 func (r *runner) connect(t *triage.Options) {
 	t.Fuzzer, t.Build = r.eng.Name(), tracker.Sighting(r.target, r.opts.Commit, r.start)
 	t.Engine, _ = r.eng.(subject.Engine)
@@ -37,18 +37,18 @@ func (r *runner) connect(t *triage.Options) {
 
 // review replays the stored bugs, and begins to reduce the long ones.
 func (r *runner) review(p phases) {
-	bugs, bench := r.opts.Triage.Bugs, r.tri.Bench()
+	bugs, replayer := r.opts.Triage.Bugs, r.tri.Bench()
 	if _, own := r.eng.(subject.Engine); !bugs.IsStored() || !own && r.opts.Triage.Target == nil {
 		return
 	}
 	budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
 	replaying, cancel := context.WithTimeout(p.search, max(minReview, cmp.Or(r.opts.Duration/reviewShare, never)))
 	defer cancel()
-	bugs.Review(replaying, bench)
+	bugs.Review(replaying, replayer)
 	r.triaging.Go(func() {
 		limited, cancel := context.WithTimeout(p.allSearches, cmp.Or(r.opts.Duration/reduceShare, budget))
 		defer cancel()
-		bugs.Reduce(limited, bench, budget)
+		bugs.Reduce(limited, replayer, budget)
 	})
 	if r.opts.Serial { // the driver may have no servers to spare
 		r.triaging.Wait()

@@ -4,6 +4,8 @@
 // The seed of an episode depends only on the campaign's seed and the episode's index. So shards split one sequence, and a resumed campaign
 // continues it.
 //
+// Invariant: the saved state counts an episode only when it and all earlier ones are complete, and their candidates are filed.
+//
 // This package is an implementation detail of slotdiff and is not meant for import.
 package campaign
 

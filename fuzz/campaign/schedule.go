@@ -57,7 +57,7 @@ const (
 	usualTurn = time.Minute
 )
 
-// At most one of setUpShare parts of the time is charged for opening the sides, so that a download does not use up a short campaign.
+// At most 1/setUpShare of the time is charged for opening the sides, so that a download does not use up a short campaign.
 const setUpShare = 3
 
 // schedule hands out the turns of a campaign.

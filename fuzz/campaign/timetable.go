@@ -8,7 +8,7 @@ import (
 // This file has all the deadlines of a campaign. Engines and the judge only count runs, and stop when their context ends.
 
 // After its time, a campaign may go on for half as long, between minOvertime and maxOvertime, or for all of that if only what is new counts.
-// Confirming leaves stopTime of it for the runs that it has begun. Nothing is reduced in the last of reserveShare parts of the time, up to
+// Confirming leaves stopTime of it for the runs that it has begun. Nothing is reduced in the last 1/reserveShare of the time, up to
 // maxReserve, so that little is left by then.
 const (
 	minOvertime   = 5 * time.Second
@@ -20,7 +20,7 @@ const (
 	maxReserve    = 2 * time.Minute
 )
 
-// The search keeps one of searchShare parts of its time, however long trials take. Otherwise a short campaign would try nothing.
+// The search keeps 1/searchShare of its time, however long trials take. Otherwise a short campaign would try nothing.
 const searchShare = 2
 
 // maxStretch is how many times its duration a patient campaign may take to search. A young server may fail in every episode.

@@ -112,7 +112,7 @@ func SetUp(ctx context.Context, build func(context.Context) (Engine, error)) (En
 	return nil, UnsuitedError(noTime)
 }
 
-// An engine's optional probes get one of probeShare parts of its turn, so that the other is left for episodes.
+// An engine's optional probes get 1/probeShare of its turn, so that the other is left for episodes.
 const probeShare = 2
 
 // ForOptionalProbes returns the context for the probes that an engine can do without. ctx is that of [SetUp].

@@ -206,7 +206,7 @@ func (s *Summary) newFindings() (n int) {
 	return n
 }
 
-// An engine that has had the time for ampleEpisodes cannot blame the clock for comparing nothing.
+// If an engine compares nothing in the time for ampleEpisodes, a lack of time is not the reason.
 const ampleEpisodes = 6
 
 // targetMayObstruct reports whether the target may be why an engine has compared nothing. The campaign is then incomplete, because only

@@ -44,7 +44,7 @@ func (e *Engine) drawnHistory(r *rand.Rand, held *campaign.Stats) []scenario.Ste
 		}
 		held.Add(&campaign.Stats{Held: h.Held()})
 	}
-	oneOf(r, t.moves(e.env.Server.Lacks)...)()
+	oneOf(r, t.transfers(e.env.Server.Lacks)...)()
 	t.add(step("%s %s", t.owner, describe(keys)))
 	return t.steps
 }

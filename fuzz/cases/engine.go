@@ -2,6 +2,8 @@
 // mutates and splices their steps, and continues their histories. `slotdiff fuzz sweep` runs them under other settings. Package runner
 // compares the answers.
 //
+// Invariant: a variant is compared with the live reference, never with the recording of the case that it came from.
+//
 // This package is an implementation detail of slotdiff and is not meant for import.
 package cases
 

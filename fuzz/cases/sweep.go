@@ -66,7 +66,8 @@ func sweepable(c *scenario.Case) bool {
 	}
 	for _, st := range runner.Read(c) {
 		_, starts := st.Op.(*runner.StartNode)
-		if starts && !slices.Equal(st.Step.Expect, []string{"ok"}) || st.Verb == nil || st.Verb.Name == "disk" || st.Verb.Name == "exits" {
+		failsToStart := starts && !slices.Equal(st.Step.Expect, []string{"ok"})
+		if failsToStart || st.Verb == nil || st.Verb.Name == "disk" || st.Verb.Name == "exits" {
 			return false
 		}
 	}

@@ -89,8 +89,6 @@ func (t *transfer) write(targets ...string) {
 	}
 }
 
-const repeatScript = `for i = 1, ARGV[1] do local w = {} for j = 2, #ARGV do w[j-1] = ARGV[j]:gsub('@i', i) end redis.pcall(unpack(w)) end`
-
 // grow makes a value about as large as one of the sizes at which servers change an encoding or split a command.
 func (t *transfer) grow() {
 	lines := slices.DeleteFunc(slices.Clone(t.writes), func(line string) bool { return line[0] != '+' })
@@ -118,20 +116,20 @@ func streamHistory(r *rand.Rand) []scenario.Step {
 func transferHistory(r *rand.Rand, lacks feature.Set) []scenario.Step {
 	t := newTransfer(r)
 	t.form()
-	moves := append([]func(){t.interrupt, t.interrupt}, t.moves(lacks)...)
+	events := append([]func(){t.interrupt, t.interrupt}, t.transfers(lacks)...)
 	for range transferRounds {
 		for range roundWrites {
 			t.write("ALL")
 		}
 		t.writeSome()
-		oneOf(r, moves...)()
+		oneOf(r, events...)()
 		t.readBack()
 	}
 	return t.steps
 }
 
-// moves returns the ways to give the slot to another node.
-func (t *transfer) moves(lacks feature.Set) []func() {
+// transfers returns the ways to give the slot to another node.
+func (t *transfer) transfers(lacks feature.Set) []func() {
 	if lacks.Has(feature.AtomicMigration) {
 		return []func(){t.failOver, t.handOver}
 	}
@@ -210,18 +208,6 @@ func (t *transfer) movedTo(owner string) {
 		}
 	}
 }
-
-// describeScript gives the type, the expiry time and the content of each key, in an order that does not depend on a hash table. Long
-// content is replaced by a digest. The time is rounded, because MIGRATE sends a time to live.
-const describeScript = `local out = {} for _, k in ipairs(KEYS) do local function r(c, ...) return redis.pcall(c, k, ...) end ` +
-	`local t, v = r('type').ok, '' ` +
-	`if t == 'string' then v = r('get') elseif t == 'list' then v = r('lrange', 0, -1) ` +
-	`elseif t == 'set' then v = r('smembers') table.sort(v) elseif t == 'zset' then v = r('zrange', 0, -1, 'withscores') ` +
-	`elseif t == 'hash' then v = r('hkeys') table.sort(v) v = {v, r('hmget', unpack(v)), {unpack(r('hpexpiretime', 'fields', #v, unpack(v)))}} ` +
-	`elseif t == 'stream' then v = {r('xrange', '-', '+'), redis.pcall('xinfo', 'groups', k), unpack(redis.call('xinfo', 'stream', k), 7, 12)} ` +
-	`for _, g in ipairs(v[2]) do for _, p in ipairs(r('xpending', g[2], '-', '+', 99)) do v[#v+1] = {p[1], p[2], p[4]} end end end ` +
-	`v = cjson.encode(v) if #v > 600 then v = redis.sha1hex(v):sub(1, 8) end ` +
-	`out[#out+1] = table.concat({k, t, math.floor(r('pexpiretime') / 1e5), v}, ' ') end return out`
 
 // describe returns the command that describes some keys of one slot.
 func describe(keys []string) string {

@@ -4,6 +4,8 @@
 // The packages below it draw the schedules (plan), run them (live), hold the rules (check) and plot runs (timeline). The clients and the
 // check of their history are in internal/harness/workload.
 //
+// Invariant: two runs that are compared start together, so that they meet the same load.
+//
 // This package is an implementation detail of slotdiff and is not meant for import.
 package cluster
 

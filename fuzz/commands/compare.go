@@ -19,7 +19,8 @@ func sameValues(c *cmdgen.Command, o, t resp.Value, fold [2]folder, queue []*cmd
 	if c == nil {
 		return o.Equal(t)
 	}
-	if c.Name == "exec" && o.Kind == resp.Array && t.Kind == resp.Array && len(o.Elems) == len(t.Elems) && len(queue) == len(o.Elems) {
+	bothArrays := o.Kind == resp.Array && t.Kind == resp.Array
+	if c.Name == "exec" && bothArrays && len(o.Elems) == len(t.Elems) && len(queue) == len(o.Elems) {
 		for i := range queue {
 			if !o.Elems[i].Equal(t.Elems[i]) && !sameValues(queue[i], o.Elems[i], t.Elems[i], fold, nil) {
 				return false

@@ -49,7 +49,8 @@ func (bed *testbed) probeDirectives() (disputed [][2]string, err error) {
 		return nil, nil
 	}
 	for _, d := range cmdgen.Directives {
-		if d.Name == cmdgen.NotifyDirective && (sup.Lacks&(feature.PubSub|feature.RESP3) != 0 || !sup.Has("psubscribe") || !sup.Has("hello")) {
+		cannotSubscribe := sup.Lacks&(feature.PubSub|feature.RESP3) != 0 || !sup.Has("psubscribe") || !sup.Has("hello")
+		if d.Name == cmdgen.NotifyDirective && cannotSubscribe {
 			continue
 		}
 		var accepted [2][]string

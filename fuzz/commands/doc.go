@@ -15,7 +15,7 @@
 // Some episodes instead write one large value, command or reply, which real nodes replicate or migrate (large.go).
 //
 // A difference that leaves the same data on both sides does not end an episode. New differences are shrunk on the live nodes afterward.
-// What an episode sends never depends on earlier episodes.
+// Invariant: what an episode sends never depends on earlier episodes.
 //
 // Confirming, grouping and saving findings is left to package triage, which receives complete cases.
 //

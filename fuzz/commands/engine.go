@@ -183,7 +183,8 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	shrunk := 0
 	for _, d := range ep.seen {
 		earlier := len(e.queued)
-		if e.worthShrinking(d) && shrunk < maxShrunk && err == nil && ctx.Err() == nil && e.opts.ShrinkBudget > 0 {
+		hasTime := ctx.Err() == nil && e.opts.ShrinkBudget > 0
+		if e.worthShrinking(d) && shrunk < maxShrunk && err == nil && hasTime {
 			shrunk++
 			err = e.queueShrunk(ctx, seed, ep.topo, ep.ops(d), d)
 		} else {

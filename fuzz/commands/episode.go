@@ -180,7 +180,8 @@ func (ep *episode) opsFrom(first int, d *difference) []cmdgen.Op {
 	for i := first; i < d.sent; i++ {
 		w := ep.p.sent[i]
 		ops := w.Ops()
-		if i == d.window && w.Mode == cmdgen.ModeCount && d.fault == faultDiffers && d.command >= 0 && d.command < len(ops) {
+		differsInCommand := d.fault == faultDiffers && d.command >= 0 && d.command < len(ops)
+		if i == d.window && w.Mode == cmdgen.ModeCount && differsInCommand {
 			ops = ops[:d.command+1]
 		}
 		out = append(out, ops...)

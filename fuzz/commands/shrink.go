@@ -339,6 +339,7 @@ func joins(ops []cmdgen.Op, done, n int) bool {
 		return true
 	}
 	first, before, o := ops[done], ops[done+n-1], ops[done+n]
-	return n < 1024 && !before.Last && o.Conn == first.Conn && o.Mode == cmdgen.ModeCount && first.Mode == cmdgen.ModeCount &&
+	samePipeline := o.Conn == first.Conn && o.Mode == cmdgen.ModeCount && first.Mode == cmdgen.ModeCount
+	return n < 1024 && !before.Last && samePipeline &&
 		!before.ChangesTable() && !cmdgen.Subscribes(o.Conn)
 }

@@ -1,4 +1,4 @@
-// Package schedule generates the fault schedules of `slotdiff fuzz schedule` from seeds, and reduces and saves those that violate an
+// Package schedule is the engine of `slotdiff fuzz schedule`. It generates fault schedules from seeds, and reduces and saves those that violate an
 // invariant. Running and judging a schedule is left to harness/sim.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.

@@ -144,7 +144,7 @@ func (h *history) must(err error) {
 }
 
 // checkBug holds the night's status, which is empty for a bug that was fixed earlier, against the faults and against the other commands.
-func (h *history) checkBug(bench tracker.Bench, folder string, status tracker.Status) {
+func (h *history) checkBug(bench tracker.Replayer, folder string, status tracker.Status) {
 	answers := map[tracker.Answer]bool{}
 	for i, file := range tracker.Reproducers(folder) {
 		b, err := tracker.ReadFile(file)
@@ -173,7 +173,7 @@ func (h *history) checkBug(bench tracker.Bench, folder string, status tracker.St
 }
 
 // checkCommands asks as replay, replay --bisect and run do.
-func (h *history) checkCommands(bench tracker.Bench, b *tracker.Bug, want tracker.Answer) {
+func (h *history) checkCommands(bench tracker.Replayer, b *tracker.Bug, want tracker.Answer) {
 	r := tracker.Replay(h.Context(), bench, b, tracker.Effort{})
 	test, _ := replay.AsTest(b.ID, b, &r, nil, time.Time{})
 	got := fmt.Sprint(test.Verdict == verdict.Pass, replay.BisectCode(&r), " ", replay.Sentence(&r))

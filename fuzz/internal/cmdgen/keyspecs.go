@@ -38,7 +38,8 @@ func (c *Command) specs() []commands.KeySpec {
 // markKeyCounts finds the arguments that count the keys, whatever they are called.
 func (c *Command) markKeyCounts() {
 	for _, s := range c.specs() {
-		if at := s.Index + s.KeyNumIdx - len(c.Words); s.FindKeys == "keynum" && s.BeginSearch == "index" && at < len(c.args) && c.args[at].kind == kindInteger {
+		countsKeys := s.FindKeys == "keynum" && s.BeginSearch == "index"
+		if at := s.Index + s.KeyNumIdx - len(c.Words); countsKeys && at < len(c.args) && c.args[at].kind == kindInteger {
 			c.args[at].use = useCount
 		}
 	}

@@ -51,7 +51,8 @@ func (sup *Support) Has(name string) bool { return !sup.Absent[sup.Catalog.ByNam
 
 // omits reports whether a call must not be sent. id may be NoCommand.
 func (sup *Support) omits(id uint16, argv [][]byte) bool {
-	return id != NoCommand && sup.Absent[id] || sup.Lacks != 0 && FeatureOf(argv)&sup.Lacks != 0 || sup.ActiveExpiry && expiredAlready(argv)
+	lacksFeature := sup.Lacks != 0 && FeatureOf(argv)&sup.Lacks != 0
+	return id != NoCommand && sup.Absent[id] || lacksFeature || sup.ActiveExpiry && expiredAlready(argv)
 }
 
 // FeatureOf returns the features that a call needs.

@@ -1,5 +1,7 @@
 // Package subject is the contract between triage and an engine whose inputs are not cases, such as traces and fault schedules. The engine
 // runs, shrinks and describes an input. Triage decides how often, who is to blame, and which bug it is.
+//
+// Invariant: an input never changes, and an engine never decides whether a failure counts.
 package subject
 
 import (

@@ -27,7 +27,7 @@ func (c *Collection) Avoided(fuzzer string, seed uint64) (inputs []string) {
 	if c == nil {
 		return nil
 	}
-	for _, b := range c.snapshot(func(e *entry) bool { return e.Fuzzer == fuzzer && e.was != "" && e.present == Yes }) {
+	for _, b := range c.snapshot(func(e *entry) bool { return e.Fuzzer == fuzzer && e.wasStored() && e.present == Yes }) {
 		if len(b.Trigger) > 0 {
 			inputs = append(inputs, b.Trigger[len(b.Trigger)-1])
 		}

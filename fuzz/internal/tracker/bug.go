@@ -1,5 +1,5 @@
 // Package tracker follows bugs from one campaign to the next. [Same] says whether a failure is a known bug, [Replay] whether a target has
-// one, and a [Collection] keeps a folder for each. How a reproducer is run is left to each fuzzer's [Bench], and who is to blame to
+// one, and a [Collection] keeps a folder for each. How a reproducer is run is left to each fuzzer's [Replayer], and who is to blame to
 // package judge.
 //
 // Invariant: a collection only grows. No reproducer is deleted or replaced by that of another failure, nothing that a person has written is
@@ -7,17 +7,10 @@
 package tracker
 
 import (
-	"cmp"
-	"crypto/sha256"
-	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
-	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
@@ -59,11 +52,11 @@ func AnswerOf(yes bool) Answer {
 
 // Bug is a failure with its reproducer. One that a collection has returned must not be changed.
 type Bug struct {
-	// ID is the name of its folder. It is empty for a failure that is not filed, and has no row in the table of bugs.
+	// ID is the name of its folder. See [IsFiled].
 	ID     string
 	Status Status
 	Fuzzer string
-	// Cause is the key of its finding. Signature is empty for a different answer. If both are empty, any failure is the bug.
+	// Cause is the key of its finding. Signature identifies a crash, a hang or a broken check. [Bug.IsShownBy] compares them.
 	Cause     string
 	Signature failure.Signature
 	// Inherited says whether the reference had it too.
@@ -86,7 +79,7 @@ type Bug struct {
 // Reproducer is an input, and what it was seen to do.
 type Reproducer struct {
 	Title string
-	// Kind and Text are empty for a failure that no file repeats, such as a crash in a probe.
+	// Text is the file of the input, and Kind its format.
 	Kind Kind
 	Text []byte
 	Seed uint64
@@ -106,6 +99,12 @@ type Reproducer struct {
 	Script []byte
 }
 
+// IsFiled reports whether a bug belongs to a collection or to the table of bugs. Any other is a failure that has yet to be matched.
+func IsFiled(b *Bug) bool { return b.ID != "" }
+
+// hasInput is false for a failure that no file repeats, such as a crash in a probe.
+func (r *Reproducer) hasInput() bool { return r.Kind != "" }
+
 // IsSmall reports whether a reproducer has little more than its trigger.
 func (r *Reproducer) IsSmall() bool { return r.Reduced || r.Steps <= subject.FewSteps }
 
@@ -121,51 +120,4 @@ func (b *Bug) parent() string {
 		return ""
 	}
 	return b.DuplicateOf
-}
-
-// Described returns the bug's page, with what the collection knows.
-func (b *Bug) Described() *bugpage.Page {
-	p := cmp.Or(b.Page, new(bugpage.Page)).Clipped()
-	_, rest, _ := strings.Cut(string(b.Text), "\n"+subject.RealTimeMark)
-	p.RealTime, _, _ = strings.Cut(rest, "\n")
-	p.ID, p.Status, p.Title, p.Note, p.Build = b.ID, string(b.Status), b.Title, b.Note, b.Last
-	p.Unreduced = !b.IsSmall()
-	if row := bugs.Named(b.Row); row != nil {
-		p.Row = strings.Join(append([]string{row.Name}, row.Upstream...), ", ")
-	}
-	switch {
-	case b.Hits > 0:
-		p.Rate = fmt.Sprintf("%d of %d runs.", b.Hits, b.Runs)
-	case b.Runs > 0:
-		p.Rate = fmt.Sprintf("Seen once, and in none of %d reruns.", b.Runs)
-	}
-	if b.Inherited != Unknown {
-		p.Rate += map[Answer]string{Yes: " The reference has it too.", No: " The reference does not have it."}[b.Inherited]
-	}
-	if b.Script != nil {
-		p.Script = "python3 " + ScriptFile + " ./my-server"
-	}
-	return p
-}
-
-// Title names a bug by its trigger and its symptom.
-func Title(trigger []string, symptom string) string {
-	const most = 200
-	if len(trigger) > 0 {
-		symptom = strings.Join(trigger, ", ") + ": " + symptom
-	}
-	return safetext.Ellipsis(safetext.Line(symptom), most)
-}
-
-var notInID = lazyre.New(`[^a-z0-9]+`)
-
-// newID returns the first words of the title, and a digest. Shards that reduce a bug to one trigger give it one id.
-func (b *Bug) newID(salt []byte) string {
-	const most = 48
-	words := notInID.ReplaceAllString(strings.ToLower(b.Title), "-")
-	if len(words) > most {
-		words = words[:max(strings.LastIndex(words[:most+1], "-"), most/2)]
-	}
-	digest := sha256.Sum256(fmt.Append(slices.Clip(salt), b.Kind, b.Cause, slices.Sorted(slices.Values(b.Trigger))))
-	return fmt.Sprintf("%s-%.3x", cmp.Or(strings.Trim(words, "-"), "bug"), digest)
 }

@@ -57,10 +57,13 @@ type entry struct {
 
 func (e *entry) main() *entry { return cmp.Or(e.duplicateOf, e) }
 
+// wasStored reports whether the record is older than the campaign.
+func (e *entry) wasStored() bool { return e.was != "" }
+
 // reproduces reports whether an entry has a reproducer that is not known to pass.
 func (e *entry) reproduces() bool {
-	if e.Kind == "" || e.present == Yes {
-		return e.Kind != ""
+	if !e.hasInput() || e.present == Yes {
+		return e.hasInput()
 	}
 	return e.main().was != Fixed && e.Passes < e.passesNeeded()
 }

@@ -61,7 +61,7 @@ func (e *entry) standsFor(found *Bug) bool {
 // isWorthKeeping reports whether a failure is another way to the bug that it matches. The bug is not fixed until that passes too.
 func (c *Collection) isWorthKeeping(found *Bug, matched *entry) bool {
 	switch {
-	case found.Kind == "" || bytes.Equal(found.Text, matched.Text):
+	case !found.hasInput() || bytes.Equal(found.Text, matched.Text):
 		return false
 	case !matched.reproduces():
 		return true

@@ -67,7 +67,7 @@ func FixedReproducers(dir string) (files, problems []string) {
 
 func (c *Collection) files(chosen func(*entry) bool) (files []string) {
 	for _, b := range c.snapshot(chosen) {
-		if b.Kind != "" {
+		if b.hasInput() {
 			files = append(files, filepath.Join(c.Folder(b.ID), b.Kind.File()))
 		}
 	}
@@ -107,7 +107,7 @@ func (b *Bug) readRecord(dir string) error {
 // Files returns the page and the script of a bug that has been run.
 func (b *Bug) Files() []evidence.File {
 	page := b.Described()
-	if b.Kind != "" {
+	if b.hasInput() {
 		page.Replay = "slotdiff replay " + b.Kind.File() + " --target cmd:./my-server"
 	}
 	files := []evidence.File{{Name: PageFile, Data: report.BugMarkdown(page)}}
@@ -129,7 +129,7 @@ func (b *Bug) write(dir string, earlier *Bug) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	if b.Kind != "" && (earlier == nil || !bytes.Equal(earlier.Text, b.Text)) {
+	if b.hasInput() && (earlier == nil || !bytes.Equal(earlier.Text, b.Text)) {
 		if err := b.writeReproducer(dir); err != nil {
 			return err
 		}

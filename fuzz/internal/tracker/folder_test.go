@@ -40,11 +40,11 @@ func stored(t *testing.T, record string) string {
 
 func TestUnchangedBugsLeaveTheirFiles(t *testing.T) {
 	dir := t.TempDir()
-	campaign(t, dir, "1", bench{}, crashOn("GET"), crashOn("TTL"))
-	campaign(t, dir, "2", bench{"GET"})
-	campaign(t, dir, "3", bench{"GET"})
+	campaign(t, dir, "1", replayer{}, crashOn("GET"), crashOn("TTL"))
+	campaign(t, dir, "2", replayer{"GET"})
+	campaign(t, dir, "3", replayer{"GET"})
 	before := filesIn(t, dir)
-	campaign(t, dir, "4", bench{"GET"}, crashOn("PING", "GET"))
+	campaign(t, dir, "4", replayer{"GET"}, crashOn("PING", "GET"))
 	if after := filesIn(t, dir); !maps.Equal(before, after) {
 		t.Errorf("%v\n%v", before, after)
 	}
@@ -55,11 +55,11 @@ func TestFormat1IsUpgradedByItsFirstChange(t *testing.T) {
 		"seed: 1\ncause: target-crash in GET\nsignature: crash in GET\nfixed in: 2\n"
 	dir := stored(t, "")
 	setuptest.Write(t, filepath.Join(dir, "get", RecordFile), "bug 1\n"+record)
-	campaign(t, dir, "3", bench{})
+	campaign(t, dir, "3", replayer{})
 	if got := filesIn(t, dir)["get/"+RecordFile]; got != "bug 1\n"+record {
 		t.Error(got)
 	}
-	campaign(t, dir, "4", bench{"GET"})
+	campaign(t, dir, "4", replayer{"GET"})
 	want := "bug 2\n" + strings.NewReplacer("status: fixed", "status: open", "last seen: 1", "last seen: 4").Replace(record) + "back in: 4\n"
 	if files := filesIn(t, dir); files["get/"+RecordFile] != want || !strings.Contains(files[IndexFile], "## Back (1)") {
 		t.Error(files)
@@ -70,8 +70,8 @@ func TestNightLeavesWhatAPersonWrote(t *testing.T) {
 	for record, want := range map[string]string{"status: intended": "0 new, 0 fixed, 0 open", "status: closed": "0 new, 0 fixed, 1 open"} {
 		dir := stored(t, record)
 		before := filesIn(t, filepath.Join(dir, "get"))
-		campaign(t, dir, "1", bench{})
-		if got := campaign(t, dir, "2", bench{"GET"}, crashOn("GET")); got != want || !maps.Equal(before, filesIn(t, filepath.Join(dir, "get"))) {
+		campaign(t, dir, "1", replayer{})
+		if got := campaign(t, dir, "2", replayer{"GET"}, crashOn("GET")); got != want || !maps.Equal(before, filesIn(t, filepath.Join(dir, "get"))) {
 			t.Errorf("%s: %s, %v", record, got, filesIn(t, dir))
 		}
 	}
@@ -81,7 +81,7 @@ func TestEditDuringTheNightWins(t *testing.T) {
 	dir := stored(t, "status: open")
 	running := load(t, dir, "1")
 	setuptest.Write(t, filepath.Join(dir, "get", RecordFile), "bug 1\nstatus: intended\n")
-	running.Review(t.Context(), bench{})
+	running.Review(t.Context(), replayer{})
 	if got := filesIn(t, dir)["get/"+RecordFile]; !strings.Contains(got, "status: intended") {
 		t.Error(got)
 	}
@@ -90,11 +90,11 @@ func TestEditDuringTheNightWins(t *testing.T) {
 func TestDuplicateByHandKeepsItsBugOpen(t *testing.T) {
 	dir, ttl := stored(t, "duplicate of: ttl"), crashOn("TTL")
 	ttl.ID = "ttl"
-	campaign(t, dir, "1", bench{"GET"}, ttl)
-	if got := campaign(t, dir, "2", bench{"GET"}); got != "0 new, 0 fixed, 1 open" || len(Reproducers(filepath.Join(dir, "ttl"))) != 2 {
+	campaign(t, dir, "1", replayer{"GET"}, ttl)
+	if got := campaign(t, dir, "2", replayer{"GET"}); got != "0 new, 0 fixed, 1 open" || len(Reproducers(filepath.Join(dir, "ttl"))) != 2 {
 		t.Error(got)
 	}
-	if got := campaign(t, dir, "3", bench{}); got != "0 new, 1 fixed, 0 open" {
+	if got := campaign(t, dir, "3", replayer{}); got != "0 new, 1 fixed, 0 open" {
 		t.Error(got)
 	}
 }
@@ -103,8 +103,8 @@ func TestMergeKeepsEditsAndReductions(t *testing.T) {
 	for _, intoEdited := range []bool{true, false} {
 		into, from := stored(t, "title: mine\nlast seen: 2026-03-11"), stored(t, "title: mine\nstatus: fixed\nnote: issue 7\n# ask again")
 		shard := load(t, into, "2026-03-12")
-		shard.Review(t.Context(), bench{"GET"})
-		shard.Reduce(t.Context(), bench{"GET"}, time.Hour)
+		shard.Review(t.Context(), replayer{"GET"})
+		shard.Reduce(t.Context(), replayer{"GET"}, time.Hour)
 		if intoEdited {
 			into, from = from, into
 		}
@@ -132,7 +132,7 @@ func TestIndex(t *testing.T) {
 		packet.Kind, packet.Row = Case, row
 		found = append(found, packet)
 	}
-	campaign(t, dir, "2027-01-01, commit abc, build 1", bench{}, found...)
+	campaign(t, dir, "2027-01-01, commit abc, build 1", replayer{}, found...)
 	index := filesIn(t, dir)[IndexFile]
 	rest := index
 	for _, want := range []string{"## New (4)", "[TTL](../ttl-", "| 2027-01-01, commit abc |", `[a\|\<b\>]`, "[one](../one), [two](../two)"} {

@@ -66,7 +66,7 @@ func (c *Collection) section(e *entry) Status {
 	switch merged := c.build == ""; {
 	case merged && e.Status == Open && e.was == Fixed:
 		return Back
-	case merged && e.Status == Open && e.was == "" && e.Inherited != Yes:
+	case merged && e.Status == Open && !e.wasStored() && e.Inherited != Yes:
 		return New
 	}
 	return e.Status

@@ -33,7 +33,7 @@ var (
 	caseStep     = lazyre.New(`\n----[ \t]*\n`)
 )
 
-// KindOf tells the kind of a text by its content. It is empty for any other text.
+// KindOf detects the kind of a text by its content. It is empty for any other text.
 func KindOf(text []byte) Kind {
 	switch {
 	case traceHead.Match(text):

@@ -47,7 +47,7 @@ func (c *Collection) News() *News {
 		}
 		p := e.Described()
 		p.Alias = alias(c.salt, e.ID)
-		if e.Kind != "" && c.Replay != nil {
+		if e.hasInput() && c.Replay != nil {
 			p.Replay = c.Replay(filepath.Join(c.Folder(e.ID), e.Kind.File()))
 		}
 		n.Bugs = append(n.Bugs, p)

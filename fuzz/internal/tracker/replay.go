@@ -12,8 +12,8 @@ import (
 
 // This file answers whether a target has a bug. Campaigns, replay, --bisect and run all ask through [Replay].
 
-// Bench runs, describes and shrinks the reproducers of one kind. It decides nothing, and is safe for concurrent use.
-type Bench interface {
+// Replayer runs, describes and shrinks the reproducers of one kind. It decides nothing, and is safe for concurrent use.
+type Replayer interface {
 	// Takes reports whether a reproducer is of that kind.
 	Takes(b *Bug) bool
 	// Read returns a copy of the bug with what its text says: its steps, its clock, and its trigger if it has none. file is for the error.
@@ -93,8 +93,8 @@ type Result struct {
 func (r *Result) Shows() bool { return r != nil && r.Present == Yes }
 
 // Replay answers whether the target has a bug. A run that ends early, or with another failure, counts neither way.
-func Replay(ctx context.Context, bench Bench, b *Bug, effort Effort) (r Result) {
-	b, err := bench.Read(ctx, b.Kind.File(), b)
+func Replay(ctx context.Context, replayer Replayer, b *Bug, effort Effort) (r Result) {
+	b, err := replayer.Read(ctx, b.Kind.File(), b)
 	if err != nil {
 		return r
 	}
@@ -103,7 +103,7 @@ func Replay(ctx context.Context, bench Bench, b *Bug, effort Effort) (r Result) 
 	// The first run is alone and has the saved seed, because it usually decides.
 	for begun, batch := 0, cmp.Or(effort.Times, 1); r.Runs < limit && r.Shown == nil; batch = min(atOnce, limit-r.Runs) {
 		before := r.Runs
-		for _, run := range parallel.Repeat(ctx, batch, atOnce, func(i int) Result { return runOnce(ctx, bench, b, effort.attempt(begun+i)) }) {
+		for _, run := range parallel.Repeat(ctx, batch, atOnce, func(i int) Result { return runOnce(ctx, replayer, b, effort.attempt(begun+i)) }) {
 			r.Shown, r.Other = cmp.Or(r.Shown, run.Shown), cmp.Or(r.Other, run.Other)
 			r.Hits, r.Runs = r.Hits+run.Hits, r.Runs+run.Runs
 		}
@@ -126,8 +126,8 @@ func (e Effort) attempt(n int) int {
 	return e.passed + n
 }
 
-func runOnce(ctx context.Context, bench Bench, b *Bug, attempt int) Result {
-	failures, complete := bench.Show(ctx, b, attempt)
+func runOnce(ctx context.Context, replayer Replayer, b *Bug, attempt int) Result {
+	failures, complete := replayer.Show(ctx, b, attempt)
 	switch at := slices.IndexFunc(failures, b.IsShownBy); {
 	case at >= 0:
 		return Result{Shown: failures[at], Hits: 1, Runs: 1}

@@ -15,11 +15,11 @@ import (
 
 // This file has what a campaign does with the stored bugs: it replays them, reduces the long ones, and joins duplicates.
 
-// claim returns the entries of a bench for which take is true. take marks them, because several fuzzers run cases.
-func (c *Collection) claim(bench Bench, take func(*entry) bool) []*entry {
+// claim returns the entries of a replayer for which take is true. take marks them, because several fuzzers run cases.
+func (c *Collection) claim(replayer Replayer, take func(*entry) bool) []*entry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.where(func(e *entry) bool { return bench.Takes(e.Bug) && take(e) })
+	return c.where(func(e *entry) bool { return replayer.Takes(e.Bug) && take(e) })
 }
 
 func (c *Collection) current(e *entry) *Bug {
@@ -36,16 +36,16 @@ func (c *Collection) isFollowed(e *entry) bool {
 // reviewedAtOnce is how many reproducers are replayed at once.
 const reviewedAtOnce = 6
 
-// Review replays the reproducers that a bench can run, and notes which bugs are fixed and which are back. One without an answer keeps its
+// Review replays the reproducers that a replayer can run, and notes which bugs are fixed and which are back. One without an answer keeps its
 // status.
-func (c *Collection) Review(ctx context.Context, bench Bench) {
-	due := c.claim(bench, func(e *entry) (free bool) {
+func (c *Collection) Review(ctx context.Context, replayer Replayer) {
+	due := c.claim(replayer, func(e *entry) (free bool) {
 		free, e.claimed = !e.claimed, true
-		return free && c.prepare(ctx, bench, e) && c.isFollowed(e)
+		return free && c.prepare(ctx, replayer, e) && c.isFollowed(e)
 	})
 	parallel.Repeat(ctx, len(due), reviewedAtOnce, func(i int) bool {
 		b := c.current(due[i])
-		c.note(due[i], Replay(ctx, bench, b, Effort{passed: b.Passes, most: campaignRuns}))
+		c.note(due[i], Replay(ctx, replayer, b, Effort{passed: b.Passes, most: campaignRuns}))
 		return true
 	})
 	c.mu.Lock()
@@ -58,8 +58,8 @@ func (c *Collection) Review(ctx context.Context, bench Bench) {
 }
 
 // prepare reports whether a reproducer can be run. It adds the trigger to a record of format 1.
-func (c *Collection) prepare(ctx context.Context, bench Bench, e *entry) bool {
-	b, err := bench.Read(ctx, filepath.Join(c.Folder(e.ID), e.Kind.File()), e.Bug)
+func (c *Collection) prepare(ctx context.Context, replayer Replayer, e *entry) bool {
+	b, err := replayer.Read(ctx, filepath.Join(c.Folder(e.ID), e.Kind.File()), e.Bug)
 	if err != nil {
 		c.problems = append(c.problems, err.Error())
 		return false
@@ -110,17 +110,18 @@ func (b *Bug) isRaceOf(build string) bool {
 
 // closeIfFixed marks a bug as fixed once all its reproducers have passed often enough.
 func (c *Collection) closeIfFixed(main *entry) {
-	mayFail := func(e *entry) bool { return e.present == Yes || e.damaged || e.Kind != "" && e.present != No }
+	mayFail := func(e *entry) bool { return e.present == Yes || e.damaged || e.hasInput() && e.present != No }
 	if main.Status != Fixed && !slices.ContainsFunc(c.family(main), mayFail) {
 		c.update(main, func(b *Bug) { b.Status, b.FixedIn = Fixed, c.build })
 	}
 }
 
 // Reduce shrinks the stored reproducers that are still long, the shortest first, until ctx ends. Each gets at most a budget.
-func (c *Collection) Reduce(ctx context.Context, bench Bench, budget time.Duration) {
+func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.Duration) {
 	const atOnce = 2
-	due := c.claim(bench, func(e *entry) (long bool) {
-		long = e.was != "" && e.present == Yes && !e.reducing && !e.damaged && e.mayShrink()
+	due := c.claim(replayer, func(e *entry) (long bool) {
+		storedAndFailing := e.wasStored() && e.present == Yes
+		long = storedAndFailing && !e.reducing && !e.damaged && e.mayShrink()
 		e.reducing = e.reducing || long
 		return long
 	})
@@ -128,7 +129,7 @@ func (c *Collection) Reduce(ctx context.Context, bench Bench, budget time.Durati
 	parallel.Repeat(ctx, len(due), atOnce, func(i int) bool {
 		limited, cancel := context.WithTimeout(ctx, budget)
 		defer cancel()
-		if small := bench.Shrink(limited, c.current(due[i])); small != nil {
+		if small := replayer.Shrink(limited, c.current(due[i])); small != nil {
 			c.shrunk(due[i], small)
 		}
 		return true
@@ -141,7 +142,8 @@ func (r *Reproducer) mayShrink() bool { return !r.Reduced || r.Steps > subject.F
 func (c *Collection) shrunk(e *entry, small *Bug) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	gains := small.Steps < e.Steps || small.Steps == e.Steps && small.Reduced && !e.Reduced
+	provedMinimal := small.Steps == e.Steps && small.Reduced && !e.Reduced
+	gains := small.Steps < e.Steps || provedMinimal
 	if gains && (e.IsShownBy(small) || e.check() == small.check()) {
 		c.update(e, func(b *Bug) { b.adoptReduced(small) })
 		c.joinDuplicates()

@@ -16,18 +16,18 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// bench is a server that crashes on a trace with one of some words, in a function of that name.
-type bench []string
+// replayer is a server that crashes on a trace with one of some words, in a function of that name.
+type replayer []string
 
-func (bench) Takes(b *Bug) bool                                      { return b.Kind == Trace }
-func (bench) Read(_ context.Context, _ string, b *Bug) (*Bug, error) { return b, nil }
-func (bench) Shrink(_ context.Context, b *Bug) *Bug {
+func (replayer) Takes(b *Bug) bool                                      { return b.Kind == Trace }
+func (replayer) Read(_ context.Context, _ string, b *Bug) (*Bug, error) { return b, nil }
+func (replayer) Shrink(_ context.Context, b *Bug) *Bug {
 	small := crashOn(b.Trigger...)
 	small.Reduced = true
 	return small
 }
 
-func (x bench) Show(_ context.Context, b *Bug, _ int) ([]*Bug, bool) {
+func (x replayer) Show(_ context.Context, b *Bug, _ int) ([]*Bug, bool) {
 	for word := range strings.FieldsSeq(string(b.Text)) {
 		if slices.Contains(x, word) {
 			return []*Bug{crashOn(word)}, false
@@ -55,7 +55,7 @@ func load(t *testing.T, dir, build string) *Collection {
 }
 
 // campaign replays a collection and files some failures, and returns its headline.
-func campaign(t *testing.T, dir, build string, x Bench, found ...*Bug) string {
+func campaign(t *testing.T, dir, build string, x Replayer, found ...*Bug) string {
 	t.Helper()
 	c := load(t, dir, build)
 	c.Review(t.Context(), x)
@@ -74,7 +74,7 @@ func TestKilledCampaignLeavesItsBugsNew(t *testing.T) {
 	load(t, dir, "1").File(crashOn("GET"))
 	setuptest.Write(t, filepath.Join(dir, "half-written", Trace.File()), "swa")
 	for _, want := range []string{"1 new, 0 fixed, 0 open", "0 new, 0 fixed, 1 open"} {
-		if got := campaign(t, dir, "2", bench{"GET"}); got != want {
+		if got := campaign(t, dir, "2", replayer{"GET"}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -82,11 +82,11 @@ func TestKilledCampaignLeavesItsBugsNew(t *testing.T) {
 
 func TestEditsAreKept(t *testing.T) {
 	dir := t.TempDir()
-	campaign(t, dir, "1", bench{}, crashOn("GET"))
+	campaign(t, dir, "1", replayer{}, crashOn("GET"))
 	running, file := load(t, dir, "2"), filepath.Join(Folders(dir)[0], RecordFile)
 	edited := strings.Replace(string(setuptest.Read(t, file)), "note:", "# ask again\nNote : see #12: soon", 1)
 	setuptest.Write(t, file, "\ufeff"+strings.ReplaceAll(edited, "\n", " \r\n"))
-	running.Review(t.Context(), bench{})
+	running.Review(t.Context(), replayer{})
 	b, err := readFolder(Folders(dir)[0])
 	if err != nil || b.Note != "see #12: soon" || b.First+b.Last+b.FixedIn != "112" || !bytes.Contains(setuptest.Read(t, file), []byte("# ask again")) {
 		t.Errorf("%+v, %v", b, err)
@@ -120,7 +120,7 @@ func TestReplaysSufficeForTheRate(t *testing.T) {
 	}
 	dir, rare := t.TempDir(), crashOn("GET")
 	rare.Hits, rare.Runs = 1, 60
-	if campaign(t, dir, "1", bench{}, rare); campaign(t, dir, "2", bench{}) != "0 new, 0 fixed, 1 open" {
+	if campaign(t, dir, "1", replayer{}, rare); campaign(t, dir, "2", replayer{}) != "0 new, 0 fixed, 1 open" {
 		t.Error("a bug that is too rare to replay counts as fixed")
 	}
 }
@@ -155,9 +155,9 @@ func TestSame(t *testing.T) {
 }
 
 func TestShardsAreMerged(t *testing.T) {
-	all, a, b, x := t.TempDir(), t.TempDir(), t.TempDir(), bench{"GET", "TTL"}
+	all, a, b, x := t.TempDir(), t.TempDir(), t.TempDir(), replayer{"GET", "TTL"}
 	for _, dir := range []string{all, a, b} {
-		campaign(t, dir, "2027-01-01, old", bench{}, crashOn("DEL"))
+		campaign(t, dir, "2027-01-01, old", replayer{}, crashOn("DEL"))
 	}
 	noted := crashOn("PING", "GET")
 	noted.Note = "reported"
@@ -194,8 +194,8 @@ func TestKindComesFromTheContent(t *testing.T) {
 func TestOpenBugThatCrashesIsReportedAgain(t *testing.T) {
 	dir, mild := t.TempDir(), crashOn("GET")
 	mild.Signature = "invariant replicas differ"
-	campaign(t, dir, "1", bench{}, mild)
-	if got := campaign(t, dir, "2", bench{"GET"}, crashOn("PING", "GET")); got != "1 new, 0 fixed, 1 open" {
+	campaign(t, dir, "1", replayer{}, mild)
+	if got := campaign(t, dir, "2", replayer{"GET"}, crashOn("PING", "GET")); got != "1 new, 0 fixed, 1 open" {
 		t.Error(got)
 	}
 }
@@ -204,11 +204,11 @@ func TestRaceIsNotFixedInTheBuildThatHadIt(t *testing.T) {
 	for build, want := range map[string]string{"a": "0 new, 0 fixed, 1 open", "b": "0 new, 1 fixed, 0 open"} {
 		dir, race := t.TempDir(), crashOn("GET")
 		race.Hits = 2
-		campaign(t, dir, "2027-01-01, build a", bench{}, race)
-		if got := campaign(t, dir, "2027-01-02, build "+build, bench{}); got != "0 new, 0 fixed, 1 open" {
+		campaign(t, dir, "2027-01-01, build a", replayer{}, race)
+		if got := campaign(t, dir, "2027-01-02, build "+build, replayer{}); got != "0 new, 0 fixed, 1 open" {
 			t.Errorf("after one night on build %s: %s", build, got)
 		}
-		if got := campaign(t, dir, "2027-01-03, build "+build, bench{}); got != want {
+		if got := campaign(t, dir, "2027-01-03, build "+build, replayer{}); got != want {
 			t.Errorf("build %s: %s", build, got)
 		}
 	}
@@ -216,7 +216,7 @@ func TestRaceIsNotFixedInTheBuildThatHadIt(t *testing.T) {
 
 // racy has its bugs only in every nth run.
 type racy struct {
-	bench
+	replayer
 	n    int32
 	runs atomic.Int32
 }
@@ -225,12 +225,12 @@ func (x *racy) Show(ctx context.Context, b *Bug, attempt int) ([]*Bug, bool) {
 	if x.runs.Add(1)%x.n != 0 {
 		return nil, true
 	}
-	return x.bench.Show(ctx, b, attempt)
+	return x.replayer.Show(ctx, b, attempt)
 }
 
 func TestRaceThatIsRarerThanItsRateStaysOpen(t *testing.T) {
 	for _, n := range []int32{10, 40} {
-		dir, race, x := t.TempDir(), crashOn("GET"), &racy{bench: bench{"GET"}, n: n}
+		dir, race, x := t.TempDir(), crashOn("GET"), &racy{replayer: replayer{"GET"}, n: n}
 		race.Hits = 2
 		campaign(t, dir, "0", x, race)
 		for night := range 10 {
@@ -242,7 +242,7 @@ func TestRaceThatIsRarerThanItsRateStaysOpen(t *testing.T) {
 }
 
 func TestAnotherCrashIsNoAnswer(t *testing.T) {
-	if r := Replay(t.Context(), bench{"TTL"}, crashOn("TTL", "GET"), Effort{}); r.Present != Unknown || r.Other == nil {
+	if r := Replay(t.Context(), replayer{"TTL"}, crashOn("TTL", "GET"), Effort{}); r.Present != Unknown || r.Other == nil {
 		t.Errorf("%+v", r)
 	}
 }

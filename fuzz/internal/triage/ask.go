@@ -35,7 +35,8 @@ func failureAmong(causes []named, ofOracle bool) judge.Shown {
 // repeat a hang, so it cannot know whether its few questions were enough.
 func (t *Triage) asksReference(f *finding) bool {
 	asked := f.candidate.Asked != nil && !f.candidate.onBoth() && f.cause.Kind == f.candidate.Kind && f.cause.Kind != TargetHang
-	return f.cause.fault != nil && !f.cause.Kind.OfOracle() && !asked && !f.whoever && CanAsk(t.opts.Oracle, t.opts.Target)
+	ofTarget := f.cause.fault != nil && !f.cause.Kind.OfOracle()
+	return ofTarget && !asked && !f.alwaysReduce && CanAsk(t.opts.Oracle, t.opts.Target)
 }
 
 // crashTime is how long after an input a server may still crash from it: its timers run twice.

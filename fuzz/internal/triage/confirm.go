@@ -55,7 +55,8 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 	var mu sync.Mutex
 	out, last, relevant := f, lastStep(f.reduced), f.relevant()
 	asks, compares := seen && t.asksReference(&f), f.cause.Kind == Divergence && !f.reduced.Header.TargetOnly
-	policy := judge.PolicyFor(t.opts.OnlyNew && (asks || seen && f.cause.fault == nil), t.opts.Times)
+	comparesRates := asks || seen && f.cause.fault == nil
+	policy := judge.PolicyFor(t.opts.OnlyNew && comparesRates, t.opts.Times)
 	o, in := judge.Observation{Class: f.class(), Exact: mask.Slack(runner.Describe(f.reduced, last)) > 0}, judge.Input{}
 	switch {
 	case asks:
@@ -97,7 +98,8 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 	if out.tally, out.rates = trial.Tally, cmp.Or(trial.Rates, f.rates); asks {
 		out.noteReference(trial)
 	}
-	if f.cause.busy && (f.cause.Kind.OfOracle() || out.tally.Runs > 0 && out.tally.Hits == 0) {
+	neverReturned := out.tally.Runs > 0 && out.tally.Hits == 0
+	if f.cause.busy && (f.cause.Kind.OfOracle() || neverReturned) {
 		out.ruled = outcome.Busy
 	}
 	return out
@@ -200,7 +202,7 @@ func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) 
 	cfg := runner.Config{Oracle: t.opts.Oracle, Probed: t.ofBuilds(), Seed: f.candidate.runSeed(), Mode: mode, Explore: true, SkipEnd: true}
 	c, shifted := f.reduced, true
 	switch steps := c.StepList(); {
-	case n == 0 && t.opts.Probed != nil && cfg.Probed == nil && !runner.DemandOf(c).AsWritten(t.opts.Probed.Server, t.opts.Probed.Hook != "", t.opts.Target):
+	case n == 0 && t.targetHasOtherSetUp(c):
 		cfg.Target, cfg.Probed = cfg.Oracle, &runner.Probed{Server: feature.Server{Lacks: feature.Bus | feature.NodesConf}}
 	case n == 1 && steps[len(steps)-1].Actor == "wait":
 		hold := steps[len(steps)-1].Clone()
@@ -220,6 +222,12 @@ func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) 
 		r.Reference = r.Target
 	}
 	return judge.Sample{Reference: r.Reference, Shifted: shifted}
+}
+
+// targetHasOtherSetUp reports whether the target, unlike the reference, cannot be set up as a case says.
+func (t *Triage) targetHasOtherSetUp(c *scenario.Case) bool {
+	p := t.opts.Probed
+	return p != nil && p.Reference == nil && !runner.DemandOf(c).AsWritten(p.Server, p.Hook != "", t.opts.Target)
 }
 
 // withPause returns a case that pauses before its last step.

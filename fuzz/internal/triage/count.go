@@ -73,8 +73,8 @@ func (t *Triage) Count(c Candidate) bool {
 	return counted
 }
 
-// worthTrying reports whether the nth hit of a group is tried. What does not count never absorbs a hit: another crash in the same function
-// may be new. What was not confirmed gets another try whenever its hits have doubled. A finding is reduced again at every power of four,
+// worthTrying reports whether the nth hit of a group is tried. Each hit of an excused group is, because another crash in the same function
+// may be new. An unconfirmed group gets another try whenever its hits have doubled. A finding is reduced again at every power of four,
 // because two bugs may look alike until they are reduced.
 func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	doubled := bits.OnesCount(uint(n)) == 1
@@ -91,7 +91,8 @@ func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	case ruling == judge.Unconfirmed:
 		return doubled && t.running.Err() == nil
 	}
-	return doubled && bits.TrailingZeros(uint(n))%2 == 0 && !c.Again && reducible
+	powerOfFour := doubled && bits.TrailingZeros(uint(n))%2 == 0
+	return powerOfFour && !c.Again && reducible
 }
 
 // reserve counts a hit of the group that has the cause and the ruling of full. If there is none, it makes one for the caller to publish.
@@ -170,7 +171,8 @@ func (t *Triage) Settled(episode int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for g, hits := range t.hits {
-		if _, published := t.saved[g]; hits[episode] > 0 && (!published || g.OutOfTime && g.Known == "") {
+		undecided := g.OutOfTime && g.Known == ""
+		if _, published := t.saved[g]; hits[episode] > 0 && (!published || undecided) {
 			return false
 		}
 	}

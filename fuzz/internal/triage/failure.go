@@ -30,7 +30,7 @@ type failures struct {
 	reported sync.Map
 	// table has a *sync.Once for each trace of the table of bugs.
 	table sync.Map
-	// beingReduced has the signatures of the excused failures that are, and reductions counts those that the search makes room for.
+	// beingReduced has the signatures of the excused failures under reduction. reductions counts the reductions that slow the search down.
 	beingReduced sync.Map
 	reductions   atomic.Int32
 }
@@ -128,7 +128,8 @@ const alwaysExamined = 3
 func (j *job) hasDoubled() bool { return j.nth > alwaysExamined && bits.OnesCount(uint(j.nth)) == 1 }
 
 func (j *job) isDue() bool {
-	return !j.format.Given && j.search.Err() == nil && (j.nth <= alwaysExamined || j.hasDoubled() || j.bugs.IsStored())
+	sampled := j.nth <= alwaysExamined || j.hasDoubled() || j.bugs.IsStored()
+	return !j.format.Given && j.search.Err() == nil && sampled
 }
 
 // triage returns the group of a failure, or nil if it is a hit of a known bug.

@@ -294,7 +294,7 @@ func (j *job) rateOverSeeds(ctx context.Context, p *proof, b *tracker.Bug) {
 	if !b.Virtual || !j.bugs.IsStored() || !p.isSmall() {
 		return
 	}
-	if r := tracker.Replay(ctx, inputBench{j.Triage, j.format}, b, tracker.Effort{Times: seeds}); r.Shows() {
+	if r := tracker.Replay(ctx, inputReplayer{j.Triage, j.format}, b, tracker.Effort{Times: seeds}); r.Shows() {
 		b.Hits, b.Runs = r.Hits, r.Runs
 	}
 }

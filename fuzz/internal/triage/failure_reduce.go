@@ -13,8 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// isWorthReducing is true for a failure that may count. One that cannot is reduced only for a stored collection, or if it keeps getting in
-// the way.
+// isWorthReducing is true for a failure that may count. One that cannot is reduced only for a stored collection, or if it is
+// frequent.
 func (j *job) isWorthReducing(p *proof) bool {
 	switch o := p.outcome(); {
 	case j.format.Given:
@@ -33,7 +33,7 @@ func (j *job) isWorthReducing(p *proof) bool {
 }
 
 // reduceIfWorthIt gives a reduction its time. The search waits for what may be new in one of two builds. Any other separable input is
-// reduced beside the search, and not after it.
+// reduced during the search, and not after it.
 func (j *job) reduceIfWorthIt(ctx context.Context, p proof) proof {
 	if !j.isWorthReducing(&p) {
 		return p

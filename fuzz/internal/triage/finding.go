@@ -34,14 +34,14 @@ type finding struct {
 	survival string
 	// onReference is how the reference has failed on the case instead, if it has.
 	onReference failure.Signature
-	// If the case also crashes the reference or corrupts its memory, minimal says that it is fully reduced, and entangled that it is not.
-	minimal, entangled bool
+	// If the case also crashes the reference or corrupts its memory, minimal says that it is fully reduced, and ambiguous that it is not.
+	minimal, ambiguous bool
 	// once is set if the cause needs no confirmation, because it cannot fail the campaign.
 	once bool
 	// remembered is set if the [Memory] has ruled on it.
 	remembered bool
-	// whoever is set if it is to be reduced even if the reference has it too.
-	whoever bool
+	// alwaysReduce is set if it is to be reduced even if the reference has it too.
+	alwaysReduce bool
 	// open is the bug that it belongs to, if that was known before its trial.
 	open *tracker.Bug
 	// files are the page and the script of its bug.
@@ -146,7 +146,7 @@ func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
 		f.minimal, f.runCauses, f.candidate.Asked = true, nil, nil
 		*f = t.confirm(ctx, *f, true, true)
 	default:
-		f.entangled = true
+		f.ambiguous = true
 	}
 }
 

@@ -22,7 +22,8 @@ const recheckEvery = 8
 
 // digestOf identifies the failure of a finding, with the steps that lead to it. It is empty if that cannot be remembered.
 func (t *Triage) digestOf(f *finding) string {
-	if t.opts.Memory.Build == "" || len(t.opts.Memory.Inherited) == 0 || !t.asksReference(f) || f.cause.busy {
+	empty := t.opts.Memory.Build == "" || len(t.opts.Memory.Inherited) == 0
+	if empty || !t.asksReference(f) || f.cause.busy {
 		return ""
 	}
 	c, _ := cut(f.original, f.result)

@@ -68,7 +68,8 @@ func (p *Pair) Judge(ctx context.Context, c *scenario.Case, seed uint64) (counts
 	for i := range res.Steps {
 		st := &res.Steps[i]
 		o := res.OutcomeOf(st)
-		if !fails(o) && !(st.Faulty() && (o.IsInherited() || o.IsFixed())) {
+		excusedFailure := st.Faulty() && (o.IsInherited() || o.IsFixed())
+		if !fails(o) && !excusedFailure {
 			continue
 		}
 		own, n := p.narrow(c, res, i)

@@ -33,7 +33,7 @@ type task struct {
 	// inherited is set if its input triggers a known bug of Redis.
 	inherited bool
 	severity  cause.Severity
-	// run is told how many other keys of the source are waiting.
+	// run gets the number of other keys among the source's waiting tasks.
 	run func(backlog int)
 }
 

@@ -52,10 +52,12 @@ func (t *Triage) describe(f *finding) Group {
 		g.Signature = f.cause.signature
 	}
 	g.Rates = cmp.Or(f.rates, g.Rates, cmp.Or(f.candidate.Asked, new(Answer)).Rates)
-	if f.entangled || f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime) && !f.once && !f.cause.Kind.OfOracle() {
-		t.withoutReplay(&g, f.tally.OutOfTime || f.entangled)
+	unprovenCrash := f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime)
+	if f.ambiguous || unprovenCrash && !f.once && !f.cause.Kind.OfOracle() {
+		t.withoutReplay(&g, f.tally.OutOfTime || f.ambiguous)
 	}
-	if c := f.candidate; t.opts.OnlyNew && f.cause.fault == nil && !c.Late && !c.Small && !c.Stable { // the engine has repeated those
+	repeatedByEngine := f.candidate.Late || f.candidate.Small || f.candidate.Stable
+	if t.opts.OnlyNew && f.cause.fault == nil && !repeatedByEngine {
 		g.Doubt(f.tally)
 	}
 	switch asked := f.candidate.Asked; {
@@ -86,7 +88,8 @@ func (t *Triage) describe(f *finding) Group {
 	if g.Known == "" && t.opts.Known != nil {
 		g.Known, _ = t.opts.Known(f.cause.general, t.opts.Target.Identity())
 	}
-	if g.Known == "" && (g.Kind.OfOracle() || t.opts.Oracle == t.opts.Target && f.cause.fault != nil) {
+	failsInControl := t.opts.Oracle == t.opts.Target && f.cause.fault != nil
+	if g.Known == "" && (g.Kind.OfOracle() || failsInControl) {
 		id := t.opts.Oracle.Identity()
 		g.Bug = bugs.Detect(id).Shown(g.Cause)
 		c := f.reduced
@@ -110,8 +113,8 @@ func (t *Triage) provenByEngine(f *finding) bool {
 	return f.cause.Kind == f.candidate.Kind && asked.Ruling == judge.Confirmed && f.tally.Hits == 0
 }
 
-// withoutReplay takes the proof from a failure of the target that no input shows again or whose trial was cut short, if only what is new
-// counts. Nothing then says that the reference lacks it: a corrupt heap has another signature each time.
+// withoutReplay marks a failure of one of two builds as unconfirmed, because it did not reproduce or its trial was cut
+// short. Nothing then says that the reference lacks it: a corrupt heap has another signature each time.
 func (t *Triage) withoutReplay(g *Group, outOfTime bool) {
 	if t.opts.OnlyNew && !g.Ruling.IsInherited() {
 		g.Confirmed, g.OutOfTime = 0, outOfTime

@@ -16,20 +16,20 @@ import (
 // This file connects groups with the campaign's collection of bugs.
 
 // Bench returns what runs the reproducers of the campaign's engine.
-func (t *Triage) Bench() tracker.Bench {
+func (t *Triage) Bench() tracker.Replayer {
 	if t.opts.Bench != nil {
 		return t.opts.Bench
 	}
 	if t.opts.Engine != nil {
-		return inputBench{t, t.opts.Engine.Format()}
+		return inputReplayer{t, t.opts.Engine.Format()}
 	}
-	return caseBench{t}
+	return caseReplayer{t}
 }
 
-// enterKnown tells the register which failures in a replay are those of a filed bug. Any other crash is left to [Triage.Close].
+// enterKnown records in the register which failures in a replay are those of a filed bug. Any other crash is left to [Triage.Close].
 func enterKnown(r register.Register, b *tracker.Bug, failures []*tracker.Bug) {
 	for _, got := range failures {
-		if b.ID != "" && got.Signature != "" && b.IsShownBy(got) {
+		if tracker.IsFiled(b) && got.Signature != "" && b.IsShownBy(got) {
 			judge.Enter(r, got.Signature, outcome.Duplicate)
 		}
 	}
@@ -38,7 +38,8 @@ func enterKnown(r register.Register, b *tracker.Bug, failures []*tracker.Bug) {
 // mayHaveShipped reports whether the replay of a filed bug also asks the reference. Once that has the bug too, its stack must no longer
 // excuse an input on which only the target fails.
 func (t *Triage) mayHaveShipped(b *tracker.Bug, attempt int) bool {
-	return t.opts.OnlyNew && b.ID != "" && b.Inherited != tracker.Yes && b.Signature != "" && attempt == 0
+	ofTargetAlone := tracker.IsFiled(b) && b.Inherited != tracker.Yes && b.Signature != ""
+	return t.opts.OnlyNew && ofTargetAlone && attempt == 0
 }
 
 // onlyListed is the reason for which [Options].FailuresOnly accepts a difference.
@@ -58,7 +59,7 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 		return nil
 	}
 	counts := t.counts(g)
-	if found.ID == "" && t.opts.Bugs.IsStored() && (counts || t.isFirstInherited(g)) {
+	if !tracker.IsFiled(found) && t.opts.Bugs.IsStored() && (counts || t.isFirstInherited(g)) {
 		found.Fuzzer, found.Status = t.opts.Fuzzer, tracker.Open
 		if counts {
 			found.Status = tracker.New
@@ -69,7 +70,8 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 		filed := t.opts.Bugs.File(t.withTrigger(found))
 		found.ID, found.Status = filed.ID, filed.Status
 	}
-	if counts && found.ID != "" && !found.Status.Fails() || t.isUnprovenHit(g, found) {
+	isOpen := tracker.IsFiled(found) && !found.Status.Fails()
+	if counts && isOpen || t.isUnprovenHit(g, found) {
 		g.Rule(outcome.Duplicate)
 	}
 	if counts {
@@ -106,7 +108,7 @@ func (t *Triage) isUnprovenHit(g *Group, found *tracker.Bug) bool {
 	return g.Outcome() == outcome.Unconfirmed && found.Signature.HasStack() && t.match(*found) != nil
 }
 
-// isOpenBug reports whether a finding is a stored bug by the same way, and so needs no trial and no reduction.
+// isOpenBug reports whether a finding has the symptom and the trigger of a stored bug, and so needs no trial and no reduction.
 func (t *Triage) isOpenBug(f *finding) bool {
 	if !t.bugs.IsStored() || f.cause.Kind.OfOracle() {
 		return false
@@ -123,14 +125,14 @@ func (t *Triage) isOpenBug(f *finding) bool {
 
 // withTrigger completes a bug that was made from a file alone.
 func (t *Triage) withTrigger(b *tracker.Bug) *tracker.Bug {
-	if bench := t.Bench(); b.Trigger == nil && bench.Takes(b) {
-		read, _ := bench.Read(t.running, b.Kind.File(), b) // the next review reports an error
+	if replayer := t.Bench(); b.Trigger == nil && replayer.Takes(b) {
+		read, _ := replayer.Read(t.running, b.Kind.File(), b) // the next review reports an error
 		return cmp.Or(read, b)
 	}
 	return b
 }
 
-// resume adds the bug of a restored group to the collection. A folder that cannot be read teaches nothing.
+// resume adds the bug of a restored group to the collection. It skips a folder that cannot be read.
 func (t *Triage) resume(g *Group) {
 	if t.opts.Bugs == nil || !t.counts(g) && !g.Ruling.IsInherited() {
 		return

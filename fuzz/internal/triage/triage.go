@@ -5,7 +5,10 @@
 // whose notes are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should
 // say what was sent and what each side answered, such as `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always run.
 //
-// This package is an implementation detail of slotdiff and is not meant for import.
+// All of that is work in the campaign's [Queue], as are the trials of streams on an engine's own servers (stream.go).
+//
+// Invariant: every candidate is counted in a [Group] or as a hit of a known bug, even if the time runs out. A reduced input replaces the
+// original only after its own trial.
 package triage
 
 import (
@@ -112,7 +115,7 @@ type Options struct {
 	Bugs *tracker.Collection
 	// Engine runs their reproducers, and is nil for an engine that reports cases. Bench, if not nil, takes its place.
 	Engine subject.Engine
-	Bench  tracker.Bench
+	Bench  tracker.Replayer
 	// Fuzzer and Build name the engine and the target for a bug's record and page.
 	Fuzzer, Build string
 	// Dir gets one directory per group. If it is empty, nothing is saved.
@@ -320,7 +323,7 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 		}
 		return nil, nil, fmt.Errorf("reduce: %s shows no fault: %s", c.Case.Path, why)
 	}
-	f := finding{cause: causes[0], candidate: c, original: original, result: res, alone: alone, whoever: true}
+	f := finding{cause: causes[0], candidate: c, original: original, result: res, alone: alone, alwaysReduce: true}
 	t.reduce(ctx, &f)
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
@@ -340,7 +343,8 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	if err != nil {
 		return nil, err
 	}
-	if (c.settled() || c.onBoth() && !t.opts.OnlyNew) && c.Result == nil { // against an authority, one hit excuses
+	needsNoRun := c.settled() || c.onBoth() && !t.opts.OnlyNew
+	if needsNoRun && c.Result == nil { // against an authority, one hit excuses
 		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
 	}
 	res, causes, alone, missed := t.reproduce(ctx, original, c)
@@ -401,7 +405,8 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 		policy = judge.PolicyFor(true, 1)
 	}
 	for _, alone := range []bool{true, false} {
-		if alone && !ofOracle || !alone && ofOracle && (c.Undefined || t.opts.OnlyNew) {
+		onlyOracleMatters := ofOracle && (c.Undefined || t.opts.OnlyNew)
+		if alone && !ofOracle || !alone && onlyOracleMatters {
 			continue
 		}
 		var mu sync.Mutex

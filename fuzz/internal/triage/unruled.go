@@ -51,14 +51,15 @@ func (t *Triage) Close() error {
 }
 
 // needsTrial is false for a row that can add nothing to the result. A refusal to start is a failure only if the other of two builds
-// does start. And a finding that fails the campaign stands for what cannot be told from it.
+// does start. A row is also covered by a finding that fails the campaign and looks the same.
 func (t *Triage) needsTrial(row register.Row) bool {
 	if row.Signature.Refuses() {
 		return t.opts.OnlyNew && !t.register.Reference.Has(row.Signature)
 	}
 	ca := causeOf(row)
 	return !slices.ContainsFunc(t.Groups(), func(g *Group) bool {
-		return g.Kind == ca.Kind && g.Outcome() == outcome.Different && (row.Signature.Vague() || strings.Contains(g.Cause, ca.Core))
+		indistinguishable := row.Signature.Vague() || strings.Contains(g.Cause, ca.Core)
+		return g.Kind == ca.Kind && g.Outcome() == outcome.Different && indistinguishable
 	})
 }
 

@@ -128,7 +128,7 @@ func builtInSeeds(reference oracle.Driver) ([]*scenario.Case, error) {
 }
 
 // CaseReplayer runs the cases of bugs on the servers of a run.
-func CaseReplayer(suite *gate.Suite) bugs.Bench {
+func CaseReplayer(suite *gate.Suite) bugs.Replayer {
 	env := EnvOf(suite)
 	return triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()}).Bench()
 }

@@ -29,7 +29,7 @@ func TestReplayOfAnIntermittentBugRunsUntilItHasAReport(t *testing.T) {
 
 // racyTarget shows its bug in one attempt. The embedded methods are not needed.
 type racyTarget struct {
-	bugs.Bench
+	bugs.Replayer
 	failsAt int
 }
 

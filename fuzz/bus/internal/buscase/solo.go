@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Trial is what was sent to the target alone.
-type Trial struct {
+// SoloInput is what was sent to the target alone.
+type SoloInput struct {
 	Seed    uint64
 	Dialect bus.Dialect
 	// Met are the actors that the node was to meet. Unanswered is set if it never dialed them.
@@ -19,7 +19,7 @@ type Trial struct {
 }
 
 // Solo renders a trial as a case that runs on the target alone.
-func Solo(trial Trial, t Target) *scenario.Case {
+func Solo(trial SoloInput, t Target) *scenario.Case {
 	e := &busgen.Episode{Seed: trial.Seed, Met: trial.Met, Dialect: trial.Dialect}
 	for _, st := range trial.Steps {
 		e.Ops = append(e.Ops, busgen.Op{Do: st.Do, Link: st.Link, Frame: st.Frame, Args: st.Args})

@@ -91,7 +91,7 @@ func spellPacket(d bus.Dialect, a int, frame []byte) (words, lines []string, ok 
 	for _, l := range body {
 		l = strings.TrimSpace(l)
 		kind, rest, _ := strings.Cut(l, " ")
-		if kind == "gossip" || kind == "ext" || kind == "raw" || kind == "about" || kind == "publish" || kind == "module" {
+		if slices.Contains([]string{"gossip", "ext", "raw", "about", "publish", "module"}, kind) {
 			lines = append(lines, kind+" "+rest)
 		}
 	}

@@ -57,8 +57,8 @@ func Sweep(d bus.Dialect, known *quirks.List) (steps []Step, held map[string]uin
 // FailedBefore holds back an input on which the target has failed before.
 const FailedBefore = "failed-before"
 
-// shuns reports whether an op has a trait that is left out.
-func (g *generator) shuns(op *Op) bool {
+// avoids reports whether an op has a trait that is left out.
+func (g *generator) avoids(op *Op) bool {
 	if g.Detour.Refuses != nil && g.Detour.Refuses(op.Args, op.Frame) {
 		return true
 	}
@@ -87,7 +87,7 @@ type generator struct {
 	rollbacks int
 	saved     []savepoint // the most recent ones
 	settled   int
-	traits    []Trait // the buffer of shuns
+	traits    []Trait // the buffer of avoids
 	done      bool
 	// bursts has the lengths from which the bound of each burst is drawn.
 	bursts []int
@@ -145,10 +145,11 @@ func (g *generator) banned(rules []string) []string {
 
 // try performs an op and keeps it, unless it breaks a banned rule, is held back, or needs something that the target lacks.
 func (g *generator) try(op Op) bool {
-	if op.Do == DoAdmin && g.Gaps.Lacks(op.Args...) || op.Link.Which == In && g.Gaps.Uncounted && !g.Solo {
+	cannotBeFenced := op.Link.Which == In && g.Gaps.Uncounted && !g.Solo
+	if op.Do == DoAdmin && g.Gaps.Lacks(op.Args...) || cannotBeFenced {
 		return false
 	}
-	if g.shuns(&op) {
+	if g.avoids(&op) {
 		g.e.Held[FailedBefore]++
 		return false
 	}

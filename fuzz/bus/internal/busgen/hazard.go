@@ -164,10 +164,12 @@ func gossiped(id bus.ID) int {
 // harmlessPorts reports whether the ports have no listener or belong to actor a. A negative a stands for any actor.
 func harmlessPorts(port, cport uint16, a int) bool {
 	live := int(port) - actorPort0
-	if live >= 0 && live < ActorCount && (a < 0 || a == live) && (cport == port+BusOffset || dead(cport)) {
+	isLiveActor := live >= 0 && live < ActorCount
+	if isLiveActor && (a < 0 || a == live) && (cport == port+BusOffset || dead(cport)) {
 		return true
 	}
-	return dead(port) && (dead(cport) || a >= 0 && a < ActorCount && cport == ActorPort(a)+BusOffset)
+	isActorsBus := a >= 0 && a < ActorCount && cport == ActorPort(a)+BusOffset
+	return dead(port) && (dead(cport) || isActorsBus)
 }
 
 func dead(p uint16) bool { return p <= deadPort+1 || p == 65535 }

@@ -91,7 +91,8 @@ func (b *Bus) checkVote(ev relay.TraceEvent, packet bus.View) *record.Violation 
 		}
 		// Both votes were cast between the earlier request and now. Servers count whole milliseconds.
 		first := slices.MinFunc([]time.Time{old.at, vote.at}, time.Time.Compare)
-		if old.master == vote.master && old.known && vote.known && first.After(started) && ev.At.Sub(first) < 2*b.timeout*9/10 {
+		sameMaster := old.master == vote.master && old.known && vote.known
+		if sameMaster && first.After(started) && ev.At.Sub(first) < 2*b.timeout*9/10 {
 			tooSoon = violated(VotesTooSoon).AsPolicy()
 		}
 	}

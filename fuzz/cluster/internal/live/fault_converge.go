@@ -89,7 +89,8 @@ func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 func (o *operator) bereftMaster() *member {
 	down := slices.DeleteFunc(slices.Clone(o.members), func(m *member) bool { return !m.down })
 	replicas := plan.Replicas(&o.setup)
-	if replicas <= max(1, o.setup.Barrier) || len(down) != replicas || o.faults != replicas || o.changed || !o.movesReplicas() {
+	hasOtherFaults := len(down) != replicas || o.faults != replicas || o.changed
+	if replicas <= max(1, o.setup.Barrier) || hasOtherFaults || !o.movesReplicas() {
 		return nil
 	}
 	master := o.masters[down[0].shard]

@@ -19,7 +19,8 @@ const (
 // failsOver reports whether a replica that is in sync must replace its dead master. With a small validity factor, its data may be too old
 // by the time of the election.
 func (o *operator) failsOver() bool {
-	return !o.Lacks().Has(feature.Failover) && o.settings[plan.NoFailover] != "yes" && (o.setup.Validity == 0 || o.setup.Validity >= 10)
+	staysEligible := o.setup.Validity == 0 || o.setup.Validity >= 10
+	return !o.Lacks().Has(feature.Failover) && o.settings[plan.NoFailover] != "yes" && staysEligible
 }
 
 // behead kills the master of a slot.

@@ -14,7 +14,8 @@ import (
 func (ob *observer) promote(shard int, m *member, epoch uint64) {
 	coordinated := m.invited && ob.faults == 0 && (ob.timeout >= calmTimeout || plan.Light(&ob.setup))
 	// With a validity factor, a replica stands for election by itself only if it has reached its master since its start.
-	vetted := ob.setup.Validity > 0 && !ob.forced && !ob.exposure.reshuffled && !ob.Lacks().Has(feature.Bus) && !m.server.refused[validityFactor]
+	checksValidity := ob.setup.Validity > 0 && !ob.forced
+	vetted := checksValidity && !ob.exposure.reshuffled && !ob.Lacks().Has(feature.Bus) && !m.server.refused[validityFactor]
 	ob.violate(ob.checkPromotion(m))
 	ob.exposure.promoted(shard, coordinated, m.stale && !vetted)
 	ob.round.Failovers++

@@ -15,12 +15,12 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// caseBench is the [tracker.Bench] for cases.
-type caseBench struct{ *Triage }
+// caseReplayer is the [tracker.Replayer] for cases.
+type caseReplayer struct{ *Triage }
 
-func (caseBench) Takes(b *tracker.Bug) bool { return b.Kind == tracker.Case }
+func (caseReplayer) Takes(b *tracker.Bug) bool { return b.Kind == tracker.Case }
 
-func (caseBench) Read(ctx context.Context, file string, b *tracker.Bug) (*tracker.Bug, error) {
+func (caseReplayer) Read(ctx context.Context, file string, b *tracker.Bug) (*tracker.Bug, error) {
 	c, err := caseOf(file, b)
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func readsState(key string) bool {
 	return causekey.Parse(key).Kind == causekey.Divergence && causekey.SeverityOf(key) == causekey.Data
 }
 
-func (t caseBench) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
+func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
 	found, failures, complete := t.show(ctx, b)
 	at := slices.IndexFunc(failures, b.IsShownBy)
 	if at >= 0 && t.mayHaveShipped(b, attempt) && CanAsk(t.opts.Oracle, t.opts.Target) && t.onReference(ctx, found[at], 0).Failure == b.Signature {
@@ -61,7 +61,7 @@ func (t caseBench) Show(ctx context.Context, b *tracker.Bug, attempt int) (failu
 
 // show runs the case of a bug, and returns each fault of the target as a finding and as a bug. Without a reference, the answers that
 // were saved with the case count as right.
-func (t caseBench) show(ctx context.Context, b *tracker.Bug) (found []*finding, failures []*tracker.Bug, complete bool) {
+func (t caseReplayer) show(ctx context.Context, b *tracker.Bug) (found []*finding, failures []*tracker.Bug, complete bool) {
 	c, err := caseOf(tracker.Case.File(), b)
 	recorded := err == nil && t.opts.Oracle == nil && !c.Header.TargetOnly
 	if err == nil && !recorded {
@@ -73,7 +73,7 @@ func (t caseBench) show(ctx context.Context, b *tracker.Bug) (found []*finding, 
 	res, causes := t.run(ctx, c, runOptions{seed: b.Seed, end: true, recorded: recorded, sought: b.Cause})
 	for _, n := range causes {
 		if !n.Kind.OfOracle() {
-			f := &finding{cause: n, candidate: Candidate{Case: c, Seed: b.Seed}, original: c, reduced: c, result: res, whoever: true}
+			f := &finding{cause: n, candidate: Candidate{Case: c, Seed: b.Seed}, original: c, reduced: c, result: res, alwaysReduce: true}
 			found, failures = append(found, f), append(failures, t.bugNamedLike(b, f))
 		}
 	}
@@ -83,7 +83,7 @@ func (t caseBench) show(ctx context.Context, b *tracker.Bug) (found []*finding, 
 
 // bugNamedLike names a difference by the part of the answer that a stored bug is about, if that differs. The baseline of its campaign
 // has chosen that part.
-func (t caseBench) bugNamedLike(stored *tracker.Bug, f *finding) *tracker.Bug {
+func (t caseReplayer) bugNamedLike(stored *tracker.Bug, f *finding) *tracker.Bug {
 	b := t.bugOf(f)
 	if b.IsAnswer() && slices.ContainsFunc(cause.Parts(f.reduced, f.result, deciding(f.result)), func(p verdict.Cause) bool {
 		return isCause(p, stored.Cause)
@@ -93,7 +93,7 @@ func (t caseBench) bugNamedLike(stored *tracker.Bug, f *finding) *tracker.Bug {
 	return b
 }
 
-func (t caseBench) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
+func (t caseReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
 	found, failures, _ := t.show(ctx, b)
 	at := slices.IndexFunc(failures, b.IsShownBy)
 	if at < 0 || t.opts.Oracle == nil && !found[at].reduced.Header.TargetOnly { // a smaller case needs its answers

@@ -8,15 +8,15 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 )
 
-// inputBench is the [tracker.Bench] for the traces or the schedules of an engine.
-type inputBench struct {
+// inputReplayer is the [tracker.Replayer] for the traces or the schedules of an engine.
+type inputReplayer struct {
 	*Triage
 	format subject.Format
 }
 
-func (x inputBench) Takes(b *tracker.Bug) bool { return x.format.Takes(string(b.Kind), b.Text) }
+func (x inputReplayer) Takes(b *tracker.Bug) bool { return x.format.Takes(string(b.Kind), b.Text) }
 
-func (x inputBench) Read(ctx context.Context, file string, b *tracker.Bug) (*tracker.Bug, error) {
+func (x inputReplayer) Read(ctx context.Context, file string, b *tracker.Bug) (*tracker.Bug, error) {
 	in, err := x.format.Parse(ctx, file, b.Text)
 	if err != nil {
 		return nil, err
@@ -29,22 +29,22 @@ func (x inputBench) Read(ctx context.Context, file string, b *tracker.Bug) (*tra
 	return &read, nil
 }
 
-func (x inputBench) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
+func (x inputReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
 	run, failures := x.show(ctx, b, attempt)
 	return failures, run.Complete
 }
 
 // show returns a run, and a description of each of its failures.
-func (x inputBench) show(ctx context.Context, b *tracker.Bug, attempt int) (run subject.Run, failures []*tracker.Bug) {
+func (x inputReplayer) show(ctx context.Context, b *tracker.Bug, attempt int) (run subject.Run, failures []*tracker.Bug) {
 	in, err := x.format.Parse(ctx, b.Kind.File(), b.Text)
 	if err != nil {
 		return run, nil
 	}
 	run, reference, err := in.Run(ctx, subject.Request{Target: true, Reference: x.mayHaveShipped(b, attempt), Sought: b.Signature, Reseed: attempt})
 	run.Complete = run.Complete && err == nil
-	told := subject.Proof{Hits: b.Hits, Runs: b.Runs, Attempts: b.Attempts(), Rate: "seen in a replay", Reduced: b.Reduced, Small: b.IsSmall()}
+	proof := subject.Proof{Hits: b.Hits, Runs: b.Runs, Attempts: b.Attempts(), Rate: "seen in a replay", Reduced: b.Reduced, Small: b.IsSmall()}
 	for _, f := range run.Failures {
-		got := x.bugOfFailure(f, told)
+		got := x.bugOfFailure(f, proof)
 		if reference.Find(f.Signature) != nil {
 			got.Inherited = tracker.Yes
 		}
@@ -54,7 +54,7 @@ func (x inputBench) show(ctx context.Context, b *tracker.Bug, attempt int) (run 
 	return run, failures
 }
 
-func (x inputBench) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
+func (x inputReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
 	for attempt := 0; attempt < b.Attempts() && ctx.Err() == nil; attempt++ {
 		run, failures := x.show(ctx, b, attempt)
 		if at := slices.IndexFunc(failures, b.IsShownBy); at >= 0 {
@@ -65,7 +65,7 @@ func (x inputBench) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
 }
 
 // shrink confirms its result even after limit has ended.
-func (x inputBench) shrink(limit context.Context, f *subject.Failure) *tracker.Bug {
+func (x inputReplayer) shrink(limit context.Context, f *subject.Failure) *tracker.Bug {
 	ctx, cancel := until(context.WithoutCancel(limit), x.running)
 	defer cancel()
 	x.failures.reductions.Add(1)
