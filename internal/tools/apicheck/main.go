@@ -48,6 +48,7 @@ func run(dirs []string) error {
 		}
 		if i == len(dirs[1:])-1 {
 			printAdded(old, now)
+			printLostMembers(old, now)
 		}
 	}
 	return nil
@@ -59,6 +60,27 @@ func printAdded(old, now *apidiff.Module) {
 	for _, name := range slices.Sorted(maps.Keys(exported(now))) {
 		if !released[name] {
 			fmt.Println("+", name)
+		}
+	}
+}
+
+// printLostMembers prints the fields and methods that a type no longer has. apidiff does not look into one that has become an alias.
+func printLostMembers(old, now *apidiff.Module) {
+	byPath := map[string]*types.Package{}
+	for _, p := range now.Packages {
+		byPath[strings.TrimPrefix(p.Path(), now.Path+"/")] = p
+	}
+	for _, name := range slices.Sorted(maps.Keys(exported(old))) {
+		path, rest, _ := strings.Cut(name, ".")
+		typeName, member, isMember := strings.Cut(rest, ".")
+		p := byPath[path]
+		if !isMember || p == nil {
+			continue
+		}
+		if t, ok := p.Scope().Lookup(typeName).(*types.TypeName); ok && t.IsAlias() {
+			if found, _, _ := types.LookupFieldOrMethod(t.Type(), true, p, member); found == nil {
+				fmt.Printf("- ./%s: removed\n", name)
+			}
 		}
 	}
 }
