@@ -14,7 +14,8 @@ type piece struct {
 	class     string // folded: "port of another value"
 	want, got string // for people
 	value     string // all that differs, and where in the answer
-	state     bool   // see [difference]
+	path      []int
+	state     bool // see [difference]
 	// subject replaces the command if the difference does not depend on it: "any redirect".
 	subject string
 	// reworded is the class of the reference's error if only its sentence differs, and otherwise empty.
@@ -86,7 +87,7 @@ var (
 )
 
 func (s *splitter) add(path []int, p piece) {
-	p.value = fmt.Sprint(path, p.value)
+	p.path, p.value = slices.Clone(path), fmt.Sprint(path, p.value)
 	if p.want == `""` && p.got == `"127.0.0.1"` && namesHost.MatchString(p.class) {
 		p.joined = namedHost
 	}

@@ -20,11 +20,11 @@ func (n Names) inListings(c *scenario.Case, step *verdict.Step, command string) 
 		cells = matrix.SheetOf(c).Cells(step.Line)
 	}
 	if cells == nil {
-		return n.inListing(command, step.Oracle.Lines, step.Target.Lines)
+		return n.InListing(command, step.Oracle.Lines, step.Target.Lines)
 	}
 	want, got := matrix.Decode(cells, step.Oracle.Lines), matrix.Decode(cells, step.Target.Lines)
 	for _, i := range matrix.Differing(want, got) {
-		if added = n.inListing(cells[i].Blame(want[i], got[i])); added == "" {
+		if added = n.InListing(cells[i].Blame(want[i], got[i])); added == "" {
 			break
 		}
 	}
@@ -37,8 +37,8 @@ var (
 	integer       = lazyre.New(`^ *:(\d+)$`)
 )
 
-// inListing returns the addition whose entries are all that two answers to a command differ in, or "".
-func (n Names) inListing(command string, want, got []string) string {
+// InListing returns the addition whose entries are all that two answers to a command differ in, or "".
+func (n Names) InListing(command string, want, got []string) string {
 	kind, names := Command, n.Commands
 	same := func(a, b string) bool { return header.ReplaceAllString(a, "$1") == header.ReplaceAllString(b, "$1") }
 	switch {

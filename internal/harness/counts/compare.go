@@ -44,6 +44,9 @@ func (b Builds) outcome(g Gap) outcome.Outcome {
 	return outcome.Different
 }
 
+// Differs compares a number of two nodes that have had the same input since their start.
+func Differs(g Gap) bool { return kindOf(g.Name) != label && Builds{}.outcome(g) == outcome.Different }
+
 // readings returns those of a node on both sides. ok is false if one is missing.
 func readings(res *verdict.Result, node string) (want, got Reading, ok bool) {
 	want, got = nodesOf(res, verdict.Oracle)[node], nodesOf(res, verdict.Target)[node]

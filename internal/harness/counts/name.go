@@ -67,3 +67,9 @@ func kindOf(name string) kind { return classify(name).kind }
 
 // Family names a counter without the command, error, slot or database that it is kept for: "cmdstat.calls" for "cmdstat_get.calls".
 func Family(name string) string { return classify(name).family }
+
+// IsExact reports whether two builds must have the very same value under a name.
+func IsExact(name string) bool { return kindOf(name) == count }
+
+// IsMeasured reports whether the words of a name say that it is a time, a rate or a size of memory.
+func IsMeasured(words string) bool { return kindOf(strings.ReplaceAll(words, " ", ".")) == measure }

@@ -7,6 +7,7 @@ package counts
 import (
 	"context"
 	"fmt"
+	"iter"
 	"strconv"
 	"strings"
 	"time"
@@ -28,6 +29,12 @@ type Conn interface {
 	Do(args ...string) (resp.Value, error)
 }
 
+// These ask for the numbers that INFO and CLUSTER INFO do not have.
+var (
+	LogQueries = [][]string{{"SLOWLOG", "LEN"}, {"COMMANDLOG", "LEN", "large-request"}, {"COMMANDLOG", "LEN", "large-reply"}}
+	SlotQuery  = []string{"CLUSTER", "SLOT-STATS", "ORDERBY", "network-bytes-in", "LIMIT", "32"}
+)
+
 // Read asks a node. It leaves out what the node refuses, and returns nil if that is INFO.
 func Read(c Conn) (Reading, error) {
 	info, err := c.Do("INFO", "everything")
@@ -41,7 +48,7 @@ func Read(c Conn) (Reading, error) {
 		return nil, err
 	}
 	addFields(r, string(cluster.Str))
-	for _, query := range [][]string{{"SLOWLOG", "LEN"}, {"COMMANDLOG", "LEN", "large-request"}, {"COMMANDLOG", "LEN", "large-reply"}} {
+	for _, query := range LogQueries {
 		length, err := c.Do(query...)
 		if err != nil {
 			return nil, err
@@ -54,15 +61,14 @@ func Read(c Conn) (Reading, error) {
 	if !strings.Contains(string(info.Str), "\nrole:master") { // a replica may have the bug slot-stats-of-a-sub-replica
 		return r, nil
 	}
-	slots, err := c.Do("CLUSTER", "SLOT-STATS", "ORDERBY", "network-bytes-in", "LIMIT", "32")
+	slots, err := c.Do(SlotQuery...)
 	addSlots(r, slots)
 	return r, err
 }
 
-// addFields adds the numbers of a reply in the form of INFO. The section Server only says which process it is.
+// addFields adds the numbers of a reply in the form of INFO.
 func addFields(r Reading, text string) {
-	section := ""
-	add := func(name, value string) {
+	for name, value := range Fields(text) {
 		if whole, fraction, cut := strings.Cut(value, "."); cut && kindOf(name) == measure {
 			value = whole + fraction // in units of its last digit
 		}
@@ -70,18 +76,28 @@ func addFields(r Reading, text string) {
 			r[name] = n
 		}
 	}
-	for line := range strings.Lines(text) {
-		name, values, isField := strings.Cut(strings.TrimSpace(line), ":")
-		switch {
-		case strings.HasPrefix(name, "#"):
-			section = name
-		case !isField || section == "# Server":
-		case !strings.Contains(values, "="):
-			add(name, values)
-		default:
-			for word := range strings.SplitSeq(values, ",") {
-				key, value, _ := strings.Cut(word, "=")
-				add(name+"."+key, value)
+}
+
+// Fields yields the names and values of such a reply. The section Server only says which process it is, so its values are empty.
+func Fields(text string) iter.Seq2[string, string] {
+	return func(yield func(name, value string) bool) {
+		section, more := "", true
+		add := func(name, value string) { more = more && yield(name, value) }
+		for line := range strings.Lines(text) {
+			name, values, isField := strings.Cut(strings.TrimSpace(line), ":")
+			switch {
+			case strings.HasPrefix(name, "#"):
+				section = name
+			case !isField:
+			case section == "# Server":
+				add(name, "")
+			case !strings.Contains(values, "="):
+				add(name, values)
+			default:
+				for word := range strings.SplitSeq(values, ",") {
+					key, value, _ := strings.Cut(word, "=")
+					add(name+"."+key, value)
+				}
 			}
 		}
 	}

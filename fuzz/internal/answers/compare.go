@@ -1,0 +1,97 @@
+package answers
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/harness/addition"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// Pair is a run of one input on each build.
+type Pair struct {
+	Reference, Target *Transcript
+	// Added has the commands and directives that only the target has, and those of its new fields that the user allows.
+	Added addition.Names
+}
+
+// reached is the last step that both runs have completed.
+func (p Pair) reached() int { return min(p.Reference.Reached, p.Target.Reached) }
+
+// Compare returns the first difference of each symptom in each answer, by kind and then by step. It counts the other answers.
+func (p Pair) Compare() (found []Difference, others outcome.Tally) {
+	for _, place := range p.places() {
+		all, otherwise := p.compareAt(place)
+		if len(all) == 0 {
+			others.Add(otherwise, 1)
+		}
+		first := len(found)
+		for _, d := range all {
+			if !slices.ContainsFunc(found[first:], func(old Difference) bool { return old.Symptom == d.Symptom }) {
+				found = append(found, d)
+			}
+		}
+	}
+	slices.SortStableFunc(found, func(a, b Difference) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), a.Until-b.Until) })
+	return found, others
+}
+
+// At returns all differences in one answer.
+func (p Pair) At(place Place) []Difference {
+	found, _ := p.compareAt(place)
+	return found
+}
+
+// places returns those of both runs, in a fixed order.
+func (p Pair) places() (places []Place) {
+	seen := map[Place]bool{}
+	add := func(place Place) {
+		if !seen[place] {
+			seen[place], places = true, append(places, place)
+		}
+	}
+	for _, t := range []*Transcript{p.Reference, p.Target} {
+		for i := range t.all {
+			add(t.all[i].Place)
+		}
+		for _, node := range slices.Sorted(maps.Keys(t.Data)) {
+			for _, key := range slices.Sorted(maps.Keys(t.Data[node])) {
+				add(Place{Kind: Data, Actor: node, Key: key})
+			}
+		}
+	}
+	return places
+}
+
+// compareAt also returns what the answer counts as if it has no difference.
+func (p Pair) compareAt(place Place) (found []Difference, otherwise outcome.Outcome) {
+	want, got := p.Reference.at(place, p.reached()), p.Target.at(place, p.reached())
+	switch {
+	case place.Kind == Data:
+		found, otherwise = p.compareKey(place)
+	case want == nil && got == nil:
+		return nil, outcome.AfterFailure
+	case slices.Equal(want, got):
+		return nil, outcome.Equal
+	case place.Kind == Reply:
+		found, otherwise = p.compareReplies(want, got)
+	case place.Kind == Message:
+		found, otherwise = p.compareMessages(place, want, got), outcome.Masked
+	default:
+		found = compareCloses(place, len(got) > len(want))
+	}
+	for i := range found {
+		found[i].Place = place
+	}
+	return found, otherwise
+}
+
+func compareCloses(place Place, targetCloses bool) []Difference {
+	d := Difference{Kind: Close, About: "the connection " + place.Actor, Want: "closed", Got: "open", Until: place.Step}
+	if targetCloses {
+		d.Want, d.Got = d.Got, d.Want
+	}
+	d.Symptom = symptom("a connection", "%s", d.Got)
+	return []Difference{d}
+}

@@ -1,0 +1,85 @@
+package answers
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+)
+
+// Difference is one part of an answer in which two runs differ.
+type Difference struct {
+	Place Place
+	// Kind may be narrower than that of the place, and Part says where in the answer it is.
+	Kind Kind
+	Part string
+	// Symptom is the same wherever answers differ in this way. Joined, if not empty, is the key under which cases report it.
+	Symptom causekey.Key
+	Joined  string
+	// About names the part for a reader. Want is its value on the reference, and Got on the target.
+	About, Want, Got string
+	// Rough, if not empty, stands for values that a mask makes inexact, such as "more" bytes.
+	Rough string
+	// Until is the step that a run must reach to show it. It is zero if that takes the complete run.
+	Until int
+}
+
+// SamePart reports whether two differences are about the same part of the same answer.
+func (d *Difference) SamePart(other Difference) bool {
+	return d.Place == other.Place && d.Part == other.Part
+}
+
+// SameValues reports whether they also have the same values there.
+func (d *Difference) SameValues(other Difference) bool {
+	if !d.SamePart(other) || d.Symptom != other.Symptom || d.Rough != other.Rough {
+		return false
+	}
+	return d.Rough != "" || d.Want == other.Want && d.Got == other.Got
+}
+
+// Values returns both from shortly before the first byte that differs.
+func (d *Difference) Values() (want, got string) {
+	const context, most = 60, 200
+	want, got = d.Want, d.Got
+	if from := commonPrefix(want, got) - context; from > 0 && max(len(want), len(got)) > most {
+		want, got = "..."+want[from:], "..."+got[from:]
+	}
+	return safetext.Line(safetext.Ellipsis(want, most)), safetext.Line(safetext.Ellipsis(got, most))
+}
+
+// Title is one line with both values.
+func (d *Difference) Title() string {
+	want, got := d.Values()
+	return cause.Title(d.About, got, want)
+}
+
+func isError(line string) bool { return strings.HasPrefix(line, "-") }
+
+// IsSpecific reports whether the symptom alone identifies a change, because it has the name of a field or the text of an error.
+func (d *Difference) IsSpecific() bool {
+	return d.Kind == Field || isError(d.Symptom.Got) || isError(d.Symptom.Want)
+}
+
+// Entries returns the keys with which a baseline accepts the change in any other episode. A check that a command has gained or lost comes
+// before whatever else it would answer, and a reworded error shows in every command that has it.
+func (d *Difference) Entries() (keys []string) {
+	const anything = "*"
+	key, anyCommand := d.Symptom, d.Symptom
+	anyCommand.Subject = anything
+	if isError(key.Got) && isError(key.Want) {
+		keys = append(keys, cause.Stable(anyCommand.String()))
+	}
+	switch {
+	case isError(key.Got):
+		key.Want = anything
+	case isError(key.Want):
+		key.Got = anything
+	}
+	return append(keys, cause.Stable(key.String()))
+}
+
+func symptom(subject, format string, args ...any) causekey.Key {
+	return causekey.Key{Kind: causekey.Divergence, Subject: subject, Got: fmt.Sprintf(format, args...)}
+}

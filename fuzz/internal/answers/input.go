@@ -1,0 +1,52 @@
+package answers
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// This file is the contract between an engine that compares answers and triage.
+
+// Side is one of the two builds.
+type Side int
+
+// The sides.
+const (
+	Reference Side = iota
+	Target
+)
+
+// Input is one that both builds have run under its own seed. It is immutable, and safe for concurrent use. An error is the harness's own.
+type Input interface {
+	Pair() Pair
+	Steps() int
+	// Rerun adds reseed to its seed, and ends after the step until, unless that is zero.
+	Rerun(ctx context.Context, side Side, reseed, until int) (*Transcript, error)
+	// MovesLimits reports whether a rerun also gets other limits. What then varies only on the target may be no race.
+	MovesLimits() bool
+	// Has reports whether it has a feature, and Without runs it without some steps and features.
+	Has(feature string) bool
+	Without(ctx context.Context, steps []int, features []string) (Input, error)
+	// Shrink returns ever smaller inputs with the symptom of a difference, beginning with this one, and how many it has tried. keeps may
+	// reject one.
+	Shrink(ctx context.Context, d Difference, keeps func(Input, Difference) bool) (stages []Input, tries int, _ error)
+	// Trigger returns the features of a small input that lead to a difference, the most telling one first.
+	Trigger(Difference) []string
+	// Describe returns the folder of a finding, whose first file is the one to replay. rate says how often the builds differ.
+	Describe(d Difference, rate string) ([]evidence.File, *bugpage.Page)
+}
+
+// Mismatch is an episode in which the builds differ.
+type Mismatch struct {
+	Input
+	// Given is set if the user has supplied the input, which is then not reduced.
+	Given bool
+	// Replay returns the command that runs a saved input.
+	Replay func(path string) string
+	// Facts gets the outcome of each difference from triage, which then calls Done.
+	Facts outcome.Tally
+	Done  func()
+}
