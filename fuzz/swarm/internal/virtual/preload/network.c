@@ -134,6 +134,8 @@ OVERRIDE int accept4(int fd, __SOCKADDR_ARG address, socklen_t *length, int flag
         return REAL(accept4)(fd, address, length, flags);
     struct name peer = {.length = sizeof peer.address};
     int accepted = with_send_buffer(REAL(accept4)(fd, &peer.address, &peer.length, flags));
+    if (accepted >= 0 && holds_turn())
+        heap_shuffle();
     return give_address(accepted, &peer, address.__sockaddr__, length);
 }
 

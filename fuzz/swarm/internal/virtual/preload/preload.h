@@ -77,6 +77,9 @@ void clock_use_real_sleeps(bool on);
 uint64_t random_hash(uint64_t value);
 void random_fill(void *buffer, size_t length);
 
+// heap.c
+void heap_shuffle(void);
+
 // network.c
 int network_dial(const char *name, int type);
 

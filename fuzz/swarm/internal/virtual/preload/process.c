@@ -1,4 +1,4 @@
-// This file gives the server and its children the same pids in every run. A pid seeds random generators, names files and shows in INFO.
+// This file gives the server and its children the same pids in every run of a seed. A pid seeds random generators, names files and shows in INFO.
 #include "preload.h"
 
 #include <signal.h>
@@ -16,8 +16,10 @@ static struct child {
     pid_t real, virtual;
 } children[REMEMBERED_CHILDREN];
 
+// The seed chooses the number of digits. The length of INFO then varies between seeds, as it does between builds.
 void process_begin(void) {
-    own_pid = FIRST_PID + settings.number * PIDS_PER_SERVER;
+    static const pid_t scales[] = {1, 10, 100};
+    own_pid = FIRST_PID * scales[random_hash(0) % (sizeof scales / sizeof *scales)] + settings.number * PIDS_PER_SERVER;
 }
 
 static pid_t real_pid(pid_t pid) {
