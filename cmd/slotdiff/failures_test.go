@@ -170,7 +170,7 @@ func TestWhichRunsHaveTheSwarm(t *testing.T) {
 		p.flag(fl)
 		o.gate.New, o.shard = tc.two, tc.shard
 		err := errors.Join(fl.Parse(strings.Fields(tc.flags)), p.choose(fl, &o, tc.allCases))
-		if got := fmt.Sprintf("%d from %d, %v", p.share(), p.first(), p.duration); err != nil || got != tc.want {
+		if got := fmt.Sprintf("%d from %d, %v", p.Share(), p.First(), p.Duration); err != nil || got != tc.want {
 			t.Errorf("%+v: %s, %v", tc, got, err)
 		}
 	}

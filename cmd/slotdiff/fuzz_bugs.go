@@ -27,7 +27,7 @@ func (f *campaignFlags) loadBugs(ctx context.Context) (err error) {
 	case f.bugs != nil:
 		return nil
 	case f.bugsDir == "":
-		f.bugs = new(bugs.Collection)
+		f.bugs = &bugs.Collection{FailuresOnly: f.failuresOnly}
 		return nil
 	case f.control:
 		return errors.New("--control must find nothing; remove --bugs")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/app/swarmphase"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
@@ -118,10 +119,10 @@ stands for its fixed bugs.
 				}
 				cases, everyProfile = append(cases, own...), false
 			}
-			if cases, err = live.notRunIn(restOf, cases); err != nil {
+			if err := phase.choose(cmd.Flags(), &opt, len(args) == 0 && len(profiles) == 0); err != nil {
 				return err
 			}
-			if err := phase.choose(cmd.Flags(), &opt, len(args) == 0 && len(profiles) == 0); err != nil {
+			if cases, err = live.notRunIn(restOf, cases, &phase.Plan); err != nil {
 				return err
 			}
 			if list {
@@ -158,7 +159,7 @@ stands for its fixed bugs.
 	phase.flag(cmd.Flags())
 	notTested.flags(cmd.Flags())
 	cmd.Flags().StringSliceVar(&profiles, "profile", nil, "run only the cases of these `profiles`: "+strings.Join(profile.Names(), ", "))
-	cmd.Flags().StringVar(&restOf, "rest-of", "", "run only the selected cases that the run in this `directory` did not get to")
+	cmd.Flags().StringVar(&restOf, "rest-of", "", "run only the cases and episodes that the run in this `directory` did not get to")
 	cmd.Flags().StringSliceVar(&commands, "command", nil, "run only the cases that send one of these `commands`")
 	cmd.Flags().BoolVar(&failed.wanted, "failed", false, "run the cases that failed last time, with the same servers and flags")
 	cmd.Flags().BoolVar(&list, "list", false, "list the cases that would run")
@@ -203,8 +204,9 @@ wait that is too short.
 	return cmd
 }
 
-// notRunIn returns the cases that an earlier run, which was stopped, has left. Without a run directory it returns them all.
-func (l *liveSelection) notRunIn(dir string, cases []*scenario.Case) ([]*scenario.Case, error) {
+// notRunIn returns the cases that an earlier run, which was stopped, has left, and resumes its episodes. Without a run directory it
+// returns them all.
+func (l *liveSelection) notRunIn(dir string, cases []*scenario.Case, episodes *swarmphase.Plan) ([]*scenario.Case, error) {
 	if dir == "" {
 		return cases, nil
 	}
@@ -212,7 +214,16 @@ func (l *liveSelection) notRunIn(dir string, cases []*scenario.Case) ([]*scenari
 	if err != nil {
 		return nil, fmt.Errorf("--rest-of: %w", err)
 	}
-	if len(sum.NotRun) == 0 {
+	if sum.Episodes != nil {
+		episodes.Resume = sum.Episodes.Next
+	}
+	switch onlyEpisodes := len(sum.NotRun) == 0 && sum.Episodes.Shortfall() != ""; {
+	case onlyEpisodes && episodes.Searches():
+		l.wanted = false
+		return nil, nil
+	case onlyEpisodes:
+		return nil, fmt.Errorf("--rest-of %s: that run has left only episodes of the swarm; repeat its arguments", dir)
+	case len(sum.NotRun) == 0:
 		return nil, fmt.Errorf("--rest-of %s: that run got to all its cases", dir)
 	}
 	cases = slices.DeleteFunc(cases, func(c *scenario.Case) bool { return !slices.Contains(sum.NotRun, c.Name()) })

@@ -120,7 +120,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, end()) }()
-	if s.swarm.searches() {
+	if s.swarm.Searches() {
 		s.swarm.change = s.changeSince(ctx, cmp.Or(base, s.untested.base))
 	}
 	suite, err := rules.Open(measured, s.sides())
@@ -192,9 +192,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	var counters atomic.Int64
 	run.Counting = func(cases int) { counters.Store(int64(cases)) }
 	defer report.Doing(out, func() string { return countersStatus(counters.Load()) })()
-	swarming := s.beginSwarm(ctx, suite, out)
+	swarming := s.beginSwarm(ctx, suite, run, out)
 	outcome := suite.Run(ctx, list, run)
-	swarming.awaitSearch(outcome)
+	swarming.AwaitSearch(outcome)
 	hide := report.Doing(out, func() string { return "preparing the report" })
 	var accepting []*verdict.Result
 	if s.command == "run" && (evidence.Pipeline() != "" || s.format == "github") {
@@ -211,29 +211,29 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	hide = report.Doing(out, func() string { return "checking the servers' logs" })
 	unruled, unruledErr := s.unruledParts(ctx, suite, outcome, time.Since(began))
 	hide()
-	parts, err := swarming.finish(ctx, outcome)
+	swarmed, err := swarming.Finish(ctx, outcome)
 	problems = errors.Join(problems, unruledErr, prefixed("fuzz swarm", err))
 	saved, err := s.regressions.parts(ctx, suite)
-	parts, problems = slices.Concat(unruled, parts, saved), errors.Join(problems, err)
+	problems = errors.Join(problems, err)
 	for _, r := range unpublished {
 		publish(r)
 	}
 	for _, r := range accepting {
 		markPrivate(suite, r)
 	}
-	for _, p := range parts {
+	for _, p := range slices.Concat(unruled, swarmed.Parts, saved) {
 		_, err := dir.AddBug(p.Result, p.Files, p.Input, p.Page)
 		writeErr = cmp.Or(writeErr, err)
 	}
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		sum.Shard, sum.Selection, sum.Builds = s.shard, s.divided, builds
-		sum.Pairs = s.swarm.pairs
+		sum.Pairs, sum.Episodes = swarmed.Pairs, swarmed.Episodes
 		s.recordProgress(historyFile, sum)
 		for i := range sum.Causes {
 			sum.Causes[i].Steps = crashes[sum.Causes[i].Cause]
 		}
-		if len(list)+len(saved) == 0 && s.shard != "" {
+		if len(list)+len(saved)+len(swarmed.Parts) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
 		sum.Untested, sum.Offer = notTested, rules.Baseline.Offered(sum.With(accepting))
@@ -242,7 +242,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		notes, unsaved = suite.Save(sum, fullRun)
 		notes = append(notes, s.skippedFailures...)
 		problems = errors.Join(problems, unsaved)
-		if sum.LeftOut = slices.Concat(sum.LeftOut, s.skippedFailures, s.swarm.leftOut); s.acceptsFindings {
+		if sum.LeftOut = slices.Concat(sum.LeftOut, s.skippedFailures, swarmed.LeftOut); s.acceptsFindings || swarmed.Accepts {
 			note, unsaved := suite.Baseline.WriteFindings()
 			notes, problems = append(notes, note), errors.Join(problems, unsaved)
 		}

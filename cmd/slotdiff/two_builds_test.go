@@ -129,13 +129,13 @@ func TestOldBaselineKeepsTheEarlierState(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	redis := redisWith(t, "", "")
-	for format, current := range map[string]bool{"format 5": false, "format 6": true} {
+	for format, hasState := range map[string]bool{"format 5": false, "format 6": true, "format 7": true} {
 		dir := t.TempDir()
 		setuptest.WriteProgram(t, filepath.Join(dir, "known.txt"), format+"\n")
 		sum, _ := runNew(t, dir, redis, redis, "matrix/live_alone_client_unblock", "--baseline", "known.txt")
 		preloaded := sum.Outcomes.Steps[outcome.Equal] == 6
-		warned := strings.Contains(strings.Join(sum.LeftOut, " "), "predates format 6")
-		if sum.ExitCode != 0 || preloaded != current || warned == current {
+		warned := strings.Contains(strings.Join(sum.LeftOut, " "), "predates format 7")
+		if sum.ExitCode != 0 || preloaded != hasState || warned == (format == "format 7") {
 			t.Errorf("%s: exit %d, preloaded: %t, left out: %q", format, sum.ExitCode, preloaded, sum.LeftOut)
 		}
 	}

@@ -188,7 +188,9 @@ func (r *runner) filed(c triage.Candidate, known bool) {
 	defer r.mu.Unlock()
 	r.queued--
 	ep := r.pending[uint64(c.Episode)]
-	if known {
+	if c.Mismatch != nil {
+		ep.stats.Facts.Merge(c.Mismatch.Facts)
+	} else if known {
 		ep.stats.Ruled.Add(outcome.Duplicate, 1)
 	}
 	ep.left--

@@ -107,6 +107,7 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 		s.Partial.Packets += p.Partial.Packets
 		s.Totals.join(&p.Totals)
 		s.Withheld.Merge(p.Withheld)
+		s.Unexamined += p.Unexamined
 		s.Avoided = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Avoided, p.Avoided))))
 		s.Bugs = s.Bugs.With(p.Bugs)
 	}

@@ -58,6 +58,9 @@ func (s *Summary) leftOut() (lines []string) {
 		lines = append(lines, fmt.Sprintf("files of bugs that cannot be read: %d; %s lists them", s.Bugs.Unreadable, s.Bugs.Index))
 		lines = append(lines, s.Bugs.Problems...)
 	}
+	if s.Unexamined > 0 {
+		lines = append(lines, s.DescribeUnexamined())
+	}
 	if len(s.Avoided) > 0 {
 		lines = append(lines, s.DescribeAvoided())
 	}
@@ -71,6 +74,11 @@ func (s *Summary) leftOut() (lines []string) {
 		lines = append(lines, fmt.Sprintf("inputs that are unsafe, undefined, or have failed before: %d", n))
 	}
 	return lines
+}
+
+// DescribeUnexamined returns [Summary].Unexamined as a phrase.
+func (s *Summary) DescribeUnexamined() string {
+	return fmt.Sprintf("the other differences in %d episodes: the builds are far apart, so only the first changes are listed", s.Unexamined)
 }
 
 // DescribeAvoided returns [Summary].Avoided as a phrase.

@@ -58,6 +58,8 @@ type Summary struct {
 	Untested []string `json:"untested,omitempty"`
 	// Avoided has the commands and other features that some episodes have lacked because of known bugs.
 	Avoided []string `json:"avoided,omitempty"`
+	// Unexamined counts the episodes whose different answers were passed over, because two builds are too far apart.
+	Unexamined int `json:"unexamined_episodes,omitempty"`
 	// Bugs is nil unless the campaign has a stored collection.
 	Bugs *tracker.News `json:"collection,omitempty"`
 	// Withheld counts the hits of the findings that a public summary leaves out.
@@ -107,6 +109,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 			s.Lacks[i].Known = cmp.Or(s.Lacks[i].Known, "--failures-only lists missing features")
 		}
 	}
+	s.Unexamined = r.tri.Unexamined()
 	s.Avoided = r.opts.Triage.Bugs.Avoidance(s.Engine).Avoided()
 	s.Pipeline, s.Untested = evidence.Pipeline(), r.opts.Untested
 	s.Control = r.opts.Triage.Oracle != nil && r.opts.Triage.Oracle == r.opts.Triage.Target

@@ -10,8 +10,11 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/engine"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
@@ -37,7 +40,7 @@ func Parts(prefix string, sum *campaign.Summary, began time.Time) ([]Part, error
 	checks.Verdict, checks.End, checks.Duration = verdict.Pass, outcome.Equal, time.Since(began)
 	checks.Facts.Merge(sum.Totals.Facts)
 	checks.Facts.Merge(sum.Totals.Ruled)
-	checks.Facts.Add(outcome.Held, int(sum.Totals.Held[heldAs]))
+	checks.Facts.Add(outcome.Held, int(sum.Totals.Held[avoid.HeldAs]))
 	if sum.Totals.Episodes == 0 && len(sum.Findings) == 0 {
 		checks.Verdict, checks.Unreached, checks.Cause = verdict.Skip, outcome.Stopped, "no episode was completed; give it longer with --swarm-time"
 	}
@@ -87,12 +90,16 @@ func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 		Line: 1, Text: "the input of the harness itself", Verdict: p.Verdict, Outcome: o,
 		Oracle: new(verdict.Answer), Target: &verdict.Answer{Fault: &verdict.Fault{Kind: kind, Node: "cluster", Detail: g.Title}},
 	}
-	switch t, err := trace.Parse(TraceFile, string(p.Files[TraceFile])); {
+	if g.Kind == cause.Divergence && g.Page.Expected != "" {
+		step.Want = []string{g.Page.Expected}
+		step.Oracle, step.Target = &verdict.Answer{Lines: step.Want}, &verdict.Answer{Lines: []string{g.Page.Actual}}
+	}
+	switch t, err := trace.Parse(engine.TraceFile, string(p.Files[engine.TraceFile])); {
 	case g.Replay == "":
 	case err != nil:
 		step.Text = "the steps in " + p.Input
-	case len(t.Steps) > 2*fewCommands:
-		step.Text = fmt.Sprintf("the %d steps in %s", len(t.Steps), TraceFile)
+	case len(t.Steps) > 2*subject.FewSteps:
+		step.Text = fmt.Sprintf("the %d steps in %s", len(t.Steps), engine.TraceFile)
 	default:
 		_, text, _ := strings.Cut(string(t.Text()), "\n")
 		step.Text = strings.TrimSpace(strings.Replace(text, "\n\n", "\n", 1))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/engine"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	render "github.com/slotdiff/slotdiff/harness/report"
@@ -19,7 +20,7 @@ func TestSightingInTheSummaryOfARun(t *testing.T) {
 	const title = "signal 11 in rarely"
 	for _, row := range []struct{ failFlaky, public bool }{{}, {failFlaky: true}, {public: true}} {
 		t.Setenv(evidence.ShippedVariable, map[bool]string{true: "omit", false: "show"}[row.public])
-		g := &triage.Group{Kind: cause.TargetCrash, Cause: "target-crash " + title, Title: title, Dir: t.TempDir(), Path: TraceFile}
+		g := &triage.Group{Kind: cause.TargetCrash, Cause: "target-crash " + title, Title: title, Dir: t.TempDir(), Path: engine.TraceFile}
 		g.Rule(outcome.Sighted)
 		policy := outcome.Policy{OnlyNew: true, FailFlaky: row.failFlaky}
 		parts, err := Parts("swarm/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: policy, Totals: campaign.Totals{Episodes: 1}}, time.Now())

@@ -48,9 +48,10 @@ type Baseline struct {
 	recorded          witness.References // of the built-in lists in use
 	target, reference oracle.Identity
 
-	mu    sync.Mutex         // guards what follows
-	added []known.Difference // the findings of a fuzz campaign
-	saved int                // how many of them are in the file
+	mu      sync.Mutex         // guards what follows
+	added   []known.Difference // the findings of a fuzz campaign
+	offered []known.Difference // the changes of the swarm that no update has taken
+	saved   int                // how many of them are in the file
 }
 
 // bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.

@@ -6,6 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -85,6 +86,21 @@ func (b *Baseline) AddFinding(v verdict.Cause) string {
 		b.added = append(b.added, e)
 	}
 	return b.addedReason(v.Key)
+}
+
+// AddChange takes the entries for an answer that two builds differ in. An update accepts it, and returns the reason. Otherwise the entries
+// are for [Baseline.Offered].
+func (b *Baseline) AddChange(keys []string, title string) (reason string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	list := &b.offered
+	if b.file != "" {
+		list, reason = &b.added, b.newReason()
+	}
+	for _, key := range keys {
+		*list = append(*list, known.Difference{Cause: key, Case: known.Fuzzing, Reason: safetext.Ellipsis(title, maxReason), Once: b.once})
+	}
+	return reason
 }
 
 // addedReason requires b.mu.

@@ -42,6 +42,10 @@ func (b *Baseline) Offered(sum *evidence.Summary) *evidence.Offer {
 			offer.Paragraphs = append(offer.Paragraphs, e.Paragraph())
 		}
 	}
+	for _, e := range b.offered {
+		e.Reviewed = true
+		offer.Paragraphs = append(offer.Paragraphs, e.Paragraph())
+	}
 	if offer.Paragraphs == nil {
 		return nil
 	}

@@ -304,12 +304,12 @@ func sumUp(s *Summary, shards []*shard) {
 	stoppedSteps := 0
 	var causes []CauseEntry
 	codes := []int{s.ExitCode}
-	for _, sh := range shards {
+	for n, sh := range shards {
 		s.StartedUTC = min(s.StartedUTC, sh.StartedUTC)
 		s.DurationMS = max(s.DurationMS, sh.DurationMS) // shards run in parallel
 		s.Pace, s.BaselineFormat = max(s.Pace, sh.Pace), min(s.BaselineFormat, sh.BaselineFormat)
 		s.Live = s.Live && sh.Live
-		s.LeftOut = slices.Compact(slices.Sorted(slices.Values(append(s.LeftOut, sh.LeftOut...))))
+		s.LeftOut = slices.Compact(slices.Sorted(slices.Values(append(s.LeftOut, sh.leftOut(shards[:n])...))))
 		s.Pairs = append(s.Pairs, sh.Pairs...)
 		causes = append(causes, sh.causes()...)
 		s.Unsteady = sh.add(s.Unsteady, sh.Summary.Unsteady)

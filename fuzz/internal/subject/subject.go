@@ -145,6 +145,8 @@ type Failure struct {
 	Step int
 	// Beside is the other side's run in the same episode.
 	Beside Run
+	// Shared is the failure that the other of two builds has at the same step of the same run in virtual time, if it has one.
+	Shared failure.Signature
 	// Mixed is set if a node of the reference has failed in a cluster with the target, and Control if both sides are the same server.
 	Mixed, Control bool
 	// Waived, if not nil, reports whether the check is a policy that the reference has by now been seen not to follow.

@@ -139,6 +139,9 @@ func (j *job) triage(ctx context.Context, f *subject.Failure) *Group {
 	}
 	entry, _ := j.failures.reported.Load(f.Signature)
 	earlier, _ := entry.(*reported)
+	if f.Shared != "" { // the same symptom may be new on another input
+		earlier = nil
+	}
 	if earlier != nil && !j.isDue() {
 		return j.countAs(earlier)
 	}

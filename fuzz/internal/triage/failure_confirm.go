@@ -77,7 +77,7 @@ func (p *proof) isSmall() bool { return p.reduced || p.failure.Input.Steps() <= 
 // prove has the judge try a failure, and if it does not return, the engine's alternatives.
 func (j *job) prove(ctx context.Context, f *subject.Failure) proof {
 	p := j.confirm(ctx, f, false)
-	if hints, ok := f.Evidence.(subject.Hints); ok && !p.returns() {
+	if hints, ok := f.Evidence.(subject.Hints); ok && !p.returns() && !p.asSeen {
 		for _, other := range hints.Alternatives() {
 			if !p.returns() && !p.trial.OutOfTime {
 				p = p.then(j.confirm(ctx, other, false))
@@ -90,7 +90,7 @@ func (j *job) prove(ctx context.Context, f *subject.Failure) proof {
 // needsReruns reports whether they could change what a failure counts as.
 func (j *job) needsReruns(f *subject.Failure) bool {
 	switch twoBuilds := j.opts.OnlyNew; {
-	case j.format.Simulated, f.Beside.Find(f.Signature) != nil && !twoBuilds:
+	case j.format.Simulated, j.isOnlyListed(f), f.Beside.Find(f.Signature) != nil && !twoBuilds:
 		return false
 	case f.Cause.Kind.OfOracle():
 		return !twoBuilds && f.Row == ""
@@ -128,6 +128,9 @@ func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation 
 		o.Listed = o.Class == judge.Fatal && f.Row != "" && !f.Cause.Kind.OfOracle() && j.trustsTable()
 	} else {
 		o.Reduced, o.Fuzzed = reduced, reduced && f.Kind.IsFatal()
+	}
+	if f.Shared != "" {
+		o.Seen.Reference, o.Reduced = judge.Shown{Failure: f.Shared, Step: f.Step}, true
 	}
 	return o
 }

@@ -38,6 +38,9 @@ func (c *Candidate) done() {
 	if c.Failure != nil && c.Failure.Done != nil {
 		c.Failure.Done()
 	}
+	if c.Mismatch != nil {
+		c.Mismatch.Done()
+	}
 }
 
 // isProbablyOld reports whether the reference has shown the symptom of a separable input.
@@ -49,7 +52,7 @@ func isProbablyOld(f *subject.Failure) bool {
 // screen returns nil for a hit of a known bug. Otherwise it returns the failure, if possible on an input without the triggers of such bugs,
 // so that its reduction cannot slip to one of them.
 func (j *job) screen(ctx context.Context, f *subject.Failure) *subject.Failure {
-	if !isSeparable(f) || j.format.Given {
+	if !isSeparable(f) || j.format.Given || j.isOnlyListed(f) {
 		return f
 	}
 	if j.likely {
@@ -81,6 +84,11 @@ func (j *job) screen(ctx context.Context, f *subject.Failure) *subject.Failure {
 		return j.sampled(f)
 	}
 	return f
+}
+
+// isOnlyListed reports whether a failure is plainly inherited, and neither a collection nor the search has a use for its trigger.
+func (j *job) isOnlyListed(f *subject.Failure) bool {
+	return f.Shared != "" && j.format.Avoid == nil && !j.bugs.IsStored()
 }
 
 // sampled lets some failures that depend on a known trigger be reduced all the same: a second bug may need that trigger for its set-up.

@@ -17,7 +17,7 @@ import (
 // frequent.
 func (j *job) isWorthReducing(p *proof) bool {
 	switch o := p.outcome(); {
-	case j.format.Given:
+	case j.format.Given, j.isOnlyListed(p.failure):
 		return false
 	case j.format.Simulated:
 		return true

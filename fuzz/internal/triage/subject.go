@@ -26,6 +26,8 @@ type Subject interface {
 
 // Investigation is the result of [Subject.Investigate].
 type Investigation struct {
+	// isChange is set for a changed answer. The baseline has seen it already, and no collection can replay it without the other build.
+	isChange bool
 	// Group is what [Ruled] returns, with Steps, Reduction, Bug and what [Group.Rule] sets.
 	Group Group
 	// Result is for the log.
@@ -68,12 +70,14 @@ func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) 
 	full.Kind = ca.Kind
 	ca = full.named(ca)
 	full.Cause, full.Title, full.Digest, full.Seed, full.Episode = ca.Key(), ca.Title, found.Result.OutputDigest, c.Seed, c.Episode
-	t.excuseBug(&full)
-	t.rejudge(&full)
-	if found.Bug == nil {
-		found.Bug = t.plainBug(ca, found)
+	if !found.isChange {
+		t.excuseBug(&full)
+		t.rejudge(&full)
+		if found.Bug == nil {
+			found.Bug = t.plainBug(ca, found)
+		}
+		found.Files = append(found.Files, t.track(&full, found.Bug)...)
 	}
-	found.Files = append(found.Files, t.track(&full, found.Bug)...)
 	found.Group = full
 	g, old := t.reserve(full)
 	if old {

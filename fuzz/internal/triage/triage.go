@@ -20,6 +20,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
@@ -89,6 +90,8 @@ type Candidate struct {
 	// Failure and Subject, if not nil, are candidates that are not cases. Then only Seed and Episode are used besides them.
 	Failure *subject.Failure
 	Subject Subject
+	// Mismatch, if not nil, is such a candidate too.
+	Mismatch *answers.Mismatch
 	// job is set by [Triage.Screen].
 	job *job
 	// judged is set by a [Pair].
@@ -148,6 +151,7 @@ const DefaultTimes = 3
 
 // Triage collects candidates into groups. It is safe for concurrent use.
 type Triage struct {
+	changes      changes
 	reducing     context.Context // ends with StopReducing
 	stopReducing context.CancelFunc
 	running      context.Context // ends with Stop
@@ -286,6 +290,8 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 	defer c.done()
 	try := func() (*Group, error) {
 		switch {
+		case c.Mismatch != nil:
+			return t.addMismatch(ctx, c)
 		case c.Failure != nil:
 			return t.addFailure(ctx, c)
 		case c.Subject != nil:

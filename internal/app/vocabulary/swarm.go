@@ -14,7 +14,7 @@ import (
 func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.Server) {
 	guesses := append(hiddenNames(drivers...), "rdb-key-save-delay", "key-load-delay", "loading-process-events-interval-bytes")
 	for _, d := range drivers {
-		t := ask(ctx, d, withHabits, guesses...)
+		t := ask(ctx, d, withBounds, guesses...)
 		s := &swarm.Server{Driver: d, Catalog: t.catalog, Hints: t.hints, Directives: map[string]swarm.Directive{}}
 		if len(s.Catalog.All) == 0 {
 			s.Catalog = calls.LoadCatalog()
@@ -23,7 +23,7 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.S
 		}
 		for name, value := range members(t.directives.reply) {
 			if c := t.choices[name]; plainName.MatchString(name) {
-				s.Directives[name] = swarm.Directive{Default: string(value.Str), Others: c.others, AtStart: c.atStart}
+				s.Directives[name] = swarm.Directive{Default: string(value.Str), Others: c.others, AtStart: c.atStart, Bounds: t.bounds[name]}
 			}
 		}
 		for _, mode := range t.modes {

@@ -44,6 +44,8 @@ type tables struct {
 	choices map[string]choice
 	// keepsExpired is set if the server can be kept from deleting expired keys by itself.
 	keepsExpired bool
+	// bounds is what withBounds adds.
+	bounds map[string][]string
 }
 
 // detail says how much a server is asked. Each level includes those before it.
@@ -53,6 +55,7 @@ const (
 	onlyNames detail = iota
 	withCatalog
 	withHabits
+	withBounds
 )
 
 // Compare starts a node of each server. reference is nil if a recording stands in for it. The results have the rows that the run has added
@@ -130,6 +133,9 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 		t.modes = modesOf(do, t)
 		t.keepsExpired = string(do([]string{"DEBUG", "SET-ACTIVE-EXPIRE", "0"})[0].Str) == "OK"
 		t.choices = choicesOf(do, t.directives.reply)
+	}
+	if level >= withBounds {
+		t.bounds = boundsOf(sessionOf(ctx, n), t.directives.reply)
 	}
 	return t
 }

@@ -29,10 +29,12 @@ const (
 	Swarm
 	// UsedState starts sheets for two builds on a server that has been in use.
 	UsedState
+	// SwarmAnswers compares what two builds answer in the episodes of the swarm.
+	SwarmAnswers
 )
 
 // OfTwoBuilds are the checks that only two builds get.
-const OfTwoBuilds = Fields | Counts | Inputs | Swarm | UsedState
+const OfTwoBuilds = Fields | Counts | Inputs | Swarm | UsedState | SwarmAnswers
 
 // added has the checks that came with each format. Files without a format line are of format 1, or older.
 var added = []Set{
@@ -42,6 +44,7 @@ var added = []Set{
 	4: Fields,
 	5: Counts | Leaks | Inputs | Swarm,
 	6: UsedState,
+	7: SwarmAnswers,
 }
 
 // After returns the checks that came after a format.

@@ -139,7 +139,7 @@ var rules = []Rule{
 	{
 		Outcome: Transient, Word: WordUnclear, Kind: KindExcused,
 		Reason:  notRepeated,
-		Meaning: "A counter or a filtered field differed between two builds, but too seldom to count, or only for a moment.",
+		Meaning: "A counter, a filtered field or an answer in the swarm differed between two builds, but too seldom to count, or only for a moment.",
 	},
 	{Outcome: FastClock, Word: WordSame, Kind: KindExcused, Meaning: "The bundled node failed with an accelerated clock, and passed in real time."},
 	{
@@ -236,7 +236,7 @@ var rules = []Rule{
 	{
 		Outcome: Unstable, Word: WordNotCompared, Kind: KindNotCompared, Skips: true,
 		Reason:  "the reference's answers vary",
-		Meaning: "The reference's answers vary from here on.",
+		Meaning: "The reference's answers vary from here on, or its answer in the swarm varies with the seed.",
 	},
 	{
 		Outcome: Overridden, Word: WordNotCompared, Kind: KindNotCompared,

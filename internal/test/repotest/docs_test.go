@@ -20,7 +20,7 @@ var byHand = []string{
 	"README.md", "baseline.md", "compatibility.md", "cluster.md", "fuzzing.md", "import.md", "library.md", "limits.md", "matrix.md", "modes.md", "node.md", "porting.md",
 	"references.md", "snapshots.md", "starting.md", "tls.md", "tutorial.md", "untested.md", "valkey.md", "verdicts.md",
 	"calibrate.md", "contract.md", "engines.md", "figures.md", "fuzzers.md", "hardened.md", "judge.md", "reports.md", "runs.md",
-	"simulation.md", "swarm.md", "bugs.md", "traces.md", "virtual-time.md",
+	"simulation.md", "swarm.md", "bugs.md", "traces.md", "virtual-time.md", "answers.md",
 }
 
 // The pages of docs are what their generator writes today: a registry that

@@ -14,9 +14,20 @@ import (
 // aimedCalls is how many calls a moment gets from outside the episode's commands. More would undo what those build up.
 const aimedCalls = 12
 
+// unmet returns the indexes of the actions that are worth trying after some causes. A seeded menu has learned nothing, and so takes all.
+func (e *episode) unmet(causes, actions []string) (indexes []int) {
+	if !e.Seeded || causes == nil {
+		return e.ledger.Unmet(causes, actions)
+	}
+	for i := range actions {
+		indexes = append(indexes, i)
+	}
+	return indexes
+}
+
 // aim has a client call commands that have not met a state to which some causes lead. One that may block or listen comes last.
 func (e *episode) aim(c client, causes []string) {
-	unmet := e.ledger.Unmet(causes, e.tokens)
+	unmet := e.unmet(causes, e.tokens)
 	e.Shuffle(len(unmet), func(i, j int) { unmet[i], unmet[j] = unmet[j], unmet[i] })
 	forever, before := e.Forever, len(e.Steps)
 	e.Forever = false
@@ -45,7 +56,7 @@ func (e *episode) visitor(n trace.Role) client {
 // aimAtNode looks at a node, and sends it what its states have not met.
 func (e *episode) aimAtNode(n trace.Role, cause string) (causes []string) {
 	_, causes = e.lookAtNode(n, cause)
-	if e.ledger.Unmet(causes, e.tokens) != nil {
+	if e.unmet(causes, e.tokens) != nil {
 		c := e.visitor(n)
 		if n != e.serving {
 			e.add(c, trace.Queue, "READONLY")
@@ -74,7 +85,7 @@ func (e *episode) eventWithin(causes []string) *event {
 	for _, v := range e.possible {
 		tokens = append(tokens, reach.EventToken(v.name))
 	}
-	if unmet := e.ledger.Unmet(causes, tokens); unmet != nil && e.Chance(aimedEventChance) {
+	if unmet := e.unmet(causes, tokens); unmet != nil && e.Chance(aimedEventChance) {
 		return e.possible[pick(e, unmet...)]
 	}
 	return pick(e, e.happenings...)

@@ -27,8 +27,8 @@ const (
 
 const realOneIn = 4
 
-// isVirtual ignores the seed's lowest bit, which says whether the episode favors a change.
-func (c Clocks) isVirtual(seed uint64) bool {
+// IsVirtual ignores the seed's lowest bit, which says whether the episode favors a change.
+func (c Clocks) IsVirtual(seed uint64) bool {
 	return c == OnlyVirtual || c == MostlyVirtual && seed/2%realOneIn != realOneIn-1
 }
 

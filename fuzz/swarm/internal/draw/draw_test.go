@@ -26,9 +26,12 @@ func redis(without ...string) *drive.Server {
 	return &drive.Server{Driver: capable{}, Catalog: cmdgen.NewCatalog(table, commands.Docs()), Unblocks: true, ReadsInline: true, Directives: map[string]drive.Directive{
 		"maxmemory": {Default: "0"}, "port": {Default: "7000"}, "dbfilename": {Default: "dump.rdb"}, "lfu-log-factor": {Default: "10"},
 		"maxmemory-policy": {Default: "noeviction"}, "masteruser": {}, "masterauth": {}, "cluster-node-timeout": {Default: "15000"},
-		"key-load-delay": {Default: "0"}, "loading-process-events-interval-bytes": {Default: "2097152"},
+		"appendonly": {Default: "no"}, "key-load-delay": {Default: "0"}, "loading-process-events-interval-bytes": {Default: "2097152"},
 	}}
 }
+
+// withFile lets clusters start with an append-only file.
+var withFile = [][][2]string{{{"appendonly", "yes"}}}
 
 // drawn returns the tokens that a trace would have if all of it succeeded.
 func drawn(t *trace.Trace, plan *reach.Plan) map[string]bool {
@@ -62,7 +65,7 @@ func reached(m *Menu, seeds uint64, each func(*trace.Trace)) map[string]int {
 }
 
 func TestTracesAreValidAndStayOnTheMachine(t *testing.T) {
-	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes, Clocks: MostlyVirtual})
+	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes, Starts: withFile, Clocks: MostlyVirtual})
 	virtual := 0
 	counts := reached(m, 400, func(tr *trace.Trace) {
 		if tr.Virtual && !drive.NeedsRealTime(tr) {

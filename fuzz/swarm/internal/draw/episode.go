@@ -78,7 +78,7 @@ func some[T any](e *episode, p float64, list []T) []T {
 	return slices.DeleteFunc(slices.Clone(list), func(T) bool { return !e.Chance(p) })
 }
 
-// Trace draws a trace, which depends on the seed and on what the menu has learned.
+// Trace draws a trace, which depends on the seed, and unless the menu is seeded, on what it has learned.
 func (m *Menu) Trace(seed uint64) (*trace.Trace, *reach.Plan) {
 	e := &episode{Menu: m, tables: m.own, serving: trace.Master, backup: trace.Replica, opened: map[client]bool{}, sent: map[string]int{}}
 	e.listening = map[client]bool{}
@@ -86,7 +86,7 @@ func (m *Menu) Trace(seed uint64) (*trace.Trace, *reach.Plan) {
 	if seed%2 == 1 {
 		e.favored = m.named
 	}
-	if m.Clocks.isVirtual(seed) {
+	if m.Clocks.IsVirtual(seed) {
 		e.drawVirtualSetup(seed)
 	} else {
 		e.drawSetup(seed % Period / stint)
@@ -108,6 +108,9 @@ func (m *Menu) Trace(seed uint64) (*trace.Trace, *reach.Plan) {
 		e.act(disruptedBatches)
 	}
 	e.lookAtNode(e.serving, "")
+	if e.Compared && e.Virtual {
+		e.askForFinalState()
+	}
 	e.drawChecks()
 	return &trace.Trace{Setup: e.Setup, Steps: e.Steps}, &e.plan
 }

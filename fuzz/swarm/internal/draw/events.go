@@ -15,7 +15,7 @@ import (
 // event is something that happens while clients work. One that lasts calls meanwhile, so that events meet.
 type event struct {
 	name string
-	// weight is how often it is drawn. Those that take seconds have less.
+	// weight is how often it is drawn. Those that take seconds have less, and those that few set-ups allow have more.
 	weight int
 	// most is how often it happens in an episode. Zero means its weight.
 	most int
@@ -24,6 +24,8 @@ type event struct {
 	command  string
 	features feature.Set
 	caps     oracle.Capabilities
+	// appendOnly is set if the nodes must have started with that file.
+	appendOnly bool
 	// allowed, if not nil, is a further condition.
 	allowed func(*drive.Server) bool
 	// directives has parts of the names of those that bear on it.
@@ -63,6 +65,8 @@ func (v event) allowedBy(s *drive.Server) bool {
 	return hasCommand && isAble && (v.allowed == nil || v.allowed(s))
 }
 
+func keepsFile(s *drive.Server) bool { return restarts(s) && sets(s, "appendonly") }
+
 func restarts(s *drive.Server) bool { return s.Can(drive.Return) }
 
 // cancelsShutdown reports whether SHUTDOWN takes arguments, so that it may have ABORT.
@@ -85,8 +89,9 @@ func migrates(s *drive.Server) bool {
 func (e *episode) drawEvents() {
 	for _, v := range e.events {
 		takesTooLong := e.spins && v.slow || v.virtual && !e.Virtual
-		if v.fits(e.Setup.Nodes) && !takesTooLong {
-			e.possible = append(e.possible, slices.Repeat([]*event{v}, v.weight)...)
+		lacksFile := v.appendOnly && !e.AppendOnly()
+		if v.fits(e.Setup.Nodes) && !takesTooLong && !lacksFile {
+			e.possible = append(e.possible, slices.Repeat([]*event{v}, e.weightOf(v))...)
 		}
 	}
 	for range pick(e, eventCounts...) {
@@ -99,6 +104,14 @@ func (e *episode) drawEvents() {
 	if at := slices.IndexFunc(e.happenings, func(v *event) bool { return v.moves }); at >= 0 && !e.FailsOver() && e.Chance(keepsWritesChance) {
 		e.keepWritesThrough(e.happenings[at])
 	}
+}
+
+// weightOf evens the events out in virtual time, where waiting costs little.
+func (e *episode) weightOf(v *event) int {
+	if e.Virtual {
+		return max(v.weight, leastVirtualWeight)
+	}
+	return v.weight
 }
 
 // keepWritesThrough makes a failover or a migration the only disruption of the episode, so that lost writes are checked.

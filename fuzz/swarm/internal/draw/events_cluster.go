@@ -32,7 +32,7 @@ var clusterEvents = []*event{
 	},
 	{name: "cut-bus", weight: 1, node: trace.Replica, command: "debug", features: feature.Debug | feature.Bus, add: (*episode).cutBus},
 	{
-		name: "second-replica", weight: 4, most: 1, slow: true, node: trace.Spare, features: feature.Admin,
+		name: "second-replica", weight: 10, most: 1, slow: true, node: trace.Spare, features: feature.Admin,
 		add: (*episode).secondReplica, directives: "diskless channel",
 	},
 	{

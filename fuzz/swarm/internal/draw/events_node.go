@@ -20,6 +20,7 @@ var nodeEvents = []*event{
 	{name: "rewrite", weight: 3, most: 2, command: "bgrewriteaof", add: (*episode).rewrite, directives: "append aof"},
 	{name: "loading", weight: 2, most: 1, command: "debug", features: feature.Debug, allowed: holdsLoading, add: (*episode).reload},
 	{name: "kill", weight: 2, most: 1, slow: true, allowed: restarts, loses: true, add: (*episode).kill},
+	{name: "cut-file", weight: 14, most: 1, slow: true, appendOnly: true, allowed: keepsFile, loses: true, add: (*episode).cutFile},
 	{name: "shutdown", weight: 1, slow: true, command: "shutdown", allowed: restarts, loses: true, add: (*episode).shutDown, directives: "shutdown"},
 	{
 		name: "cancelled-shutdown", weight: 3, node: trace.Replica, command: "shutdown", caps: oracle.CapPause,
@@ -153,15 +154,14 @@ func (e *episode) rewrite() {
 // cutBytes end an append-only file within its last command, or within an earlier transaction.
 var cutBytes = []int{20, 400}
 
+func (e *episode) cutFile() {
+	n := client{node: e.someNode()}
+	e.restartAfter(n.node, func() { e.addN(n, trace.Truncate, 1+e.IntN(pick(e, cutBytes...))) })
+}
+
 func (e *episode) kill() {
 	n := client{node: e.someNode()}
-	e.restartAfter(n.node, func() {
-		if e.AppendOnly() && e.either() {
-			e.addN(n, trace.Truncate, 1+e.IntN(pick(e, cutBytes...)))
-		} else {
-			e.add(n, trace.Kill)
-		}
-	})
+	e.restartAfter(n.node, func() { e.add(n, trace.Kill) })
 }
 
 func (e *episode) shutDown() {

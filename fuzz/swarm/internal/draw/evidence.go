@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
+	"github.com/slotdiff/slotdiff/internal/harness/counts"
 )
 
 // This file adds the steps with which a trace asks the server what it has reached.
@@ -117,4 +118,15 @@ func (e *episode) lookAtNode(n trace.Role, cause string) (marks []int, causes []
 func (e *episode) lookAtClient(c client, cause string) (causes []string) {
 	_, causes = e.look(c, cause, []string{"CLIENT", "INFO"})
 	return causes
+}
+
+// askForFinalState asks each node for its topology, its clients and its counters, while the episode's directives and clients are still there.
+func (e *episode) askForFinalState() {
+	questions := [][]string{{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}, {"CLIENT", "LIST"}, {"INFO", "everything"}}
+	for _, q := range slices.Concat(questions, counts.LogQueries) {
+		if e.knows(q) {
+			e.add(client{trace.All, trace.Observer}, trace.Do, q...)
+		}
+	}
+	e.ask(e.serving, counts.SlotQuery...)
 }

@@ -29,6 +29,8 @@ type Offer struct {
 	Starts [][][2]string
 	TLS    bool
 	Clocks Clocks
+	// Seeded makes a trace depend on its seed alone. Compared is set if both builds run those in virtual time.
+	Seeded, Compared bool
 }
 
 // Usual returns the directives that every cluster starts with.
@@ -193,8 +195,28 @@ var (
 	costs = lazyre.New(`delay|samples|batch|lookahead`)
 )
 
-// valuesOf returns what CONFIG SET may give a directive, or nil.
+// affordableCost is the largest bound of such a number that is drawn. A node that obeys a larger one looks hung.
+const affordableCost = 1024
+
+// valuesOf returns what CONFIG SET may give a directive, or nil. That includes the smallest and the largest value that the server takes.
 func valuesOf(name string, d drive.Directive) []string {
+	values := usualValuesOf(name, d)
+	if values == nil {
+		return nil
+	}
+	bounds := d.Bounds
+	if bounds == nil && d.Others == nil && chosenValues[name] == nil {
+		bounds = []string{"2147483647", "9223372036854775807"}
+	}
+	for _, bound := range bounds {
+		if n, _ := strconv.ParseInt(bound, 10, 64); n <= affordableCost || !costs.MatchString(name) { // n is clamped
+			values = append(slices.Clip(values), bound)
+		}
+	}
+	return values
+}
+
+func usualValuesOf(name string, d drive.Directive) []string {
 	_, notNumber := strconv.ParseInt(d.Default, 10, 64)
 	switch {
 	case chosenValues[name] != nil:
@@ -208,7 +230,7 @@ func valuesOf(name string, d drive.Directive) []string {
 	case costs.MatchString(name):
 		return []string{"0", "1", "5", "50"}
 	}
-	return []string{"0", "0", "1", "1", "2", "5", "100", "2147483647", "9223372036854775807"}
+	return []string{"0", "0", "1", "1", "2", "5", "100"}
 }
 
 // Starts returns the sets of directives that traces would start a server with.

@@ -220,6 +220,8 @@ const (
 	maxNesting   = 3
 	// aimedEventChance leaves the other half to the episode's own events, whose directives it has.
 	aimedEventChance = 0.5
+	// leastVirtualWeight is near that of the frequent events.
+	leastVirtualWeight = 5
 	// maxEvents bounds the time that an episode waits.
 	maxEvents = 6
 )

@@ -33,6 +33,8 @@ type request struct {
 	garbage      string
 	// paired is set if each earlier request has had one reply, so that the next one is this request's.
 	paired bool
+	// lastCall is nil unless it is a script that the trace has put together.
+	lastCall *request
 }
 
 // maxInline is below the 64 KiB that servers take in a line. A longer request is sent as RESP.
@@ -77,6 +79,7 @@ type conn struct {
 	// unsent goes out with the next write, and calls with the next script.
 	unsent        []byte
 	calls         [][]string
+	lastCall      *request
 	inTransaction bool
 	// drained says that every request had its reply when unsent was last empty.
 	drained bool
@@ -86,6 +89,7 @@ type conn struct {
 
 	mu sync.Mutex
 	progress
+	transcriber
 	// lastStep and replies are for [Client].
 	lastStep int
 	replies  map[int][]byte
@@ -133,6 +137,7 @@ func (c *conn) queue(q request) int {
 	if q.garbage != "" {
 		c.manner, c.garbled = unframed, true
 	}
+	c.expect(&q)
 	c.mu.Unlock()
 	before := len(c.unsent)
 	c.unsent = q.appendTo(c.unsent)

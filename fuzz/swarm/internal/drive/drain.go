@@ -13,6 +13,7 @@ import (
 
 // drain lifts whatever holds clients back, waits for every reply, and closes the connections.
 func (r *run) drain() error {
+	r.at++
 	for _, n := range r.nodes {
 		n.resume()
 	}

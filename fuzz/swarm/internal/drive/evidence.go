@@ -75,6 +75,9 @@ var currentClient = lazyre.New(`CLIENT INFO -+\s+id=(\d+) `)
 // FailingStep returns the number of the step at which a node has probably crashed or hung, or zero. That is the open request of the client
 // in its crash report, or else the first one after its last reply.
 func (r *Result) FailingStep(v *Violation) (step int) {
+	if v.Step > 0 {
+		return v.Step
+	}
 	clients := slices.DeleteFunc(slices.Clone(r.Clients), func(c Client) bool { return !v.Fatal() || !strings.HasPrefix(v.Detail, string(c.Node)) })
 	answered := 0
 	for _, c := range clients {

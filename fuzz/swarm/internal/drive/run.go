@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
@@ -41,6 +42,8 @@ const (
 	Migrates  Check = "migrates"
 	Placement Check = "placement"
 	Durable   Check = "lost-writes"
+	// Answers takes two runs, and so is left to package swarm.
+	Answers Check = "answers"
 )
 
 // Violation is a check that has failed.
@@ -50,6 +53,8 @@ type Violation struct {
 	Cause, Detail string
 	// Aspect is that in which two copies of the data differ. It is empty for other checks.
 	Aspect string
+	// Step is that of the request whose answer differs. It is zero for other checks.
+	Step int
 	// Located is set if Cause names a place in the server's code. Otherwise different bugs may share it.
 	Located bool
 	// Waited is set if it takes the run's patience to see it.
@@ -107,8 +112,8 @@ type Result struct {
 	// Logs is nil unless there is a violation.
 	Logs    map[trace.Role]string
 	Clients []Client
-	// Transcript is nil unless the options ask for it, and the run was in virtual time.
-	Transcript Transcript
+	// Transcript has no answers unless the options ask for them, and the run was in virtual time.
+	Transcript answers.Transcript
 }
 
 // Find returns the violation with a signature, or nil.
@@ -161,8 +166,9 @@ type Options struct {
 	Limit time.Duration
 	// Only, if not empty, is the check in question. Once it has failed, the slow ones are left out.
 	Only Check
-	// Transcribe asks for [Result].Transcript.
+	// Transcribe asks for [Result].Transcript. Until, unless it is zero, then ends the run after that step.
 	Transcribe bool
+	Until      int
 }
 
 // run is an episode in progress.
@@ -233,6 +239,9 @@ func (c *cluster) conclude(res *Result, err error) error {
 		res.Facts.Add(outcome.Unavailable, 1)
 		res.Refusal, err, c.spent = declined.Error(), nil, true
 	}
+	if errors.Is(err, errCutShort) {
+		err = nil
+	}
 	v, ended := errors.AsType[*Violation](err)
 	c.spent = c.spent || err != nil
 	if crashed := c.crashed(); crashed != nil || ended {
@@ -279,11 +288,13 @@ func (c *cluster) serve(ctx context.Context, t *trace.Trace, o Options, res *Res
 // execute returns the violation that has ended the run, if any. Others are only recorded.
 func (r *run) execute() error {
 	r.promises = promisesOf(r.Trace, r.server.Catalog)
+	r.beginTranscript()
 	for _, phase := range []func() error{r.steps, r.drain, r.verify, r.reset} {
 		if err := phase(); err != nil {
+			r.Transcript.Data = nil
 			return err
 		}
-		r.Stepped = true
+		r.Stepped, r.Transcript.Reached = true, r.at
 	}
 	reports := r.logged()
 	for _, v := range reports {

@@ -44,6 +44,8 @@ type Directive struct {
 	// Others are the other positions of a switch or a choice, and AtStart is set if CONFIG SET cannot change it.
 	Others  []string
 	AtStart bool
+	// Bounds has the smallest and the largest number that it takes. It is nil if they are not known.
+	Bounds []string
 }
 
 // baseDirectives keep a cluster from changing by itself, shorten its waits, and bound a node's memory.

@@ -36,6 +36,10 @@ func (r *run) steps() error {
 			}
 			return err
 		}
+		r.Transcript.Reached = r.at
+		if r.at == r.options.Until && r.transcribes() {
+			return errCutShort
+		}
 	}
 	return nil
 }
@@ -160,11 +164,12 @@ func (r *run) connStep(c *conn, s *trace.Step) {
 		}
 		return
 	case trace.Call:
-		c.calls = append(c.calls, q.args)
+		c.calls, c.lastCall = append(c.calls, q.args), new(q)
 		return
 	case trace.Eval:
 		q.args, q.counts = trace.Script(s, c.calls), len(c.calls) > 0 && counts(c.calls[len(c.calls)-1])
-		c.calls = nil
+		q.lastCall = c.lastCall
+		c.calls, c.lastCall = nil, nil
 	case trace.Garble:
 		q.garbage = trace.Garbage[s.Args[0]]
 	}

@@ -1,52 +1,121 @@
 package drive
 
 import (
-	"fmt"
+	"bytes"
+	"errors"
+	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/internal/harness/dataset"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Transcript is all that the clients of a run in virtual time have received, in order.
-type Transcript []Received
+// This file writes [Result].Transcript. Unlike the check of replies, it must know the request of each reply on a connection that also gets
+// messages, because the request selects the masks.
 
-// Received is a reply, a push message, or the end of a connection.
-type Received struct {
-	Actor string
-	// At is the step during which it has arrived.
-	At int
-	// Text is RESP, with a placeholder for the node's directory. It is empty if the node has closed the connection.
-	Text string
+// errCutShort ends a run after the step [Options].Until.
+var errCutShort = errors.New("the run has reached its last step")
+
+// transcriber follows one connection.
+type transcriber struct {
+	// expected has the requests without a reply, and queued those of the open transaction.
+	expected, queued []answers.Answer
+}
+
+func (r *run) transcribes() bool { return r.options.Transcribe && r.setup.Virtual }
+
+func (r *run) beginTranscript() {
+	if !r.transcribes() {
+		return
+	}
+	r.Transcript = answers.Transcript{Data: map[string]dataset.Data{}, Names: map[string]string{}}
+	for _, n := range r.nodes {
+		r.Transcript.Names[n.id] = "$" + string(n.role) + ".id"
+	}
+}
+
+// expect notes a request, unless replies can no longer be paired. A script stands for its last call, whose reply it returns.
+func (c *conn) expect(q *request) {
+	if !c.run.transcribes() || c.manner == unframed {
+		return
+	}
+	if q.lastCall != nil {
+		q = q.lastCall
+	}
+	a := answers.Answer{Place: answers.Place{Actor: c.actor, Step: q.step}, Command: strings.ToUpper(q.args[0])}
+	if known := c.node.server.Catalog.Named(q.args); known != nil {
+		a.Command = known.MaskName()
+	}
+	c.expected = append(c.expected, a)
 }
 
 // transcribe takes nil for the end of the connection.
 func (c *conn) transcribe(raw []byte) {
-	r := c.run
-	if !r.options.Transcribe || !r.setup.Virtual {
+	if !c.run.transcribes() {
 		return
 	}
-	text := string(raw)
-	if housed, ok := c.node.Node.(oracle.Housed); ok {
-		text = strings.ReplaceAll(text, housed.Dir(), strings.Repeat(".", len(housed.Dir())))
+	unasked := answers.Answer{Place: answers.Place{Kind: answers.Message, Actor: c.actor, Step: c.run.at}}
+	if raw == nil {
+		unasked.Kind = answers.Close
 	}
-	r.Transcript = append(r.Transcript, Received{Actor: c.actor, At: r.at, Text: text})
+	if raw == nil || c.isMessage(raw) || len(c.expected) == 0 {
+		c.note(unasked, raw)
+		return
+	}
+	a := c.expected[0]
+	c.expected = c.expected[1:]
+	switch {
+	case a.Step == 0: // the harness's own
+	case string(raw) == "+QUEUED\r\n":
+		c.queued = append(c.queued, a)
+		c.note(a, raw)
+	case a.Command == "MULTI" && raw[0] != byte(resp.Error):
+		c.queued = nil
+		c.note(a, raw)
+	case a.Command == "EXEC":
+		c.noteExecuted(a, raw)
+	default:
+		c.note(a, raw)
+	}
 }
 
-// Diff describes the first place in which two transcripts differ. It is empty if they are equal.
-func (t Transcript) Diff(other Transcript) string {
-	const context = 60
-	for i := range min(len(t), len(other)) {
-		if a, b := t[i], other[i]; a != b {
-			same := 0
-			for same < min(len(a.Text), len(b.Text)) && a.Text[same] == b.Text[same] {
-				same++
-			}
-			from := max(0, same-context)
-			return fmt.Sprintf("%s at step %d: %.120q, and %s at step %d: %.120q", a.Actor, a.At, a.Text[from:], b.Actor, b.At, b.Text[from:])
-		}
+// isMessage also takes the confirmation of a subscription for one, because a request may have any number. The first settles that request.
+func (c *conn) isMessage(raw []byte) bool {
+	const head = 64
+	if c.manner == counted && raw[0] != byte(resp.Push) {
+		return false
 	}
-	if len(t) != len(other) {
-		return fmt.Sprintf("%d replies, and %d", len(t), len(other))
+	name := answers.MessageName(string(raw[:min(head, len(raw))]))
+	if name != "monitor" && len(c.expected) > 0 && strings.EqualFold(c.expected[0].Command, name) {
+		c.expected = c.expected[1:]
 	}
-	return ""
+	return name != ""
+}
+
+// noteExecuted notes each member of the reply to EXEC as a reply to its own command.
+func (c *conn) noteExecuted(exec answers.Answer, raw []byte) {
+	members, ok := bytes.CutPrefix(raw, []byte("*"+strconv.Itoa(len(c.queued))+"\r\n"))
+	if !ok {
+		c.note(exec, raw)
+		return
+	}
+	c.note(exec, []byte("+EXECUTED\r\n"))
+	for _, a := range c.queued {
+		scanner := resp.Scanner{Limits: resp.NoLimits()}
+		n, _ := scanner.Scan(members) // the complete reply has been scanned
+		a.Executed = true
+		c.note(a, members[:n])
+		members = members[n:]
+	}
+}
+
+// note hides the node's directory, which is another in each run.
+func (c *conn) note(a answers.Answer, raw []byte) {
+	a.At, a.Text = c.run.at, string(raw)
+	if housed, ok := c.node.Node.(oracle.Housed); ok {
+		a.Text = strings.ReplaceAll(a.Text, housed.Dir(), strings.Repeat(".", len(housed.Dir())))
+	}
+	c.run.Transcript.Add(a)
 }

@@ -94,7 +94,7 @@ func (s *Server) Repeats(ctx context.Context) error {
 	if err := both.Wait(); err != nil {
 		return err
 	}
-	if runs[0].Transcript.Diff(runs[1].Transcript) != "" {
+	if runs[0].Transcript.Diff(&runs[1].Transcript) != "" {
 		return errors.New("two runs with one seed get different replies")
 	}
 	return nil

@@ -161,7 +161,7 @@ func (r *run) checkData() error {
 			if v, err = r.misplaced(n); v != nil || err != nil {
 				return v, err
 			}
-			if len(r.layout.masters) > 0 {
+			if len(r.layout.masters) > 0 || r.setup.Virtual { // another build may be compared with it
 				if data[n], err = r.read(n); err != nil {
 					return nil, err
 				}
@@ -225,9 +225,13 @@ func (r *run) checkStream() error {
 }
 
 func (r *run) read(n *node) (dataset.Data, error) {
-	return dataset.Read(r.now(), n.ask, func(command ...string) bool {
+	data, err := dataset.Read(r.now(), n.ask, func(command ...string) bool {
 		return n.server.Catalog.Named(command) != nil && (command[0] != "FUNCTION" || r.commands["FUNCTION"])
 	})
+	if r.transcribes() {
+		r.Transcript.Data[string(n.role)] = data
+	}
+	return data, err
 }
 
 // misplaced returns a violation if a node has a key of the other shard. Some servers only count such keys, and do not list them.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
@@ -48,10 +49,10 @@ func TestDrawnTracesRepeat(t *testing.T) {
 			menu := virtualMenu(p.Server)
 			repeated := judge.Repeat(t.Context(), *traceCount, 2, func(i int) bool {
 				tr, _ := menu.Trace(*firstSeed + uint64(i))
-				var runs [2]drive.Transcript
+				var runs [2]*answers.Transcript
 				for n := range runs {
 					res, err := p.Run(t.Context(), tr, drive.Options{Transcribe: true})
-					if runs[n] = res.Transcript; err != nil || runs[n] == nil {
+					if runs[n] = &res.Transcript; err != nil || runs[n].Len() == 0 {
 						t.Errorf("seed %d has not run in virtual time: %v, %v", tr.Seed, res.Violations, err)
 						return false
 					}

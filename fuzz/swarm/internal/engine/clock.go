@@ -1,4 +1,4 @@
-package swarm
+package engine
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 // This file chooses between real and virtual time.
 
 // ProbeClock says why the swarm cannot run a server in virtual time, or returns nil.
-func ProbeClock(ctx context.Context, s *Server) error {
+func ProbeClock(ctx context.Context, s *drive.Server) error {
 	if err := s.EnableTurns(ctx); err != nil {
 		return err
 	}
@@ -27,7 +27,7 @@ func (e *Engine) chooseClocks(ctx context.Context) (draw.Clocks, error) {
 	if choice == clock.Real {
 		return draw.OnlyReal, nil
 	}
-	probe := func(s *Server) error {
+	probe := func(s *drive.Server) error {
 		switch {
 		case s == nil:
 			return nil

@@ -1,4 +1,4 @@
-package swarm
+package engine
 
 import (
 	"cmp"
@@ -83,12 +83,9 @@ func (r *reducer) followEvidence() {
 
 // widen tries the steps before end that the first choice takes, then those of the first two, and so on.
 func (r *reducer) widen(end int, choices ...func(step int) bool) {
-	atOnce := 3
-	if r.trace().Virtual { // no run waits, so running several at once saves nothing
-		atOnce = 1
-	}
+	const atOnce = 3
 	t, kept := r.trace(), map[int]bool{}
-	needsCheck := r.best.Check != drive.Replicas && r.best.Check != drive.Replies
+	needsCheck := r.best.Check != drive.Replicas && r.best.Check != drive.Replies && r.best.Step == 0
 	alwaysStays := func(s *trace.Step) bool { return isFrame(s) || needsCheck && s.Verb == trace.Check }
 	var candidates []*trace.Trace
 	for _, chosen := range choices {

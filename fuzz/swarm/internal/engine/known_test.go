@@ -1,4 +1,4 @@
-package swarm
+package engine
 
 import (
 	"bytes"
@@ -206,7 +206,10 @@ func TestReductionStartsFromTheEvidence(t *testing.T) {
 			Clients: []drive.Client{{Node: trace.Master, ID: "6", Waiting: 3}, {Node: trace.Master, ID: "7", Waiting: 201}},
 		}
 		s := &shrinker{Engine: engineOf(nil, failsOn(v, "LPOS"), false)}
-		r := &reducer{shrinker: s, ctx: t.Context(), best: sighting{res, v}, chances: 1}
+		r := &reducer{Engine: s.Engine, ctx: t.Context(), best: sighting{res, v}, chances: 1}
+		r.runCandidate = func(tr *trace.Trace, o drive.Options) sighting {
+			return s.onTarget(r.ctx, tr, o, r.best.Signature())
+		}
 		if r.followEvidence(); len(r.trace().Steps) != 1 {
 			t.Errorf("%s: %d steps after %d runs", v.Check, len(r.trace().Steps), r.tries)
 		}

@@ -1,4 +1,4 @@
-package swarm
+package engine
 
 import (
 	"cmp"
@@ -182,7 +182,7 @@ const heldAs = avoid.HeldAs
 // avoid leaves a part of each trigger that is in the way out of a trace, and counts the steps.
 func (e *Engine) avoid(t *trace.Trace, seed uint64) (_ *trace.Trace, held map[string]uint64) {
 	in := e.asInput(t)
-	dropped := e.env.Bugs.Avoidance(e.Name()).Draw(seed, func(feature string) bool { return in.Has([]string{feature}) })
+	dropped := e.avoidance().Draw(seed, func(feature string) bool { return in.Has([]string{feature}) })
 	if dropped == nil {
 		return t, nil
 	}

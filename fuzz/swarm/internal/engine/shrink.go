@@ -1,4 +1,4 @@
-package swarm
+package engine
 
 import (
 	"cmp"
@@ -28,7 +28,7 @@ type shrinker struct {
 
 func (f finding) Shrink(ctx context.Context, p subject.Proof, stray func(*subject.Failure)) (stages []*subject.Failure, tries int, _ error) {
 	s := &shrinker{Engine: f.engine, stray: stray}
-	runs, tries := s.reduce(ctx, f.sighting, p)
+	runs, tries := s.reduce(ctx, f.sighting, p, func(t *trace.Trace, o drive.Options) sighting { return s.onTarget(ctx, t, o, f.Signature()) })
 	if plain := s.withAnyWrite(ctx, runs[len(runs)-1]); plain.Violation != nil {
 		runs = append(runs, plain)
 	}

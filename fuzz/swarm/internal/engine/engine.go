@@ -1,13 +1,11 @@
-// Package swarm is the engine of `slotdiff fuzz swarm`. An episode runs one trace on a cluster of the target, which is checked against
-// itself. A reference is needed only to say whether a violation is new.
+// Package engine runs the episodes of the swarm, and gives triage the means to look into what they find.
 //
-// The packages below it define traces (trace), draw them (draw), run them (drive) and read what they have reached (reach).
-// This one lets triage rerun a trace (input.go), describes its violations (finding.go) and shrinks it (shrink.go).
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
-package swarm
+// Invariant: it only runs, shrinks and describes traces. Triage decides how often, and who is to blame. For a broken check that is
+// input.go, finding.go and shrink.go, and for a changed answer comparison.go.
+package engine
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -21,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -31,6 +30,9 @@ type Options struct {
 	Target, Reference *drive.Server
 	// Trace, if not nil, is run in every episode, and is not reduced.
 	Trace *trace.Trace
+	// Seeded makes each trace follow from its seed alone, and AllowedFields are new ones that may differ.
+	Seeded        bool
+	AllowedFields []string
 }
 
 // runner runs traces on one build. It is a [drive.Pool], except in tests.
@@ -42,7 +44,7 @@ type runner interface {
 
 // Engine is a [campaign.Engine]. Its episodes may run concurrently.
 type Engine struct {
-	// Replay returns the command that runs the trace or the case in a file. It must be set if findings are saved.
+	// Replay returns the command that runs the trace or the case in a file. [Engine.Adjust] sets it.
 	Replay func(path string) string
 	// LeftOut has a line for each kind of input that the servers do not allow.
 	LeftOut []string
@@ -50,8 +52,8 @@ type Engine struct {
 	Favored []string
 	// Parallel is how many traces of episodes run at once. More episodes wait for their clusters.
 	Parallel int
-	// Beside is set if other work keeps the processors busy. Wide rounds of reruns then save no time.
-	Beside bool
+	// SharesMachine is set if other work keeps the processors busy. Wide rounds of reruns then save no time.
+	SharesMachine bool
 
 	opts Options
 	env  campaign.Env
@@ -62,6 +64,7 @@ type Engine struct {
 	lacks             []campaign.Lack
 	register          register.Register
 	traits            *traits
+	gains             gains
 	// running and ran count episodes, and pending the violations that triage has yet to finish with.
 	running, ran, pending atomic.Int32
 }
@@ -69,8 +72,21 @@ type Engine struct {
 // One episode in leakCheckEvery of a sanitizer build has a cluster of its own, which is checked for leaks.
 const leakCheckEvery = 8
 
-// Replays is how often a saved trace is run before it counts as passing.
-const Replays = 24
+const (
+	// replays is how often a saved trace is run before it counts as passing, and replaysAtOnce on how many clusters.
+	replays, replaysAtOnce = 24, 6
+	// leastWorkers is how many violations may be confirmed and reduced at once. They mostly wait for their clusters.
+	leastWorkers = 8
+)
+
+// Adjust fits the engine and the options of its campaign to each other. flags name the servers in a replay command.
+func (e *Engine) Adjust(opts *campaign.Options, flags ...string) {
+	opts.Concurrency, opts.Workers, opts.Corpus, opts.Own = e.Concurrency(), max(leastWorkers, e.Parallel), "", ""
+	if e.opts.Trace != nil {
+		opts.Execs, opts.Concurrency, opts.UntilFinding = cmp.Or(opts.Execs, replays), replaysAtOnce, true
+	}
+	e.Replay = func(path string) string { return evidence.CommandLine(append([]string{"replay", path}, flags...)...) }
+}
 
 // Name implements [campaign.Engine].
 func (*Engine) Name() string { return "swarm" }
@@ -94,8 +110,8 @@ func (e *Engine) Lacks() []campaign.Lack {
 	return campaign.AcceptLacks(e.env.Baseline, e.Name(), e.lacks)
 }
 
-// Progress returns how many episodes have run their trace, and how many violations are being investigated.
-func (e *Engine) Progress() (ran, investigated int) {
+// Progress returns how many episodes have run their trace, and how many findings are in triage.
+func (e *Engine) Progress() (ran, pending int) {
 	return int(e.ran.Load()), int(e.pending.Load())
 }
 
@@ -127,21 +143,48 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		t, stats.Held = e.avoid(t, seed)
 	}
 	fresh := e.opts.Trace != nil || e.findsLeaks && seed%leakCheckEvery == 0
-	res, err := e.run(ctx, e.target, t, drive.Options{Fresh: fresh, Queued: !fresh})
+	o := drive.Options{Fresh: fresh, Queued: !fresh, Transcribe: e.comparesAnswers()}
+	res, err := e.run(ctx, e.target, t, o)
 	stats.Commands, stats.Facts, stats.Digest = uint64(res.Replies), res.Facts, sha256.Sum256(t.Text())
-	e.ran.Add(1)
+	defer e.ran.Add(1)
 	if plan != nil {
 		e.learn(&stats, reach.Read(plan, res, e.opts.Target.Catalog))
 	}
-	for _, seen := range append(e.target.Late(), res) {
-		for _, v := range seen.Violations {
-			f := e.failureOf(sighting{seen, v})
-			e.pending.Add(1)
-			f.Done = func() { e.pending.Add(-1) }
-			found = append(found, triage.Candidate{Failure: f})
-		}
+	var reference *drive.Result
+	if err == nil {
+		reference, err = e.runReference(ctx, res, o)
+	}
+	for _, late := range e.target.Late() {
+		found = append(found, e.candidatesOf(late, nil)...)
+	}
+	found = append(found, e.candidatesOf(res, reference)...)
+	if err != nil || !o.Transcribe || !res.Trace.Virtual {
+		return stats, found, err
+	}
+	mismatch, err := e.compare(ctx, res, reference, &stats)
+	if mismatch != nil {
+		mismatch.Done = e.addPending()
+		found = append(found, triage.Candidate{Kind: triage.Divergence, Mismatch: mismatch})
 	}
 	return stats, found, err
+}
+
+// candidatesOf returns the violations of a run. reference is the other build's run of the same trace, or nil.
+func (e *Engine) candidatesOf(res, reference *drive.Result) (found []triage.Candidate) {
+	for _, v := range res.Violations {
+		f := e.failureOf(sighting{res, v})
+		if old := counterpart(sighting{res, v}, reference); old != nil {
+			f.Shared = old.Signature()
+		}
+		f.Done = e.addPending()
+		found = append(found, triage.Candidate{Failure: f})
+	}
+	return found
+}
+
+func (e *Engine) addPending() (done func()) {
+	e.pending.Add(1)
+	return func() { e.pending.Add(-1) }
 }
 
 // Concurrency returns how many episodes may be under way, including those that wait for a cluster.

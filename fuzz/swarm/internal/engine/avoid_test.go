@@ -1,4 +1,4 @@
-package swarm
+package engine
 
 import (
 	"math/rand/v2"

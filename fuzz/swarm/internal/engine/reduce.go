@@ -1,10 +1,11 @@
-package swarm
+package engine
 
 import (
 	"context"
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,7 +20,9 @@ import (
 
 // reducer makes a trace smaller while the target still shows a violation.
 type reducer struct {
-	*shrinker
+	*Engine
+	// runCandidate returns the run of a trace, with the violation if it has it.
+	runCandidate func(*trace.Trace, drive.Options) sighting
 	// ctx ends the reduction.
 	ctx context.Context
 	// best is the last run that has shown it, and earlier are those before.
@@ -43,8 +46,8 @@ const hastyPatience = 1500 * time.Millisecond
 const maxChances = 4
 
 // reduce returns ever smaller runs with a violation, from the first to the smallest.
-func (s *shrinker) reduce(ctx context.Context, first sighting, p subject.Proof) (runs []sighting, tries int) {
-	r := &reducer{shrinker: s, ctx: ctx, best: first, chances: 1, careful: len(first.Trace.Steps) <= 2*fewCommands}
+func (e *Engine) reduce(ctx context.Context, first sighting, p subject.Proof, run func(*trace.Trace, drive.Options) sighting) (runs []sighting, tries int) {
+	r := &reducer{Engine: e, runCandidate: run, ctx: ctx, best: first, chances: 1, careful: len(first.Trace.Steps) <= 2*fewCommands}
 	if p.Hits < p.Runs {
 		r.chances = min(maxChances, 2*p.Runs/max(1, p.Hits))
 	}
@@ -90,9 +93,16 @@ func isSlow(s trace.Step) bool {
 	return s.Is("SHUTDOWN") || s.Is("CLUSTER", "FAILOVER")
 }
 
-// try runs candidates at once, and takes the first that shows the violation. It returns the indexes of all that do.
+// try runs candidates at once, and takes the first that shows the violation. It returns the indexes of all that do. In virtual time no
+// run waits, so they run in turn, up to the first.
 func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 	if r.ctx.Err() != nil {
+		return nil
+	}
+	if r.trace().Virtual && len(candidates) > 1 {
+		if at := slices.IndexFunc(candidates, func(t *trace.Trace) bool { return r.try(spares, t) != nil }); at >= 0 {
+			return []int{at}
+		}
 		return nil
 	}
 	results := make([]chan sighting, len(candidates))
@@ -134,7 +144,7 @@ func (r *reducer) attempt(t *trace.Trace, o drive.Options) sighting {
 
 func (r *reducer) seek(t *trace.Trace, o drive.Options) (s sighting) {
 	for n := 0; n < r.chances && s.Violation == nil; n++ {
-		s = r.onTarget(r.ctx, t, o, r.best.Signature())
+		s = r.runCandidate(t, o)
 	}
 	return s
 }
@@ -243,7 +253,8 @@ func (r *reducer) dropWaits() {
 		if s.Verb == trace.Reset || s.Verb == trace.Check && needsCheck {
 			return false
 		}
-		return isOfEvent(&s) && !s.Is("CONFIG")
+		showsIt := s.Conn == trace.Observer && strings.Contains(r.best.Detail, s.Actor())
+		return isOfEvent(&s) && !s.Is("CONFIG") && !showsIt
 	}) {
 		r.drop(0, isSlow)
 	}

@@ -1,4 +1,4 @@
-package swarm
+package engine
 
 import (
 	"cmp"
@@ -45,6 +45,8 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		opts.Reference.Prepare(ctx)
 		reference := drive.NewPool(ctx, opts.Reference, nil)
 		e.reference, reference.Input = reference, e.inputOf
+		e.gains = gainsOf(opts.Target, opts.Reference)
+		e.gains.Fields = opts.AllowedFields
 	}
 	if opts.Trace != nil {
 		e.LeftOut = opts.Target.LeftOut(opts.Trace)
@@ -58,7 +60,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	if err != nil {
 		return nil, errors.Join(err, e.Close())
 	}
-	offer := draw.Offer{Target: opts.Target, Clocks: clocks}
+	offer := draw.Offer{Target: opts.Target, Clocks: clocks, Seeded: opts.Seeded, Compared: e.comparesAnswers()}
 	if env.OnlyNew {
 		offer.Reference = opts.Reference
 		if opts.Reference.Unblocks && !opts.Target.Unblocks {

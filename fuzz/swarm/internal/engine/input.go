@@ -1,4 +1,4 @@
-package swarm
+package engine
 
 import (
 	"context"
@@ -7,9 +7,11 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
@@ -29,14 +31,22 @@ const (
 // Format implements [subject.Engine].
 func (e *Engine) Format() subject.Format {
 	reruns := firstRound * e.Parallel
-	if !e.Beside { // one trial may then take them all
+	if !e.SharesMachine { // one trial may then take them all
 		reruns = min(widestRound, reruns)
 	}
 	return subject.Format{
 		Takes: func(ext string, _ []byte) bool { return ext == trace.Ext }, Parse: e.parse, Replay: e.Replay,
-		Register: e.register, Avoid: e.env.Bugs.Avoidance(e.Name()), HasReference: e.reference != nil, Given: e.opts.Trace != nil,
-		Reruns: reruns, Waits: !e.Beside,
+		Register: e.register, Avoid: e.avoidance(), HasReference: e.reference != nil, Given: e.opts.Trace != nil,
+		Reruns: reruns, Waits: !e.SharesMachine,
 	}
+}
+
+// avoidance is nil for a gate in virtual time, whose episodes must not depend on which old bug was met first.
+func (e *Engine) avoidance() *avoid.List {
+	if e.opts.Seeded && e.menu.Clocks != draw.OnlyReal {
+		return nil
+	}
+	return e.env.Bugs.Avoidance(e.Name())
 }
 
 func (e *Engine) parse(ctx context.Context, file string, text []byte) (subject.Input, error) {

@@ -1,0 +1,188 @@
+package triage
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// This file leads an episode in which two builds answer differently to one group for each change. Known changes are set aside
+// (change_known.go). Any other difference is confirmed (change_confirm.go), reduced (change_reduce.go) and filed.
+//
+// Invariant: every limit is a count, so the same mismatches in the same order give the same groups.
+
+const (
+	// mostChanges are filed before the builds count as far apart. Accepted ones do not count.
+	mostChanges = 6
+	// mostReductions also counts those that end in an accepted change, or in none.
+	mostReductions = 30
+	// mostRepeats bounds how often an episode is repeated without known changes, each of which may uncover more.
+	mostRepeats = 4
+)
+
+// changeJob is the work on one mismatch.
+type changeJob struct {
+	*Triage
+	*answers.Mismatch
+	origin Candidate
+	// last is the group that was filed last, and err the first error of the harness.
+	last *Group
+	err  error
+}
+
+func (j *changeJob) fail(ctx context.Context, err error) {
+	if ctx.Err() == nil {
+		j.err = cmp.Or(j.err, err)
+	}
+}
+
+func (t *Triage) addMismatch(ctx context.Context, c Candidate) (*Group, error) {
+	t.changes.mu.Lock()
+	defer t.changes.mu.Unlock()
+	if t.changes.filed == nil {
+		t.changes.filed, t.changes.triggers = map[string]*Group{}, map[causekey.Key][]string{}
+	}
+	j := &changeJob{Triage: t, Mismatch: c.Mismatch, origin: c}
+	j.examine(ctx)
+	return j.last, j.err
+}
+
+// Unexamined counts the episodes whose differences were passed over, because the builds are too far apart.
+func (t *Triage) Unexamined() int { return int(t.changes.unexamined.Load()) }
+
+// examine ends when each difference is known, an effect, or chance.
+func (j *changeJob) examine(ctx context.Context) {
+	in := j.Input
+	found, _ := in.Pair().Compare()
+	for repeats := 0; len(found) > 0 && j.err == nil; {
+		s := j.sort(in, found)
+		j.Facts.Merge(s.known)
+		switch hasKnownCause := len(s.steps)+len(s.features) > 0; {
+		case s.open == nil:
+			return
+		case ctx.Err() != nil:
+			j.Facts.Add(outcome.Stopped, len(s.open))
+			return
+		case j.changes.failing >= mostChanges || j.changes.reductions >= mostReductions:
+			j.passOver(len(s.open))
+			return
+		case hasKnownCause && repeats == mostRepeats:
+			j.Facts.Add(outcome.AfterExcuse, len(s.open))
+			return
+		case hasKnownCause:
+			var err error
+			in, err = in.Without(ctx, s.steps, s.features)
+			j.fail(ctx, err)
+			found, _ = in.Pair().Compare()
+			j.Facts.Add(outcome.AfterExcuse, max(0, len(s.open)-len(found)))
+			repeats++
+		default:
+			found = j.fileFirst(ctx, in, s.open)
+		}
+	}
+}
+
+// passOver counts differences that nobody has looked at. They must not leave a run green.
+func (j *changeJob) passOver(differences int) {
+	o := outcome.AfterFailure
+	if j.changes.failing == 0 {
+		o = outcome.Unconfirmed
+	}
+	j.Facts.Add(o, differences)
+	j.changes.unexamined.Add(1)
+}
+
+// fileFirst files the change behind the first difference that counts. It returns those that count and are left to sort.
+func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answers.Difference) (left []answers.Difference) {
+	began := time.Now()
+	all, others := j.confirm(ctx, in, open, episodeSeeds, j.changes.vainRaces < mostVainRaces && !in.MovesLimits())
+	if ctx.Err() != nil {
+		return open
+	}
+	if j.Facts.Merge(others); all == nil {
+		return nil
+	}
+	for _, d := range all {
+		left = append(left, d.Difference)
+	}
+	j.changes.reductions++
+	defer PauseSearch(ctx)()
+	c, ok := j.reduceToOrigin(ctx, change{input: in, sought: all[0]})
+	if !ok && ctx.Err() == nil {
+		j.Facts.Add(outcome.Transient, 1)
+		return left[1:]
+	}
+	c.outOfTime = !ok
+	origin := j.identify(c.input, c.sought.Difference)
+	j.changes.noteEffects(origin, append(slices.Clip(c.all), all[0]))
+	if o := j.known(origin); o != "" {
+		j.Facts.Add(o, 1)
+	} else {
+		j.fileChange(&c, origin, in.Steps(), began)
+	}
+	if s := j.sort(in, left[:1]); s.open != nil && len(s.features) == 0 { // its origin has no steps that could be left out
+		return slices.DeleteFunc(left, func(d answers.Difference) bool { return d.Symptom == all[0].Symptom })
+	}
+	return left
+}
+
+// partsOfChange returns an origin, and the other new differences of its kind in the same answer.
+func (j *changeJob) partsOfChange(c *change, origin answers.Difference) []answers.Difference {
+	parts := []answers.Difference{origin}
+	for _, d := range c.all {
+		isOtherPart := d.Place == origin.Place && d.Kind == origin.Kind && d.Symptom != c.sought.Symptom
+		if part := j.identify(c.input, d.Difference); isOtherPart && j.known(part) == "" {
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSteps int, began time.Time) {
+	g := Group{Confirmed: lawSeeds, Times: lawSeeds}
+	files, page := c.input.Describe(origin, c.sought.rate())
+	if race := c.sought.race; race != nil {
+		g = Ruled(race.Tally, judge.Difference)
+		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: race.Saved().Text(evidence.OmitsShipped())})
+	}
+	if c.outOfTime { // passing the law once is too much for a pass, and too little for blame
+		g.Flaky, g.OutOfTime = true, true
+	}
+	g.Steps, g.General = c.input.Steps(), cause.Stable(origin.Symptom.String())
+	if c.tries > 0 {
+		g.Reduction = fmt.Sprintf("from %d steps to %d in %d tries", originalSteps, g.Steps, c.tries)
+	}
+	var keys, titles []string
+	for _, part := range j.partsOfChange(c, origin) {
+		keys, titles = append(keys, part.Entries()...), append(titles, part.Title())
+		if j.opts.Baseline != nil && !c.outOfTime {
+			g.Known = j.opts.Baseline.AddChange(part.Entries(), part.Title())
+		}
+	}
+	const mostTitle = 400
+	named := cause.Cause{Kind: Divergence, Core: strings.TrimPrefix(keyOf(origin), string(Divergence)+" "), Title: safetext.Ellipsis(strings.Join(titles, "; "), mostTitle)}
+	page.Title = named.Title
+	g.Page = *page
+	filed, err := j.saveSubject(j.origin, named, &Investigation{
+		Group: g, Result: resultOf(named, sha256.Sum256(files[0].Data), began), Files: files, Replay: j.Replay, isChange: true,
+	})
+	j.last, j.err = filed, cmp.Or(j.err, err)
+	for _, key := range keys {
+		j.changes.filed[key] = filed
+	}
+	if g.Known == "" {
+		j.changes.failing++
+	}
+}

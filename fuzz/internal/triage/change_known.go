@@ -1,0 +1,105 @@
+package triage
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// This file recognizes the changes that are filed or accepted, and their later effects.
+//
+// Invariant: a known change excuses only its own answers. Any other difference is an effect only if it goes away when the episode is
+// repeated without the steps of that change.
+
+// changes is what a Triage keeps from one mismatch to the next.
+type changes struct {
+	// mu is held for all the work on a mismatch, because each builds on those before it.
+	mu sync.Mutex
+	// filed is by the keys that would accept each change.
+	filed map[string]*Group
+	// triggers has the features of known changes that a symptom has been reduced to.
+	triggers map[causekey.Key][]string
+	// These count toward the limits.
+	failing, reductions, vainRaces int
+	unexamined                     atomic.Int32
+}
+
+// known returns what a difference counts as by its symptom alone. It is empty if that is new.
+func (j *changeJob) known(d answers.Difference) outcome.Outcome {
+	if b := j.opts.Baseline; b != nil && b.Listed(verdict.Cause{Key: keyOf(d), Exact: cause.Stable(d.Symptom.String())}) != "" {
+		return outcome.Accepted
+	}
+	if slices.ContainsFunc(d.Entries(), func(key string) bool { return j.changes.filed[key] != nil }) {
+		return outcome.Duplicate
+	}
+	return ""
+}
+
+// keyOf returns the key under which reports join a difference with those of cases.
+func keyOf(d answers.Difference) string { return cause.Stable(cmp.Or(d.Joined, d.Symptom.String())) }
+
+// sorting is the differences of one pair of runs, held against the known changes.
+type sorting struct {
+	open  []answers.Difference
+	known outcome.Tally
+	// steps have nothing but known differences in their replies, and features may lead to an open one.
+	steps    []int
+	features []string
+}
+
+func (j *changeJob) sort(in answers.Input, found []answers.Difference) (s sorting) {
+	for _, d := range found {
+		switch o := j.known(d); {
+		case o == "":
+			s.open, s.features = append(s.open, d), append(s.features, j.changes.triggers[d.Symptom]...)
+		case d.Kind == answers.Reply:
+			s.steps = append(s.steps, d.Place.Step)
+			fallthrough
+		default:
+			s.known.Add(o, 1)
+		}
+	}
+	s.steps = slices.DeleteFunc(s.steps, func(step int) bool {
+		return slices.ContainsFunc(s.open, func(d answers.Difference) bool { return d.Place.Kind == answers.Reply && d.Place.Step == step })
+	})
+	slices.Sort(s.features)
+	s.features = slices.DeleteFunc(slices.Compact(s.features), func(feature string) bool { return !in.Has(feature) })
+	return s
+}
+
+// identify adds a trigger to a symptom that unrelated changes could share. Reductions of one change leave their steps in any order, so a
+// trigger under which it is known comes first.
+func (j *changeJob) identify(in answers.Input, d answers.Difference) answers.Difference {
+	triggers := in.Trigger(d)
+	if d.IsSpecific() || len(triggers) == 0 {
+		return d
+	}
+	for _, trigger := range triggers {
+		if d.Symptom.After = trigger; j.known(d) != "" {
+			return d
+		}
+	}
+	d.Symptom.After = triggers[0]
+	return d
+}
+
+// noteEffects lets later episodes with the symptoms of a change be repeated without it. A field only reports a state, and has no effects.
+func (c *changes) noteEffects(origin answers.Difference, effects []confirmed) {
+	trigger := origin.Symptom.After
+	if trigger == "" && origin.Kind == answers.Reply {
+		trigger = origin.About
+	}
+	for _, e := range effects {
+		isOwnAnswer := e.Symptom == origin.Symptom
+		if trigger != "" && !isOwnAnswer && !slices.Contains(c.triggers[e.Symptom], trigger) {
+			c.triggers[e.Symptom] = append(c.triggers[e.Symptom], trigger)
+		}
+	}
+}

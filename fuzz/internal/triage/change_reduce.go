@@ -1,0 +1,79 @@
+package triage
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+)
+
+// This file follows a difference back to the change that it comes from.
+
+// change is an input with what counts in it.
+type change struct {
+	input answers.Input
+	// sought is the difference that the input was reduced for, and all includes it.
+	sought confirmed
+	all    []confirmed
+	tries  int
+	// outOfTime is set if the campaign has ended before the input was reduced and confirmed.
+	outOfTime bool
+}
+
+// reduceToOrigin reduces an input for its difference. If the data differs in what is left, it goes on for that, which removes the steps
+// that only read it. If a reply differs, it ends with the first such. ok is false if other seeds do not confirm the difference.
+func (j *changeJob) reduceToOrigin(ctx context.Context, c change) (_ change, ok bool) {
+	if c, ok = j.reduceFor(ctx, c); !ok {
+		return c, false
+	}
+	for _, kind := range []answers.Kind{answers.Data, answers.Reply} {
+		at := slices.IndexFunc(c.all, func(d confirmed) bool { return d.Kind == kind })
+		if at < 0 || c.all[at].Place == c.sought.Place || kind == answers.Data && c.sought.Kind == kind {
+			continue
+		}
+		if origin, ok := j.reduceFor(ctx, change{input: c.input, sought: c.all[at], tries: c.tries}); ok {
+			c = origin
+		}
+	}
+	return c, true
+}
+
+// reduceFor goes back to earlier stages if it must, because a reduction may remove what has kept chance out.
+func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool) {
+	stages, isRace := []answers.Input{c.input}, c.sought.race != nil
+	if !j.Given {
+		smaller, tries, err := c.input.Shrink(ctx, c.sought.Difference, func(in answers.Input, d answers.Difference) bool {
+			return j.looksStable(ctx, in, d, isRace)
+		})
+		j.fail(ctx, err)
+		stages, c.tries = smaller, c.tries+tries
+	}
+	for _, at := range slices.Compact([]int{len(stages) - 1, len(stages) * 2 / 3, 0}) {
+		found, _ := stages[at].Pair().Compare()
+		if isRace {
+			found = slices.DeleteFunc(found, func(d answers.Difference) bool { return d.Symptom != c.sought.Symptom })
+		}
+		all, _ := j.confirm(ctx, stages[at], found, resultSeeds, isRace)
+		if i := slices.IndexFunc(all, func(d confirmed) bool { return d.Symptom == c.sought.Symptom }); i >= 0 {
+			return change{input: stages[at], sought: all[i], all: all, tries: c.tries}, true
+		}
+	}
+	return c, false
+}
+
+// looksStable is the law with fewer seeds. A short candidate gets more, because its runs are cheap and its timing is brittle.
+func (j *changeJob) looksStable(ctx context.Context, in answers.Input, d answers.Difference, isRace bool) bool {
+	const short, seedsIfShort = 4 * subject.FewSteps, 3
+	kept, seeds := []answers.Difference{d}, 1
+	if in.Steps() <= short {
+		seeds = seedsIfShort
+	}
+	for seed := candidateSeeds; seed < candidateSeeds+seeds; seed++ {
+		kept, _ = j.keptBy(ctx, in, answers.Reference, seed, kept)
+		if !isRace {
+			kept, _ = j.keptBy(ctx, in, answers.Target, seed, kept)
+		}
+	}
+	return kept != nil
+}

@@ -1,0 +1,149 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/harness/addition"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// This file runs an episode in virtual time on the reference too.
+
+// WhyNotCompared says why the answers of two builds are not compared. It is empty if they are.
+func (e *Engine) WhyNotCompared() string {
+	switch {
+	case !e.env.OnlyNew || e.reference == nil:
+		return "the other build is missing; add --new and --oracle"
+	case e.env.Bugs != nil && e.env.Bugs.FailuresOnly:
+		return "--failures-only leaves that out"
+	case e.env.Baseline.Predates().Has(checks.SwarmAnswers):
+		return "the baseline is older than that check"
+	case e.opts.Trace != nil && !e.opts.Trace.Virtual:
+		return "only virtual time can compare them"
+	}
+	return ""
+}
+
+func (e *Engine) comparesAnswers() bool { return e.WhyNotCompared() == "" }
+
+// runReference returns nil if the reference's run would say nothing about the target's.
+func (e *Engine) runReference(ctx context.Context, target *drive.Result, o drive.Options) (*drive.Result, error) {
+	t := target.Trace
+	if !t.Virtual || !e.env.OnlyNew || e.reference == nil {
+		return nil, nil
+	}
+	if isCompared := o.Transcribe && e.inCommon(t) == t; !isCompared && target.Violations == nil {
+		return nil, nil
+	}
+	return e.run(ctx, e.reference, t, o)
+}
+
+// counterpart returns the reference's violation that makes the target's inherited, or nil: a crash at the same step, whatever each build
+// calls it, or a check that has failed on the same values. reference may be nil.
+func counterpart(target sighting, reference *drive.Result) *drive.Violation {
+	if reference == nil || !reference.Trace.Virtual || target.Transcript.Reached != reference.Transcript.Reached {
+		return nil
+	}
+	headline := func(v *drive.Violation) string { return strings.SplitN(v.Detail, "\n", 2)[0] }
+	for _, v := range reference.Violations {
+		bothCrash := v.Check == drive.Crash && target.Check == drive.Crash && !target.Stepped && nodeOf(v) == nodeOf(target.Violation)
+		if bothCrash || v.Signature() == target.Signature() && headline(v) == headline(target.Violation) {
+			return v
+		}
+	}
+	return nil
+}
+
+// nodeOf returns the role of the node that has crashed.
+func nodeOf(crash *drive.Violation) string {
+	role, _, _ := strings.Cut(crash.Detail, " ")
+	return role
+}
+
+// failAlike reports whether two runs have broken the same checks. Otherwise their answers would show that failure a second time.
+func failAlike(target, reference *drive.Result) bool {
+	return slices.EqualFunc(target.Violations, reference.Violations, func(a, b *drive.Violation) bool { return a.Check == b.Check })
+}
+
+// compare counts the answers of an episode, and returns nil unless some differ. reference is the result of [Engine.runReference].
+func (e *Engine) compare(ctx context.Context, target, reference *drive.Result, stats *campaign.Stats) (_ *answers.Mismatch, err error) {
+	c := &comparison{e, target.Trace, reference, target}
+	if common := e.inCommon(c.trace); common != c.trace {
+		stats.Facts.Add(outcome.ReferenceLacks, max(1, len(c.trace.Steps)-len(common.Steps)))
+		if c, err = e.runBoth(ctx, common); err != nil {
+			return nil, err
+		}
+	}
+	if !failAlike(c.target, c.reference) {
+		stats.Facts.Add(outcome.AfterFailure, c.target.Transcript.Len())
+		return nil, nil
+	}
+	found, others := c.Pair().Compare()
+	stats.Facts.Merge(others)
+	stats.Facts.Add(outcome.AfterFailure, max(0, c.Steps()-c.target.Transcript.Reached))
+	if found == nil {
+		return nil, nil
+	}
+	return &answers.Mismatch{Input: c, Given: e.opts.Trace != nil, Replay: e.Replay}, nil
+}
+
+func (e *Engine) runBoth(ctx context.Context, t *trace.Trace) (*comparison, error) {
+	c, o := &comparison{engine: e, trace: t}, drive.Options{Transcribe: true}
+	var errs [2]error
+	var both sync.WaitGroup
+	both.Go(func() { c.reference, errs[0] = e.run(ctx, e.reference, t, o) })
+	c.target, errs[1] = e.run(ctx, e.target, t, o)
+	both.Wait()
+	return c, errors.Join(errs[:]...)
+}
+
+// gains is what only the target's tables have. Cases report that, and the reference has no answer to compare.
+type gains struct {
+	addition.Names
+	// features also has the new options of old commands.
+	features []string
+}
+
+func gainsOf(target, reference *drive.Server) (g gains) {
+	for _, name := range slices.Sorted(maps.Keys(target.Catalog.ByName)) {
+		c, old := target.Catalog.ByName[name], reference.Catalog.ByName[name]
+		if old == nil {
+			g.Commands, g.features = append(g.Commands, c.MaskName()), append(g.features, c.MaskName())
+			continue
+		}
+		oldOptions := old.Options()
+		for option := range c.Options() {
+			if oldOptions[option] == 0 {
+				g.features = append(g.features, c.MaskName()+" "+option)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(target.Directives)) {
+		if _, isOld := reference.Directives[name]; !isOld {
+			g.Directives, g.features = append(g.Directives, name), append(g.features, name, startWith+name)
+		}
+	}
+	return g
+}
+
+// inCommon returns a trace without what the target has gained. It is t itself if that has none of it.
+func (e *Engine) inCommon(t *trace.Trace) *trace.Trace {
+	if e.gains.features == nil {
+		return t
+	}
+	has := e.traits.features(t)
+	if !slices.ContainsFunc(e.gains.features, func(feature string) bool { return has[feature] }) {
+		return t
+	}
+	return e.traits.without(t, e.gains.features...)
+}

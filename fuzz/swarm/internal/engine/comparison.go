@@ -1,0 +1,146 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/show"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+)
+
+// comparison is a trace with its run on each build. It is an [answers.Input].
+type comparison struct {
+	engine            *Engine
+	trace             *trace.Trace
+	reference, target *drive.Result
+}
+
+func (c *comparison) Pair() answers.Pair {
+	return answers.Pair{Reference: &c.reference.Transcript, Target: &c.target.Transcript, Added: c.engine.gains.Names}
+}
+
+func (c *comparison) Steps() int { return len(c.trace.Steps) }
+
+func (c *comparison) Rerun(ctx context.Context, side answers.Side, reseed, until int) (*answers.Transcript, error) {
+	build := c.engine.target
+	if side == answers.Reference {
+		build = c.engine.reference
+	}
+	res, err := c.engine.run(ctx, build, reseeded(c.trace, reseed), drive.Options{Transcribe: true, Until: until})
+	return &res.Transcript, err
+}
+
+// reseeded returns a trace with another seed, which also raises its limit on the memory of clients. That stands for clients of another size,
+// which no library can give a server whose allocator is linked in.
+func reseeded(t *trace.Trace, by int) *trace.Trace {
+	const most = 256 << 10 // twice the least limit that Redis enforces
+	t = t.InVirtualTime(t.Seed + uint64(by))
+	steps, more := slices.Clone(t.Steps), rand.New(rand.NewPCG(t.Seed, 0)).Int64N(most)
+	for i, s := range steps {
+		if limit := clientLimitOf(s); limit > 0 {
+			steps[i].Args = append(s.Args[:3:3], strconv.FormatInt(limit+more, 10))
+		}
+	}
+	return t.With(steps)
+}
+
+// clientLimitOf returns zero unless a step sets that limit to a size that clients can reach.
+func clientLimitOf(s trace.Step) int64 {
+	if !s.Is("CONFIG", "SET", "maxmemory-clients") || len(s.Args) != 4 {
+		return 0
+	}
+	limit, err := strconv.ParseInt(s.Args[3], 10, 32)
+	if err != nil {
+		return 0
+	}
+	return limit
+}
+
+func (c *comparison) MovesLimits() bool {
+	return slices.ContainsFunc(c.trace.Steps, func(s trace.Step) bool { return clientLimitOf(s) > 0 })
+}
+
+func (c *comparison) Has(feature string) bool { return c.engine.traits.features(c.trace)[feature] }
+
+func (c *comparison) Without(ctx context.Context, steps []int, features []string) (answers.Input, error) {
+	t := keeping(c.trace, func(i int) bool { return !slices.Contains(steps, i+1) })
+	return c.engine.runBoth(ctx, c.engine.traits.without(t, features...))
+}
+
+// A reduction is bounded by counts, so that its result does not depend on the machine. Its candidates may have mostSteps in all, and the
+// start of a cluster costs about as much as stepsPerTry. Most need a third of that.
+const mostSteps, stepsPerTry = 60000, 200
+
+func (c *comparison) Shrink(ctx context.Context, sought answers.Difference, keeps func(answers.Input, answers.Difference) bool) (
+	stages []answers.Input, tries int, err error,
+) {
+	reducing, stop := context.WithCancel(ctx)
+	defer stop()
+	byRun, spent := map[*drive.Result]*comparison{c.target: c}, 0
+	try := func(t *trace.Trace, _ drive.Options) sighting {
+		tries++
+		if spent += stepsPerTry + len(t.Steps); spent >= mostSteps {
+			stop()
+		}
+		candidate, failed := c.engine.runBoth(ctx, t)
+		err = cmp.Or(err, failed)
+		found, _ := candidate.Pair().Compare()
+		at := slices.IndexFunc(found, func(d answers.Difference) bool { return d.Symptom == sought.Symptom })
+		if at < 0 || !keeps(candidate, found[at]) {
+			return sighting{Result: candidate.target}
+		}
+		byRun[candidate.target] = candidate
+		return sighting{candidate.target, violationOf(found[at])}
+	}
+	runs, _ := c.engine.reduce(reducing, sighting{c.target, violationOf(sought)}, subject.Proof{}, try)
+	for _, run := range runs {
+		stages = append(stages, byRun[run.Result])
+	}
+	return stages, tries, err
+}
+
+// violationOf names the client, the key and the step around which a reduction looks first.
+func violationOf(d answers.Difference) *drive.Violation {
+	return &drive.Violation{Check: drive.Answers, Cause: d.Symptom.String(), Detail: fmt.Sprintf("%s %q", d.Place.Actor, d.Place.Key), Step: d.Place.Step}
+}
+
+// Trigger leaves out the commands on keys, which mostly make the data. If no reply shows the difference, it begins with the last step of
+// any kind. Otherwise it begins with the first condition, which is usually a directive or a mode.
+func (c *comparison) Trigger(d answers.Difference) (features []string) {
+	ts, last := c.engine.traits, ""
+	for i := range c.trace.Steps {
+		s := &c.trace.Steps[i]
+		own := ts.featuresOf(s)
+		if showsIt := d.Kind == answers.Reply && i+1 == d.Place.Step; own == nil || showsIt {
+			continue
+		}
+		last = own[0]
+		if cl := ts.classOfPlainest(s); cl != nil {
+			last = cmp.Or(cl.feature, last)
+		}
+		if !ts.isKeyed(s) {
+			features = withFeature(features, last)
+		}
+	}
+	if d.Kind != answers.Reply && last != "" {
+		features = append([]string{last}, features...)
+	}
+	return append(features, setupFeatures(&c.trace.Setup)...)
+}
+
+func (c *comparison) Describe(d answers.Difference, rate string) ([]evidence.File, *bugpage.Page) {
+	want, got := d.Values()
+	page := show.Page(c.target, violationOf(d), c.engine.opts.Target)
+	page.Expected, page.Actual, page.Rate = d.About+": "+want, d.About+": "+got, rate
+	head := fmt.Sprintf("%s%s\n# reference: %s\n# target:    %s\n# %s\n", trace.ChangedMark, d.About, want, got, rate)
+	return []evidence.File{{Name: TraceFile, Data: append([]byte(head), c.trace.Text()...)}}, page
+}

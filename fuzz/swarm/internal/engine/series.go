@@ -1,0 +1,108 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
+)
+
+// Series is the engine of a gate. Its campaign's seeds are the numbers of the episodes.
+//
+// Invariant: an episode follows from the gate's seed and its own number, whichever shard runs it, and mismatches reach triage in that order.
+type Series struct {
+	*Engine
+	// gate ends when the gate is stopped. Triage then cuts its work short, which finishes no episode.
+	gate        context.Context
+	seed, first uint64
+
+	mu       sync.Mutex
+	episodes map[uint64]*progress
+}
+
+// progress is that of one episode.
+type progress struct {
+	// examined is closed once triage has finished with the mismatches up to this episode.
+	examined chan struct{}
+	// open counts its run and its candidates until each has finished.
+	open atomic.Int32
+}
+
+// Series returns the episodes of a seed from the one with the number first.
+func (e *Engine) Series(gate context.Context, seed, first uint64) *Series {
+	s := &Series{Engine: e, gate: gate, seed: seed, first: first, episodes: map[uint64]*progress{}}
+	close(s.progressOf(first - 1).examined)
+	return s
+}
+
+// CountsSeeds implements [campaign.Counting].
+func (*Series) CountsSeeds() {}
+
+func (s *Series) progressOf(n uint64) *progress {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.episodes[n] == nil {
+		s.episodes[n] = &progress{examined: make(chan struct{})}
+		s.episodes[n].open.Store(1)
+	}
+	return s.episodes[n]
+}
+
+// Next returns the number of the first episode that has no verdict.
+func (s *Series) Next() uint64 {
+	n := s.first
+	for s.progressOf(n).open.Load() == 0 {
+		n++
+	}
+	return n
+}
+
+// seedOf counts up in its remainder, as [campaign.Rotating] demands.
+func (s *Series) seedOf(n uint64) uint64 {
+	seed := campaign.EpisodeSeed(s.seed, n)
+	return seed - seed%draw.Period + (s.seed+n)%draw.Period
+}
+
+// Episode implements [campaign.Engine].
+func (s *Series) Episode(ctx context.Context, n uint64) (campaign.Stats, []triage.Candidate, error) {
+	earlier, own := s.progressOf(n-1), s.progressOf(n)
+	passOn := sync.OnceFunc(func() {
+		<-earlier.examined
+		close(own.examined)
+	})
+	if !s.menu.Clocks.IsVirtual(s.seedOf(n)) { // it takes seconds, and has no mismatch
+		go passOn()
+	}
+	stats, found, err := s.Engine.Episode(ctx, s.seedOf(n))
+	finish := func() {
+		if s.gate.Err() == nil && err == nil {
+			own.open.Add(-1)
+		}
+	}
+	defer finish()
+	for _, c := range found {
+		if own.open.Add(1); c.Mismatch != nil {
+			c.Mismatch.Done = inTurn(c.Mismatch.Done, finish, passOn)
+		} else {
+			c.Failure.Done = inTurn(c.Failure.Done, finish)
+		}
+	}
+	if slices.ContainsFunc(found, func(c triage.Candidate) bool { return c.Mismatch != nil }) {
+		<-earlier.examined
+	} else {
+		go passOn()
+	}
+	return stats, found, err
+}
+
+func inTurn(calls ...func()) func() {
+	return func() {
+		for _, call := range calls {
+			call()
+		}
+	}
+}
