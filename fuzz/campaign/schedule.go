@@ -18,7 +18,7 @@ import (
 
 // profile is what the schedule knows of an engine before it has run.
 type profile struct {
-	// weight is its share of the time until it has found something. It follows the faults that it finds alone (docs/dev/figures.md).
+	// weight is its share of the time until it has found something. It follows the faults that it finds alone (slotdiff calibrate fuzz).
 	weight float64
 	// episode is the time for its set-up and its first episodes on two idle processors.
 	episode time.Duration
