@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
@@ -141,6 +142,9 @@ func (p *Phase) search(ctx context.Context, rejoin func()) (err error) {
 func (p *Phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	if len(sum.Avoided) > 0 && !p.Public {
 		p.Out.Note("fuzz swarm has left out " + sum.DescribeAvoided())
+	}
+	if n := sum.Totals.Facts[outcome.Accepted]; n > 0 {
+		p.Out.Note(fmt.Sprintf("changed answers in fuzz swarm that the baseline has accepted: %d", n))
 	}
 	if sum.Unexamined > 0 {
 		p.leaveOut("fuzz swarm has left out " + sum.DescribeUnexamined() + ".")
