@@ -1,6 +1,7 @@
 package drive
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -14,18 +15,28 @@ import (
 // manager is what the hook of a cluster has been asked for.
 type manager struct {
 	hook topology.Hook
-	// wanted has a member for each node, in their order. stale is set until the hook has applied it.
+	// wanted has a member for each node, in their order.
 	wanted topology.Topology
-	stale  bool
-	// failed is why it could not. While stepping is set it is not asked again, because each failure may take all of its time limit.
-	failed   *Violation
-	stepping bool
-	// moving receives the end of the migration that is under way, to the member movingTo. It is nil without one.
-	moving   chan error
-	movingTo *topology.Node
+	// update is nil while the nodes have that topology, and migration is nil unless one is under way.
+	update    *topologyUpdate
+	migration *hookMigration
 	// moveFailed is why a migration has ended early. Its keys may then be in both shards.
 	moveFailed error
 }
+
+// topologyUpdate is a change that the hook has yet to apply.
+type topologyUpdate struct {
+	// failure is that of the last attempt, or nil.
+	failure *Violation
+}
+
+// hookMigration is a run of the hook that moves the hot slot.
+type hookMigration struct {
+	to   *topology.Node
+	done chan error
+}
+
+func (m *manager) requestUpdate() { m.update = cmp.Or(m.update, new(topologyUpdate)) }
 
 // declinedError says why the hook will not give a cluster its topology. The cluster is of no further use.
 type declinedError struct{ error }
@@ -38,16 +49,19 @@ func isDeclined(err error) bool {
 // noteRestart makes the hook run again, because a node may have forgotten its topology, and even its id.
 func (n *node) noteRestart() {
 	if c := n.cluster; c.server.Managed() && c.wanted != nil {
-		c.wanted.Node(string(n.role)).Restarted, c.stale = true, true
+		c.wanted.Node(string(n.role)).Restarted = true
+		c.requestUpdate()
 	}
 }
 
 // manage waits for a migration, and has the hook apply what has changed. pending is its failure, which the trace may have caused for a while.
 func (c *cluster) manage() (pending *Violation, err error) {
-	if c.moving == nil && !c.stale {
+	if c.migration == nil && c.update == nil {
 		return nil, nil
-	} else if c.failed != nil && c.stepping {
-		return c.failed, nil
+	}
+	// A failure may take all of the hook's time limit, so only the checks try again.
+	if c.stepping && c.update != nil && c.update.failure != nil {
+		return c.update.failure, nil
 	}
 	if err := c.each((*node).wake); err != nil {
 		return nil, err
@@ -64,13 +78,13 @@ func (c *cluster) manage() (pending *Violation, err error) {
 	if err := c.hook.Build(c.ctx, c.wanted); isDeclined(err) {
 		return nil, declinedError{err}
 	} else if err != nil {
-		c.failed = violated(Converges, "the topology hook fails", "%v", err)
-		return c.failed, c.ctx.Err()
+		c.update = &topologyUpdate{failure: violated(Converges, "the topology hook fails", "%v", err)}
+		return c.update.failure, c.ctx.Err()
 	}
 	for i := range c.wanted {
 		c.wanted[i].Restarted = false
 	}
-	c.stale, c.failed = false, nil
+	c.update = nil
 	return nil, nil
 }
 
@@ -89,17 +103,17 @@ func (r *run) promote(n *node) error {
 	next, old := r.wanted.Node(string(n.role)), r.wanted.Node(string(l.masters[n].role))
 	next.Master, old.Master = "", next.Name
 	next.Slots, old.Slots = old.Slots, next.Slots
-	r.outbid(next)
+	r.bumpEpoch(next)
 	_, err = r.manage() // the checks try again after a failure
 	return err
 }
 
-// outbid gives a member that has gained slots the highest epoch.
-func (c *cluster) outbid(m *topology.Node) {
+// bumpEpoch gives a member that has gained slots the highest epoch.
+func (c *cluster) bumpEpoch(m *topology.Node) {
 	for i := range c.wanted {
 		m.Epoch = max(m.Epoch, c.wanted[i].Epoch+1)
 	}
-	c.stale = true
+	c.requestUpdate()
 }
 
 // beginMove is the step [trace.Migrate]. The later steps go on while the hook runs.
@@ -121,20 +135,21 @@ func (c *cluster) canMove(l *layout) bool { return l.peer() != l.owner && c.move
 
 func (c *cluster) startMove(to *node) {
 	done, before := make(chan error, 1), c.wanted.Clone()
-	c.moving, c.movingTo = done, c.wanted.Node(string(to.role))
+	c.migration = &hookMigration{to: c.wanted.Node(string(to.role)), done: done}
 	go func() { done <- c.hook.Migrate(c.ctx, before, string(to.role), trace.HotSlot) }()
 }
 
 // awaitMove returns once no migration is under way. One that has succeeded changes the wanted topology.
 func (c *cluster) awaitMove() {
-	if c.moving == nil {
+	m := c.migration
+	if m == nil {
 		return
 	}
-	c.moveFailed, c.moving = <-c.moving, nil
+	c.moveFailed, c.migration = <-m.done, nil
 	if c.moveFailed == nil {
 		c.wanted.Owner(trace.HotSlot).Slots.Remove(trace.HotSlot)
-		c.movingTo.Slots.Add(trace.HotSlot)
-		c.outbid(c.movingTo)
+		m.to.Slots.Add(trace.HotSlot)
+		c.bumpEpoch(m.to)
 	}
 }
 

@@ -3,7 +3,7 @@
 // A run has four phases: the steps (steps.go), the end of every connection (drain.go), the checks of the quiet cluster (verify.go), and in
 // real time a reset, after which the cluster serves the next trace (pool.go). In virtual time each run has new servers (world.go).
 // What a cluster must still do follows from the steps alone (promise.go).
-// Who is to blame for a violation is left to package swarm.
+// Who is to blame for a violation is left to triage.
 package drive
 
 import (
@@ -42,7 +42,7 @@ const (
 	Migrates  Check = "migrates"
 	Placement Check = "placement"
 	Durable   Check = "lost-writes"
-	// Answers takes two runs, and so is left to package swarm.
+	// Answers takes two runs, and so is left to package engine.
 	Answers Check = "answers"
 )
 

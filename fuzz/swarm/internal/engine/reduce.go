@@ -53,7 +53,7 @@ func (e *Engine) reduce(ctx context.Context, first sighting, p subject.Proof, ru
 	}
 	passes := []func(){
 		r.dropEpisodes, r.wakeThreads, r.followEvidence, r.dropWaits, r.dropSetup, r.dropClasses, r.dropParts, r.replaceByLoad,
-		r.steady, r.dropFeatures, r.steady, r.dropSteps, r.simplify, r.replaceBySleep, r.dropSteps,
+		r.paceIfFlaky, r.dropFeatures, r.paceIfFlaky, r.dropSteps, r.simplify, r.replaceBySleep, r.dropSteps,
 		r.replaceByPlainest, r.dropArguments, r.simplifyNumbers, r.dropSteps, r.simplify, r.dropSetup,
 	}
 	if r.trace().Virtual {

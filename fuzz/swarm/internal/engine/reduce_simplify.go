@@ -24,8 +24,8 @@ func paced(t *trace.Trace) *trace.Trace {
 	return t.With(steps)
 }
 
-// steady paces a trace whose violation does not always come.
-func (r *reducer) steady() {
+// paceIfFlaky paces a trace whose violation does not always come.
+func (r *reducer) paceIfFlaky() {
 	if r.chances > 1 || r.missed.Load() {
 		r.pace()
 	}

@@ -10,7 +10,7 @@ import (
 // This file has the passes that reduce the waits of a trace in virtual time. All other passes keep its sleeps, so that removing steps does
 // not remove the time that a timer needs.
 
-// virtualPasses needs none of those that make a failure steady.
+// virtualPasses has no pass against flakiness, because each run repeats exactly.
 func (r *reducer) virtualPasses() []func() {
 	return []func(){
 		r.dropUnreached, r.replaceWaits, r.followEvidence, r.dropWaits, r.dropAllSleeps, r.dropSetup, r.dropClasses, r.dropParts, r.dropFeatures,
