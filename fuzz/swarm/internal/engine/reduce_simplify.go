@@ -152,7 +152,8 @@ func (r *reducer) dropArguments() {
 // ordinaryNumbers take the place of an extreme one. The second is for a time to live, a size or a limit, for which the first is too small.
 var ordinaryNumbers = []string{"1", "100000"}
 
-// simplifyNumbers replaces the extreme numbers that a violation does not need, so that they do not become part of the trigger.
+// simplifyNumbers replaces the extreme numbers that a violation does not need, so that they do not become part of the trigger. It leaves
+// a command that may dial alone, because such a number can stand for 127.0.0.1.
 func (r *reducer) simplifyNumbers() {
 	for i := 0; i < len(r.trace().Steps) && r.trace().Commands() <= 2*fewCommands; i++ {
 		s := r.trace().Steps[i]
