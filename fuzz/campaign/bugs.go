@@ -35,23 +35,30 @@ func (r *runner) connect(t *triage.Options) {
 	}
 }
 
-// review replays the stored bugs, and begins to reduce the long ones.
+// review replays the stored bugs, and then reduces the long ones. It returns when the search may begin.
 func (r *runner) review(p phases) {
 	bugs, replayer := r.opts.Triage.Bugs, r.tri.Bench()
 	if _, own := r.eng.(subject.Engine); !bugs.IsStored() || !own && r.opts.Triage.Target == nil {
 		return
 	}
 	budget := cmp.Or(r.opts.Triage.ReduceBudget, reduce.DefaultBudget)
-	replaying, cancel := context.WithTimeout(p.search, max(minReview, cmp.Or(r.opts.Duration/reviewShare, never)))
-	defer cancel()
-	bugs.Review(replaying, replayer)
+	replayed := make(chan struct{})
 	r.triaging.Go(func() {
-		limited, cancel := context.WithTimeout(p.allSearches, cmp.Or(r.opts.Duration/reduceShare, budget))
+		replaying, cancel := context.WithTimeout(p.search, max(minReview, cmp.Or(r.opts.Duration/reviewShare, never)))
 		defer cancel()
-		bugs.Reduce(limited, replayer, budget)
+		bugs.Review(replaying, replayer)
+		close(replayed)
+		reducing, cancel := context.WithTimeout(p.allSearches, cmp.Or(r.opts.Duration/reduceShare, budget))
+		defer cancel()
+		bugs.Reduce(reducing, replayer, budget)
 	})
-	if r.opts.Serial { // the driver may have no servers to spare
+	switch {
+	case r.opts.Serial: // the driver has no servers to spare
 		r.triaging.Wait()
+	case r.opts.Duration == 0:
+		<-replayed
+	default: // what takes longer is a race or a fixed bug, which needs dozens of runs
+		closesWithin(replayed, minReview)
 	}
 }
 

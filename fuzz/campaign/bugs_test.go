@@ -1,11 +1,13 @@
 package campaign_test
 
 import (
+	"context"
 	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -184,4 +186,35 @@ func TestFailuresOnlyMissesALostFeature(t *testing.T) {
 			t.Errorf("%+v: exit code %d, %v\n%s", tc, sum.ExitCode, sum.Outcomes, out)
 		}
 	}
+}
+
+// endlessReplay is a bug whose runs never end.
+type endlessReplay struct{ tracker.Replayer }
+
+func (endlessReplay) Takes(*tracker.Bug) bool { return true }
+
+func (endlessReplay) Read(_ context.Context, _ string, b *tracker.Bug) (*tracker.Bug, error) {
+	return b, nil
+}
+
+func (endlessReplay) Show(ctx context.Context, _ *tracker.Bug, _ int) (failures []*tracker.Bug, complete bool) {
+	<-ctx.Done()
+	return nil, false
+}
+
+func TestSearchDoesNotWaitForALongReplay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		setuptest.Write(t, filepath.Join(dir, "race", "bug.txt"), "bug 1\nstatus: open\nrate: 1 of 30\n")
+		setuptest.Write(t, filepath.Join(dir, "race", "repro.trace"), "swarm 1\nnodes master\n\nmaster/c do PING\n")
+		bugs, err := tracker.Load(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := options(t, quiet())
+		o.Execs, o.Duration, o.Triage.Bugs, o.Triage.Bench = 0, 2*time.Minute, bugs, endlessReplay{}
+		if sum := run(t, lateEngine{}, o); sum.Totals.Episodes != 104 || sum.Bugs.Undecided != 1 {
+			t.Errorf("%d episodes of a second, and %+v", sum.Totals.Episodes, sum.Bugs)
+		}
+	})
 }
