@@ -140,9 +140,9 @@ func (g *gaps) elects() bool {
 
 // resets reports whether a node can be reset without a restart.
 func (g *gaps) resets() bool {
-	return !g.lacks("CLUSTER", "RESET") && !g.lacks("CONFIG", "SET") && !g.lacks("CLUSTER", "ADDSLOTSRANGE") &&
-		!g.lacks("CLUSTER", "SHARDS") &&
-		g.Missing&(client.NoRole|client.NoClusterInfo) == 0 && !g.elects() && !g.StartsFull
+	canEmpty := !g.lacks("CLUSTER", "RESET") && !g.lacks("CONFIG", "SET") && !g.lacks("CLUSTER", "ADDSLOTSRANGE")
+	canVerify := !g.lacks("CLUSTER", "SHARDS") && g.Missing&(client.NoRole|client.NoClusterInfo) == 0
+	return canEmpty && canVerify && !g.elects() && !g.StartsFull
 }
 
 // savesConf reports whether the node writes a nodes.conf when it is asked to.

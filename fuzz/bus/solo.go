@@ -142,8 +142,10 @@ func (ln *solo) run(ctx context.Context, t soloInput) (*outcome, error) {
 		}
 		// A server may close the link after a malformed packet, and later packets would be lost.
 		unsynced++
-		if next := i + 1; next == len(t.steps) || t.steps[next].Do != busgen.DoSend || t.steps[next].Link != st.Link || st.Do != busgen.DoSend ||
-			unsynced >= windowPackets || t.stepwise || st.Hazards != nil || s.gaps.Dialect.Check(st.Frame).Action != bus.Accept {
+		linkGoesOn := i+1 < len(t.steps) && t.steps[i+1].Do == busgen.DoSend && t.steps[i+1].Link == st.Link
+		harmless := st.Do == busgen.DoSend && st.Hazards == nil && s.gaps.Dialect.Check(st.Frame).Action == bus.Accept
+		windowEnds := unsynced >= windowPackets || t.stepwise
+		if !linkGoesOn || !harmless || windowEnds {
 			alive, unsynced = ln.alive(ctx, out), 0
 		}
 	}

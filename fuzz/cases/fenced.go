@@ -26,8 +26,9 @@ func fenced(c *scenario.Case) *scenario.Case {
 	for i, st := range steps {
 		sec.Steps = append(sec.Steps, *st)
 		one, rest, err := bus.CutFrame(sent[st.Line])
-		if one == nil || err != nil || len(rest) > 0 || st.Words[0].String() != "send" || i+1 == len(steps) ||
-			steps[i+1].Actor == st.Actor {
+		isOneFrame := one != nil && err == nil && len(rest) == 0
+		actorChanges := i+1 < len(steps) && steps[i+1].Actor != st.Actor
+		if !isOneFrame || st.Words[0].String() != "send" || !actorChanges {
 			continue
 		}
 		words := scenario.Words("fence", nodes[0], "within=2s")

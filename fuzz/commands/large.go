@@ -25,8 +25,8 @@ const largeDeadline = 3 * time.Minute
 // isLarge reports whether the episode of a seed is one with large sizes. Such an episode starts nodes of its own.
 func (e *Engine) isLarge(seed uint64) bool {
 	o := &e.opts
-	return o.Large > 0 && (seed+1)%uint64(o.Large) == 0 && len(o.Only) == 0 &&
-		e.bed.can(oracle.CapMany|oracle.CapConf) && e.bed.layout <= cmdgen.LayoutOpenSlots && !e.bed.server.Lacks.Has(feature.Admin)
+	due := o.Large > 0 && (seed+1)%uint64(o.Large) == 0 && len(o.Only) == 0
+	return due && e.bed.can(oracle.CapMany|oracle.CapConf) && e.bed.layout <= cmdgen.LayoutOpenSlots && !e.bed.server.Lacks.Has(feature.Admin)
 }
 
 // targetRuns reports whether the target has a command and runs it as the oracle does.

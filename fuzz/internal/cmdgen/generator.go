@@ -370,9 +370,10 @@ func (g *Generator) route(w *Window, c *Command) {
 // firstArgIsKey reports whether the first argument is a key, whatever the others are.
 func (g *Generator) firstArgIsKey(c *Command) bool {
 	s := c.KeySpecs[0]
-	return s.BeginSearch == "index" && s.FindKeys == "range" && !c.Handling.Scene &&
-		len(c.args) > 0 && c.args[0].kind == kindKey && !c.args[0].optional && s.Index == len(c.Words) &&
-		len(s.Flags) > 0 && !slices.Contains(s.Flags, "not_key") && !slices.Contains(s.Flags, "incomplete") && len(c.KeySpecs) == 1
+	beginsAtFirst := s.BeginSearch == "index" && s.FindKeys == "range" && s.Index == len(c.Words)
+	required := len(c.args) > 0 && c.args[0].kind == kindKey && !c.args[0].optional
+	reliable := len(s.Flags) > 0 && !slices.Contains(s.Flags, "not_key") && !slices.Contains(s.Flags, "incomplete")
+	return len(c.KeySpecs) == 1 && !c.Handling.Scene && beginsAtFirst && required && reliable
 }
 
 // getKeys asks for the keys of any command with any arguments.

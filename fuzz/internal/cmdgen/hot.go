@@ -107,11 +107,13 @@ var (
 )
 
 // Reshapes reports whether the command may leave a cluster in a state that only an operator can repair. An operator's command that nobody
-// has classified is taken to.
+// has classified counts as one.
 func (c *Command) Reshapes() bool {
-	return replicates.MatchString(c.Name) || c.Name == "cluster|reset" ||
-		slices.Contains(c.Flags, "admin") && (c.Group() == "cluster" || LoadCatalog().ByName[c.Name] == nil) &&
-			!reports.MatchString(c.Name) && !keepsTopology.MatchString(c.Name)
+	if replicates.MatchString(c.Name) || c.Name == "cluster|reset" {
+		return true
+	}
+	suspect := slices.Contains(c.Flags, "admin") && (c.Group() == "cluster" || LoadCatalog().ByName[c.Name] == nil)
+	return suspect && !reports.MatchString(c.Name) && !keepsTopology.MatchString(c.Name)
 }
 
 // MayDial reports whether an argument of the command is an address, or may be one. The arguments of its calls must then stay in place.

@@ -30,8 +30,10 @@ func (c *Command) specs() []commands.KeySpec {
 			return true
 		}
 		begins := s.BeginSearch == "index" && s.Index >= len(c.Words) || s.BeginSearch == "keyword"
-		return !begins || s.FindKeys != "range" && s.FindKeys != "keynum" || s.KeyStep < 1 || min(s.KeyNumIdx, s.FirstKey, s.Index) < 0 ||
-			max(s.Index, s.StartFrom, s.LastKey, s.KeyStep, s.Limit, s.KeyNumIdx, s.FirstKey) > maxWords || s.LastKey < -maxWords
+		finds := s.FindKeys == "range" || s.FindKeys == "keynum"
+		tooLow := s.KeyStep < 1 || min(s.KeyNumIdx, s.FirstKey, s.Index) < 0 || s.LastKey < -maxWords
+		tooHigh := max(s.Index, s.StartFrom, s.LastKey, s.KeyStep, s.Limit, s.KeyNumIdx, s.FirstKey) > maxWords
+		return !begins || !finds || tooLow || tooHigh
 	})
 }
 

@@ -88,8 +88,11 @@ func seedOf(cat *Catalog, words []scenario.Word) (seed, bool) {
 		argv = append(argv, []byte(text))
 	}
 	c := cat.Lookup(argv)
-	if c == nil || !c.Handling.Run && !slices.Contains(plainScenes, c.Name) || c.Blocks || timed(c.args) || risky(argv) ||
-		nondeterministic(argv) || !StaysLocal(argv) {
+	if c == nil || !c.Handling.Run && !slices.Contains(plainScenes, c.Name) {
+		return seed{}, false
+	}
+	dependsOnTime := c.Blocks || timed(c.args)
+	if dependsOnTime || risky(argv) || nondeterministic(argv) || !StaysLocal(argv) {
 		return seed{}, false
 	}
 	return seed{c: c, argv: argv, keys: keysOf(c, argv)}, true

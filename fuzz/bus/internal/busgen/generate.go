@@ -367,7 +367,10 @@ func (g *generator) round() int {
 	g.learnEpochs()
 	sent := 0
 	for range 1 + g.Intn(pick(g.rng, g.bursts)) {
-		if !g.sched.open(l) || g.src.exhausted() || g.done || g.sched.pending(l) > 0 && (l.Which == In || !g.oneIn(4)) {
+		if !g.sched.open(l) || g.src.exhausted() || g.done {
+			break
+		}
+		if g.sched.pending(l) > 0 && (l.Which == In || !g.oneIn(4)) {
 			break
 		}
 		sent++

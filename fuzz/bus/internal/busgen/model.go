@@ -246,8 +246,11 @@ func announcesNothing(frame []byte) bool {
 		return false
 	}
 	for i, ip := range bus.Addresses(frame) {
-		if i == bus.OfSender && (v.Port() == 0 || v.CPort() == 0) ||
-			i != bus.OfSender && (ip[0] == 0 || v.Entry(i).Port() == 0 || v.Entry(i).CPort() == 0) {
+		incomplete := v.Port() == 0 || v.CPort() == 0
+		if i != bus.OfSender {
+			incomplete = ip[0] == 0 || v.Entry(i).Port() == 0 || v.Entry(i).CPort() == 0
+		}
+		if incomplete {
 			return true
 		}
 	}

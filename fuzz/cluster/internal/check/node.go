@@ -70,8 +70,12 @@ func (v *View) census() (served slot.Set, reachable, masters int) {
 // Rejoin checks that a master that was without a majority waits before it serves again, because it may have been replaced. Redis waits for
 // a node timeout, between 0.5 and 5 s; half of that will do. before may be nil, and the node had given its view now by the time answered.
 func Rejoin(name string, before, now *View, answered time.Time, timeout time.Duration) *record.Violation {
-	if before == nil || before.Life != now.Life || now.Self.Slots.Empty() || now.Self.Master != "" || before.Self.Master != "" ||
-		before.Info["cluster_state"] != "fail" || now.Info["cluster_state"] != "ok" {
+	if before == nil || before.Life != now.Life {
+		return nil
+	}
+	staysMaster := before.Self.Master == "" && now.Self.Master == "" && !now.Self.Slots.Empty()
+	recovers := before.Info["cluster_state"] == "fail" && now.Info["cluster_state"] == "ok"
+	if !staysMaster || !recovers {
 		return nil
 	}
 	_, reachable, masters := before.census()

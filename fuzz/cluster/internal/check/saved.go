@@ -55,7 +55,9 @@ func SavedView(name, conf string, v *View) *record.Violation {
 	}
 	for _, want := range v.Lines {
 		got := saved.Line(want.ID)
-		if got == nil || got.Master != want.Master || want.Master == "" && (got.Slots != want.Slots || !want.Slots.Empty() && got.Epoch != want.Epoch) {
+		sameRole := got != nil && got.Master == want.Master
+		sameClaim := sameRole && got.Slots == want.Slots && (want.Slots.Empty() || got.Epoch == want.Epoch)
+		if !sameRole || want.Master == "" && !sameClaim {
 			return record.Violated(record.Saved, "nodes.conf lags behind a cluster that has converged", "on %s, about %.8s", name, want.ID)
 		}
 	}
