@@ -74,7 +74,12 @@ func observation(title string) string {
 func (j *job) hasListed(ctx context.Context, p *proof, listed []string) bool {
 	in := p.failure.Input.(subject.Separable)
 	isUnlisted := func(own string) bool {
-		return !slices.ContainsFunc(listed, func(feature string) bool { return strings.HasPrefix(feature+" ", own+" ") })
+		return !slices.ContainsFunc(listed, func(feature string) bool {
+			// A released entry may name an extreme number, which today's reduction replaces, in the place of the command's option.
+			command, _ := strings.CutSuffix(feature, "with an extreme number")
+			wasSimplified := command != feature && strings.HasPrefix(own, command) && p.original.Input.(subject.Separable).Has([]string{feature})
+			return wasSimplified || strings.HasPrefix(feature+" ", own+" ")
+		})
 	}
 	if p.reduced && in.Trigger() != nil && !slices.ContainsFunc(in.Trigger(), isUnlisted) {
 		return true

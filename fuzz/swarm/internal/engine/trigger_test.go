@@ -1,13 +1,18 @@
 package engine
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 func TestTitleBlamesANumberOnlyIfItIsNeeded(t *testing.T) {
@@ -27,5 +32,24 @@ func TestTitleBlamesANumberOnlyIfItIsNeeded(t *testing.T) {
 	}
 	if title := night(t, t.TempDir(), 1, onAnyNumber, input).Bugs.Bugs[0].Title; !strings.HasPrefix(title, "EXPIREAT: ") {
 		t.Errorf("the title of the unreduced trace is %q", title)
+	}
+}
+
+func TestEntryWithANeedlessNumberStillAccepts(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "baseline.txt")
+	setuptest.Write(t, file, "format 6\nok case=fuzz | invariant swarm replicas: "+differs.Cause+" after SET with an extreme number | old\n")
+	e := engineOf(nil, func(tr *trace.Trace) *drive.Violation {
+		if slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return slices.Contains(s.Args, "EX") }) {
+			return differs
+		}
+		return nil
+	}, false)
+	for seconds, want := range map[string]outcome.Outcome{"2130706433": outcome.Accepted, "5": outcome.Different} {
+		res, _ := e.target.Run(t.Context(), traceOf("SET {b}k v EX "+seconds), drive.Options{}) // a model has no errors
+		tri := triage.New(triage.Options{Baseline: loadBaseline(t, file, false), ReduceBudget: time.Hour})
+		if g, err := tri.Add(t.Context(), e.candidatesOf(res, nil)[0]); err != nil || g.Outcome() != want {
+			t.Errorf("EX %s: %+v, %v", seconds, g, err)
+		}
 	}
 }
