@@ -25,7 +25,7 @@ const (
 func fuzzSwarmCommand() *cobra.Command {
 	var cmd *cobra.Command
 	var file string
-	var engine *swarm.Engine
+	var engine swarm.Engine
 	cmd = campaignCommand(campaignUse{
 		name:  "swarm",
 		short: "Use many features at once on a real cluster",
@@ -66,7 +66,10 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 			}
 			return engine, nil
 		},
-		leftOut: func() []string { return engine.LeftOut },
+		leftOut: func() []string {
+			leftOut, _ := engine.Scope()
+			return leftOut
+		},
 		adjust: func(_ campaign.Env, opts *campaign.Options) {
 			engine.Adjust(opts, serverWords(opts)...)
 			if opts.Execs == 0 {

@@ -24,13 +24,21 @@ import (
 )
 
 // Server is a build with what it says about itself.
-type Server = drive.Server
+type Server = drive.Description
 
 // Directive is a setting of a [Server].
 type Directive = drive.Directive
 
-// Engine is a [campaign.Engine].
-type Engine = engine.Engine
+// Engine runs the episodes.
+type Engine interface {
+	campaign.Engine
+	// Adjust fits the engine and the options of its campaign to each other. flags name the servers in a replay command.
+	Adjust(opts *campaign.Options, flags ...string)
+	// Scope has a line for each kind of input that the servers do not allow, and the names that the change under test favors.
+	Scope() (leftOut, favored []string)
+	// Series returns the episodes of a gate's seed, from the one with the number first.
+	Series(gate context.Context, seed, first uint64) *engine.Series
+}
 
 // Options say what an engine runs.
 type Options struct {
@@ -45,7 +53,7 @@ type Options struct {
 }
 
 // Open probes the servers of env. The engine's clusters last until ctx ends or it is closed.
-func Open(ctx context.Context, env campaign.Env, o Options) (_ *Engine, err error) {
+func Open(ctx context.Context, env campaign.Env, o Options) (_ Engine, err error) {
 	opts := engine.Options{Seeded: o.Seeded, AllowedFields: o.AllowedFields}
 	if o.File != "" {
 		if opts.Trace, err = trace.Read(o.File); err != nil {
@@ -58,8 +66,11 @@ func Open(ctx context.Context, env campaign.Env, o Options) (_ *Engine, err erro
 	if err := cmp.Or(engine.Unsuited(env.Target), engine.Unsuited(env.Oracle)); err != nil {
 		return nil, err
 	}
-	servers := o.Describe(ctx, slices.DeleteFunc([]oracle.Driver{env.Target, env.Oracle}, func(d oracle.Driver) bool { return d == nil })...)
-	for _, s := range servers {
+	drivers := slices.DeleteFunc([]oracle.Driver{env.Target, env.Oracle}, func(d oracle.Driver) bool { return d == nil })
+	var servers []*drive.Server
+	for _, described := range o.Describe(ctx, drivers...) {
+		s := drive.NewServer(described)
+		servers = append(servers, s)
 		found, err := feature.Of(ctx, s.Driver)
 		if err != nil {
 			return nil, err
@@ -77,13 +88,23 @@ func Open(ctx context.Context, env campaign.Env, o Options) (_ *Engine, err erro
 		opts.Reference = servers[1]
 	}
 	e, err := engine.New(ctx, env, opts)
-	if err == nil && o.File != "" && trace.IsOfChange(o.File) {
-		if why := e.WhyNotCompared(); why != "" {
-			return nil, errors.Join(fmt.Errorf("%s shows an answer in which two builds differ, but %s", o.File, why), e.Close())
-		}
+	if err != nil {
+		return nil, err
 	}
-	return e, err
+	if why := e.WhyNotCompared(); why != "" && o.File != "" && trace.IsOfChange(o.File) {
+		return nil, errors.Join(fmt.Errorf("%s shows an answer in which two builds differ, but %s", o.File, why), e.Close())
+	}
+	return e, nil
 }
 
-// ProbeClock says why the swarm cannot run a server in virtual time, or returns nil.
-func ProbeClock(ctx context.Context, s *Server) error { return engine.ProbeClock(ctx, s) }
+// ProbeClock says why the swarm cannot run the target in virtual time, or returns nil.
+func ProbeClock(ctx context.Context, env campaign.Env, o Options) error {
+	// Most servers fail this first part, which does not need the list of their commands.
+	if err := (&drive.Server{Driver: env.Target, Server: env.Server, Hook: env.Hook}).EnableTurns(ctx); err != nil {
+		return err
+	}
+	s := drive.NewServer(o.Describe(ctx, env.Target)[0])
+	s.Server = env.Server
+	s.Prepare(ctx)
+	return engine.ProbeClock(ctx, s)
+}

@@ -9,31 +9,16 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// Part is one in which two replies differ.
-type Part struct {
-	// Key has the complete sentence of an error, because no listing pins its value. Joined is the key that a case would report.
-	Key    causekey.Key
-	Joined string
-	// Path says where in the reply it is, and Inner is set unless that is its first line.
-	Path, Want, Got string
-	Inner           bool
-	// Named is set for a member with a name, and for a word in a text. Field is that member's name if only its value differs.
-	Named bool
-	Field string
-	// OneSided has the names of the fields that only one reply has, if that is the difference.
-	OneSided []string
-}
-
 // Between is [Parts] for two replies to a command that belongs to no case.
-func Between(command string, want, got []string) []Part {
+func Between(command string, want, got []string) []causekey.Divergent {
 	return partsOfPieces(command, split(command, want, got, nil))
 }
 
-func partsOfPieces(command string, pieces []piece) (parts []Part) {
+func partsOfPieces(command string, pieces []piece) (parts []causekey.Divergent) {
 	for i := range pieces {
 		p := &pieces[i]
 		key := cmp.Or(p.joined, causekey.Parse(causekey.Key{Kind: causekey.Divergence, Subject: cmp.Or(p.subject, command), Got: p.class}.String()))
-		part := Part{Key: key, Path: fmt.Sprint(p.path), Want: p.want, Got: p.got, Inner: len(p.path) > 1}
+		part := causekey.Divergent{Key: key, Path: fmt.Sprint(p.path), Want: p.want, Got: p.got, Inner: len(p.path) > 1}
 		name, isMember := strings.CutPrefix(p.class, "field ")
 		switch {
 		case key.OfFields() && p.want == noSuchFields:

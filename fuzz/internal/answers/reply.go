@@ -87,7 +87,7 @@ func (t *Transcript) lines(a Answer) []string {
 }
 
 // differencesIn returns none for a measurement, and one for each field that only one side has.
-func differencesIn(command string, part *cause.Part) (found []Difference) {
+func differencesIn(command string, part *causekey.Divergent) (found []Difference) {
 	for _, name := range part.OneSided {
 		found = append(found, oneSided(part.Key.Subject, name, strings.HasPrefix(part.Key.Got, causekey.ExtraFields)))
 	}

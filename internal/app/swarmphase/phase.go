@@ -8,7 +8,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
-	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
@@ -48,7 +47,7 @@ type Result struct {
 	LeftOut []string
 	Pairs   []overview.Coverage
 	// Episodes is nil unless the run has a number of them.
-	Episodes *evidence.Episodes
+	Episodes *overview.Episodes
 	// Accepts is set if the baseline accepts a finding.
 	Accepts bool
 }
@@ -74,7 +73,7 @@ func Begin(ctx context.Context, o Options) *Phase {
 		return p
 	}
 	if p.Duration == 0 {
-		p.result.Episodes = &evidence.Episodes{First: p.First(), Next: p.First(), End: p.end()}
+		p.result.Episodes = &overview.Episodes{First: p.First(), Next: p.First(), End: p.end()}
 	}
 	if !p.followsCases() {
 		p.start(ctx)

@@ -54,7 +54,7 @@ func (p *Phase) env() campaign.Env {
 }
 
 // open returns nil without an error for servers that the swarm cannot test.
-func (p *Phase) open(ctx context.Context, env campaign.Env) (*swarm.Engine, error) {
+func (p *Phase) open(ctx context.Context, env campaign.Env) (swarm.Engine, error) {
 	opts := swarm.Options{Describe: vocabulary.ForSwarm, Seeded: true}
 	if p.AllowAdditions {
 		opts.AllowedFields = p.Cases.Added.Fields
@@ -67,17 +67,17 @@ func (p *Phase) open(ctx context.Context, env campaign.Env) (*swarm.Engine, erro
 	} else if err != nil {
 		return nil, err
 	}
-	for _, line := range engine.LeftOut {
+	leftOut, favored := engine.Scope()
+	for _, line := range leftOut {
 		if strings.HasPrefix(line, clock.LeftOut) {
 			p.leaveOut("fuzz swarm leaves out " + line)
 		} else {
 			p.Out.Note("fuzz swarm leaves out " + line)
 		}
 	}
-	if engine.Favored != nil {
-		p.Out.Note(fmt.Sprintf("fuzz swarm favors what the diff names: %.200s", strings.Join(engine.Favored, ", ")))
+	if favored != nil {
+		p.Out.Note(fmt.Sprintf("fuzz swarm favors what the diff names: %.200s", strings.Join(favored, ", ")))
 	}
-	engine.SharesMachine = !p.followsCases()
 	return engine, nil
 }
 
@@ -99,7 +99,7 @@ func (p *Phase) search(ctx context.Context, rejoin func()) (err error) {
 		defer cancel()
 		opts.Duration = min(opts.Duration, left)
 	}
-	var opened atomic.Pointer[swarm.Engine]
+	var opened atomic.Pointer[progress]
 	hide := report.Doing(p.Out, func() string { return p.status(opened.Load()) })
 	defer hide()
 	env := p.env()
@@ -107,22 +107,22 @@ func (p *Phase) search(ctx context.Context, rejoin func()) (err error) {
 	if engine == nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, engine.Close()) }()
-	opened.Store(engine)
+	series := engine.Series(limited, p.Cases.Seed, p.First())
+	defer func() { err = errors.Join(err, series.Close()) }()
+	opened.Store(new(progress(series.Progress)))
 	if opts.Dir, err = os.MkdirTemp("", "slotdiff-swarm-"); err != nil {
 		return err
 	}
 	defer os.RemoveAll(opts.Dir)
 	var took time.Duration
-	opts.Triage.Bugs, opts.KeepSearching = env.Bugs, engine.SharesMachine
+	opts.Triage.Bugs, opts.KeepSearching = env.Bugs, !p.followsCases()
 	opts.Rejoin = func() {
 		took = time.Since(began)
 		hide()
-		engine.Rest()
+		series.Rest()
 		rejoin()
 	}
 	engine.Adjust(&opts)
-	series := engine.Series(limited, p.Cases.Seed, p.First())
 	sum, err := campaign.Run(limited, series, opts)
 	if sum == nil {
 		return err
@@ -162,12 +162,15 @@ func (p *Phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	return err
 }
 
-// status is the phase's part of the progress line. engine is nil while the servers are probed.
-func (p *Phase) status(engine *swarm.Engine) string {
-	if engine == nil {
+// progress counts the episodes that have run, and the findings in triage.
+type progress func() (ran, pending int)
+
+// status is the phase's part of the progress line. count is nil while the servers are probed.
+func (p *Phase) status(count *progress) string {
+	if count == nil {
 		return "swarm: probing"
 	}
-	ran, pending := engine.Progress()
+	ran, pending := (*count)()
 	text := fmt.Sprintf("swarm: %d/%d", ran, p.Share())
 	if p.Duration > 0 {
 		text = fmt.Sprintf("swarm: %d episodes", ran)

@@ -85,8 +85,12 @@ func (e *Engine) Adjust(opts *campaign.Options, flags ...string) {
 	if e.opts.Trace != nil {
 		opts.Execs, opts.Concurrency, opts.UntilFinding = cmp.Or(opts.Execs, replays), replaysAtOnce, true
 	}
+	e.SharesMachine = opts.KeepSearching
 	e.Replay = func(path string) string { return evidence.CommandLine(append([]string{"replay", path}, flags...)...) }
 }
+
+// Scope returns LeftOut and Favored.
+func (e *Engine) Scope() (leftOut, favored []string) { return e.LeftOut, e.Favored }
 
 // Name implements [campaign.Engine].
 func (*Engine) Name() string { return "swarm" }

@@ -21,7 +21,7 @@ import (
 func TestCutBusCutsALink(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	s := vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]
+	s := drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0])
 	var cuts atomic.Int64
 	s = behindProxy(t, s, fault{"DEBUG", func(s *session, args []string) [][]string {
 		if args[1] == "CLUSTERLINK" {
@@ -105,7 +105,7 @@ func TestUsedStateHasEveryEncoding(t *testing.T) {
 			}
 		}
 	}
-	res, err := poolOf(t, vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0], nil).Run(t.Context(), tr, drive.Options{})
+	res, err := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]), nil).Run(t.Context(), tr, drive.Options{})
 	if err != nil || res.Violations != nil {
 		t.Fatal(res.Violations, err)
 	}

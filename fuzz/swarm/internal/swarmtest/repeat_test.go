@@ -30,7 +30,7 @@ var references = map[string]string{"redis": "8.6", "valkey": "9"}
 // virtualPool returns a pool whose servers take turns.
 func virtualPool(t testing.TB, d oracle.Driver) *drive.Pool {
 	t.Helper()
-	p := poolOf(t, vocabulary.ForSwarm(t.Context(), d)[0], nil)
+	p := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), d)[0]), nil)
 	if err := p.Server.EnableTurns(t.Context()); err != nil {
 		t.Fatal(err)
 	}
