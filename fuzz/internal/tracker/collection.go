@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -159,6 +160,11 @@ func (c *Collection) Tests(build string) {
 // Unfixed returns the reproducers of a kind that fail on the target, as far as is known.
 func (c *Collection) Unfixed(kind Kind) []*Bug {
 	return c.snapshot(func(e *entry) bool { return e.Kind == kind && e.reproduces() })
+}
+
+// HasShipped reports whether a collection has seen a reference fail with the stack of a signature, in any campaign.
+func HasShipped(c *Collection, s failure.Signature) bool {
+	return s.HasStack() && c.snapshot(func(e *entry) bool { return e.Inherited == Yes && e.Signature.SamePlace(s) }) != nil
 }
 
 func (c *Collection) snapshot(chosen func(*entry) bool) (list []*Bug) {

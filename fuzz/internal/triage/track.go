@@ -58,6 +58,7 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 	if g.Kind.OfOracle() {
 		return nil
 	}
+	g.ReferenceFailed = g.ReferenceFailed || tracker.HasShipped(t.bugs, g.Signature)
 	counts := t.counts(g)
 	if !tracker.IsFiled(found) && t.opts.Bugs.IsStored() && (counts || t.isFirstInherited(g)) {
 		found.Fuzzer, found.Status = t.opts.Fuzzer, tracker.Open
