@@ -42,6 +42,7 @@ func TestReplies(t *testing.T) {
 		{"GET", bulk("a"), bulk("a"), "equal"},
 		{"GET", bulk("a"), bulk("b"), "GET: bulk of another value"},
 		{"GET", "-ERR a b c d e f g h i old 1\r\n", "-ERR a b c d e f g h i new 2\r\n", "GET: -ERR a b c d e f g h i new N, not -ERR a b c d e f g h i old N"},
+		{"EVAL", bulk("# Server\r\nredis_build_id:1\r\n"), bulk("# Server\r\nredis_build_id:2\r\n"), "mask"},
 		{"KEYS", array(bulk("a"), bulk("b")), array(bulk("b"), bulk("a")), "mask"},
 		{"INFO", bulk("# Server\r\nfork_version:1\r\n# M\r\nused_memory:50\r\n"), bulk("# Server\r\nfork_version:2\r\n# M\r\nused_memory:70\r\n"), "mask"},
 		{"INFO", bulk("hits:1\r\nrole:master\r\n"), bulk("# New\r\ngained:1\r\nhits:2\r\nrole:slave\r\n"), "INFO: extra fields gained; counter: hits; INFO: role"},
@@ -88,6 +89,20 @@ func TestWhatElseAConnectionShows(t *testing.T) {
 	} {
 		if got := describe(Pair{Reference: transcript(c.want...), Target: transcript(c.got...)}); got != c.result {
 			t.Errorf("%v against %v: %s, want %s", c.got, c.want, got, c.result)
+		}
+	}
+}
+
+// Both builds have lost a reply, so that of MEMORY USAGE stands in the place of another. A wrong value is then missed, and a wrong type is not.
+func TestRepliesAfterALostOne(t *testing.T) {
+	reply := func(text string) *Transcript {
+		t := transcript(Answer{Place: Place{Actor: "c", Step: 1}, Command: "HELLO", At: 2, Text: text})
+		t.Unpaired = map[string]bool{"c": true}
+		return t
+	}
+	for text, want := range map[string]string{":56\r\n": string(outcome.AfterFailure), "$-1\r\n": "HELLO: nil, not integer"} {
+		if got := describe(Pair{Reference: reply(":48\r\n"), Target: reply(text)}); got != want {
+			t.Errorf("%q: %s, want %s", text, got, want)
 		}
 	}
 }

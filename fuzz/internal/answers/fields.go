@@ -9,12 +9,16 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/mask"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 // This file compares the replies with a node's counters field by field, so that a new line or section shifts nothing.
+
+// infoHead matches the beginning of a reply to INFO.
+var infoHead = lazyre.New(`^[$=]\d+\r\n(txt:)?# \w+\r\n`)
 
 // fields has values by name.
 type fields map[string]string

@@ -48,6 +48,12 @@ func compareArrivals(want, got []Answer) Difference {
 }
 
 func (p Pair) compareTexts(want, got Answer) (found []Difference, otherwise outcome.Outcome) {
+	if p.Reference.Unpaired[want.Actor] && want.Text[0] == got.Text[0] { // nothing says which masks apply
+		return nil, outcome.AfterFailure
+	}
+	if infoHead.MatchString(want.Text) { // a script may return it
+		want.Command, got.Command = "INFO", "INFO"
+	}
 	if w, g := infoFields(want), infoFields(got); w != nil && g != nil && want.Text[0] == got.Text[0] {
 		found = compareFields(want.Command, w, g)
 	} else {

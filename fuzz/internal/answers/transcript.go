@@ -55,6 +55,8 @@ type Transcript struct {
 	Data map[string]dataset.Data
 	// Names has the name that stands for each node's id, which depends on the seed.
 	Names map[string]string
+	// Unpaired has the connections on which the server has lost or doubled a reply, so that the requests of the others are not known.
+	Unpaired map[string]bool
 
 	all     []Answer
 	byPlace map[Place][]int

@@ -107,6 +107,9 @@ const malformedReply = "a reply is not well formed"
 // endMarkers are the last requests of every connection. The second is refused by name in any state in which ECHO is not answered.
 var endMarkers = [][]string{{"ECHO", "end-of-trace"}, {"end-of-trace"}}
 
+// endReply is the answer to the first.
+const endReply = "$12\r\nend-of-trace\r\n"
+
 // connect returns nil if the node does not listen.
 func (r *run) connect(n *node, actor string) *conn {
 	const most = 128 << 20 // more than the limit of a client's output buffer
@@ -246,6 +249,9 @@ func (c *conn) violate(v *Violation) {
 	if c.violation == nil {
 		c.violation = v
 	}
+	if c.run.transcribes() {
+		c.run.Transcript.Unpaired[c.actor] = true
+	}
 }
 
 // take pairs a reply with the oldest open request. c.mu is held.
@@ -256,7 +262,7 @@ func (c *conn) take(raw []byte) {
 	// after is how many requests are still open if this is the reply to an end marker.
 	after := -1
 	switch {
-	case string(raw) == "$12\r\nend-of-trace\r\n":
+	case string(raw) == endReply:
 		after = 1
 	case raw[0] != byte(resp.Error):
 	case bytes.Contains(raw, []byte("end-of-trace")):

@@ -30,7 +30,7 @@ func (r *run) beginTranscript() {
 	if !r.transcribes() {
 		return
 	}
-	r.Transcript = answers.Transcript{Data: map[string]dataset.Data{}, Names: map[string]string{}}
+	r.Transcript = answers.Transcript{Data: map[string]dataset.Data{}, Names: map[string]string{}, Unpaired: map[string]bool{}}
 	for _, n := range r.nodes {
 		r.Transcript.Names[n.id] = "$" + string(n.role) + ".id"
 	}
@@ -68,6 +68,9 @@ func (c *conn) transcribe(raw []byte) {
 	c.expected = c.expected[1:]
 	switch {
 	case a.Step == 0: // the harness's own
+	case string(raw) == endReply:
+		c.run.Transcript.Unpaired[c.actor] = true
+		c.note(a, raw)
 	case string(raw) == "+QUEUED\r\n":
 		c.queued = append(c.queued, a)
 		c.note(a, raw)
