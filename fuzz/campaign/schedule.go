@@ -125,12 +125,17 @@ func (s *schedule) turns(yield func(*participant, time.Duration) bool) {
 
 func (s *schedule) untilDeadline() time.Duration { return s.end.Sub(s.now()) + overtime }
 
-// newTurn returns a turn that begins now.
-func (s *schedule) newTurn(search time.Duration) *turn {
+// newTurn returns a turn that begins now. It gets overtime only as far as each later engine keeps the time for an episode.
+func (s *schedule) newTurn(c *participant, search time.Duration) *turn {
 	t := &turn{queue: s.queue}
-	if s.duration > 0 {
-		t.limit, t.deadline = time.Now().Add(min(search+overtime, s.untilDeadline())), time.Now().Add(s.untilDeadline())
+	if s.duration == 0 {
+		return t
 	}
+	fit, spare := s.admitted(), s.untilDeadline()-search
+	for _, later := range fit[slices.Index(fit, c)+1:] {
+		spare -= profileOf(later.name).episode
+	}
+	t.limit, t.deadline = time.Now().Add(search+min(max(0, spare), overtime)), time.Now().Add(s.untilDeadline())
 	return t
 }
 

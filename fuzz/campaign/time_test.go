@@ -339,3 +339,25 @@ func TestDifferenceIsTriedBesideLaterTurns(t *testing.T) {
 		})
 	}
 }
+
+func TestOverrunsLeaveTheLastEngineAnEpisode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := options(t, quiet())
+		o.Execs, o.Duration = 0, 3*time.Minute
+		turn := func(ctx context.Context, _ string, o campaign.Options) (*campaign.Summary, error) {
+			return campaign.Run(ctx, overlappingOvertime{}, o)
+		}
+		sum, err := campaign.RunInTurns(t.Context(), []string{"swarm", "commands", "bus", "cases", "sweep", "cluster"}, turn, o)
+		if err != nil || sum.Shares[5].TookMS < (35*time.Second).Milliseconds() {
+			t.Errorf("%+v, %v", sum, err)
+		}
+	})
+}
+
+// overlappingOvertime is an [overtimeEngine] whose first episode gets no more time than any other.
+type overlappingOvertime struct{ overtimeEngine }
+
+func (e overlappingOvertime) Begin(ctx context.Context, ep campaign.Episode) func() (campaign.Stats, error) {
+	stats, _, err := e.Episode(ctx, ep.Seed)
+	return func() (campaign.Stats, error) { return stats, err }
+}

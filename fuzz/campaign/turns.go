@@ -141,7 +141,7 @@ func takeTurns(ctx context.Context, all []*participant, opts Options, run func(c
 			ready = c.turn == nil && c.weight > 0 && search >= profileOf(c.name).episode
 		}
 		if ready && !over() {
-			c.turn = s.newTurn(search)
+			c.turn = s.newTurn(c, search)
 			c.turn.start(ctx, func(ctx context.Context) (*Summary, error) { return run(ctx, c, search) })
 		}
 		collect(0, all...)
