@@ -111,9 +111,15 @@ func (b *Bug) isRaceOf(build string) bool {
 // closeIfFixed marks a bug as fixed once all its reproducers have passed often enough.
 func (c *Collection) closeIfFixed(main *entry) {
 	mayFail := func(e *entry) bool { return e.present == Yes || e.damaged || e.hasInput() && e.present != No }
-	if main.Status != Fixed && !slices.ContainsFunc(c.family(main), mayFail) {
+	if main.Status != Fixed && !slices.ContainsFunc(c.family(main), mayFail) && !c.isRaceWithLiveStack(main) {
 		c.update(main, func(b *Bug) { b.Status, b.FixedIn = Fixed, c.build })
 	}
+}
+
+// isRaceWithLiveStack reports whether another bug still shows the stack of a race. Its own passes may then only mean that it has become rarer.
+func (c *Collection) isRaceWithLiveStack(e *entry) bool {
+	showsIt := func(other *entry) bool { return other.present == Yes && other.Signature.SamePlace(e.Signature) }
+	return e.isRace() && e.Signature.HasStack() && c.first(showsIt) != nil
 }
 
 // Reduce shrinks the stored reproducers that are still long, the shortest first, until ctx ends. Each gets at most a budget.
