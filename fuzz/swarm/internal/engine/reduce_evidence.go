@@ -45,7 +45,7 @@ var (
 
 // isFrame reports whether a step is about the circumstances of all others.
 func isFrame(s *trace.Step) bool {
-	return s.Verb == trace.Load || s.Verb == trace.Reset || s.Is("CONFIG", "SET", awakeThreads)
+	return s.Verb == trace.Load || s.Verb == trace.Reset || wakesThreads(*s)
 }
 
 // recentSteps is how far before a crash its cause is looked for first.

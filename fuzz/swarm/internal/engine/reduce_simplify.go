@@ -213,10 +213,9 @@ const awakeThreads = "io-threads-always-active"
 
 // withAwakeThreads returns a trace that sets it first. It is nil if that would change nothing.
 func (e *Engine) withAwakeThreads(t *trace.Trace) *trace.Trace {
-	_, listed := e.opts.Target.Directives[awakeThreads]
-	wake := trace.Step{Node: trace.All, Conn: "op", Verb: trace.Do, Args: []string{"CONFIG", "SET", awakeThreads, "yes"}}
-	isAwake := len(t.Steps) > 0 && t.Steps[0].Is(wake.Args...)
-	if !listed || isAwake || !slices.Contains(setupFeatures(&t.Setup), startWith+"io-threads") {
+	wake := trace.Step{Node: trace.All, Conn: "op", Verb: trace.Do, Args: wakeCommandOf(e.opts.Target)}
+	isAwake := len(t.Steps) > 0 && wakesThreads(t.Steps[0])
+	if wake.Args == nil || isAwake || !slices.Contains(setupFeatures(&t.Setup), startWith+"io-threads") {
 		return nil
 	}
 	return t.With(append([]trace.Step{wake}, t.Steps...))
