@@ -106,3 +106,14 @@ func TestRepliesAfterALostOne(t *testing.T) {
 		}
 	}
 }
+
+func TestCounterKeepsItsValueWhileItDriftsLittle(t *testing.T) {
+	for values, want := range map[[3]string]bool{
+		{":1000", ":2000", ":1010"}: true, {":1000", ":2000", ":1200"}: false, {":1000", ":1040", ":1001"}: false, {"1", "8", "2"}: false,
+	} {
+		first, rerun := Difference{Kind: Field, Want: values[0], Got: values[1]}, Difference{Kind: Field, Want: values[2], Got: values[1]}
+		if first.SameValues(rerun) != want {
+			t.Errorf("%q: want %t", values, want)
+		}
+	}
+}

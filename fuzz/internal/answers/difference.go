@@ -2,6 +2,8 @@ package answers
 
 import (
 	"fmt"
+	"math"
+	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -36,7 +38,23 @@ func (d *Difference) SameValues(other Difference) bool {
 	if !d.SamePart(other) || d.Symptom != other.Symptom || d.Rough != other.Rough {
 		return false
 	}
-	return d.Rough != "" || d.Want == other.Want && d.Got == other.Got
+	return d.Rough != "" || d.Want == other.Want && d.Got == other.Got || d.Kind == Field && d.hasNearNumbers(other)
+}
+
+// hasNearNumbers is for a counter that sums up a whole episode, to which chance always adds a little. If the builds are more than an eighth
+// apart, each keeps its value while it stays within an eighth of that gap.
+func (d *Difference) hasNearNumbers(other Difference) bool {
+	const parts = 8
+	var n [4]float64
+	for i, text := range []string{d.Want, d.Got, other.Want, other.Got} {
+		count, err := strconv.ParseUint(strings.TrimPrefix(text, ":"), 10, 64)
+		if err != nil {
+			return false
+		}
+		n[i] = float64(count)
+	}
+	gap, drift := math.Abs(n[0]-n[1]), max(math.Abs(n[0]-n[2]), math.Abs(n[1]-n[3]))
+	return parts*gap > max(n[0], n[1]) && parts*drift < gap
 }
 
 // Values returns both from shortly before the first byte that differs.
