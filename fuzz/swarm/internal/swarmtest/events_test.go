@@ -57,7 +57,7 @@ func testEvents(t *testing.T, clocks draw.Clocks) {
 		t.Run(name, func(t *testing.T) {
 			p := virtualPool(t, oracletest.Server(t, name, series))
 			s := p.Server
-			menu := draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes, Clocks: clocks})
+			menu := draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes, Starts: [][][2]string{{{"appendonly", "yes"}}}, Clocks: clocks})
 			if menu.LeftOut != nil {
 				t.Fatal(menu.LeftOut)
 			}

@@ -65,7 +65,7 @@ func TestSeedDecidesAll(t *testing.T) {
 		return *worked, order
 	}
 	reply, order := run(1)
-	if !strings.HasPrefix(reply, "1800003660 5010000 ") || len(order) != 40 {
+	if !strings.HasPrefix(reply, "1800003660 50010000 ") || len(order) != 40 {
 		t.Fatalf("want the time after an hour and a minute, the first pid, and 40 replies; got %q, %q", reply, order)
 	}
 	if again, sameOrder := run(1); again != reply || sameOrder != order {
