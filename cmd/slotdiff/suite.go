@@ -246,6 +246,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 			note, unsaved := suite.Baseline.WriteFindings()
 			notes, problems = append(notes, note), errors.Join(problems, unsaved)
 		}
+		if ctx.Err() != nil && sum.Episodes.Shortfall() != "" {
+			sum.Interrupted = true
+		}
 		switch {
 		case short != nil: // what has differed may be due to it
 			sum.ExitCode = verdict.ExitUsage

@@ -4,14 +4,18 @@ import (
 	"slices"
 )
 
-// leftOut returns a shard's sentences, without the one about episodes that a newer run has taken on.
-func (sh *shard) leftOut(newer []*shard) []string {
+// isContinuedBy reports whether a shard has left episodes of the swarm that a newer run has taken on.
+func (sh *shard) isContinuedBy(newer []*shard) bool {
 	own := sh.Episodes
-	continues := func(o *shard) bool {
+	return own.Shortfall() != "" && slices.ContainsFunc(newer, func(o *shard) bool {
 		return o.Episodes != nil && o.Episodes.First <= own.Next && o.Episodes.End == own.End
-	}
-	if own.Shortfall() == "" || !slices.ContainsFunc(newer, continues) {
+	})
+}
+
+// leftOut returns a shard's sentences, without the one about such episodes.
+func (sh *shard) leftOut(newer []*shard) []string {
+	if !sh.isContinuedBy(newer) {
 		return sh.LeftOut
 	}
-	return slices.DeleteFunc(slices.Clone(sh.LeftOut), func(sentence string) bool { return sentence == own.Shortfall() })
+	return slices.DeleteFunc(slices.Clone(sh.LeftOut), func(sentence string) bool { return sentence == sh.Episodes.Shortfall() })
 }

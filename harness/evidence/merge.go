@@ -326,7 +326,8 @@ func sumUp(s *Summary, shards []*shard) {
 		if rest := caseSet(sh.NotRun); slices.ContainsFunc(shards, func(o *shard) bool { return o.CaseSet == rest && len(o.Cases) > 0 && o != sh }) {
 			left = nil // a later run has taken them on, and may have withheld their names
 		}
-		if sh.Interrupted && (len(sh.NotRun) == 0 || len(left) > 0) {
+		lacksItsEnd := len(sh.NotRun) == 0 && !sh.isContinuedBy(shards[:n])
+		if sh.Interrupted && (lacksItsEnd || len(left) > 0) {
 			s.Interrupted, s.NotRun = true, append(s.NotRun, left...)
 			stopped, stoppedSteps = append(stopped, sh.Stopped), stoppedSteps+sh.NotRunSteps
 		}

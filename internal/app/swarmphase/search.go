@@ -132,7 +132,7 @@ func (p *Phase) search(ctx context.Context, rejoin func()) (err error) {
 	}
 	if ctx.Err() != nil {
 		sum.Findings = slices.DeleteFunc(sum.Findings, func(g *triage.Group) bool { return g.OutOfTime }) // the rest of the run repeats them
-		err = errors.Join(err, fmt.Errorf("interrupted after %d episodes", sum.Totals.Episodes))
+		err = errors.Join(err, fmt.Errorf("interrupted after %d episodes", series.Next()-p.First()))
 	} else if p.result.Episodes.Shortfall() == "" {
 		p.Out.Note(fmt.Sprintf("fuzz swarm ran %d episodes and their trials in %v", sum.Totals.Episodes, took.Round(time.Second)))
 	}
