@@ -276,7 +276,10 @@ func (c *cluster) serve(ctx context.Context, t *trace.Trace, o Options, res *Res
 			}
 		}
 		res.Facts.Merge(r.Facts)
-		res.Refusal, res.Transcript, res.Durations = r.Refusal, r.Transcript, r.Durations
+		res.Refusal, res.Durations = r.Refusal, r.Durations
+		if c.setup.Virtual { // a run that has fallen back to real time must not look like one without replies
+			res.Transcript = r.Transcript
+		}
 		res.Trace, res.Stepped, res.Complete = r.Trace.After(episodes[:i]), last && r.Stepped, last && err == nil
 		if c.history, before = append(c.history, episode), before+len(episode.Steps)+1; err != nil || c.spent {
 			return err

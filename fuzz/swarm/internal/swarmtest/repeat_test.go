@@ -81,6 +81,9 @@ func TestOnlyRealTimeShowsAHang(t *testing.T) {
 		if err != nil || res.Trace.Virtual || res.Complete || hangs != (i == 0) || hangs == uncompared {
 			t.Errorf("%s: %v, %v, %v", steps[i], res.Violations, res.Facts, err)
 		}
+		if res.Transcript.Reached != 0 {
+			t.Errorf("%s: a run in real time has steps to compare", steps[i])
+		}
 		return true
 	})
 }
