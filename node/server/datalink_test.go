@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -23,6 +24,9 @@ func TestClientDoesNotOvertakeTheMaster(t *testing.T) {
 	n.await("INFO replication", "master_link_status:up")
 	c, r := n.dialClient()
 	for i := 1; i <= 500; i++ {
+		deadline := time.Now().Add(15 * time.Second) // for each round, because their sum depends on the machine
+		master.SetDeadline(deadline)
+		c.SetDeadline(deadline)
 		if _, err := master.Write(resp.AppendCommandStrings(nil, "APPEND", "k", "x")); err != nil {
 			t.Fatalf("write %d of the master: %v", i, err)
 		}
