@@ -38,7 +38,10 @@ func (d *Difference) SameValues(other Difference) bool {
 	if !d.SamePart(other) || d.Symptom != other.Symptom || d.Rough != other.Rough {
 		return false
 	}
-	return d.Rough != "" || d.Want == other.Want && d.Got == other.Got || d.Kind == Field && d.hasNearNumbers(other)
+	isMasked := d.Rough != "" // only the direction counts, which is the same
+	isEqual := d.Want == other.Want && d.Got == other.Got
+	onlyDrifts := d.Kind == Field && d.hasNearNumbers(other)
+	return isMasked || isEqual || onlyDrifts
 }
 
 // hasNearNumbers is for a counter that sums up a whole episode, to which chance always adds a little. If the builds are more than an eighth

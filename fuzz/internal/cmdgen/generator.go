@@ -373,7 +373,8 @@ func (g *Generator) firstArgIsKey(c *Command) bool {
 	beginsAtFirst := s.BeginSearch == "index" && s.FindKeys == "range" && s.Index == len(c.Words)
 	required := len(c.args) > 0 && c.args[0].kind == kindKey && !c.args[0].optional
 	reliable := len(s.Flags) > 0 && !slices.Contains(s.Flags, "not_key") && !slices.Contains(s.Flags, "incomplete")
-	return len(c.KeySpecs) == 1 && !c.Handling.Scene && beginsAtFirst && required && reliable
+	specDecides := len(c.KeySpecs) == 1 && !c.Handling.Scene && reliable // nothing else places its keys
+	return specDecides && beginsAtFirst && required
 }
 
 // getKeys asks for the keys of any command with any arguments.

@@ -52,7 +52,11 @@ func (sup *Support) Has(name string) bool { return !sup.Absent[sup.Catalog.ByNam
 // omits reports whether a call must not be sent. id may be NoCommand.
 func (sup *Support) omits(id uint16, argv [][]byte) bool {
 	lacksFeature := sup.Lacks != 0 && FeatureOf(argv)&sup.Lacks != 0
-	return id != NoCommand && sup.Absent[id] || lacksFeature || sup.ActiveExpiry && expiredAlready(argv)
+	lacksCommand := id != NoCommand && sup.Absent[id]
+	if lacksCommand || lacksFeature {
+		return true
+	}
+	return sup.ActiveExpiry && expiredAlready(argv) // a timer would decide when the key goes
 }
 
 // FeatureOf returns the features that a call needs.

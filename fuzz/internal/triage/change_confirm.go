@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file tells a change from chance. A difference counts if each build keeps its own value under all seeds. What varies on the
+// This file separates changes from noise. A difference counts if each build keeps its own value under all seeds. What varies on the
 // reference is not compared. What varies only on the target is a race, on which the judge rules.
 //
 // A value that a fair coin decides passes once in 2^14 tries, and a campaign has thousands. So an input must pass again after its

@@ -66,7 +66,7 @@ type Phase struct {
 	err           error
 }
 
-// Begin is called before the cases, and starts the search if it can run beside them.
+// Begin is called before the cases, and starts the search if it can run in parallel with them.
 func Begin(ctx context.Context, o Options) *Phase {
 	p := &Phase{Options: o, began: time.Now()}
 	if !p.isWanted() {

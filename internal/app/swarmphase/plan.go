@@ -1,4 +1,4 @@
-// Package swarmphase runs the episodes of fuzz swarm in a gate of two builds, beside its cases or after them.
+// Package swarmphase runs the episodes of fuzz swarm in a gate of two builds, during its cases or after them.
 //
 // Invariant: the episodes are numbered, and each shard has a range of them. A run that is stopped says where, so that the next one can go on.
 package swarmphase

@@ -30,7 +30,7 @@ import (
 const (
 	// overhead is the time that its set-up and its last confirmations may take.
 	overhead = 20 * time.Second
-	// tracesPerCPU run beside the cases. More would only need more clusters.
+	// tracesPerCPU run in parallel with the cases. More would only need more clusters.
 	tracesPerCPU = 2
 	// loneTracesPerCPU replaces it for a server that runs only as a single node. Such a cluster is cheap, and a young server's old bugs keep
 	// many of its traces waiting for a timeout.

@@ -165,7 +165,9 @@ func gossiped(id bus.ID) int {
 func harmlessPorts(port, cport uint16, a int) bool {
 	live := int(port) - actorPort0
 	isLiveActor := live >= 0 && live < ActorCount
-	if isLiveActor && (a < 0 || a == live) && (cport == port+BusOffset || dead(cport)) {
+	isWantedActor := a < 0 || a == live
+	reachesNoOther := cport == port+BusOffset || dead(cport) // a node dials the bus port
+	if isLiveActor && isWantedActor && reachesNoOther {
 		return true
 	}
 	isActorsBus := a >= 0 && a < ActorCount && cport == ActorPort(a)+BusOffset

@@ -47,7 +47,8 @@ func (j *Judge) judgePair(st *verb.Reading, step *verdict.Step, seen Observed) {
 		// Without a node, or with a reply that is still to be read, the sides would differ in every later step.
 		unread := seen.Unreadable || o.Surplus || t.Surplus
 		lacksNode := mayRefuse(st) && !slices.Equal(t.Lines, step.Want)
-		j.over = !same && unread || lacksNode || cannotGoOn(o) || cannotGoOn(t)
+		outOfStep := !same && unread || lacksNode
+		j.over = outOfStep || cannotGoOn(o) || cannotGoOn(t)
 	}
 }
 
