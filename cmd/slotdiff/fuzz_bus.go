@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bus"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/garbage"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -54,7 +55,7 @@ func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 		}
 		open := bus.Open
 		if use.targetOnly {
-			open = bus.OpenGarbage
+			open = garbage.Open
 		}
 		e, err := open(ctx, env, lanes)
 		if err != nil {

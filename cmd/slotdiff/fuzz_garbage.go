@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/garbage"
 	"github.com/slotdiff/slotdiff/fuzz/leaks"
 )
 
@@ -84,7 +83,7 @@ func leakCheck(cmd *cobra.Command, engine *leaks.Engine) (campaign.Engine, error
 	if engine.Packets == 0 {
 		return nil, fmt.Errorf("fuzz %s: --execs 0: nothing would be sent", cmd.Name())
 	}
-	engine.Sampled = func(s garbage.Sample) { fmt.Fprintln(cmd.ErrOrStderr(), s) }
+	engine.Progress = cmd.ErrOrStderr()
 	return engine, nil
 }
 

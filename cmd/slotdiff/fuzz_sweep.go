@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/fuzz/sweep"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -30,7 +30,7 @@ values is tried.`,
 		parallel: "variants to run at once (default: depends on the CPU count)",
 		leftOut:  func() []string { return leftOut },
 		engine: func(ctx context.Context, env campaign.Env) (campaign.Engine, error) {
-			engine, refused, err := cases.NewSweep(ctx, env)
+			engine, refused, err := sweep.New(ctx, env)
 			if refused != nil {
 				leftOut = []string{"settings with which a side does not start: " + strings.Join(refused, ", ")}
 			}

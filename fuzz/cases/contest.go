@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
@@ -69,9 +70,9 @@ func (c *contest) form(asReplica bool) {
 				address, role = "127.0.0.1:0@0", "myself,"+role
 			}
 			conf = append(conf, fmt.Sprintf("$%s.id %s %s 0 0 %d connected%s", name, address, role, i+1, own))
-			m := c.introduce(name, step("set %s currentEpoch=3", fields).Words)
+			m := c.introduce(name, caseedit.Step("set %s currentEpoch=3", fields).Words)
 			if m.puppet, m.silent = name != c.subject, true; m.puppet {
-				c.add(step("puppet %s %s currentEpoch=3", name, withLowestID(fields)))
+				c.add(caseedit.Step("puppet %s %s currentEpoch=3", name, withLowestID(fields)))
 			}
 		}
 	}
@@ -79,11 +80,11 @@ func (c *contest) form(asReplica bool) {
 	if asReplica { // its master's failure must not change the cluster's state, which a request for votes in the same tick would not show yet
 		directives += " cluster-require-full-coverage=no"
 	}
-	node := step("node a %s", directives)
+	node := caseedit.Step("node a %s", directives)
 	node.Input = strings.Split(withLowestID(strings.Join(conf, "\n"))+"\nvars currentEpoch 3 lastVoteEpoch 0", "\n")
-	c.add(node, awaitLong("a", "CLUSTER INFO | cluster_size", "cluster_size:3"))
+	c.add(node, caseedit.AwaitLong("a", "CLUSTER INFO | cluster_size", "cluster_size:3"))
 	// Without the fence, the first event could overtake this PONG, which would then undo it.
-	c.add(step("r reply PING PONG within=%s link=in", maxSweepWait), step("r fence a link=in within=%s", maxSweepWait))
+	c.add(caseedit.Step("r reply PING PONG within=%s link=in", caseedit.MaxLongWait), caseedit.Step("r fence a link=in within=%s", caseedit.MaxLongWait))
 	c.sent = slices.DeleteFunc(c.sent, func(p sentPacket) bool { return !p.from.puppet })
 }
 
@@ -104,14 +105,14 @@ func (c *contest) event(do func() time.Duration) {
 	}
 	if c.paused > 0 {
 		if c.paused += wait; c.paused > manualTime/2 { // the next event must not race with its timeout
-			c.add(idle("a", (manualTime - c.paused + wait).String()))
+			c.add(caseedit.Idle("a", (manualTime - c.paused + wait).String()))
 			c.paused = 0
 		}
 	}
 	if c.failed || c.paused > 0 {
-		c.add(step("r recv AUTH_REQUEST within=%s link=in show=header", wait))
+		c.add(caseedit.Step("r recv AUTH_REQUEST within=%s link=in show=header", wait))
 	} else {
-		c.add(idle("a", wait.String()))
+		c.add(caseedit.Idle("a", wait.String()))
 	}
 	c.add(runner.FullSnapshotStep())
 }
@@ -151,7 +152,7 @@ func slowly(event func() bool) func() time.Duration {
 
 func (c *contest) operate(command string) func() time.Duration {
 	return func() time.Duration {
-		c.add(step("a %s", command))
+		c.add(caseedit.Step("a %s", command))
 		if strings.Contains(command, "FAILOVER") {
 			c.paused += time.Millisecond
 		}

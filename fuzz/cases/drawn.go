@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
@@ -23,12 +24,12 @@ const (
 // after each round, and once more after it has moved them. held counts the commands that it leaves out.
 func (e *Engine) drawnHistory(r *rand.Rand, held *campaign.Stats) []scenario.Step {
 	t, sup := newTransfer(r), *e.Support
-	sup.Reference = e.reference
+	sup.Reference = e.run.Reference
 	t.form()
-	t.add(step("c/read READONLY"))
+	t.add(caseedit.Step("c/read READONLY"))
 	for _, d := range cmdgen.DrawConfig(r.Uint64(), sup.Directives) {
 		for _, node := range []string{"a", "b", "c"} {
-			t.add(step("%s CONFIG SET %s %q", node, d[0], d[1]))
+			t.add(caseedit.Step("%s CONFIG SET %s %q", node, d[0], d[1]))
 		}
 	}
 	var keys []string
@@ -39,13 +40,13 @@ func (e *Engine) drawnHistory(r *rand.Rand, held *campaign.Stats) []scenario.Ste
 		}
 		keys = append(keys, h.Keys...)
 		for range drawnRounds {
-			t.round(h, e.reference)
-			t.add(step("a %s", describe(h.Keys)), step("a WAIT 1 0"), step("c/read %s", describe(h.Keys)))
+			t.round(h, e.run.Reference)
+			t.add(caseedit.Step("a %s", describe(h.Keys)), caseedit.Step("a WAIT 1 0"), caseedit.Step("c/read %s", describe(h.Keys)))
 		}
 		held.Add(&campaign.Stats{Held: h.Held()})
 	}
 	oneOf(r, t.transfers(e.env.Server.Lacks)...)()
-	t.add(step("%s %s", t.owner, describe(keys)))
+	t.add(caseedit.Step("%s %s", t.owner, describe(keys)))
 	return t.steps
 }
 
@@ -69,15 +70,15 @@ func (t *transfer) round(h *cmdgen.History, reference bugs.Detectors) {
 		}
 	}
 	if len(commands) > 1 && t.IntN(4) > 0 {
-		t.add(step("a window"))
+		t.add(caseedit.Step("a window"))
 	}
 	t.send(commands)
 	if len(waiting) > 0 {
-		t.add(step("a/read %s", describe(h.Keys)))
+		t.add(caseedit.Step("a/read %s", describe(h.Keys)))
 		t.send(q.After)
 	}
 	for _, client := range waiting {
-		t.add(step("%s recv within=%s", client, maxSweepWait))
+		t.add(caseedit.Step("%s recv within=%s", client, caseedit.MaxLongWait))
 	}
 }
 
@@ -93,7 +94,7 @@ func (t *transfer) enqueue(q cmdgen.Queue) (waiting []string) {
 		return nil
 	}
 	blocked := func() scenario.Step {
-		return awaitLong("a", "INFO clients | blocked_clients", fmt.Sprint("blocked_clients:", len(waiting)))
+		return caseedit.AwaitLong("a", "INFO clients | blocked_clients", fmt.Sprint("blocked_clients:", len(waiting)))
 	}
 	t.send(q.Before)
 	for i, argv := range q.Waiters {
@@ -101,7 +102,7 @@ func (t *transfer) enqueue(q cmdgen.Queue) (waiting []string) {
 		t.add(scenario.Step{Actor: waiting[i], Words: scenario.Words(append([]string{"send"}, argv...)...)}, blocked())
 	}
 	if i := t.IntN(2 * len(waiting)); i < len(waiting) {
-		t.add(step("%s close", waiting[i]))
+		t.add(caseedit.Step("%s close", waiting[i]))
 		waiting = append(waiting[:i], waiting[i+1:]...)
 		t.add(blocked())
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -16,19 +17,20 @@ import (
 )
 
 func drawingEngine() *Engine {
-	e := &Engine{Histories: 4, reference: bugs.Detect(oracle.Identity{Product: "redis", Version: oracle.BaselineVersion})}
+	e := engineWithHistories(4)
+	e.run.Reference = bugs.Detect(oracle.Identity{Product: "redis", Version: oracle.BaselineVersion})
 	e.Support = cmdgen.PairSupport([2]*cmdgen.Catalog{cmdgen.LoadCatalog(), cmdgen.LoadCatalog()}, 0)
 	e.Support.Directives = slices.DeleteFunc(slices.Clone(cmdgen.Directives), func(d cmdgen.Directive) bool { return d.Name == "appendonly" })
 	return e
 }
 
-func (e *Engine) drawn(seed uint64) *scenario.Case { return e.longHistories(seed)[3].mutants[0] }
+func (e *Engine) drawn(seed uint64) *scenario.Case { return e.longHistories(seed)[3].Mutants[0] }
 
 func TestNoDrawnHistoryIsHeldBack(t *testing.T) {
 	t.Parallel()
 	e := drawingEngine()
 	for seed := range uint64(3) {
-		if why := hazard(e.drawn(seed), e.reference); why != "" {
+		if why := caserun.Hazard(e.drawn(seed), e.run.Reference); why != "" {
 			t.Errorf("seed %d is held back as %s", seed, why)
 		}
 	}
@@ -38,7 +40,7 @@ func TestNoDrawnHistoryIsHeldBack(t *testing.T) {
 func TestDrawnHistoriesOnRedis(t *testing.T) {
 	t.Parallel()
 	longtest.Slow(t)
-	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: patience}
+	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: caserun.Patience}
 	e, served := drawingEngine(), 0
 	for seed := range uint64(2) {
 		res := runner.Run(t.Context(), e.drawn(seed), cfg)

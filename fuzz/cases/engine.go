@@ -1,8 +1,7 @@
-// Package cases has the engines that multiply the recorded cases, which reach states that a generator rarely does. `slotdiff fuzz cases`
-// mutates and splices their steps, and continues their histories. `slotdiff fuzz sweep` runs them under other settings. Package runner
-// compares the answers.
+// Package cases is the engine of `slotdiff fuzz cases`. It mutates and splices the steps of recorded cases, and continues their histories,
+// because those cases reach states that a generator rarely does. Package caserun runs the mutants.
 //
-// Invariant: a variant is compared with the live reference, never with the recording of the case that it came from.
+// Invariant: every mutant is a valid case that the target can run, and equal seeds and corpora give equal mutants.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package cases
@@ -15,17 +14,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/harness/suite"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // DefaultBatch is how many mutants an episode has.
@@ -46,11 +41,10 @@ type Engine struct {
 	// Support has what both servers list. Without it, no history is drawn from their commands.
 	Support *cmdgen.Support
 
-	name   string
-	draw   func(campaign.Episode) []*chain
-	env    campaign.Env
-	probed *runner.Probed // nil if the target lacks nothing
-	batch  int
+	episodes
+	run   *caserun.Engine
+	env   campaign.Env
+	batch int
 
 	seeds     []*seed            // all that the target can run
 	alone     []*seed            // those that it can run as they are written
@@ -58,33 +52,13 @@ type Engine struct {
 	tails     []*seed            // those that can be chained
 	bySetup   map[string][]*seed // the same, by key
 	pool      *pool
-	// recorded returns the tokens that the seeds reach.
-	recorded func() map[string]bool
-
-	settings []setting    // those of the sweep with which both sides start
-	pair     *triage.Pair // judges its sheets
-
-	admission *suite.Admission
-	slots     chan struct{} // bounds the chains that run at once
-	proven    runner.Proven
-	reference bugs.Detectors // of the oracle
-
-	commands, packets atomic.Int64 // compared in the episodes that have not ended
 }
 
-func newEngine(env campaign.Env, name string) *Engine {
-	e := &Engine{
-		name: name, env: env, probed: env.Probed(),
-		admission: suite.NewAdmission(suite.Drivers{Oracle: env.Oracle, Target: env.Target}),
-		slots:     make(chan struct{}, cmp.Or(env.Parallel, suite.DefaultParallel(env.Oracle))),
-	}
-	if env.Oracle != nil {
-		e.reference = bugs.Detect(env.Oracle.Identity())
-		if env.SendsKnownBugs() {
-			e.reference = e.reference.Naming()
-		}
-	}
-	return e
+type episodes = caserun.Episodes
+
+func newEngine(env campaign.Env) *Engine {
+	run := caserun.New(env, "cases")
+	return &Engine{episodes: run, run: run, env: env}
 }
 
 // New returns an engine for env's corpus. batch is the number of mutants per episode; zero means DefaultBatch.
@@ -92,9 +66,9 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 	if batch < 0 {
 		return nil, fmt.Errorf("fuzz cases: --batch %d: want at least 1", batch)
 	}
-	e := newEngine(env, "cases")
+	e := newEngine(env)
 	e.batch, e.bySetup = cmp.Or(batch, DefaultBatch), map[string][]*seed{}
-	e.draw = func(ep campaign.Episode) []*chain {
+	e.run.Draw = func(ep campaign.Episode) []*caserun.Chain {
 		return append(e.longHistories(ep.Seed), e.chains(ep.Seed, ep.Kept)...)
 	}
 	var donors []*scenario.Case
@@ -103,10 +77,10 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 			continue
 		}
 		donors = append(donors, c)
-		if !e.runs(c) {
+		if !e.run.Runs(c) {
 			continue
 		}
-		s, asWritten := newSeed(c), e.asWritten(c)
+		s, asWritten := newSeed(c), e.run.AsWritten(c)
 		if asWritten {
 			e.alone = append(e.alone, s)
 			if s.hasRoles {
@@ -131,35 +105,23 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 		return nil, fmt.Errorf("fuzz cases: %w", campaign.UnsuitedError(why))
 	}
 	e.pool = newPool(donors, env.Server.Lacks)
-	e.recorded = sync.OnceValue(func() map[string]bool { return recordedTokens(e.seeds) })
+	e.run.Recorded = sync.OnceValue(func() map[string]bool {
+		var all []*scenario.Case
+		for _, s := range e.seeds {
+			all = append(all, s.Case)
+		}
+		return caserun.RecordedTokens(all)
+	})
 	return e, nil
-}
-
-// runs reports whether the target has every feature that a case needs.
-func (e *Engine) runs(c *scenario.Case) bool {
-	return e.probed == nil || runner.DemandOf(c).Blocking(e.env.Server, e.probed.Hook != "", e.env.Target) == 0
-}
-
-// asWritten reports whether the target is set up by the steps of a case, so that these can be mutated too. One that starts with every slot
-// and cannot give any away never is.
-func (e *Engine) asWritten(c *scenario.Case) bool {
-	if e.probed == nil {
-		return true
-	}
-	s := e.env.Server
-	return !(s.StartsFull && s.Lacks.Has(feature.Admin)) && runner.DemandOf(c).AsWritten(s, e.probed.Hook != "", e.env.Target)
 }
 
 // Seeds returns how many cases the engine mutates.
 func (e *Engine) Seeds() int { return len(e.seeds) }
 
-// Name implements campaign.Engine.
-func (e *Engine) Name() string { return e.name }
-
 // Mutants returns the cases of a seed. Equal seeds and corpora give equal mutants.
 func (e *Engine) Mutants(seed uint64) (out []*scenario.Case) {
 	for _, ch := range e.chains(seed, nil) {
-		out = append(out, ch.mutants...)
+		out = append(out, ch.Mutants...)
 	}
 	return out
 }
@@ -168,7 +130,7 @@ func (e *Engine) Mutants(seed uint64) (out []*scenario.Case) {
 const triesPerMutant = 20
 
 // chains returns the mutants of an episode, the long chains first.
-func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain) {
+func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*caserun.Chain) {
 	r := rand.New(rand.NewPCG(episodeSeed, 0x6d7574617465))
 	pick := func(from []*seed, fits func(*seed) bool) *seed {
 		if len(kept) > 0 && r.IntN(keptShare) == 0 {
@@ -188,11 +150,11 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 	left, tries := e.batch, triesPerMutant*e.batch
 	for left > alone && tries > 0 {
 		first := pick(e.tails, func(s *seed) bool { return s.key != "" })
-		ch := &chain{setup: first.setup, flush: !first.writes, early: !strings.Contains(first.key, stateOK)}
+		ch := &caserun.Chain{Setup: first.setup, Flush: !first.writes, Early: !strings.Contains(first.key, caseedit.StateOK)}
 		same := append(slices.Clip(e.bySetup[first.key]), first)
-		for s, failed := first, 0; len(ch.mutants) < chainLength && left > alone && failed < triesPerMutant; s = same[r.IntN(len(same))] {
+		for s, failed := first, 0; len(ch.Mutants) < chainLength && left > alone && failed < triesPerMutant; s = same[r.IntN(len(same))] {
 			if c := e.mutate(r, s, s.setup, (*mutation).apply); c != nil {
-				ch.mutants, left, failed = append(ch.mutants, c), left-1, 0
+				ch.Mutants, left, failed = append(ch.Mutants, c), left-1, 0
 			} else {
 				tries, failed = tries-1, failed+1
 			}
@@ -204,10 +166,10 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 		if len(e.withRoles) > 0 && r.IntN(3) > 0 {
 			c = e.mutate(r, e.withRoles[r.IntN(len(e.withRoles))], 0, (*mutation).continueHistory)
 		} else {
-			c = e.mutate(r, pick(e.alone, func(s *seed) bool { return e.asWritten(s.Case) }), 0, (*mutation).apply)
+			c = e.mutate(r, pick(e.alone, func(s *seed) bool { return e.run.AsWritten(s.Case) }), 0, (*mutation).apply)
 		}
 		if c != nil {
-			out = append(out, &chain{mutants: []*scenario.Case{c}})
+			out = append(out, &caserun.Chain{Mutants: []*scenario.Case{c}})
 			left--
 		}
 	}
@@ -216,27 +178,20 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*chain
 
 // mutate returns a mutant that the target can run, or nil. If keep is not zero, so many steps stay as they are and the rest stay plain.
 func (e *Engine) mutate(r *rand.Rand, s *seed, keep int, change func(*mutation)) *scenario.Case {
-	m := mutation{Rand: r, pool: e.pool, c: stripped(s.Case), keep: keep}
+	m := mutation{Rand: r, pool: e.pool, c: caseedit.Stripped(s.Case), keep: keep}
 	if e.env.Server.Lacks.Has(feature.Admin) { // the runner reads the topology from the answers to the commands that it leaves out
 		for i, st := range s.StepList()[:keep] {
 			m.steps()[i].Expect = st.Expect
 		}
 	}
-	e.omit(m.c)
+	e.run.Omit(m.c)
 	change(&m)
 	c := m.finish()
-	if c == nil || !e.runs(c) || keep == 0 && !e.asWritten(c) {
+	if c == nil || !e.run.Runs(c) || keep == 0 && !e.run.AsWritten(c) {
 		return nil
 	}
 	if keep == 0 { // otherwise the packets are those of the recorded case
-		return e.withSnapshot(cmp.Or(fenced(c), c))
+		return e.run.WithSnapshot(cmp.Or(caseedit.Fenced(c), c))
 	}
 	return c
-}
-
-// omit adds to a case's header what is left out of every packet of this target.
-func (e *Engine) omit(c *scenario.Case) {
-	if own, err := bus.ParseOmit(c.Header.Omit); err == nil { // otherwise the case fails validation
-		c.Header.Omit = own.Join(e.env.Omit).String()
-	}
 }

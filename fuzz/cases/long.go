@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
@@ -13,29 +14,29 @@ const longDeadline = 2 * time.Minute
 
 // longHistories returns the histories of an episode that start from no case, without those that the target cannot run. Most are contests,
 // which cost the least processor time.
-func (e *Engine) longHistories(episodeSeed uint64) (out []*chain) {
+func (e *Engine) longHistories(episodeSeed uint64) (out []*caserun.Chain) {
 	r := rand.New(rand.NewPCG(episodeSeed, 0x6c6f6e67))
 	for n := range e.Histories {
 		c := &scenario.Case{Path: "history" + scenario.Ext, Loose: true, Sections: []scenario.Section{{}}}
 		c.Header = scenario.Header{Source: "slotdiff fuzz cases", Deadline: longDeadline, ProbeAtEnd: true, NativeConf: true}
-		ch := &chain{}
+		ch := &caserun.Chain{}
 		switch steps, kind := &c.Sections[0].Steps, n%10; {
 		case kind == 1 || kind == 8:
 			*steps = streamHistory(r)
 		case kind == 2:
 			*steps = transferHistory(r, e.env.Server.Lacks)
 		case (kind == 3 || kind == 5) && e.Support != nil:
-			*steps = e.drawnHistory(r, &ch.held)
+			*steps = e.drawnHistory(r, &ch.Held)
 		default:
 			*steps = newContest(r)
 		}
-		e.omit(c)
+		e.run.Omit(c)
 		c, err := runner.Validate(c)
 		if err != nil {
 			panic("cases: a generated history is invalid: " + err.Error())
 		}
-		if e.runs(c) && e.asWritten(c) {
-			ch.mutants = []*scenario.Case{c}
+		if e.run.Runs(c) && e.run.AsWritten(c) {
+			ch.Mutants = []*scenario.Case{c}
 			out = append(out, ch)
 		}
 	}

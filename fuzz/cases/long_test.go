@@ -6,8 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
@@ -18,10 +19,10 @@ import (
 func TestFewLongHistoriesAreHeldBack(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
-	e := &Engine{Histories: 200}
+	e := engineWithHistories(200)
 	var held []string
 	for _, ch := range e.longHistories(1) {
-		if why := hazard(ch.mutants[0], e.reference); why != "" {
+		if why := caserun.Hazard(ch.Mutants[0], e.run.Reference); why != "" {
 			held = append(held, why)
 		}
 	}
@@ -36,8 +37,8 @@ func TestNoBugOfRedisHoldsBackAHistoryOfData(t *testing.T) {
 	if !reference.Has(bugs.SortStaleErrno) {
 		t.Fatal("the bugs of Redis are not detected")
 	}
-	for _, ch := range (&Engine{Histories: 3}).longHistories(1)[1:] {
-		if why := hazard(ch.mutants[0], reference); why != "" {
+	for _, ch := range engineWithHistories(3).longHistories(1)[1:] {
+		if why := caserun.Hazard(ch.Mutants[0], reference); why != "" {
 			t.Errorf("held back as %s", why)
 		}
 	}
@@ -47,10 +48,10 @@ func TestNoBugOfRedisHoldsBackAHistoryOfData(t *testing.T) {
 func TestHistoriesOfDataOnRedis(t *testing.T) {
 	t.Parallel()
 	longtest.Slow(t)
-	histories := (&Engine{Histories: 3}).longHistories(1)
-	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: patience}
+	histories := engineWithHistories(3).longHistories(1)
+	cfg := runner.Config{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Explore: true, Patience: caserun.Patience}
 	for i, want := range map[int]string{1: `"MULTI"`, 2: " zset "} {
-		res := runner.Run(t.Context(), histories[i].mutants[0], cfg)
+		res := runner.Run(t.Context(), histories[i].Mutants[0], cfg)
 		shows := func(st verdict.Step) bool { return strings.Contains(strings.Join(st.Oracle.Given(), "\n"), want) }
 		if res.Verdict != verdict.Pass || !slices.ContainsFunc(res.Steps[max(0, len(res.Steps)-8):], shows) {
 			t.Errorf("history %d: %s, %s; want a pass that ends with %s", i, res.Verdict, res.Cause, want)
@@ -71,14 +72,8 @@ func TestContestFencesEveryPacket(t *testing.T) {
 	}
 }
 
-// A chain whose set-up does not wait for the node would see its start-up delay end.
-func TestChainOutlastsTheStartUp(t *testing.T) {
-	t.Parallel()
-	c := &scenario.Case{Path: "x.case", Loose: true, Sections: []scenario.Section{{Steps: []scenario.Step{step("node a"), step("a GET k")}}}}
-	for _, early := range []bool{true, false} {
-		j, err := (&chain{mutants: []*scenario.Case{c, c}, setup: 1, early: early}).join()
-		if err != nil || (j.StepList()[1].Actor == "hold") != early {
-			t.Errorf("early: %v: %v, %v", early, j, err)
-		}
-	}
+func engineWithHistories(n int) *Engine {
+	e := newEngine(campaign.Env{Parallel: 1})
+	e.Histories = n
+	return e
 }

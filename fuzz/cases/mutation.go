@@ -7,13 +7,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -81,25 +80,6 @@ type mutation struct {
 	keep int
 }
 
-// stripped returns a copy of a case in one section, without expected answers other than the conditions of steps that poll, and
-// those by which [hazard] knows the channels of a slot migration.
-func stripped(c *scenario.Case) *scenario.Case {
-	out := c.Clone()
-	var steps []scenario.Step
-	for _, st := range out.Steps() {
-		if !runner.HasCondition(st) && !slices.Contains(st.Expect, bugs.MainChannel) && !slices.Contains(st.Expect, bugs.RDBChannel) {
-			st.Expect = nil
-		}
-		st.Comment = ""
-		steps = append(steps, *st)
-	}
-	out.Sections = []scenario.Section{{Steps: steps}}
-	out.Path, out.Loose = "mutant"+scenario.Ext, true
-	out.Header.Rules, out.Header.Recorded = nil, ""
-	out.Comments = nil
-	return out
-}
-
 // maxChanges is the largest number of mutations per mutant.
 const maxChanges = 6
 
@@ -158,14 +138,14 @@ func (m *mutation) insert(st scenario.Step, ok bool) {
 		return
 	}
 	steps := m.steps()
-	first := max(m.keep, afterActors(steps))
+	first := max(m.keep, caseedit.AfterActors(steps))
 	at := first + m.IntN(len(steps)-first+1)
 	m.c.Sections[0].Steps = slices.Insert(steps, at, st)
 }
 
 // command takes a command from any case, for a node of this one.
 func (m *mutation) command() (scenario.Step, bool) {
-	nodes, commands := actorsOf(m.c, "node"), m.pool.commands
+	nodes, commands := caseedit.ActorsOf(m.c, "node"), m.pool.commands
 	if m.keep > 0 {
 		commands = m.pool.plain
 	}
@@ -183,23 +163,13 @@ func (m *mutation) command() (scenario.Step, bool) {
 
 // packet takes a packet from any case, for a puppet of this one.
 func (m *mutation) packet() (scenario.Step, bool) {
-	puppets := actorsOf(m.c, "puppet")
+	puppets := caseedit.ActorsOf(m.c, "puppet")
 	if len(m.pool.packets) == 0 || len(puppets) == 0 {
 		return scenario.Step{}, false
 	}
 	st := m.pool.packets[m.IntN(len(m.pool.packets))].Clone()
 	st.Actor, st.Expect, st.Comment = puppets[m.IntN(len(puppets))], nil, ""
 	return st, true
-}
-
-// actorsOf returns the names of the nodes or of the puppets of a case.
-func actorsOf(c *scenario.Case, kind string) (names []string) {
-	for _, st := range c.Steps() {
-		if st.Actor == kind && len(st.Words) > 0 {
-			names = append(names, st.Words[0].String())
-		}
-	}
-	return names
 }
 
 // change alters one step.
@@ -304,29 +274,13 @@ func (m *mutation) changePacket(st *scenario.Step) {
 	}
 }
 
-// maxDeadline bounds what a mutant may take on one side.
-const maxDeadline = 20 * time.Second
-
-// maxWait caps each wait, because many mutants wait for something that the mutation removed. It exceeds the two seconds that a server needs
-// to come up (CLUSTER_WRITABLE_DELAY).
-const maxWait = 3 * time.Second
-
-func capWaits(st *scenario.Step, limit time.Duration) {
-	for _, key := range []string{"within", "for"} {
-		value, ok := st.Option(key)
-		if long, err := time.ParseDuration(value.String()); ok && err == nil && long > limit {
-			st.SetOption(key, limit.String())
-		}
-	}
-}
-
 // capAcknowledgment shortens the timeout of WAIT and WAITAOF. If the mutant has no replica, the reply could otherwise come just as the
 // harness gives up on it.
 func capAcknowledgment(c *scenario.Case, st *scenario.Step) {
 	if what := runner.Describe(c, st); what == "WAIT" || what == "WAITAOF" {
 		last := &st.Words[len(st.Words)-1]
-		if ms, err := strconv.ParseInt(last.String(), 10, 32); err == nil && ms > maxWait.Milliseconds() {
-			*last = scenario.Lit(strconv.FormatInt(maxWait.Milliseconds(), 10))
+		if ms, err := strconv.ParseInt(last.String(), 10, 32); err == nil && ms > caseedit.MaxWait.Milliseconds() {
+			*last = scenario.Lit(strconv.FormatInt(caseedit.MaxWait.Milliseconds(), 10))
 		}
 	}
 }
@@ -344,7 +298,7 @@ func (m *mutation) orderID(st *scenario.Step) {
 // syncAtOnce lets a real replica get its data within the short waits of a mutant. By default, Redis begins the transfer after five seconds.
 func (m *mutation) syncAtOnce(st *scenario.Step) {
 	const delay = "repl-diskless-sync-delay"
-	if _, has := st.Option(delay); st.Actor == "node" && !has && m.keep == 0 && len(actorsOf(m.c, "node")) > 1 {
+	if _, has := st.Option(delay); st.Actor == "node" && !has && m.keep == 0 && len(caseedit.ActorsOf(m.c, "node")) > 1 {
 		st.Words = append(st.Words, scenario.Lit(delay+"=0"))
 	}
 }
@@ -358,13 +312,13 @@ func hasNUL(w scenario.Word) bool {
 // excluded command.
 func (m *mutation) finish() *scenario.Case {
 	m.c.Header.Source = "slotdiff fuzz cases"
-	m.c.Header.Deadline = min(m.c.Deadline(), maxDeadline)
+	m.c.Header.Deadline = min(m.c.Deadline(), caseedit.MaxDeadline)
 	for i := range m.steps() {
 		st := &m.steps()[i]
 		if excluded(m.c, st) {
 			return nil
 		}
-		capWaits(st, maxWait)
+		caseedit.CapWaits(st, caseedit.MaxWait)
 		capAcknowledgment(m.c, st)
 		m.orderID(st)
 		m.syncAtOnce(st)
@@ -408,3 +362,5 @@ func asksForAll(st *scenario.Step, what string, names int) bool {
 	}
 	return len(words) <= names
 }
+
+func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }

@@ -3,9 +3,8 @@ package cases
 import (
 	"slices"
 	"strings"
-	"sync"
 
-	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -76,7 +75,7 @@ func newSeed(c *scenario.Case) *seed {
 	key.WriteString(c.Header.Omit)
 	for _, st := range steps[:s.setup] {
 		key.WriteString("\n" + st.Step.Text() + "\n" + strings.Join(st.Step.Expect, "\n"))
-		if op, ok := st.Op.(*runner.Command); ok && hasFlag(op.Words, "write") {
+		if op, ok := st.Op.(*runner.Command); ok && caseedit.HasFlag(op.Words, "write") {
 			s.writes = true
 		}
 	}
@@ -84,39 +83,10 @@ func newSeed(c *scenario.Case) *seed {
 	return s
 }
 
-// commandFlags maps the lowercase names of Redis's commands to their flags.
-var commandFlags = sync.OnceValue(func() map[string][]string {
-	flags := map[string][]string{}
-	for _, c := range commands.Table() {
-		flags[strings.ToLower(c.Name)] = c.Flags
-	}
-	return flags
-})
-
-// lookup returns the name of the command that words begin with, as in "CLUSTER-INFO", and its flags. The name is empty if Redis has none.
-func lookup(words []scenario.Word) (name string, flags []string) {
-	names := []string{strings.ToLower(words[0].String())}
-	if len(words) > 1 {
-		names = append(names, names[0]+"|"+strings.ToLower(words[1].String()))
-	}
-	for _, name := range slices.Backward(names) {
-		if flags, ok := commandFlags()[name]; ok {
-			return strings.ToUpper(strings.ReplaceAll(name, "|", "-")), flags
-		}
-	}
-	return "", nil
-}
-
-// hasFlag reports whether the command that words begin with has one of the flags.
-func hasFlag(words []scenario.Word, wanted ...string) bool {
-	_, flags := lookup(words)
-	return slices.ContainsFunc(flags, func(f string) bool { return slices.Contains(wanted, f) })
-}
-
 // plain reports whether a step is a command that is answered at once and changes nothing but data and its own connection.
 func plain(st *runner.Reading) bool {
 	op, ok := st.Op.(*runner.Command)
-	if !ok || len(op.Words) == 0 || hasFlag(op.Words, "admin", "blocking") {
+	if !ok || len(op.Words) == 0 || caseedit.HasFlag(op.Words, "admin", "blocking") {
 		return false
 	}
 	name := strings.ToUpper(op.Words[0].String())

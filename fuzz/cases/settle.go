@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
@@ -52,7 +53,7 @@ func (m *mutation) settle(recorded map[[2]string]bool) {
 		if !busy || recorded[[2]string{first.Text(), next.Text()}] || next.Actor == "wait" || next.Actor == "agree" {
 			continue
 		}
-		steps = slices.Insert(steps, i, idle(node, settleTime))
+		steps = slices.Insert(steps, i, caseedit.Idle(node, settleTime))
 	}
 	m.c.Sections[0].Steps = steps
 }

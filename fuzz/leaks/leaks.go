@@ -1,4 +1,6 @@
-// Package leaks is the engine of `slotdiff fuzz leaks`, which tests the bundled node inside this process. Package garbage generates its input.
+// Package leaks is the engine of `slotdiff fuzz leaks`, which tests the bundled node inside this process. Package leakcheck sends the packets.
+//
+// Invariant: no baseline accepts a leak.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package leaks
@@ -7,21 +9,25 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/garbage"
+	"github.com/slotdiff/slotdiff/fuzz/internal/leakcheck"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 )
 
-// Engine is a [campaign.Engine] whose episode sends mutated packets to the bundled node, and fails if what the process holds grows.
+// Engine is a [campaign.Engine] whose episode sends mutated packets to the bundled node, and fails if the process leaks memory,
+// goroutines or files.
 type Engine struct {
-	// Options have no seed: that is the episode's.
-	garbage.Options
+	// Packets is how many an episode sends.
+	Packets uint64
+	// Progress gets a line for each sample.
+	Progress io.Writer
 	// Socket runs the whole node, and not only its core.
 	Socket bool
 }
@@ -34,12 +40,12 @@ func (*Engine) CountsSeeds() {}
 
 // Episode implements [campaign.Engine].
 func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats, found []triage.Candidate, err error) {
-	l, run := &leak{Engine: *e}, garbage.InProcess
+	l, run := &leak{Engine: *e, seed: seed}, leakcheck.InProcess
 	if e.Socket {
-		run = garbage.Socket
+		run = leakcheck.Socket
 	}
-	l.Seed = seed
-	l.samples, l.err = run(ctx, l.Options)
+	show := func(s leakcheck.Sample) { fmt.Fprintln(e.Progress, s) }
+	l.samples, l.err = run(ctx, leakcheck.Options{Seed: seed, Packets: e.Packets, Sampled: show})
 	if n := len(l.samples); n > 0 {
 		stats.Packets = l.samples[n-1].Packets
 	}
@@ -47,7 +53,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		return stats, nil, ctx.Err()
 	}
 	if l.err == nil {
-		l.err = garbage.Flat(l.samples)
+		l.err = leakcheck.Flat(l.samples)
 	}
 	if l.err != nil {
 		found = append(found, triage.Candidate{Subject: l})
@@ -58,11 +64,12 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 // leak is a check that has failed. It is a [triage.Subject].
 type leak struct {
 	Engine
-	samples []garbage.Sample
+	seed    uint64
+	samples []leakcheck.Sample
 	err     error
 }
 
-// Cause implements [triage.Subject]. A node that keeps growing ends as one that panics does, so no baseline accepts either.
+// Cause implements [triage.Subject]. A leak counts as a crash, because it ends in one.
 func (l *leak) Cause() cause.Cause {
 	first, _, _ := strings.Cut(l.err.Error(), "\n")
 	return cause.Cause{Kind: cause.TargetCrash, Core: cause.Fold(first), Title: first}
@@ -74,7 +81,7 @@ func (l *leak) Investigate(_, _ context.Context, _ int) (*triage.Investigation, 
 	for _, s := range l.samples {
 		text = fmt.Appendln(text, s)
 	}
-	words := []string{"fuzz", "garbage", "--seed", strconv.FormatUint(l.Seed, 10), "--execs", strconv.FormatUint(l.Packets, 10)}
+	words := []string{"fuzz", "garbage", "--seed", strconv.FormatUint(l.seed, 10), "--execs", strconv.FormatUint(l.Packets, 10)}
 	if l.Socket {
 		words = append(words, "--socket")
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/fuzz/sweep"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
@@ -15,7 +15,7 @@ import (
 
 // ForSweep returns the [Sheets] as the sweep draws them. Its own mixtures take the place of the fixed ones. They start without the
 // state of package used, so that a seed and a baseline of the sweep mean the same in every format.
-func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (m cases.Matrix) {
+func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (m sweep.Matrix) {
 	both, ok := askBoth(ctx, builds)
 	if !ok {
 		return m
@@ -37,7 +37,7 @@ func ForSweep(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set) (
 }
 
 // mixed returns a variant in which each choice has the position with an index.
-func (v variant) mixed(both [2]tables, choices []cases.Choice, at []int) variant {
+func (v variant) mixed(both [2]tables, choices []sweep.Choice, at []int) variant {
 	own := variant{texts: maps.Clone(v.texts)}
 	own.texts["name"], own.texts["at start"], own.texts["set"] = "mix", "", ""
 	for i, c := range choices {
@@ -49,14 +49,14 @@ func (v variant) mixed(both [2]tables, choices []cases.Choice, at []int) variant
 }
 
 // sharedChoices returns the choices that both builds have, with the positions that both have. The others have sheets of their own.
-func sharedChoices(both [2]tables, lacks feature.Set) (out []cases.Choice) {
+func sharedChoices(both [2]tables, lacks feature.Set) (out []sweep.Choice) {
 	for _, name := range slices.Sorted(maps.Keys(both[0].choices)) {
 		a, b := both[0].choices[name], both[1].choices[name]
 		shared := slices.DeleteFunc(slices.Concat([]string{a.standard}, a.others), func(p string) bool {
 			return p != b.standard && !slices.Contains(b.others, p)
 		})
 		if len(shared) > 1 && !((a.atStart || b.atStart) && lacks.Has(feature.RedisConf)) {
-			out = append(out, cases.Choice{Name: name, Positions: shared, Costly: name == ioThreads})
+			out = append(out, sweep.Choice{Name: name, Positions: shared, Costly: name == ioThreads})
 		}
 	}
 	return out

@@ -21,6 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/sweep"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
@@ -92,7 +93,7 @@ var fuzzers = []fuzzer{
 		faulty: &faulty{Trigger: "ECHO", Late: 14, From: "-ERR wrong", To: "-ERR wrung", Every: 100},
 		open: func(ctx context.Context, t *testing.T, env campaign.Env) (campaign.Engine, error) {
 			env.Corpus = []*scenario.Case{casetest.Parse(t, "x.case", "node a\n----\nok\n"+strings.Repeat("\na ECHO x\n----\n\na ECHO\n----\n", 8))}
-			e, _, err := cases.NewSweep(ctx, env)
+			e, _, err := sweep.New(ctx, env)
 			return e, err
 		},
 	},

@@ -153,7 +153,7 @@ var importRules = []importRule{
 		Reason: "the fuzzer meets the node over the wire, and knows servers by oracle's interfaces only",
 	},
 	{
-		From: []string{"fuzz/garbage"}, Never: []string{"oracle", "harness/runner", "harness/suite", "github.com/spf13/cobra", "testing"},
+		From: []string{"fuzz/internal/leakcheck"}, Never: []string{"oracle", "harness/runner", "harness/suite", "github.com/spf13/cobra", "testing"},
 		Reason: "garbage has no right answers: real Redis and cases are asked elsewhere",
 	},
 	{
@@ -165,7 +165,7 @@ var importRules = []importRule{
 		Reason: "what judges a finding knows oracle's interfaces, never a driver, and does not lean on the tested",
 	},
 	{
-		From: []string{"fuzz/twin", "fuzz/quirks", "fuzz/internal/triage", "fuzz/campaign", "fuzz/cases", "fuzz/bus"},
+		From: []string{"fuzz/twin", "fuzz/quirks", "fuzz/internal/triage", "fuzz/campaign", "fuzz/cases", "fuzz/sweep", "fuzz/bus"},
 		Never: []string{
 			"node/server", "node/command", "oracle/process", "oracle/container", "oracle/provision", "oracle/bundled", "oracle/external", "oracle/choose",
 			"github.com/testcontainers/testcontainers-go", "github.com/spf13/cobra", "testing",

@@ -6,11 +6,11 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/cases"
+	"github.com/slotdiff/slotdiff/fuzz/sweep"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// lives are the variants of the sweep that every run includes. Each setting of fuzz/cases/life.go meets a case whose subject it touches.
+// lives are the variants of the sweep that every run includes. Each setting of fuzz/sweep/life.go meets a case whose subject it touches.
 // The paths are relative to cases/.
 var lives = []struct {
 	path, of string
@@ -37,7 +37,7 @@ func variants(root string) (out []*scenario.Case, err error) {
 		}
 		c, err := scenario.Parse(filepath.Base(filepath.Dir(path))+"/"+filepath.Base(path), text)
 		if err == nil {
-			c, err = cases.Variant(c, l.settings...)
+			c, err = sweep.Variant(c, l.settings...)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.path, err)

@@ -1,0 +1,19 @@
+// Package garbage opens the engine of `slotdiff fuzz garbage`, which sends mutated packets to the target alone. These are the solo episodes
+// of package bus, which has the generator and the checks.
+//
+// Invariant: no answer is compared. A reference gets only the inputs on which the target has failed.
+//
+// This package is an implementation detail of slotdiff and is not meant for import.
+package garbage
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/fuzz/bus"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+)
+
+// Open returns an engine that fuzzes several servers of the target at once: lanes of them, or [bus.DefaultLanes] for zero.
+func Open(ctx context.Context, env campaign.Env, lanes int) (*bus.Engine, error) {
+	return bus.OpenGarbage(ctx, env, lanes)
+}

@@ -1,0 +1,65 @@
+// Package caseedit builds and edits the steps of cases, for the fuzzers that derive new cases from recorded ones.
+//
+// Invariant: no function starts a server or draws a random number, so a derived case depends only on its fuzzer's seed.
+package caseedit
+
+import (
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+)
+
+// StateOK is the line of CLUSTER INFO by which a node shows that it serves its slots.
+const StateOK = "cluster_state:ok"
+
+// MaxLongWait caps a wait that should succeed, such as any wait of the sweep: a setting may still keep its condition from coming true.
+const MaxLongWait = 10 * time.Second
+
+// MaxDeadline bounds what a mutant may take on one side.
+const MaxDeadline = 20 * time.Second
+
+// MaxWait caps each wait, because many mutants wait for something that the mutation removed. It exceeds the two seconds that a server needs
+// to come up (CLUSTER_WRITABLE_DELAY).
+const MaxWait = 3 * time.Second
+
+// CapWaits shortens the waits of a step to a limit.
+func CapWaits(st *scenario.Step, limit time.Duration) {
+	for _, key := range []string{"within", "for"} {
+		value, ok := st.Option(key)
+		if long, err := time.ParseDuration(value.String()); ok && err == nil && long > limit {
+			st.SetOption(key, limit.String())
+		}
+	}
+}
+
+// Stripped returns a copy of a case in one section, without expected answers other than the conditions of steps that poll, and
+// the replies that identify the channels of a slot migration.
+func Stripped(c *scenario.Case) *scenario.Case {
+	out := c.Clone()
+	var steps []scenario.Step
+	for _, st := range out.Steps() {
+		if !runner.HasCondition(st) && !slices.Contains(st.Expect, bugs.MainChannel) && !slices.Contains(st.Expect, bugs.RDBChannel) {
+			st.Expect = nil
+		}
+		st.Comment = ""
+		steps = append(steps, *st)
+	}
+	out.Sections = []scenario.Section{{Steps: steps}}
+	out.Path, out.Loose = "mutant"+scenario.Ext, true
+	out.Header.Rules, out.Header.Recorded = nil, ""
+	out.Comments = nil
+	return out
+}
+
+// ActorsOf returns the names of the nodes or of the puppets of a case.
+func ActorsOf(c *scenario.Case, kind string) (names []string) {
+	for _, st := range c.Steps() {
+		if st.Actor == kind && len(st.Words) > 0 {
+			names = append(names, st.Words[0].String())
+		}
+	}
+	return names
+}

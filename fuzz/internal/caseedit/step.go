@@ -1,0 +1,68 @@
+package caseedit
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// Step returns a step from its first line. The line is ours, or consists of words of a valid case.
+func Step(format string, args ...any) scenario.Step {
+	actor, rest, _ := strings.Cut(fmt.Sprintf(format, args...), " ")
+	words, _, err := scenario.ParseWords(rest)
+	if err != nil {
+		panic(fmt.Sprintf("caseedit: step %q: %v", rest, err))
+	}
+	return scenario.Step{Actor: actor, Words: words}
+}
+
+// Await returns a step that waits until a node gives an answer of one line.
+func Await(node, query, answer string) scenario.Step {
+	st := Step("wait %s within=%s", node, MaxWait)
+	st.Input, st.Expect = []string{query}, []string{answer}
+	return st
+}
+
+// AwaitLong is [Await] for a condition that has to come true on both sides.
+func AwaitLong(node, query, answer string) scenario.Step {
+	st := Await(node, query, answer)
+	st.SetOption("within", MaxLongWait.String())
+	return st
+}
+
+// Idle returns a step that lets time pass.
+func Idle(node, duration string) scenario.Step {
+	st := Step("hold %s/idle for=%s", node, duration)
+	st.Input = []string{"PING"}
+	return st
+}
+
+// OwnLine returns the line about itself in the nodes.conf that a node starts with.
+func OwnLine(op *runner.StartNode) (client.NodeLine, bool) {
+	for _, text := range op.Lines {
+		if l, ok := client.ParseNodeLine(text); ok && l.Flags[0] == "myself" {
+			return l, true
+		}
+	}
+	return client.NodeLine{}, false
+}
+
+// AfterActors returns the index of the first step after which no node or puppet starts.
+func AfterActors(steps []scenario.Step) (first int) {
+	for i := range steps {
+		if a := steps[i].Actor; a == "node" || a == "puppet" {
+			first = i + 1
+		}
+	}
+	return first
+}
+
+// Pipeline returns the steps that send commands on a connection and read their replies.
+func Pipeline(conn string, lines ...string) []scenario.Step {
+	send := Step("%s send %s", conn, lines[0])
+	send.Input = lines[1:]
+	return []scenario.Step{send, Step("%s recv count=%d within=%s", conn, len(lines), MaxLongWait)}
+}

@@ -1,0 +1,108 @@
+// Package caserun runs the episodes of the fuzzers whose inputs are cases: fuzz cases and fuzz sweep. They draw the cases. This package
+// holds back the unsafe ones, has package runner compare the others, and measures their coverage.
+//
+// Invariant: a derived case is compared with the live reference, never with the recording of the case that it came from.
+package caserun
+
+import (
+	"cmp"
+	"sync/atomic"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/suite"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Episodes is the part of an [Engine] that a campaign uses.
+type Episodes interface {
+	campaign.Engine
+	campaign.Overlapping
+	campaign.Total
+	campaign.Underway
+}
+
+// Engine implements [Episodes]. Its exported fields must be set before the first episode.
+type Engine struct {
+	// Draw returns the cases of an episode.
+	Draw func(campaign.Episode) []*Chain
+	// Recorded returns the coverage tokens that the seed cases reach. If it is nil, no case is offered to the corpus.
+	Recorded func() map[string]bool
+	// Reference recognizes the inputs that trigger a known bug of the reference.
+	Reference bugs.Detectors
+
+	name   string
+	env    campaign.Env
+	probed *runner.Probed // nil if the target lacks nothing
+	pair   *triage.Pair   // judges sheets
+
+	admission *suite.Admission
+	slots     chan struct{} // bounds the chains that run at once
+	proven    runner.Proven
+
+	commands, packets atomic.Int64 // compared in the episodes that have not ended
+}
+
+// New returns an engine for the fuzzer with a name.
+func New(env campaign.Env, name string) *Engine {
+	e := &Engine{
+		name: name, env: env, probed: env.Probed(),
+		admission: suite.NewAdmission(suite.Drivers{Oracle: env.Oracle, Target: env.Target}),
+		slots:     make(chan struct{}, cmp.Or(env.Parallel, suite.DefaultParallel(env.Oracle))),
+	}
+	if env.Oracle != nil {
+		e.Reference = bugs.Detect(env.Oracle.Identity())
+		if env.SendsKnownBugs() {
+			e.Reference = e.Reference.Naming()
+		}
+	}
+	return e
+}
+
+// Parallel returns how many chains run at once.
+func (e *Engine) Parallel() int { return cap(e.slots) }
+
+// Name implements campaign.Engine.
+func (e *Engine) Name() string { return e.name }
+
+// Runs reports whether the target has every feature that a case needs.
+func (e *Engine) Runs(c *scenario.Case) bool {
+	return e.probed == nil || runner.DemandOf(c).Blocking(e.env.Server, e.probed.Hook != "", e.env.Target) == 0
+}
+
+// AsWritten reports whether the target is set up by the steps of a case, so that these can be mutated too. One that starts with every slot
+// and cannot give any away never is.
+func (e *Engine) AsWritten(c *scenario.Case) bool {
+	if e.probed == nil {
+		return true
+	}
+	s := e.env.Server
+	return !(s.StartsFull && s.Lacks.Has(feature.Admin)) && runner.DemandOf(c).AsWritten(s, e.probed.Hook != "", e.env.Target)
+}
+
+// Omit adds to a case's header what is left out of every packet of this target.
+func (e *Engine) Omit(c *scenario.Case) {
+	if own, err := bus.ParseOmit(c.Header.Omit); err == nil { // otherwise the case fails validation
+		c.Header.Omit = own.Join(e.env.Omit).String()
+	}
+}
+
+// WithSnapshot returns a case that ends with a full snapshot, or the case as it is if the target cannot run that.
+func (e *Engine) WithSnapshot(c *scenario.Case) *scenario.Case {
+	if steps := c.StepList(); steps[len(steps)-1].Text() == "snapshot" {
+		return c
+	}
+	longer := c.Clone()
+	last := &longer.Sections[len(longer.Sections)-1]
+	last.Steps = append(last.Steps, runner.FullSnapshotStep())
+	longer.Header.Deadline = c.Deadline() + caseedit.MaxWait
+	if valid, err := runner.Validate(longer); err == nil && e.Runs(valid) {
+		return valid
+	}
+	return c
+}

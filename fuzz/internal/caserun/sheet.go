@@ -1,0 +1,43 @@
+package caserun
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// EnableSheets lets the engine run the sheets of two builds. reference has the features that the probe has found on that side.
+func (e *Engine) EnableSheets(reference feature.Server) {
+	e.pair = triage.NewPair(e.env.Pair(reference).StartingThrough(e.admission.Starts()), e.env.Baseline, e.env.Unrecorded)
+}
+
+// runSheet has a sheet judged, and reports the steps that are findings. A sheet that has begun may take the campaign's last seconds, because
+// its differences say nothing until its noise is learned.
+func (e *Engine) runSheet(ctx context.Context, ep campaign.Episode, ch *Chain) (stats campaign.Stats, err error) {
+	c := ch.Mutants[0]
+	if ctx.Err() != nil {
+		return stats, ctx.Err()
+	}
+	if !e.Runs(c) || e.env.Baseline != nil && e.env.Baseline.Skip(c.Name()) != "" {
+		stats.Ruled.Add(outcome.Skipped, 1)
+		return stats, nil
+	}
+	if !campaign.Allows(ctx, e.pair.Needs()) {
+		stats.Ruled.Add(outcome.Stopped, 1)
+		return stats, nil
+	}
+	ctx = campaign.Overtime(ctx)
+	counts, found := e.pair.Judge(ctx, c, ep.Seed)
+	for _, candidate := range found {
+		ep.Report(candidate)
+	}
+	stats = campaign.StatsOf(counts, len(found))
+	e.commands.Add(int64(stats.Commands))
+	if ch.Token != "" && counts.Steps.Of(outcome.KindNotCompared) == counts.Steps[outcome.Unavailable] { // those have a condition
+		stats.Tokens = []string{ch.Token}
+	}
+	return stats, ctx.Err()
+}

@@ -1,0 +1,9 @@
+package sweep
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+)
+
+func TestMain(m *testing.M) { setuptest.MostlyWaiting(m) }
