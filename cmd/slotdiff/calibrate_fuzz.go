@@ -33,7 +33,7 @@ The sets tuning, held-out and data-loss have faults that no case catches. The de
 
 func (c *calibration) runFuzzers(ctx context.Context, faults []registry.Fault) error {
 	o := c.fuzzing
-	if len(o.Fuzzers) == 0 || slices.ContainsFunc(o.Fuzzers, func(name string) bool { return fuzzers[name] == nil }) {
+	if len(o.Fuzzers) == 0 || slices.ContainsFunc(o.Fuzzers, func(name string) bool { return !slices.Contains(fuzzerOrder, name) }) {
 		return fmt.Errorf("--fuzzers %s: want some of %s", strings.Join(o.Fuzzers, ","), strings.Join(fuzzerOrder, ", "))
 	}
 	if o.Duration <= 0 {

@@ -13,21 +13,12 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 )
 
-// fuzzers are those that slotdiff fuzz runs in turns, and fuzzerOrder is their order. Those that find most in a short time come
-// first, because a short campaign leaves out the last.
-var (
-	fuzzers = map[string]func() *cobra.Command{
-		"commands": fuzzCommandsCommand, "bus": fuzzBusCommand, "cases": fuzzCasesCommand, "sweep": fuzzSweepCommand, "cluster": fuzzClusterCommand,
-		"swarm": fuzzSwarmCommand,
-	}
-	fuzzerOrder = []string{"swarm", "commands", "bus", "cases", "sweep", "cluster"}
-)
+// fuzzerOrder has the fuzzers that slotdiff fuzz runs in turns. Those that find most in a short time come first, because a short campaign
+// leaves out the last.
+var fuzzerOrder = []string{"swarm", "commands", "bus", "cases", "sweep", "cluster"}
 
-// selfChecking is the annotation of a fuzzer's command that runs with --oracle none. Any other then ends with errNoReference.
-const (
-	selfChecking   = "self-checking"
-	errNoReference = campaign.UnsuitedError("it needs a reference")
-)
+// errNoReference ends a fuzzer that cannot run with --oracle none.
+const errNoReference = campaign.UnsuitedError("it needs a reference")
 
 // combinedDuration applies to slotdiff fuzz without --max-time or --execs.
 const combinedDuration = 5 * time.Minute
@@ -63,19 +54,12 @@ slotdiff fuzz --oracle none --target "cmd:./my-server" --seed random`,
 	fl.Lookup("max-time").Usage = "stop after this time (5m if --execs is not given either)"
 	fl.Lookup("execs").Usage = "stop each fuzzer after this many episodes"
 	addGroup(cmd, "Test a server",
-		fuzzSwarmCommand(), fuzzCommandsCommand(), fuzzCasesCommand(), fuzzSweepCommand(), fuzzBusCommand(), fuzzGarbageCommand(), fuzzClusterCommand())
+		fuzzSwarmCommand().Command, fuzzCommandsCommand().Command, fuzzCasesCommand().Command, fuzzSweepCommand().Command,
+		fuzzBusCommand().Command, fuzzGarbageCommand().Command, fuzzClusterCommand().Command)
 	addGroup(cmd, "Keep inputs", fuzzCorpusCommand())
-	addGroup(cmd, "Test the bundled node", fuzzScheduleCommand(), fuzzLeaksCommand())
+	addGroup(cmd, "Test the bundled node", fuzzScheduleCommand().Command, fuzzLeaksCommand().Command)
 	return cmd
 }
-
-// turn is in the context of a fuzzer's command if slotdiff fuzz runs it. The command takes the flags, and leaves its summary.
-type turn struct {
-	flags   campaignFlags
-	summary *campaign.Summary
-}
-
-type turnKey struct{}
 
 func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) (err error) {
 	shard, err := f.check()
@@ -101,11 +85,11 @@ func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) (err er
 		return f.recordFailure(campaign.Combined, shard, fmt.Errorf("fuzz: %w", err))
 	}
 	defer func() { err = errors.Join(err, f.opened.Close()) }()
-	opts.SetUp, opts.Triage.Oracle, opts.Triage.Bugs = time.Since(began), f.opened.Oracle, f.bugs
+	opts.SetUp, opts.Triage.Oracle, opts.Triage.Bugs = time.Since(began), f.opened.Oracle, f.bugs.ForCampaign()
 	if f.oracle == noOracle {
 		opts.LeftOut = map[string]string{}
 		for _, name := range chosen {
-			if fuzzers[name]().Annotations[selfChecking] == "" {
+			if !fuzzers[name]().use.selfChecking {
 				opts.LeftOut[name] = string(errNoReference)
 			}
 		}
@@ -122,11 +106,10 @@ func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) (err er
 
 // runTurn runs the command of one fuzzer with the flags that slotdiff fuzz was given.
 func (f *campaignFlags) runTurn(ctx context.Context, from *cobra.Command, engine string, opts campaign.Options) (*campaign.Summary, error) {
-	if fuzzers[engine] == nil {
+	if !slices.Contains(fuzzerOrder, engine) {
 		return nil, fmt.Errorf("fuzz: %s: there is no fuzzer of that name", opts.Dir)
 	}
-	cmd, t := fuzzers[engine](), &turn{flags: *f}
-	own := &t.flags
+	cmd, own := newFuzzer(engine, from), *f
 	own.seed, own.shard, own.duration, own.out, own.resume = opts.Seed, opts.Shard.String(), opts.Duration, opts.Dir, opts.Resume
 	// A fuzzer has its own default for these, or repeats them in replay commands only if they were given.
 	for _, name := range []string{"parallel", "max-reduce-time", "oracle", "target", "control"} {
@@ -136,10 +119,8 @@ func (f *campaignFlags) runTurn(ctx context.Context, from *cobra.Command, engine
 			}
 		}
 	}
-	own.reduceBudget, _ = cmd.Flags().GetDuration("max-reduce-time") // define has added it
-	cmd.SetContext(context.WithValue(ctx, turnKey{}, t))
-	cmd.SetOut(from.OutOrStdout())
-	cmd.SetErr(from.ErrOrStderr())
-	err := cmd.RunE(cmd, nil)
-	return t.summary, err
+	own.reduceBudget, own.parallel, own.inTurn = cmd.flags.reduceBudget, cmd.flags.parallel, true
+	cmd.flags = own
+	cmd.SetContext(ctx)
+	return cmd.run()
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
@@ -27,16 +26,12 @@ func (f *campaignFlags) loadBugs(ctx context.Context) (err error) {
 	case f.bugs != nil:
 		return nil
 	case f.bugsDir == "":
-		f.bugs = &bugs.Collection{FailuresOnly: f.failuresOnly}
+		f.bugs = bugs.InMemory(f.failuresOnly)
 		return nil
 	case f.control:
 		return errors.New("--control must find nothing; remove --bugs")
 	}
-	if f.bugs, err = bugs.Load(f.bugsDir); err != nil {
-		return fmt.Errorf("--bugs: %w", err)
-	}
-	f.bugs.FailuresOnly = f.failuresOnly
-	f.bugs.Replay = func(file string) string {
+	replay := func(file string) string {
 		words := slices.Concat([]string{"replay", filepath.Dir(file)}, f.gate.featureWords(), transport.Flags(ctx))
 		reference, target := f.namedServers()
 		if reference != "" && filepath.Ext(file) != string(bugs.Trace) {
@@ -46,6 +41,9 @@ func (f *campaignFlags) loadBugs(ctx context.Context) (err error) {
 			words = append(words, "--target", target)
 		}
 		return evidence.CommandLine(words...)
+	}
+	if f.bugs, err = bugs.Load(f.bugsDir, f.failuresOnly, replay); err != nil {
+		return fmt.Errorf("--bugs: %w", err)
 	}
 	return writable("--bugs", f.bugsDir, true)
 }
@@ -108,22 +106,10 @@ func (m *merging) mergeBugs(dirs []string) error {
 			return fmt.Errorf("merge: %s is no collection of bugs; with --bugs, name the directories that the shards were given as --bugs", dir)
 		}
 	}
-	into, err := bugs.Load(m.bugs)
-	if err != nil {
+	report, err := bugs.Merge(m.bugs, dirs...)
+	if report == "" {
 		return fmt.Errorf("--bugs: %w", err)
 	}
-	added, err := into.Merge(dirs...)
-	fmt.Fprintln(m.stdout, safetext.Line(fmt.Sprintf("bugs in %s: %d, of which %d were added", m.bugs, len(bugs.Folders(m.bugs)), added)))
-	return prefixed("merge", errors.Join(err, unreadable(into.News().Problems)))
-}
-
-// unreadable returns nil if there are no problems. Each names a bug, so a public log only counts them.
-func unreadable(problems []string) error {
-	switch {
-	case len(problems) == 0:
-		return nil
-	case evidence.HidesShipped(false):
-		return fmt.Errorf("files of bugs that cannot be read: %d; %s=show lists them", len(problems), evidence.ShippedVariable)
-	}
-	return errors.New(strings.Join(problems, "\n"))
+	fmt.Fprintln(m.stdout, safetext.Line(report))
+	return prefixed("merge", err)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus"
@@ -13,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
-func fuzzBusCommand() *cobra.Command {
+func fuzzBusCommand() *fuzzer {
 	return packetsCommand(campaignUse{
 		name:  "bus",
 		short: "Send mutated cluster-bus packets to both servers",
@@ -39,7 +38,7 @@ restart from its own state. To leave some of them out, add a "hold" line to the 
 }
 
 // packetsCommand is a campaign of the packet engine. use.engine is only for a campaign in process.
-func packetsCommand(use campaignUse) (cmd *cobra.Command) {
+func packetsCommand(use campaignUse) *fuzzer {
 	lanes, generatedOnly := 0, false
 	use.flags = func(f *pflag.FlagSet) {
 		f.IntVar(&lanes, "parallel", bus.DefaultLanes, "servers of each side to fuzz in parallel")
@@ -65,6 +64,5 @@ func packetsCommand(use campaignUse) (cmd *cobra.Command) {
 		notes = e.Notes()
 		return e, nil
 	}
-	cmd = campaignCommand(use)
-	return cmd
+	return campaignCommand(use)
 }

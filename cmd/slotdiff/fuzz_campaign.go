@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,41 +23,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
-
-// campaignUse plugs an engine into the tool: `slotdiff fuzz <name>` with the flags that all campaigns share.
-type campaignUse struct {
-	name, short, long, example string
-	// flags adds the engine's own flags. It may be nil.
-	flags func(*pflag.FlagSet)
-	// features are those that the engine tests. It leaves out what the target lacks, which fails the campaign unless it is accepted.
-	features feature.Set
-	// parallel, if not empty, is the help of --parallel, which the engine gets in its Env.
-	parallel string
-	// unsuited, if not nil, says why slotdiff fuzz leaves the engine out for a target, or returns nil.
-	unsuited func(env campaign.Env) error
-	// targetOnly is set for an engine that needs no oracle.
-	targetOnly bool
-	// selfChecking is set for an engine that runs with --oracle none, and comparesNothing if it loses no check by that. A recording then
-	// stands for none too.
-	selfChecking, comparesNothing bool
-	// inProcess, if not nil, reports whether the engine tests the bundled node inside this process, and needs no server. Unless targetOnly
-	// is set it always does, and the command has no flags for servers.
-	inProcess func() bool
-	// favorsChange is set for an engine that reads the Change of its Env.
-	favorsChange bool
-	// help, if not empty, replaces campaignHelp.
-	help string
-	// adjust, if not nil, is called after engine and may change the campaign's options.
-	adjust func(env campaign.Env, opts *campaign.Options)
-	// leftOut, if not nil, is called after engine. It has a line for each thing that the engine does not test on these servers.
-	leftOut func() []string
-	// engine makes the engine once the sides are open.
-	engine func(ctx context.Context, env campaign.Env) (campaign.Engine, error)
-}
 
 // campaignFlags are those that all campaigns share.
 type campaignFlags struct {
@@ -86,6 +53,9 @@ type campaignFlags struct {
 	change string
 	// inTurn is set if the campaign is one of those that slotdiff fuzz combines.
 	inTurn bool
+	// saved is the file that replay, reduce or run has handed over, or nil. With quiet, that command decides what is published.
+	saved *replay.Saved
+	quiet bool
 }
 
 const campaignHelp = `
@@ -110,32 +80,6 @@ Exit codes:
   3  usage error, an interruption, or nothing was compared
 
 See docs/reference/fuzzing.md.`
-
-func campaignCommand(use campaignUse) *cobra.Command {
-	var f campaignFlags
-	cmd := &cobra.Command{
-		Use: use.name, Short: use.short, Long: use.long + cmp.Or(use.help, campaignHelp), Example: use.example, Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if t, ok := cmd.Context().Value(turnKey{}).(*turn); ok {
-				t.flags.parallel, t.flags.inTurn = f.parallel, true
-				f = t.flags
-				t.summary, err = f.run(cmd, use)
-				return err
-			}
-			sum, err := f.run(cmd, use)
-			savedIn(cmd.Context()).summary = sum
-			if sum == nil {
-				return err
-			}
-			return exitWith(sum.ExitCode, err)
-		},
-	}
-	if use.selfChecking {
-		cmd.Annotations = map[string]string{selfChecking: "yes"}
-	}
-	f.define(cmd, use)
-	return cmd
-}
 
 // define adds the flags to a command.
 func (f *campaignFlags) define(cmd *cobra.Command, use campaignUse) {
@@ -251,7 +195,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 			err = f.recordFailure(use.name, shard, err)
 		}
 	}()
-	if f.oracle == noOracle && !use.selfChecking && !use.targetOnly && !savedIn(ctx).asksOnlyTarget() {
+	if f.oracle == noOracle && f.needsReference(use) {
 		return nil, fmt.Errorf("fuzz %s: %w", use.name, errNoReference)
 	}
 	inProcess := use.inProcess != nil && use.inProcess()
@@ -271,15 +215,22 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 	if err != nil {
 		return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
 	}
-	setup.Env.Bugs, setup.Env.Change = f.bugs, f.change
+	setup.Env.Bugs, setup.Env.Change = f.bugs.ForCampaign(), f.change
 	s := newSession(cmd, f.suiteOptions)
 	if sum, err = setup.Run(ctx, f.fuzzer(ctx, cmd, use), f.options(s, shard), began); sum != nil {
 		err = errors.Join(err, f.writeLists(s, setup.Baseline, setup.Target, sum))
 	}
-	if sum != nil && !f.inTurn && !savedIn(ctx).aside {
+	if sum != nil && !f.inTurn && !f.quiet {
 		err = errors.Join(err, f.conclude(sum))
 	}
 	return sum, err
+}
+
+func (f *campaignFlags) needsReference(use campaignUse) bool {
+	if f.saved.IsReplayedFirst() && f.saved.NeedsOnlyTarget() {
+		return false
+	}
+	return !use.selfChecking && !use.targetOnly
 }
 
 func (f *campaignFlags) fuzzer(ctx context.Context, cmd *cobra.Command, use campaignUse) fuzzing.Fuzzer {
@@ -293,11 +244,7 @@ func (f *campaignFlags) fuzzer(ctx context.Context, cmd *cobra.Command, use camp
 				use.adjust(env, opts)
 			}
 			opts.Untested = f.untested(cmd, use, opts.Untested)
-			done, err = savedIn(ctx).before(ctx, eng, opts.Triage)
-			if opts.UntilFinding {
-				opts.Execs = replay.Episodes(savedIn(ctx).replayed, opts.Execs)
-			}
-			return done, err
+			return f.saved.Prepare(ctx, eng, opts)
 		},
 	}
 }
@@ -307,10 +254,9 @@ func (f *campaignFlags) untested(cmd *cobra.Command, use campaignUse, byBaseline
 	if use.leftOut == nil {
 		return byBaseline
 	}
-	s := savedIn(cmd.Context())
 	for _, line := range use.leftOut() {
 		line = strings.TrimPrefix(line, "left out: ")
-		if f.format != "text" || s.aside || s.first != nil {
+		if f.format != "text" || f.quiet || f.saved.IsReplayedFirst() {
 			fmt.Fprintln(cmd.ErrOrStderr(), safetext.Line("left out: "+line))
 		}
 		lines = append(lines, line)

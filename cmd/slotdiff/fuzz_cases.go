@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -21,7 +20,7 @@ const (
 	mutantsPerHistory = 3
 )
 
-func fuzzCasesCommand() *cobra.Command {
+func fuzzCasesCommand() *fuzzer {
 	batch := 0
 	var engine *cases.Engine
 	return campaignCommand(campaignUse{
@@ -41,7 +40,7 @@ blocked clients and slot migration.`,
 		},
 		engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
 			if engine, err = cases.New(env, batch); err == nil && env.Baseline.Current() {
-				engine.Support = vocabulary.ForHistories(ctx, [2]oracle.Driver{env.Oracle, env.Target}, env.Server.Lacks)
+				vocabulary.AddToHistories(ctx, engine, [2]oracle.Driver{env.Oracle, env.Target}, env.Server.Lacks)
 			}
 			return engine, err
 		},

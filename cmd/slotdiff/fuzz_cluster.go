@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -21,7 +20,7 @@ import (
 
 // clusterFuzz are the flags of fuzz cluster, and what it has opened.
 type clusterFuzz struct {
-	cmd                         *cobra.Command
+	cmd                         *fuzzer
 	opts                        cluster.Options
 	faults, upgradeFrom, replay string
 	engine                      *cluster.Engine
@@ -35,7 +34,7 @@ const (
 	clusterReplays = 3
 )
 
-func fuzzClusterCommand() *cobra.Command {
+func fuzzClusterCommand() *fuzzer {
 	c := &clusterFuzz{}
 	c.cmd = campaignCommand(campaignUse{
 		name:  "cluster",
@@ -53,22 +52,12 @@ With --upgrade-from, each episode is a rolling upgrade to the target.`,
 See docs/reference/cluster.md.`,
 		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m --seed random
   slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
-		flags: c.flags, engine: c.newEngine,
+		flags: c.flags, prepare: c.prepare, release: c.release, engine: c.newEngine,
 		leftOut: func() []string { return c.engine.LeftOut }, adjust: c.adjust,
 		unsuited: func(env campaign.Env) error {
 			return cmp.Or(cluster.Unsuited(env.Oracle, feature.Server{}, ""), cluster.Unsuited(env.Target, env.Server, env.Hook))
 		},
 	})
-	run := c.cmd.RunE
-	c.cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		if err := c.prepare(cmd.Context()); err != nil {
-			return fmt.Errorf("fuzz cluster: %w", err)
-		}
-		if c.opts.Old != nil {
-			defer func() { err = errors.Join(err, c.opts.Old.Close()) }()
-		}
-		return run(cmd, args)
-	}
 	return c.cmd
 }
 
@@ -112,7 +101,7 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 		p.Replicas = -1
 	}
 	if fl.Changed("workers") {
-		c.opts.Workers, _ = fl.GetInt("workers") // campaignCommand has defined it, and checks it
+		c.opts.Workers = c.cmd.flags.workers
 	}
 	if err := c.opts.SetFaults(c.faults); err != nil {
 		return fmt.Errorf("--faults: %w", err)
@@ -135,6 +124,13 @@ func (c *clusterFuzz) prepare(ctx context.Context) (err error) {
 		c.opts.Old = old.Driver
 	}
 	return err
+}
+
+func (c *clusterFuzz) release() error {
+	if c.opts.Old == nil {
+		return nil
+	}
+	return c.opts.Old.Close()
 }
 
 func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {

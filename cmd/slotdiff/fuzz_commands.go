@@ -4,14 +4,13 @@ import (
 	"context"
 	"os"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/commands"
 )
 
-func fuzzCommandsCommand() *cobra.Command {
+func fuzzCommandsCommand() *fuzzer {
 	var opts commands.Options
 	return campaignCommand(campaignUse{
 		name:  "commands",

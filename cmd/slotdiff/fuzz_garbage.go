@@ -15,8 +15,8 @@ import (
 // leakPackets is how many packets the leak check sends without --execs.
 const leakPackets = 1_000_000
 
-func fuzzGarbageCommand() *cobra.Command {
-	var cmd *cobra.Command
+func fuzzGarbageCommand() *fuzzer {
+	var cmd *fuzzer
 	use := campaignUse{
 		name:  "garbage",
 		short: "Send mutated packets to one server, without a reference",
@@ -32,14 +32,14 @@ as scripts for earlier releases expect. Name a server with --target to send it g
 	}
 	// This command is an alias of fuzz leaks with --socket, or without any flag of a campaign.
 	engine := &leaks.Engine{}
-	use.inProcess = func() bool { return engine.Socket || otherFlag(cmd, "seed", "execs") == "" }
+	use.inProcess = func() bool { return engine.Socket || otherFlag(cmd.Command, "seed", "execs") == "" }
 	use.adjust = func(_ campaign.Env, opts *campaign.Options) {
 		if use.inProcess() {
 			opts.Execs = 1
 		}
 	}
 	use.engine = func(context.Context, campaign.Env) (campaign.Engine, error) {
-		if other := otherFlag(cmd, "seed", "execs", "socket", "shard", "resume", "format", "out"); other != "" {
+		if other := otherFlag(cmd.Command, "seed", "execs", "socket", "shard", "resume", "format", "out"); other != "" {
 			return nil, fmt.Errorf("fuzz garbage: --socket belongs to fuzz leaks, which does not take --%s; remove one of them", other)
 		}
 		fmt.Fprintln(cmd.ErrOrStderr(), "running slotdiff fuzz leaks; name a server with --target to send it garbage")
@@ -52,8 +52,8 @@ as scripts for earlier releases expect. Name a server with --target to send it g
 	return cmd
 }
 
-func fuzzLeaksCommand() *cobra.Command {
-	var cmd *cobra.Command
+func fuzzLeaksCommand() *fuzzer {
+	var cmd *fuzzer
 	engine := &leaks.Engine{}
 	cmd = campaignCommand(campaignUse{
 		name:  "leaks",
@@ -75,10 +75,10 @@ the first tenth of the run.`,
 }
 
 // leakCheck completes the engine of the leak check from the flags of a command.
-func leakCheck(cmd *cobra.Command, engine *leaks.Engine) (campaign.Engine, error) {
+func leakCheck(cmd *fuzzer, engine *leaks.Engine) (campaign.Engine, error) {
 	engine.Packets = leakPackets
 	if cmd.Flags().Changed("execs") {
-		engine.Packets, _ = cmd.Flags().GetUint64("execs") // campaignCommand has defined it
+		engine.Packets = cmd.flags.execs
 	}
 	if engine.Packets == 0 {
 		return nil, fmt.Errorf("fuzz %s: --execs 0: nothing would be sent", cmd.Name())

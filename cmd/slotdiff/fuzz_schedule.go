@@ -6,7 +6,6 @@ import (
 	"os"
 	"slices"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -22,7 +21,7 @@ type scheduleFuzz struct {
 	traceFile            *os.File
 }
 
-func fuzzScheduleCommand() *cobra.Command {
+func fuzzScheduleCommand() *fuzzer {
 	f := &scheduleFuzz{}
 	return campaignCommand(campaignUse{
 		name:  "schedule",

@@ -40,7 +40,7 @@ func (f *campaignFlags) open(cmd *cobra.Command, needsReference bool) (err error
 	if f.opened, err = s.openFuzzing(cmd.Context(), needsReference); err != nil {
 		return err
 	}
-	if f.bugs.IsStored() {
+	if f.bugsDir != "" {
 		f.commit = commitOf(f.opened.Context(cmd.Context()), f.opened.Target, f.target)
 	}
 	if f.format != "text" {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
@@ -22,11 +21,10 @@ const (
 	swarmReduceBudget = 75 * time.Second
 )
 
-func fuzzSwarmCommand() *cobra.Command {
-	var cmd *cobra.Command
+func fuzzSwarmCommand() *fuzzer {
 	var file string
 	var engine swarm.Engine
-	cmd = campaignCommand(campaignUse{
+	return campaignCommand(campaignUse{
 		name:  "swarm",
 		short: "Use many features at once on a real cluster",
 		long: `Each episode draws a few of the target's own commands and directives, some modes of a
@@ -77,7 +75,6 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 			}
 		},
 	})
-	return cmd
 }
 
 // serverWords returns the words that name the servers of a campaign in a replay command.

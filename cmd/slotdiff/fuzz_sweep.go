@@ -4,8 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/sweep"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
@@ -13,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-func fuzzSweepCommand() *cobra.Command {
+func fuzzSweepCommand() *fuzzer {
 	var leftOut []string
 	return campaignCommand(campaignUse{
 		name:  "sweep",

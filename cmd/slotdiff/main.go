@@ -95,6 +95,18 @@ func exitWith(code int, err error) error {
 	return nil
 }
 
+// beforeRun adds to what a command does once its flags are parsed.
+func beforeRun(cmd *cobra.Command, apply func()) {
+	earlier := cmd.PreRunE
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) (err error) {
+		if earlier != nil {
+			err = earlier(cmd, args)
+		}
+		apply()
+		return err
+	}
+}
+
 // prefixed puts the name of a command before its error, which may be nil.
 func prefixed(command string, err error) error {
 	if err == nil {

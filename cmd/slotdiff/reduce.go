@@ -50,7 +50,7 @@ reduced on the target alone.`,
 			if err != nil {
 				return fmt.Errorf("reduce: %w", err)
 			}
-			if in, err := findSaved([]string{file}, cmd.Flags().Changed("target")); err != nil {
+			if in, err := replay.FindSaved([]string{file}, cmd.Flags().Changed("target"), replayFlags); err != nil {
 				return fmt.Errorf("reduce: %w", err)
 			} else if in != nil {
 				return newSession(cmd, opt).reduceSaved(cmd, in, budget, output)
@@ -102,43 +102,19 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 }
 
 // reduceSaved reduces a trace or a schedule, for the bug that it was saved for.
-func (s *session) reduceSaved(from *cobra.Command, in *saved, budget time.Duration, output string) error {
-	in.first = func(ctx context.Context, target bugs.Replayer) (done bool, _ error) {
-		seen := bugs.Replay(ctx, target, in.Bug, bugs.Effort{})
-		if !seen.Shows() {
-			return true, fmt.Errorf("the target passes this %s in %d runs, so there is nothing to reduce", in.Bug.Kind[1:], seen.Runs)
-		}
-		seen.Shown.Hits, seen.Shown.Runs = in.Bug.Hits+seen.Hits, in.Bug.Runs+seen.Runs
-		limited, cancel := context.WithTimeout(ctx, budget)
-		defer cancel()
-		small := target.Shrink(limited, seen.Shown)
-		if small == nil {
-			return true, errors.Join(ctx.Err(), fmt.Errorf("nothing smaller fails reliably with %q; try a longer --max-time", seen.Shown.Title))
-		}
-		return true, s.writeReduced(ctx, in, small, output)
-	}
-	wrap := func(err error) error { return prefixed("reduce: "+in.File, err) }
-	return in.runAside(from, true, wrap, "--max-reduce-time", budget.String())
-}
-
-func (s *session) writeReduced(ctx context.Context, in *saved, small *bugs.Bug, output string) error {
-	ext := string(small.Kind)
+func (s *session) reduceSaved(from *cobra.Command, in *replay.Saved, budget time.Duration, output string) error {
+	ext := string(in.Bug.Kind)
 	output = cmp.Or(output, strings.TrimSuffix(in.File, ext)+".reduced"+ext)
-	err, written := os.WriteFile(output, small.Text, 0o644), output
-	if script := output + ".py"; small.Script != nil {
-		err, written = cmp.Or(err, os.WriteFile(script, small.Script, 0o644)), output+" and "+script
+	in.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
+		report, err := target.Reduce(ctx, in.Bug, budget, output)
+		if err != nil {
+			return true, err
+		}
+		if in.NeedsOnlyTarget() {
+			s.oracle, s.gate.New = noOracle, false
+		}
+		fmt.Fprintf(safetext.Writer{W: s.stdout}, "%s\nreplay: %s\n", report, replayOf(ctx, output, &s.suiteOptions))
+		return true, nil
 	}
-	if err != nil {
-		return err
-	}
-	ending := ""
-	if !small.Reduced {
-		ending = "; not fully reduced, so try again on the result"
-	}
-	if in.NeedsOnlyTarget() {
-		s.oracle, s.gate.New = noOracle, false
-	}
-	fmt.Fprintf(safetext.Writer{W: s.stdout}, "reduced from %d steps to %d%s\n%s\nreproduced in %d of %d runs\nwritten to %s\nreplay: %s\n",
-		in.Bug.Steps, small.Steps, ending, small.Title, small.Hits, small.Runs, written, replayOf(ctx, output, &s.suiteOptions))
-	return nil
+	return prefixed("reduce: "+in.File, runSavedQuietly(from, in, true, nil, "--max-reduce-time", budget.String()))
 }

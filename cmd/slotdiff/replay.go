@@ -116,7 +116,7 @@ func (r *replayer) replay(args []string, bisect bool) (err error) {
 	if err := r.demandTarget(args[0]); err != nil {
 		return fmt.Errorf("replay: %w", err)
 	}
-	if s, err := findSaved(args, r.cmd.Flags().Changed("target")); err != nil {
+	if s, err := replay.FindSaved(args, r.cmd.Flags().Changed("target"), replayFlags); err != nil {
 		return err
 	} else if s != nil {
 		return r.replaySaved(s, bisect)

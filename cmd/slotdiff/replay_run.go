@@ -75,7 +75,7 @@ func (r *replayer) askFirst(s *session, c *scenario.Case, file string) error {
 			s.oracle = gate.Recorded
 		}
 	}
-	s.before = func(ctx context.Context, suite *gate.Suite) string { return r.ask(ctx, fuzzing.CaseReplayer(suite), b) }
+	s.before = func(ctx context.Context, suite *gate.Suite) string { return r.ask(ctx, fuzzing.CaseTarget(suite), b) }
 	return nil
 }
 

@@ -13,18 +13,17 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
 // replaySaved replays a trace or a schedule. If it was saved for a bug, it first says whether that very bug is still there.
-func (r *replayer) replaySaved(s *saved, bisect bool) error {
+func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	flags := r.cmd.Flags()
-	if nameOfBug(s.Bug) != "" || bisect || r.opt.times > 1 {
-		s.first = func(ctx context.Context, target bugs.Replayer) (done bool, _ error) {
+	if s.Bug.Title != "" || bisect || r.opt.times > 1 {
+		s.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
 			answer := r.ask(ctx, target, s.Bug)
-			s.replayed = r.replayed
+			s.Replayed = r.replayed
 			out := r.cmd.OutOrStdout()
 			if r.opt.format != "text" {
 				out = r.cmd.ErrOrStderr()
@@ -34,16 +33,22 @@ func (r *replayer) replaySaved(s *saved, bisect bool) error {
 		}
 	}
 	ofCollection := replay.IsOfBug(s.File) && !flags.Changed("oracle") && !flags.Changed("new")
-	words := s.words(r.cmd, bisect || ofCollection, func(f *pflag.Flag) bool {
+	words := fuzzerFlags(r.cmd, s, bisect || ofCollection, func(f *pflag.Flag) bool {
 		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" // a run repeats these in every replay command
 		return !ofCases && f.Name != "bisect"
 	})
-	r.note("running %s", evidence.CommandLine(append([]string{"fuzz", s.fuzzer.Name()}, words...)...))
-	err := s.run(r.cmd, r.cmd.OutOrStdout(), words)
-	switch {
-	case err != nil || bisect || s.summary != nil && len(s.summary.Findings)+len(s.summary.Withheld) > 0:
+	r.note("running %s", evidence.CommandLine(append([]string{"fuzz", s.Fuzzer}, words...)...))
+	f, err := fuzzerOf(r.cmd, s, words)
+	if err != nil {
 		return err
-	case s.summary == nil && r.replayed.Shows():
+	}
+	sum, err := f.run()
+	err = exitOf(sum, err)
+	hasFindings := sum != nil && len(sum.Findings)+len(sum.Withheld) > 0
+	switch {
+	case err != nil || bisect || hasFindings:
+		return err
+	case sum == nil && r.replayed.Shows():
 		return exitWith(verdict.ExitDivergence, nil)
 	}
 	return r.despitePass(s.File)
@@ -54,34 +59,20 @@ func (r *replayer) despitePass(file string) error {
 	switch {
 	case r.replayed.Shows():
 		return &exitError{verdict.ExitDivergence, errors.New("the finding reproduced at first, so the exit code is 1, although the runs in the report passed")}
-	case r.replayed != nil && r.replayed.Runs == 0 && replay.IsOfBug(file):
-		return &exitError{outcome.ExitInconclusive, errors.New(replay.Sentence(r.replayed))}
+	case r.replayed.IsUntested() && replay.IsOfBug(file):
+		return &exitError{outcome.ExitInconclusive, errors.New(r.replayed.Sentence())}
 	}
 	return nil
 }
 
-func nameOfBug(b *bugs.Bug) string {
-	return cmp.Or(b.Title, b.Cause, b.Heading(), string(b.Signature))
-}
-
 // ask finds out whether the target has a bug, and returns a line that says so.
-func (r *replayer) ask(ctx context.Context, target bugs.Replayer, b *bugs.Bug) string {
-	var effort bugs.Effort
+func (r *replayer) ask(ctx context.Context, target *bugs.Target, b *bugs.Bug) string {
+	times := 0
 	if r.cmd.Flags().Changed("times") {
-		effort.Times = r.opt.times
+		times = r.opt.times
 	}
-	r.replayed = new(bugs.Replay(ctx, target, b, effort))
-	name := nameOfBug(b)
-	switch {
-	case r.replayed.Shows():
-		name = cmp.Or(name, r.replayed.Shown.Title)
-	case r.replayed.Present == bugs.Unknown && r.replayed.Other != nil:
-		name = r.replayed.Other.Title
-	}
-	if name == "" || evidence.OmitsShipped() {
-		return replay.Sentence(r.replayed)
-	}
-	return safetext.Line(replay.Sentence(r.replayed) + ": " + name)
+	r.replayed = target.Replay(ctx, b, times)
+	return r.replayed.Line()
 }
 
 // replayEach replays every reproducer of a bug's folder until one fails. Any other arguments are replayed as they are.
@@ -114,8 +105,8 @@ func (r *replayer) demandTarget(file string) error {
 		return nil
 	}
 	b, err := bugs.ReadFile(file)
-	if err != nil || b.First == "" || strings.Contains(b.First, ", "+bundled.Product) {
+	if err != nil || b.FirstSeen == "" || strings.Contains(b.FirstSeen, ", "+bundled.Product) {
 		return err
 	}
-	return fmt.Errorf("name the server to test, as in --target cmd:./my-server; this bug was found on %s", b.First)
+	return fmt.Errorf("name the server to test, as in --target cmd:./my-server; this bug was found on %s", b.FirstSeen)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -26,9 +27,9 @@ import (
 // regressionTests are the traces, schedules and bugs among the arguments of run.
 type regressionTests struct {
 	from *cobra.Command
-	list []*saved
-	// problems has a line for each record that cannot be read.
-	problems []string
+	list []*replay.Saved
+	// unreadable names the records that cannot be read.
+	unreadable error
 }
 
 // take returns the other arguments. The folder of a bug or a finding stands for its reproducer, and a collection for those of its fixed bugs.
@@ -44,15 +45,15 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 				patterns = append(patterns, file)
 				continue
 			}
-			s, err := findSaved([]string{file}, r.from.Flags().Changed("target"))
+			s, err := replay.FindSaved([]string{file}, r.from.Flags().Changed("target"), replayFlags)
 			if s == nil && err == nil {
-				s = &saved{Saved: replay.Saved{File: file}}
+				s = &replay.Saved{File: file}
 				s.Bug, err = bugs.ReadFile(file)
 			}
 			if err != nil {
 				return nil, err
 			}
-			taken := slices.ContainsFunc(r.list, func(old *saved) bool { return old.File == s.File }) // a duplicate also comes with its bug
+			taken := slices.ContainsFunc(r.list, func(old *replay.Saved) bool { return old.File == s.File }) // a duplicate also comes with its bug
 			if shard.Index == 0 && !taken {
 				r.list = append(r.list, s)
 			}
@@ -62,21 +63,16 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 }
 
 func (r *regressionTests) filesOf(arg, out string) ([]string, error) {
-	if bugs.IsFolder(arg) {
-		if files := bugs.Reproducers(arg); files != nil {
-			return files, nil
-		}
+	files, err := bugs.Tests(arg)
+	switch {
+	case files != nil:
+		r.unreadable = errors.Join(r.unreadable, err)
+		return files, nil
+	case err != nil:
+		return nil, err
 	}
-	if bugs.Folders(arg) == nil {
-		file, err := replay.FileOf(arg, out)
-		return []string{file}, err
-	}
-	files, problems := bugs.FixedReproducers(arg)
-	if files == nil {
-		return nil, cmp.Or(unreadable(problems), fmt.Errorf("no bug in %s is fixed yet; to run an open one, name its folder", arg))
-	}
-	r.problems = append(r.problems, problems...)
-	return files, nil
+	file, err := replay.FileOf(arg, out)
+	return []string{file}, err
 }
 
 // mixesServers matches the header of a case that needs a live reference.
@@ -84,7 +80,7 @@ var mixesServers = lazyre.New(`(?m)^mixes:`)
 
 // needNoReference reports whether there are tests, and the run's own reference would add nothing to them.
 func (r *regressionTests) needNoReference() bool {
-	return r.list != nil && !slices.ContainsFunc(r.list, func(s *saved) bool { return mixesServers.Match(s.Bug.Text) })
+	return r.list != nil && !slices.ContainsFunc(r.list, func(s *replay.Saved) bool { return mixesServers.Match(s.Bug.Text) })
 }
 
 // parts runs the tests.
@@ -97,60 +93,55 @@ func (r *regressionTests) parts(ctx context.Context, suite *gate.Suite) (all []s
 		parts, err := run(ctx, suite, s)
 		all, problems = append(all, parts...), errors.Join(problems, err)
 	}
-	return all, errors.Join(problems, unreadable(r.problems))
+	return all, errors.Join(problems, r.unreadable)
 }
 
 // runBug fails if the target has a bug, whatever the reference does.
-func (r *regressionTests) runBug(ctx context.Context, suite *gate.Suite, s *saved) (_ []swarm.Part, err error) {
+func (r *regressionTests) runBug(ctx context.Context, suite *gate.Suite, s *replay.Saved) (_ []swarm.Part, err error) {
 	began := time.Now()
-	s.first = func(ctx context.Context, target bugs.Replayer) (done bool, _ error) {
-		if _, err := target.Read(ctx, s.File, s.Bug); err != nil {
-			return true, unreadable([]string{err.Error()})
+	s.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
+		if err := target.Validate(ctx, s.Bug); err != nil {
+			return true, err
 		}
-		s.replayed = new(bugs.Replay(ctx, target, s.Bug, bugs.Effort{}))
+		s.Replayed = target.Replay(ctx, s.Bug, 0)
 		return true, ctx.Err()
 	}
-	if s.fuzzer == nil {
-		_, err = s.first(ctx, fuzzing.CaseReplayer(suite))
+	if s.Fuzzer == "" {
+		_, err = s.First(ctx, fuzzing.CaseTarget(suite))
 	} else {
-		err = s.runAside(r.from, true, func(err error) error { return err })
+		err = runSavedQuietly(r.from, s, true, nil)
 	}
-	if s.replayed == nil || ctx.Err() != nil {
+	if s.Replayed == nil || ctx.Err() != nil {
 		return nil, err
 	}
-	res, failed := replay.AsTest(r.nameOf(s), s.Bug, s.replayed, suite.Baseline, began)
-	p := swarm.Part{Result: res}
-	if failed != nil {
-		p.Input, p.Page = s.Bug.Kind.File(), failed.Described()
+	var p swarm.Part
+	if p.Result, p.Page = s.Replayed.AsTest(r.nameOf(s), suite.Baseline, began); p.Page != nil {
+		p.Input = s.Bug.Kind.File()
 		p.Files = map[string][]byte{p.Input: s.Bug.Text}
-		p.Private = []int{res.Steps[0].Line} // any stored bug may have shipped
 	}
 	return []swarm.Part{p}, err
 }
 
 // runFile runs a trace or a schedule as a campaign, in which any failure counts. Unless two builds are compared, the reference excuses nothing.
-func (r *regressionTests) runFile(_ context.Context, suite *gate.Suite, s *saved) (parts []swarm.Part, err error) {
+func (r *regressionTests) runFile(_ context.Context, suite *gate.Suite, s *replay.Saved) (parts []swarm.Part, err error) {
 	began := time.Now()
-	collect := func(err error) error {
-		if s.summary == nil || s.summary.ExitCode == verdict.ExitUsage {
-			return err
-		}
-		parts, err = swarm.Parts(r.nameOf(s)+"/", s.summary, began)
-		if len(parts) > 1 && s.summary.ExitCode != verdict.ExitOK { // its other checks are no test that passes
+	collect := func(sum *campaign.Summary) (err error) {
+		parts, err = swarm.Parts(r.nameOf(s)+"/", sum, began)
+		if len(parts) > 1 && sum.ExitCode != verdict.ExitOK { // its other checks are no test that passes
 			parts = parts[1:]
 		}
 		return err
 	}
 	more := []string{"--fail-fast"}
 	if s.Bug.Kind == bugs.Trace {
-		more = append(more, "--execs", strconv.Itoa(s.Bug.Attempts()))
+		more = append(more, "--execs", strconv.Itoa(s.Bug.Attempts))
 	}
-	err = s.runAside(r.from, !suite.Pair, collect, more...)
+	err = runSavedQuietly(r.from, s, !suite.Pair, collect, more...)
 	return parts, err
 }
 
 // nameOf begins the names of a test's results. The id of a bug spells out its trigger, so a public run only numbers the bugs.
-func (r *regressionTests) nameOf(s *saved) string {
+func (r *regressionTests) nameOf(s *replay.Saved) string {
 	if s.Bug.ID != "" && evidence.HidesShipped(os.Getenv(stepSummary) != "") {
 		return fmt.Sprintf("saved/bug-%d", slices.Index(r.list, s)+1)
 	}

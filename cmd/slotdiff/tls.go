@@ -10,12 +10,10 @@ import (
 func tlsFlag(cmd *cobra.Command) *cobra.Command {
 	var on bool
 	cmd.Flags().BoolVar(&on, "tls", false, "use TLS on the client port, the bus and replication, with certificates of a throwaway CA")
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	beforeRun(cmd, func() {
 		if on {
 			cmd.SetContext(transport.With(cmd.Context(), transport.Trusted()))
 		}
-		return run(cmd, args)
-	}
+	})
 	return cmd
 }

@@ -1,39 +1,15 @@
 // Package bugs lets commands read and replay the folders of --bugs. Package fuzz/internal/tracker has their rules.
 //
+// Invariant: replay, --bisect, reduce and run all ask [Target.Replay] whether a bug is there, so they agree with a campaign.
+//
 // This package is an implementation detail of slotdiff and is not meant for import.
 package bugs
 
 import (
-	"context"
+	"cmp"
 
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-)
-
-type (
-	// Answer is [tracker.Answer].
-	Answer = tracker.Answer
-	// Replayer is [tracker.Replayer].
-	Replayer = tracker.Replayer
-	// Bug is [tracker.Bug].
-	Bug = tracker.Bug
-	// Collection is [tracker.Collection].
-	Collection = tracker.Collection
-	// Effort is [tracker.Effort].
-	Effort = tracker.Effort
-	// Reproducer is [tracker.Reproducer].
-	Reproducer = tracker.Reproducer
-	// Result is [tracker.Result].
-	Result = tracker.Result
-)
-
-// The answers to whether a target has a bug.
-const (
-	Yes     = tracker.Yes
-	No      = tracker.No
-	Unknown = tracker.Unknown
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
 // The kinds of reproducer.
@@ -49,12 +25,6 @@ const (
 	PageFile  = tracker.PageFile
 )
 
-// Load is [tracker.Load].
-func Load(dir string) (*Collection, error) { return tracker.Load(dir) }
-
-// Folders is [tracker.Folders].
-func Folders(dir string) (folders []string) { return tracker.Folders(dir) }
-
 // IsFolder is [tracker.IsFolder].
 func IsFolder(dir string) bool { return tracker.IsFolder(dir) }
 
@@ -64,26 +34,35 @@ func ReproducerIn(dir string) string { return tracker.ReproducerIn(dir) }
 // Reproducers is [tracker.Reproducers].
 func Reproducers(folder string) (files []string) { return tracker.Reproducers(folder) }
 
-// FixedReproducers is [tracker.FixedReproducers].
-func FixedReproducers(dir string) (files, problems []string) { return tracker.FixedReproducers(dir) }
-
 // KindOfFile is [tracker.KindOfFile].
 func KindOfFile(file string) tracker.Kind { return tracker.KindOfFile(file) }
 
-// ReadFile is [tracker.ReadFile].
-func ReadFile(file string) (*Bug, error) { return tracker.ReadFile(file) }
+// Bug is a saved reproducer with what is known about its failure.
+type Bug struct {
+	Kind tracker.Kind
+	Text []byte
+	// ID and FirstSeen come from the record in a bug's folder. They are empty for a file by itself.
+	ID, FirstSeen string
+	// Title is empty if the file does not say which failure it was saved for.
+	Title     string
+	Signature failure.Signature
+	// Seed may be changed before a replay.
+	Seed uint64
+	// Attempts is how many runs it may take to show the failure.
+	Attempts int
 
-// Replay is [tracker.Replay].
-func Replay(ctx context.Context, replayer Replayer, b *Bug, effort Effort) (r Result) {
-	return tracker.Replay(ctx, replayer, b, effort)
+	file   string
+	record *tracker.Bug
 }
 
-// ReplayerOf returns what runs the traces or the schedules of an engine until ctx ends. It is nil for an engine that reports cases.
-func ReplayerOf(ctx context.Context, eng campaign.Engine, opts triage.Options) Replayer {
-	if opts.Engine, _ = eng.(subject.Engine); opts.Engine == nil {
-		return nil
+// ReadFile reads a reproducer, and the record next to it if there is one.
+func ReadFile(file string) (*Bug, error) {
+	b, err := tracker.ReadFile(file)
+	if err != nil {
+		return nil, err
 	}
-	t := triage.New(opts)
-	context.AfterFunc(ctx, t.Stop)
-	return t.Bench()
+	return &Bug{
+		Kind: b.Kind, Text: b.Text, ID: b.ID, FirstSeen: b.First, Signature: b.Signature, Seed: b.Seed, Attempts: b.Attempts(),
+		Title: cmp.Or(b.Title, b.Cause, b.Heading(), string(b.Signature)), file: file, record: b,
+	}, nil
 }

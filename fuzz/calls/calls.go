@@ -1,24 +1,22 @@
 // Package calls lets generators of cases enumerate the calls of a server's commands. Package fuzz/internal/cmdgen does the work.
 //
+// Invariant: no result depends on the order in which a live server lists its commands, which is that of a hash table.
+//
 // This package is an implementation detail of slotdiff and is not meant for import.
 package calls
 
 import (
+	"maps"
+	"slices"
+	"strings"
+
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-type (
-	// Catalog is [cmdgen.Catalog].
-	Catalog = cmdgen.Catalog
-	// Command is [cmdgen.Command].
-	Command = cmdgen.Command
-	// Support is [cmdgen.Support].
-	Support = cmdgen.Support
-)
-
-// The kinds of command.
+// The kinds of command that [Catalog.PairRows] returns.
 const (
 	KindAdmin   = cmdgen.KindAdmin
 	KindExit    = cmdgen.KindExit
@@ -28,18 +26,104 @@ const (
 	KindReport  = cmdgen.KindReport
 )
 
-// Directives is [cmdgen.Directives].
-var Directives = cmdgen.Directives
+// Catalog has the commands of a server. Their names are in lower case, such as "config|get".
+type Catalog struct{ all *cmdgen.Catalog }
 
-// LoadCatalog is [cmdgen.LoadCatalog].
-func LoadCatalog() *Catalog { return cmdgen.LoadCatalog() }
+// Recorded returns the catalog of Redis 8.6.
+func Recorded() Catalog { return Catalog{cmdgen.LoadCatalog()} }
 
-// NewCatalog is [cmdgen.NewCatalog].
-func NewCatalog(table []commands.Info, documented []commands.Doc) *Catalog {
-	return cmdgen.NewCatalog(table, documented)
+// New returns a catalog from a server's replies to COMMAND and COMMAND DOCS.
+func New(table []commands.Info, docs []commands.Doc) Catalog {
+	return Catalog{cmdgen.NewCatalog(table, docs)}
 }
 
-// PairSupport is [cmdgen.PairSupport].
-func PairSupport(builds [2]*Catalog, lacks feature.Set) *Support {
-	return cmdgen.PairSupport(builds, lacks)
+// Names returns the names of all commands in order.
+func (c Catalog) Names() (names []string) {
+	for _, command := range c.sorted() {
+		names = append(names, command.LowerName())
+	}
+	return names
+}
+
+func (c Catalog) sorted() []*cmdgen.Command {
+	return slices.SortedFunc(maps.Values(c.all.ByName), func(a, b *cmdgen.Command) int { return strings.Compare(a.Name, b.Name) })
+}
+
+// Info returns the command with a name, or nil.
+func (c Catalog) Info(name string) *commands.Info {
+	if command := c.all.ByName[name]; command != nil {
+		return &command.Info
+	}
+	return nil
+}
+
+// Has reports whether the catalog has the command that a call begins with.
+func (c Catalog) Has(call []string) bool { return c.all.Named(call) != nil }
+
+// PairRows is [cmdgen.Command.PairRows] for a command of the catalog.
+func (c Catalog) PairRows(name string, hints []string) (kind string, row, long *matrix.Row) {
+	return c.all.ByName[name].PairRows(hints)
+}
+
+// RecordedRows returns a row of the matrix for each recorded command.
+func RecordedRows() (rows []*matrix.Row) {
+	all := cmdgen.LoadCatalog().All
+	for i := range all {
+		rows = append(rows, all[i].Row())
+	}
+	return rows
+}
+
+// NewRows returns the calls with keys that the recorded rows do not have.
+func (c Catalog) NewRows() (rows []*matrix.Row) {
+	for _, command := range c.sorted() {
+		if r := command.NewRow(); r != nil {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
+// RowsMissingFrom returns a row for each command with keys that the reference lacks.
+func (c Catalog) RowsMissingFrom(reference Catalog) (rows []*matrix.Row) {
+	for _, command := range c.sorted() {
+		if r := command.SpecifiedRow(); r != nil && reference.Info(command.Name) == nil {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
+// ForSwarm returns the commands from which the swarm draws. A server that lists none gets the recorded ones.
+func (c Catalog) ForSwarm() *cmdgen.Catalog {
+	if len(c.all.All) == 0 {
+		return cmdgen.LoadCatalog()
+	}
+	completeFlags(c.all)
+	return c.all
+}
+
+// completeFlags adds what a table in the form before Redis 7 does not say: which commands work on keys, and which block.
+func completeFlags(catalog *cmdgen.Catalog) {
+	if get := catalog.ByName["get"]; get == nil || get.Keyed {
+		return
+	}
+	for name, c := range catalog.ByName {
+		if recorded := cmdgen.LoadCatalog().ByName[name]; recorded != nil {
+			c.Keyed, c.Blocks = recorded.Keyed, recorded.Blocks
+		} else {
+			c.Keyed = c.FirstKey != 0
+		}
+	}
+}
+
+// ForHistories returns the commands and encoding limits that fuzz cases may use on two servers. isShared reports whether both have a directive.
+func ForHistories(a, b Catalog, lacks feature.Set, isShared func(directive string) bool) *cmdgen.Support {
+	sup := cmdgen.PairSupport([2]*cmdgen.Catalog{a.all, b.all}, lacks)
+	for _, d := range cmdgen.Directives {
+		if isShared(d.Name) && d.Name != "appendonly" { // it forks, as a migration does
+			sup.Directives = append(sup.Directives, d)
+		}
+	}
+	return sup
 }

@@ -127,8 +127,8 @@ func builtInSeeds(reference oracle.Driver) ([]*scenario.Case, error) {
 	return append(cases, own...), err
 }
 
-// CaseReplayer runs the cases of bugs on the servers of a run.
-func CaseReplayer(suite *gate.Suite) bugs.Replayer {
+// CaseTarget runs the cases of bugs on the servers of a run.
+func CaseTarget(suite *gate.Suite) *bugs.Target {
 	env := EnvOf(suite)
-	return triage.New(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()}).Bench()
+	return bugs.TargetForCases(triage.Options{Oracle: env.Oracle, Target: env.Target, Probed: env.Probed()})
 }

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cluster"
 	"github.com/slotdiff/slotdiff/fuzz/schedule"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -24,6 +26,30 @@ type Saved struct {
 	Fuzzer string
 	// Recorded are the flags that come with the file. The user's override them.
 	Recorded []Flag
+	// First, if not nil, is called once the fuzzer's servers are open. If it returns done, no campaign runs.
+	First func(context.Context, *bugs.Target) (done bool, err error)
+	// Replayed is the result of a replay by First, or nil.
+	Replayed *bugs.Result
+}
+
+// IsReplayedFirst reports whether there is a call of First before the campaign. s is nil for a campaign that draws its own inputs.
+func (s *Saved) IsReplayedFirst() bool { return s != nil && s.First != nil }
+
+// Prepare calls First, and fits the campaign to its result. If it returns done, no campaign may run. s may be nil.
+func (s *Saved) Prepare(ctx context.Context, eng campaign.Engine, opts *campaign.Options) (done bool, err error) {
+	if !s.IsReplayedFirst() {
+		return false, nil
+	}
+	target := bugs.TargetOf(ctx, eng, opts.Triage)
+	if target == nil {
+		return false, nil
+	}
+	done, err = s.First(ctx, target)
+	if opts.UntilFinding {
+		opts.Execs = s.Replayed.Episodes(opts.Execs)
+	}
+	lacksReference := opts.Triage.Oracle == nil && s.Fuzzer == "cluster"
+	return done || lacksReference, err
 }
 
 // FindSaved returns nil unless some arguments name a trace, a schedule, or a finding that has one and no case.
@@ -95,16 +121,6 @@ func FileOf(arg, dir string) (string, error) {
 	text, err := os.ReadFile(arg)
 	copied := filepath.Join(dir, "inputs", SafeName(filepath.Base(arg))+scenario.Ext)
 	return copied, errors.Join(err, os.MkdirAll(filepath.Dir(copied), 0o755), os.WriteFile(copied, text, 0o644))
-}
-
-// Episodes returns how many a campaign that stops at its first finding may run. If the bug has just shown in only some runs, those that
-// were asked for could all miss it, and the report would say that nothing was found.
-func Episodes(r *bugs.Result, asked uint64) uint64 {
-	if asked == 0 || !r.Shows() || r.Hits == r.Runs {
-		return asked
-	}
-	needed := (&bugs.Reproducer{Hits: r.Hits, Runs: r.Runs}).Attempts()
-	return max(asked, uint64(needed))
 }
 
 var oddInName = lazyre.New(`[^\w-]+`)

@@ -41,7 +41,7 @@ func (p *Phase) env() campaign.Env {
 	s := p.Suite
 	env := campaign.Env{
 		Oracle: s.Oracle, Target: s.Target, OnlyNew: true, Unrecorded: true, Baseline: s.Baseline,
-		Server: s.Probed.Server, Reference: s.Probed.Reference.Server, Hook: s.Probed.Hook, Change: p.Change, Bugs: new(bugs.Collection),
+		Server: s.Probed.Server, Reference: s.Probed.Reference.Server, Hook: s.Probed.Hook, Change: p.Change, Bugs: bugs.InMemory(false).ForCampaign(),
 	}
 	switch runsAlone := env.Hook == "" && env.Reference.Lacks&(feature.Admin|feature.Meet) != 0; {
 	case p.followsCases():

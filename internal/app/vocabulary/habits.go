@@ -47,10 +47,10 @@ func sessionOf(ctx context.Context, n oracle.Node) session {
 var bullet = lazyre.New(`^\s+\* ([A-Z][A-Z-]+)$`)
 
 // hintsOf returns the words that HELP lists below each subcommand.
-func hintsOf(do session, catalog *calls.Catalog) map[string][]string {
+func hintsOf(do session, catalog calls.Catalog) map[string][]string {
 	hints := map[string][]string{}
-	for _, c := range sorted(catalog) {
-		container, isHelp := strings.CutSuffix(c.Name, "|help")
+	for _, command := range catalog.Names() {
+		container, isHelp := strings.CutSuffix(catalog.Info(command).Name, "|help")
 		if !isHelp {
 			continue
 		}
@@ -76,11 +76,12 @@ var (
 // modesOf returns a call for each state into which one command can bring a connection, as CLIENT INFO shows it.
 func modesOf(do session, t tables) (modes []string) {
 	info, seen := []string{"CLIENT", "INFO"}, map[string]bool{"": true}
-	for _, c := range sorted(t.catalog) {
-		if c.Keyed {
+	for _, name := range t.catalog.Names() {
+		c := t.catalog.Info(name)
+		if len(c.KeySpecs) > 0 {
 			continue
 		}
-		kind, r, _ := c.PairRows(t.hints[c.Name])
+		kind, r, _ := t.catalog.PairRows(name, t.hints[c.Name])
 		if kind != calls.KindKeyless || !r.Has(matrix.Alone) || r.Name == "RESET" || r.Name == "HELLO" {
 			continue
 		}

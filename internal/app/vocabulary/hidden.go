@@ -20,7 +20,7 @@ func askBoth(ctx context.Context, builds [2]oracle.Driver) (both [2]tables, ok b
 	}
 	guesses := hiddenNames(builds[:]...)
 	both = [2]tables{ask(ctx, builds[0], withHabits, guesses...), ask(ctx, builds[1], withHabits, guesses...)}
-	return both, len(both[0].catalog.All)+len(both[1].catalog.All) > 0
+	return both, len(both[0].catalog.Names())+len(both[1].catalog.Names()) > 0
 }
 
 // hiddenNames returns the names that may be directives of the programs on some servers' command lines.

@@ -61,9 +61,9 @@ func Sheets(ctx context.Context, builds [2]oracle.Driver, lacks feature.Set, pre
 
 // kindsOf returns the rows of each kind that sheets.txt names.
 func kindsOf(both [2]tables) map[string][]*matrix.Row {
-	kinds, names := map[string][]*matrix.Row{"text": textRows(both)}, maps.Clone(both[0].catalog.ByName)
-	maps.Copy(names, both[1].catalog.ByName)
-	for _, name := range slices.Sorted(maps.Keys(names)) {
+	kinds, names := map[string][]*matrix.Row{"text": textRows(both)}, slices.Concat(both[0].catalog.Names(), both[1].catalog.Names())
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
 		kind, r, long := rowsOf(name, both)
 		add := func(kind string, r *matrix.Row, wanted bool) {
 			if wanted && (r.Calls != nil || r.Held != "") {
@@ -100,15 +100,14 @@ func kindsOf(both [2]tables) map[string][]*matrix.Row {
 	return kinds
 }
 
-// rowsOf is [calls.Command.PairRows] with the calls of both builds. Where they disagree about the kind, the more careful one counts.
+// rowsOf is [calls.Catalog.PairRows] with the calls of both builds. Where they disagree about the kind, the more careful one counts.
 func rowsOf(name string, both [2]tables) (kind string, r, long *matrix.Row) {
 	care := []string{calls.KindKeyless, calls.KindKeyed, calls.KindReport, calls.KindAdmin, calls.KindExit, calls.KindHeld}
 	for _, t := range both {
-		c := t.catalog.ByName[name]
-		if c == nil {
+		if t.catalog.Info(name) == nil {
 			continue
 		}
-		ownKind, own, ownLong := c.PairRows(t.hints[name])
+		ownKind, own, ownLong := t.catalog.PairRows(name, t.hints[name])
 		switch {
 		case r == nil || slices.Index(care, ownKind) > slices.Index(care, kind):
 			kind, r, long = ownKind, own, ownLong

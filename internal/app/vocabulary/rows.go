@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/fuzz/calls"
@@ -20,16 +19,16 @@ func Extend(ctx context.Context, reference, target oracle.Driver, cases []*scena
 	if !slices.ContainsFunc(cases, endsInRow) {
 		return cases
 	}
-	known, added := calls.LoadCatalog(), []*matrix.Row(nil)
+	known, added := calls.Recorded(), []*matrix.Row(nil)
 	if reference != nil {
 		if theirs := ask(ctx, reference, withCatalog); theirs.commands.err == nil {
 			known = theirs.catalog
-			added = append(newCalls(known), newDirectives(theirs.directives.names)...)
+			added = append(known.NewRows(), newDirectives(theirs.directives.names)...)
 		}
 	}
 	if target != reference {
 		if ours := ask(ctx, target, withCatalog); ours.commands.err == nil {
-			added = append(added, specified(ours.catalog, known)...)
+			added = append(added, ours.catalog.RowsMissingFrom(known)...)
 		}
 	}
 	cases = slices.Clone(cases)
@@ -47,36 +46,11 @@ func endsInRow(c *scenario.Case) bool {
 	return !c.Loose && len(steps) > 0 && matrix.IsRow(steps[len(steps)-1])
 }
 
-// sorted returns the commands of a live server, which lists them in the order of a hash table.
-func sorted(c *calls.Catalog) []*calls.Command {
-	return slices.SortedFunc(maps.Values(c.ByName), func(a, b *calls.Command) int { return strings.Compare(a.Name, b.Name) })
-}
-
-// newCalls returns the calls with keys that the recorded rows do not have.
-func newCalls(reference *calls.Catalog) (rows []*matrix.Row) {
-	for _, c := range sorted(reference) {
-		if r := c.NewRow(); r != nil {
-			rows = append(rows, r)
-		}
-	}
-	return rows
-}
-
 func newDirectives(names set) (rows []*matrix.Row) {
 	recorded := commands.Directives()
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		if plainName.MatchString(name) && !slices.Contains(recorded, name) {
 			rows = append(rows, matrix.Directive(name))
-		}
-	}
-	return rows
-}
-
-// specified returns a row for each command with keys that only the target has.
-func specified(target, reference *calls.Catalog) (rows []*matrix.Row) {
-	for _, c := range sorted(target) {
-		if r := c.SpecifiedRow(); r != nil && reference.ByName[c.Name] == nil {
-			rows = append(rows, r)
 		}
 	}
 	return rows

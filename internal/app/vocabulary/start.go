@@ -26,7 +26,7 @@ func startOf(both [2]tables, predated checks.Set) string {
 	}
 	var lacking []string
 	for _, command := range used.Lasting(nil) {
-		inBoth := both[0].catalog.Named(command) != nil && both[1].catalog.Named(command) != nil
+		inBoth := both[0].catalog.Has(command) && both[1].catalog.Has(command)
 		if !inBoth && !slices.Contains(lacking, command[0]) {
 			lacking = append(lacking, command[0])
 		}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -15,12 +14,7 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.S
 	guesses := append(hiddenNames(drivers...), "rdb-key-save-delay", "key-load-delay", "loading-process-events-interval-bytes")
 	for _, d := range drivers {
 		t := ask(ctx, d, withBounds, guesses...)
-		s := &swarm.Server{Driver: d, Catalog: t.catalog, Hints: t.hints, Directives: map[string]swarm.Directive{}}
-		if len(s.Catalog.All) == 0 {
-			s.Catalog = calls.LoadCatalog()
-		} else {
-			completeFlags(s.Catalog)
-		}
+		s := &swarm.Server{Driver: d, Catalog: t.catalog.ForSwarm(), Hints: t.hints, Directives: map[string]swarm.Directive{}}
 		for name, value := range members(t.directives.reply) {
 			if c := t.choices[name]; plainName.MatchString(name) {
 				s.Directives[name] = swarm.Directive{Default: string(value.Str), Others: c.others, AtStart: c.atStart, Bounds: t.bounds[name]}
@@ -34,18 +28,4 @@ func ForSwarm(ctx context.Context, drivers ...oracle.Driver) (servers []*swarm.S
 		servers = append(servers, s)
 	}
 	return servers
-}
-
-// completeFlags adds what a table in the form before Redis 7 does not say: which commands work on keys, and which block.
-func completeFlags(catalog *calls.Catalog) {
-	if get := catalog.ByName["get"]; get == nil || get.Keyed {
-		return
-	}
-	for name, c := range catalog.ByName {
-		if recorded := calls.LoadCatalog().ByName[name]; recorded != nil {
-			c.Keyed, c.Blocks = recorded.Keyed, recorded.Blocks
-		} else {
-			c.Keyed = c.FirstKey != 0
-		}
-	}
 }

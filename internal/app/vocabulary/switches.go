@@ -152,7 +152,7 @@ var migrations = map[string]*migration{
 // migrationOf returns the way that both builds have, or nil.
 func migrationOf(both [2]tables) *migration {
 	for _, name := range slices.Sorted(maps.Keys(migrations)) {
-		if both[0].catalog.ByName[name] != nil && both[1].catalog.ByName[name] != nil {
+		if both[0].catalog.Info(name) != nil && both[1].catalog.Info(name) != nil {
 			return migrations[name]
 		}
 	}

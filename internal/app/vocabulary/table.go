@@ -54,7 +54,11 @@ func withAdmins(table []commands.Info) []commands.Info {
 	}
 	out := slices.Clone(table)
 	for i, c := range out {
-		if recorded := calls.LoadCatalog().ByName[c.Name]; recorded == nil && c.FirstKey == 0 || recorded != nil && isAdmin(recorded.Info) {
+		admin := c.FirstKey == 0
+		if recorded := calls.Recorded().Info(c.Name); recorded != nil {
+			admin = isAdmin(*recorded)
+		}
+		if admin {
 			out[i].Flags = append(slices.Clip(c.Flags), "admin")
 		}
 	}
@@ -64,11 +68,11 @@ func withAdmins(table []commands.Info) []commands.Info {
 // withSubcommands adds the recorded subcommands of each command for which a server lists none, as Redis did before 7.0.
 func withSubcommands(table []commands.Info) []commands.Info {
 	out := slices.Clone(table)
-	for _, sub := range calls.LoadCatalog().All {
+	for _, sub := range commands.Table() {
 		container, _, isSub := strings.Cut(sub.Name, "|")
 		if at := slices.IndexFunc(table, func(c commands.Info) bool { return c.Name == container && !c.Container }); isSub && at >= 0 {
 			out[at].Container = true
-			out = append(out, sub.Info)
+			out = append(out, sub)
 		}
 	}
 	return out

@@ -37,7 +37,7 @@ type listing struct {
 // tables is what a server says about itself.
 type tables struct {
 	commands, directives listing
-	catalog              *calls.Catalog // nil unless it was asked for
+	catalog              calls.Catalog // zero unless it was asked for
 	// These are what withHabits adds.
 	hints   map[string][]string
 	modes   []string
@@ -97,7 +97,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 	ctx = register.Probing(ctx, "the probe of commands and directives", func(ctx context.Context, d oracle.Driver) { ask(ctx, d, level, guesses...) })
 	n, err := feature.Start(ctx, d, oracle.NodeSpec{Name: "probe", Shared: true})
 	if err != nil {
-		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: calls.NewCatalog(nil, nil)}
+		return tables{commands: listing{err: err}, directives: listing{err: err}, catalog: calls.New(nil, nil)}
 	}
 	defer func() { _ = n.Stop() }() // the driver's Close reports what is left
 	list := func(collect func(set, []resp.Value), request ...string) listing {
@@ -124,7 +124,7 @@ func ask(ctx context.Context, d oracle.Driver, level detail, guesses ...string) 
 		if level >= withHabits {
 			table = withSubcommands(withAdmins(table))
 		}
-		t.catalog = calls.NewCatalog(table, readDocs(docs.reply))
+		t.catalog = calls.New(table, readDocs(docs.reply))
 	}
 	if level >= withHabits {
 		do := sessionOf(ctx, n)

@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
@@ -34,7 +35,7 @@ func run(root string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(root, rowsFile), []byte(matrix.Format(rows())), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(root, rowsFile), []byte(matrix.Format(calls.RecordedRows())), 0o644); err != nil {
 		return err
 	}
 	for _, f := range files {
@@ -63,7 +64,7 @@ func generate(root string, table []commands.Info, docs []commands.Doc) ([]file, 
 	for _, fam := range families(table, docs) {
 		cases = append(cases, fam.build())
 	}
-	for _, c := range append(cases, sheets(rows())...) {
+	for _, c := range append(cases, sheets(calls.RecordedRows())...) {
 		old, err := os.ReadFile(filepath.Join(root, "cases", filepath.FromSlash(c.Path)))
 		switch {
 		case err == nil:

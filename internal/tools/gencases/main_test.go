@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/fuzz/calls"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
@@ -40,7 +41,7 @@ func TestCasesAreCurrent(t *testing.T) {
 		}
 		have = append(have, found...)
 	}
-	if string(setuptest.Read(t, filepath.Join(root, rowsFile))) != matrix.Format(rows()) {
+	if string(setuptest.Read(t, filepath.Join(root, rowsFile))) != matrix.Format(calls.RecordedRows()) {
 		t.Errorf("%s is not what the table gives: go run ./internal/tools/gencases, then slotdiff record", rowsFile)
 	}
 	slices.Sort(want)

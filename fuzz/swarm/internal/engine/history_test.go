@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
@@ -109,12 +110,12 @@ func (h *history) night(e *Engine, build string) map[string]tracker.Status {
 	for _, f := range h.faults {
 		f.present = f.present != (h.random.IntN(3) == 0)
 	}
-	bugs, err := tracker.Load(h.dir)
+	collection, err := tracker.Load(h.dir)
 	h.must(err)
-	bugs.Tests(build)
-	e.env.Bugs, e.register = bugs, register.New()
+	collection.Tests(build)
+	e.env.Bugs, e.register = collection, register.New()
 	tri := triageOf(e)
-	bugs.Review(h.Context(), tri.Bench())
+	collection.Review(h.Context(), tri.Bench())
 	for range 2 {
 		tr := traceOf(strings.Split(strings.Join(h.draw(4), " k a b,")+" k a b", ",")...)
 		if res, _ := e.target.Run(h.Context(), tr, drive.Options{}); res.Violations != nil {
@@ -125,12 +126,13 @@ func (h *history) night(e *Engine, build string) map[string]tracker.Status {
 		}
 	}
 	statuses := map[string]tracker.Status{}
-	for _, p := range bugs.News().Bugs {
+	for _, p := range collection.News().Bugs {
 		statuses[p.ID] = tracker.Status(p.Status)
 	}
-	h.must(bugs.Reported())
+	h.must(collection.Reported())
+	target := bugs.TargetOf(h.Context(), e, triage.Options{})
 	for _, folder := range tracker.Folders(h.dir) {
-		h.checkBug(tri.Bench(), folder, statuses[filepath.Base(folder)])
+		h.checkBug(target, folder, statuses[filepath.Base(folder)])
 	}
 	h.checkCollection()
 	return statuses
@@ -144,7 +146,7 @@ func (h *history) must(err error) {
 }
 
 // checkBug holds the night's status, which is empty for a bug that was fixed earlier, against the faults and against the other commands.
-func (h *history) checkBug(bench tracker.Replayer, folder string, status tracker.Status) {
+func (h *history) checkBug(target *bugs.Target, folder string, status tracker.Status) {
 	answers := map[tracker.Answer]bool{}
 	for i, file := range tracker.Reproducers(folder) {
 		b, err := tracker.ReadFile(file)
@@ -164,7 +166,7 @@ func (h *history) checkBug(bench tracker.Replayer, folder string, status tracker
 			want = tracker.Unknown
 		}
 		answers[want] = true
-		h.checkCommands(bench, b, want)
+		h.checkCommands(target, file, want)
 	}
 	isFixed, allPass := status == "" || status == tracker.Fixed, !answers[tracker.Yes] && !answers[tracker.Unknown]
 	if isFixed && answers[tracker.Yes] || status != "" && isFixed != allPass {
@@ -173,10 +175,12 @@ func (h *history) checkBug(bench tracker.Replayer, folder string, status tracker
 }
 
 // checkCommands asks as replay, replay --bisect and run do.
-func (h *history) checkCommands(bench tracker.Replayer, b *tracker.Bug, want tracker.Answer) {
-	r := tracker.Replay(h.Context(), bench, b, tracker.Effort{})
-	test, _ := replay.AsTest(b.ID, b, &r, nil, time.Time{})
-	got := fmt.Sprint(test.Verdict == verdict.Pass, replay.BisectCode(&r), " ", replay.Sentence(&r))
+func (h *history) checkCommands(target *bugs.Target, file string, want tracker.Answer) {
+	b, err := bugs.ReadFile(file)
+	h.must(err)
+	r := target.Replay(h.Context(), b, 0)
+	test, _ := r.AsTest(b.ID, nil, time.Time{})
+	got := fmt.Sprint(test.Verdict == verdict.Pass, replay.BisectCode(r), " ", r.Sentence())
 	prefix := map[tracker.Answer]string{
 		tracker.Yes: "false 1 the finding reproduces", tracker.No: "true 0 the finding does not", tracker.Unknown: "false 125 the finding could not",
 	}

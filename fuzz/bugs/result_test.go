@@ -1,4 +1,4 @@
-package replay_test
+package bugs
 
 import (
 	"context"
@@ -6,22 +6,23 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 func TestReplayOfAnIntermittentBugRunsUntilItHasAReport(t *testing.T) {
 	const asked = 4
-	shown := new(bugs.Bug)
-	for _, r := range []*bugs.Result{nil, {Runs: asked}, {Present: bugs.Yes, Shown: shown, Hits: asked, Runs: asked}} {
-		if got := replay.Episodes(r, asked); got != asked {
+	showing := func(hits int) *Result {
+		return &Result{seen: tracker.Result{Present: tracker.Yes, Shown: new(tracker.Bug), Hits: hits, Runs: asked}}
+	}
+	for _, r := range []*Result{nil, {seen: tracker.Result{Runs: asked}}, showing(asked)} {
+		if got := r.Episodes(asked); got != asked {
 			t.Errorf("%+v: %d episodes", r, got)
 		}
 	}
-	got := replay.Episodes(&bugs.Result{Present: bugs.Yes, Shown: shown, Hits: 2, Runs: asked}, asked)
+	got := showing(2).Episodes(asked)
 	if missed := math.Pow(0.5, float64(got)); missed > 0.01 {
 		t.Errorf("%d episodes miss a bug of every second run with a chance of %.2f", got, missed)
 	}
@@ -29,15 +30,17 @@ func TestReplayOfAnIntermittentBugRunsUntilItHasAReport(t *testing.T) {
 
 // racyTarget shows its bug in one attempt. The embedded methods are not needed.
 type racyTarget struct {
-	bugs.Replayer
+	tracker.Replayer
 	failsAt int
 }
 
-func (racyTarget) Read(_ context.Context, _ string, b *bugs.Bug) (*bugs.Bug, error) { return b, nil }
+func (racyTarget) Read(_ context.Context, _ string, b *tracker.Bug) (*tracker.Bug, error) {
+	return b, nil
+}
 
-func (r racyTarget) Show(_ context.Context, b *bugs.Bug, attempt int) (failures []*bugs.Bug, complete bool) {
+func (r racyTarget) Show(_ context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
 	if attempt == r.failsAt {
-		return []*bugs.Bug{b}, false
+		return []*tracker.Bug{b}, false
 	}
 	return nil, true
 }
@@ -53,9 +56,9 @@ func TestWhatARegressionTestMissesOfARareRace(t *testing.T) {
 		{100, 200, verdict.Pass, 1},
 		{5, -1, verdict.Pass, 0},
 	} {
-		b := &bugs.Bug{Signature: failure.Crash("in f"), Reproducer: bugs.Reproducer{Kind: bugs.Trace, Hits: 1, Runs: tc.oneIn}}
-		r := bugs.Replay(t.Context(), racyTarget{failsAt: tc.failsAt}, b, bugs.Effort{})
-		res, _ := replay.AsTest("race", b, &r, nil, time.Time{})
+		b := &tracker.Bug{Signature: failure.Crash("in f"), Reproducer: tracker.Reproducer{Kind: tracker.Trace, Hits: 1, Runs: tc.oneIn}}
+		target := &Target{racyTarget{failsAt: tc.failsAt}}
+		res, _ := target.Replay(t.Context(), &Bug{record: b}, 0).AsTest("race", nil, time.Time{})
 		if res.Verdict != tc.want || res.Counts().Facts[outcome.Undecided] != tc.undecided {
 			t.Errorf("%+v: %s with %v", tc, res.Verdict, res.Counts())
 		}
