@@ -14,8 +14,8 @@ import (
 
 // Case has the functions that rerun a case, so that the judge can rule on what it showed.
 type Case struct {
-	// Retries is the user's limit on the reruns that confirm a failure. Two builds get as many as their test needs. If it is zero, only
-	// the other side is asked.
+	// Retries is the user's limit on the reruns that confirm a failure. Two builds get as many as their test needs. If it is zero, only the other
+	// side is run.
 	Retries int
 	// Parallel is how many further runs may go on at once.
 	Parallel int
@@ -23,11 +23,11 @@ type Case struct {
 	Own bool
 	// Rerun repeats the case as it first ran, on fresh servers.
 	Rerun func(context.Context) *verdict.Result
-	// Reference runs it on the live reference alone, whose answers are then the oracle's. It is nil without one.
+	// Reference runs the case on the live reference alone, whose answers are then the oracle's. It is nil without a live reference.
 	Reference func(context.Context) *verdict.Result
 	// AsRecorded is set if the case was recorded from that reference, and is known to be stable on it.
 	AsRecorded bool
-	// Target runs it on the target alone, which only has to survive. It may be nil.
+	// Target runs the case on the target alone, which only has to survive. It may be nil.
 	Target func(context.Context) *verdict.Result
 	// Awaits reports whether the step on a line repeats a query until it gets the expected answer, and Sends whether it is a command
 	// with its reply. Both may be nil.
@@ -36,27 +36,27 @@ type Case struct {
 	Pair *Pair
 	// Confirmed reports whether another case has confirmed the cause with a key. It may be nil.
 	Confirmed func(key string) bool
-	// Register is that of the run. It may be zero.
+	// Register holds the failures of the whole run. It may be zero.
 	Register register.Register
 
 	reruns, references, targets pool
 	trials                      outcome.Trials
 	failed                      bool               // an observation counts against the target
-	masks                       map[int]noise.Mask // what has been hidden in all its runs, by line
+	masks                       map[int]noise.Mask // the noise that is masked in all runs of the case, by line
 }
 
 // Pair is what a case of two builds needs in addition.
 type Pair struct {
 	// Without returns the case without the input of some steps, or nil if that would not get any further.
 	Without func(steps []*verdict.Step) *Case
-	// Cells splits an answer to the step on a line into its cells. It is nil unless the case is a sheet, and returns nil unless
-	// the step is a row.
+	// Cells splits an answer to the step on a line into its cells. It is nil unless the case is a sheet (a table of independent calls), and
+	// returns nil unless the step is a row.
 	Cells func(line int, answer []string) [][]string
 	// Learn returns the mask for the reference's answers to the step on a line, and Hide applies it to that step of a result.
 	Learn func(line int, answers [][]string) noise.Mask
 	Hide  func(res *verdict.Result, line int, mask noise.Mask)
-	// Omit runs the case once without the steps on some lines, or without the input before the first. It returns nil if there is none to
-	// leave out.
+	// Omit runs the case once without the steps on some lines, or without the input before the first of them if before is set. It returns nil if
+	// there is nothing to leave out.
 	Omit func(ctx context.Context, lines []int, before bool) *verdict.Result
 	// Settle derives the verdict of a result from its steps.
 	Settle func(*verdict.Result)
@@ -76,7 +76,7 @@ type observation struct {
 	tally Tally
 }
 
-// place is the same for the observations that one ruling covers.
+// place returns a key that is equal for all observations that one ruling covers.
 func (o observation) place() string {
 	for _, side := range []verdict.Source{verdict.Target, verdict.Oracle} {
 		if f := o.failure(side); f.step != nil {
@@ -86,7 +86,7 @@ func (o observation) place() string {
 	return fmt.Sprint(o.step.Verdict, o.step.Line)
 }
 
-// observations lists what a run shows, the most serious first. What is inconclusive does not count if there is a failure.
+// observations lists the steps of a run that did not pass, the most serious first. Inconclusive steps are omitted if the run has a failure.
 func observations(r *verdict.Result) (out []observation) {
 	if !NotPassed(r) {
 		return nil
@@ -111,8 +111,8 @@ func observations(r *verdict.Result) (out []observation) {
 	return out
 }
 
-// Decide rules on a result, and returns the result that counts. Whatever else the further runs show gets a ruling too, so that nothing
-// hides behind what is excused.
+// Decide rules on a result, and returns the result that counts. Anything else that the reruns show gets a ruling too, so that an excused step
+// cannot hide another failure.
 func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Result {
 	c.Register = cmp.Or(c.Register, register.New())
 	if res := c.withoutAdded(ctx, first); res != nil {
@@ -126,7 +126,7 @@ func (c *Case) Decide(ctx context.Context, first *verdict.Result) *verdict.Resul
 	return res
 }
 
-// decide is [Case.Decide] without the repetitions.
+// decide rules on the case as it is. Unlike [Case.Decide], it never reruns the case with steps removed.
 func (c *Case) decide(ctx context.Context, first *verdict.Result) *verdict.Result {
 	c.reruns.results = []*verdict.Result{first}
 	res := c.confirmNew(ctx, c.ruleOnRuns(ctx))
@@ -134,13 +134,13 @@ func (c *Case) decide(ctx context.Context, first *verdict.Result) *verdict.Resul
 	return res
 }
 
-// ruleOnRuns rules on the observations of each run, those that the trials add included, until one stands.
+// ruleOnRuns rules on the observations of each run, including the runs that trials add, until it finds one that is not excused.
 func (c *Case) ruleOnRuns(ctx context.Context) *verdict.Result {
 	rulings := map[string]observation{}
 	var excused []observation
 	for done := map[*verdict.Result]bool{}; ; {
 		runs := c.reruns.results
-		if c.Pair == nil { // two builds repeat the case instead
+		if c.Pair == nil { // with two builds, decideRest handles the target-only runs
 			runs = slices.Concat(runs, c.targets.results)
 		}
 		at := slices.IndexFunc(runs, func(r *verdict.Result) bool { return !done[r] })
@@ -166,7 +166,7 @@ func (c *Case) ruleOnRuns(ctx context.Context) *verdict.Result {
 				}
 			case c.Pair == nil:
 				return stand(o)
-			case o.step.Verdict != verdict.Known && o.step.Verdict != verdict.Pass: // a baseline may accept it without its noise
+			case o.step.Verdict != verdict.Known && o.step.Verdict != verdict.Pass: // a baseline may accept the step once its noise is masked
 				stand(o)
 				fails, c.failed = true, true
 			}
@@ -177,7 +177,7 @@ func (c *Case) ruleOnRuns(ctx context.Context) *verdict.Result {
 	}
 }
 
-// stand returns the result of an observation that counts as it is. A crash of the target counts even if the reference failed too.
+// stand returns the result of an observation that is not excused. A crash of the target counts even if the reference failed too.
 func stand(o observation) *verdict.Result {
 	if o.failure(verdict.Target).step != nil && o.step.Verdict == verdict.OracleFault {
 		o.step.Verdict, o.step.Outcome, o.run.Verdict = verdict.Fail, "", verdict.Fail
@@ -190,7 +190,7 @@ func stand(o observation) *verdict.Result {
 	return o.run
 }
 
-// rule returns the outcome that excuses an observation or leaves it open. It returns "" if the observation stands.
+// rule returns the outcome that excuses an observation or leaves it open. It returns "" if the observation counts as it is.
 func (c *Case) rule(ctx context.Context, o observation) (outcome.Outcome, Tally) {
 	st, target, reference := o.step, o.failure(verdict.Target), o.failure(verdict.Oracle)
 	switch {
@@ -217,7 +217,7 @@ func (c *Case) rule(ctx context.Context, o observation) (outcome.Outcome, Tally)
 	}
 }
 
-// confirmedElsewhere reports whether an observation has a cause that another case has confirmed, and no other.
+// confirmedElsewhere reports whether an observation has unaccepted causes, and other cases have confirmed them all.
 func (c *Case) confirmedElsewhere(o observation) (confirmed bool) {
 	if o.failure(verdict.Oracle).step != nil {
 		return false
@@ -243,7 +243,7 @@ func bothAnswered(st *verdict.Step) bool {
 	return !st.Faulty() && st.Oracle != nil && st.Target != nil
 }
 
-// hasOpenCause reports whether a cause is not accepted, and belongs to the observed step. All belong to a failed set-up.
+// hasOpenCause reports whether a cause is not accepted, and belongs to the observed step. A failed set-up owns every cause.
 func (o observation) hasOpenCause(v *verdict.Cause) bool {
 	return v.Known == "" && (v.Line == o.step.Line || o.step.Verdict == verdict.Skip)
 }

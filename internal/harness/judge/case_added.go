@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// withoutAdded rules on a case once more without the inputs that only the target knows, if these are allowed and something else differs.
-// The builds have not done the same from there on, so only that result says whether old behavior has changed. It returns nil otherwise.
+// withoutAdded reruns and rules on a case without the inputs that only the target supports, if those are allowed and another step differs. The
+// builds' states diverge at such an input, so only this rerun shows whether existing behavior has changed. Otherwise it returns nil.
 func (c *Case) withoutAdded(ctx context.Context, first *verdict.Result) *verdict.Result {
 	var steps []*verdict.Step
 	var causes []verdict.Cause
@@ -44,7 +44,7 @@ func isAllowedInput(v *verdict.Cause) bool {
 	return v.Outcome == outcome.Added && v.AddedInput && v.Cell.Call == ""
 }
 
-// onlyDiffers reports whether a run fails for the target's answers alone.
+// onlyDiffers reports whether a run fails only because of different answers, with no failure of the target's servers.
 func onlyDiffers(r *verdict.Result) bool {
 	return r.Verdict == verdict.Fail && failures(r, verdict.Target) == nil
 }

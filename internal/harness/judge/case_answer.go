@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// asks reports whether the reference is asked about a different answer. One that has just answered as recorded need not be, and a final
-// snapshot has had its own trial.
+// asks reports whether the reference must be rerun to judge a different answer. That is unnecessary if it has just answered as recorded, and for a
+// final snapshot, which has had its own trial.
 func (c *Case) asks(st *verdict.Step) bool {
 	return c.Reference != nil && st.Line != 0 && (st.Oracle == nil || !c.AsRecorded)
 }
@@ -50,8 +50,8 @@ func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verd
 	return c.outcomeOf(o, t), t
 }
 
-// outcomeOf returns what becomes of an observation that the reference does not explain. Against an authority, one whose retries were cut
-// off stands.
+// outcomeOf returns the outcome of an observation that the reference does not explain, or "" if it counts against the target. Against an
+// authority, it also counts if the deadline cut its retries short.
 func (c *Case) outcomeOf(o observation, t Tally) outcome.Outcome {
 	switch {
 	case t.OutOfTime && c.Pair != nil:
@@ -66,7 +66,7 @@ func (c *Case) outcomeOf(o observation, t Tally) outcome.Outcome {
 	return t.Doubt()
 }
 
-// tryAnswer tries each cell in which the sides differ, or the whole answer, and returns the most serious ruling.
+// tryAnswer runs a trial for each cell in which the sides differ, or the whole answer, and returns the most serious ruling.
 func (c *Case) tryAnswer(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	line := o.step.Line
 	split := map[*verdict.Answer][][]string{}
@@ -110,8 +110,8 @@ func (c *Case) tryAnswer(ctx context.Context, o observation, shows func(*verdict
 	return c.keep(worst)
 }
 
-// aboutAnswer returns the question about a step's answer, without its reader. It takes as many reruns to excuse one as to blame it, because
-// the fields that do not vary are compared in those runs only. A sheet costs too much for that.
+// aboutAnswer returns the question about a step's answer; the caller sets its read function. Excusing an answer takes as many reruns as confirming
+// it, because the stable fields are compared only in those runs. A sheet is too expensive for that and gets fewer.
 func (c *Case) aboutAnswer(o observation) question {
 	about := Observation{Class: c.answerClass(), MustReturn: c.onlyLate(o.step)}
 	about.Exact = c.Pair != nil && c.Retries == 0 // the learned mask then decides, in hideNoise
@@ -122,7 +122,7 @@ func (c *Case) aboutAnswer(o observation) question {
 	return question{Observation: about, policy: c.policy(least), control: verdict.Oracle}
 }
 
-// answerClass returns that of a different answer. Against an authority, a case's answer only has to come again.
+// answerClass returns the class of a different answer. Against an authority, the answer only has to reproduce once.
 func (c *Case) answerClass() Class {
 	if c.Pair == nil {
 		return Broken
@@ -137,7 +137,8 @@ func (c *Case) cells(line int, a *verdict.Answer) [][]string {
 	return c.Pair.Cells(line, a.Lines)
 }
 
-// tryRecorded is for a step in which the target was held to the recording. Another answer is a failure, which the reference may share.
+// tryRecorded runs the trial for a step in which the target was compared with the recording. Its wrong answer is treated as a failure, which the
+// reference may share.
 func (c *Case) tryRecorded(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	shown := func(a *verdict.Answer) (s Shown) {
 		if got := a.Given(); got != nil && slices.Equal(got, o.step.Target.Given()) {
@@ -181,12 +182,12 @@ func (c *Case) mustBeStable(o observation) bool {
 	return c.Own && c.Pair == nil && o.step.Line != 0
 }
 
-// cutOffUnrefuted reports whether the time ran out before all retries had passed.
+// cutOffUnrefuted reports whether a trial ran out of time after a hit, or before all its retries had run.
 func (c *Case) cutOffUnrefuted(t Tally) bool {
 	return t.OutOfTime && (t.Hits > 0 || t.Runs < max(1, c.Retries))
 }
 
-// neverReturned reports whether an observation has stayed away for as many reruns as the policy asks for.
+// neverReturned reports whether an observation has failed to reproduce in as many reruns as the policy asks for.
 func (c *Case) neverReturned(t Tally) bool {
 	return (t.Ruling == Rare || c.Pair == nil) && t.Hits == 0
 }

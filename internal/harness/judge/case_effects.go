@@ -9,12 +9,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
-// maxOrigins is for how many steps of a case two builds look for effects.
+// maxOrigins limits the differing steps of a case whose effects on later steps are traced.
 const maxOrigins = 4
 
-// traceEffects finds the differences of a case that come from the same input as an earlier one, and sets their Origin. That changes no
-// outcome. The case runs without the first step that differs and the others in which its command does. It then runs without the input
-// before that step, which counts only if the step's own difference goes with it. A cell has keys of its own, so it is no effect.
+// traceEffects finds the differences of a case that come from the same input as an earlier one, and sets their Origin. That changes no outcome.
+// The case is rerun without the first differing step and the other differing steps of the same command. It is then rerun without the input before
+// that step, which counts only if the step's own difference disappears too. A cell of a sheet uses its own keys, so it is never an effect of an
+// earlier step.
 func (c *Case) traceEffects(ctx context.Context, res *verdict.Result) {
 	var open []*verdict.Cause
 	for i := range res.Causes {

@@ -21,7 +21,7 @@ type incident struct {
 	timing bool
 }
 
-// failures lists those of a side that no baseline accepts. Only two builds go on after the first.
+// failures lists a side's failures that no baseline accepts. Only a run of two builds continues after the first.
 func failures(r *verdict.Result, side verdict.Source) (out []incident) {
 	for i := range r.Steps {
 		st := &r.Steps[i]
@@ -77,12 +77,13 @@ func find(r *verdict.Result, side verdict.Source, signature failure.Signature) i
 	return first(failures(r, side), func(f incident) bool { return f.Failure == signature })
 }
 
-// failure returns that of a side in the observed step.
+// failure returns a side's failure in the observed step.
 func (o observation) failure(side verdict.Source) incident {
 	return first(failures(o.run, side), func(f incident) bool { return f.step == o.step })
 }
 
-// tryFailure tries a failure of the accused side. Of the failures of a side in a run, the one with its signature or at its step is read.
+// tryFailure runs the trial for a failure of the accused side. If a side fails several times in a rerun, the sample takes the failure with the
+// same signature, or else the one at the same step.
 func (c *Case) tryFailure(ctx context.Context, o observation, f incident, accused verdict.Source) Tally {
 	shown := func(r *verdict.Result, side verdict.Source) Shown {
 		got := find(r, side, f.Failure)
@@ -145,7 +146,7 @@ func (c *Case) ruleOnReference(ctx context.Context, o observation, f incident) (
 		return outcome.ReferenceStops, t
 	case f.Failure == failure.SetUp, t.vanished():
 		return outcome.Retried, t
-	case t.Ruling == Fixed && t.Controls == 0 && c.Target != nil: // every rerun has ended with the reference
+	case t.Ruling == Fixed && t.Controls == 0 && c.Target != nil: // the reference's failure has ended every rerun
 		c.targets.series(c.Target, nil)(ctx)
 		return outcome.Fixed, t
 	default:

@@ -8,11 +8,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// leastToCompare is in how many runs a value must have been seen to count as stable.
+// leastToCompare is the number of runs that must show a value for it to count as stable.
 const leastToCompare = 2
 
-// confirmNew has the differences confirmed that an update of a baseline is about to write. It returns the run that got furthest, because a
-// flaky set-up may have cut another one short. Every difference that was confirmed in any run is among its causes.
+// confirmNew confirms the differences that a baseline update is about to write. It returns the run that got furthest, because a flaky set-up may
+// have cut another one short. Every difference that was confirmed in any run is among its causes.
 func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Result {
 	if !slices.ContainsFunc(res.Causes, func(v verdict.Cause) bool { return v.New }) && res.Flaky() == "" {
 		return res
@@ -32,7 +32,7 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 			masks := len(c.masks)
 			shows := func(r *verdict.Result) bool { return indexOf(r.Causes, *v) >= 0 }
 			o := observation{run: run, step: stepAt(run, v.Line)}
-			// What comes again at once needs no more proof: the user reviews it. A missing feature has no step.
+			// A difference that reproduces at once needs no more proof: the user reviews it. A missing feature has no step.
 			again := func(r *verdict.Result) bool {
 				return shows(r) && (c.Pair == nil || slices.Equal(stepAt(r, v.Line).Want, o.step.Want))
 			}
@@ -40,7 +40,7 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 			if hasStep && c.retry(ctx, o, 1, again).Ruling != Confirmed && !c.mayBeRightByChance(v) {
 				o.ruled, o.tally = c.ruleOnAnswer(ctx, o, shows)
 			}
-			if len(c.masks) > masks { // the step has other causes without its noise
+			if len(c.masks) > masks { // masking the noise has changed the step's causes
 				j, confirmed = -1, slices.DeleteFunc(confirmed, func(old verdict.Cause) bool { return old.Line == o.step.Line })
 				continue
 			}
@@ -76,7 +76,8 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 	return res
 }
 
-// mayBeRightByChance reports whether a difference from an authority need not come again to be written: a random order is often the right one.
+// mayBeRightByChance reports whether a difference from an authority is written to the baseline even if it does not reproduce: a random order is
+// often the right one.
 func (c *Case) mayBeRightByChance(v *verdict.Cause) bool { return v.Reordered && c.Pair == nil }
 
 // indexOf finds the same difference in the same step, whatever its values.
@@ -86,7 +87,7 @@ func indexOf(causes []verdict.Cause, v verdict.Cause) int {
 	})
 }
 
-// supersedes reports whether a rerun has passed more steps than a result that has nothing else to show.
+// supersedes reports whether the rerun best should replace res: both pass, res is not flaky, and best has run more steps.
 func supersedes(best, res *verdict.Result) bool {
 	clean := !NotPassed(res) && res.Flaky() == ""
 	return clean && !NotPassed(best) && len(best.Steps) > len(res.Steps)

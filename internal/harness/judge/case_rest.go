@@ -15,7 +15,7 @@ import (
 // frequentFailure is how often an inherited failure may end a case or a repetition before cases stop trying to get past it.
 const frequentFailure = 50
 
-// decideRest repeats a case until nothing is left of it, and returns its result with what the repetitions add.
+// decideRest repeats a case without its blocking steps until every other step is compared, and merges the repetitions into its result.
 func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Result {
 	cases := []*Case{c}
 	for last := res; ctx.Err() == nil && !c.endsInFrequentFailure(last); {
@@ -52,7 +52,7 @@ func (c *Case) copySettingsTo(next *Case) *Case {
 	return next
 }
 
-// endsInFrequentFailure reports whether a run has ended with a crash or a hang that both builds have all the time. A sheet goes on regardless,
+// endsInFrequentFailure reports whether a run has ended with a crash or a hang that both builds hit frequently. A sheet goes on regardless,
 // because it does not repeat its earlier rows.
 func (c *Case) endsInFrequentFailure(r *verdict.Result) bool {
 	return r.Grids == nil && slices.ContainsFunc(slices.Concat(failures(r, verdict.Target), failures(r, verdict.Oracle)), func(f incident) bool {
@@ -83,7 +83,7 @@ func (c *Case) decideAlone(ctx context.Context, res *verdict.Result) *verdict.Re
 	return nil
 }
 
-// blockingSteps returns the step that has ended a run, or else the excused differences because of which its final state was not judged.
+// blockingSteps returns the step that has ended a run, or else the excused differences that kept its final state from being judged.
 func blockingSteps(r *verdict.Result) (out []*verdict.Step) {
 	for i := range r.Steps {
 		switch st := &r.Steps[i]; {
@@ -101,7 +101,7 @@ func blockingSteps(r *verdict.Result) (out []*verdict.Step) {
 	return []*verdict.Step{&r.Steps[len(r.Steps)-1]}
 }
 
-// nameRuling marks the causes of a failure that is inherited or fixed, so that they stay apart from those that stand.
+// nameRuling marks the causes of a failure that is inherited or fixed, to distinguish them from those that count against the target.
 func nameRuling(res *verdict.Result, st *verdict.Step) {
 	if !st.Outcome.IsInherited() && !st.Outcome.IsFixed() {
 		return
@@ -113,8 +113,8 @@ func nameRuling(res *verdict.Result, st *verdict.Step) {
 	}
 }
 
-// join returns a result with the steps that only its repetition got to, or in which only that has failed. The evidence is that of the
-// first one to fail.
+// join merges a repetition into the first result: it adds the steps that only the repetition reached or failed. The evidence comes from the first
+// of the two runs to fail.
 func join(first, next *verdict.Result) *verdict.Result {
 	out := *next
 	if stands(first) || !stands(next) {
@@ -147,7 +147,7 @@ func join(first, next *verdict.Result) *verdict.Result {
 	return &out
 }
 
-// missesSteps reports whether a case has steps that did not run, for no reason of their own.
+// missesSteps reports whether a case has steps that did not run because an earlier step failed or was excused.
 func missesSteps(r *verdict.Result) bool {
 	steps := r.Counts().Steps
 	return steps[outcome.AfterFailure]+steps[outcome.AfterExcuse] > 0
@@ -156,7 +156,7 @@ func missesSteps(r *verdict.Result) bool {
 // stands reports whether a result has a failure that nothing excuses.
 func stands(r *verdict.Result) bool { return r.Counts().Has(outcome.Different) }
 
-// stoppedByReference reports whether the repetitions have not got past what the reference fails or varies in. left are the blocking steps.
+// stoppedByReference reports whether the repetitions could not get past a step on which the reference fails or varies. left holds the blocking steps.
 func stoppedByReference(res *verdict.Result, left []*verdict.Step) bool {
 	if left == nil {
 		return res.Ruling() != "" && missesSteps(res)
@@ -166,7 +166,7 @@ func stoppedByReference(res *verdict.Result, left []*verdict.Step) bool {
 
 // endedByLastStep reports whether a run could go on without its last step.
 func endedByLastStep(r *verdict.Result) bool {
-	if r.End != "" || r.NotRun || r.Unreached != "" { // it is complete, or has another reason
+	if r.End != "" || r.NotRun || r.Unreached != "" { // the run is complete, or stopped for another reason
 		return false
 	}
 	stops := slices.ContainsFunc(r.Causes, func(v verdict.Cause) bool { return v.Ends })

@@ -13,8 +13,8 @@ import (
 // maxQuoted is how many bytes of a step or an answer go into a message, which should stay one line.
 const maxQuoted = 200
 
-// excuse returns the result of a case in which nothing stands. An inherited or fixed failure keeps its evidence. Otherwise the run that
-// got furthest counts, with a mark at each step in which another one went wrong.
+// excuse returns the result of a case in which no observation counts against the target. An inherited or fixed failure keeps its evidence.
+// Otherwise the run that got furthest counts, with a mark at each step in which another one went wrong.
 func (c *Case) excuse(excused []observation) *verdict.Result {
 	if excused == nil {
 		return c.reruns.results[0]
@@ -65,7 +65,7 @@ func flaky(o outcome.Outcome) bool {
 	return o == outcome.Late || o == outcome.Unconfirmed || o == outcome.Rare || o == outcome.Retried
 }
 
-// mark notes in one run what became of an observation in another. If that run has no such step, it notes it for the final state.
+// mark copies to res the outcome of an observation from another run. If res has no such step, the outcome goes to its final state.
 func mark(res *verdict.Result, o observation) {
 	worse := func(old outcome.Outcome) bool {
 		return old == "" || o.ruled.Rule().Exit > old.Rule().Exit || o.ruled == outcome.Unconfirmed && old.Rule().NotNew
@@ -97,7 +97,7 @@ func (c *Case) reword(res *verdict.Result) *verdict.Result {
 		if c.Pair != nil && res.NotRun {
 			res.NotRun, res.Unreached = false, outcome.ReferenceStops
 		}
-		if (st.Line == 0 || c.Pair != nil) && st.Outcome == outcome.Varies { // it has kept no other step from being compared
+		if (st.Line == 0 || c.Pair != nil) && st.Outcome == outcome.Varies { // the step has kept no other step from being compared
 			st.Verdict, res.Verdict, res.Reason, res.Cause = verdict.Pass, verdict.Pass, "", ""
 			if len(res.Causes) > 0 {
 				res.Verdict = verdict.Known
@@ -147,7 +147,7 @@ func isExcusedSetUp(res *verdict.Result, st *verdict.Step) bool {
 	return res.NotRun && st.Verdict == verdict.Skip && st.Outcome != ""
 }
 
-// keepsVerdict reports whether reword leaves a step as it is: it has not failed, its failure stands, or both sides have it.
+// keepsVerdict reports whether reword leaves a step as it is: it has not failed, its failure is not excused, or both sides fail.
 func (c *Case) keepsVerdict(st *verdict.Step) bool {
 	unexcused := c.Pair != nil && st.Outcome == ""
 	return st.Verdict != verdict.Fail || unexcused || st.Outcome.IsInherited()

@@ -25,10 +25,11 @@ type question struct {
 	settled func() bool
 }
 
-// laterReruns limits the trials in a case that has failed. They decide nothing, and are often about racy effects of the first difference.
+// laterReruns limits the reruns of each trial in a case that has already failed. They cannot change its verdict, and are often about racy effects
+// of the first difference.
 const laterReruns = 12
 
-// policy returns the policy for a question. Two builds get at least so many reruns.
+// policy returns the policy for a question. least is the minimum number of reruns for two builds.
 func (c *Case) policy(least int) Policy {
 	if c.Pair == nil || c.Retries == 0 {
 		return Retrying(c.Retries)
@@ -60,7 +61,7 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 	}
 	in.Rerun = func(ctx context.Context) Sample {
 		r := rerun(ctx)
-		// A few runs that end before the answer are passed over, because they say nothing about it.
+		// A few runs that end before the answer are skipped, because they say nothing about it.
 		for left := roundSize; left > 0 && ctx.Err() == nil && c.endsBeforeAnswer(r, o); left-- {
 			r = rerun(ctx)
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
-// Facts rules on each difference of a final snapshot, so that a fact which always differs brings none with it that chance decides. The
-// case's runs must end with a snapshot. It returns the most serious ruling and the differences that are noise, and adds the trials to res.
+// Facts rules on each difference of a final snapshot, separately, so that a fact that always differs does not get a random one confirmed with it.
+// The case's runs must end with a snapshot. It returns the most serious ruling and the differences that are noise, and adds the trials to res.
 func (c *Case) Facts(ctx context.Context, res *verdict.Result, step *verdict.Step, all []state.Difference) (worst Tally, varying []state.Difference) {
 	o := observation{run: &verdict.Result{Steps: []verdict.Step{*step}}, step: step}
 	for i, d := range all {
@@ -65,8 +65,9 @@ func factsIn(differences []state.Difference) func(*verdict.Result) Sample {
 	}
 }
 
-// tryEnd is for a final snapshot that has failed in its run. Two builds have had their whole test there. An authority has had one round, which
-// is too little if the target always gives one side of its coin toss. It gets the rest here, once for each cause.
+// tryEnd runs the trial for a final snapshot that differs. With two builds, the run itself has completed the test. An authority has had only one
+// round, which is too few if it picks a value at random and the target always picks the same one. It gets its remaining runs here, once for each
+// cause.
 func (c *Case) tryEnd(ctx context.Context, o observation, shows func(*verdict.Result) bool) Tally {
 	if slices.ContainsFunc(o.run.Causes, func(v verdict.Cause) bool { return v.Line == 0 && v.Rates != "" }) {
 		return Tally{Ruling: Confirmed}
@@ -83,9 +84,10 @@ func (c *Case) tryEnd(ctx context.Context, o observation, shows func(*verdict.Re
 }
 
 // Fields rules on the filtered fields in which two builds differ in a result, and notes in known what has changed and what varies. The slower
-// build is always caught in a state that both only pass through, so a change must also show in late, which pauses before it looks.
+// build may always be caught in a transient state, so a change must also show in late, a variant of the case that pauses before it reads the
+// fields.
 func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fields, late *Case) {
-	varies := map[noise.Difference]bool{} // without their lines
+	varies := map[noise.Difference]bool{} // the keys have Line set to zero
 	for _, d := range known.Differences(res) {
 		anywhere := d
 		anywhere.Line = 0
@@ -103,7 +105,7 @@ func (c *Case) Fields(ctx context.Context, res *verdict.Result, known *noise.Fie
 			known.Change(d)
 		}
 	}
-	for _, r := range c.reruns.results { // what changes with time alone is no noise for the other cases
+	for _, r := range c.reruns.results { // not late's runs: a field that only changes over time is not noise for other cases
 		known.Learn(res, r)
 	}
 	res.Trials = append(res.Trials, c.trials...)

@@ -11,13 +11,14 @@ import (
 )
 
 const (
-	// countReruns is in how many reruns a counter must differ. Equal builds do that to one side with a chance of at most 1 in 48,620.
+	// countReruns is the number of reruns in which a counter must differ. Equal builds do so in a given direction with a probability of at most 1
+	// in 48,620.
 	countReruns = 9
-	// countMargin is how far the target's numbers must lie from the reference's, in spreads of the latter.
+	// countMargin is the minimum gap between the target's values and the reference's, in multiples of the reference's range.
 	countMargin = 2
 )
 
-// compareCounts is [Rule] for a number. A run has thousands that differ by chance, so the first rerun that does not show it ends the trial.
+// compareCounts is [Rule] for a counter. A run has thousands that differ by chance, so the first rerun that does not show the difference ends the trial.
 func (t *Table) compareCounts() (tally Tally, more Request) {
 	number := func(s Shown) float64 {
 		n, _ := strconv.ParseFloat(s.Answer[0], 64) // [Case.Count] has written it

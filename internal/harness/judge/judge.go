@@ -5,8 +5,9 @@
 // it may be published. [Case] turns the runs of a case into samples, and the rulings into its result. The package starts no server
 // and reads no case file, and what a mask or a baseline excuses never reaches it.
 //
-// A trial is the reruns of one input with their ruling. The accused side is the one that has failed or differed, and a control is a run
-// of the other side alone. An authority is a reference that is right by definition, unlike the first of two builds.
+// A trial is the reruns of one input with their ruling. A hit is a rerun that reproduces the observation. The accused side is the one that has
+// failed or differed, and a control is a run of the other side alone. An authority is a reference that is right by definition, unlike the first of
+// two builds.
 //
 // Invariant: a ruling depends only on its table and its policy, and a run that was cut short counts for neither side.
 package judge
@@ -20,14 +21,15 @@ import (
 
 // Input has the functions that repeat a case, an episode of packets or a schedule on fresh servers.
 type Input struct {
-	// Rerun runs it on both sides. Unless they are two builds, it may leave the side that is not accused to Control.
+	// Rerun runs the input on both sides. Unless they are two builds, it may leave the side that is not accused to Control.
 	Rerun func(ctx context.Context) Sample
-	// Control, if not nil, runs it on the side that is not accused; n counts the calls. If unstable is set, the accused side has changed
+	// Control, if not nil, runs the input on the side that is not accused; n counts the calls. If unstable is set, the accused side has changed
 	// its answer, and the control may disturb the timing to see whether that explains it.
 	Control func(ctx context.Context, n int, unstable bool) Sample
 	// Parallel is how many runs may go on at once.
 	Parallel int
-	// Slow is set if a run spends a long time waiting. Each round of two builds or of controls but the first then has at least Parallel runs.
+	// Slow is set if a run spends a long time waiting. After the first round, the reruns of two builds and the controls then come in rounds of at
+	// least Parallel runs.
 	Slow bool
 	// Settled, if not nil, reports whether another trial has made further runs needless.
 	Settled func() bool
@@ -36,7 +38,7 @@ type Input struct {
 	Name     string
 }
 
-// Pools reports whether the trial of an observation shares its counts with others, as that of a failure of the target does.
+// Pools reports whether the trial of an observation shares its counts with others. Only trials of the target's failures do.
 func (in Input) Pools(o Observation) bool {
 	return in.Register.Target != nil && !o.OfReference && o.Seen.Target.Failure != ""
 }

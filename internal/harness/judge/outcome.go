@@ -13,14 +13,14 @@ type Duty string
 const (
 	Conform Duty = ""        // to behave as the reference does
 	Survive Duty = "survive" // to survive the input and keep the data, whatever the reference does
-	Hold    Duty = "hold"    // to pass a check of a cluster, as far as the reference passes it
-	KeepUp  Duty = "keep-up" // to measure not much worse than the reference
-	// Released is a policy that the reference has been seen not to follow.
+	Hold    Duty = "hold"    // to pass each check of a cluster that the reference passes
+	KeepUp  Duty = "keep-up" // to perform not much worse than the reference
+	// Released is a requirement that is waived, because the reference has been seen to violate it.
 	Released Duty = "released"
 )
 
-// Outcome returns what a failure counts as. It is empty for one of the target that nothing excuses, which is different if it is
-// confirmed, and unconfirmed otherwise.
+// Outcome returns what a failure counts as. It is empty for an unexcused failure of the target, which counts as different if it is confirmed, and
+// as unconfirmed otherwise.
 func (t Trial) Outcome() outcome.Outcome {
 	switch o := t.Table.Observation; {
 	case t.Ruling == Inherited:
@@ -59,7 +59,7 @@ func Unchecked(n int) (t outcome.Tally) {
 	return t
 }
 
-// Standing returns the ruling that a stored finding stands for. noise says that the reference varies in the same way.
+// Standing returns the ruling that corresponds to a stored finding. noise says that the reference varies in the same way.
 func Standing(o outcome.Outcome, noise, reproduces bool) Ruling {
 	switch {
 	case noise:
@@ -72,7 +72,7 @@ func Standing(o outcome.Outcome, noise, reproduces bool) Ruling {
 	return Unconfirmed
 }
 
-// Until returns the tally of a trial that was still open if ctx has ended.
+// Until returns the tally with OutOfTime set to whether ctx has ended.
 func (t Tally) Until(ctx context.Context) Tally {
 	t.OutOfTime = ctx.Err() != nil
 	return t

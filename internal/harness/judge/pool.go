@@ -12,8 +12,8 @@ import (
 // A failure is judged by the reruns of its own input, those of earlier trials included. Only if they decide nothing do the other
 // inputs with its signature count. So an old crash never excuses an input on which the target is clearly worse.
 
-// maxSightings is how often a failure that hardly returns may be met before that stops looking like a race of both builds. Each
-// sighting gives the reference dozens of runs in which to show it.
+// maxSightings is how often a failure that rarely reproduces may be seen before it stops looking like a race of both builds. Each sighting gives
+// the reference dozens of runs in which to show it.
 const maxSightings = 2
 
 // plus adds the counts of earlier trials, once this one has shown the symptom too.
@@ -25,7 +25,7 @@ func (s symptom) plus(earlier register.Counts) symptom {
 	return s
 }
 
-// bySignature revises the ruling on an input that has hardly shown a failure again, and never on the reference.
+// bySignature uses the other inputs with the same signature to revise a ruling that the input's own reruns have not settled.
 func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request) {
 	if tally.Runs == 0 || decidedByInput(p, tally) {
 		return tally, more
@@ -46,12 +46,12 @@ func (t *Table) bySignature(p Policy, tally Tally, more Request) (Tally, Request
 	return tally, more
 }
 
-// mayPassAsSighting is false if the reruns have mostly ended too early to say anything, or if only the target keeps meeting the failure.
+// mayPassAsSighting is false if the reruns have mostly ended too early to say anything, or if only the target keeps hitting the failure.
 func (t *Table) mayPassAsSighting() bool {
 	return !t.obstructed() && (t.Sightings <= maxSightings || t.Elsewhere)
 }
 
-// worseOverAllInputs applies the test to the reruns of all inputs with the signature. This one must have added to them.
+// worseOverAllInputs applies the test to the reruns of all inputs with the signature. This input must have at least one hit.
 func (t *Table) worseOverAllInputs(tally Tally) bool {
 	if tally.Hits == 0 || t.BySignature.Runs == 0 || t.obstructed() {
 		return false
@@ -74,8 +74,8 @@ func (t *Table) isRaceOfBoth(tally Tally) bool {
 	return tally.Hits == 0 && !t.MustReturn && !t.Seen.Target.Failure.Vague()
 }
 
-// crashesBoth reports whether a crash has never come again on an input that crashes the reference. Both crashes may then come from the
-// same corrupt memory. One that does come again is not excused, because a long trace may have an old crash and a new one.
+// crashesBoth reports whether a crash has never reproduced on an input that crashes the reference. Both crashes may then come from the same
+// corrupt memory. A crash that does reproduce is not excused, because a long trace may have an old crash and a new one.
 func (t *Table) crashesBoth(tally Tally) bool {
 	ends := func(run Sample) bool { return run.Reference.Failure.Ended() }
 	return tally.Hits == 0 && t.Seen.Target.Failure.Ended() && slices.ContainsFunc(t.Reruns, ends)
@@ -84,7 +84,7 @@ func (t *Table) crashesBoth(tally Tally) bool {
 // enter adds a trial of a failure of the target to the register.
 func (t Trial) enter(r register.Register, input string) {
 	seen := t.Table.Seen.Target.Failure
-	// If the reference has failed under another name, only a reduction can say what its runs count as.
+	// If the reference has failed with another signature, only a reduction can tell whether that is the same failure.
 	if renamed := t.Shared == 0 && t.OfOtherSide() != ""; t.Policy.TwoBuilds && !renamed && !t.Table.obstructed() {
 		s := t.Table.failureSymptom()
 		r.Count(input, seen, register.Counts{Runs: s.of, Hits: s.hits, Shared: s.shared})
@@ -108,8 +108,8 @@ func Enter(r register.Register, s failure.Signature, o outcome.Outcome) {
 	}
 }
 
-// EnterCase is [Enter] for the failures in the final result of a case. A step shows one failure of a server, and stands for the others
-// that it had there, such as further leaks. So do all the runs of a case that fails.
+// EnterCase is [Enter] for the failures in the final result of a case. A step shows one failure of a server, and its outcome covers the server's
+// other failures at that step, such as further leaks. In a case that fails, it covers the failures of all runs.
 func EnterCase(r register.Register, res *verdict.Result) {
 	rows := r.Target.On(res.Case)
 	for i := range res.Steps {
@@ -130,7 +130,7 @@ func decidedByInput(p Policy, tally Tally) bool {
 	return tally.Ruling == Inherited || p.TwoBuilds && tally.Ruling == Confirmed
 }
 
-// neverReproduced reports whether a failure has had enough reruns to return, and has not.
+// neverReproduced reports whether a failure has had enough reruns to reproduce, and has not.
 func neverReproduced(tally Tally) bool {
 	return tally.Hits == 0 && tally.Runs >= LoneReruns
 }

@@ -24,7 +24,7 @@ func TryRow(ctx context.Context, b Builds, row register.Row) Trial {
 	if hasAlike(r.Reference, row) {
 		o.Seen.Reference.Failure = want
 	} else {
-		o.Seen.Reference.Unfinished = b.Reference != nil // as far as the register knows
+		o.Seen.Reference.Unfinished = b.Reference != nil // the register has no evidence that the reference survives the input
 	}
 	in := Input{Register: r, Name: row.Input.Name, Parallel: laterRound}
 	in.Rerun = func(ctx context.Context) (s Sample) {
@@ -42,13 +42,13 @@ func TryRow(ctx context.Context, b Builds, row register.Row) Trial {
 		return s
 	}
 	p := PolicyFor(b.Two, roundSize)
-	if row.Input.Name == "" { // only a failure that needs no input can return, and that does so at once
+	if row.Input.Name == "" { // only a failure that needs no input can reproduce, and it does so at once
 		p.Limit = laterRound
 	}
 	return Try(ctx, in, o, p)
 }
 
-// hasAlike reports whether a build has the failure of a row on the same input. If that is not known, any input counts.
+// hasAlike reports whether a build has the failure of a row on the same input. If the input is not known, any input counts.
 func hasAlike(b *register.Build, row register.Row) bool {
 	if row.Input.Name == "" {
 		return !row.Signature.Vague() && b.Has(row.Signature)

@@ -13,7 +13,7 @@ type Ruling string
 const (
 	Confirmed   Ruling = "new"         // only the target has it, or has it clearly more often
 	Unconfirmed Ruling = "unconfirmed" // it is neither blamed nor excused, and never a pass
-	Rare        Ruling = "rare"        // it has hardly come again, so the samples cannot tell the sides apart
+	Rare        Ruling = "rare"        // it reproduces too rarely for the samples to tell the sides apart
 	Noise       Ruling = "noise"       // the reference varies in the same way
 	Inherited   Ruling = "inherited"   // both sides fail on the input in the same way
 	Fixed       Ruling = "fixed"       // only the reference fails, or fails clearly more often
@@ -29,13 +29,13 @@ func (r Ruling) Outweighs(other Ruling) bool {
 type Policy struct {
 	// TwoBuilds selects the sequential test. Otherwise the reference is the authority, and the target is only retried.
 	TwoBuilds bool `json:"two_builds,omitempty"`
-	// Round is the number of reruns before the first ruling, and Limit that of all.
+	// Round is the number of reruns before the first ruling, and Limit the maximum in total.
 	Round int `json:"round"`
 	Limit int `json:"limit"`
 	// Thorough gives an authority all its controls even if the target always answers the same.
 	Thorough bool `json:"thorough,omitempty"`
-	// Sights lets a failure of two builds pass that returns too seldom to tell them apart. It is for a search that only the target gets,
-	// which meets the rare races of both builds on that side alone.
+	// Sights lets a failure pass if it reproduces too rarely to tell two builds apart. It is for a search that runs only on the target, where even
+	// a rare race that both builds have is seen on that side alone.
 	Sights bool `json:"sights,omitempty"`
 }
 
@@ -44,9 +44,9 @@ const (
 	roundSize = 3
 	// authorityRounds limits the rounds against an authority. Their nine runs leave room for OftenEnough, a majority.
 	authorityRounds = 3
-	// OftenEnough is in how many reruns a difference from an authority must come, unless it comes in all.
+	// OftenEnough is the number of reruns that must reproduce a difference from an authority, unless all of them do.
 	OftenEnough = 5
-	// maxControls is how often an authority runs alone at most. What it shows in one run of five then stays unseen in under 1 % of trials.
+	// maxControls is how often an authority runs alone at most. A behavior that it shows in one run of five then stays unseen in under 1 % of trials.
 	maxControls = 21
 )
 
@@ -81,7 +81,7 @@ type Tally struct {
 	OutOfTime bool `json:"out_of_time,omitempty"`
 }
 
-// Rule returns the ruling on the samples so far, and those that could still change it. It runs nothing and changes nothing.
+// Rule returns the ruling on the samples so far, and requests the samples that could still change it. It runs nothing and changes nothing.
 func Rule(t Table, p Policy) (tally Tally, more Request) {
 	switch {
 	case t.Duty == Released:
@@ -100,7 +100,7 @@ func Rule(t Table, p Policy) (tally Tally, more Request) {
 	return tally, more
 }
 
-// Reproduces reports whether hits in a number of reruns are what an observation of a class needs against an authority.
+// Reproduces reports whether hits out of runs are enough to confirm an observation of class c against an authority.
 func Reproduces(c Class, hits, runs int) bool {
 	return hits > 0 && (c != Difference || hits == runs || hits >= OftenEnough)
 }
@@ -146,7 +146,7 @@ func (t *Table) askAuthority(p Policy) (tally Tally, more Request) {
 	return tally, more
 }
 
-// controlsNeeded returns how often the other side is asked. What comes only now and then on one side may be as rare on the other. The layout
+// controlsNeeded returns how many control runs a trial needs. A symptom that is intermittent on one side may be as rare on the other. The layout
 // of a process decides whether a memory error shows, and a reference that varies needs more runs to show all that it may answer.
 func (t *Table) controlsNeeded(tally Tally, p Policy) int {
 	switch {
@@ -172,12 +172,13 @@ func (t *Table) explainedNoise() int {
 	return min(hits, 1) * changes(all)
 }
 
-// needsFullRound reports whether single retries must go on after a hit, because the number of controls depends on how reliably it reproduces.
+// needsFullRound reports whether single retries must go on after a hit, because the number of controls depends on how reliably the observation
+// reproduces.
 func (t *Table) needsFullRound(p Policy, tally Tally) bool {
 	return p.Limit > 0 && t.HasControl && tally.Runs < roundSize && tally.Hits > 0 && p.Round == 1
 }
 
-// deservesRound reports whether what is not proved gets more reruns. After a whole round without a hit, only a broken invariant does.
+// deservesRound reports whether an unconfirmed observation gets more reruns. After a whole round without a hit, only a broken invariant does.
 func (t *Table) deservesRound(p Policy, tally Tally) bool {
 	return tally.Runs == 0 || tally.Hits > 0 || t.Class == Broken || p.Round == 1
 }

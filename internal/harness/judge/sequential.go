@@ -8,21 +8,21 @@ import (
 // Two builds get the same number of reruns, in rounds. After each round, Fisher's exact test asks whether the accused side shows a symptom
 // more often than the other. The first run is left out, because it was picked for its difference. TestErrorRates bounds both errors.
 const (
-	// levelAlone is the significance level for what the other side has never shown: six hits in six reruns, or nine in any number.
+	// levelAlone is the significance level for a symptom that the other side has never shown: six hits in six reruns, or nine in any number.
 	levelAlone = 0.002
-	// levelShared is that for what it shows too. A run has many such places, and most of them are noise.
+	// levelShared is the level for a symptom that the other side shows too. A run has many such places, and most of them are noise.
 	levelShared = 0.0001
 
-	// A difference is given up if it has not returned in LoneReruns, or only once in manyReruns. A crash or a broken invariant gets
-	// manyReruns to return. Everything else is sampled until the test decides, up to maxReruns.
+	// A difference is given up if it has not reproduced in LoneReruns, or only once in manyReruns. A crash or a broken invariant gets manyReruns
+	// to reproduce. Everything else is sampled until the test decides, up to maxReruns.
 	LoneReruns = 24
 	manyReruns = 60
 	maxReruns  = 300
 	// laterRound is the size of a round after the first ones: the fewest reruns that can reach levelAlone.
 	laterRound = 6
 
-	// Sampling a shared symptom is costly and mostly finds noise, so it goes on only while the accused side has so many times the
-	// other's hits. One that shows it in every run needs less of a lead, because the other's first runs may be unlucky.
+	// Sampling a shared symptom is costly and mostly finds noise, so it goes on only while the accused side has more than lead times the other's
+	// hits. If it hits in every run, steadyLead is enough, because the other's first runs may be unlucky.
 	lead       = 3
 	steadyLead = 1.5
 )
@@ -64,7 +64,7 @@ func (t *Table) test(s symptom, p Policy) (_ Ruling, open bool) {
 		return Unconfirmed, false
 	case fisher(s.hits, 0, s.of) <= levelAlone:
 		return blame, false
-	case s.of < roundSize: // a rerun may end before it gets there
+	case s.of < roundSize: // a rerun may end before it reaches the step
 		return Unconfirmed, runs < LoneReruns
 	case t.OfReference && s.hits > 0: // no exit code depends on this
 		return Fixed, runs < LoneReruns
@@ -99,8 +99,8 @@ func (t *Table) testShared(s symptom) (_ Ruling, open bool) {
 	return excuse, s.farAhead()
 }
 
-// obstructed reports whether the reference has mostly not got through the input, so that it may have the failure too. Only a reduction
-// can take away what stops it.
+// obstructed reports whether the reference has failed to complete the input in most reruns, so that it may have the failure too. Only a reduction
+// can remove the part that stops it.
 func (t *Table) obstructed() bool {
 	unfinished := 0
 	for _, run := range t.Reruns {

@@ -27,7 +27,7 @@ func (c *Case) onlyLate(st *verdict.Step) bool {
 	if st.Target == nil || st.Verdict == verdict.Skip || slowerThanReference(st) {
 		return false
 	}
-	if st.Oracle == nil && !st.Faulty() && c.sendsCommand(st) { // the node has answered PING since
+	if st.Oracle == nil && !st.Faulty() && c.sendsCommand(st) { // the node has answered a later PING
 		return false
 	}
 	if got := st.Target.Given(); len(got) > 0 && slices.Contains(expired, got[len(got)-1]) {

@@ -11,7 +11,8 @@ import (
 
 // symptom counts the runs that show one trait of an observation: the failure, a wrong field, or one value of a field that varies.
 type symptom struct {
-	// hits counts the further runs of the accused side that show it, and shared those of the other side. Each side had of such runs.
+	// hits counts the further runs of the accused side that show it, and shared those of the other side. The field of is the number of such runs
+	// per side.
 	hits, shared, of int
 	// sharedAtFirst is 1 if the other side showed it in the first run too.
 	sharedAtFirst int
@@ -21,7 +22,7 @@ type symptom struct {
 	corrupts bool
 }
 
-// symptoms returns at least one.
+// symptoms splits the observation into one or more symptoms.
 func (t *Table) symptoms() []symptom {
 	seen, other := t.sides(t.Seen)
 	if seen.Failure != "" || !answersDiffer(seen, other) {
@@ -35,7 +36,7 @@ func (t *Table) symptoms() []symptom {
 	return frequentValues(reached, reference)
 }
 
-// failureSymptom counts the runs with the observed failure, or those with a hit if there is none.
+// failureSymptom counts the runs with the observed failure, or those with a hit if the observation is not a failure.
 func (t *Table) failureSymptom() symptom {
 	seen, _ := t.sides(t.Seen)
 	s, latest := symptom{of: len(t.Reruns)}, seen.Step
@@ -44,7 +45,8 @@ func (t *Table) failureSymptom() symptom {
 			s.hits, latest = s.hits+1, max(latest, own.Step)
 		}
 	}
-	// A new crash may look just like an old one that needs more input. One that does not return has no fixed place.
+	// A new crash may look just like an old one that needs more input. So the other side must fail no later than the accused side, unless the
+	// crash does not reproduce and thus has no fixed step.
 	inTime := t.OfReference || s.of >= roundSize && s.hits == 0
 	for i, run := range t.all() {
 		_, other := t.sides(run)
@@ -113,8 +115,8 @@ func (t *Table) wrongFields(runs []Sample, reference [][]string) (out []symptom)
 	return out
 }
 
-// frequentValues is for an answer that is within the reference's noise. The target may still be stuck at it. Its symptoms are that answer,
-// each of its lines that the reference does not always have, and the lack of each line that the reference mostly has.
+// frequentValues returns the symptoms of an answer that is within the reference's noise, but that the target may give far more often. They are
+// that answer, each of its lines that the reference does not always have, and the absence of each line that the reference mostly has.
 func frequentValues(runs []Sample, reference [][]string) (out []symptom) {
 	traits := func(answer []string) map[string]int {
 		set := map[string]int{"\n" + strings.Join(answer, "\n"): 1}
@@ -125,7 +127,7 @@ func frequentValues(runs []Sample, reference [][]string) (out []symptom) {
 	}
 	ours, theirs, of := map[string]int{}, map[string]int{}, len(runs)-1
 	for _, run := range runs[1:] {
-		if !run.Hit { // the engine takes the answers for equal
+		if !run.Hit { // the engine considers the answers equal
 			run.Target = run.Reference
 		}
 		for trait := range traits(run.Target.Answer) {
@@ -149,7 +151,7 @@ func frequentValues(runs []Sample, reference [][]string) (out []symptom) {
 	return out
 }
 
-// referenceAnswers lists them, with those of shifted runs or without.
+// referenceAnswers lists the reference's answers. It includes those of [Sample].Shifted runs only if shifted is set.
 func (t *Table) referenceAnswers(shifted bool) (answers [][]string) {
 	for _, s := range t.all() {
 		if s.Reference.Answer != nil && (shifted || !s.Shifted) {
@@ -168,7 +170,7 @@ func changes(answers [][]string) int {
 	return len(slices.DeleteFunc(slices.Clone(answers), func(a []string) bool { return slices.Equal(a, answers[0]) }))
 }
 
-// answersDiffer reports whether both sides have answered, and not alike.
+// answersDiffer reports whether both sides have answered, and their answers differ.
 func answersDiffer(a, b Shown) bool {
 	return a.Answer != nil && b.Answer != nil && !slices.Equal(a.Answer, b.Answer)
 }

@@ -17,7 +17,7 @@ type Class string
 // The classes.
 const (
 	Difference Class = "difference" // an answer, a state or a timeout that timing could explain
-	Broken     Class = "broken"     // what no timing excuses, such as a broken invariant
+	Broken     Class = "broken"     // a failure that timing cannot explain, such as a broken invariant
 	Fatal      Class = "fatal"      // a crash, a hang or a sanitizer's report
 )
 
@@ -26,7 +26,7 @@ type Shown struct {
 	// Answer has the lines of an answer. With a failure, it says how far the side got within the step, if that is known.
 	Answer  []string          `json:"answer,omitzero"`
 	Failure failure.Signature `json:"failure,omitempty"`
-	// Step is where the failure came. Later steps have larger numbers.
+	// Step is where the failure occurred. Later steps have larger numbers.
 	Step int `json:"step,omitempty"`
 	// Unfinished is set if the side was not given the input, or if something else has ended its run. The run is then no evidence that it survives.
 	Unfinished bool `json:"unfinished,omitempty"`
@@ -55,13 +55,13 @@ type Observation struct {
 	Exact bool `json:"exact,omitempty"`
 	// Number is set if each answer is the value of a counter.
 	Number bool `json:"number,omitempty"`
-	// MustReturn is set if the other side does not matter unless the observation comes again, as with a timeout.
+	// MustReturn is set if the other side does not matter unless the observation reproduces, as with a timeout.
 	MustReturn bool `json:"must_return,omitempty"`
 	// Reduced is set if the input is minimal. Two crashes at the same step then count as one failure, even with different stacks.
 	Reduced bool `json:"reduced,omitempty"`
-	// Fuzzed is set if the input may corrupt memory, which shows in another way in each run and each build.
+	// Fuzzed is set if the input may corrupt memory, which shows differently in each run and each build.
 	Fuzzed bool `json:"fuzzed,omitempty"`
-	// Racy is set if the input does not fix the timing, so that each side may meet the same race on another input.
+	// Racy is set if the input does not fix the timing, so that each side may hit the same race on another input.
 	Racy bool `json:"racy,omitempty"`
 	// Listed is set if the table of bugs says that this very build of the reference has the failure.
 	Listed bool `json:"listed,omitempty"`
@@ -107,7 +107,7 @@ func (t Trial) Unasked() bool {
 	return t.OutOfTime && t.Controls == 0
 }
 
-// OfOtherSide returns the first failure of that side, if it had any.
+// OfOtherSide returns the first failure of the side that is not accused, or "".
 func (t Trial) OfOtherSide() (first failure.Signature) {
 	for _, s := range t.Table.all() {
 		_, other := t.Table.sides(s)
@@ -116,7 +116,7 @@ func (t Trial) OfOtherSide() (first failure.Signature) {
 	return first
 }
 
-// maxSaved is the size of the largest table that is saved. Of a larger one, only the place and the counts are.
+// maxSaved is the size in bytes of the largest table that is saved. A larger one keeps only its place and counts.
 const maxSaved = 1 << 20
 
 // Saved returns the trial as evidence. It is empty if nothing was run for it.
@@ -151,5 +151,5 @@ func ofServer(f failure.Signature) bool { return f != "" && f != failure.SetUp &
 // afterLastLine is [Shown].Step for the checks at the end of a case.
 const afterLastLine = math.MaxInt32
 
-// notAsRecorded is the failure of a side that is held to a recording, and answers otherwise.
+// notAsRecorded is the failure of a side whose answer differs from the recording.
 const notAsRecorded failure.Signature = "not as recorded"

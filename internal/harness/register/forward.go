@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// A watched driver or node passes on every optional interface. If the inner one lacks it, the answer is the one that says so.
+// A watched driver or node forwards every optional interface. If the wrapped value lacks one, the method returns a default or ErrUnsupported.
 
 // Paced implements [oracle.Paced].
 func (d *driver) Paced() bool {

@@ -16,9 +16,9 @@ import (
 type Input struct {
 	// Name is the same for all runs of the input. It is empty if the input is not known, as for a server that outlives its episode.
 	Name string
-	// Probe is set if the harness has made it up to find out what a server can do.
+	// Probe is set if the harness has generated the input to find out what a server can do.
 	Probe bool
-	// Repeat runs it on new servers of one build. It may be nil.
+	// Repeat runs the input on new servers of one build. It may be nil.
 	Repeat func(context.Context, oracle.Driver)
 	// File returns the name and the text of a file that replays it. It may be nil.
 	File func() (name string, text []byte)
@@ -78,7 +78,7 @@ func runIn(ctx context.Context) *Run {
 // At notes the step that the run of a context has reached.
 func At(ctx context.Context, step int) { runIn(ctx).step.Store(int64(step)) }
 
-// note reports whether a failure is new to the run.
+// note adds a failure to the run and to its outer runs, and reports whether it is new to this run.
 func (r *Run) note(b *Build, s failure.Signature) bool {
 	if r.outer != nil {
 		r.outer.note(b, s)
@@ -133,7 +133,7 @@ func neverGotReady(err error) bool {
 func startAndStop(ctx context.Context, d oracle.Driver, spec oracle.NodeSpec) error {
 	n, err := d.Start(ctx, spec)
 	if err == nil {
-		_ = n.Stop() // the driver's Close reports what is left
+		_ = n.Stop() // the driver's Close reports leftover servers
 	}
 	return err
 }

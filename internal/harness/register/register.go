@@ -37,7 +37,7 @@ type Row struct {
 	Input *Input
 	// Step is the line or the number of the step at which the failure was noticed. It is zero before the first and after the last.
 	Step int
-	// Log is the server's. Only the first row with each key has it.
+	// Log is the server's log. Only the first row with each key has it.
 	Log string
 }
 
@@ -79,7 +79,7 @@ func (b *Build) add(run *Run, s failure.Signature, log string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if _, seen := b.examples[row.key()]; seen {
-		row.Input = &Input{Name: run.input.Name, Probe: run.input.Probe} // a night's inputs would fill the heap
+		row.Input = &Input{Name: run.input.Name, Probe: run.input.Probe} // keeping every input of a long campaign would fill the heap
 	} else {
 		b.examples[row.key()], row.Log = len(b.rows), log
 	}

@@ -9,7 +9,7 @@ import (
 // Counts are the reruns that both builds have had for one failure of the target.
 type Counts struct {
 	Runs int `json:"reruns"`
-	// Hits are those in which the target has failed, and Shared those in which the reference has.
+	// Hits counts the reruns in which the target has failed, and Shared those in which the reference has.
 	Hits   int `json:"hits"`
 	Shared int `json:"shared"`
 }
@@ -26,16 +26,17 @@ type Pooled struct {
 	BySignature Counts `json:"by_signature,omitzero"`
 	// Elsewhere is set if the reference has a row with the signature.
 	Elsewhere bool `json:"elsewhere,omitempty"`
-	// Examined is set if an earlier trial has found it on both builds, under any name.
+	// Examined is set if an earlier trial has found the failure on both builds, under any signature.
 	Examined bool `json:"examined,omitempty"`
-	// Sightings is how often a search has met it.
+	// Sightings is how often a search has hit the failure.
 	Sightings int `json:"sightings,omitempty"`
 }
 
 // trials has the counts and the rulings of a build's failures. The build's mutex guards it.
 type trials struct {
 	counts map[failureKey]Counts
-	// These are by place. excused counts the rulings that let a failure pass, and reported has those that have a finding.
+	// These maps are keyed by the signature's place. excused counts the rulings that let a failure pass, and reported has the failures that have a
+	// finding.
 	sightings, excused map[string]int
 	reported           map[string]bool
 	// tried has the rows that have had a trial of their own.
@@ -86,7 +87,7 @@ func (r Register) Count(input string, s failure.Signature, c Counts) {
 	}
 }
 
-// Sight notes that a search has met a failure, and returns how often it has.
+// Sight notes that a search has hit a failure, and returns how often it has.
 func (r Register) Sight(s failure.Signature) int {
 	t, unlock := r.lock()
 	defer unlock()
@@ -101,7 +102,7 @@ func (r Register) Excuse(s failure.Signature) {
 	t.excused[s.Place()]++
 }
 
-// Excused returns how many such rulings there have been.
+// Excused returns how many rulings have let a failure pass.
 func (r Register) Excused(s failure.Signature) int {
 	t, unlock := r.lock()
 	defer unlock()

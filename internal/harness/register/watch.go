@@ -59,7 +59,7 @@ func (d *driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, 
 	return n, nil
 }
 
-// flush records what the running servers have logged. Those of a sanitizer build that belong to no input are stopped for their leaks.
+// flush records what the running servers have logged. Servers of a sanitizer build that belong to no input are stopped, so that they report their leaks.
 func (b *Build) flush() {
 	b.mu.Lock()
 	running := slices.Collect(maps.Keys(b.running))
@@ -67,7 +67,7 @@ func (b *Build) flush() {
 	var wg sync.WaitGroup
 	for _, n := range running {
 		if n.driver.Identity().FindsLeaks && n.run.Load().input.Name == "" {
-			wg.Go(func() { _ = n.Stop() }) // the driver's Close reports what is left
+			wg.Go(func() { _ = n.Stop() }) // the driver's Close reports leftover servers
 		} else {
 			n.inspect()
 		}
@@ -75,7 +75,7 @@ func (b *Build) flush() {
 	wg.Wait()
 }
 
-// Assign makes the later failures of a running node those of the input of a context.
+// Assign attributes the later failures of a running node to the input of ctx.
 func Assign(ctx context.Context, n oracle.Node) {
 	if watched, ok := n.(*node); ok {
 		watched.run.Store(runIn(ctx))
@@ -87,7 +87,7 @@ type node struct {
 	oracle.Node
 	driver *driver
 	run    atomic.Pointer[Run]
-	// recorded has the place of each failure that has its row.
+	// recorded has the place of each failure that already has a row.
 	recorded sync.Map
 }
 
