@@ -87,8 +87,8 @@ func (s *side) blankExts(b []byte) []byte {
 	return b
 }
 
-// blankBoth blanks a frame of each side. Redis 7.0 sets the extension flag only with an extension, so the flag goes with one that a side has
-// for a moment and the other has not.
+// blankBoth blanks a frame of each side. Redis 7.0 sets the extension flag only with an extension, so the flag is cleared too if blanking removes
+// a transient extension that only one side has.
 func (ln *lane) blankBoth(want, got []byte) (_, _ []byte) {
 	oneSided := (bus.View(want).Extensions() == 0) != (bus.View(got).Extensions() == 0)
 	want, got = ln.sides[0].blank(want), ln.sides[1].blank(got)
@@ -151,8 +151,8 @@ func (ln *lane) dropAnswers(l busgen.Link) {
 	}
 }
 
-// inWindow gives a difference its place, so that the oracle can be asked about it. It is for an aspect of a link that is compared once in
-// each window. shows returns that aspect on one side.
+// inWindow gives a difference its place, so that the oracle can be checked for variation there. It is for an aspect of a link that is compared
+// once in each window. shows returns that aspect on one side.
 func (ln *lane) inWindow(d difference, l busgen.Link, aspect string, shows func(side int) string) difference {
 	if d.none() && ln.witnessed == nil {
 		return d

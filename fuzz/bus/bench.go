@@ -41,7 +41,7 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, n, episodes int) (Speed
 	return Speed{median(0), median(1)}, nil
 }
 
-// benchRound is what the second half of a round takes over from the first.
+// benchRound passes the episodes from the checked half of a round to the unchecked half.
 type benchRound struct {
 	*Engine
 	episodes [][]*busgen.Episode // by lane
@@ -86,7 +86,7 @@ func (b *benchRound) full(ctx context.Context, seed uint64, episodes int) (float
 // bare sends the packets of the same episodes without checks, and returns the packets a second.
 func (b *benchRound) bare(ctx context.Context) (float64, error) {
 	all := b.episodes
-	b.episodes = nil // the next round would have to scan them
+	b.episodes = nil // the garbage collector would scan them in the next round
 	runtime.GC()
 	start := time.Now()
 	err := b.onLanes(func(i int, ln *lane) error {

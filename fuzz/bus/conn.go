@@ -23,7 +23,7 @@ type conn struct {
 	at      int
 	waiting [][2]int
 	// got counts the answers. On a link that the node dialed, PONGs are counted but not compared: the node also broadcasts them after some
-	// changes, and how many depends on how its reads fall.
+	// changes, and how many depends on how its reads are split.
 	got    int
 	in     bool
 	closed bool

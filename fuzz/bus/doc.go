@@ -1,8 +1,9 @@
 // Package bus fuzzes the cluster bus. It generates episodes of packets from seeds, sends the same bytes to Redis and to the target, and
 // reports each difference as a case.
 //
-// Package busgen generates the episodes, and its model predicts how many answers to wait for. If both sides deviate from the model in the
-// same way, the episode ends and the summary counts it as cut. Package buscase writes the cases.
+// Package busgen generates the episodes, and its model predicts how many answers to wait for. If both sides deviate from the model in the same
+// way, the episode ends and the summary counts it as cut. Package buscase writes the cases. Invariant: a difference is always between the two
+// servers, never between a server and the model.
 //
 // Packets go out in windows of up to 128 on one link, with one write and one fence. The fence is a PING that repeats the actor's last
 // header; its PONG proves that the window was processed. On a link that the node dialed, the node's packet counter serves as the fence.
@@ -10,7 +11,8 @@
 // packets and at the end; SHARDS, nodes.conf and the facts of a snapshot only at the end. Package state reads them. A server is started
 // from every nodes.conf of a new shape.
 //
-// A difference is reproduced and shrunk on the same pair of nodes. Package triage then confirms, reduces and groups it.
+// A lane is a pair of nodes, one for each side, that runs episodes one at a time. A difference is reproduced and shrunk on the same lane. Package
+// triage then confirms, reduces and groups it.
 //
 // A crash or hang of the target is tried on the reference (reference.go). If it is new, it is shrunk on servers of its own while the fuzzing
 // goes on (report.go). Later episodes leave its trigger out (steer.go), so once the target has failed, what a seed sends also depends on

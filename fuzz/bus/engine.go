@@ -57,7 +57,7 @@ type Engine struct {
 	parallel int
 	// reducers reduce the failures of the target, and steer learns from them.
 	reducers reducers
-	// references get the steps on which the target has failed. It is nil if the oracle cannot be asked.
+	// references is the pool of oracle lanes that replay the steps on which the target has failed. It is nil if the oracle cannot be asked.
 	references chan *solo
 	// locating is held while the trigger of an inherited failure is looked for.
 	locating sync.Mutex
@@ -94,7 +94,7 @@ func Open(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
 	return newEngine(ctx, env, lanes, env.Oracle == nil)
 }
 
-// OpenGarbage is [Open] for an engine that runs only solo episodes. An oracle gets nothing but the inputs on which the target has failed.
+// OpenGarbage is [Open] for an engine that runs only solo episodes. The oracle receives only the inputs on which the target has failed.
 func OpenGarbage(ctx context.Context, env campaign.Env, lanes int) (*Engine, error) {
 	return newEngine(ctx, env, lanes, true)
 }
@@ -259,10 +259,10 @@ func (e *Engine) compared(seed uint64) busgen.Options {
 	return o
 }
 
-// firstStarts is on how many starts of the target a campaign compares the handshake before anything else.
+// firstStarts is the number of fresh starts of the target on which a campaign compares the handshake before anything else.
 const firstStarts = 6
 
-// compareStarts looks, once, for a fault that comes with only some starts. Most later starts are for solo episodes, which compare nothing.
+// compareStarts looks, once, for a fault that appears on only some starts of the server. Most later starts are for solo episodes, which compare nothing.
 func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result) {
 	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.lanes) == 0 || e.greeted {
 		return nil
@@ -322,7 +322,7 @@ func (e *Engine) sendUnsafe(ctx context.Context, b *batch) (results []result) {
 		swept, failures := e.sweep(ctx)
 		results = append(e.tryKnownBugs(ctx, b), swept, e.reportSweep(ctx, b, failures))
 		if slices.ContainsFunc(results, func(r result) bool { return r.candidate != nil }) {
-			return results // they are confirmed before the solo episodes take the processors
+			return results // these candidates are confirmed before the solo episodes take the processors
 		}
 	}
 	first, n := 0, solosPerEpisode
@@ -373,7 +373,7 @@ func sum(ctx context.Context, results []result) (campaign.Stats, error) {
 			h.Write(r.Digest[:])
 		}
 		if ctx.Err() == nil {
-			failure = cmp.Or(failure, r.err) // the others are mostly the same
+			failure = cmp.Or(failure, r.err) // the other errors are mostly the same
 		}
 	}
 	st.Tokens = slices.Sorted(maps.Keys(tokens))
@@ -381,20 +381,20 @@ func sum(ctx context.Context, results []result) (campaign.Stats, error) {
 	return st, cmp.Or(failure, ctx.Err())
 }
 
-// result is what came of one compared episode, solo episode or known bug. The zero value stands for one that did not run.
+// result is the result of one compared episode, solo episode or known bug. The zero value stands for one that did not run.
 type result struct {
 	campaign.Stats
 	tokens map[string]bool
-	// candidate is ready to be reported. failure is one of the target that has yet to be reduced.
+	// candidate is ready to be reported. failure is a failure of the target that has yet to be reduced.
 	candidate *triage.Candidate
 	failure   *outcome
-	// strays are the crashes of the target that have come while the candidate was reduced.
+	// strays are other crashes of the target that occurred while the candidate was reduced.
 	strays []*outcome
 	err    error
 }
 
-// compareOn runs an episode on a lane. A difference is shrunk there, if it comes again, and reported in any case. A crash or hang of the
-// target is left to the reducers, which need no oracle.
+// compareOn runs an episode on a lane. A difference is shrunk there, if it reproduces, and reported in any case. A crash or hang of the target is
+// left to the reducers, which need no oracle.
 func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r result) {
 	r = result{Stats: campaign.Stats{Digest: ep.Digest(), Held: ep.Held}, tokens: ep.Tokens}
 	started := ln.started
@@ -417,7 +417,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			}
 			c := caseOf(small, last, ln.hidden, ln.gaps)
 			c.Header.Omit = ln.omit.String()
-			if last != f { // it has come again
+			if last != f { // the failure has reproduced
 				e.leaveOut(last.persistent)
 			}
 			var asked *triage.Answer

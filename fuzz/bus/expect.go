@@ -67,7 +67,7 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// errBothSilent means that neither node has answered a query in time. That is no difference, although their errors name different ports.
+// errBothSilent means that neither node has answered a query in time. That is not a difference, although their errors name different ports.
 var errBothSilent = errors.New("neither node answers")
 
 // abandon returns the hang behind errBothSilent, if there is one. It stops both nodes, whose connections are out of step.

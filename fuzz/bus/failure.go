@@ -33,7 +33,7 @@ type difference struct {
 	persistent bus.Omit
 	// lines is where the two sides differ. It is zero unless both gave a text.
 	lines contrast
-	// place names the view, the packet or the window that differs, and whole is all of it on each side. They are empty for other differences.
+	// place names the view, the packet or the window that differs, and whole is its full text on each side. They are empty for other differences.
 	place string
 	whole [2]string
 	// text is the description for the user.
@@ -57,8 +57,8 @@ func (d difference) none() bool { return d.text == "" }
 // onBoth reports whether both sides have failed in the same way.
 func (d difference) onBoth() bool { return d.failed != "" && d.ofOracle == d.failed }
 
-// ofBoth returns the failure to report, given those of the oracle and of the target in one run. Either may be nil. The target's comes
-// first, so that the oracle's hides nothing. A busy machine can make both sides hang, so triage asks about that.
+// ofBoth returns the failure to report, given those of the oracle and of the target in one run. Either may be nil. The target's takes precedence,
+// so that the oracle's hides nothing. A busy machine can make both sides hang, so that is left to triage.
 func ofBoth(f [2]*failure) *failure {
 	oracle, target := f[0], f[1]
 	if oracle == nil || target == nil {
@@ -72,7 +72,7 @@ func ofBoth(f [2]*failure) *failure {
 	return target
 }
 
-// ofBoth is [ofBoth] for the lane's own servers. If the oracle is among those that have failed, neither is used again.
+// ofBoth is [ofBoth] for the lane's own servers. If the oracle has failed, neither server is used again.
 func (ln *lane) ofBoth(failed [2]*failure) *failure {
 	if f := failed[0]; f != nil {
 		ln.spoiled = true
@@ -93,7 +93,7 @@ func (s *side) broke(sep, message string) difference {
 func (f *failure) how() string {
 	first, _, _ := strings.Cut(f.text, "\n")
 	_, text, _ := strings.Cut(first, " ")
-	text, _, _ = strings.Cut(cause.Fold(text), ` "`) // a quotation that Fold has left is not closed
+	text, _, _ = strings.Cut(cause.Fold(text), ` "`) // Fold leaves only an unclosed quotation
 	return cmp.Or(f.exit, text)
 }
 
@@ -145,7 +145,7 @@ func sameFailure(a, b *failure) bool {
 	if !sameSymptom(a, b) {
 		return false
 	}
-	return a.failed != "" || sameSubject(a, b) // a signature needs no subject
+	return a.failed != "" || sameSubject(a, b) // equal signatures are enough
 }
 
 // sameSymptom reports whether the same sides have failed in the same way, or differ in the same part of most packets.

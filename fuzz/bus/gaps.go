@@ -121,7 +121,7 @@ func (g *gaps) forEpisodes() busgen.Gaps {
 	return busgen.Gaps{Command: g.lacks, Uncounted: g.uncounted}
 }
 
-// directives returns those that the target accepts.
+// directives returns the directives that the target accepts.
 func (g *gaps) directives() [][2]string {
 	return slices.DeleteFunc(directives(), func(d [2]string) bool {
 		return g.Lacks.Has(feature.RedisConf) || slices.Contains(g.Refused, d[0])

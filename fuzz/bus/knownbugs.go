@@ -28,7 +28,7 @@ func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result) 
 	slices.SortStableFunc(cases, func(a, b *scenario.Case) int { return cmp.Compare(urgency(a), urgency(b)) })
 	results = make([]result, len(cases))
 	forEach(ctx, make([]struct{}, e.parallel), len(cases), func(_ struct{}, i int) {
-		triage.AwaitResume(ctx) // a fork fails dozens of them, faster than a short campaign can try them
+		triage.AwaitResume(ctx) // a fork of Redis fails dozens of these cases, faster than a short campaign can triage them
 		r := &results[i]
 		if *r = e.tryKnownBug(ctx, cases[i], e.aloneConfig()); r.candidate != nil || r.Held != nil {
 			e.steer.avoid(twin.Judge(cases[i]))
@@ -98,7 +98,7 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 	return r
 }
 
-// hangOfReference is nil unless the reference hangs on a case. Both builds run it at once, because it takes most of a short turn to see a
+// hangOfReference returns nil unless the reference hangs on a case. Both builds run it at once, because it takes most of a short turn to see a
 // hang, and no time would be left to ask afterward.
 func (e *Engine) hangOfReference(ctx context.Context, c *scenario.Case) *triage.Answer {
 	cfg := e.aloneConfig()

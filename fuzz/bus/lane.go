@@ -47,11 +47,11 @@ type lane struct {
 	crashWait time.Duration
 	// settle is how long the states may take to converge. Zero means settleTime.
 	settle time.Duration
-	// witnessed, if not nil, gets what the oracle last showed in each place; see [difference].
+	// witnessed, if not nil, records what the oracle last showed in each place; see [difference].
 	witnessed map[string]string
 	proven    *proven
-	// corrupts is shared by all lanes, and set once the oracle has shown corrupt memory in an episode. The model then misses such an input,
-	// and any episode may have it, so no server gets a second one.
+	// corrupts is shared by all lanes, and set once the oracle has shown corrupt memory in an episode. The model has then missed an unsafe input,
+	// which any episode may contain, so every episode gets fresh servers.
 	corrupts *atomic.Bool
 	quirks   *quirks.List
 	omit     bus.Omit // left out of packet comparisons
@@ -76,7 +76,7 @@ func newLane(o, t oracle.Driver, g *gaps, p *proven, corrupts *atomic.Bool, know
 	return ln, nil
 }
 
-// sibling returns another lane that compares the same.
+// sibling returns a new lane with the same drivers and comparison settings.
 func (ln *lane) sibling() (*lane, error) {
 	for _, s := range ln.sides {
 		if _, limited := s.driver.(oracle.Limited); limited {
@@ -155,7 +155,7 @@ func (ln *lane) flush() {
 	}
 }
 
-// perform does one step on both sides and compares what comes of it.
+// perform does one step on both sides and compares the results.
 func (ln *lane) perform(ctx context.Context, st *busgen.Step, dials *[busgen.ActorCount]int) (*failure, error) {
 	var d difference
 	if st.Do != busgen.DoSend {
@@ -407,7 +407,7 @@ func firstView(want, got []state.View) difference {
 func (ln *lane) compareFacts() (difference, outcomes.Tally, error) {
 	facts, err := readBoth(ln, func(s *side) (state.Facts, error) {
 		n := s.lone()
-		n.NodesConf = nil // the view conf has had it saved
+		n.NodesConf = nil // reading the conf view has just saved the file
 		return n.Facts()
 	})
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// proven remembers the shapes of nodes.conf from which a server has restarted. A server parses the file field by field, so a file is proven
-// once each of its shapes is. It is safe for concurrent use.
+// proven remembers the shapes of nodes.conf from which a server has restarted. A server parses the file field by field, so a file is known to load
+// once each of its shapes has loaded. It is safe for concurrent use.
 type proven struct {
 	seen sync.Map // by side and shape
 }
@@ -115,8 +115,8 @@ func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 			failed[i] = &failure{kind, d, op}
 		}
 	}
-	// Whether a file loads can depend on the order of its lines, which is random. The files have just been found equal otherwise, so the
-	// side that has not failed gets the very same one.
+	// Whether a file loads can depend on the order of its lines, which is random. The files have just been found equal otherwise, so the side that
+	// has not failed gets the very same file.
 	for i, f := range failed {
 		if other := 1 - i; f != nil && failed[other] == nil && confs[other] != nil && len(ln.hidden) == 0 {
 			d, err := ln.sides[other].startsFrom(ctx, confs[i], ln.sides[i].ID)
@@ -128,7 +128,7 @@ func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 	return ofBoth(failed), nil
 }
 
-// startsFrom starts another server from a node's nodes.conf. It returns a difference unless that comes up as the node that wrote it.
+// startsFrom starts another server from a node's nodes.conf. It returns a difference unless the server comes up as the node that wrote it.
 func (s *side) startsFrom(ctx context.Context, conf []byte, writer bus.ID) (difference, error) {
 	wrong := func(format string, args ...any) difference { return s.broke(" ", fmt.Sprintf(format, args...)) }
 	n, err := s.driver.Start(ctx, oracle.NodeSpec{

@@ -10,10 +10,10 @@ import (
 	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// referenceLanes is how many servers of the reference may run for questions about the target's failures.
+// referenceLanes is how many servers of the reference may run to replay the target's failures.
 const referenceLanes = 4
 
-// onLane sends the steps of an outcome to a new server on a lane of a pool, and returns how that fails.
+// onLane sends the steps of an outcome to a new server on a lane of a pool, and returns the signature of its failure, or "".
 func onLane(ctx context.Context, pool chan *solo, out *outcome) failures.Signature {
 	select {
 	case ln := <-pool:
@@ -26,7 +26,7 @@ func onLane(ctx context.Context, pool chan *solo, out *outcome) failures.Signatu
 	}
 }
 
-// streamOf describes a failure to triage. Its steps end where it came, because a new crash may look like an old one that needs more steps.
+// streamOf describes a failure to triage. Its steps end where it occurred, because a new crash may look like an old one that needs more steps.
 func (e *Engine) streamOf(b *batch, out *outcome) triage.StreamFailure {
 	f := triage.StreamFailure{
 		Kind: out.kind, Place: out.name, Signature: out.signature, Compared: out.compared != nil, OnBoth: out.onBoth,
@@ -43,16 +43,16 @@ func runOnLane(pool chan *solo, out *outcome) triage.StreamRun {
 	return func(ctx context.Context) failures.Signature { return onLane(ctx, pool, out) }
 }
 
-// inherit returns a failure that the reference has too, as it is. Later episodes leave its trigger out. If that is not the last step, it is
-// looked for on the reference, whose failures on the way need no explanation.
+// inherit returns a failure that the reference has too, unreduced. Later episodes leave its trigger out. If the trigger is not the last step, it
+// is located on the reference, where other failures along the way need not be reported.
 func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
-	if out.compared != nil && out.signature.OfMemory() { // the oracle may have shown it only when it was asked
+	if out.compared != nil && out.signature.OfMemory() { // the oracle may have failed only in the replay
 		e.corrupts.Store(true)
 	}
 	switch {
 	case out.lastHazards() != nil || e.references == nil || ctx.Err() != nil || !e.steer.worthLocating(out):
 		e.steer.avoidInherited(e.gaps.Dialect, out, out)
-	case e.locating.TryLock(): // one at a time, so that the search neither holds up the questions nor takes the processors
+	case e.locating.TryLock(): // one at a time, so that the search neither delays the replays nor hogs the processors
 		ln := <-e.references
 		ln.silent = out.unanswered
 		e.steer.avoidInherited(e.gaps.Dialect, out, ln.shrink(ctx, out, true))
@@ -68,7 +68,7 @@ func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
 	return c
 }
 
-// firstMark makes the mark of a run unlike any number, and unlike the rest of an actor's ID.
+// firstMark is the first ID suffix that replaces [busgen.Mark] in a run. It looks like neither a decimal number nor the rest of an actor's ID.
 const firstMark = 0xd00000
 
 // unmark restores the canonical IDs in what the last run has shown, so that it can be compared with another run. f may be nil.
@@ -83,9 +83,9 @@ func (ln *lane) unmark(f *failure) {
 	}
 }
 
-// varies returns nil unless the oracle gives the target's answer too, in the place of a difference. It asks on the lane, because a case sends
-// its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a round
-// get lanes of their own.
+// varies returns nil unless the oracle gives the target's answer too, in the place of a difference. It reruns the episode on the lane, because a
+// case sends its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a
+// round get lanes of their own.
 func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBuilds bool) *triage.Answer {
 	if f.place == "" {
 		return nil
@@ -109,7 +109,7 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBu
 		if r.Differ = got != nil && got.place == f.place; r.Differ {
 			r.Target = got.whole[1:]
 		}
-		// A view has one place for all looks, so it counts only if the run got as far.
+		// All comparisons of a view share one place, so a view counts only if the rerun got as far as the original run.
 		gotAsFar := f.view == "" || got == nil && ln.cut == "" || r.Differ
 		if answer, ok := ln.witnessed[f.place]; ok && err == nil && gotAsFar {
 			if r.Reference = []string{answer}; !r.Differ {

@@ -19,8 +19,8 @@ type repeat struct {
 	note string
 }
 
-// candidate returns what to report for a hit. It has the first hit of a signature shrunk, and then every power of four, because two bugs may
-// look alike until they are reduced. Other hits are reported as they are, under the note of the last one that was shrunk.
+// candidate returns what to report for a hit. Hits 1, 4, 16 and so on of a signature are shrunk, because two bugs may look alike until they are
+// reduced. Other hits are reported as they are, under the note of the last one that was shrunk.
 func (r *repeats) candidate(signature string, report func(shrink bool) *triage.Candidate) *triage.Candidate {
 	entry, _ := r.faults.LoadOrStore(signature, &repeat{})
 	f := entry.(*repeat)
@@ -29,7 +29,7 @@ func (r *repeats) candidate(signature string, report func(shrink bool) *triage.C
 	f.hits++
 	c := report(powerOfFour(f.hits))
 	switch {
-	case c.Asked != nil: // what is excused stands for no later hit
+	case c.Asked != nil: // an excused hit must not represent later hits
 		f.hits--
 	case powerOfFour(f.hits):
 		f.kind, f.note = c.Kind, c.Note

@@ -54,8 +54,8 @@ type batch struct {
 	compared atomic.Bool
 }
 
-// submit reports what a result has found. A failure of the target is looked into in the background. done is called when the
-// result's frames are no longer needed.
+// submit reports what a result has found. A failure of the target is examined in the background. done is called when the result's frames are no
+// longer needed.
 func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 	var todo []*outcome
 	if out := r.failure; out != nil {

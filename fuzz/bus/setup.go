@@ -53,15 +53,15 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 	return nil
 }
 
-// drifted reports whether earlier episodes have left the nodes more or less alike than they were at their start. A reset keeps some state
-// that only packets show, such as the flag migrate_to, so after one race every later episode would differ, and none would replay.
+// drifted reports whether the nodes' packet headers now differ in other bits than when the nodes were new. A reset keeps some state that only
+// packets show, such as the flag migrate_to, so after one race every later episode would differ, and none would replay.
 func (ln *lane) drifted(met []int) bool {
 	if len(met) == 0 || !ln.gaps.resets() {
 		return false
 	}
 	unlike := make([]byte, bus.HeaderLen)
 	for _, s := range ln.sides {
-		first := s.links[busgen.Link{Actor: met[0], Which: busgen.In}.Index()] // it was greeted before any actor had answered
+		first := s.links[busgen.Link{Actor: met[0], Which: busgen.In}.Index()] // the node sent its first packet here before any actor answered
 		subtle.XORBytes(unlike, unlike, s.blank(ln.omit.Apply(first.greeting)))
 	}
 	if ln.unlike == nil {
@@ -73,7 +73,7 @@ func (ln *lane) drifted(met []int) bool {
 // lifetime is how many times longer the first lane uses its servers than they took to start. The other lanes keep theirs.
 const lifetime = 20
 
-// renew has the next episode start new servers if these are old enough, because a fault may come with only some starts.
+// renew makes the next episode start new servers if these are old enough, because a fault may appear on only some starts.
 func (ln *lane) renew() {
 	if time.Now().After(ln.renewAt) {
 		ln.sides[1].stop()

@@ -26,7 +26,7 @@ func upTo(e *busgen.Episode, f *failure) *busgen.Episode {
 	return e.With(slices.Clone(e.Ops[:min(len(e.Ops), f.op+1)]), e.Met)
 }
 
-// outcome returns a failure as one that the target may have alone, on the steps of the episode that lead to it.
+// outcome converts a failure to the outcome of a solo run. For a crash or hang of the target, it includes the steps that lead to it.
 func (f *failure) outcome(e *busgen.Episode) *outcome {
 	out := &outcome{kind: f.kind, signature: f.failed, name: cmp.Or(f.exit, noAnswer), log: f.log, seed: e.Seed}
 	if out.fatal() {

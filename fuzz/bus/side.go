@@ -106,7 +106,7 @@ func (s *side) start(ctx context.Context, name string) error {
 	return s.sub.open(ctx, s.node.Addr())
 }
 
-// restart replaces a reset. It starts up to eight nodes, until one has an ID that [side.renew] would accept.
+// restart is used instead of reset for a server that cannot be reset. It starts up to eight nodes, until one has an ID that [side.renew] would accept.
 func (s *side) restart(ctx context.Context, name string) error {
 	for try := 1; ; try++ {
 		if err := s.start(ctx, name); err != nil {

@@ -35,7 +35,7 @@ type solo struct {
 	dials, silent bool
 	// impatient treats one missed PING as a hang. It is set while a hang is shrunk, whose result triage confirms.
 	impatient bool
-	// sent counts packets for the progress. It is nil for an inspector.
+	// sent counts packets for the progress. It is nil for the lanes of the reducers and of the reference.
 	sent *atomic.Uint64
 }
 
@@ -47,8 +47,8 @@ type soloInput struct {
 	end bool
 	// stepwise checks the node's health after every step, to find the one that it does not survive.
 	stepwise bool
-	// drain is for steps that send each packet on a link of its own. The node must read that link to its end before the next step: a
-	// server with threads may answer PING first, and a crash would then be laid to a later packet.
+	// drain is for steps that send each packet on a link of its own. The node must read that link to its end before the next step: a server with
+	// threads may answer PING first, and a crash would then be blamed on a later packet.
 	drain bool
 }
 
@@ -66,9 +66,9 @@ type outcome struct {
 	log, report string
 	// unanswered is set if the node never dialed the actors that it was to meet.
 	unanswered bool
-	// reduced is set if the failure has come again while steps were removed.
+	// reduced is set if the failure has reproduced while steps were removed.
 	reduced bool
-	// seed is that of the episode, and hit counts the failures with this signature up to this one.
+	// seed is the episode's seed, and hit counts the failures with this signature up to this one.
 	seed uint64
 	hit  uint
 	// compared, if not nil, is the failure as a case for both sides. It is reported if the target alone does not show it.
@@ -118,7 +118,7 @@ func (ln *solo) run(ctx context.Context, t soloInput) (*outcome, error) {
 			out.log = node.Log()
 		}
 	}()
-	defer context.AfterFunc(ctx, func() { _ = node.Kill() })() // it ends every wait; an external server cannot be killed
+	defer context.AfterFunc(ctx, func() { _ = node.Kill() })() // this ends every wait; an external server cannot be killed
 	if s.gaps.Lacks.Has(feature.Admin) {
 		for _, a := range t.met {
 			meet := busgen.Introduction(a)
@@ -200,7 +200,7 @@ func (ln *solo) meet(ctx context.Context, out *outcome) bool {
 	return ln.alive(ctx, out)
 }
 
-// adopt makes the nth link that the node dials to an actor its in link, and reports whether that came in time.
+// adopt makes the nth link that the node dials to an actor its in link, and reports whether the link arrived in time.
 func (ln *solo) adopt(a, n int, within time.Duration) bool {
 	l := busgen.Link{Actor: a, Which: busgen.In}
 	before := ln.s.links[l.Index()]
@@ -409,7 +409,7 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 	}
 }
 
-// logged notes a report that is no crash.
+// logged records a report from a server that has not crashed.
 func (out *outcome) logged(r *crash.Report) {
 	out.report = r.Key()
 	out.kind, out.signature, out.name = triage.Invariant, failures.Logged(out.report), "logged "+out.report

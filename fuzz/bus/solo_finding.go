@@ -93,7 +93,7 @@ func lastPacket(d bus.Dialect, steps []busgen.Step) (text string, rule bus.Rule)
 // maxGuesses is how many hazards of a failure are tried by themselves.
 const maxGuesses = 12
 
-// shrink removes the steps that a failure does not need. It returns the smallest outcome, or out if the failure does not come again. With
+// shrink removes the steps that a failure does not need. It returns the smallest outcome, or out if the failure does not reproduce. With
 // triggerOnly it stops as soon as it knows the step that the server does not survive.
 func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *outcome {
 	ctx, cancel := context.WithDeadline(ctx, campaign.ShrinkUntil(ctx, shrinkTime))
@@ -110,7 +110,7 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 		}
 		t.end = out.end
 		got, err := ln.run(ctx, t)
-		smaller := len(got.steps) < len(best.steps) || len(got.met) < len(best.met) // a dial that was dropped comes back
+		smaller := len(got.steps) < len(best.steps) || len(got.met) < len(best.met) // send adds a dropped dial back
 		// The place of a crash varies after a hazard, which may have corrupted memory.
 		got.reduced = true
 		same := got.kind == out.kind && (got.signature == out.signature || got.lastHazards() != nil)
@@ -160,7 +160,7 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 	return best
 }
 
-// leadUp returns the steps without which the model does not meet the hazard of the last one.
+// leadUp reduces steps to those that the model needs to reach the hazard of the last step.
 func (ln *solo) leadUp(ctx context.Context, met []int, steps []busgen.Step) []busgen.Step {
 	last := steps[len(steps)-1]
 	meets := func(before []busgen.Step) bool {

@@ -27,11 +27,11 @@ type steering struct {
 // knownFailure is what has been learned about one signature.
 type knownFailure struct {
 	hits uint
-	// announced is set once it has been shown.
+	// announced is set once the failure has been shown.
 	announced bool
 	// failedReductions counts the reductions from which nothing was learned.
 	failedReductions int
-	// needsLane is set if it came in a comparison and not again on the target alone, as a crash in a query of the state does.
+	// needsLane is set if the failure occurred in a comparison and did not reproduce on the target alone, such as a crash in a state query.
 	needsLane bool
 	// triggers has the reports that led to a detour, and last the latest report.
 	triggers []trigger
@@ -105,8 +105,8 @@ func (s *steering) hit(out *outcome) {
 	}
 }
 
-// unseen counts the failures that a reduction has met on its way, and returns those with a new signature. Unless they are looked into,
-// they are filed at the end, without an input to ask the reference about.
+// unseen counts the failures that a reduction has hit by accident, and returns those with a new signature. Unless they are examined, they are
+// filed at the end, without an input to replay on the reference.
 func (s *steering) unseen(strays []*outcome) []*outcome {
 	return slices.DeleteFunc(strays, func(out *outcome) bool {
 		s.hit(out)
@@ -124,7 +124,8 @@ func (s *steering) announces(out *outcome) bool {
 	return first
 }
 
-// worthLocating reports whether to look for the trigger of an inherited failure. That is given up if it keeps coming regardless.
+// worthLocating reports whether to look for the trigger of an inherited failure. After repeated failed searches, it is tried only at every power
+// of four hits.
 func (s *steering) worthLocating(out *outcome) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,7 +139,7 @@ func (s *steering) avoidInherited(d bus.Dialect, out, small *outcome) {
 	defer s.mu.Unlock()
 	if l, found := s.detourAround(d, out, small); !found {
 		s.failure(out).failedReductions++
-	} else if !small.fatal() { // a corrupt state would hide a new one
+	} else if !small.fatal() { // the inherited corruption would hide a new one
 		s.current.Hazards = with(s.current.Hazards, l.hazards...)
 	}
 }

@@ -18,8 +18,8 @@ import (
 
 // This file has what a campaign does with its collection of bugs.
 
-// The replays of the known bugs may take 1/reviewShare of the time, and at least minReview. The long ones are then reduced during
-// the search, for 1/reduceShare of it.
+// The replays of the known bugs may take 1/reviewShare of the time, and at least minReview. Long reproducers are then reduced during the search,
+// for 1/reduceShare of the time.
 const (
 	reviewShare = 2
 	minReview   = 15 * time.Second
@@ -35,7 +35,7 @@ func (r *runner) connect(t *triage.Options) {
 	}
 }
 
-// review replays the stored bugs, and then reduces the long ones. It returns when the search may begin.
+// review replays the stored bugs, and then reduces their long reproducers. It returns when the search may begin.
 func (r *runner) review(p phases) {
 	bugs, replayer := r.opts.Triage.Bugs, r.tri.Bench()
 	if _, own := r.eng.(subject.Engine); !bugs.IsStored() || !own && r.opts.Triage.Target == nil {
@@ -57,7 +57,7 @@ func (r *runner) review(p phases) {
 		r.triaging.Wait()
 	case r.opts.Duration == 0:
 		<-replayed
-	default: // what takes longer is a race or a fixed bug, which needs dozens of runs
+	default: // a replay that takes longer is a race or a fixed bug, which needs dozens of runs
 		closesWithin(replayed, minReview)
 	}
 }
@@ -70,7 +70,7 @@ func (s *Summary) groupOf(id string) *triage.Group {
 	return nil
 }
 
-// listedBugs returns those that are not withheld.
+// listedBugs returns the bugs of the collection that are not withheld.
 func (s *Summary) listedBugs() []*bugpage.Page {
 	if s.Bugs == nil {
 		return nil
@@ -78,12 +78,12 @@ func (s *Summary) listedBugs() []*bugpage.Page {
 	return slices.DeleteFunc(slices.Clone(s.Bugs.Bugs), func(p *bugpage.Page) bool { return tracker.IsWithheld(p.ID) })
 }
 
-// replayedFailures returns the bugs that fail the campaign without a finding: they are back, or a killed campaign has left them unreported.
+// replayedFailures returns the bugs that fail the campaign without a finding: they have regressed, or a killed campaign has left them unreported.
 func (s *Summary) replayedFailures() []*bugpage.Page {
 	return slices.DeleteFunc(s.listedBugs(), func(p *bugpage.Page) bool { return !tracker.Status(p.Status).Fails() || s.groupOf(p.ID) != nil })
 }
 
-// showsBugs is set if no bug of the collection has to be withheld. Any that an earlier campaign has found may have shipped since.
+// showsBugs reports whether no bug of the collection has to be withheld. Any bug that an earlier campaign has found may have shipped since.
 func (s *Summary) showsBugs() bool {
 	if s.Oracle == noOracle && !evidence.OmitsShipped() {
 		return true
@@ -94,7 +94,7 @@ func (s *Summary) showsBugs() bool {
 	})
 }
 
-// addBugs adds the collection to the campaign as a run.
+// addBugs adds the collection's bugs to run, which presents the campaign as a run of cases.
 func (s *Summary) addBugs(run *evidence.Summary) {
 	if s.Bugs == nil {
 		return

@@ -81,7 +81,7 @@ type Stats struct {
 	Windows  uint64 // windows compared
 	Restarts uint64 // servers restarted after a failure
 	Masked   uint64 // answers that differ and are equal under a mask
-	// Flaky and Unconfirmed count differences that an engine has kept to itself. Either makes the campaign inconclusive.
+	// Flaky and Unconfirmed count differences that an engine has not reported as candidates. Either makes the campaign inconclusive.
 	//
 	// Deprecated: Report a candidate.
 	Flaky, Unconfirmed uint64
@@ -119,7 +119,7 @@ type Stats struct {
 	Offers []Offer
 }
 
-// StatsOf returns the statistics of a case that a [triage.Pair] has judged, and in which it has found so many candidates.
+// StatsOf returns the statistics of a case that a [triage.Pair] has judged. found is the number of its candidates.
 func StatsOf(counts outcome.Counts, found int) Stats {
 	ruled := maps.Clone(counts.Steps)
 	delete(ruled, outcome.Equal)
@@ -161,7 +161,7 @@ type Lacking interface {
 	Lacks() []Lack
 }
 
-// Counting is implemented by an engine whose episodes have the seeds that count up from the campaign's, in place of [EpisodeSeed].
+// Counting is implemented by an engine whose episodes use consecutive seeds, starting at the campaign's, in place of [EpisodeSeed].
 type Counting interface{ CountsSeeds() }
 
 // Rotating is implemented by an engine that has a few kinds of episode, and selects one by the seed modulo Period. The campaign gives it
@@ -191,7 +191,7 @@ func EpisodeSeed(seed, index uint64) uint64 {
 type Env struct {
 	// Oracle and Target start nodes. Under --control both are the same driver. Oracle is nil for an engine that needs none.
 	Oracle, Target oracle.Driver
-	// OnlyNew and Unrecorded are those of [triage.Options].
+	// OnlyNew and Unrecorded have the same meaning as in [triage.Options].
 	OnlyNew, Unrecorded bool
 	// Server is what the feature probe found out about the target. An engine leaves out what it lacks.
 	Server feature.Server

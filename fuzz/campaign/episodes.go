@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// episode has begun but is not in the totals yet.
+// episode is an episode that has begun but is not in the totals yet.
 type episode struct {
 	stats    Stats
 	complete bool // it has run to its end

@@ -74,11 +74,11 @@ type Lack struct {
 	Known    string `json:"known,omitempty"`
 	// Shared is set if the reference lacks it too. Known then says so.
 	Shared bool `json:"shared,omitempty"`
-	// Differences are the causes that a lack of several commands stands for, as far as nothing accepts them.
+	// Differences has a cause for each missing command that this lack covers and that nothing accepts.
 	Differences []verdict.Cause `json:"-"`
 }
 
-// AcceptLacks looks up in a baseline, which may be nil, what an engine has found missing, and adds it to one that is being updated.
+// AcceptLacks looks up the features that an engine has found missing in the baseline b, which may be nil. If b is being updated, it adds them.
 func AcceptLacks(b *baseline.Baseline, engine string, lacks []Lack) []Lack {
 	for i := range lacks {
 		l := &lacks[i]
@@ -91,8 +91,8 @@ func AcceptLacks(b *baseline.Baseline, engine string, lacks []Lack) []Lack {
 	return lacks
 }
 
-// SetReference notes what the probe has found out about the first of two builds. An invariant that a new node of it breaks would end every
-// input at its first step, so neither side is asked the commands that show it. [Env.Lacking] counts that.
+// SetReference notes what the probe has found out about the first of two builds. An invariant that a fresh node of that build breaks would end
+// every input at its first step, so neither side is sent the commands that show it. [Env.Lacking] counts that.
 func (env *Env) SetReference(reference feature.Server) {
 	env.Reference = reference
 	env.Reference.Missing |= reference.Contradicting

@@ -44,7 +44,7 @@ func Merge(dirs []string, root string, now time.Time) (*Summary, *evidence.Summa
 	return MergeWith(dirs, root, now, outcome.Policy{})
 }
 
-// MergeWith is [Merge] under a policy. Only what is new counts if the policy says so, or that of every shard.
+// MergeWith is [Merge] under a policy. OnlyNew applies if it is set in policy or in every shard.
 func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy) (*Summary, *evidence.Summary, error) {
 	parts, err := readParts(dirs)
 	if err != nil {
@@ -67,7 +67,7 @@ func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy)
 	s.Outcomes.Steps.Add(outcome.Unfinished, len(s.Missing))
 	s.Policy.OnlyNew = s.Policy.OnlyNew || policy.OnlyNew
 	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
-	if evidence.OmitsShipped() && len(s.public().Findings) < len(s.Findings) { // such a shard has kept those inputs in its corpus too
+	if evidence.OmitsShipped() && len(s.public().Findings) < len(s.Findings) { // a shard's corpus may hold the inputs of the withheld findings
 		s.Kept, err = 0, os.RemoveAll(filepath.Join(dir, "corpus"))
 	}
 	if err := errors.Join(err, s.OmitShipped()); err != nil {

@@ -24,24 +24,24 @@ type Options struct {
 	// limit; if both are zero, DefaultDuration applies.
 	Duration time.Duration
 	Execs    uint64
-	// Patient makes Duration the time for searching alone. Trials take theirs besides, and only the deadline of the context ends one.
+	// Patient makes Duration the time for searching alone. Trials take extra time, limited only by the context's deadline.
 	Patient bool
 	// KeepSearching begins episodes even during the trial of a failure that may be new. It suits a campaign whose trials have no deadline.
 	KeepSearching bool
-	// Rejoin, if not nil, is called after the last episode and its trials. It returns once nothing else uses the drivers, because the
-	// campaign then has all failures judged that are left in the register.
+	// Rejoin, if not nil, is called after the last episode and its trials. It returns once nothing else uses the drivers, because the campaign
+	// then judges all failures that are left in the register.
 	Rejoin func()
 	// SetUp is how long the caller took to prepare. It is taken from the few seconds after Duration in which findings are still confirmed.
 	SetUp time.Duration
 	// Lacks are the features that the engine leaves out. One that is not accepted fails the campaign.
 	Lacks []Lack
-	// Untested has a line for each other thing that it leaves out.
+	// Untested has a line for each other thing that the engine leaves out.
 	Untested []string
 	// LeftOut says why some engines of [RunInTurns] cannot run, so that no time is kept for them.
 	LeftOut map[string]string
 	// UntilFinding ends the campaign at the first confirmed finding that is not known.
 	UntilFinding bool
-	// FailFlaky is that of [outcome.Policy].
+	// FailFlaky has the same meaning as in [outcome.Policy].
 	FailFlaky bool
 	Shard     Shard
 	// Dir holds the directories of campaigns. It defaults to DefaultDir.
@@ -52,7 +52,7 @@ type Options struct {
 	Triage triage.Options
 	// Target identifies the target. It defaults to the identity of Triage.Target, which is nil for an engine that starts no server.
 	Target oracle.Identity
-	// Commit is the one that the target was built from. It is empty if that is not known.
+	// Commit is the commit that the target was built from. It is empty if that is not known.
 	Commit string
 	// Workers is how many candidates are triaged at once. Zero means 2.
 	Workers int

@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// maxRare is how many differences that do not repeat a shard may have, each seen once.
+// maxRare is how many unreproducible differences a shard may see. If there are more, all count as unconfirmed.
 const maxRare = 2
 
 // count returns the outcome of each input of a campaign. A missing feature, an engine that was left out, a stream that was cut and an

@@ -49,7 +49,7 @@ func (s *Summary) overview() *overview.Campaign {
 	return o
 }
 
-// leftOut has a line for each thing that the campaign has passed over without failing for it.
+// leftOut returns a line for each thing that the campaign has skipped without failing for it.
 func (s *Summary) leftOut() (lines []string) {
 	if s.Bugs != nil && s.Bugs.Undecided > 0 {
 		lines = append(lines, fmt.Sprintf("bugs that were not replayed to a result: %d; they need more nights, more time or another fuzzer", s.Bugs.Undecided))

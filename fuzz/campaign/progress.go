@@ -177,7 +177,7 @@ func (p *progress) text(s Status) string {
 	return line
 }
 
-// turn announces the turn of a fuzzer. A brief log has the first of each, and enough others never to fall silent.
+// turn announces the turn of a fuzzer. A brief log shows each fuzzer's first turn, and later turns often enough never to fall silent.
 func (p *progress) turn(engine string) {
 	line := safetext.Line("== fuzz " + engine)
 	p.shown[line]++
@@ -241,7 +241,7 @@ func (p *progress) found(g *triage.Group) {
 		return
 	}
 	switch {
-	case p.brief && p.terminal: // the status counts it
+	case p.brief && p.terminal: // the status line counts the finding
 	case g.Verdict() != verdict.Fail || g.Ruling.IsInherited():
 	case g.Inherited != "":
 		p.line("found a documented bug:", g.Cause)
@@ -254,12 +254,12 @@ func (p *progress) found(g *triage.Group) {
 func (p *progress) seen(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.json && !p.brief && !evidence.HidesShipped(false) { // it may turn out to have shipped
+	if !p.json && !p.brief && !evidence.HidesShipped(false) { // the failure may turn out to be in a released build
 		p.line("reducing", what)
 	}
 }
 
-// line prints one of the first lines of its sort. p.mu is held.
+// line prints a line, unless findingsShown lines with the same prefix have been printed. p.mu is held.
 func (p *progress) line(sort, text string) {
 	if p.shown[sort]++; p.shown[sort] <= findingsShown {
 		p.clear()

@@ -24,8 +24,8 @@ import (
 // This file builds what a CI job may publish of a campaign, as [evidence.Summary.WithoutShipped] does of a run. It names the findings, the
 // fields and the files that are allowed.
 
-// isPublic reports whether a finding is a different answer, or a failure that [judge.Public] allows. Without a reference, a log loses its
-// failures only if the user has asked for that.
+// isPublic reports whether a finding is a different answer, or a failure that [judge.Public] allows. Without a reference, failures are withheld
+// only if the user has asked for that.
 func (s *Summary) isPublic(g *triage.Group) bool {
 	onReference := g.ReferenceFailed || g.Kind.OfOracle() || g.Ruling.IsInherited() || g.Ruling == outcome.Fixed
 	switch {
@@ -38,7 +38,7 @@ func (s *Summary) isPublic(g *triage.Group) bool {
 	return judge.Public(g.Outcome(), s.Oracle != noOracle, onReference || failsOtherwise || g.Noise > 0)
 }
 
-// public returns the summary in which the other findings are only counted. It is s itself if nothing has to be withheld.
+// public returns the summary in which findings that are not public are only counted. It is s itself if nothing has to be withheld.
 func (s *Summary) public() *Summary {
 	t := &s.Totals
 	out := &Summary{

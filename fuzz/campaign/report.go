@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// These pages are in a campaign's directory. Only an engine that draws its episodes has a timeline.
+// These pages are in a campaign's directory. Only an engine that charts its episodes has a timeline.
 const (
 	reportFile   = "report.html"
 	timelineFile = "timeline.html"

@@ -32,12 +32,12 @@ type runner struct {
 	dir  string
 	log  *os.File
 	tri  *triage.Triage
-	// source is the engine's end of the triage queue, and triaging waits for the work that is not in that queue yet.
+	// source is the engine's end of the triage queue, and triaging tracks the work that is not in that queue yet.
 	source   *triage.Source
 	triaging sync.WaitGroup
 	// target is the identity of the target.
 	target oracle.Identity
-	// decided ends with the first confirmed finding against the target, and completed with the first episode that has a result.
+	// decided is canceled by the first confirmed finding against the target, and completed by the first episode that has a result.
 	decided, completed context.Context
 	decide, complete   context.CancelFunc
 	// oracleName names the oracle in log.jsonl.
@@ -283,7 +283,7 @@ func (r *runner) saveState(now bool) {
 	r.state.TookMS = took.Milliseconds()
 	s := r.state
 	s.Totals = s.Totals.clone()
-	s.Kept = slices.DeleteFunc(slices.Clone(s.Kept), func(k Kept) bool { return k.Episode >= s.Next }) // a resume repeats those
+	s.Kept = slices.DeleteFunc(slices.Clone(s.Kept), func(k Kept) bool { return k.Episode >= s.Next }) // a resume repeats those episodes
 	r.mu.Unlock()
 	s.Groups = r.tri.Checkpoint(int(s.Next))
 	if err := errors.Join(writeJSON(filepath.Join(r.dir, stateFile), &s), r.tri.Flush()); err != nil {

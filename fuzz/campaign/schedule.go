@@ -18,16 +18,17 @@ import (
 
 // profile is what the schedule knows of an engine before it has run.
 type profile struct {
-	// weight is its share of the time until it has found something. It follows the faults that it finds alone (slotdiff calibrate fuzz).
+	// weight is the engine's share of the time until it has found something. It reflects the injected faults that the engine finds alone (slotdiff
+	// calibrate fuzz).
 	weight float64
 	// episode is the time for its set-up and its first episodes on two idle processors.
 	episode time.Duration
 }
 
 const (
-	// usualEpisode is that of an engine which starts a few servers, and waits for no election.
+	// usualEpisode is the episode time of an engine that starts a few servers, and waits for no election.
 	usualEpisode = 10 * time.Second
-	// episodesToFit is the room that each engine but the first needs, so that the first keeps half of a short campaign.
+	// episodesToFit is the number of episodes that each engine but the first needs time for, so that the first keeps half of a short campaign.
 	episodesToFit = 2
 	// A turn is at least the time of an episode divided by leastTurnShare, or its set-up would take all of it.
 	leastTurnShare = 2
@@ -42,7 +43,7 @@ var profiles = map[string]profile{
 	"cluster":  {1, 45 * time.Second},
 }
 
-// A campaign of one round cannot learn what pays, so it multiplies the weight of the engine that finds most real bugs.
+// A campaign of one round cannot learn which engines are productive, so it multiplies the weight of the engine that finds most real bugs.
 const (
 	favorite       = "swarm"
 	favoriteFactor = 2
@@ -84,8 +85,8 @@ func newSchedule(all []*participant, opts Options) *schedule {
 	return s
 }
 
-// admitted returns the engines that fit into the campaign, and notes what each other one would need. The first always fits, and an
-// episode of each further one may together take half of the time.
+// admitted returns the engines that fit into the campaign, and notes how much time each of the others would need. The first always fits. One
+// episode of each of the others must fit into half of the time, taken together.
 func (s *schedule) admitted() (fit []*participant) {
 	var needed time.Duration
 	for _, c := range s.all {
@@ -139,7 +140,7 @@ func (s *schedule) newTurn(c *participant, search time.Duration) *turn {
 	return t
 }
 
-// shareOfFirst divides a time among engines by their weights, except that each gets enough for an episode.
+// shareOfFirst returns the first engine's share of d. Shares are proportional to weight, except that each engine gets enough for an episode.
 func shareOfFirst(engines []*participant, d time.Duration) time.Duration {
 	var weights float64
 	var episodes time.Duration

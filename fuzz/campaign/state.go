@@ -33,7 +33,7 @@ type State struct {
 	Next          uint64 `json:"next_episode"` // the first index that does not count yet
 	Totals        Totals `json:"totals"`
 	TookMS        int64  `json:"took_ms"` // including the runs before a resume
-	Lives         int    `json:"lives"`   // how often it was started
+	Lives         int    `json:"lives"`   // how often the campaign was started
 	// Stream is a digest over the digests of all episodes that count, in order: equal for equal seeds, corpora and lengths.
 	Stream string          `json:"stream_digest"`
 	Groups []*triage.Group `json:"findings"`

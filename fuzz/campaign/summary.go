@@ -56,19 +56,19 @@ type Summary struct {
 	Lacks       []Lack          `json:"lacks,omitempty"`
 	// Untested has a line for each thing that the engines leave out for these servers.
 	Untested []string `json:"untested,omitempty"`
-	// Avoided has the commands and other features that some episodes have lacked because of known bugs.
+	// Avoided has the commands and other features that some episodes have left out because of known bugs.
 	Avoided []string `json:"avoided,omitempty"`
-	// Unexamined counts the episodes whose different answers were passed over, because two builds are too far apart.
+	// Unexamined counts the episodes whose different answers were skipped, because two builds are too far apart.
 	Unexamined int `json:"unexamined_episodes,omitempty"`
 	// Bugs is nil unless the campaign has a stored collection.
 	Bugs *tracker.News `json:"collection,omitempty"`
 	// Withheld counts the hits of the findings that a public summary leaves out.
 	Withheld outcome.Tally `json:"withheld,omitempty"`
-	// Shares has one for each engine of a campaign in which several have taken turns.
+	// Shares has an entry for each engine of a campaign in which several have taken turns.
 	Shares []Share `json:"engines,omitempty"`
 	// ByKind counts groups, not hits.
 	ByKind map[cause.Kind]int `json:"groups_by_kind"`
-	// Outcomes has one for each input. ExitCode follows from them and from Policy alone.
+	// Outcomes has one outcome for each input. ExitCode follows from them and from Policy alone.
 	Outcomes outcome.Counts `json:"outcomes"`
 	Policy   outcome.Policy `json:"policy"`
 	ExitCode int            `json:"exit_code"`
@@ -129,8 +129,8 @@ func (r *runner) summary(interrupted bool) *Summary {
 	return s
 }
 
-// bySeverity orders findings against the target first, then unconfirmed ones, failures of the oracle and what is excused. What is
-// inherited or fixed comes after all that is not. Within each, the most severe come first, and then the most frequent.
+// bySeverity orders findings against the target first, then unconfirmed ones, failures of the oracle and excused findings. Inherited and fixed
+// findings come after all others. Within each, the most severe come first, and then the most frequent.
 func bySeverity(a, b *triage.Group) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(min(len(a.Inherited), 1), min(len(b.Inherited), 1)),
 		cmp.Compare(a.Severity(), b.Severity()), cmp.Compare(b.Count, a.Count))
@@ -216,7 +216,7 @@ func engineCoverage(eng Engine, reached map[string]uint64) []Coverage {
 	return coverage(reached, all, totals)
 }
 
-// coverage groups tokens by class. wanted are those that are missing unless they were reached, and totals has the size of each class.
+// coverage groups tokens by class. A token in wanted is listed as missing unless it was reached, and totals has the size of each class.
 func coverage(reached map[string]uint64, wanted []string, totals map[string]int) []Coverage {
 	counts, missing := map[string]int{}, map[string][]string{}
 	for name := range totals {
@@ -246,8 +246,8 @@ func coverage(reached map[string]uint64, wanted []string, totals map[string]int)
 
 const pairsClass = "pairs"
 
-// PairsToken returns the token of an input in which each of some choices has one of its positions, of which there are fewer than 36. The
-// summary counts the pairs of positions that such tokens have together.
+// PairsToken returns a token for pairwise coverage. Parameter i of the input has the value at[i], out of positions[i] values (fewer than 36). The
+// summary counts the pairs of values that such tokens cover together.
 func PairsToken(at, positions []int) string {
 	b := []byte(pairsClass + ":")
 	for i := range at {

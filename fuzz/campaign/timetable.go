@@ -7,9 +7,9 @@ import (
 
 // This file has all the deadlines of a campaign. Engines and the judge only count runs, and stop when their context ends.
 
-// After its time, a campaign may go on for half as long, between minOvertime and maxOvertime, or for all of that if only what is new counts.
-// Confirming leaves stopTime of it for the runs that it has begun. Nothing is reduced in the last 1/reserveShare of the time, up to
-// maxReserve, so that little is left by then.
+// A campaign may overrun its duration by half, clamped between minOvertime and maxOvertime, or by maxOvertime if only new findings count.
+// Confirmation ends stopTime earlier, so that its runs can finish. Nothing is reduced in the last 1/reserveShare of the duration, up to
+// maxReserve, so that little work is left at the end.
 const (
 	minOvertime   = 5 * time.Second
 	maxOvertime   = 15 * time.Second
@@ -23,10 +23,10 @@ const (
 // The search keeps 1/searchShare of its time, however long trials take. Otherwise a short campaign would try nothing.
 const searchShare = 2
 
-// maxStretch is how many times its duration a patient campaign may take to search. A young server may fail in every episode.
+// maxStretch is how many times its duration a patient campaign may take to search. An immature server may fail in every episode.
 const maxStretch = 3
 
-// yieldAfter is how long a turn waits for triage before it lets the next begin. If it ends by then, its servers are stopped first.
+// yieldAfter is how long a turn waits for triage before it lets the next begin. If triage ends by then, the turn's servers are stopped first.
 const yieldAfter = time.Second
 
 // never is later than any campaign ends.
@@ -41,19 +41,19 @@ type (
 // timetable says how long after its start an engine's campaign stops each kind of work. It is unused without a duration.
 type timetable struct {
 	start time.Time
-	// search is when the search ends if no trial moves that, and firstEpisode when it does if no episode is complete by then.
+	// search is when the search ends if no trial moves the deadline, and firstEpisode when it ends if no episode is complete by then.
 	search, firstEpisode time.Duration
 	// shrinking and overtime end the reductions and the trials on the engine's own servers.
 	shrinking, overtime time.Duration
-	// reducing and confirming end all others.
+	// reducing and confirming end all other reductions and trials.
 	reducing, confirming time.Duration
-	// outlivesTurn is set if those go on during the turns of other engines.
+	// outlivesTurn is set if reducing and confirming continue during the turns of other engines.
 	outlivesTurn bool
 }
 
 // phases has a context for each kind of work, which ends when the [timetable] says so.
 type phases struct {
-	// search is that of the episodes. allSearches also lasts through the turns of other engines.
+	// search is the context of the episodes. allSearches also lasts through the turns of other engines.
 	search, allSearches context.Context
 	confirming          context.Context
 }
@@ -80,7 +80,7 @@ func (r *runner) timetable(ctx context.Context) timetable {
 	return plan
 }
 
-// fitToTurn ends the engine's own work with its turn, and that of the queue with the whole campaign.
+// fitToTurn ends the engine's own work with its turn, and the queue's work with the whole campaign.
 func (r *runner) fitToTurn(plan *timetable, t *turn) {
 	limit := t.limit.Sub(plan.start)
 	lastSearch := max(limit/searchShare, limit-overtime) // the probes may have used a part of the turn
@@ -98,7 +98,7 @@ func (r *runner) fitToTurn(plan *timetable, t *turn) {
 	plan.overtime = max(limit, plan.firstEpisode)
 }
 
-// searching returns when the search ends, as things stand. Two builds keep the time for a trial free, but at most half of their own.
+// searching returns the current end of the search. With two builds it reserves time for one trial, but at most half of the search time.
 func (r *runner) searching(plan timetable) time.Duration {
 	d := plan.search
 	if !r.policy().OnlyNew {

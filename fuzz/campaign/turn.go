@@ -12,7 +12,7 @@ import (
 
 // turn is one call of [Run] in [RunInTurns]. It searches, waits for its tasks in the campaign's queue, and writes its result.
 //
-// Invariant: only the waiting overlaps with other turns, because the other two steps use the drivers and the baseline as their own.
+// Invariant: only the waiting overlaps with other turns, because the other two steps need exclusive use of the drivers and the baseline.
 type turn struct {
 	queue *triage.Queue
 	// limit is when the engine's probes and episodes must have ended, and deadline when the campaign must. Both may be zero.
@@ -45,7 +45,7 @@ func queueIn(ctx context.Context) *triage.Queue {
 	return triage.NewQueue()
 }
 
-// start returns when the next turn may begin.
+// start runs the turn in the background, and returns when the next turn may begin.
 func (t *turn) start(ctx context.Context, run func(context.Context) (*Summary, error)) {
 	t.yielded, t.drained, t.resumed, t.done = make(chan struct{}), make(chan struct{}), make(chan struct{}), make(chan struct{})
 	ctx = register.WithClaim(context.WithValue(ctx, turnKey{}, t), t.suspended.Load)
@@ -69,7 +69,7 @@ func (t *turn) yield(drained <-chan struct{}) {
 	t.suspended.Store(false)
 }
 
-// finishWithin reports whether the turn has its result, for which its tasks must end within a time.
+// finishWithin waits up to d for the turn's triage tasks. If they end in time, it waits for the turn's result and returns true.
 func (t *turn) finishWithin(d time.Duration) bool {
 	if t.suspended.Load() {
 		if !closesWithin(t.drained, d) {
@@ -94,7 +94,7 @@ func closesWithin(c <-chan struct{}, d time.Duration) bool {
 	}
 }
 
-// SetUp makes an engine. In a turn of [RunInTurns], the context of build ends if that takes all of the turn, and the engine is left out.
+// SetUp makes an engine. In a turn of [RunInTurns], a build that takes the whole turn is canceled, and the engine is left out.
 func SetUp(ctx context.Context, build func(context.Context) (Engine, error)) (Engine, error) {
 	t, inTurn := timedTurn(ctx)
 	if !inTurn {
@@ -107,12 +107,12 @@ func SetUp(ctx context.Context, build func(context.Context) (Engine, error)) (En
 		return eng, err
 	}
 	if c, ok := eng.(io.Closer); ok && err == nil {
-		_ = c.Close() // the driver's Close reports what is left
+		_ = c.Close() // the driver's Close reports leftover servers
 	}
 	return nil, UnsuitedError(noTime)
 }
 
-// An engine's optional probes get 1/probeShare of its turn, so that the other is left for episodes.
+// An engine's optional probes get 1/probeShare of its turn, so that the rest is left for episodes.
 const probeShare = 2
 
 // ForOptionalProbes returns the context for the probes that an engine can do without. ctx is that of [SetUp].

@@ -46,15 +46,15 @@ type participant struct {
 	name string
 	// last is the summary of all its turns so far, or nil.
 	last *Summary
-	// weight is from that of its profile, if its last turn found nothing, to four times that. It is zero once the engine gets no more turns.
+	// weight ranges from the profile's weight, if its last turn found nothing, to four times that. It is zero once the engine gets no more turns.
 	weight  float64
 	leftOut string
-	// turn is its last turn until that has its result, and otherwise nil.
+	// turn is the engine's turn in progress, or nil once its result is collected.
 	turn *turn
 }
 
-// RunInTurns shares a campaign's time among engines, by what each is still finding, and writes and prints one summary. Each engine has a
-// campaign of its own, which every turn resumes. opts.Execs counts for each of them, and makes it one turn each.
+// RunInTurns shares a campaign's time among engines, by what each is still finding, and writes and prints one summary. Each engine has a campaign
+// of its own, which every turn resumes. opts.Execs applies to each engine; if it is set, each gets a single turn.
 func RunInTurns(ctx context.Context, engines []string, turn Turn, opts Options) (*Summary, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
@@ -153,7 +153,7 @@ func takeTurns(ctx context.Context, all []*participant, opts Options, run func(c
 	return failed
 }
 
-// note takes the result of a turn, and returns an error that counts for the campaign.
+// note records the result of a turn, and returns an error that counts for the campaign.
 func (c *participant) note(s *Summary, err error) error {
 	switch why, unsuited := errors.AsType[UnsuitedError](err); {
 	case unsuited:
@@ -178,7 +178,7 @@ const (
 	fullGrowth = 0.1
 )
 
-// weigh takes the result of a turn.
+// weigh sets the engine's weight from the result of its last turn.
 func (c *participant) weigh(s *Summary) {
 	c.weight = reward
 	if c.last != nil {
@@ -209,8 +209,8 @@ func (s *Summary) newFindings() (n int) {
 // If an engine compares nothing in the time for ampleEpisodes, a lack of time is not the reason.
 const ampleEpisodes = 6
 
-// targetMayObstruct reports whether the target may be why an engine has compared nothing. The campaign is then incomplete, because only
-// the user, the machine or the first of two builds may narrow it.
+// targetMayObstruct reports whether the target may be why an engine has compared nothing. The campaign is then incomplete, because only the user,
+// the machine or the first of two builds may reduce what is compared.
 func (s *Summary) targetMayObstruct(engine string) bool {
 	t := &s.Totals
 	onReference := t.Ruled[outcome.ReferenceLacks]+t.Ruled[outcome.ReferenceStops] > 0 ||
@@ -259,7 +259,7 @@ func combine(ctx context.Context, dir string, all []*participant, shared triage.
 		return nil, err
 	}
 	s.Engine, s.Shard, s.Shares, s.Interrupted, s.TookMS = Combined, parts[0].Shard, shares, ctx.Err() != nil, 0
-	for _, g := range s.Findings { // the reference may have had it in a later turn
+	for _, g := range s.Findings { // the reference may have had the same failure in a later turn
 		g.ReferenceFailed = g.ReferenceFailed || reference.Has(g.Signature)
 	}
 	for _, share := range shares {

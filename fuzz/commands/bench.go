@@ -59,7 +59,7 @@ func (e *Engine) Bench(ctx context.Context, seed uint64, n int) (Speed, error) {
 	return Speed{Pairs: pairs, Ceiling: pairs / ratio}, nil
 }
 
-// benchEpisode returns the first episode from a seed on, in steps, whose node is a master that serves whatever the others do.
+// benchEpisode tries seed, seed+step and so on, and returns the first episode whose node is a master that does not require full slot coverage.
 func (e *Engine) benchEpisode(seed, step uint64) *episode {
 	for ; ; seed += step {
 		if ep := e.newEpisode(seed); !ep.topo.Replica && !ep.topo.FullCoverage {

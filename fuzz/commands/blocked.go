@@ -25,7 +25,7 @@ func (p sendBlocking) receive(ctx context.Context, w *cmdgen.Window) (*differenc
 // executed, is disconnected.
 type awaitBlocked struct{ *session }
 
-// send only makes sure of the connections, because the window has no command.
+// send only opens the connections, because the window has no command.
 func (p awaitBlocked) send(w *cmdgen.Window) {
 	for i, s := range p.bed.sides {
 		_, p.dialErrs[i] = s.conn(w.Conn)

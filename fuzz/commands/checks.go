@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// supported returns those of the state queries that the target can be asked.
+// supported returns the state queries that the target supports.
 func (p *session) supported(queries ...[]string) (out [][]string) {
 	sup := p.bed.support
 	for _, q := range queries {
@@ -148,7 +148,7 @@ func (p *session) ask(ctx context.Context, queries [][]string) (*difference, []r
 	}
 	var raw [2][]byte
 	var errs [2]error
-	var reading sync.WaitGroup // the time for one side's replies must not pass in the wait for the other's
+	var reading sync.WaitGroup // in parallel, so that waiting for one side does not use up the other's timeout
 	for i, s := range p.bed.sides {
 		reading.Go(func() { raw[i], p.ends[i], errs[i] = s.probe.Frames(len(queries), nil, p.ends[i][:0]) })
 	}
@@ -224,7 +224,7 @@ func (s *side) broke(b *client.Broken) *difference {
 	return &difference{window: -1, fault: faultInvariant, side: s.index, what: s.name + ": " + b.What, signature: failure.Invariant(b.What)}
 }
 
-// withTarget returns the invariant that the target breaks if the oracle has broken one too, and otherwise the one that it is given.
+// withTarget returns d, unless d is the oracle's broken invariant and the target breaks one too. It then returns the target's.
 func (p *session) withTarget(d *difference) *difference {
 	if target := p.bed.sides[targetSide]; d.side == oracleSide {
 		if broken, ok := errors.AsType[*client.Broken](target.invariants()); ok {

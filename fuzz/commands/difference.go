@@ -11,7 +11,7 @@ import (
 
 // difference is a pair of replies that differ, or a failure of one side.
 type difference struct {
-	// window is an index into session.sent, and command one into that window. window is -1 if no command of the stream showed it.
+	// window is an index into session.sent, and command an index into that window. window is -1 if no command of the stream showed it.
 	window  int
 	command int
 	sent    int // the number of windows that had been sent when it was seen
@@ -64,7 +64,7 @@ func (d *difference) cause() string {
 		}
 	case faultInvariant, faultReport:
 		return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))
-	case faultCrash: // without a place, what quotes the log, whose times and process ids are new in every crash
+	case faultCrash: // without a crash site, d.what quotes the log, whose times and process ids differ in every crash
 		if cause.Crash(d.log) == "" {
 			return fmt.Sprintf("%d %d %s", d.fault, d.side, cause.Fold(d.what))
 		}

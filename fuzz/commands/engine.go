@@ -47,7 +47,7 @@ type Options struct {
 	// Only names the commands to run, or their groups in COMMAND DOCS ("stream"). Of the others, only the routing is compared.
 	// If it is nil, all commands run.
 	Only []string
-	// Large makes one in so many episodes use values, argument counts or replies around 2^16 or 2^20. Zero means none.
+	// Large makes one in every Large episodes use values, argument counts or replies around 2^16 or 2^20. Zero means none.
 	Large int
 	// Lockstep sends one command at a time.
 	Lockstep bool
@@ -55,7 +55,7 @@ type Options struct {
 	ShrinkBudget time.Duration
 	// Corpus holds cases whose commands are mixed into streams.
 	Corpus []*scenario.Case
-	// Bugs has those whose commands are left out. It may be nil.
+	// Bugs has the known bugs whose commands are left out. It may be nil.
 	Bugs avoid.Source
 	// Deprecated: Situations are ignored.
 	Situations Situations
@@ -72,7 +72,7 @@ type Engine struct {
 	// missing holds the commands that the oracle has and the target lacks.
 	missing  []missingCommand
 	windows  []*cmdgen.Window  // reused by every episode
-	notes    map[string]string // of the first hit, by cause
+	notes    map[string]string // the note of the first hit, by cause
 	snippets []cmdgen.Snippet
 	steer    steering
 	reached  map[string]bool // coverage tokens of all episodes
@@ -80,7 +80,7 @@ type Engine struct {
 	queued []triage.Candidate
 	// acceptedHits counts the differences of the current episode that the baseline accepts, by key.
 	acceptedHits map[string]uint64
-	// bugHits counts those that a bug of the oracle excuses, by its name.
+	// bugHits counts the differences that a bug of the oracle excuses, by the bug's name.
 	bugHits map[string]uint64
 	// lastSent returns what the nodes received last. It is nil if there is nothing that a failure could be blamed on.
 	lastSent func() (*cmdgen.Topology, []cmdgen.Op)
@@ -132,7 +132,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 		stats.Cut, e.lastSent, err = 1, nil, nil
 	}
 	if failed, ok := errors.AsType[sideError](err); ok && failed.side.index == oracleSide && e.opts.OnlyNew {
-		err = campaign.UnsuitedError(err.Error()) // a young server may be its own reference
+		err = campaign.UnsuitedError(err.Error()) // the reference may be another build of an immature server
 	}
 	if err != nil && ctx.Err() != nil {
 		if cut := e.queueInterrupted(); cut {
@@ -218,7 +218,7 @@ var faultKinds = map[fault][2]triage.Kind{
 	faultReport:    {triage.OracleCorrupt, triage.Invariant},
 }
 
-// accepted reports whether the baseline accepts a difference as it stands, and counts it if so. Such a difference is neither shrunk nor
+// accepted reports whether the baseline accepts a difference before reduction, and counts it if so. Such a difference is neither shrunk nor
 // confirmed, which would take most of a campaign against a server with many. The rest are judged again once they are reduced.
 func (e *Engine) accepted(d *difference) bool {
 	key, ok := e.judge(d)
@@ -267,7 +267,7 @@ func (e *Engine) queue(t *cmdgen.Topology, ops []cmdgen.Op, d *difference, seed 
 	e.queued = append(e.queued, c)
 }
 
-// printable returns a cause for a line of progress. It has no ruling yet, so it may name a crash that has shipped.
+// printable returns a cause for a line of progress. The cause has no ruling yet and may name a crash in a released build, so it may be withheld.
 func printable(cause string) string {
 	if evidence.HidesShipped(false) {
 		return "(withheld)"
@@ -286,7 +286,7 @@ func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *cmdgen.Topolog
 		e.queue(s.topo, s.ops, cmp.Or(s.last, d), seed, s.minimal)
 		if s.varies || s.onBoth {
 			e.queued[len(e.queued)-1].Asked = &triage.Answer{Varies: s.varies, OnBoth: s.onBoth}
-			delete(e.notes, d.cause()) // the next hit is tried too
+			delete(e.notes, d.cause()) // so that the next hit is replayed too
 		}
 	}
 	if ctx.Err() != nil {

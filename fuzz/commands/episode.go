@@ -166,7 +166,7 @@ func (ep *episode) final(ctx context.Context) (*difference, error) {
 // writes many replies at once, so it may have executed a command that it has not answered.
 func (ep *episode) ops(d *difference) []cmdgen.Op { return ep.opsFrom(0, d) }
 
-// tail is [tail] of ops, without decoding the windows before it.
+// tail applies the function [tail] to [episode.ops], without decoding the earlier windows.
 func (ep *episode) tail(d *difference) []cmdgen.Op {
 	first := max(0, d.sent-1)
 	for n := 0; first > 0 && n < maxTail+DefaultWindow; n += ep.p.sent[first].Len() {

@@ -22,7 +22,7 @@ func oneAtATime(ops []cmdgen.Op) []cmdgen.Op {
 	return single
 }
 
-// pipelinedCase returns a self-contained case that sends ops in the windows in which the engine does.
+// pipelinedCase returns a self-contained case that sends ops in the same windows as the engine.
 func pipelinedCase(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64) *scenario.Case {
 	c := &scenario.Case{
 		Path:     fmt.Sprintf("fuzz/commands-%d.case", seed),
@@ -44,7 +44,7 @@ func pipelinedCase(t *cmdgen.Topology, ops []cmdgen.Op, note string, seed uint64
 
 // streamSteps returns the steps that send ops. An argument that is in words is replaced.
 func streamSteps(ops []cmdgen.Op, actorOf func(conn int) string, words map[string]scenario.Word) (steps []scenario.Step) {
-	first := 0 // of the current window
+	first := 0 // the index at which the current window begins
 	for i, o := range ops {
 		s := scenario.Step{Actor: actorOf(o.Conn)}
 		if i == 0 || !joins(ops, first, i-first) {

@@ -26,8 +26,8 @@ func (e sideError) Error() string { return e.side.name + ": " + e.err.Error() }
 
 func (e sideError) Unwrap() error { return e.err }
 
-// setUp calls build. If a server has died or hangs since it answered its last commands, those become a candidate, and build is called
-// again with new servers. So it is if the target of two builds refuses, and a refusal that does not last becomes a candidate too.
+// setUp calls build. If a server has died or hangs since it answered its last commands, those become a candidate, and build is called again with
+// new servers. build is also retried if the target of two builds refuses the set-up, and a transient refusal becomes a candidate too.
 func (e *Engine) setUp(ctx context.Context, build func() error) error {
 	var refusals []error
 	for {
@@ -67,7 +67,7 @@ func (e *Engine) setUp(ctx context.Context, build func() error) error {
 	}
 }
 
-// maxRefusals is how often a set-up is repeated. One in eight that is refused by chance then ends one set-up in 4,000.
+// maxRefusals limits the retries of a refused set-up. If one attempt in eight is refused at random, about one set-up in 4,000 still fails.
 const maxRefusals = 3
 
 func (e *Engine) isRefusalOfNewBuild(err error) bool {
@@ -104,7 +104,7 @@ func (e *Engine) queueInterrupted() (cut bool) {
 		case e.lastSent == nil:
 		case crashed != nil:
 			e.queueLastSent(crashed.with(e.bed.sides[oracleSide].crash()))
-		case s.stalled.Load() && s.node != nil: // it may have been stopped since
+		case s.stalled.Load() && s.node != nil: // the node may have been stopped since
 			what := fmt.Sprintf("%s: no reply for %v when the time ran out", s.name, stallTime)
 			e.queueLastSent(&difference{window: -1, fault: faultHang, side: s.index, what: what, log: s.node.Log(), late: true})
 		}
@@ -112,7 +112,7 @@ func (e *Engine) queueInterrupted() (cut bool) {
 	return false
 }
 
-// crash returns the end of a server that has ended, or nil.
+// crash returns the server's exit as a difference, or nil if it has not exited.
 func (s *side) crash() *difference {
 	err := s.ended()
 	if err == nil {
@@ -211,7 +211,7 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 	return d, nil
 }
 
-// withOtherSide returns the crash of the target if both sides have crashed, and otherwise the failure that it is given.
+// withOtherSide returns the crash of the target if both sides have crashed, and otherwise d.
 func (bed *testbed) withOtherSide(ctx context.Context, d *difference) *difference {
 	if d.fault != faultCrash {
 		return d

@@ -16,7 +16,7 @@ func (f folder) replace(text string) string {
 	})
 }
 
-// word returns the word that has a name.
+// word returns the id or port that maps to name, or "".
 func (f folder) word(name string) string {
 	for w := range f {
 		if f[w] == name {

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
-// Features are those that streams test. If the target lacks one, its commands are left out, and are not reported one by one.
+// Features are the features that streams test. If the target lacks one, its commands are left out, and are not reported one by one.
 const Features = feature.Admin | feature.Bus | feature.SlotKeys | feature.Dump | feature.Transactions | feature.Scripts |
 	feature.Functions | feature.PubSub | feature.RESP3 | feature.ACL | feature.Config
 

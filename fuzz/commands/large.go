@@ -32,7 +32,7 @@ func (e *Engine) isLarge(seed uint64) bool {
 // targetRuns reports whether the target has a command and runs it as the oracle does.
 func (e *Engine) targetRuns(name string) bool {
 	c := cmdgen.LoadCatalog().ByName[strings.ToLower(name)]
-	return !e.target.Absent[c.ID] && (!e.target.Skipped[c.ID] || c.Handling.Reason != "") // streams skip those for any target
+	return !e.target.Absent[c.ID] && (!e.target.Skipped[c.ID] || c.Handling.Reason != "") // streams skip a command with a Reason for any target
 }
 
 // largeEpisode writes one large value, moves it to another node and reads it. It is a case from the start, because it needs real peers and

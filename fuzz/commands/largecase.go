@@ -236,7 +236,7 @@ func (b *largeBuilder) start(node string) {
 	b.step("node", node+" cluster-node-timeout="+cmdgen.SettledTimeout+" repl-diskless-sync-delay=0")
 }
 
-// send adds a command in one of the ways that the target has. script runs it, if that is the way.
+// send adds a command that is sent directly, in a transaction or through script, at random among the ways that the target supports.
 func (b *largeBuilder) send(node string, argv []string, script string) {
 	way := draw(b.r, []string{sentDirectly, sentInTransaction, sentInScript})
 	switch {

@@ -36,7 +36,7 @@ func (bed *testbed) buildWithPeers(ctx context.Context, t *cmdgen.Topology) erro
 	}
 	serves := func(v resp.Value) bool { return !strings.HasPrefix(string(v.Str), "CLUSTERDOWN") }
 	for _, s := range bed.sides {
-		for _, read := range []string{"GET", "EXISTS"} { // a young server may answer one of them without routing it
+		for _, read := range []string{"GET", "EXISTS"} { // an immature server may answer one of them without routing it
 			if err := s.await(ctx, "the cluster to be up", serves, read, t.Groups[cmdgen.PlaceOwned][0].Tag); err != nil {
 				return err
 			}
@@ -82,7 +82,7 @@ func (bed *testbed) startCluster(ctx context.Context, s *side, t *cmdgen.Topolog
 	return s.reconnect()
 }
 
-// idOf asks a node for its id. A node that does not say gets one from the topology hook.
+// idOf asks a node for its id. A node that cannot report it gets one from the topology hook.
 func idOf(ctx context.Context, n oracle.Node, missing client.Missing) (string, error) {
 	c, err := client.Dial(ctx, n.Addr(), replyTimeout)
 	if err != nil {
@@ -102,7 +102,7 @@ func idOf(ctx context.Context, n oracle.Node, missing client.Missing) (string, e
 	return nodeID(n.Name()), nil
 }
 
-// applyTopology gives the running nodes their slots and opens those of the node under test.
+// applyTopology gives the running nodes their slots and sets the migrating and importing slots of the node under test.
 func (s *side) applyTopology(ctx context.Context, t *cmdgen.Topology) error {
 	if s.builder == nil {
 		return nil // the server owns every slot from its start
@@ -120,7 +120,7 @@ func (s *side) applyTopology(ctx context.Context, t *cmdgen.Topology) error {
 		members = append(members, m)
 	}
 	done, builder := make(chan error, 1), s.builder
-	go func() { done <- builder.Build(ctx, members) }() // it does not watch ctx while it waits for a reply
+	go func() { done <- builder.Build(ctx, members) }() // Build does not watch ctx while it waits for a reply
 	select {
 	case err := <-done:
 		return err

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 )
 
-// pool runs episodes at once, each on the servers of an idle engine. The engine that gets the first episode speaks for all.
+// pool runs episodes at once, each on the servers of an idle engine. The engine that gets the first episode provides the other methods.
 type pool struct {
 	*Engine
 	all  []*Engine
@@ -22,7 +22,7 @@ func NewParallel(opts Options, n int) campaign.Engine {
 		e := New(opts)
 		p.all = append(p.all, e)
 		p.idle <- e
-		opts.Progress = nil // they would all say the same
+		opts.Progress = nil // every engine would print the same lines
 	}
 	p.Engine = p.all[0]
 	return p

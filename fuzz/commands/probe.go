@@ -91,7 +91,7 @@ func (e *Engine) chooseLayout(ctx context.Context) (*cmdgen.Topology, error) {
 	return nil, campaign.UnsuitedError("the target starts without slots and lacks CLUSTER ADDSLOTS; use --topology-hook to give it a topology")
 }
 
-// failsOnReference reports whether, of two builds, the reference cannot have a topology either. Only then may the engine do without it.
+// failsOnReference reports whether the reference of two builds also fails to set up a topology. Only then may the engine skip that layout.
 func (e *Engine) failsOnReference(ctx context.Context, t *cmdgen.Topology) bool {
 	if !e.opts.OnlyNew {
 		return false
@@ -137,7 +137,7 @@ func (e *Engine) probeCommands(ctx context.Context, t *cmdgen.Topology) error {
 			}
 		}
 	}
-	for _, query := range client.Optional { // the checks would end every trial with one, and the feature probe's crash gets its ruling
+	for _, query := range client.Optional { // a fatal query would end every trial, and its crash in the feature probe is judged separately
 		if e.bed.server.Fatal&query.Bit != 0 {
 			sup.Omit(cat.Named(query.Example))
 		}

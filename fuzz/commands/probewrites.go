@@ -11,13 +11,13 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 )
 
-// timeForWrites is what a campaign of two builds must have left to probe each write. On a slow server that takes half a minute, and two
-// builds seldom differ in one. The streams still find a difference, but each then ends at it.
+// timeForWrites is the time that a campaign of two builds must have left to probe each write. On a slow server that takes half a minute, and two
+// builds seldom differ in a write. The streams still find a difference, but each stream then ends at it.
 const timeForWrites = time.Minute
 
-// probeWrites runs every write command on both sides, with a key of each type to work on. Nothing can be compared after a command that
-// leaves other data on the target, so every stream would end there. Such a command becomes a candidate, and streams leave it out.
-// differing counts them.
+// probeWrites runs every write command on both sides, with a key of each type to work on. Nothing can be compared after a command that leaves
+// different data on the target, so every stream would end there. Such a command becomes a candidate, and streams leave it out. differing counts
+// them.
 func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing int, err error) {
 	sup, cat := e.bed.support, cmdgen.LoadCatalog()
 	g := cmdgen.NewGenerator(0, t, nodeIDs(), sup, 1)
@@ -57,7 +57,8 @@ func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing
 // maxFailures is the number of failed calls after which the probe has seen enough of a command.
 const maxFailures = 12
 
-// findFailures says which of the tries differ after data. It runs them all at once, and halves the batch around a difference.
+// findFailures reports which of the tries differ when they run after the commands in data. It runs them all at once, and halves the batch around a
+// difference.
 func (e *Engine) findFailures(ctx context.Context, t *cmdgen.Topology, data []cmdgen.Op, tries [][]cmdgen.Op) (calls []cmdgen.Call, err error) {
 	for size, failures := len(tries), 0; len(tries) > 0 && failures < maxFailures; {
 		batch := tries[:min(size, len(tries))]
@@ -119,7 +120,7 @@ func (e *Engine) probeData(ctx context.Context, t *cmdgen.Topology, home *cmdgen
 	return data, nil
 }
 
-// trial runs ops and returns the first difference that leaves other data or connections behind, or nil.
+// trial runs ops and returns the first difference that leaves different data or connections behind, or nil.
 func (e *Engine) trial(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op) (*difference, error) {
 	p := &session{bed: e.bed, coverage: newCoverage(), pass: func(d *difference) bool { return d.harmless }}
 	d, err := e.execute(ctx, p, t, ops)

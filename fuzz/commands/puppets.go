@@ -184,7 +184,7 @@ func (bed *testbed) addPuppet(ctx context.Context, name string, words []string) 
 			bed.puppets[name] = p
 			return nil
 		}
-		defer p.Close() // it keeps its ports until the next one has others
+		defer p.Close() // hold its ports, so that the next puppet gets different ones
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// quirkCheckEvery is the number of episodes to one that ends with the quirk checks.
+// One in quirkCheckEvery episodes ends with the quirk checks.
 const quirkCheckEvery = 16
 
 // quirkCheck sends an input that streams leave out, to see whether the oracle still has the bug and whether the target shares it.

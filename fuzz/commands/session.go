@@ -17,7 +17,7 @@ type session struct {
 	coverage *coverage
 	// gen is notified of new coverage. It may be nil.
 	gen *cmdgen.Generator
-	// pass reports whether to continue after a difference. Nothing is compared after one that is not harmless. If pass is nil, every
+	// pass reports whether to continue after a difference. Nothing is compared after a difference that is not harmless. If pass is nil, every
 	// difference ends the stream.
 	pass     func(d *difference) bool
 	lockstep bool

@@ -59,7 +59,7 @@ func setupSteps(t *cmdgen.Topology) []scenario.Step {
 	return l
 }
 
-// nodeSteps start a node that has its slots and knows no other. The engine gets one from [side.reset].
+// nodeSteps start a node that has its slots and knows no other. The engine gets such a node from [side.reset].
 func (l *stepList) nodeSteps(t *cmdgen.Topology) {
 	node := []string{cmdgen.NodeName}
 	if !t.Alone { // otherwise the defaults will do
@@ -74,7 +74,7 @@ func (l *stepList) nodeSteps(t *cmdgen.Topology) {
 	}
 }
 
-// joinSteps surround that node with its puppets. Cases contain them, and the engine runs them with [testbed.perform].
+// joinSteps surround the node of nodeSteps with its puppets. Cases contain them, and the engine runs them with [testbed.perform].
 func joinSteps(t *cmdgen.Topology) (l stepList) {
 	assigned := fmt.Sprintf("cluster_slots_assigned:%d", t.Covered())
 	// A node that has just started and is down counts its masters late.

@@ -16,14 +16,14 @@ import (
 // maxTail is the number of commands that are kept of a stream that is not shrunk.
 const maxTail = 200
 
-// tail returns the end of a stream. A failure may be due to any command of the last windows, so more is kept for one.
+// tail returns the end of a stream. A failure may be due to any command of the last windows, so more is kept for a failure.
 func tail(ops []cmdgen.Op, d *difference) []cmdgen.Op {
 	n := maxTail
 	if d.fault != faultDiffers {
 		n += DefaultWindow
 	}
 	first := max(0, len(ops)-n)
-	for first > 0 && joins(ops, first-1, 1) && len(ops)-first < n+DefaultWindow { // a part of a window would reach the server in other reads
+	for first > 0 && joins(ops, first-1, 1) && len(ops)-first < n+DefaultWindow { // a partial window would change how the server's reads are split
 		first--
 	}
 	return ops[first:]
@@ -44,7 +44,7 @@ type shrinker struct {
 	agreed bool
 	// varies is set if the reference has been seen to give both answers.
 	varies bool
-	// onBoth is set if the target's crash has not come again, and the same stream has crashed the reference.
+	// onBoth is set if the target's crash has not reproduced, and the same stream has crashed the reference.
 	onBoth bool
 	// minimal is set if the shrinker finished within its budget.
 	minimal bool
@@ -91,8 +91,8 @@ func (s *shrinker) stallVaries() bool {
 	return s.want.behindBlock && s.want.answers[targetSide] == "nothing" && s.referenceIsSilentToo(s.ops, true)
 }
 
-// referenceIsSilentToo replays a stream to which a reply of the target has not come. That decides a verdict, so the deadline for shrinking
-// does not apply.
+// referenceIsSilentToo replays a stream in which the target left a command unanswered, and reports whether the reference does too. The result
+// decides a verdict, so the deadline for shrinking does not apply.
 func (s *shrinker) referenceIsSilentToo(ops []cmdgen.Op, quick bool) bool {
 	reference := s.e.bed.sides[oracleSide]
 	return triage.StreamStall{Quick: quick, Replay: func() (_, _ bool, _ error) {
@@ -102,12 +102,12 @@ func (s *shrinker) referenceIsSilentToo(ops []cmdgen.Op, quick bool) bool {
 	}}.IsShared(s.ctx)
 }
 
-// referenceVaries is called after a replay that has not shown the difference. It reports whether that is a reply which never came, and the
-// reference leaves the same stream unanswered only now and then. silences is its count before the replay.
+// referenceVaries is called after a replay that has not shown the difference. It reports whether the difference is a missing reply, and the
+// reference leaves the same stream unanswered only now and then. silences is the reference's count of missing replies before the replay.
 func (s *shrinker) referenceVaries(ops []cmdgen.Op, silences int) bool {
 	switch s.want.answers {
 	case [2]string{oracleSide: "nothing", targetSide: anyReply}:
-		return s.agreed // the reference has answered, or the target has its stall too
+		return s.agreed // the reference has answered, or the target has stalled too
 	case [2]string{oracleSide: anyReply, targetSide: "nothing"}:
 		return s.e.bed.sides[oracleSide].silences > silences || s.referenceIsSilentToo(ops, false)
 	}

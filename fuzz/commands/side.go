@@ -26,12 +26,12 @@ type side struct {
 	driver oracle.Driver
 	// missing holds the commands that the harness must not send on its own.
 	missing client.Missing
-	// ctx is that of the current episode. Its end closes every connection, so that no read outlasts the campaign.
+	// ctx is the context of the current episode. Its end closes every connection, so that no read outlasts the campaign.
 	ctx context.Context
 	// stalled is set if a read had waited for stallTime when ctx ended.
 	stalled atomic.Bool
-	// silences counts the commands that it has left unanswered although it was alive, and stallsBehindBlock is set once it has done so in a
-	// window with a blocking command.
+	// silences counts the commands that the server has left unanswered although it was alive, and stallsBehindBlock is set once it has done so in
+	// a window with a blocking command.
 	silences          int
 	stallsBehindBlock bool
 	// crashed is set when its server is seen to have ended.
@@ -39,7 +39,7 @@ type side struct {
 	// reads grows when a read on one of conns begins, and when it ends.
 	reads atomic.Uint64
 
-	node oracle.Node // nil: it has to be started
+	node oracle.Node // nil until the node is started
 	// peers are the real nodes that take the place of the puppets, and builder gives the cluster its topology.
 	peers   []oracle.Node
 	builder cluster.Builder
@@ -186,7 +186,7 @@ func (s *side) flush() bool {
 // errRefused marks a set-up command that a server answers with an error.
 var errRefused = errors.New("is refused")
 
-// refusal returns an error if the reply to a set-up command is one.
+// refusal returns an error if a set-up command got an error reply.
 func (s *side) refusal(args []string, reply resp.Value) error {
 	if !reply.IsError() {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 )
 
-// steering keeps streams away from the inherited crashes that end many of them. It spends no run on finding a trigger: that is among the
-// commands which every stream with the crash has executed, so each later stream leaves most of those out.
+// steering keeps streams away from the inherited crashes that end many of them. It spends no extra runs on finding the trigger. The trigger is
+// among the commands that all the crashing streams executed, so each later stream leaves most of those commands out.
 type steering struct {
 	streams int
 	crashes map[string]*inheritedCrash // by cause
@@ -18,14 +18,14 @@ type steering struct {
 
 type inheritedCrash struct {
 	hits int
-	// frequent is set once it has ended enough streams to be worth a detour.
+	// frequent is set once the crash has ended enough streams to be worth avoiding.
 	frequent bool
 	// suspects are the ids of the commands that may be its trigger, in order.
 	suspects []uint16
 }
 
 const (
-	// A crash is frequent once it has come again, and has ended one stream in frequentShare.
+	// A crash is frequent once it has recurred, and has ended one stream in frequentShare.
 	frequentShare = 4
 	// fewSuspects is how many commands are left out for good, instead of being narrowed down by further crashes.
 	fewSuspects = 2

@@ -19,7 +19,7 @@ type testbed struct {
 	// server and hook are what the feature probe found out about the target, and the user's topology hook.
 	server feature.Server
 	hook   string
-	// alike is set if these hold for the oracle too, which is then another build of the target.
+	// alike is set if server and hook hold for the oracle too, which is then another build of the target.
 	alike bool
 	// support is complete once the target has been probed.
 	support *cmdgen.Support
@@ -34,7 +34,7 @@ type testbed struct {
 	settleTime time.Duration
 }
 
-// Once a fact has differed for firstSettleTime, it is likely to do so in many episodes, and those wait only for retrySettleTime.
+// Once a fact has differed for firstSettleTime, it is likely to do so in many episodes, and later episodes wait only for retrySettleTime.
 const (
 	firstSettleTime = 2 * time.Second
 	retrySettleTime = 200 * time.Millisecond

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// wakeEvery is about as long as the commands of a stream block. A server has stalled if it answers stallPings of them and sends nothing
-// else, however slow the machine is.
+// wakeEvery is the time between PINGs, about as long as the commands of a stream block. A server has stalled if it answers stallPings PINGs and
+// sends nothing else, however slow the machine is.
 const (
 	wakeEvery  = 2 * time.Millisecond
 	stallPings = 400

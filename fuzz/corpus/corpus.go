@@ -1,5 +1,7 @@
-// Package corpus stores cases that reached new coverage, one file each with its tokens, and merges and minimizes such directories. It
-// neither runs cases nor interprets tokens.
+// Package corpus stores cases that reached new coverage, one file each with its tokens, and merges and minimizes such directories. It neither runs
+// cases nor interprets tokens.
+//
+// Invariant: [New] names an entry after its steps, so writing or merging the same steps twice leaves one file.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package corpus
@@ -21,7 +23,7 @@ import (
 
 // Entry is one case of a corpus.
 type Entry struct {
-	Name   string // of the file, without its extension: a digest of the steps
+	Name   string // the file name without its extension: a digest of the steps
 	Case   *scenario.Case
 	Tokens []string // sorted
 	Size   int      // bytes of the text
@@ -84,7 +86,7 @@ func Write(dir string, e *Entry) error {
 	return write(dir, e.Name+scenario.Ext, scenario.Format(e.Case))
 }
 
-// Merge adds the entries of the other directories to dir, with what they remember, and returns how many were new.
+// Merge adds the entries of the other directories to dir, with their records of inherited failures, and returns how many entries were new.
 func Merge(dir string, folders ...string) (added int, err error) {
 	have, err := Read(dir)
 	if err != nil {

@@ -13,10 +13,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
-// inheritedFile has a line for each failure that a reference was asked about: a digest, and "yes" if it had the failure too, or else "no".
+// inheritedFile has a line for each failure that a reference was tested for: a digest, and "yes" if it had the failure too, or else "no".
 const inheritedFile = "inherited.txt"
 
-// ReadInherited returns what a corpus remembers about failures, by their digests. It skips the lines that it cannot read.
+// ReadInherited returns, by digest, whether the reference has each failure that a corpus records. It skips the lines that it cannot read.
 func ReadInherited(dir string) (map[string]bool, error) {
 	text, err := os.ReadFile(filepath.Join(dir, inheritedFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -31,7 +31,7 @@ func ReadInherited(dir string) (map[string]bool, error) {
 	return all, nil
 }
 
-// AddInherited adds to what a corpus remembers, and replaces what it has about the same failures.
+// AddInherited adds records of inherited failures to a corpus, and replaces those with the same digest.
 func AddInherited(dir string, more map[string]bool) error {
 	all, err := ReadInherited(dir)
 	if err != nil || len(more) == 0 {

@@ -30,7 +30,7 @@ func (l *List) MatchCase(version string, c *scenario.Case) *Quirk {
 	return nil
 }
 
-// Explain returns the bug that a reduced case is most likely to show, or nil: that of its last packet which has one. With fatal, a crash or
+// Explain returns the bug that a reduced case is most likely to show, or nil: the bug of its last packet that matches one. With fatal, a crash or
 // a hang is preferred, and otherwise a corruption. Holds are ignored.
 func (l *List) Explain(version string, c *scenario.Case, fatal bool) (found *Quirk) {
 	if l == nil {

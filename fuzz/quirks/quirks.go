@@ -1,6 +1,8 @@
-// Package quirks describes the packets in fixtures/bugs.yaml that crash, hang or corrupt Redis 8.6.3. Each has terms on the
-// decoded packet, its sender and the receiver's state. The terms identify which known bug a finding is, and which packets a baseline holds
-// back. Package twin decides what is unsafe for Redis in general.
+// Package quirks describes the packets in fixtures/bugs.yaml that crash, hang or corrupt Redis 8.6.3. Each has terms on the decoded packet, its
+// sender and the receiver's state. The terms identify which known bug a finding is, and which packets a baseline holds back. Package twin decides
+// what is unsafe for Redis in general.
+//
+// Invariant: matching changes neither the list nor the packet.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package quirks
@@ -59,7 +61,7 @@ type Quirk struct {
 	Seen    string // what was seen
 	Safe    string // what a safe node does
 	terms   []term
-	bug     string // of a hold: the quirk that it names, if any
+	bug     string // for a hold, the name of the quirk that it selects, if any
 }
 
 // List is a parsed file.

@@ -14,7 +14,7 @@ func (q *Quirk) Bug() scenario.RedisBug {
 	return scenario.RedisBug{Name: q.Name, Effect: q.Effect, Version: q.Version}
 }
 
-// Cases returns the cases of the unsafe profile: that of each quirk, made to run on the target alone.
+// Cases returns the cases of the unsafe profile: each quirk's reproducer, made to run on the target alone.
 func (l *List) Cases() ([]*scenario.Case, error) {
 	var cases []*scenario.Case
 	for _, q := range l.quirks {

@@ -4,7 +4,7 @@
 // A run takes less than a millisecond. How long a wait takes depends on answers that are unknown here, so each case runs twice: once with
 // short waits and once with full ones.
 //
-// The core only predicts what a packet does. Servers are judged over the wire.
+// Invariant: the package starts no server. The core only predicts what a packet does. Servers are judged over the wire.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package twin

@@ -155,7 +155,7 @@ func (s *simulation) perform(st *runner.Reading) {
 				s.receive(l, frame)
 			}
 		}
-	case *runner.Fence: // a node ignores its packet, unless the bytes complete one that was cut
+	case *runner.Fence: // a node ignores a fence packet, unless its bytes complete a truncated packet
 		if l := a.link(s.text(op.Link)); l != nil && len(l.buf) > 0 {
 			if frame, err := a.Build(runner.FencePacket(), nil); err == nil {
 				s.receive(l, frame)
@@ -331,12 +331,12 @@ func (s *simulation) restart(a *actor) {
 	if text == nil {
 		text = fmt.Appendf(nil, "%s :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n", a.id)
 	}
-	if !bytes.Contains(text, []byte("\nvars ")) { // Redis does not require them
+	if !bytes.Contains(text, []byte("\nvars ")) { // Redis does not require the vars line
 		text = append(slices.Clip(text), "vars currentEpoch 0 lastVoteEpoch 0\n"...)
 	}
 	saved, err := nodesconf.Parse(text)
 	if err != nil {
-		return // it refuses to start
+		return // the node refuses to start
 	}
 	if n.core, err = cluster.New(cluster.Config{
 		Rand: rand.NewPCG(uint64(a.port), 1), Now: s.now, Saved: saved, Settings: n.set,

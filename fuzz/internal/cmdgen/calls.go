@@ -8,9 +8,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// This file enumerates the calls of a command for the matrix, where fill.go samples them.
+// This file enumerates the calls of a command for the matrix; fill.go draws random ones.
 
-// awkward has a line end, which splits an error that repeats it, a NUL, which ends a C string, and a byte that is not UTF-8.
+// awkward is a value with a line end, which splits an error that echoes it, a NUL, which ends a C string, and a byte that is not UTF-8.
 const awkward = "x\r\n\xff\x00y"
 
 // repeats is how often a repeatable argument is given.
@@ -22,8 +22,8 @@ type option struct {
 	words    []string
 }
 
-// Calls returns the calls of a command: the plain one and one for each option, whose number is complete. Then come all pairs of optional
-// arguments in both orders, every truncation of the complete calls, and each of their values replaced by awkward bytes.
+// Calls returns the calls of a command: the plain one and one for each option. These are the complete calls, and complete is their count. Then
+// come all pairs of optional arguments in both orders, every truncation of the complete calls, and each of their values replaced by awkward bytes.
 func (c *Command) Calls() (calls [][]string, complete int) {
 	seen := map[string]bool{}
 	add := func(call []string) {
@@ -83,14 +83,14 @@ func (c *Command) addAwkward(complete [][]string, add func([]string)) {
 	}
 }
 
-// given returns an argument of the top level. One that a required count announces is not optional.
+// given returns the top-level argument at a position. Keys that follow a count are treated as required.
 func (c *Command) given(position int) arg {
 	a := c.args[position]
 	a.optional = a.optional && (position == 0 || c.args[position-1].use != useCount || a.kind != kindKey)
 	return a
 }
 
-// call returns a call with some options. Two of them take each other's place if they are not given in the documented order.
+// call returns a call with some options. They fill their documented positions in the order given, so two options can be swapped.
 func (c *Command) call(options ...option) (call []string) {
 	call = Strings(c.Words)
 	places := make([]int, len(options))
@@ -123,7 +123,7 @@ func (c *Command) forms(a *arg) (out [][]string) {
 				out = append(out, nil)
 			}
 			if a.token != nil && (n == 0 || a.repeat) {
-				out[i] = append(out[i], strings.Replace(string(a.token), "*", "7-*", 1)) // "*" would be a time
+				out[i] = append(out[i], strings.Replace(string(a.token), "*", "7-*", 1)) // "*" would make the ID depend on the clock
 			}
 			out[i] = append(out[i], words...)
 		}

@@ -147,7 +147,7 @@ func (c *Catalog) IDOf(argv [][]byte) uint16 {
 
 // Lookup returns the command that argv names, or nil.
 func (c *Catalog) Lookup(argv [][]byte) *Command {
-	if len(argv) == 0 || bytes.ContainsRune(argv[0], '|') { // a subcommand's full name is no command
+	if len(argv) == 0 || bytes.ContainsRune(argv[0], '|') { // a subcommand's full name is not a command
 		return nil
 	}
 	name := string(bytes.ToLower(argv[0]))

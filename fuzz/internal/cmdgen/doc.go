@@ -10,6 +10,6 @@
 // It also enumerates the calls of each command for the matrix (calls.go, rows.go), and draws streams from the tables of two builds
 // (pairstream.go).
 //
-// The package opens no socket. Probing the target, building the topology, sending the windows and comparing the replies is left to package
-// commands.
+// Invariant: all randomness comes from the caller's seed or random source. The package opens no socket. Probing the target, building the topology,
+// sending the windows and comparing the replies is left to package commands.
 package cmdgen

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// A stream that spreads over hundreds of keys and is flushed every few windows seldom meets a key twice. This file makes the other kind:
-// one type of value, three keys and a few words, so that commands build on each other.
+// A stream that spreads over hundreds of keys and is flushed every few windows seldom touches a key twice. This file makes focused streams: one
+// type of value, three keys and a few words, so that commands build on each other.
 
 // readBacks show all of a key of each family. "-" stands for the key.
 var readBacks = [families][]string{
@@ -23,13 +23,13 @@ func (g *Generator) Focus() {
 	family := Family(g.r.IntN(int(families)))
 	run := slices.DeleteFunc(slices.Clone(g.run), func(id uint16) bool {
 		c := &g.cat.All[id]
-		return !c.Keyed || c.family != family && c.family != FamAny || c.group == "module" // those have types of their own
+		return !c.Keyed || c.family != family && c.family != FamAny || c.group == "module" // module commands have their own data types
 	})
 	first := slices.IndexFunc(run, func(id uint16) bool { return g.cat.All[id].family == family && !g.cat.Blocks(id) })
 	if g.topo.Replica || g.topo.State() != "ok" || first < 0 {
 		return
 	}
-	run[0], run[first] = run[first], run[0] // it takes the place of most blocking commands
+	run[0], run[first] = run[first], run[0] // runOne substitutes run[0] for most blocking commands
 	home := pick(g.r, g.topo.Groups[PlaceOwned][:min(groupsWanted[PlaceOwned], len(g.topo.Groups[PlaceOwned]))])
 	home.Keys[FamAny] = home.Keys[family]
 	g.run, g.f.home, g.f.focus = run, &home, family

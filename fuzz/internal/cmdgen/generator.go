@@ -12,7 +12,7 @@ import (
 )
 
 // Generator makes the stream of one episode. Its windows depend on the seed, on what the target supports, and on the replies so far (see
-// reached).
+// [Generator.Reached]).
 type Generator struct {
 	f    filler
 	r    *rand.Rand
@@ -43,7 +43,7 @@ type Generator struct {
 // scene fills a window that must follow the previous one.
 type scene func(g *Generator, w *Window)
 
-// hotLen is the capacity of generator.hot.
+// hotLen is the capacity of Generator.hot.
 const hotLen = 16
 
 // NewGenerator returns the generator of a seed. nodes are the ids of a, p and q. A nil target supports everything.
@@ -373,7 +373,7 @@ func (g *Generator) firstArgIsKey(c *Command) bool {
 	beginsAtFirst := s.BeginSearch == "index" && s.FindKeys == "range" && s.Index == len(c.Words)
 	required := len(c.args) > 0 && c.args[0].kind == kindKey && !c.args[0].optional
 	reliable := len(s.Flags) > 0 && !slices.Contains(s.Flags, "not_key") && !slices.Contains(s.Flags, "incomplete")
-	specDecides := len(c.KeySpecs) == 1 && !c.Handling.Scene && reliable // nothing else places its keys
+	specDecides := len(c.KeySpecs) == 1 && !c.Handling.Scene && reliable // only that spec locates the keys
 	return specDecides && beginsAtFirst && required
 }
 

@@ -11,7 +11,7 @@ import (
 type Handling struct {
 	Run    bool   // it is executed with arguments from its tree
 	Scene  bool   // only scenes execute it, because it changes the state of a connection or the slot table
-	Reason string // why it is never executed; empty if run or scene is set
+	Reason string // why it is never executed; empty if Run or Scene is set
 }
 
 // scenes are the commands that change the connection, the transaction or the slot table. The generator decides where each may appear.

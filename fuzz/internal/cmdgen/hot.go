@@ -15,7 +15,7 @@ import (
 // Hot draws calls on a few keys, with the placeholders of package trace.
 type Hot struct {
 	*rand.Rand
-	// Groups are those of the episode's data commands, and Keys is how many keys each has. If SharedKeys is set, all have the same keys.
+	// Groups are the command groups of the episode's data commands, and Keys is how many keys each has. If SharedKeys is set, all have the same keys.
 	Groups     []string
 	Keys       int
 	SharedKeys bool
@@ -41,7 +41,7 @@ type Hot struct {
 	words   []string
 	// blind is set if any argument of the command may be an address or a file.
 	blind bool
-	// announced is the count that the next repeated argument must have, or zero. repetition is that of the current argument.
+	// announced is the count that the next repeated argument must have, or zero. repetition is the repetition index of the current argument.
 	announced, repetition int
 }
 
@@ -53,7 +53,7 @@ func (c *Command) Group() string {
 	return c.group
 }
 
-// Keywords returns those of the command's options.
+// Keywords returns the keywords of the command's options.
 func (c *Command) Keywords() []string { return tokensOf(c.args) }
 
 // Options returns the keywords that a call can do without, each with the number of words in its option.
@@ -106,8 +106,8 @@ var (
 	keepsTopology = lazyre.New(`^cluster\|(failover|saveconfig|flushslot|migration|migrateslots|cancelslotmigrations)$|\|reset$`)
 )
 
-// Reshapes reports whether the command may leave a cluster in a state that only an operator can repair. An operator's command that nobody
-// has classified counts as one.
+// Reshapes reports whether the command may leave a cluster in a state that only an operator can repair. An operator's command that nobody has
+// classified is assumed to do so.
 func (c *Command) Reshapes() bool {
 	if replicates.MatchString(c.Name) || c.Name == "cluster|reset" {
 		return true
@@ -213,7 +213,7 @@ func IsGeneral(group string) bool {
 	return slices.Contains([]string{"", "generic", "connection", "server", "cluster", "scripting", "pubsub", "transactions"}, group)
 }
 
-// foreignKeyChance is low because a key that has got another group's type refuses the commands of its own.
+// foreignKeyChance is low because a key that holds another group's type rejects the commands of its own group.
 const foreignKeyChance = 0.01
 
 // Key returns a key, usually one for the commands of a group.

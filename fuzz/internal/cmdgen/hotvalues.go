@@ -86,7 +86,7 @@ func (h *Hot) valueFor(u use, a *arg) string {
 		return strconv.Itoa(h.announced)
 	case useIndex, useBig:
 		if !h.command.Keyed && h.command.group != "generic" || strings.Contains(h.command.Name, "rand") || h.command.group == "module" {
-			return h.oneOf("0", "1", "1", "2", "5", "-1", "-5", "100") // the size of the reply or of an allocation may follow it
+			return h.oneOf("0", "1", "1", "2", "5", "-1", "-5", "100") // the size of the reply or of an allocation may grow with the value
 		}
 		if strings.Contains(a.name, "count") || strings.Contains(a.name, "limit") { // few commands take a negative one
 			return h.usually(append([]string{"0", "0", "-1", "-1", "-2"}, limits...), "1", "1", "2", "3", "10")
@@ -142,7 +142,7 @@ func (h *Hot) valueFor(u use, a *arg) string {
 	return h.word()
 }
 
-// time returns a time that is over, ends within an episode, or lasts for days.
+// time returns a time that has passed, ends within an episode, or lasts for days.
 func (h *Hot) time(u use, a *arg) string {
 	name := h.command.Name
 	blocks := h.command.Blocks || strings.HasPrefix(name, "wait")

@@ -12,7 +12,7 @@ import (
 // maxWords limits the numbers in a server's table from which a call is made.
 const maxWords = 32
 
-// anyValue is the argument of which nothing is known. It is an integer, no port, and as a host it is 127.0.0.1.
+// anyValue is the value for an argument about which nothing is known. It is an integer, is not a valid port, and as a host means 127.0.0.1.
 const anyValue = "2130706433"
 
 // specs returns the key specifications that say where keys are. A server without any has the first key, the last and the step of COMMAND.
@@ -59,7 +59,7 @@ func (c *Command) keysOf(call []string) (indexes []int) {
 		case first < len(c.Words) || first+s.KeyNumIdx >= len(call):
 			continue
 		case s.FindKeys == "keynum":
-			n, _ := strconv.Atoi(call[first+s.KeyNumIdx]) // what is no number announces no key
+			n, _ := strconv.Atoi(call[first+s.KeyNumIdx]) // a count that is not a number means no keys
 			first += s.FirstKey
 			last = first + (min(n, len(call))-1)*s.KeyStep
 		case s.LastKey < 0:

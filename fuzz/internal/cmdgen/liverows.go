@@ -6,7 +6,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// This file makes rows for the commands of a live server, of which only its table says anything.
+// This file makes rows for the commands of a live server, which are known only from its command table.
 
 // maxNewCalls limits the calls of such a row.
 const maxNewCalls = 300
@@ -23,7 +23,7 @@ func (c *Command) NewRow() *matrix.Row {
 	case recorded != nil:
 		old, _ := recorded.Calls()
 		words := slices.Concat(old...)
-		// Servers document the same arguments in different ways, so a call is new only for a keyword that is.
+		// Servers document the same arguments in different ways, so a call is new only if it has a new keyword.
 		keywords := slices.DeleteFunc(tokensOf(c.args), func(token string) bool { return token == "*" || slices.Contains(words, token) })
 		isOld := func(call []string) bool {
 			return !slices.ContainsFunc(call, func(word string) bool { return slices.Contains(keywords, word) })
@@ -42,7 +42,7 @@ func (c *Command) NewRow() *matrix.Row {
 	return r
 }
 
-// SpecifiedRow returns the row that holds a command to its key specification, or nil if that names no key.
+// SpecifiedRow returns the row that checks a command against its key specification, or nil if that names no key.
 func (c *Command) SpecifiedRow() *matrix.Row {
 	call := c.call()
 	if !c.agreesWithSpecs(call) || namesAddress(c.args) {

@@ -18,12 +18,12 @@ const (
 	KindKeyless = "keyless"
 	// KindReport has the commands that describe the server. Their replies are long, or may vary.
 	KindReport = "report"
-	// KindAdmin needs servers for each row, and KindExit for each call.
+	// KindAdmin needs fresh servers for each row, and KindExit for each call.
 	KindAdmin = "admin"
 	KindExit  = "exit"
 )
 
-// heldForPairs has the reasons for what two builds are not sent.
+// heldForPairs maps each command that two builds are never sent to the reason.
 var heldForPairs = map[string]string{
 	"debug": "it exists to crash and to corrupt a server", "module|load": "it loads code", "module|loadex": "it loads code",
 	"pfselftest": "it computes for seconds, which would be taken for a hang",
@@ -40,7 +40,7 @@ var (
 	takesOver = lazyre.New(`^(quit|client\|reply|script\|debug)$`)
 )
 
-// pairKind returns the kind of a command's row. A command without keys that nobody has classified is taken to change the situation.
+// pairKind returns the kind of a command's row. A command without keys that nobody has classified is assumed to change the server's state.
 func (c *Command) pairKind(keyed bool) string {
 	admin, unknown := slices.Contains(c.Flags, "admin"), LoadCatalog().ByName[c.Name] == nil
 	switch {
@@ -93,7 +93,8 @@ func (c *Command) PairRows(hints []string) (kind string, r, long *matrix.Row) {
 	return kind, r, long
 }
 
-// documented returns a copy of a command that has arguments if it needs any: the recorded ones, or else those that its table implies.
+// documented returns a copy of a command with its arguments filled in if the server documents none: the recorded ones, or else those that its
+// table implies.
 func (c *Command) documented() *Command {
 	own := *c
 	if recorded := LoadCatalog().ByName[c.Name]; recorded != nil && c.group == "" {

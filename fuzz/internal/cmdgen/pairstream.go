@@ -15,8 +15,8 @@ import (
 // notInCases has the commands whose replies depend on when a replica or a migration has taken its snapshot, or that would end the migration.
 var notInCases = []string{"flushall", "flushdb", "object|encoding"}
 
-// PairSupport returns what such a stream may send: the commands and options that both builds list, as far as they leave the situation as it
-// is. What only one has would make all later replies differ, and the sheets report it.
+// PairSupport returns what a stream for two builds may send: the commands and options that both builds list, as far as they leave the cluster's
+// set-up unchanged. A command or option of only one build would make all later replies differ, and the sheets report it.
 func PairSupport(builds [2]*Catalog, lacks feature.Set) *Support {
 	recorded := LoadCatalog()
 	cat := &Catalog{All: slices.Clone(recorded.All), ByName: map[string]*Command{}}
@@ -57,7 +57,7 @@ func PairSupport(builds [2]*Catalog, lacks feature.Set) *Support {
 	return sup
 }
 
-// narrower returns the form of a command that has fewer options. It does not matter which is first.
+// narrower returns the form of a command that has fewer options. The order of a and b does not matter.
 func narrower(a, b *Command) *Command {
 	x, y := tokensOf(a.args), tokensOf(b.args)
 	if len(y) < len(x) || len(y) == len(x) && slices.Compare(y, x) < 0 {
@@ -71,8 +71,8 @@ func hasNewOption(live, old *Command) bool {
 	return slices.ContainsFunc(tokensOf(live.args), func(token string) bool { return !slices.Contains(known, token) })
 }
 
-// TopologyOf returns a topology whose keys have the given hash tags, and seldom one more. It takes every slot to be served, so a stream
-// has no command that is safe only if it is redirected.
+// TopologyOf returns a topology whose keys have the given hash tags, and seldom one more. It assumes that every slot is served, so a stream has no
+// command that is safe only if it is redirected.
 func TopologyOf(tags ...string) *Topology {
 	t := OwnsAll()
 	group := func(tag string) Group { return newGroup(tag, slot.Of([]byte(tag))) }

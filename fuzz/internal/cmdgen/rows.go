@@ -35,7 +35,7 @@ func (c *Command) Row() *matrix.Row {
 	return r
 }
 
-// valueType names the value that the command's keys get.
+// valueType names the type of value that the command's keys get.
 func (c *Command) valueType() string {
 	if matrix.HasType(c.group) {
 		return c.group

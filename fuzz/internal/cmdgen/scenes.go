@@ -21,7 +21,7 @@ func (g *Generator) transaction(w *Window) {
 		case 0:
 			g.f.chooseSlot()
 		case 1:
-			if g.f.home == nil { // it would be served
+			if g.f.home == nil { // in a focused stream the command would be served
 				g.unservedCommand(w)
 			}
 			continue

@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
-// style gives real values to the arguments of calls for two builds. A nil style is that of the recorded rows.
+// style gives real values to the arguments of calls for two builds. A nil style selects the plain values of the recorded rows.
 type style struct {
 	// hints are the words that the command's help lists, for an argument whose values its documentation does not name.
 	hints []string
@@ -18,14 +18,14 @@ type style struct {
 	long, marksText bool
 	// onlyComplete leaves out pairs, truncations and awkward bytes.
 	onlyComplete bool
-	// repetition is that of the enclosing block.
+	// repetition is the repetition index of the enclosing block.
 	repetition int
 }
 
 // manyRepeats is how often a long call has an argument.
 const manyRepeats = 200
 
-// These stand in a call for the word before them, and begin a value that can be any text.
+// In a call, sameSlot stands for the preceding word, and textMark prefixes a value that can be any text.
 const sameSlot, textMark = "\x00same", "\x00text"
 
 // repeats returns how often a repeatable argument is given. Of nested ones, only the inner one is repeated.
@@ -76,7 +76,7 @@ func (s *style) values(c *Command, a *arg, n int) []string {
 		return []string{sameSlot}
 	case a.use == useSlot && s.long:
 		return []string{strconv.Itoa(4000 + n), strconv.Itoa(12000 + n), strconv.Itoa(16100 + n)}
-	case a.use == useSlot: // that of the node's keys, one of another node, and one that some sheets leave unassigned
+	case a.use == useSlot: // the slot of the node's keys, one of another node, and one that some sheets leave unassigned
 		return []string{strconv.Itoa(3300 + n), strconv.Itoa(15495 + n), strconv.Itoa(16287 + n)}
 	case a.use == useNode:
 		return []string{matrix.OwnID, matrix.PeerID, matrix.ReplicaID, matrix.MasterID}

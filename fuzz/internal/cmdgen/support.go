@@ -56,7 +56,7 @@ func (sup *Support) omits(id uint16, argv [][]byte) bool {
 	if lacksCommand || lacksFeature {
 		return true
 	}
-	return sup.ActiveExpiry && expiredAlready(argv) // a timer would decide when the key goes
+	return sup.ActiveExpiry && expiredAlready(argv) // a timer would decide when the key is deleted
 }
 
 // FeatureOf returns the features that a call needs.

@@ -241,8 +241,8 @@ const (
 	SettledTimeout = "3600000"
 )
 
-// Silent is the field that a puppet gets once the topology is built. A PONG answers a timer, so it would reach each side between other
-// commands, and Valkey changes the owner of a slot by what it claims.
+// Silent is the field that a puppet gets once the topology is built. PONGs answer the node's timer-driven PINGs, so they would reach each side at
+// a different point in the stream, and Valkey changes a slot's owner according to what a PONG claims.
 const Silent = "auto=off"
 
 // Directives returns the node's cluster directives.

@@ -40,7 +40,7 @@ type Window struct {
 	Conn        int
 	Mode        Mode
 	Buf         []byte   // the commands as they are sent
-	Ends        []int    // where each ends in buf
+	Ends        []int    // where each command ends in Buf
 	Blocked     bool     // ModeSend: the client blocked on both sides
 	IDs         []uint16 // each command's index in the catalog, or NoCommand
 	Waits       bool     // ModeCount: some command may block for a moment
@@ -57,7 +57,7 @@ func (w *Window) Reset(conn int, m Mode) {
 	w.Buf, w.Ends, w.IDs = w.Buf[:0], w.Ends[:0], w.IDs[:0]
 }
 
-// Add adds a command, unless the target lacks it or a server could leave loopback for it. Scripts are checked where they are made.
+// Add adds a command, unless the target lacks it or it could make a server dial beyond loopback. Scripts are checked where they are made.
 func (w *Window) Add(id uint16, argv ...[]byte) {
 	if w.Target != nil && w.Target.omits(id, argv) {
 		return
@@ -80,7 +80,7 @@ func (w *Window) Len() int { return len(w.Ends) }
 // Bytes returns the encoding of command i.
 func (w *Window) Bytes(i int) []byte { return FrameAt(w.Buf, w.Ends, i) }
 
-// FrameAt returns the i-th of the commands or replies that end at ends in raw. It is nil if there are not so many.
+// FrameAt returns the i-th of the commands or replies that end at ends in raw. It is nil if there are not that many.
 func FrameAt(raw []byte, ends []int, i int) []byte {
 	switch {
 	case i >= len(ends):

@@ -1,7 +1,7 @@
 // Package luagen generates Lua programs for EVAL from the grammar in grammar.txt.
 //
-// A program ends quickly, uses no keys, and gives the same reply on every run in Redis. The reply is a trace of the values and errors that
-// it has seen. The package does not run programs.
+// Invariant: a program ends quickly, uses no keys, and gives the same reply on every run in Redis. The reply is a trace of the values and errors
+// that it has seen. The package does not run programs.
 package luagen
 
 import (

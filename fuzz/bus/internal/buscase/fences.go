@@ -49,7 +49,7 @@ func (w *writer) floods(st *busgen.Step) bool {
 	return !st.Fence && st.Op > 0 && st.Op < len(w.e.Ops) && w.e.Ops[st.Op].Flood && w.e.Ops[st.Op-1].Flood
 }
 
-// fences adds a fence to each link with unfenced packets. It skips the link but, unless all is set.
+// fences adds a fence to each link with unfenced packets. Unless all is set, it skips the link given as but.
 func (w *writer) fences(but busgen.Link, all bool) {
 	for i := range busgen.LinkCount {
 		l := busgen.LinkAt(i)

@@ -16,12 +16,12 @@ import (
 // otherDialect holds back bytes that mean different things to the oracle and the target.
 const otherDialect = "other-dialect"
 
-// valkeyExts are the extensions that Redis does not know, or takes for something else.
+// valkeyExts are the extensions that Redis does not know, or interprets differently.
 var valkeyExts = bus.Omit{Exts: []bus.ExtType{bus.ExtClientIPv4, bus.ExtClientIPv6, bus.ExtClientPort, bus.ExtClientTLSPort, bus.ExtZone}}
 
 func isValkeyExt(e bus.Extension) bool { return slices.Contains(valkeyExts.Exts, e.Type) }
 
-// sameInBoth reports whether every dialect frames the bytes of a link alike, and takes each packet for the same.
+// sameInBoth reports whether every dialect frames the bytes of a link alike, and interprets each packet alike.
 func sameInBoth(b []byte) bool {
 	for {
 		frame, rest, err := bus.CutFrame(b)
@@ -39,8 +39,8 @@ func sameInBoth(b []byte) bool {
 	}
 }
 
-// forCore returns a frame that has the effect on the core which a frame has on a node of the model's dialect. Where the core reads beyond
-// a frame and Valkey does not, the frame stays as it is: older versions of Valkey read beyond it too.
+// forCore translates a frame, so that it affects the core as the original affects a node of the model's dialect. Where the core reads beyond a
+// frame and Valkey does not, the frame stays as it is: older versions of Valkey read beyond it too.
 func (t *model) forCore(frame []byte) []byte {
 	if t.dialect == bus.Redis {
 		return frame
@@ -50,7 +50,7 @@ func (t *model) forCore(frame []byte) []byte {
 	case v.Action == bus.CloseLink:
 		return binary.BigEndian.AppendUint32([]byte(bus.Signature), 0)
 	case bus.View(frame).Light(), v.Rule == bus.RuleTypeOnly:
-		counted := headerOnly(ActorU, bus.View(frame).BaseType()) // a packet of no version is counted and dropped
+		counted := headerOnly(ActorU, bus.View(frame).BaseType()) // a packet with version 0 is counted and dropped
 		bus.View(counted).SetVer(0)
 		return counted
 	case v.Action == bus.Accept:
@@ -59,7 +59,7 @@ func (t *model) forCore(frame []byte) []byte {
 	return frame
 }
 
-// lightFromStranger reports whether the node closes a link for a light packet, because it does not know whose the link is.
+// lightFromStranger reports whether the node closes a link for a light packet, because it does not know which node the link belongs to.
 func (t *model) lightFromStranger(l *modelLink, frame []byte) bool {
 	return t.dialect == bus.Valkey && l.bound.IsZero() && l.name.Which != In && bus.View(frame).Light() &&
 		bus.Valkey.Check(frame).Action == bus.Accept
@@ -72,13 +72,13 @@ func (t *model) drop(l *modelLink, eff *effect) {
 	t.stepInto(cluster.LinkDown{Link: l.id, Reason: "closed by the node"}, eff)
 }
 
-// takesLight reports whether a light packet may go on a link. Whose a link is depends on more than the model knows of Valkey, so compared
+// takesLight reports whether a light packet may go on a link. The model cannot always tell which node Valkey attributes a link to, so compared
 // episodes use only the links that plainly belong to an actor whom the node has met.
 func (g *generator) takesLight(l Link) bool {
 	return g.Solo || slices.Contains(g.e.Met, l.Actor) && (l.Which == In || g.sched.links[l.Index()].bound == ActorIDs[l.Actor])
 }
 
-// lightEvery is how many packets of a burst come with one light packet.
+// One in lightEvery packets of a burst has a light header, on average.
 const lightEvery = 8
 
 // light returns a packet with a light header: mostly of a type that may have one, and sometimes cut short or with wrong inner lengths.

@@ -12,7 +12,7 @@
 // Episodes are in one dialect of the bus, or keep to what two share (dialect.go).
 //
 // Ports and the node's ID vary between runs, so episodes consist of canonical frames with fixed placeholders, which [Localize] replaces on
-// sending. Equal seeds and options give equal canonical frames.
+// sending. Invariant: equal seeds and options give equal canonical frames.
 //
 // The package opens no socket. Sending episodes and comparing the answers is left to package bus, and writing them as cases to package
 // buscase.

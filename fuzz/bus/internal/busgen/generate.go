@@ -87,7 +87,7 @@ type generator struct {
 	rollbacks int
 	saved     []savepoint // the most recent ones
 	settled   int
-	traits    []Trait // the buffer of avoids
+	traits    []Trait // scratch space for avoids
 	done      bool
 	// bursts has the lengths from which the bound of each burst is drawn.
 	bursts []int
@@ -397,7 +397,7 @@ func (g *generator) round() int {
 		}
 		if g.try(op) {
 			g.seen[p]++
-		} else { // or the actor would repeat what was held back in all its packets
+		} else { // otherwise the actor would repeat the held-back fields in all its packets
 			g.self[l.Actor], g.exts[l.Actor] = self, exts
 		}
 	}

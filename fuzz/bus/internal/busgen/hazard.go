@@ -96,9 +96,9 @@ func (g *generator) bannedRule(l Link, b []byte, circumstances string) string {
 	return ""
 }
 
-// forgetsOwnSender reports whether a frame has an extension that forgets an actor who has sent on its link. The model follows Redis, so in
-// another dialect it may be wrong about whom the node knows, and about whose link this is. This hazard corrupts memory, which shows in
-// another way on each side, so it must not depend on that.
+// forgetsOwnSender reports whether a frame has an extension that forgets an actor who has sent on its link. The model follows Redis, so in another
+// dialect it may be wrong about whom the node knows, and about whose link this is. This hazard corrupts memory, which shows differently on each
+// side, so this check must not rely on the model.
 func (g *generator) forgetsOwnSender(l Link, frame []byte) bool {
 	if !bus.View(frame).Whole() {
 		return false

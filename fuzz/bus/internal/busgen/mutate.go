@@ -268,7 +268,7 @@ var fields = []field{
 			b.Exts = append(b.Exts, bus.Extension{Length: 8, Type: 77})
 		}
 	}},
-	// Only solo episodes use the rest, which mostly lead to what is unsafe for Redis.
+	// Only solo episodes use the remaining mutations, which mostly produce packets that are unsafe for Redis.
 	{name: "take-over", set: func(g *generator, p *bus.Packet) {
 		p.ConfigEpoch = g.nearEpoch() + 1
 		p.CurrentEpoch, p.Slots = max(p.CurrentEpoch, p.ConfigEpoch), g.ownedSlots()
@@ -285,7 +285,7 @@ var fields = []field{
 	}},
 }
 
-// soloFields is the number of those.
+// soloFields is the number of mutations at the end of fields that only solo episodes use.
 const soloFields = 4
 
 // oneID names one known node in several fields of a packet, where a server expects different nodes.

@@ -97,7 +97,7 @@ type Episode struct {
 	Ops []Op
 	// Solo is set if the episode has inputs that are unsafe for Redis. It goes to the target alone, and only survival is judged.
 	Solo bool
-	// Dialect is that of the nodes.
+	// Dialect is the bus dialect that the nodes speak.
 	Dialect bus.Dialect
 	// Held counts the ops that were discarded because of their effect on Redis, by reason.
 	Held map[string]uint64

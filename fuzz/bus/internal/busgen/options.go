@@ -16,7 +16,7 @@ type Options struct {
 	Untainted bool
 	Quirks    *quirks.List
 	Gaps      Gaps
-	// Dialect is that of the nodes. Shared is set if the target speaks another than the oracle.
+	// Dialect is the bus dialect that the nodes speak. Shared is set if the target and the oracle speak different dialects.
 	Dialect bus.Dialect
 	Shared  bool
 }
@@ -40,8 +40,7 @@ type Detour struct {
 	Traits  map[Trait]bool
 	// Refuses, if not nil, reports whether a command or a packet is left out of all episodes.
 	Refuses func(args []string, frame []byte) bool
-	// Tainting are the rules that corrupt the target's state and let it run. Some solo episodes break them all the same, to see what
-	// follows.
+	// Tainting are the rules that corrupt the target's state without stopping it. Some solo episodes break them all the same, to see what follows.
 	Tainting map[string]bool
 }
 

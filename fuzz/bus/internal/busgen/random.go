@@ -180,7 +180,7 @@ func (c *rng) epoch() uint64 {
 	return 1<<64 - 1 - uint64(c.Intn(4))
 }
 
-// boundary returns a number of so many bits, mostly one at which a signed or an unsigned integer ends.
+// boundary returns a number of width bits, usually at a limit of a signed or unsigned integer.
 func (c *rng) boundary(width int) uint64 {
 	end := uint64(1) << width
 	return pick(c, []uint64{0, 1, end/2 - 1, end / 2, end - 2, end - 1, c.rnd.Uint64N(end), c.rnd.Uint64N(end)})

@@ -26,7 +26,7 @@ type Step struct {
 	AwaitClose bool
 	// Dialed are the actors whose in links a settle step waits for.
 	Dialed []int
-	// Hazards are those of its op. Only solo episodes set them.
+	// Hazards are the hazards of the step's op. Only solo episodes set them.
 	Hazards []Hazard
 }
 

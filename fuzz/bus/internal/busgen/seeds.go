@@ -52,7 +52,7 @@ func inherit[T comparable](field, other, self *T) {
 	}
 }
 
-// leastTTL is for how many seconds a node stays forgotten at least. If that ended within an episode, the clock would decide the answers.
+// leastTTL is the minimum time in seconds that a node stays forgotten. If that ended within an episode, the clock would decide the answers.
 const leastTTL = 60
 
 // newSeed parses the same packet from two senders, and points its gossip at a port without a listener.
@@ -94,7 +94,7 @@ var seeds = sync.OnceValue(func() (all []*seed) {
 	if err != nil {
 		panic("busgen: " + err.Error())
 	}
-	// It differs from the template of actor p in every field that fill inherits.
+	// This header differs from the template of actor p in every field that fill inherits.
 	other := bus.Header{CurrentEpoch: 1, ConfigEpoch: 1, Offset: 1, Slots: slots(0, 0), ReplicaOf: NodeID, State: bus.StateFail}
 	other.Reserved[0] = 1
 	known := map[string]bool{}

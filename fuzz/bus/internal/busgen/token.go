@@ -15,7 +15,7 @@ type Coverage struct {
 	packets [bus.TypeCount + 1][4]bool
 	sends   [bus.TypeCount + 1]bool
 	more    map[string]bool
-	// muted tokens record nothing. It is set while ops are replayed.
+	// muted suppresses the tokens in more. It is set while ops are replayed.
 	muted bool
 }
 
@@ -55,7 +55,7 @@ func (k *Coverage) data(op cluster.DataOp) {
 	}
 }
 
-// Into adds all to a set of names.
+// Into adds all recorded tokens to set.
 func (k *Coverage) Into(set map[string]bool) {
 	for r, ok := range k.rules {
 		if ok {

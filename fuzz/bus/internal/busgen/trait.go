@@ -133,7 +133,7 @@ func (c *scheduler) circumstances(op *Op) string {
 	}
 	typ := v.Type()
 	if typ.Gossips() {
-		typ = bus.TypePing // the three share their code
+		typ = bus.TypePing // PING, PONG and MEET share their code
 	}
 	role := "a stranger"
 	switch sender, known := c.n.See(v.Sender()); {
