@@ -43,7 +43,7 @@ func (p Pair) At(place Place) []Difference {
 	return found
 }
 
-// places returns those of both runs, in a fixed order.
+// places returns the places of the answers in both runs, in a fixed order.
 func (p Pair) places() (places []Place) {
 	seen := map[Place]bool{}
 	add := func(place Place) {

@@ -22,9 +22,9 @@ type Difference struct {
 	Joined  string
 	// About names the part for a reader. Want is its value on the reference, and Got on the target.
 	About, Want, Got string
-	// Rough, if not empty, stands for values that a mask makes inexact, such as "more" bytes.
+	// Rough, if not empty, is compared instead of values that are inexact. It gives only the direction, such as "more: true".
 	Rough string
-	// Until is the step that a run must reach to show it. It is zero if that takes the complete run.
+	// Until is the step that a run must reach to show the difference. It is zero if that takes the complete run.
 	Until int
 }
 
@@ -33,7 +33,7 @@ func (d *Difference) SamePart(other Difference) bool {
 	return d.Place == other.Place && d.Part == other.Part
 }
 
-// SameValues reports whether they also have the same values there.
+// SameValues reports whether two differences are about the same part and have the same values there.
 func (d *Difference) SameValues(other Difference) bool {
 	if !d.SamePart(other) || d.Symptom != other.Symptom || d.Rough != other.Rough {
 		return false
@@ -44,8 +44,8 @@ func (d *Difference) SameValues(other Difference) bool {
 	return isMasked || isEqual || onlyDrifts
 }
 
-// hasNearNumbers is for a counter that sums up a whole episode, to which chance always adds a little. If the builds are more than an eighth
-// apart, each keeps its value while it stays within an eighth of that gap.
+// hasNearNumbers tolerates the small random drift of a counter that accumulates over an episode. It reports whether the builds are more than an
+// eighth apart, and each build's value has moved by less than an eighth of that gap.
 func (d *Difference) hasNearNumbers(other Difference) bool {
 	const parts = 8
 	var n [4]float64
@@ -60,7 +60,7 @@ func (d *Difference) hasNearNumbers(other Difference) bool {
 	return parts*gap > max(n[0], n[1]) && parts*drift < gap
 }
 
-// Values returns both from shortly before the first byte that differs.
+// Values returns Want and Got for display. Long values start shortly before the first byte that differs.
 func (d *Difference) Values() (want, got string) {
 	const context, most = 60, 200
 	want, got = d.Want, d.Got
@@ -83,8 +83,8 @@ func (d *Difference) IsSpecific() bool {
 	return d.Kind == Field || isError(d.Symptom.Got) || isError(d.Symptom.Want)
 }
 
-// Entries returns the keys with which a baseline accepts the change in any other episode. A check that a command has gained or lost comes
-// before whatever else it would answer, and a reworded error shows in every command that has it.
+// Entries returns the keys with which a baseline accepts the change in any other episode. The keys use wildcards, because an added or removed error
+// check overrides any other reply of the command, and a reworded error appears in every command that returns it.
 func (d *Difference) Entries() (keys []string) {
 	const anything = "*"
 	key, anyCommand := d.Symptom, d.Symptom

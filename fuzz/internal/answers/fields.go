@@ -23,7 +23,7 @@ var infoHead = lazyre.New(`^[$=]\d+\r\n(txt:)?# \w+\r\n`)
 // fields has values by name.
 type fields map[string]string
 
-// infoFields returns nil for any other reply.
+// infoFields parses a reply to INFO or CLUSTER INFO. It returns nil for any other reply.
 func infoFields(a Answer) fields {
 	if a.Command != "INFO" && a.Command != "CLUSTER INFO" {
 		return nil

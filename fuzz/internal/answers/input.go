@@ -19,19 +19,20 @@ const (
 	Target
 )
 
-// Input is one that both builds have run under its own seed. It is immutable, and safe for concurrent use. An error is the harness's own.
+// Input is an episode that both builds have run under its own seed. It is immutable, and safe for concurrent use. An error means that the harness
+// failed.
 type Input interface {
 	Pair() Pair
 	Steps() int
-	// Rerun adds reseed to its seed, and ends after the step until, unless that is zero.
+	// Rerun runs the input on one side, with reseed added to its seed. It stops after step until, unless until is zero.
 	Rerun(ctx context.Context, side Side, reseed, until int) (*Transcript, error)
-	// MovesLimits reports whether a rerun also gets other limits. What then varies only on the target may be no race.
+	// MovesLimits reports whether a rerun also gets different limits. If so, a value that varies only on the target need not be a race.
 	MovesLimits() bool
-	// Has reports whether it has a feature, and Without runs it without some steps and features.
+	// Has reports whether the input has a feature, and Without runs it without some steps and features.
 	Has(feature string) bool
 	Without(ctx context.Context, steps []int, features []string) (Input, error)
-	// Shrink returns ever smaller inputs with the symptom of a difference, beginning with this one, and how many it has tried. keeps may
-	// reject one.
+	// Shrink returns successively smaller inputs with the symptom of a difference, beginning with this one, and how many it has tried. keeps may
+	// reject a candidate.
 	Shrink(ctx context.Context, d Difference, keeps func(Input, Difference) bool) (stages []Input, tries int, _ error)
 	// Trigger returns the features of a small input that lead to a difference, the most telling one first.
 	Trigger(Difference) []string

@@ -25,7 +25,7 @@ func MessageName(text string) string {
 	return ""
 }
 
-// compareMessages takes all that a connection has received unasked during one step.
+// compareMessages compares the unsolicited messages that a connection received during one step.
 func (p Pair) compareMessages(place Place, wanted, received []Answer) []Difference {
 	want, got := p.Reference.messages(wanted), p.Target.messages(received)
 	if slices.Equal(want, got) {
@@ -45,7 +45,7 @@ func (p Pair) compareMessages(place Place, wanted, received []Answer) []Differen
 	return []Difference{d}
 }
 
-// messages returns a line for each. No mask applies to the reply to an unknown request, so only its type is compared.
+// messages returns a line for each message. No mask applies to the reply to an unknown request, so only its type is compared.
 func (t *Transcript) messages(received []Answer) (texts []string) {
 	for _, a := range received {
 		if MessageName(a.Text) == "" {
@@ -61,7 +61,7 @@ func (t *Transcript) messages(received []Answer) (texts []string) {
 	return texts
 }
 
-// firstBeyond returns the least member that a list has more often than another, or [nothing].
+// firstBeyond returns the smallest string that occurs more often in list than in other, or [nothing].
 func firstBeyond(list, other []string) string {
 	left := map[string]int{}
 	for _, s := range other {

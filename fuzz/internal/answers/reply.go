@@ -13,10 +13,10 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// nothing is the value of a side that has none.
+// nothing is displayed for a side that has no value.
 const nothing = "nothing"
 
-// compareReplies takes the last reply of each side, because a step that waits repeats its request. One side may have none.
+// compareReplies compares the last reply of each side, because a step that waits repeats its request. One side may have none.
 func (p Pair) compareReplies(wanted, received []Answer) (found []Difference, otherwise outcome.Outcome) {
 	if wanted == nil || received == nil {
 		return []Difference{compareArrivals(wanted, received)}, ""
@@ -76,7 +76,7 @@ func (p Pair) isAllowed(d Difference) bool {
 	return isExtra && slices.Contains(p.Added.Fields, name)
 }
 
-// lines returns the masked text form of an answer. Any reply may quote the line of a client, which its masks recognize by themselves.
+// lines returns the masked text form of an answer. Any reply may quote a CLIENT INFO line; the masks for that command find such lines themselves.
 func (t *Transcript) lines(a Answer) []string {
 	text := resp.Quote([]byte(a.Text))
 	if v, _, err := resp.ParseLimited([]byte(a.Text), resp.NoLimits()); err == nil {
@@ -92,7 +92,7 @@ func (t *Transcript) lines(a Answer) []string {
 	return lines
 }
 
-// differencesIn returns none for a measurement, and one for each field that only one side has.
+// differencesIn converts a divergent part of a reply to differences: none for a measurement, and one per field that only one side has.
 func differencesIn(command string, part *causekey.Divergent) (found []Difference) {
 	for _, name := range part.OneSided {
 		found = append(found, oneSided(part.Key.Subject, name, strings.HasPrefix(part.Key.Got, causekey.ExtraFields)))

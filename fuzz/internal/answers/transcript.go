@@ -1,8 +1,8 @@
-// Package answers compares all that two builds have answered to one input in virtual time. It uses the masks, the causes and the rules for
-// counters that cases use.
+// Package answers compares the answers of two builds to one input in virtual time. It uses the masks, the causes and the rules for counters that
+// cases use.
 //
-// Invariant: a [Difference] depends on its two transcripts alone. Whether it is a change or chance is left to triage, which runs the input
-// under other seeds.
+// Invariant: a [Difference] depends on its two transcripts alone. Whether it is a change or noise is left to triage, which runs the input under other
+// seeds.
 package answers
 
 import (
@@ -29,9 +29,9 @@ type Place struct {
 	Kind Kind
 	// Actor is the connection, or for a key the node.
 	Actor string
-	// Step is that of the request, from 1. For a message or a close it is the one during which it has arrived.
+	// Step is the step of the request, counted from 1. For a message or a close, it is the step during which that arrived.
 	Step int
-	// Executed is set for a member of the reply to EXEC, whose request has had the reply QUEUED before.
+	// Executed is set for a element of the reply to EXEC, whose request was first answered with QUEUED.
 	Executed bool
 	Key      string
 }
@@ -47,15 +47,16 @@ type Answer struct {
 	Text string
 }
 
-// Transcript is all that one run has shown. The zero value is that of a run which has shown nothing.
+// Transcript records everything that the clients of one run received. The zero value is an empty transcript.
 type Transcript struct {
 	// Reached is the last step that was completed.
 	Reached int
-	// Data is by node. It lacks those that could not be read.
+	// Data holds the final keys of each node that could be read.
 	Data map[string]dataset.Data
 	// Names has the name that stands for each node's id, which depends on the seed.
 	Names map[string]string
-	// Unpaired has the connections on which the server has lost or doubled a reply, so that the requests of the others are not known.
+	// Unpaired has the connections on which the server has lost or duplicated a reply, so that the other replies cannot be matched with their
+	// requests.
 	Unpaired map[string]bool
 
 	all     []Answer

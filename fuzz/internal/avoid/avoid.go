@@ -1,4 +1,4 @@
-// Package avoid steers a search around the bugs that are in its way.
+// Package avoid steers a search away from known bugs that it hits often.
 //
 // Invariant: it only makes a trigger rarer, and never removes it from all episodes, because a new bug may need the same command.
 package avoid
@@ -19,9 +19,9 @@ const HeldAs = "failed-before"
 const (
 	// One episode in keptEvery avoids nothing.
 	keptEvery = 4
-	// A bug is in the way while the search has met it in more than one of toleratedEvery episodes.
+	// A bug is avoided while the search hits it in more than one in toleratedEvery episodes.
 	toleratedEvery = 16
-	// stream keeps the random source apart from the others of a seed.
+	// stream separates this random source from others with the same seed.
 	stream = 0x61766f6964 // "avoid"
 )
 
@@ -43,7 +43,7 @@ type trigger struct {
 	hits     int
 }
 
-// Hit notes that an episode has met a bug which needs all of some features.
+// Hit records that an episode hit a bug whose trigger is the given set of features.
 func (l *List) Hit(features ...string) {
 	if l == nil || len(features) == 0 {
 		return
@@ -57,8 +57,8 @@ func (l *List) Hit(features ...string) {
 	}
 }
 
-// Draw counts an episode, and returns the features that it is to lack: one of each trigger that it has and that is in the way. The seed
-// chooses which, so that each still meets all others.
+// Draw counts an episode, and returns the features to omit from it: one from each frequently hit trigger that the episode contains. The seed chooses
+// which, so that every feature is still tested together with the others.
 func (l *List) Draw(seed uint64, has func(feature string) bool) (dropped []string) {
 	if l == nil {
 		return nil
@@ -76,7 +76,8 @@ func (l *List) Draw(seed uint64, has func(feature string) bool) (dropped []strin
 	return l.note(dropped)
 }
 
-// DrawAll is for a fuzzer whose episodes are so long that every open bug is in their way. It returns all of some inputs, or none.
+// DrawAll is for a fuzzer whose episodes are so long that they would hit every open bug. It returns the inputs to omit: all of them or none,
+// depending on the seed.
 func (l *List) DrawAll(seed uint64, inputs []string) []string {
 	if l == nil || sourceOf(seed) == nil {
 		return nil
@@ -105,7 +106,7 @@ func (l *List) note(dropped []string) []string {
 	return dropped
 }
 
-// Avoided returns what any episode has lacked, sorted.
+// Avoided returns the features that were omitted from any episode, sorted.
 func (l *List) Avoided() []string {
 	if l == nil {
 		return nil
@@ -115,7 +116,7 @@ func (l *List) Avoided() []string {
 	return slices.Sorted(maps.Keys(l.avoided))
 }
 
-// Describe says in a result what [List.Avoided] has returned.
+// Describe formats the result of [List.Avoided] for a summary.
 func Describe(avoided []string) string {
 	const most = 400
 	return "in some episodes, because of known bugs: " + safetext.Ellipsis(strings.Join(avoided, ", "), most)

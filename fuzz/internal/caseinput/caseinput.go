@@ -1,4 +1,6 @@
 // Package caseinput names the commands and packets that a case sends. The trigger of a bug in a case consists of such names.
+//
+// Invariant: names are derived from the case alone; nothing is run.
 package caseinput
 
 import (
@@ -18,7 +20,7 @@ const packetPrefix = "packet "
 // Packet returns the name of a packet.
 func Packet(frame []byte) string { return packetPrefix + cause.PacketName(frame) }
 
-// Names has one for each step of a case. It is empty for a step that only waits, reads or starts something.
+// Names returns the command or packet name of each step. The name is empty for a step that only waits, reads or starts something.
 func Names(c *scenario.Case) []string {
 	packets := map[*scenario.Step]string{}
 	for _, p := range runner.Packets(c) {
@@ -42,8 +44,8 @@ var setsUp = lazyre.New(`^(` + packetPrefix + `(PING|PONG|MEET|MFSTART)|SET|CLUS
 
 var reveals = lazyre.New(`^(PING|CLUSTER (SAVECONFIG|NODES))$`)
 
-// Trigger returns the last input of a case up to a line, which is zero for the end. With state it has the one before too, because a wrong
-// value comes from the command that wrote it. So it has after a command that only brings a corrupt state to light.
+// Trigger returns the last input of a case at or before line; zero means the end. If state is set, it includes the previous input too, because a
+// wrong value comes from the command that wrote it. It does the same if the last command only reveals corrupt state.
 func Trigger(c *scenario.Case, line int, state bool) (trigger []string) {
 	steps, most := c.StepList(), 1
 	if state {
@@ -64,7 +66,7 @@ func Trigger(c *scenario.Case, line int, state bool) (trigger []string) {
 	return trigger
 }
 
-// Avoidable returns those of some inputs that a fuzzer can do without.
+// Avoidable filters names, in place, down to the inputs that a fuzzer can do without.
 func Avoidable(names []string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return setsUp.MatchString(name) || reveals.MatchString(name) })
 }

@@ -1,5 +1,7 @@
-// Package scheduleinput has what the fault schedules of real servers and of the simulator share as a [subject.Input]. The trigger of such a
-// bug is the kinds of its events.
+// Package scheduleinput implements the parts of [subject.Input] that fault schedules for real servers and for the simulator have in common. The
+// trigger of a bug in a schedule is the set of its event kinds.
+//
+// Invariant: a schedule that is passed in is never modified.
 package scheduleinput
 
 import (
@@ -22,7 +24,7 @@ import (
 // Ext is the extension of a saved schedule.
 const Ext = ".schedule"
 
-// Format returns one that reads the schedules of the simulator, or else those for real servers.
+// Format returns the [subject.Format] for the simulator's schedules if simulated is set, and otherwise for those of real servers.
 func Format(simulated bool, inputOf func(*sim.Schedule) subject.Input) subject.Format {
 	return subject.Format{
 		Simulated: simulated,
@@ -82,7 +84,7 @@ func kindsIn(s *sim.Schedule) (kinds []string) {
 	return kinds
 }
 
-// Avoid leaves a kind of event out of a schedule for each trigger that is in the way, and counts the events.
+// Avoid removes one kind of event from a schedule for each trigger that list avoids. held counts the removed events.
 func Avoid(list *avoid.List, s *sim.Schedule, seed uint64) (_ *sim.Schedule, held map[string]uint64) {
 	dropped := list.Draw(seed, func(kind string) bool { return slices.Contains(kindsIn(s), kind) })
 	if dropped == nil {
@@ -95,7 +97,7 @@ func Avoid(list *avoid.List, s *sim.Schedule, seed uint64) (_ *sim.Schedule, hel
 
 var comments = lazyre.New(`(?m)^#.*\n`)
 
-// Describe takes the text of a schedule that has shown a violation. detail may have a stack.
+// Describe builds the description of a violation from the text of its schedule. detail may contain a stack trace.
 func Describe(text []byte, c cause.Cause, detail string) subject.Description {
 	setup, events, _ := strings.Cut(comments.ReplaceAllString(string(text), ""), "\n")
 	return subject.Description{Symptom: c.Core, Text: text, Page: &bugpage.Page{

@@ -1,5 +1,7 @@
-// Package shrink is the loop that every reduction shares: it chooses which parts of a failing input to try without. It is the ddmin of
-// Zeller and Hildebrandt. The caller owns the input, and decides whether a smaller one still fails.
+// Package shrink is the loop that every reduction shares: it chooses which parts of a failing input to try removing. It is the ddmin of Zeller and
+// Hildebrandt.
+//
+// Invariant: the package only yields indexes. The caller owns the input, and decides whether a smaller one still fails.
 package shrink
 
 import (
@@ -10,9 +12,9 @@ import (
 // Span is the part [Lo, Hi) of a list.
 type Span struct{ Lo, Hi int }
 
-// Batches yields the parts of a list to try without, at most n at a time: halves, then quarters and so on, and single elements until a pass
-// drops none. Each pass goes from the end, because earlier elements do not depend on later ones, and so that dropping a span moves none
-// that is still to come. length returns the list's current length.
+// Batches yields the parts of a list to try removing, at most n at a time: halves, then quarters and so on, and single elements until a pass drops
+// none. Each pass goes from the end, because earlier elements do not depend on later ones, and so that dropping a span does not shift the remaining
+// spans. length returns the list's current length.
 func Batches(ctx context.Context, n int, length func() int) iter.Seq[[]Span] {
 	return func(yield func([]Span) bool) {
 		for size := (length() + 1) / 2; size > 0; {

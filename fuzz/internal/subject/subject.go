@@ -16,10 +16,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// FewSteps is the length up to which an input says what triggers its bug, even if its reduction was cut short.
+// FewSteps is the length up to which an input is short enough to identify its bug's trigger, even if its reduction was cut short.
 const FewSteps = 12
 
-// These begin the comment in which a saved input has its signature.
+// These begin the comment that records the signature in a saved input.
 const (
 	ReducedMark = "# reduced for: "
 	FoundMark   = "# not reduced; found for: "
@@ -40,19 +40,19 @@ type Format struct {
 	Replay func(path string) string
 	// Register gets the failures of all runs.
 	Register register.Register
-	// Avoid learns which triggers are in the way of the search. It may be nil.
+	// Avoid learns which triggers the search should avoid. It may be nil.
 	Avoid *avoid.List
 	// HasReference is set if inputs can run on a reference.
 	HasReference bool
 	// Paired is set if an input does not fix its timing, so that both sides must always run together, under the same load.
 	Paired bool
-	// Simulated is set if one run is the proof.
+	// Simulated is set if runs are deterministic, so that a single run proves a failure.
 	Simulated bool
 	// Given is set if the user has supplied the only input, which is then not reduced.
 	Given bool
-	// Reruns bounds those that go on at once over all trials. If it is zero, each failure takes the place of an episode until it is filed.
+	// Reruns limits the concurrent reruns across all trials. If it is zero, each failure occupies an episode slot until it is filed.
 	Reruns int
-	// Waits is set if runs mostly wait on idle processors, so that wide rounds of reruns save time.
+	// Waits is set if runs mostly leave the CPU idle, so that many concurrent reruns save time.
 	Waits bool
 }
 
@@ -62,13 +62,13 @@ type Input interface {
 	Name() string
 	Text() []byte
 	Steps() int
-	// Trigger names what a small input consists of.
+	// Trigger lists the features of a small input.
 	Trigger() []string
-	// Avoidable returns the features of a small input of which a search should lack one, to get past its failure.
+	// Avoidable returns the features of a small input that its failure needs. A search avoids the failure by omitting any one of them.
 	Avoidable(failure.Signature) []string
-	// Virtual reports whether it runs in virtual time: a run then repeats exactly, and another seed meets other races.
+	// Virtual reports whether the input runs in virtual time: a run then repeats exactly, and another seed exercises different races.
 	Virtual() bool
-	// Run runs it on the requested sides at once. The error is the harness's own.
+	// Run runs the input on the requested sides concurrently. An error means that the harness failed.
 	Run(context.Context, Request) (target, reference Run, _ error)
 }
 
@@ -76,11 +76,11 @@ type Input interface {
 type Separable interface {
 	Input
 	Has(features []string) bool
-	// Removable returns those of some features that an input can really be rid of.
+	// Removable returns the subset of features that Without can actually remove.
 	Removable(features []string) []string
 	Without(features ...string) Separable
-	// Needs returns the features of a small input with a known failure that another input must depend on, if its failure may be the same
-	// bug. ok is false if the symptoms are unrelated.
+	// Needs is called on the small reproducer of a known failure. It returns the features that the found failure must depend on to be the same bug.
+	// ok is false if the symptoms are unrelated.
 	Needs(known, found failure.Signature) (features []string, ok bool)
 	// Fits reports whether the servers allow its set-up.
 	Fits() bool
@@ -89,20 +89,20 @@ type Separable interface {
 // Request says how to run an input.
 type Request struct {
 	Target, Reference bool
-	// Sought is the failure in question. It is empty if that is not known.
+	// Sought is the failure that the run tries to reproduce. It is empty if that is not known.
 	Sought failure.Signature
 	// Quick allows servers that have run other inputs.
 	Quick bool
 	// Reseed is added to the seed of an input in virtual time.
 	Reseed int
-	// RealTime runs such an input in real time instead.
+	// RealTime runs a virtual-time input in real time instead.
 	RealTime bool
 }
 
-// Run is what one side has shown. It is zero for a side that has not run.
+// Run is the result of running an input on one side. It is zero for a side that has not run.
 type Run struct {
 	Failures []*Failure
-	// Reached is set if the run got to where the sought failure shows, and Complete if it also left nothing of the input out.
+	// Reached is set if the run got to the point where the sought failure occurs, and Complete if it also skipped no part of the input.
 	Reached, Complete bool
 }
 
@@ -149,7 +149,7 @@ type Failure struct {
 	Shared failure.Signature
 	// Mixed is set if a node of the reference has failed in a cluster with the target, and Control if both sides are the same server.
 	Mixed, Control bool
-	// Waived, if not nil, reports whether the check is a policy that the reference has by now been seen not to follow.
+	// Waived, if not nil, reports whether the check is a policy that the reference has been seen to violate.
 	Waived func() bool
 	// Row is the bug of the reference that the failure looks like, if the table of bugs has one.
 	Row string
@@ -159,31 +159,31 @@ type Failure struct {
 
 // Evidence is what an engine can do with the run behind a failure.
 type Evidence interface {
-	// Shrink returns the failure on ever smaller inputs, beginning with its own, and how many runs that took. It stops when ctx ends. It
+	// Shrink returns the failure on successively smaller inputs, beginning with its own, and how many runs that took. It stops when ctx ends. It
 	// passes any other crash that it meets to stray, possibly concurrently.
 	Shrink(ctx context.Context, p Proof, stray func(*Failure)) (stages []*Failure, tries int, _ error)
-	// Describe runs nothing.
+	// Describe describes the failure without running anything.
 	Describe(Proof) Description
 	// Files returns the folder of a finding. The first file is the one to replay.
 	Files(context.Context, Proof) []evidence.File
 }
 
-// Hints is evidence that says more about a failure which does not return or is not reduced.
+// Hints is optionally implemented by [Evidence], to help with a failure that does not reproduce or is not reduced.
 type Hints interface {
-	// Alternatives returns the failure with inputs on which it is more likely to return.
+	// Alternatives returns variants of the failure whose inputs are more likely to reproduce it.
 	Alternatives() []*Failure
-	// Suspects returns the features of the requests that were open when the failure ended its run.
+	// Suspects returns the features of the requests that were in flight when the failure ended its run.
 	Suspects() []string
 }
 
 // Proof is what triage has found out about a failure.
 type Proof struct {
-	// Hits of Runs have shown it, and Rate says so in words. Attempts is how many runs are worth making to see it.
+	// The failure occurred in Hits out of Runs runs, and Rate says so in words. Attempts is how many runs are worth making to reproduce it.
 	Hits, Runs, Attempts int
 	Rate                 string
-	// RealTime is the rate in real time of a small input in virtual time. It is empty for any other.
+	// RealTime is how often a small virtual-time input fails in real time. It is empty for other inputs.
 	RealTime string
-	// Reduced is set if its reduction has ended by itself, and Small also if the input has at most [FewSteps].
+	// Reduced is set if the reduction ran to completion, and Small also if the input has at most [FewSteps].
 	Reduced, Small bool
 	// Counts is set if it fails the campaign.
 	Counts bool
@@ -191,7 +191,7 @@ type Proof struct {
 	Original *Failure
 }
 
-// Description is a failure for its reader.
+// Description is the human-readable form of a failure.
 type Description struct {
 	// Symptom is a short phrase for the title, and Text the reproducer's file.
 	Symptom string

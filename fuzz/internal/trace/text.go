@@ -20,8 +20,8 @@ const Ext = ".trace"
 // formatLine is the first line of a file that is not a comment.
 const formatLine = "swarm 1"
 
-// A file may have maxFileBytes, and its placeholders may stand for maxValueBytes, all of which a run may hold in memory. Drawn traces stay
-// far below both.
+// maxFileBytes limits the size of a file, and maxValueBytes the total size of its expanded placeholders, all of which a run may hold in memory. Drawn
+// traces stay far below both.
 const (
 	maxFileBytes  = 16 << 20
 	maxValueBytes = 1 << 30
@@ -30,7 +30,7 @@ const (
 // MaxSleep is the longest [Sleep], in milliseconds.
 const MaxSleep = 60000
 
-// syntax says what a verb is written with.
+// syntax describes the actor and the number that a verb takes.
 type syntax struct {
 	node, conn bool
 	// most is the largest number that it takes. It is zero if it takes none.
@@ -80,7 +80,7 @@ func (t *Trace) Text() []byte {
 	return b
 }
 
-// Words returns some words as redis-cli takes them.
+// Words joins words into a line, quoted as redis-cli expects.
 func Words(words ...string) string { return strings.TrimSpace(string(appendLine(nil, "", words))) }
 
 func appendLine[S ~string](b []byte, head string, words []S) []byte {
@@ -143,7 +143,7 @@ type parser struct {
 // setOff matches a # that is set off like a comment. After a single blank it is an argument, as [Trace.Text] writes SORT's pattern.
 var setOff = lazyre.New(`(\s\s|\t)#`)
 
-// quotation matches what redis-cli takes for one.
+// quotation matches a quoted string in redis-cli's syntax.
 var quotation = lazyre.New(`"(\\.|[^"\\])*"|'(\\'|[^'])*'`)
 
 func endsInComment(line string) bool {

@@ -1,6 +1,6 @@
 // Package trace is the input of `slotdiff fuzz swarm`: a cluster's set-up, and the steps of its clients and its operator.
 //
-// A trace names nodes by their roles and has placeholders for ids, so it runs on any empty cluster with its set-up. Any subset of its
+// Invariant: a trace names nodes by their roles and has placeholders for ids, so it runs on any empty cluster with its set-up. Any subset of its
 // steps is a trace too. Package draw generates traces, and package drive runs them.
 package trace
 
@@ -22,7 +22,7 @@ const (
 	Spare   Role = "spare"   // replicates Other
 	Third   Role = "third"   // owns the first third of that half instead
 	Standby Role = "standby" // replicates Third
-	// All stands in a step for each node in turn.
+	// All, as the node of a step, applies the step to each node in turn.
 	All Role = "all"
 )
 
@@ -75,7 +75,7 @@ type Shard struct {
 	First, Last uint16
 }
 
-// Shards returns those of the cluster, in the order of their slots.
+// Shards returns the cluster's shards, in the order of their slots.
 func (s *Setup) Shards() []Shard {
 	const half, twoThirds, last = slot.Count / 2, slot.Count * 2 / 3, slot.Count - 1
 	switch {
@@ -153,7 +153,7 @@ type Step struct {
 	Args []string
 	// Until is the regular expression of [Await].
 	Until string
-	// Mark, unless it is zero, is the number under which a run keeps the reply. Files do not have it.
+	// Mark, unless it is zero, is the number under which a run keeps the reply. It is not saved in trace files.
 	Mark int
 }
 
@@ -193,21 +193,21 @@ func (t *Trace) Commands() (n int) {
 // With returns a trace with the same set-up and other steps.
 func (t *Trace) With(steps []Step) *Trace { return &Trace{t.Setup, steps} }
 
-// InRealTime returns the same trace on that clock.
+// InRealTime returns the same trace set to run in real time.
 func (t *Trace) InRealTime() *Trace {
 	out := t.With(t.Steps)
 	out.Virtual, out.Seed = false, 0
 	return out
 }
 
-// InVirtualTime returns the same trace on that clock, with a seed.
+// InVirtualTime returns the same trace set to run in virtual time with the given seed.
 func (t *Trace) InVirtualTime(seed uint64) *Trace {
 	out := t.With(t.Steps)
 	out.Virtual, out.Seed = true, seed
 	return out
 }
 
-// After returns the trace behind the earlier episodes of its cluster.
+// After returns the trace preceded by the earlier episodes of its cluster.
 func (t *Trace) After(history []*Trace) *Trace {
 	var steps []Step
 	for _, earlier := range history {
@@ -227,7 +227,7 @@ func (t *Trace) Episodes() (episodes []*Trace) {
 	return append(episodes, t.With(t.Steps[first:]))
 }
 
-// Without returns a trace without some steps.
+// Without returns a copy of the trace without the steps for which drop is true.
 func (t *Trace) Without(drop func(Step) bool) *Trace {
 	return t.With(slices.DeleteFunc(slices.Clone(t.Steps), drop))
 }

@@ -29,10 +29,10 @@ const Host = "127.0.0.1"
 // maxBytes bounds the operand of [Bytes].
 const maxBytes = 16 << 20
 
-// Of returns the argument that has the placeholder with an operand.
+// Of formats the placeholder and its operand as an argument.
 func (p Placeholder) Of(operand any) string { return fmt.Sprint("@", p, ":", operand) }
 
-// Cut returns the placeholder that an argument is. It is empty for a plain argument.
+// Cut splits an argument into its placeholder and operand. Both are empty for a plain argument.
 func Cut(arg string) (p Placeholder, operand string) {
 	if !strings.HasPrefix(arg, "@") {
 		return "", ""

@@ -17,7 +17,7 @@ import (
 // Status is where a bug is in its life.
 type Status string
 
-// The statuses. A bug stays New or Back until a campaign has reported it, so that one which was killed hides nothing.
+// The statuses. A bug stays New or Back until a campaign has reported it, so that a killed campaign cannot hide it.
 const (
 	New   Status = "new"
 	Back  Status = "back"
@@ -61,8 +61,8 @@ type Bug struct {
 	Signature failure.Signature
 	// Inherited says whether the reference had it too.
 	Inherited Answer
-	// These are builds, each with its date. First and Last had the bug, but Last is updated only when the record changes anyway. FixedIn
-	// is that of its latest fix, and BackIn that of its latest return.
+	// These are builds, each with its date. First and Last had the bug, but Last is updated only when the record changes anyway. FixedIn is the build
+	// that last fixed it, and BackIn the build in which it last regressed.
 	First, Last, FixedIn, BackIn string
 	// DuplicateOf is the id of the bug that it belongs to, or [keptApart]. It is usually empty.
 	DuplicateOf string
@@ -71,7 +71,7 @@ type Bug struct {
 	Note        string
 	// Row is its name in the table of the references' bugs, if it has one.
 	Row string
-	// OfTable is set if its reproducer is one of that row's own.
+	// OfTable is set if the reproducer comes from that row of the table.
 	OfTable bool
 	Reproducer
 }
@@ -85,11 +85,11 @@ type Reproducer struct {
 	Seed uint64
 	// Virtual is set if it runs in virtual time.
 	Virtual bool
-	// Hits of Runs have shown the bug.
+	// The bug occurred in Hits out of Runs runs.
 	Hits, Runs int
-	// Passes counts the runs since the last that has shown it.
+	// Passes counts the passing runs since the bug last occurred.
 	Passes int
-	// Reduced is set if a reduction has ended by itself.
+	// Reduced is set if a reduction ran to completion.
 	Reduced bool
 	Steps   int
 	// Trigger names what a small reproducer needs, such as its commands and directives.

@@ -22,7 +22,7 @@ import (
 type Collection struct {
 	// Replay, if not nil, returns the command that replays a file.
 	Replay func(file string) string
-	// FailuresOnly leaves the bugs that are different answers as they are.
+	// FailuresOnly skips the replay of bugs that are only different answers.
 	FailuresOnly bool
 
 	dir string
@@ -44,11 +44,11 @@ type Collection struct {
 // number of duplicates, which add their reproducers.
 type entry struct {
 	*Bug
-	// duplicateOf is the main entry of its bug, or nil if it is that itself.
+	// duplicateOf is the main entry of its bug, or nil for a main entry.
 	duplicateOf *entry
 	// was is its status before the campaign. It is empty for a record that the campaign has added.
 	was Status
-	// present is what the campaign has found out about this reproducer.
+	// present records whether this reproducer has failed in the current campaign.
 	present Answer
 	// damaged is set if its folder could not be read in full. It is then never written.
 	damaged bool
@@ -108,7 +108,7 @@ func (c *Collection) readEntry(id string) {
 	c.entries = append(c.entries, &entry{Bug: b, was: b.Status, damaged: err != nil})
 }
 
-// link points each duplicate at the main entry of its bug. One that leads to none counts as a bug of its own.
+// link points each duplicate at the main entry of its bug. A duplicate whose chain is broken or circular counts as a bug of its own.
 func (c *Collection) link() (problems []string) {
 	for _, e := range c.entries {
 		main := e
@@ -130,7 +130,7 @@ func (c *Collection) link() (problems []string) {
 // IsStored reports whether the collection outlasts the campaign. c may be nil.
 func (c *Collection) IsStored() bool { return c != nil && c.dir != "" }
 
-// Folder returns that of a bug.
+// Folder returns the directory of the bug with the given id.
 func (c *Collection) Folder(id string) string { return filepath.Join(c.dir, id) }
 
 const buildWord = ", build "
@@ -150,7 +150,7 @@ func Sighting(id oracle.Identity, commit string, now time.Time) string {
 	return text
 }
 
-// Tests names the build that the campaign tests, as [Sighting] does.
+// Tests records the build under test, in the format of [Sighting].
 func (c *Collection) Tests(build string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -192,7 +192,7 @@ func (c *Collection) find(id string) *entry {
 	return c.first(func(e *entry) bool { return e.ID == id })
 }
 
-// family returns all entries of the bug that one belongs to.
+// family returns all entries of the bug that the given entry belongs to.
 func (c *Collection) family(of *entry) []*entry {
 	return c.where(func(e *entry) bool { return e.main() == of.main() })
 }

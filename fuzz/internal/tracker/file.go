@@ -38,7 +38,8 @@ func (b *Bug) isReductionOf(e *entry) bool {
 	return b.ReducedFrom != nil && bytes.Equal(b.ReducedFrom, e.Text) && b.Inherited == e.Inherited
 }
 
-// match returns the entry that is the [Same] as a failure, or nil. It prefers a reproducer that still fails, and then one with that input.
+// match returns the entry that is the [Same] as a failure, or nil. It prefers a reproducer that still fails, and then one with the same symptom and
+// trigger.
 func (c *Collection) match(found *Bug) *entry {
 	return cmp.Or(
 		c.first(func(e *entry) bool { return Same(e.Bug, found) && e.reproduces() && e.standsFor(found) }),
@@ -49,7 +50,7 @@ func (c *Collection) match(found *Bug) *entry {
 	)
 }
 
-// isListedWith reports whether the table of bugs gives a reproducer as another way to an entry's bug. A new stack is still a new bug.
+// isListedWith reports whether the table of bugs lists b as another reproducer of e's bug. A new stack is still a new bug.
 func (b *Bug) isListedWith(e *entry) bool {
 	return b.OfTable && b.Row == e.Row && b.Inherited == e.Inherited && !b.Signature.HasStack()
 }
@@ -58,7 +59,8 @@ func (e *entry) standsFor(found *Bug) bool {
 	return e.Kind == found.Kind && e.symptom() == found.symptom() && slices.Equal(e.Trigger, found.Trigger)
 }
 
-// isWorthKeeping reports whether a failure is another way to the bug that it matches. The bug is not fixed until that passes too.
+// isWorthKeeping reports whether a failure is a new way to trigger the bug that it matches. The bug then counts as fixed only when this reproducer
+// passes too.
 func (c *Collection) isWorthKeeping(found *Bug, matched *entry) bool {
 	switch {
 	case !found.hasInput() || bytes.Equal(found.Text, matched.Text):
@@ -141,7 +143,7 @@ func (c *Collection) insert(id string, b Bug) *entry {
 	return e
 }
 
-// adoptReduced gives a bug a smaller form of its own reproducer. A title that may be the user's stays.
+// adoptReduced gives a bug a smaller form of its own reproducer. It keeps a title that the user may have edited.
 func (b *Bug) adoptReduced(small *Bug) {
 	title := b.Title
 	if b.Status == New || strings.HasSuffix(small.Title, strings.TrimPrefix(title, Title(b.Trigger, ""))) {

@@ -37,7 +37,7 @@ func digestOf(text []byte) string { return fmt.Sprintf("%.4x", sha256.Sum256(tex
 // IsFolder reports whether a directory is that of a bug.
 func IsFolder(dir string) bool { return exists(filepath.Join(dir, RecordFile)) }
 
-// Folders returns those of the bugs in a directory. There are none if it is no collection.
+// Folders returns the bug folders in dir. It returns nil if dir is not a collection.
 func Folders(dir string) (folders []string) {
 	entries, _ := os.ReadDir(dir) // Load reports a directory that cannot be read
 	for _, e := range entries {
@@ -74,7 +74,7 @@ func (c *Collection) files(chosen func(*entry) bool) (files []string) {
 	return files
 }
 
-// readFolder returns as much of a bug as can be read, also with an error.
+// readFolder returns as much of a bug as can be read, even if it returns an error.
 func readFolder(dir string) (b *Bug, err error) {
 	switch file := ReproducerIn(dir); {
 	case file == "":
@@ -117,7 +117,7 @@ func (b *Bug) Files() []evidence.File {
 	return files
 }
 
-// ownFiles names those that describe a bug's reproducer.
+// ownFiles names the files that describe a bug's reproducer.
 func (b *Bug) ownFiles() []string { return []string{b.Kind.File(), PageFile, ScriptFile} }
 
 // write brings a bug's folder up to date. earlier is nil for a new bug. Each file is replaced atomically, and the record comes last, so a
@@ -144,7 +144,7 @@ func (b *Bug) write(dir string, earlier *Bug) error {
 	return b.writeRecord(filepath.Join(dir, RecordFile), earlier)
 }
 
-// writeReproducer first moves the one that the folder has to [earlierDir], with its page and its script.
+// writeReproducer first moves the folder's current reproducer to [earlierDir], with its page and its script.
 func (b *Bug) writeReproducer(dir string) error {
 	file := filepath.Join(dir, b.Kind.File())
 	old, _ := readText(file) // it only names the directory

@@ -39,7 +39,7 @@ func (c *Collection) writeIndex() {
 	c.err = cmp.Or(c.err, os.MkdirAll(filepath.Dir(file), 0o755), fileutil.Replace(file, text))
 }
 
-// index has no date of its own, so a night without news leaves it as it is.
+// index renders the index. It contains no timestamp, so a campaign without news leaves the file unchanged.
 func (c *Collection) index() []byte {
 	text := []byte(indexMark + "# Bugs\n\nThis is the result of the latest campaign. Each bug links to its steps and its reproducer.\n")
 	listed := c.listed()
@@ -61,7 +61,8 @@ func (c *Collection) index() []byte {
 	return text
 }
 
-// section returns the status under which a bug is listed. A merge gets bugs that their shards have already reported, and so opened.
+// section returns the status under which a bug is listed. In a merge, new and regressed bugs are already marked open, because their shards have
+// reported them.
 func (c *Collection) section(e *entry) Status {
 	switch merged := c.build == ""; {
 	case merged && e.Status == Open && e.was == Fixed:

@@ -90,7 +90,7 @@ func exists(file string) bool {
 	return err == nil
 }
 
-// notAStep matches the other lines of a trace or a schedule.
+// notAStep matches the lines of a trace or a schedule that are not steps.
 var notAStep = lazyre.New(`^\s*(#|$|(swarm|nodes|start|tls|reference|clock|cluster)\s)`)
 
 func stepsIn(text []byte) (n int) {

@@ -12,10 +12,10 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 )
 
-// News is what a campaign has to say about a stored collection.
+// News is a campaign's report on a stored collection.
 type News struct {
-	// Bugs has those that fail the campaign first, and none that an earlier campaign has found fixed. A withheld one has only its status,
-	// and its alias for its id.
+	// Bugs lists the bugs that fail the campaign first, and omits bugs that an earlier campaign found fixed. A withheld bug has only its status, and
+	// its alias as its id.
 	Bugs []*bugpage.Page `json:"bugs"`
 	// Undecided counts the bugs that keep their status because their replay has no result.
 	Undecided int      `json:"not_replayed,omitempty"`
@@ -56,7 +56,7 @@ func (c *Collection) News() *News {
 	return n
 }
 
-// isUndecided reports whether an entry is a bug that has neither shown nor passed in this campaign.
+// isUndecided reports whether an entry is a bug that has neither reproduced nor passed in this campaign.
 func (c *Collection) isUndecided(e *entry) bool {
 	has := func(a Answer) bool {
 		return slices.ContainsFunc(c.family(e), func(other *entry) bool { return other.present == a })
@@ -70,7 +70,7 @@ func (n *News) sort() {
 	})
 }
 
-// Headline is such as "2 new, 1 fixed, 9 open".
+// Headline returns a summary such as "2 new, 1 fixed, 9 open".
 func (n *News) Headline() string {
 	var parts []string
 	for _, status := range statusOrder {
@@ -93,12 +93,12 @@ const withheldPrefix = "withheld-"
 // IsWithheld reports whether an id is only an alias.
 func IsWithheld(id string) bool { return strings.HasPrefix(id, withheldPrefix) }
 
-// alias returns what stands for an id in public. Shards need it to count a bug once.
+// alias returns the public substitute for an id. Shards need it to count a bug once.
 func alias(salt []byte, id string) string {
 	return fmt.Sprintf("%s%.3x", withheldPrefix, sha256.Sum256(append(slices.Clip(salt), id...)))
 }
 
-// aliasOf also takes a page that is withheld, or from a summary that has no aliases.
+// aliasOf returns the alias of a page, even if the page is withheld or comes from a summary without aliases.
 func aliasOf(p *bugpage.Page) string {
 	if IsWithheld(p.ID) {
 		return p.ID
@@ -122,7 +122,7 @@ func (n *News) HasUnlisted() bool {
 	return n != nil && (len(n.Joined)+len(n.Problems) > 0 || n.Intended > 0)
 }
 
-// Public returns the news in which all but some bugs are only counted. n may be nil.
+// Public returns a copy of the news in which bugs that are not public are only counted. n may be nil.
 func (n *News) Public(isPublic func(id string) bool) *News {
 	if n == nil {
 		return nil
@@ -136,7 +136,7 @@ func (n *News) Public(isPublic func(id string) bool) *News {
 	return out
 }
 
-// With returns the news of two shards. A bug is fixed only if both say so. Either may be nil.
+// With merges the news of two shards. A bug is fixed only if both say so. Either may be nil.
 func (n *News) With(other *News) *News {
 	if n == nil || other == nil {
 		return cmp.Or(n, other)

@@ -169,7 +169,7 @@ func (b *Bug) writeRecord(file string, earlier *Bug) error {
 	return fileutil.Replace(file, []byte(strings.Join(lines, "\n")+"\n"))
 }
 
-// changedFields returns those that differ from an earlier state, and still have their earlier value in the text of the record.
+// changedFields returns the fields that differ from an earlier state, and still have their earlier value in the text of the record.
 func (b *Bug) changedFields(earlier *Bug, text []byte) (changed []field) {
 	stored := *earlier
 	_ = stored.parseRecord("", text) // the next campaign reports a bad line
@@ -182,7 +182,7 @@ func (b *Bug) changedFields(earlier *Bug, text []byte) (changed []field) {
 	return changed
 }
 
-// writeTo sets the field's line. An empty field has none, except for the note, which invites the user.
+// writeTo sets the field's line. An empty field has none, except for the note, which stays as a prompt for the user.
 func (f field) writeTo(lines []string) []string {
 	var own []string
 	if f.value != "" || f.name == "note" {

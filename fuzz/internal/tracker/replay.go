@@ -18,10 +18,10 @@ type Replayer interface {
 	Takes(b *Bug) bool
 	// Read returns a copy of the bug with what its text says: its steps, its clock, and its trigger if it has none. file is for the error.
 	Read(ctx context.Context, file string, b *Bug) (*Bug, error)
-	// Show runs a reproducer on the target, and returns all its failures. complete says that the run got far enough to show the bug. A
-	// reproducer in virtual time adds attempt to its seed. Between two builds, it may also say that a failure is inherited.
+	// Show runs a reproducer on the target, and returns all its failures. complete says that the run got far enough to trigger the bug. A reproducer
+	// in virtual time adds attempt to its seed. Between two builds, it may also say that a failure is inherited.
 	Show(ctx context.Context, b *Bug, attempt int) (failures []*Bug, complete bool)
-	// Shrink returns the bug with a smaller reproducer, or with the same one if nothing can go. It is nil if ctx ends before any progress.
+	// Shrink returns the bug with a smaller reproducer, or with the same one if nothing can be removed. It is nil if ctx ends before any progress.
 	Shrink(ctx context.Context, b *Bug) *Bug
 }
 
@@ -30,15 +30,15 @@ const (
 	missChance = 0.01
 	// A race is assumed to be up to rateMargin times rarer than measured: its rate comes from a few runs, on another build and load.
 	rateMargin = 3
-	// unratedPasses are for a file that states no rate. They find a failure of one run in five.
+	// unratedPasses is the number of passes required of a file that states no rate. They find a failure of one run in five.
 	unratedPasses = 24
 	// campaignRuns bounds the runs of one reproducer in a campaign. A trace in virtual time must pass under that many seeds.
 	campaignRuns = 32
-	// racePasses is the least for a race, which therefore takes more than one campaign to count as fixed.
+	// racePasses is the minimum number of passes for a race, which therefore takes more than one campaign to count as fixed.
 	racePasses = 48
 	// maxRuns bounds a single replay. It is enough for a race of one run in 14.
 	maxRuns = 200
-	// atOnce is how many runs of a reproducer go on at once. They mostly wait for their servers.
+	// atOnce is the number of concurrent runs of a reproducer. They mostly wait for their servers.
 	atOnce = 4
 )
 
@@ -57,7 +57,8 @@ func (r *Reproducer) passesNeeded() int {
 	return max(judge.OftenEnough, runsToShow(r.rate()))
 }
 
-// rate assumes that the next run passes, because a few hits in a row prove no certainty. Every bug has been seen once.
+// rate estimates the failure rate. It adds one passing run, because a few hits in a row do not prove that every run fails, and counts at least one
+// hit, because every bug has been seen once.
 func (r *Reproducer) rate() float64 { return float64(max(1, r.Hits)) / float64(r.Runs+1) }
 
 func runsToShow(rate float64) int { return int(math.Ceil(math.Log(missChance) / math.Log(1-rate))) }
@@ -85,7 +86,7 @@ type Result struct {
 	Present Answer
 	// Shown is the bug as a run has shown it, and Other a different failure that has ended a run. Either may be nil.
 	Shown, Other *Bug
-	// Runs counts only those that got far enough, and Hits those that showed the bug.
+	// Runs counts only the runs that got far enough, and Hits those that showed the bug.
 	Hits, Runs int
 }
 

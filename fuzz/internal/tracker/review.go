@@ -36,8 +36,8 @@ func (c *Collection) isFollowed(e *entry) bool {
 // reviewedAtOnce is how many reproducers are replayed at once.
 const reviewedAtOnce = 6
 
-// Review replays the reproducers that a replayer can run, and notes which bugs are fixed and which are back. One without an answer keeps its
-// status.
+// Review replays the reproducers that a replayer can run, and notes which bugs are fixed and which are back. A bug whose replay is inconclusive keeps
+// its status.
 func (c *Collection) Review(ctx context.Context, replayer Replayer) {
 	due := c.claim(replayer, func(e *entry) (free bool) {
 		free, e.claimed = !e.claimed, true
@@ -91,7 +91,8 @@ func (c *Collection) note(e *entry, r Result) {
 	}
 }
 
-// lowerRate adds a replay to the rate if the bug took clearly longer to show than that says. Otherwise the record stays as it is.
+// lowerRate adds a replay to the rate if the bug took clearly longer to reproduce than the recorded rate predicts. Otherwise the record stays as it
+// is.
 func (b *Bug) lowerRate(r Result) {
 	misses := r.Runs - r.Hits
 	if b.Passes < b.passesNeeded() { // the passes of a fixed build say nothing about the bug
@@ -102,7 +103,7 @@ func (b *Bug) lowerRate(r Result) {
 	}
 }
 
-// isRaceOf reports whether a race was seen on a build, which therefore has no fix.
+// isRaceOf reports whether b is a race that was last seen on this same build, which therefore cannot contain a fix.
 func (b *Bug) isRaceOf(build string) bool {
 	_, last, _ := strings.Cut(b.Last, buildWord)
 	return b.isRace() && last != "" && strings.HasSuffix(build, buildWord+last)
@@ -116,13 +117,13 @@ func (c *Collection) closeIfFixed(main *entry) {
 	}
 }
 
-// isRaceWithLiveStack reports whether another bug still shows the stack of a race. Its own passes may then only mean that it has become rarer.
+// isRaceWithLiveStack reports whether another bug still shows the stack of a race. The race's own passes may then only mean that it has become rarer.
 func (c *Collection) isRaceWithLiveStack(e *entry) bool {
 	showsIt := func(other *entry) bool { return other.present == Yes && other.Signature.SamePlace(e.Signature) }
 	return e.isRace() && e.Signature.HasStack() && c.first(showsIt) != nil
 }
 
-// Reduce shrinks the stored reproducers that are still long, the shortest first, until ctx ends. Each gets at most a budget.
+// Reduce shrinks the stored reproducers that are still long, the shortest first, until ctx ends. budget limits each reduction.
 func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.Duration) {
 	const atOnce = 2
 	due := c.claim(replayer, func(e *entry) (long bool) {
@@ -142,7 +143,7 @@ func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.
 	})
 }
 
-// mayShrink is also true for a long reproducer whose reduction has ended, because luck decides how far that of a race gets.
+// mayShrink is also true for a long reproducer whose reduction has ended, because how far a race can be reduced depends on luck.
 func (r *Reproducer) mayShrink() bool { return !r.Reduced || r.Steps > subject.FewSteps && r.isRace() }
 
 func (c *Collection) shrunk(e *entry, small *Bug) {

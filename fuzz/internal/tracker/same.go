@@ -36,8 +36,8 @@ func sameInput(a, b *Bug) bool {
 	return covers(a.Trigger, b.Trigger) && covers(b.Trigger, a.Trigger)
 }
 
-// covers reports whether each feature of one trigger is in another. A bare command stands for itself with any option, because a reduction
-// cannot always drop a needless one.
+// covers reports whether each feature of other is in trigger. A bare command stands for itself with any option, because a reduction cannot always
+// drop a needless one.
 func covers(trigger, other []string) bool {
 	for _, feature := range other {
 		if !slices.ContainsFunc(trigger, func(own string) bool {
@@ -49,7 +49,7 @@ func covers(trigger, other []string) bool {
 	return true
 }
 
-// symptom says how a bug shows, whatever has led to it. It is empty if that was not saved.
+// symptom describes how a bug manifests, regardless of its trigger. It is empty if that was not saved.
 func (b *Bug) symptom() string {
 	if b.Signature.HasStack() || b.Kind == Trace || b.Cause == "" {
 		return b.Signature.Place()
@@ -68,7 +68,7 @@ func (b *Bug) check() string {
 	return check
 }
 
-// IsShownBy reports whether a failure in a run of the bug's own reproducer is that bug. A file that names no symptom takes any failure.
+// IsShownBy reports whether a failure in a run of the bug's own reproducer is that bug. A file that names no symptom matches any failure.
 func (b *Bug) IsShownBy(got *Bug) bool {
 	switch {
 	case b.Signature == "" && b.Cause != "" && b.Kind != Trace:

@@ -51,7 +51,7 @@ func OfText(text []byte) *Bug {
 	return b
 }
 
-// readFinding adds what a finding.json says. One that cannot be read says nothing.
+// readFinding adds the details from dir's finding.json. It ignores a file that cannot be read.
 func (b *Bug) readFinding(dir string) {
 	var f struct {
 		Cause     string            `json:"cause"`
@@ -63,7 +63,7 @@ func (b *Bug) readFinding(dir string) {
 	}
 }
 
-// Table returns the traces of the table of the references' bugs. A row may have several. Whether a server has one is for a run to show.
+// Table returns the traces of the table of the references' bugs. A row may have several. Only a run can show whether a server has the bug.
 var Table = sync.OnceValue(func() (all []*Bug) {
 	files, _ := fs.Glob(fixtures.Traces, "traces/*"+string(Trace)) // the pattern is valid
 	for _, file := range files {

@@ -31,8 +31,8 @@ func failureAmong(causes []named, ofOracle bool) judge.Shown {
 	return judge.Shown{Failure: causes[at].signature, Step: causes[at].step}
 }
 
-// asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked. An engine does not
-// repeat a hang, so it cannot know whether its few questions were enough.
+// asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked. An engine does not repeat a hang,
+// so it cannot know whether its few runs on the reference were enough.
 func (t *Triage) asksReference(f *finding) bool {
 	asked := f.candidate.Asked != nil && !f.candidate.onBoth() && f.cause.Kind == f.candidate.Kind && f.cause.Kind != TargetHang
 	ofTarget := f.cause.fault != nil && !f.cause.Kind.OfOracle()
@@ -55,8 +55,8 @@ func (t *Triage) onReference(ctx context.Context, f *finding, n int) judge.Shown
 	return placed(c, f.reduced, failureAmong(causes, !opts.asTarget))
 }
 
-// placed numbers the step of a failure in a run of c, which begins with the steps of input. Whatever comes after the input's last step is
-// an effect of that step.
+// placed converts the line of a failure in a run of c to a step number of input, whose steps are a prefix of c's. A later failure is attributed to
+// input's last step.
 func placed(c, input *scenario.Case, s judge.Shown) judge.Shown {
 	at := slices.IndexFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == s.Step })
 	if last := len(input.StepList()); s.Failure != "" {
@@ -127,7 +127,7 @@ func reached(res *verdict.Result, step *verdict.Step) bool {
 	return slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == step.Line })
 }
 
-// askOnce rules on a failure that an engine saw, and that no run of its case has shown.
+// askOnce rules on a failure that an engine saw, and that no run of its case has reproduced.
 func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	switch {
 	case f.candidate.onBoth() || f.candidate.Asked.IsInherited():
@@ -138,7 +138,7 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 		return t.askTarget(ctx, f)
 	case t.asksReference(f):
 		*f = t.confirm(ctx, *f, true, true)
-	case !t.opts.OnlyNew && t.register.Target.Has(f.cause.signature): // so far it has only been looked for, as a difference is
+	case !t.opts.OnlyNew && t.register.Target.Has(f.cause.signature): // so far it has only had the reruns that a difference gets
 		*f = t.confirm(ctx, *f, true, false)
 	}
 	return nil
@@ -150,7 +150,7 @@ func (f *finding) asSeenOnBoth() outcome.Outcome {
 	return judge.AsSeen(judge.Observation{Duty: judge.Survive, Seen: judge.Sample{Reference: both, Target: both}}).Outcome()
 }
 
-// withPauseAt returns a case that pauses before the step with an index.
+// withPauseAt returns a case that pauses before the step at index at.
 func withPauseAt(c *scenario.Case, at int, d time.Duration) *scenario.Case {
 	steps := c.StepList()
 	node := slices.IndexFunc(steps, func(st *scenario.Step) bool { return st.Actor == "node" })

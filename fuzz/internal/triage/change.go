@@ -18,15 +18,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file leads an episode in which two builds answer differently to one group for each change. Known changes are set aside
-// (change_known.go). Any other difference is confirmed (change_confirm.go), reduced (change_reduce.go) and filed.
+// This file turns an episode in which two builds answer differently into one group for each change. Known changes are set aside (change_known.go).
+// Any other difference is confirmed (change_confirm.go), reduced (change_reduce.go) and filed.
 //
 // Invariant: every limit is a count, so the same mismatches in the same order give the same groups.
 
 const (
-	// mostChanges are filed before the builds count as far apart. Accepted ones do not count.
+	// mostChanges is how many changes are filed before the builds count as too different to examine further. Accepted changes do not count.
 	mostChanges = 6
-	// mostReductions also counts those that end in an accepted change, or in none.
+	// mostReductions limits the reductions, including those that find an accepted change or no change.
 	mostReductions = 30
 	// mostRepeats bounds how often an episode is repeated without known changes, each of which may uncover more.
 	mostRepeats = 4
@@ -62,7 +62,7 @@ func (t *Triage) addMismatch(ctx context.Context, c Candidate) (*Group, error) {
 // Unexamined counts the episodes whose differences were passed over, because the builds are too far apart.
 func (t *Triage) Unexamined() int { return int(t.changes.unexamined.Load()) }
 
-// examine ends when each difference is known, an effect, or chance.
+// examine loops until each difference is classified as a known change, an effect of one, or noise.
 func (j *changeJob) examine(ctx context.Context) {
 	in := j.Input
 	found, _ := in.Pair().Compare()
@@ -94,7 +94,7 @@ func (j *changeJob) examine(ctx context.Context) {
 	}
 }
 
-// passOver counts differences that nobody has looked at. They must not leave a run green.
+// passOver counts differences that were not examined. They must not leave a run green.
 func (j *changeJob) passOver(differences int) {
 	o := outcome.AfterFailure
 	if j.changes.failing == 0 {
@@ -104,7 +104,7 @@ func (j *changeJob) passOver(differences int) {
 	j.changes.unexamined.Add(1)
 }
 
-// fileFirst files the change behind the first difference that counts. It returns those that count and are left to sort.
+// fileFirst files the change that causes the first confirmed difference. It returns the differences that remain to be classified.
 func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answers.Difference) (left []answers.Difference) {
 	began := time.Now()
 	all, others := j.confirm(ctx, in, open, episodeSeeds, j.changes.vainRaces < mostVainRaces && !in.MovesLimits())
@@ -157,7 +157,7 @@ func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSte
 		g = Ruled(race.Tally, judge.Difference)
 		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: race.Saved().Text(evidence.OmitsShipped())})
 	}
-	if c.outOfTime { // passing the law once is too much for a pass, and too little for blame
+	if c.outOfTime { // stable under one set of seeds: too suspicious to pass, but not proven
 		g.Flaky, g.OutOfTime = true, true
 	}
 	g.Steps, g.General = c.input.Steps(), cause.Stable(origin.Symptom.String())

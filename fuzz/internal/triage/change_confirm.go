@@ -17,7 +17,7 @@ import (
 // A value that a fair coin decides passes once in 2^14 tries, and a campaign has thousands. So an input must pass again after its
 // reduction, under seeds that had no part in choosing it.
 
-// lawSeeds includes the input's own.
+// lawSeeds is the number of seeds, including the input's own, under which each build must keep its value.
 const lawSeeds = 8
 
 // These are the first seeds for an episode, for the candidates of its reduction, and for the result. A trial takes fewer than a hundred.
@@ -27,10 +27,10 @@ const (
 	resultSeeds    = 2000
 )
 
-// mostVainRaces bounds the trials of races that confirm nothing. Builds that draw other random numbers have a candidate in every episode.
+// mostVainRaces bounds the trials of races that confirm nothing. Builds that draw different random numbers have a candidate in every episode.
 const mostVainRaces = 4
 
-// confirmed is a difference that counts.
+// confirmed is a difference that reruns have confirmed.
 type confirmed struct {
 	answers.Difference
 	// race is nil if the target has kept its value too.
@@ -44,7 +44,7 @@ func (c *confirmed) rate() string {
 	return fmt.Sprintf("each build keeps its answer under %d seeds", lawSeeds)
 }
 
-// lastNeededStep returns the step after which a run has shown some differences, or zero for its end.
+// lastNeededStep returns the step that a run must reach to show all the differences, or zero if it must run to the end.
 func lastNeededStep(found []answers.Difference) (step int) {
 	for i := range found {
 		if found[i].Until == 0 {
@@ -87,8 +87,8 @@ func (j *changeJob) keptBy(ctx context.Context, in answers.Input, side answers.S
 	return kept, varied
 }
 
-// applyLaw returns the differences in which both builds keep their values, and with races those in which only the reference does. It
-// counts the others, and stops as soon as none is left.
+// applyLaw reruns both builds under other seeds. stable has the differences in which both keep their values. If races is set, racy has those in which
+// only the reference does. The rest are counted in others. The reruns stop once no difference is left.
 func (j *changeJob) applyLaw(ctx context.Context, in answers.Input, found []answers.Difference, first int, races bool) (
 	stable, racy []answers.Difference, others outcome.Tally,
 ) {

@@ -22,16 +22,16 @@ import (
 type changes struct {
 	// mu is held for all the work on a mismatch, because each builds on those before it.
 	mu sync.Mutex
-	// filed is by the keys that would accept each change.
+	// filed maps each baseline key that would accept a change to the change's group.
 	filed map[string]*Group
-	// triggers has the features of known changes that a symptom has been reduced to.
+	// triggers maps a symptom to the trigger features of the known changes that have caused it.
 	triggers map[causekey.Key][]string
 	// These count toward the limits.
 	failing, reductions, vainRaces int
 	unexamined                     atomic.Int32
 }
 
-// known returns what a difference counts as by its symptom alone. It is empty if that is new.
+// known classifies a difference as accepted or duplicate by its symptom alone. It returns "" for a new symptom.
 func (j *changeJob) known(d answers.Difference) outcome.Outcome {
 	if b := j.opts.Baseline; b != nil && b.Listed(verdict.Cause{Key: keyOf(d), Exact: cause.Stable(d.Symptom.String())}) != "" {
 		return outcome.Accepted
@@ -45,11 +45,11 @@ func (j *changeJob) known(d answers.Difference) outcome.Outcome {
 // keyOf returns the key under which reports join a difference with those of cases.
 func keyOf(d answers.Difference) string { return cause.Stable(cmp.Or(d.Joined, d.Symptom.String())) }
 
-// sorting is the differences of one pair of runs, held against the known changes.
+// sorting splits the differences of one pair of runs into known changes and open (unexplained) differences.
 type sorting struct {
 	open  []answers.Difference
 	known outcome.Tally
-	// steps have nothing but known differences in their replies, and features may lead to an open one.
+	// steps lists the steps whose replies have only known differences. features lists known triggers that may cause an open difference.
 	steps    []int
 	features []string
 }
@@ -74,8 +74,8 @@ func (j *changeJob) sort(in answers.Input, found []answers.Difference) (s sortin
 	return s
 }
 
-// identify adds a trigger to a symptom that unrelated changes could share. Reductions of one change leave their steps in any order, so a
-// trigger under which it is known comes first.
+// identify adds a trigger to a symptom that unrelated changes could share. Reductions of one change leave their steps in any order, so a trigger
+// under which the change is already known is preferred.
 func (j *changeJob) identify(in answers.Input, d answers.Difference) answers.Difference {
 	triggers := in.Trigger(d)
 	if d.IsSpecific() || len(triggers) == 0 {
@@ -90,7 +90,8 @@ func (j *changeJob) identify(in answers.Input, d answers.Difference) answers.Dif
 	return d
 }
 
-// noteEffects lets later episodes with the symptoms of a change be repeated without it. A field only reports a state, and has no effects.
+// noteEffects records the symptoms that a change causes, so that later episodes with those symptoms can be repeated without its trigger. A field only
+// reports state, and has no effects.
 func (c *changes) noteEffects(origin answers.Difference, effects []confirmed) {
 	trigger := origin.Symptom.After
 	if trigger == "" && origin.Kind == answers.Reply {

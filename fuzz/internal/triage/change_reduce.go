@@ -10,7 +10,7 @@ import (
 
 // This file follows a difference back to the change that it comes from.
 
-// change is an input with what counts in it.
+// change is an input with its confirmed differences.
 type change struct {
 	input answers.Input
 	// sought is the difference that the input was reduced for, and all includes it.
@@ -21,8 +21,9 @@ type change struct {
 	outOfTime bool
 }
 
-// reduceToOrigin reduces an input for its difference. If the data differs in what is left, it goes on for that, which removes the steps
-// that only read it. If a reply differs, it ends with the first such. ok is false if other seeds do not confirm the difference.
+// reduceToOrigin reduces an input for its difference. If the final data differs in the result, it reduces again for that difference, which removes
+// the steps that only read the data. If a reply differs, it finally reduces for the first such reply. ok is false if other seeds do not confirm the
+// difference.
 func (j *changeJob) reduceToOrigin(ctx context.Context, c change) (_ change, ok bool) {
 	if c, ok = j.reduceFor(ctx, c); !ok {
 		return c, false
@@ -39,7 +40,8 @@ func (j *changeJob) reduceToOrigin(ctx context.Context, c change) (_ change, ok 
 	return c, true
 }
 
-// reduceFor goes back to earlier stages if it must, because a reduction may remove what has kept chance out.
+// reduceFor shrinks the input and confirms the result. It falls back to earlier stages, because a reduction may remove the steps that made the
+// difference deterministic.
 func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool) {
 	stages, isRace := []answers.Input{c.input}, c.sought.race != nil
 	if !j.Given {
@@ -62,7 +64,7 @@ func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool)
 	return c, false
 }
 
-// looksStable is the law with fewer seeds. A short candidate gets more, because its runs are cheap and its timing is brittle.
+// looksStable is applyLaw's check with fewer seeds. A short candidate gets more, because its runs are cheap and its timing is brittle.
 func (j *changeJob) looksStable(ctx context.Context, in answers.Input, d answers.Difference, isRace bool) bool {
 	const short, seedsIfShort = 4 * subject.FewSteps, 3
 	kept, seeds := []answers.Difference{d}, 1

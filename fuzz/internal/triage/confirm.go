@@ -34,13 +34,13 @@ func (f *finding) class() judge.Class {
 	return judge.Broken
 }
 
-// confirmed reports whether the finding has come again, and nothing excuses it.
+// confirmed reports whether the finding has reproduced, and nothing excuses it.
 func (f *finding) confirmed() bool {
 	excused := f.ruled.IsInherited() || f.ruled == outcome.Busy
 	return !excused && f.tally.Ruling == judge.Confirmed && f.tally.Hits > 0
 }
 
-// try puts an observation to the judge, and keeps the table for the finding's directory.
+// try submits an observation to the judge, and keeps the samples for the finding's directory.
 func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Observation, p judge.Policy) judge.Trial {
 	in.Parallel, o.Place = cmp.Or(t.opts.Parallel, reduce.DefaultParallel), f.cause.Key()
 	trial := tryUrgently(ctx, in, o, p)
@@ -105,11 +105,11 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 	return out
 }
 
-// soloRuns decides which reruns of two builds also run on the reference alone. It may have been stopped with the target, before its own
-// failure could show. Once that has shown in a run of both, a second chance in each rerun would only inflate the reference's rate.
+// soloRuns decides which reruns of two builds also run on the reference alone. The reference may have been stopped with the target, before its own
+// failure could show. Once its failure has appeared in a run of both, a second chance in each rerun would only inflate the reference's rate.
 type soloRuns struct{ showsTogether atomic.Bool }
 
-// note takes what the reference has shown in a run of both.
+// note records the reference's result in a run of both sides.
 func (r *soloRuns) note(f *finding, reference judge.Shown) {
 	if reference.Failure == f.cause.signature {
 		r.showsTogether.Store(true)
@@ -139,7 +139,7 @@ func (t *Triage) failureOf(f *finding) judge.Observation {
 	}
 }
 
-// noteReference takes from a trial what the reference has done with the input on which the target failed.
+// noteReference records how, in a trial, the reference handled the input on which the target failed.
 func (f *finding) noteReference(trial judge.Trial) {
 	if f.ruled, f.survival = trial.Outcome(), ""; f.ruled == "" {
 		f.onReference = trial.OfOtherSide()
@@ -195,9 +195,9 @@ var pauses = []time.Duration{150 * time.Millisecond, 1100 * time.Millisecond, 21
 // passingState is how long the oracle must stay in a state for a server to be blamed for never showing it.
 const passingState = 300 * time.Millisecond
 
-// control runs a finding's case without the target, and returns the oracle's answer to the last step. Some controls give the oracle the
-// handicaps that the target had: real nodes in place of puppets, a look at a passing state a moment later, and delays. A delay of the
-// harness lets the oracle's timers run ahead, and shorter holds leave them behind.
+// control runs a finding's case without the target, and returns the oracle's answer to the last step. Some controls give the oracle the handicaps
+// that the target had: real nodes in place of puppets, a read of a transient state a moment later, and delays. A delay of the harness lets the
+// oracle's timers run ahead, and shorter holds leave them behind.
 func (t *Triage) control(ctx context.Context, f *finding, n int, unstable bool) judge.Sample {
 	cfg := runner.Config{Oracle: t.opts.Oracle, Probed: t.ofBuilds(), Seed: f.candidate.runSeed(), Mode: mode, Explore: true, SkipEnd: true}
 	c, shifted := f.reduced, true

@@ -27,8 +27,8 @@ func (t *Triage) hit(g *Group, episode int) {
 	g.Count++
 }
 
-// tryOrCount adds a hit to the group of the earlier hits with the same text. If there is none, or the hit may say more than they did, it
-// calls try. Hits with one text take turns.
+// tryOrCount adds a hit to the group of the earlier hits with the same text. If there is none, or the hit is worth another trial, it calls try. Hits
+// with the same text are serialized.
 func (t *Triage) tryOrCount(text string, c Candidate, try func() (*Group, error)) (*Group, error) {
 	entry, _ := t.byText.LoadOrStore(text, &seen{})
 	s := entry.(*seen)
@@ -58,7 +58,7 @@ func (t *Triage) count(s *seen, c Candidate) bool {
 	return true
 }
 
-// Count is [Triage.Add] if that takes no time, because the candidate is only another hit of a finding. It reports whether it was.
+// Count is the fast path of [Triage.Add]: it counts a candidate that is only another hit of a finding, and reports whether it did.
 func (t *Triage) Count(c Candidate) bool {
 	entry, _ := t.byText.Load(c.Text())
 	s, ok := entry.(*seen)
@@ -146,8 +146,8 @@ func (t *Triage) Groups() []*Group {
 	return out
 }
 
-// Checkpoint returns the groups to restore in a campaign that resumes at an episode. It leaves out the hits of that episode and of later
-// ones, and what was not confirmed in time, because they will be found again.
+// Checkpoint returns the groups to restore in a campaign that resumes at an episode. It leaves out the hits of that episode and of later ones, and
+// the groups that were not confirmed in time, because they will be found again.
 func (t *Triage) Checkpoint(next int) []*Group {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -19,14 +19,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file leads the failure of a trace or a schedule to its bug. Hits of known bugs are set aside (failure_known.go). Any other is
-// confirmed (failure_confirm.go), reduced (failure_reduce.go), matched and filed.
+// This file triages the failure of a trace or a schedule. Hits of known bugs are set aside (failure_known.go). Any other is confirmed
+// (failure_confirm.go), reduced (failure_reduce.go), matched and filed.
 
 // failures is what a Triage keeps from one such failure to the next.
 type failures struct {
-	// reruns has a slot for each rerun that may go on at once. [Triage].mu guards its creation.
+	// reruns is a semaphore that limits concurrent reruns. [Triage].mu guards its creation.
 	reruns chan struct{}
-	// reported has a *reported by signature, for the last failure with it that has failed the campaign.
+	// reported maps a signature to the *reported of its latest failure that failed the campaign.
 	reported sync.Map
 	// table has a *sync.Once for each trace of the table of bugs.
 	table sync.Map
@@ -35,7 +35,7 @@ type failures struct {
 	reductions   atomic.Int32
 }
 
-// reported is a failure that has its group. text is its reproducer as it was filed.
+// reported is a failure that has been filed in a group. text is its reproducer as it was filed.
 type reported struct {
 	proof
 	group *Group
@@ -52,10 +52,10 @@ type job struct {
 	search context.Context
 	// nth counts the failures with this signature so far. It is zero for a stored reproducer.
 	nth int
-	// screened are the known bugs that the failure has been held against, and likely is set if it depends on the trigger of one.
+	// screened are the known bugs that the failure has been compared with, and likely is set if it depends on the trigger of one.
 	screened []*tracker.Bug
 	likely   bool
-	// others waits for the jobs of those crashes, and err is the first error of any.
+	// others waits for the jobs of stray crashes, and err is the first error of any.
 	others *sync.WaitGroup
 	err    *atomic.Pointer[error]
 }
@@ -97,7 +97,7 @@ func (j *job) run(ctx context.Context, in subject.Input, r subject.Request) (tar
 	return target, reference
 }
 
-// stray gives a crash that is new to the campaign a job of its own. What it passes over is left to [Triage.Close].
+// stray gives a crash that is new to the campaign a job of its own. Crashes that it skips are left to [Triage.Close].
 func (j *job) stray(ctx context.Context, f *subject.Failure) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -166,7 +166,7 @@ func (j *job) triage(ctx context.Context, f *subject.Failure) *Group {
 	return j.file(ctx, p)
 }
 
-// isBetterStart reports whether an unfinished reduction should go on in place of that of a new failure.
+// isBetterStart reports whether resuming r's unfinished reduction is better than reducing the new failure f.
 func (r *reported) isBetterStart(f *subject.Failure) bool {
 	return !r.reduced && r.trial.Hits == r.trial.Runs && r.failure.Input.Steps() < f.Input.Steps()
 }
@@ -221,7 +221,7 @@ func (j *job) isBug(p *proof) bool {
 	return p.counts() || p.trial.Ruling == judge.Confirmed && p.outcome() == ""
 }
 
-// cause adds the trigger to that of a separable input.
+// cause returns the failure's cause, with the trigger added if the input is separable.
 func (p *proof) cause() cause.Cause {
 	f, c := p.failure, p.failure.Cause
 	switch {
@@ -254,7 +254,7 @@ func (j *job) groupOf(p *proof) Group {
 	if !f.Cause.Kind.OfOracle() || f.Control {
 		g.Signature = f.Signature
 	}
-	// A race of the reference excuses a target that has it now and then, and not one that has it as a rule.
+	// A known race in the reference excuses a target that hits it occasionally, but not one that hits it regularly.
 	seldom := tally.Ruling == judge.Rare || tally.Ruling == judge.Unconfirmed && !tally.OutOfTime
 	if f.Cause.Kind.OfOracle() || p.outcome() == outcome.Waived || seldom && j.trustsTable() {
 		g.Bug = f.Row
@@ -262,7 +262,7 @@ func (j *job) groupOf(p *proof) Group {
 	return g
 }
 
-// trustsTable reports whether the table of bugs may speak for the reference. A replay sets nothing aside.
+// trustsTable reports whether the table of bugs may substitute for running the reference. It never does when replaying the user's input.
 func (j *job) trustsTable() bool { return !j.opts.Unrecorded && !j.format.Given }
 
 func (p *proof) forEngine() subject.Proof {
@@ -280,7 +280,7 @@ func (p *proof) forEngine() subject.Proof {
 	return out
 }
 
-// asBug returns a failure for a collection.
+// asBug converts a proof to a bug that a collection can file.
 func (j *job) asBug(p *proof) *tracker.Bug {
 	b := j.bugOfFailure(p.failure, p.forEngine())
 	b.Fuzzer, b.Cause, b.Status = j.opts.Fuzzer, p.cause().Key(), tracker.New

@@ -27,7 +27,7 @@ type proof struct {
 	began  time.Time
 	// asSeen is set if it needed no reruns.
 	asSeen bool
-	// reduced is set if the input has only what matters, and reduction says how it got smaller.
+	// reduced is set if the input is minimal, and reduction says how it got smaller.
 	reduced   bool
 	reduction string
 	// realTime is [subject.Proof].RealTime.
@@ -64,17 +64,17 @@ func (p *proof) excused() bool {
 	return p.trial.Ruling == judge.Inherited && p.outcome() != outcome.InheritedUnsafe
 }
 
-// returns reports whether the input has shown the failure again, on either side.
+// returns reports whether the failure has reproduced on either side.
 func (p *proof) returns() bool { return p.trial.Hits+p.trial.Shared > 0 }
 
-// counts reports whether the failure has come again, and nothing excuses it.
+// counts reports whether the failure has reproduced, and nothing excuses it.
 func (p *proof) counts() bool {
 	return p.outcome() == outcome.InheritedUnsafe || p.trial.Ruling == judge.Confirmed && p.trial.Hits > 0
 }
 
 func (p *proof) isSmall() bool { return p.reduced || p.failure.Input.Steps() <= subject.FewSteps }
 
-// prove has the judge try a failure, and if it does not return, the engine's alternatives.
+// prove has the judge try a failure. If it does not reproduce, the engine's alternative inputs are tried.
 func (j *job) prove(ctx context.Context, f *subject.Failure) proof {
 	p := j.confirm(ctx, f, false)
 	if hints, ok := f.Evidence.(subject.Hints); ok && !p.returns() && !p.asSeen {
@@ -87,7 +87,7 @@ func (j *job) prove(ctx context.Context, f *subject.Failure) proof {
 	return p
 }
 
-// needsReruns reports whether they could change what a failure counts as.
+// needsReruns reports whether reruns could change the outcome of a failure.
 func (j *job) needsReruns(f *subject.Failure) bool {
 	switch twoBuilds := j.opts.OnlyNew; {
 	case j.format.Simulated, j.isOnlyListed(f), f.Beside.Find(f.Signature) != nil && !twoBuilds:
@@ -100,7 +100,8 @@ func (j *job) needsReruns(f *subject.Failure) bool {
 	return true
 }
 
-// confirm has the judge try one input on new servers. If it is reduced, crashes of two builds are the same whatever each calls them.
+// confirm has the judge try one input on new servers. If the input is reduced, crashes of the two builds count as the same even if their signatures
+// differ.
 func (j *job) confirm(ctx context.Context, f *subject.Failure, reduced bool) proof {
 	s, o := &sampler{job: j, seen: f}, j.observationOf(f, reduced)
 	p := proof{began: time.Now(), asSeen: !j.needsReruns(f)}
@@ -159,7 +160,7 @@ func (j *job) dutyOf(f *subject.Failure) judge.Duty {
 	return judge.Hold
 }
 
-// sampler makes the runs of one trial. Its samples have the accused side in the place of the target.
+// sampler makes the runs of one trial. Its samples have the side that failed (the accused) in the place of the target.
 type sampler struct {
 	*job
 	seen *subject.Failure
@@ -201,8 +202,8 @@ func (s *sampler) control(ctx context.Context, n int, _ bool) judge.Sample {
 	return s.sample(ctx, subject.Request{Reference: true, Reseed: n})
 }
 
-// tryExact is for an input that repeats exactly, and so needs no rates. The same seed may take another build past a race that both
-// have, so the reference gets other seeds too. Only if that leaves a doubt are the rates of two builds compared.
+// tryExact is for an input that repeats exactly, and so needs no rates. Under the same seed, the other build may miss a race that both have, so the
+// reference gets other seeds too. Only if that leaves a doubt are the rates of two builds compared.
 func (s *sampler) tryExact(ctx context.Context, o judge.Observation) (_ judge.Trial, earlier outcome.Trials) {
 	in := s.input()
 	in.Control = s.control
@@ -267,7 +268,7 @@ func (j *job) takeRerun(ctx context.Context) (release func()) {
 	}
 }
 
-// counterpart returns what the other side has shown in the place of a failure.
+// counterpart returns the other side's result that corresponds to the failure f.
 func counterpart(f *subject.Failure, accused, other subject.Run) judge.Shown {
 	alike := func(r subject.Run) (signatures []failure.Signature) {
 		for _, got := range r.Failures {
@@ -291,7 +292,7 @@ func counterpart(f *subject.Failure, accused, other subject.Run) judge.Shown {
 	return shown
 }
 
-// rateOverSeeds gives a stored bug in virtual time its rate under other seeds. On the next build, its own seed is like any other.
+// rateOverSeeds measures the failure rate of a stored virtual-time bug under other seeds. On the next build, its own seed is like any other.
 func (j *job) rateOverSeeds(ctx context.Context, p *proof, b *tracker.Bug) {
 	const seeds = 8
 	if !b.Virtual || !j.bugs.IsStored() || !p.isSmall() {

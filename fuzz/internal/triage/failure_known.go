@@ -12,8 +12,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file spares the hits of known bugs their trial and their reduction. It only counts them: what goes into a folder has been reduced,
-// and matched by [tracker.Same].
+// This file lets hits of known bugs skip their trial and reduction. It only counts them: anything that goes into a folder has been reduced, and
+// matched by [tracker.Same].
 
 // Screen reports whether a candidate is a hit of a known bug, which counts as a duplicate and needs no [Triage.Add]. It takes a few runs at
 // most, so that such hits do not queue up behind a reduction. search ends with the campaign's search.
@@ -91,7 +91,8 @@ func (j *job) isOnlyListed(f *subject.Failure) bool {
 	return f.Shared != "" && j.format.Avoid == nil && !j.bugs.IsStored()
 }
 
-// sampled lets some failures that depend on a known trigger be reduced all the same: a second bug may need that trigger for its set-up.
+// sampled returns f for a sample of the failures that depend on a known trigger, and otherwise nil. The sample is reduced anyway, because a second
+// bug may need that trigger for its set-up.
 func (j *job) sampled(f *subject.Failure) *subject.Failure {
 	if j.hasDoubled() && j.search.Err() == nil {
 		return f
@@ -111,8 +112,8 @@ func (j *job) resembles(ctx context.Context, b *tracker.Bug, f *subject.Failure)
 	return known, features, ok && f.Input.(subject.Separable).Has(features)
 }
 
-// dependsOn reports whether a failure stays away for so many runs without each of some features. If it comes without one, that run's
-// failure is returned in its place.
+// dependsOn reports whether removing any one of the features makes the failure disappear for the given number of runs. If the failure occurs without
+// a feature, dependsOn returns the failure from that run instead of f.
 func (j *job) dependsOn(ctx context.Context, f *subject.Failure, features []string, runs int) (_ *subject.Failure, depends bool) {
 	for _, feature := range slices.Repeat(features, runs) {
 		run, _ := j.run(ctx, f.Input.(subject.Separable).Without(feature), subject.Request{Target: true, Sought: f.Signature, Quick: true})
@@ -126,7 +127,8 @@ func (j *job) dependsOn(ctx context.Context, f *subject.Failure, features []stri
 	return f, true
 }
 
-// returnsOn reports whether a failure comes again, or it may have gone away by itself. That of an inherited bug must come on the reference.
+// returnsOn reports whether the unchanged input still fails, which rules out that the failure disappeared by chance. For an inherited bug, it must
+// fail on the reference.
 func (j *job) returnsOn(ctx context.Context, f *subject.Failure, reference bool) bool {
 	if f.Input.Virtual() && !reference {
 		return true
@@ -161,7 +163,7 @@ func (j *job) tryRow(ctx context.Context, row *tracker.Bug, in subject.Separable
 	p := own.confirm(ctx, f, true)
 	if rest, _ := own.dependsOn(ctx, f, in.Avoidable(f.Signature), 1); rest == f {
 		p.row, p.ofTable, p.reduced = row.Row, true, true
-	} else { // the server fails on anything, or on a command that only makes the data
+	} else { // the server fails on any input, or on a command that only creates the data
 		p = own.reduceIfWorthIt(ctx, p)
 	}
 	own.file(ctx, p)

@@ -13,7 +13,7 @@ import (
 
 // This file looks the failure of a separable input up in the table of the references' bugs, and in the baseline.
 
-// needs reports whether a failure goes away without each of some features. A race gets enough runs to expect it thrice.
+// needs reports whether a failure goes away when any one of the features is removed. A race gets enough runs to expect three hits.
 func (j *job) needs(ctx context.Context, p *proof, features []string) bool {
 	const expected, most = 3, 8
 	runs := 1
@@ -63,19 +63,21 @@ func (j *job) listedAs(ctx context.Context, p *proof) *string {
 	return nil
 }
 
-// observation leaves out of a title which reply was one too many. That depends on whether it came before the next request was sent.
+// observation strips from a title the part that names the surplus reply, which depends on whether that reply arrived before the next request was
+// sent.
 func observation(title string) string {
 	before, _, _ := strings.Cut(title, ": reply ")
 	return before
 }
 
-// hasListed reports whether a failure needs the trigger of an entry. That has whatever some reduction has left, so a reduced failure may
-// also need only a part of it.
+// hasListed reports whether a failure needs the trigger of a baseline entry. That trigger is whatever an earlier reduction has left, so a reduced
+// failure may also need only a part of it.
 func (j *job) hasListed(ctx context.Context, p *proof, listed []string) bool {
 	in := p.failure.Input.(subject.Separable)
 	isUnlisted := func(own string) bool {
 		return !slices.ContainsFunc(listed, func(feature string) bool {
-			// A released entry may name an extreme number, which today's reduction replaces, in the place of the command's option.
+			// An entry written by an earlier release may name an extreme number, which the current reduction replaces, in the place of the command's
+			// option.
 			command, _ := strings.CutSuffix(feature, "with an extreme number")
 			wasSimplified := command != feature && strings.HasPrefix(own, command) && p.original.Input.(subject.Separable).Has([]string{feature})
 			return wasSimplified || strings.HasPrefix(feature+" ", own+" ")

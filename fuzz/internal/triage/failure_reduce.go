@@ -32,8 +32,8 @@ func (j *job) isWorthReducing(p *proof) bool {
 	}
 }
 
-// reduceIfWorthIt gives a reduction its time. The search waits for what may be new in one of two builds. Any other separable input is
-// reduced during the search, and not after it.
+// reduceIfWorthIt reduces a failure within its time budget. The search is paused for a possible regression between two builds. Any other separable
+// input is reduced during the search, and not after it.
 func (j *job) reduceIfWorthIt(ctx context.Context, p proof) proof {
 	if !j.isWorthReducing(&p) {
 		return p
@@ -69,7 +69,7 @@ func (j *job) reduceWithin(ctx, limit context.Context, budget time.Duration, p p
 
 // reduceFailure returns the proof of the smallest input that gets the same ruling. It shrinks until limit ends, and confirms until ctx does.
 func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
-	const rounds = 2 // the second is for a reduction that has ended, but of which only an earlier stage has passed its trial
+	const rounds = 2 // a second round runs if a reduction completed but only an earlier stage was confirmed
 	tries := 0
 	for round := 0; round < rounds && !p.reduced && limit.Err() == nil; round++ {
 		stages, n, err := p.failure.Shrink(limit, p.forEngine(), func(f *subject.Failure) { j.stray(ctx, f) })
@@ -86,7 +86,8 @@ func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
 	return p
 }
 
-// confirmSmallest goes back to earlier stages if it must, because a reduction may have followed a rare run, or one that only looked stuck.
+// confirmSmallest confirms the last stage of a reduction. It falls back to earlier stages, because a reduction may have followed a rare run, or one
+// that only looked stuck.
 func (j *job) confirmSmallest(ctx context.Context, old *proof, stages []*subject.Failure, complete bool) (_ proof, ok bool) {
 	last := len(stages) - 1
 	for _, at := range slices.Compact([]int{last, len(stages) * 2 / 3, len(stages) / 3}) {

@@ -160,7 +160,7 @@ func (f *finding) part() (*scenario.Case, error) {
 	return prepare(c, f.original.Header.Source)
 }
 
-// together switches from the oracle alone to both sides, as a replay would run the case, if the cause shows there too.
+// together switches a finding from the oracle alone to both sides, as a replay would run the case, if the cause shows there too.
 func (t *Triage) together(ctx context.Context, f *finding, end bool) {
 	if f.alone && ctx.Err() == nil {
 		_, causes := t.run(ctx, f.reduced, runOptions{seed: f.candidate.runSeed(), end: end})

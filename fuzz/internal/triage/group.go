@@ -50,8 +50,8 @@ type Group struct {
 	ReferenceFailed bool `json:"reference_failed,omitempty"`
 	// Noise is how often the oracle changed its own answer, if that explains the target's. The group then says nothing about the target.
 	Noise int `json:"noise"`
-	// Ruling is what the other side has shown on the same input, such as "inherited". It is empty if the failure is the target's own, and for
-	// most differences. See [Group.Outcome].
+	// Ruling is the outcome that follows from the other side's behavior on the same input, such as "inherited". It is empty if the failure is the
+	// target's own, and for most differences. See [Group.Outcome].
 	Ruling outcome.Outcome `json:"ruling,omitempty"`
 	// Remembered is set if the first hit is inherited because the reference has failed on that very input in an earlier campaign.
 	Remembered bool `json:"remembered,omitempty"`
@@ -69,12 +69,12 @@ type Group struct {
 	Seed    uint64 `json:"seed"`
 	Episode int    `json:"episode"`
 	Note    string `json:"note,omitempty"` // of the first hit
-	// Pipeline is the [Candidate]'s of that hit.
+	// Pipeline is the [Candidate].Pipeline of the first hit.
 	Pipeline string `json:"pipeline,omitempty"`
 }
 
-// Ruled returns a group with the counts of a trial. Unless the trial has left it open, what is fatal counts as reproduced by the run in which
-// it was seen.
+// Ruled returns a group with the counts of a trial. Unless the trial was inconclusive, a fatal failure counts as reproduced by the run in which it
+// was seen.
 func Ruled(t judge.Tally, class judge.Class) Group {
 	g := Group{Confirmed: t.Hits, Times: t.Runs, Rates: t.Rates, ReferenceFailed: class != judge.Difference && t.Shared > 0}
 	switch open := t.Ruling == judge.Unconfirmed || t.Ruling == judge.Rare; {
@@ -89,7 +89,7 @@ func Ruled(t judge.Tally, class judge.Class) Group {
 	return g
 }
 
-// Rule sets the ruling of a group. One that says nothing against either side is also marked as noise, for readers that know no rulings.
+// Rule sets the ruling of a group. A ruling that blames neither side is also marked as noise, for readers that do not understand rulings.
 func (g *Group) Rule(o outcome.Outcome) {
 	g.Ruling = o
 	if o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier {
@@ -158,7 +158,7 @@ const (
 	noiseWord       = "noise "
 )
 
-// named returns a cause under the name that it has with the group's ruling.
+// named returns c with its name prefixed according to the group's ruling.
 func (g *Group) named(c cause.Cause) cause.Cause {
 	ruled := *g
 	ruled.Kind = c.Kind

@@ -13,11 +13,11 @@ import (
 type Memory struct {
 	// Build identifies the reference. If it is empty, nothing is remembered.
 	Build string
-	// Inherited is by the digest of a failure. It is not changed.
+	// Inherited is keyed by the digest of a failure. It is read-only.
 	Inherited map[string]bool
 }
 
-// recheckEvery is how many remembered failures there are for each about which a campaign asks again. Its seed chooses them.
+// A campaign rechecks one in recheckEvery remembered failures. Its seed chooses which.
 const recheckEvery = 8
 
 // digestOf identifies the failure of a finding, with the steps that lead to it. It is empty if that cannot be remembered.
@@ -30,7 +30,7 @@ func (t *Triage) digestOf(f *finding) string {
 	return digestOfSteps(c, t.opts.Memory.Build, t.opts.Flags, f.cause.signature, f.candidate.runSeed(), c.Header.Login, c.Header.TargetOnly)
 }
 
-// digestOfSteps identifies the steps of a case under some circumstances.
+// digestOfSteps hashes the steps of a case together with the given circumstances.
 func digestOfSteps(c *scenario.Case, circumstances ...any) string {
 	h := sha256.New()
 	fmt.Fprintln(h, circumstances...)
@@ -45,7 +45,7 @@ func (t *Triage) recalls(digest string, seed uint64) bool {
 	return t.opts.Memory.Inherited[digest] && (uint64(crc32.ChecksumIEEE([]byte(digest)))+seed)%recheckEvery != 0
 }
 
-// Learned returns what is to be added to [Memory].Inherited, which is nothing.
+// Learned returns the additions to [Memory].Inherited. The map is always empty.
 //
 // Deprecated: [Options].Bugs keeps the inherited failures.
 func (t *Triage) Learned() map[string]bool { return map[string]bool{} }

@@ -32,7 +32,7 @@ type named struct {
 	busy bool
 }
 
-// name returns what a result shows. With a baseline, a difference is named by the first of its parts that the files do not accept, so
+// name returns the named causes in a result. With a baseline, a difference is named by the first of its parts that the baseline does not accept, so
 // that accepting the slot of a redirect does not hide its port, and a wrong slot is one finding for all commands.
 func name(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (out []named) {
 	if Masked(c, res) {

@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 )
 
-// mustSurvive is what a page expects in the place of a failure.
+// mustSurvive is the expected behavior that the page of a failure states.
 const mustSurvive = "The server keeps running and answering, and its state stays consistent."
 
 // pageOf shows the steps of a finding with the target's answers.

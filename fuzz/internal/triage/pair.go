@@ -17,8 +17,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// Pair judges the sheets for two builds as `run --new` does: it learns their noise, and repeats them without a step that has ended them.
-// It is safe for concurrent use.
+// Pair judges sheets (generated cases with many inputs) for two builds as `run --new` does: it learns their noise, and repeats them without a step
+// that has ended them. It is safe for concurrent use.
 type Pair struct {
 	cfg       runner.Config
 	baseline  *baseline.Baseline
@@ -93,7 +93,7 @@ func (p *Pair) Judge(ctx context.Context, c *scenario.Case, seed uint64) (counts
 	return counts, found
 }
 
-// Needs returns how much time must be left for a sheet to begin. One that is cut short has differences whose noise is not learned yet.
+// Needs returns how much time must be left for a sheet to begin. A sheet that is cut short has differences whose noise is not learned yet.
 func (p *Pair) Needs() time.Duration {
 	const least, most = 12 * time.Second, 30 * time.Second
 	p.mu.Lock()
@@ -130,7 +130,7 @@ func (p *Pair) narrow(c *scenario.Case, res *verdict.Result, at int) (*verdict.R
 	return &out, named{Cause: cause.Cause{Kind: Divergence, Core: "at " + cause.Fold(text), Title: string(res.OutcomeOf(st)) + " at " + text}}
 }
 
-// addJudged files a candidate of a [Pair]. What stands is reduced, and the result is kept if it stands too.
+// addJudged files a candidate of a [Pair]. A confirmed difference is reduced, and the reduced case is kept if the judge confirms it too.
 func (t *Triage) addJudged(ctx context.Context, c Candidate) (*Group, error) {
 	j := c.judged
 	f := &finding{cause: j.cause, candidate: c, original: c.Case, result: c.Result, once: j.outcome == outcome.Different || !fails(j.outcome)}

@@ -11,7 +11,7 @@ import (
 
 // pauseLog records the calls of [PauseSearch] for one source.
 type pauseLog struct {
-	// active counts those that have not ended, and since is when that count last left zero.
+	// active counts the pauses that have not ended, and since is when that count last rose from zero.
 	active int
 	since  time.Time
 	// total is the paused time before since, and longest the longest single pause that has ended.

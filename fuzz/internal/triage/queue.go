@@ -16,7 +16,7 @@ type Queue struct {
 	mu      sync.Mutex
 	changed sync.Cond
 	waiting []*task
-	// workers counts the running tasks that need one.
+	// workers counts the running tasks that occupy a worker.
 	workers int
 }
 
@@ -28,7 +28,7 @@ type task struct {
 	concurrent bool
 	// onEngine is set if it runs on servers that the engine already has, and so needs no worker.
 	onEngine bool
-	// isEpisode is set if it takes the place of an episode until it has ended.
+	// isEpisode is set if it occupies an episode slot until it has ended.
 	isEpisode bool
 	// inherited is set if its input triggers a known bug of Redis.
 	inherited bool
@@ -40,7 +40,8 @@ type task struct {
 const (
 	// maxWaiting is how many tasks of a source may wait before its engine blocks.
 	maxWaiting = 256
-	// A source shares the machine with the leftovers of earlier turns, up to sharedWorkers times its own workers in all.
+	// A source shares the machine with tasks left from earlier turns. It gets more workers only while the total is below sharedWorkers times its own
+	// limit.
 	sharedWorkers = 2
 )
 
@@ -71,7 +72,7 @@ func (q *Queue) hasWorkerFor(s *Source) bool {
 // update makes a change, and starts the tasks that can then run.
 func (q *Queue) update(change func()) { q.updateWhen(func() bool { return true }, change) }
 
-// updateWhen is update once a condition holds.
+// updateWhen waits until ready is true, and then acts like update.
 func (q *Queue) updateWhen(ready func() bool, change func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -32,7 +32,7 @@ func (caseReplayer) Read(ctx context.Context, file string, b *tracker.Bug) (*tra
 	return &read, runner.StaysLocal(c, loopback.In(ctx))
 }
 
-// caseOf returns the case of a bug. A failure needs only the target, and one of the reference must not end its run.
+// caseOf returns the case of a bug. The case of a failure runs on the target alone, so that a failure of the reference cannot end the run.
 func caseOf(file string, b *tracker.Bug) (*scenario.Case, error) {
 	c, err := scenario.Parse(file, b.Text)
 	if err != nil {
@@ -106,7 +106,7 @@ func (t caseReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
 	return t.bugOf(found[at])
 }
 
-// bugOf returns a finding for a collection.
+// bugOf converts a finding to a bug that a collection can file.
 func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	c, err := record(f.reduced, f.result, t.opts.Oracle)
 	if err != nil {

@@ -27,7 +27,7 @@ type runOptions struct {
 	alone bool
 	// asTarget, with alone, puts the oracle in the place of the target, which the harness treats a little differently.
 	asTarget bool
-	// recorded holds the target to the answers in the case.
+	// recorded compares the target with the answers in the case.
 	recorded bool
 	// sought, if not empty, is the key of the only difference that ends the run.
 	sought string
@@ -75,7 +75,7 @@ func onlyCause(key string) func(*scenario.Case, *verdict.Result, *verdict.Step) 
 	}
 }
 
-// isCause reports whether a part of a difference has a key, whatever has led to either.
+// isCause reports whether a part of a difference matches key, ignoring the triggers of both.
 func isCause(p verdict.Cause, key string) bool {
 	core := func(key string) causekey.Key {
 		parsed := causekey.Parse(cause.Stable(key))
@@ -138,7 +138,7 @@ func reparse(c *scenario.Case) (*scenario.Case, error) {
 	return out, nil
 }
 
-// renumbered returns the result of one case as that of another, which has the same steps on other lines.
+// renumbered maps the line numbers in a result from one case to another that has the same steps on different lines.
 func renumbered(res *verdict.Result, from, to *scenario.Case) *verdict.Result {
 	steps, moved := to.StepList(), map[int]int{}
 	for _, st := range from.Steps() {

@@ -126,7 +126,7 @@ func (t *Triage) learns(g *Group) bool {
 	return g.Learnable() && !(t.opts.OnlyNew && g.Ruling.IsInherited())
 }
 
-// excuseBug lets the bug that a group shows excuse it. For a build that was not recorded, the target must have been asked.
+// excuseBug marks a group as known if it matches a bug of the reference. For a build that was not recorded, the target must have been asked.
 func (t *Triage) excuseBug(g *Group) {
 	if g.Bug != "" && !(t.opts.Unrecorded && g.Ruling == outcome.ReferenceFails) {
 		g.Known = knownBug + g.Bug
@@ -141,7 +141,7 @@ var faultKinds = map[Kind]verdict.FaultKind{
 	TargetCrash: verdict.FaultCrash, TargetHang: verdict.FaultHang, Invariant: verdict.FaultInvariant,
 }
 
-// saveOnce files what an engine saw and no run of its case has shown.
+// saveOnce files a failure or difference that an engine saw but no run of its case reproduced.
 func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 	c := f.candidate
 	if f.result == nil {

@@ -16,7 +16,7 @@ type Source struct {
 	triage *Triage
 	limits Limits
 
-	// pending counts its waiting and running tasks, workers those that have one, and episodes those that are under way.
+	// pending counts its waiting and running tasks, workers the tasks that occupy a worker, and episodes the occupied episode slots.
 	pending, workers, episodes int
 	// running counts its tasks by key, and finished has the keys of those that have ended.
 	running  map[string]int
@@ -48,7 +48,7 @@ func (s *Source) Context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, sourceKey{}, s)
 }
 
-// sourceIn returns a source with a queue of its own for work outside a campaign.
+// sourceIn returns the source in ctx. Outside a campaign, it returns a new source with its own queue.
 func sourceIn(ctx context.Context) *Source {
 	if s, ok := ctx.Value(sourceKey{}).(*Source); ok {
 		return s
@@ -120,7 +120,7 @@ func (s *Source) await(ctx context.Context, ready func() bool) {
 	s.queue.updateWhen(func() bool { return ready() || ctx.Err() != nil }, func() {})
 }
 
-// hasBacklog reports whether waiting tasks will cost time. Those behind the first task with their key will probably only be counted.
+// hasBacklog reports whether waiting tasks will cost time. Tasks queued behind the first task with their key will probably only be counted.
 func (s *Source) hasBacklog() bool {
 	return slices.ContainsFunc(s.queue.waitingOf(s), func(t *task) bool {
 		return !t.onEngine && (!t.waitsForItsKey() || s.finished[t.key])

@@ -25,13 +25,13 @@ type Answer struct {
 	Reference failure.Signature
 }
 
-// IsInherited reports whether the judge has ruled so. a may be nil.
+// IsInherited reports whether the judge has ruled the failure inherited. a may be nil.
 func (a *Answer) IsInherited() bool { return a != nil && a.Ruling == judge.Inherited }
 
-// Unchecked counts the checks that an engine has left out, because it has seen the reference not follow their policy.
+// Unchecked counts the checks that an engine has left out, because it has seen the reference violate their policy.
 func Unchecked(n int) outcome.Tally { return judge.Unchecked(n) }
 
-// tryStream runs a trial as a task of the queue. Those with the same key, unless it is empty, run one at a time.
+// tryStream runs a trial as a task of the queue. Trials with the same key, unless it is empty, run one at a time.
 func tryStream(ctx context.Context, key string, in judge.Input, o judge.Observation, p judge.Policy) (trial judge.Trial) {
 	sourceIn(ctx).runOnEngine(key, func() { trial = tryUrgently(ctx, in, o, p) })
 	return trial
@@ -51,7 +51,8 @@ type StreamFailure struct {
 	Repeated bool
 	// OnReference is nil if the reference cannot be asked.
 	OnTarget, OnReference StreamRun
-	// Shrink reduces the stream, and returns the test of whether the reference fails alike on the result. That is nil if nothing was reduced.
+	// Shrink reduces the stream, and returns a function that tests whether the reference fails the same way on the result. The function is nil if
+	// nothing was reduced.
 	Shrink func() (isShared func(context.Context) bool)
 	// Announce shows the failure to the user.
 	Announce func()
@@ -85,7 +86,7 @@ func (f StreamFailure) needsTrial() bool {
 	return f.OnReference != nil && (f.OnBoth || showsWithoutQueries && !f.Repeated)
 }
 
-// try gives both sides the stream. It returns nil if the question is still open.
+// try sends the stream to both sides. It returns nil if the trial is inconclusive.
 func (f StreamFailure) try(ctx context.Context, r register.Register, twoBuilds bool) *Answer {
 	in := judge.Input{Register: r, Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
 		return judge.Sample{Reference: judge.Shown{Failure: f.OnReference(ctx)}}
@@ -120,7 +121,7 @@ func (f StreamFailure) try(ctx context.Context, r register.Register, twoBuilds b
 	return &Answer{Tally: trial.Tally, Reference: trial.OfOtherSide(), Trials: trial.Saved()}
 }
 
-// Answers are those of both sides in one place. Either is nil if its run did not get there.
+// Answers holds both sides' answers at one point of a stream. Either is nil if its run did not get there.
 type Answers struct {
 	Reference, Target []string
 	Differ            bool
@@ -155,9 +156,9 @@ func (d StreamDifference) Ask(ctx context.Context, twoBuilds bool) *Answer {
 	return nil
 }
 
-// StreamStall is a reply of the target to a stream of commands that has not come.
+// StreamStall is a missing reply from the target in a stream of commands.
 type StreamStall struct {
-	// Quick is set if it is seen within a second. The replays then go on until it would be a rare accident that only the target has had it.
+	// Quick is set if the stall shows within a second. Replays then continue until it is unlikely that only the target stalled by chance.
 	Quick bool
 	// Replay sends the stream to both sides, and says which have stalled. After an error, it is neither counted nor called again.
 	Replay func() (target, reference bool, err error)

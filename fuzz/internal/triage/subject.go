@@ -19,8 +19,7 @@ import (
 type Subject interface {
 	// Cause names the fault.
 	Cause() cause.Cause
-	// Investigate runs the subject again, at least so many times. It stops reducing when reducing ends, and returns what it has when ctx
-	// does.
+	// Investigate reruns the subject at least the given number of times. It stops reducing when reducing ends, and returns what it has when ctx does.
 	Investigate(ctx, reducing context.Context, times int) (*Investigation, error)
 }
 
@@ -40,7 +39,7 @@ type Investigation struct {
 	Bug *tracker.Bug
 }
 
-// ResultOf returns the result for the log of a subject whose input has a digest.
+// ResultOf returns the result to log for a subject. input is the digest of its input.
 func ResultOf(s Subject, input [sha256.Size]byte, began time.Time) *verdict.Result {
 	return resultOf(s.Cause(), input, began)
 }

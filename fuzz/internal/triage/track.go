@@ -15,7 +15,7 @@ import (
 
 // This file connects groups with the campaign's collection of bugs.
 
-// Bench returns what runs the reproducers of the campaign's engine.
+// Bench returns the replayer for the reproducers of the campaign's engine.
 func (t *Triage) Bench() tracker.Replayer {
 	if t.opts.Bench != nil {
 		return t.opts.Bench
@@ -35,7 +35,7 @@ func enterKnown(r register.Register, b *tracker.Bug, failures []*tracker.Bug) {
 	}
 }
 
-// mayHaveShipped reports whether the replay of a filed bug also asks the reference. Once that has the bug too, its stack must no longer
+// mayHaveShipped reports whether the replay of a filed bug also runs on the reference. Once the reference has the bug too, its stack must no longer
 // excuse an input on which only the target fails.
 func (t *Triage) mayHaveShipped(b *tracker.Bug, attempt int) bool {
 	ofTargetAlone := tracker.IsFiled(b) && b.Inherited != tracker.Yes && b.Signature != ""
@@ -93,7 +93,7 @@ func (t *Triage) isFirstInherited(g *Group) bool {
 	return g.Ruling.IsInherited() && g.Signature.OfProcess() && g.Signature != failure.Hang && t.byKey[g.key()] == nil
 }
 
-// match returns the stored bug that a failure is even if only the target has it, or nil.
+// match returns the stored bug that matches a failure, assuming that only the target has the failure. It returns nil if there is none.
 func (t *Triage) match(found tracker.Bug) *tracker.Bug {
 	if !t.bugs.IsStored() {
 		return nil
@@ -104,7 +104,7 @@ func (t *Triage) match(found tracker.Bug) *tracker.Bug {
 	return t.bugs.Match(&found)
 }
 
-// isUnprovenHit reports whether a failure that was not confirmed has the stack of an open bug. Its trial could only have shown it to be that.
+// isUnprovenHit reports whether a failure that was not confirmed has the stack of an open bug. Its trial could only have identified it as that bug.
 func (t *Triage) isUnprovenHit(g *Group, found *tracker.Bug) bool {
 	return g.Outcome() == outcome.Unconfirmed && found.Signature.HasStack() && t.match(*found) != nil
 }

@@ -1,14 +1,14 @@
-// Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces its input,
-// matches it with the known bugs, and saves it with a replay command. The input is a case (finding.go), or a trace or a schedule (failure.go).
+// Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces its input, matches it
+// with the known bugs, and saves it with a replay command. The input is a case (finding.go), or a trace or a schedule (failure.go).
 //
-// An engine reports whatever looks wrong, whether or not it comes again, unless a mask or the baseline excuses it. Candidates of one kind
-// whose notes are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should
-// say what was sent and what each side answered, such as `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always run.
+// An engine reports whatever looks wrong, whether or not it reproduces, unless a mask or the baseline excuses it. Candidates of one kind whose notes
+// are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should say what was sent and
+// what each side answered, such as `GET: -MOVED 866 $p.addr, not "x"`. A candidate without a note is always run.
 //
 // All of that is work in the campaign's [Queue], as are the trials of streams on an engine's own servers (stream.go).
 //
-// Invariant: every candidate is counted in a [Group] or as a hit of a known bug, even if the time runs out. A reduced input replaces the
-// original only after its own trial.
+// Invariant: every candidate is counted in a [Group] or as a hit of a known bug, even if the time runs out. A reduced input replaces the original
+// only after its own trial.
 package triage
 
 import (
@@ -80,17 +80,17 @@ type Candidate struct {
 	Transcript, Log string
 	// Report is the key of a sanitizer's report that the server has survived, if that is what the engine saw.
 	Report string
-	// Late is set for a failure that is only an overdue reply so far, and has to come again.
+	// Late is set for a failure that is only an overdue reply so far, and must reproduce to count.
 	Late bool
-	// Stable is set if the engine has asked the reference about this very difference, and has not seen it vary. What varies in a run of
-	// the case then does not excuse it.
+	// Stable is set if the engine has asked the reference about this very difference, and has not seen it vary. Variation in a run of the case then
+	// does not excuse it.
 	Stable bool
 	// Asked is set if the engine has given the reference the input on which the target failed. After a trial it is not asked again.
 	Asked *Answer
 	// Failure and Subject, if not nil, are candidates that are not cases. Then only Seed and Episode are used besides them.
 	Failure *subject.Failure
 	Subject Subject
-	// Mismatch, if not nil, is such a candidate too.
+	// Mismatch, if not nil, is also a candidate that is not a case.
 	Mismatch *answers.Mismatch
 	// job is set by [Triage.Screen].
 	job *job
@@ -162,7 +162,7 @@ type Triage struct {
 	announcing sync.Mutex // orders the calls of OnGroup
 	byText     sync.Map   // *seen by the text of a note or a cause
 	register   register.Register
-	bugs       *tracker.Collection // that of the options, or one in memory
+	bugs       *tracker.Collection // Options.Bugs, or an in-memory collection
 	failures   failures
 
 	mu     sync.Mutex
@@ -226,8 +226,7 @@ func (t *Triage) Runs() int {
 	return t.runs
 }
 
-// Text is equal for the candidates that count as hits of one bug, and empty for one that is always run. Add takes those with one text in
-// turn.
+// Text is equal for the candidates that count as hits of one bug, and empty for one that is always run. Add serializes candidates with the same text.
 func (c *Candidate) Text() string {
 	switch _, judged := c.Subject.(interface{ Judged() }); {
 	case judged: // filing it takes no time, and its ruling may differ from that of earlier hits
@@ -350,7 +349,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 		return nil, err
 	}
 	needsNoRun := c.settled() || c.onBoth() && !t.opts.OnlyNew
-	if needsNoRun && c.Result == nil { // against an authority, one hit excuses
+	if needsNoRun && c.Result == nil { // unless two builds are compared, one hit on the reference excuses the target
 		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
 	}
 	res, causes, alone, missed := t.reproduce(ctx, original, c)
@@ -377,8 +376,8 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	return first, nil
 }
 
-// standsFor reports whether a cause that a candidate's case shows may take the place of what the engine saw. A difference does not stand
-// for a crash or a missing reply, and one that the baseline accepts not for another one.
+// standsFor reports whether a cause that a candidate's case shows may take the place of what the engine saw. A difference does not stand for a crash
+// or a missing reply, and a difference that the baseline accepts does not stand for any other difference.
 func (t *Triage) standsFor(n named, c Candidate) bool {
 	switch {
 	case c.Asked != nil && n.Kind != c.Kind: // that may be inherited

@@ -17,8 +17,8 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Watch returns a driver whose servers' crashes and sanitizer reports are recorded, as those of opened sides are. [Triage.Close] has
-// those of the target judged. A driver of servers that slotdiff does not own is returned as it is, and so is nil.
+// Watch returns a driver whose servers' crashes and sanitizer reports are recorded, as those of opened sides are. [Triage.Close] submits the target's
+// records to the judge. A driver of servers that slotdiff does not own is returned as it is, and so is nil.
 func Watch(d oracle.Driver) oracle.Driver { return register.BuildOf(d).Watch(d) }
 
 // HasFailed reports whether a server of a driver from [Watch] has had a failure that its signature identifies.
@@ -32,8 +32,8 @@ const logged = "logged "
 // noEpisode is the episode of a failure that no episode has reported.
 const noEpisode = -1
 
-// Close has the failures of the target judged that no finding stands for: those in probes, between episodes and at a server's exit, and
-// those that came up while something else was confirmed or reduced. No call of Add may be running.
+// Close submits to the judge the target's failures that no finding covers: those in probes, between episodes and at a server's exit, and those that
+// came up while something else was confirmed or reduced. No call of Add may be running.
 func (t *Triage) Close() error {
 	builds := judge.Builds{Target: t.opts.Target, Two: t.opts.OnlyNew}
 	if CanAsk(t.opts.Oracle, t.opts.Target) {
