@@ -34,7 +34,7 @@ type Part struct {
 	Page *bugpage.Page
 }
 
-// Parts returns a campaign as results of a run, whose names have a prefix. Its checks count as facts.
+// Parts converts a campaign to run results whose names begin with prefix. Its checks count as facts.
 func Parts(prefix string, sum *campaign.Summary, began time.Time) ([]Part, error) {
 	checks := resultOf(prefix+"episodes", sum, began)
 	checks.Verdict, checks.End, checks.Duration = verdict.Pass, outcome.Equal, time.Since(began)
@@ -48,7 +48,7 @@ func Parts(prefix string, sum *campaign.Summary, began time.Time) ([]Part, error
 	return append([]Part{{Result: checks}}, findings...), err
 }
 
-// Findings returns those of a campaign as results of a run, whose names have a prefix.
+// Findings converts a campaign's findings to run results whose names begin with prefix.
 func Findings(prefix string, sum *campaign.Summary, began time.Time) (parts []Part, _ error) {
 	for _, g := range sum.Findings {
 		p := Part{resultOf(prefix+filepath.Base(g.Dir), sum, began), map[string][]byte{}, filepath.Base(g.Path), g.Page.OrNil()}

@@ -1,8 +1,10 @@
-// Package swarm opens the engine of `slotdiff fuzz swarm`, and turns its findings into the results of a run. An episode runs one trace on a
-// cluster of the target, which is checked against itself. With two builds, their answers are compared too.
+// Package swarm opens the engine of `slotdiff fuzz swarm`, and turns its findings into the results of a run. An episode runs one trace on a cluster
+// of the target, which is checked against itself. With two builds, their answers are compared too.
 //
-// The packages below it draw traces (draw), run them (drive, virtual), read what they have reached (reach), reduce them (engine) and present
-// them (show).
+// The packages below it draw traces (draw), run them (drive, virtual), read what they have reached (reach), reduce them (engine) and present them
+// (show).
+//
+// Invariant: the engine only reports failures and differences; triage decides whether they count.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package swarm
@@ -23,7 +25,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// Server is a build with what it says about itself.
+// Server describes a build by the commands and directives that it lists.
 type Server = drive.Description
 
 // Directive is a setting of a [Server].
@@ -36,7 +38,7 @@ type Engine interface {
 	Adjust(opts *campaign.Options, flags ...string)
 	// Scope has a line for each kind of input that the servers do not allow, and the names that the change under test favors.
 	Scope() (leftOut, favored []string)
-	// Series returns the episodes of a gate's seed, from the one with the number first.
+	// Series returns the episodes of a gate's seed, starting with episode number first.
 	Series(gate context.Context, seed, first uint64) *engine.Series
 }
 
@@ -46,9 +48,9 @@ type Options struct {
 	Describe func(context.Context, ...oracle.Driver) []*Server
 	// File, if not empty, has the trace that every episode runs.
 	File string
-	// Seeded makes each trace follow from its seed alone. Otherwise it is drawn toward what earlier ones have not reached.
+	// Seeded makes each trace follow from its seed alone. Otherwise it is biased toward coverage that earlier traces have not reached.
 	Seeded bool
-	// AllowedFields are new in the target, and are no changed answers.
+	// AllowedFields lists fields that are new in the target and do not count as changed answers.
 	AllowedFields []string
 }
 

@@ -9,12 +9,14 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
 )
 
-// This file draws toward the pairs that have not met yet.
+// This file biases episodes toward (state, action) pairs that are not covered yet.
 
-// aimedCalls is how many calls a moment gets from outside the episode's commands. More would undo what those build up.
+// aimedCalls limits the calls, from outside the episode's own commands, that are aimed at one state. More would destroy the data that the episode
+// builds up.
 const aimedCalls = 12
 
-// unmet returns the indexes of the actions that are worth trying after some causes. A seeded menu has learned nothing, and so takes all.
+// unmet returns the indexes of the actions that are worth trying in the states that causes lead to. A seeded menu has learned nothing, and so returns
+// every index.
 func (e *episode) unmet(causes, actions []string) (indexes []int) {
 	if !e.Seeded || causes == nil {
 		return e.ledger.Unmet(causes, actions)
@@ -25,7 +27,7 @@ func (e *episode) unmet(causes, actions []string) (indexes []int) {
 	return indexes
 }
 
-// aim has a client call commands that have not met a state to which some causes lead. One that may block or listen comes last.
+// aim makes c call commands that have not yet run in a state that causes lead to. A command that may block or subscribe ends the batch.
 func (e *episode) aim(c client, causes []string) {
 	unmet := e.unmet(causes, e.tokens)
 	e.Shuffle(len(unmet), func(i, j int) { unmet[i], unmet[j] = unmet[j], unmet[i] })
@@ -53,7 +55,7 @@ func (e *episode) visitor(n trace.Role) client {
 	return client{n, "v" + strconv.Itoa(e.visitors)}
 }
 
-// aimAtNode looks at a node, and sends it what its states have not met.
+// aimAtNode queries a node's state, and sends it commands that have not yet run in that state.
 func (e *episode) aimAtNode(n trace.Role, cause string) (causes []string) {
 	_, causes = e.lookAtNode(n, cause)
 	if e.unmet(causes, e.tokens) != nil {
@@ -66,7 +68,7 @@ func (e *episode) aimAtNode(n trace.Role, cause string) (causes []string) {
 	return causes
 }
 
-// aimAtMode does the same for a connection in one mode. The function that it returns looks again, so that events can come in between.
+// aimAtMode is like aimAtNode for a connection in one mode. The function that it returns queries the state again, so that events can come in between.
 func (e *episode) aimAtMode() (end func()) {
 	modes := slices.DeleteFunc(e.allModes(), func(mode []string) bool { return listens.MatchString(mode[0]) })
 	if len(modes) == 0 {
@@ -79,7 +81,7 @@ func (e *episode) aimAtMode() (end func()) {
 	return func() { e.lookAtClient(c, "") }
 }
 
-// eventWithin returns the event that falls into a moment. Often it is one that has not met the moment's states.
+// eventWithin picks an event to nest inside another. It often picks one that has not yet occurred in the states that causes lead to.
 func (e *episode) eventWithin(causes []string) *event {
 	var tokens []string
 	for _, v := range e.possible {

@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// This file has what only episodes in virtual time do. Their servers are always new, and waiting costs them little.
+// This file draws the steps that only virtual-time episodes have. Their servers are always new, and waiting costs them little.
 
 // Clocks says on which clock episodes run.
 type Clocks int
@@ -21,7 +21,7 @@ type Clocks int
 const (
 	OnlyReal Clocks = iota
 	OnlyVirtual
-	// MostlyVirtual leaves one episode in realOneIn to what needs real time.
+	// MostlyVirtual runs one episode in realOneIn in real time, for the features that need it.
 	MostlyVirtual
 )
 
@@ -58,7 +58,7 @@ func (e *episode) drawVirtualSetup(seed uint64) {
 
 var aboutTimers = lazyre.New(`(expire|expireat|persist|[gs]etex)$`)
 
-// timerCommands returns some of those that set or remove the expiry times of an act's keys. Few other episodes have two of them.
+// timerCommands returns a random subset of the commands that set or remove the expiry times of an act's keys. Few other episodes have two of them.
 func (e *episode) timerCommands() (commands []cmdgen.Drawable) {
 	if !e.setsTimers {
 		return nil
@@ -72,14 +72,14 @@ func (e *episode) timerCommands() (commands []cmdgen.Drawable) {
 	return commands
 }
 
-// passTime adds the short pauses that steps in real time have by themselves.
+// passTime adds the short pauses that occur naturally between steps in real time.
 func (e *episode) passTime() {
 	if e.Virtual && e.Chance(pauseChance) {
 		e.sleep(pauses...)
 	}
 }
 
-// waitBeforeLoading may let timers run out between the writes to a node's files and their loading.
+// waitBeforeLoading may let keys expire between the writes to a node's files and their loading.
 func (e *episode) waitBeforeLoading() {
 	if e.setsTimers || e.Virtual && e.Chance(lateLoadChance) {
 		e.sleep(longWaits...)
@@ -88,7 +88,7 @@ func (e *episode) waitBeforeLoading() {
 
 var longWait = &event{name: "long-wait", weight: 6, most: 2, virtual: true, add: (*episode).waitLong, directives: "timeout ttl period"}
 
-// waitLong comes only between other events. Within one, it would outlast the moment that is held open.
+// waitLong waits only between other events. Nested inside one, the wait would outlast the state that the outer event holds.
 func (e *episode) waitLong() {
 	if len(e.underway) == 1 {
 		e.outlast("1000", longWaits)

@@ -21,7 +21,8 @@ type episode struct {
 	*tables
 	trace.Setup
 	Steps []trace.Step
-	// These are the subsets of this episode. A command is drawn from keyed, and with the probability sideShare from side.
+	// These are the commands, settings and events enabled in this episode. A command is drawn from keyed, and with the probability sideShare from
+	// side.
 	keyed, side []cmdgen.Drawable
 	sideShare   float64
 	settings    []directive
@@ -38,14 +39,14 @@ type episode struct {
 	reshapes, counts bool
 	// keepsWrites is set if nothing is drawn that would allow the cluster to lose writes.
 	keepsWrites bool
-	// disrupts is set in a short last act, whose commands may change the topology. Most later ones are refused.
+	// disrupts is set in a short last act, whose commands may change the topology. Most later commands would be refused.
 	disrupts bool
 	// refusing has the directives under which nodes may now refuse all writes, and listening the clients that may refuse most commands.
 	refusing  []string
 	listening map[client]bool
-	// spins is set if I/O threads are always awake. They take a processor while the episode waits, so it has no slow events.
+	// spins is set if I/O threads are always awake. They occupy a CPU while the episode waits, so it has no slow events.
 	spins bool
-	// setsTimers is set if the episode favors the commands about expiry times, and then waits for those.
+	// setsTimers is set if the episode favors the commands that set expiry times, and then waits for the keys to expire.
 	setsTimers bool
 	// isUsed is set if the episode begins with the state of package used. keyCount is about how many keys it has.
 	isUsed   bool
@@ -56,7 +57,7 @@ type episode struct {
 	active []string
 	named  int
 	stuck  bool
-	// opened has the connections that have got their modes, and sent counts the calls of each command.
+	// opened has the connections whose mode commands have been sent, and sent counts the calls of each command.
 	opened map[client]bool
 	sent   map[string]int
 	// visitors counts the clients that send aimed commands.
@@ -70,10 +71,10 @@ type episode struct {
 
 func pick[T any](e *episode, list ...T) T { return list[e.IntN(len(list))] }
 
-// either chooses between two ways that are worth the same.
+// either flips a fair coin.
 func (e *episode) either() bool { return e.IntN(2) == 0 }
 
-// some returns each member of a list with a probability.
+// some returns a random subset of list that includes each element with probability p.
 func some[T any](e *episode, p float64, list []T) []T {
 	return slices.DeleteFunc(slices.Clone(list), func(T) bool { return !e.Chance(p) })
 }
@@ -115,8 +116,8 @@ func (m *Menu) Trace(seed uint64) (*trace.Trace, *reach.Plan) {
 	return &trace.Trace{Setup: e.Setup, Steps: e.Steps}, &e.plan
 }
 
-// act adds traffic and events with new clients and other commands. It finds the data and the waiting clients of the acts before it.
-// Commands cost far less than a cluster and its checks do, so an episode has several.
+// act adds one phase of an episode: traffic and events with new clients and a new set of commands. It inherits the data and the waiting clients of
+// the acts before it. Commands cost far less than a cluster and its checks do, so an episode has several acts.
 func (e *episode) act(length int) {
 	e.keyed, e.side, e.Commands = nil, nil, nil
 	e.modes, e.active = nil, nil
@@ -135,13 +136,13 @@ func (e *episode) act(length int) {
 	e.traffic(batches + 1)
 }
 
-// Period is that of the unusual set-ups. Seeds whose remainders count up get each for stint episodes, so that its cluster is used again.
+// The unusual set-ups repeat every Period seeds. Each is used for stint consecutive seeds, so that its cluster can be reused.
 const (
 	Period = 1 << 20
 	stint  = 40
 )
 
-// UsualShapes returns the two of some shapes that episodes have. The others serve reductions.
+// UsualShapes returns the two shapes that episodes use. The others are only for reductions.
 func UsualShapes(shapes [][]trace.Role) (small, large []trace.Role) {
 	return shapes[min(1, len(shapes)-1)], shapes[len(shapes)-1]
 }
@@ -336,7 +337,7 @@ func (e *episode) drawDirectives() {
 	if e.Chance(lateAppendOnlyChance) {
 		e.set(trace.Master, "appendonly", "yes")
 	}
-	for i := range max(0, len(e.Steps)-1) { // one write takes them all
+	for i := range max(0, len(e.Steps)-1) { // send them all in one write
 		e.Steps[i].Verb = trace.Queue
 	}
 	if e.spins {
@@ -377,13 +378,13 @@ func (e *episode) drawChecks() {
 	}
 	operations := Checks(e.Target, e.Has(trace.Other))
 	reloads := slices.Contains(operations, trace.AfterReload) && e.Target.Can(drive.After(trace.AfterReload, false))
-	if !reloads { // nothing cheaper shows whether it can write its data out and read it back
+	if !reloads { // no cheaper check tests that the server can serialize and load its data
 		chances[trace.AfterHandover], chances[trace.AfterMigration] = reloadCheckChance, reloadCheckChance
 	}
 	if e.Virtual {
 		chances[trace.AfterRestart] = virtualRestartCheckChance
 	}
-	// A restarted node must also load what it has written behind the files that it has found or repaired.
+	// A restarted node must also load what it has appended to the files that it has found or repaired.
 	if e.restarted || e.setsTimers {
 		chances[trace.AfterRestart] = 1
 	}

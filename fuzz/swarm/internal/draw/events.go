@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// event is something that happens while clients work. One that lasts calls meanwhile, so that events meet.
+// event is something that happens while clients work. An event with a duration calls meanwhile, so that events can overlap.
 type event struct {
 	name string
 	// weight is how often it is drawn. Those that take seconds have less, and those that few set-ups allow have more.
@@ -24,17 +24,17 @@ type event struct {
 	command  string
 	features feature.Set
 	caps     oracle.Capabilities
-	// appendOnly is set if the nodes must have started with that file.
+	// appendOnly is set if the nodes must have started with an append-only file.
 	appendOnly bool
 	// allowed, if not nil, is a further condition.
 	allowed func(*drive.Server) bool
-	// directives has parts of the names of those that bear on it.
+	// directives lists substrings of the names of the directives that affect the event.
 	directives string
 	// loses is set if a cluster may then lose writes, and moves if it hands the keys to another node, which must lose none.
 	loses, moves bool
 	// slow is set if it may wait for seconds, and virtual if only episodes in virtual time have it.
 	slow, virtual bool
-	// add adds its steps, with the proofs of its effect.
+	// add adds the event's steps, and the checks that it took effect.
 	add func(*episode)
 }
 
@@ -42,7 +42,7 @@ type event struct {
 type occurrence struct {
 	*event
 	*reach.Event
-	// nodes are those on which it holds a moment open.
+	// nodes are the nodes that the event holds in a transient state.
 	nodes []trace.Role
 }
 
@@ -139,7 +139,7 @@ func (e *episode) happen(v *event) {
 	e.underway = e.underway[:len(e.underway)-1]
 }
 
-// watched returns the node that serves the keys, and those with an open moment.
+// watched returns the node that serves the keys, and the nodes that an event holds in a transient state.
 func (e *episode) watched() []trace.Role {
 	nodes := []trace.Role{e.serving}
 	for _, o := range e.underway {

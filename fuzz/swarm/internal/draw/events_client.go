@@ -25,12 +25,12 @@ var clientEvents = []*event{
 	{name: "client-pause", weight: 6, command: "client|unpause", add: (*episode).pauseClients},
 }
 
-// idleTimes are in milliseconds. They outlast the shortest timeouts and expiry times, the longer ones, and a turn of the server's timer.
+// idleTimes are in milliseconds. They outlast the shortest timeouts and expiry times, the longer ones, and a tick of the server's timer.
 var idleTimes = []int{5, 40, 130}
 
 func (e *episode) idle() { e.outlast("2", idleTimes) }
 
-// outlast waits for one of some times, and demands that a key with a shorter life is gone by then.
+// outlast sleeps for one of the given times. Its evidence is that a key with a TTL of life milliseconds has expired by then.
 func (e *episode) outlast(life string, times []int) {
 	const key = trace.HotTag + "timer"
 	e.operate(e.serving, "SET", key, "1", "PX", life)
@@ -70,7 +70,7 @@ func (e *episode) largeRequest() {
 // trimsIdleAfter is how many milliseconds a server takes to trim the buffers of idle clients.
 const trimsIdleAfter = 3300
 
-// halfSent leaves requests unfinished for that long.
+// halfSent leaves requests unfinished for trimsIdleAfter.
 func (e *episode) halfSent() {
 	for _, name := range e.active {
 		e.addN(e.open(client{e.serving, name}), trace.Tear, pick(e, 0, 1+e.IntN(99)), pick(e, e.command(), e.large())...)
@@ -123,7 +123,7 @@ func (e *episode) busy() {
 
 func (e *episode) pauseClients() {
 	n := e.someNode()
-	if mode := pick(e, "WRITE", "WRITE", "WRITE", "ALL"); mode == "ALL" { // nobody can end that early
+	if mode := pick(e, "WRITE", "WRITE", "WRITE", "ALL"); mode == "ALL" { // CLIENT PAUSE ALL cannot be ended early
 		e.operate(n, "CLIENT", "PAUSE", "20", mode)
 		e.answersLate(n)
 		e.meanwhile()
@@ -138,7 +138,7 @@ func (e *episode) pauseClients() {
 	e.operate(n, "CLIENT", "UNPAUSE")
 }
 
-// holdsWrites demands that a node puts off a command that it would propagate.
+// holdsWrites requires evidence that a node postpones a command that it would propagate.
 func (e *episode) holdsWrites(n trace.Role) {
 	c := e.visitor(n)
 	e.add(c, trace.Do, "PUBLISH", "held", "1")
@@ -148,7 +148,7 @@ func (e *episode) holdsWrites(n trace.Role) {
 // late is how many milliseconds a stalled node must let pass before it executes a command.
 const late = 10
 
-// answersLate demands that, by the node's own clock.
+// answersLate requires evidence, from the node's own clock, that it delayed a command by at least late milliseconds.
 func (e *episode) answersLate(n trace.Role) {
 	e.prove(func(replies ...[]byte) bool {
 		var length, sent, seconds, micros int64

@@ -7,7 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// clusterEvents are those between nodes.
+// clusterEvents are the events that involve several nodes.
 var clusterEvents = []*event{
 	{name: "failover", weight: 4, most: 2, node: trace.Replica, allowed: failsOver, moves: true, add: (*episode).failover, directives: "failover"},
 	{
@@ -85,7 +85,7 @@ func (e *episode) holdFailover() {
 	}
 }
 
-// catchUp goes on while a replica synchronizes, and may wait for it.
+// catchUp adds traffic while a replica synchronizes, and may wait for it.
 func (e *episode) catchUp(held ...trace.Role) {
 	e.meanwhile(held...)
 	if e.either() {
@@ -174,7 +174,7 @@ func (e *episode) across() (master, replica trace.Role) {
 	return trace.Master, trace.Replica
 }
 
-// ownsSlot demands that a node serves the hot slot, and turns the clients to it.
+// ownsSlot requires evidence that a node serves the hot slot, and redirects the clients to it.
 func (e *episode) ownsSlot(master, replica trace.Role, within int) {
 	e.reaches(master, within, "none", "TYPE", trace.HotTag+"absent")
 	e.serving, e.backup = master, replica

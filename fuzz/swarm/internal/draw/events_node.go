@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// nodeEvents are those of one node's process, memory and files.
+// nodeEvents are the events that affect one node's process, memory and files.
 var nodeEvents = []*event{
 	{name: "directive", weight: 6, command: "config|set", features: feature.Config, add: (*episode).changeDirective},
 	{name: "freeze", weight: 6, caps: oracle.CapPause, add: (*episode).freeze},
@@ -44,7 +44,7 @@ func (e *episode) changeDirective() {
 	e.set(on, other.name, pick(e, other.values...))
 }
 
-// freeze stops a node. It then finds all that has happened in one turn of its event loop.
+// freeze suspends a node. When it resumes, it handles everything that arrived meanwhile in one iteration of its event loop.
 func (e *episode) freeze() {
 	n := e.someNode()
 	e.whileFrozen(n, func() {
@@ -60,15 +60,15 @@ func (e *episode) whileFrozen(n trace.Role, add func()) {
 	e.add(client{node: n}, trace.Resume)
 }
 
-// A node saves or loads ballastKeys besides the episode's own. While it loads, it serves clients after each ballastBytes, which is the least
-// that it can be set to. A delay for each key stretches either to heldFor.
+// A node saves or loads ballastKeys besides the episode's own. While it loads, it serves clients every ballastBytes, the smallest interval that can
+// be configured. A per-key delay stretches the save or the load to heldFor.
 const (
 	ballastKeys  = 32
 	ballastBytes = 1024
 	heldFor      = 200 * time.Millisecond
 )
 
-// ballast writes those keys, and returns the function that deletes them.
+// ballast writes ballastKeys filler keys, and returns the function that deletes them.
 func (e *episode) ballast() (remove func()) {
 	write, del := []string{"MSET"}, []string{"DEL"}
 	for i := range ballastKeys {
@@ -79,7 +79,7 @@ func (e *episode) ballast() (remove func()) {
 	return func() { e.add(client{e.serving, "writer"}, trace.Do, del...) }
 }
 
-// delay slows a node down with a directive that takes microseconds for each key, and returns the function that ends that.
+// delay slows a node down with a directive that sets a per-key delay in microseconds. release removes the delay.
 func (e *episode) delay(n trace.Role, directive string) (release func()) {
 	if !sets(e.Target, directive) {
 		return func() {}
@@ -96,7 +96,7 @@ func (e *episode) saveSlowly(n trace.Role) (release func()) { return e.delay(n, 
 
 var holdsLoading = setting("key-load-delay", "loading-process-events-interval-bytes")
 
-// whileLoading holds a node in the loading that begin asks for.
+// whileLoading calls begin to make a node load its data, and keeps the node loading while other steps run.
 func (e *episode) whileLoading(n trace.Role, begin func()) {
 	e.set(trace.All, "rdbcompression", "no") // the ballast would shrink to a few bytes
 	e.set(n, "loading-process-events-interval-bytes", strconv.Itoa(ballastBytes))
@@ -109,7 +109,7 @@ func (e *episode) whileLoading(n trace.Role, begin func()) {
 	release()
 }
 
-// reload begins only on a quiet node. One that starts is not in the middle of anything else either.
+// reload runs DEBUG RELOAD only if no other event is under way, because a node that loads at startup is doing nothing else either.
 func (e *episode) reload() {
 	if n := e.serving; len(e.underway) == 1 {
 		e.whileLoading(n, func() { e.add(e.visitor(n), trace.Do, "DEBUG", "RELOAD") })
@@ -136,7 +136,7 @@ func (e *episode) save() {
 	e.meanwhile(n)
 }
 
-// rewrite may also be the first one, which turns the file on. Turning it off cancels either.
+// rewrite starts an AOF rewrite, which may be the initial one that enabling appendonly triggers. Disabling appendonly cancels either kind.
 func (e *episode) rewrite() {
 	n := e.someNode()
 	defer e.saveSlowly(n)()
@@ -151,7 +151,7 @@ func (e *episode) rewrite() {
 	}
 }
 
-// cutBytes end an append-only file within its last command, or within an earlier transaction.
+// cutBytes bound a truncation, so that the append-only file ends within its last command, or within an earlier transaction.
 var cutBytes = []int{20, 400}
 
 func (e *episode) cutFile() {
@@ -173,8 +173,8 @@ func (e *episode) shutDown() {
 	})
 }
 
-// restartAfter ends a node, whose replica may take over, and starts it again. The node then gets writes, and is restarted once more: a
-// master by the last check, and a replica here.
+// restartAfter stops a node, whose replica may take over, and starts it again. The node then gets writes, and is restarted once more: a master by the
+// last check, and a replica here.
 func (e *episode) restartAfter(n trace.Role, end func()) {
 	restarted := e.changes(n, `(run|process)_id:\w+`, "INFO", "server")
 	end()

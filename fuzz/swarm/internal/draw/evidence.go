@@ -11,26 +11,26 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 )
 
-// This file adds the steps with which a trace asks the server what it has reached.
+// This file adds the steps that query a server's state, as evidence of what a trace has covered.
 
 // These are the limits of [trace.Await], in milliseconds.
 const (
-	// atOnce is for what a node does as soon as it gets a processor.
+	// atOnce is for what a node does as soon as it is scheduled.
 	atOnce = 100
-	// afterTimers is for what takes several turns of the nodes' timers, such as a fork, a handshake or an election.
+	// afterTimers is for what takes several ticks of the nodes' timers, such as a fork, a handshake or an election.
 	afterTimers = 700
 	// afterStart covers the two seconds in which a restarted master refuses keys.
 	afterStart = 2600
 )
 
-// mark gives the last step a mark.
+// mark marks the last step, so that the run keeps its reply, and returns the mark's number.
 func (e *episode) mark(m reach.Mark) int {
 	last := &e.Steps[len(e.Steps)-1]
 	last.Mark = e.plan.Add(m)
 	return last.Mark
 }
 
-// ask adds a question to a node, and returns its mark. That is zero if the server lacks the command.
+// ask adds a query to a node, and returns its mark. The mark is zero if the server lacks the command.
 func (e *episode) ask(n trace.Role, command ...string) int {
 	if !e.knows(command) {
 		return 0
@@ -48,18 +48,18 @@ func (e *episode) knows(command []string) bool {
 	return e.Setup.Reference == nil || e.Offer.Reference.Has(c.Name)
 }
 
-// prove adds a condition without which the current event does not count.
+// prove adds a condition that must hold for the current event to count as covered.
 func (e *episode) prove(holds func(replies ...[]byte) bool, marks ...int) {
 	v := e.underway[len(e.underway)-1]
 	v.Proofs = append(v.Proofs, reach.Proof{Marks: marks, Holds: holds})
 }
 
-// shows demands that the reply with a mark matches a pattern.
+// shows requires the marked reply to match pattern for the current event to count.
 func (e *episode) shows(pattern string, mark int) {
 	e.prove(func(replies ...[]byte) bool { return regexp.MustCompile(pattern).Match(replies[0]) }, mark)
 }
 
-// await waits until the reply to a question matches a pattern, and returns its mark.
+// await waits until the reply to a query matches a pattern, and returns its mark.
 func (e *episode) await(n trace.Role, ms int, pattern string, command ...string) int {
 	mark := e.ask(n, command...)
 	if mark != 0 {
@@ -69,12 +69,12 @@ func (e *episode) await(n trace.Role, ms int, pattern string, command ...string)
 	return mark
 }
 
-// reaches waits for such a reply, and demands it.
+// reaches waits for a reply that matches pattern, and requires it for the current event to count.
 func (e *episode) reaches(n trace.Role, ms int, pattern string, command ...string) {
 	e.shows(pattern, e.await(n, ms, pattern, command...))
 }
 
-// changes asks a question. The function that it returns asks it again, and demands that what a pattern finds in the reply has changed.
+// changes sends a query. The returned function repeats it, and requires that the matches of pattern in the reply have changed.
 func (e *episode) changes(n trace.Role, pattern string, command ...string) func() {
 	before := e.ask(n, command...)
 	return func() {
@@ -88,10 +88,10 @@ func (e *episode) changes(n trace.Role, pattern string, command ...string) func(
 	}
 }
 
-// listing returns the question for what a node knows about a client.
+// listing returns the CLIENT LIST command for one client.
 func listing(c client) []string { return []string{"CLIENT", "LIST", "ID", trace.ClientID.Of(c.name)} }
 
-// look has a connection ask for states, in one pipeline. It returns the marks, and the causes under which the ledger files the answers.
+// look sends state queries on a connection, in one pipeline. It returns the marks, and the causes under which the ledger files the answers.
 func (e *episode) look(c client, cause string, questions ...[]string) (marks []int, causes []string) {
 	for _, q := range questions {
 		if e.knows(q) {

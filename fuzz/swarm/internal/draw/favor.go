@@ -9,14 +9,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// favorites is what a change names.
+// favorites are the commands and directives that the change under test mentions.
 type favorites struct {
 	commands, directives map[string]bool
 }
 
 var (
-	// callOf finds the names that stand where code and tests have a command: in upper case, in quotes, after a client of a Tcl test, as a
-	// method, or as the name of a function or a file. Many commands are common words, such as set and time. It includes the next word.
+	// callOf matches the places where code and tests name a command: in upper case, in quotes, after a client of a Tcl test, as a method, or as the
+	// name of a function or a file. The context matters because many commands are common words, such as set and time. A match includes the next word,
+	// which may be a subcommand.
 	callOf = lazyre.New(`\b([A-Z_]{3,}(?: [A-Z-]+)?)\b|(?:"|\b[rR] (?:-?\d+ )?|\$\w+ )(\w+(?:[ |][\w-]+)?)|\.(\w+)\(|\b(\w+?)(?:Generic)?Command\b|/([\w-]+)\.json`)
 	// longName finds the words that may be a directive, or the variable behind it.
 	longName = lazyre.New(`[a-z][\w-]+`)
@@ -55,7 +56,7 @@ func (f favorites) bearsOn(v *event) bool {
 	return f.commands[v.command]
 }
 
-// favoredCommands returns a few of those that the change names.
+// favoredCommands returns a few of the commands that the change names.
 func (e *episode) favoredCommands() []cmdgen.Drawable {
 	named := slices.DeleteFunc(slices.Clone(e.all), func(c cmdgen.Drawable) bool { return !e.favored.commands[c.Name] })
 	return some(e, min(favoredChance, favoredPerAct/float64(1+len(named))), named)

@@ -1,7 +1,9 @@
 // Package draw generates the traces of `slotdiff fuzz swarm` from seeds.
 //
-// Each trace has only a few of the commands, directives, connection modes and events that a server offers. That is swarm testing (Groce
-// and others, 2012): features meet when the others, which would undo their effects, are left out.
+// Each trace has only a few of the commands, directives, connection modes and events that a server offers. That is swarm testing (Groce and others,
+// 2012): features interact more often when the others, which would undo their effects, are left out.
+//
+// Invariant: a trace depends only on its seed, the menu and, unless the menu is seeded, the coverage that the menu has learned.
 package draw
 
 import (
@@ -29,7 +31,7 @@ type Offer struct {
 	Starts [][][2]string
 	TLS    bool
 	Clocks Clocks
-	// Seeded makes a trace depend on its seed alone. Compared is set if both builds run those in virtual time.
+	// Seeded makes a trace depend on its seed alone. Compared is set if both builds run the virtual-time traces.
 	Seeded, Compared bool
 }
 
@@ -43,7 +45,7 @@ func (o *Offer) start(first string) [][2]string {
 	return nil
 }
 
-// Menu is all that traces are drawn from. It is safe for concurrent use.
+// Menu holds the commands, directives and events that traces are drawn from. It is safe for concurrent use.
 type Menu struct {
 	Offer
 	// own is for clusters of the target, and common for mixed ones.
@@ -61,7 +63,7 @@ type tables struct {
 	// all has every command, and tokens the token of each.
 	all    []cmdgen.Drawable
 	tokens []string
-	// families has the commands by their group or their container. data names those with a type of key of their own, and rest the others.
+	// families has the commands by their group or their container. data names the families that have their own key type, and rest the others.
 	families   map[string][]cmdgen.Drawable
 	data, rest []string
 	reshaping  []cmdgen.Drawable
@@ -76,7 +78,7 @@ type directive struct {
 	values []string
 }
 
-// NewMenu sorts what a server offers.
+// NewMenu builds the menu from what the servers support.
 func NewMenu(o Offer) *Menu {
 	m := &Menu{Offer: o, own: tablesOf(o.Target, o.Reference, true)}
 	if o.Reference != nil {
@@ -89,7 +91,7 @@ func NewMenu(o Offer) *Menu {
 	var lacking []string
 	for _, e := range events() {
 		switch {
-		case e.virtual && o.Clocks == OnlyReal: // the line about the clock stands for it
+		case e.virtual && o.Clocks == OnlyReal: // already reported by the line that says virtual time is left out
 		case e.allowedBy(o.Target) && slices.ContainsFunc(shapes, e.fits):
 			m.events = append(m.events, e)
 		default:
@@ -109,7 +111,7 @@ func NewMenu(o Offer) *Menu {
 // HasData reports whether there are commands on keys, without which no trace can be drawn.
 func (m *Menu) HasData() bool { return m.own.data != nil }
 
-// Tokens returns those of the commands and events that are drawn.
+// Tokens returns the coverage tokens of the commands and events that are drawn.
 func (m *Menu) Tokens() []string {
 	tokens := slices.Clone(m.own.tokens)
 	for _, v := range m.events {
@@ -118,13 +120,14 @@ func (m *Menu) Tokens() []string {
 	return tokens
 }
 
-// Learn takes what an episode has reached, so that later ones are drawn toward the rest. It returns the episode's coverage tokens.
+// Learn records an episode's coverage, so that later episodes are biased toward what is still uncovered. It returns the episode's coverage tokens.
 func (m *Menu) Learn(e *reach.Episode) []string { return m.ledger.Add(e) }
 
 // staged matches the commands that only events and directives send, and those that always answer the same.
 var staged = lazyre.New(`^(multi|exec|discard|shutdown|config\|set|command)$|\|help$`)
 
-// tablesOf returns the tables of s. What other lacks is marked as new, or else left out. other may be nil.
+// tablesOf returns the tables of s. Commands and directives that are missing or different in other are marked as new if withNew is set, and otherwise
+// left out. other may be nil.
 func tablesOf(s, other *drive.Server, withNew bool) *tables {
 	t := &tables{byName: map[string]cmdgen.Drawable{}, families: map[string][]cmdgen.Drawable{}}
 	for _, name := range slices.Sorted(maps.Keys(s.Catalog.ByName)) {
@@ -191,11 +194,11 @@ var chosenValues = map[string][]string{
 var (
 	// undrawn matches aliases, and the directives that only make a node slow, or end it on purpose.
 	undrawn = lazyre.New(`ziplist|slave|^lua-time|^(crash|log|syslog|enable|protected)|bulk-len|sync-delay|propagation-error|defrag|^tcp-|panic|always-active|per-io-thread`)
-	// costs matches the numbers that a node spends in time or in memory.
+	// costs matches the numeric directives whose value costs a node time or memory.
 	costs = lazyre.New(`delay|samples|batch|lookahead`)
 )
 
-// affordableCost is the largest bound of such a number that is drawn. A node that obeys a larger one looks hung.
+// affordableCost is the largest bound of such a directive that is drawn. With a larger value, a node looks hung.
 const affordableCost = 1024
 
 // valuesOf returns what CONFIG SET may give a directive, or nil. That includes the smallest and the largest value that the server takes.

@@ -1,8 +1,8 @@
 package draw
 
-// This file has the odds of an episode. An episode or an act picks one member of each list, so a repeated member is more likely, and a
-// zero leaves a feature out. The comments give the reason for a value's size; the exact values are choices. Changing one changes the
-// trace of a seed.
+// This file has the probabilities that shape an episode. An episode or an act picks one member of each list, so a repeated member is more likely, and
+// a zero leaves a feature out. The comments give the reason for a value's size; the exact values are choices. Changing one changes the trace of a
+// seed.
 
 // The random sources of an episode and of a stint have their own streams, so that equal seeds do not tie them together.
 const (
@@ -14,13 +14,13 @@ const (
 const (
 	// usualSetupChance is high because those clusters are already running.
 	usualSetupChance = 0.7
-	// outOfTurnOneIn lets traits meet, which the rotation alone never does.
+	// outOfTurnOneIn adds a trait outside its turn, so that traits are combined, which the rotation alone never does.
 	outOfTurnOneIn = 8
 	// largeOneIn keeps most unusual clusters small, because each stint starts new ones.
 	largeOneIn = 4
 )
 
-// These are the traits of a set-up that are no directives.
+// These are the traits of a set-up that are not directives.
 const (
 	withTLS        = "with TLS"
 	withBothBuilds = "with both builds"
@@ -29,18 +29,19 @@ const (
 // rotation has the trait that each stint is sure to get, so that a short campaign sees them all.
 var rotation = []string{"io-threads", "appendonly", withBothBuilds, "io-threads", "appendonly", withTLS}
 
-// realTimeRotation replaces it if the other episodes run in virtual time.
+// realTimeRotation replaces rotation if the other episodes run in virtual time.
 var realTimeRotation = []string{"io-threads", withTLS}
 
 // These decide an episode in virtual time.
 const (
-	// appendOnlyChance is high because the file is a third copy of the data to check. startDirectiveChance is that of the other start-ups.
+	// appendOnlyChance is high because the append-only file is a third copy of the data to check. startDirectiveChance applies to the other startup
+	// directives.
 	appendOnlyChance     = 0.4
 	startDirectiveChance = 0.1
 	// threeShardsChance and bothBuildsChance are low because six nodes cost more, and a mixed cluster lacks the new commands.
 	threeShardsChance = 0.08
 	bothBuildsChance  = 0.08
-	// timersChance is for the episodes with that file, which replays their expiry times after they have passed.
+	// timersChance applies to episodes with an append-only file, which replays their expiry times after they have passed.
 	timersChance = 0.4
 	// earlyReturnChance leaves most elections undisturbed.
 	earlyReturnChance = 0.25
@@ -48,7 +49,7 @@ const (
 	pauseChance = 0.25
 	// lateLoadChance also leaves files whose keys have yet to expire.
 	lateLoadChance = 0.5
-	// virtualRestartCheckChance only has to pay for the start of a process.
+	// virtualRestartCheckChance is higher than restartCheckChance because a restart in virtual time costs only a process start.
 	virtualRestartCheckChance = 0.2
 )
 
@@ -60,7 +61,7 @@ var (
 
 // These decide the course of an episode.
 const (
-	// reshapeChance is low because such an episode loses most checks, and its cluster.
+	// reshapeChance is low because such an episode skips most checks, and its cluster cannot be reused.
 	reshapeChance = 0.08
 	// disruptChance and disruptedBatches are low because the episode does not know which node serves its keys after such an act.
 	disruptChance    = 0.05
@@ -77,15 +78,15 @@ var (
 	// actCounts and batchCounts spread the cost of the checks over many commands, and still leave a trace that can be reduced.
 	actCounts   = []int{1, 2, 3, 4}
 	batchCounts = []int{30, 60, 120}
-	// roundsPerEvent sometimes repeats an event, so that it finds what it has left behind.
+	// roundsPerEvent sometimes repeats an event, so that it runs into the state left by its previous occurrence.
 	roundsPerEvent = []int{1, 1, 3}
 )
 
 // These decide the commands of an act and their arguments.
 const (
-	// newCommandChance favors what a build has changed, and leaves as many acts to what its author may have forgotten.
+	// newCommandChance gives half of the acts a command that the build has changed. The rest test what its author may have overlooked.
 	newCommandChance = 0.5
-	// largeFamilyFactor is how many times larger a family must be to be preferred. It has more to find.
+	// largeFamilyFactor is how many times larger a family must be to be preferred. A larger family has more bugs to find.
 	largeFamilyFactor = 2
 	// sharedKeysChance is low because most commands on a key of another type only get an error.
 	sharedKeysChance = 0.1
@@ -94,7 +95,7 @@ const (
 )
 
 var (
-	// groupCounts and keyCounts are small, so that commands meet on one key.
+	// groupCounts and keyCounts are small, so that commands often operate on the same key.
 	groupCounts = []int{1, 1, 2}
 	keyCounts   = []int{1, 2, 2, 4}
 	// dataShares range from a few commands of a type, which then repeat, to most of them.
@@ -106,9 +107,9 @@ var (
 	sideCommandShares = []float64{0.2, 0.5, 0.9}
 	// reshapingShares mostly leave out any one command, such as the CLUSTER RESET that would undo the others.
 	reshapingShares = []float64{0.15, 0.4}
-	// sideCallChances always leave a good part of the calls to the keys.
+	// sideCallChances always leave a good part of the calls to commands on keys.
 	sideCallChances = []float64{0.1, 0.3, 0.6}
-	// optionalChances range from plain calls to those in which options meet.
+	// optionalChances range from plain calls to calls that combine many options.
 	optionalChances = []float64{0.15, 0.4, 0.7}
 	// oddChances and damagedChances are low because a call that is refused changes nothing.
 	oddChances     = []float64{0, 0, 0.05, 0.25}
@@ -150,12 +151,13 @@ const (
 	newDirectiveChance = 0.75
 	// lateAppendOnlyChance is low because turning the file on costs a rewrite.
 	lateAppendOnlyChance = 0.15
-	// awakeThreadsChance is that of waking Valkey's I/O threads, which a few clients do not. It is low because they then spin.
+	// awakeThreadsChance is the chance of forcing Valkey's I/O threads awake; a few clients are not enough to wake them. It is low because they then
+	// spin.
 	awakeThreadsChance = 0.2
 )
 
-// The chance of a check falls with its cost. A reload is one command, a migration must be taken back, and a restarted master refuses keys
-// for two seconds.
+// The chance of a check falls with its cost. A reload is one command, a migration must be undone, and a restarted master refuses keys for two
+// seconds.
 const (
 	reloadCheckChance    = 0.5
 	migrationCheckChance = 0.15
@@ -174,7 +176,7 @@ const (
 	incrementChance = 0.1
 	// clientFillsChance lets a client with modes wake others. It is low because that client may be blocked.
 	clientFillsChance = 0.3
-	// leftWaitingChance also leaves some clients with commands behind the one that blocks.
+	// leftWaitingChance also leaves some clients with commands queued behind the one that blocks.
 	leftWaitingChance = 0.3
 	// liftChance leaves a limit on writes in force for about ten batches.
 	liftChance = 0.1
@@ -188,22 +190,22 @@ const (
 const (
 	// usedChance is below a half because the checks read that state from every node, and some bugs need an empty slot.
 	usedChance = 0.3
-	// carriedPartChance is that of each part before a restart or a migration in the other episodes, which have only a few types. It is
-	// low, so that an old bug with one type leaves most of those checks to the others.
+	// carriedPartChance applies in the other episodes, which have only a few types: it is the chance of loading each part before a restart or
+	// migration check. It is low, so that an old bug in one type does not mask the other types in most of those checks.
 	carriedPartChance = 0.35
-	// usedKeysChance leaves some acts with new keys beside it.
+	// usedKeysChance lets some acts use new keys instead of the preloaded ones.
 	usedKeysChance = 0.8
-	// keptExpiredChance leaves the other half of the expired keys to the server's own cycle.
+	// keptExpiredChance is the chance of disabling active expiry. Otherwise the server's own cycle removes the expired keys.
 	keptExpiredChance = 0.5
 	// expiredKeyChance is low because the first command removes such a key.
 	expiredKeyChance = 0.3
-	// restrictedChance is that of clients with the restricted user, who may still use the hot keys.
+	// restrictedChance is the chance that clients may log in as the restricted user, who may still use the hot keys.
 	restrictedChance = 0.4
 )
 
-// These apply in the episodes that favor a change. None is certain, because the bug is what its author forgot.
+// These apply in the episodes that favor a change. None is certain, because bugs tend to be in what the author overlooked.
 const (
-	// favoredChance is that of each mode, set-up, event and command that the change names.
+	// favoredChance is the chance of including each mode, set-up, event and command that the change names.
 	favoredChance = 0.5
 	// favoredPerAct keeps the commands of a large change from crowding out all others.
 	favoredPerAct = 4
@@ -213,14 +215,14 @@ const (
 
 // These decide the events.
 const (
-	// keepsWritesChance leaves a few failovers and migrations to meet kills, flushes and each other.
+	// keepsWritesChance still lets a few failovers and migrations overlap with kills, flushes and each other.
 	keepsWritesChance = 0.75
-	// nestedChance and maxNesting let most moments meet another event, and some two.
+	// nestedChance and maxNesting let most events contain another event, and some contain two.
 	nestedChance = 0.55
 	maxNesting   = 3
-	// aimedEventChance leaves the other half to the episode's own events, whose directives it has.
+	// aimedEventChance leaves half of the nested events to the episode's own selection, for which it has set the related directives.
 	aimedEventChance = 0.5
-	// leastVirtualWeight is near that of the frequent events.
+	// leastVirtualWeight is near the weight of the frequent events.
 	leastVirtualWeight = 5
 	// maxEvents bounds the time that an episode waits.
 	maxEvents = 6
@@ -229,7 +231,7 @@ const (
 var (
 	// eventCounts leave some episodes to commands alone.
 	eventCounts = []int{0, 0, 1, 2, 2, 3, 4}
-	// batchesMeanwhile fit into a moment that is held for a tenth of a second.
+	// batchesMeanwhile fit into a state that is held for a tenth of a second.
 	batchesMeanwhile = []int{0, 3, 8, 20}
 	// batchesBetween are for the gaps between the steps of an event.
 	batchesBetween = []int{0, 0, 3}

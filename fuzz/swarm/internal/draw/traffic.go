@@ -49,7 +49,7 @@ func (e *episode) anyClient() client {
 	return e.open(client{e.serving, pick(e, e.active...)})
 }
 
-// An episode has up to maxClients. Arguments name the last recentClients.
+// An episode has at most maxClients clients. Command arguments refer only to the last recentClients.
 const (
 	maxClients    = 24
 	recentClients = 8
@@ -120,7 +120,7 @@ func (e *episode) count() {
 // listens matches the commands after which a connection executes few others, or does not answer them.
 var listens = lazyre.New(`(?i)^([ps]?subscribe|monitor|client\|reply)$`)
 
-// batch adds the commands of one client. If that may be stuck afterward, it is often left to wait, and a new one takes its place.
+// batch adds the commands of one client. If the client may now be blocked or subscribed, it is often left waiting, and a new client takes its place.
 func (e *episode) batch() {
 	e.stuck = false
 	c := e.anyClient()
@@ -140,7 +140,7 @@ func (e *episode) intervene() {
 	}
 }
 
-// makers have the command that makes a key of each group, which a small subset of the commands often lacks.
+// makers maps each group to a command that creates its type of key. A small random subset of the commands often lacks one.
 var makers = map[string]string{
 	"string": "set", "bitmap": "setbit", "hyperloglog": "pfadd", "hash": "hset", "list": "rpush", "set": "sadd", "sorted-set": "zadd", "geo": "geoadd",
 }
@@ -200,7 +200,8 @@ func (e *episode) command() []string {
 	return []string{"PING"}
 }
 
-// admit counts a call of a command, unless it does not suit the episode, or is costly and the episode has had enough of it.
+// admit reports whether a command may be called, and counts the call. It rejects commands that do not suit the episode, and costly ones that have
+// reached maxCostly.
 func (e *episode) admit(c cmdgen.Drawable) bool {
 	switch {
 	case e.sent[c.Name] == maxCostly && costly.MatchString(c.Name):
@@ -278,7 +279,7 @@ func (e *episode) large() []string {
 	return []string{"SET", pick(e, trace.HotTag+"large", trace.HotTag+"large", e.Key("")), trace.Bytes.Of(pick(e, 20000, 40000, 40000, 100000, 500000))}
 }
 
-// bulk adds such a write, unless the episode has had many.
+// bulk adds a large write, unless the episode has had many.
 func (e *episode) bulk(c client) {
 	const most = 8
 	if part := "bulk" + strconv.Itoa(min(1, len(e.underway))); e.sent[part] < most { // events have their own allowance

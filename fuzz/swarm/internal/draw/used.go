@@ -7,8 +7,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/used"
 )
 
-// loadUsedState begins the episode on a server that has been in use. The state goes out as one pipeline of ordinary steps, so that a
-// reduction can take it apart.
+// loadUsedState preloads the state of a server that has been in use. The state goes out as one pipeline of ordinary steps, so that a reduction can
+// take it apart.
 func (e *episode) loadUsedState() {
 	if e.has("debug", feature.Debug) && e.Chance(keptExpiredChance) {
 		e.operate(trace.Master, "DEBUG", "SET-ACTIVE-EXPIRE", "0")
@@ -16,7 +16,7 @@ func (e *episode) loadUsedState() {
 	e.load(used.Parts())
 }
 
-// load sends some parts of that state to the node that serves the keys.
+// load sends some parts of the state of package used to the node that serves the keys.
 func (e *episode) load(parts []*used.Part) {
 	loader := client{e.serving, "loader"}
 	for _, part := range parts {
@@ -31,7 +31,7 @@ func (e *episode) load(parts []*used.Part) {
 	e.add(loader, trace.Do, "PING")
 }
 
-// usedKeys returns a few keys of that state for each group of the act, among them now and then one that has expired.
+// usedKeys returns a few keys of the preloaded state for each group of the act, occasionally including one that has expired.
 func (e *episode) usedKeys() map[string][]string {
 	byPart, keys := map[string][]string{}, map[string][]string{}
 	for _, part := range used.Parts() {

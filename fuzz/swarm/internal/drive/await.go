@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// awaitEvery is the longest pause between the requests of [trace.Await], so that it sees a moment that is held for a tenth of a second.
+	// awaitEvery is the longest pause between the requests of [trace.Await], so that it sees a state that is held for a tenth of a second.
 	awaitEvery = 25 * time.Millisecond
 	// stalledWait limits that step while a node is frozen or down. What it waits for may need that node.
 	stalledWait = 100 * time.Millisecond

@@ -72,7 +72,7 @@ func (c *cluster) poll(within time.Duration, look func() (bool, error)) (done bo
 	return false, c.ctx.Err()
 }
 
-// form starts the nodes and makes a cluster of them. reference is the build of those that the set-up gives to it.
+// form starts the nodes and makes a cluster of them. reference is the build of the nodes in the set-up's Reference.
 func (c *cluster) form(reference *Server) error {
 	var t topology.Topology
 	for _, role := range c.setup.Nodes {
@@ -95,14 +95,14 @@ func (c *cluster) form(reference *Server) error {
 		failed, _ := errors.AsType[*topology.Error](err)
 		return violated(Converges, "the cluster does not form: "+cmp.Or(failed, &topology.Error{Cause: "a node fails"}).Cause, "%v", err)
 	}
-	// A new master refuses keys for two seconds, and this is cheaper to ask than all that settle does.
+	// A new master refuses keys for two seconds, and polling with GET is cheaper than settle.
 	if _, err := c.poll(c.patience, func() (bool, error) {
 		reply, err := c.nodes[0].do("GET", trace.Counter)
 		return !reply.IsError(), err
 	}); err != nil {
 		return err
 	}
-	// A replica gets its stream some time after it has loaded its data. It has once it shows this write.
+	// A replica starts to receive the replication stream some time after it has loaded its data. Replicating this write proves that it has started.
 	if _, err := c.nodes[0].ask(c.nodes[0].supported([]string{"FLUSHALL"})...); err != nil {
 		return err
 	}

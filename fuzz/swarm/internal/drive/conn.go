@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// manner says how a connection's replies relate to its requests. It only ever gets looser.
+// manner says how a connection's replies relate to its requests. A connection only moves to higher values.
 type manner int
 
 const (
@@ -64,7 +64,7 @@ type progress struct {
 	unblocked int
 	// ended is set once the reply to an end marker has come, and closed once nothing more can be read.
 	ended, closed bool
-	// dropped is set if the node has closed the connection before that reply. last is the request that it has answered last.
+	// dropped is set if the node has closed the connection before the reply to an end marker. last is the request that it has answered last.
 	dropped   bool
 	last      []string
 	violation *Violation
@@ -96,7 +96,8 @@ type conn struct {
 	answers  []Answer
 	// garbled is set once a malformed request has been sent.
 	garbled bool
-	// partial is the beginning of the next reply. ignores is set once the node has begun to send something else than RESP, as it may.
+	// partial is the beginning of the next reply. ignores is set once the node has begun to send non-RESP data, which is allowed on an unframed
+	// connection.
 	partial []byte
 	scanner resp.Scanner
 	ignores bool
@@ -104,10 +105,11 @@ type conn struct {
 
 const malformedReply = "a reply is not well formed"
 
-// endMarkers are the last requests of every connection. The second is refused by name in any state in which ECHO is not answered.
+// endMarkers are the last requests of every connection. The second is an unknown command, whose error quotes its name in any state in which ECHO is
+// not answered.
 var endMarkers = [][]string{{"ECHO", "end-of-trace"}, {"end-of-trace"}}
 
-// endReply is the answer to the first.
+// endReply is the answer to the first end marker.
 const endReply = "$12\r\nend-of-trace\r\n"
 
 // connect returns nil if the node does not listen.
@@ -162,7 +164,7 @@ func (c *conn) mannerAfter(args []string) manner {
 	return counted
 }
 
-// endsFraming reports whether a command turns replies off, or makes its connection that of another node.
+// endsFraming reports whether a command turns replies off, or turns its connection into a link between nodes.
 func endsFraming(name string, args []string) bool {
 	if len(args) > 0 && (name == "CLIENT" || name == "CLUSTER") {
 		name += " " + strings.ToUpper(args[0])
@@ -180,7 +182,7 @@ func MayBlock(c *cmdgen.Command) bool {
 	return c != nil && (c.Blocks || c.Name == "shutdown" || strings.HasPrefix(c.Name, "wait"))
 }
 
-// flush writes what is queued, except for some bytes at the end.
+// flush writes what is queued, except for the last keep bytes.
 func (c *conn) flush(keep int) {
 	c.socket.Send(c.unsent[:len(c.unsent)-keep])
 	c.unsent, c.drained = c.unsent[len(c.unsent)-keep:], false
@@ -204,7 +206,7 @@ func (c *conn) close() {
 	c.socket.Close()
 }
 
-// receive takes the bytes that have arrived, or nil if the node has closed the connection.
+// receive processes the bytes that have arrived. p is nil if the node has closed the connection.
 func (c *conn) receive(p []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -221,7 +223,7 @@ func (c *conn) receive(p []byte) {
 	}
 }
 
-// takeAll takes the complete replies, and returns the rest. c.mu is held.
+// takeAll consumes the complete replies, and returns the rest. c.mu is held.
 func (c *conn) takeAll(p []byte) []byte {
 	for {
 		n, err := c.scanner.Scan(p)

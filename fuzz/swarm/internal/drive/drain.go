@@ -47,10 +47,11 @@ func (r *run) drain() error {
 	return err
 }
 
-// writeWait is how long the last requests of a connection may take to reach its socket. That is full if the node does not read.
+// writeWait is how long the last requests of a connection may take to reach its socket. The socket buffer fills up if the node does not read.
 const writeWait = time.Second
 
-// disconnect closes a connection behind all that the trace has sent on it. No reply shows that for one such as a replica's.
+// disconnect closes a connection once everything that the trace sent on it has been written. On some connections, such as a replica's, no reply
+// confirms that.
 func (r *run) disconnect(c *conn) {
 	_, _ = r.poll(writeWait, func() (bool, error) { return c.socket.Flushed(), nil }) // it fails only if the run is given up
 	c.close()
@@ -100,7 +101,7 @@ func (r *run) awaitReplies() error {
 // notBlocked matches the line of CLIENT LIST for a client that waits for nothing.
 var notBlocked = lazyre.New(` flags=[^b ]+ .* omem=0 `)
 
-// awaitNext waits for one more reply. A client that the server itself takes for idle gets only a part of the patience.
+// awaitNext waits for one more reply. A client that the server itself reports as idle gets only a fraction of the timeout.
 func (r *run) awaitNext(c *conn) (overdue *Violation, _ error) {
 	const parts = 6
 	s, line, idle := c.state(), resp.Value{}, 0
@@ -216,7 +217,7 @@ func (n *node) isBlocked(id string) (bool, error) {
 	return err == nil && (!listed || mayWait), err
 }
 
-// restoreDirectives gives some of the directives that the trace has set the values that the nodes have started with.
+// restoreDirectives resets the chosen directives that the trace has set to their startup values.
 func (r *run) restoreDirectives(chosen func(name string) bool) error {
 	return r.each(func(n *node) error {
 		var commands [][]string

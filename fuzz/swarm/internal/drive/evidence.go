@@ -19,7 +19,7 @@ type Client struct {
 	ID string
 	// Answered is the last step that has its reply, and Waiting the first that has none.
 	Answered, Waiting int
-	// Replies has the short ones to the first steps of the trace.
+	// Replies holds the short replies to the first steps of the trace, by step.
 	Replies map[int][]byte
 	// Answers leaves out the commands that a transaction has only queued.
 	Answers []Answer

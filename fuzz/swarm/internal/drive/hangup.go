@@ -31,8 +31,8 @@ func (r *run) hungUp(c *conn) (*Violation, error) {
 	return violated(Replies, "a node closes a connection without a cause", "%s, after %d replies; the last was to %.40q", c.actor, s.answered, s.last), nil
 }
 
-// mayClose reports whether the trace allows a node to close a connection. The place of a command in the trace does not matter, because a
-// transaction, a pause or a blocked client may put it off.
+// mayClose reports whether the trace allows a node to close a connection. The place of a command in the trace does not matter, because a transaction,
+// a pause or a blocked client may delay it.
 func (r *run) mayClose(c *conn) bool {
 	if r.reshaped || c.killed || slices.ContainsFunc(r.setup.Start, func(d [2]string) bool { return disconnecting.MatchString(d[0]) }) {
 		return true

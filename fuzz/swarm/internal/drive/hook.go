@@ -15,7 +15,7 @@ import (
 // manager is what the hook of a cluster has been asked for.
 type manager struct {
 	hook topology.Hook
-	// wanted has a member for each node, in their order.
+	// wanted is the desired topology, with one member per node in the order of the nodes.
 	wanted topology.Topology
 	// update is nil while the nodes have that topology, and migration is nil unless one is under way.
 	update    *topologyUpdate
@@ -26,7 +26,7 @@ type manager struct {
 
 // topologyUpdate is a change that the hook has yet to apply.
 type topologyUpdate struct {
-	// failure is that of the last attempt, or nil.
+	// failure is the failure of the last attempt, or nil.
 	failure *Violation
 }
 
@@ -54,7 +54,7 @@ func (n *node) noteRestart() {
 	}
 }
 
-// manage waits for a migration, and has the hook apply what has changed. pending is its failure, which the trace may have caused for a while.
+// manage waits for a migration, and has the hook apply what has changed. pending is the hook's failure, which may be a temporary effect of the trace.
 func (c *cluster) manage() (pending *Violation, err error) {
 	if c.migration == nil && c.update == nil {
 		return nil, nil

@@ -23,7 +23,7 @@ import (
 // node is one server of a cluster.
 type node struct {
 	oracle.Node
-	// control takes the place of those methods of Node.
+	// control replaces Node's Kill, Restart, Pause and Resume.
 	control control
 	cluster *cluster
 	server  *Server
@@ -120,7 +120,7 @@ func (n *node) supported(commands ...[]string) [][]string {
 	return slices.DeleteFunc(commands, func(c []string) bool { return n.server.Catalog.Named(c) == nil })
 }
 
-// send takes the reply of a node that is busy for an error, and closes the connection after any.
+// send sends a pipeline on the admin connection. It returns a BUSY or LOADING reply as an error, and closes the connection whenever it returns one.
 func (n *node) send(commands [][]string) ([]resp.Value, error) {
 	n.admin.Timeout = n.cluster.patience
 	replies, err := n.admin.Pipeline(commands...)
@@ -188,7 +188,7 @@ func (n *node) info(sections ...string) (state.Info, error) {
 	return state.ParseInfo(replies...), err
 }
 
-// files returns those in the node's directory that match a pattern. There are none if that is not on this machine.
+// files returns the files in the node's directory that match a pattern. There are none if the directory is not on this machine.
 func (n *node) files(pattern string) (paths []string) {
 	if housed, ok := n.Node.(oracle.Housed); ok && housed.Dir() != "" {
 		paths, _ = filepath.Glob(filepath.Join(housed.Dir(), pattern)) // the patterns are constants
@@ -210,7 +210,7 @@ func (n *node) truncate(bytes int) error {
 	return os.Truncate(last, max(0, info.Size()-int64(bytes)))
 }
 
-// awaitChildren waits until the node saves nothing in the background. done is false if it still does after a time.
+// awaitChildren waits until the node saves nothing in the background. done is false if the wait times out.
 func (n *node) awaitChildren(within time.Duration) (info state.Info, done bool, err error) {
 	done, err = n.cluster.poll(within, func() (_ bool, err error) {
 		info, err = n.info("persistence")

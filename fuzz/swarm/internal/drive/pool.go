@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
-// A cluster serves maxUses traces, so that its history can be repeated dozens of times. It waits maxIdle for the next. No more than
-// maxWaiting wait.
+// A cluster serves at most maxUses traces, so that its history is short enough to rerun dozens of times. It stays idle for at most maxIdle, and the
+// pool keeps about maxWaiting idle clusters.
 const (
 	maxUses    = 16
 	maxIdle    = 8 * time.Second
@@ -27,16 +27,16 @@ const Queue = 4
 
 // demand counts the runs of one set-up.
 type demand struct {
-	// queued are those with [Options].Queued, of which served have their cluster. urgent are the others, until they have theirs.
+	// queued counts the runs with [Options].Queued, and served those of them that have a cluster. urgent counts the other runs that wait for one.
 	queued, served, urgent int
-	// forming counts the clusters that are on their way, and spent those that could not be used again.
+	// forming counts the clusters that are being formed, and spent those that could not be used again.
 	forming, spent int
 }
 
 // due returns how many queued runs may take a cluster now.
 func (d *demand) due() int { return max(0, (d.queued+Queue-1)/Queue-d.served) }
 
-// admitsQueued reports whether a queued run may take one of so many clusters.
+// admitsQueued reports whether a queued run may take one of the ready clusters.
 func (d *demand) admitsQueued(ready int) bool { return d.due() > 0 && ready > d.urgent }
 
 // Pool has the clusters of one build. It is safe for concurrent use.
@@ -62,7 +62,7 @@ type Pool struct {
 	err     error
 }
 
-// waiting is a cluster that nobody uses.
+// waiting is an idle cluster.
 type waiting struct {
 	*cluster
 	key   string
@@ -91,7 +91,7 @@ func (p *Pool) demandFor(key string) *demand {
 	return p.demands[key]
 }
 
-// order sees to it that n clusters are on their way. p.mu is held.
+// order starts forming clusters until n are being formed. p.mu is held.
 func (p *Pool) order(d *demand, setup trace.Setup, n int) {
 	for ; d.forming < n; d.forming++ {
 		p.background.Go(func() { p.form(d, setup) })
@@ -174,7 +174,7 @@ func (p *Pool) form(d *demand, setup trace.Setup) {
 	p.offer(c, err)
 }
 
-// offer adds a cluster to those that wait. p.mu is held.
+// offer adds a cluster to the idle list. p.mu is held.
 func (p *Pool) offer(c *cluster, err error) {
 	p.waiting = append(p.waiting, waiting{c, c.setup.String(), time.Now(), err})
 	p.notify()
@@ -232,7 +232,7 @@ func (p *Pool) Late() (late []*Result) {
 	return late
 }
 
-// Rest stops the clusters that wait or are on their way. No trace may be running.
+// Rest stops the clusters that are idle or being formed. No trace may be running.
 func (p *Pool) Rest() {
 	p.background.Wait()
 	p.mu.Lock()

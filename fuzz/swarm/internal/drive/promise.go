@@ -10,13 +10,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// promises says what the steps of a trace release a cluster from, and what they leave behind.
+// promises records which guarantees the steps of a trace waive, and what state they leave behind.
 type promises struct {
 	// reshaped is set if an operator may have broken the cluster. It then only has to survive and to answer.
 	reshaped bool
 	// mayLose is set if acknowledged writes may be lost.
 	mayLose bool
-	// killsMaster is set if they depend on what the master had written to its append-only file when it was killed.
+	// killsMaster is set if the master is killed. Acknowledged writes then survive only if they had reached its append-only file.
 	killsMaster bool
 	// mayExit is set if a node is asked to shut down, and migrates if one is asked to begin an atomic migration.
 	mayExit, migrates bool
@@ -24,7 +24,7 @@ type promises struct {
 	elects, reattaches bool
 	// keepsExpired is set if a node stops looking for expired keys.
 	keepsExpired bool
-	// directives are those that are set, and commands has the first word of each command, in upper case.
+	// directives lists the directives that the trace sets, and commands has the first word of each command, in upper case.
 	directives []string
 	commands   map[string]bool
 }
@@ -33,11 +33,11 @@ var (
 	// unsettling matches the directives under which nodes may fail over, lose each other, both serve a migrating slot, or let a
 	// replica differ from its master.
 	unsettling = lazyre.New(`node-timeout|pause-timeout|read-only|ignore-maxmemory|announce|sendbuf|allow-replica-migration|^debug|ping-interval`)
-	// formats matches those that decide how data is stored. They stay in force during the checks.
+	// formats matches the directives that decide how data is stored. They stay in force during the checks.
 	formats = lazyre.New(`^(append|aof-|lazyfree|stream-)|listpack|intset|compress|checksum|sparse|sanitize`)
 )
 
-// Unsettles reports whether a cluster only has to survive a directive's value.
+// Unsettles reports whether a directive's value may break the cluster, which then only has to survive.
 func Unsettles(name, value string) bool {
 	n, _ := strconv.ParseInt(value, 10, 64) // zero for a word
 	return unsettling.MatchString(name) || n >= 1<<31-1
@@ -72,7 +72,7 @@ func promisesOf(t *trace.Trace, catalog *cmdgen.Catalog) (p promises) {
 	return p
 }
 
-// KeepsWrites reports whether a cluster must keep the writes that it acknowledges during a trace, whatever its files have.
+// KeepsWrites reports whether a cluster must keep the writes that it acknowledges during a trace, regardless of persistence.
 func KeepsWrites(t *trace.Trace, catalog *cmdgen.Catalog) bool {
 	p := promisesOf(t, catalog)
 	return !p.reshaped && !p.mayLose && !p.killsMaster

@@ -22,10 +22,10 @@ func After(operation string, fromLog bool) Ability {
 	return Ability("the check after a " + operation)
 }
 
-// Can reports whether the probes have left an ability in.
+// Can reports whether an ability is available, that is, no probe has ruled it out.
 func (s *Server) Can(a Ability) bool { return s.Unable[a] == "" }
 
-// leavesOut reports whether a check is not made, and counts that.
+// leavesOut reports whether a check is skipped, and if so counts it as unavailable.
 func (r *run) leavesOut(a Ability) bool {
 	if r.server.Can(a) {
 		return false

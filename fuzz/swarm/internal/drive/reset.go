@@ -8,7 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 )
 
-// undo has the commands that take back what a command may have done.
+// undo maps a command to the commands that revert its possible effects.
 var undo = map[string][][]string{
 	"ACL": {
 		{"ACL", "SETUSER", "default", "reset", "on", "nopass", "~*", "&*", "+@all"}, {"ACL", "DELUSER", "u1", "u2", Replicator}, {"ACL", "LOG", "RESET"},
@@ -83,7 +83,7 @@ func (r *run) empty(n *node) error {
 	return err
 }
 
-// removeFiles leaves a node nothing of this trace to start from.
+// removeFiles makes sure that a restart cannot load this trace's data from the node's files.
 func (r *run) removeFiles(n *node) error {
 	if r.setup.AppendOnly() {
 		if _, _, err := n.awaitChildren(resetWithin); err != nil {

@@ -1,9 +1,10 @@
 // Package drive runs the traces of `slotdiff fuzz swarm` on clusters of real servers, and checks each cluster against itself.
 //
-// A run has four phases: the steps (steps.go), the end of every connection (drain.go), the checks of the quiet cluster (verify.go), and in
-// real time a reset, after which the cluster serves the next trace (pool.go). In virtual time each run has new servers (world.go).
-// What a cluster must still do follows from the steps alone (promise.go).
-// Who is to blame for a violation is left to triage.
+// A run has four phases: the steps (steps.go), the end of every connection (drain.go), the checks of the quiet cluster (verify.go), and in real time
+// a reset, after which the cluster serves the next trace (pool.go). In virtual time each run has new servers (world.go).
+//
+// Invariant: the guarantees that a cluster must keep are derived from the trace, not from the generator that drew it (promise.go). Who is to blame
+// for a violation is left to triage.
 package drive
 
 import (
@@ -51,13 +52,13 @@ type Violation struct {
 	Check Check
 	// Cause is the same whenever the check fails in this way, and Detail has the values.
 	Cause, Detail string
-	// Aspect is that in which two copies of the data differ. It is empty for other checks.
+	// Aspect is the property in which two copies of the data differ. It is empty for other checks.
 	Aspect string
-	// Step is that of the request whose answer differs. It is zero for other checks.
+	// Step is the step of the request whose answer differs. It is zero for other checks.
 	Step int
 	// Located is set if Cause names a place in the server's code. Otherwise different bugs may share it.
 	Located bool
-	// Waited is set if it takes the run's patience to see it.
+	// Waited is set if the violation is a timeout: it was detected by waiting for the run's patience.
 	Waited bool
 	// OfReference is set if a node of the reference's build has failed in a mixed cluster.
 	OfReference bool
@@ -101,10 +102,10 @@ type Result struct {
 	Violations        []*Violation
 	// Refusal is what the server or its hook has said to an operation that it would not begin.
 	Refusal string
-	// Replies counts those that clients have read, and Facts the checks that have passed or did not apply.
+	// Replies counts the replies that clients have read, and Facts the checks that have passed or did not apply.
 	Replies int
 	Facts   outcome.Tally
-	// Took is the time since the run has got its cluster, and Durations that of each step of its last episode. Both are by the servers' clock.
+	// Took is the time since the run got its cluster, and Durations the duration of each step of its last episode. Both are by the servers' clock.
 	Took      time.Duration
 	Durations []time.Duration
 	// Spent is set if the cluster could not be used again.
@@ -124,7 +125,8 @@ func (r *Result) Find(s failure.Signature) *Violation {
 	return nil
 }
 
-// CouldShow reports whether the run got far enough for a violation. A check that ends it does not keep the steps from crashing a node.
+// CouldShow reports whether the run got far enough for a violation. For a crash, it is enough that all steps ran, even if a non-fatal check then
+// ended the run.
 func (r *Result) CouldShow(v *Violation) bool {
 	if r.Complete || r.Find(v.Signature()) != nil {
 		return true
@@ -138,8 +140,7 @@ func (r *Result) add(v *Violation) {
 	}
 }
 
-// record takes the result of a check, which is nil if it has passed. Once the run is given up, its nodes are killed, and no check
-// means anything.
+// record records the result of a check, which is nil if it has passed. Once the run is canceled, its nodes are killed, and no check means anything.
 func (r *run) record(v *Violation) {
 	if r.ctx.Err() != nil || v != nil && r.leavesOut(v.Check.Ability()) {
 		return
@@ -154,17 +155,18 @@ const Patience = 9 * time.Second
 
 // Options say how a trace is run. In virtual time Spares and Limit do not apply, and Patience only limits a turn.
 type Options struct {
-	// Queued is set for a run that waits for its turn on a cluster, behind all that are not.
+	// Queued is set for a run that waits for its turn on a cluster, behind all runs without Queued.
 	Queued bool
-	// Fresh demands a cluster that runs no other trace. One of a sanitizer build is ended cleanly, so that its leaks are this trace's.
+	// Fresh demands a cluster that runs no other trace. A sanitizer build is then shut down cleanly, so that its leaks can be attributed to this
+	// trace.
 	Fresh bool
 	// Spares is how many more such clusters to have ready, because forming one takes seconds.
 	Spares int
 	// Patience replaces [Patience] unless it is zero. With less, a violation that is [Violation].Waited proves nothing.
 	Patience time.Duration
-	// Limit, unless it is zero, is the time after which the run is given up without an error.
+	// Limit, unless it is zero, is the time after which the run is abandoned without an error.
 	Limit time.Duration
-	// Only, if not empty, is the check in question. Once it has failed, the slow ones are left out.
+	// Only, if not empty, is the check whose failure is being reproduced. Once it has failed, the slow checks are skipped.
 	Only Check
 	// Transcribe asks for [Result].Transcript. Until, unless it is zero, then ends the run after that step.
 	Transcribe bool
@@ -183,7 +185,7 @@ type run struct {
 	// at is the number of the current step in the whole trace, and loading has the connections of [trace.Load].
 	at      int
 	loading []net.Conn
-	// conns are the open connections by their actors, and all has every one that there has been.
+	// conns are the open connections by their actors, and all also includes the closed ones.
 	conns map[string]*conn
 	all   []*conn
 	// lastReplies has a string for each operand of [trace.Reply].
@@ -196,8 +198,8 @@ type run struct {
 	layout *layout
 }
 
-// Run runs a trace. One that cannot run in virtual time gets a cluster of the pool, and the result's trace says so. The error is that of
-// ctx, or the harness's own.
+// Run runs a trace. A trace that cannot run in virtual time gets a cluster of the pool, and the result's trace says so. The error is ctx's error or a
+// failure of the harness.
 func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
 	takesTurns := p.Server.TakesTurns() && (t.Reference == nil || p.reference.TakesTurns())
 	if t.Virtual && takesTurns && !NeedsRealTime(t) {
@@ -233,7 +235,7 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 	return res, err
 }
 
-// conclude adds to a result what has ended its run, and returns the error that is not the servers'.
+// conclude records in res why its run ended. It returns err only if the servers are not to blame for it.
 func (c *cluster) conclude(res *Result, err error) error {
 	if declined, ok := errors.AsType[declinedError](err); ok {
 		res.Facts.Add(outcome.Unavailable, 1)

@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Server is a build with what it says about itself.
+// Server is a build, with its commands, its directives and its probed features.
 type Server struct {
 	Driver oracle.Driver
 	feature.Server
@@ -25,20 +25,20 @@ type Server struct {
 	// Hints has the words that HELP lists for each subcommand, and Modes a command for each state of a connection.
 	Hints map[string][]string
 	Modes [][]string
-	// Directives has every one that the server lists or hides.
+	// Directives has all of the server's directives, including hidden ones.
 	Directives map[string]Directive
 	// Unblocks is set by [Server.Prepare] if CLIENT UNBLOCK works, and ReadsInline if a request may be a line of text with quotes.
 	Unblocks, ReadsInline bool
 
 	// Unable says why an ability is left out. It must not change while traces run.
 	Unable map[Ability]string
-	// base has those of baseDirectives that it starts with.
+	// base is the subset of baseDirectives that the server accepts.
 	base [][2]string
-	// library is the one for virtual time. It is empty if the server does not take turns.
+	// library is the path of the preload library. It is empty if the server does not run in virtual time.
 	library string
 }
 
-// Description has the fields of a [Server] that it gives when it is asked.
+// Description has the fields of a [Server] that come from querying the server.
 type Description struct {
 	Driver     oracle.Driver
 	Catalog    *cmdgen.Catalog
@@ -55,7 +55,7 @@ func NewServer(d *Description) *Server {
 // Directive is a setting of a server.
 type Directive struct {
 	Default string
-	// Others are the other positions of a switch or a choice, and AtStart is set if CONFIG SET cannot change it.
+	// Others are the other values of a boolean or an enum, and AtStart is set if CONFIG SET cannot change it.
 	Others  []string
 	AtStart bool
 	// Bounds has the smallest and the largest number that it takes. It is nil if they are not known.
@@ -76,7 +76,8 @@ var baseDirectives = [][2]string{
 // Users is the content of [trace.ACLFile].
 const Users = "user default on nopass ~* &* +@all\nuser u1 on nopass ~* &* +@all\n"
 
-// Prepare tries what a young server may list and not have: the directives that every node starts with, CLIENT UNBLOCK, and inline requests.
+// Prepare probes the features that an incomplete server may list but not implement: the directives that every node starts with, CLIENT UNBLOCK, and
+// inline requests.
 func (s *Server) Prepare(ctx context.Context) {
 	if s.base = s.listed(baseDirectives); !s.StartsWith(ctx, s.base...) {
 		s.base = slices.DeleteFunc(s.base, func(d [2]string) bool { return !s.StartsWith(ctx, d) })
@@ -114,7 +115,7 @@ func readsInline(conn *client.Conn) bool {
 	return err == nil && string(reply.Str) == "a b c"
 }
 
-// nobody is the id of no client.
+// nobody is a client id that no connection has.
 const nobody = "999999999"
 
 // Standard returns the value that a directive has when a node of a set-up starts.
@@ -142,7 +143,7 @@ func (s *Server) listed(directives [][2]string) [][2]string {
 	})
 }
 
-// StartDirectives returns all that a node of a set-up starts with. Those that only another build has are left out.
+// StartDirectives returns the directives that a node of a set-up starts with. Those that only another build has are left out.
 func (s *Server) StartDirectives(setup *trace.Setup) [][2]string {
 	return slices.Concat(s.base, s.listed(setup.Start))
 }

@@ -13,7 +13,7 @@ import (
 type layout struct {
 	// owner serves the hot slot, home the first slot, and away the last. They are one node in a cluster of one shard.
 	owner, home, away *node
-	// shards are those of the set-up, and tops has the node that now serves each.
+	// shards are the set-up's shards, and tops has the master that now serves each.
 	shards []trace.Shard
 	tops   []*node
 	// masters has the master of each replica.
@@ -62,7 +62,7 @@ func (c *cluster) settle() (*layout, error) {
 	return l, err
 }
 
-// converge is settle with another limit. pending is what was still missing then.
+// converge is settle with a given timeout. pending is the condition that was still unmet when it expired.
 func (c *cluster) converge(within time.Duration) (l *layout, pending *Violation, err error) {
 	if err := c.each((*node).wake); err != nil {
 		return nil, nil, err
@@ -126,7 +126,7 @@ func (c *cluster) viewOf(n *node, text string, l *layout) []*node {
 	return owners
 }
 
-// lag returns the first replica that is not where its master is. A server that reports neither link nor offset has none.
+// lag returns a violation for the first replica that has not caught up with its master. A server that reports neither link nor offset never lags.
 func (c *cluster) lag(l *layout) (pending *Violation, err error) {
 	for _, n := range c.nodes {
 		if l.masters[n] == nil {

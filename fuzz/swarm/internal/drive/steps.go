@@ -189,7 +189,8 @@ func (r *run) connStep(c *conn, s *trace.Step) {
 	}
 }
 
-// A reply that takes longer than replyWait may be that of a blocked client. A node that reads nothing for deliveryWait may serve nobody.
+// A reply that takes longer than replyWait may mean that the client is blocked. A node that reads nothing for deliveryWait may not be serving any
+// client.
 const (
 	replyWait    = 2 * time.Millisecond
 	deliveryWait = 100 * time.Millisecond

@@ -51,7 +51,7 @@ func (c *conn) expect(q *request) {
 	c.expected = append(c.expected, a)
 }
 
-// transcribe takes nil for the end of the connection.
+// transcribe records a reply or a message. raw is nil if the node has closed the connection.
 func (c *conn) transcribe(raw []byte) {
 	if !c.run.transcribes() {
 		return
@@ -84,7 +84,8 @@ func (c *conn) transcribe(raw []byte) {
 	}
 }
 
-// isMessage also takes the confirmation of a subscription for one, because a request may have any number. The first settles that request.
+// isMessage reports whether raw is a message rather than a reply. Subscription confirmations count as messages, because one request may get any
+// number of them. The first confirmation removes that request from expected.
 func (c *conn) isMessage(raw []byte) bool {
 	const head = 64
 	if c.manner == counted && raw[0] != byte(resp.Push) {
@@ -114,7 +115,7 @@ func (c *conn) noteExecuted(exec answers.Answer, raw []byte) {
 	}
 }
 
-// note hides the node's directory, which is another in each run.
+// note adds an answer to the transcript. It masks the node's directory, which differs in each run.
 func (c *conn) note(a answers.Answer, raw []byte) {
 	a.At, a.Text = c.run.at, string(raw)
 	if housed, ok := c.node.Node.(oracle.Housed); ok {

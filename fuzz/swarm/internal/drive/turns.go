@@ -19,7 +19,7 @@ import (
 
 // This file finds out which servers and which traces can run in virtual time.
 
-// allocatorThread is the directive for jemalloc's background thread, which is started past the library.
+// allocatorThread is the directive for jemalloc's background thread, which bypasses the preload library.
 const allocatorThread = "jemalloc-bg-thread"
 
 // StartsThreads reports whether a directive's value gives a server threads that cannot take turns. I/O threads spin while they wait.
@@ -27,7 +27,7 @@ func StartsThreads(name, value string) bool {
 	return strings.EqualFold(name, "io-threads") && value != "1" || strings.EqualFold(name, allocatorThread) && value != "no"
 }
 
-// NeedsRealTime reports whether a trace has TLS, such threads, background load or earlier episodes.
+// NeedsRealTime reports whether a trace has TLS, threads that cannot take turns, background load or earlier episodes.
 func NeedsRealTime(t *trace.Trace) bool {
 	if t.TLS || slices.ContainsFunc(t.Start, func(d [2]string) bool { return StartsThreads(d[0], d[1]) }) {
 		return true
@@ -66,13 +66,14 @@ func (s *Server) EnableTurns(ctx context.Context) (err error) {
 	return nil
 }
 
-// DisableTurns takes [Server.EnableTurns] back.
+// DisableTurns undoes [Server.EnableTurns].
 func (s *Server) DisableTurns() { s.library = "" }
 
 //go:embed probe.trace
 var probeTrace string
 
-// Repeats runs a trace twice in virtual time, and says what is wrong with that. The library may be to blame, so the register gets no rows.
+// Repeats runs a trace twice in virtual time, and returns an error unless both runs complete with the same replies. The preload library may be to
+// blame, so failures are not entered in the register.
 func (s *Server) Repeats(ctx context.Context) error {
 	t, err := trace.Parse("probe.trace", probeTrace)
 	if err != nil {

@@ -45,7 +45,7 @@ func (r *run) verify() error {
 	return nil
 }
 
-// awaitElections lets a failover end that the last steps may have caused. A replica that has lost an election tries again after four node
+// awaitElections waits out any failover that the last steps may have caused. A replica that has lost an election tries again after four node
 // timeouts, and at least four seconds.
 func (r *run) awaitElections() {
 	if r.setup.FailsOver() {
@@ -56,7 +56,7 @@ func (r *run) awaitElections() {
 // twoTicks is how many milliseconds a server's timer needs to fire twice.
 const twoTicks = 220
 
-// verifySurvival gives the nodes' timers a turn, and asks each node for its view.
+// verifySurvival lets the nodes' timers fire, and asks each node for its view.
 func (r *run) verifySurvival() error {
 	r.spent = true
 	r.Facts.Add(outcome.NotPromised, len([]Check{Clients, Converges, Replicas, Placement, Durable}))
@@ -73,7 +73,7 @@ func (r *run) verifySurvival() error {
 var clientCounts = strings.Fields(`blocked_clients watching_clients pubsub_clients tracking_clients clients_in_timeout_table total_watched_keys
 	total_blocking_keys total_blocking_keys_on_nokey pubsub_channels pubsub_patterns pubsubshard_channels tracking_total_prefixes`)
 
-// lasting records the violation that look still returns after a time.
+// lasting polls look until it finds no violation or the time is up, and records the last result.
 func (r *run) lasting(within time.Duration, look func() (*Violation, error)) (v *Violation, err error) {
 	if _, err = r.poll(within, func() (_ bool, err error) {
 		v, err = look()
@@ -138,7 +138,7 @@ func (r *run) steadyFor() time.Duration {
 	return time.Millisecond
 }
 
-// steadyParts makes that three quarters of a second, which is several turns of a server's timer.
+// steadyParts makes steadyFor three quarters of a second, which is several ticks of a server's timer.
 const steadyParts = 12
 
 func (r *run) hasMovedSlot() bool {
@@ -284,7 +284,7 @@ func (r *run) checkCounter() error {
 	return err
 }
 
-// checkLeaks ends the nodes of a sanitizer build.
+// checkLeaks shuts down the nodes of a sanitizer build, and records the leaks that they report.
 func (r *run) checkLeaks() {
 	r.spent = true
 	for _, n := range r.nodes {

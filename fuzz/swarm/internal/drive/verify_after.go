@@ -54,10 +54,10 @@ func (r *run) checkAfter(operation string) error {
 	return r.checkData()
 }
 
-// errLeftOut says that an operation was not begun, which has been counted.
+// errLeftOut says that an operation was skipped. The skip has already been counted.
 var errLeftOut = errors.New("the check is left out")
 
-// load makes the owner read its data from a file, and says from which. That is empty if it could not.
+// load makes the owner read its data from a file. what describes the operation, and is empty if it could not be done.
 func (r *run) load(operation string) (what string, err error) {
 	n := r.layout.owner
 	info, idle, err := n.awaitChildren(r.patience)
@@ -106,7 +106,7 @@ func (r *run) load(operation string) (what string, err error) {
 	return "", v
 }
 
-// move migrates the hot slot, and says how. That is empty if the cluster cannot.
+// move migrates the hot slot. what names the method, and is empty if the cluster cannot migrate.
 func (r *run) move(operation string) (what string, err error) {
 	var refusal string
 	switch command, _ := r.server.Migration(""); {
@@ -125,7 +125,7 @@ func (r *run) move(operation string) (what string, err error) {
 	if refusal == "" || err != nil {
 		return what, err
 	}
-	if !strings.Contains(refusal, "replied with error: ERR") { // the trace may have taken the rights that a migration needs
+	if !strings.Contains(refusal, "replied with error: ERR") { // the trace may have revoked the permissions that a migration needs
 		r.Refusal = refusal
 		return "", errStaysOpen
 	}

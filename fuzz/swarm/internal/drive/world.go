@@ -18,7 +18,8 @@ type world interface {
 	open(c *conn) (socket, error)
 	// await waits until a client has no open request. It returns false if the limit comes first.
 	await(c *conn, limit time.Duration) bool
-	// deliver waits until the node has seen a client's step, which keeps the steps in order. answersNext says that the next reply shows that.
+	// deliver waits until the node has seen a client's step, which keeps the steps in order. answersNext is set if the connection's next reply proves
+	// the delivery.
 	deliver(r *run, c *conn, s *trace.Step, answersNext bool)
 }
 
@@ -35,7 +36,7 @@ type socket interface {
 	// Send writes bytes, and Flushed reports whether all have reached the kernel.
 	Send([]byte)
 	Flushed() bool
-	// Mute stops reading, or goes on with it.
+	// Mute stops or resumes reading.
 	Mute(on bool)
 	Close()
 }

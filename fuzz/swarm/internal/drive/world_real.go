@@ -41,7 +41,7 @@ func (realWorld) await(c *conn, limit time.Duration) bool {
 	return true
 }
 
-// fence names the connection of the fences. No file can have that name.
+// fence is the name of the connection that carries fence requests. No trace file can use that name.
 const fence = ""
 
 // deliver falls back on a fence: a reply on another connection shows that the node has read what was sent before.

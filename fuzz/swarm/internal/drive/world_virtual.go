@@ -41,7 +41,7 @@ func (w virtualWorld) deliver(_ *run, c *conn, s *trace.Step, _ bool) {
 	w.RunUntil(deliveryWait, func() bool { return !n.Busy() })
 }
 
-// A run in virtual time never waits, so more of them than processors would only slow down those in real time. A reduction is a long chain
+// A run in virtual time never waits, so more concurrent runs than processors would only slow down the runs in real time. A reduction is a long chain
 // of short reruns, which must not wait for episodes.
 var (
 	rerunSlots   = semaphore.NewWeighted(int64(resources.CPUs()))
@@ -53,7 +53,7 @@ func (s *Server) virtualConfig(ctx context.Context, seed uint64, patience time.D
 	return virtual.Config{Library: s.library, Seed: seed, TurnLimit: limit, ReadTimeout: Patience}
 }
 
-// runVirtual runs a trace on new servers in virtual time. The library may be why one stops answering, so real time decides on a hang.
+// runVirtual runs a trace on new servers in virtual time. The preload library may itself cause a hang, so a hang is rechecked in real time.
 func (p *Pool) runVirtual(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
 	res, err := runInWorld(ctx, p.Server, p.reference, t, o)
 	if !errors.Is(err, virtual.ErrStalled) && !res.hangs() {

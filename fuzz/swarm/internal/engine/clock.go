@@ -21,7 +21,8 @@ func ProbeClock(ctx context.Context, s *drive.Server) error {
 	return s.Repeats(ctx)
 }
 
-// chooseClocks lets both builds take turns, or neither. If the user or a saved trace asks for that, they need not repeat exactly.
+// chooseClocks enables virtual time for both builds or for neither. If the user or a saved trace asks for virtual time, the check that runs repeat
+// exactly is skipped.
 func (e *Engine) chooseClocks(ctx context.Context) (draw.Clocks, error) {
 	choice := clock.Chosen(ctx)
 	if choice == clock.Real {

@@ -48,8 +48,8 @@ func (e *Engine) runReference(ctx context.Context, target *drive.Result, o drive
 	return e.run(ctx, e.reference, t, o)
 }
 
-// counterpart returns the reference's violation that makes the target's inherited, or nil: a crash at the same step, whatever each build
-// calls it, or a check that has failed on the same values. reference may be nil.
+// counterpart returns the reference's violation that makes the target's inherited, or nil: a crash at the same step, even with another signature, or
+// a check that has failed on the same values. reference may be nil.
 func counterpart(target sighting, reference *drive.Result) *drive.Violation {
 	if reference == nil || !reference.Trace.Virtual || target.Transcript.Reached != reference.Transcript.Reached {
 		return nil
@@ -107,7 +107,7 @@ func (e *Engine) runBoth(ctx context.Context, t *trace.Trace) (*comparison, erro
 	return c, errors.Join(errs[:]...)
 }
 
-// gains is what only the target's tables have. Cases report that, and the reference has no answer to compare.
+// gains lists the commands and directives that only the target has. Cases report them, and the reference has no answers to compare.
 type gains struct {
 	addition.Names
 	// features also has the new options of old commands.
@@ -136,7 +136,7 @@ func gainsOf(target, reference *drive.Server) (g gains) {
 	return g
 }
 
-// inCommon returns a trace without what the target has gained. It is t itself if that has none of it.
+// inCommon returns a trace without what the target has gained. It is t itself if t uses none of the gains.
 func (e *Engine) inCommon(t *trace.Trace) *trace.Trace {
 	if e.gains.features == nil {
 		return t

@@ -39,8 +39,8 @@ func (c *comparison) Rerun(ctx context.Context, side answers.Side, reseed, until
 	return &res.Transcript, err
 }
 
-// reseeded returns a trace with another seed, which also raises its limit on the memory of clients. That stands for clients of another size,
-// which no library can give a server whose allocator is linked in.
+// reseeded returns a trace with another seed, and with maxmemory-clients raised by a random amount. That simulates clients of another size, which a
+// preload library cannot produce if the allocator is statically linked.
 func reseeded(t *trace.Trace, by int) *trace.Trace {
 	const most = 256 << 10 // twice the least limit that Redis enforces
 	t = t.InVirtualTime(t.Seed + uint64(by))
@@ -53,7 +53,7 @@ func reseeded(t *trace.Trace, by int) *trace.Trace {
 	return t.With(steps)
 }
 
-// clientLimitOf returns zero unless a step sets that limit to a size that clients can reach.
+// clientLimitOf returns the value to which a step sets maxmemory-clients, or zero if it sets no limit that clients can reach.
 func clientLimitOf(s trace.Step) int64 {
 	if !s.Is("CONFIG", "SET", "maxmemory-clients") || len(s.Args) != 4 {
 		return 0
@@ -76,8 +76,8 @@ func (c *comparison) Without(ctx context.Context, steps []int, features []string
 	return c.engine.runBoth(ctx, c.engine.traits.without(t, features...))
 }
 
-// A reduction is bounded by counts, so that its result does not depend on the machine. Its candidates may have mostSteps in all, and the
-// start of a cluster costs about as much as stepsPerTry. Most need a third of that.
+// A reduction is bounded by counts, so that its result does not depend on the machine. Its candidates may have mostSteps in all, and the start of a
+// cluster costs about as much as stepsPerTry. Most reductions need a third of mostSteps.
 const mostSteps, stepsPerTry = 60000, 200
 
 func (c *comparison) Shrink(ctx context.Context, sought answers.Difference, keeps func(answers.Input, answers.Difference) bool) (
@@ -113,8 +113,8 @@ func violationOf(d answers.Difference) *drive.Violation {
 	return &drive.Violation{Check: drive.Answers, Cause: d.Symptom.String(), Detail: fmt.Sprintf("%s %q", d.Place.Actor, d.Place.Key), Step: d.Place.Step}
 }
 
-// Trigger leaves out the commands on keys, which mostly make the data. If no reply shows the difference, it begins with the last step of
-// any kind. Otherwise it begins with the first condition, which is usually a directive or a mode.
+// Trigger leaves out the commands on keys, which mostly create the data. If no reply shows the difference, the list begins with the last step of any
+// kind. Otherwise it begins with the first condition, which is usually a directive or a mode.
 func (c *comparison) Trigger(d answers.Difference) (features []string) {
 	ts, last := c.engine.traits, ""
 	for i := range c.trace.Steps {

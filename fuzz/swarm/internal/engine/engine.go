@@ -1,7 +1,7 @@
 // Package engine runs the episodes of the swarm, and gives triage the means to look into what they find.
 //
-// Invariant: it only runs, shrinks and describes traces. Triage decides how often, and who is to blame. For a broken check that is
-// input.go, finding.go and shrink.go, and for a changed answer comparison.go.
+// Invariant: it only runs, shrinks and describes traces. Triage decides how often, and who is to blame. input.go, finding.go and shrink.go handle
+// failed checks, and comparison.go handles changed answers.
 package engine
 
 import (
@@ -30,7 +30,7 @@ type Options struct {
 	Target, Reference *drive.Server
 	// Trace, if not nil, is run in every episode, and is not reduced.
 	Trace *trace.Trace
-	// Seeded makes each trace follow from its seed alone, and AllowedFields are new ones that may differ.
+	// Seeded makes each trace follow from its seed alone, and AllowedFields are new fields that may differ.
 	Seeded        bool
 	AllowedFields []string
 }
@@ -52,7 +52,7 @@ type Engine struct {
 	Favored []string
 	// Parallel is how many traces of episodes run at once. More episodes wait for their clusters.
 	Parallel int
-	// SharesMachine is set if other work keeps the processors busy. Wide rounds of reruns then save no time.
+	// SharesMachine is set if other work keeps the processors busy. Many concurrent reruns then save no time.
 	SharesMachine bool
 
 	opts Options
@@ -95,7 +95,7 @@ func (e *Engine) Scope() (leftOut, favored []string) { return e.LeftOut, e.Favor
 // Name implements [campaign.Engine].
 func (*Engine) Name() string { return "swarm" }
 
-// TrialTime is what a campaign of two builds keeps free at its end: enough for a violation that returns in none of its reruns.
+// TrialTime is the time that a campaign of two builds reserves at its end: enough for all reruns of a violation that never reproduces.
 func (*Engine) TrialTime() time.Duration { return 30 * time.Second }
 
 // Period implements [campaign.Rotating].
@@ -205,7 +205,7 @@ func (e *Engine) run(ctx context.Context, build runner, t *trace.Trace, o drive.
 	res, err := build.Run(ctx, e.spelledFor(build, t), o)
 	for _, v := range res.Violations {
 		switch {
-		case v.Waited && o.Patience != 0: // it proves nothing
+		case v.Waited && o.Patience != 0: // a timeout under a shortened patience proves nothing
 		case v.OfReference || build == e.reference:
 			e.register.Reference.Add(ctx, v.Signature(), v.Detail)
 		default:

@@ -41,7 +41,7 @@ func (f finding) asCase(ctx context.Context, p subject.Proof) []byte {
 	return scenario.Format(c)
 }
 
-// shows reports whether the first fault in a run of a case is a violation.
+// shows reports whether the first fault in a run of a case is the violation v.
 func shows(res *verdict.Result, v *drive.Violation) bool {
 	for _, st := range res.Steps {
 		if st.Target != nil && st.Target.Fault != nil {
@@ -58,16 +58,16 @@ type exporter struct {
 	*trace.Trace
 	server *drive.Server
 	text   strings.Builder
-	// calls are those of each connection's next script. A connection in unread may be blocked, so its replies are not waited for.
+	// calls holds the commands of each connection's next script. A connection in unread may be blocked, so its replies are not waited for.
 	calls  map[string][][]string
 	unread map[string]bool
 	// stalled has the nodes that may not answer.
 	stalled map[trace.Role]bool
-	// impossible is set if the trace has something that a case cannot say.
+	// impossible is set if the trace has something that a case cannot express.
 	impossible bool
 }
 
-// export returns nil if no case can have the trace's steps or its check.
+// export converts a trace to a case. It returns nil if a case cannot express the steps or the check.
 func export(t *trace.Trace, v *drive.Violation, s *drive.Server) *scenario.Case {
 	if !t.IsPlain() || t.FailsOver() || !v.Fatal() && v.Aspect == "" {
 		return nil

@@ -30,12 +30,12 @@ func newTraits(catalog *cmdgen.Catalog) *traits {
 	return ts
 }
 
-// class is a set of commands of which any will do for some bugs. A reduction tries its plainest member in the place of each other one, so
-// that all ways to such a bug end in one reproducer.
+// class is a set of commands that are interchangeable for some bugs. A reduction tries to replace each member with the simplest one, so that all ways
+// to trigger such a bug reduce to one reproducer.
 type class struct {
 	// feature is empty for a class that is too wide to be left out.
 	feature string
-	// plainest returns the member that stands for a command, or nil if that is none. c is nil for an unknown command.
+	// plainest returns the simplest member to substitute for a command, or nil if the command is not in the class. c is nil for an unknown command.
 	plainest func(args []string, c *cmdgen.Command) []string
 }
 
@@ -112,7 +112,7 @@ func (ts *traits) withClasses(s *trace.Step) []string {
 	return features
 }
 
-// featuresOf returns those of a step, the most general first.
+// featuresOf returns the features of a step, the most general first.
 func (ts *traits) featuresOf(s *trace.Step) (features []string) {
 	switch {
 	case slices.Contains([]trace.Verb{trace.Sleep, trace.Sync, trace.Await, trace.Resume, trace.Restart, trace.Reset}, s.Verb) || s.Is("PING"):
@@ -192,7 +192,7 @@ func setupFeatures(s *trace.Setup) (features []string) {
 	return features
 }
 
-// features returns those of a trace.
+// features returns the set of features of a trace.
 func (ts *traits) features(t *trace.Trace) map[string]bool {
 	set := map[string]bool{}
 	for _, f := range setupFeatures(&t.Setup) {

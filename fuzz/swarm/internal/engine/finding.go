@@ -19,7 +19,7 @@ import (
 // TraceFile is the name of a finding's trace.
 const TraceFile = "repro" + trace.Ext
 
-// sighting is a run of a trace. Violation is the one in question, and nil if the run has not shown it.
+// sighting is a run of a trace. Violation is the violation being sought, and nil if the run has not shown it.
 type sighting struct {
 	*drive.Result
 	*drive.Violation
@@ -107,8 +107,8 @@ func (f finding) Files(ctx context.Context, p subject.Proof) (files []evidence.F
 	return files
 }
 
-// Alternatives has the trace with I/O threads that need no load to wake them, and then behind the earlier episodes of its cluster. A
-// cluster keeps something of those, such as a rewritten append-only file.
+// Alternatives returns up to two variants: the trace with I/O threads forced awake, and the trace preceded by the earlier episodes of its cluster. A
+// cluster keeps some state from those episodes, such as a rewritten append-only file.
 func (f finding) Alternatives() (others []*subject.Failure) {
 	traces := []*trace.Trace{f.engine.withAwakeThreads(f.Trace)}
 	if len(f.History) > 0 {
@@ -124,7 +124,7 @@ func (f finding) Alternatives() (others []*subject.Failure) {
 	return others
 }
 
-// Suspects includes the last request of a client that gets no reply, because the client may be stuck behind that.
+// Suspects includes the last answered request of a client that gets no reply, because the client may be stuck because of it.
 func (f finding) Suspects() (features []string) {
 	if f.Complete {
 		return nil

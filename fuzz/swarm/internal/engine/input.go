@@ -24,7 +24,8 @@ import (
 const (
 	// firstRound is how many reruns triage begins with.
 	firstRound = triage.DefaultTimes
-	// widestRound gets a violation that never returns through its 24 reruns in two more rounds. Each waits two seconds for its clusters.
+	// widestRound is the most concurrent reruns. With it, a violation that never reproduces completes its 24 reruns in two more rounds. Each round
+	// waits two seconds for its clusters.
 	widestRound = 11
 )
 

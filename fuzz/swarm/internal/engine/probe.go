@@ -90,8 +90,8 @@ func newEngine(env campaign.Env, opts Options, target runner) *Engine {
 	return e
 }
 
-// probeStarts offers what is chosen when a node starts, and returns the rest. What only the target of two builds refuses is in the
-// register, and so becomes a finding.
+// probeStarts adds the startup options that the target accepts to offer, and returns the refused ones. An option that only the target of two builds
+// refuses is in the register, and so becomes a finding.
 func (e *Engine) probeStarts(ctx context.Context, offer *draw.Offer) (refused []string) {
 	for _, directives := range draw.Starts(offer.Target) {
 		if offer.Target.StartsWith(ctx, directives...) {
@@ -113,7 +113,7 @@ func (e *Engine) probeStarts(ctx context.Context, offer *draw.Offer) (refused []
 	return refused
 }
 
-// whyNoTLS is empty for a server that has TLS, and for none.
+// whyNoTLS says why a server cannot use TLS. It is empty if the server can, or if s is nil.
 func whyNoTLS(ctx context.Context, s *drive.Server) string {
 	switch {
 	case s == nil:

@@ -24,7 +24,7 @@ type quiet struct {
 	err     error
 }
 
-// decider returns the build on which quiet traces run. Of two builds it is the reference, so that the target cannot narrow a campaign.
+// decider returns the build on which quiet traces run. With two builds it is the reference, so that the target cannot narrow a campaign.
 func (e *Engine) decider() (*drive.Server, runner) {
 	if e.env.OnlyNew {
 		return e.opts.Reference, e.reference
@@ -32,7 +32,7 @@ func (e *Engine) decider() (*drive.Server, runner) {
 	return e.opts.Target, e.target
 }
 
-// quietWith returns a quiet trace that ends with some steps. The target's has no data, so that an error can only be a refusal.
+// quietWith returns a quiet trace that ends with some steps. A trace for the target writes no data, so that an error can only be a refusal.
 func (e *Engine) quietWith(a drive.Ability, setup trace.Setup, steps ...trace.Step) *quiet {
 	if e.env.OnlyNew {
 		write := trace.Step{Node: trace.Master, Conn: "c1", Verb: trace.Do, Args: []string{"INCR", trace.Counter}}
@@ -81,7 +81,7 @@ func (e *Engine) probeReload(ctx context.Context, t *trace.Trace) {
 // tooSlow is why a quiet trace has no result. It takes half a minute to see that a replica never synchronizes, which a short campaign lacks.
 const tooSlow = "a quiet cluster of the reference was not ready in time; a longer --max-time waits for it"
 
-// runQuiet runs quiet traces, and leaves out on both builds what has not passed.
+// runQuiet runs quiet traces, and disables on both builds the abilities that did not pass.
 func (e *Engine) runQuiet(ctx context.Context, all ...*quiet) {
 	_, pool := e.decider()
 	var wg sync.WaitGroup
@@ -121,13 +121,14 @@ func (e *Engine) runQuiet(ctx context.Context, all ...*quiet) {
 	}
 }
 
-// rulesOut reports whether a violation shows that an operation or a check cannot be used. No cluster is released from running and converging.
+// rulesOut reports whether a violation shows that an operation or a check cannot be used. The checks that a cluster runs and converges are never
+// disabled.
 func (q *quiet) rulesOut(v *drive.Violation) bool {
 	fatal := v.Fatal() || v.Check == drive.Converges
 	return v.Check != drive.Logged && (q.ability != "" || !fatal)
 }
 
-// unformed says why the trace has had no cluster, or returns nil.
+// unformed says why the trace's cluster did not form, or returns nil.
 func (q *quiet) unformed() error {
 	if at := slices.IndexFunc(q.result.Violations, func(v *drive.Violation) bool { return v.Check == drive.Converges }); at >= 0 {
 		return errors.New(q.result.Violations[at].Cause)

@@ -25,27 +25,27 @@ type reducer struct {
 	runCandidate func(*trace.Trace, drive.Options) sighting
 	// ctx ends the reduction.
 	ctx context.Context
-	// best is the last run that has shown it, and earlier are those before.
+	// best is the latest run that reproduced the violation, and earlier holds the previous such runs.
 	best    sighting
 	earlier []sighting
 	tries   int
 	// chances is how often a candidate is run before it counts as passing.
 	chances int
-	// passed has the names of those candidates.
+	// passed has the names of the candidates that have passed.
 	passed sync.Map
 	// missed is set once a candidate has failed in one run and passed in the next.
 	missed atomic.Bool
-	// careful is set if the reduction began with a short trace. An earlier one may have stopped there because a used cluster misled it.
+	// careful is set if the reduction began with a short trace. An earlier reduction may have stopped there because a reused cluster misled it.
 	careful bool
 }
 
-// hastyPatience is that of a reduction's runs. The result is confirmed with the usual one.
+// hastyPatience is the timeout for a reduction's runs. The result is confirmed with [drive.Patience].
 const hastyPatience = 1500 * time.Millisecond
 
-// maxChances bounds the runs of a candidate for a violation that does not always come.
+// maxChances bounds the runs of a candidate for a violation that does not always reproduce.
 const maxChances = 4
 
-// reduce returns ever smaller runs with a violation, from the first to the smallest.
+// reduce returns successively smaller runs with a violation, from the first to the smallest.
 func (e *Engine) reduce(ctx context.Context, first sighting, p subject.Proof, run func(*trace.Trace, drive.Options) sighting) (runs []sighting, tries int) {
 	r := &reducer{Engine: e, runCandidate: run, ctx: ctx, best: first, chances: 1, careful: len(first.Trace.Steps) <= 2*fewCommands}
 	if p.Hits < p.Runs {
@@ -93,8 +93,8 @@ func isSlow(s trace.Step) bool {
 	return s.Is("SHUTDOWN") || s.Is("CLUSTER", "FAILOVER")
 }
 
-// try runs candidates at once, and takes the first that shows the violation. It returns the indexes of all that do. In virtual time no
-// run waits, so they run in turn, up to the first.
+// try runs candidates concurrently, and takes the first that shows the violation. It returns the indexes of all that do. In virtual time no run
+// waits, so they run sequentially, up to the first hit.
 func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 	if r.ctx.Err() != nil {
 		return nil
@@ -124,7 +124,7 @@ func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 	return hits
 }
 
-// attempt runs a candidate. In real time a short one must fail twice, or luck could take away the step that puts others in order.
+// attempt runs a candidate. In real time a short one must fail twice, or a lucky run could remove the step that orders the others.
 func (r *reducer) attempt(t *trace.Trace, o drive.Options) sighting {
 	if _, passed := r.passed.Load(nameOf(t)); passed {
 		return sighting{}
@@ -152,7 +152,7 @@ func (r *reducer) seek(t *trace.Trace, o drive.Options) (s sighting) {
 // spares is how many clusters to keep ready. A violation that ends a run also ends its cluster.
 func (r *reducer) spares() int {
 	if r.best.Spent || r.needsFresh() {
-		return 2 * firstRound // those that are left over serve the proof
+		return 2 * firstRound // leftover clusters are used to confirm the result
 	}
 	return 0
 }
@@ -191,7 +191,7 @@ func (r *reducer) dropFrom(n int, without func(gone map[int]bool) *trace.Trace) 
 
 func (r *reducer) needsFresh() bool { return needsFresh(r.trace(), r.best.Signature()) }
 
-// needsFresh reports whether a used cluster would show a violation for another reason than the trace.
+// needsFresh reports whether a reused cluster could show the violation for a reason other than the trace.
 func needsFresh(t *trace.Trace, s failure.Signature) bool { return s.Leaks() || hasHistory(t) }
 
 func hasHistory(t *trace.Trace) bool { return len(t.Episodes()) > 1 }
@@ -208,7 +208,7 @@ func (r *reducer) dropEpisodes() {
 	})
 }
 
-// dropSetup tries fewer nodes, and none of what they start with.
+// dropSetup tries fewer nodes, and no startup options.
 func (r *reducer) dropSetup() {
 	t := r.trace()
 	features := setupFeatures(&t.Setup)
@@ -330,7 +330,7 @@ func (r *reducer) dropSteps() {
 // manySteps is the length above which a trace is cut in large parts.
 const manySteps = 48
 
-// dropParts tries without each eighth of a long trace, for as long as that gains something. It keeps what prepares the nodes.
+// dropParts tries without each eighth of a long trace, for as long as the trace shrinks. It keeps the steps that prepare the nodes.
 func (r *reducer) dropParts() {
 	const parts = 8
 	for length := math.MaxInt; len(r.trace().Steps) > manySteps && len(r.trace().Steps) < length; {

@@ -43,7 +43,7 @@ var (
 	actorName = lazyre.New(`^\w+/\w+`)
 )
 
-// isFrame reports whether a step is about the circumstances of all others.
+// isFrame reports whether a step sets the conditions for all other steps: load, a reset, or waking the I/O threads.
 func isFrame(s *trace.Step) bool {
 	return s.Verb == trace.Load || s.Verb == trace.Reset || wakesThreads(*s)
 }
@@ -51,7 +51,7 @@ func isFrame(s *trace.Step) bool {
 // recentSteps is how far before a crash its cause is looked for first.
 const recentSteps = 30
 
-// followEvidence tries ever larger parts of the trace around what the violation names, until one is enough.
+// followEvidence tries successively larger parts of the trace around what the violation names, until one is enough.
 func (r *reducer) followEvidence() {
 	t := r.trace()
 	lo, hi := r.failingSpan()
@@ -81,7 +81,7 @@ func (r *reducer) followEvidence() {
 	)
 }
 
-// widen tries the steps before end that the first choice takes, then those of the first two, and so on.
+// widen tries the steps before end that the first choice selects, then those of the first two, and so on.
 func (r *reducer) widen(end int, choices ...func(step int) bool) {
 	const atOnce = 3
 	t, kept := r.trace(), map[int]bool{}

@@ -24,7 +24,7 @@ func paced(t *trace.Trace) *trace.Trace {
 	return t.With(steps)
 }
 
-// paceIfFlaky paces a trace whose violation does not always come.
+// paceIfFlaky paces a trace whose violation does not always reproduce.
 func (r *reducer) paceIfFlaky() {
 	if r.chances > 1 || r.missed.Load() {
 		r.pace()
@@ -39,7 +39,7 @@ func (r *reducer) replaceBySleep() {
 	}
 }
 
-// pace goes on with pauses between the steps if the violation then comes every time. It drops what it can, and adds up the pauses that are left.
+// pace keeps pauses between the steps if the violation then reproduces every time. It drops what it can, and merges the pauses that are left.
 func (r *reducer) pace() {
 	const most = 200
 	if len(r.trace().Steps) > most {
@@ -64,7 +64,7 @@ func (r *reducer) pace() {
 	})
 }
 
-// joinSleeps makes one of the pauses in a row. Many of them stop at two ticks of a server's timer.
+// joinSleeps merges consecutive sleeps. The sum is capped at two ticks of a server's timer, unless a single sleep is longer.
 func joinSleeps(t *trace.Trace) *trace.Trace {
 	const enough = 200
 	var steps []trace.Step
@@ -211,7 +211,7 @@ func (r *reducer) mayUse(args []string) bool {
 // awakeThreads is the directive with which a server uses its I/O threads under any load.
 const awakeThreads = "io-threads-always-active"
 
-// withAwakeThreads returns a trace that sets it first. It is nil if that would change nothing.
+// withAwakeThreads returns a trace that first wakes the I/O threads. It is nil if that would change nothing.
 func (e *Engine) withAwakeThreads(t *trace.Trace) *trace.Trace {
 	wake := trace.Step{Node: trace.All, Conn: "op", Verb: trace.Do, Args: wakeCommandOf(e.opts.Target)}
 	isAwake := len(t.Steps) > 0 && wakesThreads(t.Steps[0])
@@ -230,7 +230,7 @@ func (r *reducer) wakeThreads() {
 // loadTime is how long a node is loaded before the other steps. Servers average their load over a second or two.
 const loadTime = time.Second
 
-// replaceByLoad is for a trace of which no large part can go. Most of its steps may only keep a node busy, which one step can do.
+// replaceByLoad is for a trace from which no large part can be removed. Most of its steps may only keep a node busy, which one step can do.
 func (r *reducer) replaceByLoad() {
 	load := trace.Step{Node: trace.Master, Verb: trace.Load, N: int(loadTime.Milliseconds())}
 	if failing := r.failingSteps(); failing != nil {

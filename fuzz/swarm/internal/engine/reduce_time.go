@@ -28,7 +28,7 @@ func (r *reducer) dropUnreached() {
 
 func isSleep(s trace.Step) bool { return s.Verb == trace.Sleep }
 
-// appendSleep joins sleeps in a row.
+// appendSleep appends a sleep, merging it with a directly preceding one if possible.
 func appendSleep(steps []trace.Step, ms int) []trace.Step {
 	switch last := len(steps) - 1; {
 	case ms == 0:

@@ -16,7 +16,7 @@ import (
 // Invariant: an episode follows from the gate's seed and its own number, whichever shard runs it, and mismatches reach triage in that order.
 type Series struct {
 	*Engine
-	// gate ends when the gate is stopped. Triage then cuts its work short, which finishes no episode.
+	// gate ends when the gate is stopped. Triage then cuts its work short, and the affected episodes do not count as finished.
 	gate        context.Context
 	seed, first uint64
 
@@ -24,15 +24,15 @@ type Series struct {
 	episodes map[uint64]*progress
 }
 
-// progress is that of one episode.
+// progress tracks one episode.
 type progress struct {
 	// examined is closed once triage has finished with the mismatches up to this episode.
 	examined chan struct{}
-	// open counts its run and its candidates until each has finished.
+	// open counts the episode's unfinished work: its run and its candidates.
 	open atomic.Int32
 }
 
-// Series returns the episodes of a seed from the one with the number first.
+// Series returns the episodes of a seed starting with episode number first.
 func (e *Engine) Series(gate context.Context, seed, first uint64) *Series {
 	s := &Series{Engine: e, gate: gate, seed: seed, first: first, episodes: map[uint64]*progress{}}
 	close(s.progressOf(first - 1).examined)
@@ -61,7 +61,7 @@ func (s *Series) Next() uint64 {
 	return n
 }
 
-// seedOf counts up in its remainder, as [campaign.Rotating] demands.
+// seedOf returns the seed of episode n. Its remainder modulo [draw.Period] counts up with n, as [campaign.Rotating] requires.
 func (s *Series) seedOf(n uint64) uint64 {
 	seed := campaign.EpisodeSeed(s.seed, n)
 	return seed - seed%draw.Period + (s.seed+n)%draw.Period

@@ -14,13 +14,13 @@ import (
 
 // This file connects the reducer with triage.
 
-// fewCommands is the length at which a trace says what triggers its violation, even if its reduction was cut short.
+// fewCommands is the length up to which a trace identifies its violation's trigger, even if its reduction was cut short.
 const fewCommands = subject.FewSteps
 
 // shrinker runs the candidates of one reduction.
 type shrinker struct {
 	*Engine
-	// stray gets the other crashes that they meet.
+	// stray receives unrelated crashes that the candidates cause.
 	stray func(*subject.Failure)
 	// err is the first error of the harness.
 	err atomic.Pointer[error]
@@ -52,8 +52,8 @@ func (s *shrinker) onTarget(ctx context.Context, t *trace.Trace, o drive.Options
 	return sighting{res, res.Find(wanted)}
 }
 
-// withAnyWrite finds out whether plain writes of two types spoil a copy of the data just as the commands of a reduced trace do. It then
-// returns the run with SET, so that all ways to such a bug have one trigger. The reducer cannot get there, because the symptom names the type.
+// withAnyWrite finds out whether plain writes of two types corrupt a copy of the data just as the commands of a reduced trace do. It then returns the
+// run with SET, so that all reproducers of such a bug have one trigger. The reducer cannot get there, because the symptom names the type.
 func (s *shrinker) withAnyWrite(ctx context.Context, seen sighting) (plain sighting) {
 	if !isWrongData(seen.Signature()) || s.traits.triggerOf(seen.Trace).access == "" {
 		return sighting{}

@@ -13,7 +13,7 @@ var wakeThreads = [][]string{
 	{"CONFIG", "SET", "events-per-io-thread", "0"},
 }
 
-// wakeCommandOf returns nil for a server that has none.
+// wakeCommandOf returns nil for a server that has no command to wake its I/O threads.
 func wakeCommandOf(s *drive.Server) []string {
 	for _, command := range wakeThreads {
 		if _, listed := s.Directives[command[2]]; listed {

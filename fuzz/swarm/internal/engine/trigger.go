@@ -12,9 +12,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
 
-// trigger is the features of a small trace, apart from the commands that only make its data, which others could make too.
+// trigger is the features of a small trace, apart from the commands that only create its data, which other commands could do too.
 type trigger struct {
-	// setting has those of the set-up and the final checks.
+	// setting has the features of the set-up and the final checks.
 	setting []string
 	// conditions are the directives, events and commands without keys. general has the same without the options of those commands.
 	conditions, general []string
@@ -104,7 +104,7 @@ func (tr *trigger) own() []string {
 	return tr.setting
 }
 
-// needs returns what a failure depends on if it is the bug with this trigger and a signature. alike is false for unrelated symptoms.
+// needs returns the features that a found failure must depend on to be the known bug with this trigger. alike is false for unrelated symptoms.
 func (tr *trigger) needs(known, found failure.Signature) (features []string, alike bool) {
 	switch {
 	case known == found && known.HasStack() && tr.general != nil:
@@ -120,12 +120,12 @@ func (tr *trigger) needs(known, found failure.Signature) (features []string, ali
 // spoilsData reports whether a bug is wrong data under a directive. Many commands and types then show it.
 func (tr *trigger) spoilsData(s failure.Signature) bool { return tr.hasMode && isWrongData(s) }
 
-// besidesStorage returns the conditions without the directives that choose how data is stored. A replica shows what a file does.
+// besidesStorage returns the conditions without the directives that choose how data is stored. A bug that corrupts a file also shows on a replica.
 func (tr *trigger) besidesStorage() []string {
 	return slices.DeleteFunc(slices.Clone(tr.conditions), func(f string) bool { return !drive.IsLifted(f) })
 }
 
-// avoided returns the features of which a trace should lack one.
+// avoided returns the features that trigger the bug. A trace avoids the bug by omitting any one of them.
 func (tr *trigger) avoided(s failure.Signature) []string {
 	switch {
 	case s.HasStack() && tr.general != nil:
@@ -139,7 +139,7 @@ func (tr *trigger) avoided(s failure.Signature) []string {
 // differentCopy matches the signatures of wrong data. A replica, a file and a migration get the same stream of writes.
 var differentCopy = lazyre.New(`^invariant (?:replicas .* master in|(?:restarts|migrates) .* changes) (.*)`)
 
-// aspectOf returns that in which two copies of the data differ, or "".
+// aspectOf returns the property in which two copies of the data differ, or "".
 func aspectOf(s failure.Signature) string {
 	if m := differentCopy.FindStringSubmatch(string(s)); m != nil {
 		return m[1]
@@ -163,8 +163,8 @@ func checkOf(s failure.Signature) drive.Check {
 	return drive.Check(check)
 }
 
-// removable leaves out the feature of a pipeline if there are others. A trace cannot be rid of it: requests also pile up behind a client that
-// is blocked, and on a node that is slow.
+// removable leaves out the feature of a pipeline if there are others. Pipelining cannot be removed reliably: requests also pile up behind a client
+// that is blocked, and on a node that is slow.
 func removable(features []string) []string {
 	if len(features) == 1 {
 		return features
@@ -179,7 +179,7 @@ func hasAll(present map[string]bool, features []string) bool {
 // heldAs is the reason under which a campaign counts the steps that are left out.
 const heldAs = avoid.HeldAs
 
-// avoid leaves a part of each trigger that is in the way out of a trace, and counts the steps.
+// avoid removes from a trace one feature of each frequently hit trigger. held counts the removed steps.
 func (e *Engine) avoid(t *trace.Trace, seed uint64) (_ *trace.Trace, held map[string]uint64) {
 	in := e.asInput(t)
 	dropped := e.avoidance().Draw(seed, func(feature string) bool { return in.Has([]string{feature}) })

@@ -10,13 +10,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// Episode is what one run has reached.
+// Episode is the coverage of one run.
 type Episode struct {
-	// Commands counts the drawn ones that were answered, and Errors those that got an error.
+	// Commands counts the drawn commands that were answered, and Errors those that got an error.
 	Commands, Errors int
 
 	tokens map[string]bool
-	// pairs has those that were tried, and whether they have met.
+	// pairs maps each attempted pair to whether it was covered.
 	pairs map[pair]bool
 	looks []look
 }
@@ -24,7 +24,7 @@ type Episode struct {
 // pair is a state with the token of a command or an event.
 type pair struct{ state, action string }
 
-// look is a report of states.
+// look is the result of one state query.
 type look struct {
 	// step is its index in the trace. subject is the node or the connection that it is about, and question the command.
 	step              int
@@ -40,7 +40,7 @@ func CommandToken(c *cmdgen.Command) string { return "command:" + c.MaskName() }
 // EventToken returns the coverage token of an event.
 func EventToken(name string) string { return "event:" + name }
 
-// Read evaluates the run of a drawn trace, which may have lost some steps since.
+// Read evaluates the run of a drawn trace, from which steps may have been removed after it was drawn.
 func Read(p *Plan, res *drive.Result, catalog *cmdgen.Catalog) *Episode {
 	e := &Episode{tokens: map[string]bool{}, pairs: map[pair]bool{}}
 	steps := res.Trace.Steps
@@ -84,7 +84,8 @@ func (e *Episode) addLook(index int, s *trace.Step, m Mark, reply string) {
 	e.looks = append(e.looks, l)
 }
 
-// spans yields each look with the states that the next one on its subject reports too, and the step of that.
+// spans yields each state query, narrowed to the states that the next identical query of its subject also reports. end is the step of that next
+// query.
 func (e *Episode) spans(yield func(lasting look, end int) bool) {
 	last := map[[2]string]look{}
 	for _, next := range e.looks {
@@ -112,7 +113,7 @@ func (e *Episode) statesDuring(steps []trace.Step) [][]string {
 	return during
 }
 
-// ofState matches the errors with which a server refuses a command because of a state. The command has then met that state.
+// ofState matches the errors with which a server refuses a command because of a state. Such an error still covers the pair of that command and state.
 var ofState = lazyre.New(`^-(LOADING|BUSY|OOM|NOPERM|READONLY|MASTERDOWN|ASK|TRYAGAIN|UNBLOCKED) `)
 
 func (e *Episode) addCommand(s *trace.Step, a *drive.Answer, states []string, catalog *cmdgen.Catalog) {

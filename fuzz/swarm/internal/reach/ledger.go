@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	// maxAttempts is how many episodes may try a pair in vain. Some commands cannot succeed in some states, or at all.
+	// maxAttempts is how many episodes may try a pair without covering it. Some commands cannot succeed in some states, or at all.
 	maxAttempts = 4
-	// usualOneIn is the share of its looks in which a cause must show a state to be taken as a way to it.
+	// A cause counts as leading to a state if at least one in usualOneIn of the queries after it reports that state.
 	usualOneIn = 3
 )
 
-// Ledger has the pairs of a campaign, and has learned which causes lead to which states. It is safe for concurrent use.
+// Ledger records which (state, action) pairs a campaign has covered, and learns which causes lead to which states. It is safe for concurrent use.
 type Ledger struct {
 	// actions has the tokens of the commands and events that can be drawn.
 	actions map[string]bool
@@ -21,7 +21,7 @@ type Ledger struct {
 	mu       sync.Mutex
 	met      map[pair]bool
 	attempts map[pair]int
-	// looks counts those after each cause, and states how many of them have reported each state.
+	// looks counts the state queries after each cause, and states how many of them have reported each state.
 	looks  map[string]int
 	states map[string]map[string]int
 }
@@ -65,7 +65,7 @@ func (l *Ledger) Add(e *Episode) (tokens []string) {
 	return tokens
 }
 
-// Unmet returns the indexes of the actions that have not met one of the states to which some causes usually lead.
+// Unmet returns the indexes of the actions that are not yet covered in one of the states that causes usually lead to.
 func (l *Ledger) Unmet(causes, actions []string) (indexes []int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

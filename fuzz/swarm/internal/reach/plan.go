@@ -1,7 +1,8 @@
-// Package reach reads from a server's replies what the episodes of `slotdiff fuzz swarm` have reached: the commands that have succeeded,
-// the events that have had their effect, and the states in which both have come.
+// Package reach reads from a server's replies what the episodes of `slotdiff fuzz swarm` have reached: the commands that have succeeded, the events
+// that have had their effect, and the states in which both occurred.
 //
-// The questions to the server are ordinary steps, which package draw adds, so a rerun sends them too.
+// Invariant: coverage is read only from the replies to a trace's steps. State queries are ordinary steps, which package draw adds, so a rerun sends
+// them too.
 package reach
 
 // Plan says what the marked steps of a drawn trace are evidence of.
@@ -13,12 +14,13 @@ type Plan struct {
 
 // Mark describes a step that is not part of the drawn traffic.
 type Mark struct {
-	// Look is set if the reply reports the states of a node or a connection. Cause names what was meant to bring some about, or is empty.
+	// Look is set if the reply reports the states of a node or a connection. Cause names the action that was meant to produce those states, or is
+	// empty.
 	Look  bool
 	Cause string
 }
 
-// Add returns the number for [trace.Step].Mark.
+// Add registers a mark, and returns its number for [trace.Step].Mark.
 func (p *Plan) Add(m Mark) int {
 	p.marks = append(p.marks, m)
 	return len(p.marks)
@@ -27,7 +29,7 @@ func (p *Plan) Add(m Mark) int {
 // Event is one occurrence of an event. It counts if it has proofs, and all hold.
 type Event struct {
 	Name string
-	// Before has the marks of the looks right before it.
+	// Before holds the marks of the state queries sent just before the event.
 	Before []int
 	Proofs []Proof
 }
@@ -38,7 +40,7 @@ type Proof struct {
 	Holds func(replies ...[]byte) bool
 }
 
-// isShown takes the replies by mark.
+// isShown reports whether the replies, keyed by mark, prove that the event took effect.
 func (e *Event) isShown(replies map[int][]byte) bool {
 	for _, p := range e.Proofs {
 		var own [][]byte

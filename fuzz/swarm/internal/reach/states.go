@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// reported has the states of a node, each with the texts of which its reports then have one.
+// reported maps each state of a node to the substrings that indicate it in a reply. Any one is enough.
 var reported = map[string][]string{
 	"master":               {"role:master"},
 	"replica":              {"role:slave"},
@@ -27,13 +27,13 @@ var reported = map[string][]string{
 	"moving-a-slot":        {"slot_migration_active_tasks:1", "\nsnapshotting\r", "\nreceiving-snapshot\r", "\nreplicating\r"},
 }
 
-// counted has the states in which a field of INFO is not zero.
+// counted maps a state to the INFO field that is nonzero in that state.
 var counted = map[string]string{
 	"with-blocked-clients": "blocked_clients", "with-tracking-clients": "tracking_clients", "with-watching-clients": "watching_clients",
 	"with-subscribers": "pubsub_clients", "with-a-memory-limit": "maxmemory", "with-io-threads": "io_threads_active",
 }
 
-// nodeStates reads the reply to INFO, or to a question about the cluster.
+// nodeStates reads the reply to INFO, or to a query about the cluster.
 func nodeStates(reply string) (states []string) {
 	for name, texts := range reported {
 		if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(reply, text) }) {

@@ -1,4 +1,6 @@
 // Package show explains a failing trace to a reader who has no slotdiff: as a page with a redis-cli transcript, and as a Python script.
+//
+// Invariant: the package only formats; it runs no server.
 package show
 
 import (
@@ -103,7 +105,7 @@ var remarks = map[trace.Verb]string{
 	trace.AfterMigration: "at the end, move slot 3300 to the other master with an atomic migration",
 }
 
-// transcript has the prompt "master>", or "master/c1>" if the node has several connections.
+// transcript renders a run as a redis-cli session. The prompt is "master>", or "master/c1>" if the node has several connections.
 func transcript(res *drive.Result) string {
 	replies, calls := map[int][]byte{}, map[string][][]string{}
 	for _, c := range res.Clients {

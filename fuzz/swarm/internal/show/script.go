@@ -20,8 +20,8 @@ var endings = map[drive.Check]string{
 	drive.Durable: "check_counter()", drive.Crash: "check_alive()", drive.Hang: "check_alive()", drive.Logged: "check_logs()",
 }
 
-// Script returns a program that shows a violation with only the server's binary, in at most so many attempts. It is nil for a cluster that
-// takes more: certificates, a second build, or the user's hook.
+// Script returns a program that shows a violation with only the server's binary, in at most the given number of attempts. It is nil for a cluster
+// that needs more: certificates, a second build, or the user's hook.
 func Script(t *trace.Trace, v *drive.Violation, s *drive.Server, attempts int) []byte {
 	if !t.IsPlain() || s.Hook != "" {
 		return nil
@@ -48,7 +48,7 @@ type program struct {
 	trace  *trace.Trace
 	server *drive.Server
 	lines  []string
-	// calls are those of each connection's next script.
+	// calls holds the commands of each connection's next script.
 	calls map[string][][]string
 }
 

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The source ports of clients are apart from those of the servers.
+// The source ports of clients do not overlap with the servers' ports.
 const (
 	firstSourcePort = 30000
 	sourcePorts     = 10000
@@ -22,12 +22,12 @@ type clients struct {
 	// open is by id, and dialed is the last id.
 	open   map[int]*Conn
 	dialed int
-	// sending has those with bytes that did not fit into their sockets.
+	// sending has the connections with bytes that did not fit into their sockets.
 	sending []*Conn
 	buffer  [64 << 10]byte
 }
 
-// Conn is a client's connection. None of its methods gives a turn.
+// Conn is a client's connection. None of its methods lets a server run.
 type Conn struct {
 	world         *World
 	id, fd        int
@@ -82,7 +82,7 @@ func (c *Conn) flush() (done bool) {
 	return c.Flushed()
 }
 
-// Mute stops reading, or goes on with it.
+// Mute stops or resumes reading.
 func (c *Conn) Mute(on bool) {
 	if c.closed || c.muted == on {
 		return

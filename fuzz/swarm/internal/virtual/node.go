@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// firstPort is that of a world's first node.
+// firstPort is the port of a world's first node.
 const firstPort = 15001
 
 // Node controls a server of a world. Its log, its files and the way it has ended are those of the driver's node.

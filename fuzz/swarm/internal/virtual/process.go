@@ -10,7 +10,7 @@ import (
 
 // This file gives turns to processes. preload/turn.c has the other end of the protocol.
 
-// These say what a process waits for besides its deadline. They are those of enum waker in preload.h.
+// These say what a process waits for besides its deadline. They match enum waker in preload.h.
 const (
 	byEventLoop = 1
 	byAnyone    = 2
@@ -19,7 +19,7 @@ const (
 // process is a server, or a child that it has forked.
 type process struct {
 	node *Node
-	// conn carries its turns, and a read from it waits for one slice. eventLoop is a copy of its epoll descriptor, or -1.
+	// conn carries its turns, and a read from it waits for at most realSlice. eventLoop is a copy of its epoll descriptor, or -1.
 	conn, pidfd, eventLoop int
 
 	// deadline and wakers are from its last report. seen is the world's activity at that moment.

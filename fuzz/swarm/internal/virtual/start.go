@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// A start takes up to maxStartTime, by the seed. That is one period of a server's timer, so the nodes' timers can have any phase.
+	// A start takes up to maxStartTime, depending on the seed. That is one period of a server's timer, so the nodes' timers can have any phase.
 	maxStartTime = 100 * time.Millisecond
 	// readyWithin is how long a server may take from there to its event loop.
 	readyWithin = 20 * time.Second
@@ -46,7 +46,7 @@ func (s *start) Env(usual []string) []string {
 		fmt.Sprint("SLOTDIFF_VIRTUAL_TIME=", w.now.UnixMicro()))
 }
 
-// prepend returns the entry of an environment with one more member in its list.
+// prepend returns the environment entry for name, with first prepended to its colon-separated list.
 func prepend(env []string, name, first string) string {
 	rest := ""
 	for _, entry := range env {

@@ -13,7 +13,7 @@ import (
 
 // This file has the system calls that only Linux has. A function that returns a descriptor returns -1 with an error.
 
-// bound returns a Unix socket with a name, which does not block.
+// bound returns a non-blocking Unix socket that is bound to name.
 func bound(kind int, name *unix.SockaddrUnix) (int, error) {
 	fd, err := unix.Socket(unix.AF_UNIX, kind|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
@@ -104,7 +104,7 @@ func newPoller() (poller, error) {
 	return poller{fd, make([]unix.EpollEvent, atOnce)}, resources.Note(err)
 }
 
-// watch begins or ends to watch a socket, which [poller.readable] reports by its id.
+// watch starts or stops watching a socket, which [poller.readable] reports by its id.
 func (p poller) watch(fd, id int, on bool) error {
 	if !on {
 		return unix.EpollCtl(p.fd, unix.EPOLL_CTL_DEL, fd, nil)

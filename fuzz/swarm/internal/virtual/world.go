@@ -23,10 +23,10 @@ import (
 // epoch is the time at which every world begins.
 var epoch = time.Unix(1_800_000_000, 0)
 
-// turnsPerMillisecond is how many turns take that long. Otherwise servers that keep each other busy would stop the clock.
+// turnsPerMillisecond is how many turns advance the clock by one millisecond. Otherwise servers that keep each other busy would stop the clock.
 const turnsPerMillisecond = 200
 
-// ErrStalled says that a server has kept its turn. It may hang, or wait in a way that the library does not know.
+// ErrStalled says that a server did not yield in time. It may hang, or wait in a way that the library does not intercept.
 var ErrStalled = errors.New("a server does not end its turn")
 
 // Config describes a world.
@@ -45,14 +45,14 @@ type World struct {
 	config Config
 	ctx    context.Context
 	fail   context.CancelCauseFunc
-	// name begins the names of its sockets. Processes join at the listener scheduler, and die when the listener lifeline closes.
+	// name is the prefix of the world's socket names. Processes connect to the scheduler listener, and exit when the lifeline listener closes.
 	name                string
 	scheduler, lifeline int
 
 	now time.Time
-	// turns counts those since the clock last moved.
+	// turns counts the turns since the clock last moved.
 	turns int
-	// activity counts all that a process may be waiting for: the turns with progress, the exits, and what clients do.
+	// activity counts the events that a process may be waiting for: the turns with progress, the exits, and what clients do.
 	activity int
 
 	processes []*process
@@ -84,7 +84,7 @@ func (w *World) socketName(name string) *unix.SockaddrUnix {
 	return &unix.SockaddrUnix{Name: "@" + w.name + "/" + name}
 }
 
-// Context returns one in which packages clock and dialer use the world. It ends if the world cannot go on, with a cause such as [ErrStalled].
+// Context returns a context in which packages clock and dialer use the world. It ends if the world cannot go on, with a cause such as [ErrStalled].
 func (w *World) Context() context.Context { return w.ctx }
 
 // Close closes the connections, and kills the servers that have not been stopped.
@@ -113,8 +113,8 @@ func (w *World) Now() time.Time { return w.now }
 // Sleep implements [clock.Clock].
 func (w *World) Sleep(d time.Duration) { w.RunUntil(d, func() bool { return false }) }
 
-// RunUntil gives turns until nobody can do anything, and then advances the clock to the next timer, until done is true. It returns false
-// if the limit comes first.
+// RunUntil gives turns until no process is runnable, and then advances the clock to the next timer, until done is true. It returns false if the limit
+// comes first.
 func (w *World) RunUntil(limit time.Duration, done func() bool) bool {
 	end := w.now.Add(limit)
 	for {
@@ -145,7 +145,7 @@ func (w *World) advance(to time.Time) {
 	}
 }
 
-// settle gives turns until nobody can do anything, or they have taken a millisecond.
+// settle gives turns until no process is runnable, or the turns have taken a millisecond.
 func (w *World) settle() (quiet bool) {
 	for range turnsPerMillisecond {
 		ready := w.readyProcesses()
@@ -159,7 +159,8 @@ func (w *World) settle() (quiet bool) {
 	return false
 }
 
-// random returns the seed's number for a key. A choice does not depend on the earlier ones, so it survives the removal of unrelated input.
+// random returns a number determined by the seed and key. A choice does not depend on the earlier ones, so it survives the removal of unrelated
+// input.
 func (w *World) random(key int64) uint64 { return rand.NewPCG(w.config.Seed, uint64(key)).Uint64() }
 
 // readyProcesses serves the clients, and then returns the processes that may be able to do something.
