@@ -1,10 +1,10 @@
-// Package cluster is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and, unless
-// invariants decide, on one of the oracle. Every violation is reported, and triage decides whether it counts.
+// Package cluster is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and, unless invariants
+// decide, on one of the oracle. Every violation is reported, and triage decides whether it counts.
 //
-// The packages below it draw the schedules (plan), run them (live), hold the rules (check) and plot runs (timeline). The clients and the
-// check of their history are in internal/harness/workload.
+// The packages below it draw the schedules (plan), run them (live), hold the rules (check) and plot runs (timeline). The clients and the check of
+// their history are in internal/harness/workload.
 //
-// Invariant: two runs that are compared start together, so that they meet the same load.
+// Invariant: two runs that are compared start together, so that they run under the same load.
 //
 // This package is an implementation detail of slotdiff and is not meant for import.
 package cluster
@@ -55,17 +55,17 @@ type Engine struct {
 	register register.Register
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
-	// LeftOut says which of the requested faults, and why. lost are those that the target is to blame for.
+	// LeftOut says which of the requested faults are skipped, and why. lost are the faults that are skipped because of the target.
 	LeftOut []string
 	lost    []campaign.Lack
-	// reference detects the known bugs of the oracle, and load is what its clusters show of the machine.
+	// reference detects the known bugs of the oracle, and load is the machine load that its clusters observe.
 	reference bugs.Detectors
 	load      live.Load
 	// waivers are the policies that the oracle does not follow.
 	waivers live.Waivers
 	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
 	Replay func(path string) string
-	// Workers is how many episodes run at once at most, and room has a unit for each node that may run.
+	// Workers is how many episodes run at once at most, and room limits the number of running nodes.
 	Workers int
 	room    *semaphore.Weighted
 	// run is live.Run, except in tests.
@@ -207,7 +207,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		s, held = scheduleinput.Avoid(e.avoid, plan.Generate(seed, e.opts.Plan), seed)
 	}
 	sides := []live.Side{e.target}
-	if e.opts.Schedule != nil || plan.NeedsReference(s) { // otherwise the judge runs it, if an invariant fails
+	if e.opts.Schedule != nil || plan.NeedsReference(s) { // otherwise the reference runs only in triage, if an invariant fails
 		sides = append(sides, e.oracle)
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
@@ -255,8 +255,8 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	return stats, found, err
 }
 
-// starvesItself reports whether it is the target that overloads the machine under a schedule: the reference alone gets to the end, and
-// the target alone is given up again.
+// starvesItself reports whether it is the target that overloads the machine under a schedule: the reference alone gets to the end, and the target
+// alone is starved again.
 func (e *Engine) starvesItself(ctx context.Context, s *sim.Schedule) bool {
 	if reference, _, err := e.runOn(ctx, s, live.Options{}, e.oracle); err != nil || !reference.Complete || reference.Starved {
 		return false
@@ -288,7 +288,7 @@ func measures(target, judge *record.Run) map[string]float64 {
 // nodesPerCPU bounds the nodes that run at once. Many more would starve the relays, and the clusters would fail by themselves.
 const nodesPerCPU = 24
 
-// makeRoom sets how many episodes and nodes may run at once. Confirmation and reduction take theirs from the same allowance.
+// makeRoom sets how many episodes and nodes may run at once. Confirmation and reduction share the same limit.
 func (e *Engine) makeRoom() {
 	least, most := e.opts.Plan.Sizes()
 	if s := e.opts.Schedule; s != nil {
@@ -299,8 +299,8 @@ func (e *Engine) makeRoom() {
 	e.room, e.Workers = semaphore.NewWeighted(int64(nodes)), cmp.Or(e.opts.Workers, nodes/(2*least))
 }
 
-// runOn runs a schedule on one side or two, and adds to each run where it did much worse than the other. They start together, so that they
-// meet the same load of the machine. The record of a side that did not run is empty.
+// runOn runs a schedule on one side or two, and adds a violation to a run that did much worse than the other. They start together, so that they run
+// under the same machine load. The record of a side that did not run is empty.
 func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) (first, second *record.Run, _ error) {
 	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, &e.waivers
 	runs, errs := [2]*record.Run{{}, {}}, make([]error, len(sides))

@@ -89,8 +89,8 @@ func (f *finding) Shrink(ctx context.Context, _ subject.Proof, _ func(*subject.F
 	return stages, len(tried), nil
 }
 
-// dropEvents goes on from each smaller schedule that fails. Runs take seconds, so it starts with the likeliest gains: all events, and each
-// kind of event that occurs often.
+// dropEvents shrinks a schedule, continuing from each smaller schedule that fails. Runs take seconds, so it starts with the likeliest gains: all
+// events, and each kind of event that occurs often.
 func dropEvents(small *sim.Schedule, fails func(*sim.Schedule) bool) {
 	if fails(&sim.Schedule{Setup: small.Setup}) {
 		return
@@ -112,7 +112,7 @@ func dropEvents(small *sim.Schedule, fails func(*sim.Schedule) bool) {
 	})
 }
 
-// shownBy runs a schedule once on the accused side, and returns the violation if it comes again.
+// shownBy runs a schedule once on the side that failed, and returns the violation if it reproduces.
 func (f *finding) shownBy(ctx context.Context, try *sim.Schedule) *subject.Failure {
 	sought := f.violation.Signature()
 	target, reference, err := f.input.with(try).Run(ctx, subject.Request{Target: !f.ofOracle, Reference: f.ofOracle, Sought: sought})

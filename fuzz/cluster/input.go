@@ -42,7 +42,7 @@ func (in input) with(s *sim.Schedule) input {
 	return in
 }
 
-// leadingTo returns the part of a drawn schedule that leads to a violation, with the next event for the time that passes before it.
+// leadingTo returns the part of a drawn schedule that leads to a violation. It includes the next event, to keep the delay before it.
 func (in input) leadingTo(v *record.Violation, failed *record.Run) input {
 	in.options.NoRestart = !slices.ContainsFunc(failed.Events, func(ev record.Event) bool { return ev.Text == live.RestartStep })
 	if n := v.Steps + 1; in.engine.opts.Schedule == nil && n <= in.Steps() {

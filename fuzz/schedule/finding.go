@@ -38,7 +38,7 @@ func Save(ctx context.Context, s *sim.Schedule, fault sim.Fault, violation *sim.
 	return Text(small, len(s.Events), fault, violation)
 }
 
-// Text returns the file of a schedule that has been reduced from so many events.
+// Text returns the file of a schedule that has been reduced. from is its original number of events.
 func Text(small *sim.Schedule, from int, fault sim.Fault, violation *sim.Broken) ([]byte, error) {
 	head := fmt.Sprintf("# seed %d, reduced from %d events to %d\n# %v\n", small.Seed, from, len(small.Events), violation)
 	if fault != "" {

@@ -1,6 +1,8 @@
 // Package schedule is the engine of `slotdiff fuzz schedule`. It generates fault schedules from seeds, and reduces and saves those that violate an
 // invariant. Running and judging a schedule is left to harness/sim.
 //
+// Invariant: a generated schedule depends only on its seed and the number of nodes.
+//
 // This package is an implementation detail of slotdiff and is not meant for import.
 package schedule
 
@@ -91,9 +93,9 @@ type generator struct {
 	out   []sim.Event
 }
 
-// Generate returns the schedule of a seed for a cluster of so many nodes. It has rounds of faults, after each of which the network heals,
-// every node is started, and all views must agree. At the end an operator replaces one master, and another fails for good and must be
-// replaced. The same arguments give the same schedule.
+// Generate returns the schedule of a seed for a cluster of the given size. It has rounds of faults, after each of which the network heals, every node
+// is started, and all views must agree. At the end an operator replaces one master, and another fails for good and must be replaced. The same
+// arguments give the same schedule.
 func Generate(seed uint64, nodes int) *sim.Schedule {
 	src := source{rand.NewPCG(seed, 0x7363686564)}
 	g := &generator{Rand: rand.New(src), setup: sim.DefaultSetup(seed)}

@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sim"
 )
 
-// Reduce shrinks a schedule while fails returns true, in at most so many tries. It drops shorter and shorter runs of events, then
-// shortens the delays between the rest. fails must be true for s.
+// Reduce shrinks a schedule while fails returns true, calling it at most tries times. It drops shorter and shorter runs of events, then shortens the
+// delays between the rest. fails must be true for s.
 func Reduce(s *sim.Schedule, tries int, fails func(*sim.Schedule) bool) *sim.Schedule {
 	r := &reducer{best: *s, tries: tries, fails: fails}
 	r.drop()

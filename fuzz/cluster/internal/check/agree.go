@@ -22,8 +22,8 @@ func byID(all []Node, id string) *Node {
 	return nil
 }
 
-// Agree holds what each running node says of the others against what they say of themselves. It returns the first way in which the views
-// are not those of a healthy cluster.
+// Agree checks what each running node says of the others against what they say of themselves. It returns the first way in which the views are not
+// those of a healthy cluster.
 func Agree(all []Node, members int, epochs bool) *record.Violation {
 	fails := func(cause, format string, args ...any) *record.Violation {
 		return record.Violated(record.Converges, cause, format, args...)
@@ -52,7 +52,7 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 		}
 		served = served.Union(&v.Self.Slots)
 	}
-	// Redis has a harmless race that chains replicas. It comes last, so that it never names an outage.
+	// Redis has a harmless race that chains replicas. It is checked after the outages, so that it is never reported instead of one.
 	switch full := slot.Full(); {
 	case served != full && orphan != nil:
 		return fails("a dead master is not replaced", "%s still follows it, and no running master claims %s", orphan.Name, full.Minus(&served))

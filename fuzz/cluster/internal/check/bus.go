@@ -29,7 +29,7 @@ type busNode struct {
 	// dir holds its nodes.conf. It is empty if the node is down or its files cannot be read.
 	dir  string
 	view *View
-	// skewed is set once a pause, or a cut or delay of what it sends, has made the relay's times a poor measure of its own.
+	// skewed is set once a pause, or a cut or delay of what it sends, has made the relay's times a poor measure of the node's own timing.
 	skewed bool
 	// announced is the highest config epoch that it has sent as a master.
 	announced uint64
@@ -65,7 +65,7 @@ func (b *Bus) node(name string) *busNode {
 	return b.nodes[name]
 }
 
-// Restarted records that a node has lost its memory. dir is where its files are now, or empty.
+// Restarted records that a node has stopped or restarted, and lost its in-memory state. dir is where its files are now, or empty.
 func (b *Bus) Restarted(name, dir string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

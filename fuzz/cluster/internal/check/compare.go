@@ -8,9 +8,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
-// Compare holds each round of a run against the same round on the reference. Only rounds that took the same course are compared: an
-// election that is repeated by chance takes seconds, and a master that is replaced loses writes that one that is not replaced keeps.
-// It also returns the outcomes of the measurements that are not worse.
+// Compare checks each round of a run against the same round on the reference. Only rounds that took the same course are compared: an election that is
+// repeated by chance takes seconds, and a master that is replaced loses writes that one that is not replaced keeps. It also returns the outcomes of
+// the measurements that are not worse.
 func Compare(run, reference *record.Run) (found []*record.Violation, others outcome.Tally) {
 	var slow, lossy *record.Violation
 	fails := func(alike, worse bool) bool {
@@ -56,7 +56,7 @@ func whyShorter(a, b *record.Run) outcome.Outcome {
 	return outcome.Stopped
 }
 
-// Measurements is how many a round with a fault has: the time to recover, and the lost writes.
+// Measurements is the number of measurements in a round with a fault: the time to recover, and the lost writes.
 const Measurements = 2
 
 // The clients are not in step on the two sides, so the number of writes that meet a fault varies widely.

@@ -47,13 +47,14 @@ func (b *Bus) checkQuorum(ev relay.TraceEvent, suspect bus.ID, punctual bool) *r
 		"%s sends FAIL about %.8s with %d of %d reports; %d more have expired", ev.From, suspect.String(), fresh, b.quorum, ever-fresh).AsPolicy()
 }
 
-// series counts packets from a moment on.
+// series counts the packets since a point in time.
 type series struct {
 	since   time.Time
 	packets int
 }
 
-// A master must give up its slots within so many packets or so much time, whichever is later. The first packet is answered by an UPDATE.
+// A master must give up its slots within maxOutdatedPackets packets or maxOutdatedTime, whichever is later. The first packet is answered by an
+// UPDATE.
 const (
 	maxOutdatedPackets = 8
 	maxOutdatedTime    = 1500 * time.Millisecond

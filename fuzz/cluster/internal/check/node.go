@@ -67,8 +67,8 @@ func (v *View) census() (served slot.Set, reachable, masters int) {
 	return served, reachable, masters
 }
 
-// Rejoin checks that a master that was without a majority waits before it serves again, because it may have been replaced. Redis waits for
-// a node timeout, between 0.5 and 5 s; half of that will do. before may be nil, and the node had given its view now by the time answered.
+// Rejoin checks that a master that was without a majority waits before it serves again, because it may have been replaced. Redis waits for a node
+// timeout, between 0.5 and 5 s; half of that will do. before may be nil. answered is a time by which the node had returned the view now.
 func Rejoin(name string, before, now *View, answered time.Time, timeout time.Duration) *record.Violation {
 	if before == nil || before.Life != now.Life {
 		return nil

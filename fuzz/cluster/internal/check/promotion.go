@@ -11,11 +11,12 @@ import (
 // Promotion is a replica that has become a master without being asked to.
 type Promotion struct {
 	Name string
-	// Barred is set if cluster-replica-no-failover is.
+	// Barred is set if cluster-replica-no-failover is enabled.
 	Barred bool
 	// CutOff is how long the replica had certainly had no contact with its master, and MaxAge how old its data may be. Zero is no limit.
 	CutOff, MaxAge time.Duration
-	// Offset is how far it had replicated, or zero. Rivals has the same for the replicas that could have stood instead, and did not ask first.
+	// Offset is how far it had replicated, or zero. Rivals has the same for the replicas that could have run for election instead, and did not
+	// request votes first.
 	Offset uint64
 	Rivals map[string]uint64
 }

@@ -1,7 +1,7 @@
-// Package check holds the rules that a cluster must follow, as functions of what was observed: the nodes' views, their bus packets, their
-// data, and the reference's run of the same schedule. Package history checks what the clients saw.
+// Package check holds the rules that a cluster must follow, as functions of what was observed: the nodes' views, their bus packets, their data, and
+// the reference's run of the same schedule. Package history checks what the clients saw.
 //
-// It injects no fault and talks to no node. Package live does both, and decides when a rule applies.
+// Invariant: the package injects no fault and talks to no node. Package live does both, and decides when a rule applies.
 package check
 
 import (
@@ -18,7 +18,7 @@ type View struct {
 	state.Topology
 	// Life differs between two views if the node was restarted or reset in between.
 	Life int
-	// Asked is a moment before the node answered.
+	// Asked is a time before the node answered.
 	Asked time.Time
 	// Offset is how far a replica has replicated. It is zero if that is not known.
 	Offset uint64

@@ -22,11 +22,11 @@ func (c *cluster) interval() time.Duration {
 	return pollInterval * time.Duration(1+len(c.members)/12)
 }
 
-// await polls until try finds nothing, and otherwise returns its last violation. While the reference is slow, a poll counts as one
-// interval however long it takes, so the limit stretches on a busy machine. Beyond maxStretch the run is given up without a verdict.
+// await polls until try finds nothing, and otherwise returns its last violation. While the reference is slow, a poll counts as one interval however
+// long it takes, so the limit stretches on a busy machine. Beyond maxStretch the run is abandoned without a verdict.
 func (c *cluster) await(ctx context.Context, limit time.Duration, try func() *record.Violation) error {
 	began := time.Now()
-	var lasted time.Duration // in which the nodes have agreed, and a check that needs no more has failed
+	var lasted time.Duration // how long a check has kept failing although the nodes agree
 	for spent, last := time.Duration(0), began; ; {
 		v := try()
 		took := c.interval()

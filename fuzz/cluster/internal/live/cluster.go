@@ -1,9 +1,9 @@
 // Package live runs a fault schedule on a cluster of real servers under a workload, and checks the cluster while and after it runs.
 //
-// The operator, in the files fault_*.go, changes the cluster. The observer, in verify_*.go, watches it and applies the rules of packages
-// check and history; it cannot call the operator. They meet in the cluster's exposure, which says what is promised after the faults so far.
+// The operator, in the files fault_*.go, changes the cluster. The observer, in verify_*.go, watches it and applies the rules of packages check and
+// history; it cannot call the operator. They share the cluster's exposure, which says what is promised after the faults so far.
 //
-// No check may fail because the machine is busy. Time limits therefore stretch while the reference is slow too, and what is promised to
+// Invariant: no check may fail because the machine is busy. Time limits therefore stretch while the reference is slow too, and what is promised to
 // clients follows from the failovers that were observed. Comparing two products is left to package cluster.
 package live
 
@@ -77,14 +77,15 @@ type cluster struct {
 	// masters has the last node that was seen to become the master of each shard, and everMasters all of them.
 	masters     []*member
 	everMasters map[*member]bool
-	// faults counts kills, pauses and cuts since the cluster last converged, and beheaded is the shard's master if killing it was the first.
+	// faults counts kills, pauses and cuts since the cluster last converged, and beheaded is the killed master if that kill was the first fault.
 	faults   int
 	beheaded *member
 	// fairSince is when that master was killed, if no earlier election of its shard can still affect the next one.
 	fairSince time.Time
 	// contested has the last time at which each shard had a failed node or a manual failover.
 	contested map[int]time.Time
-	// slowed is set if links were delayed since then, changed if the operator has changed the topology, and stopped if a node was ended.
+	// slowed is set if links were delayed since the cluster last converged, changed if the operator has changed the topology, and stopped if a node
+	// was stopped.
 	slowed, changed, stopped bool
 	// disturbed is set by the first fault of the run.
 	disturbed bool
@@ -100,7 +101,8 @@ type cluster struct {
 // observer polls the nodes and applies the checks. It starts and stops the clients, but never changes a node's role or network.
 type observer struct {
 	*cluster
-	// keys are all that clients have written, and kept their contents at the end of the last round. waiters were parked then.
+	// keys are the keys that clients have written, and kept their contents at the end of the last round. waiters are the blocked and subscribed
+	// clients of the current round.
 	keys    writeledger.Ledger
 	kept    check.Dataset
 	waiters []*waiter
@@ -135,7 +137,7 @@ func (c *cluster) locked(f func()) {
 	f()
 }
 
-// violate records a violation, if v is one, and ends the run. A policy that the reference breaks is waived instead. c.mu is held.
+// violate records a violation, unless v is nil, and ends the run. A policy that the reference breaks is waived instead. c.mu is held.
 func (c *cluster) violate(v *record.Violation) {
 	if v != nil && v.Policy && c.Reference {
 		c.waivers.Add(v)
@@ -265,7 +267,7 @@ func (c *cluster) fault() {
 	c.exposure.fault()
 }
 
-// show adds a change to a node's lane, if it is one. c.mu is held.
+// show adds a change to a node's lane, unless it repeats the previous entry. c.mu is held.
 func (c *cluster) show(m *member, change record.Change) {
 	if n := len(m.lane.Changes); n > 0 {
 		if change.At = m.lane.Changes[n-1].At; change == m.lane.Changes[n-1] {

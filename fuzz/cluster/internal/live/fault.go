@@ -36,7 +36,7 @@ func ignoreSkip(err error) error {
 
 func millis(ms sim.Millis) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// step runs one step and puts it on the timeline. It returns no skip.
+// step runs one step and puts it on the timeline. A skip is noted there, and not returned.
 func (o *operator) step(text string, do func() ([]*member, error)) error {
 	ev := record.Event{At: o.now(), Text: text}
 	members, err := do()

@@ -25,7 +25,7 @@ func (o *operator) failsOver() bool {
 
 // behead kills the master of a slot.
 func (o *operator) behead(ctx context.Context, s uint16) (*member, error) {
-	all, _ := o.observer.pollAll(ctx) // the nodes that answer will do, here and below
+	all, _ := o.observer.pollAll(ctx) // here and below, the nodes that answer are enough
 	master := all.claimant(s)
 	if master == nil {
 		return nil, skip("no running master has the slot")

@@ -119,7 +119,7 @@ func (o *operator) started(ctx context.Context, m *member, n oracle.Node) error 
 // awaitsHook reports whether a node that has just started may have no view until the hook has run.
 func (o *operator) awaitsHook() bool { return (o.Old.Late|o.New.Late)&client.NoClusterNodes != 0 }
 
-// name gives such a node the id that it reports, or else one for the hook to assign. The views later show whether it has kept it.
+// name gives a node that awaits the hook the id that it reports, or else one for the hook to assign. The views later show whether it has kept it.
 func (o *operator) name(ctx context.Context, m *member) {
 	reply, _ := m.do(ctx, "CLUSTER", "MYID") // the hook fails if the node does not answer
 	o.mu.Lock()
@@ -262,7 +262,7 @@ func (o *operator) pause(ctx context.Context, m *member, d time.Duration) error 
 			_ = o.resume(m) // it fails only if the node has ended, which is reported
 		}
 	})
-	_ = n.Pause() // the same
+	_ = n.Pause() // like resume, it fails only if the node has exited
 	return nil
 }
 

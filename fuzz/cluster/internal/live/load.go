@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Load is what the reference's clusters and slotdiff's own timers show of the machine. The machine is blamed for a delay only while they are
+// Load is the machine load, as measured by the reference's clusters and slotdiff's own timers. The machine is blamed for a delay only while they are
 // slow as well. A nil Load is never busy.
 type Load struct {
-	// slow and stalled are when one of them was last later than slowPoll and than stalledPoll.
+	// slow and stalled are the last times that a timer or a poll was late by more than slowPoll and stalledPoll, respectively.
 	slow, stalled atomic.Pointer[time.Time]
 }
 

@@ -39,7 +39,7 @@ type member struct {
 	down, paused bool
 	// outside is set once the node has been reset, so that it must be introduced to the others again.
 	outside bool
-	// shard is that of the node's data.
+	// shard is the shard whose data the node holds.
 	shard int
 	// stale is set from a restart or a change of master until the cluster has converged.
 	stale bool
@@ -70,7 +70,7 @@ type connection struct {
 // replyTimeout is how long the operator waits for a node.
 const replyTimeout = 5 * time.Second
 
-// ask sends commands in one pipeline. An error reply is no error.
+// ask sends commands in one pipeline. An error reply is not returned as an error.
 func (m *member) ask(ctx context.Context, commands ...[]string) (replies []resp.Value, err error) {
 	var conn connection
 	select {

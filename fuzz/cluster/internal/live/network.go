@@ -13,17 +13,17 @@ import (
 // sourceOf returns the loopback address that a node dials from, by which the relays know it.
 func sourceOf(node int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 1, byte(1 + node)}) }
 
-// path is the state of the way from one node to another.
+// path is the state of the link from one node to another.
 type path struct {
 	cut, busCut bool
 	delay       time.Duration
 }
 
-// pathTimes says when a path was last cut, mended or reset, and from when on nothing that it has held back is under way.
+// pathTimes says when a path was last cut, mended or reset, and when all traffic that it held back will have been delivered.
 type pathTimes struct{ cutSince, clearAt time.Time }
 
-// network leads the nodes' links through relays: bus packets through one net, replication and atomic migration through another.
-// Either may be nil. Clients connect to the nodes directly.
+// network routes the nodes' links through relays: bus packets through one net, replication and atomic migration through another. Either may be nil.
+// Clients connect to the nodes directly.
 type network struct {
 	bus, data *relay.Net
 	names     []string
@@ -43,7 +43,7 @@ func newNetwork(names []string) *network {
 	return n
 }
 
-// change edits every path that selects accepts.
+// change applies edit to every path for which selects returns true.
 func (n *network) change(selects func(from, to int) bool, edit func(*path)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -27,11 +27,11 @@ type Server struct {
 	// Hook is the user's topology hook. It is empty for a server that has Redis's CLUSTER commands.
 	Hook string
 
-	// tls is what its nodes speak.
+	// tls is the TLS configuration of its nodes, or nil.
 	tls *transport.TLS
 	// refused are the directives that the server is started without.
 	refused map[string]bool
-	// busRelay and dataRelay say whether its bus and its replication links can be led through relays.
+	// busRelay and dataRelay say whether its bus and its replication links can be routed through relays.
 	busRelay, dataRelay bool
 	// exportsSlots is set if it has Valkey's atomic migration, CLUSTER MIGRATESLOTS, in place of Redis's.
 	exportsSlots bool
@@ -49,7 +49,7 @@ const (
 	migrationBarrier = "cluster-migration-barrier"
 )
 
-// The directives that lead a node's links through its relays.
+// The directives that route a node's links through its relays.
 const (
 	announceIP  = "cluster-announce-ip"
 	announceBus = "cluster-announce-bus-port"
@@ -103,7 +103,7 @@ func Unsuited(d oracle.Driver, found feature.Server, hook string) error {
 	return nil
 }
 
-// Apart returns an error if two nodes did not meet in the probe. A cluster of them would then most likely use up its time to form.
+// Apart returns an error if two nodes did not meet in the probe. A cluster of them would then most likely time out while forming.
 func Apart(found feature.Server, hook string) error {
 	if found.Lacks.Has(feature.Meet) && hook == "" {
 		return errors.New("the nodes do not know each other after CLUSTER MEET; pass --topology-hook to form their clusters")
@@ -123,7 +123,8 @@ func (s *Server) tryEach(ctx context.Context, directives [][2]string) {
 	})
 }
 
-// inspect sees how the node migrates slots, and whether it does what the relay directives say. A young server may accept them and ignore them.
+// inspect detects how the node migrates slots, and whether it does what the relay directives say. An incomplete server may accept them and ignore
+// them.
 func (s *Server) inspect(ctx context.Context, n oracle.Node, front *oracle.Port) error {
 	conn, err := client.Dial(ctx, n.Addr(), 10*time.Second)
 	if err != nil {
@@ -155,7 +156,7 @@ func (s *Server) accepted(directives [][2]string) [][2]string {
 	return slices.DeleteFunc(slices.Clone(directives), func(d [2]string) bool { return s.refused[d[0]] })
 }
 
-// announcePort is the directive that leads a node's replicas through its relay.
+// announcePort is the directive that routes a node's replicas through its relay.
 func (s *Server) announcePort() string {
 	if s.tls != nil {
 		return "cluster-announce-tls-port"

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// placementPolls is how many polls of a master pass between two looks at its keys, and for how many in a row a key must be misplaced.
+	// placementPolls is how many polls of a master pass between two checks of its keys, and for how many in a row a key must be misplaced.
 	placementPolls = 5
 	// statePolls is for how many polls in a row a node's state must contradict its view.
 	statePolls = 8

@@ -50,7 +50,7 @@ func (ob *observer) checkPromotion(m *member) *record.Violation {
 	}
 	period, err := strconv.Atoi(ob.settings[plan.PingPeriod])
 	if since, silent := ob.net.silentSince(m.index, old.index); silent && err == nil && !m.server.refused[validityFactor] {
-		// A node takes its last read, or its last change of master, for its last contact.
+		// A node counts its last read, or its last change of master, as its last contact.
 		p.CutOff = last.Asked.Sub(later(since, later(m.changed, m.stalled)))
 		p.MaxAge = check.MaxAge(ob.timeout, time.Duration(period)*time.Second, ob.setup.Validity)
 	}

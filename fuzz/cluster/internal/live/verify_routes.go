@@ -18,7 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// ports returns those by which redirects may name a node.
+// ports returns the ports by which redirects may name a node.
 func (m *member) ports() []uint16 { return []uint16{m.announced.Port(), m.addr.Port()} }
 
 // safeSlots returns the clients' slots, without those that may have stranded keys.
@@ -131,7 +131,7 @@ func (ob *observer) park(ctx context.Context, w *waiter, command ...string) {
 	})
 }
 
-// checkWaiters sends what the waiters wait for to the present owners. Each must get it, or have been sent away.
+// checkWaiters sends what the waiters wait for to the present owners. Each must get it, or have been redirected or disconnected.
 func (ob *observer) checkWaiters(ctx context.Context, all views) (wrong *record.Violation) {
 	for _, w := range ob.waiters {
 		if w.woken.Load() || ob.unsafe(w.slot) {

@@ -2,7 +2,7 @@ package plan
 
 import "github.com/slotdiff/slotdiff/harness/sim"
 
-// contest stages the races and near misses of the protocol, which independent random faults rarely bring about.
+// contest stages the races and near misses of the protocol, which independent random faults rarely produce.
 func (g *generator) contest() {
 	steps := once([]choice{
 		{Kill | Partition | Delay, 4, g.splitVote},

@@ -52,7 +52,7 @@ type generator struct {
 	settings map[string]string
 }
 
-// choice is one way to go on. It is drawn in proportion to its weight, if its faults are enabled.
+// choice is one way to extend a schedule. It is drawn in proportion to its weight, if its faults are enabled.
 type choice struct {
 	needs  Faults
 	weight int
@@ -91,10 +91,10 @@ func Generate(seed uint64, opts Options) *sim.Schedule {
 	return &g.Schedule
 }
 
-// Themes is the number of turns that the kinds of schedule share. A seed's remainder selects one, so that a short campaign can run them all.
+// Themes is the length of the rotation of schedule kinds. The seed modulo Themes selects an entry, so that a short campaign can run them all.
 const Themes = 11
 
-// themes keep most schedules within what Redis promises something for. After arbitrary faults it promises little.
+// themes keep most schedules to faults under which Redis gives guarantees. After arbitrary faults it guarantees little.
 func (g *generator) themes() [Themes][]choice {
 	weightIf := func(faults Faults, weight int) int {
 		if g.Faults&faults == 0 {
@@ -168,7 +168,7 @@ func (g *generator) add(after int, op sim.Op) {
 	}
 }
 
-// round appends an op, and ends the round when it has had some time.
+// round appends an op, and ends the round lasts milliseconds later.
 func (g *generator) round(after int, op sim.Op, lasts int) {
 	g.add(after, op)
 	g.converge(lasts)
@@ -224,7 +224,7 @@ func (g *generator) slow(a, b int) {
 	}
 }
 
-// chaos is any faults at any times. Each seed has its own weights, so that some schedules dwell on few kinds.
+// chaos injects random faults at random times. Each seed has its own weights, so that some schedules concentrate on a few kinds.
 func (g *generator) chaos() {
 	steps := g.faults()
 	for range g.between(3, 7) {

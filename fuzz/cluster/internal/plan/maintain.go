@@ -2,7 +2,7 @@ package plan
 
 import "github.com/slotdiff/slotdiff/harness/sim"
 
-// maintenance is some of what operators do to a healthy cluster. No write may be lost.
+// maintenance performs routine operations on a healthy cluster. No write may be lost.
 func (g *generator) maintenance() {
 	g.operate(g.between(4, 5), []choice{
 		{Migrate, 2, func() { g.migrate(false) }},

@@ -21,7 +21,7 @@ func (g *generator) loseMaster() {
 	}
 }
 
-// churn replaces every master in each of many laps: one without its consent, and the others by manual failovers.
+// churn replaces every master in each of many laps: one by a fault or a forced failover, and the others by manual failovers.
 func (g *generator) churn() {
 	const laps, outage = 10, 2200 // an outage lasts for the detection and one election
 	g.prefer(1)
@@ -111,8 +111,8 @@ func (g *generator) bringBack(shard int) {
 	}
 }
 
-// loseWitness lets the master of a shard report another, and die before it can withdraw that. Later, a third one suspects the same master.
-// At no time does a majority.
+// loseWitness makes one master report another as failing, and die before it can withdraw the report. Later, a third master suspects the same node. A
+// majority never suspects it at the same time.
 func (g *generator) loseWitness(witness int) {
 	suspect := (witness + 1) % g.Shards
 	estrange := func(shard int) {
@@ -137,8 +137,8 @@ func (g *generator) cutOff() {
 	g.isolateMaster()
 }
 
-// restrain has replicas that must not replace their master by themselves. Then a master loses its replicas, and gets one from another if
-// that can spare it.
+// restrain kills a master whose replicas must not fail over automatically. Then a master loses its replicas, and gets one from another master that
+// can spare it.
 func (g *generator) restrain() {
 	g.settings[NoFailover] = "yes"
 	shards := g.Perm(g.Shards)

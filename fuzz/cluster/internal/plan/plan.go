@@ -1,6 +1,6 @@
 // Package plan draws fault schedules for real clusters from seeds. They have the format of harness/sim, and fuzz/schedule reduces them.
 //
-// It knows nothing of how a schedule is run or judged.
+// Invariant: a schedule depends only on its seed and the options. The package knows nothing of how a schedule is run or judged.
 package plan
 
 import (

@@ -1,7 +1,7 @@
-// Package timeline draws runs of a cluster as an HTML page: a lane for each node with its role, epoch and faults, and the clients' errors and
-// lost writes above them.
+// Package timeline draws runs of a cluster as an HTML page: a lane for each node with its role, epoch and faults, and the clients' errors and lost
+// writes above them.
 //
-// The page has no scripts and needs no other file. The package judges nothing.
+// Invariant: the page has no scripts and needs no other file. The package judges nothing.
 package timeline
 
 import (
