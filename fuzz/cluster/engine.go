@@ -211,7 +211,8 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		sides = append(sides, e.oracle)
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
-	if target.Starved && len(target.Violations) == 0 && err == nil && e.starvesItself(ctx, s) {
+	onlyStarved := target.Starved && len(target.Violations) == 0 && err == nil
+	if onlyStarved && e.starvesItself(ctx, s) {
 		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
 	}
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}

@@ -64,10 +64,11 @@ func (c *Collection) index() []byte {
 // section returns the status under which a bug is listed. In a merge, new and regressed bugs are already marked open, because their shards have
 // reported them.
 func (c *Collection) section(e *entry) Status {
+	isNewInTarget := !e.wasStored() && e.Inherited != Yes
 	switch merged := c.build == ""; {
 	case merged && e.Status == Open && e.was == Fixed:
 		return Back
-	case merged && e.Status == Open && !e.wasStored() && e.Inherited != Yes:
+	case merged && e.Status == Open && isNewInTarget:
 		return New
 	}
 	return e.Status

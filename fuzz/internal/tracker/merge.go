@@ -144,7 +144,8 @@ func copyMissing(to, from string, skipped []string) error {
 		if err == nil && name == variantsDir && d.IsDir() {
 			return fs.SkipDir
 		}
-		if err == nil && d.Type().IsRegular() && name != RecordFile && !slices.Contains(skipped, name) {
+		wanted := name != RecordFile && !slices.Contains(skipped, name)
+		if err == nil && d.Type().IsRegular() && wanted {
 			names = append(names, name)
 		}
 		return err

@@ -89,7 +89,8 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	var own *finding
 	in := judge.Input{Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
 		res, causes := t.run(ctx, alone, runOptions{seed: f.candidate.runSeed(), end: true})
-		if causes == nil || causes[0].fault == nil || causes[0].fault.Timing && !reached(f.result, deciding(res)) {
+		survived := causes == nil || causes[0].fault == nil
+		if survived || causes[0].fault.Timing && !reached(f.result, deciding(res)) {
 			return judge.Sample{}
 		}
 		mu.Lock()

@@ -30,7 +30,8 @@ func (j *changeJob) reduceToOrigin(ctx context.Context, c change) (_ change, ok 
 	}
 	for _, kind := range []answers.Kind{answers.Data, answers.Reply} {
 		at := slices.IndexFunc(c.all, func(d confirmed) bool { return d.Kind == kind })
-		if at < 0 || c.all[at].Place == c.sought.Place || kind == answers.Data && c.sought.Kind == kind {
+		alreadyReducedForData := kind == answers.Data && c.sought.Kind == kind
+		if at < 0 || c.all[at].Place == c.sought.Place || alreadyReducedForData {
 			continue
 		}
 		if origin, ok := j.reduceFor(ctx, change{input: c.input, sought: c.all[at], tries: c.tries}); ok {

@@ -23,12 +23,13 @@ import (
 
 // class returns how much proof a finding needs.
 func (f *finding) class() judge.Class {
+	crashedOrHung := f.cause.Kind == TargetCrash || f.cause.Kind == TargetHang
 	switch {
 	case f.once || f.ruled.IsInherited():
 		return judge.Fatal
 	case f.cause.fault == nil || f.cause.fault.Timing || f.cause.busy:
 		return judge.Difference
-	case f.cause.Kind == TargetCrash || f.cause.Kind == TargetHang || f.cause.Kind == Invariant && f.cause.fault.Report != "":
+	case crashedOrHung || f.cause.Kind == Invariant && f.cause.fault.Report != "":
 		return judge.Fatal
 	}
 	return judge.Broken

@@ -79,6 +79,7 @@ func (t *Triage) Count(c Candidate) bool {
 func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 	doubled := bits.OnesCount(uint(n)) == 1
 	reducible := c.Subject == nil && c.Failure == nil && t.reducing.Err() == nil
+	fixedInTarget := g.Ruling.IsFixed() && t.opts.OnlyNew
 	switch ruling := g.ruling(); {
 	case c.settled():
 		return false
@@ -86,7 +87,7 @@ func (t *Triage) worthTrying(g *Group, n int, c Candidate) bool {
 		return doubled && t.opts.OnlyNew
 	case g.Ruling == outcome.Duplicate, g.BugID != "" && reducible: // a symptom does not say which bug it is
 		return !c.Again || doubled
-	case ruling == judge.Noise || ruling == judge.Inherited || g.Ruling.IsFixed() && t.opts.OnlyNew:
+	case ruling == judge.Noise || ruling == judge.Inherited || fixedInTarget:
 		return true
 	case ruling == judge.Unconfirmed:
 		return doubled && t.running.Err() == nil

@@ -101,7 +101,8 @@ func (j *job) run(ctx context.Context, in subject.Input, r subject.Request) (tar
 func (j *job) stray(ctx context.Context, f *subject.Failure) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.nth > 0 && isSeparable(f) && f.Kind.IsFatal() && j.format.Register.Pooled("", f.Signature).Sightings == 0 {
+	isSeparableCrash := isSeparable(f) && f.Kind.IsFatal()
+	if j.nth > 0 && isSeparableCrash && j.format.Register.Pooled("", f.Signature).Sightings == 0 {
 		next := j.sighted(f)
 		j.others.Go(func() { next.triage(ctx, f) })
 	}
@@ -256,7 +257,8 @@ func (j *job) groupOf(p *proof) Group {
 	}
 	// A known race in the reference excuses a target that hits it occasionally, but not one that hits it regularly.
 	seldom := tally.Ruling == judge.Rare || tally.Ruling == judge.Unconfirmed && !tally.OutOfTime
-	if f.Cause.Kind.OfOracle() || p.outcome() == outcome.Waived || seldom && j.trustsTable() {
+	excusedByTable := seldom && j.trustsTable()
+	if f.Cause.Kind.OfOracle() || p.outcome() == outcome.Waived || excusedByTable {
 		g.Bug = f.Row
 	}
 	return g

@@ -65,8 +65,9 @@ func (t *Triage) reduce(ctx context.Context, f *finding) {
 	complete := end
 	end = end || t.asksReference(f) // without the final checks, a crash at the last step is noticed only now and then
 	*f = t.confirm(ctx, *f, end, true)
+	mayFailLater := f.cause.Kind != Divergence && !complete
 	// A server may fail a while after its input.
-	if neither := f.tally.Hits+f.tally.Shared == 0; neither && f.cause.Kind != Divergence && !complete && ctx.Err() == nil {
+	if neither := f.tally.Hits+f.tally.Shared == 0; neither && mayFailLater && ctx.Err() == nil {
 		f.reduced, end = f.original, true
 		*f = t.confirm(ctx, *f, end, true)
 	}
@@ -139,8 +140,9 @@ func (t *Triage) minimize(ctx context.Context, f *finding, end bool) bool {
 // build decides how corrupt memory shows. Unless the input is minimal, another part of it could be what breaks the reference.
 func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
 	ours, theirs := f.cause.signature, f.onReference
+	notTargetsOwn := ours == "" || f.cause.Kind.OfOracle() || f.ruled.IsInherited()
 	switch {
-	case !t.opts.OnlyNew || ours == "" || f.cause.Kind.OfOracle() || f.ruled.IsInherited() || ours == theirs:
+	case !t.opts.OnlyNew || notTargetsOwn || ours == theirs:
 	case !theirs.MayCause(ours) && !(theirs.Crashed() && ours.Crashed()):
 	case minimal:
 		f.minimal, f.runCauses, f.candidate.Asked = true, nil, nil

@@ -92,7 +92,8 @@ func Ruled(t judge.Tally, class judge.Class) Group {
 // Rule sets the ruling of a group. A ruling that blames neither side is also marked as noise, for readers that do not understand rulings.
 func (g *Group) Rule(o outcome.Outcome) {
 	g.Ruling = o
-	if o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier {
+	blamesNeither := o == outcome.Varies || o == outcome.Busy || o == outcome.Waived || o == outcome.Outlier
+	if blamesNeither {
 		g.Noise, g.OutOfTime = max(1, g.Noise), false
 	}
 }

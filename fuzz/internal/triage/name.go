@@ -111,7 +111,8 @@ func Judge(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (key str
 // rejudge applies the current baseline to a group that has no case at hand: one from before a resume, or that of a subject.
 func (t *Triage) rejudge(g *Group) {
 	b := t.opts.Baseline
-	if b == nil || g.Bug != "" || g.Kind != Divergence && g.Kind != Invariant {
+	neverAccepted := g.Kind != Divergence && g.Kind != Invariant
+	if b == nil || g.Bug != "" || neverAccepted {
 		return
 	}
 	v := verdict.Cause{Key: cause.Stable(strings.Replace(g.Cause, unconfirmedWord, "", 1)), General: g.General, Title: g.Title}

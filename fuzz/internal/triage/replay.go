@@ -53,7 +53,8 @@ func readsState(key string) bool {
 func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
 	found, failures, complete := t.show(ctx, b)
 	at := slices.IndexFunc(failures, b.IsShownBy)
-	if at >= 0 && t.mayHaveShipped(b, attempt) && CanAsk(t.opts.Oracle, t.opts.Target) && t.onReference(ctx, found[at], 0).Failure == b.Signature {
+	asksReference := at >= 0 && t.mayHaveShipped(b, attempt) && CanAsk(t.opts.Oracle, t.opts.Target)
+	if asksReference && t.onReference(ctx, found[at], 0).Failure == b.Signature {
 		failures[at].Inherited = tracker.Yes
 	}
 	return failures, complete

@@ -53,7 +53,8 @@ func (t *Triage) describe(f *finding) Group {
 	}
 	g.Rates = cmp.Or(f.rates, g.Rates, cmp.Or(f.candidate.Asked, new(Answer)).Rates)
 	unprovenCrash := f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime)
-	if f.ambiguous || unprovenCrash && !f.once && !f.cause.Kind.OfOracle() {
+	needsProof := !f.once && !f.cause.Kind.OfOracle()
+	if f.ambiguous || unprovenCrash && needsProof {
 		t.withoutReplay(&g, f.tally.OutOfTime || f.ambiguous)
 	}
 	repeatedByEngine := f.candidate.Late || f.candidate.Small || f.candidate.Stable

@@ -103,7 +103,8 @@ func (t *Triage) shorten(g *Group, found *Investigation) error {
 	// The log already has the group's replay command, so that file must remain.
 	hasFile := slices.ContainsFunc(found.Files, func(f evidence.File) bool { return f.Name == filepath.Base(g.Path) })
 	lessReliable := later.Confirmed == 0 || later.Confirmed*g.Times < g.Confirmed*later.Times
-	if g.Dir == "" || !hasFile || 2*later.Steps > g.Steps || lessReliable {
+	noImprovement := 2*later.Steps > g.Steps || lessReliable
+	if g.Dir == "" || !hasFile || noImprovement {
 		return nil
 	}
 	g.Steps, g.Reduction, g.Confirmed, g.Times = later.Steps, later.Reduction, later.Confirmed, later.Times

@@ -60,7 +60,8 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 	}
 	g.ReferenceFailed = g.ReferenceFailed || tracker.HasShipped(t.bugs, g.Signature)
 	counts := t.counts(g)
-	if !tracker.IsFiled(found) && t.opts.Bugs.IsStored() && (counts || t.isFirstInherited(g)) {
+	canFile := !tracker.IsFiled(found) && t.opts.Bugs.IsStored()
+	if canFile && (counts || t.isFirstInherited(g)) {
 		found.Fuzzer, found.Status = t.opts.Fuzzer, tracker.Open
 		if counts {
 			found.Status = tracker.New

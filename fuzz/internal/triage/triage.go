@@ -379,12 +379,13 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 // standsFor reports whether a cause that a candidate's case shows may take the place of what the engine saw. A difference does not stand for a crash
 // or a missing reply, and a difference that the baseline accepts does not stand for any other difference.
 func (t *Triage) standsFor(n named, c Candidate) bool {
+	engineSawFailure := c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != "" || c.Late
 	switch {
 	case c.Asked != nil && n.Kind != c.Kind: // that may be inherited
 		return false
 	case c.Result != nil || n.fault != nil:
 		return true
-	case c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != "" || c.Late:
+	case engineSawFailure:
 		return false
 	}
 	return n.accepted(t.opts.Baseline) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
@@ -411,7 +412,8 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 	}
 	for _, alone := range []bool{true, false} {
 		onlyOracleMatters := ofOracle && (c.Undefined || t.opts.OnlyNew)
-		if alone && !ofOracle || !alone && onlyOracleMatters {
+		skipsMode := alone && !ofOracle || !alone && onlyOracleMatters
+		if skipsMode {
 			continue
 		}
 		var mu sync.Mutex
@@ -447,7 +449,8 @@ func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
 	}
 	accepted := f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" // reduction could change only the trigger
 	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew
-	if accepted || excused || t.onlyLists(f.cause.Kind) || t.isOpenBug(f) {
+	cannotFail := accepted || excused || t.onlyLists(f.cause.Kind)
+	if cannotFail || t.isOpenBug(f) {
 		f.reduced, _ = cut(f.original, f.result)
 		f.once = true
 	} else {

@@ -46,7 +46,8 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 			if both := other.Self.Slots.Intersect(&v.Self.Slots); other.Self.Master == "" && !both.Empty() {
 				return fails("two masters claim one slot", "%s and %s claim %s", other.Name, v.Name, both)
 			}
-			if epochs && other.Self.Epoch == v.Self.Epoch && !other.Self.Slots.Empty() && !v.Self.Slots.Empty() {
+			bothHaveSlots := !other.Self.Slots.Empty() && !v.Self.Slots.Empty()
+			if epochs && other.Self.Epoch == v.Self.Epoch && bothHaveSlots {
 				return fails("two masters keep one config epoch", "%s and %s are at %d", other.Name, v.Name, v.Self.Epoch)
 			}
 		}

@@ -36,12 +36,13 @@ func State(name string, v *View, fullCoverage bool) *record.Violation {
 	served, reachable, masters := v.census()
 	minority, uncovered := reachable <= masters/2, fullCoverage && served != slot.Full()
 	var cause string
+	healthy := !minority && !uncovered
 	switch state := v.Info["cluster_state"]; {
 	case state == "ok" && minority:
 		cause = "a node without a majority reports the state ok"
 	case state == "ok" && uncovered:
 		cause = "a node reports the state ok although full coverage is required and slots are not served"
-	case state == "fail" && !minority && !uncovered && v.Self.Master != "": // a master waits before it serves again
+	case state == "fail" && healthy && v.Self.Master != "": // a master waits before it serves again
 		cause = "a replica reports the state fail without a reason"
 	default:
 		return nil

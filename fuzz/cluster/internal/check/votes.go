@@ -55,7 +55,8 @@ func (v *View) knowsNewerOwner(h *bus.Header) bool {
 		return false
 	}
 	for _, line := range v.Lines {
-		if rest := h.Slots.Minus(&line.Slots); line.Master == "" && line.Epoch > h.ConfigEpoch && line.ID != h.ReplicaOf.String() && rest.Empty() {
+		isNewerMaster := line.Master == "" && line.Epoch > h.ConfigEpoch && line.ID != h.ReplicaOf.String()
+		if rest := h.Slots.Minus(&line.Slots); isNewerMaster && rest.Empty() {
 			return true
 		}
 	}
@@ -151,7 +152,8 @@ func (b *Bus) Win(name string, epoch uint64, quorum int) *record.Violation {
 	for _, r := range b.requests {
 		early := b.requests[i].at.Sub(r.granted)
 		late := r.epoch == previous && early > 0 && (b.node(name).skewed || early < maxElectionDelay)
-		if r.candidate == name && !r.granted.IsZero() && (r.epoch >= epoch || late) {
+		grantedToWinner := r.candidate == name && !r.granted.IsZero()
+		if grantedToWinner && (r.epoch >= epoch || late) {
 			votes++
 		}
 	}

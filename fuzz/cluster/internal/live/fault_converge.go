@@ -47,7 +47,8 @@ func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 	err := o.await(ctx, patience+4*o.timeout, func() *record.Violation {
 		polls++
 		views, v := o.observer.checkViews(ctx)
-		if v == nil && stayDown && bereft != nil && views.replicaOf(views.masterOf(bereft)) == nil {
+		needsSpareReplica := stayDown && bereft != nil
+		if v == nil && needsSpareReplica && views.replicaOf(views.masterOf(bereft)) == nil {
 			v = record.Violated(record.Converges, "no spare replica moves to a master that has lost its own", "%s", bereft.name)
 		}
 		if v == nil && agreed == 0 {

@@ -31,7 +31,8 @@ func (o *operator) behead(ctx context.Context, s uint16) (*member, error) {
 		return nil, skip("no running master has the slot")
 	}
 	o.locked(func() {
-		if o.faults == 0 && !o.changed && all.replicaOf(master) != nil && o.failsOver() {
+		undisturbed := o.faults == 0 && !o.changed
+		if undisturbed && all.replicaOf(master) != nil && o.failsOver() {
 			o.beheaded, o.fairSince = master.member, time.Time{}
 			// A candidate keeps to its schedule for two attempts, each of two node timeouts and at least two seconds.
 			if time.Since(o.contested[master.shard]) > 4*o.timeout+4*time.Second {

@@ -206,10 +206,11 @@ func (o *operator) checkIdle(ctx context.Context, m *member) *record.Violation {
 func (o *operator) start(ctx context.Context, m *member, s *Server) error {
 	o.mu.Lock()
 	n, down, same := m.node, m.down, s == nil || s == m.server
+	lostSlotData := down && m.stale && m.seen != nil && !m.seen.Self.Slots.Empty()
 	// A master that comes back without its data, before it is replaced, empties its replicas.
 	if down && m.stale && o.masters[m.shard] == m {
 		o.exposure.shards[m.shard].amnesia = true
-	} else if down && m.stale && m.seen != nil && !m.seen.Self.Slots.Empty() && !o.everMasters[m] {
+	} else if lostSlotData && !o.everMasters[m] {
 		o.exposure.reshuffled, o.exposure.shards[m.shard].amnesia = true, true // it was added as a master of migrated slots
 	}
 	o.mu.Unlock()

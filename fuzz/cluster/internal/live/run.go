@@ -38,8 +38,9 @@ type Options struct {
 func Run(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
 	began := time.Now()
 	run, err := runOnce(ctx, s, side, opts)
+	failedToForm := run.Fails(record.Forms) && err == nil
 	// On a busy machine, a start or a handshake can time out.
-	if errors.Is(err, ErrSetup) || run.Fails(record.Forms) && err == nil && (side.Reference || opts.Load.busySince(began)) {
+	if errors.Is(err, ErrSetup) || failedToForm && (side.Reference || opts.Load.busySince(began)) {
 		run, err = runOnce(ctx, s, side, opts)
 	}
 	return run, err

@@ -47,7 +47,8 @@ func (ob *observer) monitor(ctx context.Context, m *member) {
 		} else if wrongState++; wrongState == statePolls {
 			ob.locked(func() { ob.violate(wrong.AsPolicy()) })
 		}
-		if err == nil && v.Self.Master == "" && (polls%placementPolls == 0 || misplaced > 0) {
+		placementDue := polls%placementPolls == 0 || misplaced > 0
+		if err == nil && v.Self.Master == "" && placementDue {
 			if wrong, _ := ob.misplaced(ctx, m, v, false); wrong == nil { // the next poll reports a node that does not answer
 				misplaced = 0
 			} else if misplaced++; misplaced == placementPolls {
@@ -120,7 +121,8 @@ func (ob *observer) observe(m *member, v *check.View) {
 		}
 		ob.contested[failed.shard] = time.Now()
 		if ob.faults == 0 {
-			if !ob.stopped && !ob.slowed && !ob.changed && !ob.machine.busySince(time.Now()) {
+			undisturbed := !ob.stopped && !ob.slowed && !ob.changed
+			if undisturbed && !ob.machine.busySince(time.Now()) {
 				ob.violate(record.Violated(record.Converges, "a node is flagged as failed without a fault", "%s by %s", failed.name, m.name))
 			}
 			ob.fault()
@@ -152,8 +154,9 @@ func (ob *observer) observe(m *member, v *check.View) {
 		if line == nil {
 			continue
 		}
+		wasReplica := before != nil && before.Self.Master != ""
 		// Other nodes may have seen a master that is gone before its own next poll. Their views can be old, so they only count once.
-		if owner := ob.byID(line.ID); owner == m && before != nil && before.Self.Master != "" && ob.masters[shard] != m {
+		if owner := ob.byID(line.ID); owner == m && wasReplica && ob.masters[shard] != m {
 			ob.promote(shard, m, line.Epoch)
 		} else if owner != nil && !ob.everMasters[owner] {
 			ob.promote(shard, owner, line.Epoch)

@@ -53,7 +53,8 @@ func (ob *observer) misplaced(ctx context.Context, m *member, owner *check.View,
 	// Since Redis 8.4, KEYS hides such keys. INFO still counts them.
 	held := countKeys(replies[1])
 	atRest := settled || ob.exposure.unsettled == nil
-	if listed := len(replies[0].Elems); held > listed && !replies[0].IsError() && atRest && !ob.exposure.stranded() {
+	comparableCounts := !replies[0].IsError() && atRest
+	if listed := len(replies[0].Elems); held > listed && comparableCounts && !ob.exposure.stranded() {
 		bug := ""
 		if ob.exposure.abandonedExport(m.index) {
 			cause, bug = "the source of an interrupted atomic migration keeps the keys", bugs.LateHandoffKeepsKeys

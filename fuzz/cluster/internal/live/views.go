@@ -50,7 +50,8 @@ func (vs views) masterOf(m *member) *memberView {
 // claimant returns the master that claims a slot at the highest epoch, or nil.
 func (vs views) claimant(s uint16) (best *memberView) {
 	for i, v := range vs {
-		if v.Self.Master == "" && v.Self.Slots.Has(s) && (best == nil || v.Self.Epoch > best.Self.Epoch) {
+		claimsSlot := v.Self.Master == "" && v.Self.Slots.Has(s)
+		if claimsSlot && (best == nil || v.Self.Epoch > best.Self.Epoch) {
 			best = &vs[i]
 		}
 	}

@@ -160,7 +160,8 @@ const maxMoved = 64
 
 // Validate says why a schedule cannot run on real servers that support the given faults.
 func Validate(s *sim.Schedule, supported Faults) error {
-	if s.Masters < MinShards || s.Masters > MaxShards || s.Nodes%s.Masters != 0 || Replicas(&s.Setup) > MaxReplicas {
+	badShardCount := s.Masters < MinShards || s.Masters > MaxShards
+	if badShardCount || s.Nodes%s.Masters != 0 || Replicas(&s.Setup) > MaxReplicas {
 		return fmt.Errorf("nodes=%d masters=%d: want %d to %d masters, all with the same number of replicas, at most %d",
 			s.Nodes, s.Masters, MinShards, MaxShards, MaxReplicas)
 	}

@@ -365,7 +365,8 @@ func sets(s *drive.Server, name string) bool {
 }
 
 func (e *episode) allows(directive, value string) bool {
-	if e.keepsWrites && directive == "maxmemory" || e.Virtual && drive.StartsThreads(directive, value) {
+	mayEvictWrites := e.keepsWrites && directive == "maxmemory"
+	if mayEvictWrites || e.Virtual && drive.StartsThreads(directive, value) {
 		return false
 	}
 	return e.reshapes || !drive.Unsettles(directive, value)

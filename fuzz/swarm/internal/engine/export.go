@@ -24,7 +24,8 @@ const caseRuns = 2
 // asCase returns the text of a case that shows a finding every time, or nil. The steps of a case have a fixed order.
 func (f finding) asCase(ctx context.Context, p subject.Proof) []byte {
 	e := f.engine
-	if !p.Counts || !p.Small || p.Hits < p.Runs || e.opts.Trace != nil || e.env.Target == nil {
+	worthExporting := p.Counts && p.Small && p.Hits >= p.Runs
+	if !worthExporting || e.opts.Trace != nil || e.env.Target == nil {
 		return nil
 	}
 	c := export(f.Trace, f.Violation, e.opts.Target)
@@ -69,7 +70,8 @@ type exporter struct {
 
 // export converts a trace to a case. It returns nil if a case cannot express the steps or the check.
 func export(t *trace.Trace, v *drive.Violation, s *drive.Server) *scenario.Case {
-	if !t.IsPlain() || t.FailsOver() || !v.Fatal() && v.Aspect == "" {
+	casesLackCheck := !v.Fatal() && v.Aspect == ""
+	if !t.IsPlain() || t.FailsOver() || casesLackCheck {
 		return nil
 	}
 	x := &exporter{Trace: t, server: s, calls: map[string][][]string{}, unread: map[string]bool{}, stalled: map[trace.Role]bool{}}
