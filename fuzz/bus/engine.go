@@ -333,7 +333,8 @@ func (e *Engine) sendUnsafe(ctx context.Context, b *batch) (results []result) {
 		results = append(results, e.runSolos(ctx, b, first, n)...)
 		first += n
 		nothingToOverlap := e.parallel == 1 || b.compared.Load()
-		if len(e.lanes) == 0 || len(e.steer.detour().Hazards) == 0 || nothingToOverlap || ctx.Err() != nil {
+		oneRoundOnly := len(e.lanes) == 0 || len(e.steer.detour().Hazards) == 0
+		if oneRoundOnly || nothingToOverlap || ctx.Err() != nil {
 			return results
 		}
 	}

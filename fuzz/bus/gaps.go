@@ -81,12 +81,13 @@ func survey(ctx context.Context, d oracle.Driver, probed feature.Server) (g gaps
 		}
 		reply, err := c.Do(args...)
 		c.Close()
+		needsNoSlot := args[0] == "SUBSCRIBE" || args[0] == "PSUBSCRIBE"
 		switch {
 		case err != nil:
 			return g, ctx.Err()
 		case commandName(args) == "CLUSTER INFO":
 			g.uncounted = !strings.Contains(string(reply.Str), receivedField)
-		case reply.IsError() && (unknownCommand.Match(reply.Str) || args[0] == "SUBSCRIBE" || args[0] == "PSUBSCRIBE"): // they need no slot
+		case reply.IsError() && (unknownCommand.Match(reply.Str) || needsNoSlot):
 			g.commands[commandName(args)] = true
 		}
 	}

@@ -118,7 +118,9 @@ func (ln *lane) restarts(ctx context.Context, op int) (*failure, error) {
 	// Whether a file loads can depend on the order of its lines, which is random. The files have just been found equal otherwise, so the side that
 	// has not failed gets the very same file.
 	for i, f := range failed {
-		if other := 1 - i; f != nil && failed[other] == nil && confs[other] != nil && len(ln.hidden) == 0 {
+		other := 1 - i
+		failedAlone := f != nil && failed[other] == nil
+		if failedAlone && confs[other] != nil && len(ln.hidden) == 0 {
 			d, err := ln.sides[other].startsFrom(ctx, confs[i], ln.sides[i].ID)
 			if err == nil && d.failed == f.failed {
 				failed[other] = &failure{kinds[other], d, op}
@@ -180,8 +182,8 @@ func (s *side) myID() (bus.ID, error) {
 // refusal returns one line on why a server did not start.
 func refusal(err error) string {
 	for line := range strings.Lines(err.Error()) {
-		if strings.Contains(line, "ASSERTION FAILED") || strings.Contains(line, "corrupted") || strings.Contains(line, "==>") ||
-			strings.Contains(line, "Unrecoverable") {
+		isAssertion := strings.Contains(line, "ASSERTION FAILED") || strings.Contains(line, "==>")
+		if isAssertion || strings.Contains(line, "corrupted") || strings.Contains(line, "Unrecoverable") {
 			return strings.TrimSpace(line)
 		}
 	}

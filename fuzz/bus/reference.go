@@ -49,8 +49,9 @@ func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
 	if out.compared != nil && out.signature.OfMemory() { // the oracle may have failed only in the replay
 		e.corrupts.Store(true)
 	}
+	cannotReplay := e.references == nil || ctx.Err() != nil
 	switch {
-	case out.lastHazards() != nil || e.references == nil || ctx.Err() != nil || !e.steer.worthLocating(out):
+	case out.lastHazards() != nil || cannotReplay || !e.steer.worthLocating(out):
 		e.steer.avoidInherited(e.gaps.Dialect, out, out)
 	case e.locating.TryLock(): // one at a time, so that the search neither delays the replays nor hogs the processors
 		ln := <-e.references

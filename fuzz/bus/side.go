@@ -311,8 +311,9 @@ func (s *side) reset() error {
 	}
 	r = r[len(cmds):]
 	nodes := string(r[1].Str)
-	if len(r[3].Elems) == 0 || string(r[3].Elems[0].Str) != "master" || len(r[0].Str) != bus.IDLen || strings.Count(nodes, "\n") != 1 ||
-		!strings.Contains(nodes, "myself,master,nofailover") {
+	isMaster := len(r[3].Elems) > 0 && string(r[3].Elems[0].Str) == "master"
+	knowsOnlyItself := strings.Count(nodes, "\n") == 1 && strings.Contains(nodes, "myself,master,nofailover")
+	if !isMaster || len(r[0].Str) != bus.IDLen || !knowsOnlyItself {
 		return fmt.Errorf("%s: CLUSTER RESET HARD leaves %q", s.name, nodes)
 	}
 	s.closeLinks(bus.ID(r[0].Str))

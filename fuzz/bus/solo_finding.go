@@ -48,7 +48,8 @@ func (out *outcome) suspects() []busgen.Step {
 // culprit returns the last packet or command of a reduced failure, or nil.
 func (out *outcome) culprit() *busgen.Step {
 	for i, st := range slices.Backward(out.steps) {
-		if out.reduced && len(out.steps) <= windowPackets && (len(st.Frame) > 0 || st.Do == busgen.DoAdmin) {
+		isInput := len(st.Frame) > 0 || st.Do == busgen.DoAdmin
+		if out.reduced && len(out.steps) <= windowPackets && isInput {
 			return &out.steps[i]
 		}
 	}
@@ -119,7 +120,8 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 			stray.seed, stray.reduced = out.seed, false
 			out.strays = append(out.strays, &stray)
 		}
-		if err != nil || !same || !smaller && best != out {
+		noProgress := !smaller && best != out
+		if err != nil || !same || noProgress {
 			return false
 		}
 		best = got

@@ -186,8 +186,9 @@ func (s *steering) learn(d bus.Dialect, out, small *outcome, report *triage.Cand
 // detourAround adds the trigger in small to the detour, if it finds one. s.mu is held.
 func (s *steering) detourAround(d bus.Dialect, out, small *outcome) (l trigger, found bool) {
 	l.hazards = small.lastHazards()
+	diedLater := small.fatal() && out.lastHazards() == nil
 	switch culprit := small.culprit(); {
-	case len(l.hazards) == 1 && small.fatal() && culprit != nil && out.lastHazards() == nil:
+	case len(l.hazards) == 1 && diedLater && culprit != nil:
 		// The server died some time after the hazard, as it does of corrupted memory. Each such crash looks new and is slow to reduce.
 		s.current.Rules = with(s.current.Rules, l.hazards[0].Rule)
 	case l.hazards != nil && small.fatal():

@@ -223,7 +223,9 @@ func (env *Env) Probed() *caserunner.Probed {
 	if r := env.Reference; r.Lacks != 0 || r.Missing != 0 || r.Refused != nil {
 		return &caserunner.Probed{Server: env.Server, Hook: env.Hook, Reference: &caserunner.Probed{Server: r}}
 	}
-	if s := env.Server; s.Lacks == 0 && s.Missing == 0 && s.Refused == nil && s.Dialect == bus.Redis {
+	s := env.Server
+	lacksNothing := s.Lacks == 0 && s.Missing == 0 && s.Refused == nil
+	if lacksNothing && s.Dialect == bus.Redis {
 		return nil
 	}
 	return &caserunner.Probed{Server: env.Server, Hook: env.Hook}

@@ -202,7 +202,8 @@ func (r *runner) count() {
 	for {
 		i := r.state.Next
 		ep := r.pending[i]
-		if ep == nil || !ep.complete || ep.left > 0 || !r.tri.Settled(int(i)) {
+		done := ep != nil && ep.complete && ep.left <= 0
+		if !done || !r.tri.Settled(int(i)) {
 			return
 		}
 		delete(r.pending, i)

@@ -91,7 +91,8 @@ func ParseShard(s string) (Shard, error) {
 	a, b, ok := strings.Cut(s, "/")
 	i, err1 := strconv.ParseUint(a, 10, 32)
 	n, err2 := strconv.ParseUint(b, 10, 32)
-	if !ok || err1 != nil || err2 != nil || i < 1 || i > n {
+	malformed := !ok || err1 != nil || err2 != nil
+	if malformed || i < 1 || i > n {
 		return Shard{}, fmt.Errorf("shard %q: want i/n with i from 1 to n, such as 2/4", s)
 	}
 	return Shard{Index: i - 1, Count: n}, nil

@@ -53,7 +53,8 @@ func channelMessage(frame []byte) (resp.Value, bool) {
 		return resp.Value{}, false
 	}
 	v, _, err := resp.Parse(frame)
-	return v, err == nil && (len(v.Elems) == 3 || len(v.Elems) == 4) && v.Elems[1].Kind == resp.Bulk && !v.Elems[1].Nil
+	isMessage := err == nil && (len(v.Elems) == 3 || len(v.Elems) == 4)
+	return v, isMessage && v.Elems[1].Kind == resp.Bulk && !v.Elems[1].Nil
 }
 
 // sameRun reports whether two messages are both about a lost slot, or both about one published message.

@@ -20,7 +20,8 @@ func sameValues(c *cmdgen.Command, o, t resp.Value, fold [2]folder, queue []*cmd
 		return o.Equal(t)
 	}
 	bothArrays := o.Kind == resp.Array && t.Kind == resp.Array
-	if c.Name == "exec" && bothArrays && len(o.Elems) == len(t.Elems) && len(queue) == len(o.Elems) {
+	oneReplyEach := len(o.Elems) == len(t.Elems) && len(queue) == len(o.Elems)
+	if c.Name == "exec" && bothArrays && oneReplyEach {
 		for i := range queue {
 			if !o.Elems[i].Equal(t.Elems[i]) && !sameValues(queue[i], o.Elems[i], t.Elems[i], fold, nil) {
 				return false

@@ -73,7 +73,8 @@ func (d *difference) cause() string {
 	}
 	// A wrong slot or address in redirects is one bug, whichever command shows it.
 	o, t := strings.Fields(d.answers[oracleSide]), strings.Fields(d.answers[targetSide])
-	if len(o) == 3 && len(t) == 3 && o[0] == t[0] && (o[0] == "-MOVED" || o[0] == "-ASK") {
+	sameRedirect := len(o) == 3 && len(t) == 3 && o[0] == t[0] && (o[0] == "-MOVED" || o[0] == "-ASK")
+	if sameRedirect {
 		return fmt.Sprintf("%s: same slot %v, same address %v", o[0], o[1] == t[1], o[2] == t[2])
 	}
 	class := cause.Difference(strings.Split(d.answers[oracleSide], "\n"), strings.Split(d.answers[targetSide], "\n"))

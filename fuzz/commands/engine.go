@@ -159,6 +159,7 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 		Commands: ep.p.compared(), Windows: ep.p.windows, Tokens: ep.p.coverage.tokens(), Digest: ep.sum, Held: ep.gen.Held,
 		Masked: ep.p.masked, Facts: ep.p.facts, Case: e.corpusCase(ep),
 	}
+	canCheckQuirks := e.bed.layout == cmdgen.LayoutPuppets && !ep.p.tainted && !ep.topo.Replica && ep.topo.State() == "ok"
 	switch {
 	case errors.Is(err, errBothSilent): // the connections are out of step, and a server may be in any state
 		e.bed.close()
@@ -168,13 +169,14 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 		if d.fault != faultDiffers {
 			e.stopFailed()
 		}
-		if d.fault == faultCrash && (e.onBoth(d) || d.side == oracleSide && e.opts.OnlyNew) {
+		inherited := e.onBoth(d) || d.side == oracleSide && e.opts.OnlyNew
+		if d.fault == faultCrash && inherited {
 			e.steer.crashed(d.cause(), ep.support, ep.p.sent)
 		}
 		if d.sent = len(ep.p.sent); !e.accepted(d) {
 			ep.seen = slices.Insert(ep.seen, 0, d)
 		}
-	case seed%quirkCheckEvery == 0 && e.bed.layout == cmdgen.LayoutPuppets && !ep.p.tainted && !ep.topo.Replica && ep.topo.State() == "ok":
+	case seed%quirkCheckEvery == 0 && canCheckQuirks:
 		var tokens []string
 		tokens, err = e.quirkCheck(ctx, ep)
 		stats.Tokens = append(stats.Tokens, tokens...)
@@ -184,7 +186,8 @@ func (e *Engine) streamEpisode(ctx context.Context, seed uint64) (campaign.Stats
 	for _, d := range ep.seen {
 		earlier := len(e.queued)
 		hasTime := ctx.Err() == nil && e.opts.ShrinkBudget > 0
-		if e.worthShrinking(d) && shrunk < maxShrunk && err == nil && hasTime {
+		mayShrink := shrunk < maxShrunk && err == nil && hasTime
+		if e.worthShrinking(d) && mayShrink {
 			shrunk++
 			err = e.queueShrunk(ctx, seed, ep.topo, ep.ops(d), d)
 		} else {

@@ -239,12 +239,13 @@ func (b *largeBuilder) start(node string) {
 // send adds a command that is sent directly, in a transaction or through script, at random among the ways that the target supports.
 func (b *largeBuilder) send(node string, argv []string, script string) {
 	way := draw(b.r, []string{sentDirectly, sentInTransaction, sentInScript})
+	fitsScript := len(argv) < 8000 || script == scriptSplit
 	switch {
 	case way == sentInTransaction && b.has("multi"):
 		b.do(node, "MULTI")
 		b.do(node, argv...)
 		b.do(node, "EXEC")
-	case way == sentInScript && b.has("eval") && (len(argv) < 8000 || script == scriptSplit):
+	case way == sentInScript && b.has("eval") && fitsScript:
 		b.do(node, append([]string{"EVAL", script, "1", argv[1], argv[0]}, argv[2:]...)...)
 	default:
 		way = sentDirectly

@@ -128,10 +128,11 @@ func (e *Engine) probeCommands(ctx context.Context, t *cmdgen.Topology) error {
 			sup.Omit(c)
 		}
 		unlisted := func(table []resp.Value) bool { return table != nil && (table[i].Nil || table[i].Kind == resp.Null) }
+		targetMayLack := tables[targetSide] == nil || unlisted(tables[targetSide])
 		switch {
 		case unlisted(tables[oracleSide]), unlisted(tables[targetSide]) && args == nil:
 			sup.Omit(c)
-		case args != nil && lacking&Features == 0 && (tables[targetSide] == nil || unlisted(tables[targetSide])):
+		case args != nil && lacking&Features == 0 && targetMayLack:
 			if err := e.probeCommand(ctx, t, c, args); err != nil {
 				return err
 			}
@@ -199,7 +200,8 @@ func (e *Engine) probeExecution(ctx context.Context, t *cmdgen.Topology) error {
 	for i := range cat.All {
 		c := &cat.All[i]
 		sup.Skipped[i] = sup.Skipped[i] || c.Handling.Reason != ""
-		if sup.Skipped[i] || !c.Keyed || c.Blocks || c.Handling.Scene {
+		plainKeyed := c.Keyed && !c.Blocks && !c.Handling.Scene
+		if sup.Skipped[i] || !plainKeyed {
 			continue
 		}
 		w := &cmdgen.Window{Target: sup}

@@ -31,7 +31,8 @@ func (e *Engine) probeWrites(ctx context.Context, t *cmdgen.Topology) (differing
 	}
 	for i := range cat.All {
 		c := &cat.All[i]
-		if !c.Write || !c.Handling.Run || c.Blocks || sup.Skipped[i] {
+		plainWrite := c.Write && c.Handling.Run && !c.Blocks
+		if !plainWrite || sup.Skipped[i] {
 			continue
 		}
 		var tries [][]cmdgen.Op

@@ -197,7 +197,8 @@ func (s *shrinker) arguments() {
 
 // cutAt ends a stream at the command whose replies differ.
 func cutAt(ops []cmdgen.Op, d *difference) []cmdgen.Op {
-	if d.window < 0 || d.fault != faultDiffers || d.command < 0 || d.command+1 > len(ops) {
+	inStream := d.window >= 0 && d.command >= 0 && d.command < len(ops)
+	if !inStream || d.fault != faultDiffers {
 		return ops
 	}
 	return ops[:d.command+1]
@@ -328,7 +329,8 @@ func (e *Engine) execute(ctx context.Context, p *session, t *cmdgen.Topology, op
 
 // adoptName renames a difference after want, if that was found by a state query which is now a command of the stream.
 func (d *difference) adoptName(want *difference) {
-	if d.id == want.id && want.window < 0 && want.fault == faultDiffers && !want.inSnapshot {
+	fromStateQuery := want.window < 0 && want.fault == faultDiffers && !want.inSnapshot
+	if d.id == want.id && fromStateQuery {
 		d.what = want.what
 	}
 }

@@ -99,7 +99,8 @@ func (bed *testbed) layouts() (out []cmdgen.Layout) {
 	canBuild := bed.hook != "" || !bed.server.Lacks.Has(feature.Admin)
 	limited := slices.ContainsFunc(bed.sides[:], func(s *side) bool { _, ok := s.driver.(oracle.Limited); return ok })
 	apart := bed.alike && bed.hook == "" && bed.server.Lacks.Has(feature.Meet)
-	if canBuild && !limited && !apart && bed.can(oracle.CapMany) {
+	canHavePeers := canBuild && !limited && !apart && bed.can(oracle.CapMany)
+	if canHavePeers {
 		out = append(out, cmdgen.LayoutOpenSlots, cmdgen.LayoutPeers)
 	}
 	if canBuild || bed.server.StartsFull {
@@ -123,7 +124,8 @@ func (bed *testbed) build(ctx context.Context, t *cmdgen.Topology) error {
 
 // reuse is build for a short list of commands. If the topology is still intact, it only drops data and connections.
 func (bed *testbed) reuse(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op) (err error) {
-	if bed.intact && bed.topo.SameCluster(t) && bed.sides[oracleSide].flush() && bed.sides[targetSide].flush() {
+	reusable := bed.intact && bed.topo.SameCluster(t)
+	if reusable && bed.sides[oracleSide].flush() && bed.sides[targetSide].flush() {
 		bed.topo, err = t, bed.configure(t)
 	} else {
 		err = bed.build(ctx, t)

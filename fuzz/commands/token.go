@@ -32,7 +32,8 @@ func (k *classes) of(frame []byte) class {
 	if frame[0] != '-' {
 		b := frame[0]
 		// A missing or empty value is a class of its own.
-		if (b == '$' || b == '*') && (frame[1] == '-' || frame[1] == '0') {
+		hasLength := b == '$' || b == '*'
+		if hasLength && (frame[1] == '-' || frame[1] == '0') {
 			return k.named(frame[:2])
 		}
 		if k.types[b] == 0 {

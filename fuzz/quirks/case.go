@@ -72,7 +72,8 @@ func (in *Input) Look(n *cluster.Node, link cluster.LinkID) {
 	in.Peers = make(map[bus.ID]Peer, n.Known())
 	var owner bus.ID
 	for p := range n.Sights() {
-		if link != 0 && !p.Flags.Has(bus.FlagHandshake) && (p.In == link || p.Out == link) {
+		hasLink := p.In == link || p.Out == link
+		if link != 0 && !p.Flags.Has(bus.FlagHandshake) && hasLink {
 			owner = p.ID // the receiver itself, perhaps
 		}
 		if p.Myself {

@@ -42,7 +42,8 @@ func (in *Input) Hazard() string {
 	}
 	for i := range ping.Gossip {
 		g := &ping.Gossip[i]
-		if g.ID == s.Receiver || g.Flags.Any(bus.FlagNoAddr) || s.Listed[g.ID] && g.Flags.Any(bus.FlagFail|bus.FlagPFail) {
+		knownAndFailing := s.Listed[g.ID] && g.Flags.Any(bus.FlagFail|bus.FlagPFail)
+		if g.ID == s.Receiver || g.Flags.Any(bus.FlagNoAddr) || knownAndFailing {
 			continue // a known node's address is adopted only if the sender considers it healthy
 		}
 		if name := hazardous(g.Port, g.CPort, g.IP.String(), false); name != "" {

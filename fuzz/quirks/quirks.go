@@ -160,7 +160,9 @@ func parseQuirk(line string) (*Quirk, error) {
 	}
 	q := &Quirk{Name: f[0], When: f[1], Version: f[2], Pattern: f[3], Safe: f[5]}
 	var ok bool
-	if q.Effect, q.Seen, ok = strings.Cut(f[4], ": "); !ok || q.Effect != "crash" && q.Effect != "hang" && q.Effect != "corrupt" {
+	q.Effect, q.Seen, ok = strings.Cut(f[4], ": ")
+	knownEffect := q.Effect == "crash" || q.Effect == "hang" || q.Effect == "corrupt"
+	if !ok || !knownEffect {
 		return nil, fmt.Errorf("effect %q: want crash, hang or corrupt, followed by the symptom", f[4])
 	}
 	var err error

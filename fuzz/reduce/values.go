@@ -170,7 +170,8 @@ func smallerSets(text string) []string {
 	lo, hi, ok := strings.Cut(text, "-")
 	a, err1 := strconv.Atoi(lo)
 	b, err2 := strconv.Atoi(hi)
-	if !ok || err1 != nil || err2 != nil || a >= b {
+	malformed := !ok || err1 != nil || err2 != nil
+	if malformed || a >= b {
 		return nil
 	}
 	mid := (a + b) / 2

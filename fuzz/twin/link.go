@@ -69,7 +69,8 @@ func (s *simulation) connect(n *node, d cluster.Dial) {
 	ip, err := netip.ParseAddr(d.Host)
 	var to *actor
 	for _, a := range s.actors { // order-free: ports are unique
-		if int(a.port)+bus.PortIncrement == d.Port && err == nil && ip.IsLoopback() && (a.node == nil || a.node.core != nil) {
+		listens := int(a.port)+bus.PortIncrement == d.Port && (a.node == nil || a.node.core != nil)
+		if listens && err == nil && ip.IsLoopback() {
 			to = a
 		}
 	}
@@ -101,7 +102,7 @@ func (n *node) accept(s *simulation) *link {
 
 // dial opens a link of a puppet. A closed one of that name is replaced.
 func (s *simulation) dial(from, to *actor, name string) {
-	if from == nil || to == nil || to.node == nil || to.node.core == nil {
+	if from == nil || !to.isRunningNode() {
 		return
 	}
 	name = cmp.Or(name, puppet.Out)

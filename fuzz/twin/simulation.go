@@ -48,6 +48,8 @@ type actor struct {
 	inbound int     // links that nodes have opened to it so far
 }
 
+func (a *actor) isRunningNode() bool { return a != nil && a.node != nil && a.node.core != nil }
+
 // node is a core with its links.
 type node struct {
 	*actor
@@ -254,7 +256,8 @@ func (s *simulation) await(a *actor, want *runner.Awaited) *link {
 	name := s.text(want.Link)
 	for end := s.now + want.Within.Milliseconds(); ; s.tick() {
 		for _, l := range a.links {
-			if name != "" && name != l.name && !(name == puppet.In && l.inbound()) {
+			matches := name == "" || name == l.name || name == puppet.In && l.inbound()
+			if !matches {
 				continue
 			}
 			if i := slices.IndexFunc(l.received, func(t bus.Type) bool { return want.Type == nil || *want.Type == t }); i >= 0 {
@@ -350,7 +353,7 @@ func (s *simulation) restart(a *actor) {
 }
 
 func (s *simulation) kill(a *actor) {
-	if a == nil || a.node == nil || a.node.core == nil {
+	if !a.isRunningNode() {
 		return
 	}
 	n := a.node
@@ -365,7 +368,7 @@ func (s *simulation) kill(a *actor) {
 
 // command applies the commands that affect the cluster core, and ignores the others.
 func (s *simulation) command(a *actor, args []string) {
-	if a == nil || a.node == nil || a.node.core == nil || len(args) == 0 {
+	if !a.isRunningNode() || len(args) == 0 {
 		return
 	}
 	switch n := a.node; strings.ToUpper(args[0]) {

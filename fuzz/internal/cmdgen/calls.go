@@ -47,7 +47,8 @@ func (c *Command) Calls() (calls [][]string, complete int) {
 	options = slices.DeleteFunc(options, func(o option) bool { return !c.given(o.position).optional && c.style == nil })
 	for i, first := range options {
 		for j, second := range options {
-			if i != j && (c.given(first.position).optional && c.given(second.position).optional || first.position < second.position) {
+			bothOptional := c.given(first.position).optional && c.given(second.position).optional
+			if i != j && (bothOptional || first.position < second.position) {
 				add(c.call(first, second))
 			}
 		}

@@ -23,7 +23,8 @@ func (g *Generator) Focus() {
 	family := Family(g.r.IntN(int(families)))
 	run := slices.DeleteFunc(slices.Clone(g.run), func(id uint16) bool {
 		c := &g.cat.All[id]
-		return !c.Keyed || c.family != family && c.family != FamAny || c.group == "module" // module commands have their own data types
+		otherFamily := c.family != family && c.family != FamAny
+		return !c.Keyed || otherFamily || c.group == "module" // module commands have their own data types
 	})
 	first := slices.IndexFunc(run, func(id uint16) bool { return g.cat.All[id].family == family && !g.cat.Blocks(id) })
 	if g.topo.Replica || g.topo.State() != "ok" || first < 0 {

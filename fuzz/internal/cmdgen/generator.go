@@ -67,7 +67,8 @@ func NewGenerator(seed uint64, t *Topology, nodes [][]byte, target *Support, max
 		if c.Keyed {
 			g.keyed = append(g.keyed, c.ID)
 		}
-		if c.Handling.Run && g.runs(c.ID) && (g.r.IntN(100) < share || bytes.Equal(c.Words[0], []byte("SET"))) {
+		runnable := c.Handling.Run && g.runs(c.ID)
+		if runnable && (g.r.IntN(100) < share || bytes.Equal(c.Words[0], []byte("SET"))) {
 			if g.run = append(g.run, c.ID); c.family != FamAny || c.Keyed {
 				g.run = append(g.run, c.ID, c.ID, c.ID) // commands on data are four times as frequent
 			}
@@ -295,7 +296,8 @@ func (g *Generator) Put(w *Window, c *Command, argv [][]byte) {
 	if comparesTTLs(c, argv) || expiresSoon(argv) || large(c, argv) {
 		return
 	}
-	if g.NoWaits && c.Blocks && !g.f.noBlock && !g.inMulti[w.Conn] {
+	wouldBlock := c.Blocks && !g.f.noBlock && !g.inMulti[w.Conn]
+	if g.NoWaits && wouldBlock {
 		g.Held["stalls-the-reference"]++
 		return
 	}
@@ -359,7 +361,8 @@ func (g *Generator) unservedCommand(w *Window) {
 // route adds a command whose keys are all in unserved slots, so that it is redirected or refused before it runs. If that cannot be
 // guaranteed, it asks COMMAND GETKEYS about the command instead.
 func (g *Generator) route(w *Window, c *Command) {
-	if !c.Keyed || c.Blocks || !g.firstArgIsKey(c) || g.unserved == nil {
+	routable := c.Keyed && !c.Blocks && g.firstArgIsKey(c)
+	if !routable || g.unserved == nil {
 		g.wrapInGetKeys(w, c)
 		return
 	}

@@ -156,7 +156,8 @@ func (h *Hot) Call(c Drawable) []string {
 func (h *Hot) fill(args []arg) {
 	for i := range args {
 		a := &args[i]
-		if a.optional && !(a.multiple && h.announced > 0) && !h.Chance(h.Optional) {
+		requiredByCount := a.multiple && h.announced > 0
+		if a.optional && !requiredByCount && !h.Chance(h.Optional) {
 			continue
 		}
 		n, outer := 1, h.repetition
@@ -173,7 +174,8 @@ func (h *Hot) fill(args []arg) {
 			h.one(a)
 		}
 		h.repetition = outer
-		if a.multiple && a.kind == kindKey && i+1 < len(args) && args[i+1].multiple && h.command.group != "scripting" {
+		keysPrecedeList := a.multiple && a.kind == kindKey && i+1 < len(args) && args[i+1].multiple
+		if keysPrecedeList && h.command.group != "scripting" {
 			h.announced = n // each key has an id or a weight
 		}
 	}
@@ -181,10 +183,11 @@ func (h *Hot) fill(args []arg) {
 
 func (h *Hot) count() int {
 	const cost = 1000 // a repetition takes about as long as this many bytes of a value
+	mustBeShort := h.Many <= 3 || h.Budget < h.Many*cost || h.blind
 	switch {
 	case h.Chance(0.6):
 		return 1
-	case h.Many <= 3 || h.Budget < h.Many*cost || h.blind || h.Chance(0.7):
+	case mustBeShort || h.Chance(0.7):
 		return 2 + h.IntN(2)
 	}
 	h.Budget -= h.Many * cost

@@ -85,7 +85,8 @@ func (h *Hot) valueFor(u use, a *arg) string {
 		h.announced = h.count()
 		return strconv.Itoa(h.announced)
 	case useIndex, useBig:
-		if !h.command.Keyed && h.command.group != "generic" || strings.Contains(h.command.Name, "rand") || h.command.group == "module" {
+		mayBeSize := !h.command.Keyed && h.command.group != "generic" || strings.Contains(h.command.Name, "rand") || h.command.group == "module"
+		if mayBeSize {
 			return h.oneOf("0", "1", "1", "2", "5", "-1", "-5", "100") // the size of the reply or of an allocation may grow with the value
 		}
 		if strings.Contains(a.name, "count") || strings.Contains(a.name, "limit") { // few commands take a negative one

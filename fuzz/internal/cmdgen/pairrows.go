@@ -43,6 +43,8 @@ var (
 // pairKind returns the kind of a command's row. A command without keys that nobody has classified is assumed to change the server's state.
 func (c *Command) pairKind(keyed bool) string {
 	admin, unknown := slices.Contains(c.Flags, "admin"), LoadCatalog().ByName[c.Name] == nil
+	writesSlots := c.group == "cluster" && c.Write || c.Name == "trimslots"
+	disrupts := admin || takesOver.MatchString(c.Name) || writesSlots
 	switch {
 	case heldForPairs[c.Name] != "":
 		return KindHeld
@@ -54,7 +56,7 @@ func (c *Command) pairKind(keyed bool) string {
 		return KindReport
 	case c.Name == "client|no-evict":
 		return KindKeyless
-	case admin || keyed || takesOver.MatchString(c.Name) || c.group == "cluster" && c.Write || c.Name == "trimslots":
+	case disrupts || keyed:
 		return KindAdmin
 	case slices.Contains(c.Tips, "nondeterministic_output") && !slices.Contains(c.Flags, "readonly"):
 		return KindReport

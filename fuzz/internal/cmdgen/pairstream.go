@@ -26,7 +26,8 @@ func PairSupport(builds [2]*Catalog, lacks feature.Set) *Support {
 		}
 		live := narrower(builds[0].ByName[name].documented(), builds[1].ByName[name].documented())
 		kind := live.pairKind(live.Keyed)
-		if kind != KindKeyed && kind != KindKeyless || live.Blocks || live.changesConnection() {
+		ordinary := kind == KindKeyed || kind == KindKeyless
+		if !ordinary || live.Blocks || live.changesConnection() {
 			continue
 		}
 		if old := recorded.ByName[name]; old == nil && live.Handling.Run {

@@ -92,7 +92,8 @@ func seedOf(cat *Catalog, words []scenario.Word) (seed, bool) {
 		return seed{}, false
 	}
 	dependsOnTime := c.Blocks || timed(c.args)
-	if dependsOnTime || risky(argv) || nondeterministic(argv) || !StaysLocal(argv) {
+	mayVary := dependsOnTime || risky(argv) || nondeterministic(argv)
+	if mayVary || !StaysLocal(argv) {
 		return seed{}, false
 	}
 	return seed{c: c, argv: argv, keys: keysOf(c, argv)}, true
@@ -180,7 +181,9 @@ func (g *Generator) fromSnippet(w *Window) {
 		c := sd.c
 		if g.r.IntN(4) == 0 && !c.Handling.Scene {
 			argv = g.mutate(argv)
-			if c = g.cat.Lookup(argv); c == nil || !g.mayRun(c, argv) || timed(c.args) || c.Blocks {
+			c = g.cat.Lookup(argv)
+			runnable := c != nil && g.mayRun(c, argv)
+			if !runnable || timed(c.args) || c.Blocks {
 				continue
 			}
 		}

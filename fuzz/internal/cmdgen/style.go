@@ -67,7 +67,8 @@ var realValues = map[string][]string{
 
 // values returns the values of repetition n of an argument. It is nil for one that keeps its plain value.
 func (s *style) values(c *Command, a *arg, n int) []string {
-	if s == nil || a.kind == kindKey || a.name == "shardchannel" && c.Keyed {
+	isRouted := a.kind == kindKey || a.name == "shardchannel" && c.Keyed
+	if s == nil || isRouted {
 		return nil
 	}
 	n += s.repetition

@@ -28,7 +28,9 @@ func expiredAlready(argv [][]byte) bool {
 	const year2050 = 2_524_608_000
 	for i := 2; i+1 < len(argv); i++ {
 		if seconds := isOption(argv[i], "EXAT"); seconds || isOption(argv[i], "PXAT") {
-			if n, err := strconv.ParseInt(string(argv[i+1]), 10, 64); err == nil && n > 0 && (n < year2050 || !seconds && n < 1000*year2050) {
+			n, err := strconv.ParseInt(string(argv[i+1]), 10, 64)
+			before2050 := n < year2050 || !seconds && n < 1000*year2050
+			if err == nil && n > 0 && before2050 {
 				return true
 			}
 		}

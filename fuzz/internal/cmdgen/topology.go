@@ -171,7 +171,8 @@ func (t *Topology) placeSlot(tag string, s uint16) {
 		wanted = []Place{placeUncovered, placeFree}
 	}
 	for _, p := range wanted {
-		if len(t.Groups[p]) >= groupsWanted[p] || p == placeFree && len(t.Groups[p]) == 2 && t.Mine.Has(s) {
+		needsUnassigned := p == placeFree && len(t.Groups[p]) == 2
+		if len(t.Groups[p]) >= groupsWanted[p] || needsUnassigned && t.Mine.Has(s) {
 			continue
 		}
 		switch p {

@@ -187,7 +187,8 @@ func (g *generator) damage(text []byte) []byte {
 func appendLiteral(b, text []byte) []byte {
 	b = append(b, '"')
 	for _, c := range text {
-		if c <= ' ' || c >= 0x7f || c == '"' || c == '\\' {
+		needsEscape := c <= ' ' || c >= 0x7f || c == '"' || c == '\\'
+		if needsEscape {
 			b = fmt.Appendf(b, `\%03d`, c)
 		} else {
 			b = append(b, c)

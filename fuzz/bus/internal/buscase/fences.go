@@ -53,7 +53,8 @@ func (w *writer) floods(st *busgen.Step) bool {
 func (w *writer) fences(but busgen.Link, all bool) {
 	for i := range busgen.LinkCount {
 		l := busgen.LinkAt(i)
-		if !w.unfenced.Has(l) || l == but && !all || len(w.pending[i]) > 0 {
+		skipped := l == but && !all
+		if !w.unfenced.Has(l) || skipped || len(w.pending[i]) > 0 {
 			continue
 		}
 		w.unfenced &^= busgen.Only(l)

@@ -77,7 +77,9 @@ func spellPacket(d bus.Dialect, a int, frame []byte) (words, lines []string, ok 
 	known, _ := split(usual)
 	head, body := split(mine)
 	for _, w := range head {
-		if key, _, _ := strings.Cut(w, "="); !slices.Contains(known, w) || key == "count" || key == "extcount" || key == "totlen" {
+		key, _, _ := strings.Cut(w, "=")
+		isLength := key == "count" || key == "extcount" || key == "totlen"
+		if !slices.Contains(known, w) || isLength {
 			if strings.ContainsAny(w, "\"\\ '#$|") {
 				return nil, nil, false // a patch needs less quoting
 			}
@@ -121,13 +123,14 @@ func patches(have, want []byte) (words []string) {
 		words = append(words, fmt.Sprintf("truncate=%d", len(want)))
 		have = have[:len(want)]
 	}
+	unchangedAddress := func(at int) bool { return bus.IsAddress(at) && have[at] == want[at] }
 	for i := 0; i < len(have); {
 		if have[i] == want[i] {
 			i++
 			continue
 		}
 		end, last := i+1, i+1
-		for end < len(have) && end-last < 8 && !(bus.IsAddress(end) && have[end] == want[end]) { // the puppet fills in its ports
+		for end < len(have) && end-last < 8 && !unchangedAddress(end) { // the puppet fills in its ports
 			if have[end] != want[end] {
 				last = end + 1
 			}

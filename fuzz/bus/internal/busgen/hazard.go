@@ -105,8 +105,9 @@ func (g *generator) forgetsOwnSender(l Link, frame []byte) bool {
 	}
 	for a, id := range ActorIDs {
 		sends := func(b []byte) bool { return bus.View(b).Whole() && bus.View(b).Sender() == id }
-		if forgets(frame[bus.HeaderLen:], id) &&
-			(a == l.Actor || sends(frame) || slices.ContainsFunc(g.e.Ops, func(op Op) bool { return op.Link == l && sends(op.Frame) })) {
+		sentOnLink := func(op Op) bool { return op.Link == l && sends(op.Frame) }
+		usesLink := func() bool { return a == l.Actor || sends(frame) || slices.ContainsFunc(g.e.Ops, sentOnLink) }
+		if forgets(frame[bus.HeaderLen:], id) && usesLink() {
 			return true
 		}
 	}
@@ -196,7 +197,8 @@ func (e *Episode) Unsafe(known *quirks.List) bool {
 	c.coverage.muted = true
 	for i := range e.Ops {
 		op := &e.Ops[i]
-		if op.Do == DoSend && c.open(op.Link) && c.held(known, op.Link, c.stream(op)) != "" || len(c.perform(op).unsafe) > 0 {
+		heldBack := op.Do == DoSend && c.open(op.Link) && c.held(known, op.Link, c.stream(op)) != ""
+		if heldBack || len(c.perform(op).unsafe) > 0 {
 			return true
 		}
 	}

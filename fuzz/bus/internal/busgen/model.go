@@ -342,7 +342,8 @@ func (t *model) stepInto(ev cluster.Event, eff *effect) {
 func (t *model) dialed(d cluster.Dial) {
 	ip, err := netip.ParseAddr(d.Host)
 	a := d.Port - actorPort0 - BusOffset
-	if err == nil && ip == localhost && a >= 0 && a < ActorCount {
+	toActor := err == nil && ip == localhost && a >= 0 && a < ActorCount
+	if toActor {
 		name := Link{a, In}
 		if old := t.links[name.Index()]; old != nil && old.open {
 			old.open = false // the new link takes over the name, and the old one is no longer used

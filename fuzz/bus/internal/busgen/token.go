@@ -84,6 +84,7 @@ func logToken(text string) string {
 		if i < len(text) {
 			c = text[i]
 		}
+		isLetter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
 		switch {
 		case c == '"':
 			quoted = !quoted
@@ -93,10 +94,11 @@ func logToken(text string) string {
 		case c == ')':
 			depth--
 		case depth > 0:
-		case c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '-' || c == '\'':
+		case isLetter || c == '-' || c == '\'':
 			continue
 		}
-		if w := text[word:i]; len(w) > 1 && len(w) < 16 && !quoted && depth == 0 {
+		inFixedText := !quoted && depth == 0
+		if w := text[word:i]; len(w) > 1 && len(w) < 16 && inFixedText {
 			b.WriteString("-" + w)
 		}
 		word = i + 1

@@ -155,7 +155,8 @@ func (c *scheduler) circumstances(op *Op) string {
 // hazards returns the rules of an effect that say something about the target, and not only that two sides cannot be compared.
 func (e *effect) hazards(circumstances string) (list []Hazard) {
 	for _, rule := range e.unsafe {
-		if h := (Hazard{rule, circumstances}); rule != oneRead && rule != cutShort && rule != byClock && !slices.Contains(list, h) {
+		onlyTiming := rule == oneRead || rule == cutShort || rule == byClock
+		if h := (Hazard{rule, circumstances}); !onlyTiming && !slices.Contains(list, h) {
 			list = append(list, h)
 		}
 	}
