@@ -165,20 +165,20 @@ func (c *Case) ruleOnRuns(ctx context.Context) *verdict.Result {
 					run.Facts.Add(o.ruled, n)
 				}
 			case c.Pair == nil:
-				return stand(o)
+				return uphold(o)
 			case o.step.Verdict != verdict.Known && o.step.Verdict != verdict.Pass: // a baseline may accept the step once its noise is masked
-				stand(o)
+				uphold(o)
 				fails, c.failed = true, true
 			}
 		}
 		if fails {
-			return c.reword(run)
+			return c.reviseVerdicts(run)
 		}
 	}
 }
 
-// stand returns the result of an observation that is not excused. A crash of the target counts even if the reference failed too.
-func stand(o observation) *verdict.Result {
+// uphold returns the result of an observation that is not excused. A crash of the target counts even if the reference failed too.
+func uphold(o observation) *verdict.Result {
 	if o.failure(verdict.Target).step != nil && o.step.Verdict == verdict.OracleFault {
 		o.step.Verdict, o.step.Outcome, o.run.Verdict = verdict.Fail, "", verdict.Fail
 		o.run.Cause = fmt.Sprintf("line %d: target: %s, and not as the oracle", o.step.Line, o.step.Target.Fault.Subject())

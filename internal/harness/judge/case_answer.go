@@ -9,15 +9,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// asks reports whether the reference must be rerun to judge a different answer. That is unnecessary if it has just answered as recorded, and for a
+// needsControl reports whether the reference must be rerun to judge a different answer. That is unnecessary if it has just answered as recorded, and for a
 // final snapshot, which has had its own trial.
-func (c *Case) asks(st *verdict.Step) bool {
+func (c *Case) needsControl(st *verdict.Step) bool {
 	return c.Reference != nil && st.Line != 0 && (st.Oracle == nil || !c.AsRecorded)
 }
 
 // showsAgain returns the test of whether a rerun confirms a failure of the target. If the case is known to be stable, any failure does.
 func (c *Case) showsAgain(o observation) func(*verdict.Result) bool {
-	if !c.asks(o.step) {
+	if !c.needsControl(o.step) {
 		return failed
 	}
 	return func(r *verdict.Result) bool {
@@ -30,9 +30,9 @@ func (c *Case) showsAgain(o observation) func(*verdict.Result) bool {
 func (c *Case) ruleOnAnswer(ctx context.Context, o observation, shows func(*verdict.Result) bool) (outcome.Outcome, Tally) {
 	var t Tally
 	switch st := o.step; {
-	case c.asks(st) && st.Oracle == nil:
+	case c.needsControl(st) && st.Oracle == nil:
 		t = c.tryRecorded(ctx, o, shows)
-	case c.asks(st):
+	case c.needsControl(st):
 		t = c.tryAnswer(ctx, o, shows)
 	case st == endOf(o.run) && c.Reference != nil:
 		t = c.tryEnd(ctx, o, shows)
@@ -60,7 +60,7 @@ func (c *Case) outcomeOf(o observation, t Tally) outcome.Outcome {
 		}
 	case t.Ruling == Confirmed, c.cutOffUnrefuted(t):
 		return ""
-	case c.neverReturned(t) && c.onlyLate(o.step):
+	case c.neverRecurred(t) && c.onlyLate(o.step):
 		return outcome.Late
 	}
 	return t.Doubt()
@@ -187,7 +187,7 @@ func (c *Case) cutOffUnrefuted(t Tally) bool {
 	return t.OutOfTime && (t.Hits > 0 || t.Runs < max(1, c.Retries))
 }
 
-// neverReturned reports whether an observation has failed to reproduce in as many reruns as the policy asks for.
-func (c *Case) neverReturned(t Tally) bool {
+// neverRecurred reports whether an observation has failed to reproduce in as many reruns as the policy asks for.
+func (c *Case) neverRecurred(t Tally) bool {
 	return (t.Ruling == Rare || c.Pair == nil) && t.Hits == 0
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// leastToCompare is the number of runs that must show a value for it to count as stable.
-const leastToCompare = 2
+// minStableRuns is the number of runs that must show a value for it to count as stable.
+const minStableRuns = 2
 
 // confirmNew confirms the differences that a baseline update is about to write. It returns the run that got furthest, because a flaky set-up may
 // have cut another one short. Every difference that was confirmed in any run is among its causes.
@@ -61,7 +61,7 @@ func (c *Case) confirmNew(ctx context.Context, res *verdict.Result) *verdict.Res
 				v.Varies, seen = v.Varies || r.Causes[at].Value != v.Value, seen+1
 			}
 		}
-		v.Varies = v.Varies || seen < leastToCompare
+		v.Varies = v.Varies || seen < minStableRuns
 		if at := indexOf(res.Causes, v); at >= 0 {
 			res.Causes[at].Varies = v.Varies
 		} else {

@@ -70,10 +70,10 @@ func (c *Case) decideAlone(ctx context.Context, res *verdict.Result) *verdict.Re
 			case theirs != nil: // the target has the same failure at a later step
 				theirs.Outcome = outcome.Inherited
 				Enter(c.Register, f.Failure, theirs.Outcome)
-				nameRuling(res, theirs)
+				labelCauses(res, theirs)
 			default:
 				own := c.copySettingsTo(&Case{Rerun: c.Target, Reference: c.Reference, Pair: c.Pair}).decide(ctx, r)
-				if stands(own) || own.Counts().Has(outcome.Unconfirmed) {
+				if hasUnexcusedFailure(own) || own.Counts().Has(outcome.Unconfirmed) {
 					return own
 				}
 				return nil
@@ -101,8 +101,8 @@ func blockingSteps(r *verdict.Result) (out []*verdict.Step) {
 	return []*verdict.Step{&r.Steps[len(r.Steps)-1]}
 }
 
-// nameRuling marks the causes of a failure that is inherited or fixed, to distinguish them from those that count against the target.
-func nameRuling(res *verdict.Result, st *verdict.Step) {
+// labelCauses marks the causes of a failure that is inherited or fixed, to distinguish them from those that count against the target.
+func labelCauses(res *verdict.Result, st *verdict.Step) {
 	if !st.Outcome.IsInherited() && !st.Outcome.IsFixed() {
 		return
 	}
@@ -117,7 +117,7 @@ func nameRuling(res *verdict.Result, st *verdict.Step) {
 // of the two runs to fail.
 func join(first, next *verdict.Result) *verdict.Result {
 	out := *next
-	if stands(first) || !stands(next) {
+	if hasUnexcusedFailure(first) || !hasUnexcusedFailure(next) {
 		out.Sides, out.Reason, out.Again = first.Sides, first.Reason, cmp.Or(first.Again, next.Again)
 	}
 	if first.End == outcome.Unconfirmed {
@@ -153,8 +153,8 @@ func missesSteps(r *verdict.Result) bool {
 	return steps[outcome.AfterFailure]+steps[outcome.AfterExcuse] > 0
 }
 
-// stands reports whether a result has a failure that nothing excuses.
-func stands(r *verdict.Result) bool { return r.Counts().Has(outcome.Different) }
+// hasUnexcusedFailure reports whether a result has a failure that nothing excuses.
+func hasUnexcusedFailure(r *verdict.Result) bool { return r.Counts().Has(outcome.Different) }
 
 // stoppedByReference reports whether the repetitions could not get past a step on which the reference fails or varies. left holds the blocking steps.
 func stoppedByReference(res *verdict.Result, left []*verdict.Step) bool {

@@ -36,7 +36,7 @@ func (c *Case) excuse(excused []observation) *verdict.Result {
 			res.Again, shown = o.tally.Retries(o.run), o.ruled
 		}
 	}
-	return c.reword(res)
+	return c.reviseVerdicts(res)
 }
 
 // Retries returns the counts of a trial for a result. first is nil unless the case is flaky.
@@ -79,12 +79,12 @@ func mark(res *verdict.Result, o observation) {
 	}
 }
 
-// reword changes the verdicts of the excused steps of a run, so that they no longer blame the target.
-func (c *Case) reword(res *verdict.Result) *verdict.Result {
+// reviseVerdicts changes the verdicts of the excused steps of a run, so that they no longer blame the target.
+func (c *Case) reviseVerdicts(res *verdict.Result) *verdict.Result {
 	for i := range res.Steps {
 		st := &res.Steps[i]
 		if c.Pair != nil {
-			nameRuling(res, st)
+			labelCauses(res, st)
 		}
 		if c.Pair != nil && isExcusedSetUp(res, st) {
 			res.NotRun, res.Unreached = false, outcome.ReferenceStops
@@ -147,7 +147,7 @@ func isExcusedSetUp(res *verdict.Result, st *verdict.Step) bool {
 	return res.NotRun && st.Verdict == verdict.Skip && st.Outcome != ""
 }
 
-// keepsVerdict reports whether reword leaves a step as it is: it has not failed, its failure is not excused, or both sides fail.
+// keepsVerdict reports whether reviseVerdicts leaves a step as it is: it has not failed, its failure is not excused, or both sides fail.
 func (c *Case) keepsVerdict(st *verdict.Step) bool {
 	unexcused := c.Pair != nil && st.Outcome == ""
 	return st.Verdict != verdict.Fail || unexcused || st.Outcome.IsInherited()

@@ -74,7 +74,7 @@ func (c *Case) try(ctx context.Context, o observation, q question) Trial {
 	if c.Pair != nil && in.Settled == nil {
 		in.Settled = func() bool { return c.confirmedElsewhere(o) }
 	}
-	if c.Pair != nil && ofServer(q.Seen.Target.Failure) { // a repetition without some steps is another input
+	if c.Pair != nil && isServerFailure(q.Seen.Target.Failure) { // a repetition without some steps is another input
 		in.Register, in.Name = c.Register, fmt.Sprint(o.run.InputDigest, " ", o.step.Line, " ", len(o.run.Steps))
 	}
 	return Try(ctx, in, q.Observation, q.policy)
@@ -127,7 +127,7 @@ func (p *pool) series(run func(context.Context) *verdict.Result, observed *verdi
 // furthest returns a run that passed if there is one, and of those the last with the most steps.
 func (p *pool) furthest() (best *verdict.Result) {
 	for _, r := range p.results {
-		if best == nil || getsAsFar(r, best) {
+		if best == nil || isAtLeastAsGood(r, best) {
 			best = r
 		}
 	}
@@ -144,11 +144,11 @@ func stepAt(r *verdict.Result, line int) *verdict.Step {
 
 // endsBeforeAnswer reports whether a rerun has not got to the answer that is being tried.
 func (c *Case) endsBeforeAnswer(r *verdict.Result, o observation) bool {
-	return c.asks(o.step) && !o.step.Faulty() && stepAt(r, o.step.Line) == nil
+	return c.needsControl(o.step) && !o.step.Faulty() && stepAt(r, o.step.Line) == nil
 }
 
-// getsAsFar reports whether a run is at least as good as another. Passing counts before the number of steps.
-func getsAsFar(r, other *verdict.Result) bool {
+// isAtLeastAsGood reports whether a run is at least as good as another. Passing counts before the number of steps.
+func isAtLeastAsGood(r, other *verdict.Result) bool {
 	if NotPassed(r) != NotPassed(other) {
 		return NotPassed(other)
 	}

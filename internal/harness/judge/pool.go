@@ -118,7 +118,7 @@ func EnterCase(r register.Register, res *verdict.Result) {
 			continue
 		}
 		for _, row := range rows {
-			if standsFor(st, row) || stands(res) {
+			if coversRow(st, row) || hasUnexcusedFailure(res) {
 				Enter(r, row.Signature, res.OutcomeOf(st))
 			}
 		}
@@ -135,7 +135,7 @@ func neverReproduced(tally Tally) bool {
 	return tally.Hits == 0 && tally.Runs >= LoneReruns
 }
 
-// standsFor reports whether the outcome of a step covers a row: a leak there, or anything there if the step is accepted.
-func standsFor(st *verdict.Step, row register.Row) bool {
+// coversRow reports whether the outcome of a step covers a row: a leak there, or anything there if the step is accepted.
+func coversRow(st *verdict.Step, row register.Row) bool {
 	return row.Step == st.Line && (row.Signature.Leaks() || st.Verdict == verdict.Known)
 }

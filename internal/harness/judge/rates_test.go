@@ -27,7 +27,7 @@ func garbage(random *rand.Rand, reference, target bool) judge.Sample {
 	return answers(answer(reference), answer(target))
 }
 
-func besideNoise(random *rand.Rand, reference, target bool) judge.Sample {
+func withNoisyField(random *rand.Rand, reference, target bool) judge.Sample {
 	answer := func(wrong bool) []string {
 		return []string{"*2", fmt.Sprint(":", random.Int32()), fmt.Sprint("+", wrong)}
 	}
@@ -53,11 +53,11 @@ func promises() []promise {
 // Each trial begins with a run in which the target has the fault and the sides differ. The manual states these bounds, and
 // -v prints the rates.
 func TestErrorRates(t *testing.T) {
-	for name, run := range map[string]fault{"garbage": garbage, "beside noise": besideNoise} {
+	for name, run := range map[string]fault{"garbage": garbage, "with a noisy field": withNoisyField} {
 		t.Run(name, func(t *testing.T) {
 			class, policy := judge.Difference, judge.PolicyFor(true, 6)
 			longtest.Slow(t)
-			if name == "beside noise" {
+			if name == "with a noisy field" {
 				longtest.Skip(t)
 			}
 			t.Parallel()

@@ -21,7 +21,7 @@ type Builds struct {
 func TryRow(ctx context.Context, b Builds, row register.Row) Trial {
 	r, want := register.Of(b.Reference, b.Target), row.Signature
 	o := Observation{Place: row.Input.Name, Class: Fatal, Duty: Survive, Reduced: b.Two, Seen: Sample{Target: Shown{Failure: want}}}
-	if hasAlike(r.Reference, row) {
+	if hasSameFailure(r.Reference, row) {
 		o.Seen.Reference.Failure = want
 	} else {
 		o.Seen.Reference.Unfinished = b.Reference != nil // the register has no evidence that the reference survives the input
@@ -48,8 +48,8 @@ func TryRow(ctx context.Context, b Builds, row register.Row) Trial {
 	return Try(ctx, in, o, p)
 }
 
-// hasAlike reports whether a build has the failure of a row on the same input. If the input is not known, any input counts.
-func hasAlike(b *register.Build, row register.Row) bool {
+// hasSameFailure reports whether a build has the failure of a row on the same input. If the input is not known, any input counts.
+func hasSameFailure(b *register.Build, row register.Row) bool {
 	if row.Input.Name == "" {
 		return !row.Signature.Vague() && b.Has(row.Signature)
 	}

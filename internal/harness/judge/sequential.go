@@ -22,9 +22,9 @@ const (
 	laterRound = 6
 
 	// Sampling a shared symptom is costly and mostly finds noise, so it goes on only while the accused side has more than lead times the other's
-	// hits. If it hits in every run, steadyLead is enough, because the other's first runs may be unlucky.
-	lead       = 3
-	steadyLead = 1.5
+	// hits. If it hits in every run, leadIfAlways is enough, because the other's first runs may be unlucky.
+	lead         = 3
+	leadIfAlways = 1.5
 )
 
 // compareBuilds is [Rule] for two builds. The most serious symptom decides.
@@ -152,7 +152,7 @@ func (t *Table) rates(s symptom) string {
 // farAhead reports whether more reruns may yet prove that the accused side has a shared symptom more often.
 func (s symptom) farAhead() bool {
 	always := s.hits == s.of && s.hits > 0
-	if always && float64(s.hits) >= steadyLead*float64(s.shared) {
+	if always && float64(s.hits) >= leadIfAlways*float64(s.shared) {
 		return true
 	}
 	return s.hits >= roundSize && s.hits > lead*s.shared

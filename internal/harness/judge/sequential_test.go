@@ -57,9 +57,9 @@ func TestAnswersOfTwoBuilds(t *testing.T) {
 		{"only the target varies", ":0", ":#", judge.Confirmed, 6},
 		{"it stops varying", ":#", ":0", judge.Confirmed, 12},
 		{"one of two fields stops varying", "$,a:#,b:#", "$,a:#,b:0", judge.Confirmed, 12},
-		{"a race beside noise", "$,a:#,ok", "$,a:#,bad $,a:#,ok $,a:#,ok", judge.Confirmed, 24},
+		{"a race with a noisy field", "$,a:#,ok", "$,a:#,bad $,a:#,ok $,a:#,ok", judge.Confirmed, 24},
 		{"one that only a rerun shows", "$,a:#,ok", "$,a:#,ok $,a:#,ok $,a:#,bad", judge.Confirmed, 30},
-		{"another type beside noise", ":#", "-ERR", judge.Confirmed, 6},
+		{"another type with a noisy field", ":#", "-ERR", judge.Confirmed, 6},
 		{"no rerun gets there", ":1; none", ":2; none", judge.Unconfirmed, 24},
 	} {
 		t.Run(tc.what, func(t *testing.T) {

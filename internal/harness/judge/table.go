@@ -134,19 +134,21 @@ func (t Trial) Saved() outcome.Trials {
 	}
 	var at []int
 	for _, s := range t.Table.all() {
-		if ofServer(s.Reference.Failure) {
+		if isServerFailure(s.Reference.Failure) {
 			at = append(at, s.Reference.Step%afterLastLine)
 		}
 	}
 	saved := outcome.Trials{{JSON: line, ReferenceFailed: failed, FailedAt: at}}
-	if seen := t.Table.Seen.Target; ofServer(seen.Failure) && t.Ruling != Confirmed {
+	if seen := t.Table.Seen.Target; isServerFailure(seen.Failure) && t.Ruling != Confirmed {
 		saved[0].UnprovenAt = []int{seen.Step % afterLastLine}
 	}
 	return saved
 }
 
-// ofServer reports whether a failure is a crash, a hang or a broken invariant.
-func ofServer(f failure.Signature) bool { return f != "" && f != failure.SetUp && f != notAsRecorded }
+// isServerFailure reports whether a failure is a crash, a hang or a broken invariant.
+func isServerFailure(f failure.Signature) bool {
+	return f != "" && f != failure.SetUp && f != notAsRecorded
+}
 
 // afterLastLine is [Shown].Step for the checks at the end of a case.
 const afterLastLine = math.MaxInt32
