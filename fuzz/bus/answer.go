@@ -115,8 +115,8 @@ func (ln *lane) compareAnswers(l busgen.Link) difference {
 	for i := range min(len(co.waiting), len(ct.waiting)) {
 		ln.masked++ // every packet has its sender's own ID
 		bo, bt := ln.blankBoth(ln.omit.Apply(co.frame(i)), ln.omit.Apply(ct.frame(i)))
-		if ln.witnessed != nil {
-			ln.witnessed[ln.place(l, i)] = string(bo)
+		if ln.oracleAnswers != nil {
+			ln.oracleAnswers[ln.place(l, i)] = string(bo)
 		}
 		if !bytes.Equal(bo, bt) {
 			lines := firstDifference(bus.FrameText(bo), bus.FrameText(bt))
@@ -154,12 +154,12 @@ func (ln *lane) dropAnswers(l busgen.Link) {
 // inWindow gives a difference its place, so that the oracle can be checked for variation there. It is for an aspect of a link that is compared
 // once in each window. shows returns that aspect on one side.
 func (ln *lane) inWindow(d difference, l busgen.Link, aspect string, shows func(side int) string) difference {
-	if d.none() && ln.witnessed == nil {
+	if d.none() && ln.oracleAnswers == nil {
 		return d
 	}
 	place := ln.place(l, aspect)
-	if ln.witnessed != nil {
-		ln.witnessed[place] = shows(0)
+	if ln.oracleAnswers != nil {
+		ln.oracleAnswers[place] = shows(0)
 	}
 	if !d.none() {
 		d.place, d.whole = place, [2]string{shows(0), shows(1)}

@@ -66,8 +66,8 @@ type Engine struct {
 	restarted runner.Proven
 	// swept is set once the sweep and the known bugs of Redis have been tried.
 	swept bool
-	// greeted is set once the first starts of the target have been compared.
-	greeted bool
+	// startsCompared is set once the first starts of the target have been compared.
+	startsCompared bool
 	// underway counts the packets of the running campaign episodes.
 	underway atomic.Uint64
 	corrupts atomic.Bool // see [lane]
@@ -210,7 +210,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 // Begin runs the episodes of a seed, one per lane at a time. wait waits for the reductions of the target's failures.
 func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (campaign.Stats, error)) {
 	b := &batch{Episode: ep}
-	greeted := e.compareStarts(ctx, b)
+	starts := e.compareStarts(ctx, b)
 	var alone []result
 	var wg sync.WaitGroup
 	wg.Go(func() { alone = e.sendUnsafe(ctx, b) })
@@ -220,7 +220,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	results, first := e.compare(ctx, b)
 	b.compared.Store(true)
 	wg.Wait()
-	st, err := sum(ctx, slices.Concat(alone, results, greeted))
+	st, err := sum(ctx, slices.Concat(alone, results, starts))
 	if first != nil {
 		omit := e.omitted()
 		st.Case = func() *scenario.Case {
@@ -264,10 +264,10 @@ const firstStarts = 6
 
 // compareStarts looks, once, for a fault that appears on only some starts of the server. Most later starts are for solo episodes, which compare nothing.
 func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result) {
-	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.lanes) == 0 || e.greeted {
+	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.lanes) == 0 || e.startsCompared {
 		return nil
 	}
-	e.greeted = true
+	e.startsCompared = true
 	ep := e.compared(b.Seed).Episode(b.Seed)
 	defer ep.Free()
 	ln := e.lanes[0]
@@ -440,7 +440,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			r.failure = out
 		case onBoth:
 			r.candidate = report(false)
-			r.candidate.Asked, r.candidate.Key = &triage.Answer{OnBoth: true}, f.how()
+			r.candidate.Asked, r.candidate.Key = &triage.Answer{OnBoth: true}, f.inheritedKey()
 		case f.bothHang && e.env.OnlyNew: // the input or the machine may be to blame
 			r.candidate = report(false)
 			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, &triage.Answer{OnBoth: true}, "hang of both sides"

@@ -75,7 +75,7 @@ func ofBoth(f [2]*failure) *failure {
 // ofBoth is [ofBoth] for the lane's own servers. If the oracle has failed, neither server is used again.
 func (ln *lane) ofBoth(failed [2]*failure) *failure {
 	if f := failed[0]; f != nil {
-		ln.spoiled = true
+		ln.oracleFailed = true
 		if f.failed.OfMemory() {
 			ln.corrupts.Store(true)
 		}
@@ -89,8 +89,8 @@ func (s *side) broke(sep, message string) difference {
 	return difference{text: s.name + sep + message, failed: failures.Invariant(first)}
 }
 
-// how is the key of an inherited failure: its text without its side and its values.
-func (f *failure) how() string {
+// inheritedKey is the key of an inherited failure: its text without its side and its values.
+func (f *failure) inheritedKey() string {
 	first, _, _ := strings.Cut(f.text, "\n")
 	_, text, _ := strings.Cut(first, " ")
 	text, _, _ = strings.Cut(cause.Fold(text), ` "`) // Fold leaves only an unclosed quotation

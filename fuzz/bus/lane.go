@@ -37,19 +37,19 @@ type lane struct {
 	masked       uint64 // answers that differ and are equal under a mask
 	dropped      uint64 // answers of the oracle that were not compared
 	messages     int    // received by the oracle's subscriber
-	// clean is set if both nodes have been reset since the last run, and spoiled if the oracle has failed in it.
-	clean, spoiled bool
-	// unlike has the bits in which the headers of the nodes differed when they were new. It is nil until their first handshake.
-	unlike []byte
+	// clean is set if both nodes have been reset since the last run, and oracleFailed if the oracle has failed in it.
+	clean, oracleFailed bool
+	// headerDiff has the bits in which the headers of the nodes differed when they were new. It is nil until their first handshake.
+	headerDiff []byte
 	// skipsWarmUp uses new nodes at once, although for two seconds they show no cluster size. That suits only an episode without slots.
 	skipsWarmUp bool
 	// crashWait is how long the end of an episode waits for a crash.
 	crashWait time.Duration
 	// settle is how long the states may take to converge. Zero means settleTime.
 	settle time.Duration
-	// witnessed, if not nil, records what the oracle last showed in each place; see [difference].
-	witnessed map[string]string
-	proven    *proven
+	// oracleAnswers, if not nil, records what the oracle last showed in each place; see [difference].
+	oracleAnswers map[string]string
+	proven        *proven
 	// corrupts is shared by all lanes, and set once the oracle has shown corrupt memory in an episode. The model has then missed an unsafe input,
 	// which any episode may contain, so every episode gets fresh servers.
 	corrupts *atomic.Bool
@@ -385,9 +385,9 @@ func (ln *lane) compareViews(all bool) (difference, error) {
 		return difference{}, err
 	}
 	want, got := ln.hidden.Apply(v[0]), ln.hidden.Apply(v[1])
-	if ln.witnessed != nil {
+	if ln.oracleAnswers != nil {
 		for _, view := range want {
-			ln.witnessed[view.Name] = view.Text()
+			ln.oracleAnswers[view.Name] = view.Text()
 		}
 	}
 	return firstView(want, got), nil
@@ -413,10 +413,10 @@ func (ln *lane) compareFacts() (difference, outcomes.Tally, error) {
 	if err != nil {
 		return difference{}, nil, err
 	}
-	if ln.witnessed != nil {
+	if ln.oracleAnswers != nil {
 		for _, line := range facts[0].Lines {
 			f, _ := state.Parse(line)
-			ln.witnessed[f.Key()] = line
+			ln.oracleAnswers[f.Key()] = line
 		}
 	}
 	all, others := state.Compare(facts[0], facts[1])

@@ -43,9 +43,9 @@ func runOnLane(pool chan *solo, out *outcome) triage.StreamRun {
 	return func(ctx context.Context) failures.Signature { return onLane(ctx, pool, out) }
 }
 
-// inherit returns a failure that the reference has too, unreduced. Later episodes leave its trigger out. If the trigger is not the last step, it
+// inheritedCandidate returns a failure that the reference has too, unreduced. Later episodes leave its trigger out. If the trigger is not the last step, it
 // is located on the reference, where other failures along the way need not be reported.
-func (e *Engine) inherit(ctx context.Context, out *outcome) *triage.Candidate {
+func (e *Engine) inheritedCandidate(ctx context.Context, out *outcome) *triage.Candidate {
 	if out.compared != nil && out.signature.OfMemory() { // the oracle may have failed only in the replay
 		e.corrupts.Store(true)
 	}
@@ -78,9 +78,9 @@ func (ln *lane) unmark(f *failure) {
 	if f != nil {
 		f.place, f.whole = canonical(f.place), [2]string{canonical(f.whole[0]), canonical(f.whole[1])}
 	}
-	for place, answer := range maps.Clone(ln.witnessed) {
-		delete(ln.witnessed, place)
-		ln.witnessed[canonical(place)] = canonical(answer)
+	for place, answer := range maps.Clone(ln.oracleAnswers) {
+		delete(ln.oracleAnswers, place)
+		ln.oracleAnswers[canonical(place)] = canonical(answer)
 	}
 }
 
@@ -93,7 +93,7 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBu
 	}
 	lanes := make(chan *lane, triage.DefaultTimes)
 	lanes <- ln
-	defer func() { ln.witnessed = nil }()
+	defer func() { ln.oracleAnswers = nil }()
 	for ln.corrupts.Load() && len(lanes) < cap(lanes) {
 		other, err := ln.sibling()
 		if err != nil {
@@ -105,14 +105,14 @@ func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBu
 	run := func(ctx context.Context) (r triage.Answers) {
 		ln := <-lanes
 		defer func() { lanes <- ln }()
-		ln.witnessed = map[string]string{}
+		ln.oracleAnswers = map[string]string{}
 		got, err := ln.run(ctx, e, false)
 		if r.Differ = got != nil && got.place == f.place; r.Differ {
 			r.Target = got.whole[1:]
 		}
 		// All comparisons of a view share one place, so a view counts only if the rerun got as far as the original run.
 		gotAsFar := f.view == "" || got == nil && ln.cut == "" || r.Differ
-		if answer, ok := ln.witnessed[f.place]; ok && err == nil && gotAsFar {
+		if answer, ok := ln.oracleAnswers[f.place]; ok && err == nil && gotAsFar {
 			if r.Reference = []string{answer}; !r.Differ {
 				r.Target = r.Reference
 			}

@@ -240,11 +240,11 @@ func TestRunsOfAnEpisodeCanBeCompared(t *testing.T) {
 	episode := busgen.Options{}.Episode(1).With(nil, []int{busgen.ActorP})
 	var nodes [2]string
 	for i := range nodes {
-		ln.witnessed = map[string]string{}
+		ln.oracleAnswers = map[string]string{}
 		if f, err := ln.run(t.Context(), episode, false); f != nil || err != nil {
 			t.Fatalf("%+v, %v", f, err)
 		}
-		nodes[i] = ln.witnessed["nodes"]
+		nodes[i] = ln.oracleAnswers["nodes"]
 	}
 	if nodes[0] != nodes[1] || !strings.Contains(nodes[0], busgen.Mark) {
 		t.Errorf("%q", nodes)
@@ -262,7 +262,7 @@ func TestFactsOfAnEpisodeAreCounted(t *testing.T) {
 	if first[outcomes.Equal] == 0 || first[outcomes.Timers] == 0 || first[outcomes.AfterReset] != 0 {
 		t.Fatal(first)
 	}
-	ln.unlike[0]++
+	ln.headerDiff[0]++
 	if r := e.compareOn(t.Context(), ln, episode); r.Facts[outcomes.AfterReset] != 1 || r.Restarts != 2 || r.Facts.Total() != first.Total()+1 {
 		t.Errorf("%d restarts, facts %s after %s", r.Restarts, r.Facts, first)
 	}
@@ -304,21 +304,21 @@ func TestEveryComparisonHasItsOwnPlace(t *testing.T) {
 	out := episode.Ops[0].Link
 	run := func(target oracle.Driver) (*failure, map[string]string) {
 		ln := openEngine(t, campaign.Env{Oracle: d, Target: target}, 1).lanes[0]
-		ln.witnessed = map[string]string{}
+		ln.oracleAnswers = map[string]string{}
 		f, err := ln.run(t.Context(), episode, false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return f, ln.witnessed
+		return f, ln.oracleAnswers
 	}
-	f, witnessed := run(d)
+	f, oracleAnswers := run(d)
 	if f != nil {
 		t.Fatalf("Redis differs from itself: %+v", f)
 	}
 	var shown []string
-	for _, place := range slices.Sorted(maps.Keys(witnessed)) {
+	for _, place := range slices.Sorted(maps.Keys(oracleAnswers)) {
 		if strings.HasPrefix(place, out.String()+" answers ") {
-			shown = append(shown, witnessed[place])
+			shown = append(shown, oracleAnswers[place])
 		}
 	}
 	if want := []string{"PONG, open", ", closed"}; !slices.Equal(shown, want) {
@@ -326,8 +326,8 @@ func TestEveryComparisonHasItsOwnPlace(t *testing.T) {
 	}
 	// A run that ends at a difference names the place in which the complete run has the oracle's answer.
 	f, _ = run(fuzztest.Configured(d, [2]string{"cluster-announce-tls-port", "1"})) // the PONG has it, and a reset keeps it
-	if f == nil || f.answers == nil || witnessed[f.place] != f.whole[0] {
-		t.Errorf("the difference %+v is not in its place among %q", f, slices.Sorted(maps.Keys(witnessed)))
+	if f == nil || f.answers == nil || oracleAnswers[f.place] != f.whole[0] {
+		t.Errorf("the difference %+v is not in its place among %q", f, slices.Sorted(maps.Keys(oracleAnswers)))
 	}
 }
 

@@ -101,7 +101,7 @@ func (e *Engine) examine(ctx context.Context, b *batch, out *outcome) *triage.Ca
 	out.asked, reduced = f.Examine(campaign.Overtime(ctx), register.Of(e.env.Oracle, e.env.Target), e.env.OnlyNew)
 	switch {
 	case out.asked.IsInherited():
-		return e.inherit(ctx, out)
+		return e.inheritedCandidate(ctx, out)
 	case r.earlier != nil:
 		return e.repeatOf(ctx, r.earlier, out)
 	case !reduced:

@@ -23,7 +23,7 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 		}
 		return nil
 	}
-	fresh, ln.spoiled = fresh || ln.spoiled || ln.corrupts.Load(), false
+	fresh, ln.oracleFailed = fresh || ln.oracleFailed || ln.corrupts.Load(), false
 	for _, s := range ln.sides {
 		fresh = fresh || s.node == nil || client.Ended(s.node) != nil || !ln.clean && s.reset() != nil
 	}
@@ -31,7 +31,7 @@ func (ln *lane) prepare(ctx context.Context, fresh bool) error {
 	if !fresh {
 		return nil
 	}
-	ln.unlike = nil
+	ln.headerDiff = nil
 	began := time.Now()
 	for i, s := range ln.sides {
 		ln.started++
@@ -59,15 +59,15 @@ func (ln *lane) drifted(met []int) bool {
 	if len(met) == 0 || !ln.gaps.resets() {
 		return false
 	}
-	unlike := make([]byte, bus.HeaderLen)
+	headerDiff := make([]byte, bus.HeaderLen)
 	for _, s := range ln.sides {
 		first := s.links[busgen.Link{Actor: met[0], Which: busgen.In}.Index()] // the node sent its first packet here before any actor answered
-		subtle.XORBytes(unlike, unlike, s.blank(ln.omit.Apply(first.greeting)))
+		subtle.XORBytes(headerDiff, headerDiff, s.blank(ln.omit.Apply(first.greeting)))
 	}
-	if ln.unlike == nil {
-		ln.unlike = unlike
+	if ln.headerDiff == nil {
+		ln.headerDiff = headerDiff
 	}
-	return !bytes.Equal(unlike, ln.unlike)
+	return !bytes.Equal(headerDiff, ln.headerDiff)
 }
 
 // lifetime is how many times longer the first lane uses its servers than they took to start. The other lanes keep theirs.

@@ -33,8 +33,8 @@ type solo struct {
 	pending [busgen.LinkCount][]byte
 	// dials is set once the node has dialed an actor. silent is set if it failed to dial before that.
 	dials, silent bool
-	// impatient treats one missed PING as a hang. It is set while a hang is shrunk, whose result triage confirms.
-	impatient bool
+	// quickHangCheck treats one missed PING as a hang. It is set while a hang is shrunk, whose result triage confirms.
+	quickHangCheck bool
 	// sent counts packets for the progress. It is nil for the lanes of the reducers and of the reference.
 	sent *atomic.Uint64
 }
@@ -341,7 +341,7 @@ func (ln *solo) alive(ctx context.Context, out *outcome) bool {
 	if err == nil {
 		return true
 	}
-	if !ln.impatient || !client.IsTimeout(err) {
+	if !ln.quickHangCheck || !client.IsTimeout(err) {
 		s.client.Close()
 		if err = client.Health(ctx, s.node); err == nil && s.connect() == nil {
 			return true

@@ -99,8 +99,8 @@ const maxGuesses = 12
 func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *outcome {
 	ctx, cancel := context.WithDeadline(ctx, campaign.ShrinkUntil(ctx, shrinkTime))
 	defer cancel()
-	ln.impatient = out.kind == triage.TargetHang
-	defer func() { ln.impatient = false }()
+	ln.quickHangCheck = out.kind == triage.TargetHang
+	defer func() { ln.quickHangCheck = false }()
 	best := out
 	defer func() {
 		out.strays = slices.DeleteFunc(out.strays, func(o *outcome) bool { return triggerOnly || o.signature == best.signature })
@@ -134,7 +134,7 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 			continue
 		}
 		guessed = append(guessed, st.Hazards[0])
-		if len(guessed) > maxGuesses || try(soloInput{met: out.met, steps: ln.leadUp(ctx, out.met, out.steps[:i+1])}) {
+		if len(guessed) > maxGuesses || try(soloInput{met: out.met, steps: ln.reduceOnModel(ctx, out.met, out.steps[:i+1])}) {
 			break
 		}
 	}
@@ -162,8 +162,8 @@ func (ln *solo) shrink(ctx context.Context, out *outcome, triggerOnly bool) *out
 	return best
 }
 
-// leadUp reduces steps to those that the model needs to reach the hazard of the last step.
-func (ln *solo) leadUp(ctx context.Context, met []int, steps []busgen.Step) []busgen.Step {
+// reduceOnModel reduces steps to those that the model needs to reach the hazard of the last step.
+func (ln *solo) reduceOnModel(ctx context.Context, met []int, steps []busgen.Step) []busgen.Step {
 	last := steps[len(steps)-1]
 	meets := func(before []busgen.Step) bool {
 		return slices.Contains(busgen.HazardsAfter(ln.s.gaps.Dialect, met, append(slices.Clip(before), last)), last.Hazards[0])

@@ -26,7 +26,7 @@ func (s *Summary) count() outcome.Counts {
 	}
 	steps.Merge(s.Withheld)
 	steps.Add(outcome.Different, len(s.replayedFailures()))
-	if rare := steps[outcome.Rare]; rare-s.rareEchoes() > maxRare*max(1, s.Merged) {
+	if rare := steps[outcome.Rare]; rare-s.rareDuplicates() > maxRare*max(1, s.Merged) {
 		steps.Add(outcome.Rare, -rare)
 		steps.Add(outcome.Unconfirmed, rare)
 	}
@@ -56,9 +56,9 @@ func (s *Summary) count() outcome.Counts {
 	return outcome.Counts{Steps: steps, Facts: t.Facts}
 }
 
-// rareEchoes counts the rare differences that share their pipeline with an earlier one. A single race, such as that of a key which expires,
+// rareDuplicates counts the rare differences that share their pipeline with an earlier one. A single race, such as that of a key which expires,
 // changes all the replies that read its result.
-func (s *Summary) rareEchoes() (n int) {
+func (s *Summary) rareDuplicates() (n int) {
 	seen := map[string]bool{}
 	for _, g := range s.Findings {
 		if g.Outcome() != outcome.Rare || g.Pipeline == "" {

@@ -198,7 +198,7 @@ func (bed *testbed) explain(ctx context.Context, d *difference, errs [2]error) (
 		switch d.side = i; {
 		case client.IsTimeout(err):
 			d.answers[i] = "nothing"
-			bed.sides[i].silences++
+			bed.sides[i].missedReplies++
 		case malformed:
 			d.answers[i] = "malformed reply"
 		default:

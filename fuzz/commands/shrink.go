@@ -59,7 +59,7 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 		e.bed.sides[d.side].stop() // a process reports once
 	}
 	reference := e.bed.sides[oracleSide]
-	silences := reference.silences
+	missedReplies := reference.missedReplies
 	reference.crashed = false
 	if s.varies = s.stallVaries(); s.varies {
 		s.ops = tail(ops, d)
@@ -69,7 +69,7 @@ func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op
 	// One try at a hang takes most of the budget. A case that sends one command at a time finds it at once.
 	if d.fault == faultHang || !s.findCrash() && !s.try(t, ops) {
 		s.agreed = d.fault == faultDiffers && s.err == nil && ctx.Err() == nil && time.Now().Before(s.deadline)
-		s.varies = d.fault == faultDiffers && s.referenceVaries(ops, silences)
+		s.varies = d.fault == faultDiffers && s.referenceVaries(ops, missedReplies)
 		s.onBoth = d.fault == faultCrash && d.side == targetSide && reference.crashed && e.opts.Oracle != e.opts.Target
 		s.ops = tail(ops, d)
 		return s
@@ -96,20 +96,20 @@ func (s *shrinker) stallVaries() bool {
 func (s *shrinker) referenceIsSilentToo(ops []cmdgen.Op, quick bool) bool {
 	reference := s.e.bed.sides[oracleSide]
 	return triage.StreamStall{Quick: quick, Replay: func() (_, _ bool, _ error) {
-		before := reference.silences
+		before := reference.missedReplies
 		stalls := s.replay(s.topo, ops)
-		return stalls, reference.silences > before, s.err
+		return stalls, reference.missedReplies > before, s.err
 	}}.IsShared(s.ctx)
 }
 
 // referenceVaries is called after a replay that has not shown the difference. It reports whether the difference is a missing reply, and the
-// reference leaves the same stream unanswered only now and then. silences is the reference's count of missing replies before the replay.
-func (s *shrinker) referenceVaries(ops []cmdgen.Op, silences int) bool {
+// reference leaves the same stream unanswered only now and then. missedReplies is the reference's count of missing replies before the replay.
+func (s *shrinker) referenceVaries(ops []cmdgen.Op, missedReplies int) bool {
 	switch s.want.answers {
 	case [2]string{oracleSide: "nothing", targetSide: anyReply}:
 		return s.agreed // the reference has answered, or the target has stalled too
 	case [2]string{oracleSide: anyReply, targetSide: "nothing"}:
-		return s.e.bed.sides[oracleSide].silences > silences || s.referenceIsSilentToo(ops, false)
+		return s.e.bed.sides[oracleSide].missedReplies > missedReplies || s.referenceIsSilentToo(ops, false)
 	}
 	return false
 }

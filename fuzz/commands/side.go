@@ -30,9 +30,9 @@ type side struct {
 	ctx context.Context
 	// stalled is set if a read had waited for stallTime when ctx ended.
 	stalled atomic.Bool
-	// silences counts the commands that the server has left unanswered although it was alive, and stallsBehindBlock is set once it has done so in
+	// missedReplies counts the commands that the server has left unanswered although it was alive, and stallsBehindBlock is set once it has done so in
 	// a window with a blocking command.
-	silences          int
+	missedReplies     int
 	stallsBehindBlock bool
 	// crashed is set when its server is seen to have ended.
 	crashed bool

@@ -39,8 +39,8 @@ type Hot struct {
 
 	command *Command
 	words   []string
-	// blind is set if any argument of the command may be an address or a file.
-	blind bool
+	// mayDial is set if any argument of the command may be an address or a file.
+	mayDial bool
 	// announced is the count that the next repeated argument must have, or zero. repetition is the repetition index of the current argument.
 	announced, repetition int
 }
@@ -117,10 +117,10 @@ func (c *Command) Reshapes() bool {
 }
 
 // MayDial reports whether an argument of the command is an address, or may be one. The arguments of its calls must then stay in place.
-func (c *Command) MayDial() bool { return c.isBlind() || namesAddress(c.documented().args) }
+func (c *Command) MayDial() bool { return c.hasUnknownArgs() || namesAddress(c.documented().args) }
 
-// isBlind reports whether nothing says what the command does with its arguments.
-func (c *Command) isBlind() bool {
+// hasUnknownArgs reports whether nothing says what the command does with its arguments.
+func (c *Command) hasUnknownArgs() bool {
 	return LoadCatalog().ByName[c.Name] == nil && (len(c.args) == 0 || slices.Contains(c.Flags, "admin"))
 }
 
@@ -138,7 +138,7 @@ func (h *Hot) Chance(p float64) bool { return h.Float64() < p }
 
 // Call returns a call of a command.
 func (h *Hot) Call(c Drawable) []string {
-	h.command, h.words, h.blind, h.announced, h.repetition = c.Command, Strings(c.Words), c.mayDial, 0, 0
+	h.command, h.words, h.mayDial, h.announced, h.repetition = c.Command, Strings(c.Words), c.mayDial, 0, 0
 	h.fill(c.args)
 	if !h.Chance(h.Damaged) {
 		return h.words
@@ -183,7 +183,7 @@ func (h *Hot) fill(args []arg) {
 
 func (h *Hot) count() int {
 	const cost = 1000 // a repetition takes about as long as this many bytes of a value
-	mustBeShort := h.Many <= 3 || h.Budget < h.Many*cost || h.blind
+	mustBeShort := h.Many <= 3 || h.Budget < h.Many*cost || h.mayDial
 	switch {
 	case h.Chance(0.6):
 		return 1

@@ -43,7 +43,7 @@ func (h *Hot) oneOf(words ...string) string { return pick(h.Rand, words) }
 
 // usually returns one of the words, or now and then an odd one.
 func (h *Hot) usually(odd []string, words ...string) string {
-	if !h.blind && h.Chance(h.Odd) {
+	if !h.mayDial && h.Chance(h.Odd) {
 		words = odd
 	}
 	return pick(h.Rand, words)
@@ -60,7 +60,7 @@ func (h *Hot) value(a *arg) string {
 		return trace.Port.Of(pick(h.Rand, h.Nodes))
 	case strings.HasSuffix(name, "addr") || name == "ip:port":
 		return trace.Addr.Of(pick(h.Rand, h.Nodes))
-	case h.blind && address.MatchString(name):
+	case h.mayDial && address.MatchString(name):
 		return anyValue
 	case name == "client-id":
 		return trace.ClientID.Of(pick(h.Rand, h.Conns))
@@ -137,7 +137,7 @@ func (h *Hot) valueFor(u use, a *arg) string {
 	}
 	if hints := h.Hints[h.command.Name]; hints != nil && h.Chance(0.7) {
 		return pick(h.Rand, hints)
-	} else if h.blind {
+	} else if h.mayDial {
 		return anyValue
 	}
 	return h.word()
