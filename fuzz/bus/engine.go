@@ -262,7 +262,8 @@ func (e *Engine) compared(seed uint64) busgen.Options {
 // firstStarts is the number of fresh starts of the target on which a campaign compares the handshake before anything else.
 const firstStarts = 6
 
-// compareStarts looks, once, for a fault that appears on only some starts of the server. Most later starts are for solo episodes, which compare nothing.
+// compareStarts looks, once, for a fault that appears on only some starts of the server. Most later starts are for solo episodes, which
+// compare nothing.
 func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result) {
 	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.lanes) == 0 || e.startsCompared {
 		return nil

@@ -43,8 +43,8 @@ func runOnLane(pool chan *solo, out *outcome) triage.StreamRun {
 	return func(ctx context.Context) failures.Signature { return onLane(ctx, pool, out) }
 }
 
-// inheritedCandidate returns a failure that the reference has too, unreduced. Later episodes leave its trigger out. If the trigger is not the last step, it
-// is located on the reference, where other failures along the way need not be reported.
+// inheritedCandidate returns a failure that the reference has too, unreduced. Later episodes leave its trigger out. If the trigger is not
+// the last step, it is located on the reference, where other failures along the way need not be reported.
 func (e *Engine) inheritedCandidate(ctx context.Context, out *outcome) *triage.Candidate {
 	if out.compared != nil && out.signature.OfMemory() { // the oracle may have failed only in the replay
 		e.corrupts.Store(true)

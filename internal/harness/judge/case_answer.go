@@ -9,8 +9,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// needsControl reports whether the reference must be rerun to judge a different answer. That is unnecessary if it has just answered as recorded, and for a
-// final snapshot, which has had its own trial.
+// needsControl reports whether the reference must be rerun to judge a different answer. That is unnecessary if it has just answered as
+// recorded, and for a final snapshot, which has had its own trial.
 func (c *Case) needsControl(st *verdict.Step) bool {
 	return c.Reference != nil && st.Line != 0 && (st.Oracle == nil || !c.AsRecorded)
 }

@@ -18,7 +18,8 @@ const (
 	countMargin = 2
 )
 
-// compareCounts is [Rule] for a counter. A run has thousands that differ by chance, so the first rerun that does not show the difference ends the trial.
+// compareCounts is [Rule] for a counter. A run has thousands that differ by chance, so the first rerun that does not show the difference
+// ends the trial.
 func (t *Table) compareCounts() (tally Tally, more Request) {
 	number := func(s Shown) float64 {
 		n, _ := strconv.ParseFloat(s.Answer[0], 64) // [Case.Count] has written it

@@ -59,7 +59,8 @@ func (d *driver) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node, 
 	return n, nil
 }
 
-// flush records what the running servers have logged. Servers of a sanitizer build that belong to no input are stopped, so that they report their leaks.
+// flush records what the running servers have logged. Servers of a sanitizer build that belong to no input are stopped, so that they report
+// their leaks.
 func (b *Build) flush() {
 	b.mu.Lock()
 	running := slices.Collect(maps.Keys(b.running))
