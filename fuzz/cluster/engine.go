@@ -90,7 +90,7 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		return nil, err
 	}
 	e.oracle, e.target = live.Side{Old: judge, New: judge, Reference: true}, live.Side{Old: judge, New: judge}
-	if spacesNoVotes(ctx, env) {
+	if grantsEarlyVote(ctx, env) {
 		e.waivers.Add(&record.Violation{Check: record.Votes, Cause: check.VotesTooSoon})
 	}
 	e.lost = nil // what the oracle cannot do is not the target's lack
@@ -212,7 +212,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
 	onlyStarved := target.Starved && len(target.Violations) == 0 && err == nil
-	if onlyStarved && e.starvesItself(ctx, s) {
+	if onlyStarved && e.targetOverloadsMachine(ctx, s) {
 		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
 	}
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}
@@ -256,9 +256,9 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	return stats, found, err
 }
 
-// starvesItself reports whether it is the target that overloads the machine under a schedule: the reference alone gets to the end, and the target
+// targetOverloadsMachine reports whether the target overloads the machine under a schedule: the reference alone gets to the end, and the target
 // alone is starved again.
-func (e *Engine) starvesItself(ctx context.Context, s *sim.Schedule) bool {
+func (e *Engine) targetOverloadsMachine(ctx context.Context, s *sim.Schedule) bool {
 	if reference, _, err := e.runOn(ctx, s, live.Options{}, e.oracle); err != nil || !reference.Complete || reference.Starved {
 		return false
 	}

@@ -31,7 +31,7 @@ type finding struct {
 func (e *Engine) candidateOf(s *sim.Schedule, v *record.Violation, failed, other *record.Run, ofOracle bool) triage.Candidate {
 	in := e.inputOf(s).leadingTo(v, failed)
 	f := (&finding{in, v, failed, other, ofOracle}).failure()
-	f.Beside = in.runOf(other, failed, !ofOracle)
+	f.OtherSide = in.runOf(other, failed, !ofOracle)
 	return triage.Candidate{Failure: f}
 }
 

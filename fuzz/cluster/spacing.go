@@ -13,9 +13,9 @@ import (
 // spacingCase asks a master for a second vote at once, in its only step that expects nothing.
 const spacingCase = "failover/vote_again_too_soon"
 
-// spacesNoVotes reports whether the reference grants that vote. Real elections are too rarely that close together to reveal this while a violation is
+// grantsEarlyVote reports whether the reference grants that vote. Real elections are too rarely that close together to reveal this while a violation is
 // being confirmed.
-func spacesNoVotes(ctx context.Context, env campaign.Env) bool {
+func grantsEarlyVote(ctx context.Context, env campaign.Env) bool {
 	at := slices.IndexFunc(env.Corpus, func(c *scenario.Case) bool { return c.Name() == spacingCase })
 	if at < 0 {
 		return false

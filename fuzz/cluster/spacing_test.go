@@ -17,10 +17,10 @@ func TestReferenceIsAskedAboutTheSpacingOfVotes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if spacesNoVotes(t.Context(), campaign.Env{Oracle: oracletest.Redis(t), Corpus: cases}) {
+	if grantsEarlyVote(t.Context(), campaign.Env{Oracle: oracletest.Redis(t), Corpus: cases}) {
 		t.Error("Redis does not space its votes")
 	}
-	if !spacesNoVotes(t.Context(), campaign.Env{Oracle: oracletest.Server(t, "valkey", "9"), Corpus: cases}) {
+	if !grantsEarlyVote(t.Context(), campaign.Env{Oracle: oracletest.Server(t, "valkey", "9"), Corpus: cases}) {
 		t.Error("Valkey spaces its votes")
 	}
 }

@@ -143,8 +143,8 @@ type Failure struct {
 	Located bool
 	// Step is how far the input had got, or zero if that is not known.
 	Step int
-	// Beside is the other side's run in the same episode.
-	Beside Run
+	// OtherSide is the other side's run in the same episode.
+	OtherSide Run
 	// Shared is the failure that the other of two builds has at the same step of the same run in virtual time, if it has one.
 	Shared failure.Signature
 	// Mixed is set if a node of the reference has failed in a cluster with the target, and Control if both sides are the same server.

@@ -52,12 +52,12 @@ func (t *Triage) onReference(ctx context.Context, f *finding, n int) judge.Shown
 		c = withPauseAt(c, len(c.StepList()), crashTime)
 	}
 	_, causes := t.run(ctx, c, opts)
-	return placed(c, f.reduced, failureAmong(causes, !opts.asTarget))
+	return withStepNumber(c, f.reduced, failureAmong(causes, !opts.asTarget))
 }
 
-// placed converts the line of a failure in a run of c to a step number of input, whose steps are a prefix of c's. A later failure is attributed to
+// withStepNumber converts a failure's line in a run of c to a step number of input, whose steps are a prefix of c's. A later failure is attributed to
 // input's last step.
-func placed(c, input *scenario.Case, s judge.Shown) judge.Shown {
+func withStepNumber(c, input *scenario.Case, s judge.Shown) judge.Shown {
 	at := slices.IndexFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == s.Step })
 	if last := len(input.StepList()); s.Failure != "" {
 		if s.Step = min(at+1, last); at < 0 {
@@ -98,11 +98,11 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		if own == nil || causes[0].signature == f.cause.signature {
 			own = &finding{cause: causes[0], candidate: f.candidate, original: alone, result: res}
 		}
-		return judge.Sample{Target: placed(alone, alone, failureAmong(causes, false))}
+		return judge.Sample{Target: withStepNumber(alone, alone, failureAmong(causes, false))}
 	}}
 	trial := t.try(ctx, f, in, judge.Observation{Class: judge.Fatal, OfReference: true, Reduced: t.opts.OnlyNew, Seen: judge.Sample{
-		Reference: placed(f.original, alone, judge.Shown{Failure: f.cause.signature, Step: f.cause.step}),
-		Target:    placed(f.original, alone, failureAmong(f.runCauses, false)),
+		Reference: withStepNumber(f.original, alone, judge.Shown{Failure: f.cause.signature, Step: f.cause.step}),
+		Target:    withStepNumber(f.original, alone, failureAmong(f.runCauses, false)),
 	}}, judge.Retrying(0))
 	switch f.ruled = trial.Outcome(); {
 	case trial.Shared > 0 && trial.Controls == 0: // the target's cause in that run is filed too

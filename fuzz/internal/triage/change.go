@@ -24,12 +24,12 @@ import (
 // Invariant: every limit is a count, so the same mismatches in the same order give the same groups.
 
 const (
-	// mostChanges is how many changes are filed before the builds count as too different to examine further. Accepted changes do not count.
-	mostChanges = 6
-	// mostReductions limits the reductions, including those that find an accepted change or no change.
-	mostReductions = 30
-	// mostRepeats bounds how often an episode is repeated without known changes, each of which may uncover more.
-	mostRepeats = 4
+	// maxChanges is how many changes are filed before the builds count as too different to examine further. Accepted changes do not count.
+	maxChanges = 6
+	// maxReductions limits the reductions, including those that find an accepted change or no change.
+	maxReductions = 30
+	// maxRepeats bounds how often an episode is repeated without known changes, each of which may uncover more.
+	maxRepeats = 4
 )
 
 // changeJob is the work on one mismatch.
@@ -67,7 +67,7 @@ func (j *changeJob) examine(ctx context.Context) {
 	in := j.Input
 	found, _ := in.Pair().Compare()
 	for repeats := 0; len(found) > 0 && j.err == nil; {
-		s := j.sort(in, found)
+		s := j.classify(in, found)
 		j.Facts.Merge(s.known)
 		switch hasKnownCause := len(s.steps)+len(s.features) > 0; {
 		case s.open == nil:
@@ -75,10 +75,10 @@ func (j *changeJob) examine(ctx context.Context) {
 		case ctx.Err() != nil:
 			j.Facts.Add(outcome.Stopped, len(s.open))
 			return
-		case j.changes.failing >= mostChanges || j.changes.reductions >= mostReductions:
-			j.passOver(len(s.open))
+		case j.changes.failing >= maxChanges || j.changes.reductions >= maxReductions:
+			j.countUnexamined(len(s.open))
 			return
-		case hasKnownCause && repeats == mostRepeats:
+		case hasKnownCause && repeats == maxRepeats:
 			j.Facts.Add(outcome.AfterExcuse, len(s.open))
 			return
 		case hasKnownCause:
@@ -94,8 +94,8 @@ func (j *changeJob) examine(ctx context.Context) {
 	}
 }
 
-// passOver counts differences that were not examined. They must not leave a run green.
-func (j *changeJob) passOver(differences int) {
+// countUnexamined counts differences that were not examined. They must not leave a run green.
+func (j *changeJob) countUnexamined(differences int) {
 	o := outcome.AfterFailure
 	if j.changes.failing == 0 {
 		o = outcome.Unconfirmed
@@ -107,7 +107,7 @@ func (j *changeJob) passOver(differences int) {
 // fileFirst files the change that causes the first confirmed difference. It returns the differences that remain to be classified.
 func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answers.Difference) (left []answers.Difference) {
 	began := time.Now()
-	all, others := j.confirm(ctx, in, open, episodeSeeds, j.changes.vainRaces < mostVainRaces && !in.MovesLimits())
+	all, others := j.confirm(ctx, in, open, episodeSeeds, j.changes.unconfirmedRaces < maxUnconfirmedRaces && !in.MovesLimits())
 	if ctx.Err() != nil {
 		return open
 	}
@@ -132,7 +132,7 @@ func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answ
 	} else {
 		j.fileChange(&c, origin, in.Steps(), began)
 	}
-	if s := j.sort(in, left[:1]); s.open != nil && len(s.features) == 0 { // its origin has no steps that could be left out
+	if s := j.classify(in, left[:1]); s.open != nil && len(s.features) == 0 { // its origin has no steps that could be left out
 		return slices.DeleteFunc(left, func(d answers.Difference) bool { return d.Symptom == all[0].Symptom })
 	}
 	return left
@@ -151,7 +151,7 @@ func (j *changeJob) partsOfChange(c *change, origin answers.Difference) []answer
 }
 
 func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSteps int, began time.Time) {
-	g := Group{Confirmed: lawSeeds, Times: lawSeeds}
+	g := Group{Confirmed: stabilitySeeds, Times: stabilitySeeds}
 	files, page := c.input.Describe(origin, c.sought.rate())
 	if race := c.sought.race; race != nil {
 		g = Ruled(race.Tally, judge.Difference)

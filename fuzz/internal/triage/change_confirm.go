@@ -17,8 +17,8 @@ import (
 // A value that a fair coin decides passes once in 2^14 tries, and a campaign has thousands. So an input must pass again after its
 // reduction, under seeds that had no part in choosing it.
 
-// lawSeeds is the number of seeds, including the input's own, under which each build must keep its value.
-const lawSeeds = 8
+// stabilitySeeds is the number of seeds, including the input's own, under which each build must keep its value.
+const stabilitySeeds = 8
 
 // These are the first seeds for an episode, for the candidates of its reduction, and for the result. A trial takes fewer than a hundred.
 const (
@@ -27,8 +27,8 @@ const (
 	resultSeeds    = 2000
 )
 
-// mostVainRaces bounds the trials of races that confirm nothing. Builds that draw different random numbers have a candidate in every episode.
-const mostVainRaces = 4
+// maxUnconfirmedRaces bounds the trials of races that confirm nothing. Builds that draw different random numbers have a candidate in every episode.
+const maxUnconfirmedRaces = 4
 
 // confirmed is a difference that reruns have confirmed.
 type confirmed struct {
@@ -41,7 +41,7 @@ func (c *confirmed) rate() string {
 	if c.race != nil {
 		return "seen " + c.race.Rates
 	}
-	return fmt.Sprintf("each build keeps its answer under %d seeds", lawSeeds)
+	return fmt.Sprintf("each build keeps its answer under %d seeds", stabilitySeeds)
 }
 
 // lastNeededStep returns the step that a run must reach to show all the differences, or zero if it must run to the end.
@@ -87,16 +87,16 @@ func (j *changeJob) keptBy(ctx context.Context, in answers.Input, side answers.S
 	return kept, varied
 }
 
-// applyLaw reruns both builds under other seeds. stable has the differences in which both keep their values. If races is set, racy has those in which
+// splitByStability reruns both builds under other seeds. stable has the differences where both keep their values. With races, racy has those in which
 // only the reference does. The rest are counted in others. The reruns stop once no difference is left.
-func (j *changeJob) applyLaw(ctx context.Context, in answers.Input, found []answers.Difference, first int, races bool) (
+func (j *changeJob) splitByStability(ctx context.Context, in answers.Input, found []answers.Difference, first int, races bool) (
 	stable, racy []answers.Difference, others outcome.Tally,
 ) {
 	isRacy := map[answers.Difference]bool{}
 	split := func(keep bool) []answers.Difference {
 		return slices.DeleteFunc(slices.Clone(found), func(d answers.Difference) bool { return isRacy[d] != keep })
 	}
-	for seed := first; seed < first+lawSeeds-1; seed++ {
+	for seed := first; seed < first+stabilitySeeds-1; seed++ {
 		var varied []answers.Difference
 		found, varied = j.keptBy(ctx, in, answers.Reference, seed, found)
 		others.Add(outcome.Unstable, len(varied))
@@ -114,15 +114,15 @@ func (j *changeJob) applyLaw(ctx context.Context, in answers.Input, found []answ
 
 // confirm returns the differences that count, in their order. Only if none is stable does the first race get a trial.
 func (j *changeJob) confirm(ctx context.Context, in answers.Input, found []answers.Difference, first int, races bool) (all []confirmed, others outcome.Tally) {
-	stable, racy, others := j.applyLaw(ctx, in, found, first, races)
+	stable, racy, others := j.splitByStability(ctx, in, found, first, races)
 	for _, d := range stable {
 		all = append(all, confirmed{Difference: d})
 	}
 	if all == nil && len(racy) > 0 {
-		if trial := j.tryRace(ctx, in, racy[0], first+lawSeeds); trial != nil {
+		if trial := j.tryRace(ctx, in, racy[0], first+stabilitySeeds); trial != nil {
 			all, racy = []confirmed{{racy[0], trial}}, racy[1:]
 		} else {
-			j.changes.vainRaces++
+			j.changes.unconfirmedRaces++
 		}
 	}
 	others.Add(outcome.Transient, len(racy))

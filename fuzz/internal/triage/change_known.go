@@ -27,8 +27,8 @@ type changes struct {
 	// triggers maps a symptom to the trigger features of the known changes that have caused it.
 	triggers map[causekey.Key][]string
 	// These count toward the limits.
-	failing, reductions, vainRaces int
-	unexamined                     atomic.Int32
+	failing, reductions, unconfirmedRaces int
+	unexamined                            atomic.Int32
 }
 
 // known classifies a difference as accepted or duplicate by its symptom alone. It returns "" for a new symptom.
@@ -45,8 +45,8 @@ func (j *changeJob) known(d answers.Difference) outcome.Outcome {
 // keyOf returns the key under which reports join a difference with those of cases.
 func keyOf(d answers.Difference) string { return cause.Stable(cmp.Or(d.Joined, d.Symptom.String())) }
 
-// sorting splits the differences of one pair of runs into known changes and open (unexplained) differences.
-type sorting struct {
+// classification splits the differences of one pair of runs into known changes and open (unexplained) differences.
+type classification struct {
 	open  []answers.Difference
 	known outcome.Tally
 	// steps lists the steps whose replies have only known differences. features lists known triggers that may cause an open difference.
@@ -54,7 +54,7 @@ type sorting struct {
 	features []string
 }
 
-func (j *changeJob) sort(in answers.Input, found []answers.Difference) (s sorting) {
+func (j *changeJob) classify(in answers.Input, found []answers.Difference) (s classification) {
 	for _, d := range found {
 		switch o := j.known(d); {
 		case o == "":

@@ -65,7 +65,7 @@ func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool)
 	return c, false
 }
 
-// looksStable is applyLaw's check with fewer seeds. A short candidate gets more, because its runs are cheap and its timing is brittle.
+// looksStable is splitByStability's check with fewer seeds. A short candidate gets more, because its runs are cheap and its timing is brittle.
 func (j *changeJob) looksStable(ctx context.Context, in answers.Input, d answers.Difference, isRace bool) bool {
 	const short, seedsIfShort = 4 * subject.FewSteps, 3
 	kept, seeds := []answers.Difference{d}, 1

@@ -82,7 +82,8 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 		// The same cause at an earlier step is another observation. It is what a race looks like.
 		s := relevant(answersAt(res, last, i >= 0 && (f.cause.Kind != Divergence || deciding(res).Line == last.Line)))
 		if asks {
-			s.Reference, s.Target = placed(f.reduced, f.reduced, failureAmong(causes, true)), placed(f.reduced, f.reduced, failureAmong(causes, false))
+			s.Reference = withStepNumber(f.reduced, f.reduced, failureAmong(causes, true))
+			s.Target = withStepNumber(f.reduced, f.reduced, failureAmong(causes, false))
 			alone.note(&f, s.Reference)
 		}
 		if asks && policy.TwoBuilds && alone.needed(&f, s) {
@@ -126,8 +127,8 @@ func (r *soloRuns) needed(f *finding, s judge.Sample) bool {
 func (t *Triage) failureOf(f *finding) judge.Observation {
 	own := f.cause.signature
 	seen := judge.Sample{
-		Hit: true, Target: placed(f.reduced, f.reduced, judge.Shown{Failure: own, Step: f.cause.step}),
-		Reference: placed(f.reduced, f.reduced, failureAmong(f.runCauses, true)),
+		Hit: true, Target: withStepNumber(f.reduced, f.reduced, judge.Shown{Failure: own, Step: f.cause.step}),
+		Reference: withStepNumber(f.reduced, f.reduced, failureAmong(f.runCauses, true)),
 	}
 	if f.candidate.onBoth() {
 		seen.Reference = seen.Target

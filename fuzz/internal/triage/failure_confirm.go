@@ -64,8 +64,8 @@ func (p *proof) excused() bool {
 	return p.trial.Ruling == judge.Inherited && p.outcome() != outcome.InheritedUnsafe
 }
 
-// returns reports whether the failure has reproduced on either side.
-func (p *proof) returns() bool { return p.trial.Hits+p.trial.Shared > 0 }
+// reproduced reports whether the failure has reproduced on either side.
+func (p *proof) reproduced() bool { return p.trial.Hits+p.trial.Shared > 0 }
 
 // counts reports whether the failure has reproduced, and nothing excuses it.
 func (p *proof) counts() bool {
@@ -77,9 +77,9 @@ func (p *proof) isSmall() bool { return p.reduced || p.failure.Input.Steps() <= 
 // prove has the judge try a failure. If it does not reproduce, the engine's alternative inputs are tried.
 func (j *job) prove(ctx context.Context, f *subject.Failure) proof {
 	p := j.confirm(ctx, f, false)
-	if hints, ok := f.Evidence.(subject.Hints); ok && !p.returns() && !p.asSeen {
+	if hints, ok := f.Evidence.(subject.Hints); ok && !p.reproduced() && !p.asSeen {
 		for _, other := range hints.Alternatives() {
-			if !p.returns() && !p.trial.OutOfTime {
+			if !p.reproduced() && !p.trial.OutOfTime {
 				p = p.then(j.confirm(ctx, other, false))
 			}
 		}
@@ -90,7 +90,7 @@ func (j *job) prove(ctx context.Context, f *subject.Failure) proof {
 // needsReruns reports whether reruns could change the outcome of a failure.
 func (j *job) needsReruns(f *subject.Failure) bool {
 	switch twoBuilds := j.opts.OnlyNew; {
-	case j.format.Simulated, j.isOnlyListed(f), f.Beside.Find(f.Signature) != nil && !twoBuilds:
+	case j.format.Simulated, j.isOnlyListed(f), f.OtherSide.Find(f.Signature) != nil && !twoBuilds:
 		return false
 	case f.Cause.Kind.OfOracle():
 		return !twoBuilds && f.Row == ""
@@ -122,7 +122,7 @@ func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation 
 	o := judge.Observation{Place: f.Cause.Core, Class: classOf(f), Duty: j.dutyOf(f), Racy: j.format.Paired}
 	o.Seen = judge.Sample{Hit: true, Target: judge.Shown{Failure: f.Signature, Step: f.Step}}
 	if j.format.HasReference {
-		o.Seen.Reference = counterpart(f, subject.Run{}, f.Beside)
+		o.Seen.Reference = counterpart(f, subject.Run{}, f.OtherSide)
 	}
 	if j.format.Paired {
 		o.Reduced = j.opts.OnlyNew // the step of a failure is known
@@ -223,7 +223,7 @@ func (s *sampler) tryExact(ctx context.Context, o judge.Observation) (_ judge.Tr
 }
 
 func (s *sampler) sample(ctx context.Context, r subject.Request) (out judge.Sample) {
-	defer s.takeRerun(ctx)()
+	defer s.acquireRerun(ctx)()
 	if ctx.Err() != nil {
 		return out // the judge leaves out a run during which ctx has ended
 	}
@@ -250,8 +250,8 @@ func (s *sampler) sample(ctx context.Context, r subject.Request) (out judge.Samp
 	return out
 }
 
-// takeRerun waits until another rerun may begin, or ctx has ended.
-func (j *job) takeRerun(ctx context.Context) (release func()) {
+// acquireRerun waits until another rerun may begin, or ctx has ended.
+func (j *job) acquireRerun(ctx context.Context) (release func()) {
 	if j.format.Reruns == 0 {
 		return func() {}
 	}

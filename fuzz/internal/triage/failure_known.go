@@ -70,7 +70,7 @@ func (j *job) screen(ctx context.Context, f *subject.Failure) *subject.Failure {
 			continue
 		}
 		if inherited || !hasStack {
-			if f, ok = j.dependsOn(ctx, f, features, 1); !ok || !j.returnsOn(ctx, f, inherited) {
+			if f, ok = j.dependsOn(ctx, f, features, 1); !ok || !j.reproducesOn(ctx, f, inherited) {
 				continue
 			}
 		}
@@ -127,9 +127,9 @@ func (j *job) dependsOn(ctx context.Context, f *subject.Failure, features []stri
 	return f, true
 }
 
-// returnsOn reports whether the unchanged input still fails, which rules out that the failure disappeared by chance. For an inherited bug, it must
+// reproducesOn reports whether the unchanged input still fails, which rules out that the failure disappeared by chance. For an inherited bug, it must
 // fail on the reference.
-func (j *job) returnsOn(ctx context.Context, f *subject.Failure, reference bool) bool {
+func (j *job) reproducesOn(ctx context.Context, f *subject.Failure, reference bool) bool {
 	if f.Input.Virtual() && !reference {
 		return true
 	}

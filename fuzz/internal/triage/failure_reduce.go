@@ -21,7 +21,7 @@ func (j *job) isWorthReducing(p *proof) bool {
 		return false
 	case j.format.Simulated:
 		return true
-	case !p.returns():
+	case !p.reproduced():
 		return false
 	case !isSeparable(p.failure): // its runs take seconds, and a smaller one would get the same ruling
 		return p.trial.Ruling == judge.Confirmed && (o == "" || o.IsFixed() && !j.opts.OnlyNew)
@@ -107,7 +107,7 @@ func (j *job) confirmSmallest(ctx context.Context, old *proof, stages []*subject
 // with the same symptom, so it excuses only an input that the reference has not survived.
 func (p *proof) replaces(old *proof) bool {
 	switch {
-	case !p.returns() || p.trial.OutOfTime:
+	case !p.reproduced() || p.trial.OutOfTime:
 		return false
 	case p.trial.Ruling == judge.Inherited:
 		return old.trial.Ruling != judge.Confirmed || isSeparable(p.failure) && old.trial.OfOtherSide() != ""

@@ -26,8 +26,8 @@ func (o *operator) endRound(ctx context.Context, patience time.Duration, last bo
 func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 	o.mu.Lock()
 	faults := o.faults
-	replaced, bereft := faults == 1 && o.beheaded != nil && o.beheaded.down, o.bereftMaster()
-	stayDown := !o.ending && (replaced || bereft != nil)
+	replaced, orphaned := faults == 1 && o.beheaded != nil && o.beheaded.down, o.orphanedMaster()
+	stayDown := !o.ending && (replaced || orphaned != nil)
 	o.mu.Unlock()
 	began := o.now()
 	if faults == 0 {
@@ -47,9 +47,9 @@ func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 	err := o.await(ctx, patience+4*o.timeout, func() *record.Violation {
 		polls++
 		views, v := o.observer.checkViews(ctx)
-		needsSpareReplica := stayDown && bereft != nil
-		if v == nil && needsSpareReplica && views.replicaOf(views.masterOf(bereft)) == nil {
-			v = record.Violated(record.Converges, "no spare replica moves to a master that has lost its own", "%s", bereft.name)
+		needsSpareReplica := stayDown && orphaned != nil
+		if v == nil && needsSpareReplica && views.replicaOf(views.masterOf(orphaned)) == nil {
+			v = record.Violated(record.Converges, "no spare replica moves to a master that has lost its own", "%s", orphaned.name)
 		}
 		if v == nil && agreed == 0 {
 			agreed = time.Since(healed)
@@ -86,8 +86,8 @@ func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 	return nil
 }
 
-// bereftMaster returns a master if the only faults are the deaths of all its replicas, and other masters have one to spare. o.mu is held.
-func (o *operator) bereftMaster() *member {
+// orphanedMaster returns a master if the only faults are the deaths of all its replicas, and other masters have one to spare. o.mu is held.
+func (o *operator) orphanedMaster() *member {
 	down := slices.DeleteFunc(slices.Clone(o.members), func(m *member) bool { return !m.down })
 	replicas := plan.Replicas(&o.setup)
 	hasOtherFaults := len(down) != replicas || o.faults != replicas || o.changed

@@ -57,7 +57,7 @@ func (e *episode) visitor(n trace.Role) client {
 
 // aimAtNode queries a node's state, and sends it commands that have not yet run in that state.
 func (e *episode) aimAtNode(n trace.Role, cause string) (causes []string) {
-	_, causes = e.lookAtNode(n, cause)
+	_, causes = e.queryNodeState(n, cause)
 	if e.unmet(causes, e.tokens) != nil {
 		c := e.visitor(n)
 		if n != e.serving {
@@ -77,8 +77,8 @@ func (e *episode) aimAtMode() (end func()) {
 	c, mode := e.visitor(e.serving), pick(e, modes...)
 	e.add(c, trace.Queue, mode...)
 	isArgument := func(word string) bool { return strings.ContainsAny(word, "{@") }
-	e.aim(c, e.lookAtClient(c, strings.Join(slices.DeleteFunc(slices.Clone(mode), isArgument), " ")))
-	return func() { e.lookAtClient(c, "") }
+	e.aim(c, e.queryClientState(c, strings.Join(slices.DeleteFunc(slices.Clone(mode), isArgument), " ")))
+	return func() { e.queryClientState(c, "") }
 }
 
 // eventWithin picks an event to nest inside another. It often picks one that has not yet occurred in the states that causes lead to.
@@ -90,5 +90,5 @@ func (e *episode) eventWithin(causes []string) *event {
 	if unmet := e.unmet(causes, tokens); unmet != nil && e.Chance(aimedEventChance) {
 		return e.possible[pick(e, unmet...)]
 	}
-	return pick(e, e.happenings...)
+	return pick(e, e.chosenEvents...)
 }

@@ -49,7 +49,7 @@ func (e *episode) drawVirtualSetup(seed uint64) {
 	if slices.Contains(e.events, automaticFailover) && e.Chance(threeShardsChance) {
 		s.Nodes = trace.ThreeShards
 		s.Start = append(slices.Clip(s.Start), [2]string{"cluster-node-timeout", strconv.Itoa(shortNodeTimeout)})
-		e.happenings = append(e.happenings, automaticFailover)
+		e.chosenEvents = append(e.chosenEvents, automaticFailover)
 	}
 	if e.Chance(bothBuildsChance) {
 		e.mixBuilds(e.Rand)

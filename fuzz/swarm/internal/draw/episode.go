@@ -23,12 +23,12 @@ type episode struct {
 	Steps []trace.Step
 	// These are the commands, settings and events enabled in this episode. A command is drawn from keyed, and with the probability sideShare from
 	// side.
-	keyed, side []cmdgen.Drawable
-	sideShare   float64
-	settings    []directive
-	modes       [][]string
-	forms       []form
-	happenings  []*event
+	keyed, side  []cmdgen.Drawable
+	sideShare    float64
+	settings     []directive
+	modes        [][]string
+	forms        []form
+	chosenEvents []*event
 	// possible has the events that the episode allows, each as often as its weight says.
 	possible []*event
 	// favored is empty in half of the episodes.
@@ -108,7 +108,7 @@ func (m *Menu) Trace(seed uint64) (*trace.Trace, *reach.Plan) {
 		e.disrupts = true
 		e.act(disruptedBatches)
 	}
-	e.lookAtNode(e.serving, "")
+	e.queryNodeState(e.serving, "")
 	if e.Compared && e.Virtual {
 		e.askForFinalState()
 	}
@@ -127,11 +127,11 @@ func (e *episode) act(length int) {
 	e.drawClients()
 	e.aimAtNode(e.serving, "the start of an act")
 	defer e.aimAtMode()()
-	rounds := pick(e, roundsPerEvent...) * min(maxEventsWithRounds, len(e.happenings))
+	rounds := pick(e, roundsPerEvent...) * min(maxEventsWithRounds, len(e.chosenEvents))
 	batches := length / (rounds + 1)
 	for range rounds {
 		e.traffic(1 + e.IntN(2*batches+1))
-		e.happen(pick(e, e.happenings...))
+		e.happen(pick(e, e.chosenEvents...))
 	}
 	e.traffic(batches + 1)
 }
@@ -322,7 +322,7 @@ func (e *episode) drawDirectives() {
 	// Directives whose names share a word work together, such as those of a type or of an event.
 	words := pick(e, []string{"listpack", "intset", "node-max", "compress-depth", "sparse"}, []string{"maxmemory", "lfu"}, []string{"lazyfree", "notify"},
 		[]string{"append", "aof"}, []string{"repl", "rdb"}, []string{"log", "latency", "stats", "tracking"}, nil, nil)
-	for _, v := range some(e, eventDirectivesChance, e.happenings) {
+	for _, v := range some(e, eventDirectivesChance, e.chosenEvents) {
 		words = append(words, strings.Fields(v.directives)...)
 	}
 	for _, d := range e.directives {

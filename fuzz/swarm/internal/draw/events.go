@@ -95,14 +95,14 @@ func (e *episode) drawEvents() {
 		}
 	}
 	for range pick(e, eventCounts...) {
-		e.happenings = append(e.happenings, pick(e, e.possible...))
+		e.chosenEvents = append(e.chosenEvents, pick(e, e.possible...))
 	}
 	named := slices.DeleteFunc(slices.Clone(e.possible), func(v *event) bool { return !e.favored.bearsOn(v) })
 	if len(named) > 0 && e.Chance(favoredChance) {
-		e.happenings = append(e.happenings, pick(e, named...))
+		e.chosenEvents = append(e.chosenEvents, pick(e, named...))
 	}
-	if at := slices.IndexFunc(e.happenings, func(v *event) bool { return v.moves }); at >= 0 && !e.FailsOver() && e.Chance(keepsWritesChance) {
-		e.keepWritesThrough(e.happenings[at])
+	if at := slices.IndexFunc(e.chosenEvents, func(v *event) bool { return v.moves }); at >= 0 && !e.FailsOver() && e.Chance(keepsWritesChance) {
+		e.keepWritesThrough(e.chosenEvents[at])
 	}
 }
 
@@ -118,7 +118,7 @@ func (e *episode) weightOf(v *event) int {
 func (e *episode) keepWritesThrough(only *event) {
 	e.keepsWrites, e.counts, e.reshapes = true, true, false
 	disrupts := func(v *event) bool { return v != only && (v.loses || v.moves) }
-	e.happenings, e.possible = slices.DeleteFunc(e.happenings, disrupts), slices.DeleteFunc(e.possible, disrupts)
+	e.chosenEvents, e.possible = slices.DeleteFunc(e.chosenEvents, disrupts), slices.DeleteFunc(e.possible, disrupts)
 }
 
 // happen adds an event. The rare ones, which are slow, come only once or twice.
@@ -130,7 +130,7 @@ func (e *episode) happen(v *event) {
 	e.sent[token]++
 	o := &occurrence{event: v, Event: &reach.Event{Name: v.name}}
 	for _, n := range e.watched() {
-		marks, _ := e.lookAtNode(n, "")
+		marks, _ := e.queryNodeState(n, "")
 		o.Before = append(o.Before, marks...)
 	}
 	e.count()
@@ -163,7 +163,7 @@ func (e *episode) meanwhile(held ...trace.Role) {
 		e.traffic(pick(e, batchesBetween...))
 	}
 	for _, n := range held {
-		e.lookAtNode(n, "")
+		e.queryNodeState(n, "")
 	}
 }
 

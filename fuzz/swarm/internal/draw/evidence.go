@@ -106,8 +106,8 @@ func (e *episode) look(c client, cause string, questions ...[]string) (marks []i
 	return marks, causes
 }
 
-// lookAtNode asks a node for its states. INFO does not show migrations.
-func (e *episode) lookAtNode(n trace.Role, cause string) (marks []int, causes []string) {
+// queryNodeState asks a node for its states. INFO does not show migrations.
+func (e *episode) queryNodeState(n trace.Role, cause string) (marks []int, causes []string) {
 	questions := [][]string{{"INFO"}}
 	if slices.ContainsFunc(e.underway, func(v *occurrence) bool { return v.node == trace.Other }) {
 		questions = append(questions, []string{"CLUSTER", "NODES"}, []string{"CLUSTER", "INFO"}, []string{"CLUSTER", "GETSLOTMIGRATIONS"})
@@ -115,7 +115,7 @@ func (e *episode) lookAtNode(n trace.Role, cause string) (marks []int, causes []
 	return e.look(client{n, trace.Observer}, cause, questions...)
 }
 
-func (e *episode) lookAtClient(c client, cause string) (causes []string) {
+func (e *episode) queryClientState(c client, cause string) (causes []string) {
 	_, causes = e.look(c, cause, []string{"CLIENT", "INFO"})
 	return causes
 }

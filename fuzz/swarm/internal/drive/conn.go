@@ -12,13 +12,13 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// manner says how a connection's replies relate to its requests. A connection only moves to higher values.
-type manner int
+// replyMode says how a connection's replies relate to its requests. A connection only moves to higher values.
+type replyMode int
 
 const (
-	counted   manner = iota // each request has one reply
-	streaming               // messages come between the replies, and a request may have several
-	unframed                // replies may be missing, or need not be RESP
+	counted   replyMode = iota // each request has one reply
+	streaming                  // messages come between the replies, and a request may have several
+	unframed                   // replies may be missing, or need not be RESP
 )
 
 // request is a command that waits for its reply.
@@ -54,7 +54,7 @@ func (q *request) appendTo(b []byte) []byte {
 
 // progress is what the reader of a connection has seen.
 type progress struct {
-	manner manner
+	replyMode replyMode
 	// open are the requests without a reply, the oldest first.
 	open                   []request
 	answered, acknowledged int
@@ -135,12 +135,12 @@ func (c *conn) state() progress {
 func (c *conn) queue(q request) int {
 	c.mu.Lock()
 	if len(c.unsent) == 0 {
-		c.drained = len(c.open) == 0 && c.answered > 0 && c.manner == counted
+		c.drained = len(c.open) == 0 && c.answered > 0 && c.replyMode == counted
 	}
-	q.paired = c.manner == counted
-	c.open, c.manner = append(c.open, q), max(c.manner, c.mannerAfter(q.args))
+	q.paired = c.replyMode == counted
+	c.open, c.replyMode = append(c.open, q), max(c.replyMode, c.replyModeAfter(q.args))
 	if q.garbage != "" {
-		c.manner, c.garbled = unframed, true
+		c.replyMode, c.garbled = unframed, true
 	}
 	c.expect(&q)
 	c.mu.Unlock()
@@ -149,7 +149,7 @@ func (c *conn) queue(q request) int {
 	return len(c.unsent) - before
 }
 
-func (c *conn) mannerAfter(args []string) manner {
+func (c *conn) replyModeAfter(args []string) replyMode {
 	switch name := strings.ToUpper(args[0]); {
 	case name == "MULTI" || name == "EXEC" || name == "DISCARD":
 		c.inTransaction = name == "MULTI"
@@ -174,7 +174,7 @@ func endsFraming(name string, args []string) bool {
 
 // MayNotAnswer reports whether a command may get anything but one reply at once. c is its entry in the table, or nil.
 func MayNotAnswer(c *cmdgen.Command, args []string) bool {
-	return new(conn).mannerAfter(args) != counted || MayBlock(c)
+	return new(conn).replyModeAfter(args) != counted || MayBlock(c)
 }
 
 // MayBlock reports whether a command may block its client. c may be nil.
@@ -230,7 +230,7 @@ func (c *conn) takeAll(p []byte) []byte {
 		switch {
 		case errors.Is(err, resp.ErrIncomplete):
 			return p
-		case err != nil && c.manner == unframed: // later steps must find it open, or they would go to a new connection
+		case err != nil && c.replyMode == unframed: // later steps must find it open, or they would go to a new connection
 			c.ignores = true
 			return nil
 		case err != nil:
@@ -275,7 +275,7 @@ func (c *conn) take(raw []byte) {
 		c.violate(violated(Replies, "a well-formed request gets a protocol error", "%s: %q", c.actor, raw))
 	}
 	switch c.ended = after >= 0; {
-	case c.manner != counted:
+	case c.replyMode != counted:
 	case len(c.open) == 0 || c.ended && len(c.open)-1 < after:
 		c.violate(violated(Replies, "a request has more than one reply", "%s: reply %d is %.80q", c.actor, c.answered+1, raw))
 	case c.ended && len(c.open)-1 > after:
@@ -290,7 +290,7 @@ func (c *conn) take(raw []byte) {
 	switch kind := resp.Kind(raw[0]); {
 	case kind == resp.Integer && c.answered == 1 && strings.Join(q.args, " ") == "CLIENT ID":
 		c.id = string(raw[1 : len(raw)-2])
-	case c.manner != counted:
+	case c.replyMode != counted:
 	case kind == resp.Integer && q.counts:
 		c.acknowledged++
 	case kind == resp.Bulk && raw[1] != '-' && len(raw) < maxKeptReply:

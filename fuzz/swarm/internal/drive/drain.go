@@ -38,7 +38,7 @@ func (r *run) drain() error {
 		if s.violation == nil && err == nil {
 			s.violation, err = r.hungUp(c)
 		}
-		if s.violation != nil || s.manner == counted && s.ended {
+		if s.violation != nil || s.replyMode == counted && s.ended {
 			r.record(s.violation)
 		} else {
 			r.Facts.Add(outcome.NotPromised, 1)
@@ -74,7 +74,7 @@ func IsLifted(name string) bool { return !formats.MatchString(name) }
 // waits reports whether a reply is still due.
 func (c *conn) waits() bool {
 	s := c.state()
-	return !s.closed && !s.ended && (s.manner == streaming || s.manner == counted && len(s.open) > 0)
+	return !s.closed && !s.ended && (s.replyMode == streaming || s.replyMode == counted && len(s.open) > 0)
 }
 
 func (r *run) awaitReplies() error {
@@ -199,7 +199,7 @@ func (r *run) releaseUnknown(n *node) error {
 }
 
 func (r *run) waitsForKey(s *progress) bool {
-	if s.manner != counted || len(s.open) == 0 {
+	if s.replyMode != counted || len(s.open) == 0 {
 		return false
 	}
 	c := r.server.Catalog.Named(s.open[0].args)

@@ -54,7 +54,7 @@ func (c *conn) noteReply(q request, raw []byte) {
 		}
 		c.answers = append(c.answers, a)
 	}
-	if shown := q.step > 0 && q.step <= keptSteps; shown && c.manner == counted && len(raw) <= keptBytes {
+	if shown := q.step > 0 && q.step <= keptSteps; shown && c.replyMode == counted && len(raw) <= keptBytes {
 		c.replies[q.step] = bytes.Clone(raw)
 	}
 }

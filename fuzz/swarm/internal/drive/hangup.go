@@ -19,7 +19,7 @@ var (
 // has crashed, because that closes its connections too.
 func (r *run) hungUp(c *conn) (*Violation, error) {
 	s := c.state()
-	if !s.dropped || s.manner == unframed || r.mayClose(c) {
+	if !s.dropped || s.replyMode == unframed || r.mayClose(c) {
 		return nil, nil
 	}
 	if _, err := c.node.do("PING"); err != nil {
@@ -45,7 +45,7 @@ func (r *run) mayClose(c *conn) bool {
 		if own := c.actor == string(c.node.role)+"/"+s.Conn; closesAny(s) || own && r.closesSender(s) {
 			return true
 		}
-		if s.Is("ACL", "SETUSER") && c.state().manner == streaming { // it may lose a channel that it has subscribed to
+		if s.Is("ACL", "SETUSER") && c.state().replyMode == streaming { // it may lose a channel that it has subscribed to
 			return true
 		}
 	}

@@ -53,10 +53,10 @@ func (r *run) reset() error {
 	return err
 }
 
-func (r *run) hasChangedRoles() bool { return r.elects || r.moved || !r.hasItsShape() }
+func (r *run) hasChangedRoles() bool { return r.elects || r.moved || !r.hasOriginalRoles() }
 
-// hasItsShape reports whether each node still has its role.
-func (r *run) hasItsShape() bool {
+// hasOriginalRoles reports whether each node still has its role.
+func (r *run) hasOriginalRoles() bool {
 	wanted := map[trace.Role]*node{trace.Replica: r.node(trace.Master), trace.Spare: r.node(trace.Other)}
 	return !slices.ContainsFunc(r.nodes, func(n *node) bool { return r.layout.masters[n] != wanted[n.role] })
 }

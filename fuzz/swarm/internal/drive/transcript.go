@@ -38,7 +38,7 @@ func (r *run) beginTranscript() {
 
 // expect notes a request, unless replies can no longer be paired. A script stands for its last call, whose reply it returns.
 func (c *conn) expect(q *request) {
-	if !c.run.transcribes() || c.manner == unframed {
+	if !c.run.transcribes() || c.replyMode == unframed {
 		return
 	}
 	if q.lastCall != nil {
@@ -88,7 +88,7 @@ func (c *conn) transcribe(raw []byte) {
 // number of them. The first confirmation removes that request from expected.
 func (c *conn) isMessage(raw []byte) bool {
 	const head = 64
-	if c.manner == counted && raw[0] != byte(resp.Push) {
+	if c.replyMode == counted && raw[0] != byte(resp.Push) {
 		return false
 	}
 	name := answers.MessageName(string(raw[:min(head, len(raw))]))

@@ -202,7 +202,7 @@ func (e *Engine) learn(stats *campaign.Stats, reached *reach.Episode) {
 // run runs a trace on a build, and adds its violations to the register. The reference's clusters have no node of the target.
 func (e *Engine) run(ctx context.Context, build runner, t *trace.Trace, o drive.Options) (*drive.Result, error) {
 	ctx = register.Begin(ctx, e.inputOf(t))
-	res, err := build.Run(ctx, e.spelledFor(build, t), o)
+	res, err := build.Run(ctx, e.withWakeCommandOf(build, t), o)
 	for _, v := range res.Violations {
 		switch {
 		case v.Waited && o.Patience != 0: // a timeout under a shortened patience proves nothing

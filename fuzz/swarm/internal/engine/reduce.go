@@ -39,8 +39,8 @@ type reducer struct {
 	careful bool
 }
 
-// hastyPatience is the timeout for a reduction's runs. The result is confirmed with [drive.Patience].
-const hastyPatience = 1500 * time.Millisecond
+// reductionPatience is the timeout for a reduction's runs. The result is confirmed with [drive.Patience].
+const reductionPatience = 1500 * time.Millisecond
 
 // maxChances bounds the runs of a candidate for a violation that does not always reproduce.
 const maxChances = 4
@@ -106,7 +106,7 @@ func (r *reducer) try(spares int, candidates ...*trace.Trace) (hits []int) {
 		return nil
 	}
 	results := make([]chan sighting, len(candidates))
-	o := drive.Options{Fresh: r.needsFresh(), Spares: spares, Patience: hastyPatience, Only: r.best.Check}
+	o := drive.Options{Fresh: r.needsFresh(), Spares: spares, Patience: reductionPatience, Only: r.best.Check}
 	o.Limit = 2*r.best.Took + 2*loadTime // a candidate that passes may otherwise wait for a failover or a restart
 	for i, t := range candidates {
 		results[i] = make(chan sighting, 1)
@@ -337,7 +337,7 @@ func (r *reducer) dropParts() {
 		t := r.trace()
 		length = len(t.Steps)
 		r.dropFrom(parts, func(gone map[int]bool) *trace.Trace {
-			return keeping(t, func(i int) bool { return !gone[i*parts/length] || isFrame(&t.Steps[i]) })
+			return keeping(t, func(i int) bool { return !gone[i*parts/length] || preparesNodes(&t.Steps[i]) })
 		})
 	}
 }

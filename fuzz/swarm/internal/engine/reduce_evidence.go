@@ -43,8 +43,8 @@ var (
 	actorName = lazyre.New(`^\w+/\w+`)
 )
 
-// isFrame reports whether a step sets the conditions for all other steps: load, a reset, or waking the I/O threads.
-func isFrame(s *trace.Step) bool {
+// preparesNodes reports whether a step sets the conditions for all other steps: load, a reset, or waking the I/O threads.
+func preparesNodes(s *trace.Step) bool {
 	return s.Verb == trace.Load || s.Verb == trace.Reset || wakesThreads(*s)
 }
 
@@ -86,7 +86,7 @@ func (r *reducer) widen(end int, choices ...func(step int) bool) {
 	const atOnce = 3
 	t, kept := r.trace(), map[int]bool{}
 	needsCheck := r.best.Check != drive.Replicas && r.best.Check != drive.Replies && r.best.Step == 0
-	alwaysStays := func(s *trace.Step) bool { return isFrame(s) || needsCheck && s.Verb == trace.Check }
+	alwaysStays := func(s *trace.Step) bool { return preparesNodes(s) || needsCheck && s.Verb == trace.Check }
 	var candidates []*trace.Trace
 	for _, chosen := range choices {
 		before, calling := len(kept), map[string]bool{}

@@ -27,9 +27,9 @@ func wakesThreads(s trace.Step) bool {
 	return slices.ContainsFunc(wakeThreads, func(command []string) bool { return s.Is(command...) })
 }
 
-// spelledFor returns a trace that wakes the I/O threads of a build with its own command. Otherwise a bug in the threads of both builds
+// withWakeCommandOf returns a trace that wakes the I/O threads of a build with its own command. Otherwise a bug in the threads of both builds
 // would show on only one, and count as new or as fixed.
-func (e *Engine) spelledFor(build runner, t *trace.Trace) *trace.Trace {
+func (e *Engine) withWakeCommandOf(build runner, t *trace.Trace) *trace.Trace {
 	if !slices.ContainsFunc(t.Steps, wakesThreads) {
 		return t
 	}

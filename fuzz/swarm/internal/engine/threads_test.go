@@ -17,7 +17,7 @@ func TestEachBuildWakesItsThreadsWithItsOwnCommand(t *testing.T) {
 	for _, saved := range wakeThreads {
 		in := &trace.Trace{Steps: []trace.Step{{Verb: trace.Do, Args: saved}}}
 		for i, build := range []runner{e.target, e.reference} {
-			if got := e.spelledFor(build, in).Steps[0].Args; !slices.Equal(got, wakeThreads[i]) {
+			if got := e.withWakeCommandOf(build, in).Steps[0].Args; !slices.Equal(got, wakeThreads[i]) {
 				t.Errorf("%q becomes %q, want %q", saved, got, wakeThreads[i])
 			}
 		}

@@ -31,7 +31,7 @@ func (ts *traits) triggerOf(t *trace.Trace) *trigger {
 		s := &t.Steps[i]
 		tr.require(forms[s.Verb], forms[s.Verb])
 		features := ts.featuresOf(s)
-		if features == nil || isFrame(s) { // any busy trace has the effect of those
+		if features == nil || preparesNodes(s) { // any busy trace has the effect of those
 			continue
 		}
 		narrowest := features[len(features)-1]
@@ -109,7 +109,7 @@ func (tr *trigger) needs(known, found failure.Signature) (features []string, ali
 	switch {
 	case known == found && known.HasStack() && tr.general != nil:
 		return tr.general, true
-	case tr.spoilsData(known) && isWrongData(found):
+	case tr.corruptsData(known) && isWrongData(found):
 		return tr.besidesStorage(), true
 	case known == found, aspectOf(known) != "" && aspectOf(known) == aspectOf(found):
 		return tr.own(), true
@@ -117,8 +117,8 @@ func (tr *trigger) needs(known, found failure.Signature) (features []string, ali
 	return tr.own(), tr.own() != nil && known.Crashed() && found.Crashed()
 }
 
-// spoilsData reports whether a bug is wrong data under a directive. Many commands and types then show it.
-func (tr *trigger) spoilsData(s failure.Signature) bool { return tr.hasMode && isWrongData(s) }
+// corruptsData reports whether a bug is wrong data under a directive. Many commands and types then show it.
+func (tr *trigger) corruptsData(s failure.Signature) bool { return tr.hasMode && isWrongData(s) }
 
 // besidesStorage returns the conditions without the directives that choose how data is stored. A bug that corrupts a file also shows on a replica.
 func (tr *trigger) besidesStorage() []string {
@@ -130,7 +130,7 @@ func (tr *trigger) avoided(s failure.Signature) []string {
 	switch {
 	case s.HasStack() && tr.general != nil:
 		return removable(withFeature(tr.general, tr.access))
-	case tr.spoilsData(s):
+	case tr.corruptsData(s):
 		return removable(tr.besidesStorage())
 	}
 	return removable(tr.own())

@@ -19,7 +19,7 @@ func bound(kind int, name *unix.SockaddrUnix) (int, error) {
 	if err != nil {
 		return -1, resources.Note(err)
 	}
-	return unless(fd, unix.Bind(fd, name))
+	return closeOnError(fd, unix.Bind(fd, name))
 }
 
 func listen(name *unix.SockaddrUnix) (int, error) {
@@ -27,7 +27,7 @@ func listen(name *unix.SockaddrUnix) (int, error) {
 	if err != nil {
 		return -1, err
 	}
-	return unless(fd, unix.Listen(fd, unix.SOMAXCONN))
+	return closeOnError(fd, unix.Listen(fd, unix.SOMAXCONN))
 }
 
 // sendBuffer is SEND_BUFFER in preload/network.c.
@@ -38,11 +38,11 @@ func connect(from, to *unix.SockaddrUnix) (int, error) {
 	if err != nil {
 		return -1, err
 	}
-	return unless(fd, errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, sendBuffer), unix.Connect(fd, to)))
+	return closeOnError(fd, errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, sendBuffer), unix.Connect(fd, to)))
 }
 
-// unless returns fd, or closes it if there is an error.
-func unless(fd int, err error) (int, error) {
+// closeOnError returns fd, or closes it if there is an error.
+func closeOnError(fd int, err error) (int, error) {
 	if err != nil {
 		unix.Close(fd)
 		return -1, err
