@@ -50,7 +50,7 @@ func (f *campaignFlags) loadBugs(ctx context.Context) (err error) {
 
 // conclude ends a campaign whose summary has been printed. Nobody may read that of an interrupted one, so its bugs stay new.
 func (f *campaignFlags) conclude(sum *campaign.Summary) error {
-	err := errors.Join(sum.OmitShipped(), writeJobSummary(sum))
+	err := errors.Join(prefixed("--bugs", f.bugs.KeepUnclear(sum)), sum.OmitShipped(), writeJobSummary(sum))
 	if sum.Interrupted {
 		return err
 	}

@@ -32,6 +32,9 @@ func (s *Summary) overview() *overview.Campaign {
 		if s.Bugs != nil && s.Bugs.Index != "" {
 			o.Withheld += ", and " + s.Bugs.Index + " names the bugs"
 		}
+		if dir := s.Bugs.UnclearDir(); dir != "" && s.Withheld[outcome.Unconfirmed] > 0 {
+			o.Withheld += "; the unclear ones are in " + dir
+		}
 	} else if s.Merged == 0 && s.Interrupted {
 		o.Resume = s.Dir
 	}

@@ -2,16 +2,20 @@ package campaign_test
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
@@ -70,5 +74,28 @@ func TestNoOutputHasAFailureOfTheReference(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// A night that is red for an unconfirmed failure keeps its evidence with the private bugs, also through a merge.
+func TestWithheldUnclearFailureIsKept(t *testing.T) {
+	t.Setenv(evidence.ShippedVariable, "omit")
+	dir, merged, out := t.TempDir(), t.TempDir(), quiet()
+	collection, err := bugs.Load(dir, true, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := options(t, out)
+	o.Execs, o.Triage = 1, triage.Options{Oracle: dyingOf(), Target: dyingOf(), OnlyNew: true, Bugs: collection.ForCampaign()}
+	sum := run(t, &marking{fake{t: t}, triage.TargetCrash}, o)
+	if err := errors.Join(collection.KeepUnclear(sum), sum.OmitShipped()); err != nil || sum.ExitCode != outcome.ExitInconclusive {
+		t.Fatalf("exit code %d, %v\n%s", sum.ExitCode, err, out)
+	}
+	if files := setuptest.FilesWith(t, sum.Dir, marker); files != nil || !strings.Contains(out.String(), filepath.Join(dir, ".unclear")) {
+		t.Errorf("the marker is in %q, or the output does not say where it is:\n%s", files, out)
+	}
+	report, err := bugs.Merge(merged, dir)
+	if err != nil || !strings.Contains(report, ": 0, ") || setuptest.FilesWith(t, merged, marker) == nil {
+		t.Errorf("want the evidence and no bug, got %q, %v", report, err)
 	}
 }

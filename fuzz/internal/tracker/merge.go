@@ -25,6 +25,7 @@ func (c *Collection) Merge(dirs ...string) (added int, _ error) {
 	for _, dir := range dirs {
 		from := read(dir)
 		c.problems = append(c.problems, from.problems...)
+		c.err = cmp.Or(c.err, copyTree(filepath.Join(c.dir, unclearDir), filepath.Join(dir, unclearDir)))
 		for _, other := range from.entries {
 			c.mergeEntry(other, from.Folder(other.ID))
 		}
@@ -80,7 +81,7 @@ func (b *Bug) mergeRecord(other *Bug) {
 	if bytes.Equal(b.Text, other.Text) && other.Runs > b.Runs {
 		b.Hits, b.Runs = other.Hits, other.Runs
 	}
-	b.First, b.Last = min(b.First, other.First), max(b.Last, other.Last)
+	b.First, b.Last = cmp.Or(min(b.First, other.First), b.First, other.First), max(b.Last, other.Last)
 	b.Note, b.Row, b.DuplicateOf = joinNotes(b.Note, other.Note), cmp.Or(b.Row, other.Row), cmp.Or(b.DuplicateOf, other.DuplicateOf)
 }
 
