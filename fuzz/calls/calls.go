@@ -26,7 +26,7 @@ const (
 	KindReport  = cmdgen.KindReport
 )
 
-// Catalog has the commands of a server. Their names are in lower case, such as "config|get".
+// Catalog holds a server's commands. Their names are in lower case, such as "config|get".
 type Catalog struct{ all *cmdgen.Catalog }
 
 // Recorded returns the catalog of Redis 8.6.
@@ -37,7 +37,7 @@ func New(table []commands.Info, docs []commands.Doc) Catalog {
 	return Catalog{cmdgen.NewCatalog(table, docs)}
 }
 
-// Names returns the names of all commands in order.
+// Names returns the names of all commands, sorted.
 func (c Catalog) Names() (names []string) {
 	for _, command := range c.sorted() {
 		names = append(names, command.LowerName())
@@ -49,7 +49,7 @@ func (c Catalog) sorted() []*cmdgen.Command {
 	return slices.SortedFunc(maps.Values(c.all.ByName), func(a, b *cmdgen.Command) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// Info returns the command with a name, or nil.
+// Info returns the named command, or nil.
 func (c Catalog) Info(name string) *commands.Info {
 	if command := c.all.ByName[name]; command != nil {
 		return &command.Info
@@ -74,7 +74,7 @@ func RecordedRows() (rows []*matrix.Row) {
 	return rows
 }
 
-// NewRows returns the calls with keys that the recorded rows do not have.
+// NewRows returns, for the commands that take keys, the calls that the recorded rows lack.
 func (c Catalog) NewRows() (rows []*matrix.Row) {
 	for _, command := range c.sorted() {
 		if r := command.NewRow(); r != nil {
@@ -84,7 +84,7 @@ func (c Catalog) NewRows() (rows []*matrix.Row) {
 	return rows
 }
 
-// RowsMissingFrom returns a row for each command with keys that the reference lacks.
+// RowsMissingFrom returns a row for each command that takes keys and is missing from the reference.
 func (c Catalog) RowsMissingFrom(reference Catalog) (rows []*matrix.Row) {
 	for _, command := range c.sorted() {
 		if r := command.SpecifiedRow(); r != nil && reference.Info(command.Name) == nil {
@@ -94,7 +94,7 @@ func (c Catalog) RowsMissingFrom(reference Catalog) (rows []*matrix.Row) {
 	return rows
 }
 
-// ForSwarm returns the commands from which the swarm draws. A server that lists none gets the recorded ones.
+// ForSwarm returns the commands from which the swarm draws. If the server lists none, it returns the recorded catalog.
 func (c Catalog) ForSwarm() *cmdgen.Catalog {
 	if len(c.all.All) == 0 {
 		return cmdgen.LoadCatalog()
@@ -103,7 +103,7 @@ func (c Catalog) ForSwarm() *cmdgen.Catalog {
 	return c.all
 }
 
-// completeFlags adds what a table in the form before Redis 7 does not say: which commands work on keys, and which block.
+// completeFlags fills in the flags that a command table from before Redis 7 lacks: which commands take keys, and which block.
 func completeFlags(catalog *cmdgen.Catalog) {
 	if get := catalog.ByName["get"]; get == nil || get.Keyed {
 		return
@@ -121,7 +121,7 @@ func completeFlags(catalog *cmdgen.Catalog) {
 func ForHistories(a, b Catalog, lacks feature.Set, isShared func(directive string) bool) *cmdgen.Support {
 	sup := cmdgen.PairSupport([2]*cmdgen.Catalog{a.all, b.all}, lacks)
 	for _, d := range cmdgen.Directives {
-		if isShared(d.Name) && d.Name != "appendonly" { // it forks, as a migration does
+		if isShared(d.Name) && d.Name != "appendonly" { // enabling AOF forks, as a migration does
 			sup.Directives = append(sup.Directives, d)
 		}
 	}

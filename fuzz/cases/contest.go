@@ -14,8 +14,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// contest is a history of failovers on one node, which is a candidate, a voter or the master that is replaced. Each failover follows the
-// protocol, and other events come between its steps.
+// contest is a history of failovers with one real node, which is a candidate, a voter or the master being replaced. Each failover follows the
+// protocol, with other events interleaved between its steps.
 type contest struct {
 	history
 	// paused is how long the history has waited since a manual failover began. It is zero if none can be running.
@@ -49,8 +49,8 @@ func newContest(r *rand.Rand) []scenario.Step {
 	return c.steps()
 }
 
-// form starts three shards. The node has the lowest id and no sibling has more data, so that it never waits for its rank. The puppet r
-// only votes, and witnesses the requests for votes.
+// form starts three shards. The node has the lowest id and no sibling replica has more data, so its rank never delays an election. Puppet r
+// only votes and observes the vote requests.
 func (c *contest) form(asReplica bool) {
 	first, second := "a", "p"
 	if asReplica {
@@ -77,7 +77,7 @@ func (c *contest) form(asReplica bool) {
 		}
 	}
 	directives := "cluster-node-timeout=600000 cluster-replica-validity-factor=0 cluster-allow-replica-migration=no"
-	if asReplica { // its master's failure must not change the cluster's state, which a request for votes in the same tick would not show yet
+	if asReplica { // the master's failure must not change the cluster state: a vote request in the same tick would still show the old state
 		directives += " cluster-require-full-coverage=no"
 	}
 	node := caseedit.Step("node a %s", directives)
@@ -88,12 +88,12 @@ func (c *contest) form(asReplica bool) {
 	c.sent = slices.DeleteFunc(c.sent, func(p sentPacket) bool { return !p.from.puppet })
 }
 
-// withLowestID replaces the references to the id of node a, which is not known before it has started.
+// withLowestID replaces $a.id with a literal lowest id, because $a.id cannot be resolved before node a has started.
 func withLowestID(text string) string {
 	return strings.ReplaceAll(text, "$a.id", fmt.Sprintf("%040d", 1))
 }
 
-// event adds an event, the time for what the node may do about it, and a snapshot. An event returns how long that may take.
+// event adds an event, a wait for the node's reaction, and a snapshot. do adds the event and returns how long the reaction may take.
 func (c *contest) event(do func() time.Duration) {
 	before := len(c.steps())
 	wait := do()
@@ -104,7 +104,7 @@ func (c *contest) event(do func() time.Duration) {
 		wait = min(wait, tickTime)
 	}
 	if c.paused > 0 {
-		if c.paused += wait; c.paused > manualTime/2 { // the next event must not race with its timeout
+		if c.paused += wait; c.paused > manualTime/2 { // the next event must not race with the manual failover's timeout
 			c.add(caseedit.Idle("a", (manualTime - c.paused + wait).String()))
 			c.paused = 0
 		}
@@ -142,7 +142,7 @@ func (c *contest) interferences() []func() time.Duration {
 		c.operate("CLUSTER FAILOVER"+oneOf(c.Rand, "", " FORCE")), c.operate("CONFIG SET cluster-replica-no-failover "+oneOf(c.Rand, "yes", "yes", "no")))
 }
 
-// slowly adapts an event of any history, after which an election may begin.
+// slowly adapts an event of [history] to a contest, allowing time for an election to begin after it.
 func slowly(event func() bool) func() time.Duration {
 	return func() time.Duration {
 		event()
@@ -169,7 +169,7 @@ func (c *contest) failMaster() time.Duration {
 	return electionTime
 }
 
-// suspect has a puppet report the incumbent, or withdraw its report.
+// suspect makes a puppet report the incumbent as failing, or withdraw its report.
 func (c *contest) suspect() time.Duration {
 	about, flags := c.incumbent().name, oneOf(c.Rand, "master,pfail", "master,fail", "master")
 	entry := fmt.Sprintf("gossip $%s.id addr=$%[1]s.addr@$%[1]s.cport flags=%s", about, flags)
@@ -177,7 +177,7 @@ func (c *contest) suspect() time.Duration {
 	return tickTime
 }
 
-// gossip has a puppet report that another has failed or is forgotten, or announce a new name or shard.
+// gossip makes a puppet report another puppet as failed or forgotten, or announce a new hostname or shard id.
 func (c *contest) gossip() time.Duration {
 	from, about := c.named(oneOf(c.Rand, "p", "q")), c.named(oneOf(c.Rand, "s", "t"))
 	for range 1 + c.IntN(3) {
@@ -191,7 +191,7 @@ func (c *contest) gossip() time.Duration {
 	return tickTime
 }
 
-// pauseMaster has the master say that it has paused its clients, usually at an offset that the node has reached.
+// pauseMaster makes the master announce that it has paused its clients, usually at an offset that the node has reached.
 func (c *contest) pauseMaster() time.Duration {
 	c.send(c.incumbent(), "PING mflags=paused offset="+oneOf(c.Rand, "0", "0", "0", "1"), nil)
 	return electionTime
@@ -205,7 +205,7 @@ func (c *contest) askToPause() time.Duration {
 	return tickTime
 }
 
-// request has a replica ask for the node's vote, at times with an old epoch or with slots of another shard.
+// request makes a replica ask for the node's vote, sometimes with an old epoch or with another shard's slots.
 func (c *contest) request() time.Duration {
 	if m := c.pick(func(m *member) bool { return m.puppet && m.isReplica() }); m != nil {
 		c.epoch += oneOf[uint64](c.Rand, 0, 5, 5, 5)

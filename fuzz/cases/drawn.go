@@ -20,8 +20,8 @@ const (
 	roundCommands = 16
 )
 
-// drawnHistory sends the servers' own commands to a master with a replica, while clients wait for the keys. It reads them on both nodes
-// after each round, and once more after it has moved them. held counts the commands that it leaves out.
+// drawnHistory sends commands drawn from the servers' command tables to a master with a replica, while clients block on the keys. It reads the
+// keys on both nodes after each round, and again after moving their slot to another node. held counts the commands that are held back.
 func (e *Engine) drawnHistory(r *rand.Rand, held *campaign.Stats) []scenario.Step {
 	t, sup := newTransfer(r), *e.Support
 	sup.Reference = e.run.Reference
@@ -50,7 +50,7 @@ func (e *Engine) drawnHistory(r *rand.Rand, held *campaign.Stats) []scenario.Ste
 	return t.steps
 }
 
-// round sends commands one at a time, in a window, in a transaction or from scripts. In every second one, clients wait first.
+// round sends commands one at a time, in a pipelined window, in a transaction or from scripts. In half of the rounds, clients block first.
 func (t *transfer) round(h *cmdgen.History, reference bugs.Detectors) {
 	var q cmdgen.Queue
 	if t.IntN(2) == 0 {

@@ -26,8 +26,9 @@ import (
 // DefaultBatch is how many mutants an episode has.
 const DefaultBatch = 96
 
-// One mutant in aloneShare gets fresh servers: it differs from its case anywhere, or continues its history. The others differ only in their
-// tails, and run in chains of at most chainLength. One seed in keptShare is a case that the campaign has kept, once there are any.
+// One mutant in aloneShare gets fresh servers: it may differ from its case at any step, or continue the case's history. The other mutants
+// differ only in their tails (see [seed]), and run in chains of at most chainLength. One seed in keptShare comes from the cases that the
+// campaign has kept, once there are any.
 const (
 	aloneShare  = 3
 	chainLength = 32
@@ -38,7 +39,7 @@ const (
 type Engine struct {
 	// Histories is how many long histories an episode has besides its mutants. It must be set before the first episode.
 	Histories int
-	// Support has what both servers list. Without it, no history is drawn from their commands.
+	// Support holds the commands and directives that both servers list. If it is nil, no history is drawn from their commands.
 	Support *cmdgen.Support
 
 	episodes
@@ -46,11 +47,11 @@ type Engine struct {
 	env   campaign.Env
 	batch int
 
-	seeds     []*seed            // all that the target can run
-	alone     []*seed            // those that it can run as they are written
-	withRoles []*seed            // those of them in which nodes or puppets have roles to change
-	tails     []*seed            // those that can be chained
-	bySetup   map[string][]*seed // the same, by key
+	seeds     []*seed            // all seeds that the target can run
+	alone     []*seed            // seeds that the target can run as written
+	withRoles []*seed            // the subset of alone in which nodes or puppets have roles to change
+	tails     []*seed            // seeds whose mutants can be chained
+	bySetup   map[string][]*seed // tails, indexed by seed.key
 	pool      *pool
 }
 
@@ -118,7 +119,7 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 // Seeds returns how many cases the engine mutates.
 func (e *Engine) Seeds() int { return len(e.seeds) }
 
-// Mutants returns the cases of a seed. Equal seeds and corpora give equal mutants.
+// Mutants returns the mutants for an episode's random seed. Equal seeds and corpora give equal mutants.
 func (e *Engine) Mutants(seed uint64) (out []*scenario.Case) {
 	for _, ch := range e.chains(seed, nil) {
 		out = append(out, ch.Mutants...)
@@ -176,7 +177,7 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*caser
 	return out
 }
 
-// mutate returns a mutant that the target can run, or nil. If keep is not zero, so many steps stay as they are and the rest stay plain.
+// mutate returns a mutant that the target can run, or nil. If keep is not zero, the first keep steps are unchanged and the rest stay [plain].
 func (e *Engine) mutate(r *rand.Rand, s *seed, keep int, change func(*mutation)) *scenario.Case {
 	m := mutation{Rand: r, pool: e.pool, c: caseedit.Stripped(s.Case), keep: keep}
 	if e.env.Server.Lacks.Has(feature.Admin) { // the runner reads the topology from the answers to the commands that it leaves out

@@ -21,8 +21,8 @@ type history struct {
 	members []*member
 	sent    []sentPacket
 	meeting bool    // a handshake may be in progress, which silencing a puppet would cut off
-	epoch   uint64  // is at least every epoch that a member has announced
-	last    *member // the puppet of the latest event; the next one often builds on it
+	epoch   uint64  // an upper bound on the epochs that members have announced
+	last    *member // the puppet of the latest event; the next event often builds on it
 }
 
 // member is a node or a puppet, as far as the steps show.
@@ -30,8 +30,8 @@ type member struct {
 	name   string
 	puppet bool
 	joined bool     // the history has added it
-	silent bool     // it no longer answers by itself
-	dialed []string // the nodes to which it has a link of the history
+	silent bool     // its automatic replies are off
+	dialed []string // the nodes to which the history has opened a link from it
 	// fields holds the values of role, replicaof, slots, configEpoch and currentEpoch.
 	fields map[string]string
 }
@@ -41,7 +41,7 @@ type sentPacket struct {
 	from   *member
 	fields map[string]string
 	kind   string
-	words  []string // those that are not about the sender's role or the link
+	words  []string // the words that are not about the sender's role or the link
 	input  []string
 }
 
@@ -51,7 +51,7 @@ func (m *member) id() string      { return "$" + m.name + ".id" }
 func (m *member) isReplica() bool { return m.fields["role"] == "replica" }
 func (m *member) isMaster() bool  { return !m.isReplica() }
 
-// maxEvents is the longest history.
+// maxEvents is the maximum number of events appended to a case.
 const maxEvents = 5
 
 // continueHistory cuts the case off at some step, and appends events.
@@ -101,7 +101,7 @@ func (h *history) masterOf(replica *member) *member {
 	return h.find(func(m *member) bool { return replica.isReplica() && m.id() == replica.fields["replicaof"] })
 }
 
-// read follows a step of the case.
+// read updates the model of the cluster with one step of the case.
 func (h *history) read(st *runner.Reading) {
 	actor := h.named(st.Actor)
 	switch op := st.Op.(type) {
@@ -123,7 +123,7 @@ func (h *history) read(st *runner.Reading) {
 	case *runner.SendPacket:
 		p := sentPacket{from: actor, fields: maps.Clone(actor.fields), kind: op.Type.String(), input: st.Step.Input}
 		p.words = h.note(p.fields, op.Packet.Fields)
-		if p.kind == "PING" || p.kind == "PONG" { // the node takes these for the puppet's new state
+		if p.kind == "PING" || p.kind == "PONG" { // the node treats these fields as the puppet's new state
 			maps.Copy(actor.fields, p.fields)
 		}
 		h.sent, h.meeting = append(h.sent, p), h.meeting || p.kind == "MEET"
@@ -159,7 +159,7 @@ func (h *history) note(fields map[string]string, words []scenario.Word) (rest []
 	return rest
 }
 
-// pick returns a member that fits, or nil. It prefers that of the latest event.
+// pick returns a random member that satisfies fits, or nil. It prefers the puppet of the latest event.
 func (h *history) pick(fits func(*member) bool) *member {
 	if h.last != nil && fits(h.last) && h.IntN(3) > 0 {
 		return h.last
@@ -219,7 +219,7 @@ func (h *history) silence(m *member) {
 	}
 	m.silent = true
 	h.add(caseedit.Step("%s set auto=off", m.name))
-	if m.joined && len(h.nodes) == 1 { // one may be in flight
+	if m.joined && len(h.nodes) == 1 { // a PONG may be in flight
 		h.add(caseedit.Step("%s fence %s link=in within=2s", m.name, h.subject))
 	}
 	for _, replica := range h.members {
@@ -245,7 +245,7 @@ func (h *history) join(fields string) *member {
 	}
 	m := h.introduce(name, start.Words[1:])
 	m.joined = true
-	if len(h.nodes) > 1 { // a node that has learned of it by gossip may still be in a handshake
+	if len(h.nodes) > 1 { // a node that has learned of the puppet by gossip may still be in a handshake
 		h.add(caseedit.Idle(h.subject, settleTime))
 	}
 	h.silence(m)
@@ -288,7 +288,7 @@ func (h *history) promote() bool {
 	return true
 }
 
-// follow makes a puppet a replica of another member. It prefers one that has sent gossip, whose reports then lose their weight.
+// follow makes a puppet a replica of another member. It prefers a puppet that has sent gossip, whose failure reports then stop counting.
 func (h *history) follow() bool {
 	replica := h.pick(func(m *member) bool { return m.puppet })
 	if i := slices.IndexFunc(h.sent, func(p sentPacket) bool { return len(p.input) > 0 }); i >= 0 && h.IntN(2) == 0 {
@@ -302,7 +302,7 @@ func (h *history) follow() bool {
 	return true
 }
 
-// reconfigure has a puppet announce a setting, as after CONFIG SET. Nothing else changes, so nothing else can make the node save it.
+// reconfigure makes a puppet announce a setting, as after CONFIG SET. Nothing else changes, so only the setting can make the node save nodes.conf.
 func (h *history) reconfigure() bool {
 	m := h.pick(func(m *member) bool { return m.puppet })
 	if m == nil {
@@ -314,7 +314,7 @@ func (h *history) reconfigure() bool {
 	return true
 }
 
-// fail declares a master failed, and leaves the time for an election to begin.
+// fail declares a master failed, and allows time for an election to begin.
 func (h *history) fail() bool {
 	failed := h.pick(func(m *member) bool { return m.puppet && m.isMaster() })
 	reporter := h.pick(func(m *member) bool { return m.puppet && m != failed })
@@ -376,8 +376,8 @@ func (h *history) deliverLate() bool {
 	return true
 }
 
-// closesCircle reports whether a packet makes its sender a replica of one of its own followers. Redis hangs on that (replica-circle). With
-// one real node the twin holds such a mutant back, but it has missed one with several.
+// closesCircle reports whether a packet would create a replication cycle through its sender, which hangs Redis (replica-circle). Package twin
+// holds such a mutant back if it has one real node, but can miss the cycle if there are several.
 func (h *history) closesCircle(p sentPacket) bool {
 	m := &member{fields: p.fields}
 	for range h.members {
@@ -388,7 +388,7 @@ func (h *history) closesCircle(p sentPacket) bool {
 	return m == p.from
 }
 
-// move has an operator send a replica to another shard, or promote it.
+// move reassigns the subject, if it is a replica, to another shard (CLUSTER REPLICATE), or promotes it (CLUSTER FAILOVER TAKEOVER).
 func (h *history) move() bool {
 	subject := h.named(h.subject)
 	if subject.isMaster() {

@@ -9,11 +9,11 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// longDeadline bounds what a long history may take.
+// longDeadline bounds the running time of a long history.
 const longDeadline = 2 * time.Minute
 
-// longHistories returns the histories of an episode that start from no case, without those that the target cannot run. Most are contests,
-// which cost the least processor time.
+// longHistories returns the histories that an episode generates from scratch, omitting any that the target cannot run. Contests are the most
+// frequent kind, because they cost the least CPU time.
 func (e *Engine) longHistories(episodeSeed uint64) (out []*caserun.Chain) {
 	r := rand.New(rand.NewPCG(episodeSeed, 0x6c6f6e67))
 	for n := range e.Histories {

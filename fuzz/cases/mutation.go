@@ -18,15 +18,16 @@ import (
 
 // pool holds the parts that mutations splice in from other cases.
 type pool struct {
-	commands []scenario.Step // to nodes
-	plain    []scenario.Step // those of them that a tail may have
-	packets  []scenario.Step // that puppets send
+	commands []scenario.Step // commands sent to nodes
+	plain    []scenario.Step // the commands that a tail may contain
+	packets  []scenario.Step // packets sent by puppets
 	lines    []string        // gossip and extensions
 	words    []string        // arguments of commands
 	fields   []string        // key=value of packets
 }
 
-// readsPastMasks matches a script that returns what masks hide, such as a time or an amount of memory. Only its own case makes that exact.
+// readsPastMasks matches a script that reads a value that masks normally hide, such as a time or an amount of memory. Its reply is
+// deterministic only in its original case.
 var readsPastMasks = lazyre.New(`(?i)redis\.p?call\('(info', ?'(memory|stats)|time|cluster', ?'(nodes|info|links))'`)
 
 // newPool collects the steps of cases, without those that need a missing feature.
@@ -193,7 +194,7 @@ func (m *mutation) changeCommand(st *scenario.Step) {
 	n := len(st.Words)
 	at := 1 + m.IntN(max(1, n-1))
 	switch k := m.IntN(6); {
-	case k == 0 || n == 1: // one more
+	case k == 0 || n == 1: // add an argument
 		st.Words = slices.Insert(st.Words, min(at, n), m.word())
 	case k == 1:
 		st.Words = slices.Delete(st.Words, at, at+1)
@@ -251,7 +252,7 @@ func (m *mutation) value(s string) string {
 
 func (m *mutation) changePacket(st *scenario.Step) {
 	switch k := m.IntN(5); {
-	case k == 0 && len(st.Words) > 2: // without a field
+	case k == 0 && len(st.Words) > 2: // drop a field
 		at := 2 + m.IntN(len(st.Words)-2)
 		st.Words = slices.Delete(st.Words, at, at+1)
 	case k == 1 && len(m.pool.lines) > 0:
@@ -285,11 +286,11 @@ func capAcknowledgment(c *scenario.Case, st *scenario.Step) {
 	}
 }
 
-// orderID gives a puppet an id that is below or above any that a node draws. Of two masters with one epoch, the lower id takes the next
-// (cluster_legacy.c:clusterHandleConfigEpochCollision), and that has to be the same one on both sides.
+// orderID gives a puppet an id that sorts below or above any node's random id. When two masters have the same epoch, the master with the lower
+// id takes a new epoch (cluster_legacy.c:clusterHandleConfigEpochCollision), and it must be the same master on both sides.
 func (m *mutation) orderID(st *scenario.Step) {
 	if _, has := st.Option("id"); st.Actor == "puppet" && !has && m.keep == 0 {
-		sum := sha256.Sum256(scenario.Format(m.c)) // a draw would change which mutants a seed has
+		sum := sha256.Sum256(scenario.Format(m.c)) // a random draw here would change the mutants that a seed generates
 		prefix := []string{"00000000", "ffffffff"}[sum[0]%2]
 		st.Words = append(st.Words, scenario.Lit(fmt.Sprintf("id=%s%x", prefix, sum[16:])))
 	}
@@ -353,8 +354,8 @@ func excluded(c *scenario.Case, st *scenario.Step) bool {
 	return slices.ContainsFunc(st.Words[:min(names, len(st.Words))], hasNUL)
 }
 
-// asksForAll reports whether a command is sent without arguments or, for INFO, without fields to be taken from the answer. Fields are no
-// arguments: the server still sends its complete table.
+// asksForAll reports whether a command has no arguments or, for INFO, no "| field" filter. A filter does not count as an argument, because the
+// server still sends its complete table.
 func asksForAll(st *scenario.Step, what string, names int) bool {
 	words, fields := st.Pipe()
 	if what == "INFO" {

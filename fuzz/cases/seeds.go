@@ -16,7 +16,7 @@ const maxNodes = 2
 
 // usable reports whether mutants of the case can be compared.
 func usable(c *scenario.Case) bool {
-	if c.Header.ProbeAtEnd || c.Header.TargetOnly { // with the first, a mutant could leave the node stalled, which looks like a hang
+	if c.Header.ProbeAtEnd || c.Header.TargetOnly { // with ProbeAtEnd, a mutant could leave the node stalled, which looks like a hang
 		return false
 	}
 	nodes := 0
@@ -41,7 +41,7 @@ func usable(c *scenario.Case) bool {
 // seed is a case to mutate. Its tail is the run of plain commands at its end, and its setup is everything before that.
 type seed struct {
 	*scenario.Case
-	setup int    // steps
+	setup int    // the number of steps in the setup
 	key   string // the text of the setup; empty unless mutants of the tail can share their servers
 	// writes is set if the setup stores keys, which must then stay from one mutant to the next.
 	writes bool
@@ -68,7 +68,7 @@ func newSeed(c *scenario.Case) *seed {
 		_, sends := st.Op.(*runner.SendPacket)
 		s.hasRoles = s.hasRoles || sends || replicates.MatchString(st.Step.Text())
 	}
-	if nodes > 1 || len(steps)-s.setup < leastTail { // a second node would see the writes at its own time
+	if nodes > 1 || len(steps)-s.setup < leastTail { // a second node would see the writes at an unpredictable time
 		return s
 	}
 	var key strings.Builder

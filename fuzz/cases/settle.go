@@ -12,10 +12,10 @@ import (
 // mutant does not know whether its command will be refused, or its peer will answer.
 const settleTime = "700ms"
 
-// backgroundWork lists the commands after which a node continues on its own.
+// backgroundWork lists the commands that start asynchronous work on a node.
 var backgroundWork = [][]string{{"CLUSTER", "MEET"}, {"CLUSTER", "FAILOVER"}, {"CLUSTER", "MIGRATION", "IMPORT"}}
 
-// startsWork returns the node that continues on its own after a step, if there is one.
+// startsWork returns the node on which a step starts asynchronous work, if any.
 func startsWork(st *scenario.Step) (node string, ok bool) {
 	if st.Actor == "restart" && len(st.Words) > 0 {
 		return st.Words[0].Literal()
@@ -34,7 +34,7 @@ func isWord(w scenario.Word, want string) bool {
 	return ok && strings.EqualFold(text, want)
 }
 
-// successions returns the texts of every two steps that follow each other.
+// successions returns the texts of every pair of consecutive steps.
 func successions(steps []scenario.Step) map[[2]string]bool {
 	pairs := map[[2]string]bool{}
 	for i := 1; i < len(steps); i++ {
@@ -43,8 +43,8 @@ func successions(steps []scenario.Step) map[[2]string]bool {
 	return pairs
 }
 
-// settle adds a pause where a step starts work on a node and the next one would race with that work. A recorded case has no such race, so
-// the successions that it had are left alone.
+// settle adds a pause where a step starts work on a node and the next step would race with that work. A recorded case has no such race, so
+// pairs of steps that were already consecutive in it are left alone.
 func (m *mutation) settle(recorded map[[2]string]bool) {
 	steps := m.steps()
 	for i := len(steps) - 1; i > 0; i-- {

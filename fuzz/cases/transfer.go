@@ -23,7 +23,7 @@ type transfer struct {
 	*rand.Rand
 	steps  []scenario.Step
 	writes []string
-	count  int // of the writes so far
+	count  int // the number of writes so far
 	// master and replica are the nodes of the first shard. The slot belongs to owner, which is master or b.
 	master, replica, owner string
 	failovers              int
@@ -35,7 +35,8 @@ const (
 	transferRounds = 10
 )
 
-// A history has so many writes in its replication stream, or before each round of transfers. Starting Redis costs as much as hundreds.
+// streamWrites is the number of writes in a streamHistory, and roundWrites the number in each round of a transferHistory. They are large
+// because starting Redis costs as much as hundreds of writes.
 const (
 	streamWrites = 1000
 	roundWrites  = 60
@@ -62,7 +63,7 @@ func (t *transfer) fill(line, counter string) string {
 			return strconv.Itoa(t.count)
 		case 't':
 			return fmt.Sprintf("900%d%04d50000", t.IntN(10), t.count) // no two are equal, even without the last five digits
-		case 'f': // an exponent of three digits would have the history held back, as a trigger of sort-stale-errno
+		case 'f': // a three-digit exponent matches the trigger of sort-stale-errno, so the history would be held back
 			return oneOf(t.Rand, "1", "-inf", "1e99", "0.30000000000000004", "1.0000000000000002")
 		case 'v':
 			return oneOf(t.Rand, "v", `""`, "-1", "007", "9223372036854775807", `"\x00\r\n"`, strings.Repeat("long", 20))
@@ -77,7 +78,7 @@ func (t *transfer) command() string {
 	return t.fill(oneOf(t.Rand, t.writes...), strconv.Itoa(1+t.IntN(3)))
 }
 
-// write adds a command, a transaction or a script. A script propagates its command to one of the targets.
+// write adds a command, a transaction or a script. The script passes one of targets, such as "AOF", to redis.set_repl.
 func (t *transfer) write(targets ...string) {
 	switch command := t.command(); t.IntN(4) {
 	case 0:
@@ -97,7 +98,7 @@ func (t *transfer) grow() {
 	t.add(caseedit.Step("%s EVAL %q 1 %s %d %s", t.owner, repeatScript, transferTag, size, t.fill(oneOf(t.Rand, lines...), "@i")))
 }
 
-// streamHistory compares the replication stream of a node. Its dump.rdb gives it a known history, which a connection can continue.
+// streamHistory compares a node's replication stream. A dump.rdb fixes the replication id and offset, so that a client can PSYNC from there.
 func streamHistory(r *rand.Rand) []scenario.Step {
 	t, id := newTransfer(r), strings.Repeat("9", 40)
 	node := caseedit.Step("node a save= repl-ping-replica-period=3600 repl-timeout=7200")
@@ -163,7 +164,7 @@ func (t *transfer) writeSome() {
 	}
 }
 
-// interrupt writes while the replica is held up or disconnected.
+// interrupt writes while the replica is paused or disconnected.
 func (t *transfer) interrupt() {
 	around := oneOf(t.Rand, [2]string{"%s CLIENT PAUSE 60000 WRITE", "%s CLIENT UNPAUSE"}, [2]string{"%s CLIENT KILL TYPE master", "%s ECHO done"})
 	t.add(caseedit.Step(around[0], t.replica))
@@ -210,7 +211,7 @@ func (t *transfer) movedTo(owner string) {
 	}
 }
 
-// describe returns the command that describes some keys of one slot.
+// describe returns a command that reads the type, expiry time and content of each key. The keys must be in one slot.
 func describe(keys []string) string {
 	return fmt.Sprintf("EVAL_RO %q %d %s", describeScript, len(keys), strings.Join(keys, " "))
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 )
 
-// Open returns an engine that fuzzes several servers of the target at once: lanes of them, or [bus.DefaultLanes] for zero.
+// Open returns an engine that fuzzes several target servers in parallel. lanes is their number; zero means [bus.DefaultLanes].
 func Open(ctx context.Context, env campaign.Env, lanes int) (*bus.Engine, error) {
 	return bus.OpenGarbage(ctx, env, lanes)
 }

@@ -24,9 +24,9 @@ import (
 // Engine is a [campaign.Engine] whose episode sends mutated packets to the bundled node, and fails if the process leaks memory,
 // goroutines or files.
 type Engine struct {
-	// Packets is how many an episode sends.
+	// Packets is the number of packets that an episode sends.
 	Packets uint64
-	// Progress gets a line for each sample.
+	// Progress receives a line for each sample. It must not be nil.
 	Progress io.Writer
 	// Socket runs the whole node, and not only its core.
 	Socket bool

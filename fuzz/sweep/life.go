@@ -14,14 +14,15 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-// These settings give the empty nodes of a case what nodes have in production.
+// The settings in this file make the empty nodes of a case resemble production nodes, with data, users, functions and replicas.
 
-// mentions reports whether a step from an index on matches a pattern.
+// mentions reports whether any step at index from or later matches pattern.
 func (v *variant) mentions(from int, pattern *lazyre.Regexp) bool {
 	return slices.ContainsFunc(v.steps()[from:], func(st scenario.Step) bool { return pattern.MatchString(st.Text()) })
 }
 
-// forget removes the conditions that a setting makes false, from an index on. Such a wait then takes the answer at rest.
+// forget removes the conditions that a setting makes false: those that match pattern, at index from or later. A wait without a condition takes
+// the answer once it has stopped changing.
 func (v *variant) forget(from int, pattern *lazyre.Regexp) {
 	for i := from; i < len(v.steps()); i++ {
 		if st := &v.steps()[i]; isAbout(st, pattern) {
@@ -37,8 +38,8 @@ func isAbout(st *scenario.Step, pattern *lazyre.Regexp) bool {
 // shortTimeout matches a node timeout below [caseedit.MaxLongWait].
 var shortTimeout = lazyre.New(`cluster-node-timeout[ =]\d{1,4}\b`)
 
-// awaitsTimeout reports whether a condition that [variant.forget] would remove may depend on the node timeout. The node is then not at
-// rest, and a race would decide the answer.
+// awaitsTimeout reports whether a condition that [variant.forget] would remove may depend on the node timeout. The node's state is then still
+// changing, and a race would decide the answer.
 func (v *variant) awaitsTimeout(from int, pattern *lazyre.Regexp) bool {
 	isForgotten := func(st scenario.Step) bool { return runner.HasCondition(&st) && isAbout(&st, pattern) }
 	return v.mentions(0, shortTimeout) && slices.ContainsFunc(v.steps()[from:], isForgotten)
@@ -92,7 +93,8 @@ func (v *variant) addPassword() bool {
 	return v.logIn("default") && v.configure("requirepass=secret")
 }
 
-// addUsers leaves the default user, which a server may use for its internal clients by mistake, without any access to data.
+// addUsers logs in as a separate user and denies the default user all access to data, because a server may wrongly use the default user for
+// its internal clients.
 func (v *variant) addUsers() bool {
 	if !v.logIn("operator") {
 		return false
@@ -101,7 +103,7 @@ func (v *variant) addUsers() bool {
 	return true
 }
 
-// types has for each type the command that writes a key and the one that reads it. No reply depends on the order of a hash table.
+// types lists, for each data type, a command that writes a key and a command that reads it. No reply depends on the order of a hash table.
 var types = [][2]string{
 	{"SET %s v", "GET %s"},
 	{"RPUSH %s x 1", "LRANGE %s 0 -1"},
@@ -130,7 +132,7 @@ func (v *variant) addTypes() bool {
 	return true
 }
 
-// puppets returns the puppets that start before a step with a field.
+// puppets returns the puppets that start before the given step index and whose start step contains field.
 func (v *variant) puppets(before int, field string) (names []string) {
 	for _, st := range v.steps()[:before] {
 		if st.Actor == "puppet" && strings.Contains(st.Text(), field) {
@@ -140,8 +142,8 @@ func (v *variant) puppets(before int, field string) (names []string) {
 	return names
 }
 
-// burst publishes several times what a small buffer holds. Each of the first packets is one segment of 2304 bytes, so the buffer is
-// full between two packets and a write fails with EAGAIN. The others are cut short in the middle.
+// burst publishes several times the capacity of a small socket buffer. Each of the first 200 packets is one segment of 2304 bytes, so the
+// buffer fills at a packet boundary and a write fails with EAGAIN. The remaining packets cause partial writes.
 const burst = `for i = 1, 250 do redis.call('publish', 'burst', ('x'):rep(i <= 200 and 35 or i)) end ` +
 	`redis.call('publish', 'burst', 'last')`
 
@@ -161,7 +163,7 @@ func (v *variant) addSmallBuffers() bool {
 
 var showsOwnRole = lazyre.New(`myself|cluster_(slots_|size|my_epoch)`)
 
-// followPeer makes the node a replica of a puppet, so that what the case does to that puppet happens to its master.
+// followPeer makes the node a replica of a puppet, so that the case's steps on that puppet affect the node's master.
 func (v *variant) followPeer() bool {
 	at := v.served
 	if _, hasConf := caseedit.OwnLine(v.start); at == 0 && hasConf {
@@ -178,7 +180,7 @@ func (v *variant) followPeer() bool {
 	return true
 }
 
-// seesReplica matches a step whose answer would depend on how far a replica has got, or that would hold the replica up.
+// seesReplica matches a step whose answer would depend on a replica's progress, or that would stall the replica.
 var seesReplica = lazyre.New(`(?i)\b(CLUSTER (NODES|SHARDS|SLOTS?|LINKS|RESET|MEET|FORGET|(DEL|FLUSH)SLOTS\w*)|` +
 	`INFO|ROLE|WAIT(AOF)? \d+|REPL\w*(OF|CONF|CATE)|P?SYNC\w*|DEBUG|CONFIG|CLIENT|SHUTDOWN|snapshot)\b`)
 
@@ -194,8 +196,8 @@ var stableReads = sync.OnceValue(func() map[string]bool {
 // maxRepeated is how many reads of a case its replica repeats.
 const maxRepeated = 16
 
-// addComparedReplica gives a real replica to the only node of a case whose remaining steps are those of clients. The replica then cannot change
-// their answers, and it repeats their reads at the end.
+// addComparedReplica adds a real replica to a single-node case in which only client steps follow the setup. The replica cannot change the
+// answers to such steps. At the end, the case's reads are repeated on the replica.
 func (v *variant) addComparedReplica() bool {
 	if v.served == 0 || len(v.running()) > 1 || len(v.puppets(v.served, "auto=pong")) < len(v.puppets(v.served, "")) ||
 		v.mentions(v.served, seesReplica) {
@@ -212,7 +214,7 @@ func (v *variant) addComparedReplica() bool {
 			reads = append(reads, read)
 		}
 	}
-	// Two masters with the same epoch would leave it to their random ids which one takes the next.
+	// If two masters had the same epoch, their random ids would decide which of them takes a new epoch.
 	if reads == nil || !v.startReplica(caseedit.Step("%s CLUSTER SET-CONFIG-EPOCH 1000", extraReplica)) {
 		return false
 	}
@@ -251,7 +253,7 @@ func (v *variant) awaitSync() {
 	}
 }
 
-// readBack returns the steps that show what has become of the things that these settings have added.
+// readBack returns the steps that read the final state of the keys, library and replication that this file's settings have added.
 func (v *variant) readBack() (steps []scenario.Step) {
 	if v.repeated != nil {
 		mark := "{" + v.keys[0] + "}mark"

@@ -5,19 +5,19 @@ import (
 	"slices"
 )
 
-// Choice is a directive with a few positions.
+// Choice is a directive with a few possible values, called positions.
 type Choice struct {
 	Name      string
 	Positions []string
-	// Costly is set if it is to leave its first position only where that covers more.
+	// Costly is set if the first position is preferred. Another is then chosen only if it covers more pairs.
 	Costly bool
 }
 
-// coveringRows returns mixtures, each as the index of every choice's position, that have each pair of positions of two choices at least
-// once. It is the greedy construction of AETG: a row begins with a pair that is missing, and each further choice takes the position that
-// adds the most.
+// coveringRows returns a pairwise covering array. Each row holds a position index for every choice, and every pair of positions of two choices
+// occurs in some row. It uses the greedy AETG construction: a row begins with an uncovered pair, and each further choice takes the position
+// that covers the most new pairs.
 func coveringRows(r *rand.Rand, choices []Choice) (rows [][]int) {
-	var positions [][2]int // a choice and a position of it
+	var positions [][2]int // {choice index, position index}
 	first := make([]int, len(choices))
 	for c, choice := range choices {
 		first[c] = len(positions)

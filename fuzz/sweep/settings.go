@@ -15,17 +15,17 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// setting is a circumstance under which the sweep runs a case.
+// setting is a variation under which the sweep runs a case: extra directives, extra steps, or both.
 type setting struct {
-	name string // empty if the directives say it all
-	// directives go to every node, in which nodeName stands for its name.
+	name string // empty if the directives serve as the name
+	// directives are given to every node, with nodeName replaced by the node's name.
 	directives string
 	// add inserts steps, and reports whether the case has a place for them. It may be nil.
 	add func(*variant) bool
 	// racy is set if answers then depend on timing. The target then only has to survive, so the sweep leaves the setting to
 	// fuzz swarm, and only [Variant] offers it.
 	racy  bool
-	oneIn int // how rarely it is drawn
+	oneIn int // the setting is drawn with probability 1/oneIn
 }
 
 const nodeName = "NODE"
@@ -62,7 +62,7 @@ var settings = []setting{
 	{name: "a shutdown", add: (*variant).addShutdown, racy: true},
 }
 
-// variant is a case that is being put under settings. Their steps go to its first node.
+// variant is a case to which settings are being applied. The steps that they add go to the case's first node.
 type variant struct {
 	*rand.Rand
 	c     *scenario.Case
@@ -86,7 +86,7 @@ type variant struct {
 func newVariant(r *rand.Rand, c *scenario.Case) *variant {
 	v := &variant{Rand: r, c: caseedit.Stripped(c)}
 	for i, st := range c.StepList() {
-		if slices.ContainsFunc(st.Expect, mask.HasPlaceholder) { // it masks the answer
+		if slices.ContainsFunc(st.Expect, mask.HasPlaceholder) { // the placeholder masks the answer
 			v.steps()[i].Expect = st.Expect
 		}
 	}
@@ -124,7 +124,7 @@ func (v *variant) apply(set setting) bool {
 	return changed
 }
 
-// configure gives a directive to the nodes. One that sets it itself keeps its value.
+// configure adds a directive to every node that does not already set it.
 func (v *variant) configure(directive string) (changed bool) {
 	v.directives = append(v.directives, directive)
 	key, value, _ := strings.Cut(directive, "=")
@@ -156,7 +156,7 @@ var keyOfSlot = sync.OnceValue(func() (keys *[slot.Count]string) {
 // namedSlot matches the first slot that a packet claims or a command changes.
 var namedSlot = lazyre.New(`(?i)(?:slots=|SETSLOT |DELSLOTS(?:RANGE)? |IMPORT |SLOTSRANGE )(\d{1,5})\b`)
 
-// maxKeys is in how many slots a variant has keys.
+// maxKeys is the maximum number of slots in which a variant has keys.
 const maxKeys = 6
 
 // drawKeys returns keys in the first slot of the node, and in those that the steps name.
@@ -179,8 +179,8 @@ func (v *variant) drawKeys() (keys []string) {
 	return keys
 }
 
-// serve reports whether there is a step from which the node serves keys. If the case does not wait for that and leaves the time, it adds a
-// wait.
+// serve reports whether the node is known to serve keys from some step on. If the case has no wait for that, serve adds one, provided that the
+// node has slots and its node timeout is long enough.
 func (v *variant) serve() bool {
 	if v.served > 0 || v.follows {
 		return !v.follows
@@ -200,13 +200,13 @@ func (v *variant) serve() bool {
 	return true
 }
 
-// whenServed inserts steps where the node begins to serve, behind those that were inserted there before.
+// whenServed inserts steps where the node begins to serve, after any steps already inserted there.
 func (v *variant) whenServed(steps ...scenario.Step) {
 	v.insert(v.served, steps...)
 	v.served += len(steps)
 }
 
-// largeValue is the last offset of a value that does not fit into the buffer of a reply.
+// largeValue is a SETRANGE offset that makes a value too large for the reply buffer.
 const largeValue = 69999
 
 func (v *variant) addKeys() bool {
@@ -274,14 +274,14 @@ func (v *variant) addPause() bool {
 
 var notPaused = lazyre.New(`^(wait |hold )?(CLUSTER|INFO|PING|DBSIZE|ROLE|GET|CONFIG|snapshot)\b`)
 
-// goesOnInPause reports whether a step ends although writes are paused.
+// goesOnInPause reports whether a step completes while writes are paused.
 func (v *variant) goesOnInPause(st *runner.Reading) bool {
 	return st.Verb.Where == runner.OnPuppet || notPaused.MatchString(runner.Describe(v.c, st.Step))
 }
 
 func (v *variant) addReplica() bool { return v.startReplica() }
 
-// startReplica starts a real replica of the node, which takes some steps before it joins.
+// startReplica starts a real replica of the node. The steps in first run before the replica joins the cluster.
 func (v *variant) startReplica(first ...scenario.Step) bool {
 	if own, _ := caseedit.OwnLine(v.start); own.Master != "" || v.replica || !v.serve() {
 		return false
@@ -304,13 +304,13 @@ func (v *variant) startReplica(first ...scenario.Step) bool {
 
 const extraReplica = "extra"
 
-// addShutdown ends the nodes cleanly after the last step.
+// addShutdown shuts the nodes down cleanly after the last step.
 func (v *variant) addShutdown() bool {
 	v.shutsDown = true
 	return true
 }
 
-// finish uses the nodes once more after the case has changed their roles and slots. names are those of the settings.
+// finish appends steps that exercise the nodes after the case has changed their roles and slots. names lists the applied settings.
 func (v *variant) finish(of *scenario.Case, names []string) {
 	end := func(steps ...scenario.Step) { v.insert(len(v.steps()), steps...) }
 	end(v.readBack()...)

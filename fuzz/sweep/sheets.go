@@ -11,22 +11,22 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
-// Matrix has the sheets that are made from the tables of two builds.
+// Matrix holds the sheets that are generated from the command and directive tables of two builds.
 type Matrix struct {
 	Sheets []func() (*scenario.Case, error)
-	// Mixture makes the sheet in which each of the Choices has the position with an index.
+	// Choices are the directives to combine. Mixture returns the sheet in which Choices[i] has the position with index at[i].
 	Choices []Choice
 	Mixture func(at []int) (*scenario.Case, error)
 }
 
-// An episode of the sweep has so many mixtures, and so many other sheets.
+// These are the numbers of mixtures (see [Matrix]) and of other sheets in each episode.
 const (
 	mixturesPerEpisode = 3
 	sheetsPerEpisode   = 4
 )
 
-// DrawFrom adds sheets to the episodes of a sweep of two builds. reference is what the probe has found out about that side. It must be
-// called before the first episode.
+// DrawFrom adds sheets to the episodes of a sweep of two builds. It must be called before the first episode. reference holds the probed
+// features of the reference.
 func (e *Engine) DrawFrom(m Matrix, reference feature.Server) {
 	e.run.EnableSheets(reference)
 	var rows [][]int // they depend on the campaign's seed alone
@@ -57,7 +57,7 @@ func (e *Engine) DrawFrom(m Matrix, reference feature.Server) {
 	}
 }
 
-// underDirectives returns a sheet under those of the drawn settings that add no step, and leave its answers to be compared.
+// underDirectives returns a sheet under randomly drawn settings. It uses only settings that add no step and keep the answers comparable.
 func (e *Engine) underDirectives(r *rand.Rand, c *scenario.Case) (*scenario.Case, error) {
 	v := &variant{c: c.Clone()}
 	v.c.Sections = []scenario.Section{{}}

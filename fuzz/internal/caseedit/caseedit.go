@@ -18,7 +18,7 @@ const StateOK = "cluster_state:ok"
 // MaxLongWait caps a wait that should succeed, such as any wait of the sweep: a setting may still keep its condition from coming true.
 const MaxLongWait = 10 * time.Second
 
-// MaxDeadline bounds what a mutant may take on one side.
+// MaxDeadline bounds the running time of a mutant on one side.
 const MaxDeadline = 20 * time.Second
 
 // MaxWait caps each wait, because many mutants wait for something that the mutation removed. It exceeds the two seconds that a server needs
@@ -35,7 +35,7 @@ func CapWaits(st *scenario.Step, limit time.Duration) {
 	}
 }
 
-// Stripped returns a copy of a case in one section, without expected answers other than the conditions of steps that poll, and
+// Stripped returns a copy of a case with its sections merged and its expected answers removed. It keeps the conditions of polling steps, and
 // the replies that identify the channels of a slot migration.
 func Stripped(c *scenario.Case) *scenario.Case {
 	out := c.Clone()
@@ -54,7 +54,7 @@ func Stripped(c *scenario.Case) *scenario.Case {
 	return out
 }
 
-// ActorsOf returns the names of the nodes or of the puppets of a case.
+// ActorsOf returns the names of a case's actors of one kind: "node" or "puppet".
 func ActorsOf(c *scenario.Case, kind string) (names []string) {
 	for _, st := range c.Steps() {
 		if st.Actor == kind && len(st.Words) > 0 {

@@ -9,8 +9,9 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// Fenced returns a single-node mutant with a fence after every complete packet that another actor's step follows. Without one, the node may
-// process that step first. It returns nil if no fence is needed.
+// Fenced returns a single-node mutant with a fence after every complete packet that is followed by another actor's step. Without the fence,
+// the node may process that step first. Fenced returns nil if no fence is needed, the case does not have exactly one node, or the result is
+// invalid.
 func Fenced(c *scenario.Case) *scenario.Case {
 	nodes, steps := ActorsOf(c, "node"), c.StepList()
 	if len(nodes) != 1 {

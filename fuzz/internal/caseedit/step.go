@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// Step returns a step from its first line. The line is ours, or consists of words of a valid case.
+// Step formats and parses the first line of a step. It panics on a syntax error, so the text must come from our code or from a valid case.
 func Step(format string, args ...any) scenario.Step {
 	actor, rest, _ := strings.Cut(fmt.Sprintf(format, args...), " ")
 	words, _, err := scenario.ParseWords(rest)
@@ -19,14 +19,14 @@ func Step(format string, args ...any) scenario.Step {
 	return scenario.Step{Actor: actor, Words: words}
 }
 
-// Await returns a step that waits until a node gives an answer of one line.
+// Await returns a step that polls a node with query until it gives the one-line answer, for at most [MaxWait].
 func Await(node, query, answer string) scenario.Step {
 	st := Step("wait %s within=%s", node, MaxWait)
 	st.Input, st.Expect = []string{query}, []string{answer}
 	return st
 }
 
-// AwaitLong is [Await] for a condition that has to come true on both sides.
+// AwaitLong is [Await] with [MaxLongWait], for a condition that must become true on both sides.
 func AwaitLong(node, query, answer string) scenario.Step {
 	st := Await(node, query, answer)
 	st.SetOption("within", MaxLongWait.String())
@@ -40,7 +40,7 @@ func Idle(node, duration string) scenario.Step {
 	return st
 }
 
-// OwnLine returns the line about itself in the nodes.conf that a node starts with.
+// OwnLine returns the "myself" line of the nodes.conf that a node starts with.
 func OwnLine(op *runner.StartNode) (client.NodeLine, bool) {
 	for _, text := range op.Lines {
 		if l, ok := client.ParseNodeLine(text); ok && l.Flags[0] == "myself" {
@@ -50,7 +50,7 @@ func OwnLine(op *runner.StartNode) (client.NodeLine, bool) {
 	return client.NodeLine{}, false
 }
 
-// AfterActors returns the index of the first step after which no node or puppet starts.
+// AfterActors returns the index just past the last step that starts a node or puppet.
 func AfterActors(steps []scenario.Step) (first int) {
 	for i := range steps {
 		if a := steps[i].Actor; a == "node" || a == "puppet" {

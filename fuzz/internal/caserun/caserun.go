@@ -1,5 +1,5 @@
-// Package caserun runs the episodes of the fuzzers whose inputs are cases: fuzz cases and fuzz sweep. They draw the cases. This package
-// holds back the unsafe ones, has package runner compare the others, and measures their coverage.
+// Package caserun runs the episodes of the fuzzers whose inputs are cases: fuzz cases and fuzz sweep. The fuzzers generate the cases. This
+// package holds back unsafe cases, runs the rest through package runner, and measures their coverage.
 //
 // Invariant: a derived case is compared with the live reference, never with the recording of the case that it came from.
 package caserun
@@ -48,7 +48,7 @@ type Engine struct {
 	commands, packets atomic.Int64 // compared in the episodes that have not ended
 }
 
-// New returns an engine for the fuzzer with a name.
+// New returns an engine for the named fuzzer.
 func New(env campaign.Env, name string) *Engine {
 	e := &Engine{
 		name: name, env: env, probed: env.Probed(),
@@ -75,8 +75,8 @@ func (e *Engine) Runs(c *scenario.Case) bool {
 	return e.probed == nil || runner.DemandOf(c).Blocking(e.env.Server, e.probed.Hook != "", e.env.Target) == 0
 }
 
-// AsWritten reports whether the target is set up by the steps of a case, so that these can be mutated too. One that starts with every slot
-// and cannot give any away never is.
+// AsWritten reports whether the target can run a case's setup steps as written, so that they can be mutated too. It is always false for a
+// target that starts with every slot and cannot give any away.
 func (e *Engine) AsWritten(c *scenario.Case) bool {
 	if e.probed == nil {
 		return true
@@ -85,7 +85,7 @@ func (e *Engine) AsWritten(c *scenario.Case) bool {
 	return !(s.StartsFull && s.Lacks.Has(feature.Admin)) && runner.DemandOf(c).AsWritten(s, e.probed.Hook != "", e.env.Target)
 }
 
-// Omit adds to a case's header what is left out of every packet of this target.
+// Omit adds to a case's header the parts that must be omitted from every packet for this target.
 func (e *Engine) Omit(c *scenario.Case) {
 	if own, err := bus.ParseOmit(c.Header.Omit); err == nil { // otherwise the case fails validation
 		c.Header.Omit = own.Join(e.env.Omit).String()

@@ -15,7 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-// measure returns what a run compared and reached. Its offers are all mutants that passed, with their tokens.
+// measure returns the counts and the coverage of a run. Offers lists the mutants that passed, with their tokens, as candidates for the corpus.
 func measure(j *joined, res *verdict.Result) (s campaign.Stats) {
 	compared := map[int]*verdict.Step{}
 	for i := range res.Steps {
@@ -54,7 +54,7 @@ func measure(j *joined, res *verdict.Result) (s campaign.Stats) {
 	for i, set := range tokens {
 		list := slices.Sorted(maps.Keys(set))
 		s.Tokens = append(s.Tokens, list...)
-		if (i < last || res.Verdict == verdict.Pass) && !j.Header.ProbeAtEnd { // a long history is no seed
+		if (i < last || res.Verdict == verdict.Pass) && !j.Header.ProbeAtEnd { // a long history is never used as a seed
 			s.Offers = append(s.Offers, campaign.Offer{Case: j.mutants[i], Tokens: list})
 		}
 	}
@@ -75,7 +75,7 @@ func addCommand(tokens map[string]bool, st *runner.Reading, answer []string) {
 	}
 }
 
-// addPacket adds the tokens of a packet: its type, the rule that it meets, and the pair of them.
+// addPacket adds the tokens of a packet: its type, the validation rule that it matches, and the combination of both.
 func addPacket(tokens map[string]bool, frame []byte) {
 	rule := bus.Check(frame).Rule.String()
 	tokens["rule:"+rule] = true
@@ -87,7 +87,7 @@ func addPacket(tokens map[string]bool, frame []byte) {
 	}
 }
 
-// RecordedTokens returns what the recordings of the seeds reach. A mutant is kept only if it reaches more.
+// RecordedTokens returns the coverage tokens that the seeds' recordings reach. A mutant is kept only if it reaches a new token.
 func RecordedTokens(seeds []*scenario.Case) map[string]bool {
 	tokens := map[string]bool{}
 	for _, s := range seeds {

@@ -82,12 +82,12 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	}
 }
 
-// held names why a mutant is not sent, or is empty.
+// held returns the reason for holding a mutant back, or "" if it may run.
 func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
 	if name := Hazard(c, e.Reference); name != "" {
 		return name
 	}
-	if e.env.Quirks.Holds() { // Hazard covers what breaks Redis, not what the baselines hold back
+	if e.env.Quirks.Holds() { // Hazard covers inputs that break Redis, not inputs that a baseline holds back
 		if q := e.env.Quirks.MatchCase(e.env.Oracle.Identity().Version, c); q != nil {
 			return q.Name
 		}
@@ -110,7 +110,7 @@ func (e *Engine) heldForOpenBug(c *scenario.Case, seed uint64) string {
 // Patience is how far one side may lag the other. The waits of a mutant are short, because many wait for something that never comes.
 const Patience = 10 * time.Second
 
-// runChain runs a chain, which j is as one case.
+// runChain runs a chain. j is the same chain joined into one case.
 func (e *Engine) runChain(ctx context.Context, ep campaign.Episode, ch *Chain, j *joined) (campaign.Stats, error) {
 	if ch.Sheet {
 		return e.runSheet(ctx, ep, ch)
@@ -118,7 +118,7 @@ func (e *Engine) runChain(ctx context.Context, ep campaign.Episode, ch *Chain, j
 	return e.run(ctx, ep, j)
 }
 
-// run runs a chain as one case, and reports what it shows unless a mask or the baseline excuses that.
+// run runs a joined chain, and reports any failure that neither a mask nor the baseline excuses.
 func (e *Engine) run(ctx context.Context, ep campaign.Episode, j *joined) (campaign.Stats, error) {
 	cfg := runner.Config{
 		Oracle: e.env.Oracle, Target: e.env.Target, Probed: e.probed, Proven: &e.proven, Seed: ep.Seed, Mode: "strict", Explore: true,
@@ -147,8 +147,8 @@ func (e *Engine) run(ctx context.Context, ep campaign.Episode, j *joined) (campa
 	return stats, cutOff
 }
 
-// sum adds the runs of an episode to its statistics. It offers each mutant that reaches a token which neither the seeds nor an earlier
-// mutant of the episode reach, with these tokens.
+// sum adds the runs of an episode to its statistics. A mutant is offered to the corpus, with its new tokens, if it reaches a token that
+// neither the seeds nor an earlier mutant of the episode reach.
 func (e *Engine) sum(stats *campaign.Stats, parts []campaign.Stats) {
 	offered := map[string]bool{}
 	for i := range parts {

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 )
 
-// Hazard names why a mutant must not run, or returns "".
+// Hazard returns the reason why a mutant must not run, or "".
 func Hazard(c *scenario.Case, reference bugs.Detectors) string {
 	switch {
 	case escapesMask(c):
@@ -44,8 +44,8 @@ const movesDirectory = "moves-directory"
 
 var setsDirectory = lazyre.New(`(?i)\bCONFIG SET\b.* dir `)
 
-// linkClosedByTimer holds back a packet for a node whose cluster-link-sendbuf-limit even an empty queue exceeds. Each tick of its timer
-// closes every link, before or after the packet.
+// linkClosedByTimer holds back a packet for a node whose cluster-link-sendbuf-limit is so low that even an empty queue exceeds it. Every cron
+// tick then closes all links, which races with the packet.
 const linkClosedByTimer = "link-closed-by-timer"
 
 var setsLinkLimit = lazyre.New(`(?i)\bcluster-link-sendbuf-limit[ =](\S+)`)
@@ -71,13 +71,13 @@ const maskedElsewhere = "masked-elsewhere"
 
 func escapesMask(c *scenario.Case) bool {
 	type conn struct {
-		queues bool // MULTI
+		queues bool // inside MULTI
 		unread []string
 		late   bool // a reply was read in place of a later command's
 	}
 	conns := map[string]*conn{}
 	masked := func(what string) bool { return len(mask.ForKind(what)) > 0 }
-	// Describe searches the case that it is given, for every step. Only the puppets matter here.
+	// Describe scans the entire case on every call, so it gets a copy with only the steps that matter here: the puppets.
 	puppets := c.Clone()
 	puppets.Keep(func(_ int, st *scenario.Step) bool { return st.Actor == "puppet" })
 	for _, st := range c.Steps() {

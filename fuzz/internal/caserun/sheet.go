@@ -9,13 +9,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// EnableSheets lets the engine run the sheets of two builds. reference has the features that the probe has found on that side.
+// EnableSheets lets the engine run the sheets of two builds. reference holds the probed features of the reference.
 func (e *Engine) EnableSheets(reference feature.Server) {
 	e.pair = triage.NewPair(e.env.Pair(reference).StartingThrough(e.admission.Starts()), e.env.Baseline, e.env.Unrecorded)
 }
 
-// runSheet has a sheet judged, and reports the steps that are findings. A sheet that has begun may take the campaign's last seconds, because
-// its differences say nothing until its noise is learned.
+// runSheet judges a sheet, and reports the steps that are findings. Once started, a sheet may run into the campaign's last seconds, because
+// its differences mean nothing until its noise has been measured.
 func (e *Engine) runSheet(ctx context.Context, ep campaign.Episode, ch *Chain) (stats campaign.Stats, err error) {
 	c := ch.Mutants[0]
 	if ctx.Err() != nil {
@@ -36,7 +36,7 @@ func (e *Engine) runSheet(ctx context.Context, ep campaign.Episode, ch *Chain) (
 	}
 	stats = campaign.StatsOf(counts, len(found))
 	e.commands.Add(int64(stats.Commands))
-	if ch.Token != "" && counts.Steps.Of(outcome.KindNotCompared) == counts.Steps[outcome.Unavailable] { // those have a condition
+	if ch.Token != "" && counts.Steps.Of(outcome.KindNotCompared) == counts.Steps[outcome.Unavailable] { // unavailable steps are conditional
 		stats.Tokens = []string{ch.Token}
 	}
 	return stats, ctx.Err()

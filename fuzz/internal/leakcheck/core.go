@@ -24,7 +24,7 @@ type core struct {
 }
 
 const (
-	linkLife   = 64 // packets of a link
+	linkLife   = 64 // packets sent before a link is replaced
 	start      = 1_700_000_000_000
 	tickPeriod = 100
 	port       = 6379
@@ -74,7 +74,7 @@ func (c *core) begin(number uint64) error {
 			return err
 		}
 	}
-	if err := c.tick(); err != nil { // dials them
+	if err := c.tick(); err != nil { // the node dials its peers
 		return err
 	}
 	clear(c.peers)

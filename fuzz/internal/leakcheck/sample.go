@@ -11,12 +11,12 @@ import (
 // Sample is the resource usage of the process after some packets.
 type Sample struct {
 	Packets    uint64
-	Heap       uint64 // bytes in use after a collection
+	Heap       uint64 // bytes in use after a garbage collection
 	Goroutines int
 	Files      int // open file descriptors, or -1 if unknown
 }
 
-// String is the sample as a line of text.
+// String formats the sample as one line.
 func (s Sample) String() string {
 	return fmt.Sprintf("%d packets: %.2f MiB of heap, %d goroutines, %d open files", s.Packets, float64(s.Heap)/(1<<20), s.Goroutines,
 		s.Files)
@@ -68,13 +68,13 @@ func (o *Options) run(ctx context.Context, reset func(round uint64) error, send 
 	return samples, nil
 }
 
-// These are the tolerated fluctuations. The heap settles in the first tenth, once buffers have reached their size.
+// These are the tolerated fluctuations. The heap settles in the first tenth of a run, once buffers have reached their full size.
 const (
 	heapSlack  = 2 << 20
 	countSlack = 8
 )
 
-// Flat returns an error if the last sample uses more resources than the first.
+// Flat returns an error if the last sample exceeds the first by more than the tolerated fluctuation.
 func Flat(samples []Sample) error {
 	if len(samples) < 2 {
 		return nil

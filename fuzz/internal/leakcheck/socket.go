@@ -72,7 +72,7 @@ func Socket(ctx context.Context, o Options) (samples []Sample, err error) {
 	})
 }
 
-// listen opens the listeners of the other nodes, finds ports for this one, and puts them into the packets.
+// listen opens the peers' listeners, finds free ports for the node under test, and writes the ports into the packets.
 func (s *socket) listen() error {
 	ports := map[bus.ID]uint16{}
 	for i := range s.src.file.Nodes {
@@ -113,7 +113,7 @@ func portOf(addr netip.AddrPort) string { return strconv.Itoa(int(addr.Port())) 
 func patch(frame []byte, ports map[bus.ID]uint16) {
 	pkt, err := bus.Parse(frame)
 	if err != nil {
-		panic(err) // a core sent it
+		panic(err) // our own node produced this packet
 	}
 	pkt.Port, pkt.PPort, pkt.CPort = ports[pkt.Sender], 0, ports[pkt.Sender]
 	if body, ok := pkt.Body.(*bus.Ping); ok {
@@ -184,13 +184,13 @@ func (s *socket) dialClient(ctx context.Context) (*client.Conn, error) {
 	}
 }
 
-// batch writes up to most packets on a new connection, stops after one that closes it, and returns their number. The node processes
-// packets in order, so it has seen all of them when it closes its end.
+// batch writes up to most packets on a new connection and returns their number. It stops after a packet that makes the node close the link.
+// The node processes packets in order, so it has seen all of them when it closes its end.
 func (s *socket) batch(most uint64) (n uint64, err error) {
 	var out []byte
 	for bad := false; n < most && !bad; {
 		frame, closes := s.src.next(address)
-		if (loopback.Guard{}).Frame(frame) == nil { // with another type or count, other bytes are an address
+		if (loopback.Guard{}).Frame(frame) == nil { // a mutated type or count can turn other bytes into an address
 			out, n, bad = append(out, frame...), n+1, closes
 		}
 	}
@@ -211,7 +211,7 @@ func (s *socket) batch(most uint64) (n uint64, err error) {
 	return n, nil
 }
 
-// close ends the peers.
+// close stops the peers.
 func (s *socket) close() {
 	for _, l := range s.peers {
 		if l != nil {
@@ -240,7 +240,7 @@ func (s *socket) serve(l net.Listener, pong []byte) {
 
 // skipPacket reads one packet, and reports whether there was one.
 func skipPacket(r *bufio.Reader) bool {
-	prefix, _ := r.Peek(bus.PrefixLen) // a short one has no length
+	prefix, _ := r.Peek(bus.PrefixLen) // a short prefix yields no frame length
 	n, err := bus.FrameLen(prefix)
 	if err == nil {
 		_, err = r.Discard(n)

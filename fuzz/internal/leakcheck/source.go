@@ -62,10 +62,10 @@ func newSource(seed uint64) (*source, error) {
 	return src, nil
 }
 
-// hostOf returns the index of a simulated node, which the last byte of its address counts from 1.
+// hostOf returns the index of a simulated node: the last byte of its address, minus 1.
 func hostOf(line *nodesconf.Node) int { return int(netip.MustParseAddr(line.IP).As4()[3]) - 1 }
 
-// addMessages adds the types that only operators, clients and modules make nodes send.
+// addMessages adds the packet types that nodes send only on behalf of operators, clients and modules.
 func (src *source) addMessages() {
 	meet := bytes.Clone(src.pongs[1])
 	bus.View(meet).SetType(bus.TypeMeet)
@@ -77,7 +77,7 @@ func (src *source) addMessages() {
 		}
 		pkt, err := bus.Parse(src.pongs[1])
 		if err != nil {
-			panic(err) // a core sent it
+			panic(err) // our own node produced this packet
 		}
 		pkt.Type, pkt.Body, pkt.MFlags = t, body, bus.MFlags{}
 		src.frames = append(src.frames, pkt.Seal().Append(nil))
@@ -87,7 +87,7 @@ func (src *source) addMessages() {
 // These are offsets in a packet.
 const (
 	prefix  = 8  // the signature and length, which decide whether the link stays open
-	atSlots = 80 // the fields before it are those that matter most
+	atSlots = 80 // the slot bitmap; the fields before it matter most
 )
 
 // next returns a mutated packet, valid until the next call. fixed, if not nil, selects the bytes that must not change. bad is set if the
@@ -101,7 +101,7 @@ func (src *source) next(fixed func(i int) bool) (frame []byte, bad bool) {
 		case 0:
 			i = prefix + src.rand.IntN(atSlots-prefix)
 		case 1:
-			i = bus.HeaderLen - 42 + src.rand.IntN(42) // from the count of extensions on
+			i = bus.HeaderLen - 42 + src.rand.IntN(42) // from the extension count to the end of the header
 		}
 		if fixed == nil || !fixed(i) {
 			b[i] = byte(src.rand.Uint32())
@@ -110,7 +110,7 @@ func (src *source) next(fixed func(i int) bool) (frame []byte, bad bool) {
 	switch src.rand.IntN(256) {
 	case 0: // a signature or a length that ends the connection
 		if b[src.rand.IntN(prefix)] ^= 1 << src.rand.IntN(8); len(b) != int(bus.View(b).TotLen()) {
-			bus.View(b).SetTotLen(bus.PrefixLen - 1) // not one that waits for more
+			bus.View(b).SetTotLen(bus.PrefixLen - 1) // too short, so that the node does not wait for more bytes
 		}
 	case 1, 2, 3: // a shorter packet
 		b = b[:bus.PrefixLen+src.rand.IntN(len(b)-bus.PrefixLen)]
