@@ -188,7 +188,8 @@ func (e *Engine) mutate(r *rand.Rand, s *seed, keep int, change func(*mutation))
 	e.run.Omit(m.c)
 	change(&m)
 	c := m.finish()
-	if c == nil || !e.run.Runs(c) || keep == 0 && !e.run.AsWritten(c) {
+	runnable := c != nil && e.run.Runs(c)
+	if !runnable || keep == 0 && !e.run.AsWritten(c) {
 		return nil
 	}
 	if keep == 0 { // otherwise the packets are those of the recorded case

@@ -299,7 +299,9 @@ func (m *mutation) orderID(st *scenario.Step) {
 // syncAtOnce lets a real replica get its data within the short waits of a mutant. By default, Redis begins the transfer after five seconds.
 func (m *mutation) syncAtOnce(st *scenario.Step) {
 	const delay = "repl-diskless-sync-delay"
-	if _, has := st.Option(delay); st.Actor == "node" && !has && m.keep == 0 && len(caseedit.ActorsOf(m.c, "node")) > 1 {
+	_, has := st.Option(delay)
+	usesDefaultDelay := st.Actor == "node" && !has
+	if usesDefaultDelay && m.keep == 0 && len(caseedit.ActorsOf(m.c, "node")) > 1 {
 		st.Words = append(st.Words, scenario.Lit(delay+"=0"))
 	}
 }

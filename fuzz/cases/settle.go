@@ -50,7 +50,8 @@ func (m *mutation) settle(recorded map[[2]string]bool) {
 	for i := len(steps) - 1; i > 0; i-- {
 		first, next := &steps[i-1], &steps[i]
 		node, busy := startsWork(first)
-		if !busy || recorded[[2]string{first.Text(), next.Text()}] || next.Actor == "wait" || next.Actor == "agree" {
+		nextWaits := next.Actor == "wait" || next.Actor == "agree"
+		if !busy || recorded[[2]string{first.Text(), next.Text()}] || nextWaits {
 			continue
 		}
 		steps = slices.Insert(steps, i, caseedit.Idle(node, settleTime))

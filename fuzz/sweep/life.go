@@ -199,8 +199,9 @@ const maxRepeated = 16
 // addComparedReplica adds a real replica to a single-node case in which only client steps follow the setup. The replica cannot change the
 // answers to such steps. At the end, the case's reads are repeated on the replica.
 func (v *variant) addComparedReplica() bool {
-	if v.served == 0 || len(v.running()) > 1 || len(v.puppets(v.served, "auto=pong")) < len(v.puppets(v.served, "")) ||
-		v.mentions(v.served, seesReplica) {
+	servesAlone := v.served != 0 && len(v.running()) <= 1
+	hasSilentPuppet := len(v.puppets(v.served, "auto=pong")) < len(v.puppets(v.served, ""))
+	if !servesAlone || hasSilentPuppet || v.mentions(v.served, seesReplica) {
 		return false
 	}
 	var reads []scenario.Step
@@ -209,8 +210,8 @@ func (v *variant) addComparedReplica() bool {
 			return false
 		}
 		read := scenario.Step{Actor: extraReplica + "/read", Words: st.Step.Words}
-		if stableReads()[runner.Describe(v.c, st.Step)] && st.Step.Expect == nil && len(reads) < maxRepeated &&
-			!slices.ContainsFunc(reads, func(r scenario.Step) bool { return r.Text() == read.Text() }) {
+		repeatable := stableReads()[runner.Describe(v.c, st.Step)] && st.Step.Expect == nil
+		if repeatable && len(reads) < maxRepeated && !slices.ContainsFunc(reads, func(r scenario.Step) bool { return r.Text() == read.Text() }) {
 			reads = append(reads, read)
 		}
 	}
@@ -225,8 +226,8 @@ func (v *variant) addComparedReplica() bool {
 // mayBeSyncing reports whether the case has a real replica, and never waits for its data.
 func (v *variant) mayBeSyncing() bool {
 	text := string(scenario.Format(v.c))
-	return strings.Count("\n"+text, "\nnode ") > 1 && (strings.Contains(text, "slave") || strings.Contains(text, "REPLICATE")) &&
-		!strings.Contains(text, "master_link_status:up")
+	hasRealReplica := strings.Count("\n"+text, "\nnode ") > 1 && (strings.Contains(text, "slave") || strings.Contains(text, "REPLICATE"))
+	return hasRealReplica && !strings.Contains(text, "master_link_status:up")
 }
 
 var endsSync = lazyre.New(`^(kill|pause|cut) |FAILOVER (FORCE|TAKEOVER)`)

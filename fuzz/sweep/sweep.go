@@ -74,14 +74,16 @@ func New(ctx context.Context, env campaign.Env) (e *Engine, refused []string, er
 
 // sweepable reports whether a case compares two running sides, and tolerates an additional setting.
 func sweepable(c *scenario.Case) bool {
-	if c.Header.TargetOnly || c.Header.OwnAnswers || c.Header.ProbeAtEnd || suite.Waits(c) > caseedit.MaxLongWait ||
-		strings.HasPrefix(c.Name(), "life/") { // it is a variant already
+	hasSpecialMode := c.Header.TargetOnly || c.Header.OwnAnswers || c.Header.ProbeAtEnd
+	isVariantAlready := strings.HasPrefix(c.Name(), "life/")
+	if hasSpecialMode || suite.Waits(c) > caseedit.MaxLongWait || isVariantAlready {
 		return false
 	}
 	for _, st := range runner.Read(c) {
 		_, starts := st.Op.(*runner.StartNode)
 		failsToStart := starts && !slices.Equal(st.Step.Expect, []string{"ok"})
-		if failsToStart || st.Verb == nil || st.Verb.Name == "disk" || st.Verb.Name == "exits" {
+		mayExit := st.Verb != nil && (st.Verb.Name == "disk" || st.Verb.Name == "exits")
+		if failsToStart || st.Verb == nil || mayExit {
 			return false
 		}
 	}

@@ -21,7 +21,8 @@ func measure(j *joined, res *verdict.Result) (s campaign.Stats) {
 	for i := range res.Steps {
 		if st := &res.Steps[i]; st.Verdict != verdict.Skip && st.Verdict != verdict.Unknown && st.Line > 0 {
 			compared[st.Line] = st
-			if st.Verdict == verdict.Pass && st.Oracle != nil && st.Target != nil && !slices.Equal(st.Oracle.Raw, st.Target.Raw) {
+			bothAnswered := st.Oracle != nil && st.Target != nil
+			if st.Verdict == verdict.Pass && bothAnswered && !slices.Equal(st.Oracle.Raw, st.Target.Raw) {
 				s.Masked++
 			}
 		}

@@ -128,10 +128,15 @@ func patch(frame []byte, ports map[bus.ID]uint16) {
 // address reports whether byte i of a frame is, or may be taken for, part of an address.
 func address(i int) bool {
 	if i < bus.HeaderLen {
-		return i >= 10 && i < 12 || i >= 2168 && i < 2214 || i >= 2246 && i < 2250
+		isPort := i >= 10 && i < 12
+		isIP := i >= 2168 && i < 2214
+		isPPortOrCPort := i >= 2246 && i < 2250
+		return isPort || isIP || isPPortOrCPort
 	}
 	in := (i - bus.HeaderLen) % bus.GossipLen // in packets of any type: the type may have been mutated
-	return in >= 48 && in < 98 || in >= 100 && in < 102
+	isIPOrPorts := in >= 48 && in < 98
+	isPPort := in >= 100 && in < 102
+	return isIPOrPorts || isPPort
 }
 
 // begin resets the node and lets it meet the others again.
