@@ -231,7 +231,7 @@ const (
 var (
 	// eventCounts leave some episodes to commands alone.
 	eventCounts = []int{0, 0, 1, 2, 2, 3, 4}
-	// batchesMeanwhile fit into a state that is held for a tenth of a second.
+	// batchesMeanwhile are numbers of batches of client commands that fit into the 100 ms for which an event, such as a pause, lasts.
 	batchesMeanwhile = []int{0, 3, 8, 20}
 	// batchesBetween are for the gaps between the steps of an event.
 	batchesBetween = []int{0, 0, 3}
