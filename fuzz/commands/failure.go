@@ -105,11 +105,21 @@ func (e *Engine) queueInterrupted() (cut bool) {
 		case crashed != nil:
 			e.queueLastSent(crashed.with(e.bed.sides[oracleSide].crash()))
 		case s.stalled.Load() && s.node != nil: // the node may have been stopped since
-			what := fmt.Sprintf("%s: no reply for %v when the time ran out", s.name, stallTime)
-			e.queueLastSent(&difference{window: -1, fault: faultHang, side: s.index, what: what, log: s.node.Log(), late: true})
+			e.queueLastSent(s.stallAtDeadline())
 		}
 	}
 	return false
+}
+
+// stallAtDeadline describes a reply that was overdue when the time ran out. As at any other time, that is a different answer if the server
+// still answers PING, and otherwise a hang.
+func (s *side) stallAtDeadline() *difference {
+	what := fmt.Sprintf("%s: no reply for %v when the time ran out", s.name, stallTime)
+	d := &difference{window: -1, fault: faultHang, side: s.index, what: what, log: s.node.Log(), late: true}
+	if client.Ping(context.WithoutCancel(s.ctx), s.node.Addr(), stallTime/2) == nil {
+		d.fault, d.answers[s.index], d.answers[1-s.index] = faultDiffers, "nothing", anyReply
+	}
+	return d
 }
 
 // crash returns the server's exit as a difference, or nil if it has not exited.

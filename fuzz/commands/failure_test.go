@@ -1,11 +1,13 @@
 package commands
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -224,5 +226,41 @@ func TestBothSidesFailAQuery(t *testing.T) {
 	p := &session{bed: e.bed, coverage: newCoverage()}
 	if differs, _, err := p.ask(t.Context(), [][]string{{"QUIT"}, {"DBSIZE"}}); differs != nil || !errors.Is(err, errBothSilent) {
 		t.Errorf("got %+v, %v", differs, err)
+	}
+}
+
+// A lost reply at the deadline is no hang, and is not held against the target if the reference loses it too.
+func TestLostReplyAtTheDeadline(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	d := oracletest.Redis(t)
+	for name, both := range map[string]bool{"target": false, "both": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			losing := func() oracle.Driver {
+				return editing(t, d, func(b []byte) []byte {
+					if !bytes.Contains(b, []byte("wrong number")) {
+						return b
+					}
+					time.AfterFunc((stallTime+replyTimeout)/2, cancel)
+					return nil
+				})
+			}
+			opts := Options{Oracle: d, Target: losing(), OnlyNew: true, Commands: 500, Lockstep: true, ShrinkBudget: -1}
+			want := []triage.Kind{triage.Divergence}
+			if both {
+				opts.Oracle, want = losing(), nil
+			}
+			stats, found, err := unprobedEngine(t, opts).Episode(ctx, 0)
+			var got []triage.Kind
+			for _, c := range found {
+				got = append(got, c.Kind)
+			}
+			if !errors.Is(err, context.Canceled) || !slices.Equal(got, want) || len(got)+int(stats.Cut) != 1 {
+				t.Errorf("found %v, cut %d, %v", got, stats.Cut, err)
+			}
+		})
 	}
 }

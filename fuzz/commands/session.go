@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/client"
@@ -72,17 +73,28 @@ func (p *session) write(w *cmdgen.Window, out []byte) {
 	}
 }
 
-// read reads n replies from each side, or all replies up to the mark. If both have sent the same bytes, it returns only the target's.
+// headStart is how long only the target is read, because comparing the oracle's bytes with its replies is faster than parsing them. After
+// that both are read at once. Otherwise a campaign that ends while both are silent would see only the target stall.
+const headStart = 50 * time.Millisecond
+
+// read reads n replies from each side, or all replies up to the mark. If both have sent the same bytes, it may return only the target's.
 func (p *session) read(w *cmdgen.Window, n int, mark []byte) (raw [2][]byte, errs [2]error, same bool) {
 	oc, tc := p.bed.sides[oracleSide].conns[w.Conn], p.bed.sides[targetSide].conns[w.Conn]
+	oracleRead := make(chan struct{})
+	readOracle := func() {
+		defer close(oracleRead)
+		raw[oracleSide], p.ends[oracleSide], errs[oracleSide] = oc.Frames(n, mark, p.ends[oracleSide][:0])
+	}
+	concurrently := time.AfterFunc(headStart, readOracle)
 	raw[targetSide], p.ends[targetSide], errs[targetSide] = tc.Frames(n, mark, p.ends[targetSide][:0])
-	if errs[targetSide] == nil && oc.Same(raw[targetSide]) {
+	switch {
+	case !concurrently.Stop():
+		<-oracleRead
+	case errs[targetSide] == nil && oc.Same(raw[targetSide]):
 		return raw, errs, true
+	default:
+		readOracle()
 	}
-	if errs[targetSide] != nil {
-		_ = oc.Wait(replyTimeout) // the target may have used up the time of both; if this fails, the read does too
-	}
-	raw[oracleSide], p.ends[oracleSide], errs[oracleSide] = oc.Frames(n, mark, p.ends[oracleSide][:0])
 	if w.Waits && client.IsTimeout(errs[oracleSide]) {
 		p.bed.sides[oracleSide].stallsBehindBlock = true
 	}
