@@ -178,6 +178,8 @@ type Hints interface {
 
 // Proof is what triage has found out about a failure.
 type Proof struct {
+	// OnlyTarget asks a reduction to keep an input on which the reference does not have the failure.
+	OnlyTarget bool
 	// The failure occurred in Hits out of Runs runs, and Rate says so in words. Attempts is how many runs are worth making to reproduce it.
 	Hits, Runs, Attempts int
 	Rate                 string

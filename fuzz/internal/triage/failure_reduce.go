@@ -69,13 +69,18 @@ func (j *job) reduceWithin(ctx, limit context.Context, budget time.Duration, p p
 
 // reduceFailure returns the proof of the smallest input that gets the same ruling. It shrinks until limit ends, and confirms until ctx does.
 func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
-	const rounds = 2 // a second round runs if a reduction completed but only an earlier stage was confirmed
+	const rounds = 2 // a second round runs if only an earlier stage was confirmed, or the first has slipped to an old bug
 	tries := 0
 	for round := 0; round < rounds && !p.reduced && limit.Err() == nil; round++ {
-		stages, n, err := p.failure.Shrink(limit, p.forEngine(), func(f *subject.Failure) { j.stray(ctx, f) })
+		facts := p.forEngine()
+		facts.OnlyTarget = j.maySlip(&p)
+		stages, n, err := p.failure.Shrink(limit, facts, func(f *subject.Failure) { j.stray(ctx, f) })
 		j.fail(err)
 		tries += n
 		small, ok := j.confirmSmallest(ctx, &p, stages, limit.Err() == nil)
+		if hasSlipped := j.maySlip(&p) && !facts.OnlyTarget; !ok && hasSlipped {
+			continue
+		}
 		if !ok {
 			break
 		}
@@ -84,6 +89,13 @@ func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
 		p = p.then(small)
 	}
 	return p
+}
+
+// maySlip reports whether only the target fails on an input, although the reference has shown the same symptom on another. A reduction on the
+// target alone would then tend toward that old bug, and lose the steps that show what is new.
+func (j *job) maySlip(p *proof) bool {
+	onlyTargetFails := p.trial.Ruling == judge.Confirmed && p.trial.OfOtherSide() == ""
+	return onlyTargetFails && isSeparable(p.failure) && j.format.Register.Reference.Has(p.failure.Signature)
 }
 
 // confirmSmallest confirms the last stage of a reduction. It falls back to earlier stages, because a reduction may have followed a rare run, or one

@@ -20,6 +20,8 @@ const fewCommands = subject.FewSteps
 // shrinker runs the candidates of one reduction.
 type shrinker struct {
 	*Engine
+	// onlyTarget rejects a trace on which the reference has the violation too.
+	onlyTarget bool
 	// stray receives unrelated crashes that the candidates cause.
 	stray func(*subject.Failure)
 	// err is the first error of the harness.
@@ -27,7 +29,7 @@ type shrinker struct {
 }
 
 func (f finding) Shrink(ctx context.Context, p subject.Proof, stray func(*subject.Failure)) (stages []*subject.Failure, tries int, _ error) {
-	s := &shrinker{Engine: f.engine, stray: stray}
+	s := &shrinker{Engine: f.engine, stray: stray, onlyTarget: p.OnlyTarget && f.engine.reference != nil}
 	runs, tries := s.reduce(ctx, f.sighting, p, func(t *trace.Trace, o drive.Options) sighting { return s.onTarget(ctx, t, o, f.Signature()) })
 	if plain := s.withAnyWrite(ctx, runs[len(runs)-1]); plain.Violation != nil {
 		runs = append(runs, plain)
@@ -47,6 +49,12 @@ func (s *shrinker) onTarget(ctx context.Context, t *trace.Trace, o drive.Options
 	for _, v := range res.Violations {
 		if certain := !v.Waited || o.Patience == 0; certain && v.Fatal() && v.Signature() != wanted {
 			s.stray(s.failureOf(sighting{res, v}))
+		}
+	}
+	if res.Find(wanted) != nil && s.onlyTarget {
+		old, _ := s.run(ctx, s.reference, t, o) // the result of the reduction gets a trial, which reports errors
+		if old.Find(wanted) != nil {
+			return sighting{Result: res}
 		}
 	}
 	return sighting{res, res.Find(wanted)}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -221,5 +222,22 @@ func TestReferenceGetsOtherSeeds(t *testing.T) {
 		if g := groupsOf(t.Context(), t, e)[0]; g.Outcome() != row.want {
 			t.Errorf("%s: %s, %s", name, g.Outcome(), g.Rates)
 		}
+	}
+}
+
+// Both builds fail on ZADD, but the reference does not after MOVE. The reproducer must keep that step, and lose the others.
+func TestNewWayToAnOldBugIsReduced(t *testing.T) {
+	t.Parallel()
+	onZadd, onMove := failsOn(crashIn("f"), "ZADD"), failsOn(crashIn("f"), "MOVE")
+	e := engineOf(func(tr *trace.Trace) *drive.Violation {
+		if onMove(tr) != nil {
+			return nil
+		}
+		return onZadd(tr)
+	}, onZadd, true)
+	long := traceOf(slices.Concat([]string{"MOVE k 1"}, slices.Repeat([]string{"SET k v", "HSET h a b"}, 200), []string{"ZADD z 1 a"})...)
+	f := e.failureOf(sighting{&drive.Result{Trace: long}, crashIn("f")})
+	if g, err := triageOf(e).Add(t.Context(), triage.Candidate{Failure: f}); err != nil || g.Outcome() != outcome.Different || g.Steps != 2 {
+		t.Errorf("%s in %d steps, %v", g.Outcome(), g.Steps, err)
 	}
 }
