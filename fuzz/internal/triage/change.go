@@ -64,6 +64,10 @@ func (t *Triage) Unexamined() int { return int(t.changes.unexamined.Load()) }
 
 // examine loops until each difference is classified as a known change, an effect of one, or noise.
 func (j *changeJob) examine(ctx context.Context) {
+	if ctx.Err() != nil { // a stopped gate has seconds to end, and may have dozens of episodes waiting
+		j.Facts.Add(outcome.Stopped, 1)
+		return
+	}
 	in := j.Input
 	found, _ := in.Pair().Compare()
 	for repeats := 0; len(found) > 0 && j.err == nil; {

@@ -53,6 +53,9 @@ func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool)
 		stages, c.tries = smaller, c.tries+tries
 	}
 	for _, at := range slices.Compact([]int{len(stages) - 1, len(stages) * 2 / 3, 0}) {
+		if ctx.Err() != nil {
+			break
+		}
 		found, _ := stages[at].Pair().Compare()
 		if isRace {
 			found = slices.DeleteFunc(found, func(d answers.Difference) bool { return d.Symptom != c.sought.Symptom })

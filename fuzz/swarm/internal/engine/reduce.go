@@ -60,7 +60,9 @@ func (e *Engine) reduce(ctx context.Context, first sighting, p subject.Proof, ru
 		passes = r.virtualPasses()
 	}
 	for _, pass := range passes {
-		pass()
+		if ctx.Err() == nil {
+			pass()
+		}
 	}
 	return append(r.earlier, r.best), r.tries
 }
