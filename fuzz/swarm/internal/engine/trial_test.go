@@ -228,9 +228,9 @@ func TestReferenceGetsOtherSeeds(t *testing.T) {
 // Both builds fail on ZADD, but the reference does not after MOVE. The reproducer must keep that step, and lose the others.
 func TestNewWayToAnOldBugIsReduced(t *testing.T) {
 	t.Parallel()
-	onZadd, onMove := failsOn(crashIn("f"), "ZADD"), failsOn(crashIn("f"), "MOVE")
+	onZadd := failsOn(crashIn("f"), "ZADD")
 	e := engineOf(func(tr *trace.Trace) *drive.Violation {
-		if onMove(tr) != nil {
+		if slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return s.Is("MOVE") }) {
 			return nil
 		}
 		return onZadd(tr)
