@@ -73,12 +73,16 @@ func (d *difference) cause() string {
 	}
 	// A wrong slot or address in redirects is one bug, whichever command shows it.
 	o, t := strings.Fields(d.answers[oracleSide]), strings.Fields(d.answers[targetSide])
-	sameRedirect := len(o) == 3 && len(t) == 3 && o[0] == t[0] && (o[0] == "-MOVED" || o[0] == "-ASK")
-	if sameRedirect {
+	if isRedirect(o) && isRedirect(t) && o[0] == t[0] {
 		return fmt.Sprintf("%s: same slot %v, same address %v", o[0], o[1] == t[1], o[2] == t[2])
 	}
 	class := cause.Difference(strings.Split(d.answers[oracleSide], "\n"), strings.Split(d.answers[targetSide], "\n"))
 	return fmt.Sprintf("%d %d %s: %s", d.fault, d.side, d.what, class)
+}
+
+// isRedirect reports whether the words of a reply are MOVED or ASK, a slot and an address.
+func isRedirect(words []string) bool {
+	return len(words) == 3 && (words[0] == "-MOVED" || words[0] == "-ASK")
 }
 
 // slow reports whether each hit of the difference costs a timeout or a restart.

@@ -74,7 +74,8 @@ func IsLifted(name string) bool { return !formats.MatchString(name) }
 // waits reports whether a reply is still due.
 func (c *conn) waits() bool {
 	s := c.state()
-	return !s.closed && !s.ended && (s.replyMode == streaming || s.replyMode == counted && len(s.open) > 0)
+	expectsMore := s.replyMode == streaming || s.replyMode == counted && len(s.open) > 0
+	return !s.closed && !s.ended && expectsMore
 }
 
 func (r *run) awaitReplies() error {
