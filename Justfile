@@ -17,14 +17,14 @@ test-long:
     SLOTDIFF_LONG=1 go test -tags slow -timeout 60m ./...
 
 race:
-    go test -race ./...
+    go test -tags slow -timeout 60m -race ./...
 
 # The harness's own noise: must report nothing.
 control *ARGS:
     go run ./cmd/slotdiff control {{ARGS}}
 
 bench:
-    go test -run '^$' -bench . -benchmem ./...
+    go test -tags slow -run '^$' -bench . -benchmem ./...
 
 # Pages and data that are generated from registries.
 generate:

@@ -240,6 +240,7 @@ func TestPortsAreUniqueAndFree(t *testing.T) {
 }
 
 func TestPortsTakenByOthers(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	for _, bus := range []bool{false, true} {
 		for _, host := range []string{"127.0.0.1", "0.0.0.0"} {

@@ -110,6 +110,7 @@ func TestAction(t *testing.T) {
 }
 
 func TestActionDownloadsGoIfThatOfTheJobIsTooOld(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	inputs := map[string]string{"target": "cmd:./server.sh {conf}", "reference": "recorded", "args": "cluster/myid"}
 	if code, out, _, _ := runAction(t, "go1.20", inputs); code != verdict.ExitOK {
@@ -151,6 +152,7 @@ func TestLatestChangesHaveAVersion(t *testing.T) {
 
 // The workflow in action.md builds the base and the change alike. In a merge queue, the base is not in the shallow clone.
 func TestActionWorkflowBuildsBothSides(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	page := setuptest.Read(t, filepath.Join(checkoutDir, "docs", "ci", "action.md"))
 	script := regexp.MustCompile(`(?s)- run: \|\n(.*?)- uses:`).FindSubmatch(page)[1]

@@ -1,3 +1,5 @@
+//go:build slow
+
 package main
 
 import (
@@ -20,7 +22,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/container"
@@ -120,7 +121,6 @@ func inNamespaces(t *testing.T) bool {
 // Real Redis and the bundled node are told of an address that is not on loopback. A listener there gets no connection, whether
 // the cases are isolated or refused, unless the network is allowed: then it gets one from every case.
 func TestNothingLeavesLoopback(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	if !inNamespaces(t) {
 		return
@@ -218,7 +218,6 @@ func TestNothingLeavesLoopback(t *testing.T) {
 
 // A command that does not start in the namespace runs outside it, and only the cases that need isolation are refused.
 func TestIsolationFallsBack(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	if !inNamespaces(t) {
 		return
@@ -241,7 +240,6 @@ func TestIsolationFallsBack(t *testing.T) {
 
 // Servers start although the system does not identify its boot, and although it shows no processes at all.
 func TestWithoutProc(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	if !inNamespaces(t) {
 		return
@@ -262,7 +260,6 @@ func TestWithoutProc(t *testing.T) {
 
 // An engine outside the namespace would start servers that cannot be reached.
 func TestEngineOfAnotherNetwork(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	if os.Getenv(inNamespace) == "" {
 		if _, err := container.Available(t.Context()); err != nil {

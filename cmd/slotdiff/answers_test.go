@@ -1,4 +1,4 @@
-//go:build linux
+//go:build linux && slow
 
 package main
 
@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -24,7 +23,6 @@ const changedBuilds = " --new --oracle cmd:./redis --target cmd:./changed"
 
 // Every INFO shows the change, and the case does not.
 func TestGateComparesTheAnswersOfTheSwarm(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	dir, run := withOtherDefaults(t, "--maxclients 321")
 	const gate = "run bus/ping_count_without_entries --swarm-episodes 2 --clock virtual --out out" + changedBuilds
@@ -40,7 +38,6 @@ func TestGateComparesTheAnswersOfTheSwarm(t *testing.T) {
 }
 
 func TestRepliesAreComparedHoweverTheyAreSent(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	dir, run := withOtherDefaults(t, "--hash-max-listpack-entries 0 --notify-keyspace-events K$")
 	const encoding = `OBJECT ENCODING: "hashtable", not "listpack"`
@@ -58,7 +55,6 @@ func TestRepliesAreComparedHoweverTheyAreSent(t *testing.T) {
 
 // The search gets no time unless forty seconds are left.
 func TestRestOfAGateHasOnlyEpisodes(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	dir, run := withOtherDefaults(t, "")
 	const gate = "run bus/ping_count_without_entries --swarm-episodes 2 --clock virtual" + changedBuilds

@@ -1,3 +1,5 @@
+//go:build slow
+
 package main
 
 import (
@@ -5,13 +7,10 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // Started as a node, the program does not initialize the libraries of the harness that are slow to start.
 func TestNodeStartsBeforeTheHarness(t *testing.T) {
-	longtest.Slow(t)
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package main
 
 import (
@@ -6,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -28,7 +29,6 @@ func onRedis(t *testing.T, w *workspace, text string, flags ...string) (code int
 }
 
 func TestFindingNamesItsRowAndShowsItsSteps(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	w, dir := plainWorkspace(t), t.TempDir()
 	if code, out := onRedis(t, w, failedBitfield, "--out", dir); code != 1 || !strings.Contains(out, "failed-bitfield-is-not-replicated") {
@@ -43,7 +43,6 @@ func TestFindingNamesItsRowAndShowsItsSteps(t *testing.T) {
 }
 
 func TestBaselineAcceptsATriggerAndNoSymptom(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	const symptom = "ok case=fuzz | invariant swarm replicas: a replica differs from its master in the "
 	w := plainWorkspace(t)
@@ -64,7 +63,6 @@ func TestBaselineAcceptsATriggerAndNoSymptom(t *testing.T) {
 
 // The trace was saved for a crash that is fixed, and has an old bug too.
 func TestReplaySpeaksOfTheFindingItself(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	oracletest.Release(t, "redis", "8.6.3")
 	w := plainWorkspace(t)

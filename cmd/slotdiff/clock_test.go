@@ -1,4 +1,4 @@
-//go:build linux
+//go:build linux && slow
 
 package main
 
@@ -10,7 +10,6 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -34,7 +33,6 @@ func withRedis(t *testing.T) (dir string, run func(line string, code int, want s
 
 // The field's timer runs out during forty waits that have nothing to do with it.
 func TestReductionKeepsTheTimeThatATimerNeeds(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	const head = "swarm 1\nnodes master\nstart appendonly yes\nclock virtual seed 7\n\n" +
@@ -48,7 +46,6 @@ func TestReductionKeepsTheTimeThatATimerNeeds(t *testing.T) {
 }
 
 func TestResultSaysWhyTimeIsReal(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	dir, run := withRedis(t)
 	setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do PING\n")

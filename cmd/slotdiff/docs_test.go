@@ -85,9 +85,6 @@ func TestExamplesOfPages(t *testing.T) {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
 			isGuide, tmp := filepath.Base(filepath.Dir(page)) == "guides", t.TempDir()+"/"
-			if isGuide { // they fetch a second release of Redis, and confirm its differences
-				longtest.Slow(t)
-			}
 			for _, ex := range examples {
 				if strings.Contains(ex.cmd, " process") {
 					oracletest.Redis(t) // or the test is skipped

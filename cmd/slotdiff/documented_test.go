@@ -22,6 +22,7 @@ var (
 	fencedCode = regexp.MustCompile("(?ms)^```[a-z]*\n(.*?)^```")
 	inlineCode = regexp.MustCompile("`([^`\n]+)`")
 	lowerWord  = regexp.MustCompile(`^[a-z][a-z-]*$`)
+	slowFile   = regexp.MustCompile(`^//go:build .*slow`)
 	upperWord  = regexp.MustCompile(`^[A-Z]+$`)
 )
 
@@ -72,11 +73,36 @@ func missingIn(line, justfile string) string {
 			if _, err := os.Stat(filepath.Join(checkoutDir, strings.TrimSuffix(w, "/..."))); strings.HasPrefix(w, "./") && err != nil {
 				return "directory " + w
 			}
+			if words[1] == "test" && strings.HasPrefix(w, "./") && lacksSlowTag(words, w) {
+				return "-tags slow"
+			}
 		}
 	case "slotdiff":
 		return missingInArgs(words[1:])
 	}
 	return ""
+}
+
+// lacksSlowTag reports whether a go test command selects tests of dir only in files that it does not compile. It would pass without running any.
+func lacksSlowTag(words []string, dir string) bool {
+	selected := ""
+	for _, flag := range []string{"-run", "-bench"} {
+		if at := slices.Index(words[:len(words)-1], flag); at >= 0 {
+			selected = strings.Trim(words[at+1], "'")
+		}
+	}
+	test := regexp.MustCompile(`(?m)^func (Test|Benchmark)\w*(` + selected + `)`)
+	files, _ := filepath.Glob(filepath.Join(checkoutDir, dir, "*_test.go"))
+	inSlowFile := false
+	for _, file := range files {
+		if text, _ := os.ReadFile(file); test.Match(text) {
+			if !slowFile.Match(text) {
+				return false
+			}
+			inSlowFile = true
+		}
+	}
+	return inSlowFile && !slices.Contains(words, "slow")
 }
 
 func missingInArgs(args []string) string {
@@ -132,9 +158,10 @@ func TestDocumentedCommandsExist(t *testing.T) {
 	}
 
 	got := problems("Run `slotdiff fuzz all2`, `slotdiff fuzz ENGINE --sede`, `slotdiff run --seed 1` or `go test ./gone/...`.\n\n" +
-		"```sh\n$ just tset   # all\ngo run ./cmd/slotdiff fuzz bus --large=1\n```\n")
+		"```sh\n$ just tset   # all\ngo run ./cmd/slotdiff fuzz bus --large=1\ngo test ./node/server -run AOF\n```\n")
 	want := []string{
 		"just tset: no recipe tset", "go run ./cmd/slotdiff fuzz bus --large=1: no flag --large",
+		"go test ./node/server -run AOF: no -tags slow",
 		"slotdiff fuzz all2: no command all2", "slotdiff fuzz ENGINE --sede: no command ENGINE",
 		"go test ./gone/...: no directory ./gone/...",
 	}

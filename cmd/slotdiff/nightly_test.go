@@ -1,3 +1,5 @@
+//go:build slow
+
 package main
 
 import (
@@ -10,13 +12,11 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // The nightly workflow runs for two nights, with one short episode of the bundled node against itself in each.
 func TestNightlyWorkflow(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	var doc struct {
 		Env  map[string]string

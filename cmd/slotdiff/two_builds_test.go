@@ -1,3 +1,5 @@
+//go:build slow
+
 package main
 
 import (
@@ -11,7 +13,6 @@ import (
 	"github.com/kballard/go-shellquote"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -37,7 +38,6 @@ func runNew(t *testing.T, dir, reference, target string, args ...string) (sum ev
 }
 
 func TestCompleteRunHasTheTLSCases(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := redisWith(t, "", "")
 	refusing := redisWith(t, `! grep -q tls-port "$1" || exit 1`, "")
@@ -51,7 +51,6 @@ func TestCompleteRunHasTheTLSCases(t *testing.T) {
 
 // What starts on the reference and not on the target is a change. The first shard has a case about TLS, and the last has none.
 func TestOnlyTheReferenceNarrowsARun(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	for want, tc := range map[string]struct{ directive, ends, shard string }{
 		"in a start with TLS":                 {"tls-port", "kill -SEGV $$", "1000/1000"},
@@ -70,7 +69,6 @@ func TestOnlyTheReferenceNarrowsARun(t *testing.T) {
 
 // The old replica panics on what the new master sends. That is a change, but the crash is the released server's.
 func TestCrashOfTheReferenceInAMixedCluster(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	w := publicWorkspace(t)
 	w.write(t, "mixed.trace", "swarm 1\nnodes master replica\nreference replica\nmaster/c do APPEND {b}k v\n")
@@ -82,7 +80,6 @@ func TestCrashOfTheReferenceInAMixedCluster(t *testing.T) {
 }
 
 func TestDefaultOfAHeldDirective(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	sum, out := runNew(t, t.TempDir(), redisWith(t, "", ""), redisWith(t, "", "--tls-auth-clients no"), "matrix/live_reports_defaults", "--retries", "0")
 	if sum.ExitCode != 1 || len(sum.Causes) != 1 || !strings.Contains(out, "CONFIG GET tls-auth-clients") {
@@ -92,7 +89,6 @@ func TestDefaultOfAHeldDirective(t *testing.T) {
 
 // The new build looks for its data in another file, so it passes every restart of its own.
 func TestUpgradeThatLosesTheData(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	sum, out := runNew(t, t.TempDir(), redisWith(t, "", ""), redisWith(t, "", "--dbfilename new.rdb"), "matrix/live_files_upgrade_rdb", "--retries", "0")
 	if sum.ExitCode != 1 || !strings.Contains(out, "DBSIZE") {
@@ -101,7 +97,6 @@ func TestUpgradeThatLosesTheData(t *testing.T) {
 }
 
 func TestPreload(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	w, steps := plainWorkspace(t), [][2]string{
 		{"node a", "ok"},
@@ -126,7 +121,6 @@ func TestPreload(t *testing.T) {
 
 // The sheet has five steps, and preload is the sixth.
 func TestOldBaselineKeepsTheEarlierState(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := redisWith(t, "", "")
 	for format, hasState := range map[string]bool{"format 5": false, "format 6": true, "format 7": true} {
@@ -143,7 +137,6 @@ func TestOldBaselineKeepsTheEarlierState(t *testing.T) {
 
 // The new build rewrites its configuration with a directive that the old one refuses.
 func TestBrokenDowngradeCanBeAccepted(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	dir, old, next := t.TempDir(), redisWith(t, `! grep -q slowlog-max-len "$1" || exit 1`, ""), redisWith(t, "", "--slowlog-max-len 77")
 	steps := []string{"node a", "a CONFIG REWRITE", "restart a make=other keep=files", "a PING", ""}

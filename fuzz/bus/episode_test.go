@@ -1,3 +1,5 @@
+//go:build slow
+
 package bus
 
 import (
@@ -53,7 +55,6 @@ func (n deaf) Addr() netip.AddrPort { return n.at }
 
 // Each kind of injected fault is found, reproduced and reported as a case that is smaller than the episode.
 func TestEpisodesFindFaults(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	hangsUp := setuptest.Serve(t, func(net.Conn) {})

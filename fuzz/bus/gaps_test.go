@@ -1,3 +1,5 @@
+//go:build slow
+
 package bus
 
 import (
@@ -8,7 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -17,7 +18,6 @@ import (
 
 // Redis without the commands that young servers lack is compared with Redis, on the lanes and as a case, and does not differ.
 func TestMissingCommandsAreLeftOut(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	const user = "default on nopass ~* &* +@all -psubscribe -debug -config -role -cluster|reset -cluster|links -cluster|shards " +
@@ -70,7 +70,6 @@ func differsInLinkState(res *verdict.Result) bool {
 
 // A difference in every packet of Redis 7.0 is reported once, and does not end later episodes.
 func TestPersistentDifferenceIsReportedOnce(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	e := openEngine(t, campaign.Env{Oracle: oracletest.Redis(t), Target: oracletest.Server(t, "redis", "7.0")}, 1)
 	ep := busgen.Generate(3, false, nil)
@@ -87,7 +86,6 @@ func TestPersistentDifferenceIsReportedOnce(t *testing.T) {
 
 // With --new, a target cannot have a view left out by refusing its command.
 func TestLostCommandIsALack(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	without := func() oracle.Driver {

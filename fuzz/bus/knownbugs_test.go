@@ -1,3 +1,5 @@
+//go:build slow
+
 package bus
 
 import (
@@ -7,14 +9,12 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // A known hang comes with the reference's result, because a short turn has no time for a second run.
 func TestKnownHangIsTriedOnBothBuilds(t *testing.T) {
-	longtest.Slow(t)
 	cases, err := fuzztest.Quirks(t).Cases()
 	if err != nil {
 		t.Fatal(err)

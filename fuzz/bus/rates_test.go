@@ -1,3 +1,5 @@
+//go:build slow
+
 package bus
 
 import (
@@ -9,7 +11,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/internal/base/dialer"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
@@ -19,7 +20,6 @@ import (
 
 // Nothing here may listen, so the lanes have no ports for their actors, and the failure is neither reduced nor run as a case with puppets.
 func TestErrorRatesOfPackets(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	list := fuzztest.Quirks(t)
 	steps, _ := busgen.Sweep(bus.Redis, list)

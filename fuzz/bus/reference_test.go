@@ -28,6 +28,7 @@ import (
 
 // The reference gets the packets up to the target's crash. That it crashes alike on later ones excuses nothing.
 func TestReferenceGetsTheSamePackets(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	steps, _ := busgen.Sweep(bus.Redis, fuzztest.Quirks(t))
 	first, later := bus.RulePublishLengthWraps, bus.RuleModuleLengthWraps
@@ -62,6 +63,7 @@ func TestReferenceGetsTheSamePackets(t *testing.T) {
 
 // A crash that only a part of the packets causes is a candidate of its own, and the reference is asked about it with that part.
 func TestCrashDuringAReductionHasItsInput(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const stray = "assertion first packet"
 	target := minimal{fatal: bus.RulePublishLengthWraps, alone: stray}
@@ -109,6 +111,7 @@ func TestRedisHasNothingNew(t *testing.T) {
 
 // A malformed reply of the oracle ends its episode, and not the campaign.
 func TestUnreadableState(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	garbled := map[string]string{"CLUSTER NODES": "\x00\r\n"}
 	d := faketest.New(garbled)
@@ -125,6 +128,7 @@ func TestUnreadableState(t *testing.T) {
 
 // Both sides show a host name with a blank, and with it a time that no mask finds. That is one inherited fault, and no difference.
 func TestBrokenListOfNodesIsNoDifference(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	server := func(pong string) *faketest.Driver {
 		nodes := strings.Repeat("a", bus.IDLen) + " 127.0.0.1:2@2,x y myself,master - 0 " + pong + " 0 connected\n"
@@ -143,6 +147,7 @@ func TestBrokenListOfNodesIsNoDifference(t *testing.T) {
 }
 
 func TestReplicaOfAnotherAddress(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	replica := func(port, offset int) *faketest.Driver {
 		role := fmt.Sprintf("*5\r\n$5\r\nslave\r\n$9\r\n127.0.0.1\r\n:%d\r\n$7\r\nconnect\r\n:%d\r\n", port, offset)
@@ -363,6 +368,7 @@ func TestVariesOnNewServers(t *testing.T) {
 
 // A wait that the time limit cuts short is counted, and does not hide that the target has died.
 func TestWaitAtTheTimeLimit(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	received := func(n int) string { return fmt.Sprintf("$%d\r\n%s%d\r\n\r\n", len(receivedField)+3, receivedField, n) }
 	server := func(info string) *faketest.Driver { return faketest.New(map[string]string{"CLUSTER INFO": info}) }
@@ -391,6 +397,7 @@ func TestWaitAtTheTimeLimit(t *testing.T) {
 
 // The time may run out in a wait for the reference, long after the target has crashed. That crash is still a failure of the episode.
 func TestCrashBeforeTheTimeLimit(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	over, cancel := context.WithCancel(t.Context())
 	cancel()

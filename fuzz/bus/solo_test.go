@@ -131,6 +131,7 @@ func (n *minimalNode) Err() error {
 }
 
 func TestServerWithOnlyPingIsFuzzed(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := minimal{fatal: bus.RuleModuleLengthWraps} // no known bug of Redis breaks it
 	server, err := feature.Probe(t.Context(), d, nil)
@@ -235,6 +236,7 @@ func TestUnsafePacketFailsTheCampaign(t *testing.T) {
 }
 
 func TestControlSendsNothingUnsafe(t *testing.T) {
+	longtest.Slow(t)
 	d := minimal{}
 	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
 	if results := e.sendUnsafe(t.Context(), &batch{}); results != nil {
@@ -244,6 +246,7 @@ func TestControlSendsNothingUnsafe(t *testing.T) {
 
 // The first 18 packets of a campaign reach the 18 rules, also if the target crashes on one of them.
 func TestSweepReachesEveryRule(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := minimal{fatal: bus.RuleExtPadding}
 	e := openEngine(t, campaign.Env{Target: d}, 1)

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -88,6 +89,7 @@ func TestDelayedCrashBansTheRule(t *testing.T) {
 
 // A crash is shown before it is confirmed, and stops coming.
 func TestCrashIsShownAtOnce(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	d := minimal{fatal: bus.RuleModuleLengthWraps}
 	server, err := feature.Probe(t.Context(), d, nil)

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -52,6 +53,7 @@ func nightWith(t *testing.T, dir string, reference, target *faketest.Driver, met
 }
 
 func TestLifeOfBugsInCases(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	for i, night := range []struct {
@@ -75,6 +77,7 @@ func TestLifeOfBugsInCases(t *testing.T) {
 
 // An old bug gets its folder, and fails nothing until it is back. No upload names it.
 func TestCollectionIsOnlyCountedInPublic(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv(evidence.ShippedVariable, "omit")
 	const secret = "GETDEL"
 	dir := t.TempDir()
@@ -101,6 +104,7 @@ func TestCollectionIsOnlyCountedInPublic(t *testing.T) {
 
 // An engine asks what to leave out once the bugs have been replayed.
 func TestOnlyOpenBugsAreAvoided(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	if sum, out := nightWith(t, dir, dyingOf(), dyingOf("GET", "TTL"), "GET", "TTL"); len(sum.Bugs.Bugs) != 2 {
@@ -120,6 +124,7 @@ func TestOnlyOpenBugsAreAvoided(t *testing.T) {
 }
 
 func TestFailuresOnlyListsChangedAnswers(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for answer, want := range map[string]int{"+other\r\n": 0, "die": 1} {
 		dir, o := t.TempDir(), options(t, quiet())
@@ -136,6 +141,7 @@ func TestFailuresOnlyListsChangedAnswers(t *testing.T) {
 
 // Its page has a diff, and its case has the right answers.
 func TestWrongAnswerIsReplayedWithoutAReference(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	dir, wrong := t.TempDir(), faketest.New(map[string]string{"GET FOO": "+other\r\n"})
 	bugs, err := tracker.Load(dir)
@@ -155,6 +161,7 @@ func TestWrongAnswerIsReplayedWithoutAReference(t *testing.T) {
 
 // An engine calls a case small even if its shrinking has run out of time.
 func TestUnfinishedReductionIsNotMarkedReduced(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	bugs, err := tracker.Load(t.TempDir())
 	tri := triage.New(triage.Options{Oracle: dyingOf(), Target: dyingOf("GET"), Bugs: bugs})

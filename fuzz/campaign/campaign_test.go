@@ -135,6 +135,7 @@ func quiet() *bytes.Buffer { return &bytes.Buffer{} }
 
 // A resumed campaign continues the sequence, and ends with the same totals, stream and findings as an uninterrupted one.
 func TestResume(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	o := options(t, quiet())
 	whole := &fake{t: t, finds: always}
@@ -187,6 +188,7 @@ func TestResume(t *testing.T) {
 
 // Equal seeds give equal streams and digests of findings, byte for byte.
 func TestSameSeedSameStream(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	list := seeds(t)
 	var texts, streams []string
@@ -229,6 +231,7 @@ func seeds(t *testing.T) []*scenario.Case {
 
 // A campaign writes a state, a summary with its coverage, a log with the contract's fields, the findings and a corpus.
 func TestEvidence(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	var out bytes.Buffer
 	o := options(t, &out)
@@ -273,6 +276,7 @@ func TestEvidence(t *testing.T) {
 
 // Every way in which a campaign ends has its exit code.
 func TestEnds(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, tc := range []struct {
 		what     string
@@ -361,6 +365,7 @@ func TestCutOff(t *testing.T) {
 
 // JSON output is one object a line, the summary last.
 func TestJSON(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	var out bytes.Buffer
 	o := options(t, &out)

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
@@ -43,6 +44,7 @@ func gated(t *testing.T, file string, update bool, answer string, lacks feature.
 }
 
 func TestBaselineAcceptsWhatWasWrittenAndNoMore(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const otherSlot, otherPortToo = "-MOVED 1 127.0.0.1:7000\r\n", "-MOVED 1 127.0.0.1:7001\r\n"
 	file := setuptest.Write(t, filepath.Join(t.TempDir(), "baseline.txt"), "")
@@ -83,6 +85,7 @@ func TestBaselineAcceptsWhatWasWrittenAndNoMore(t *testing.T) {
 
 // A confirmation that would never end is cut off and reported. The resumed campaign confirms the finding and counts each hit once.
 func TestOutOfTimeThenResumed(t *testing.T) {
+	longtest.Slow(t)
 	out := quiet()
 	o := options(t, out)
 	target := o.Triage.Target

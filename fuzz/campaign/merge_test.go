@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -26,6 +27,7 @@ func shard(t *testing.T, i int, finds func(int) bool) *campaign.Summary {
 
 // Merged shards equal one campaign of all episodes.
 func TestMerge(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	some := func(n int) bool { return n == 0 }
 	whole := run(t, &fake{t: t, finds: func(n int) bool { return n < 2 }}, options(t, quiet()))
@@ -120,6 +122,7 @@ func TestMergeRefusesDifferentBuilds(t *testing.T) {
 
 // What only one shard has, such as a missing feature or no input that was compared, is not outweighed by the others.
 func TestMergeIsAsBadAsItsWorstShard(t *testing.T) {
+	longtest.Slow(t)
 	for want, change := range map[int]func(*campaign.Options, *fake){
 		verdict.ExitDivergence: func(o *campaign.Options, _ *fake) { o.Lacks = []campaign.Lack{{Cause: "lacks scripts"}} },
 		verdict.ExitUnknown:    func(o *campaign.Options, e *fake) { o.Triage.Target, e.finds = o.Triage.Oracle, always },

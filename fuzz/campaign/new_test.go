@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -54,6 +55,7 @@ func wantSections(t *testing.T, sum *campaign.Summary, isNew, fixed, inherited b
 }
 
 func TestOnlyWhatIsNewFails(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const advice = "with --new, the exit code is 0"
 	for _, tc := range []struct {
@@ -90,6 +92,7 @@ func TestOnlyWhatIsNewFails(t *testing.T) {
 
 // In a CI job, neither the output nor the directory names an inherited crash. A new one stays, unless the reference has its signature.
 func TestShippedCrashesAreOmitted(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv(evidence.ShippedVariable, "omit")
 	for how, public := range map[string]int{"segv": 1, "die": 0} {
 		out := quiet()
@@ -110,6 +113,7 @@ func TestShippedCrashesAreOmitted(t *testing.T) {
 
 // A crash of the reference alone is inconclusive, unless the merge asks only for what is new. A missing shard proves nothing either way.
 func TestMergeOnlyNew(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	var dirs []string
 	for i := range uint64(2) {
@@ -171,6 +175,7 @@ func (s *seeing) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 
 // Between two builds, a race of both can strike the target alone. Few such differences pass, and none that is seen twice.
 func TestRareDifferences(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, tc := range []struct {
 		notes   string

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 )
 
@@ -32,6 +33,7 @@ func (e *overlapping) Begin(_ context.Context, ep campaign.Episode) func() (camp
 
 // Later episodes get the cases of an episode whose finding is still being confirmed.
 func TestCorpusIsUsedDuringTriage(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	e := &overlapping{fake: fake{t: t}, used: make(chan struct{})}
 	o := options(t, quiet())

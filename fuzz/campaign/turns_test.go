@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -122,6 +123,7 @@ func (s stopsWith) Episode(context.Context, uint64) (campaign.Stats, []triage.Ca
 }
 
 func TestTimeGoesToWhatStillFinds(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	out := quiet()
 	ts, o := &turns{t: t}, options(t, out)
@@ -141,6 +143,7 @@ func TestTimeGoesToWhatStillFinds(t *testing.T) {
 }
 
 func TestExitCodeOfTurns(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for engines, want := range map[string]int{
 		"quiet unsuited": 0, "broken finds": 1, "finds broken": 1, "quiet broken": 3, "quiet stuck": 3, "quiet cut-off": 0,
@@ -159,6 +162,7 @@ func TestExitCodeOfTurns(t *testing.T) {
 
 // A shard is moved, resumed without the engine that has a finding, and merged with the other.
 func TestTurnsAreResumedAndMerged(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	root := t.TempDir()
 	for i := range uint64(2) {
@@ -197,6 +201,7 @@ func TestTurnsAreResumedAndMerged(t *testing.T) {
 
 // No engine begins after the end of the campaign, for example if the machine was suspended. The summary says so.
 func TestNoTurnAfterTheEnd(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	out := quiet()
 	ts, o := &turns{t: t}, options(t, out)

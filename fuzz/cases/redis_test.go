@@ -1,16 +1,16 @@
+//go:build slow
+
 package cases_test
 
 import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // Mutants of a small case show no difference between live Redis and the bundled node.
 func TestMutantsOnRedis(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	e := engine(t, gets, 8, campaign.Env{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t)})
 	stats, found, err := campaign.Collect(t.Context(), e, 1, nil)

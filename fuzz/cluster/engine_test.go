@@ -189,6 +189,7 @@ func TestOracleOnlyConfirms(t *testing.T) {
 }
 
 func TestLostKindOfFaultIsALack(t *testing.T) {
+	longtest.Slow(t)
 	d := faketest.New(nil)
 	d.Caps &^= oracle.CapPause
 	e := &Engine{opts: Options{Plan: plan.Options{Faults: plan.Kill | plan.Pause}}}

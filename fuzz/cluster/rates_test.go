@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster
 
 import (
@@ -7,14 +9,12 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 )
 
 func TestErrorRatesOfSchedules(t *testing.T) {
-	longtest.Slow(t)
 	for _, check := range []record.Check{record.Crash, record.Converges} {
 		ratetest.Check(t, 200, func(t *testing.T, reference, target *ratetest.Build) bool {
 			e := fakeEngine(0)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package cluster
 
 import (
@@ -5,14 +7,12 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 func TestReferenceIsAskedAboutTheSpacingOfVotes(t *testing.T) {
 	t.Parallel()
-	longtest.Slow(t)
 	cases, err := scenario.Load(catalog.FS())
 	if err != nil {
 		t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package commands
 
 import (
@@ -6,7 +8,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -29,7 +30,6 @@ func largeEngine(t *testing.T, reference, target oracle.Driver) *Engine {
 
 // A list item of about 2^16 bytes takes every route, on Redis and on the bundled node alike.
 func TestLargeRoutes(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis, target := oracletest.Redis(t), oracletest.Bundled(t)
 	var routes sync.WaitGroup // they mostly wait, so -parallel should not limit them
@@ -49,7 +49,6 @@ func TestLargeRoutes(t *testing.T) {
 }
 
 func TestLargeFindsALimit(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	target := fuzztest.Configured(redis, [2]string{"proto-max-bulk-len", "1mb"})

@@ -1,3 +1,5 @@
+//go:build slow
+
 package commands
 
 import (
@@ -6,13 +8,11 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 )
 
 func TestErrorRatesOfStreams(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	const seed = 1
 	engine := func(t *testing.T, s ratetest.Sides) *Engine {

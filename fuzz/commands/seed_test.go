@@ -1,3 +1,5 @@
+//go:build slow
+
 package commands
 
 import (
@@ -13,7 +15,6 @@ import (
 
 // What a seed sends to a server that differs does not depend on what earlier episodes found.
 func TestStreamDoesNotDependOnEarlierEpisodes(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	other := fuzztest.Configured(redis,

@@ -1,3 +1,5 @@
+//go:build slow
+
 package commands
 
 import (
@@ -11,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
@@ -20,7 +21,6 @@ import (
 
 // A target without the bus, scripts and two commands is fuzzed with real peers. What it lacks is named once, and is not sent.
 func TestTargetWithoutBus(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	target := fuzztest.Configured(redis, [2]string{"rename-command", `GETRANGE ""`}, [2]string{"rename-command", `ZADD ""`})
@@ -67,7 +67,6 @@ func TestTargetWithoutBus(t *testing.T) {
 
 // The case of a finding can run on the kind of target for which its layout is chosen, and carries the configuration.
 func TestCasesFitTheirLayout(t *testing.T) {
-	longtest.Slow(t)
 	const fixed = feature.Bus | feature.NodesConf | feature.Admin | feature.Debug
 	redis := oracletest.Redis(t)
 	for _, tc := range []struct {

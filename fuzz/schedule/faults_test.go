@@ -1,3 +1,5 @@
+//go:build slow
+
 package schedule
 
 import (
@@ -10,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -24,7 +25,6 @@ const (
 
 // Each injected fault is detected within a few seeds, by an invariant that is listed for it, and docs/dev/simulation.md says so.
 func TestFaultsAreDetected(t *testing.T) {
-	longtest.Slow(t)
 	const most = 60
 	var rows strings.Builder
 	rows.WriteString("| fault | what goes wrong | detected by | seeds |\n|---|---|---|---|\n")

@@ -1,3 +1,5 @@
+//go:build slow
+
 package sweep_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build slow
+
 package sweep_test
 
 import (
@@ -11,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/sweep"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -66,7 +67,6 @@ func TestSweepFindsWhatNeedsTwoSettings(t *testing.T) {
 
 // The variants show no difference between live Redis and the bundled node, and both accept every setting.
 func TestSweepOnRedis(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	e, refused, err := sweep.New(t.Context(), campaign.Env{
 		Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t), Quirks: fuzztest.Quirks(t),

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/cases"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
@@ -24,6 +25,7 @@ func TestFindings(t *testing.T) {
 
 // Only the cases about inputs that break Redis are held back.
 func TestSuite(t *testing.T) {
+	longtest.Slow(t)
 	all := casetest.Load(t, cases.FS)
 	began := time.Now()
 	for _, c := range all {

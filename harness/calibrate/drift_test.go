@@ -1,3 +1,5 @@
+//go:build slow
+
 package calibrate
 
 import (
@@ -9,14 +11,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // A hardened node answers drift as Redis does, records it once and falls back to strict mode. An ordinary redirect is no drift.
 func TestDriftEndsHardenedMode(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	cfg := runner.Config{Target: oracletest.Bundled(t), Seed: 1, Mode: runner.Hardened, Pace: 10}
 	for name, want := range map[string][]string{

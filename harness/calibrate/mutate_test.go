@@ -3,10 +3,13 @@ package calibrate
 import (
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // Mutants compile, and have distinct keys.
 func TestMutate(t *testing.T) {
+	longtest.Slow(t)
 	o, list, err := Mutate(root, []string{"node/cluster/state.go", "node/cluster/vote.go"})
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ const root = "../.."
 
 // Every fault still applies: its texts stand once in the sources of today, and what comes out is Go.
 func TestFaultsApply(t *testing.T) {
+	longtest.Slow(t)
 	name := regexp.MustCompile(`^[a-z][a-z-]*[a-z]$`)
 	reference := regexp.MustCompile(`^[\w-]+/[\w-]+(#\d+|@[0-9a-f]{9,40})$`)
 	seen := map[string]bool{}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -55,6 +56,7 @@ func dial(t *testing.T, s *server) *Conn {
 }
 
 func TestRepliesAreKept(t *testing.T) {
+	longtest.Slow(t)
 	c := dial(t, serve(t, func(cmd string) string { return "$" + string(rune('0'+len(cmd))) + "\r\n" + cmd + "\r\n" }))
 	r, err := c.Pipeline([]string{"one"}, []string{"three"}, []string{"x"})
 	if err != nil {
@@ -70,6 +72,7 @@ func TestRepliesAreKept(t *testing.T) {
 
 // Raw replies are returned unchanged. They include push messages, which are not counted.
 func TestWindows(t *testing.T) {
+	longtest.Slow(t)
 	const window = ">1\r\n+hello\r\n+one\r\n:2\r\n"
 	s := serve(t, func(string) string { return window + "+end\r\n" })
 	c := dial(t, s)
@@ -89,6 +92,7 @@ func TestWindows(t *testing.T) {
 }
 
 func TestReadErrors(t *testing.T) {
+	longtest.Slow(t)
 	c := dial(t, serve(t, func(cmd string) string {
 		switch cmd {
 		case "bye":
@@ -120,6 +124,7 @@ func TestReadErrors(t *testing.T) {
 }
 
 func TestHealth(t *testing.T) {
+	longtest.Slow(t)
 	if err := Health(t.Context(), serve(t, func(string) string { return "-ERR busy\r\n" })); err != nil {
 		t.Errorf("a server that answers: %v", err)
 	}
@@ -162,6 +167,7 @@ func TestReadNodes(t *testing.T) {
 
 // A node may change its role between two queries of a check. One that only contradicts itself is broken, even for a moment.
 func TestRoleChangesDuringCheck(t *testing.T) {
+	longtest.Slow(t)
 	const m, s = "master", "slave"
 	for name, tc := range map[string]struct {
 		nodes, role []string // the successive answers, of which the last repeats
@@ -201,6 +207,7 @@ func TestRoleChangesDuringCheck(t *testing.T) {
 }
 
 func TestInvariants(t *testing.T) {
+	longtest.Slow(t)
 	answers := map[string]string{
 		"PING": "+PONG\r\n", "ROLE": "*1\r\n$6\r\nmaster\r\n",
 		"CLUSTER NODES":    string(resp.AppendBulk(nil, []byte(sound))),
@@ -267,6 +274,7 @@ func TestNodeLines(t *testing.T) {
 
 // An interrupted run has only seconds to write its report, and cannot wait for a server that hangs.
 func TestPingEndsWithItsContext(t *testing.T) {
+	longtest.Slow(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	addr := setuptest.Serve(t, func(c net.Conn) {

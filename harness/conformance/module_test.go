@@ -1,3 +1,5 @@
+//go:build slow
+
 package conformance_test
 
 import (
@@ -9,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
@@ -40,7 +41,6 @@ func TestWrong(t *testing.T) {
 
 // The programs of docs/reference/library.md work in another module, against its own server.
 func TestOtherModule(t *testing.T) {
-	longtest.Slow(t)
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package conformance_test
 
 import (
@@ -8,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/conformance"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -24,7 +25,6 @@ exec "$SLOTNODE" "$conf"
 
 // The library applies the rules of the command line. Each row runs in a child process, because some must fail.
 func TestRules(t *testing.T) {
-	longtest.Slow(t)
 	if text := os.Getenv(optionsVar); text != "" {
 		var o conformance.Options
 		setuptest.Decode(t, []byte(text), &o)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/contract"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/basis"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
@@ -105,6 +106,7 @@ func edit(t *testing.T, name string, change func([]byte) []byte) func() {
 
 // A changed byte is found in every file, wherever it is, and the file is named.
 func TestChangedByte(t *testing.T) {
+	longtest.Slow(t)
 	root := checkout(t)
 	if faults := check(t, root); faults != "" {
 		t.Fatalf("as it was made:\n%s", faults)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package puppet_test
 
 import (
@@ -13,7 +15,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/puppet"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -81,7 +82,6 @@ var mutable = []int{8, 9, 12, 13, 14, 15, 2214, 2215, 2253}
 // Every frame is sent by a node that Redis knows, with an epoch of its own: Redis has accepted it if it has the epoch
 // then, has closed the link, or has ignored it. The log has one warning for each frame that breaks a rule that warns.
 func TestCheckAgreesWithRedis(t *testing.T) {
-	longtest.Slow(t)
 	a := startRedis(t)
 	ctx := testContext(t)
 	p := newPuppet(t, "p", "auto=pong", "configEpoch=1")

@@ -1,3 +1,5 @@
+//go:build slow
+
 package relay_test
 
 import (
@@ -8,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/relay"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -94,7 +95,6 @@ func both(t *testing.T, do func(from, to string) error) {
 // it, lose each other when it is cut, or slower than they wait, and find each other when
 // it heals.
 func TestServersBehindRelays(t *testing.T) {
-	longtest.Slow(t)
 	for fault, part := range map[string]func(n *relay.Net, from, to string) error{
 		"silence": func(n *relay.Net, from, to string) error { return n.Cut(from, to, relay.Silence) },
 		"reset":   func(n *relay.Net, from, to string) error { return n.Cut(from, to, relay.Reset) },

@@ -1,7 +1,5 @@
 //go:build slow
 
-// This file needs the build tag, not only longtest.Slow, so that a plain go test does not compile the browser's client library.
-
 package report
 
 import (

@@ -1,3 +1,5 @@
+//go:build slow
+
 package runner_test
 
 import (
@@ -12,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -90,9 +91,6 @@ func TestRulings(t *testing.T) {
 		{"a target that is wrong once", living(healthy), living(other, healthy), false, outcome.Unconfirmed, 2, 2},
 	} {
 		t.Run(tc.what, func(t *testing.T) {
-			if tc.what == "no reply to it" {
-				longtest.Slow(t)
-			}
 			t.Parallel()
 			c := casetest.Parse(t, "x.case", twoGets)
 			c.Header.TargetOnly = tc.targetOnly
@@ -171,7 +169,6 @@ func TestFrequentInheritedCrash(t *testing.T) {
 
 // Nothing pings a node between the steps of a case with "probe: end". It has hung all the same, unless the case may have paused it.
 func TestFrozenServerHasHung(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	for later, hangs := range map[string]bool{"DBSIZE": true, "CLIENT PAUSE 1 WRITE": true, "CLIENT PAUSE 1": false} {
 		t.Run(later, func(t *testing.T) {

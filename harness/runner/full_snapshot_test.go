@@ -1,3 +1,5 @@
+//go:build slow
+
 package runner_test
 
 import (
@@ -16,7 +18,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -57,7 +58,6 @@ ok
 `
 
 func TestFactsOfRedis(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	text, _, err := runner.Record(t.Context(), "x.case", []byte(reported+"\nsnapshot\n----\n"), oracletest.Redis(t), 1)
 	if err != nil {
@@ -108,7 +108,6 @@ func (n outdatedNode) ReadFile(name string) ([]byte, error) {
 }
 
 func TestSavedFacts(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	never := &forgetful{node, func() bool { return true }}
@@ -138,7 +137,6 @@ func TestSavedFacts(t *testing.T) {
 }
 
 func TestFinalSnapshot(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	always := func(name string) oracle.Driver { return &named{redis, func() string { return name }} }
@@ -178,7 +176,6 @@ func TestFinalSnapshot(t *testing.T) {
 // The target always shows a state that the reference shows at one start only. The retry asks the reference often enough to see it, and
 // excuses that very state and no other. The excuse is a known limit: a state that has only become more frequent does not fail the run.
 func TestRareStateOfTheReference(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	const rareStart = 24
@@ -216,7 +213,6 @@ func TestRareStateOfTheReference(t *testing.T) {
 
 // A fact that always differs does not bring one with it that varies on the reference, unless the target's value is none of the reference's.
 func TestSteadyFactBesideAVaryingOne(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	const epoch = "a saved current-epoch: 3 (outdated)"
@@ -243,7 +239,6 @@ func TestSteadyFactBesideAVaryingOne(t *testing.T) {
 
 // A target that cannot be given a directive is not blamed for the flag that the oracle has from it.
 func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	other := &named{node, func() string { return "other" }} // a snapshot would show it
@@ -271,7 +266,6 @@ func TestNoSnapshotWithoutADirectiveThatShows(t *testing.T) {
 
 // A difference that the baseline accepts does not make a case flaky if it comes only once. Another one beside it still does.
 func TestAcceptedFactNeedsNoProof(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	once := func() func() bool {
@@ -307,7 +301,6 @@ func (d *relabeled) Identity() oracle.Identity { return d.id }
 
 // Nothing says whether Redis has changed the final state. That excuses only the bundled node, and the result shows the difference.
 func TestSnapshotOfASubstitute(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	later := &relabeled{&named{redis, func() string { return "later" }}, oracle.Identity{Product: "redis", Version: "8.6.99"}}
@@ -327,7 +320,6 @@ func TestSnapshotOfASubstitute(t *testing.T) {
 }
 
 func TestDeniedInvariantsAreCounted(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	cfg := runner.Config{Target: oracletest.Redis(t), Mode: runner.Strict}
 	for rule, want := range map[string]int{"-role": 1, "-cluster|saveconfig": 1, "-echo": 0} {
@@ -341,7 +333,6 @@ func TestDeniedInvariantsAreCounted(t *testing.T) {
 
 // A node that refuses one probe is checked again after the next step.
 func TestRefusedProbeDoesNotEndTheChecks(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	cfg := runner.Config{Target: oracletest.Redis(t), Mode: runner.Strict}
 	const text = `node a rename-command="ROLE r" user="default on nopass ~* +@all -ping"

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
@@ -38,6 +39,7 @@ func byWords(list ...string) func(*scenario.Case, *verdict.Result, *verdict.Step
 
 // An accepted difference does not end a case, and does not hide later ones.
 func TestKnownDifferences(t *testing.T) {
+	longtest.Slow(t)
 	get := map[string]string{"GET FOO": "$3\r\nbaz\r\n"}
 	with := func(more ...string) map[string]string {
 		out := map[string]string{"GET FOO": get["GET FOO"]}

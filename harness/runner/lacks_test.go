@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -53,6 +54,7 @@ func TestRefusals(t *testing.T) {
 
 // A driver that cannot do a step skips the case and says what it lacks.
 func TestUnsupportedStepsAreSkipped(t *testing.T) {
+	longtest.Slow(t)
 	for step, want := range map[string]string{"a disk full": "a disk that fails", "kill a only=parent": "children that outlive"} {
 		wantResult(t, runAlone(t, faketest.New(nil), nodeA+step+"\n----\nok\n"), verdict.Skip, want)
 	}
@@ -82,6 +84,7 @@ func (n *counted) Stop() error {
 
 // A driver with few nodes runs the cases in turn. Cases that need more nodes are skipped, naming the need.
 func TestLimitedDriver(t *testing.T) {
+	longtest.Slow(t)
 	d := &few{limit: 3}
 	d.starter = wrapping(func(n oracle.Node) oracle.Node {
 		if d.used.Add(1) > int32(d.limit) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -53,6 +54,7 @@ $-1
 `
 
 func TestMixedCluster(t *testing.T) {
+	longtest.Slow(t)
 	redis, ours := newMixable("redis", nil), newMixable("slotnode", nil)
 	proven := new(Proven) // an earlier run ended in the same state, so the restart check is cached
 	earlier := Config{Oracle: newMixable("redis", nil), Target: newMixable("slotnode", nil), Seed: 1, Mode: "strict", Proven: proven}
@@ -89,6 +91,7 @@ func TestMixedClusterNeedsTheOracle(t *testing.T) {
 }
 
 func TestRestartWithOtherServer(t *testing.T) {
+	longtest.Slow(t)
 	redis, ours := newMixable("redis", nil), newMixable("slotnode", nil)
 	steps := "node a\n----\nok\n\na SET foo bar\n----\n+OK\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n\"bar\"\n\nrestart a make=other\n----\nok\n\na GET foo\n----\n$-1\n"
 	c := parseCase(t, steps)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package runner_test
 
 import (
@@ -8,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -35,7 +36,6 @@ func (d *limited) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.Node,
 
 // A script may outlast the timeout on the reference, but not on the target alone.
 func TestOverdueScript(t *testing.T) {
-	longtest.Slow(t) // two scripts each keep a core busy until the timeout
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	fast, slow := &limited{redis, "100"}, &limited{redis, "107"}

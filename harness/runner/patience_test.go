@@ -7,11 +7,13 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // A condition that is never met is still a difference after the extra time.
 func TestPatienceEnds(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const patience = 300 * time.Millisecond
 	c := parseCase(t, "node a\n----\nok\n\nwait a within=50ms\nGET foo\n----\n\"bar\"\n")

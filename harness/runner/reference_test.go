@@ -7,6 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -14,6 +15,7 @@ import (
 
 // A foreign reference decides alone, whatever the recording says, and the case continues.
 func TestForeignReference(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const text = "node a\n----\nok\n\na GET x\n----\n\"recorded\"\n\nwait a within=50ms\nGET y\n----\n\"recorded\"\n\n" +
 		"agree within=50ms\nGET y\n----\n\"recorded\"\n\nhold a for=10ms\nGET y\n----\n\"recorded\"\n\na GET last\n----\n\"recorded\"\n"
@@ -87,6 +89,7 @@ func (v versioned) Identity() oracle.Identity { return v.id }
 
 // An answer set comes from two instances that agree, and never from the bundled node.
 func TestRecordAnswers(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const text = "node a\n----\nok\n\na GET x\n----\n\"recorded\"\n"
 	record := func(d oracle.Driver) (answers map[int][]string, without string, err error) {
@@ -133,6 +136,7 @@ func TestOnlyRedisIsTrusted(t *testing.T) {
 
 // A side that the judge runs alone can show that it does not start from its own nodes.conf either, whatever the recording says.
 func TestSideAloneGetsTheChecksAtTheEnd(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, text := range []string{"node a\n----\nok\n", "node a\n----\nok\n\na GET x\n----\n\"recorded\"\n"} {
 		d := faketest.New(map[string]string{"(restart)": "corrupted"})

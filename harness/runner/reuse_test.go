@@ -1,3 +1,5 @@
+//go:build slow
+
 package runner_test
 
 import (
@@ -6,7 +8,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -27,7 +28,6 @@ func (d *withBarrier) Start(ctx context.Context, spec oracle.NodeSpec) (oracle.N
 
 // State that an earlier case left in a reused oracle changes no verdict.
 func TestReusedOracle(t *testing.T) {
-	longtest.Slow(t)
 	server := oracletest.Redis(t)
 	c := casetest.Parse(t, "reuse.case", casetest.PacketHeader+`recorded: `+server.Identity().Short()+`
 

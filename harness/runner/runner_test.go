@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -52,6 +53,7 @@ a GET foo
 `
 
 func TestVerdicts(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const lateReply = nodeA + "wait a within=30s\nGET late\n----\n\"x\"\n\na GET other\n----\n$-1\n"
 	late := map[string]string{"GET LATE": "late:$1\r\nx\r\n"}
@@ -130,6 +132,7 @@ func bulk(s string) string { return "$" + strconv.Itoa(len(s)) + "\r\n" + s + "\
 
 // A wrong ROLE fails at the end, and no sooner.
 func TestProbeAtEnd(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	c := parseCase(t, setGet)
 	c.Header.ProbeAtEnd = true
@@ -138,6 +141,7 @@ func TestProbeAtEnd(t *testing.T) {
 }
 
 func TestDigests(t *testing.T) {
+	longtest.Slow(t)
 	run := func(seed uint64, answers map[string]string) *verdict.Result {
 		return Run(t.Context(), parseCase(t, setGet), Config{Target: faketest.New(answers), Seed: seed, Mode: "strict"})
 	}
@@ -154,6 +158,7 @@ func TestDigests(t *testing.T) {
 }
 
 func TestRecord(t *testing.T) {
+	longtest.Slow(t)
 	src := header + strings.ReplaceAll(setGet, `"bar"`, `"old"`)
 	out, _, err := Record(t.Context(), "test/case.case", []byte(src), faketest.New(nil), 1)
 	if err != nil {
@@ -179,6 +184,7 @@ func TestRecord(t *testing.T) {
 
 // A case that is interrupted or times out between two steps has not passed.
 func TestCutShortBetweenSteps(t *testing.T) {
+	longtest.Slow(t)
 	c := parseCase(t, "puppet p\n----\nok\n\npuppet q\n----\nok\n\npuppet s\n----\nok\n")
 	ctx, cancel := context.WithCancel(t.Context())
 	res := Run(ctx, c, Config{Target: faketest.New(nil), Mode: "strict", OnStep: func(*verdict.Step) { cancel() }})
@@ -188,6 +194,7 @@ func TestCutShortBetweenSteps(t *testing.T) {
 }
 
 func TestWaitFailsAtOnceWhenTheNodeDies(t *testing.T) {
+	longtest.Slow(t)
 	start := time.Now()
 	res := runAlone(t, faketest.New(map[string]string{"GET FOO": "die"}), nodeA+"wait a within=19s\nGET foo\n----\n\"bar\"\n")
 	wantResult(t, res, verdict.Fail, "crash of a")
@@ -197,6 +204,7 @@ func TestWaitFailsAtOnceWhenTheNodeDies(t *testing.T) {
 }
 
 func TestPuppet(t *testing.T) {
+	longtest.Slow(t)
 	steps := `node a
 ----
 ok

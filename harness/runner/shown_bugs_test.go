@@ -1,3 +1,5 @@
+//go:build slow
+
 package runner
 
 import (
@@ -5,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -16,7 +17,6 @@ func (relabeled) Identity() oracle.Identity { return oracle.RecordedRelease() }
 
 // A build that calls itself Redis 8.6.3 gets the cells of that release's bugs, unless it shows them.
 func TestUnrecordedBuildIsAsked(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	oracletest.Release(t, "redis", "8.6")
 	const held = "* not sent: the reference has bug hsetex-field-twice"

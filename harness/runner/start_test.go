@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -47,6 +48,7 @@ func wrapping(wrap func(oracle.Node) oracle.Node) *starter {
 
 // A server that does not start, at first or from a saved nodes.conf, has crashed, unless it was never launched because no port was free.
 func TestStartFails(t *testing.T) {
+	longtest.Slow(t)
 	launched := &oracle.StartError{Node: "a", Stage: "start", Cause: errors.New("no"), Addr: netip.MustParseAddrPort("127.0.0.1:16400")}
 	noPort := &oracle.StartError{Node: "a", Stage: "reserve ports", Cause: errors.New("no free pair")}
 	for cause, want := range map[error]verdict.Verdict{launched: verdict.Fail, noPort: verdict.Unknown} {
@@ -61,6 +63,7 @@ func TestStartFails(t *testing.T) {
 
 // A restart from a saved nodes.conf that times out gets a second attempt, because the machine may be busy.
 func TestSlowRestartIsRetried(t *testing.T) {
+	longtest.Slow(t)
 	starts := 0
 	timeout := &oracle.StartError{Node: "a", Stage: "wait for readiness", Cause: context.DeadlineExceeded}
 	d := failing(nil, timeout, func(oracle.NodeSpec) bool {
@@ -85,6 +88,7 @@ func (n stuckNode) Restart(ctx context.Context) error {
 
 // A case that times out during a restart does not blame the server.
 func TestRestartTakesTooLong(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	c := parseCase(t, nodeA+"restart a\n----\nok\n")
 	c.Header.Deadline = time.Second
@@ -100,6 +104,7 @@ func (reportingNode) NextReport() *crash.Report {
 }
 
 func TestSurvivedReportFailsTheCase(t *testing.T) {
+	longtest.Slow(t)
 	res := runAlone(t, wrapping(func(n oracle.Node) oracle.Node { return reportingNode{n} }), nodeA)
 	const key = "panic attempt to add with overflow at src/bus.rs:2"
 	if res.Verdict != verdict.Fail || !strings.Contains(res.Cause, "kept running: "+key) || res.Steps[0].Target.Fault.Report != key {
@@ -108,6 +113,7 @@ func TestSurvivedReportFailsTheCase(t *testing.T) {
 }
 
 func TestTLSIsNotEnabledInABuildWithoutIt(t *testing.T) {
+	longtest.Slow(t)
 	const steps = nodeA + "a CONFIG SET tls-cluster yes\n----\n-ERR no certificate\n"
 	for log, want := range map[string]verdict.Verdict{
 		"Failed finding TLS support.": verdict.Skip, "Failed to configure TLS.": verdict.Fail,

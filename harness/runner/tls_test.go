@@ -1,3 +1,5 @@
+//go:build slow
+
 package runner_test
 
 import (
@@ -8,7 +10,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
@@ -18,7 +19,6 @@ import (
 
 // The case knows nothing of TLS. Its client, its puppet and the relays between its nodes all speak it, and the evidence has the plain text.
 func TestCaseOverTLS(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	if why := feature.ProbeTLS(t.Context(), redis); why != "" {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package runner_test
 
 import (
@@ -6,14 +8,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 // Each process of Redis lists subcommands in an order of its own. That says nothing against the target.
 func TestRandomOrderIsNotTheTargetsFault(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	text, _, err := runner.Record(t.Context(), "order.case", []byte("node a\n----\n\na COMMAND INFO acl\n----\n"), redis, 1)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
@@ -92,6 +93,7 @@ func TestRunnableTasks(t *testing.T) {
 
 // Go sets GOMAXPROCS to the processor limit of a container.
 func TestSizesFollowTheProcessorLimit(t *testing.T) {
+	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -53,6 +54,7 @@ var (
 )
 
 func TestRetry(t *testing.T) {
+	longtest.Slow(t)
 	for _, tc := range []struct {
 		what   string
 		lives  []map[string]string
@@ -101,6 +103,7 @@ func TestRetry(t *testing.T) {
 
 // One retry settles all cases that show the same cause. Another cause gets its own.
 func TestRetryRunsOneCaseOfACause(t *testing.T) {
+	longtest.Slow(t)
 	d := newScripted(wrong)
 	cases := append(copies(t, 20), parseCase(t, strings.Replace(setGet, "a GET foo", "a GET foo bar", 1)))
 	cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3, Cause: func(c *scenario.Case, _ *verdict.Result) string {
@@ -122,6 +125,7 @@ func TestRetryRunsOneCaseOfACause(t *testing.T) {
 
 // Where the suite is ended while a case is retried, the first result stands.
 func TestRetryInterrupted(t *testing.T) {
+	longtest.Slow(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	d := newScripted(wrong, good)
 	finished := 0
@@ -157,6 +161,7 @@ func TestRetryInterruptedWhileLate(t *testing.T) {
 
 // Once three cases show that a cause is flaky, one passing retry settles each of the others.
 func TestRetryStopsForAFlakyCause(t *testing.T) {
+	longtest.Slow(t)
 	const n = 5
 	cases, d := copies(t, n), newScripted(append(slices.Repeat([]map[string]string{wrong}, n), good)...)
 	cfg := runner.Config{Target: d, Mode: "strict", Again: &suite.Retry{Plays: 3, Cause: func(*scenario.Case, *verdict.Result) string { return "one" }}}

@@ -7,6 +7,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -32,6 +33,7 @@ a GET foo
 `
 
 func TestRunAllStopsWithItsContext(t *testing.T) {
+	longtest.Slow(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	results := runner.RunAll(ctx, copies(t, 3), runner.Config{Target: faketest.New(nil), Mode: "strict"}, 1, runner.Events{
 		Finished: func(*scenario.Case, *verdict.Result) { cancel() },
@@ -43,6 +45,7 @@ func TestRunAllStopsWithItsContext(t *testing.T) {
 
 // A case that the end of the suite cut short has no result: it says nothing of a server.
 func TestRunAllDropsWhatWasCutShort(t *testing.T) {
+	longtest.Slow(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	long := parseCase(t, "node a\n----\nok\n\na PING\n----\n+PONG\n\nhold a for=15s\nPING\n----\n+PONG\n")
 	cfg := runner.Config{Target: faketest.New(nil), Mode: "strict", OnStep: func(s *verdict.Step) {

@@ -8,11 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
 // A log with one byte changed is refused, or has all commands before that byte, in their order.
 func TestEveryChangedByte(t *testing.T) {
+	longtest.Slow(t)
 	parts := []string{"SET a 1", "MULTI", "SET b 2", "DEL a", "EXEC", "SET c 3", "SET d 4"}
 	done := []string{"SET a 1", "", "", "", "SET b 2\nDEL a", "SET c 3", "SET d 4"} // by the end of each part
 	whole := commands(parts...)

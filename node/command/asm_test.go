@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/node/asm"
 	"github.com/slotdiff/slotdiff/node/store"
 	"github.com/slotdiff/slotdiff/slot"
@@ -166,6 +167,7 @@ func TestMigrationIgnoresClockStep(t *testing.T) {
 
 // The destination gets every write to its slots, however large it is and whatever its command is called.
 func TestUnusualWritesAreMigrated(t *testing.T) {
+	longtest.Slow(t)
 	for name, argv := range map[string][]string{
 		"many arguments":  append([]string{"RPUSH", "b"}, slices.Repeat([]string{"x"}, 1<<20)...),
 		"renamed command": {"PUT", "b", "v"},

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/node/command/config"
 	"github.com/slotdiff/slotdiff/node/command/table"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -100,6 +101,7 @@ func damagedRestore(r *rand.Rand, e *Engine, key string) []string {
 
 // No command crashes the node or breaks its statistics, whether it comes from a client, a script, a master or an append-only file.
 func TestExtremeArguments(t *testing.T) {
+	longtest.Slow(t)
 	var names []string
 	for _, s := range Supported() {
 		names = append(names, s.Name)

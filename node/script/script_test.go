@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -239,6 +240,7 @@ func TestEndlessScripts(t *testing.T) {
 
 // TestExhaustion: what would fill the memory or the Go stack is an error, and garbage does not count.
 func TestExhaustion(t *testing.T) {
+	longtest.Slow(t)
 	const noMemory = "not enough memory"
 	for script, want := range map[string]string{
 		"local s = 'x' while true do s = s .. s end":                       noMemory,

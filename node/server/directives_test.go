@@ -1,3 +1,5 @@
+//go:build slow
+
 package server
 
 import (
@@ -15,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/command/config"
 )
@@ -147,7 +148,6 @@ func TestParseCPUs(t *testing.T) {
 
 // The process sets its title and CPU affinity, and keeps its environment.
 func TestProcess(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	dir := dirWith(t, "redis.conf", "# mine\n")
 	exe, conf, port := buildNode(t, dir), filepath.Join(dir, "redis.conf"), itoa(freePort(t))

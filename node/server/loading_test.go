@@ -1,14 +1,13 @@
+//go:build slow
+
 package server
 
 import (
 	"testing"
-
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // A node that loads its files answers clients, and a shutdown meanwhile does not save half of the keys over all of them.
 func TestLoading(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	for _, appendOnly := range []string{"no", "yes"} {
 		dir := t.TempDir()

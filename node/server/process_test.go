@@ -1,3 +1,5 @@
+//go:build slow
+
 package server
 
 import (
@@ -10,7 +12,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -40,7 +41,6 @@ func TestUnixSocketAndPIDFile(t *testing.T) {
 
 // daemonize gives the shell back at once, and the node runs on.
 func TestDaemonize(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	exe, port := buildNode(t, dir), freePort(t)

@@ -5,10 +5,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // A list behaves like a plain slice and knows its size, wherever it keeps its items.
 func TestListEdits(t *testing.T) {
+	longtest.Slow(t)
 	t.Run("slice", func(t *testing.T) { editList(t, false, 0, 1, 2, 3) })
 	t.Run("small items", func(t *testing.T) { editList(t, true, 0, 1, 2, 3) })
 	t.Run("medium items", func(t *testing.T) { editList(t, true, 0, 30, 100, 1000) })

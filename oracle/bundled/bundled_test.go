@@ -1,3 +1,5 @@
+//go:build slow
+
 package bundled_test
 
 import (
@@ -9,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
@@ -35,7 +36,6 @@ func TestMain(m *testing.M) {
 
 // The program built of cmd/slotnode.
 func TestBuilt(t *testing.T) {
-	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	d := oracletest.Bundled(t)
 	if id := d.Identity(); id.Product != bundled.Product || id.How != oracle.Bundled || id.Digest == "" {
@@ -56,7 +56,6 @@ func TestBuilt(t *testing.T) {
 
 // Nodes that share a process end independently: by a crash, by a kill, or by themselves.
 func TestShared(t *testing.T) {
-	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	d := oracletest.Bundled(t)
 	nodes := map[string]oracle.Node{}
@@ -145,7 +144,6 @@ func TestShared(t *testing.T) {
 
 // A node's clock can run faster than real time, and keeps its rate over a restart.
 func TestPaced(t *testing.T) {
-	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	d := oracletest.Bundled(t)
 	if p, ok := d.(oracle.Paced); !ok || !p.Paced() {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package bundled_test
 
 import (
@@ -9,7 +11,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -54,7 +55,6 @@ func saved(t *testing.T, n oracle.Node) []byte {
 
 // The node writes what Redis writes, and each starts from what the other wrote.
 func TestNodesConfBothWays(t *testing.T) {
-	longtest.Slow(t)
 	real, ours := oracletest.Redis(t), oracletest.Bundled(t)
 	start := func(d oracle.Driver, name string, conf []byte) []byte {
 		return saved(t, oracletest.Start(t, d, oracle.NodeSpec{
@@ -114,7 +114,6 @@ func content(t *testing.T, c *redis.Client) map[string]string {
 
 // Each loads the append-only file that the other left when it was killed.
 func TestAppendOnlyFileBothWays(t *testing.T) {
-	longtest.Slow(t)
 	real, ours := oracletest.Redis(t), oracletest.Bundled(t)
 	conf := []byte("1111111111111111111111111111111111111111 :0@0,,tls-port=0,shard-id=2222222222222222222222222222222222222222 myself,master - 0 0 7 connected 0-16383\nvars currentEpoch 7 lastVoteEpoch 0\n")
 	spec := func(name string, files map[string][]byte) oracle.NodeSpec {

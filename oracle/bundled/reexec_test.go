@@ -1,3 +1,5 @@
+//go:build slow
+
 package bundled_test
 
 import (
@@ -6,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -15,7 +16,6 @@ import (
 // The running executable started again as a node. It needs a process in which Main
 // was called from the start, so the test runs itself as one.
 func TestReexec(t *testing.T) {
-	longtest.Slow(t)
 	if os.Getenv(realEnv) == "" {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestReexec$", "-test.v")
 		cmd.Env = append(os.Environ(), realEnv+"="+oracletest.Bundled(t).Identity().Argv[0], "TMPDIR="+t.TempDir())

@@ -1,3 +1,5 @@
+//go:build slow
+
 package choose_test
 
 import (
@@ -5,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
@@ -22,7 +23,6 @@ func spec(t *testing.T, s string) oracle.Spec {
 }
 
 func TestAutoOnABareMachine(t *testing.T) {
-	longtest.Slow(t)
 	setuptest.BareMachine(t)
 	c, err := choose.Open(t.Context(), oracle.Spec{Kind: oracle.SpecAuto}, nil)
 	if err != nil {
@@ -62,7 +62,6 @@ func TestAutoOnABareMachine(t *testing.T) {
 }
 
 func TestNamed(t *testing.T) {
-	longtest.Slow(t)
 	oracletest.Release(t, "redis", "8.6")
 	bin := oracletest.Binary(t)
 	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "dead.sock"))

@@ -1,3 +1,5 @@
+//go:build slow
+
 package container_test
 
 import (
@@ -15,7 +17,6 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/container"
@@ -120,7 +121,6 @@ func do(t *testing.T, n oracle.Node, args ...any) (any, error) {
 }
 
 func TestNodeLife(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -212,7 +212,6 @@ func testNodeLife(t *testing.T, d *container.Driver, shared bool) {
 
 // A container is used again, and the next node sees nothing of the one before.
 func TestReuse(t *testing.T) {
-	longtest.Slow(t)
 	d := open(t)
 	first, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a", Directives: [][2]string{{"maxmemory-policy", "allkeys-lru"}}, Files: map[string][]byte{"note": []byte("x")}})
 	if err != nil {
@@ -269,7 +268,6 @@ func TestReuse(t *testing.T) {
 
 // Nodes that cannot become idle are removed with their containers.
 func TestStubborn(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -302,7 +300,6 @@ func TestStubborn(t *testing.T) {
 }
 
 func TestBadDirective(t *testing.T) {
-	longtest.Slow(t)
 	d := open(t)
 	_, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a", Directives: [][2]string{{"maxmemory", "much"}}})
 	var e *oracle.StartError
@@ -312,7 +309,6 @@ func TestBadDirective(t *testing.T) {
 }
 
 func TestTwentyCyclesOfSix(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -355,7 +351,6 @@ func TestTwentyCyclesOfSix(t *testing.T) {
 
 // Neither an interrupted start nor closing the driver during one leaves anything behind.
 func TestInterrupted(t *testing.T) {
-	longtest.Slow(t)
 	d := open(t)
 	for delay := range 8 {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -391,7 +386,6 @@ func TestInterrupted(t *testing.T) {
 }
 
 func TestSweepAfterSIGKILL(t *testing.T) {
-	longtest.Slow(t)
 	begin(t)
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), toolEnv+"=1")
@@ -450,7 +444,6 @@ func TestSweepAfterSIGKILL(t *testing.T) {
 }
 
 func TestNoEngine(t *testing.T) {
-	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	for host, want := range map[string]string{
 		"unix://" + filepath.Join(t.TempDir(), "dead.sock"): "no engine answers",
@@ -467,7 +460,6 @@ func TestNoEngine(t *testing.T) {
 }
 
 func TestNoImage(t *testing.T) {
-	longtest.Slow(t)
 	begin(t)
 	for _, image := range []string{"localhost/slotdiff-absent:1", "localhost/absent:1"} {
 		_, err := container.Open(t.Context(), container.Options{Image: image})
@@ -478,7 +470,6 @@ func TestNoImage(t *testing.T) {
 }
 
 func TestWrongVersion(t *testing.T) {
-	longtest.Slow(t)
 	begin(t)
 	_, err := container.Open(t.Context(), container.Options{Version: "7.0"})
 	if err == nil || !strings.Contains(err.Error(), "want 7.0") {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package container_test
 
 import (
@@ -16,7 +18,6 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
@@ -90,7 +91,6 @@ func checkLife(t *testing.T, d oracle.Driver) oracle.Node {
 }
 
 func TestCustomServer(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -106,7 +106,6 @@ func TestCustomServer(t *testing.T) {
 }
 
 func TestCustomServerWithConf(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -131,7 +130,6 @@ func TestCustomServerWithConf(t *testing.T) {
 
 // The container of a cmd: that calls docker run is treated as the server, and none is left.
 func TestDockerRun(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package container_test
 
 import (
@@ -5,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/container"
@@ -14,7 +15,6 @@ import (
 
 // Shared nodes run in one container, and are still killed and restarted one by one.
 func TestSharedNodes(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package container_test
 
 import (
@@ -9,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
@@ -18,7 +19,6 @@ import (
 
 // Redis 8.6.3 cannot rewrite a vector set as commands, and only its child process crashes.
 func TestCrashOfAChildIsReported(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}
@@ -41,7 +41,6 @@ func TestCrashOfAChildIsReported(t *testing.T) {
 
 // Like a call of a wild pointer, a signal from outside does not come again when its handler returns.
 func TestFirstProcessDoesNotOutliveItsCrash(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}

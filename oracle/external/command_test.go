@@ -1,3 +1,5 @@
+//go:build slow
+
 package external_test
 
 import (
@@ -12,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
@@ -169,7 +170,6 @@ func TestFailedStartNamesItsCause(t *testing.T) {
 }
 
 func TestServerThatNeverGetsReady(t *testing.T) {
-	longtest.Slow(t)
 	project(t, nil)
 	_, err := process.Open(t.Context(), process.Options{
 		Binary: process.Binary{Argv: []string{"sh", "-c", "exec sleep 60"}}, How: oracle.Command, StartTimeout: 50 * time.Millisecond,

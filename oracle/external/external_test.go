@@ -1,3 +1,5 @@
+//go:build slow
+
 package external_test
 
 import (
@@ -10,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
@@ -31,7 +32,6 @@ func do(t *testing.T, a netip.AddrPort, args ...any) any {
 }
 
 func TestAddresses(t *testing.T) {
-	longtest.Slow(t)
 	real := oracletest.Redis(t)
 	a := oracletest.Start(t, real, oracle.NodeSpec{Name: "a"})
 	b := oracletest.Start(t, real, oracle.NodeSpec{Name: "b"})
@@ -156,7 +156,6 @@ func TestAddressOfASmallServer(t *testing.T) {
 }
 
 func TestAddressesRefused(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	real := oracletest.Redis(t)
 	n := oracletest.Start(t, real, oracle.NodeSpec{Name: "a"})
@@ -196,7 +195,6 @@ func TestAddressesRefused(t *testing.T) {
 }
 
 func TestCommand(t *testing.T) {
-	longtest.Slow(t)
 	bin := oracletest.Binary(t)
 	// A relative path, options of its own, a wrapper that is not replaced by the
 	// server, and one that logs nothing.

@@ -1,3 +1,5 @@
+//go:build slow
+
 package external_test
 
 import (
@@ -5,14 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 func TestPool(t *testing.T) {
-	longtest.Slow(t)
 	pool := external.NewPool(oracletest.Redis(t))
 	t.Cleanup(func() { pool.Close() })
 	start := func(directives ...[2]string) oracle.Node {

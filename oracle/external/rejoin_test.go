@@ -1,3 +1,5 @@
+//go:build slow
+
 package external_test
 
 import (
@@ -7,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/external"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -15,7 +16,6 @@ import (
 
 // A reused server serves its slots as soon as a new one would, and gets its node timeout back. If the cluster relapses, it is not sped up.
 func TestRejoin(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	real := oracletest.Redis(t)
 	var addrs []netip.AddrPort

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -60,6 +61,7 @@ func TestUnavailable(t *testing.T) {
 
 // The next patch release, on the mirror or on the PATH, is not taken for the pinned one. The test is skipped, even if servers are required.
 func TestDebianMovesOn(t *testing.T) {
+	longtest.Slow(t)
 	setuptest.WriteProgram(t, filepath.Join(DebianMovedOn(t), "valkey-server"), "#!/bin/sh\necho Valkey server v=9.1.99\n")
 	t.Setenv(RequireEnv, "1")
 	for name, need := range map[string]func(testing.TB){

@@ -1,16 +1,13 @@
-//go:build !portable
+//go:build !portable && slow
 
 package process_test
 
 import (
 	"fmt"
 	"testing"
-
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 func TestNodesEndWithAKilledTool(t *testing.T) {
-	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	cmd, pids := startTool(t)
 	if err := cmd.Process.Kill(); err != nil {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package process_test
 
 import (
@@ -13,7 +15,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/probe"
@@ -89,7 +90,6 @@ func startTool(t *testing.T) (*exec.Cmd, []int) {
 }
 
 func TestToolIsInterrupted(t *testing.T) {
-	longtest.Slow(t)
 	noLeftovers(t)
 	cmd, pids := startTool(t)
 	// As a terminal does it: the whole group of the tool.
@@ -108,7 +108,6 @@ func TestToolIsInterrupted(t *testing.T) {
 }
 
 func TestToolIsKilled(t *testing.T) {
-	longtest.Slow(t)
 	noLeftovers(t)
 	cmd, pids := startTool(t)
 	if err := cmd.Process.Kill(); err != nil {

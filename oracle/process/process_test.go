@@ -1,3 +1,5 @@
+//go:build slow
+
 package process_test
 
 import (
@@ -13,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/internal/proc"
@@ -79,7 +80,6 @@ func await(t *testing.T, what string, cond func() bool) {
 }
 
 func TestNodeLife(t *testing.T) {
-	longtest.Slow(t)
 	noLeftovers(t)
 	d := open(t, process.Options{Binary: oracletest.Binary(t), Product: "redis", Version: "8.6"})
 	id := d.Identity()
@@ -193,7 +193,6 @@ func TestNodeLife(t *testing.T) {
 
 // A pair of ports that the caller holds outlives the node: the next one gets it.
 func TestPortOfTheCaller(t *testing.T) {
-	longtest.Slow(t)
 	d := oracletest.Redis(t)
 	port, err := oracle.AcquirePort()
 	if err != nil {
@@ -230,7 +229,6 @@ func TestPortOfTheCaller(t *testing.T) {
 }
 
 func TestCrashAndExit(t *testing.T) {
-	longtest.Slow(t)
 	noLeftovers(t)
 	d := open(t, process.Options{Binary: oracletest.Binary(t)})
 	n := oracletest.Start(t, d, oracle.NodeSpec{})
@@ -254,7 +252,6 @@ func TestCrashAndExit(t *testing.T) {
 }
 
 func TestBadDirective(t *testing.T) {
-	longtest.Slow(t)
 	noLeftovers(t)
 	d := open(t, process.Options{Binary: oracletest.Binary(t)})
 	_, err := d.Start(t.Context(), oracle.NodeSpec{Name: "a", Directives: [][2]string{{"maxmemory", "much"}}})
@@ -278,7 +275,6 @@ func script(t *testing.T, text string) []string {
 }
 
 func TestBadBinaries(t *testing.T) {
-	longtest.Slow(t)
 	noLeftovers(t)
 	for _, c := range []struct {
 		name string
@@ -307,7 +303,6 @@ func TestBadBinaries(t *testing.T) {
 }
 
 func TestStartIsCancelled(t *testing.T) {
-	longtest.Slow(t)
 	noLeftovers(t)
 	// Hangs as a node only, so that the driver opens.
 	bin := oracletest.Binary(t)
@@ -335,7 +330,6 @@ func TestStartIsCancelled(t *testing.T) {
 
 // Another server takes the port between its reservation and the bind. The driver must notice, and take another.
 func TestPortClash(t *testing.T) {
-	longtest.Slow(t)
 	bin := oracletest.Binary(t)
 	noLeftovers(t)
 	server := strings.Join(bin.Argv, " ")
@@ -385,7 +379,6 @@ exec %[2]s "$1"
 }
 
 func TestOtherServers(t *testing.T) {
-	longtest.Slow(t)
 	for _, v := range [][2]string{{"redis", "7.0"}, {"redis", "8.0"}, {"valkey", "9"}} {
 		t.Run(v[0]+v[1], func(t *testing.T) {
 			if testing.Short() {

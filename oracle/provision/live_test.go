@@ -1,3 +1,5 @@
+//go:build slow
+
 package provision_test
 
 import (
@@ -8,7 +10,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/oracle/process"
@@ -18,7 +19,6 @@ import (
 // Provisioning from nothing, by several at once; then again from a damaged cache;
 // then without a network.
 func TestDebian(t *testing.T) {
-	longtest.Slow(t)
 	if testing.Short() {
 		t.Skip("downloads a server twice")
 	}

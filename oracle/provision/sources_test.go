@@ -99,6 +99,7 @@ func pinArchive(t *testing.T, archive []byte) {
 
 // Without apt and without a mirror, the release archive is checked, built once, and built again if the result is damaged.
 func TestReleaseArchive(t *testing.T) {
+	longtest.Slow(t)
 	buildMachine(t)
 	archive := stubRelease(t)
 	url, requests := serve(t, fstest.MapFS{"redis.tar.gz": {Data: archive}})
@@ -185,6 +186,7 @@ func lists(suites map[string][]byte) fstest.MapFS {
 
 // A release counts as not shipped only if the mirror works. That is remembered for a while.
 func TestNotShipped(t *testing.T) {
+	longtest.Slow(t)
 	setuptest.BareMachine(t)
 	snapshot, snapshotRequests := serve(t, nil)
 	t.Setenv(snapshotVariable, snapshot)
@@ -214,6 +216,7 @@ func TestNotShipped(t *testing.T) {
 
 // A machine without apt gets a working Redis from the mirror that the user names, or from the snapshot archive once that has dropped it.
 func TestNamedMirrorWithoutApt(t *testing.T) {
+	longtest.Slow(t)
 	host, err := Debian(t.Context(), Baseline, nil)
 	if err != nil {
 		if os.Getenv("SLOTDIFF_REQUIRE_ORACLE") == "1" && !errors.Is(err, ErrNotShipped) { // as oracletest, which imports this package

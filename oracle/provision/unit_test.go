@@ -254,6 +254,7 @@ func fakeTool(t *testing.T, name, text string) string {
 }
 
 func TestOnPath(t *testing.T) {
+	longtest.Slow(t)
 	path := fakeTool(t, "redis-server", "echo 'Redis server v=8.6.1 sha=0:0 malloc=libc bits=64 build=1'\n")
 	if _, err := OnPath(t.Context(), Baseline); err == nil {
 		t.Error("another patch release is taken for the recorded one")
@@ -302,6 +303,7 @@ func TestNoApt(t *testing.T) {
 }
 
 func TestAptFails(t *testing.T) {
+	longtest.Slow(t)
 	bin := setuptest.BareMachine(t, "apt-config", "dpkg")
 	if _, err := findMirror("/etc/apt"); err != nil {
 		t.Skip(err)

@@ -224,6 +224,7 @@ func TestNodeNames(t *testing.T) {
 
 // A run that ends while another one starts is not a dead run.
 func TestCloseDuringSweep(t *testing.T) {
+	longtest.Slow(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	var runs sync.WaitGroup
 	for range 4 {

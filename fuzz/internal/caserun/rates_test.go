@@ -1,3 +1,5 @@
+//go:build slow
+
 package caserun
 
 import (
@@ -6,13 +8,11 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 )
 
 func TestErrorRatesOfMutants(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	c := casetest.Parse(t, "x.case", "node a\n----\nok\n\na SET k v\n----\n+OK\n")
 	ratetest.CheckOnServers(t, "SET k v", func(ctx context.Context, t *testing.T, s ratetest.Sides) bool {

@@ -82,6 +82,7 @@ func TestGrowthIsNoticed(t *testing.T) {
 
 // An interrupted check does not wait for the node that the interruption has ended.
 func TestInterrupt(t *testing.T) {
+	longtest.Slow(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	dials := 0

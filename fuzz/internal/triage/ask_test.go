@@ -1,3 +1,5 @@
+//go:build slow
+
 package triage_test
 
 import (
@@ -7,7 +9,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
@@ -62,7 +63,6 @@ func TestReferenceIsWatched(t *testing.T) {
 // A hang that both sides have now and then may have spared the reference in the engine's few runs.
 func TestReferenceIsAskedAgainAboutAHang(t *testing.T) {
 	t.Parallel()
-	longtest.Slow(t)
 	hang := map[string]string{"PING": "hang"}
 	c := triage.Candidate{Case: steps("node a", "a PING"), Kind: triage.TargetHang, Note: "no answer", Asked: &triage.Answer{}}
 	c.Case.Header.TargetOnly = true
@@ -75,7 +75,6 @@ func TestReferenceIsAskedAgainAboutAHang(t *testing.T) {
 // excuses only a memory error.
 func TestCorruptionOfBothBuilds(t *testing.T) {
 	t.Parallel()
-	longtest.Slow(t)
 	for sides, want := range map[[2]string]outcome.Outcome{
 		{"hang", "segv"}: outcome.InheritedUnsafe, {"segv", "die"}: outcome.InheritedUnsafe, {"die", "segv"}: outcome.InheritedUnsafe,
 		{"hang", "die"}: outcome.Different,
@@ -95,7 +94,6 @@ func TestCorruptionOfBothBuilds(t *testing.T) {
 // Only the reduction can separate a new crash from a step that corrupts the reference. Without it, the crash is neither blamed nor excused.
 func TestNewCrashBesideOldCorruption(t *testing.T) {
 	t.Parallel()
-	longtest.Slow(t)
 	for reduces, want := range map[bool]outcome.Outcome{true: outcome.Different, false: outcome.Unconfirmed} {
 		t.Run(fmt.Sprint("reduces=", reduces), func(t *testing.T) {
 			t.Parallel()
@@ -115,7 +113,6 @@ func TestNewCrashBesideOldCorruption(t *testing.T) {
 // A crash under another name is reduced once. Each later hit costs one round of reruns on each side, and is not saved again.
 func TestRenamedCrashIsReducedOnce(t *testing.T) {
 	t.Parallel()
-	longtest.Slow(t)
 	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"GET FOO": "segv"}, func(o *triage.Options) { o.OnlyNew = true })
 	for i, before := range []string{"a PING", "a CLUSTER RESET", "a CLUSTER BUMPEPOCH"} {
 		c, runs := triage.Candidate{Case: steps("node a", before, "a GET foo"), Kind: triage.TargetCrash, Note: "gone"}, tri.Runs()

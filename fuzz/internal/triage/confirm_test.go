@@ -1,3 +1,5 @@
+//go:build slow
+
 package triage_test
 
 import (
@@ -12,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -38,7 +39,6 @@ func seenOnce(t *testing.T, oracleAnswers, targetAnswers map[string]string) tria
 
 // The side that changes its answer decides: the reference's variation is noise, and the target's is never a pass.
 func TestWhichSideChanged(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	if g := add(t, newTriage(t, nil, nil, nil), seenOnce(t, moved, nil)); g.Verdict() != verdict.Known || g.Noise == 0 {
 		t.Errorf("the oracle has changed: %+v", g)
@@ -142,7 +142,6 @@ func TestExcuseCoversOneAnswer(t *testing.T) {
 
 // A difference that moves from step to step is not reproduced by its other occurrences.
 func TestHitAtAnotherStep(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	c, err := runner.Validate(steps("node a", "a GET bar", "a GET foo"))
 	if err != nil {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package triage_test
 
 import (
@@ -15,7 +17,6 @@ import (
 
 // A state that the oracle leaves by itself within a moment cannot be demanded of the target. One that lasts can.
 func TestPassingState(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	reference := oracletest.Redis(t)
 	// The target takes EXISTS for STRLEN, so it never sees a key with an empty value.

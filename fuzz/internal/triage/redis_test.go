@@ -1,10 +1,11 @@
+//go:build slow
+
 package triage_test
 
 import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -13,7 +14,6 @@ import (
 // A packet crashes Redis. The crash is confirmed, reduced to that packet, named by its function and matched to the known bug, and the
 // bundled node survives it.
 func TestRealCrash(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	c := casetest.Parse(t, "x.case", "# A crash among other things.\n\n"+casetest.PacketHeader+`
 node a cluster-node-timeout=5000

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -60,6 +61,7 @@ var moved = map[string]string{"GET FOO": "-MOVED 12182 127.0.0.1:7000\r\n"}
 
 // A candidate becomes a reduced case with the oracle's answers, a directory and a replay command. A replay gives the same digest.
 func TestFinding(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	var reported []triage.Group
 	tri := newTriage(t, nil, moved, func(o *triage.Options) {
@@ -109,6 +111,7 @@ func TestFinding(t *testing.T) {
 
 // A finding's case can be copied into the suite: it has a complete header and runs.
 func TestPromotion(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	tri := newTriage(t, nil, moved, nil)
 	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Note: "GET"})
@@ -140,6 +143,7 @@ func TestPromotion(t *testing.T) {
 
 // A thousand hits of one bug make one group, and few of them are run.
 func TestThousandHits(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	tri := newTriage(t, nil, moved, nil)
 	for i := range 1000 {
@@ -157,6 +161,7 @@ func TestThousandHits(t *testing.T) {
 
 // Candidates without notes are grouped by their causes, not by their input.
 func TestTwoFaults(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	tri := newTriage(t, nil, map[string]string{"GET FOO": ":1\r\n", "GET BAR": ":2\r\n", "TIME": ":1\r\n"}, nil)
 	first := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo")})
@@ -169,6 +174,7 @@ func TestTwoFaults(t *testing.T) {
 
 // A failure of the oracle has its own kind, and the target must survive the same case.
 func TestOracleFaults(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	crash, corrupt := map[string]string{"GET FOO": "die"}, map[string]string{"CLUSTER NODES": "$3\r\na b\r\n"}
 	for _, tc := range []struct {
@@ -202,6 +208,7 @@ func TestOracleFaults(t *testing.T) {
 
 // A difference does not hide a later failure of the oracle, because the oracle is run alone first.
 func TestOracleFaultBehindADifference(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	tri := newTriage(t, map[string]string{"GET FOO": "die"}, map[string]string{"GET BAR": "$1\r\nx\r\n"}, nil)
 	g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET bar", "a GET foo"), Kind: triage.OracleCrash, Note: "oracle: crash"})
@@ -224,6 +231,7 @@ func TestOracleFaultBehindADifference(t *testing.T) {
 
 // A case in which the oracle differs from itself says nothing of the target: it is marked as noise.
 func TestNoise(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	five := map[string]string{"GET FOO": ":5\r\n"}
 	tri := newTriage(t, nil, five, func(o *triage.Options) {
@@ -247,6 +255,7 @@ func TestNoise(t *testing.T) {
 
 // A candidate that does not reproduce is kept unreduced and marked as unconfirmed.
 func TestUnconfirmed(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	tri := newTriage(t, nil, nil, nil)
 	c := triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.TargetHang, Note: "GET foo hangs", Late: true}
@@ -261,6 +270,7 @@ func TestUnconfirmed(t *testing.T) {
 
 // A known difference is marked, and an invalid case is an error.
 func TestKnownAndMalformed(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	tri := newTriage(t, nil, moved, func(o *triage.Options) {
 		o.Known = func(c cause.Cause, id oracle.Identity) (string, bool) {
@@ -277,6 +287,7 @@ func TestKnownAndMalformed(t *testing.T) {
 
 // Restored groups keep counting.
 func TestRestore(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	first := newTriage(t, nil, moved, nil)
 	c := triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.Divergence, Note: "GET: MOVED"}
@@ -290,6 +301,7 @@ func TestRestore(t *testing.T) {
 
 // Hits that arrive while the first is being triaged are counted once each, whatever their notes.
 func TestConcurrentHits(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	tri := newTriage(t, nil, moved, nil)
 	var wg sync.WaitGroup
@@ -331,6 +343,7 @@ func TestReproducible(t *testing.T) {
 
 // However early the time ends, the candidate is saved with what is known of it by then, and no run outlasts the end.
 func TestStop(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const shown, confirmed = 1, 1 + triage.DefaultTimes // starts of the target
 	for _, tc := range []struct {
@@ -373,6 +386,7 @@ func TestStop(t *testing.T) {
 
 // An engine's result replaces the first run, although the saved case has other line numbers.
 func TestResultOfTheEngine(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	c, err := runner.Validate(steps("node a", "a PING", "a GET foo", "a DBSIZE"))
 	if err != nil {

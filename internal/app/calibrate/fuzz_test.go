@@ -85,6 +85,7 @@ func TestEachFuzzerIsMeasuredAlone(t *testing.T) {
 
 // A slotdiff that runs in a checkout reads the cases there. An earlier release must use its own.
 func TestProgramRunsOutsideTheCheckout(t *testing.T) {
+	longtest.Slow(t)
 	t.Chdir(t.TempDir())
 	if err := errors.Join(os.Mkdir("cases", 0o755), os.WriteFile("earlier", []byte("#!/bin/sh\ntest ! -d cases || exit 3\n"), 0o755)); err != nil {
 		t.Fatal(err)

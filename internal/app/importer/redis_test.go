@@ -1,3 +1,5 @@
+//go:build slow
+
 package importer
 
 import (
@@ -17,7 +19,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/app/reported"
 	"github.com/slotdiff/slotdiff/internal/app/session"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -40,7 +41,6 @@ func recorded(t *testing.T, redis oracle.Driver, input []byte, opt Options) (not
 }
 
 func TestReportsOnRedis(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	outcomes := map[string]reported.Outcome{
@@ -70,7 +70,6 @@ func TestReportsOnRedis(t *testing.T) {
 }
 
 func TestTextInputsOnRedis(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	for name, want := range map[string]string{
@@ -139,7 +138,6 @@ func election(t *testing.T, voters ...int) []byte {
 }
 
 func TestWinnerIsPromoted(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis := oracletest.Redis(t)
 	for how, voters := range map[string][]int{"FORCE": {0, 1}, "TAKEOVER": {0}} {

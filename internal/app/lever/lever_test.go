@@ -3,6 +3,8 @@ package lever
 import (
 	"testing"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 func TestCompare(t *testing.T) {
@@ -33,6 +35,7 @@ func TestMeasure(t *testing.T) {
 }
 
 func TestProfileNodes(t *testing.T) {
+	longtest.Slow(t)
 	// Samples come with CPU time, of which a busy machine gives little. A few of them may all miss the routing code.
 	enough := func(p *Profile) bool { return p != nil && (p.Samples >= 500 || p.Samples >= 30 && p.Routing > 0) }
 	var nodes map[Variant]*Profile

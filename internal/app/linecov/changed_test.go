@@ -1,3 +1,5 @@
+//go:build slow
+
 package linecov
 
 import (
@@ -7,7 +9,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/counters"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -78,7 +79,6 @@ func listed(t *testing.T, build string) string {
 }
 
 func TestKindsOfChanges(t *testing.T) {
-	longtest.Slow(t)
 	const edit = "sed -i 's/votes < needed/votes <= needed/' "
 	for _, tc := range []struct{ name, change, want string }{
 		{"a deleted check", "sed -i 5,6d votes.c", "1 votes.c:5"},
@@ -113,7 +113,6 @@ func TestKindsOfChanges(t *testing.T) {
 }
 
 func TestLaterLinesOfGoStatements(t *testing.T) {
-	longtest.Slow(t)
 	repository(t, "toy.go", strings.ReplaceAll(toyGo, "// new", "//")+`
 func failover(votes, needed int) []bool {
 	return []bool{
@@ -129,7 +128,6 @@ func failover(votes, needed int) []bool {
 
 // Children write their own counters. One that dies halfway through a file takes nothing from those before and after it.
 func TestChildThatDiesWhileItWrites(t *testing.T) {
-	longtest.Slow(t)
 	var text, calls strings.Builder
 	for i := range 300 {
 		fmt.Fprintf(&text, "int f%d(int x) { return x > 1 ? x : %[1]d; }\n", i)

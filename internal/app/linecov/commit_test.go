@@ -1,15 +1,14 @@
+//go:build slow
+
 package linecov
 
 import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 func TestMissingFileIsNotAnUnreadableOne(t *testing.T) {
-	longtest.Slow(t)
 	t.Chdir(t.TempDir())
 	shell(t, git+"git init -q; mkdir d; echo old >d/f; git add .; git commit -qm one; echo new >d/f")
 	ctx := t.Context()
@@ -38,7 +37,6 @@ func TestMissingFileIsNotAnUnreadableOne(t *testing.T) {
 
 // CI makes a shallow clone for each build, so neither has the other's commit.
 func TestDiffBetweenShallowClones(t *testing.T) {
-	longtest.Slow(t)
 	t.Chdir(t.TempDir())
 	shell(t, git+`git init -q origin; cd origin; echo old >f; git add .; git commit -qm one; git clone -q --depth 1 "file://$PWD" ../base
 echo 'r hexpire' >new.tcl; git add .; git commit -qm two; git clone -q --depth 1 "file://$PWD" ../change; echo edited >../change/f`)

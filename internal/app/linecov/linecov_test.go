@@ -164,9 +164,6 @@ func TestChanges(t *testing.T) {
 		{"toy.rs", toyRust, "${RUSTC:-rustc} -C instrument-coverage toy.rs", "toy::answer", 4, 7},
 	} {
 		t.Run(tc.file, func(t *testing.T) {
-			if tc.text != toyC {
-				longtest.Slow(t)
-			}
 			if tc.text == toyRust {
 				useRustsLLVM(t)
 			}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package recording_test
 
 import (
@@ -9,14 +11,12 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/recording"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 func TestRecordOnRedis(t *testing.T) {
-	longtest.Slow(t)
 	const random = "node a\n----\n\na EVAL \"local t = redis.call('time') return t[1] .. t[2]\" 0\n----\n"
 	redis := oracletest.Redis(t)
 	for name, tc := range map[string]struct {

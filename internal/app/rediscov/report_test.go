@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/internal/app/linecov"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -72,6 +73,7 @@ func TestReport(t *testing.T) {
 }
 
 func TestMeasurementOfAnEarlierRelease(t *testing.T) {
+	longtest.Slow(t)
 	d := Dir(t.TempDir())
 	setuptest.Write(t, filepath.Join(string(d), countersName), "counts")
 	script := "#!/bin/sh\ntest \"$SLOTDIFF_GCOV_EXPORT\" && /bin/mkdir \"$GCOV_PREFIX\" && /bin/cp \"$0.counters\" \"$GCOV_PREFIX/cluster.gcda\"\n"

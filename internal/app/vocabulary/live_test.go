@@ -81,6 +81,7 @@ func withDefault(value string) *faketest.Driver {
 }
 
 func TestChangedDefaultGetsSheetsOfItsOwn(t *testing.T) {
+	longtest.Slow(t)
 	var own []string
 	for name, text := range sheetsOf(t, withDefault("yes"), withDefault("no")) {
 		if strings.Contains(text, "CONFIG SET fast") {
@@ -96,6 +97,7 @@ func TestChangedDefaultGetsSheetsOfItsOwn(t *testing.T) {
 }
 
 func TestContainerWithoutSubcommandsGetsTheRecordedOnes(t *testing.T) {
+	longtest.Slow(t)
 	young := faketest.New(map[string]string{"COMMAND": wire(list{list{"cluster", -2, list{}, 0, 0, 0}})})
 	young.Caps |= oracle.CapFresh
 	if sheets := sheetsOf(t, young, young); !strings.Contains(sheets["admin_cluster_forget"], "CLUSTER FORGET @p.id") || sheets["admin_acl_load"] != "" {

@@ -35,6 +35,7 @@ func added(t *testing.T, reference, target oracle.Driver, sheets ...string) (row
 }
 
 func TestCommandOfTheTargetIsHeldToItsKeys(t *testing.T) {
+	longtest.Slow(t)
 	const swap, keyless = "*6\r\n+swap\r\n:3\r\n*0\r\n:1\r\n:2\r\n:1\r\n", "*2\r\n+hi\r\n:1\r\n"
 	const hostile = "*6\r\n+a b\r\n:2\r\n*0\r\n:1\r\n:1\r\n:1\r\n*6\r\n+huge\r\n:-999999999\r\n*0\r\n:1\r\n:1\r\n:1\r\n"
 	target := faketest.New(map[string]string{"COMMAND": "*4\r\n" + swap + keyless + hostile})
@@ -79,6 +80,7 @@ func wire(v any) string {
 type list = []any
 
 func TestKeySpecificationIsRead(t *testing.T) {
+	longtest.Slow(t)
 	search := list{"type", "index", "spec", list{"index", 1}}
 	find := list{"type", "keynum", "spec", list{"keynumidx", 0, "firstkey", 1, "keystep", 1}}
 	counted := list{list{"begin_search", search, "find_keys", find}}

@@ -21,6 +21,7 @@ func Skip(t testing.TB) {
 }
 
 // Slow skips a test that is slow by nature, unless the build tag "slow" is set, -run has selected it, or the long tests are enabled.
+// A file with only slow tests has the tag as its build constraint instead, which saves compiling it.
 func Slow(t testing.TB) {
 	t.Helper()
 	if !slowTag && !Enabled() && flag.Lookup("test.run").Value.String() == "" {

@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/dataset"
 	"github.com/slotdiff/slotdiff/node/embedded"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
 func TestWhatIsCompared(t *testing.T) {
+	longtest.Slow(t)
 	conn, err := client.Dial(t.Context(), netip.MustParseAddrPort(embedded.Start(t, 1, 0).Addrs()[0]), time.Minute)
 	if err != nil {
 		t.Fatal(err)

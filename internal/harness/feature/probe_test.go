@@ -41,6 +41,7 @@ func TestValkeyShowsItsDialect(t *testing.T) {
 }
 
 func TestBareServer(t *testing.T) {
+	longtest.Slow(t)
 	s := probe(t, faketest.New(map[string]string{"DUMP SLOTDIFF:PROBE": "-CLUSTERDOWN Hash slot not served\r\n", "MULTI": "close"}))
 	if has, want := All&^s.Lacks&^s.Untried, RedisConf|SlotKeys|Dump|Scripts|Config|Data; has != want {
 		t.Errorf("it has %s, want %s", has, want)
@@ -57,6 +58,7 @@ func TestBareServer(t *testing.T) {
 
 // A baseline can accept a missing feature, and must never accept a crash.
 func TestCrashIsNoMissingFeature(t *testing.T) {
+	longtest.Slow(t)
 	if s := probe(t, faketest.New(map[string]string{"FUNCTION LIST": "die"})); s.Lacks.Has(Functions) || !s.Untried.Has(Functions) {
 		t.Errorf("it lacks functions: %s", s.Evidence[Functions])
 	}
@@ -88,6 +90,7 @@ func TestManualNamesEverything(t *testing.T) {
 func bulk(s string) string { return string(resp.AppendBulkString(nil, s)) }
 
 func TestServersOfOtherShapes(t *testing.T) {
+	longtest.Slow(t)
 	const off, id = "-ERR no cluster here\r\n", "0000000000000000000000000000000000000abc"
 	for name, tc := range map[string]struct {
 		answers map[string]string
@@ -158,6 +161,7 @@ func TestRedisShowsEveryEffect(t *testing.T) {
 
 // What the probe finds must not depend on which questions a crash has cut off.
 func TestCrashHidesNoOtherAnswer(t *testing.T) {
+	longtest.Slow(t)
 	want, got := probe(t, faketest.New(nil)), probe(t, faketest.New(map[string]string{"ROLE": "die"}))
 	if got.Lacks != want.Lacks || got.Missing != want.Missing || got.Fatal != client.NoRole {
 		t.Errorf("got %+v\nwant %+v, and ROLE fatal", got, want)
@@ -165,6 +169,7 @@ func TestCrashHidesNoOtherAnswer(t *testing.T) {
 }
 
 func TestOnlyTheContradictingCommandIsNamed(t *testing.T) {
+	longtest.Slow(t)
 	if s := probe(t, faketest.New(map[string]string{"ROLE": "+OK\r\n"})); s.Contradicting != client.NoRole {
 		t.Errorf("got %q", s.Contradicting)
 	}

@@ -86,9 +86,6 @@ func TestValkeyAgainstItsAnswers(t *testing.T) {
 		{"recorded", []string{"valkey-9.1"}, []verdict.Verdict{skip, fail, known, known, known, skip}},
 	} {
 		t.Run(tc.reference, func(t *testing.T) {
-			if tc.reference == "recorded:any" && len(tc.want) == len(names) {
-				longtest.Slow(t) // Valkey runs the last case as written, and three of its waits expire
-			}
 			t.Parallel()
 			selected := slices.DeleteFunc(slices.Clone(cases), func(c *scenario.Case) bool { return slices.Index(names, c.Name()) >= len(tc.want) })
 			results := runOn(t, tc.reference, "valkey@9.1", gate.Options{Baselines: tc.baselines}, selected)
@@ -166,6 +163,7 @@ func TestValkeyCasesAreRecorded(t *testing.T) {
 
 // A case counts as excused by a bug of the reference only if that is why it was skipped, whatever another reason says.
 func TestNotesCountBugsOfTheReference(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	cases, _, err := catalog.Select([]string{"regress/spublish_without_shard_ids", "keys/mixed_slots_when_down"}, scenario.MixesListed)
 	if err != nil {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package gate_test
 
 import (
@@ -12,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -21,7 +22,6 @@ import (
 
 // The only Redis on the machine is a copy that calls itself 8.6.9 and has another error text.
 func TestLaterRedisStandsIn(t *testing.T) {
-	longtest.Slow(t)
 	if !setuptest.InOwnProcess(t, nil) {
 		return
 	}

@@ -1,10 +1,11 @@
+//go:build slow
+
 package judge_test
 
 import (
 	"math"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
@@ -80,7 +81,6 @@ func binomial(n int, rate float64) (probabilities []float64) {
 
 // The manual states these bounds, and -v prints the rates. What is unexplored counts against each bound.
 func TestComputedErrorRates(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	sighting := twoBuilds
 	sighting.Sights = true

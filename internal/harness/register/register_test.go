@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
@@ -29,6 +30,7 @@ func send(t *testing.T, n oracle.Node, command string) {
 }
 
 func TestDriverRecordsWhatNobodyAsksAbout(t *testing.T) {
+	longtest.Slow(t)
 	r, fake := register.New(), faketest.New(map[string]string{"A": "die", "B": "segv"})
 	fake.Log = "old.c:1:3: runtime error: signed integer overflow\nnew.c:2:3: runtime error: division by zero\n"
 	ctx := register.Begin(t.Context(), register.Input{Name: "input"})

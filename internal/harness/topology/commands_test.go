@@ -1,3 +1,5 @@
+//go:build slow
+
 package topology
 
 import (
@@ -7,7 +9,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/slot"
@@ -25,7 +26,6 @@ func slots(t *testing.T, text string) slot.Set {
 // Each topology is built on top of the one before it, and every node of real Redis must then say exactly that.
 // A master loses all its slots in one transaction, or without one if the server refuses that.
 func TestCommands(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	for rule, transactions := range map[string]int{"+@all": 1, "-multi": 0, "-exec": 0} {
 		t.Run(rule, func(t *testing.T) {
@@ -91,7 +91,6 @@ func testCommands(t *testing.T, aclRule string, transactions int) {
 
 // A single node is asked for its view once before it gets its slots, and once afterwards.
 func TestSingleNodeIsReadTwice(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	n := oracletest.Start(t, oracletest.Redis(t), oracle.NodeSpec{Name: "a"})
 	conn, err := client.Dial(t.Context(), n.Addr(), 10*time.Second)

@@ -1,3 +1,5 @@
+//go:build slow
+
 package topology
 
 import (
@@ -16,7 +18,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -91,7 +92,6 @@ func recorder(t *testing.T) (netip.AddrPort, <-chan string) {
 }
 
 func TestRecipesCanBePasted(t *testing.T) {
-	longtest.Slow(t)
 	for _, recipe := range []string{"kvrocks.py", "dragonfly.py"} {
 		text := string(setuptest.Read(t, "../../../docs/hooks/"+recipe))
 		line := regexp.MustCompile(`(?ms)^slotdiff run .*?"$`).FindString(text)

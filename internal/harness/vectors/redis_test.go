@@ -1,3 +1,5 @@
+//go:build slow
+
 package vectors
 
 import (
@@ -12,7 +14,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -20,12 +21,10 @@ import (
 
 // TestReactions checks the table against Redis, with a new server for each packet.
 func TestReactions(t *testing.T) {
-	longtest.Slow(t)
 	checkReactions(t, bus.Redis, oracletest.Redis(t))
 }
 
 func TestValkeyReactions(t *testing.T) {
-	longtest.Slow(t)
 	checkReactions(t, bus.Valkey, oracletest.Server(t, "valkey", "9.1"))
 }
 

@@ -1,3 +1,5 @@
+//go:build slow
+
 package installtest
 
 import (
@@ -122,7 +124,6 @@ func goEnv(t *testing.T, bin string, proxies ...string) []string {
 
 // The installed binary runs cases without a checkout.
 func TestInstallFromProxy(t *testing.T) {
-	longtest.Slow(t)
 	packed := moduleZip(t)
 	proxy, bin, empty := t.TempDir(), t.TempDir(), t.TempDir()
 	versions := filepath.Join(proxy, filepath.FromSlash(installed.Path), "@v")

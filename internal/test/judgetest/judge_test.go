@@ -1,3 +1,5 @@
+//go:build slow
+
 package judgetest
 
 import (
@@ -33,7 +35,7 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// program returns the server. It is compiled on first use, because a quick run skips every test.
+// program returns the server. It is compiled on first use.
 var program func() string
 
 func TestMain(m *testing.M) {
@@ -54,7 +56,7 @@ type fuzzer struct {
 	faulty *faulty
 	// forWrongStart, if not nil, changes the campaign against the server that is wrong in some starts.
 	forWrongStart func(*campaign.Options)
-	// quick are the faults that a plain go test tries.
+	// quick are the faults that are tried without SLOTDIFF_LONG.
 	quick []kind
 }
 
@@ -170,7 +172,6 @@ func exitCodes(k kind) []int {
 // No campaign passes if a fault has occurred, and a crash or a hang is a finding even once. The healthy server shows that it is the fault
 // which fails them.
 func TestCalibration(t *testing.T) {
-	longtest.Slow(t)
 	for _, fz := range fuzzers {
 		for _, k := range kinds {
 			t.Run(fz.name+"/"+string(k), func(t *testing.T) {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package judgetest
 
 import (
@@ -34,7 +36,6 @@ func runCases(t *testing.T, text string, copies int, target oracle.Driver) (coun
 }
 
 func TestCalibrationOfRun(t *testing.T) {
-	longtest.Slow(t)
 	text := "node a\n----\nok\n" + strings.Repeat("\na ECHO x\n----\n\"x\"\n\na ECHO\n----\n-ERR wrong number of arguments for 'echo' command\n", 8)
 	for _, k := range kinds {
 		t.Run(string(k), func(t *testing.T) {
@@ -53,7 +54,6 @@ func TestCalibrationOfRun(t *testing.T) {
 
 // Whichever reply of the target is dropped, garbled or delayed, be it to a step or to a query of the harness, the counts show it.
 func TestNoReplyGoesUnnoticed(t *testing.T) {
-	longtest.Slow(t)
 	const text = "node a\n----\nok\n\na CLUSTER ADDSLOTSRANGE 0 16383\n----\n+OK\n\nwait a within=10s\nSET k v\n----\n+OK\n\na GET k\n----\n\"v\"\n"
 	settings := func(reply int64) *faulty { return &faulty{Trigger: "\r\nGET\r\n$1\r\nk", Reply: reply} }
 	// From GET on, a healthy run gets at least that many replies: to the step, the invariants, the snapshot and the checks at the end.

@@ -1,3 +1,5 @@
+//go:build slow
+
 package lawtest
 
 import (
@@ -20,7 +22,6 @@ func (p pair) triage() *triage.Triage {
 
 // What fuzz commands sees of two builds, its saved case shows too.
 func TestFindingsOfFuzzCommands(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	lost := build{Swaps: map[string]string{"CONFIG SET hash-max-listpack-entries": "CONFIG SET nosuch"}}
 	for name, row := range map[string]struct {
@@ -52,7 +53,6 @@ func TestFindingsOfFuzzCommands(t *testing.T) {
 
 // A crash is new only if its case shows it again. Otherwise the campaign is inconclusive.
 func TestCrashWithoutAReplay(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := open(t, build{}, build{})
 	for input, want := range map[string]outcome.Outcome{"crash:B:0": outcome.Different, "harmless": outcome.Unconfirmed} {
@@ -66,7 +66,6 @@ func TestCrashWithoutAReplay(t *testing.T) {
 
 // A step that is left out of a window is not sent, so the later ones still get their own replies.
 func TestWindowWithoutAStep(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	text := "node a\n----\nok\n\na window\n----\nok\n\na ECHO crash:AB:0\n----\n\na ECHO wrong:B:1\n----\n"
 	if r := open(t, build{}, build{}).run(t, casetest.Parse(t, "x.case", text)); !r.blames("wrong:B") || !r.Has(outcome.Inherited) {

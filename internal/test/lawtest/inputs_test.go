@@ -1,3 +1,5 @@
+//go:build slow
+
 package lawtest
 
 import (
@@ -56,7 +58,6 @@ a row GETDEL
 
 // The matrix goes on with its next row after either side has crashed. An empty baseline does not turn it off.
 func TestMatrixGoesOnAfterACrash(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	for name, swaps := range map[string][2]map[string]string{
 		"reference": {{"APPEND": crash}, {"GETDEL": "ECHO"}},
@@ -78,7 +79,6 @@ func TestMatrixGoesOnAfterACrash(t *testing.T) {
 
 // A known wrong answer is fixed only in the step that the table of bugs names, whatever the reference calls itself.
 func TestOnlyTheNamedFixIsFixed(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	fix := map[string]string{"LSET l 9223372036854775807": "LSET l 9"} // of lset-index-wraps
 	for name, row := range map[string]struct {
@@ -106,7 +106,6 @@ func TestOnlyTheNamedFixIsFixed(t *testing.T) {
 
 // Waits for an answer that neither build gives do not run out, and the case goes on.
 func TestWaitForAnotherServersAnswer(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	text := "recorded: redis 8.6.3\ndeadline: 15m\n\nnode a\n----\nok\n"
 	for _, limit := range []string{"6s", "10m"} {
@@ -121,7 +120,6 @@ func TestWaitForAnotherServersAnswer(t *testing.T) {
 
 // A run without names does not drop a case because its recording is silent for long at some step.
 func TestSlowStepDropsNoCase(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	const text = "deadline: 2m\n\nnode a\n----\nok\n\na/c send PING\n----\nok\n\na/c recv within=40s\n----\nnothing\n"
 	out := open(t, build{}, build{}).Run(t.Context(), []*scenario.Case{casetest.Parse(t, "x.case", text)}, gate.Run{Seed: 1, SkipSlow: true})
@@ -171,7 +169,6 @@ ok
 
 // If no connection comes, that is the build's answer.
 func TestNoConnectionComes(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	idle := build{Label: development, Swaps: map[string]string{"CLUSTER REPLICATE": "CLIENT SETNAME"}}
 	for name, row := range map[string]struct {
@@ -221,7 +218,6 @@ p recv PONG within=5s link=out show=extensions
 
 // Packets of a type and with an extension that slotdiff does not know are answers like any other.
 func TestUnknownPackets(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	newer := build{Label: development, NewPackets: true}
 	c := casetest.Parse(t, "x.case", ping+"----\n")
@@ -235,7 +231,6 @@ func TestUnknownPackets(t *testing.T) {
 
 // A regression that shows in most runs, but not in all, is no rare difference.
 func TestIntermittentRegression(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	if r := open(t, build{}, build{}).run(t, draw(t, rand.New(rand.NewPCG(1, 1)), "often:B")); !r.blames("often:B") {
 		t.Errorf("it is hidden: %s", r)
@@ -244,7 +239,6 @@ func TestIntermittentRegression(t *testing.T) {
 
 // A difference whose retries the time limit cuts off is not shown as new.
 func TestMaxTimeBlamesNothingUnconfirmed(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	c := draw(t, rand.New(rand.NewPCG(1, 1)), "stall:AB")
 	out := open(t, build{}, build{}).Run(t.Context(), []*scenario.Case{c}, gate.Run{Seed: 1, MaxTime: 4 * time.Second})
@@ -255,7 +249,6 @@ func TestMaxTimeBlamesNothingUnconfirmed(t *testing.T) {
 
 // Against a recording no reference was slow, so a reply that never comes is not late.
 func TestLostReplyIsNotLate(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	c := draw(t, rand.New(rand.NewPCG(1, 1)), "drop:B")
 	r := openWith(t, gate.Options{}, gate.Recorded, build{}.spec(t, "B")).run(t, c)
@@ -266,7 +259,6 @@ func TestLostReplyIsNotLate(t *testing.T) {
 
 // A node that the other build replaces keeps the same files on both sides.
 func TestOtherBuildTakesOverAlike(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	steps := []string{"node a", "node b make=oracle", "a DEBUG POPULATE 1", "a SAVE", "restart a make=other", "a DBSIZE", ""}
 	r := open(t, build{}, build{}).run(t, casetest.Parse(t, "x.case", strings.Join(steps, "\n----\n\n")))

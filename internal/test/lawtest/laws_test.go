@@ -1,3 +1,5 @@
+//go:build slow
+
 package lawtest
 
 import (
@@ -27,7 +29,6 @@ var shapes = map[string]build{
 
 // A build against itself exits with 0, and nothing is new or fixed. That green is earned: a regression in the same shape is red.
 func TestIdentity(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	for name, b := range shapes {
 		eachSeed(t, name, func(t *testing.T, random *rand.Rand) {
@@ -55,7 +56,6 @@ func TestIdentity(t *testing.T) {
 
 // Another version string changes no outcome, and neither does an empty baseline.
 func TestLabel(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	eachSeed(t, "seed", func(t *testing.T, random *rand.Rand) {
 		// The target has lost a patch of the reference, in a built-in case and in another. It has kept that of the last case.
@@ -117,7 +117,6 @@ func TestSwap(t *testing.T) {
 		back.run(t, c).want(t, outcome.ExitDifferent)
 	})
 	t.Run("what only one side has", func(t *testing.T) {
-		longtest.Slow(t)
 		t.Parallel()
 		poor := build{Lacks: []string{"LOLWUT", "CLUSTER KEYSLOT", "DEBUG"}, Refuses: "cluster-link-sendbuf-limit"}
 		forth, back := open(t, build{}, poor), open(t, poor, build{})
@@ -144,7 +143,6 @@ func TestSwap(t *testing.T) {
 
 // A step that crashes, varies, or is inherited or accepted hides no later fault that does not depend on it.
 func TestIndependence(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	// The long tests cross each earlier step with every later fault, and the others with those that are listed.
 	for earlier, listed := range map[string][]string{

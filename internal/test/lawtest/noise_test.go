@@ -1,3 +1,5 @@
+//go:build slow
+
 package lawtest
 
 import (
@@ -5,14 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
 // A learned mask covers one field. A change in the next one is shown without the noise, so a baseline can accept it.
 func TestLearnedMask(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p, random := open(t, build{}, build{}), rand.New(rand.NewPCG(1, 1))
 	if r := p.run(t, draw(t, random, "noisy:none")); r.exit() != outcome.ExitOK || r.Steps[outcome.Varies] != 1 {
@@ -54,7 +54,6 @@ role:master
 
 // What a step filters out of a reply is compared too, apart from the fields that vary or name the build.
 func TestFilteredFields(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	renamed := build{Rewrites: map[string]string{"uptime_in_seconds:": "seconds_up:"}}
 	for name, row := range map[string]struct {

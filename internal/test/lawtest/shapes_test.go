@@ -1,3 +1,5 @@
+//go:build slow
+
 package lawtest
 
 import (
@@ -5,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -13,7 +14,6 @@ import (
 
 // A server without Redis's bus gets traffic during its migration and beside a dead peer, and its keys are counted afterwards.
 func TestFlawsOfAnotherShape(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	const moves = "topology/slot_moves_under_writes"
 	for name, row := range map[string]struct{ from, to, in, want string }{
@@ -35,7 +35,6 @@ func TestFlawsOfAnotherShape(t *testing.T) {
 }
 
 func TestBuildsWithTheirOwnBusCompareFinalStates(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := open(t, build{OwnBus: true}, build{OwnBus: true, Swaps: map[string]string{"CLUSTER ADDSLOTS 77": "CLUSTER ADDSLOTS 78"}})
 	for slot, want := range map[string]int{"76": outcome.ExitOK, "77": outcome.ExitDifferent} {

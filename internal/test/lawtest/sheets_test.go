@@ -1,3 +1,5 @@
+//go:build slow
+
 package lawtest
 
 import (
@@ -7,7 +9,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -15,7 +16,6 @@ import (
 
 // Each kind of sheet for two builds shows a change that only it can see, and is silent about the row next to it.
 func TestSheetsForTwoBuilds(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := open(t, build{}, build{Swaps: map[string]string{
 		"DEL": "UNLINK", "GETBIT": "BITPOS", "CLIENT UNBLOCK": crash, "CLUSTER FORGET": "CLIENT SETNAME", "ZSCAN": "SSCAN", "ACL USERS": "ACL CAT",

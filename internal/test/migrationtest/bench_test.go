@@ -1,3 +1,5 @@
+//go:build slow
+
 package migrationtest
 
 import (
@@ -11,7 +13,7 @@ const writeRate = 5000
 // BenchmarkMigration repeats TestSmallKeys. It reports the duration of a migration from Redis to Redis, and the migrations in which
 // slotnode takes part as ratios to it.
 //
-//	go test ./internal/test/migrationtest -run '^$' -bench Migration -benchtime 5x -args -keys 200000
+//	go test -tags slow ./internal/test/migrationtest -run '^$' -bench Migration -benchtime 5x -args -keys 200000
 func BenchmarkMigration(b *testing.B) {
 	took := moveSmallKeys(b, b.N)
 	base := medians(took["redis to redis"]).wall.Seconds()

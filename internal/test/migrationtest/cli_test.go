@@ -1,3 +1,5 @@
+//go:build slow
+
 package migrationtest
 
 import (
@@ -9,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/slot"
@@ -17,7 +18,6 @@ import (
 
 // redis-cli --cluster makes and changes clusters of the bundled node, of Redis and of both, and every key is where it says afterwards.
 func TestRedisCLI(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	cli := newCLI(t)
 	ours, redis := oracletest.Bundled, oracletest.Redis

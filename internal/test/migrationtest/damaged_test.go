@@ -1,3 +1,5 @@
+//go:build slow
+
 package migrationtest
 
 import (
@@ -12,7 +14,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -23,7 +24,6 @@ var damages = flag.Int("damages", 4, "from how many damaged files of each kind T
 // A node that finds a file cut anywhere, or with one byte changed, has the same keys and slots afterwards as Redis, or refuses to start and
 // names the file. It may be stricter than Redis, which loads some damaged files and crashes on others.
 func TestDamagedFiles(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	redis, ours := oracletest.Redis(t), oracletest.Bundled(t)
 	for _, kind := range damageable(t) {

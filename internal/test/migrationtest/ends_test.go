@@ -1,3 +1,5 @@
+//go:build slow
+
 package migrationtest
 
 import (
@@ -7,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
@@ -20,7 +21,6 @@ var ends = flag.Int("ends", 1, "at how many points of a migration TestEnds kills
 
 // Either side of a migration may be killed at any time. After its restart the slots have one owner, which has every acknowledged write.
 func TestEnds(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	ours, redis := oracletest.Bundled(t), oracletest.Redis(t)
 	for i, test := range []struct {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package migrationtest
 
 import (
@@ -9,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -18,7 +19,6 @@ import (
 // On a full disk both servers refuse writes, go on when there is room, and lose nothing that they had accepted. With appendfsync always
 // they end before they accept what they cannot keep.
 func TestFullDisk(t *testing.T) {
-	longtest.Slow(t)
 	for name, driver := range map[string]func(testing.TB) oracle.Driver{"Ours": oracletest.Bundled, "Redis": oracletest.Redis} {
 		for _, sync := range []string{"save", "everysec", "always"} {
 			t.Run(name+"/"+sync, func(t *testing.T) {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package migrationtest
 
 import (
@@ -7,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -19,7 +20,6 @@ var large = flag.Int("large", defaultLarge, "size of the value of TestLargeValue
 
 // A large value reaches a replica in the stream, and another one in a snapshot.
 func TestLargeValue(t *testing.T) {
-	longtest.Slow(t)
 	size := *large << 20
 	if *large > defaultLarge { // the test then runs alone
 		before := waitLimit

@@ -1,3 +1,5 @@
+//go:build slow
+
 package migrationtest
 
 import (
@@ -6,5 +8,5 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
-// The quick tests have nine clusters, which all wait two seconds before they accept writes.
+// The tests have many clusters, which all wait two seconds before they accept writes.
 func TestMain(m *testing.M) { setuptest.AtOnce(m, 9) }

@@ -1,3 +1,5 @@
+//go:build slow
+
 package migrationtest
 
 import (
@@ -11,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -21,7 +22,6 @@ var elements = flag.Int("elements", 200_000, "how many elements each value of Be
 
 // TestScale compares replies and data for values that have outgrown their compact encodings. The fuzzers rarely build those.
 func TestScale(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	runScale(t, 3000, func(string, float64) {})
 }

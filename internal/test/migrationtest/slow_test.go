@@ -1,3 +1,5 @@
+//go:build slow
+
 package migrationtest
 
 import (
@@ -5,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -13,7 +14,6 @@ import (
 // A replica that reads nothing is dropped before it costs the master more than client-output-buffer-limit allows, and has everything
 // when it goes on.
 func TestSlowReplica(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	for _, test := range []struct {
 		name            string

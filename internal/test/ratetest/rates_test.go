@@ -1,3 +1,5 @@
+//go:build slow
+
 package ratetest_test
 
 import (
@@ -5,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
@@ -15,7 +16,6 @@ const oneCommand = "node a\n----\nok\n\na SET k v\n----\n+OK\n"
 
 // This is how run and the sheets of fuzz sweep are judged. It is not in package runner, whose tests pay for the race detector.
 func TestErrorRatesOfCases(t *testing.T) {
-	longtest.Slow(t)
 	c := casetest.Parse(t, "x.case", oneCommand)
 	ratetest.CheckOnServers(t, "SET k v", func(ctx context.Context, _ *testing.T, s ratetest.Sides) bool {
 		cfg := runner.Config{Oracle: s.Reference, Target: s.Target, Mode: runner.Strict, OnlyNew: true, SkipEnd: true}
@@ -25,7 +25,6 @@ func TestErrorRatesOfCases(t *testing.T) {
 
 // No engine reports the crash, so that only the register has it.
 func TestErrorRatesOfRows(t *testing.T) {
-	longtest.Slow(t)
 	c := casetest.Parse(t, "x.case", oneCommand)
 	ratetest.CheckOnServers(t, "SET k v", func(ctx context.Context, t *testing.T, s ratetest.Sides) bool {
 		runner.Run(ctx, c, runner.Config{Oracle: s.Reference, Target: s.Target, Explore: true, SkipEnd: true})

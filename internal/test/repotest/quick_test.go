@@ -10,9 +10,12 @@ import (
 	"testing"
 )
 
-// starters has the functions that start a process, by their package.
+// starters has the functions that start a process or listen on a socket, by their package. .ci/hermetic finds the indirect calls.
 var starters = map[string][]string{
 	"exec":       {"Command", "CommandContext"},
+	"net":        {"Listen"},
+	"httptest":   {"NewServer"},
+	"embedded":   {"Start"},
 	"oracletest": {"Redis", "Server", "Release", "Binary", "Bundled"},
 	"setuptest":  {"Build", "CompileAlone"},
 	"testscript": {"Run"},
@@ -22,7 +25,7 @@ var starters = map[string][]string{
 // mayStartProcesses has the short tests on real Redis, and this package, which asks go and git about the repository.
 var mayStartProcesses = []string{"cmd/slotdiff/smoke_test.go", "internal/test/repotest"}
 
-// A test with real processes depends on the machine's speed, and so belongs to the slow ones.
+// A test with real processes or sockets depends on the machine's speed, and so belongs to the slow ones.
 func TestQuickTestsStartNoProcess(t *testing.T) {
 	byDir := map[string][]*ast.File{}
 	for _, f := range goFiles(t) {
@@ -35,7 +38,7 @@ func TestQuickTestsStartNoProcess(t *testing.T) {
 			continue
 		}
 		for _, test := range quickStarters(f.ast, byDir[path.Dir(f.path)]) {
-			t.Errorf("%s: %s starts a process: begin it with longtest.Slow", f.at(test), test.Name.Name)
+			t.Errorf("%s: %s starts a process or a server: begin it with longtest.Slow", f.at(test), test.Name.Name)
 		}
 	}
 }

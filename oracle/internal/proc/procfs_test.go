@@ -1,17 +1,14 @@
-//go:build linux && !portable
+//go:build linux && !portable && slow
 
 package proc
 
 import (
 	"os/exec"
 	"testing"
-
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // Start returns while the kernel is still loading the program.
 func TestEnvironmentOfAProcessThatJustStarted(t *testing.T) {
-	longtest.Slow(t)
 	for i := range 200 {
 		cmd := exec.Command("sleep", "60")
 		cmd.Env = []string{"NODE=/a"}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package swarmtest
 
 import (
@@ -11,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -94,7 +95,6 @@ func poolOf(t testing.TB, s, reference *drive.Server) *drive.Pool {
 
 // Each fault fails its own check and no other, and the same trace passes without it. The rows mostly wait, so all run at once.
 func TestEachCheckFindsItsFault(t *testing.T) {
-	longtest.Slow(t)
 	sound := poolWith(t, fault{})
 	var rows sync.WaitGroup
 	defer rows.Wait()
@@ -114,7 +114,6 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 
 // A step that releases the server from a check hides a fault from it, and that is counted.
 func TestWhatIsNotPromisedIsMissed(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := poolWith(t, losesCount)
 	for _, step := range []string{
@@ -132,7 +131,6 @@ func TestWhatIsNotPromisedIsMissed(t *testing.T) {
 
 // A client that could not learn its id is still unblocked at the end, and gets its reply. The check that it misses is counted.
 func TestBlockedClientWithoutAnID(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := poolWith(t, fault{"CLIENT", func(_ *session, args []string) [][]string {
 		if args[1] == "ID" {
@@ -148,7 +146,6 @@ func TestBlockedClientWithoutAnID(t *testing.T) {
 
 // A master that is paused for a failover deletes the keys of a migrated slot only afterward. The third election gets no votes so soon.
 func TestTrimWaitsForAnAbandonedFailover(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	const failover = "/op do CLUSTER FAILOVER\nsleep 200\nsync\n"
 	tr := parse(t, "nodes master replica other spare\n"+write+"replica"+failover+"master"+failover+"replica"+failover+"check migration\n")
@@ -160,7 +157,6 @@ func TestTrimWaitsForAnAbandonedFailover(t *testing.T) {
 
 // A cluster serves one trace after another, and none sees what the last has done.
 func TestClustersAreReset(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	seen := make(chan []string, 2)
 	p := poolWith(t, besides("STRLEN", func(s *session) {
@@ -180,7 +176,6 @@ func TestClustersAreReset(t *testing.T) {
 
 // A command that names another machine does not reach a node.
 func TestAddressesStayOnLoopback(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := poolWith(t, fault{"MIGRATE", func(*session, []string) [][]string {
 		t.Error("the proxy has got the command")
@@ -193,7 +188,6 @@ func TestAddressesStayOnLoopback(t *testing.T) {
 }
 
 func TestMisspelledDirectiveIsNamed(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	lines := serverWith(t, fault{}).LeftOut(parse(t, lone+"start appendonly yes\nstart io-thread 4\n"))
 	if len(lines) != 1 || !strings.Contains(lines[0], "start io-thread") {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package swarmtest
 
 import (
@@ -11,7 +13,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/used"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -19,7 +20,6 @@ import (
 
 // Redis lists fewer links right after the step that the event cut-bus draws.
 func TestCutBusCutsALink(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	s := drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0])
 	var cuts atomic.Int64
@@ -46,7 +46,6 @@ func TestCutBusCutsALink(t *testing.T) {
 
 // Each event gets the traces that begin with it. Their commands and directives may rightly keep it from its effect, so it has several.
 func TestEveryEventShowsItsEffect(t *testing.T) {
-	longtest.Slow(t)
 	t.Run("real", func(t *testing.T) { testEvents(t, draw.OnlyReal) })
 	t.Run("virtual", func(t *testing.T) { testEvents(t, draw.OnlyVirtual) })
 }
@@ -86,7 +85,6 @@ func testEvents(t *testing.T, clocks draw.Clocks) {
 }
 
 func TestUsedStateHasEveryEncoding(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	oracletest.Release(t, "redis", "8.6.3")
 	tr := parse(t, lone+"master/c do PING\n")

@@ -1,3 +1,5 @@
+//go:build slow
+
 package swarmtest
 
 import (
@@ -6,13 +8,11 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // A step that closes other connections is no cause for this one.
 func TestHangUpWithoutACause(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := poolWith(t, instead("STRLEN", []string{"QUIT"}))
 	for name, text := range map[string]string{
@@ -33,7 +33,6 @@ func TestHangUpWithoutACause(t *testing.T) {
 }
 
 func TestHangUpWithACause(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := poolWith(t, fault{})
 	const large, get = "master/c do SET {b}k @bytes:8000000\n", "master/c queue GET {b}k\n"

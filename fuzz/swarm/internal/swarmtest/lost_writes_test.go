@@ -1,3 +1,5 @@
+//go:build slow
+
 package swarmtest
 
 import (
@@ -5,12 +7,10 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // The server loses every increment. That is a violation exactly where Redis promises to keep them.
 func TestWhenWritesMustSurvive(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	var (
 		file    = lone + "start appendonly yes\n"

@@ -1,3 +1,5 @@
+//go:build slow
+
 package swarmtest
 
 import (
@@ -9,7 +11,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -48,7 +49,6 @@ SUMMARY: AddressSanitizer: 44 byte(s) leaked in 1 allocation(s).
 }
 
 func TestEachNodeOfAFreshClusterIsCheckedForLeaks(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	s := serverWith(t, fault{})
 	s.Driver = sanitizerBuild{fuzztest.Wrapping(s.Driver, func(n oracle.Node) oracle.Node { return &leaking{Node: n} })}
@@ -64,7 +64,6 @@ func TestEachNodeOfAFreshClusterIsCheckedForLeaks(t *testing.T) {
 
 // A node that ends while its cluster waits is reported once, with the trace that it has run last.
 func TestLateCrash(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	used := make(chan oracle.Node, 1)
 	p := poolWith(t, besides("STRLEN", func(s *session) { used <- s.node.Node }))
@@ -91,7 +90,6 @@ func TestLateCrash(t *testing.T) {
 }
 
 func TestMixedClusterHasBothBuilds(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	seen := make(chan string, 2)
 	build := func(name string) *drive.Server {
@@ -111,7 +109,6 @@ func TestMixedClusterHasBothBuilds(t *testing.T) {
 
 // The value changes after the first reading, just before the slot leaves.
 func TestDataIsComparedAfterAnAtomicMigration(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	var owner atomic.Pointer[session]
 	p := poolWith(t, fault{"CLUSTER", func(s *session, args []string) [][]string {

@@ -1,3 +1,5 @@
+//go:build slow
+
 package swarmtest
 
 import (
@@ -12,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -42,7 +43,6 @@ func virtualMenu(s *drive.Server) *draw.Menu {
 }
 
 func TestDrawnTracesRepeat(t *testing.T) {
-	longtest.Slow(t)
 	for name, series := range references {
 		t.Run(name, func(t *testing.T) {
 			p := virtualPool(t, oracletest.Server(t, name, series))
@@ -71,7 +71,6 @@ func TestDrawnTracesRepeat(t *testing.T) {
 // A server that sleeps for an hour hangs on both clocks. A script that seldom reads the clock it waits for only keeps its turn.
 // It needs a tenth of a processor second in real time, and has the limit that the product gives any server.
 func TestOnlyRealTimeShowsAHang(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := virtualPool(t, oracletest.Redis(t))
 	steps := []string{"DEBUG SLEEP 3600", `EVAL "local t = os.clock() repeat for i = 1, 3e6 do end until os.clock() > t + 0.1" 0`}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package swarmtest
 
 import (
@@ -15,7 +17,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/show"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -23,7 +24,6 @@ import (
 
 // A script exits with 1 on Redis, and with 0 without the step that has the bug. The rows mostly wait, so several run at once.
 func TestScriptsShowTheirBugs(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
 		oracletest.Unavailable(t, err)
@@ -65,7 +65,6 @@ func TestScriptsShowTheirBugs(t *testing.T) {
 }
 
 func TestPageAndScriptOfAServerWithFlags(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
 		oracletest.Unavailable(t, err)

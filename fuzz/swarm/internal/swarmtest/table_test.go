@@ -1,3 +1,5 @@
+//go:build slow
+
 package swarmtest
 
 import (
@@ -9,7 +11,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -20,7 +21,6 @@ var seedCount = flag.Uint64("seeds", 2, "under how many seeds each trace of the 
 // Each trace of the table of bugs fails as it says, on the first release that its row lists, and on both clocks. In real time they
 // mostly wait, so several run at once.
 func TestTracesOfTheTableShowTheirBugs(t *testing.T) {
-	longtest.Slow(t)
 	byRelease := map[bugs.Release][]*tracker.Bug{}
 	for _, b := range tracker.Table() {
 		row := bugs.Named(b.Row)
@@ -62,7 +62,6 @@ func TestTracesOfTheTableShowTheirBugs(t *testing.T) {
 }
 
 func TestBundledNodeKeepsEffectsThatRedisLoses(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := poolOf(t, serverWith(t, fault{}), nil)
 	for _, row := range []string{"delref-is-not-replicated", "reload-hides-an-expiry"} {
@@ -79,7 +78,6 @@ func TestBundledNodeKeepsEffectsThatRedisLoses(t *testing.T) {
 
 // Nothing waits for a reply on a connection that has turned replies off, or on a frozen node. The requests must arrive all the same.
 func TestLastRequestsArrive(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	p := poolOf(t, drive.NewServer(vocabulary.ForSwarm(t.Context(), oracletest.Redis(t))[0]), nil)
 	judge.Repeat(t.Context(), 8, 8, func(i int) bool {
@@ -94,7 +92,6 @@ func TestLastRequestsArrive(t *testing.T) {
 
 // A replica's stream is not RESP. Its connection must stay the same for later steps, whenever that stream begins.
 func TestConnectionOutlastsWhatIsNotRESP(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	tr := parse(t, `nodes master
 master/c do SYNC
@@ -114,7 +111,6 @@ master/c do CLIENT SETNAME same
 
 // A reduction looks for one check, which may fail in two ways.
 func TestWrongDataDoesNotHideARefusedCommand(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	tr := parse(t, `nodes master replica
 master/c do EVAL "redis.set_repl(redis.REPL_REPLICA) redis.call('SET', KEYS[1], 'v') redis.set_repl(0) redis.call('DEL', KEYS[1])" 1 {b}k

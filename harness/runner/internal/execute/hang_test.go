@@ -1,3 +1,5 @@
+//go:build slow
+
 package execute
 
 import (
@@ -10,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -27,7 +28,6 @@ func (l late) Addr() netip.AddrPort { return l.addr }
 
 // A temporary hang is distinguished from a permanent one, which fails the case whatever a retry shows.
 func TestHangThatEnds(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	var conns atomic.Int32
 	addr := setuptest.Serve(t, func(c net.Conn) {
@@ -54,7 +54,6 @@ func TestHangThatEnds(t *testing.T) {
 }
 
 func TestHang(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	n := &node{name: "a", live: oracletest.Start(t, faketest.New(map[string]string{"PING": "hang"}), oracle.NodeSpec{Name: "a"})}
 	if err := n.ping(t.Context()); err == nil || !strings.Contains(err.Error(), "hang") {
@@ -64,7 +63,6 @@ func TestHang(t *testing.T) {
 
 // One of eight threads hangs, which a single PING mostly misses.
 func TestHangOfOneThread(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	var conns atomic.Int32
 	var stuck atomic.Bool
