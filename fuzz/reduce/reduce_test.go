@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
@@ -174,12 +175,14 @@ func TestParallelGivesTheSame(t *testing.T) {
 
 // A reduction returns its best case when the budget ends.
 func TestBudget(t *testing.T) {
-	small, rep := reduce.Case(t.Context(), parse(t, commands), reduce.Options{Budget: time.Millisecond},
-		func(ctx context.Context, _ *scenario.Case) bool {
-			<-ctx.Done()
-			return true
-		})
-	if !rep.OutOfTime || rep.StepsAfter != rep.StepsBefore || body(small) != body(parse(t, commands)) {
-		t.Errorf("%+v\n%s", rep, body(small))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		small, rep := reduce.Case(t.Context(), parse(t, commands), reduce.Options{Budget: time.Millisecond},
+			func(ctx context.Context, _ *scenario.Case) bool {
+				<-ctx.Done()
+				return true
+			})
+		if !rep.OutOfTime || rep.StepsAfter != rep.StepsBefore || body(small) != body(parse(t, commands)) {
+			t.Errorf("%+v\n%s", rep, body(small))
+		}
+	})
 }
