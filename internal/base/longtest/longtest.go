@@ -16,7 +16,7 @@ func Enabled() bool { return os.Getenv("SLOTDIFF_LONG") != "" }
 func Skip(t testing.TB) {
 	t.Helper()
 	if !Enabled() {
-		t.Skip("a long test: run it with SLOTDIFF_LONG=1, or just test-long")
+		t.Skip("a long test: run it with SLOTDIFF_LONG=1 and -tags slow, or just test-long")
 	}
 }
 
