@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // pure are the packages whose every run must be a function of their input.
@@ -72,6 +74,7 @@ const orderFree = "order-free:"
 // The order of a map is random. In the core a range over one must not reach an
 // effect; one that does not says why.
 func TestCoreRangesOverNoMap(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	var patterns []string
 	for _, p := range pure {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
@@ -26,6 +27,7 @@ var byHand = []string{
 // The pages of docs are what their generator writes today: a registry that
 // changed without its page is caught here, and again by CI.
 func TestDocsAreFresh(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	tmp := t.TempDir()
 	bin := setuptest.Build(t, tmp, "../../tools/gendocs")
@@ -132,6 +134,7 @@ func TestReadmeAndGuidesAreShort(t *testing.T) {
 
 // The index says of every package what it does.
 func TestIndexHasEveryPackage(t *testing.T) {
+	longtest.Slow(t)
 	text := read(t, "docs/dev/packages.md")
 	for _, p := range allPackages(t) {
 		if !strings.Contains(text, "`"+p.path()+"`") {
