@@ -7,10 +7,14 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/sides"
+	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
 )
 
 // Only all shards together can tell that an entry of a baseline is stale.
@@ -44,6 +48,22 @@ func TestMergeNamesStaleEntries(t *testing.T) {
 		if got := strings.Join(notes, "\n"); err != nil || !strings.Contains(got, tc.want) ||
 			tc.want == "" && got != "" || strings.Contains(got, "GET") {
 			t.Errorf("%d cases: %q, %v; want %q", len(tc.cases), notes, err, tc.want)
+		}
+	}
+}
+
+// A run against the recording skips the mixed clusters, in one of which the bundled node has an accepted difference.
+func TestSkippedCaseLeavesTheEntryOfTheNodeAlone(t *testing.T) {
+	for v, wantStale := range map[verdict.Verdict]bool{verdict.Skip: false, verdict.Pass: true} {
+		g, err := New(Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		g.Baseline.Bind(oracle.Identity{Product: "slotnode", Version: "8.6.3"}, runner.Strict)
+		s := Suite{Gate: g, Sides: &sides.Sides{Target: faketest.New(nil)}}
+		sum := &evidence.Summary{Cases: []evidence.CaseEntry{{Case: "repl/streams_reach_a_replica@oracle=b", Mode: runner.Strict, Verdict: v}}}
+		if err := s.Summarize(sum, Outcome{}, true); (err != nil) != wantStale {
+			t.Errorf("%s: got %v, want a stale entry: %t", v, err, wantStale)
 		}
 	}
 }
