@@ -8,7 +8,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // answered returns a run in which each command gets the reply of a function.
@@ -24,7 +23,6 @@ func answered(t *trace.Trace, reply func(*trace.Step) string) *drive.Result {
 
 // A server that only acknowledges shows no event, and one that only refuses no command either.
 func TestNothingCountsWithoutAnEffect(t *testing.T) {
-	longtest.Slow(t)
 	for reply, forbidden := range map[string]string{"+OK\r\n": "event:", "-ERR no\r\n": ""} {
 		m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes})
 		for seed := range uint64(200) {
@@ -65,7 +63,6 @@ func TestTracesAreDrawnTowardUnmetPairs(t *testing.T) {
 }
 
 func TestMostFailoversAndMigrationsCheckForLostWrites(t *testing.T) {
-	longtest.Slow(t)
 	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes})
 	all, checked := 0, 0
 	for seed := range uint64(400) {
@@ -84,7 +81,6 @@ func TestMostFailoversAndMigrationsCheckForLostWrites(t *testing.T) {
 }
 
 func TestWhatAChangeNamesIsFavored(t *testing.T) {
-	longtest.Slow(t)
 	const diff = `
 +++ b/src/commands/client-no-touch.json
 @@ void lposCommand(client *c) {
@@ -108,7 +104,6 @@ func TestWhatAChangeNamesIsFavored(t *testing.T) {
 
 // A server without DEBUG RELOAD has only its migrations to show that it keeps an expiry time, and one type may make them all fail.
 func TestMigrationsCarryAPartOfTheUsedState(t *testing.T) {
-	longtest.Slow(t)
 	const episodes = 400
 	carried, s := 0, redis()
 	s.Unable = map[drive.Ability]string{drive.After(trace.AfterReload, false): "refused"}

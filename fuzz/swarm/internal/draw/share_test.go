@@ -6,11 +6,9 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 func TestNoEventIsMuchRarerThanTheOthers(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes, Starts: withFile, Clocks: MostlyVirtual, Seeded: true})
 	counts, total := reached(m, 600, nil), 0

@@ -7,12 +7,10 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 // The page keeps the rate when a later night writes it again.
 func TestPageHasTheRateInRealTime(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	for want, alsoInRealTime := range map[string]bool{"3 of 3 runs": true, "0 of 3 runs": false} {
 		dir := t.TempDir()

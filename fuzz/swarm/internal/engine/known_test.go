@@ -14,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
-	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
@@ -53,7 +52,6 @@ func wantNight(t *testing.T, sum *campaign.Summary, headline string, exit int) {
 }
 
 func TestTwoBugsWithOneSymptom(t *testing.T) {
-	longtest.Slow(t)
 	for _, symptom := range []*drive.Violation{{Check: drive.Crash, Cause: "exit status 1"}, differs} {
 		t.Run(string(symptom.Check), func(t *testing.T) {
 			t.Parallel()
@@ -220,7 +218,6 @@ func TestReductionStartsFromTheEvidence(t *testing.T) {
 
 // Both builds have a bug of the table. It is named, and no drawn trace gets a trial for it.
 func TestBugOfTheTableIsNotInvestigated(t *testing.T) {
-	longtest.Slow(t)
 	t.Parallel()
 	consumers := &drive.Violation{Check: drive.Replicas, Cause: "a replica differs from its master in the consumers of a stream"}
 	bug := failsOn(consumers, "XAUTOCLAIM")
