@@ -22,8 +22,8 @@ func TestCorpusCase(t *testing.T) {
 		if w.Mode != cmdgen.ModeCount {
 			continue
 		}
-		for i, id := range w.IDs {
-			ep.p.record(w, i, id, []byte("-ERR some text\xff, and more\r\n"))
+		for i := range w.IDs {
+			ep.p.record(w, i, []byte("-ERR some text\xff, and more\r\n"))
 		}
 	}
 	build := e.corpusCase(ep)

@@ -96,7 +96,7 @@ func (p untilMark) receive(ctx context.Context, w *cmdgen.Window) (*difference, 
 	}
 	raw, errs, same := p.read(w, 0, []byte(p.mark()+"\r\n"))
 	if same {
-		p.recordAll(w, 0, raw[targetSide], func(int, []byte) uint16 { return cmdgen.NoCommand })
+		p.recordAll(w, 0, raw[targetSide])
 		return nil, nil
 	}
 	for s := range raw {

@@ -101,7 +101,7 @@ func (p *session) read(w *cmdgen.Window, n int, mark []byte) (raw [2][]byte, err
 	return raw, errs, false
 }
 
-// commandOf returns the command that reply i of a window is attributed to.
+// commandOf returns the command whose masks apply to reply i of a window.
 type commandOf func(i int, frame []byte) uint16
 
 // compare reads and compares n replies to the commands of w from first on.
@@ -109,30 +109,35 @@ func (p *session) compare(ctx context.Context, w *cmdgen.Window, first, n int) (
 	if w.Waits && (n != 1 || p.coverage.cat.Blocks(p.idOf(w, first))) {
 		defer p.bed.keepAwake(w.Conn)()
 	}
-	byPosition := func(i int, _ []byte) uint16 { return p.idOf(w, i) }
 	raw, errs, same := p.read(w, n, nil)
 	if same {
-		p.recordAll(w, first, raw[targetSide], byPosition)
+		p.recordAll(w, first, raw[targetSide])
 		return nil, nil
 	}
+	byPosition := func(i int, _ []byte) uint16 { return p.idOf(w, i) }
 	return p.compareFrames(ctx, w, first, raw, errs, byPosition)
 }
 
 // recordAll adds replies that are equal to the coverage.
-func (p *session) recordAll(w *cmdgen.Window, first int, raw []byte, command commandOf) {
+func (p *session) recordAll(w *cmdgen.Window, first int, raw []byte) {
 	i, ends := first, p.ends[targetSide]
 	for k := range ends {
 		frame := cmdgen.FrameAt(raw, ends, k)
 		if frame[0] == byte(resp.Push) {
 			continue
 		}
-		p.record(w, i, command(i, frame), frame)
+		p.record(w, i, frame)
 		i++
 	}
 }
 
-// record adds the reply to command i of the last window to the coverage.
-func (p *session) record(w *cmdgen.Window, i int, id uint16, frame []byte) {
+// record adds reply i of the last window to the coverage. Coverage steers the generator, so it must not depend on whether the window was
+// compared as bytes or reply by reply: the target's speed decides that.
+func (p *session) record(w *cmdgen.Window, i int, frame []byte) {
+	id := p.idOf(w, i)
+	if w.Mode == cmdgen.ModeMark {
+		id = cmdgen.NoCommand
+	}
 	p.unread--
 	p.coverage.queued(w.Conn, id, frame)
 	if !p.coverage.record(id, frame) || p.gen == nil {
@@ -144,7 +149,7 @@ func (p *session) record(w *cmdgen.Window, i int, id uint16, frame []byte) {
 	}
 }
 
-// compareFrames compares a window whose bytes differ, reply by reply.
+// compareFrames compares a window reply by reply, if its bytes differ or the target was late.
 func (p *session) compareFrames(
 	ctx context.Context, w *cmdgen.Window, first int, raw [2][]byte, errs [2]error, command commandOf,
 ) (*difference, error) {
@@ -164,9 +169,8 @@ func (p *session) compareFrames(
 			}
 			return nil, nil // the events that follow are out of step
 		}
-		id := command(i, frame[oracleSide])
 		if !bytes.Equal(frame[oracleSide], frame[targetSide]) {
-			c := p.coverage.cat.ByID(id)
+			c := p.coverage.cat.ByID(command(i, frame[oracleSide]))
 			if sameReplies(c, frame[oracleSide], frame[targetSide], fold, p.coverage.queue[w.Conn]) {
 				p.masked++
 			} else if d := p.differs(w, i, c, frame); p.pass == nil || !p.pass(d) {
@@ -177,7 +181,7 @@ func (p *session) compareFrames(
 			}
 		}
 		if frame[targetSide][0] != byte(resp.Push) {
-			p.record(w, i, id, frame[targetSide])
+			p.record(w, i, frame[targetSide])
 			i++
 		}
 	}
