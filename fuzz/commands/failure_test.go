@@ -19,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -229,37 +230,47 @@ func TestBothSidesFailAQuery(t *testing.T) {
 	}
 }
 
+// losingConn drops the writes for which loses returns true, so that they get no reply.
+type losingConn struct {
+	net.Conn
+	loses func(b []byte) bool
+}
+
+func (c losingConn) Write(b []byte) (int, error) {
+	if c.loses(b) {
+		return len(b), nil
+	}
+	return c.Conn.Write(b)
+}
+
 // A lost reply at the deadline is no hang, and is not held against the target if the reference loses it too.
 func TestLostReplyAtTheDeadline(t *testing.T) {
-	longtest.Slow(t)
-	t.Parallel()
-	d := oracletest.Redis(t)
-	for name, both := range map[string]bool{"target": false, "both": true} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			ctx, cancel := context.WithCancel(t.Context())
+	const seed = 1
+	unanswered := firstWindowInMemory(t, seed).Bytes(0)
+	for _, both := range []bool{false, true} {
+		ratetest.OnHealthyServers(t, func(ctx context.Context, t *testing.T, s ratetest.Sides) {
+			e, dial := inMemoryEngine(t, s), dialer.In(ctx)
+			e.opts.Lockstep = true
+			ctx = dialer.With(ctx, func(addr netip.AddrPort) (net.Conn, error) {
+				c, err := dial(addr)
+				return losingConn{c, func(b []byte) bool {
+					return bytes.Equal(b, unanswered) && (both || addr == e.bed.sides[targetSide].node.Addr())
+				}}, err
+			})
+			ctx, cancel := context.WithCancel(ctx)
 			defer cancel()
-			losing := func() oracle.Driver {
-				return editing(t, d, func(b []byte) []byte {
-					if !bytes.Contains(b, []byte("wrong number")) {
-						return b
-					}
-					time.AfterFunc((stallTime+replyTimeout)/2, cancel)
-					return nil
-				})
-			}
-			opts := Options{Oracle: d, Target: losing(), OnlyNew: true, Commands: 500, Lockstep: true, ShrinkBudget: -1}
+			time.AfterFunc((stallTime+replyTimeout)/2, cancel)
 			want := []triage.Kind{triage.Divergence}
 			if both {
-				opts.Oracle, want = losing(), nil
+				want = nil
 			}
-			stats, found, err := unprobedEngine(t, opts).Episode(ctx, 0)
+			stats, found, err := e.Episode(ctx, seed)
 			var got []triage.Kind
 			for _, c := range found {
 				got = append(got, c.Kind)
 			}
 			if !errors.Is(err, context.Canceled) || !slices.Equal(got, want) || len(got)+int(stats.Cut) != 1 {
-				t.Errorf("found %v, cut %d, %v", got, stats.Cut, err)
+				t.Errorf("both are silent: %t; found %v, cut %d, %v", both, got, stats.Cut, err)
 			}
 		})
 	}

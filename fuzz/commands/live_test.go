@@ -10,7 +10,9 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -35,6 +37,20 @@ func unprobedEngine(t *testing.T, opts Options) *Engine {
 	e := newEngine(t, opts)
 	e.target = e.bed.support
 	return e
+}
+
+// inMemoryEngine compares two builds of ratetest's fake server, with one short window in each episode.
+func inMemoryEngine(t *testing.T, s ratetest.Sides) *Engine {
+	e := unprobedEngine(t, Options{Oracle: s.Reference, Target: s.Target, OnlyNew: true, Commands: 1, Window: 1})
+	e.bed.layout, e.bed.alike, e.bed.server = cmdgen.LayoutSingle, true, feature.Server{Lacks: feature.Admin, StartsFull: true}
+	return e
+}
+
+// firstWindowInMemory returns the window that an [inMemoryEngine] sends for a seed.
+func firstWindowInMemory(t *testing.T, seed uint64) *cmdgen.Window {
+	w := &cmdgen.Window{}
+	inMemoryEngine(t, ratetest.Sides{}).newEpisode(seed).gen.Next(w)
+	return w
 }
 
 // Redis is compared with itself, so any candidate is a bug of the fuzzer. The seeds draw every directive between them.

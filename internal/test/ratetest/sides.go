@@ -24,12 +24,24 @@ type Sides struct{ Reference, Target oracle.Driver }
 func CheckOnServers(t *testing.T, trigger string, blames func(ctx context.Context, t *testing.T, s Sides) bool) {
 	t.Helper()
 	Check(t, serverTrials, func(t *testing.T, reference, target *Build) (blamed bool) {
-		synctest.Test(t, func(t *testing.T) {
-			n, r := new(network), register.New()
-			s := Sides{r.Reference.Watch(&driver{n, reference, trigger}), r.Target.Watch(&driver{n, target, trigger})}
-			blamed = blames(dialer.With(t.Context(), n.dial), t, s)
-		})
+		onServers(t, reference, target, trigger, func(ctx context.Context, t *testing.T, s Sides) { blamed = blames(ctx, t, s) })
 		return blamed
+	})
+}
+
+// OnHealthyServers runs a test once, on servers like those of [CheckOnServers] that never crash.
+func OnHealthyServers(t *testing.T, test func(ctx context.Context, t *testing.T, s Sides)) {
+	t.Helper()
+	healthy := &Build{next: func() bool { return false }}
+	onServers(t, healthy, healthy, "", test)
+}
+
+func onServers(t *testing.T, reference, target *Build, trigger string, test func(ctx context.Context, t *testing.T, s Sides)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		n, r := new(network), register.New()
+		s := Sides{r.Reference.Watch(&driver{n, reference, trigger}), r.Target.Watch(&driver{n, target, trigger})}
+		test(dialer.With(t.Context(), n.dial), t, s)
 	})
 }
 
