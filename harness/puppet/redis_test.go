@@ -83,10 +83,9 @@ var mutable = []int{8, 9, 12, 13, 14, 15, 2214, 2215, 2253}
 // then, has closed the link, or has ignored it. The log has one warning for each frame that breaks a rule that warns.
 func TestCheckAgreesWithRedis(t *testing.T) {
 	a := startRedis(t)
-	ctx := testContext(t)
 	p := newPuppet(t, "p", "auto=pong", "configEpoch=1")
 	a.meet(t, p)
-	must(t, p.Dial(ctx, a.BusAddr(), ""))
+	must(t, p.Dial(testContext(t), a.BusAddr(), ""))
 
 	rng := rand.New(rand.NewPCG(8, 6))
 	var bases [][]byte
@@ -110,6 +109,7 @@ func TestCheckAgreesWithRedis(t *testing.T) {
 		typ, _ := puppet.Event{Frame: frame}.Type()
 		fence, err := p.Build([]string{"PING"}, nil)
 		must(t, err)
+		ctx := testContext(t) // one deadline for all frames would measure the machine's speed
 		must(t, p.Send(ctx, "", append(bytes.Clone(frame), fence...)))
 
 		var got bus.Action
