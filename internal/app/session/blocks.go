@@ -87,10 +87,10 @@ func parseConfig(lines []line) *Config {
 		if !ok || len(words) < 2 || !directiveName.MatchString(words[0]) {
 			return nil
 		}
-		switch isDirective := slices.Contains(knownDirectives(), words[0]); {
-		case !isDirective && KnownCommand(words[0]):
+		switch {
+		case !isDirective(words[0]) && KnownCommand(words[0]):
 			return nil
-		case !isDirective:
+		case !isDirective(words[0]):
 			unknown++
 		case !KnownCommand(words[0]):
 			known++

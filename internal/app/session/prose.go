@@ -46,16 +46,25 @@ func (r *textReader) prose(l line, plain, follows bool) {
 			r.hint(w.Hint)
 		}
 	}
-	switch {
-	case r.label(l.text):
+	isLabel := r.label(l.text)
+	if isLabel {
 		r.resume()
-	case certainReply.MatchString(l.text):
+	}
+	if !isLabel && certainReply.MatchString(l.text) {
 		r.Note(r.where(), "this answer follows no command, so record cannot check it")
-	case plain && r.inlineCommands(l.text):
-	case plain && !strings.HasPrefix(l.text, "#") && !strings.HasPrefix(l.text, "//"):
+		return
+	}
+	var taken []string
+	if plain || isLabel && labeledCommand.MatchString(l.text) {
+		taken = r.inlineCommands(l.text)
+	}
+	isComment := strings.HasPrefix(l.text, "#") || strings.HasPrefix(l.text, "//")
+	switch {
+	case !l.quotation && r.noteLookalikes(l, taken), isLabel, taken != nil:
+	case plain && !isComment:
 		r.Note(r.where(), "skipped: not a command of Redis")
-	case isCommand(l.text) && l.block > 0, isCompleteCommand(l.text):
-		r.Note(r.where(), "skipped: it looks like a command, but has no prompt")
+	case isCommand(l.text) && l.block > 0:
+		r.skip(l.text, "it looks like a command, but has no prompt")
 	case follows && !strings.HasPrefix(l.text, "#"):
 		r.Note(r.where(), "this was not taken for the answer to the command before it")
 	default:
@@ -63,20 +72,26 @@ func (r *textReader) prose(l line, plain, follows bool) {
 	}
 }
 
-var codeSpan = lazyre.New("`([^`]+)`")
+var (
+	codeSpan = lazyre.New("`([^`]+)`")
+	// labeledCommand matches a line that has only a label and code, such as "Client A: `SUBSCRIBE news`".
+	labeledCommand = lazyre.New("^[^`]+:\\**\\s*`[^`]+`[.,;]?$")
+)
 
-// inlineCommands adds the commands with arguments that a sentence has in backticks, and reports whether there are any.
-func (r *textReader) inlineCommands(text string) (found bool) {
+// inlineCommands adds the commands that a line has in backticks, and returns them. Within a sentence they need arguments, because a name
+// alone may be what it speaks of.
+func (r *textReader) inlineCommands(text string) (taken []string) {
+	alone := labeledCommand.MatchString(text)
 	for _, m := range codeSpan.FindAllStringSubmatch(text, -1) {
 		args, _ := splitArgs(m[1])
-		if c, _ := (&Action{Args: args}).Command(); c != nil && len(args) > 1 {
+		if c, _ := (&Action{Args: args}).Command(); c != nil && (len(args) > 1 || alone && looksLikeCommand(m[1])) {
 			r.Note(r.where(), "a command was taken from within a sentence")
 			r.closeOutput()
 			r.send(args, promptInfo{})
-			found = true
+			taken = append(taken, m[1])
 		}
 	}
-	return found
+	return taken
 }
 
 // hint takes note of a change. Before the first command or listing, prose describes the bug rather than a step.
@@ -131,11 +146,11 @@ func (r *textReader) isWish(l line) bool {
 	}
 	switch _, rest, ok := cutPrompt(l); {
 	case (!ok || rest == "") && !hasCLICommand(l.text) && !isCommand(l.text):
-		if r.wished {
+		if r.wished && !r.noteLookalikes(l, nil) {
 			r.ignore(l, "is in a section on the expected behavior")
 		}
 	case r.wished:
-		r.Note(r.where(), "skipped: the command is in a section on the expected behavior")
+		r.skip(rest, "the command is in a section on the expected behavior")
 	default:
 		r.Note(r.where(), "the report begins with the expected behavior, so this answer may be a wish; if so, remove the section")
 	}

@@ -105,7 +105,7 @@ func (r *textReader) line(l line, monitored, plain bool) error {
 	}
 	if l.quotation {
 		r.closeOutput()
-		r.Note(r.where(), "skipped: it was taken for a quotation; if it is a command, put it in a code block")
+		r.skip(l.text, "it was taken for a quotation; if it is a command, put it in a code block")
 		r.prose(l, false, false)
 		return nil
 	}
