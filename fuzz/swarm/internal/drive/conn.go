@@ -64,11 +64,17 @@ type progress struct {
 	unblocked int
 	// ended is set once the reply to an end marker has come, and closed once nothing more can be read.
 	ended, closed bool
+	// refusedEnd is set once each request has a reply, and that to the last end marker is an error. Unless the error quotes the marker, only
+	// counting says so, and a further reply is still one too many.
+	refusedEnd bool
 	// dropped is set if the node has closed the connection before the reply to an end marker. last is the request that it has answered last.
 	dropped   bool
 	last      []string
 	violation *Violation
 }
+
+// complete reports whether the end markers are answered.
+func (p progress) complete() bool { return p.ended || p.refusedEnd }
 
 // conn is a client of a trace. One goroutine sends on it and never blocks. In real time, another reads its replies.
 type conn struct {
@@ -90,6 +96,9 @@ type conn struct {
 	mu sync.Mutex
 	progress
 	transcriber
+	due dueReplies
+	// marked is set once the end markers are queued.
+	marked bool
 	// lastStep and replies are for [Client].
 	lastStep int
 	replies  map[int][]byte
@@ -105,8 +114,8 @@ type conn struct {
 
 const malformedReply = "a reply is not well formed"
 
-// endMarkers are the last requests of every connection. The second is an unknown command, whose error quotes its name in any state in which ECHO is
-// not answered.
+// endMarkers are the last requests of every connection. The second is an unknown command, which gets an error in any state in which ECHO
+// is not answered. Redis's error quotes it.
 var endMarkers = [][]string{{"ECHO", "end-of-trace"}, {"end-of-trace"}}
 
 // endReply is the answer to the first end marker.
@@ -143,10 +152,21 @@ func (c *conn) queue(q request) int {
 		c.replyMode, c.garbled = unframed, true
 	}
 	c.expect(&q)
+	c.due.add(q.args)
 	c.mu.Unlock()
 	before := len(c.unsent)
 	c.unsent = q.appendTo(c.unsent)
 	return len(c.unsent) - before
+}
+
+// queueEnd adds the end markers to the next write.
+func (c *conn) queueEnd() {
+	for _, marker := range endMarkers {
+		c.queue(request{args: marker})
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.marked = true
 }
 
 func (c *conn) replyModeAfter(args []string) replyMode {
@@ -214,7 +234,7 @@ func (c *conn) receive(p []byte) {
 	case c.closed:
 	case p == nil:
 		c.transcribe(nil)
-		c.closed, c.dropped = true, !c.ended
+		c.closed, c.dropped = true, !c.complete()
 	case c.ignores:
 	case len(c.partial) == 0:
 		c.partial = append(c.partial, c.takeAll(p)...)
@@ -235,10 +255,12 @@ func (c *conn) takeAll(p []byte) []byte {
 			return nil
 		case err != nil:
 			c.violate(violated(Replies, malformedReply, "%s: %v in %.80q", c.actor, err, p))
-			c.closed, c.dropped = true, !c.ended
+			c.closed, c.dropped = true, !c.complete()
 			return nil
 		}
 		c.transcribe(p[:n])
+		c.due.settle(p[:n], c.replyMode)
+		c.refusedEnd = c.refusedEnd || c.marked && len(c.due) == 0 && p[0] == byte(resp.Error) && c.replyMode != unframed
 		if p[0] != byte(resp.Push) {
 			c.take(p[:n])
 		}

@@ -19,9 +19,7 @@ func (r *run) drain() error {
 	}
 	for _, c := range r.all {
 		if !c.state().closed {
-			for _, marker := range endMarkers {
-				c.queue(request{args: marker})
-			}
+			c.queueEnd()
 			c.mute(false)
 			c.flush(0)
 		}
@@ -38,7 +36,7 @@ func (r *run) drain() error {
 		if s.violation == nil && err == nil {
 			s.violation, err = r.hungUp(c)
 		}
-		if s.violation != nil || s.replyMode == counted && s.ended {
+		if s.violation != nil || s.replyMode == counted && s.complete() {
 			r.record(s.violation)
 		} else {
 			r.Facts.Add(outcome.NotPromised, 1)
@@ -75,7 +73,7 @@ func IsLifted(name string) bool { return !formats.MatchString(name) }
 func (c *conn) waits() bool {
 	s := c.state()
 	expectsMore := s.replyMode == streaming || s.replyMode == counted && len(s.open) > 0
-	return !s.closed && !s.ended && expectsMore
+	return !s.closed && !s.complete() && expectsMore
 }
 
 func (r *run) awaitReplies() error {

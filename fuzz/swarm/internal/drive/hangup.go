@@ -25,8 +25,8 @@ func (r *run) hungUp(c *conn) (*Violation, error) {
 	if _, err := c.node.do("PING"); err != nil {
 		return nil, err
 	}
-	if r.mayHaveOverflowed(c) {
-		return nil, nil
+	if excused, err := r.mayHaveOverflowed(c); excused || err != nil {
+		return nil, err
 	}
 	return violated(Replies, "a node closes a connection without a cause", "%s, after %d replies; the last was to %.40q", c.actor, s.answered, s.last), nil
 }
@@ -79,11 +79,17 @@ func (r *run) closesSender(s *trace.Step) bool {
 	return c.Blocks || strings.HasPrefix(c.Name, "wait") || strings.Contains(c.Name, "flush") || c.Group() == "module"
 }
 
-// mayHaveOverflowed reports whether the node's log says that a client's replies were too large, or cannot say so.
-func (r *run) mayHaveOverflowed(c *conn) bool {
+// mayHaveOverflowed reports whether the node's log says that a client's replies were too large, or cannot say so. If the log has no such
+// line in Redis's words, the node's count of these clients decides.
+func (r *run) mayHaveOverflowed(c *conn) (bool, error) {
 	if slices.Contains(r.directives, "loglevel") || c.node.server.Standard(&r.setup, "loglevel") == "nothing" {
-		return true
+		return true, nil
 	}
-	id := c.state().id
-	return slices.ContainsFunc(overflowed.FindAllStringSubmatch(c.node.Log(), -1), func(m []string) bool { return id == "" || m[1] == id })
+	if logged := overflowed.FindAllStringSubmatch(c.node.Log(), -1); logged != nil {
+		id := c.state().id
+		return slices.ContainsFunc(logged, func(m []string) bool { return id == "" || m[1] == id }), nil
+	}
+	stats, err := c.node.info("stats")
+	count := stats["client_output_buffer_limit_disconnections"]
+	return count != "" && count != "0", err
 }

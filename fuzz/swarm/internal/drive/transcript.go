@@ -87,12 +87,8 @@ func (c *conn) transcribe(raw []byte) {
 // isMessage reports whether raw is a message rather than a reply. Subscription confirmations count as messages, because one request may get any
 // number of them. The first confirmation removes that request from expected.
 func (c *conn) isMessage(raw []byte) bool {
-	const head = 64
-	if c.replyMode == counted && raw[0] != byte(resp.Push) {
-		return false
-	}
-	name := answers.MessageName(string(raw[:min(head, len(raw))]))
-	if name != "monitor" && len(c.expected) > 0 && strings.EqualFold(c.expected[0].Command, name) {
+	name := messageName(raw, c.replyMode)
+	if name != "" && name != "monitor" && len(c.expected) > 0 && strings.EqualFold(c.expected[0].Command, name) {
 		c.expected = c.expected[1:]
 	}
 	return name != ""

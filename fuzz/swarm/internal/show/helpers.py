@@ -105,13 +105,17 @@ def listens(port: int) -> bool:
         return s.connect_ex(("127.0.0.1", port)) == 0
 
 
+def conf_word(path: str) -> str:
+    return path if re.fullmatch(r"[\w/.-]+", path) else f'"{path}"'
+
+
 def start(node: str) -> None:
     free = (p for p in random.sample(range(11000, 21000), 100) if not listens(p) and not listens(p + 10000))
     port = PORTS.setdefault(node, next(free))
     os.makedirs(node, exist_ok=True)
     for name, text in FILES.items():
         with open(f"{node}/{name}", "w") as f:
-            f.write(text.replace("PORT", str(port)))
+            f.write(text.replace("{port}", str(port)).replace("{dir}", conf_word(os.path.abspath(node))))
     values = {"{port}": str(port), "{busport}": str(port + 10000), "{dir}": os.path.abspath(node), "{conf}": "server.conf"}
     command = sys.argv[1:]
     for placeholder, text in values.items():
@@ -424,6 +428,13 @@ def check_counter() -> None:
     assert int(ask(owner(), "GET", "{b}acknowledged") or 0) >= acknowledged, "an acknowledged increment is lost"
 
 
+def is_answered(c: Client) -> bool:
+    """Counts the replies of a connection that also gets messages. A second MONITOR need not have one."""
+    names = [str(words[0]).upper() for words in c.requests]
+    due = sum(not re.search("SUBSCRIBE|MONITOR", name) for name in names) + ("MONITOR" in names)
+    return sum(not re.match(r"\['[ps]?(message|(un)?subscribe)',|\d+\.\d{6} \[", str(reply)) for reply in c.replies) >= due
+
+
 def check_replies() -> None:
     release()
     for actor, c in CLIENTS.items():
@@ -431,7 +442,7 @@ def check_replies() -> None:
         assert not c.garbage, f"{actor} has got a malformed reply, at {c.garbage!a:.80}"
         assert c.requests[-1] == ("ECHO", "end") and "Protocol error" not in str(c.replies), f"the server has closed {actor}"
         if any(re.search("SUBSCRIBE|MONITOR", words[0].upper()) for words in c.requests):
-            assert "end" in c.replies or "'echo'" in str(c.replies), f"{actor} gets no reply to its last request"
+            assert "end" in c.replies or is_answered(c), f"{actor} gets no reply to its last request"
         else:
             assert got == sent, f"{actor} has sent {sent} requests, and got {got} replies"
 
@@ -475,7 +486,7 @@ def main(scenario: Callable[[], None], config: List[str], arguments: List[str], 
         sys.exit(2)
     sys.argv[1] = os.path.abspath(str(shutil.which(sys.argv[1])))
     sys.argv[2:] = sys.argv[2:] or arguments
-    FILES["server.conf"] = "\n".join(["port PORT", "bind 127.0.0.1", *config, ""])
+    FILES["server.conf"] = "\n".join([*config, ""])
     for _ in range(attempts):
         os.chdir(tempfile.mkdtemp(prefix="repro-"))
         try:

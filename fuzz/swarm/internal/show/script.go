@@ -64,16 +64,21 @@ func (p *program) serverArguments() string {
 	return cmp.Or(strings.Join(words, ", "), `"{conf}"`)
 }
 
+// config returns the lines of the file that the driver writes for a node, with placeholders for its port and its directory.
 func (p *program) config() (text string) {
-	listed := func(name string) bool {
-		_, ok := p.server.Directives[name]
-		return ok || name == "cluster-enabled"
+	// A driver lists what it leaves out of the directives that Redis 8.6 takes. It writes this later one only for a server that has it.
+	const busProtection = "cluster-bus-port-protected-mode"
+	var leftOut []string
+	if driver, ok := p.server.Driver.(oracle.Configurable); ok {
+		leftOut = slices.Clone(driver.LeftOut())
 	}
-	// The other defaults only keep transcripts the same.
-	matters := []string{"cluster-enabled", "save", "enable-debug-command", "enable-protected-configs", "cluster-bus-port-protected-mode"}
-	defaults := oracle.Defaults(func(name string) bool { return listed(name) && slices.Contains(matters, name) })
-	for _, d := range slices.Concat(defaults, p.server.StartDirectives(&p.trace.Setup)) {
-		text += "    " + literal(d[0]+" "+cmp.Or(d[1], "''")) + ",\n"
+	if _, listed := p.server.Directives[busProtection]; !listed {
+		leftOut = append(leftOut, busProtection)
+	}
+	base := slices.Concat([][2]string{{"bind", trace.Host}, {"port", "{port}"}, {"dir", "{dir}"}, {"logfile", ""}}, oracle.Defaults(nil))
+	base = slices.DeleteFunc(base, func(d [2]string) bool { return slices.Contains(leftOut, d[0]) })
+	for line := range strings.Lines(oracle.ConfText(base, p.server.StartDirectives(&p.trace.Setup))) {
+		text += "    " + literal(strings.TrimSuffix(line, "\n")) + ",\n"
 	}
 	return text
 }

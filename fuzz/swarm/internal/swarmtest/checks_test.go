@@ -45,6 +45,7 @@ var planted = []struct {
 	{drive.Replies, "more than one reply", lone + read, instead("STRLEN", ping, ping)},
 	{drive.Replies, "not well formed", lone + read, besides("STRLEN", func(s *session) { _, _ = s.client.Write([]byte("$x\r\n")) })},
 	{drive.Replies, "never comes", lone + read, besides("STRLEN", func(s *session) { s.stuck = true })},
+	{drive.Replies, "never comes", lone + "master/c do SUBSCRIBE a b\nmaster/c do GET {b}k\n", instead("end-of-trace")},
 	{drive.Blocked, "ready", lone + "master/c do BLPOP {b}l 0\nmaster/d do RPUSH {b}l a\n", fault{"BLPOP", func(s *session, args []string) [][]string {
 		if s.previous != "MULTI" {
 			args[1] += "-elsewhere"

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -62,6 +64,36 @@ func TestScriptsShowTheirBugs(t *testing.T) {
 		}
 		return true
 	})
+}
+
+// The script's server gets the file that slotdiff gives it, here without a directive that it refuses.
+func TestScriptWritesTheDriversConfiguration(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("python3"); err != nil {
+		oracletest.Unavailable(t, err)
+	}
+	dir := t.TempDir()
+	program, kept := filepath.Join(dir, "server"), filepath.Join(dir, "last.conf")
+	setuptest.WriteProgram(t, program, "#!/bin/sh\ngrep -q '^enable-protected-configs' \"$1\" && exit 1\ncp \"$1\" "+kept+"\nexec "+
+		shellquote.Join(oracletest.Binary(t).Argv...)+` "$@"`)
+	opened, err := sides.Open(t.Context(), sides.Options{Oracle: "recorded", Target: "cmd:" + program + " {conf}"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer opened.Close()
+	s := drive.NewServer(vocabulary.ForSwarm(t.Context(), opened.Target)[0])
+	s.Prepare(t.Context())
+	steps := parse(t, "nodes master\nstart appendonly yes\nmaster/c do PING\n")
+	own := oracletest.Start(t, opened.Target, oracle.NodeSpec{Directives: s.StartDirectives(&steps.Setup)}).Conf()
+	cmd := exec.CommandContext(t.Context(), "python3", "-", program)
+	cmd.Env, cmd.Stdin = append(os.Environ(), "TMPDIR="+dir), bytes.NewReader(show.Script(steps, &drive.Violation{Check: drive.Crash}, s, 1))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	place := regexp.MustCompile(`(?m)^(port|dir) .*`)
+	if got, want := place.ReplaceAllString(string(setuptest.Read(t, kept)), "$1"), place.ReplaceAllString(own, "$1"); got != want {
+		t.Errorf("the script writes\n%s\nand slotdiff\n%s", got, want)
+	}
 }
 
 func TestPageAndScriptOfAServerWithFlags(t *testing.T) {

@@ -1,0 +1,48 @@
+package drive
+
+import (
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// dueReplies follows which requests of a connection are unanswered, the oldest first, although messages come between the replies. It goes by
+// the form of what arrives, and by no text.
+type dueReplies []dueReply
+
+type dueReply struct {
+	command string
+	// confirmations is how many answer the request if it subscribes or unsubscribes. One reply of another kind, a refusal, does so too.
+	confirmations int
+}
+
+func (d *dueReplies) add(args []string) {
+	*d = append(*d, dueReply{args[0], len(args) - 1})
+}
+
+// settle notes a reply or a message.
+func (d *dueReplies) settle(raw []byte, mode replyMode) {
+	if len(*d) == 0 {
+		return
+	}
+	if name := messageName(raw, mode); name != "" {
+		oldest := &(*d)[0]
+		if name == "monitor" || !strings.EqualFold(oldest.command, name) {
+			return
+		}
+		if oldest.confirmations--; oldest.confirmations > 0 {
+			return
+		}
+	}
+	*d = (*d)[1:]
+}
+
+// messageName returns the first word of a message or of a subscription's confirmation, and "" for any other reply.
+func messageName(raw []byte, mode replyMode) string {
+	const head = 64
+	if mode == counted && raw[0] != byte(resp.Push) {
+		return ""
+	}
+	return answers.MessageName(string(raw[:min(head, len(raw))]))
+}
