@@ -251,7 +251,7 @@ func (e *Engine) Tick() {
 	e.checkBlocked()
 	if t := e.settings.Timeout; t > 0 {
 		for _, c := range slices.Clone(e.clients.All) {
-			listens := c.Subscriptions() > 0 || c.IsReplica() || c.Has(client.Master|client.Importer) || c.Has(client.Monitor)
+			listens := c.Subscriptions() > 0 || c.CountsAsReplica() || c.Has(client.Master|client.Importer)
 			if c.Wait == nil && !listens && e.clock.Now.Sub(c.LastActive) > t*1000 {
 				e.clients.Close(c)
 			}

@@ -238,7 +238,6 @@ var refusals = map[string]string{
 	"module|load":   "modules are machine code for Redis's own process",
 	"module|loadex": "modules are machine code for Redis's own process",
 	"module|unload": "modules are machine code for Redis's own process",
-	"script|debug":  "there is no debugger for scripts",
 }
 
 // Support describes whether the node implements a command or subcommand.

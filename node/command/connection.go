@@ -94,6 +94,8 @@ func reset(e *Engine, c *client.Conn) {
 	e.discardTransaction(c) // even outside MULTI, to clear a dirty WATCH
 	e.pubsub.UnsubscribeAll(c)
 	e.tracking.Disable(c)
+	e.monitors = client.Without(e.monitors, c)
+	c.Flags &^= client.Monitor
 	c.Flags &^= client.ReadOnly | client.Asking | client.ReplyOff | client.ReplySkip | client.ReplySkipNext | client.NoEvict | client.NoTouch
 	c.Proto = int(e.settings.ClientDefaultRESP)
 	c.Name = ""

@@ -14,7 +14,7 @@ func monitor(e *Engine, c *client.Conn) {
 		c.Err("ERR MONITOR isn't allowed for DENY BLOCKING client")
 		return
 	}
-	if !c.Has(client.Monitor) {
+	if !c.CountsAsReplica() {
 		c.Flags |= client.Monitor
 		e.monitors = append(e.monitors, c)
 		c.OK()
@@ -36,6 +36,9 @@ func (e *Engine) feedMonitors(c *client.Conn) {
 	}
 	line = append(line, "\r\n"...)
 	for _, m := range e.monitors {
+		if m.Has(client.ReplyOff|client.ReplySkip) || m.Closing() { // a line is a reply, not a push message
+			continue
+		}
 		end := e.clients.PushTo(m)
 		m.Out = append(m.Out, line...)
 		end()

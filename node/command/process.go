@@ -186,11 +186,11 @@ func (e *Engine) process(c *client.Conn) {
 	}
 	mayReplicate := flags&(table.Write|table.MayReplicate) != 0 ||
 		cmd == cmdExec && c.QueueFlags&(table.Write|table.MayReplicate) != 0
-	if c.IsReplica() && (mayReplicate || flags&table.ReadOnly != 0) {
+	if c.CountsAsReplica() && (mayReplicate || flags&table.ReadOnly != 0) {
 		e.reject(c, "ERR Replica can't interact with the keyspace")
 		return
 	}
-	if e.paused(mayReplicate) && !c.IsReplica() {
+	if e.paused(mayReplicate) && !c.CountsAsReplica() {
 		e.blocking.postpone(c)
 		return
 	}

@@ -21,5 +21,5 @@ func TestSupported(t *testing.T) {
 	}
 	r.run(`
 		a VCARD b => -ERR slotnode does not execute 'VCARD': there are no vector sets
-		a SCRIPT DEBUG NO => -ERR slotnode does not execute 'script|debug': there is no debugger for scripts`)
+		a SCRIPT DEBUG YES => -ERR slotnode does not execute 'script|debug': there is no debugger for scripts`)
 }

@@ -65,3 +65,6 @@ func (c *Conn) Pending() int64 {
 func (s ReplicaState) String() string {
 	return [...]string{"", "wait_bgsave", "send_bulk", "send_bulk", "send_bulk_and_stream", "online", "wait_bgsave"}[s]
 }
+
+// CountsAsReplica reports whether the client is a replica or a monitor. Redis gives both the flag CLIENT_SLAVE.
+func (c *Conn) CountsAsReplica() bool { return c.IsReplica() || c.Has(Monitor) }

@@ -17,6 +17,9 @@ func (d *Downstream) SendsSnapshot() bool {
 
 // psync mirrors replication.c:syncCommand and masterTryPartialResynchronization.
 func psync(d *Downstream, c *client.Conn) {
+	if c.Has(client.Monitor) {
+		return
+	}
 	if len(c.Argv) > 3 && table.IsOption(c.Argv[3], "failover") {
 		switch {
 		case d.upstream.Following() == nil:
@@ -76,13 +79,13 @@ func sync(d *Downstream, c *client.Conn) {
 	}
 }
 
-// maySync reports whether a client may start a sync. It replies with an error if not, unless the client is already a replica.
+// maySync reports whether a client may start a sync. It replies with an error if not, unless the client is already a replica or a monitor.
 func (d *Downstream) maySync(c *client.Conn) bool {
 	if c.Repl == nil {
 		c.Repl = &client.Replica{}
 	}
 	switch {
-	case c.Repl.State != client.NotReplica:
+	case c.CountsAsReplica():
 	case d.failover != nil:
 		c.Err("NOMASTERLINK Can't SYNC while failing over")
 	case d.upstream.Following() != nil && !d.upstream.LinkUp():

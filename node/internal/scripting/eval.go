@@ -225,6 +225,15 @@ func scriptFlush(st *Store, c *client.Conn) {
 	c.OK()
 }
 
+// scriptDebug accepts only NO, which asks for the state that every connection has.
+func scriptDebug(_ *Store, c *client.Conn) {
+	if !table.IsOption(c.Argv[2], "no") {
+		c.Err("ERR slotnode does not execute 'script|debug': there is no debugger for scripts")
+		return
+	}
+	c.OK()
+}
+
 // LogScripts logs the cached scripts, or one of them.
 func (st *Store) LogScripts(which string) (wrong string) {
 	if st.Settings.HideUserDataFromLog {

@@ -96,6 +96,7 @@ func Commands() map[string]func(*Store, *client.Conn) {
 		"script|load":   scriptLoad,
 		"script|exists": scriptExists,
 		"script|flush":  scriptFlush,
+		"script|debug":  scriptDebug,
 
 		"fcall":            fcall,
 		"fcall_ro":         fcall,

@@ -133,7 +133,7 @@ func Commands() map[string]func(*Stats, *client.Conn) {
 		"memory|stats":        memoryStats,
 		"memory|doctor":       memoryDoctor,
 		"memory|purge":        memoryPurge,
-		"memory|malloc-stats": func(_ *Stats, c *client.Conn) { c.Text("Stats not supported for the current allocator") },
+		"memory|malloc-stats": func(_ *Stats, c *client.Conn) { c.Verbatim([]byte("Stats not supported for the current allocator")) },
 
 		"cluster|slot-stats": clusterSlotStats,
 	}
