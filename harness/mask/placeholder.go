@@ -12,7 +12,8 @@ import (
 const (
 	// Number matches a run of digits.
 	Number = "<number>"
-	// Any matches any text within a line. As the only line of a block it matches every answer.
+	// Any matches any text within a line. As the only line of a block it matches every answer, and behind the first byte of a type,
+	// as in "*<any>", every reply of that type.
 	Any = "<any>"
 )
 
@@ -26,8 +27,8 @@ var placeholderPatterns = strings.NewReplacer(Number, `\d+`, Any, `.*`)
 // Placeholders returns lines with each line that matches its counterpart in want replaced by that counterpart. It reports whether there
 // was one. lines itself is left as it was.
 func Placeholders(want, lines []string) (out []string, used bool) {
-	if len(want) == 1 && want[0] == Any {
-		return []string{Any}, true
+	if len(want) == 1 && (want[0] == Any || want[0] == typeOf(lines)+Any) {
+		return []string{want[0]}, true
 	}
 	out = lines
 	for i, w := range want[:min(len(want), len(lines))] {
@@ -45,12 +46,32 @@ func Placeholders(want, lines []string) (out []string, used bool) {
 	return out, used
 }
 
+// typedHead matches the first line of a reply that may have further lines. A null has no such type.
+var typedHead = lazyre.New(`^([*%~>]\d+|\$(text|crlf)|".*"|=.+)$`)
+
+// typeOf returns the byte that begins such a reply on the wire, and "" for any other answer.
+func typeOf(lines []string) string {
+	if len(lines) == 0 || !typedHead.MatchString(lines[0]) {
+		return ""
+	}
+	return strings.Replace(lines[0][:1], `"`, "$", 1)
+}
+
+// commonType returns the type that all answers have, or "".
+func commonType(answers [][]string) string {
+	first := typeOf(answers[0])
+	if slices.ContainsFunc(answers, func(a []string) bool { return typeOf(a) != first }) {
+		return ""
+	}
+	return first
+}
+
 // Generalize returns an expected block that matches all answers, with placeholders only where they differ.
 func Generalize(answers [][]string) []string {
 	out := slices.Clone(answers[0])
 	for _, a := range answers[1:] {
 		if len(a) != len(out) {
-			return []string{Any}
+			return []string{commonType(answers) + Any}
 		}
 		matched, _ := Placeholders(out, a)
 		for i := range out {
