@@ -128,7 +128,7 @@ func TestOldBaselineKeepsTheEarlierState(t *testing.T) {
 		setuptest.WriteProgram(t, filepath.Join(dir, "known.txt"), format+"\n")
 		sum, _ := runNew(t, dir, redis, redis, "matrix/live_alone_client_unblock", "--baseline", "known.txt")
 		preloaded := sum.Outcomes.Steps[outcome.Equal] == 6
-		warned := strings.Contains(strings.Join(sum.LeftOut, " "), "predates format 7")
+		warned := strings.Contains(strings.Join(sum.LeftOut, " "), "predates format 8")
 		if sum.ExitCode != 0 || preloaded != hasState || warned == (format == "format 7") {
 			t.Errorf("%s: exit %d, preloaded: %t, left out: %q", format, sum.ExitCode, preloaded, sum.LeftOut)
 		}

@@ -45,6 +45,7 @@ var added = []Set{
 	5: Counts | Leaks | Inputs | Swarm,
 	6: UsedState,
 	7: SwarmAnswers,
+	8: 0, // it has only added cases
 }
 
 // After returns the checks that came after a format.

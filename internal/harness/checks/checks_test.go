@@ -7,7 +7,7 @@ import (
 )
 
 func TestEveryFormatHasItsRow(t *testing.T) {
-	if After(known.LatestFormat) != 0 || After(known.LatestFormat-1) == 0 {
+	if After(known.LatestFormat) != 0 || len(added) != known.LatestFormat+1 {
 		t.Errorf("the table does not end at format %d", known.LatestFormat)
 	}
 	if got := After(known.Format); got != NativeConf|Strict|FuzzFacts|Fields|Counts|Leaks|Inputs|Swarm|UsedState|SwarmAnswers {

@@ -73,6 +73,9 @@ func (c *Cell) split(answer string) (call []string, others [2][]string) {
 
 // Blame returns the first command whose replies differ in two answers of the cell, and those replies.
 func (c *Cell) Blame(wanted, given string) (command string, want, got []string) {
+	if m := c.Column.mode(); m != nil {
+		return m.blame(c.Row.Command(), Lines(wanted), Lines(given))
+	}
 	want, wantOthers := c.split(wanted)
 	got, gotOthers := c.split(given)
 	for i, name := range bystanders {

@@ -37,7 +37,7 @@ func newCell(r *Row, c *Column, index, id int) Cell {
 	cell := Cell{Row: r, Column: c, Number: index + 1, Call: slices.Clone(r.Calls[index])}
 	stem := "none"
 	switch {
-	case r.Has(Writes) || c.has(beside|expired):
+	case r.Has(Writes) || c.has(beside|expired|tracking|silent):
 		stem = strconv.Itoa(id) + cell.Name()
 	case c.has(large):
 		stem = "large-" + r.Type
@@ -126,7 +126,7 @@ func (c *Cell) Fill(key string) (out []Helper) {
 }
 
 // Alone reports whether the cell needs a new connection. Other cells share that of their column.
-func (c *Cell) Alone() bool { return c.Row.Has(Alone|Disrupts) || c.Column.has(beside) }
+func (c *Cell) Alone() bool { return c.Row.Has(Alone|Disrupts) || c.Column.has(beside|anyMode) }
 
 // Greeting returns what a new connection sends first. A reply that has several lines is left empty.
 func (c *Cell) Greeting() (out []Helper) {
@@ -138,6 +138,9 @@ func (c *Cell) Greeting() (out []Helper) {
 	}
 	if c.Column.After != nil {
 		out = append(out, Helper{Command: c.Column.After})
+	}
+	if m := c.Column.mode(); m != nil {
+		out = append(out, m.enter)
 	}
 	return out
 }

@@ -42,6 +42,10 @@ const (
 	beside      // another client has subscribed to a shard channel, and a third is blocked on the first key
 	onlyPlain   // only the call without options is sent
 	onlyOptions // only the complete calls with at most one option are
+	monitoring  // the connection has sent MONITOR,
+	subscribed  // SUBSCRIBE,
+	tracking    // CLIENT TRACKING ON,
+	silent      // or CLIENT REPLY OFF
 	// The others are for [Live] rows.
 	expired  // the keys have expired, and are not deleted yet
 	paused   // writes are paused until the call has returned or waits
@@ -51,10 +55,13 @@ const (
 	stream   // what a replica receives,
 	topology // and the role and the slots that the node has afterwards
 	large    // a string has 100 KB, and a collection a member of that size
+
+	anyMode = monitoring | subscribed | tracking | silent
 )
 
 var modifierNames = []string{
 	"keys", "first-key", "asking", "readonly", "resp3", "multi", "script", "beside", "plain", "options",
+	"monitoring", "subscribed", "tracking", "silent",
 	"expired", "paused", "flushing", "follow", "counts", "stream", "topology", "large",
 }
 
@@ -88,6 +95,9 @@ func ParseColumns(words []string) ([]*Column, error) {
 			}
 			c.modifiers |= 1 << slices.Index(modifierNames, part)
 		}
+		if c.has(anyMode) && (c.mode() == nil || c.has(inMulti|inScript|beside|asking)) {
+			return nil, fmt.Errorf("%s: a mode excludes the other modes, and multi, script, beside and asking", word)
+		}
 		columns[i] = c
 	}
 	return columns, nil
@@ -101,6 +111,8 @@ func (c *Column) takes(r *Row, index int) bool {
 	case c.has(onlyPlain) && index > 0, c.has(onlyOptions) && index >= r.Options, r.Has(Kills) && !c.has(beside):
 		return false
 	case c.has(paused) && strings.HasPrefix(call[0], "WAIT"): // it waits for a moment in any case
+		return false
+	case c.has(silent) && (r.Name == "QUIT" || r.Name == "CLUSTER SYNCSLOTS"): // Redis would wait forever to close after the reply
 		return false
 	case !c.has(follows) && slices.Contains(call, Cursor) && slices.Contains(call, "COUNT"): // where it stops is random
 		return false

@@ -50,11 +50,15 @@ const (
 	Measures
 	// Unordered sorts the lists in a reply, which come out of hash tables.
 	Unordered
+	// Harmless marks a row that stands in for a held one, with calls that leave the situation as it is. Its step lists them.
+	Harmless
 	// directive marks a row of [Directive].
 	directive
 )
 
-var traitNames = []string{"writes", "varies", "alone", "kills", "specified", "live", "disrupts", "measures", "unordered", "directive"}
+var traitNames = []string{
+	"writes", "varies", "alone", "kills", "specified", "live", "disrupts", "measures", "unordered", "harmless", "directive",
+}
 
 // Has reports whether t has any of the other traits.
 func (t Traits) Has(other Traits) bool { return t&other != 0 }
@@ -184,18 +188,30 @@ func Format(rows []*Row) string {
 	return b.String()
 }
 
-var recorded = sync.OnceValue(func() map[string]*Row {
-	rows := map[string]*Row{}
-	for text := range strings.SplitSeq(rowsText, "\n\n") {
-		lines := strings.Split(text, "\n")
-		if len(lines) < 2 {
+// ParseRows is the reverse of [Format]. It skips paragraphs that are comments.
+func ParseRows(text string) (rows []*Row, err error) {
+	for paragraph := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
+		lines := strings.Split(paragraph, "\n")
+		if len(lines) < 2 || strings.HasPrefix(paragraph, "#") {
 			continue
 		}
 		r, err := parseRow(lines[0], lines[1:])
 		if err != nil {
-			panic("matrix: rows.txt: " + lines[0] + ": " + err.Error()) // it is embedded
+			return nil, fmt.Errorf("%s: %w", lines[0], err)
 		}
-		rows[r.Name] = r
+		rows = append(rows, r)
 	}
-	return rows
+	return rows, nil
+}
+
+var recorded = sync.OnceValue(func() map[string]*Row {
+	rows, err := ParseRows(rowsText)
+	if err != nil {
+		panic("matrix: rows.txt: " + err.Error()) // it is embedded
+	}
+	byName := map[string]*Row{}
+	for _, r := range rows {
+		byName[r.Name] = r
+	}
+	return byName
 })

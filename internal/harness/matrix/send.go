@@ -25,6 +25,8 @@ type Server interface {
 	Lacks(call, reply []string) bool
 	// Dial returns a new connection to the node of the case that has a name, or to this one if the name is empty.
 	Dial(node string) (*client.Conn, error)
+	// Leave closes such a connection, so that the next cell does not meet its subscriptions or its blocked command.
+	Leave(conn *client.Conn)
 	// Lookup returns the value of a reference such as $p.id. This node stands in for an actor that the case does not have.
 	Lookup(ref scenario.Ref) (string, error)
 	// Kept holds connections to this node by name, and closes them when the case ends.
@@ -108,6 +110,9 @@ func bytesOf(words []string) [][]byte {
 func (c *Cell) send(s Server) (lines []string, err error) {
 	if c.Row.Has(directive) {
 		return c.configure(s)
+	}
+	if c.Column.has(anyMode) {
+		return c.sendInMode(s)
 	}
 	before, observed := c.request()
 	var commands [][]string

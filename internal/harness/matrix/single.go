@@ -11,17 +11,17 @@ import (
 
 // Single returns one cell of the row on a line as an ordinary case: the set-up of the sheet, the keys of the cell, and its commands. wanted
 // has the reference's answer for each cell of the row, from which the expected blocks come. No ordinary steps do what a [Live]
-// row does, so that is kept as it is.
+// row or a mode does, so such a row is kept as it is.
 func Single(sheet *scenario.Case, line, index int, wanted []string) *scenario.Case {
 	s := SheetOf(sheet)
 	at := s.index(line)
 	cell, head := s.Cells(line)[index], s.head(at)
 	cell.resolve(wanted[:index])
-	live := cell.Row.Has(Live)
+	asRow := cell.Row.Has(Live) || cell.Column.has(anyMode)
 	var setUp []scenario.Step
 	for i, st := range s.steps[:at] {
 		switch {
-		case live && isVerb(st, ColumnsVerb):
+		case asRow && isVerb(st, ColumnsVerb):
 			setUp = append(setUp, st.Clone())
 		case i == head:
 			for _, key := range cell.Existing() {
@@ -32,7 +32,7 @@ func Single(sheet *scenario.Case, line, index int, wanted []string) *scenario.Ca
 		}
 	}
 	steps := []scenario.Step{s.steps[at].Clone()}
-	if live {
+	if asRow {
 		steps[0].Expect = Encode(s.Cells(line), wanted)
 	} else {
 		steps = cell.steps(s.steps[at].Actor, wanted[index])
@@ -97,8 +97,8 @@ func (c *Cell) steps(node, answer string) (steps []scenario.Step) {
 		replies[1][0] += " " + mask.Any
 	}
 	for i, command := range observed {
-		if slices.ContainsFunc(replies[i], func(line string) bool { return len(line) > 1 && strings.TrimSpace(line)[1:] == mask.Any }) {
-			replies[i] = []string{mask.Any} // no block says only that there is an array
+		if hidesMember(replies[i]) {
+			replies[i] = []string{replies[i][0][:1] + mask.Any}
 		}
 		steps = append(steps, step(conn, command, replies[i]...))
 	}
@@ -110,6 +110,13 @@ func (c *Cell) steps(node, answer string) (steps []scenario.Step) {
 			step(node+"/blocked", []string{"recv", "within=5s"}, others[1]...))
 	}
 	return steps
+}
+
+// hidesMember reports whether an aggregate has a member of which only the type is known. A placeholder can say that only of a whole reply.
+func hidesMember(reply []string) bool {
+	return slices.ContainsFunc(reply, func(line string) bool {
+		return len(line) > 2 && line[0] == ' ' && strings.TrimSpace(line)[1:] == mask.Any
+	})
 }
 
 // inExec returns the reply to EXEC that has the reply to the call.

@@ -67,7 +67,7 @@ func (t Template) Sheet(rowsOf func(kind string) []*Row) (*scenario.Case, error)
 func (r *Row) step(kind *scenario.Step) scenario.Step {
 	words := strings.Fields(r.Name)
 	st := scenario.Step{Conds: slices.Clone(kind.Conds), Actor: kind.Actor, Words: scenario.Words(append([]string{RowVerb}, words...)...)}
-	if r.Has(Live) {
+	if r.Has(Live | Harmless) {
 		st.Input = r.Lines()
 	}
 	// A missing feature is one cause already. Data is not named, because a sheet needs it as a whole.

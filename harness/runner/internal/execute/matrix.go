@@ -142,8 +142,8 @@ const (
 	maxLingering = 3
 )
 
-// leave closes a connection so that the next cell does not meet its subscriptions or its blocked command.
-func (r *rowServer) leave(conn *client.Conn) {
+// Leave implements [matrix.Server].
+func (r *rowServer) Leave(conn *client.Conn) {
 	if r.node.lingering == maxLingering {
 		conn.Close()
 	} else if !conn.Leave(leaveTimeout) {
@@ -173,7 +173,7 @@ func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]re
 		if err != nil {
 			return nil, err
 		}
-		defer r.leave(conn)
+		defer r.Leave(conn)
 		others[i], r.received[i] = conn, matrix.Received{}
 		if err = conn.Write(encode(first)); err == nil {
 			r.received[i].Reply, err = conn.Read(conn.Timeout) // Redis has then run the second command too
@@ -238,7 +238,7 @@ func (r *rowServer) send(cell *matrix.Cell, commands [][]string, last int) ([]re
 		return nil, err
 	}
 	if cell.Alone() {
-		defer r.leave(conn)
+		defer r.Leave(conn)
 	}
 	return cell.Exchange(r, conn, commands, last)
 }
