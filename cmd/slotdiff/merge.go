@@ -113,7 +113,10 @@ func (m *merging) runs(dirs []string) error {
 	var notes []string
 	var stale error
 	opts := evidence.Options{Dir: m.out, Args: os.Args[1:], Policy: m.gate.Policy(), Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility}
-	dir, sum, err := evidence.MergeWith(dirs, opts, func(sum *evidence.Summary) { notes, stale = m.stale(sum) })
+	dir, sum, err := evidence.MergeWith(dirs, opts, func(sum *evidence.Summary) {
+		sum.Unselected = unselected(sum)
+		notes, stale = m.stale(sum)
+	})
 	if sum == nil {
 		return err
 	}

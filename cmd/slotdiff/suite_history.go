@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/history"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
@@ -23,6 +24,7 @@ func (o *suiteOptions) historyFile(ctx context.Context) string {
 // recordProgress compares a run with the earlier results in a file, and adds its own. A problem with the file is only a warning.
 // A job whose output is public keeps no history, which might name a crash that has shipped.
 func (s *session) recordProgress(file string, sum *evidence.Summary) {
+	sum.Unselected = unselected(sum)
 	if s.control || s.times > 1 || evidence.HidesShipped(s.format == "github") {
 		return
 	}
@@ -35,10 +37,21 @@ func (s *session) recordProgress(file string, sum *evidence.Summary) {
 		past.Add([]evidence.CaseEntry{*s.replayed})
 	}
 	sum.Progress = past.Compare(sum.Cases, s.partial)
+	if s.partial {
+		sum.Unselected = unselected(sum, past.Cases()...)
+	}
 	past.Add(slices.DeleteFunc(slices.Clone(sum.Cases), func(c evidence.CaseEntry) bool { return !isSelectable(c.Case) }))
 	if err := past.Write(file); err != nil {
 		s.warn(fmt.Sprintf("the results cannot be kept for the next run: %v", err))
 	}
+}
+
+// unselected returns [evidence.Summary].Unselected. kept names the cases whose earlier results complete the summary.
+func unselected(sum *evidence.Summary, kept ...string) int {
+	for i := range sum.Cases {
+		kept = append(kept, sum.Cases[i].Case)
+	}
+	return catalog.CountOthers(kept)
 }
 
 // maxAnnounced is how many fixes a round prints before its end. Its result counts all.

@@ -39,6 +39,8 @@ type Summary struct {
 	Stopped string `json:"stopped,omitempty"`
 	// NotRun names the selected cases that have no result.
 	NotRun []string `json:"not_run,omitempty"`
+	// Unselected counts the built-in cases that have no result, neither here nor in Progress. A stored summary may lack it.
+	Unselected int `json:"unselected_cases,omitempty"`
 	// Shard is the run's share of the selected cases, such as "2/4". It is empty for an unsharded run.
 	Shard string `json:"shard,omitempty"`
 	// Selection identifies the cases of which Shard is a share. A stored summary may lack it.

@@ -29,6 +29,8 @@ type compatibility struct {
 	All               scorecard.Group
 	// Scope has sentences on what the table is made from.
 	Scope []string
+	// caveats are what the badge says of that.
+	caveats []string
 }
 
 // compatibilityOf returns nil for a run that has no answers to count.
@@ -52,11 +54,29 @@ func compatibilityOf(s *evidence.Summary) *compatibility {
 	lacks := missingFeatures(s)
 	add(!s.Live, "The reference's answers are recorded ones.")
 	add(true, "The run had %s, of which %d could not be compared.", plural(len(s.Cases)+len(s.NotRun), "case"), casesByWord(s)[outcome.WordNotCompared])
-	add(s.Progress.KeptCases > 0, "The results of %s come from earlier runs.", plural(s.Progress.KeptCases, "other case"))
-	add(lacks != nil, "Missing features, whose cases are not in the score: %s.", strings.Join(lacks, ", "))
+	add(s.Unselected > 0, "It is a selection, which leaves out %s.", plural(s.Unselected, "built-in case"))
+	add(s.Progress.KeptCases > 0, "The results of %s come from earlier runs, and so perhaps from earlier builds.", plural(s.Progress.KeptCases, "other case"))
+	add(lacks != nil, "Missing features: %s.", strings.Join(lacks, ", "))
+	add(c.All.Unreached > 0, "A missing feature or an earlier difference kept the target from giving %s; that counts against it.", plural(c.All.Unreached, "answer"))
 	add(true, "A difference counts even if a baseline accepts it.")
-	add(c.All.Skipped > 0, "So do the %d answers in the cases that the baseline skips.", c.All.Skipped)
+	add(c.All.Skipped > 0, "So do the %d answers in the cases that were skipped.", c.All.Skipped)
+	c.caveats = caveatsOf(s, lacks)
 	return c
+}
+
+// caveatsOf says in a few words why a score is not that of one build in all cases. A feature is named even if its cases have no answers
+// to count, as those of the bus have not.
+func caveatsOf(s *evidence.Summary, lacks []string) (caveats []string) {
+	if s.Unselected > 0 || s.Interrupted {
+		caveats = append(caveats, "selected cases")
+	}
+	if s.Progress.KeptCases > 0 {
+		caveats = append(caveats, "partly from earlier runs")
+	}
+	if lacks != nil {
+		caveats = append(caveats, plural(len(lacks), "feature")+" missing")
+	}
+	return caveats
 }
 
 func missingFeatures(s *evidence.Summary) (names []string) {
@@ -115,8 +135,12 @@ func Compatibility(s *evidence.Summary) []evidence.File {
 
 // badge has the form that an endpoint badge of shields.io reads.
 func (c *compatibility) badge() []byte {
+	message := fmt.Sprintf("%s of %d answers", c.All.Percent(), c.All.Total())
+	if c.caveats != nil {
+		message += " (" + strings.Join(c.caveats, ", ") + ")"
+	}
 	text, _ := json.MarshalIndent(map[string]any{ // strings and numbers cannot fail
-		"schemaVersion": 1, "label": "same as " + c.Reference, "message": fmt.Sprintf("%s of %d answers", c.All.Percent(), c.All.Total()), "color": "blue",
+		"schemaVersion": 1, "label": "same as " + c.Reference, "message": message, "color": "blue",
 	}, "", "  ")
 	return append(text, '\n')
 }

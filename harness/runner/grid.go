@@ -40,10 +40,8 @@ func (r *run) addGrids() {
 		}
 		differing := matrix.Differing(want, got)
 		markRow(&res.Grids[len(res.Grids)-1], cells, want, got, differing, res.OutcomeOf(step))
-		for i := range cells {
-			if r.scores() && matrix.IsSent(want[i]) && matrix.IsSent(got[i]) {
-				r.scoreCell(step, &cells[i], want[i], got[i])
-			}
+		if r.scores() {
+			r.scoreRow(step, cells, want, got)
 		}
 		if step.Verdict == verdict.Fail && len(differing) > 0 && len(res.Singles) < maxSingles {
 			res.Singles = append(res.Singles, r.single(step, want, got, differing))

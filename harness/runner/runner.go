@@ -273,9 +273,7 @@ func (r *run) finish() *verdict.Result {
 	res.OutputDigest = r.outputDigest()
 	r.judge.Finish()
 	r.addGrids()
-	r.scoreSteps()
-	r.scoreSkipped()
-	r.scoreLacking()
+	r.score()
 	if res.Verdict == verdict.Fail && r.cfg.Known != nil && r.cfg.Target != nil {
 		if why, ok := r.cfg.Known(r.c.Case, r.cfg.Target.Identity(), r.cfg.Mode); ok {
 			res.Verdict, res.Cause = verdict.Known, why

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,38 +10,131 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/internal/harness/scorecard"
 )
 
-// This file counts the answers of a case for the compatibility table. A baseline lets a case go on after a difference, and must not change
-// the score. So the steps after the first difference never count, except for rows, which do not depend on each other.
+// This file counts the answers of a case for the compatibility table. Nothing that the target does may take an answer out of the count:
+// one that it does not get to is counted as unreached. A baseline lets a case go on after a difference, and must not change the score, so
+// that holds for all steps after the first difference. Rows do not depend on each other, so a difference in one does not affect the next.
 
 // scores reports whether the answers of the run are the target's own, and are held to those of an authority.
 func (r *run) scores() bool {
 	return r.cfg.inSuite && r.cfg.probedTarget() && !r.cfg.OnlyNew && !r.cfg.despiteMissing && !r.c.Header.TargetOnly && !r.traits.Mixed
 }
 
-// scoreSteps sets [verdict.Step].Score for the steps other than rows, and clears it where a row does not count.
-func (r *run) scoreSteps() {
-	counts := r.scores()
+// score sets [verdict.Step].Score and [verdict.Result].Skipped. It follows addGrids, which has counted the cells.
+func (r *run) score() {
+	if !r.scores() {
+		return
+	}
+	sheet, res := matrix.SheetOf(r.c.Case), r.res
+	end := r.scoreSteps()
+	for _, st := range r.c.Steps {
+		lacks, applies := r.lacksFor(st)
+		switch {
+		case !applies:
+		case res.Unreached == outcome.Skipped, res.Unreached == outcome.NewCase, res.Unreached == outcome.TooSlow:
+			for name, n := range r.planned(sheet, st) {
+				res.Skipped.Add(name, outcome.Score{Skipped: n})
+			}
+		case res.Unreached == outcome.TargetLacks && len(res.Steps) == 0, lacks != 0 && len(res.Steps) > 0:
+			r.scoreUnreached(&res.Skipped, sheet, st)
+		case res.NotRun && len(res.Steps) > 0 && st.Step.Line > cmp.Or(end, &res.Steps[len(res.Steps)-1]).Line: // its set-up has failed
+			r.scoreUnreached(&res.Skipped, sheet, st)
+		case end == nil || st.Step.Line <= end.Line:
+		default: // the judge may still rule that the difference is the reference's, and then takes this back with it
+			r.scoreUnreached(&end.Score, sheet, st)
+		}
+	}
+}
+
+// scoreSteps counts the steps other than rows. It returns the one after which no answer counts, or nil.
+func (r *run) scoreSteps() (end *verdict.Step) {
 	for i := range r.res.Steps {
 		step := &r.res.Steps[i]
 		at, found := slices.BinarySearchFunc(r.c.Steps, step.Line, func(st *Reading, line int) int { return st.Step.Line - line })
 		switch {
-		case !counts || !found || step.Target == nil:
+		case end != nil || !found || step.Target == nil:
 			step.Score = nil
 		case verb.Has[*verb.Row](r.c.Steps[at]):
-			counts = !step.Faulty()
+			if step.Faulty() || step.Verdict == verdict.Fail && i == len(r.res.Steps)-1 {
+				end = step
+			}
 		default:
-			counts = step.Verdict == verdict.Pass
-			if request := r.request(r.c.Steps[at]); request != nil && (!counts || !r.onlyPrepares(r.c.Steps[at])) {
+			if step.Verdict != verdict.Pass {
+				end = step
+			}
+			if request := r.request(r.c.Steps[at]); request != nil && (end != nil || !r.onlyPrepares(r.c.Steps[at])) {
 				r.scoreStep(step, request)
 			}
 		}
 	}
+	return end
+}
+
+// lacksFor returns the features of a step's conditions that the target lacks, and whether the step would run if it had them.
+func (r *run) lacksFor(st *Reading) (lacks feature.Set, applies bool) {
+	for i, c := range st.Step.Conds {
+		_, f, _ := verb.ParseNeed(c.Name) // Check has rejected an unknown name
+		switch {
+		case f&r.cfg.Probed.Lacks != 0 && c.Not:
+			return 0, false
+		case f&r.cfg.Probed.Lacks != 0:
+			lacks |= f
+		case !r.holds(st.Step.Conds[i : i+1]):
+			return 0, false
+		}
+	}
+	return lacks, true
+}
+
+// planned returns how many answers of a step count for each row of the table, going by its expected block.
+func (r *run) planned(sheet *matrix.Sheet, st *Reading) map[string]int {
+	counts := map[string]int{}
+	if verb.Has[*verb.Row](st) && !matrix.Missing(st.Step.Expect) {
+		cells := sheet.Cells(st.Step.Line)
+		want := matrix.Decode(cells, st.Step.Expect)
+		for name, score := range r.scoreCells(cells, want, want) {
+			counts[name] = score.Total()
+		}
+	} else if request := r.request(st); request != nil && !r.onlyPrepares(st) {
+		if name := rowFor(nameOf(request), st.Step.Expect); name != "" {
+			counts[name] = 1
+		}
+	}
+	return counts
+}
+
+// scoreUnreached counts the answers of a step that the target has not got to, and notes if its command is part of a missing feature.
+func (r *run) scoreUnreached(to *outcome.Answers, sheet *matrix.Sheet, st *Reading) {
+	for name, n := range r.planned(sheet, st) {
+		to.Add(name, outcome.Score{Unreached: n})
+	}
+	command := nameOf(r.request(st))
+	if row, ok := st.Op.(*verb.Row); ok {
+		command = row.Command()
+	}
+	first, second, _ := strings.Cut(command, " ")
+	// A server that lacks one of the data commands has most of the others.
+	if name, ofRedis := scorecard.RowOf(command); ofRedis && feature.OfCommand(first, second)&r.cfg.Probed.Lacks&^feature.Data != 0 {
+		to.Add(name, outcome.Score{Unknown: true})
+	}
+}
+
+// rowFor returns the row of the table that counts the reference's reply to a command. It is empty if that refuses what is no command.
+func rowFor(command string, want []string) string {
+	name, ofRedis := scorecard.RowOf(command)
+	switch {
+	case !ofRedis && panel.IsError(want), len(want) == 0:
+		return ""
+	case want[0] == matrix.NoReply:
+		return scorecard.RepliesOff
+	}
+	return cmp.Or(scorecard.DispatchRow(want[0]), name)
 }
 
 // onlyPrepares reports whether a step is set-up, which hundreds of cases repeat, or may have been replaced by the builder.
@@ -71,42 +165,74 @@ func nameOf(request []scenario.Word) string {
 
 func (r *run) scoreStep(step *verdict.Step, request []scenario.Word) {
 	want, got := step.Reference(), step.Target.Lines
-	name, ofRedis := scorecard.RowOf(nameOf(request))
-	if !ofRedis && panel.IsError(want) || step.Target.Unexecuted != "" {
+	row := rowFor(nameOf(request), want)
+	if row == "" {
 		return
 	}
-	count := outcome.Score{Executed: len(got) > 0 && isExecuted(got[0])}
-	count.Unknown = step.Target.NoCommand && name == nameOf(request)
-	switch same := step.Verdict == verdict.Pass || slices.Equal(want, got); {
-	case same && count.Unknown: // the reference lacks it too
-	case same:
-		count.Same = 1
-	default:
-		count.Different = 1
-		count.Example = r.example(strings.Join(verb.Spell(request), " "), "", want, got)
+	if step.Target.Unexecuted != "" {
+		step.Score.Add(row, outcome.Score{Unreached: 1})
+		return
 	}
-	step.Score.Add(name, count)
+	command, _ := scorecard.RowOf(nameOf(request))
+	seen := outcome.Score{Executed: len(got) > 0 && isExecuted(got[0]), Unknown: step.Target.NoCommand && command == nameOf(request)}
+	if seen.Executed || seen.Unknown {
+		step.Score.Add(command, seen)
+	}
+	if seen.Unknown {
+		row = command
+	}
+	switch same := step.Verdict == verdict.Pass || slices.Equal(want, got); {
+	case same && seen.Unknown: // the reference lacks it too
+	case same:
+		step.Score.Add(row, outcome.Score{Same: 1})
+	default:
+		step.Score.Add(row, outcome.Score{Different: 1, Example: r.example(strings.Join(verb.Spell(request), " "), "", want, got)})
+	}
 }
 
-// scoreCell counts the reply to the call of a cell that both sides have answered. What the other clients and the preparing commands of the
-// cell get is no answer to that call.
-func (r *run) scoreCell(step *verdict.Step, cell *matrix.Cell, want, got string) {
-	name, ofRedis := scorecard.RowOf(cell.Row.Command())
-	wantReply, gotReply := cell.Reply(want), cell.Reply(got)
-	if len(wantReply) == 0 || len(gotReply) == 0 || !ofRedis && !isExecuted(want) {
-		return
+// scoreRow counts the cells of a row.
+func (r *run) scoreRow(step *verdict.Step, cells []matrix.Cell, want, got []string) {
+	step.Score = r.scoreCells(cells, want, got)
+	command, _ := scorecard.RowOf(cells[0].Row.Command())
+	switch {
+	case matrix.Missing(step.Target.Lines) && command == cells[0].Row.Name:
+		all := step.Score.Sum() // its refusals are wrong only because it is missing
+		all.Unknown = true
+		step.Score = outcome.Answers{command: all}
+	case slices.ContainsFunc(got, func(answer string) bool {
+		return matrix.IsSent(answer) && isExecuted(answer) && cells[0].Reply(answer) != nil
+	}):
+		step.Score.Add(command, outcome.Score{Executed: true})
 	}
-	count := outcome.Score{Executed: isExecuted(got), Unknown: matrix.Missing(step.Target.Lines) && name == cell.Row.Name}
-	if slices.Equal(wantReply, gotReply) {
-		count.Same = 1
-	} else {
-		count.Different, count.Example = 1, r.example(matrix.Spell(cell.Call), cell.Column.Name, wantReply, gotReply)
+}
+
+// scoreCells counts the replies to the calls of a row. What the other clients and the preparing commands of a cell get is no answer to its
+// call. The hundreds of refusals of one kind that a row may have are one answer, or they would outweigh all that commands do.
+func (r *run) scoreCells(cells []matrix.Cell, want, got []string) (all outcome.Answers) {
+	for i := range cells {
+		cell := &cells[i]
+		wantReply, gotReply := cell.Reply(want[i]), cell.Reply(got[i])
+		row := rowFor(cell.Row.Command(), wantReply)
+		switch {
+		case row == "" || want[i] == "" || !matrix.IsSent(want[i]) || matrix.IsHeld(got[i]):
+		case len(gotReply) == 0 || matrix.IsUnreached(got[i]):
+			all.Add(row, outcome.Score{Unreached: 1})
+		case slices.Equal(wantReply, gotReply):
+			all.Add(row, outcome.Score{Same: 1})
+		default:
+			all.Add(row, outcome.Score{Different: 1, Example: r.example(matrix.Spell(cell.Call), cell.Column.Name, wantReply, gotReply)})
+		}
 	}
-	step.Score.Add(name, count)
+	for row, score := range all {
+		if scorecard.IsDispatchRow(row) {
+			all[row] = score.Worst()
+		}
+	}
+	return all
 }
 
 func isExecuted(reply string) bool {
-	return !strings.HasPrefix(reply, "-") && !strings.HasPrefix(reply, "+QUEUED")
+	return !strings.HasPrefix(reply, "-") && !strings.HasPrefix(reply, "+QUEUED") && !strings.HasPrefix(reply, matrix.NoReply)
 }
 
 // example shows two answers, each on one line. Of a long beginning that they share, it keeps only the last words.
@@ -130,39 +256,4 @@ func (r *run) example(request, situation string, want, got []string) outcome.Exa
 		return safetext.Ellipsis(strings.Join(words, " "), maxBytes)
 	}
 	return outcome.Example{Case: r.res.Case, Request: safetext.Ellipsis(request, maxBytes), Situation: situation, Want: excerpt(want), Got: excerpt(got)}
-}
-
-// scoreSkipped counts the answers of a case that could run, if a baseline had not left it out.
-func (r *run) scoreSkipped() {
-	if !r.scores() || r.missing != 0 || r.res.Unreached != outcome.Skipped && r.res.Unreached != outcome.NewCase {
-		return
-	}
-	sheet := matrix.SheetOf(r.c.Case)
-	for _, st := range r.c.Steps {
-		command, n := nameOf(r.request(st)), 1
-		if row, ok := st.Op.(*verb.Row); ok {
-			command, n = row.Command(), len(sheet.Cells(st.Step.Line))
-		}
-		if name, ofRedis := scorecard.RowOf(command); ofRedis && !r.onlyPrepares(st) {
-			r.res.Skipped.Add(name, outcome.Score{Skipped: n})
-		}
-	}
-}
-
-// scoreLacking notes the commands whose rows are left out because the target lacks their feature.
-func (r *run) scoreLacking() {
-	if !r.scores() || r.res.Grids == nil {
-		return
-	}
-	hasColumns := false // if not, it is the situation that needs the feature
-	for _, st := range r.c.Steps {
-		switch op := st.Op.(type) {
-		case *verb.Columns:
-			hasColumns = r.holds(st.Step.Conds)
-		case *verb.Row:
-			if name, ofRedis := scorecard.RowOf(op.Name); ofRedis && hasColumns && !r.holds(st.Step.Conds) {
-				r.res.Skipped.Add(name, outcome.Score{Unknown: true})
-			}
-		}
-	}
 }

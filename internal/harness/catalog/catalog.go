@@ -31,6 +31,22 @@ func FS() fs.FS {
 	return cases.FS
 }
 
+// CountOthers returns how many cases of [FS] are not among those with some names. A variant stands for its case.
+func CountOthers(names []string) (n int) {
+	named := map[string]bool{}
+	for _, name := range names {
+		file, _ := scenario.SplitMix(name)
+		named[file+scenario.Ext] = true
+	}
+	_ = fs.WalkDir(FS(), ".", func(path string, _ fs.DirEntry, _ error) error { // Select reports what cannot be read
+		if strings.HasSuffix(path, scenario.Ext) && !named[path] {
+			n++
+		}
+		return nil
+	})
+	return n
+}
+
 // File returns where a checkout has a built-in case.
 func File(c *scenario.Case) string {
 	if area, _, _ := strings.Cut(c.Path, "/"); area == profile.Valkey || area == profile.TLS {

@@ -76,6 +76,14 @@ func (h *History) Add(cases []evidence.CaseEntry) {
 	}
 }
 
+// Cases names the cases that have a result.
+func (h *History) Cases() (names []string) {
+	for _, r := range h.Results {
+		names = append(names, r.Case)
+	}
+	return names
+}
+
 // Failed names the cases whose last result needs attention, in order. One that lacks a feature has not run, and is not among them.
 func (h *History) Failed() (names []string) {
 	for _, r := range h.Results {

@@ -12,6 +12,8 @@ type Score struct {
 	Different int `json:"different,omitempty"`
 	// Skipped answers are those of the cases that a baseline leaves out. They lower the score, so that skipping a case cannot raise it.
 	Skipped int `json:"skipped,omitempty"`
+	// Unreached answers are those that the target has not got to, for a missing feature or an earlier difference. They lower it likewise.
+	Unreached int `json:"unreached,omitempty"`
 	// Unknown is set if the target lacks the command or its feature, and Executed if it has answered with anything but an error.
 	Unknown  bool `json:"unknown,omitempty"`
 	Executed bool `json:"executed,omitempty"`
@@ -51,13 +53,24 @@ func better(a, b Example) Example {
 // Plus returns the sum of two scores.
 func (c Score) Plus(d Score) Score {
 	return Score{
-		Same: c.Same + d.Same, Different: c.Different + d.Different, Skipped: c.Skipped + d.Skipped,
+		Same: c.Same + d.Same, Different: c.Different + d.Different, Skipped: c.Skipped + d.Skipped, Unreached: c.Unreached + d.Unreached,
 		Unknown: c.Unknown || d.Unknown, Executed: c.Executed || d.Executed, Example: better(c.Example, d.Example),
 	}
 }
 
+// Worst returns the score of one answer that stands for all: it is the same only if they all are.
+func (c Score) Worst() Score {
+	switch {
+	case c.Different > 0:
+		return Score{Different: 1, Example: c.Example}
+	case c.Unreached > 0:
+		return Score{Unreached: 1}
+	}
+	return Score{Same: min(1, c.Same)}
+}
+
 // Total is the number of answers that the score is a share of.
-func (c Score) Total() int { return c.Same + c.Different + c.Skipped }
+func (c Score) Total() int { return c.Same + c.Different + c.Skipped + c.Unreached }
 
 // Percent is the share of the same answers. It is rounded down, so that 100% means all, and empty if there are none to count.
 func (c Score) Percent() string {

@@ -85,18 +85,27 @@ func RowOf(command string) (name string, ofRedis bool) {
 	return command, false
 }
 
+func groupOf(row string) string {
+	if IsDispatchRow(row) {
+		return dispatchGroup
+	}
+	return cmp.Or(groups()[row], "other")
+}
+
 // Table returns every command of Redis, and any other that has answers, by group and as a whole. Groups and rows are sorted by name.
+// The whole has the answers of all rows, but lists only those of commands.
 func Table(a outcome.Answers) (byGroup []Group, all Group) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(groups())), maps.Keys(a))
-	groupOf := func(name string) string { return cmp.Or(groups()[name], "other") }
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(groupOf(a), groupOf(b)), cmp.Compare(a, b)) })
 	all.Name = "all"
 	for _, name := range slices.Compact(names) {
 		if n := len(byGroup); n == 0 || byGroup[n-1].Name != groupOf(name) {
 			byGroup = append(byGroup, Group{Name: groupOf(name)})
 		}
-		for _, g := range []*Group{&byGroup[len(byGroup)-1], &all} {
-			g.Score, g.Rows = g.Plus(a[name]), append(g.Rows, Row{name, a[name]})
+		g, row := &byGroup[len(byGroup)-1], Row{name, a[name]}
+		g.Score, g.Rows, all.Score = g.Plus(row.Score), append(g.Rows, row), all.Plus(row.Score)
+		if g.Name != dispatchGroup {
+			all.Rows = append(all.Rows, row)
 		}
 	}
 	return byGroup, all

@@ -24,3 +24,24 @@ func TestTable(t *testing.T) {
 		t.Errorf("untested: %v", untested)
 	}
 }
+
+func TestDispatchRow(t *testing.T) {
+	for answer, want := range map[string]string{
+		"-CROSSSLOT Keys in request don't hash to the same slot": "two slots",
+		"-MOVED 1 $p.addr": "redirect",
+		"-ERR wrong number of arguments for 'get' command":                  "argument count",
+		"-ERR Script attempted to access a non local key in a cluster node": "in a script",
+		"+QUEUED":                         "in a transaction",
+		"-BUSYKEY Target key name exists": "",
+		"-ERR syntax error":               "",
+		`"-MOVED 1 a"`:                    "",
+	} {
+		if got := DispatchRow(answer); got != want {
+			t.Errorf("%s: got %q, want %q", answer, got, want)
+		}
+	}
+	groups, all := Table(outcome.Answers{"two slots": {Same: 1}})
+	if groups[0].Name != dispatchGroup || all.Same != 1 || all.With(Same) != nil {
+		t.Errorf("the first group is %s, and the same commands are %v", groups[0].Name, all.With(Same))
+	}
+}

@@ -1,0 +1,54 @@
+package scorecard
+
+import (
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+)
+
+// dispatchGroup has the answers that a server gives before it executes a command. They say nothing about that command.
+const dispatchGroup = "before the command"
+
+// RepliesOff is the row of the silence that CLIENT REPLY OFF asks for.
+const RepliesOff = "replies off"
+
+// dispatch has the other rows of that group, each with the reference's answers that belong to it (server.c:processCommand,
+// script.c:scriptCall).
+var dispatch = []struct {
+	row    string
+	answer *lazyre.Regexp
+}{
+	{"redirect", lazyre.New(`^-(MOVED|ASK) `)},
+	{"two slots", lazyre.New(`^-CROSSSLOT `)},
+	{"slot not served", lazyre.New(`^-(CLUSTERDOWN|TRYAGAIN) `)},
+	{"server state", lazyre.New(`^-(LOADING|MASTERDOWN|READONLY|BUSY|OOM|MISCONF|NOREPLICAS) `)},
+	{"permission", lazyre.New(`^-(NOAUTH Authentication|NOPERM |ERR \w+ command not allowed\. If )`)},
+	{"argument count", lazyre.New(`^-ERR (wrong number of arguments for '|Wrong number of args calling )`)},
+	{"client mode", lazyre.New(`^-ERR (Can't execute '|Replica can't interact with the keyspace)`)},
+	{"in a transaction", lazyre.New(`^\+QUEUED$|^-ERR Command not allowed inside a transaction`)},
+	{"in a script", lazyre.New(`^-ERR (Script attempted to |This \w+ command is not allowed from script|Unable to execute command '|Command '\S+' in script )`)},
+}
+
+// DispatchRow returns the row of an answer of the reference that precedes the command, or "" if the command itself has given it.
+func DispatchRow(firstLine string) string {
+	if !strings.HasPrefix(firstLine, "-") && !strings.HasPrefix(firstLine, "+") {
+		return ""
+	}
+	firstLine = strings.Replace(firstLine, `-"`, "-", 1) // an error with awkward bytes is quoted
+	for _, d := range dispatch {
+		if d.answer.MatchString(firstLine) {
+			return d.row
+		}
+	}
+	return ""
+}
+
+// IsDispatchRow reports whether a row counts answers that precede the command.
+func IsDispatchRow(name string) bool {
+	for _, d := range dispatch {
+		if d.row == name {
+			return true
+		}
+	}
+	return name == RepliesOff
+}
