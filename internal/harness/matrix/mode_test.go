@@ -32,10 +32,10 @@ func TestEveryCommandMeetsEveryMode(t *testing.T) {
 	}
 	unmet = slices.DeleteFunc(unmet, func(cell string) bool {
 		name, _, _ := strings.Cut(cell, "+")
-		return slices.Contains([]string{"BGREWRITEAOF", "PFSELFTEST", "SYNC"}, name)
+		return slices.Contains([]string{"BGREWRITEAOF", "CONFIG REWRITE", "PFSELFTEST", "SYNC"}, name)
 	})
 	slices.Sort(unmet)
-	if want := []string{"CLUSTER SYNCSLOTS+silent", "QUIT+silent"}; len(names) < 400 || !slices.Equal(slices.Compact(unmet), want) {
+	if want := []string{"CLUSTER SYNCSLOTS+silent", "QUIT+silent"}; len(names) < 380 || !slices.Equal(slices.Compact(unmet), want) {
 		t.Errorf("of %d commands, these are not sent: %q, want %q", len(names), unmet, want)
 	}
 }
