@@ -59,7 +59,7 @@ func compatibilityOf(s *evidence.Summary) *compatibility {
 	add(lacks != nil, "Missing features: %s.", strings.Join(lacks, ", "))
 	add(c.All.Unreached > 0, "A missing feature or an earlier difference kept the target from giving %s; that counts against it.", plural(c.All.Unreached, "answer"))
 	add(true, "A difference counts even if a baseline accepts it.")
-	add(c.All.Skipped > 0, "So do the %d answers in the cases that were skipped.", c.All.Skipped)
+	add(c.All.Skipped > 0, "So do the %d answers in the cases that the baseline skips.", c.All.Skipped)
 	c.caveats = caveatsOf(s, lacks)
 	return c
 }
