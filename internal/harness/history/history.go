@@ -111,6 +111,9 @@ func (h *History) Compare(cases []evidence.CaseEntry, partial bool) (p overview.
 			continue
 		}
 		p.Cases++
+		if last.Counting != now.Counting { // other rules are no gain or loss of the server's
+			last.Answers = now.Answers
+		}
 		p.SameBefore += last.Answers.Sum().Same
 		now.compare(&last, func(trend overview.Trend, d difference) {
 			g := group{trend, d.Cause}

@@ -2,10 +2,12 @@ package history
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // ran returns a case that got to a line, with a difference there unless cause is empty.
@@ -51,5 +53,18 @@ func TestADamagedFileStartsOver(t *testing.T) {
 	}
 	if h, err := Read(file); err == nil || !strings.Contains(err.Error(), file) || len(h.Results) != 0 {
 		t.Errorf("got %v, %v", h, err)
+	}
+}
+
+func TestOtherCountingIsNoLoss(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "history")
+	released := `{"version":1,"results":{"strict a":{"case":"a","seed":0,"input_digest":"","reached":1,"answers":{"GET":{"same":9}}}}}`
+	if err := os.WriteFile(file, []byte(released), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	h, err := Read(file)
+	now := []evidence.CaseEntry{{Case: "a", Mode: "strict", Answers: outcome.Answers{"GET": {Same: 2}}}}
+	if p := h.Compare(now, false); err != nil || p.Cases != 1 || p.SameBefore != 2 {
+		t.Errorf("got %+v, %v", p, err)
 	}
 }

@@ -21,7 +21,12 @@ type result struct {
 	Reached     int             `json:"reached"`
 	Differences []difference    `json:"differences,omitempty"`
 	Answers     outcome.Answers `json:"answers,omitempty"`
+	// Counting says by which rules Answers was counted. It is zero for those of the first releases.
+	Counting int `json:"counting,omitempty"`
 }
+
+// counting is [result].Counting for this release, in which the refusals of a row are one answer.
+const counting = 1
 
 // A place in a case is a line, or one of these.
 const (
@@ -40,6 +45,7 @@ type difference struct {
 
 func resultOf(c *evidence.CaseEntry) result {
 	r := result{Case: c.Case, Seed: c.Seed, Input: c.InputDigest, Failed: c.Bad(), Reached: cmp.Or(c.LastLine, nowhere), Answers: c.Answers}
+	r.Counting = counting
 	// Without a live reference, the invariants are all that is checked at the end.
 	if ends := c.Outcomes.Ends; ends.Total() > ends.Of(outcome.KindNotCompared) || ends[outcome.NoLiveReference] > 0 {
 		r.Reached = atEnd

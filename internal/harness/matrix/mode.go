@@ -60,6 +60,14 @@ var monitorLine = lazyre.New(`^\d+\.\d{6} \[(\d+) \S+\] `)
 
 func isMonitorLine(v resp.Value) bool { return v.Kind == resp.SimpleString && monitorLine.Match(v.Str) }
 
+// isReply reports whether a command has asked for a value. In RESP3, the replies of SUBSCRIBE and its relatives are push messages.
+func isReply(v resp.Value) bool {
+	if v.Kind == resp.Push {
+		return len(v.Elems) > 0 && bytes.HasSuffix(v.Elems[0].Str, []byte("subscribe"))
+	}
+	return !isMonitorLine(v)
+}
+
 // sendInMode returns the lines of the cell's answer.
 func (c *Cell) sendInMode(s Server) ([]string, error) {
 	conn, err := s.Dial("")
@@ -148,7 +156,7 @@ func (c *Cell) untilFence(conn *client.Conn, commands ...[]string) (received []r
 			continue
 		case v.IsError() && len(commands) == 1 && len(received) == 0: // it stands for all confirmations
 			due = 1
-		case v.Kind != resp.Push && !isMonitorLine(v):
+		case isReply(v):
 			due--
 		}
 		if due == 0 || string(v.Str) == fence[1] {
@@ -166,7 +174,7 @@ func (c *Cell) linesInMode(s Server, received []resp.Value) (lines []string) {
 		case isMonitorLine(v):
 			line := monitorLine.ReplaceAllString(string(v.Str), mask.Any+" [$1 "+mask.Any+"] ")
 			lines = append(lines, labeled(also, s.Text(fence, resp.Value{Kind: resp.SimpleString, Str: []byte(line)}))...)
-		case v.Kind == resp.Push && !strings.HasSuffix(c.Row.Name, "SUBSCRIBE"):
+		case !isReply(v):
 			lines = append(lines, labeled(also, s.Text(fence, v))...)
 		default:
 			lines, replied = append(lines, c.text(s, v)...), true
@@ -229,7 +237,7 @@ func (m *mode) blame(command string, want, got []string) (_ string, wanted, give
 		return command, want, got
 	case wanted[0] == NoReply:
 		return m.command, []string{"silence"}, []string{"a reply"}
-	case m.refusal != "" && strings.HasPrefix(wanted[0], m.refusal):
+	case m.refusal != "" && (strings.HasPrefix(wanted[0], m.refusal) || strings.HasPrefix(given[0], m.refusal)):
 		return m.command, wanted, given
 	}
 	return command, wanted, given

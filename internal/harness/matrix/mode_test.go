@@ -48,6 +48,7 @@ func TestBlameInAMode(t *testing.T) {
 		{"monitoring", refused, `"1"`, "MONITOR: " + refused + ` | "1"`},
 		{"monitoring", refused, "MONITOR is refused: -ERR no", "MONITOR: +OK | -ERR no"},
 		{"monitoring", "+OK\talso: +line", "+OK", "MONITOR: a line of MONITOR | nothing more"},
+		{"subscribed+resp3", ":1", "-ERR Can't execute 'get'", "SUBSCRIBE: :1 | -ERR Can't execute 'get'"},
 		{"silent", "no reply\tDEL: :1", "\"1\"\tDEL: :1", "CLIENT REPLY: silence | a reply"},
 		{"tracking", ":1\talso: >2\tDEL: :1", ":1\tDEL: :1", "CLIENT TRACKING: a push message | the reply to a later DEL"},
 		{"tracking", ":1\talso: >2", ":2", "GET: :1 | :2"},
