@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"time"
 
@@ -284,10 +285,10 @@ func (s *server) eventLoop() (err error) {
 				c = panicked{p, debug.Stack()}
 			}
 			s.log.warning("=== REDIS BUG REPORT START: Cut & paste starting from here ===")
-			if !s.cfg.Bool("crash-log-enabled") {
-				c.stack = nil
+			s.log.warning("slotnode crashed by panic: %v", c.value)
+			if s.cfg.Bool("crash-log-enabled") {
+				s.log.write(cluster.LevelWarning, strings.TrimSpace(string(c.stack)))
 			}
-			s.log.warning("slotnode crashed by panic: %v %s", c.value, c.stack)
 			err = fmt.Errorf("crashed by panic: %v", c.value)
 		}
 	}()

@@ -122,6 +122,10 @@ func TestOtherVersions(t *testing.T) {
 		"crashed by signal: 11\n-- STACK TRACE --\n7 kv *\n/lib/libc.so.6(gsignal+0x1) [0x1]\nkv *:7000 [cluster](f+0x1) [0x1]\n": "signal 11 in f",
 		"1:M # slotnode crashed by panic: boom 7 goroutine 9 [running]:\nx.org/slotdiff/node/server.own.func1()\n\ta.go:1\npanic({0x1})\n" +
 			"\tb.go:1\nx.org/slotdiff/node/cluster.step()\n\tc.go:1\nx.org/slotdiff/node/server.own()\n\ta.go:2": "panic boom N in cluster.step",
+		"1:M # === REDIS BUG REPORT START: Cut & paste starting from here ===\n1:M # slotnode crashed by panic: boom\n" +
+			"1:M # goroutine 1 [running, locked to thread]:\npanic({0x1})\n\tb.go:1\nx.org/slotdiff/wire/bus.check()\n\tc.go:1": "panic boom in bus.check",
+		"1:M # === REDIS BUG REPORT START: Cut & paste starting from here ===\n1:M # slotnode crashed by panic: boom " +
+			`goroutine 1 [running, locked to thread]:\npanic({0x1})\n	b.go:1\nx.org/slotdiff/wire/bus.check()\n	c.go:1\n`: "panic boom in bus.check",
 	} {
 		if got := firstKey(log); got != want {
 			t.Errorf("%s\n got %s\nwant %s", log, got, want)

@@ -12,7 +12,8 @@ import (
 var (
 	goPanic = lazyre.New(`^(?:panic|fatal error): (.*)`)
 	// nodePanic is how the bundled node logs a panic that it has recovered to end only one of the nodes in its process.
-	nodePanic = lazyre.New(`crashed by panic: (.*?)(?: goroutine \d+ \[running\]:)?$`)
+	nodePanic = lazyre.New(`crashed by panic: (.*?)(?: goroutine \d+ \[running.*?\]:(.*))?$`)
+	nodeStack = lazyre.New(`# goroutine \d+ \[running.*\]:$`)
 	goSignal  = lazyre.New(`^(SIG(?:ABRT|SEGV|BUS|FPE|ILL)): [a-z -]+$`)
 	goCall    = lazyre.New(`^\s*(\S+)\(.*\)$`)
 
@@ -29,7 +30,16 @@ func readGo(r *Report, lines []string) int {
 	if m := nodePanic.FindStringSubmatch(lines[0]); m != nil {
 		r.Kind = "panic " + safetext.Fold(m[1])
 		r.show(lines[0])
-		return 1 + r.goStack(lines[1:])
+		if m[2] != "" { // older builds escape the line ends of the stack
+			r.excerpt[0] = strings.TrimSuffix(lines[0], m[2])
+			r.goStack(strings.Split(m[2], `\n`)[1:])
+			return 1
+		}
+		n := 1
+		if len(lines) > 1 && nodeStack.MatchString(lines[1]) {
+			n++
+		}
+		return n + r.goStack(lines[n:])
 	}
 	if m := goPanic.FindStringSubmatch(lines[0]); m != nil {
 		r.Kind = "panic " + safetext.Fold(m[1])

@@ -35,6 +35,9 @@ func readRedis(r *Report, lines []string) int {
 	if strings.Contains(lines[0], "' is not true") && !redisAssertion.MatchString(lines[0]) {
 		return 0
 	}
+	if len(lines) > 1 && nodePanic.MatchString(lines[1]) { // the bundled node borrows the heading
+		return 0
+	}
 	if end := slices.IndexFunc(lines, func(l string) bool { return strings.Contains(l, "BUG REPORT END") }); end >= 0 {
 		lines = lines[:end+1]
 	}
