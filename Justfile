@@ -4,6 +4,18 @@
 run *ARGS:
     go run ./cmd/slotdiff run {{ARGS}}
 
+# The node's gate: the main job with the packets that break Redis. Redis runs in containers if there is an engine.
+gate *ARGS:
+    go run ./cmd/slotdiff run --profile routing,server,migration,failover,bus,unsafe {{ARGS}}
+
+# Two minutes of new bus packets for the node, and for Redis as in the gate.
+fuzz-bus *ARGS:
+    go run ./cmd/slotdiff fuzz bus --max-time 2m --seed random {{ARGS}}
+
+# Replays the failure in the folder of a run, a campaign or a finding. If it has several, add the name of one.
+replay DIR *ARGS:
+    go run ./cmd/slotdiff replay {{quote(DIR)}} {{ARGS}}
+
 # The tests. SLOTDIFF_REQUIRE_ORACLE=1 makes a missing real Redis a failure.
 test:
     go test ./...

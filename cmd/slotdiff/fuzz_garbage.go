@@ -25,14 +25,16 @@ must survive, keep answering and restart from its own state. It needs only a bus
 an answer to PING, and is restarted as often as necessary. With --new and --oracle, each
 failure is tried on that build too, and only new ones count.
 
-With --socket, or with no flags but --seed and --execs, it runs slotdiff fuzz leaks instead,
-as scripts for earlier releases expect. Name a server with --target to send it garbage.`,
+Without --target, it tests the bundled node. With --execs and no other flag but --seed, it runs
+slotdiff fuzz leaks instead, because scripts for earlier releases count packets with that flag.`,
 		example:    `slotdiff fuzz garbage --target "cmd:./my-server" --max-time 10m --seed random`,
 		targetOnly: true,
 	}
-	// This command is an alias of fuzz leaks with --socket, or without any flag of a campaign.
+	// This command is an alias of fuzz leaks with --socket, or with its --execs and no flag of a campaign.
 	engine := &leaks.Engine{}
-	use.inProcess = func() bool { return engine.Socket || otherFlag(cmd.Command, "seed", "execs") == "" }
+	use.inProcess = func() bool {
+		return engine.Socket || cmd.Flags().Changed("execs") && otherFlag(cmd.Command, "seed", "execs") == ""
+	}
 	use.adjust = func(_ campaign.Env, opts *campaign.Options) {
 		if use.inProcess() {
 			opts.Execs = 1
@@ -42,7 +44,7 @@ as scripts for earlier releases expect. Name a server with --target to send it g
 		if other := otherFlag(cmd.Command, "seed", "execs", "socket", "shard", "resume", "format", "out"); other != "" {
 			return nil, fmt.Errorf("fuzz garbage: --socket belongs to fuzz leaks, which does not take --%s; remove one of them", other)
 		}
-		fmt.Fprintln(cmd.ErrOrStderr(), "running slotdiff fuzz leaks; name a server with --target to send it garbage")
+		fmt.Fprintln(cmd.ErrOrStderr(), "running slotdiff fuzz leaks; add --target or --max-time to count episodes of fuzz garbage instead")
 		return leakCheck(cmd, engine)
 	}
 	cmd = packetsCommand(use)

@@ -81,7 +81,7 @@ func (l *leak) Investigate(_, _ context.Context, _ int) (*triage.Investigation, 
 	for _, s := range l.samples {
 		text = fmt.Appendln(text, s)
 	}
-	words := []string{"fuzz", "garbage", "--seed", strconv.FormatUint(l.seed, 10), "--execs", strconv.FormatUint(l.Packets, 10)}
+	words := []string{"fuzz", "leaks", "--seed", strconv.FormatUint(l.seed, 10), "--execs", strconv.FormatUint(l.Packets, 10)}
 	if l.Socket {
 		words = append(words, "--socket")
 	}
