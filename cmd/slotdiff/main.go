@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/cmd/slotdiff/internal/asnode"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/suggest"
@@ -40,26 +42,40 @@ func main() {
 	if !signal.Ignored(syscall.SIGHUP) { // as it is under nohup
 		signals = append(signals, syscall.SIGHUP)
 	}
+	if worker := ownbug.Supervise(signals...); worker != nil && worker.Crashed {
+		exit(errors.New(ownbug.Notice))
+	} else if worker != nil {
+		os.Exit(worker.Code)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
+	ctx = ownbug.Watch(ctx)
 	context.AfterFunc(ctx, func() {
 		time.AfterFunc(time.Second/2, stop) // timeout(1) sends one signal twice: to the process, and to its group
 		time.AfterFunc(shutdownLimit, func() {
 			// The write may block. Its time counts from here, because this timer is late on a busy machine.
 			time.AfterFunc(time.Second/2, func() { os.Exit(verdict.ExitUsage) })
+			if bug := ownBug(); bug != nil {
+				exit(bug)
+			}
 			fmt.Fprintln(os.Stderr, "slotdiff: interrupted, and did not finish in time; the results are incomplete")
 			os.Exit(verdict.ExitUsage)
 		})
 	})
-	err := abortBisect(os.Args, execute(ctx))
-	if err != nil {
+	err := reportFaults(os.Stderr, execute(ctx))
+	exit(cmp.Or(ownBug(), err))
+}
+
+// exit prints the error of a command, which may be nil, and exits with its code.
+func exit(err error) {
+	if err = abortBisect(os.Args, err); err != nil {
 		printError(os.Stderr, err)
 	}
-	stop()
 	os.Exit(exitCode(err))
 }
 
 // execute runs the command. If slotdiff has run out of something, that replaces the command's own result.
 func execute(ctx context.Context) error {
+	defer ownbug.Recover()
 	ctx, stop := resources.Watch(ctx)
 	defer stop()
 	err := resources.Note(root().ExecuteContext(ctx))

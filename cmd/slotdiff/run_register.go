@@ -11,7 +11,9 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
@@ -42,7 +44,14 @@ func (s *session) noteAccepted(findings []*triage.Group) {
 // unruledParts has the failures judged that the register has and no case stands for, such as a crash in a probe. A run that was stopped
 // has them from the cases that it has cut off, and cannot pass in any case.
 func (s *session) unruledParts(ctx context.Context, suite *gate.Suite, cases gate.Outcome, took time.Duration) ([]swarm.Part, error) {
-	if cases.NotRun != nil || register.Of(suite.Oracle, suite.Target).Unruled() == nil {
+	for _, r := range cases.Results {
+		for _, c := range r.Causes {
+			if r.Verdict == verdict.Fail && c.Kind == causekey.TargetCrash && c.Outcome == "" {
+				guard.Covered(c.Key)
+			}
+		}
+	}
+	if cases.NotRun != nil || register.Of(suite.Oracle, suite.Target).Unruled() == nil && !guard.Pending() {
 		return nil, nil
 	}
 	began, opts := time.Now(), s.triageOf(suite)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -119,7 +120,7 @@ func (ln *lane) compareAnswers(l busgen.Link) difference {
 			ln.oracleAnswers[ln.place(l, i)] = string(bo)
 		}
 		if !bytes.Equal(bo, bt) {
-			lines := firstDifference(bus.FrameText(bo), bus.FrameText(bt))
+			lines := firstDifference(guard.FrameText(bus.Redis, bo), guard.FrameText(bus.Redis, bt))
 			d := other("answers", lines.String())
 			d.lines, d.persistent = lines, persistentDifference(bo, bt)
 			d.place, d.whole = ln.place(l, i), [2]string{string(bo), string(bt)}
@@ -176,8 +177,8 @@ func (ln *lane) place(l busgen.Link, part any) string {
 // persistentDifference returns the differences that would recur in every packet of the two senders: capability flags, extension types and
 // the announced address.
 func persistentDifference(a, b []byte) (o bus.Omit) {
-	pa, errA := bus.Parse(a)
-	pb, errB := bus.Parse(b)
+	pa, errA := guard.Parse(bus.Redis, a)
+	pb, errB := guard.Parse(bus.Redis, b)
 	if errA != nil || errB != nil || pa.Type != pb.Type {
 		return o
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -69,7 +70,7 @@ func (c *conn) fill() error {
 func (c *conn) take() error {
 	for {
 		rest := c.buf[c.at:]
-		n, err := bus.FrameLen(rest)
+		n, err := guard.FrameLen(bus.FrameLen, rest)
 		switch {
 		case err != nil:
 			return err

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -116,7 +117,10 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	starts := e.compareStarts(ctx, b)
 	var alone []result
 	var wg sync.WaitGroup
-	wg.Go(func() { alone = e.sendUnsafe(ctx, b) })
+	wg.Go(func() {
+		defer ownbug.Recover()
+		alone = e.sendUnsafe(ctx, b)
+	})
 	if e.parallel == 1 {
 		wg.Wait()
 	}
@@ -145,6 +149,7 @@ func forEach[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int))
 	var wg sync.WaitGroup
 	for _, ln := range lanes {
 		wg.Go(func() {
+			defer ownbug.Recover()
 			for i := int(next.Add(1)) - 1; i < n && ctx.Err() == nil; i = int(next.Add(1)) - 1 {
 				do(ln, i)
 			}
@@ -174,6 +179,9 @@ func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result)
 	e.startsCompared = true
 	ep := e.compared(b.Seed).Episode(b.Seed)
 	defer ep.Free()
+	if ep.Fault != nil {
+		return nil // the compared episodes will report it
+	}
 	ln := e.lanes[0]
 	ln.skipsWarmUp = true
 	defer func() {
@@ -198,6 +206,11 @@ func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first
 	results = make([]result, subEpisodes)
 	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
 		ep := e.compared(b.Seed).Episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
+		if ep.Fault != nil {
+			results[i] = e.followFault(ctx, ep)
+			e.submit(ctx, b, &results[i], ep.Free)
+			return
+		}
 		results[i] = e.compareOn(ctx, ln, ep)
 		e.underway.Add(results[i].Packets)
 		done := ep.Free
@@ -254,6 +267,7 @@ func (e *Engine) runSolos(ctx context.Context, b *batch, first, n int) []result 
 			Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect,
 		}
 		ep := o.Episode(seed)
+		e.explainFault(ep)
 		results[i] = ln.episode(ctx, ep, o.Detour.Tainting)
 		e.submit(ctx, b, &results[i], ep.Free)
 	})

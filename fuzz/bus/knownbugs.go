@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -49,7 +50,7 @@ func attempts(c *scenario.Case) int {
 		return 1
 	}
 	for _, p := range runner.Packets(c) {
-		if bus.Check(p.Frame).Rule == bus.RuleExtOutOfBounds {
+		if guard.Check(bus.Redis, p.Frame).Rule == bus.RuleExtOutOfBounds {
 			return 5
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -74,6 +75,7 @@ func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 		return
 	}
 	b.pending.Go(func() {
+		defer ownbug.Recover()
 		defer done()
 		for ; len(todo) > 0; todo = todo[1:] {
 			b.Report(*e.examine(ctx, b, todo[0]))

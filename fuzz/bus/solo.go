@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -143,7 +144,7 @@ func (ln *solo) run(ctx context.Context, t soloInput) (*outcome, error) {
 		// A server may close the link after a malformed packet, and later packets would be lost.
 		unsynced++
 		linkGoesOn := i+1 < len(t.steps) && t.steps[i+1].Do == busgen.DoSend && t.steps[i+1].Link == st.Link
-		harmless := st.Do == busgen.DoSend && st.Hazards == nil && s.gaps.Dialect.Check(st.Frame).Action == bus.Accept
+		harmless := st.Do == busgen.DoSend && st.Hazards == nil && guard.Check(s.gaps.Dialect, st.Frame).Action == bus.Accept
 		windowEnds := unsynced >= windowPackets || t.stepwise
 		if !linkGoesOn || !harmless || windowEnds {
 			alive, unsynced = ln.alive(ctx, out), 0
@@ -280,13 +281,14 @@ func (ln *solo) send(st *busgen.Step, out *outcome) error {
 			left = append(slices.Clip(left), st.Frame...)
 		}
 		for len(left) > 0 {
-			frame, after, err := ln.s.gaps.Dialect.CutFrame(left)
+			frame, after, err := guard.CutFrame(ln.s.gaps.Dialect.CutFrame, left)
 			if err != nil {
 				frame, after = left, nil
 			} else if frame == nil {
 				break
 			}
-			if !busgen.DialsNobody(frame) {
+			harmless := false
+			if guard.Framing.Do(frame, func() { harmless = busgen.DialsNobody(frame) }) != nil || !harmless {
 				return nil
 			}
 			reached.Frame(ln.s.gaps.Dialect, frame)

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -85,7 +86,7 @@ func lastPacket(d bus.Dialect, steps []busgen.Step) (text string, rule bus.Rule)
 		} else if v.Whole() {
 			name = busgen.TypeToken(v.Type())
 		}
-		rule = d.Check(st.Frame).Rule
+		rule = guard.Check(d, st.Frame).Rule
 		return fmt.Sprintf(" after %s, rule %s", name, rule), rule
 	}
 	return "", bus.RuleNone

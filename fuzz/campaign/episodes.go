@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -50,7 +51,7 @@ func (r *runner) runEpisodes(p phases) {
 			running.Add(1)
 			r.triaging.Go(func() {
 				defer end()
-				stats, found, err := r.eng.Episode(ctx, seed)
+				stats, found, err := r.episode(ctx, seed)
 				running.Done()
 				r.keepTimeline(&stats)
 				r.finish(ctx, i, stats, found, err, report)
@@ -69,12 +70,26 @@ func (r *runner) runEpisodes(p phases) {
 			continue
 		}
 		ep.notify = r.progress.seen
-		wait := eng.Begin(ctx, ep)
+		wait := beginEpisode(ctx, eng, ep)
 		running.Go(func() {
 			stats, err := wait()
 			r.finish(ctx, i, stats, nil, err, report)
 		})
 	}
+}
+
+// episode is [Engine.Episode]. A panic in it stops the campaign, which then takes the episode as cut off.
+func (r *runner) episode(ctx context.Context, seed uint64) (stats Stats, found []triage.Candidate, err error) {
+	err = context.Canceled
+	defer ownbug.Recover()
+	return r.eng.Episode(ctx, seed)
+}
+
+// beginEpisode is the same for [Overlapping.Begin].
+func beginEpisode(ctx context.Context, eng Overlapping, ep Episode) (wait func() (Stats, error)) {
+	wait = func() (Stats, error) { return Stats{}, context.Canceled }
+	defer ownbug.Recover()
+	return eng.Begin(ctx, ep)
 }
 
 // seedOf returns the seed of the episode with an index.
@@ -174,6 +189,9 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 	slices.SortStableFunc(found, func(a, b triage.Candidate) int { return cmp.Compare(a.Severity(), b.Severity()) })
 	for _, c := range found {
 		report(c)
+	}
+	if err := triage.FileCodecFaults(r.tri); err != nil {
+		r.fail(err)
 	}
 	r.mu.Lock()
 	ep.left--

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -20,6 +21,9 @@ type subject struct {
 }
 
 func decode(in *Input) *subject {
+	if guard.Try(bus.Redis, in.Frame) != nil { // the terms read its extensions
+		return &subject{Input: in}
+	}
 	s := &subject{Input: in, rule: bus.Check(in.Frame).Rule}
 	if p, err := bus.Parse(in.Frame); err == nil {
 		s.body, s.header = p.Body, &p.Header
@@ -28,7 +32,7 @@ func decode(in *Input) *subject {
 	if len(in.Frame) < bus.HeaderLen {
 		return s
 	}
-	if p, err := bus.Parse(truncateCounts(in.Frame)); err == nil && s.rule == bus.RuleExtOutOfBounds {
+	if p, err := guard.Parse(bus.Redis, truncateCounts(in.Frame)); err == nil && s.rule == bus.RuleExtOutOfBounds {
 		s.body, s.header = p.Body, &p.Header
 		s.header.Count, s.header.Extensions = uint16(bus.View(in.Frame).Count()), uint16(bus.View(in.Frame).Extensions())
 		return s
@@ -37,7 +41,7 @@ func decode(in *Input) *subject {
 	own := bus.View(bytes.Clone(in.Frame[:bus.HeaderLen]))
 	own.SetTotLen(bus.HeaderLen)
 	own.SetType(bus.TypeMFStart)
-	if p, err := bus.Parse(own); err == nil {
+	if p, err := guard.Parse(bus.Redis, own); err == nil {
 		s.header = &p.Header
 		s.header.Type = bus.View(in.Frame).Type()
 	}
@@ -164,7 +168,7 @@ func word(key, value string) (term, error) {
 		if i < 0 {
 			return nil, fmt.Errorf("unknown rule %q", value)
 		}
-		return func(s *subject) bool { return bus.Valkey.Check(s.Frame).Rule == known[i] }, nil
+		return func(s *subject) bool { return guard.Check(bus.Valkey, s.Frame).Rule == known[i] }, nil
 	case "rule":
 		var rules []bus.Rule
 		for name := range strings.SplitSeq(value, ",") {

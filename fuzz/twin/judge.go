@@ -18,6 +18,9 @@ const (
 	NoAddress = "announces-no-address"
 )
 
+// failedBefore names a case on which the core panics or loops. Package guard has that finding, and what Redis would do is unknown.
+const failedBefore = "failed-before"
+
 // Judge names the first input of a case that Redis does not survive or that makes a node show an invalid address. It returns "" if there is
 // none.
 func Judge(c *scenario.Case) (name string) {
@@ -25,7 +28,11 @@ func Judge(c *scenario.Case) (name string) {
 		steps := runner.Read(c)
 		s := newSimulation(steps, fullWaits)
 		s.onUnsafe = func(what string) { name, s.done = cmp.Or(name, what), true }
-		if s.run(steps); name != "" {
+		s.run(steps)
+		if s.explainFault(c) {
+			return cmp.Or(name, failedBefore)
+		}
+		if name != "" {
 			return name
 		}
 	}
@@ -43,11 +50,20 @@ func Frames(c *scenario.Case) iter.Seq[*Frame] {
 				more = yield(f)
 				return more
 			}
-			if s.run(steps); !more {
+			s.run(steps)
+			if s.explainFault(c) || !more {
 				return
 			}
 		}
 	}
+}
+
+// explainFault gives a fault of the core the case that leads to it, and reports whether there was one.
+func (s *simulation) explainFault(c *scenario.Case) bool {
+	if s.fault != nil {
+		s.fault.AttachCase(func() []byte { return scenario.Format(c) })
+	}
+	return s.fault != nil
 }
 
 // InvalidAddress returns [PortZero] or [NoAddress] if a core shows such an address, and otherwise "".

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -25,7 +26,16 @@ type Frame struct {
 
 // step feeds the core an event and performs its effects.
 func (n *node) step(s *simulation, ev cluster.Event) {
-	if err := n.core.Step(s.now, ev); err != nil {
+	if s.fault != nil {
+		return
+	}
+	var err error
+	packet, _ := ev.(cluster.Recv)
+	if s.fault = guard.Parsing.Do(packet.Frame, func() { err = n.core.Step(s.now, ev) }); s.fault != nil {
+		s.done = true
+		return
+	}
+	if err != nil {
 		panic("fuzz/twin: " + err.Error())
 	}
 	for n.core != nil && n.core.HasReady() {
@@ -146,7 +156,7 @@ func (s *simulation) deliver(l *link, frame []byte) {
 // receive frames the bytes that arrive on a link and feeds them to the node.
 func (s *simulation) receive(l *link, b []byte) {
 	for l.buf = append(l.buf, b...); l.open && l.node.core != nil && !s.done; {
-		n, err := bus.FrameLen(l.buf)
+		n, err := guard.FrameLen(bus.FrameLen, l.buf)
 		if err != nil {
 			n = bus.PrefixLen
 		} else if n == 0 || n > len(l.buf) {

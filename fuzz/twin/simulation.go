@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -36,6 +37,8 @@ type simulation struct {
 	// onUnsafe is called with the name of an input that Redis does not survive.
 	onUnsafe func(name string)
 	done     bool
+	// fault is set once a core has panicked or looped. That ends the run.
+	fault *guard.Fault
 }
 
 // actor is a node or a puppet.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -171,7 +172,7 @@ func (s *stream) frame(data []byte) (rest []byte) {
 	if len(s.partial) > 0 {
 		data = append(s.partial, data...)
 	}
-	n, err := bus.AnyFrameLen(data)
+	n, err := guard.FrameLen(bus.AnyFrameLen, data)
 	switch {
 	case err != nil: // a node would close the link here, so the rest is not framed
 		s.partial, s.state = data, unframed
@@ -237,7 +238,7 @@ func firstFrame(b []byte) int {
 			break
 		}
 		at += i
-		n, err := bus.AnyFrameLen(b[at:])
+		n, err := guard.FrameLen(bus.AnyFrameLen, b[at:])
 		if err != nil {
 			continue
 		}
@@ -255,7 +256,7 @@ func Cut(b []byte) (messages []Message) {
 		return nil
 	}
 	if firstFrame(b) == len(b) { // no frame: return the bytes with an error
-		_, err := bus.AnyFrameLen(b)
+		_, err := guard.FrameLen(bus.AnyFrameLen, b)
 		return []Message{{Bus: true, Bytes: b, Err: cmp.Or(err, io.ErrUnexpectedEOF)}}
 	}
 	s := &stream{emit: func(m Message) { messages = append(messages, m) }, isBus: true, last: &segment{data: b}}

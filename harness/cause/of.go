@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -244,18 +245,18 @@ func trigger(c *scenario.Case, line int) string {
 }
 
 func packetName(frame []byte) string {
-	v := bus.Check(frame)
+	v := guard.Check(bus.Redis, frame)
 	name := "a frame"
 	if typ, ok := (puppet.Event{Frame: frame}).Type(); ok {
 		name = typ.String()
 	}
 	if bus.IsLight(frame) {
-		v, name = bus.Valkey.Check(frame), "light "+name
+		v, name = guard.Check(bus.Valkey, frame), "light "+name
 	}
 	if v.Rule != bus.RuleNone {
 		return name + " " + v.Rule.String()
 	}
-	p, err := bus.Parse(frame)
+	p, err := guard.Parse(bus.Redis, frame)
 	if err != nil {
 		return name
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -213,7 +214,7 @@ func (c *peer) Read(p []byte) (int, error) {
 		if len(in) < bus.PrefixLen {
 			return nil, 0
 		}
-		n, err := bus.AnyFrameLen(in)
+		n, err := guard.FrameLen(bus.AnyFrameLen, in)
 		switch {
 		case err != nil: // the harness reports it
 			return in, len(in)
@@ -221,7 +222,7 @@ func (c *peer) Read(p []byte) (int, error) {
 			return nil, 0
 		}
 		frame := in[:n]
-		pkt, err := bus.Parse(frame)
+		pkt, err := guard.Parse(bus.Redis, frame)
 		if err != nil || c.fault.Packet != "" && pkt.Type.String() != c.fault.Packet {
 			return frame, n
 		}

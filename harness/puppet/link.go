@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -113,7 +114,7 @@ func (l *link) push(ev Event) {
 // readFrame reads one frame. On an error it returns the bytes so far, with io.EOF at a frame boundary, io.ErrUnexpectedEOF inside a frame,
 // or the reason why they are invalid.
 func readFrame(r *bufio.Reader) ([]byte, error) {
-	prefix, err := bus.PeekPrefix(r)
+	prefix, err := guard.PeekPrefix(r)
 	if err != nil {
 		rest, _ := io.ReadAll(r)
 		if err == io.EOF && len(rest) > 0 {
@@ -121,7 +122,7 @@ func readFrame(r *bufio.Reader) ([]byte, error) {
 		}
 		return rest, err
 	}
-	n, err := bus.AnyFrameLen(prefix)
+	n, err := guard.FrameLen(bus.AnyFrameLen, prefix)
 	if err == nil && n > maxFrame {
 		err = fmt.Errorf("a packet of %d bytes exceeds the puppet's limit of %d", n, maxFrame)
 	}

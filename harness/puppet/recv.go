@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -31,9 +32,9 @@ func (e Event) Text() string {
 		return "closed\n"
 	}
 	if bus.IsLight(e.Frame) {
-		return bus.Valkey.FrameText(e.Frame)
+		return guard.FrameText(bus.Valkey, e.Frame)
 	}
-	return e.dialect.FrameText(e.Frame)
+	return guard.FrameText(e.dialect, e.Frame)
 }
 
 // Filter says which events Recv waits for. The zero Filter takes any frame.

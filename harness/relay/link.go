@@ -10,6 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -279,12 +280,12 @@ func (l *link) trace(d direction, toNode bool, fate Fate, frame []byte) {
 
 // readFrame reads one frame, or a chunk of bytes that are not a frame. On an error it also returns the incomplete frame.
 func readFrame(r *bufio.Reader) ([]byte, error) {
-	prefix, err := bus.PeekPrefix(r)
+	prefix, err := guard.PeekPrefix(r)
 	if err != nil {
 		rest, _ := io.ReadAll(r)
 		return rest, err
 	}
-	n, err := bus.AnyFrameLen(prefix)
+	n, err := guard.FrameLen(bus.AnyFrameLen, prefix)
 	if err != nil || n > maxFrame {
 		return readChunk(r)
 	}

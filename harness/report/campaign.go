@@ -95,21 +95,32 @@ func coverageMarkdown(s *evidence.Summary) string {
 	return b.String()
 }
 
-// maxBugLines is how many lines of a bug's steps the terminal shows. Its page has more.
+// maxBugLines is how many lines of a bug's steps or stack the terminal shows. Its page has more.
 const maxBugLines = 8
+
+// firstLines formats the beginning of a part of a bug's page, which may be empty.
+func firstLines(label, text string) string {
+	if text = strings.TrimSpace(text); text == "" {
+		return ""
+	}
+	return labeledLines(label, firstItems(strings.Split(text, "\n"), maxBugLines, func(line string) string { return safetext.Ellipsis(line, longLine) }))
+}
 
 // fuzzed formats what a campaign knows of a finding, in place of a case's step.
 func (f *finding) fuzzed() string {
 	c, text := f.first, ""
+	if p := c.Bug; p != nil {
+		text += firstLines("after", p.Trigger)
+	}
 	if len(c.Causes) > 0 {
 		text += labeled("cause", safetext.Ellipsis(visible(c.Causes[0]), maxCode))
 	}
 	if p := c.Bug; p != nil {
+		text += firstLines("stack", p.Stack)
 		if p.Unreduced {
 			text += labeled("steps", "not reduced; slotdiff reduce can continue")
-		} else if p.Steps != "" {
-			steps := strings.Split(strings.TrimSpace(p.Steps), "\n")
-			text += labeledLines("steps", firstItems(steps, maxBugLines, func(step string) string { return safetext.Ellipsis(step, longLine) }))
+		} else {
+			text += firstLines("steps", p.Steps)
 		}
 		text += optional("bug", visible(p.Row))
 	}

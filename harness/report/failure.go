@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
@@ -48,7 +49,7 @@ func (f *finding) stepped() string {
 	c, text := f.first, labeled("at", f.place())
 	phase, step := f.step()
 	if step != nil {
-		text += optional("phase", phase.Title)
+		text += optional("phase", phase.Title) + firstLines("after", packetBefore(c, step))
 		text += labeledLines("step", strings.Split(step.Text, "\n"))
 	}
 	text += labeledLines("repro", f.crashSteps())
@@ -73,6 +74,31 @@ func (f *finding) stepped() string {
 	}
 	return text
 }
+
+// packetBefore returns the packet that has caused a server's failure, if that was noticed in a later step which only waits. It is empty otherwise.
+func packetBefore(c *evidence.CaseEntry, step *evidence.StepEntry) string {
+	if !faulty(step) || sendsInput.MatchString(step.Text) {
+		return ""
+	}
+	var last evidence.Brief
+	for _, p := range c.Phases {
+		for _, b := range p.Passed {
+			isBefore := step.Line == 0 || b.Line < step.Line
+			if isBefore && b.Line > last.Line && sendsInput.MatchString(b.Text) {
+				last = b
+			}
+		}
+	}
+	if !sendsPacket.MatchString(last.Text) {
+		return ""
+	}
+	return last.Text + "\n" + last.Input
+}
+
+var (
+	sendsPacket = lazyre.New(`^\w+ (send|reply) [A-Z0-9]`)
+	sendsInput  = lazyre.New(`^\S+ (send |reply |[A-Z])`)
+)
 
 // rates says how often each of two builds has shown the finding, in the case that has confirmed it. It is empty in other runs.
 func (f *finding) rates() string {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -125,6 +126,7 @@ func (s *suite) runOnce(ctx context.Context, todo []int) (pending []int) {
 		}
 		wg.Go(func() {
 			defer slots.Leave()
+			defer ownbug.Recover()
 			leave := s.admission.Enter(ctx, s.cases[i])
 			s.notifyStart(i)
 			res := s.Play(ctx, s.cases[i], s.admission.Starts(), false)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -26,7 +27,7 @@ func Fenced(c *scenario.Case) *scenario.Case {
 	sec := &out.Sections[0]
 	for i, st := range steps {
 		sec.Steps = append(sec.Steps, *st)
-		one, rest, err := bus.CutFrame(sent[st.Line])
+		one, rest, err := guard.CutFrame(bus.CutFrame, sent[st.Line])
 		isOneFrame := one != nil && err == nil && len(rest) == 0
 		actorChanges := i+1 < len(steps) && steps[i+1].Actor != st.Actor
 		if !isOneFrame || st.Words[0].String() != "send" || !actorChanges {

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -78,9 +79,9 @@ func addCommand(tokens map[string]bool, st *runner.Reading, answer []string) {
 
 // addPacket adds the tokens of a packet: its type, the validation rule that it matches, and the combination of both.
 func addPacket(tokens map[string]bool, frame []byte) {
-	rule := bus.Check(frame).Rule.String()
+	rule := guard.Check(bus.Redis, frame).Rule.String()
 	tokens["rule:"+rule] = true
-	if p, err := bus.Parse(frame); err == nil {
+	if p, err := guard.Parse(bus.Redis, frame); err == nil {
 		tokens["packet:"+token(p.Type.String())] = true
 	}
 	if typ, ok := (puppet.Event{Frame: frame}).Type(); ok && typ <= bus.TypeModule {

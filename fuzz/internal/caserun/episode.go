@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 )
 
 // Episode implements campaign.Engine.
@@ -69,6 +70,8 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 		running.Go(func() {
 			defer func() { <-e.slots }()
 			defer leave()
+			defer ownbug.Recover()
+			errs[i] = context.Canceled // in case of a panic
 			parts[i], errs[i] = e.runChain(ctx, ep, ch, j)
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -21,6 +22,8 @@ type core struct {
 	out   []cluster.LinkID // established outbound links
 	peers map[string]int   // node index by address, during the handshakes
 	ip    netip.Addr
+
+	progress *guard.Progress
 }
 
 const (
@@ -30,15 +33,24 @@ const (
 	port       = 6379
 )
 
-// InProcess feeds mutated packets to a cluster core.
+// InProcess feeds mutated packets to a cluster core. If that panics or loops, the error is a [*guard.Fault].
 func InProcess(ctx context.Context, o Options) ([]Sample, error) {
+	var samples []Sample
+	var err error
+	if fault := guard.Run(func(p *guard.Progress) { samples, err = feed(ctx, o, p) }); fault != nil {
+		return nil, fault
+	}
+	return samples, err
+}
+
+func feed(ctx context.Context, o Options, p *guard.Progress) ([]Sample, error) {
 	src, err := newSource(o.Seed)
 	if err != nil {
 		return nil, err
 	}
 	set := cluster.DefaultSettings(port)
 	set.NodeTimeout = 1000
-	c := &core{src: src, now: start, ip: netip.AddrFrom4([4]byte{10, 0, 0, 1}), peers: map[string]int{}}
+	c := &core{progress: p, src: src, now: start, ip: netip.AddrFrom4([4]byte{10, 0, 0, 1}), peers: map[string]int{}}
 	c.n, err = cluster.New(cluster.Config{
 		Rand: rand.NewPCG(o.Seed, 1), Now: start, Saved: src.file, Settings: set, LogLevel: cluster.LevelDebug,
 	})
@@ -134,6 +146,7 @@ func (c *core) packet(i uint64) error {
 		link = c.out[c.src.rand.IntN(len(c.out))]
 	}
 	frame, _ := c.src.next(nil)
+	c.progress.Next(frame)
 	return c.step(cluster.Recv{Link: link, Frame: frame})
 }
 

@@ -9,11 +9,13 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/diff"
+	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/packettext"
 )
 
 // mustSurvive is the expected behavior that the page of a failure states.
@@ -43,8 +45,29 @@ func pageOf(f *finding) *bugpage.Page {
 	} else if side := f.result.Sides[verdict.Target]; side != nil {
 		log = cmp.Or(side.NodeLogs[f.cause.fault.Node], log)
 	}
+	if f.cause.fault != nil {
+		p.Trigger = triggerOf(f.reduced)
+	}
 	p.Stack = stackIn(log)
 	return p.Clipped()
+}
+
+// triggerOf returns the last packet or command of a case that ends in a failure. The steps after it only wait for the server.
+func triggerOf(c *scenario.Case) string {
+	packets := runner.Packets(c)
+	for _, st := range slices.Backward(c.StepList()) {
+		if i := slices.IndexFunc(packets, func(p runner.Sent) bool { return p.Step == st }); i >= 0 {
+			return packetTrigger(promptFor(st), packets[i].Frame)
+		}
+		if sendsCommand.MatchString(st.Text()) {
+			return promptFor(st)
+		}
+	}
+	return ""
+}
+
+func packetTrigger(step string, frame []byte) string {
+	return "(" + packettext.Explain(frame) + ")\n" + step
 }
 
 // withArguments adds the target's arguments to a page, which may be nil. Its replay command needs them to start the server.

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 )
 
 // Queue has all the work of triage in one campaign, whichever fuzzer it comes from. It outlives the turns of those fuzzers.
@@ -115,12 +116,13 @@ func (q *Queue) start(t *task) {
 	delete(backlog, t.key)
 	t.countRunning(1)
 	go func() {
-		t.run(len(backlog))
-		q.update(func() {
+		defer q.update(func() {
 			t.countRunning(-1)
 			t.countPending(-1)
 			t.source.finished[t.key] = true
 		})
+		defer ownbug.Recover()
+		t.run(len(backlog))
 	}()
 }
 

@@ -33,7 +33,7 @@ const logged = "logged "
 const noEpisode = -1
 
 // Close submits to the judge the target's failures that no finding covers: those in probes, between episodes and at a server's exit, and those that
-// came up while something else was confirmed or reduced. No call of Add may be running.
+// came up while something else was confirmed or reduced. It also files the faults of the code that slotdiff shares with the bundled node. No call of Add may be running.
 func (t *Triage) Close() error {
 	builds := judge.Builds{Target: t.opts.Target, Two: t.opts.OnlyNew}
 	if CanAsk(t.opts.Oracle, t.opts.Target) {
@@ -47,7 +47,7 @@ func (t *Triage) Close() error {
 		}
 		t.register.Close(row)
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, t.fileFaults(nil))...)
 }
 
 // needsTrial is false for a row that can add nothing to the result. A refusal to start is a failure only if the other of two builds

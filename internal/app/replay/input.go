@@ -2,27 +2,22 @@ package replay
 
 import (
 	"bytes"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/capture"
 	"github.com/slotdiff/slotdiff/harness/capture/hexdump"
-	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/textfile"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/internal/harness/packettext"
 	"github.com/slotdiff/slotdiff/internal/harness/vectors"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
-const (
-	// maxInput is the size of the largest input. Its case holds it twice, in hex.
-	maxInput = 2 << 20
-	// maxFrames is how many packets of an input get a step of their own. The rest is sent at once.
-	maxFrames = 64
-)
+// maxInput is the size of the largest input. Its case holds it twice, in hex.
+const maxInput = 2 << 20
 
 // ReadInput returns the bytes that a file of another fuzzer stands for: those in Go's corpus format or in a hex dump, or else its own.
 func ReadInput(file string) ([]byte, error) {
@@ -72,7 +67,7 @@ func decodeInput(data []byte) ([]byte, error) {
 func Describe(input []byte) string {
 	text := fmt.Sprintf("%d bytes", len(input))
 	d := bus.Detect(input)
-	frame, _, err := d.CutFrame(input)
+	frame, _, err := guard.CutFrame(d.CutFrame, input)
 	if rule, ok := errors.AsType[*bus.RuleError](err); ok {
 		return fmt.Sprintf("%s, rule %s: Redis closes the link after the first %d", text, rule.Rule, bus.PrefixLen)
 	}
@@ -84,66 +79,13 @@ func Describe(input []byte) string {
 	} else if ok {
 		text += ", " + t.String()
 	}
-	if rule := d.Check(frame).Rule; rule != bus.RuleNone {
+	if rule := guard.Check(d, frame).Rule; rule != bus.RuleNone {
 		text += ", rule " + rule.String()
 	}
 	return text
 }
 
-// InputCase returns the text of a case that sends an input to the target alone: first as a stranger, and then as a node that the
-// target has met, because servers read more of a known sender's packet. name says where the input is from.
+// InputCase returns the text of a case that sends an input to the target alone. name says where the input is from.
 func InputCase(name string, input []byte) []byte {
-	var b bytes.Buffer
-	step := func(text, answer string) { fmt.Fprintf(&b, "%s\n----\n%s\n\n", text, answer) }
-	send := func(puppet string) {
-		for rest, n := input, 1; len(rest) > 0; n++ {
-			frame, after, _ := bus.CutAnyFrame(rest)
-			if frame == nil || n == maxFrames {
-				frame, after = rest, nil
-			}
-			step(puppet+" send "+sendWords(frame), "ok")
-			rest = after
-		}
-		step(puppet+" fence a within=1s", "ok")
-	}
-	fmt.Fprintf(&b, "# The input %q (%s).\n\ncompare: none\n\n", name, Describe(input))
-	step("node a", "ok")
-	step("puppet u", "ok")
-	step("u dial a", "ok")
-	send("u")
-	peer := "puppet p"
-	if len(input) >= bus.HeaderLen && bus.View(input).Sender().Valid() {
-		peer += " id=" + bus.View(input).Sender().String()
-	}
-	step(peer, "ok")
-	step("a CLUSTER MEET 127.0.0.1 $p.port", "+OK")
-	step("p reply MEET PONG within=5s link=in", "ok")
-	step("p fence a within=5s link=in", "ok")
-	step("p set auto=pong", "ok")
-	step("p dial a", "ok")
-	step("p send PING", "ok")
-	send("p")
-	step("hold a for=300ms\nPING", "+PONG") // some packets do their harm in the next cron tick
-	return append(bytes.TrimRight(b.Bytes(), "\n"), '\n')
-}
-
-// sendWords returns the words and lines of a send step for these bytes: the packet's fields if they give exactly the bytes, so that
-// the case can be read and reduced, and else hex.
-func sendWords(frame []byte) string {
-	var head, body []string
-	for line := range strings.Lines(bus.Detect(frame).FrameText(frame)) {
-		line = strings.TrimSpace(line)
-		if first, _, _ := strings.Cut(line, " "); head == nil || strings.Contains(first, "=") {
-			head = append(head, line)
-		} else {
-			body = append(body, line)
-		}
-	}
-	text := strings.Join(append([]string{strings.Join(head, " ")}, body...), "\n")
-	if c, err := scenario.Parse("input"+scenario.Ext, []byte("puppet p\n----\nok\n\np send "+text+"\n----\nok\n")); err == nil {
-		if sent := runner.Packets(c); len(sent) == 1 && bytes.Equal(sent[0].Frame, frame) {
-			return text
-		}
-	}
-	return "PING truncate=0 append=" + hex.EncodeToString(frame)
+	return packettext.Case(fmt.Sprintf("The input %q (%s).", name, Describe(input)), input)
 }

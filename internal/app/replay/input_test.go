@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/packettext"
 	"github.com/slotdiff/slotdiff/internal/harness/vectors"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -28,7 +29,7 @@ func TestInputCaseSendsTheBytes(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatal(err, files)
 	}
-	inputs := [][]byte{odd, append(bytes.Repeat(odd, maxFrames+2), "rest"...)}
+	inputs := [][]byte{odd, append(bytes.Repeat(odd, packettext.MaxFrames+2), "rest"...)}
 	for _, file := range files {
 		input, err := ReadInput(file)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -32,10 +33,10 @@ func (e *Event) IsCut() bool { return e.Packet != nil && len(e.Bytes) < int(e.Pa
 
 // parsePacket parses a packet in its dialect. Of one that was cut short it returns the header and the complete gossip entries.
 func parsePacket(b []byte) *bus.Packet {
-	if p, err := bus.Detect(b).Parse(b); err == nil {
+	if p, err := guard.Parse(bus.Detect(b), b); err == nil {
 		return p
 	}
-	announced, err := bus.FrameLen(b)
+	announced, err := guard.FrameLen(bus.FrameLen, b)
 	if err != nil || announced <= len(b) || len(b) < fieldEnd["type"] {
 		return nil
 	}
@@ -51,7 +52,7 @@ func parsePacket(b []byte) *bus.Packet {
 	be.PutUint16(frame[typeAt:], uint16(bus.TypePing))
 	be.PutUint16(frame[countAt:], uint16(entries))
 	be.PutUint16(frame[extensionsAt:], 0)
-	p, err := bus.Parse(frame)
+	p, err := guard.Parse(bus.Redis, frame)
 	if err != nil {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/capture"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -93,7 +94,7 @@ func (p *Printer) text(e *Event) string {
 func packetText(e *Event) string {
 	var b strings.Builder
 	d := e.Dialect()
-	if want, err := d.FrameLen(e.Bytes); err != nil {
+	if want, err := guard.FrameLen(d.FrameLen, e.Bytes); err != nil {
 		fmt.Fprintf(&b, "# the link is closed here: %v\n", err)
 	} else if want > len(e.Bytes) {
 		fmt.Fprintf(&b, "# the packet announces %d bytes, %d are there\n", want, len(e.Bytes))
@@ -101,8 +102,8 @@ func packetText(e *Event) string {
 	if e.IsCut() {
 		return b.String() + e.cutText()
 	}
-	b.WriteString(d.FrameText(e.Bytes))
-	if v := d.Check(e.Bytes); v.Action != bus.Accept {
+	b.WriteString(guard.FrameText(d, e.Bytes))
+	if v := guard.Check(d, e.Bytes); v.Action != bus.Accept {
 		fmt.Fprintf(&b, "  # %s: %s\n", v.Action, v.Rule)
 	}
 	return b.String()

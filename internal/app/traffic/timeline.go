@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -65,7 +66,7 @@ func mentions(change string, ids map[bus.ID]bool) bool {
 
 func (t *timeline) changes(e *Event) []string {
 	p := e.Packet
-	if !e.IsCut() && e.Dialect().Check(e.Bytes).Action != bus.Accept {
+	if !e.IsCut() && guard.Check(e.Dialect(), e.Bytes).Action != bus.Accept {
 		return nil
 	}
 	var out []string

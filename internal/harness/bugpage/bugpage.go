@@ -32,8 +32,10 @@ type Page struct {
 	// Unreduced is set if most of the steps may be needless.
 	Unreduced bool `json:"unreduced,omitempty"`
 	// Setup describes the cluster in a sentence, and Config has the directives of its nodes.
-	Setup    string `json:"setup,omitempty"`
-	Config   string `json:"config,omitempty"`
+	Setup  string `json:"setup,omitempty"`
+	Config string `json:"config,omitempty"`
+	// Trigger is the step that has caused a failure. Before a packet, a line says what it is.
+	Trigger  string `json:"trigger,omitempty"`
 	Steps    string `json:"steps,omitempty"`
 	Expected string `json:"expected,omitempty"`
 	Actual   string `json:"actual,omitempty"`
@@ -73,6 +75,7 @@ func (p *Page) Parts() (parts []Part) {
 	for _, part := range []Part{
 		{"Note", p.Note, ""},
 		{"Known as", p.Row, ""},
+		{"Caused by", "", clip(p.Trigger)},
 		{"Steps", caveat, clip(p.Steps)},
 		{"Expected", p.Expected, ""},
 		{"Actual", p.Actual, clip(p.Stack)},
@@ -134,7 +137,7 @@ var programFolder = lazyre.New(`(?m)^/[^\s(:]*/`)
 // Clipped returns the page without that, and without the lines that [Page.Parts] leaves out.
 func (p Page) Clipped() *Page {
 	p.Steps, p.Stack = clip(p.Steps), clip(programFolder.ReplaceAllString(p.Stack, ""))
-	p.Diff = clip(p.Diff)
+	p.Diff, p.Trigger = clip(p.Diff), clip(p.Trigger)
 	return &p
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -97,7 +98,7 @@ func vectorsJSON(d bus.Dialect, all []seed) []byte {
 		if d == bus.Valkey {
 			v.Reaction, v.Reply, v.ValkeyReaction, v.ValkeyReply = "", "", s.reaction, s.reply
 		}
-		if p, err := d.Parse(s.data); err == nil && action == accept {
+		if p, err := guard.Parse(d, s.data); err == nil && action == accept {
 			v.Fields = fieldsOf(p)
 		}
 		file.Vectors = append(file.Vectors, v)

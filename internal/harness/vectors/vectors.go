@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -85,10 +86,10 @@ func load(d bus.Dialect) (all []seed) {
 
 // verdict returns what a safe receiver does with the bytes, and the rule that says so.
 func (s seed) verdict() (action string, rule bus.Rule) {
-	if frame, _, err := s.dialect.CutFrame(s.data); err == nil && frame == nil {
+	if frame, _, err := guard.CutFrame(s.dialect.CutFrame, s.data); err == nil && frame == nil {
 		return wait, bus.RuleNone
 	}
-	v := s.dialect.Check(s.data)
+	v := guard.Check(s.dialect, s.data)
 	return v.Action.String(), v.Rule
 }
 

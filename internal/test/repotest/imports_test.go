@@ -98,7 +98,8 @@ var importRules = []importRule{
 	{
 		From: []string{"harness/suite"},
 		Ours: []string{
-			"harness/scenario", "harness/verdict", "internal/base/resources", "internal/harness/judge", "internal/harness/outcome", "oracle",
+			"harness/scenario", "harness/verdict", "internal/base/ownbug", "internal/base/resources", "internal/harness/judge",
+			"internal/harness/outcome", "oracle",
 		},
 		Reason: "it decides when a case runs, not how",
 	},

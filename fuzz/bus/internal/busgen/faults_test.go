@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/calibrate/planted"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 )
 
 // injected names the faults of harness/calibrate that packets can reveal.
@@ -30,7 +31,7 @@ const withFaults = "SLOTDIFF_WITH_FAULTS"
 // differs runs an episode on a correct core and on a faulty one. It describes the first difference in what they send or close, or in their
 // final state.
 func differs(e *Episode, fault int) string {
-	sound, faulty := newModel(), newModel()
+	sound, faulty := newModel(new(guard.Progress)), newModel(new(guard.Progress))
 	sound.sent, faulty.sent = make([]uint64, 0, 16), make([]uint64, 0, 16)
 	both := func(f func(*model) effect) string {
 		a := f(sound)

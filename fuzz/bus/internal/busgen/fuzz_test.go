@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -27,7 +28,7 @@ func FuzzEpisode(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, recipe []byte) {
 		e := FromRecipe(recipe[:min(len(recipe), 2048)])
-		c := newScheduler(e.Met)
+		c := newScheduler(e.Met, new(guard.Progress))
 		var epoch, vote uint64
 		for i := range e.Ops {
 			op := &e.Ops[i]

@@ -4,9 +4,11 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/internal/harness/vectors"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/slot"
@@ -41,11 +43,18 @@ func FromRecipe(recipe []byte) *Episode {
 // packets that a baseline holds back, by reason.
 func Sweep(d bus.Dialect, known *quirks.List) (steps []Step, held map[string]uint64) {
 	held = map[string]uint64{}
-	l, model := Link{ActorU, Out}, newScheduler(nil)
-	model.dialect = d
-	model.dial(l)
+	l := Link{ActorU, Out}
 	for _, frame := range vectors.OnePerRule(d) {
-		if hold := model.held(known, l, frame); hold != "" {
+		var hold string
+		fault := (&Episode{Dialect: d}).onModel(func(c *scheduler) {
+			c.dial(l)
+			hold = c.held(known, l, frame)
+		})
+		if fault != nil {
+			held[FailedBefore]++
+			continue
+		}
+		if hold != "" {
 			held["quirk:"+hold]++
 			continue
 		}
@@ -91,15 +100,27 @@ type generator struct {
 	done      bool
 	// bursts has the lengths from which the bound of each burst is drawn.
 	bursts []int
+	// attempt is the op that the model is working on, after the ops that were kept. It is all that may be read after a fault.
+	attempt atomic.Pointer[attempt]
 }
 
 func generate(src *source, most int, o Options) *Episode {
+	seeds() // loading them takes longer than the guard allows for one input
 	g := &generator{
 		rng: &rng{rnd: rand.New(src), safe: !o.Solo, valkey: o.Dialect == bus.Valkey}, src: src, seen: map[plan]int{}, Options: o,
 		e: &Episode{Solo: o.Solo, Dialect: o.Dialect, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: &arena{}},
 	}
 	g.e.Met = pick(g.rng, [][]int{{ActorP}, {ActorP, actorR}, {ActorP, ActorQ}, {ActorP, ActorQ, actorR}})
-	g.sched = g.e.scheduler()
+	met := g.e.Met
+	if fault := guard.Run(func(p *guard.Progress) { g.fill(most, p) }); fault != nil {
+		return g.attempt.Load().episode(met, o.Dialect, fault)
+	}
+	return g.e
+}
+
+// fill generates the ops.
+func (g *generator) fill(most int, p *guard.Progress) {
+	g.sched = g.e.scheduler(p)
 	for a := range ActorCount {
 		g.self[a] = Template(a)
 	}
@@ -110,7 +131,7 @@ func generate(src *source, most int, o Options) *Episode {
 		g.bursts, packets = []int{2, 8}, minPackets+packets/2
 	}
 	g.e.Ops, g.sched.steps = slices.Grow(g.e.Ops, packets+packets/8), slices.Grow(g.sched.steps, packets+packets/4)
-	for n := 0; n < packets && !src.exhausted() && !g.done; {
+	for n := 0; n < packets && !g.src.exhausted() && !g.done; {
 		did := g.round()
 		n += did
 		if g.looked += did; g.looked >= lookEvery {
@@ -122,7 +143,6 @@ func generate(src *source, most int, o Options) *Episode {
 	}
 	g.sched.coverage.Into(g.e.Tokens)
 	g.e.done = g.sched.finish()
-	return g.e
 }
 
 // fence ends the open segment. A fence repeats the last header, so it can itself be undefined in Redis. Then fence discards the last op,
@@ -149,10 +169,11 @@ func (g *generator) try(op Op) bool {
 	if op.Do == DoAdmin && g.Gaps.Lacks(op.Args...) || cannotBeFenced {
 		return false
 	}
-	if g.avoids(&op) {
+	if g.breaksCodec(&op) || g.avoids(&op) {
 		g.e.Held[FailedBefore]++
 		return false
 	}
+	g.attempt.Store(&attempt{g.e.Ops, op})
 	var circumstances string
 	if g.Solo {
 		circumstances = g.sched.circumstances(&op)
@@ -246,7 +267,7 @@ func (g *generator) rollBack() {
 	if n := len(g.saved); n > 0 {
 		g.sched = g.saved[n-1].resume(g.sched)
 	} else {
-		g.sched = g.e.scheduler()
+		g.sched = g.e.scheduler(g.sched.progress)
 	}
 	g.sched.replay(g.e.Ops[g.sched.op:])
 	g.rollbacks++

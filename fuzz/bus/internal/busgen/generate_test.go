@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -41,7 +42,7 @@ func TestFenceThatEndsALinkOfTheFlood(t *testing.T) {
 		{[]Link{out2, out}, out, false}, // out2 is fenced behind out, and closes nothing that is still to be read
 		{[]Link{out2}, out2, false},
 	} {
-		c := newScheduler([]int{ActorP, ActorQ})
+		c := newScheduler([]int{ActorP, ActorQ}, new(guard.Progress))
 		c.perform(&Op{Do: DoDial, Link: out})
 		c.perform(&Op{Do: DoDial, Link: out2})
 		c.perform(&Op{Link: tc.bound, Frame: AppendFence(nil, tc.bound, nil)})
@@ -120,7 +121,7 @@ func BenchmarkGenerate(b *testing.B) {
 
 // Redis shows an announced port 0 unchanged, which breaks an invariant on both sides.
 func TestPortZeroIsNotCompared(t *testing.T) {
-	c, l := newScheduler([]int{ActorP}), Link{ActorP, Out}
+	c, l := newScheduler([]int{ActorP}, new(guard.Progress)), Link{ActorP, Out}
 	c.perform(&Op{Do: DoDial, Link: l})
 	frame := AppendFence(nil, l, nil)
 	bus.View(frame).SetCPort(0)

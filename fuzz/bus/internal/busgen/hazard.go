@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/harness/loopback"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -180,7 +181,7 @@ func dead(p uint16) bool { return p <= deadPort+1 || p == 65535 }
 // Remainder returns the bytes after the last complete packet.
 func Remainder(d bus.Dialect, b []byte) []byte {
 	for {
-		frame, after, err := d.CutFrame(b)
+		frame, after, err := guard.CutFrame(d.CutFrame, b)
 		if err != nil {
 			return nil // the node closes the link
 		}
@@ -191,12 +192,16 @@ func Remainder(d bus.Dialect, b []byte) []byte {
 	}
 }
 
-// Unsafe reports whether a shrunk episode is unsafe for the oracle or sends what a baseline holds back.
+// Unsafe reports whether a shrunk episode is unsafe for the oracle, sends what a baseline holds back, or makes the model fail.
 func (e *Episode) Unsafe(known *quirks.List) bool {
-	c := e.scheduler()
+	var unsafe bool
+	return e.onModel(func(c *scheduler) { unsafe = c.isUnsafe(e.Ops, known) }) != nil || unsafe
+}
+
+func (c *scheduler) isUnsafe(ops []Op, known *quirks.List) bool {
 	c.coverage.muted = true
-	for i := range e.Ops {
-		op := &e.Ops[i]
+	for i := range ops {
+		op := &ops[i]
 		heldBack := op.Do == DoSend && c.open(op.Link) && c.held(known, op.Link, c.stream(op)) != ""
 		if heldBack || len(c.perform(op).unsafe) > 0 {
 			return true

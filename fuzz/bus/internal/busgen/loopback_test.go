@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -11,7 +12,7 @@ import (
 func TestRejectedFrameNamesNoForeignAddress(t *testing.T) {
 	const announcedIP = 2168
 	for ip, want := range map[string]bool{"127.0.0.1": false, "name.invalid": true} {
-		s, l := newScheduler(nil), Link{ActorU, Out}
+		s, l := newScheduler(nil, new(guard.Progress)), Link{ActorU, Out}
 		s.dial(l)
 		frame := slices.Clone(Introduction(ActorU).Frame[:bus.HeaderLen])
 		frame[0] = 'X'

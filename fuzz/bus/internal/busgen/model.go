@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -32,6 +33,8 @@ type model struct {
 	dialect  bus.Dialect
 	// sent collects digests of the outgoing frames, in order, unless it is nil.
 	sent []uint64
+	// progress gets every input, so that a fault of the core or the codec has its bytes.
+	progress *guard.Progress
 }
 
 // modelLink is one connection. buf holds received bytes that do not form a packet yet.
@@ -64,7 +67,7 @@ var digestSeed = maphash.MakeSeed()
 
 var localhost = netip.MustParseAddr("127.0.0.1")
 
-func newModel() *model {
+func newModel(p *guard.Progress) *model {
 	text := fmt.Sprintf("%s :%d@%d myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n", NodeID, NodePort,
 		NodePort+BusOffset)
 	saved, err := nodesconf.Parse([]byte(text))
@@ -81,7 +84,7 @@ func newModel() *model {
 		panic("busgen: " + err.Error())
 	}
 	t := &model{
-		n: n, rand: random, now: start, byID: map[cluster.LinkID]*modelLink{}, dials: map[Link]cluster.LinkID{},
+		n: n, rand: random, now: start, byID: map[cluster.LinkID]*modelLink{}, dials: map[Link]cluster.LinkID{}, progress: p,
 	}
 	t.step(cluster.Tick{})
 	t.now += MinNodeAge.Milliseconds() // like the nodes of a lane
@@ -169,6 +172,7 @@ func (t *model) send(name Link, b []byte) (eff effect) {
 	if !t.open(name) {
 		return eff
 	}
+	t.progress.Next(b)
 	l, rest := t.links[name.Index()], b
 	if len(l.buf) > 0 {
 		l.buf = append(l.buf, b...)
@@ -192,6 +196,7 @@ func (t *model) send(name Link, b []byte) (eff effect) {
 }
 
 func (t *model) recv(l *modelLink, frame []byte, eff *effect) {
+	t.progress.Next(frame)
 	if !DialsNobody(frame) {
 		eff.unsafe = append(eff.unsafe, foreignAddress)
 		return
@@ -292,6 +297,7 @@ func TypeToken(t bus.Type) string {
 
 // step feeds the core an event and returns its effect.
 func (t *model) step(ev cluster.Event) (eff effect) {
+	t.progress.Next(nil)
 	t.stepInto(ev, &eff)
 	return eff
 }
@@ -384,7 +390,7 @@ func (t *model) admin(args []string) (effect, bool) {
 // actor's template.
 func AppendFence(dst []byte, l Link, last []byte) []byte {
 	p := &bus.Packet{Header: Template(l.Actor)}
-	if q, err := bus.Parse(last); err == nil {
+	if q, err := guard.Parse(bus.Redis, last); err == nil {
 		p.Header = q.Header
 		if ping, ok := q.Body.(*bus.Ping); ok {
 			p.Body = &bus.Ping{Exts: lasting(ping.Exts)}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -103,6 +104,8 @@ type Episode struct {
 	Held map[string]uint64
 	// Tokens is the coverage that the model reached during generation.
 	Tokens map[string]bool
+	// Fault is set if the model has panicked or looped on the last op. The episode is then a solo one.
+	Fault *guard.Fault
 	// done caches the script of Ops. Code that changes Ops must use [Episode.With].
 	done *Script
 	mem  *arena

@@ -1,5 +1,7 @@
 package busgen
 
+import "github.com/slotdiff/slotdiff/internal/harness/guard"
+
 // A segment is what is written before an answer is awaited. These are its limits.
 const (
 	SegmentPackets = 128
@@ -75,8 +77,8 @@ type scheduler struct {
 	scratch  []byte // the buffer of withPending
 }
 
-func newScheduler(met []int) *scheduler {
-	c := &scheduler{model: newModel()}
+func newScheduler(met []int, p *guard.Progress) *scheduler {
+	c := &scheduler{model: newModel(p)}
 	c.meet(met)
 	c.counted = c.received()
 	c.coverage = Coverage{}
@@ -84,8 +86,8 @@ func newScheduler(met []int) *scheduler {
 }
 
 // scheduler returns the scheduler before the episode's first op.
-func (e *Episode) scheduler() *scheduler {
-	c := newScheduler(e.Met)
+func (e *Episode) scheduler(p *guard.Progress) *scheduler {
+	c := newScheduler(e.Met, p)
 	c.dialect = e.Dialect
 	return c
 }
@@ -95,9 +97,15 @@ func (e *Episode) Script() *Script {
 	if e.done != nil {
 		return e.done
 	}
-	c := e.scheduler()
-	c.replay(e.Ops)
-	return c.finish()
+	var s *Script
+	fault := e.onModel(func(c *scheduler) {
+		c.replay(e.Ops)
+		s = c.finish()
+	})
+	if fault != nil {
+		return plainScript(e.Ops)
+	}
+	return s
 }
 
 // finish ends the last segment.

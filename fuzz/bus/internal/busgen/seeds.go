@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/cases"
 	fixture "github.com/slotdiff/slotdiff/fixtures/bus"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -57,9 +58,9 @@ const leastTTL = 60
 
 // newSeed parses the same packet from two senders, and points its gossip at a port without a listener.
 func newSeed(name string, frame, otherFrame []byte) *seed {
-	p, err := bus.Parse(frame)
-	other, otherErr := bus.Parse(otherFrame)
-	if err != nil || otherErr != nil {
+	p, err := guard.Parse(bus.Redis, frame)
+	other, otherErr := guard.Parse(bus.Redis, otherFrame)
+	if err != nil || otherErr != nil || guard.Try(bus.Redis, frame) != nil {
 		return &seed{name: name}
 	}
 	if b, ok := p.Body.(*bus.Ping); ok {

@@ -4,13 +4,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // A repeated partial packet is checked with all its copies, because they combine into new packets.
 func TestStream(t *testing.T) {
 	l := Link{0, Out}
-	c := newScheduler(nil)
+	c := newScheduler(nil, new(guard.Progress))
 	c.perform(&Op{Do: DoDial, Link: l})
 	whole := AppendFence(nil, l, nil)
 	for _, tc := range []struct {

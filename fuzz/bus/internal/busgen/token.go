@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -40,7 +41,7 @@ func (k *Coverage) log(text string) {
 
 // Frame records the rule and the type of a frame.
 func (k *Coverage) Frame(d bus.Dialect, b []byte) {
-	v := d.Check(b)
+	v := guard.Check(d, b)
 	k.rule(v.Rule)
 	if d == bus.Valkey && bus.View(b).Light() {
 		k.add("light:" + TypeToken(bus.View(b).BaseType()) + ":" + v.Action.String())

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -57,10 +58,10 @@ func TraitsOf(list []Trait, d bus.Dialect, args []string, frame []byte) []Trait 
 		typ = TypeToken(v.Type())
 	}
 	add := func(part string, value int) { list = append(list, Trait{typ, part, value}) }
-	if rule := d.Check(frame).Rule; rule != bus.RuleNone {
+	if rule := guard.Check(d, frame).Rule; rule != bus.RuleNone {
 		add(rule.String(), 0)
 	}
-	if p, err := bus.Parse(frame); err == nil {
+	if p, err := guard.Parse(bus.Redis, frame); err == nil {
 		bodyTraits(p.Body, add)
 		headerTraits(&p.Header, add)
 	}
@@ -163,15 +164,20 @@ func (e *effect) hazards(circumstances string) (list []Hazard) {
 	return list
 }
 
-// HazardsAfter performs steps on a model that has met some actors, and returns the hazards of the last one.
-func HazardsAfter(d bus.Dialect, met []int, steps []Step) (last []Hazard) {
-	c := (&Episode{Met: met, Dialect: d}).scheduler()
-	c.coverage.muted = true
-	for _, st := range steps {
-		op := &Op{Do: st.Do, Link: st.Link, Frame: st.Frame, Times: st.Times, Args: st.Args}
-		circumstances := c.circumstances(op)
-		eff := c.perform(op)
-		last = eff.hazards(circumstances)
+// HazardsAfter performs steps on a model that has met some actors, and returns the hazards of the last one. There are none if the model fails.
+func HazardsAfter(d bus.Dialect, met []int, steps []Step) []Hazard {
+	var last []Hazard
+	fault := (&Episode{Met: met, Dialect: d}).onModel(func(c *scheduler) {
+		c.coverage.muted = true
+		for _, st := range steps {
+			op := &Op{Do: st.Do, Link: st.Link, Frame: st.Frame, Times: st.Times, Args: st.Args}
+			circumstances := c.circumstances(op)
+			eff := c.perform(op)
+			last = eff.hazards(circumstances)
+		}
+	})
+	if fault != nil {
+		return nil
 	}
 	return last
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -86,6 +87,6 @@ func (v *View) knowsSuccessor(packet bus.View) bool {
 	if line := v.Line(sender.String()); line == nil || !line.Slots.Empty() { // the usual case, which needs no parsing
 		return false
 	}
-	p, err := bus.Parse(packet)
+	p, err := guard.Parse(bus.Redis, packet)
 	return err == nil && v.knowsNewerOwner(&p.Header)
 }

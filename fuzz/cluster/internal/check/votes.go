@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -25,7 +26,7 @@ type request struct {
 
 // noteRequest records a request for votes. b.mu is held.
 func (b *Bus) noteRequest(ev relay.TraceEvent) *record.Violation {
-	p, err := bus.Parse(ev.Bytes)
+	p, err := guard.Parse(bus.Redis, ev.Bytes)
 	if err != nil {
 		return nil //nolint:nilerr // its receiver drops it too
 	}

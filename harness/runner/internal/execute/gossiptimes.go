@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -36,7 +37,7 @@ func pingOf(ev puppet.Event) (bus.ID, *bus.Ping) {
 	if ev.Closed || len(ev.Frame) < bus.HeaderLen {
 		return bus.ID{}, nil
 	}
-	pkt, err := bus.Parse(ev.Frame)
+	pkt, err := guard.Parse(bus.Redis, ev.Frame)
 	if err != nil {
 		return bus.ID{}, nil
 	}

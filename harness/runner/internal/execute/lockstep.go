@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
@@ -178,7 +179,10 @@ func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*v
 		if i == len(order)-1 {
 			perform() // a new goroutine would have to grow its stack in every step
 		} else {
-			wg.Go(perform)
+			wg.Go(func() {
+				defer ownbug.Recover()
+				perform()
+			})
 		}
 	}
 	wg.Wait()

@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -111,6 +112,7 @@ func (c *call) sendPacket(ctx context.Context, op *verb.SendPacket) (Output, err
 	if err != nil {
 		return Output{}, err
 	}
+	guard.Exercise(frame) // so the case of a fault shows it again
 	ctx, cancel := context.WithTimeout(ctx, slowdown.Limit(ctx, replyTimeout))
 	defer cancel()
 	p.sent(link, frame, op.Times)

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/internal/harness/packettext"
+)
+
+// This file reports the failures of code in this process.
+
+// ownBug returns the error for a panic of slotdiff, or nil if there was none.
+func ownBug() error {
+	p := ownbug.First()
+	if p == nil {
+		return nil
+	}
+	return fmt.Errorf("%w\n%s", p, ownbug.Notice)
+}
+
+// reportFaults prints the faults of shared code that no run directory has, because the command writes none or has not got that far, and saves
+// their cases. They turn the command's result, which is err, into a failure.
+func reportFaults(w io.Writer, err error) error {
+	faults := guard.Take(nil)
+	if faults == nil {
+		return err
+	}
+	for _, f := range faults {
+		fmt.Fprintf(w, "failure in %s\n%s\n", f.Title(), f.Report)
+		path, err := saveTemporary(packettext.CaseOfFault(f))
+		if err != nil {
+			fmt.Fprintf(w, "its case was not saved (%v); the input is %x\n", err, f.Input)
+			continue
+		}
+		fmt.Fprintln(w, "replay:", evidence.CommandLine("replay", path, "--oracle", "recorded"))
+	}
+	if e, ok := errors.AsType[*exitError](err); ok {
+		err = e.err
+	}
+	return &exitError{verdict.ExitDivergence, err}
+}
+
+func saveTemporary(text []byte) (path string, err error) {
+	file, err := os.CreateTemp("", "slotdiff-fault-*"+scenario.Ext)
+	if err != nil {
+		return "", err
+	}
+	_, err = file.Write(text)
+	return file.Name(), errors.Join(err, file.Close())
+}

@@ -1,0 +1,147 @@
+//go:build slow
+
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+)
+
+// injected has one-line faults, each of which the variable FAULT turns on. A fault follows the first line of its function.
+var injected = []struct{ file, function, code string }{
+	{"wire/bus/check.go", "func checkModule(", `if fault == "codec-panic" && len(body) < offModuleType { _ = body[offModuleType] }`},
+	{"wire/bus/check.go", "func checkPublish(", `for fault == "codec-loop" && len(body) < publishHeaderLen {}`},
+	{"wire/bus/fail.go", "func (f *Fail) decode(", `if fault == "parse-panic" && len(b) < failLen { _ = ID(b) }`},
+	{"node/cluster/failure.go", "func (n *Node) handleFail(", `if fault == "core-panic" { _ = sender.flags }`},
+	{"fuzz/bus/solo_finding.go", "func (ln *solo) episode(", `if fault == "own" { panic("in an episode") }`},
+	{"fuzz/bus/solo.go", "func (ln *solo) begin(", `if fault == "stray" { go panic("in a goroutine"); select {} }`},
+	{"harness/runner/internal/execute/puppet.go", "func (c *call) sendPacket(", `if fault == "own" && op.Times > 1 { panic("in a case") }`},
+}
+
+// buildWithFaults builds slotdiff, and with it the bundled node, with the injected faults.
+func buildWithFaults(t *testing.T) string {
+	t.Helper()
+	root, err := filepath.Abs(checkoutDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, sources := t.TempDir(), map[string]string{}
+	for _, f := range injected {
+		file := filepath.Join(root, f.file)
+		if sources[file] == "" {
+			sources[file] = string(setuptest.Read(t, file))
+		}
+		before, rest, found := strings.Cut(sources[file], f.function)
+		if !found {
+			t.Fatalf("%s has no %s", f.file, f.function)
+		}
+		sources[file] = before + f.function + strings.Replace(rest, "{\n", "{\n"+f.code+"\n", 1)
+		pkg := filepath.Dir(file)
+		sources[filepath.Join(pkg, "injected.go")] = "package " + filepath.Base(pkg) + "\nimport \"os\"\nvar fault = os.Getenv(\"FAULT\")\n"
+	}
+	replace := map[string]string{}
+	for file, text := range sources {
+		replace[file] = setuptest.Write(t, filepath.Join(dir, strings.ReplaceAll(file, "/", "_")), text)
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(dir, "slotdiff")
+	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", setuptest.Write(t, filepath.Join(dir, "overlay.json"), overlay), "-o", program, ".")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return program
+}
+
+// faulty runs the commands of a build with one fault, in a directory of its own.
+type faulty struct {
+	*testing.T
+	program, fault, dir string
+}
+
+// exits runs a line of the shell, in which slotdiff is that build, and demands an exit code and parts of the output.
+func (f faulty) exits(code int, line string, parts ...string) {
+	f.Helper()
+	cmd := exec.CommandContext(f.Context(), "sh", "-c", line)
+	cmd.Dir = f.dir
+	cmd.Env = append(os.Environ(), "NO_COLOR=1", "FAULT="+f.fault, "TMPDIR="+f.dir, "PATH="+filepath.Dir(f.program)+":"+os.Getenv("PATH"))
+	out, _ := cmd.CombinedOutput() // the exit code is checked
+	if got := cmd.ProcessState.ExitCode(); got != code {
+		f.Fatalf("%s: exit code %d, want %d\n%s", line, got, code, out)
+	}
+	for _, part := range parts {
+		if !strings.Contains(string(out), part) {
+			f.Errorf("%s: the output lacks %q\n%s", line, part, out)
+		}
+	}
+}
+
+// failure returns the line of log.jsonl whose case has a part in its name.
+func (f faulty) failure(part string) (found evidence.Line) {
+	f.Helper()
+	log := string(setuptest.Read(f, filepath.Join(f.dir, "out/latest/log.jsonl")))
+	for line := range strings.Lines(log) {
+		if setuptest.Decode(f, []byte(line), &found); strings.Contains(found.Case, part) {
+			return found
+		}
+	}
+	f.Fatalf("no finding has %q in its name:\n%s", part, log)
+	return found
+}
+
+func TestFaultsInThisProcess(t *testing.T) {
+	t.Parallel()
+	program := buildWithFaults(t)
+	const campaign = "slotdiff fuzz garbage --generated-only --seed 5 --execs 1 --parallel 2 --max-reduce-time 1s --out out"
+	run := func(fault string, test func(f faulty)) {
+		t.Run(fault, func(t *testing.T) {
+			t.Parallel()
+			test(faulty{t, program, fault, t.TempDir()})
+		})
+	}
+	// Each campaign finishes its episode, and its finding fails again only while the fault is there.
+	for fault, want := range map[string]struct{ name, function, packet string }{
+		"codec-panic": {"panic", "wire/bus.checkModule(", "(MODULE of "},
+		"codec-loop":  {"endless-loop", "wire/bus.checkPublish(", "(PUBLISH"},
+		"parse-panic": {"panic", "wire/bus.(*Fail).decode(", "(FAIL of "}, // the node never decodes such a packet
+		"core-panic":  {"panic", "node/cluster.(*Node).handleFail(", "(FAIL of "},
+	} {
+		run(fault, func(f faulty) {
+			f.exits(1, campaign, want.function, "  after   "+want.packet, " 1 episodes")
+			replay := f.failure(want.name).ReplayCmd
+			f.exits(1, replay, "result: failed")
+			f.fault = ""
+			f.exits(0, replay, "result: passed")
+		})
+	}
+	t.Run("without a run directory", func(t *testing.T) {
+		t.Parallel()
+		f := faulty{t, program, "codec-panic", t.TempDir()}
+		f.exits(1, "slotdiff fuzz corpus export vectors", "wire/bus.checkModule(", "replay: slotdiff replay ")
+		f.exits(1, "slotdiff replay slotdiff-fault-*.case --oracle recorded", "in bus.checkModule")
+	})
+	run("own", func(f faulty) {
+		f.exits(3, campaign, "panic: in an episode", "(*solo).episode(", ownbug.Notice, "report: ")
+		setuptest.Write(f, filepath.Join(f.dir, "flood.case"),
+			"node a\n----\nok\n\npuppet p\n----\nok\n\np dial a\n----\nok\n\np send PING times=2\n----\nok\n")
+		setuptest.Write(f, filepath.Join(f.dir, "first.case"), "node a\n----\nok\n\na PING\n----\n+PONG\n")
+		f.exits(3, "slotdiff run first.case flood.case --oracle recorded --parallel 1 --out out", "panic: in a case", ownbug.Notice, "report: ")
+		f.exits(replay.BisectAbort, "slotdiff replay --bisect flood.case --oracle recorded", ownbug.Notice)
+	})
+	run("stray", func(f faulty) {
+		f.exits(3, campaign, "panic: in a goroutine", ownbug.Notice)
+		f.fault = ""
+		f.exits(0, "test -e out/latest/log.jsonl")
+	})
+}

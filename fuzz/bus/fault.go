@@ -1,0 +1,36 @@
+package bus
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// explainFault gives the model's fault in an episode, if it has one, the case that leads the bundled node to it.
+func (e *Engine) explainFault(ep *busgen.Episode) {
+	if ep.Fault == nil {
+		return
+	}
+	ep.Fault.AttachCase(func() []byte {
+		out := &outcome{soloInput: soloInput{met: ep.Met, steps: ep.Script().Steps}}
+		return scenario.Format(soloCase(out, ep.Seed, &e.gaps))
+	})
+}
+
+// followFault takes the place of a comparison for an episode on which the model has failed. The target gets it alone. If that is the bundled
+// node, it fails too, and its failure is reduced and avoided like any other.
+func (e *Engine) followFault(ctx context.Context, ep *busgen.Episode) result {
+	e.explainFault(ep)
+	if _, limited := e.env.Target.(oracle.Limited); limited || len(e.solos) == 0 {
+		return result{Stats: campaign.Stats{Held: map[string]uint64{busgen.FailedBefore: ep.Packets()}}}
+	}
+	ln, err := newSolo(e.env.Target, &e.gaps, &e.underway)
+	if err != nil {
+		return result{err: err}
+	}
+	defer ln.close()
+	return ln.episode(ctx, ep, nil)
+}

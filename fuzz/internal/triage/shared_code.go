@@ -1,0 +1,61 @@
+package triage
+
+import (
+	"crypto/sha256"
+	"errors"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/packettext"
+)
+
+// This file turns the faults of the code that slotdiff shares with the bundled node into findings. They have occurred in this process, so there
+// is nothing to confirm, and no reference can have them too.
+
+// FileCodecFaults files the faults of the codec that have occurred so far. Those of the node's core wait for [Triage.Close], because the target may
+// yet show them with a reduced input.
+func FileCodecFaults(t *Triage) error {
+	return t.fileFaults(func(f *guard.Fault) bool { return !f.Stateful })
+}
+
+// fileFaults files the faults that wanted selects, or all if it is nil. It leaves them to the command if findings are not saved.
+func (t *Triage) fileFaults(wanted func(*guard.Fault) bool) error {
+	if t.opts.Dir == "" || !guard.Pending() {
+		return nil
+	}
+	for _, g := range t.Groups() {
+		if g.Kind == TargetCrash && g.Outcome() == outcome.Different {
+			guard.Covered(g.Cause)
+		}
+	}
+	var errs []error
+	for _, f := range guard.Take(wanted) {
+		ca := cause.Cause{Kind: TargetCrash, Core: f.Key, Title: f.Title()}
+		if f.Loop {
+			ca.Kind = TargetHang
+		}
+		text := packettext.CaseOfFault(f)
+		files := []evidence.File{{Name: tracker.Case.File(), Data: text}, {Name: "stack.log", Data: []byte(f.Report)}}
+		bug := tracker.OfText(text)
+		bug.Cause, bug.Title, bug.Hits, bug.Runs, bug.Reduced = ca.Key(), tracker.Title(nil, ca.Title), 1, 1, f.Case == nil
+		bug.Page = &bugpage.Page{Expected: "The code returns.", Actual: ca.Title, Stack: stackIn(f.Report)}
+		if len(f.Input) > 0 {
+			files = append(files, evidence.File{Name: "packet.bin", Data: f.Input})
+			bug.Page.Trigger = packetTrigger("send "+packettext.Absolute(f.Input), f.Input)
+		}
+		_, err := t.saveSubject(Candidate{Episode: noEpisode}, ca, &Investigation{
+			Group:  Group{Confirmed: 1, Times: 1, Steps: 1},
+			Result: resultOf(ca, sha256.Sum256(text), time.Now()),
+			Files:  files,
+			Replay: func(path string) string { return evidence.CommandLine("replay", path, "--oracle", "recorded") },
+			Bug:    bug,
+		})
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}

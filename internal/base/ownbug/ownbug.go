@@ -1,0 +1,58 @@
+// Package ownbug ends a command that has hit a bug of slotdiff itself. Go would exit with 2, which to a CI job means "inconclusive".
+//
+// The goroutines that run cases and episodes defer [Recover], which stops the command as an interruption does, so that it writes its results.
+// [Supervise] covers all other goroutines, and the errors of the runtime that nothing can recover.
+package ownbug
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"sync/atomic"
+)
+
+// Notice is what the user is told.
+const Notice = "this is a bug in slotdiff, not in your server; please report it with the stack above. The results so far are kept"
+
+// Panic is a recovered panic. A goroutine may panic with it again, to pass on the stack of another.
+type Panic struct {
+	Value any
+	Stack string
+}
+
+// Error has the form in which Go prints a panic.
+func (p *Panic) Error() string { return fmt.Sprintf("panic: %v\n\n%s", p.Value, p.Stack) }
+
+// watcher is the command that is running. It is nil in a program that uses slotdiff as a library.
+var watcher atomic.Pointer[context.CancelCauseFunc]
+
+// Watch returns a context that ends with the first [Panic] as its cause. A program calls it once.
+func Watch(parent context.Context) context.Context {
+	ctx, cancel := context.WithCancelCause(parent)
+	watcher.Store(&cancel)
+	return ctx
+}
+
+// first is kept apart from the context's cause, because a panic may come after an interruption.
+var first atomic.Pointer[Panic]
+
+// First returns the panic that has stopped the command, or nil. Later ones are usually its effects.
+func First() *Panic { return first.Load() }
+
+// Recover must be deferred directly. It lets the panic go on if nothing watches.
+func Recover() {
+	cancel := watcher.Load()
+	if cancel == nil {
+		return
+	}
+	value := recover()
+	if value == nil {
+		return
+	}
+	p, passedOn := value.(*Panic)
+	if !passedOn {
+		p = &Panic{value, string(debug.Stack())}
+	}
+	first.CompareAndSwap(nil, p)
+	(*cancel)(p)
+}

@@ -1,0 +1,91 @@
+package ownbug
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"runtime/debug"
+	"strconv"
+	"syscall"
+)
+
+// variable gives the worker the descriptor of a socket to its supervisor. The runtime copies its crash report to that socket.
+const variable = "SLOTDIFF_SUPERVISOR"
+
+// Ending says how the worker has ended.
+type Ending struct {
+	Code int
+	// Crashed is set if the Go runtime has ended it, and has printed why.
+	Crashed bool
+}
+
+// Supervise runs this program again as a worker, forwards the signals to it, and returns its ending. A signal that kills the worker kills
+// this process too. Supervise returns nil in the worker, and if none can be started; the caller then does the work.
+func Supervise(signals ...os.Signal) *Ending {
+	if fd, err := strconv.Atoi(os.Getenv(variable)); err == nil {
+		work(fd)
+		return nil
+	}
+	received := make(chan os.Signal, 4)
+	signal.Notify(received, append(signals, syscall.SIGQUIT)...)
+	worker, link, err := start()
+	if err != nil {
+		signal.Stop(received)
+		return nil
+	}
+	defer link.Close()
+	go func() {
+		for s := range received {
+			_ = worker.Process.Signal(s) // it may have ended
+		}
+	}()
+	report, _ := io.ReadAll(link) // EOF comes when the worker exits
+	_ = worker.Wait()             // its state says more than the error
+	if status, _ := worker.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
+		signal.Reset(status.Signal())
+		_ = syscall.Kill(os.Getpid(), status.Signal())
+		return &Ending{Code: 128 + int(status.Signal())} // as a shell reports it, in case the signal is late or ignored
+	}
+	// SIGQUIT asks Go for the stacks of all goroutines.
+	return &Ending{Code: worker.ProcessState.ExitCode(), Crashed: len(report) > 0 && !bytes.HasPrefix(report, []byte("SIGQUIT"))}
+}
+
+// start starts the worker. It inherits its socket under the same number, so that it also keeps the descriptors which arguments such as
+// /dev/fd/3 name.
+func start() (worker *exec.Cmd, link *os.File, err error) {
+	program, err := os.Executable()
+	if err != nil {
+		return nil, nil, err
+	}
+	fds, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer syscall.Close(fds[1])
+	syscall.CloseOnExec(fds[0])
+	link = os.NewFile(uintptr(fds[0]), "worker")
+	worker = &exec.Cmd{
+		Path: program, Args: os.Args, Env: append(os.Environ(), variable+"="+strconv.Itoa(fds[1])),
+		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr,
+	}
+	if err := worker.Start(); err != nil {
+		link.Close()
+		return nil, nil, err
+	}
+	return worker, link, nil
+}
+
+// work connects the worker to its supervisor. If that is killed, so is the worker.
+func work(fd int) {
+	_ = os.Unsetenv(variable) // it cannot fail on Unix
+	syscall.CloseOnExec(fd)
+	link := os.NewFile(uintptr(fd), "supervisor")
+	_ = debug.SetCrashOutput(link, debug.CrashOptions{}) // without it, a crash keeps Go's exit code
+	go func() {
+		if _, err := io.Copy(io.Discard, link); err == nil { // the supervisor writes nothing
+			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
+		}
+	}()
+}

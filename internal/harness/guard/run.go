@@ -1,0 +1,103 @@
+package guard
+
+import (
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
+)
+
+// Progress is how a long computation shows [Run] that it advances.
+type Progress struct{ input atomic.Pointer[[]byte] }
+
+// Next says that the computation turns to another input, which may be empty. The bytes must not change until the next call.
+func (p *Progress) Next(input []byte) { p.input.Store(&input) }
+
+// Run calls work, and returns the fault of shared code that has ended it, or nil. After a loop, work keeps running, because Go cannot end a
+// goroutine. So after any fault, the caller must not use what work writes to.
+func Run(work func(*Progress)) *Fault {
+	var p Progress
+	p.Next(nil)
+	ended := make(chan *ownbug.Panic, 1)
+	go func() {
+		defer func() {
+			switch value := recover().(type) {
+			case nil:
+				ended <- nil
+			case *ownbug.Panic:
+				ended <- value
+			default:
+				ended <- &ownbug.Panic{Value: value, Stack: string(debug.Stack())}
+			}
+		}()
+		work(&p)
+	}()
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	for stalled := (stall{}); ; {
+		select {
+		case panicked := <-ended:
+			if panicked == nil {
+				return nil
+			}
+			return blame(panicked, "panic", *p.input.Load())
+		case <-ticker.C:
+			input := p.input.Load()
+			if !stalled.lasts(input) {
+				continue
+			}
+			if id, stack := sampleLoop(); id != "" && p.input.Load() == input {
+				abandon(id, stack)
+				return blame(&ownbug.Panic{Value: endlessLoop, Stack: stack}, "fatal error", *input)
+			}
+			stalled = stall{}
+		}
+	}
+}
+
+// endlessLoop is the message of a loop's report.
+const endlessLoop = "endless loop"
+
+// blame records the fault that a stack shows. It panics if the innermost function of this module is not shared with the node.
+func blame(p *ownbug.Panic, heading string, input []byte) *Fault {
+	text := fmt.Sprintf("%s: %v\n\n%s", heading, p.Value, p.Stack)
+	report := crash.Final(text)
+	function := innermost(p.Stack)
+	if report == nil || !isShared(function) {
+		panic(p)
+	}
+	f := &Fault{Key: report.Key(), Loop: p.Value == endlessLoop, Report: text, Input: input, Stateful: strings.HasPrefix(function, "node/")}
+	if f.Loop {
+		f.Key = strings.TrimPrefix(f.Key, "panic ")
+	}
+	return record(f)
+}
+
+// module is the path of this module with a slash, also in a fork that has renamed it.
+var module = func() string {
+	pc, _, _, _ := runtime.Caller(0)
+	path, _, _ := strings.Cut(runtime.FuncForPC(pc).Name(), "internal/harness/guard.")
+	return path
+}()
+
+// innermost returns the line of the module's function in which a stack has panicked or stands, without the module's path.
+func innermost(stack string) string {
+	if at := strings.LastIndex(stack, "\npanic("); at >= 0 {
+		stack = stack[at:]
+	}
+	for line := range strings.Lines(stack) {
+		if function, ours := strings.CutPrefix(line, module); ours {
+			return function
+		}
+	}
+	return ""
+}
+
+func isShared(function string) bool {
+	return strings.HasPrefix(function, "wire/") || strings.HasPrefix(function, "node/") || strings.HasPrefix(function, "slot.")
+}

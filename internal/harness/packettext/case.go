@@ -1,0 +1,65 @@
+package packettext
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// MaxFrames is how many packets of an input get a step of their own. The rest is sent at once.
+const MaxFrames = 64
+
+// Case returns the text of a case that sends an input to the target alone: first as a stranger, and then as a node that the
+// target has met, because servers read more of a known sender's packet. comment heads the case.
+func Case(comment string, input []byte) []byte {
+	var b bytes.Buffer
+	step := func(text, answer string) { fmt.Fprintf(&b, "%s\n----\n%s\n\n", text, answer) }
+	send := func(puppet string) {
+		for rest, n := input, 1; len(rest) > 0; n++ {
+			frame, after, _ := guard.CutFrame(bus.CutAnyFrame, rest)
+			if frame == nil || n == MaxFrames {
+				frame, after = rest, nil
+			}
+			step(puppet+" send "+Absolute(frame), "ok")
+			rest = after
+		}
+		step(puppet+" fence a within=1s", "ok")
+	}
+	fmt.Fprintf(&b, "# %s\n\ncompare: none\n\n", comment)
+	step("node a", "ok")
+	step("puppet u", "ok")
+	step("u dial a", "ok")
+	send("u")
+	peer := "puppet p"
+	if len(input) >= bus.HeaderLen && bus.View(input).Sender().Valid() {
+		peer += " id=" + bus.View(input).Sender().String()
+	}
+	step(peer, "ok")
+	step("a CLUSTER MEET 127.0.0.1 $p.port", "+OK")
+	step("p reply MEET PONG within=5s link=in", "ok")
+	step("p fence a within=5s link=in", "ok")
+	step("p set auto=pong", "ok")
+	step("p dial a", "ok")
+	step("p send PING", "ok")
+	send("p")
+	step("hold a for=300ms\nPING", "+PONG") // some packets do their harm in the next cron tick
+	return append(bytes.TrimRight(b.Bytes(), "\n"), '\n')
+}
+
+// Absolute returns the words and lines of a send step for these bytes that set every field, and so do not depend on the puppet.
+func Absolute(frame []byte) string {
+	words, lines := spell(bus.Detect(frame), nil, frame)
+	return strings.Join(slices.Insert(lines, 0, strings.Join(words, " ")), "\n")
+}
+
+// CaseOfFault returns the case that shows a fault of the code that slotdiff shares with the bundled node.
+func CaseOfFault(f guard.Finding) []byte {
+	if f.Case != nil {
+		return f.Case
+	}
+	return Case("Fails in "+f.Title()+".", f.Input)
+}

@@ -1,0 +1,141 @@
+// Package packettext writes bus packets for people, whether they are valid or not: as the steps of a case that send exactly their bytes, and as
+// a line that says what they are. The text form of valid packets is left to wire/bus.
+package packettext
+
+import (
+	"cmp"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// Spell returns the words and lines of a send step that produce exactly these bytes from a puppet's template. A damaged packet has its own type
+// and fields, so that only what no field can express is left to raw@, truncate and append.
+func Spell(d bus.Dialect, tmpl bus.Header, frame []byte) (words, lines []string) {
+	return spell(d, &tmpl, frame)
+}
+
+// spell is [Spell]. Without a template, the words set every field.
+func spell(d bus.Dialect, template *bus.Header, frame []byte) (words, lines []string) {
+	tmpl := *cmp.Or(template, new(bus.Header))
+	base := frame
+	if n, err := guard.FrameLen(d.FrameLen, frame); err == nil && n > bus.HeaderLen && n < len(frame) {
+		base = frame[:n]
+	}
+	isLight := d == bus.Valkey && bus.View(frame).Light()
+	p, err := guard.Parse(d, base)
+	if err != nil && !isLight {
+		p = salvage(d, tmpl, base)
+	}
+	switch {
+	case p != nil:
+		words, lines = spellPacket(d, tmpl, p, template == nil)
+	case isLight && template != nil:
+		words = []string{"PING", "header=light"}
+	default:
+		return inHex(frame), nil
+	}
+	built, err := bus.Build(tmpl, words, lines)
+	if err != nil { // the codec does not read its own text
+		return inHex(frame), nil
+	}
+	return append(words, patches(built, frame)...), lines
+}
+
+// inHex returns the words of a send step that depend on neither a template nor the codec.
+func inHex(frame []byte) []string {
+	return []string{"PING", "truncate=0", "append=" + hex.EncodeToString(frame)}
+}
+
+// spellPacket returns the text form of a packet, without the fields that the template has too unless all is set. Patches must add
+// what needs quotes.
+func spellPacket(d bus.Dialect, tmpl bus.Header, p *bus.Packet, all bool) (words, lines []string) {
+	keepPlain(p.Sender[:], tmpl.Sender[:])
+	keepPlain(p.ReplicaOf[:], tmpl.ReplicaOf[:])
+	keepPlain(p.IP[:], tmpl.IP[:])
+	own := &bus.Packet{Header: tmpl, Body: p.Body}
+	own.Type, own.TotLen, own.Count, own.Extensions = p.Type, p.TotLen, p.Count, p.Extensions
+	mine, usual := textOf(d, p), textOf(d, own)
+	words = []string{strings.Fields(mine[0])[0]}
+	known, _ := split(usual)
+	head, body := split(mine)
+	for _, w := range head {
+		key, _, _ := strings.Cut(w, "=")
+		isLength := key == "count" || key == "extcount" || key == "totlen"
+		if all || isLength || !slices.Contains(known, w) {
+			words = append(words, w)
+		}
+	}
+	hasFlags := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, "mflags=") })
+	if ping, isPing := p.Body.(*bus.Ping); isPing && len(ping.Exts) > 0 && !hasFlags {
+		words = append(words, fmt.Sprintf("mflags=%x", p.MFlags[:]))
+	}
+	for _, l := range body {
+		lines = append(lines, strings.TrimSpace(l))
+	}
+	return words, lines
+}
+
+// plain matches a field of text that needs no quotes in a case.
+var plain = lazyre.New(`^([0-9a-zA-Z.:][0-9a-zA-Z.:-]*)?\x00*$`)
+
+// keepPlain replaces a field that is not plain.
+func keepPlain(field, other []byte) {
+	if !plain.Match(field) {
+		copy(field, other)
+	}
+}
+
+func textOf(d bus.Dialect, p *bus.Packet) []string {
+	var text []byte
+	if guard.Parsing.Do(p.Append(nil), func() { text = d.AppendText(nil, p) }) != nil {
+		return []string{p.Type.String()}
+	}
+	return strings.Split(strings.TrimRight(string(text), "\n"), "\n")
+}
+
+// split separates the text form into header words and body lines.
+func split(text []string) (head, body []string) {
+	head = strings.Fields(text[0])[1:]
+	for _, l := range text[1:] {
+		if words := strings.Fields(l); strings.Contains(words[0], "=") {
+			head = append(head, words...)
+		} else {
+			body = append(body, l)
+		}
+	}
+	return head, body
+}
+
+// patches returns the words that turn have into want.
+func patches(have, want []byte) (words []string) {
+	if len(have) > len(want) {
+		words = append(words, fmt.Sprintf("truncate=%d", len(want)))
+		have = have[:len(want)]
+	}
+	unchangedAddress := func(at int) bool { return bus.IsAddress(at) && have[at] == want[at] }
+	for i := 0; i < len(have); {
+		if have[i] == want[i] {
+			i++
+			continue
+		}
+		end, last := i+1, i+1
+		for end < len(have) && end-last < 8 && !unchangedAddress(end) { // the puppet fills in its ports
+			if have[end] != want[end] {
+				last = end + 1
+			}
+			end++
+		}
+		words = append(words, fmt.Sprintf("raw@%d=%x", i, want[i:last]))
+		i = last
+	}
+	if len(want) > len(have) {
+		words = append(words, fmt.Sprintf("append=%x", want[len(have):]))
+	}
+	return words
+}
