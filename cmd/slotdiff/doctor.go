@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/app/doctor"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
@@ -36,6 +37,8 @@ as addr:, and deletes its data.`,
 			say := lineWriter(cmd.ErrOrStderr())
 			progress := doctor.NewProgress(say)
 			defer progress.Stop()
+			ctx, stop := slowdown.Watch(progress.Watching(cmd.Context()))
+			defer stop()
 			progress.Stage("starting and probing the target")
 			cases, _, err := validCases(nil, scenario.MixesListed)
 			if err != nil {
@@ -45,7 +48,7 @@ as addr:, and deletes its data.`,
 			if err != nil {
 				return err
 			}
-			s, err := rules.Open(cmd.Context(), sides.Options{Oracle: gate.Recorded, Target: target, Progress: say})
+			s, err := rules.Open(ctx, sides.Options{Oracle: gate.Recorded, Target: target, Progress: say})
 			if err != nil {
 				return err
 			}
@@ -55,7 +58,7 @@ as addr:, and deletes its data.`,
 				return evidence.CommandLine(slices.Concat(words, transport.Flags(cmd.Context()), more)...)
 			}
 			cfg := runner.Config{Target: s.Target, Probed: s.Probed, Pace: s.Pace}
-			return doctor.Write(cmd.Context(), safetext.Writer{W: cmd.OutOrStdout()}, cfg, cases, run, progress)
+			return doctor.Write(ctx, safetext.Writer{W: cmd.OutOrStdout()}, cfg, cases, run, progress)
 		},
 	}
 	cmd.Flags().StringVar(&target, "target", defaultTarget, "the server under test")

@@ -91,7 +91,7 @@ func Ping(ctx context.Context, addr netip.AddrPort, within time.Duration) error 
 	if err := c.Write(resp.AppendCommandStrings(nil, "PING")); err != nil {
 		return err
 	}
-	_, err = c.ReadContext(ctx, within)
+	_, err = slowdown.Await(ctx, slowdown.After(ctx, within), IsTimeout, c.ReadContext)
 	return err
 }
 

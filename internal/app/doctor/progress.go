@@ -1,18 +1,23 @@
 package doctor
 
 import (
+	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/awaited"
 )
 
 // heartbeat is the longest time for which a [Progress] is silent.
 const heartbeat = 5 * time.Second
 
-// Progress prints each stage when it begins, and repeats it while it lasts. It is safe for concurrent use.
+// Progress prints each stage when it begins, and repeats it with what is awaited while it lasts. It is safe for concurrent use.
 type Progress struct {
 	say   func(line string)
 	began time.Time
+	waits awaited.List
 
 	mu      sync.Mutex
 	timer   *time.Timer
@@ -29,6 +34,9 @@ func NewProgress(say func(line string)) *Progress {
 	p.timer = time.AfterFunc(heartbeat, p.repeat)
 	return p
 }
+
+// Watching returns a context whose waits are named in the lines.
+func (p *Progress) Watching(ctx context.Context) context.Context { return awaited.With(ctx, &p.waits) }
 
 // Stage begins a stage.
 func (p *Progress) Stage(text string) {
@@ -54,6 +62,9 @@ func (p *Progress) repeat() {
 	line := p.stage
 	if p.done > 0 {
 		line += fmt.Sprintf(": %d done", p.done)
+	}
+	if what := p.waits.Oldest(); what != "" {
+		line += ", waiting for " + strings.ReplaceAll(what, "\n", ": ")
 	}
 	p.say(fmt.Sprintf("%s (%v)", line, time.Since(p.began).Round(time.Second)))
 	p.timer.Reset(heartbeat)

@@ -3,6 +3,8 @@ package doctor
 import (
 	"testing"
 	"testing/synctest"
+
+	"github.com/slotdiff/slotdiff/internal/base/awaited"
 )
 
 func TestProgressRepeatsALongStage(t *testing.T) {
@@ -21,5 +23,12 @@ func TestProgressRepeatsALongStage(t *testing.T) {
 		want("trying (5s)")
 		p.step()
 		want("trying: 1 done (10s)")
+		ctx := p.Watching(t.Context())
+		first, second := awaited.Begin(ctx, "the step wait a\nCLUSTER INFO"), awaited.Begin(ctx, "a reply")
+		want("trying: 1 done, waiting for the step wait a: CLUSTER INFO (15s)")
+		first()
+		want("trying: 1 done, waiting for a reply (20s)")
+		second()
+		want("trying: 1 done (25s)")
 	})
 }

@@ -1,5 +1,5 @@
-// Package slowdown carries in a context how many times longer than usual slotdiff waits for a slow server. It stretches only limits, which
-// a server that is right never uses up, and no time that a case lets pass on purpose.
+// Package slowdown carries in a context how many times longer than usual slotdiff waits for a slow server or on a busy machine. It stretches only
+// limits, which a server that is right never uses up, and no time that a case lets pass on purpose.
 package slowdown
 
 import (

@@ -203,7 +203,8 @@ func (s *Suite) Run(ctx context.Context, cases []*scenario.Case, r Run) (out Out
 		ctx, cancel = context.WithTimeoutCause(ctx, r.MaxTime, errMaxTime)
 		defer cancel()
 	}
-	ctx = slowdown.With(s.Context(ctx), s.Slowdown())
+	ctx, stop := slowdown.Watch(slowdown.With(s.Context(ctx), s.Slowdown()))
+	defer stop()
 	if cases = s.Lay(cases); r.Extend != nil {
 		cases = r.Extend(ctx, s.Oracle, s.Target, cases)
 	}

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/awaited"
 )
 
 // ErrEnded is returned by Await if the server ended before it was ready.
@@ -37,6 +39,7 @@ type Wait struct {
 func (w Wait) Await(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	defer awaited.Begin(ctx, "a new node to answer PING")()
 	var reason atomic.Pointer[error]
 	reason.Store(&ErrNotListening)
 	result := make(chan error, 1)

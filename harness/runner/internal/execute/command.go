@@ -25,6 +25,9 @@ func (c *call) command(ctx context.Context, op *verb.Command) (Output, error) {
 	if lacks := c.node.lacksTLS(ctx, args); lacks != "" {
 		return Output{Lines: []string{"not sent"}, lacks: lacks}, nil
 	}
+	if slices.Contains(c.Step.Expect, verb.Nothing) { // a blocked command might end in a longer wait
+		ctx = slowdown.Unwatched(ctx)
+	}
 	defer c.side.clock.accelerate(blockThreshold)()
 	out, err := c.exchange(ctx, args, op.Fields)
 	if err == nil && out.replyPending && len(out.Lines) == 1 && c.outlasts(ctx) {
@@ -97,14 +100,14 @@ func (n *node) answer(ctx context.Context, c *client.Conn, args, fields []string
 		replies = max(1, len(args)-1)
 	}
 	pushed := 0 // bytes of text
-	for end := time.Now().Add(c.Timeout); replies > 0; {
-		v, err := c.ReadContext(ctx, time.Until(end))
+	for end := slowdown.After(ctx, c.Timeout); replies > 0; {
+		v, err := slowdown.Await(ctx, end, client.IsTimeout, c.ReadContext)
 		if err != nil {
 			return n.noReply(ctx, out, err)
 		}
 		if v.Kind != resp.Push || isPubSub(args[0]) {
 			replies--
-			end = time.Now().Add(c.Timeout)
+			end = slowdown.After(ctx, c.Timeout)
 		} else if pushed += len(resp.Text(v)); pushed > maxPushed {
 			return out, c.Refuse(fmt.Sprintf("%d MiB of push messages", maxPushed>>20))
 		}
@@ -241,20 +244,6 @@ func (c *call) sendCommands(ctx context.Context, op *verb.Send) (Output, error) 
 	}
 	c.noteSent(op)
 	return ok, nil
-}
-
-// allow returns until when to wait for something due within d, and accelerates the nodes' clock until restore is called. If the step
-// expects nothing, d on the nodes' clock is enough. Otherwise d is a real-time limit, which allows for a slow machine.
-func (c *call) allow(ctx context.Context, d time.Duration) (end time.Time, restore func()) {
-	forbidden := !c.side.adrift || slices.Contains(c.Step.Original(), verb.Nothing) // otherwise only a recording has the silence
-	if forbidden && slices.Contains(c.Step.Expect, verb.Nothing) {
-		restore = c.side.clock.accelerate(0)
-		return time.Now().Add(c.side.clock.real(d)), restore
-	}
-	if c.side.adrift { // if the other side gets it, this one has the rendezvous
-		d = min(d, minWait)
-	}
-	return time.Now().Add(slowdown.Limit(ctx, c.side.atMost(d))), c.side.clock.accelerate(waitThreshold)
 }
 
 func (c *call) recvReplies(ctx context.Context, op *verb.Recv) (Output, error) {

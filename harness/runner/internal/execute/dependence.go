@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -66,21 +65,4 @@ func (l *Lockstep) noteRefusal(st *verb.Reading, step *verdict.Step) {
 	case step.Target != nil:
 		l.refusals.note(st, step.Reference(), step.Target.Lines)
 	}
-}
-
-// shortenWait keeps a step from waiting long for the effect of a refused command. It returns the line of that command, or zero.
-func (l *Lockstep) shortenWait(st *verb.Reading) (refused int) {
-	refused = l.refusals.neededBy(st)
-	for _, s := range l.sides {
-		s.unprepared = refused != 0 && s.underTest()
-	}
-	return refused
-}
-
-// atMost returns how long the current step waits for something that is due within d.
-func (s *side) atMost(d time.Duration) time.Duration {
-	if s.unprepared {
-		return min(d, minWait)
-	}
-	return d
 }

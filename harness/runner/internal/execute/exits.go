@@ -7,20 +7,33 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
+// running is the answer of a node that has not exited.
+const running = "running"
+
 func (c *call) exits(ctx context.Context, op *verb.Exits) (Output, error) {
 	n := c.node
-	select {
-	case <-ctx.Done():
-		return Output{}, ctx.Err()
-	case <-time.After(op.Within):
-		n.down = false
-		return status("running"), nil
-	case <-n.live.Done():
+	end := deadline(ctx, op.Within)
+	if verb.Is(c.Step.Expect, running) {
+		end = slowdown.After(slowdown.Unwatched(ctx), op.Within)
 	}
-	if end, is := errors.AsType[*oracle.ExitError](n.live.Err()); is && end.Crashed {
+	for exited := false; !exited; {
+		select {
+		case <-ctx.Done():
+			return Output{}, ctx.Err()
+		case <-time.After(end.Left()):
+			if end.Passed() {
+				n.down = false
+				return status(running), nil
+			}
+		case <-n.live.Done():
+			exited = true
+		}
+	}
+	if exit, is := errors.AsType[*oracle.ExitError](n.live.Err()); is && exit.Crashed {
 		return Output{}, n.crash()
 	}
 	// Two sanitizer builds compare all their leaks at the end of the case.

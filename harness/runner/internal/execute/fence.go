@@ -60,7 +60,7 @@ func (c *call) fence(ctx context.Context, link string, within time.Duration) (Ou
 		return out, err
 	}
 	for interval := pollMin / 4; ; interval = min(2*interval, fencePollMax) {
-		late := time.Now().After(end) // an answer that was held up says nothing about the time since it was asked for
+		late := end.Passed() // an answer that was held up says nothing about the time since it was asked for
 		now, err := n.counted(ctx)
 		switch {
 		case err != nil:

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -26,12 +25,8 @@ type WaitRecord struct {
 	gaps map[string]int
 }
 
-const (
-	// enoughTimeouts is how often a wait must time out with the same answer before others are cut short.
-	enoughTimeouts = 3
-	// minWait is how long an answer must stay the same even then. It exceeds the two seconds for which a new Redis master is down.
-	minWait = 3 * time.Second
-)
+// enoughTimeouts is how often a wait must time out with the same answer before others are cut short.
+const enoughTimeouts = 3
 
 func condition(st *scenario.Step) string {
 	return strings.Join(st.Input, "\n") + "\n" + strings.Join(st.Expect, "\n")

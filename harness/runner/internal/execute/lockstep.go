@@ -16,12 +16,14 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/awaited"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/waittimes"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -100,11 +102,13 @@ type Lockstep struct {
 	cfg      Config
 	sides    []*side
 	refusals refusals
+	// redisTimes has how long Redis has needed in the waits of the case, by line, where that is recorded.
+	redisTimes map[int]time.Duration
 }
 
 // New returns sides on which nothing has started. The caller must call [Lockstep.Close].
 func New(c *verb.Case, traits *plan.Traits, cfg Config) *Lockstep {
-	l := &Lockstep{cfg: cfg}
+	l := &Lockstep{cfg: cfg, redisTimes: waittimes.Of(c.Case)}
 	for _, own := range cfg.Sides {
 		l.sides = append(l.sides, newSide(c, traits, cfg, own))
 	}
@@ -145,13 +149,19 @@ func (l *Lockstep) Allow(alternatives [][]string) { l.last().alternatives = alte
 // Step runs one step on all sides concurrently and returns their answers. Only server starts are sequential; see turn.
 func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*verdict.Step, Remarks) {
 	step := &verdict.Step{Line: st.Step.Line, Phase: phase, Text: st.Step.Text(), Want: st.Step.Expect}
+	defer awaited.Begin(ctx, "the step "+step.Text)()
 	var remarks Remarks
 	var wg sync.WaitGroup
 	var before chan struct{}
 	var leaveGate func()
-	patience, needs := l.cfg.Patience, l.shortenWait(st)
-	if l.last().adrift || l.sides[0].adrift || l.cfg.Pair && needs != 0 {
+	patience, needs := l.cfg.Patience, l.refusals.neededBy(st)
+	// A live reference that needs longer than the recorded one gives the target more time. One that has executed a refused command does not.
+	shortened := l.ration(st, needs != 0) && (needs == 0 || l.cfg.Pair)
+	switch {
+	case l.last().adrift || l.sides[0].adrift || shortened && needs != 0:
 		patience = slowdown.Limit(ctx, minWait)
+	case shortened:
+		patience = max(patience, slowdown.Limit(ctx, minWait))
 	}
 	together, reference := newRendezvous(patience, len(l.sides), st), newReferenceAnswer(l.cfg.Foreign && !l.cfg.Pair)
 	var seen *sightings

@@ -176,7 +176,7 @@ func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]re
 		defer r.Leave(conn)
 		others[i], r.received[i] = conn, matrix.Received{}
 		if err = conn.Write(encode(first)); err == nil {
-			r.received[i].Reply, err = conn.Read(conn.Timeout) // Redis has then run the second command too
+			r.received[i].Reply, err = r.awaitReady(conn, i) // Redis has then run the second command too
 		}
 		if err != nil {
 			return nil, err
@@ -187,6 +187,24 @@ func (r *rowServer) Send(cell *matrix.Cell, commands [][]string, last int) ([]re
 		return nil, err
 	}
 	return replies, r.release(cell, others)
+}
+
+// read waits for a reply, for d on an idle machine.
+func (r *rowServer) read(conn *client.Conn, d time.Duration) (resp.Value, error) {
+	return slowdown.Await(r.ctx, slowdown.After(r.ctx, d), client.IsTimeout, conn.ReadContext)
+}
+
+// awaitReady reads the first reply of a bystander, which Redis sends at once. It does not depend on the cell, so the wait shrinks quickly
+// while it stays out, and is whole again once it has come.
+func (r *rowServer) awaitReady(conn *client.Conn, bystander int) (resp.Value, error) {
+	const shrinks, shortest = 4, 5 * time.Millisecond
+	wait := cmp.Or(r.node.unready[bystander], allowance(0))
+	reply, err := r.read(conn, slowdown.Limit(r.ctx, wait))
+	r.node.unready[bystander] = 0
+	if client.IsTimeout(err) {
+		r.node.unready[bystander] = max(wait/shrinks, shortest)
+	}
+	return reply, err
 }
 
 // Received implements [matrix.Server].
@@ -217,7 +235,7 @@ func (r *rowServer) release(cell *matrix.Cell, others [2]*client.Conn) error {
 		if got.Reply.IsError() { // the server has refused the client's command
 			continue
 		}
-		got.Reply, err = other.ReadContext(r.ctx, bystanderWait(other.Timeout, r.node.unserved))
+		got.Reply, err = r.read(other, bystanderWait(other.Timeout, r.node.unserved))
 		switch {
 		case r.ctx.Err() != nil:
 			return r.ctx.Err()

@@ -56,6 +56,8 @@ type node struct {
 	lingering     int  // how often it kept a connection open that a cell had left
 	unserved      int  // how often the subscriber or the blocked client of a cell got no reply
 	freshCheckDue bool // checkFresh has been deferred
+	// unready is how long the first reply of the subscriber and of the blocked client is awaited. It is zero unless the last one has not come.
+	unready [2]time.Duration
 }
 
 // replyTimeout is how long to wait for the reply to a command that should not block. After that, the answer is "nothing".

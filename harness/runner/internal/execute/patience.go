@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
 // rendezvous lets each side of a step see whether another has got what the step waits for. A side that then times out is either slow or
@@ -108,15 +109,18 @@ func (w *waiter) grant(ctx context.Context) time.Duration {
 	}
 }
 
-// patiently calls read with the time that is left until *end. If that times out and the side is granted more time, it moves *end and calls
-// read again.
-func patiently[T any](ctx context.Context, c *call, end *time.Time, read func(context.Context, time.Duration) (T, error)) (T, error) {
-	v, err := read(ctx, time.Until(*end))
-	if client.IsTimeout(err) || errors.Is(err, context.DeadlineExceeded) {
+// patiently calls read until *end. If that times out and the side is granted more time, it moves *end and goes on.
+func patiently[T any](ctx context.Context, c *call, end *slowdown.Deadline, read func(context.Context, time.Duration) (T, error)) (T, error) {
+	v, err := slowdown.Await(ctx, *end, timedOut, read)
+	if timedOut(err) {
 		if more := c.side.waiter.grant(ctx); more > 0 {
-			*end = time.Now().Add(more)
-			return read(ctx, more)
+			*end = slowdown.After(ctx, more)
+			return slowdown.Await(ctx, *end, timedOut, read)
 		}
 	}
 	return v, err
+}
+
+func timedOut(err error) bool {
+	return client.IsTimeout(err) || errors.Is(err, context.DeadlineExceeded)
 }

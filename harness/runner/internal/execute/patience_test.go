@@ -90,8 +90,8 @@ func TestOnlyTheCaseKeepsAWaitForSilenceLong(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c := &call{Reading: &verb.Reading{Step: &scenario.Step{Expect: silence, Replaced: row.written}}, side: &side{adrift: row.adrift}}
 			c.side.clock.speed = 1
-			if end, _ := c.allow(t.Context(), time.Hour); time.Until(end) != row.want {
-				t.Errorf("%s gets %v, want %v", name, time.Until(end), row.want)
+			if end, _ := c.allow(t.Context(), time.Hour); end.Left() != row.want {
+				t.Errorf("%s gets %v, want %v", name, end.Left(), row.want)
 			}
 		})
 	}

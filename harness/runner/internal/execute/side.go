@@ -96,12 +96,12 @@ type side struct {
 	departed, adrift bool
 
 	// These belong to the current step.
-	expect     []string // its block, for its placeholders
-	unprepared bool     // it waits for the effect of a command that the side has refused
-	turn       turn
-	waiter     *waiter
-	reference  *referenceAnswer
-	sightings  *sightings
+	expect    []string      // its block, for its placeholders
+	allowed   time.Duration // how long it waits at most; zero if only the step limits that
+	turn      turn
+	waiter    *waiter
+	reference *referenceAnswer
+	sightings *sightings
 	// alternatives are the answers of other servers that the target may give too.
 	alternatives [][]string
 }

@@ -1,6 +1,7 @@
 package execute
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -66,7 +67,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 	look func(ctx context.Context, last bool) (Output, error),
 ) (Output, error) {
 	goal := c.side.goal(c.Step)
-	end := time.Now().Add(slowdown.Limit(ctx, c.side.atMost(within)))
+	end := deadline(ctx, c.side.atMost(within))
 	defer c.side.clock.accelerate(waitThreshold)()
 	most := waitMax
 	if n.logged() != nil {
@@ -78,15 +79,14 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 	}
 	var last []string
 	begun := time.Now()
-	since := begun
+	since, steady := begun, deadline(ctx, minWait)
 	for interval := pollMin; ; interval = min(2*interval, max(most, pollMin)) {
-		over := time.Now().After(end)
+		over := end.Passed()
 		if over {
-			end = end.Add(c.side.waiter.grant(ctx))
-			if more := goal.follow(ctx); more > 0 {
-				end = time.Now().Add(more)
+			more := c.side.waiter.grant(ctx)
+			if more = cmp.Or(goal.follow(ctx), more); more > 0 {
+				end, over = slowdown.After(ctx, more), false
 			}
-			over = time.Now().After(end)
 		}
 		logged := n.logged()
 		out, err := look(ctx, over || goal.final || c.side.pair && time.Since(begun) > minWait/2)
@@ -96,7 +96,7 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 		seen := c.side.canonical(out).Lines
 		if !slices.Equal(seen, last) {
 			c.side.sightings.change(c, last, seen)
-			last, since = seen, time.Now()
+			last, since, steady = seen, time.Now(), deadline(ctx, minWait)
 		}
 		met, more := goal.met(ctx, seen)
 		if met {
@@ -104,18 +104,18 @@ func (c *call) eventually(ctx context.Context, within time.Duration, n *node,
 			return out, nil
 		}
 		if more > 0 {
-			end, over = time.Now().Add(more), false
+			end, over = slowdown.After(ctx, more), false
 		}
 		if over = c.side.sightings.settled(ctx, c, seen, time.Since(since), within) || over; over {
 			c.side.waits.note(c.Step, seen, false)
 		}
 		out.unexecuted = c.unexecuted(n)
 		hopeless := out.unexecuted != "" || c.side.server.NoCommand(out.Kind, out.Lines) ||
-			c.side.waits.hopeless(c.Step, seen, time.Since(since) > slowdown.Limit(ctx, minWait))
+			c.side.waits.hopeless(c.Step, seen, steady.Passed())
 		if goal.want == nil && time.Since(since) > time.Second && !out.split || over || goal.referenceAnswer == nil && hopeless {
 			return out, nil
 		}
-		if err := pause(ctx, min(interval, max(time.Until(end), pollMin)), logged); err != nil {
+		if err := pause(ctx, min(interval, max(end.Left(), pollMin)), logged); err != nil {
 			return out, fmt.Errorf("%s: the case's deadline passed; last seen %q", c.Step.Actor, seen)
 		}
 	}

@@ -1,0 +1,45 @@
+package slowdown
+
+import (
+	"context"
+	"time"
+)
+
+// Deadline is the end of a wait. In a context from [Watch] it moves later by the time that the machine's load takes away: while three
+// threads are ready for each processor, a wait lasts three times as long. The zero value has passed.
+type Deadline struct {
+	end   time.Time
+	meter *meter // nil if it does not move
+	lost  int64  // what the meter showed at the start
+}
+
+// After returns the deadline that is d from now on an idle machine. It does not apply [Limit].
+func After(ctx context.Context, d time.Duration) Deadline {
+	out := Deadline{end: time.Now().Add(d)}
+	if m, ok := ctx.Value(meterKey{}).(*meter); ok {
+		out.meter, out.lost = m, m.lost.Load()
+	}
+	return out
+}
+
+// Left returns the time that is left at least. It is not positive once the deadline has passed.
+func (d Deadline) Left() time.Duration {
+	left := time.Until(d.end)
+	if d.meter != nil {
+		left += time.Duration(d.meter.lost.Load() - d.lost)
+	}
+	return left
+}
+
+// Passed reports whether no time is left.
+func (d Deadline) Passed() bool { return d.Left() <= 0 }
+
+// Await calls read with the time that is left, and again whenever that has timed out while the deadline has moved.
+func Await[T any](ctx context.Context, d Deadline, timedOut func(error) bool, read func(context.Context, time.Duration) (T, error)) (T, error) {
+	for left := d.Left(); ; {
+		v, err := read(ctx, left)
+		if left = d.Left(); !timedOut(err) || left <= 0 || ctx.Err() != nil {
+			return v, err
+		}
+	}
+}

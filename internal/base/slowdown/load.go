@@ -1,0 +1,72 @@
+package slowdown
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// sampleEvery is how often the load is read.
+	sampleEvery = 50 * time.Millisecond
+	// maxLoad bounds the load that counts, so that every wait ends.
+	maxLoad = 10
+)
+
+// meter sums up the time that a busy machine has kept from a process that was ready to run.
+type meter struct{ lost atomic.Int64 }
+
+type meterKey struct{}
+
+// Watch returns a context in which a [Deadline] moves with the machine's load, until stop is called.
+func Watch(ctx context.Context) (_ context.Context, stop func()) { return WatchLoad(ctx, machineLoad) }
+
+// WatchLoad is [Watch] with another source for the number of threads that are ready to run on each processor.
+func WatchLoad(ctx context.Context, load func() float64) (_ context.Context, stop func()) {
+	m, done := new(meter), make(chan struct{})
+	go func() {
+		for last := time.Now(); ; {
+			select {
+			case <-done:
+				return
+			case <-time.After(sampleEvery):
+			}
+			now := time.Now()
+			m.lost.Add(int64(lostIn(now.Sub(last), load())))
+			last = now
+		}
+	}()
+	return context.WithValue(ctx, meterKey{}, m), sync.OnceFunc(func() { close(done) })
+}
+
+// Unwatched returns a context in which no [Deadline] moves.
+func Unwatched(ctx context.Context) context.Context {
+	return context.WithValue(ctx, meterKey{}, new(meter))
+}
+
+// lostIn returns how much of the time since the last sample was lost. A sample that comes late shows what the load does not: a container
+// that has used up its quota, or a virtual machine that was paused.
+func lostIn(elapsed time.Duration, load float64) time.Duration {
+	return elapsed - time.Duration(float64(elapsed)/min(max(1, load, float64(elapsed)/float64(sampleEvery)), maxLoad))
+}
+
+// machineLoad returns 0 on a system without Linux's /proc.
+func machineLoad() float64 {
+	text, _ := os.ReadFile("/proc/loadavg") // the scan fails without it
+	var average string
+	var ready int
+	if _, err := fmt.Sscanf(string(text), "%s %s %s %d/", &average, &average, &average, &ready); err != nil {
+		return 0
+	}
+	return float64(ready-1) / float64(processors()) // without the thread that asks
+}
+
+// processors counts those of the whole machine, as /proc/loadavg does its threads.
+var processors = sync.OnceValue(func() int {
+	text, _ := os.ReadFile("/proc/stat") // one is assumed without it
+	return max(1, bytes.Count(text, []byte("\ncpu")))
+})
