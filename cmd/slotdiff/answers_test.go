@@ -58,7 +58,8 @@ func TestRestOfAGateHasOnlyEpisodes(t *testing.T) {
 	t.Parallel()
 	dir, run := withOtherDefaults(t, "")
 	const gate = "run bus/ping_count_without_entries --swarm-episodes 2 --clock virtual" + changedBuilds
-	run(gate+" --max-time 39s --out parts/first", 0, "only 0 of its 2 episodes")
+	run(gate+" --max-time 39s --out parts/first", 3, "only 0 of its 2 episodes")
+	run("merge parts --out merged", 3, "")
 	run(gate+" --rest-of parts/first/latest --out parts/rest", 0, "ran 2 episodes")
 	run(gate+" --rest-of parts/rest/latest", 3, "got to all its cases")
 	run("merge parts --out merged", 0, "")

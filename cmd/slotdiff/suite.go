@@ -246,8 +246,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 			note, unsaved := suite.Baseline.WriteFindings()
 			notes, problems = append(notes, note), errors.Join(problems, unsaved)
 		}
-		if ctx.Err() != nil && sum.Episodes.Shortfall() != "" {
-			sum.Interrupted = true
+		if sum.Episodes.Shortfall() != "" { // what did not run does not pass
+			sum.Interrupted, sum.Stopped = true, cmp.Or(sum.Stopped, swarmed.StoppedBy)
+			sum.Fail(verdict.ExitUsage)
 		}
 		switch {
 		case short != nil: // what has differed may be due to it

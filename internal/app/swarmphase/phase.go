@@ -48,6 +48,8 @@ type Result struct {
 	Pairs   []overview.Coverage
 	// Episodes is nil unless the run has a number of them.
 	Episodes *overview.Episodes
+	// StoppedBy says why episodes are left. It is empty if the cases or a signal have ended the run.
+	StoppedBy string
 	// Accepts is set if the baseline accepts a finding.
 	Accepts bool
 }
@@ -151,6 +153,9 @@ func (p *Phase) Finish(ctx context.Context, cases gate.Outcome) (Result, error) 
 	}
 	if sentence := p.result.Episodes.Shortfall(); sentence != "" && p.goesOnAfter(cases) {
 		p.leaveOut(sentence)
+		if ctx.Err() == nil && p.err == nil {
+			p.result.StoppedBy = "--max-time has left episodes of the swarm"
+		}
 	}
 	return p.result, p.err
 }

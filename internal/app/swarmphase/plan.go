@@ -14,7 +14,7 @@ import (
 const (
 	// DefaultEpisodes is enough to meet, in 98 of 100 runs, a regression that one episode in a hundred shows.
 	DefaultEpisodes = 400
-	// slowEpisode and leastSearch bound the search of a server that hangs in most episodes. Redis needs a fraction of that on a busy machine.
+	// slowEpisode and leastSearch estimate the search of a server that hangs in most episodes. Redis needs a fraction of that on a busy machine.
 	slowEpisode = 2 * time.Second
 	leastSearch = 2 * time.Minute
 )
@@ -48,7 +48,7 @@ func (p Plan) Share() uint64 { return p.end() - p.First() }
 // Searches reports whether it has any.
 func (p Plan) Searches() bool { return p.Share() > 0 || p.Duration > 0 }
 
-// searchTime is when the search ends at the latest, not counting its trials.
+// searchTime is how long the search may well take, not counting its trials. It limits only a search by Duration.
 func (p Plan) searchTime() time.Duration {
 	return cmp.Or(p.Duration, max(leastSearch, time.Duration(p.Share())*slowEpisode))
 }

@@ -84,7 +84,7 @@ func (p *Phase) open(ctx context.Context, env campaign.Env) (swarm.Engine, error
 // search takes rejoin for the campaign's options.
 func (p *Phase) search(ctx context.Context, rejoin func()) (err error) {
 	began, opts, limited := time.Now(), p.Campaign, ctx
-	opts.Seed, opts.Execs, opts.Duration, opts.Patient, opts.Out = p.First(), p.Share(), p.searchTime(), true, io.Discard
+	opts.Seed, opts.Execs, opts.Duration, opts.Patient, opts.Out = p.First(), p.Share(), p.Duration, true, io.Discard
 	if p.Cases.MaxTime > 0 {
 		end := p.began.Add(p.Cases.MaxTime)
 		left := time.Until(end) - overhead
@@ -97,7 +97,7 @@ func (p *Phase) search(ctx context.Context, rejoin func()) (err error) {
 		var cancel context.CancelFunc
 		limited, cancel = context.WithDeadline(ctx, end)
 		defer cancel()
-		opts.Duration = min(opts.Duration, left)
+		opts.Duration = cmp.Or(p.Duration, left)
 	}
 	var opened atomic.Pointer[progress]
 	hide := report.Doing(p.Out, func() string { return p.status(opened.Load()) })
