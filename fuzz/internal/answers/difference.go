@@ -85,20 +85,18 @@ func (d *Difference) IsSpecific() bool {
 
 // Entries returns the keys with which a baseline accepts the change in any other episode. The keys use wildcards, because an added or removed error
 // check overrides any other reply of the command, and a reworded error appears in every command that returns it.
-func (d *Difference) Entries() (keys []string) {
+func (d *Difference) Entries() []string {
 	const anything = "*"
-	key, anyCommand := d.Symptom, d.Symptom
-	anyCommand.Subject = anything
-	if isError(key.Got) && isError(key.Want) {
-		keys = append(keys, cause.Stable(anyCommand.String()))
-	}
+	key := d.Symptom
 	switch {
+	case isError(key.Got) && isError(key.Want): // the new words must not take the place of any other reply
+		key.Subject = anything
 	case isError(key.Got):
 		key.Want = anything
 	case isError(key.Want):
 		key.Got = anything
 	}
-	return append(keys, cause.Stable(key.String()))
+	return []string{cause.Stable(key.String())}
 }
 
 func symptom(subject, format string, args ...any) causekey.Key {
