@@ -21,6 +21,7 @@ var injected = []struct{ file, function, code string }{
 	{"wire/bus/check.go", "func checkModule(", `if fault == "codec-panic" && len(body) < offModuleType { _ = body[offModuleType] }`},
 	{"wire/bus/check.go", "func checkPublish(", `for fault == "codec-loop" && len(body) < publishHeaderLen {}`},
 	{"wire/bus/fail.go", "func (f *Fail) decode(", `if fault == "parse-panic" && len(b) < failLen { _ = ID(b) }`},
+	{"wire/bus/update.go", "func (u *Update) decode(", `if fault == "drops-valid" { return trailing(0, 0) }`},
 	{"node/cluster/failure.go", "func (n *Node) handleFail(", `if fault == "core-panic" { _ = sender.flags }`},
 	{"fuzz/bus/solo_finding.go", "func (ln *solo) episode(", `if fault == "own" { panic("in an episode") }`},
 	{"fuzz/bus/solo.go", "func (ln *solo) begin(", `if fault == "stray" { go panic("in a goroutine"); select {} }`},
@@ -114,7 +115,8 @@ func TestFaultsInThisProcess(t *testing.T) {
 	for fault, want := range map[string]struct{ name, function, packet string }{
 		"codec-panic": {"panic", "wire/bus.checkModule(", "(MODULE of "},
 		"codec-loop":  {"endless-loop", "wire/bus.checkPublish(", "(PUBLISH"},
-		"parse-panic": {"panic", "wire/bus.(*Fail).decode(", "(FAIL of "}, // the node never decodes such a packet
+		"parse-panic": {"panic", "wire/bus.(*Fail).decode(", "(FAIL of "},                    // the node never decodes such a packet
+		"drops-valid": {"does-not-parse", "does not parse: body at offset 0", "(UPDATE of "}, // the model would hold such packets back
 		"core-panic":  {"panic", "node/cluster.(*Node).handleFail(", "(FAIL of "},
 	} {
 		run(fault, func(f faulty) {

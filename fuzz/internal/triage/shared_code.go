@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"time"
@@ -23,6 +24,8 @@ func FileCodecFaults(t *Triage) error {
 	return t.fileFaults(func(f *guard.Fault) bool { return !f.Stateful })
 }
 
+var kindOfFault = map[guard.Kind]Kind{guard.Panic: TargetCrash, guard.Loop: TargetHang, guard.Wrong: Invariant}
+
 // fileFaults files the faults that wanted selects, or all if it is nil. It leaves them to the command if findings are not saved.
 func (t *Triage) fileFaults(wanted func(*guard.Fault) bool) error {
 	if t.opts.Dir == "" || !guard.Pending() {
@@ -35,15 +38,12 @@ func (t *Triage) fileFaults(wanted func(*guard.Fault) bool) error {
 	}
 	var errs []error
 	for _, f := range guard.Take(wanted) {
-		ca := cause.Cause{Kind: TargetCrash, Core: f.Key, Title: f.Title()}
-		if f.Loop {
-			ca.Kind = TargetHang
-		}
+		ca := cause.Cause{Kind: kindOfFault[f.Kind], Core: f.Key, Title: f.Title()}
 		text := packettext.CaseOfFault(f)
 		files := []evidence.File{{Name: tracker.Case.File(), Data: text}, {Name: "stack.log", Data: []byte(f.Report)}}
 		bug := tracker.OfText(text)
 		bug.Cause, bug.Title, bug.Hits, bug.Runs, bug.Reduced = ca.Key(), tracker.Title(nil, ca.Title), 1, 1, f.Case == nil
-		bug.Page = &bugpage.Page{Expected: "The code returns.", Actual: ca.Title, Stack: stackIn(f.Report)}
+		bug.Page = &bugpage.Page{Expected: "The code returns, and its results agree.", Actual: ca.Title, Stack: cmp.Or(stackIn(f.Report), f.Report)}
 		if len(f.Input) > 0 {
 			files = append(files, evidence.File{Name: "packet.bin", Data: f.Input})
 			bug.Page.Trigger = packetTrigger("send "+packettext.Absolute(f.Input), f.Input)

@@ -23,7 +23,7 @@ const (
 func (l Layer) exercise(input []byte) {
 	for _, d := range bus.Dialects() {
 		if l == Parsing {
-			parse(d, input)
+			_ = parse(d, input) // it is recorded
 			d.FrameText(input)
 		} else {
 			split(d, input)
@@ -38,11 +38,15 @@ func split(d bus.Dialect, input []byte) {
 	}
 }
 
-func parse(d bus.Dialect, input []byte) {
-	d.Check(input)
+// parse returns the fault of a broken law, or nil.
+func parse(d bus.Dialect, input []byte) *Fault {
+	v := d.Check(input)
 	p, err := d.Parse(input)
+	if law, how := brokenLaw(input, v, p, err); law != "" {
+		return record(&Fault{Key: law, Kind: Wrong, Report: law + ": " + how + "\n", Input: input})
+	}
 	if err != nil {
-		return
+		return nil
 	}
 	if ping, ok := p.Body.(*bus.Ping); ok {
 		for i := range ping.Exts {
@@ -51,6 +55,7 @@ func parse(d bus.Dialect, input []byte) {
 			ping.ExtForgotten(i)
 		}
 	}
+	return nil
 }
 
 // calls lets one call run at a time, so that a loop catches only one goroutine before the screen is up.
@@ -71,7 +76,7 @@ func (l Layer) Do(input []byte, call func()) *Fault {
 		p.Next(input)
 		call()
 	})
-	if f != nil && f.Loop && !f.Stateful {
+	if f != nil && f.Kind == Loop && !f.Stateful {
 		calls.looped[l] = f
 	}
 	return f
@@ -82,7 +87,11 @@ func Try(d bus.Dialect, input []byte) *Fault {
 	if f := Framing.Do(input, func() { split(d, input) }); f != nil {
 		return f
 	}
-	return Parsing.Do(input, func() { parse(d, input) })
+	var wrong *Fault
+	if f := Parsing.Do(input, func() { wrong = parse(d, input) }); f != nil {
+		return f
+	}
+	return wrong
 }
 
 // Check is [bus.Dialect.Check]. After a fault, the frame is ignored and no rule is named.

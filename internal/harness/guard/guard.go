@@ -14,12 +14,23 @@ import (
 	"sync"
 )
 
-// Fault is a panic or an endless loop of shared code. It is not changed once it is recorded.
+// Kind says how shared code has failed.
+type Kind int
+
+const (
+	// Panic and Loop have a stack.
+	Panic Kind = iota
+	Loop
+	// Wrong is a result of the codec that contradicts another.
+	Wrong
+)
+
+// Fault is a failure of shared code. It is not changed once it is recorded.
 type Fault struct {
 	// Key is the same for all hits of one bug. For a panic it is also the key of the node's own crash, as in
 	// "panic runtime error: index out of range [N] with length N in bus.checkModule".
 	Key  string
-	Loop bool
+	Kind Kind
 	// Report has the message and the stack, as Go prints them.
 	Report string
 	// Input has the bytes that the code was given. It is empty if the core has failed on a command or a tick.

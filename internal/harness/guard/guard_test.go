@@ -2,6 +2,7 @@ package guard
 
 import (
 	"bytes"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +17,7 @@ func readBeyond(input []byte) *Fault { return Parsing.Do(input, func() { bus.Vie
 func TestPanicOfSharedCodeIsOneFinding(t *testing.T) {
 	first := []byte("short")
 	f := readBeyond(first)
-	if f == nil || !strings.HasSuffix(f.Key, " in bus.View.Sender") || f.Loop || f.Stateful || !strings.Contains(f.Report, "view.go:") {
+	if f == nil || !strings.HasSuffix(f.Key, " in bus.View.Sender") || f.Kind != Panic || f.Stateful || !strings.Contains(f.Report, "view.go:") {
 		t.Fatalf("%+v", f)
 	}
 	copy(first, "reuse")
@@ -69,6 +70,28 @@ func TestStallNeedsTicksAndProcessorTime(t *testing.T) {
 	} {
 		if got := tc.lasts(tc.input); got != tc.want {
 			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
+func TestLaws(t *testing.T) {
+	packet := (&bus.Packet{Header: bus.Header{Port: 7}}).Seal()
+	frame, other := packet.Append(nil), *packet
+	other.Port++
+	accepted, ignored := bus.Verdict{Action: bus.Accept}, bus.Verdict{Action: bus.Ignore}
+	for _, tc := range []struct {
+		verdict bus.Verdict
+		packet  *bus.Packet
+		err     error
+		want    string
+	}{
+		{accepted, packet, nil, ": "},
+		{ignored, nil, io.EOF, ": "},
+		{accepted, nil, io.EOF, "Check accepts a packet that does not parse: EOF"},
+		{ignored, &other, nil, "Parse and Append change a packet: the first difference is at offset 11"},
+	} {
+		if law, how := brokenLaw(frame, tc.verdict, tc.packet, tc.err); law+": "+how != tc.want {
+			t.Errorf("%s: %s, want %s", law, how, tc.want)
 		}
 	}
 }

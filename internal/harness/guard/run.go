@@ -71,9 +71,9 @@ func blame(p *ownbug.Panic, heading string, input []byte) *Fault {
 	if report == nil || !isShared(function) {
 		panic(p)
 	}
-	f := &Fault{Key: report.Key(), Loop: p.Value == endlessLoop, Report: text, Input: input, Stateful: strings.HasPrefix(function, "node/")}
-	if f.Loop {
-		f.Key = strings.TrimPrefix(f.Key, "panic ")
+	f := &Fault{Key: report.Key(), Report: text, Input: input, Stateful: strings.HasPrefix(function, "node/")}
+	if p.Value == endlessLoop {
+		f.Kind, f.Key = Loop, strings.TrimPrefix(f.Key, "panic ")
 	}
 	return record(f)
 }

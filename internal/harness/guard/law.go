@@ -1,0 +1,30 @@
+package guard
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// The fuzzers ask the codec which packets are safe to compare, so a codec that is wrong without failing could hold back the very packets that
+// would show it. It must therefore keep the two promises of its documentation.
+
+// brokenLaw returns the promise that the codec breaks on an input, and how. Both are empty if it keeps them. p and err are from Parse.
+func brokenLaw(input []byte, v bus.Verdict, p *bus.Packet, err error) (law, how string) {
+	if err != nil {
+		if v.Action == bus.Accept {
+			return "Check accepts a packet that does not parse", err.Error()
+		}
+		return "", ""
+	}
+	again := p.Append(nil)
+	if bytes.Equal(again, input) {
+		return "", ""
+	}
+	at := 0
+	for at < min(len(again), len(input)) && again[at] == input[at] {
+		at++
+	}
+	return "Parse and Append change a packet", fmt.Sprintf("the first difference is at offset %d", at)
+}
