@@ -30,7 +30,7 @@ jobs:
       - name: Build the server
         run: make my-server BUILD_TLS=yes # your own build
       - name: Install slotdiff
-        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.8.0
+        run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.9.0
       - uses: actions/cache/restore@v4
         with:
           path: corpus
