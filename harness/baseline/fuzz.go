@@ -124,8 +124,8 @@ func (b *Baseline) WriteFindings() (note string, err error) {
 		sections = append(sections, known.Section{Severity: causekey.SeverityOf(e.Cause), Entries: []known.Difference{e}})
 	}
 	format := known.Format
-	if last := b.own[len(b.own)-1]; last.Format == 0 && len(last.Entries) == 0 {
-		format = known.LatestFormat
+	if len(b.own[len(b.own)-1].Entries) == 0 { // an older format would turn off the very checks that have found the entries
+		format = b.Format()
 	}
 	b.saved = len(b.added)
 	return b.write(sections, len(sections), format)
