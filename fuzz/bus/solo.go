@@ -287,8 +287,7 @@ func (ln *solo) send(st *busgen.Step, out *outcome) error {
 			} else if frame == nil {
 				break
 			}
-			harmless := false
-			if guard.Framing.Do(frame, func() { harmless = busgen.DialsNobody(frame) }) != nil || !harmless {
+			if !dialsNobody(frame) {
 				return nil
 			}
 			reached.Frame(ln.s.gaps.Dialect, frame)
@@ -305,6 +304,12 @@ func (ln *solo) send(st *busgen.Step, out *outcome) error {
 		Op: -1, Do: busgen.DoSend, Link: st.Link, Frame: st.Frame, Cuts: st.Cuts, Times: st.Times, Hazards: st.Hazards,
 	})
 	return nil
+}
+
+// dialsNobody is [busgen.DialsNobody]. It is false if the codec cannot say.
+func dialsNobody(frame []byte) bool {
+	var harmless bool
+	return guard.Framing.Do(frame, func() { harmless = busgen.DialsNobody(frame) }) == nil && harmless
 }
 
 // closeGracefully closes a link when the node has read it to its end, and reports whether that happened within the limit.

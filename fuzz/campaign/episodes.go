@@ -80,14 +80,14 @@ func (r *runner) runEpisodes(p phases) {
 
 // episode is [Engine.Episode]. A panic in it stops the campaign, which then takes the episode as cut off.
 func (r *runner) episode(ctx context.Context, seed uint64) (stats Stats, found []triage.Candidate, err error) {
-	err = context.Canceled
+	err = context.Canceled //nolint:wastedassign // a recovered panic returns it
 	defer ownbug.Recover()
 	return r.eng.Episode(ctx, seed)
 }
 
 // beginEpisode is the same for [Overlapping.Begin].
 func beginEpisode(ctx context.Context, eng Overlapping, ep Episode) (wait func() (Stats, error)) {
-	wait = func() (Stats, error) { return Stats{}, context.Canceled }
+	wait = func() (Stats, error) { return Stats{}, context.Canceled } //nolint:wastedassign // a recovered panic returns it
 	defer ownbug.Recover()
 	return eng.Begin(ctx, ep)
 }

@@ -34,7 +34,7 @@ func (l Layer) exercise(input []byte) {
 func split(d bus.Dialect, input []byte) {
 	_, _, _ = d.CutFrame(input)
 	_, _, _ = bus.CutAnyFrame(input)
-	for range bus.Addresses(input) { //nolint:revive // only a fault matters
+	for range bus.Addresses(input) { // only a fault matters
 	}
 }
 
@@ -45,7 +45,7 @@ func parse(d bus.Dialect, input []byte) *Fault {
 	if law, how := brokenLaw(input, v, p, err); law != "" {
 		return record(&Fault{Key: law, Kind: Wrong, Report: law + ": " + how + "\n", Input: input})
 	}
-	if err != nil {
+	if p == nil {
 		return nil
 	}
 	if ping, ok := p.Body.(*bus.Ping); ok {

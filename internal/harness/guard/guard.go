@@ -18,8 +18,9 @@ import (
 type Kind int
 
 const (
-	// Panic and Loop have a stack.
+	// Panic is a panic.
 	Panic Kind = iota
+	// Loop is a call that does not return.
 	Loop
 	// Wrong is a result of the codec that contradicts another.
 	Wrong
