@@ -3,7 +3,6 @@ package loopback
 import (
 	"fmt"
 
-	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -33,21 +32,11 @@ type Stream struct {
 	dead  bool   // the receiver reads no further
 }
 
-// Next returns an error if b completes a packet that [Guard.Frame] rejects, or if the codec fails to frame it. In that case b must not be sent.
+// Next returns an error if b completes a packet that [Guard.Frame] rejects. In that case b must not be sent.
 func (s *Stream) Next(g Guard, b []byte) error {
-	var err error
-	next := *s // after a loop, the codec would go on changing it
-	if fault := guard.Framing.Do(b, func() { err = next.advance(g, b) }); fault != nil {
-		return fault
-	}
-	*s = next
-	return err
-}
-
-func (s *Stream) advance(g Guard, b []byte) error {
 	for len(b) > 0 && !s.dead {
 		if len(s.part) == 0 {
-			if frame, rest, _ := bus.CutAnyFrame(b); frame != nil {
+			if frame, rest, _ := bus.CutAnyFrame(b); len(frame) > 0 {
 				if err := g.Frame(frame); err != nil {
 					return err
 				}

@@ -138,6 +138,17 @@ func readFrame(r *bufio.Reader) ([]byte, error) {
 	return b.Bytes(), err
 }
 
+// admit returns an error if bytes must not be sent, because they name a forbidden address or the codec fails to say.
+func (l *link) admit(b []byte) error {
+	var err error
+	sent := l.sent // after a loop, the codec would go on changing it
+	if fault := guard.Framing.Do(b, func() { err = sent.Next(l.puppet.cfg.Guard, b) }); fault != nil {
+		return fault
+	}
+	l.sent = sent
+	return err
+}
+
 // write sends bytes as one piece. The deadline of ctx bounds it.
 func (l *link) write(ctx context.Context, b []byte) error {
 	l.writing.Lock()
@@ -145,7 +156,7 @@ func (l *link) write(ctx context.Context, b []byte) error {
 	if err := ctx.Err(); err != nil {
 		return l.puppet.errorf(l.name, "%w", err)
 	}
-	if err := l.sent.Next(l.puppet.cfg.Guard, b); err != nil {
+	if err := l.admit(b); err != nil {
 		return l.puppet.errorf(l.name, "%w", err)
 	}
 	deadline, _ := ctx.Deadline() // zero if there is none

@@ -26,16 +26,18 @@ func (l Layer) exercise(input []byte) {
 			_ = parse(d, input) // it is recorded
 			d.FrameText(input)
 		} else {
-			split(d, input)
+			_ = split(d, input)
 		}
 	}
 }
 
-func split(d bus.Dialect, input []byte) {
-	_, _, _ = d.CutFrame(input)
-	_, _, _ = bus.CutAnyFrame(input)
+// split returns the fault of a broken law, or nil.
+func split(d bus.Dialect, input []byte) *Fault {
 	for range bus.Addresses(input) { // only a fault matters
 	}
+	_, _, _ = bus.CutAnyFrame(input)
+	frame, rest, _ := d.CutFrame(input)
+	return wrongCut(input, frame, rest)
 }
 
 // parse returns the fault of a broken law, or nil.
@@ -43,7 +45,7 @@ func parse(d bus.Dialect, input []byte) *Fault {
 	v := d.Check(input)
 	p, err := d.Parse(input)
 	if law, how := brokenLaw(input, v, p, err); law != "" {
-		return record(&Fault{Key: law, Kind: Wrong, Report: law + ": " + how + "\n", Input: input})
+		return wrong(input, law, how)
 	}
 	if p == nil {
 		return nil
@@ -84,14 +86,19 @@ func (l Layer) Do(input []byte, call func()) *Fault {
 
 // Try gives an input to the functions that frame, check and decode it, and returns their fault, or nil.
 func Try(d bus.Dialect, input []byte) *Fault {
-	if f := Framing.Do(input, func() { split(d, input) }); f != nil {
+	if f := Framing.try(input, func() *Fault { return split(d, input) }); f != nil {
 		return f
 	}
-	var wrong *Fault
-	if f := Parsing.Do(input, func() { wrong = parse(d, input) }); f != nil {
+	return Parsing.try(input, func() *Fault { return parse(d, input) })
+}
+
+// try is [Layer.Do] for a call that may find a broken law.
+func (l Layer) try(input []byte, call func() *Fault) *Fault {
+	var broken *Fault
+	if f := l.Do(input, func() { broken = call() }); f != nil {
 		return f
 	}
-	return wrong
+	return broken
 }
 
 // Check is [bus.Dialect.Check]. After a fault, the frame is ignored and no rule is named.
@@ -136,7 +143,11 @@ func FrameLen(frameLen func([]byte) (int, error), b []byte) (int, error) {
 func CutFrame(cut func([]byte) (frame, rest []byte, err error), b []byte) (_, _ []byte, _ error) {
 	var frame, rest []byte
 	var err error
-	if f := Framing.Do(b, func() { frame, rest, err = cut(b) }); f != nil {
+	f := Framing.try(b, func() *Fault {
+		frame, rest, err = cut(b)
+		return wrongCut(b, frame, rest)
+	})
+	if f != nil {
 		return nil, b, f
 	}
 	return frame, rest, err

@@ -95,3 +95,12 @@ func TestLaws(t *testing.T) {
 		}
 	}
 }
+
+// A caller that cuts until nothing is left would never end.
+func TestCutThatTakesNothingIsAFault(t *testing.T) {
+	input := []byte("not a packet")
+	frame, rest, err := CutFrame(func(b []byte) (_, _ []byte, _ error) { return b[:0], b, nil }, input)
+	if taken := Take(nil); frame != nil || len(rest) != len(input) || err == nil || len(taken) != 1 || taken[0].Kind != Wrong {
+		t.Errorf("%q, %q, %v; findings: %+v", frame, rest, err, taken)
+	}
+}

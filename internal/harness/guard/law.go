@@ -8,7 +8,20 @@ import (
 )
 
 // The fuzzers ask the codec which packets are safe to compare, so a codec that is wrong without failing could hold back the very packets that
-// would show it. It must therefore keep the two promises of its documentation.
+// would show it. It must therefore keep the promises of its documentation.
+
+// wrongCut returns the fault of a cut that does not divide its input into a packet and the rest, or nil. A caller could loop on such a result.
+func wrongCut(input, frame, rest []byte) *Fault {
+	if len(frame)+len(rest) == len(input) && (frame == nil || len(frame) >= bus.PrefixLen) {
+		return nil
+	}
+	return wrong(input, "CutFrame does not divide its input", fmt.Sprintf("%d bytes give a packet of %d and a rest of %d", len(input), len(frame), len(rest)))
+}
+
+// wrong records a broken law.
+func wrong(input []byte, law, how string) *Fault {
+	return record(&Fault{Key: law, Kind: Wrong, Report: law + ": " + how + "\n", Input: input})
+}
 
 // brokenLaw returns the promise that the codec breaks on an input, and how. Both are empty if it keeps them. p and err are from Parse.
 func brokenLaw(input []byte, v bus.Verdict, p *bus.Packet, err error) (law, how string) {

@@ -32,7 +32,7 @@ func (c *scheduler) held(known *quirks.List, l Link, frame []byte) string {
 // completed yields the packets that bytes would complete on a link, until one has an invalid prefix.
 func (c *scheduler) completed(l Link, b []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		for frame, rest, _ := c.dialect.CutFrame(c.withPending(l, b)); frame != nil && yield(frame); {
+		for frame, rest, _ := c.dialect.CutFrame(c.withPending(l, b)); len(frame) > 0 && yield(frame); {
 			frame, rest, _ = c.dialect.CutFrame(rest)
 		}
 	}
