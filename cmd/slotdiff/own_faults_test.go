@@ -122,7 +122,7 @@ func TestFaultsInThisProcess(t *testing.T) {
 		run(fault, func(f faulty) {
 			f.exits(1, campaign, want.function, "  after   "+want.packet, " 1 episodes")
 			replay := f.failure(want.name).ReplayCmd
-			f.exits(1, replay, "result: failed")
+			f.exits(1, replay, "the finding reproduces", "result: failed")
 			f.fault = ""
 			f.exits(0, replay, "result: passed")
 		})

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 )
 
 // Finding is what a fuzzer saw when it saved a case.
@@ -82,6 +83,9 @@ func (f *Finding) Confirm(ctx context.Context, s *gate.Suite, c *scenario.Case, 
 		res := runner.Run(ctx, s.Lay([]*scenario.Case{c})[0], cfg)
 		if i := slices.IndexFunc(res.Causes, f.is); i >= 0 {
 			return Confirmation{Finding: f, Shown: true, Line: res.Causes[i].Line, Earlier: i}
+		}
+		if guard.HasOccurred(f.Cause) { // the target need not share the fault
+			return Confirmation{Finding: f, Shown: true}
 		}
 		out.Reached = out.Reached && (res.Verdict == verdict.Pass || res.Verdict == verdict.Known && res.EndedEarly == "")
 	}

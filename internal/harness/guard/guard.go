@@ -104,5 +104,14 @@ func Pending() bool {
 
 // Covered takes the panics that a reported crash of the target shows too, so that one bug is one finding. cause is the key of that crash.
 func Covered(cause string) {
-	Take(func(f *Fault) bool { return strings.HasSuffix(cause, " "+f.Key) })
+	Take(func(f *Fault) bool { return f.isNamedBy(cause) })
 }
+
+// HasOccurred reports whether the fault that the cause of a finding names has occurred in this process.
+func HasOccurred(cause string) bool {
+	found.Lock()
+	defer found.Unlock()
+	return slices.ContainsFunc(found.list, func(f *Finding) bool { return f.isNamedBy(cause) })
+}
+
+func (f *Fault) isNamedBy(cause string) bool { return strings.HasSuffix(cause, " "+f.Key) }
