@@ -90,7 +90,9 @@ func readsAsStatement(text string) bool { return grammarWord.MatchString(strings
 // looksLikeDirective reports whether text gives a directive a value, or starts a server with arguments.
 func looksLikeDirective(text string) bool {
 	m := setting.FindStringSubmatch(text)
-	return m != nil && isDirective(m[1]) && !hasGrammar(text) || startsServer.MatchString(text) && strings.Contains(text, " --")
+	setsDirective := m != nil && isDirective(m[1]) && !hasGrammar(text)
+	passesOptions := startsServer.MatchString(text) && strings.Contains(text, " --")
+	return setsDirective || passesOptions
 }
 
 func isDirective(name string) bool { return slices.Contains(knownDirectives(), name) }

@@ -159,6 +159,12 @@ func (c *conn) queue(q request) int {
 	return len(c.unsent) - before
 }
 
+// refusesEnd reports whether a reply that has just been counted is an error for the last end marker. Without framing, counting proves nothing.
+func (c *conn) refusesEnd(reply []byte) bool {
+	answersLastMarker := c.marked && len(c.due) == 0
+	return answersLastMarker && reply[0] == byte(resp.Error) && c.replyMode != unframed
+}
+
 // queueEnd adds the end markers to the next write.
 func (c *conn) queueEnd() {
 	for _, marker := range endMarkers {
@@ -260,7 +266,7 @@ func (c *conn) takeAll(p []byte) []byte {
 		}
 		c.transcribe(p[:n])
 		c.due.settle(p[:n], c.replyMode)
-		c.refusedEnd = c.refusedEnd || c.marked && len(c.due) == 0 && p[0] == byte(resp.Error) && c.replyMode != unframed
+		c.refusedEnd = c.refusedEnd || c.refusesEnd(p[:n])
 		if p[0] != byte(resp.Push) {
 			c.take(p[:n])
 		}
