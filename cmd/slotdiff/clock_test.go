@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -31,6 +32,30 @@ func withRedis(t *testing.T) (dir string, run func(line string, code int, want s
 	}
 }
 
+// writeFaulty writes ./faulty, which is ./redis with the fault of testdata/onread.c that some variables describe.
+func writeFaulty(t *testing.T, dir, variables string) {
+	t.Helper()
+	library := filepath.Join(dir, "onread.so")
+	if out, err := exec.CommandContext(t.Context(), "cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", library, "testdata/onread.c", "-ldl").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	script := fmt.Sprintf("#!/bin/sh\nexport %s LD_PRELOAD=\"$LD_PRELOAD:%s\"\nexec %s \"$@\"\n", variables, library, shellquote.Join(oracletest.Binary(t).Argv...))
+	setuptest.WriteProgram(t, filepath.Join(dir, "faulty"), script)
+}
+
+// The trigger is in the trace of the probe. A replay of that trace runs the whole probe, and no search.
+func TestCrashInTheProbeOfTheClockDoesNotPass(t *testing.T) {
+	t.Parallel()
+	dir, run := withRedis(t)
+	setuptest.Write(t, filepath.Join(dir, "probe.trace"), string(setuptest.Read(t, "../../fuzz/swarm/internal/drive/probe.trace")))
+	const swarm = "fuzz swarm --replay probe.trace --execs 1 --target cmd:./faulty "
+	writeFaulty(t, dir, "FAULT=assert TRIGGER=SRANDMEMBER ONLY_VIRTUAL=1")
+	run(swarm+"--new --oracle cmd:./redis", 2, "UNCLEAR the target cannot take turns: a simple trace fails there: assertion pubsub.c")
+	run(swarm+"--oracle none", 2, "UNCLEAR the target cannot take turns: a simple trace fails there: assertion pubsub.c")
+	writeFaulty(t, dir, "FAULT=assert TRIGGER=SRANDMEMBER")
+	run(swarm+"--oracle none", 1, "1 crash or hang of the target")
+}
+
 // The field's timer runs out during forty waits that have nothing to do with it.
 func TestReductionKeepsTheTimeThatATimerNeeds(t *testing.T) {
 	t.Parallel()
@@ -50,7 +75,12 @@ func TestResultSaysWhyTimeIsReal(t *testing.T) {
 	dir, run := withRedis(t)
 	setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do PING\n")
 	const swarm = "fuzz swarm --replay a.trace --execs 1 "
-	run(swarm+"--new --oracle cmd:./redis --target cmd:./unloaded", 0, "(exit code 0); only the reference can run in virtual time")
+	const unloaded = swarm + "--new --oracle cmd:./redis --target cmd:./unloaded "
+	run(unloaded, 2, "UNCLEAR the target cannot take turns")
+	setuptest.Write(t, filepath.Join(dir, "accepted.txt"), "")
+	run(unloaded+"--baseline accepted.txt --update-baseline", 0, "1 new entry")
+	run(unloaded+"--baseline accepted.txt", 0, "(exit code 0); only the reference can run in virtual time")
+	run(swarm+"--new --oracle cmd:./redis --target cmd:slotnode", 0, "(exit code 0); only the reference can run in virtual time")
 	run(swarm+"--oracle none --target cmd:./unloaded --clock virtual", 3, "--clock virtual: the target cannot take turns")
 	run(swarm+"--oracle none --target cmd:./redis", 0, "no C compiler", "PATH="+dir, "XDG_CACHE_HOME="+dir)
 	run(swarm+"--clock fast", 3, "want real or virtual")

@@ -59,6 +59,9 @@ func ofEntries(s *evidence.Summary, entries []evidence.Hits) (out []finding) {
 		case evidence.OfOracle:
 			f.class = verdict.OracleFault
 		}
+		if f.class == verdict.Fail && h.In.Outcomes.Has(outcome.VirtualOnly) {
+			f.class = verdict.Unknown
+		}
 		f.markNotRun(&e)
 		out = append(out, f)
 	}

@@ -203,7 +203,8 @@ func nextSteps(s *evidence.Summary, list []finding, dir string) (steps []string)
 	differs := some(func(f *finding) bool { return f.class == verdict.Fail && !f.fatal && f.evidence == "" })
 	isBug := fatal || differs && s.Witness == noReference
 	onlyFlaky := len(list) == 0 && len(s.Unsteady) > 0
-	unclear := onlyFlaky || some(func(f *finding) bool { return f.class != verdict.Fail })
+	isVirtualOnly := func(f *finding) bool { return f.first.Outcomes.Has(outcome.VirtualOnly) }
+	unclear := onlyFlaky || some(func(f *finding) bool { return f.class != verdict.Fail && !isVirtualOnly(f) })
 	add(fatal && isRun, "replay the failure and fix it. A baseline cannot accept a crash or a hang; --update-baseline proposes a line that skips the case")
 	add(isBug && isCampaign && s.Bugs.Headline == "", "replay the failure and fix it. With --bugs DIR, a bug fails only the campaign that finds it")
 	add(s.Bugs.Headline != "" && failingBugs(s) != nil, "fix or report each new bug; its folder has a page for that. Later campaigns count it as open, and pass")
@@ -212,6 +213,7 @@ func nextSteps(s *evidence.Summary, list []finding, dir string) (steps []string)
 	add(differs && takesBaseline, "fix what has changed. If it is intended, repeat this command with --baseline FILE --update-baseline, and review FILE")
 	add(some(func(f *finding) bool { return f.evidence != "" }),
 		"slotdiff doctor shows what needs each missing feature. To accept that it is missing, add --baseline FILE --update-baseline")
+	add(some(isVirtualOnly), "replay what fails in virtual time only. If your server is not to blame, accept it with --baseline FILE --update-baseline")
 	add(unclear || hasTooManyRare(s, list), "replay what is unclear with --times 20, to see which server goes wrong and how often")
 	add((differs || fatal) && isLocalSuite(s), rerunAdvice(dir))
 	add(true, switchAdvice(s))

@@ -148,6 +148,8 @@ func classOf(f *subject.Failure) judge.Class {
 
 func (j *job) dutyOf(f *subject.Failure) judge.Duty {
 	switch {
+	case f.Kind == subject.VirtualOnly:
+		return judge.TakeTurns
 	case f.Mixed, j.opts.OnlyNew && !j.format.Paired:
 		return judge.Conform
 	case f.Kind.IsFatal() || f.Kind == subject.DataLoss:

@@ -145,7 +145,7 @@ func (g *Group) Verdict() verdict.Verdict {
 	switch {
 	case g.Known != "" || g.Ruling == outcome.Duplicate || g.ruling() == judge.Noise:
 		return verdict.Known
-	case g.ruling() == judge.Unconfirmed:
+	case g.ruling() == judge.Unconfirmed || g.Ruling == outcome.VirtualOnly:
 		return verdict.Unknown
 	case g.Kind.OfOracle():
 		return verdict.OracleFault

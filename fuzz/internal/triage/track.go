@@ -73,7 +73,7 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 		found.ID, found.Status = filed.ID, filed.Status
 	}
 	isOpen := tracker.IsFiled(found) && !found.Status.Fails()
-	if counts && isOpen || t.isUnprovenHit(g, found) {
+	if isOpen && (counts || g.Outcome() == outcome.VirtualOnly) || t.isUnprovenHit(g, found) {
 		g.Rule(outcome.Duplicate)
 	}
 	if counts {

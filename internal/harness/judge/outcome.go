@@ -15,6 +15,8 @@ const (
 	Survive Duty = "survive" // to survive the input and keep the data, whatever the reference does
 	Hold    Duty = "hold"    // to pass each check of a cluster that the reference passes
 	KeepUp  Duty = "keep-up" // to perform not much worse than the reference
+	// TakeTurns is to run in virtual time as the reference does. The library that it takes may be to blame for a failure.
+	TakeTurns Duty = "take-turns"
 	// Released is a requirement that is waived, because the reference has been seen to violate it.
 	Released Duty = "released"
 )
@@ -29,6 +31,8 @@ func (t Trial) Outcome() outcome.Outcome {
 		return outcome.Fixed
 	case o.OfReference:
 		return outcome.ReferenceFails
+	case o.Duty == TakeTurns && t.Ruling == Confirmed:
+		return outcome.VirtualOnly
 	case t.Unasked() && (t.Table.HasControl || o.Seen.Reference.Unfinished):
 		return outcome.Unasked
 	case o.Duty == KeepUp && t.Runs > 0 && t.Hits == 0:
@@ -42,7 +46,7 @@ func (t Trial) Outcome() outcome.Outcome {
 // shared returns the outcome of a failure that the reference has too.
 func (d Duty) shared() outcome.Outcome {
 	switch d {
-	case Conform:
+	case Conform, TakeTurns:
 		return outcome.Inherited
 	case Survive:
 		return outcome.InheritedUnsafe

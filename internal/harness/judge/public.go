@@ -11,7 +11,8 @@ import (
 // Public reports whether a failure of the target may be published. Any other may be in a released build, and so be a vulnerability.
 // onReference says that the reference has a row for its input or its signature. What a baseline accepts is published there already.
 func Public(o outcome.Outcome, hasReference, onReference bool) bool {
-	return !onReference && (o == outcome.Different && hasReference || o == outcome.Accepted)
+	ofTarget := o == outcome.Different || o == outcome.VirtualOnly
+	return !onReference && (ofTarget && hasReference || o == outcome.Accepted)
 }
 
 // Private returns the lines of a case whose failures are not [Public]. Zero stands for its end.

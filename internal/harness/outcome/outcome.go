@@ -48,6 +48,7 @@ const (
 	Sighted         Outcome = "sighted"
 
 	Unconfirmed      Outcome = "unconfirmed"
+	VirtualOnly      Outcome = "virtual-only"
 	ReferenceFails   Outcome = "reference-fails"
 	ReferenceDeparts Outcome = "reference-departs"
 	ReferenceStops   Outcome = "reference-stops"
@@ -187,6 +188,11 @@ var rules = []Rule{
 		Outcome: Unconfirmed, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive, FlakyExit: ExitDifferent,
 		Reason:  "the target differed or failed, but reruns did not confirm it",
 		Meaning: "The target was wrong, was slow or failed, but too rarely to confirm it, and the reference does not explain it.",
+	},
+	{
+		Outcome: VirtualOnly, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive,
+		Reason:  "the target fails in virtual time only",
+		Meaning: "The target stalls in virtual time or cannot run in it, and neither the other build nor a run in real time fails. slotdiff's library may be the cause.",
 	},
 	{
 		Outcome: ReferenceFails, Word: WordUnclear, Kind: KindNotCompared, Exit: ExitInconclusive,

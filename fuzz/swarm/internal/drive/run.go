@@ -43,6 +43,8 @@ const (
 	Migrates  Check = "migrates"
 	Placement Check = "placement"
 	Durable   Check = "lost-writes"
+	// Turns takes the place of Hang in virtual time, where the preload library may be the cause.
+	Turns Check = "turns"
 	// Answers takes two runs, and so is left to package engine.
 	Answers Check = "answers"
 )
@@ -115,6 +117,8 @@ type Result struct {
 	Clients []Client
 	// Transcript has no answers unless the options ask for them, and the run was in virtual time.
 	Transcript answers.Transcript
+	// Stalled is the run in virtual time that has failed the check [Turns], if this one has repeated it in real time and did not hang.
+	Stalled *Result
 }
 
 // Find returns the violation with a signature, or nil.

@@ -4,7 +4,6 @@ import (
 	"context"
 	_ "embed"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -43,8 +42,8 @@ func NeedsRealTime(t *trace.Trace) bool {
 // TakesTurns reports whether [Server.EnableTurns] has succeeded.
 func (s *Server) TakesTurns() bool { return s.library != "" }
 
-// EnableTurns lets the server run traces in virtual time, or says why it cannot. Otherwise all of them run in real time.
-func (s *Server) EnableTurns(ctx context.Context) (err error) {
+// whyRealTime says why the way in which a server is run rules virtual time out, or returns nil.
+func (s *Server) whyRealTime(ctx context.Context) error {
 	switch how := s.Driver.Identity().How; {
 	case how == oracle.Bundled:
 		return errors.New("it is a Go program")
@@ -54,6 +53,20 @@ func (s *Server) EnableTurns(ctx context.Context) (err error) {
 		return errors.New("its topology hook needs real ports")
 	case transport.In(ctx) != nil:
 		return errors.New("TLS needs real time")
+	}
+	return nil
+}
+
+// ShouldTakeTurns reports whether a server has Redis's event loop and is run in a way that allows virtual time. err is that of its probe.
+func (s *Server) ShouldTakeTurns(ctx context.Context, err error) bool {
+	return (s.hasEventLoop || s.TakesTurns()) && s.whyRealTime(ctx) == nil && !errors.Is(err, virtual.ErrProxied)
+}
+
+// EnableTurns lets the server run traces in virtual time, or says why it cannot. Otherwise all of them run in real time. Other probes have started
+// the server without the preload library, so a failure to start with it is not entered in the register.
+func (s *Server) EnableTurns(ctx context.Context) (err error) {
+	if err := s.whyRealTime(ctx); err != nil {
+		return err
 	}
 	config := s.virtualConfig(ctx, 0, Patience)
 	if config.Library, err = virtual.Library(ctx); err != nil {
@@ -72,24 +85,37 @@ func (s *Server) DisableTurns() { s.library = "" }
 //go:embed probe.trace
 var probeTrace string
 
-// Repeats runs a trace twice in virtual time, and returns an error unless both runs complete with the same replies. The preload library may be to
-// blame, so failures are not entered in the register.
-func (s *Server) Repeats(ctx context.Context) error {
+// ProbeTrace returns the trace of [Server.Repeats].
+func ProbeTrace() *trace.Trace {
 	t, err := trace.Parse("probe.trace", probeTrace)
 	if err != nil {
 		panic(err)
 	}
+	return t
+}
+
+// ProbeError says that the probe's trace has failed a check.
+type ProbeError struct{ *Result }
+
+func (e ProbeError) Error() string { return "a simple trace fails there: " + e.Violations[0].Cause }
+
+// Repeats runs a trace twice in virtual time, and returns an error unless both runs complete with the same replies. The preload library may be to
+// blame for a [ProbeError], so it is for the caller to enter it in the register.
+func (s *Server) Repeats(ctx context.Context) error {
 	unwatched := *s
 	unwatched.Driver = register.Unwatched(s.Driver)
 	var runs [2]*Result
 	var both errgroup.Group
 	for i := range runs {
 		both.Go(func() (err error) {
-			runs[i], err = runInWorld(ctx, &unwatched, nil, t, Options{Transcribe: true})
-			if err == nil && !runs[i].Complete {
-				return fmt.Errorf("a simple trace fails there: %s", runs[i].Violations[0].Cause)
+			runs[i], err = runInWorld(ctx, &unwatched, nil, ProbeTrace(), Options{Transcribe: true})
+			switch {
+			case err != nil || runs[i].Complete:
+				return err
+			case runs[i].Violations == nil:
+				return errors.New("a simple trace ends early there")
 			}
-			return err
+			return ProbeError{runs[i]}
 		})
 	}
 	if err := both.Wait(); err != nil {

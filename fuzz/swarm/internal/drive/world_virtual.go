@@ -53,22 +53,28 @@ func (s *Server) virtualConfig(ctx context.Context, seed uint64, patience time.D
 	return virtual.Config{Library: s.library, Seed: seed, TurnLimit: limit, ReadTimeout: Patience}
 }
 
-// runVirtual runs a trace on new servers in virtual time. The preload library may itself cause a hang, so a hang is rechecked in real time.
+// runVirtual runs a trace on new servers in virtual time. A trace that stalls there is repeated in real time, unless the stall is what is sought.
 func (p *Pool) runVirtual(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
-	res, err := runInWorld(ctx, p.Server, p.reference, t, o)
-	if !errors.Is(err, virtual.ErrStalled) && !res.hangs() {
-		return res, err
+	inVirtual, err := runInWorld(ctx, p.Server, p.reference, t, o)
+	if !inVirtual.Breaks(Turns) || o.Only == Turns || err != nil {
+		return inVirtual, err
 	}
 	o.Fresh, o.Queued = true, false
-	if res, err = p.Run(ctx, t.InRealTime(), o); !res.hangs() {
-		res.Complete = false
+	res, err := p.Run(ctx, t.InRealTime(), o)
+	if !res.Breaks(Hang) {
+		res.Complete, res.Stalled = false, inVirtual
 		res.Facts.Add(outcome.Undecided, 1)
 	}
 	return res, err
 }
 
-func (r *Result) hangs() bool {
-	return slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == Hang })
+// Breaks reports whether the run has a violation of a check.
+func (r *Result) Breaks(check Check) bool {
+	return slices.ContainsFunc(r.Violations, func(v *Violation) bool { return v.Check == check })
+}
+
+func stall(detail string) *Violation {
+	return &Violation{Check: Turns, Cause: "a node stalls in virtual time", Detail: detail, Waited: true}
 }
 
 func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Options) (*Result, error) {
@@ -96,6 +102,14 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 	if cause := context.Cause(w.Context()); cause != nil {
 		err, res.Stepped, res.Complete = cause, false, false
 	}
+	if errors.Is(err, virtual.ErrStalled) {
+		err = stall(virtual.ErrStalled.Error())
+	}
 	err = c.conclude(res, err)
+	for i, v := range res.Violations {
+		if v.Check == Hang {
+			res.Violations[i] = stall(v.Error())
+		}
+	}
 	return res, errors.Join(err, c.stop())
 }

@@ -65,6 +65,8 @@ type Engine struct {
 	register          register.Register
 	traits            *traits
 	gains             gains
+	// probed has what the probe of the clock has found, until an episode reports it.
+	probed atomic.Pointer[[]triage.Candidate]
 	// running and ran count episodes, and pending the violations that triage has yet to finish with.
 	running, ran, pending atomic.Int32
 }
@@ -153,6 +155,14 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 	defer e.ran.Add(1)
 	if plan != nil {
 		e.learn(&stats, reach.Read(plan, res, e.opts.Target.Catalog))
+	}
+	if probed := e.probed.Swap(nil); probed != nil {
+		found = *probed
+	}
+	if err == nil && res.Stalled != nil {
+		var stalls []triage.Candidate
+		stalls, err = e.candidatesOfStall(ctx, res.Stalled)
+		found = append(found, stalls...)
 	}
 	var reference *drive.Result
 	if err == nil {

@@ -40,6 +40,8 @@ func (e *Engine) failureOf(s sighting) *subject.Failure {
 
 func kindOf(v *drive.Violation) subject.Kind {
 	switch {
+	case v.Check == drive.Turns:
+		return subject.VirtualOnly
 	case v.Fatal() && v.Waited:
 		return subject.Stall
 	case v.Fatal():
@@ -101,10 +103,7 @@ func (f finding) Files(ctx context.Context, p subject.Proof) (files []evidence.F
 		slices.Reverse(files)
 	}
 	files = append(files, evidence.File{Name: "original" + trace.Ext, Data: p.Original.Input.Text()})
-	for role, log := range f.Logs {
-		files = append(files, evidence.File{Name: "target-" + string(role) + ".log", Data: []byte(log)})
-	}
-	return files
+	return append(files, logFiles(f.Logs)...)
 }
 
 // Alternatives returns up to two variants: the trace with I/O threads forced awake, and the trace preceded by the earlier episodes of its cluster. A

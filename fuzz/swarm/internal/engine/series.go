@@ -85,9 +85,12 @@ func (s *Series) Episode(ctx context.Context, n uint64) (campaign.Stats, []triag
 	}
 	defer finish()
 	for _, c := range found {
-		if own.open.Add(1); c.Mismatch != nil {
+		switch { // a subject is from the probe, which every part of a gate repeats
+		case c.Mismatch != nil:
+			own.open.Add(1)
 			c.Mismatch.Done = inTurn(c.Mismatch.Done, finish, passOn)
-		} else {
+		case c.Failure != nil:
+			own.open.Add(1)
 			c.Failure.Done = inTurn(c.Failure.Done, finish)
 		}
 	}

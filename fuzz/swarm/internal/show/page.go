@@ -24,6 +24,7 @@ import (
 var expectations = map[drive.Check]string{
 	drive.Crash:     "Every node keeps running.",
 	drive.Hang:      "Every node keeps answering.",
+	drive.Turns:     "Every node keeps answering in virtual time, as those of the reference do.",
 	drive.Logged:    "No node logs a sanitizer's report.",
 	drive.Replies:   "Each request gets exactly one well-formed reply. At the end, blocked clients are released with CLIENT UNBLOCK.",
 	drive.Blocked:   "A blocked client is served once its key is ready.",

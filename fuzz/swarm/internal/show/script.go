@@ -21,9 +21,9 @@ var endings = map[drive.Check]string{
 }
 
 // Script returns a program that shows a violation with only the server's binary, in at most the given number of attempts. It is nil for a cluster
-// that needs more: certificates, a second build, or the user's hook.
+// that needs more: certificates, a second build, the user's hook, or virtual time.
 func Script(t *trace.Trace, v *drive.Violation, s *drive.Server, attempts int) []byte {
-	if !t.IsPlain() || s.Hook != "" {
+	if !t.IsPlain() || s.Hook != "" || v.Check == drive.Turns {
 		return nil
 	}
 	p := &program{trace: t, server: s, calls: map[string][][]string{}}

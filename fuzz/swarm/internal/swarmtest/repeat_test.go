@@ -80,6 +80,9 @@ func TestOnlyRealTimeShowsAHang(t *testing.T) {
 		if err != nil || res.Trace.Virtual || res.Complete || hangs != (i == 0) || hangs == uncompared {
 			t.Errorf("%s: %v, %v, %v", steps[i], res.Violations, res.Facts, err)
 		}
+		if kept := res.Stalled != nil && res.Stalled.Trace.Virtual && res.Stalled.Breaks(drive.Turns); kept == hangs {
+			t.Errorf("%s: want the run in virtual time only if real time shows no hang, got %+v", steps[i], res.Stalled)
+		}
 		if res.Transcript.Reached != 0 {
 			t.Errorf("%s: a run in real time has steps to compare", steps[i])
 		}

@@ -90,6 +90,9 @@ func accepts(ctx context.Context, addr netip.AddrPort) bool {
 	return err == nil
 }
 
+// ErrProxied says that the server which takes turns is not the program that clients connect to.
+var ErrProxied = errors.New("another program stands between it and its clients")
+
 // Check starts a server once, and says why it cannot take turns. It uses a reserved port, because such a server would really open it.
 func Check(ctx context.Context, config Config, d oracle.Driver) error {
 	w, err := New(ctx, config)
@@ -109,7 +112,7 @@ func Check(ctx context.Context, config Config, d oracle.Driver) error {
 	}
 	defer func() { _ = started.Stop() }() // the driver's Close reports what is left
 	if _, err := w.Dial(started.Addr(), func([]byte) {}); err != nil {
-		return errors.New("another program stands between it and its clients")
+		return ErrProxied
 	}
 	return nil
 }
