@@ -16,13 +16,30 @@ type Pair struct {
 	Added addition.Names
 }
 
-// reached is the last step that both runs have completed.
-func (p Pair) reached() int { return min(p.Reference.Reached, p.Target.Reached) }
+// failAlike reports whether both runs have broken the same checks, or none.
+func (p Pair) failAlike() bool { return slices.Equal(p.Reference.Broken, p.Target.Broken) }
+
+// reached returns the last step that is compared. Both runs have completed it, and it precedes the failure of a check that only one has broken,
+// which the later answers would show a second time. A check at the end has no earlier step.
+func (p Pair) reached() int {
+	step := min(p.Reference.Reached, p.Target.Reached)
+	if p.failAlike() || !p.Reference.LosesReplies && !p.Target.LosesReplies {
+		return step
+	}
+	arrivesAlike := func(a, b Answer) bool { return a.At == b.At }
+	for _, place := range p.places() {
+		if place.Kind != Message && !slices.EqualFunc(p.Reference.at(place, step), p.Target.at(place, step), arrivesAlike) {
+			step = min(step, place.Step-1)
+		}
+	}
+	return step
+}
 
 // Compare returns the first difference of each symptom in each answer, by kind and then by step. It counts the other answers.
 func (p Pair) Compare() (found []Difference, others outcome.Tally) {
+	reached := p.reached()
 	for _, place := range p.places() {
-		all, otherwise := p.compareAt(place)
+		all, otherwise := p.compareAt(place, reached)
 		if len(all) == 0 {
 			others.Add(otherwise, 1)
 		}
@@ -39,7 +56,7 @@ func (p Pair) Compare() (found []Difference, others outcome.Tally) {
 
 // At returns all differences in one answer.
 func (p Pair) At(place Place) []Difference {
-	found, _ := p.compareAt(place)
+	found, _ := p.compareAt(place, p.reached())
 	return found
 }
 
@@ -65,8 +82,8 @@ func (p Pair) places() (places []Place) {
 }
 
 // compareAt also returns what the answer counts as if it has no difference.
-func (p Pair) compareAt(place Place) (found []Difference, otherwise outcome.Outcome) {
-	want, got := p.Reference.at(place, p.reached()), p.Target.at(place, p.reached())
+func (p Pair) compareAt(place Place, reached int) (found []Difference, otherwise outcome.Outcome) {
+	want, got := p.Reference.at(place, reached), p.Target.at(place, reached)
 	switch {
 	case place.Kind == Data:
 		found, otherwise = p.compareKey(place)

@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -107,13 +110,92 @@ func TestRepliesAfterALostOne(t *testing.T) {
 	}
 }
 
-func TestCounterKeepsItsValueWhileItDriftsLittle(t *testing.T) {
-	for values, want := range map[[3]string]bool{
-		{":1000", ":2000", ":1010"}: true, {":1000", ":2000", ":1200"}: false, {":1000", ":1040", ":1001"}: false, {"1", "8", "2"}: false,
+// The builds answer want and got under the first seed, and the reference answers again under another.
+func TestReferenceAgainstItself(t *testing.T) {
+	hits := func(n int) string { return bulk(fmt.Sprintf("hits:%d\r\n", n)) }
+	for _, c := range []struct {
+		command, want, got, again string
+		likeness                  judge.Likeness
+	}{
+		{"INFO", hits(1000), hits(2000), hits(1000), judge.NoSymptom},
+		{"INFO", hits(1000), hits(2000), hits(1010), judge.OtherSymptom},
+		{"INFO", hits(1000), hits(2000), hits(1200), judge.SameSymptom},
+		{"INFO", hits(1000), hits(1040), hits(1001), judge.SameSymptom},
+		{"INFO", hits(1), hits(8), hits(2), judge.SameSymptom},
+		{"PEXPIRETIME", ":1800000000000\r\n", ":-1\r\n", ":1800000000090\r\n", judge.OtherSymptom},
+		{"PEXPIRETIME", ":1800000000000\r\n", ":1800000001000\r\n", ":1800000000090\r\n", judge.OtherSymptom},
+		{"PEXPIRETIME", ":1800000000000\r\n", ":1800000000100\r\n", ":1799999999910\r\n", judge.SameSymptom},
+		{"SRANDMEMBER", bulk("a"), "-ERR no\r\n", bulk("b"), judge.OtherSymptom},
+		{"SRANDMEMBER", bulk("a"), bulk("z"), bulk("b"), judge.SameSymptom},
+		{"SPOP", array(bulk("a")), array(bulk("z")), array(bulk("b"), bulk("c")), judge.SameSymptom},
 	} {
-		first, rerun := Difference{Kind: Field, Want: values[0], Got: values[1]}, Difference{Kind: Field, Want: values[2], Got: values[1]}
-		if first.SameValues(rerun) != want {
-			t.Errorf("%q: want %t", values, want)
+		reply := func(text string) *Transcript {
+			return transcript(Answer{Place: Place{Step: 1}, Command: c.command, At: 1, Text: text})
 		}
+		first := Pair{Reference: reply(c.want), Target: reply(c.got)}
+		found, _ := first.Compare()
+		runs := RerunsOf(first)
+		runs.Add(Reference, reply(c.again))
+		if got := runs.Reference(found[0]); got != c.likeness {
+			t.Errorf("%+v: got %d", c, got)
+		}
+	}
+}
+
+func TestNumbersThatOnlyRealTimeMoves(t *testing.T) {
+	client := func(age, out int) string {
+		return bulk(fmt.Sprintf("id=3 addr=a:1 laddr=a:2 age=%d idle=0 flags=N cmd=get tot-net-out=%d\n", age, out))
+	}
+	run := func(memory, text string, second int64) *Transcript {
+		t := transcript(Answer{Place: Place{Step: 1}, Command: "MEMORY USAGE", At: 1, Text: memory})
+		t.Add(Answer{Place: Place{Step: 2}, Command: "CLIENT INFO", At: 2, Text: text})
+		t.Times = map[Place]time.Time{{Step: 2}: time.Unix(second, 0)}
+		return t
+	}
+	for name, c := range map[string]struct {
+		target *Transcript
+		want   string
+	}{
+		"ten times the bytes":     {run(":96\r\n", client(3, 50), 3), "a client: tot-net-out; equal"},
+		"a longer masked reply":   {run(":104\r\n", client(3, 6), 3), "mask"},
+		"another age":             {run(":96\r\n", client(4, 5), 3), "a client: age; equal"},
+		"another age, when later": {run(":104\r\n", client(4, 6), 4), "mask"},
+	} {
+		if got := describe(Pair{Reference: run(":96\r\n", client(3, 5), 3), Target: c.target}); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// A new mask for the clock must not hide its number in virtual time.
+func TestEveryMaskForTheClockIsLifted(t *testing.T) {
+	// The first measures memory, and the swarm applies no mask to DEBUG.
+	lifted := map[string]bool{"info-reply-buffer": true, "debug-object-lru": true, "debug-object-idle": true}
+	for _, numbers := range timedNumbers {
+		for _, n := range numbers {
+			lifted[n.mask] = true
+		}
+	}
+	for _, m := range mask.All() {
+		if m.Reason == "It depends on the clock." && !lifted[m.Name] {
+			t.Errorf("%s is missing from timedNumbers", m.Name)
+		}
+		delete(lifted, m.Name)
+	}
+	if len(lifted) > 0 {
+		t.Errorf("no such masks: %v", lifted)
+	}
+}
+
+// The target has lost the reply of step 2, so that the next one takes its place.
+func TestStepsBeforeACheckThatOneBuildBreaks(t *testing.T) {
+	reply := func(step, at int, text string) Answer {
+		return Answer{Place: Place{Step: step}, Command: "GET", At: at, Text: text}
+	}
+	reference := transcript(reply(1, 1, bulk("a")), reply(2, 2, bulk("b")), reply(3, 3, ":1\r\n"))
+	target := transcript(reply(1, 1, "$-1\r\n"), reply(2, 3, ":1\r\n"))
+	target.Broken, target.LosesReplies = []string{"replies"}, true
+	if got := describe(Pair{Reference: reference, Target: target}); got != "GET: nil, not bulk; after-failure" {
+		t.Error(got)
 	}
 }

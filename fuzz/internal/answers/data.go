@@ -14,7 +14,7 @@ const dataSubject = "data"
 // compareKey also compares a key that is about to expire, because both builds are read by a virtual clock.
 func (p Pair) compareKey(place Place) (found []Difference, otherwise outcome.Outcome) {
 	ofReference, ofTarget := p.Reference.Data[place.Actor], p.Target.Data[place.Actor]
-	if ofReference == nil || ofTarget == nil {
+	if ofReference == nil || ofTarget == nil || !p.failAlike() {
 		return nil, outcome.AfterFailure
 	}
 	want, got := ofReference[place.Key], ofTarget[place.Key]

@@ -2,8 +2,6 @@ package answers
 
 import (
 	"fmt"
-	"math"
-	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -26,38 +24,6 @@ type Difference struct {
 	Rough string
 	// Until is the step that a run must reach to show the difference. It is zero if that takes the complete run.
 	Until int
-}
-
-// SamePart reports whether two differences are about the same part of the same answer.
-func (d *Difference) SamePart(other Difference) bool {
-	return d.Place == other.Place && d.Part == other.Part
-}
-
-// SameValues reports whether two differences are about the same part and have the same values there.
-func (d *Difference) SameValues(other Difference) bool {
-	if !d.SamePart(other) || d.Symptom != other.Symptom || d.Rough != other.Rough {
-		return false
-	}
-	isMasked := d.Rough != "" // only the direction counts, which is the same
-	isEqual := d.Want == other.Want && d.Got == other.Got
-	onlyDrifts := d.Kind == Field && d.hasNearNumbers(other)
-	return isMasked || isEqual || onlyDrifts
-}
-
-// hasNearNumbers tolerates the small random drift of a counter that accumulates over an episode. It reports whether the builds are more than an
-// eighth apart, and each build's value has moved by less than an eighth of that gap.
-func (d *Difference) hasNearNumbers(other Difference) bool {
-	const parts = 8
-	var n [4]float64
-	for i, text := range []string{d.Want, d.Got, other.Want, other.Got} {
-		count, err := strconv.ParseUint(strings.TrimPrefix(text, ":"), 10, 64)
-		if err != nil {
-			return false
-		}
-		n[i] = float64(count)
-	}
-	gap, drift := math.Abs(n[0]-n[1]), max(math.Abs(n[0]-n[2]), math.Abs(n[1]-n[3]))
-	return parts*gap > max(n[0], n[1]) && parts*drift < gap
 }
 
 // Values returns Want and Got for display. Long values start shortly before the first byte that differs.

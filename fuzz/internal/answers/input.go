@@ -26,8 +26,8 @@ type Input interface {
 	Steps() int
 	// Rerun runs the input on one side, with reseed added to its seed. It stops after step until, unless until is zero.
 	Rerun(ctx context.Context, side Side, reseed, until int) (*Transcript, error)
-	// MovesLimits reports whether a rerun also gets different limits. If so, a value that varies only on the target need not be a race.
-	MovesLimits() bool
+	// WithoutLimits returns the input with reruns that lack the limits which a seed moves. Near such a limit, a harmless change looks like a race.
+	WithoutLimits() Input
 	// Has reports whether the input has a feature, and Without runs it without some steps and features.
 	Has(feature string) bool
 	Without(ctx context.Context, steps []int, features []string) (Input, error)

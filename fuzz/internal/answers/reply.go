@@ -65,7 +65,7 @@ func (p Pair) compareTexts(want, got Answer) (found []Difference, otherwise outc
 			found = append(found, differencesIn(want.Command, &part)...)
 		}
 	}
-	if found == nil {
+	if found = append(found, p.compareTimed(want, got)...); found == nil {
 		return nil, outcome.Masked
 	}
 	return slices.DeleteFunc(found, p.isAllowed), outcome.Added

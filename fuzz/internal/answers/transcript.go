@@ -1,12 +1,13 @@
 // Package answers compares the answers of two builds to one input in virtual time. It uses the masks, the causes and the rules for counters that
 // cases use.
 //
-// Invariant: a [Difference] depends on its two transcripts alone. Whether it is a change or noise is left to triage, which runs the input under other
-// seeds.
+// Invariant: a [Difference] depends on its two transcripts alone. Whether it is a change or noise is left to package judge, for which triage runs the
+// input under other seeds.
 package answers
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/slotdiff/slotdiff/internal/harness/dataset"
 )
@@ -58,6 +59,11 @@ type Transcript struct {
 	// Unpaired has the connections on which the server has lost or duplicated a reply, so that the other replies cannot be matched with their
 	// requests.
 	Unpaired map[string]bool
+	// Times has the virtual time at which the last answer in each place has arrived.
+	Times map[Place]time.Time
+	// Broken names the checks that the run has broken. LosesReplies is set if one of them is about replies that do not come when they should.
+	Broken       []string
+	LosesReplies bool
 
 	all     []Answer
 	byPlace map[Place][]int

@@ -111,7 +111,9 @@ func (j *changeJob) countUnexamined(differences int) {
 // fileFirst files the change that causes the first confirmed difference. It returns the differences that remain to be classified.
 func (j *changeJob) fileFirst(ctx context.Context, in answers.Input, open []answers.Difference) (left []answers.Difference) {
 	began := time.Now()
-	all, others := j.confirm(ctx, in, open, episodeSeeds, j.changes.unconfirmedRaces < maxUnconfirmedRaces && !in.MovesLimits())
+	all, others := j.confirm(ctx, in, open, episodeSeeds, func(race judge.Ruling) bool {
+		return race != judge.Rare || j.changes.vainTrials < maxVainTrials
+	})
 	if ctx.Err() != nil {
 		return open
 	}
@@ -155,7 +157,7 @@ func (j *changeJob) partsOfChange(c *change, origin answers.Difference) []answer
 }
 
 func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSteps int, began time.Time) {
-	g := Group{Confirmed: stabilitySeeds, Times: stabilitySeeds}
+	g := Group{Confirmed: judge.Seeds, Times: judge.Seeds}
 	files, page := c.input.Describe(origin, c.sought.rate())
 	if race := c.sought.race; race != nil {
 		g = Ruled(race.Tally, judge.Difference)

@@ -11,29 +11,26 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file separates changes from noise. A difference counts if each build keeps its own value under all seeds. What varies on the
-// reference is not compared. What varies only on the target is a race, on which the judge rules.
+// This file makes the runs by which the judge separates changes from noise: under further seeds, and for a race in a trial.
 //
-// A value that a fair coin decides passes once in 2^14 tries, and a campaign has thousands. So an input must pass again after its
-// reduction, under seeds that had no part in choosing it.
+// A campaign has thousands of values that chance decides. So an input must pass again after its reduction, under seeds that had no part in
+// choosing it.
 
-// stabilitySeeds is the number of seeds, including the input's own, under which each build must keep its value.
-const stabilitySeeds = 8
-
-// These are the first seeds for an episode, for the candidates of its reduction, and for the result. A trial takes fewer than a hundred.
+// These are the first seeds for an episode, for the candidates of its reduction, and for the result. A trial takes a few hundred at most.
 const (
 	episodeSeeds   = 1
 	candidateSeeds = 1000
 	resultSeeds    = 2000
 )
 
-// maxUnconfirmedRaces bounds the trials of races that confirm nothing. Builds that draw different random numbers have a candidate in every episode.
-const maxUnconfirmedRaces = 4
+// maxVainTrials bounds the trials that confirm nothing, for differences that no further seed has shown. Builds that draw different random numbers
+// have one in every episode.
+const maxVainTrials = 4
 
 // confirmed is a difference that reruns have confirmed.
 type confirmed struct {
 	answers.Difference
-	// race is nil if the target has kept its value too.
+	// race is nil if the builds differ under every seed.
 	race *judge.Trial
 }
 
@@ -41,110 +38,98 @@ func (c *confirmed) rate() string {
 	if c.race != nil {
 		return "seen " + c.race.Rates
 	}
-	return fmt.Sprintf("each build keeps its answer under %d seeds", stabilitySeeds)
+	return fmt.Sprintf("the builds differ under each of %d seeds", judge.Seeds)
+}
+
+// suspect is a difference with what further seeds have shown.
+type suspect struct {
+	answers.Difference
+	judge.Seeded
 }
 
 // lastNeededStep returns the step that a run must reach to show all the differences, or zero if it must run to the end.
-func lastNeededStep(found []answers.Difference) (step int) {
-	for i := range found {
-		if found[i].Until == 0 {
+func lastNeededStep(suspects []suspect) (step int) {
+	for i := range suspects {
+		if suspects[i].Until == 0 {
 			return 0
 		}
-		step = max(step, found[i].Until)
+		step = max(step, suspects[i].Until)
 	}
 	return step
 }
 
-// rerun returns an input's pair with a new run in the place of one side's.
-func (j *changeJob) rerun(ctx context.Context, in answers.Input, side answers.Side, seed int, sought ...answers.Difference) answers.Pair {
-	run, err := in.Rerun(ctx, side, seed, lastNeededStep(sought))
+// rerun runs one side under a seed, and adds what that shows to each suspect.
+func (j *changeJob) rerun(ctx context.Context, in answers.Input, runs *answers.Reruns, side answers.Side, seed int, suspects []suspect) {
+	run, err := in.Rerun(ctx, side, seed, lastNeededStep(suspects))
 	j.fail(ctx, err)
-	pair := in.Pair()
-	if side == answers.Reference {
-		pair.Reference = run
-	} else {
-		pair.Target = run
+	runs.Add(side, run)
+	for i := range suspects {
+		if s := &suspects[i]; side == answers.Reference {
+			s.Reference = append(s.Reference, runs.Reference(s.Difference))
+		} else {
+			s.Builds = append(s.Builds, runs.Builds(s.Difference))
+		}
 	}
-	return pair
 }
 
-// keptBy splits differences by whether one side has the same value under a seed.
-func (j *changeJob) keptBy(ctx context.Context, in answers.Input, side answers.Side, seed int, found []answers.Difference) (kept, varied []answers.Difference) {
-	if len(found) == 0 {
-		return nil, nil
-	}
-	pair, byPlace := j.rerun(ctx, in, side, seed, found...), map[answers.Place][]answers.Difference{}
+// sample reruns an input under n seeds from first on, and returns the differences that are not noise. The reruns stop once none is left.
+func (j *changeJob) sample(ctx context.Context, in answers.Input, found []answers.Difference, first, n int, sides ...answers.Side) (left []suspect) {
 	for _, d := range found {
-		if _, compared := byPlace[d.Place]; !compared {
-			byPlace[d.Place] = pair.At(d.Place)
-		}
-		if slices.ContainsFunc(byPlace[d.Place], d.SameValues) {
-			kept = append(kept, d)
-		} else {
-			varied = append(varied, d)
+		left = append(left, suspect{Difference: d})
+	}
+	runs := answers.RerunsOf(in.Pair())
+	for seed := first; seed < first+n; seed++ {
+		for _, side := range sides {
+			if len(left) == 0 {
+				return nil
+			}
+			j.rerun(ctx, in, runs, side, seed, left)
+			left = slices.DeleteFunc(left, func(s suspect) bool { return s.Rule() == judge.Noise })
 		}
 	}
-	return kept, varied
+	return left
 }
 
-// splitByStability reruns both builds under other seeds. stable has the differences where both keep their values. With races, racy has those in which
-// only the reference does. The rest are counted in others. The reruns stop once no difference is left.
-func (j *changeJob) splitByStability(ctx context.Context, in answers.Input, found []answers.Difference, first int, races bool) (
-	stable, racy []answers.Difference, others outcome.Tally,
+// confirm returns the differences that count, in their order, and counts the others. If none shows under every seed, the most frequent race gets a
+// trial, provided that its ruling deserves one.
+func (j *changeJob) confirm(ctx context.Context, in answers.Input, found []answers.Difference, first int, deservesTrial func(judge.Ruling) bool) (
+	all []confirmed, others outcome.Tally,
 ) {
-	isRacy := map[answers.Difference]bool{}
-	split := func(keep bool) []answers.Difference {
-		return slices.DeleteFunc(slices.Clone(found), func(d answers.Difference) bool { return isRacy[d] != keep })
-	}
-	for seed := first; seed < first+stabilitySeeds-1; seed++ {
-		var varied []answers.Difference
-		found, varied = j.keptBy(ctx, in, answers.Reference, seed, found)
-		others.Add(outcome.Unstable, len(varied))
-		_, varied = j.keptBy(ctx, in, answers.Target, seed, split(false))
-		for _, d := range varied {
-			isRacy[d] = true
-		}
-		if !races {
-			others.Add(outcome.Transient, len(varied))
-			found = split(false)
+	left := j.sample(ctx, in, found, first, judge.Seeds-1, answers.Reference, answers.Target)
+	others.Add(outcome.Unstable, len(found)-len(left))
+	for _, s := range left {
+		if s.Rule() == judge.Confirmed {
+			all = append(all, confirmed{Difference: s.Difference})
 		}
 	}
-	return split(false), split(true), others
-}
-
-// confirm returns the differences that count, in their order. Only if none is stable does the first race get a trial.
-func (j *changeJob) confirm(ctx context.Context, in answers.Input, found []answers.Difference, first int, races bool) (all []confirmed, others outcome.Tally) {
-	stable, racy, others := j.splitByStability(ctx, in, found, first, races)
-	for _, d := range stable {
-		all = append(all, confirmed{Difference: d})
-	}
-	if all == nil && len(racy) > 0 {
-		if trial := j.tryRace(ctx, in, racy[0], first+stabilitySeeds); trial != nil {
-			all, racy = []confirmed{{racy[0], trial}}, racy[1:]
-		} else {
-			j.changes.unconfirmedRaces++
+	if all == nil && len(left) > 0 {
+		race := slices.MaxFunc(left, func(a, b suspect) int { return a.Hits() - b.Hits() })
+		if deservesTrial(race.Rule()) {
+			all = j.tryRace(ctx, in.WithoutLimits(), race.Difference, first+judge.Seeds)
 		}
 	}
-	others.Add(outcome.Transient, len(racy))
+	others.Add(outcome.Transient, len(left)-len(all))
 	return all, others
 }
 
 // tryRace returns nil unless the judge confirms a difference, and the reference keeps its value throughout.
-func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Difference, seed int) *judge.Trial {
+func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Difference, seed int) []confirmed {
 	var referenceVaries atomic.Bool
 	trial := judge.Try(ctx, judge.Input{
 		Parallel: 1, Settled: referenceVaries.Load,
 		Rerun: func(ctx context.Context) judge.Sample {
-			seed++
-			if referenceVaries.Load() || !slices.ContainsFunc(j.rerun(ctx, in, answers.Reference, seed, d).At(d.Place), d.SameValues) {
-				referenceVaries.Store(true)
+			if referenceVaries.Load() {
 				return judge.Sample{}
 			}
-			return judge.Sample{Hit: slices.ContainsFunc(j.rerun(ctx, in, answers.Target, seed, d).At(d.Place), d.SamePart)}
+			seed++
+			left := j.sample(ctx, in, []answers.Difference{d}, seed, 1, answers.Reference, answers.Target)
+			referenceVaries.Store(len(left) == 0 || left[0].Reference[0] != judge.NoSymptom)
+			return judge.Sample{Hit: !referenceVaries.Load() && left[0].Hits() > 0}
 		},
 	}, judge.Observation{Place: d.About, Class: judge.Difference, Seen: judge.Sample{Hit: true}}, judge.PolicyFor(true, j.opts.Times))
 	if trial.Ruling != judge.Confirmed || referenceVaries.Load() {
+		j.changes.vainTrials++
 		return nil
 	}
-	return &trial
+	return []confirmed{{d, &trial}}
 }

@@ -27,8 +27,8 @@ type changes struct {
 	// triggers maps a symptom to the trigger features of the known changes that have caused it.
 	triggers map[causekey.Key][]string
 	// These count toward the limits.
-	failing, reductions, unconfirmedRaces int
-	unexamined                            atomic.Int32
+	failing, reductions, vainTrials int
+	unexamined                      atomic.Int32
 }
 
 // known classifies a difference as accepted or duplicate by its symptom alone. It returns "" for a new symptom.

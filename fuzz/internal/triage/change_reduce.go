@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // This file follows a difference back to the change that it comes from.
@@ -60,7 +61,7 @@ func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool)
 		if isRace {
 			found = slices.DeleteFunc(found, func(d answers.Difference) bool { return d.Symptom != c.sought.Symptom })
 		}
-		all, _ := j.confirm(ctx, stages[at], found, resultSeeds, isRace)
+		all, _ := j.confirm(ctx, stages[at], found, resultSeeds, func(judge.Ruling) bool { return isRace })
 		if i := slices.IndexFunc(all, func(d confirmed) bool { return d.Symptom == c.sought.Symptom }); i >= 0 {
 			return change{input: stages[at], sought: all[i], all: all, tries: c.tries}, true
 		}
@@ -68,18 +69,17 @@ func (j *changeJob) reduceFor(ctx context.Context, c change) (_ change, ok bool)
 	return c, false
 }
 
-// looksStable is splitByStability's check with fewer seeds. A short candidate gets more, because its runs are cheap and its timing is brittle.
+// looksStable applies the judge's law with fewer seeds, and for a race only to the reference. A short candidate gets more, because its runs are cheap
+// and its timing is brittle.
 func (j *changeJob) looksStable(ctx context.Context, in answers.Input, d answers.Difference, isRace bool) bool {
 	const short, seedsIfShort = 4 * subject.FewSteps, 3
-	kept, seeds := []answers.Difference{d}, 1
+	sides, seeds := []answers.Side{answers.Reference, answers.Target}, 1
 	if in.Steps() <= short {
 		seeds = seedsIfShort
 	}
-	for seed := candidateSeeds; seed < candidateSeeds+seeds; seed++ {
-		kept, _ = j.keptBy(ctx, in, answers.Reference, seed, kept)
-		if !isRace {
-			kept, _ = j.keptBy(ctx, in, answers.Target, seed, kept)
-		}
+	if isRace {
+		sides = sides[:1]
 	}
-	return kept != nil
+	left := j.sample(ctx, in, []answers.Difference{d}, candidateSeeds, seeds, sides...)
+	return len(left) > 0 && left[0].Rule() == judge.Confirmed
 }

@@ -129,6 +129,7 @@ func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation 
 		o.Listed = o.Class == judge.Fatal && f.Row != "" && !f.Cause.Kind.OfOracle() && j.trustsTable()
 	} else {
 		o.Reduced, o.Fuzzed = reduced, reduced && f.Kind.IsFatal()
+		o.ByStack = j.opts.OnlyNew && j.bugs.IsStored()
 	}
 	if f.Shared != "" {
 		o.Seen.Reference, o.Reduced = judge.Shown{Failure: f.Shared, Step: f.Step}, true

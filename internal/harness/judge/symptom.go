@@ -74,18 +74,22 @@ func (t *Table) same(seen, got Shown) bool {
 		return seen.Failure != ""
 	}
 	bothCrashed := got.Failure.Crashed() && seen.Failure.Crashed()
-	if !t.Reduced || got.Step != seen.Step || !bothCrashed {
+	if !t.Reduced || got.Step != seen.Step || !bothCrashed || t.hasOtherStack(seen.Failure, got.Failure) {
 		return false
 	}
 	// After an invalid read, it is random how far a server gets within the step.
 	return slices.Equal(got.Answer, seen.Answer) || got.Failure.OfMemory() || seen.Failure.OfMemory()
 }
 
+func (t *Table) hasOtherStack(seen, other failure.Signature) bool {
+	return t.ByStack && seen.HasStack() && other.HasStack() && !seen.SamePlace(other)
+}
+
 // corruptsBoth reports whether two failures may come from the same corrupt memory. Unless the input is reduced, another part of it could
 // be what breaks the other side.
 func (t *Table) corruptsBoth(seen, other failure.Signature, irregular bool) bool {
 	switch {
-	case seen == "" || other == "":
+	case seen == "" || other == "" || t.hasOtherStack(seen, other):
 		return false
 	case irregular && other.Resembles(seen):
 		return true

@@ -59,6 +59,8 @@ type Observation struct {
 	MustReturn bool `json:"must_return,omitempty"`
 	// Reduced is set if the input is minimal. Two crashes at the same step then count as one failure, even with different stacks.
 	Reduced bool `json:"reduced,omitempty"`
+	// ByStack is set if a stack that the other side lacks is never its failure, because a collection of bugs reports each stack once.
+	ByStack bool `json:"by_stack,omitempty"`
 	// Fuzzed is set if the input may corrupt memory, which shows differently in each run and each build.
 	Fuzzed bool `json:"fuzzed,omitempty"`
 	// Racy is set if the input does not fix the timing, so that each side may hit the same race on another input.

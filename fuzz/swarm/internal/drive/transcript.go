@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
 	"github.com/slotdiff/slotdiff/internal/harness/dataset"
@@ -31,6 +32,7 @@ func (r *run) beginTranscript() {
 		return
 	}
 	r.Transcript = answers.Transcript{Data: map[string]dataset.Data{}, Names: map[string]string{}, Unpaired: map[string]bool{}}
+	r.Transcript.Times = map[answers.Place]time.Time{}
 	for _, n := range r.nodes {
 		r.Transcript.Names[n.id] = "$" + string(n.role) + ".id"
 	}
@@ -118,4 +120,5 @@ func (c *conn) note(a answers.Answer, raw []byte) {
 		a.Text = strings.ReplaceAll(a.Text, housed.Dir(), strings.Repeat(".", len(housed.Dir())))
 	}
 	c.run.Transcript.Add(a)
+	c.run.Transcript.Times[a.Place] = c.run.now()
 }

@@ -70,23 +70,22 @@ func nodeOf(crash *drive.Violation) string {
 	return role
 }
 
-// failAlike reports whether two runs have broken the same checks. Otherwise their answers would show that failure a second time.
-func failAlike(target, reference *drive.Result) bool {
-	return slices.EqualFunc(target.Violations, reference.Violations, func(a, b *drive.Violation) bool { return a.Check == b.Check })
+// noteBroken enters the checks that a run has broken in its transcript.
+func noteBroken(res *drive.Result) {
+	for _, v := range res.Violations {
+		t := &res.Transcript
+		t.Broken, t.LosesReplies = append(t.Broken, string(v.Check)), t.LosesReplies || v.Check == drive.Replies || v.Check == drive.Blocked
+	}
 }
 
 // compare counts the answers of an episode, and returns nil unless some differ. reference is the result of [Engine.runReference].
 func (e *Engine) compare(ctx context.Context, target, reference *drive.Result, stats *campaign.Stats) (_ *answers.Mismatch, err error) {
-	c := &comparison{e, target.Trace, reference, target}
+	c := &comparison{engine: e, trace: target.Trace, reference: reference, target: target}
 	if common := e.inCommon(c.trace); common != c.trace {
 		stats.Facts.Add(outcome.ReferenceLacks, max(1, len(c.trace.Steps)-len(common.Steps)))
 		if c, err = e.runBoth(ctx, common); err != nil {
 			return nil, err
 		}
-	}
-	if !failAlike(c.target, c.reference) {
-		stats.Facts.Add(outcome.AfterFailure, c.target.Transcript.Len())
-		return nil, nil
 	}
 	found, others := c.Pair().Compare()
 	stats.Facts.Merge(others)

@@ -10,42 +10,49 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// A run stops trying races after four that reruns did not confirm. It then misses a frequent one, and counts it.
-func TestRaceAfterFourUnconfirmedOnesIsOnlyCounted(t *testing.T) {
+// After four trials in vain, a run tries only the races that a further seed has shown. It then misses a rare one, and counts it.
+func TestRaceAfterFourTrialsInVain(t *testing.T) {
 	t.Parallel()
-	for unconfirmed, want := range map[int]string{3: "GET: nil, not bulk", 4: ""} {
-		var seen sync.Map
-		patches := map[string]patch{"GET": func(c call) string {
-			if _, isRerun := seen.LoadOrStore(c.key, true); !isRerun || c.key == "{b}frequent" && c.IntN(2) == 0 {
+	for _, c := range []struct {
+		vain, onceIn int
+		want         string
+	}{{3, 10, "GET: nil, not bulk"}, {4, 10, ""}, {4, 2, "GET: nil, not bulk"}} {
+		var mu sync.Mutex
+		runs := map[string]int{}
+		patches := map[string]patch{"GET": func(get call) string {
+			mu.Lock()
+			defer mu.Unlock()
+			if runs[get.key]++; runs[get.key] == 1 || get.key == "{b}race" && runs[get.key]%c.onceIn == 0 {
 				return "$-1"
 			}
-			return stock["GET"](c)
+			return stock["GET"](get)
 		}}
 		var traces []*trace.Trace
-		for i := range unconfirmed {
+		for i := range c.vain {
 			traces = append(traces, traceOf(fmt.Sprint("GET {b}once", i)).InVirtualTime(1))
 		}
-		v := compareAll(t, patches, nil, append(traces, traceOf("GET {b}frequent").InVirtualTime(1))...)
-		if v.causes() != want || len(v.failing)+v.facts[outcome.Transient] != unconfirmed+1 {
-			t.Errorf("after %d: %q, %v", unconfirmed, v.causes(), v.facts)
+		v := compareAll(t, patches, nil, append(traces, traceOf("GET {b}race").InVirtualTime(1))...)
+		if v.causes() != c.want || len(v.failing)+v.facts[outcome.Transient] != c.vain+1 {
+			t.Errorf("%+v: %q, %v", c, v.causes(), v.facts)
 		}
 	}
 }
 
-// An episode in which only one build breaks a check misses a changed answer, and counts it.
-func TestAnswersOfAnEpisodeThatOneBuildFailsAreCounted(t *testing.T) {
+// Whichever builds crash, the steps before the crash are compared, and the others are counted.
+func TestAnswersBeforeACrashAreCompared(t *testing.T) {
 	t.Parallel()
-	for _, bothCrash := range []bool{true, false} {
-		target := &store{patches: map[string]patch{"STRLEN": always(":-5")}}
-		if bothCrash {
-			target.patches["INFO"] = always("")
+	for _, crash := range [][2]bool{{true, true}, {true, false}, {false, true}} {
+		builds := [2]*store{{patches: map[string]patch{}}, {patches: map[string]patch{"STRLEN": always(":-5")}}}
+		for i, b := range builds {
+			if crash[i] {
+				b.patches["INFO"] = always("")
+			}
 		}
-		e := gateOf(&store{patches: map[string]patch{"INFO": always("")}}, target, nil)
+		e := gateOf(builds[0], builds[1], nil)
 		c, _ := e.runBoth(t.Context(), traceOf("STRLEN {b}k", "GET {b}k", "INFO").InVirtualTime(1)) // a store has no errors
 		var stats campaign.Stats
-		m, _ := e.compare(t.Context(), c.target, c.reference, &stats)
-		if allAreCounted := stats.Facts[outcome.AfterFailure] >= 3; (m != nil) != bothCrash || allAreCounted == bothCrash {
-			t.Errorf("both crash: %t, a mismatch: %t, %v", bothCrash, m != nil, stats.Facts)
+		if m, _ := e.compare(t.Context(), c.target, c.reference, &stats); m == nil || stats.Facts[outcome.AfterFailure] == 0 {
+			t.Errorf("crashes %v: a mismatch: %t, %v", crash, m != nil, stats.Facts)
 		}
 	}
 }

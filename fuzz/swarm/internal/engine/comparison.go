@@ -22,6 +22,8 @@ type comparison struct {
 	engine            *Engine
 	trace             *trace.Trace
 	reference, target *drive.Result
+	// unlimited is set if reruns have no maxmemory-clients.
+	unlimited bool
 }
 
 func (c *comparison) Pair() answers.Pair {
@@ -35,18 +37,20 @@ func (c *comparison) Rerun(ctx context.Context, side answers.Side, reseed, until
 	if side == answers.Reference {
 		build = c.engine.reference
 	}
-	res, err := c.engine.run(ctx, build, reseeded(c.trace, reseed), drive.Options{Transcribe: true, Until: until})
+	res, err := c.engine.run(ctx, build, c.reseeded(reseed), drive.Options{Transcribe: true, Until: until})
 	return &res.Transcript, err
 }
 
-// reseeded returns a trace with another seed, and with maxmemory-clients raised by a random amount. That simulates clients of another size, which a
+// reseeded returns the trace with another seed, and with maxmemory-clients raised by a random amount. That simulates clients of another size, which a
 // preload library cannot produce if the allocator is statically linked.
-func reseeded(t *trace.Trace, by int) *trace.Trace {
+func (c *comparison) reseeded(by int) *trace.Trace {
 	const most = 256 << 10 // twice the least limit that Redis enforces
-	t = t.InVirtualTime(t.Seed + uint64(by))
+	t := c.trace.InVirtualTime(c.trace.Seed + uint64(by))
 	steps, more := slices.Clone(t.Steps), rand.New(rand.NewPCG(t.Seed, 0)).Int64N(most)
 	for i, s := range steps {
-		if limit := clientLimitOf(s); limit > 0 {
+		if limit := clientLimitOf(s); limit > 0 && c.unlimited {
+			steps[i].Args = append(s.Args[:3:3], "0")
+		} else if limit > 0 {
 			steps[i].Args = append(s.Args[:3:3], strconv.FormatInt(limit+more, 10))
 		}
 	}
@@ -65,8 +69,10 @@ func clientLimitOf(s trace.Step) int64 {
 	return limit
 }
 
-func (c *comparison) MovesLimits() bool {
-	return slices.ContainsFunc(c.trace.Steps, func(s trace.Step) bool { return clientLimitOf(s) > 0 })
+func (c *comparison) WithoutLimits() answers.Input {
+	other := *c
+	other.unlimited = true
+	return &other
 }
 
 func (c *comparison) Has(feature string) bool { return c.engine.traits.features(c.trace)[feature] }

@@ -213,6 +213,7 @@ func (e *Engine) learn(stats *campaign.Stats, reached *reach.Episode) {
 func (e *Engine) run(ctx context.Context, build runner, t *trace.Trace, o drive.Options) (*drive.Result, error) {
 	ctx = register.Begin(ctx, e.inputOf(t))
 	res, err := build.Run(ctx, e.withWakeCommandOf(build, t), o)
+	noteBroken(res)
 	for _, v := range res.Violations {
 		switch {
 		case v.Waited && o.Patience != 0: // a timeout under a shortened patience proves nothing

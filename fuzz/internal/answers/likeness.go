@@ -1,0 +1,133 @@
+package answers
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
+)
+
+// This file reads runs under other seeds for the law in package judge.
+
+// Reruns has the runs of one input under further seeds. It compares an answer of two runs only once, however many differences that answer has.
+type Reruns struct {
+	first Pair
+	// references begins with the reference's run in first, and target is the target's latest.
+	references []*Transcript
+	target     *Transcript
+	compared   map[comparedAt][]Difference
+}
+
+type comparedAt struct {
+	want, got *Transcript
+	Place
+}
+
+// RerunsOf begins with the runs under the input's own seed.
+func RerunsOf(first Pair) *Reruns {
+	return &Reruns{first: first, references: []*Transcript{first.Reference}, compared: map[comparedAt][]Difference{}}
+}
+
+// Add takes a run under the next seed. The reference's comes before the target's.
+func (r *Reruns) Add(side Side, run *Transcript) {
+	if side == Reference {
+		r.references = append(r.references, run)
+	} else {
+		r.target = run
+	}
+}
+
+func (r *Reruns) between(want, got *Transcript, place Place) []Difference {
+	key := comparedAt{want, got, place}
+	found, ok := r.compared[key]
+	if !ok {
+		found = Pair{want, got, r.first.Added}.At(place)
+		r.compared[key] = found
+	}
+	return found
+}
+
+// Builds compares the latest runs of the two builds where the first ones have the difference d.
+func (r *Reruns) Builds(d Difference) judge.Likeness {
+	found := r.between(r.references[len(r.references)-1], r.target, d.Place)
+	switch {
+	case slices.ContainsFunc(found, func(other Difference) bool { return other.Part == d.Part && d.resembles(other) }):
+		return judge.SameSymptom
+	case slices.ContainsFunc(found, func(other Difference) bool { return other.Part == d.Part || other.encloses(d) || d.encloses(other) }):
+		return judge.OtherSymptom
+	}
+	return judge.NoSymptom
+}
+
+// Reference compares the reference's latest run with its earlier ones, in both directions.
+func (r *Reruns) Reference(d Difference) judge.Likeness {
+	earlier, latest := r.references[:len(r.references)-1], r.references[len(r.references)-1]
+	if r.keepsValue(d, latest) {
+		return judge.NoSymptom
+	}
+	showsIt := func(other Difference) bool { return other.Part == d.Part && d.resembles(other) || other.encloses(d) }
+	for _, run := range earlier {
+		if slices.ContainsFunc(r.between(run, latest, d.Place), showsIt) || slices.ContainsFunc(r.between(latest, run, d.Place), showsIt) {
+			return judge.SameSymptom
+		}
+	}
+	return judge.OtherSymptom
+}
+
+// keepsValue reports whether a run of the reference has the value of its first. That two runs show no difference would not prove it, because one
+// may not have got to the answer.
+func (r *Reruns) keepsValue(d Difference, run *Transcript) bool {
+	hasPart := func(other Difference) bool { return other.Part == d.Part }
+	if d.Rough != "" && slices.ContainsFunc(r.between(r.first.Reference, run, d.Place), hasPart) {
+		return false
+	}
+	return slices.ContainsFunc(r.between(run, r.first.Target, d.Place), func(other Difference) bool {
+		return hasPart(other) && other.Symptom == d.Symptom && other.Rough == d.Rough && (d.Rough != "" || other.Want == d.Want && other.Got == d.Got)
+	})
+}
+
+// encloses reports whether a difference is about an aggregate that has the part of another as a member. It then hides what differs in that member.
+func (d *Difference) encloses(other Difference) bool {
+	path, isPath := strings.CutSuffix(d.Part, "]")
+	return isPath && strings.HasPrefix(other.Part, path+" ")
+}
+
+// drift is the share of a gap between two numbers by which they may move without showing that gap.
+const drift = 1.0 / 8
+
+// resembles reports whether another difference has the symptom of this one. If only numbers differ, the symptom includes the direction and the scale
+// of their gap: an expiry time that is lost is not one that moves with the server's start. A counter that is off by little has no such scale.
+func (d *Difference) resembles(other Difference) bool {
+	if d.Symptom != other.Symptom {
+		return false
+	}
+	gap, size := d.gap()
+	otherGap, _ := other.gap()
+	if gap == 0 || otherGap == 0 {
+		return gap == otherGap
+	}
+	isSlight := d.Kind == Field && math.Abs(gap) <= drift*size
+	return isSlight || otherGap/gap > drift
+}
+
+var number = lazyre.New(`-?\d+`)
+
+// gap returns Got less Want for the two numbers in them that are furthest apart, and the size of the larger. The gap is zero if anything but numbers
+// differs.
+func (d *Difference) gap() (gap, size float64) {
+	if number.ReplaceAllString(d.Want, "0") != number.ReplaceAllString(d.Got, "0") {
+		return 0, 0
+	}
+	received := number.FindAllString(d.Got, -1)
+	for i, wanted := range number.FindAllString(d.Want, -1) {
+		want, wantErr := strconv.ParseFloat(wanted, 64)
+		got, gotErr := strconv.ParseFloat(received[i], 64)
+		if wantErr == nil && gotErr == nil && math.Abs(got-want) > math.Abs(gap) {
+			gap, size = got-want, max(math.Abs(want), math.Abs(got))
+		}
+	}
+	return gap, size
+}

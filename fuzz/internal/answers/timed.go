@@ -1,0 +1,108 @@
+package answers
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/counts"
+)
+
+// This file compares the numbers that a mask hides only because of real time. They repeat in virtual time, if both builds answer at the same instant.
+
+// timedNumber is one such number.
+type timedNumber struct {
+	// mask is the name of its mask, and subject and name are its symptom.
+	mask, subject, name string
+	// pattern finds it in RESP.
+	pattern *lazyre.Regexp
+	// isOutput is set if it counts the bytes of replies, which include a build's version and its sizes of memory.
+	isOutput bool
+}
+
+func ofClient(name string) timedNumber {
+	return timedNumber{"client-" + name, "a client", name, lazyre.New(` laddr=[^\n]*? ` + name + `=(\d+)`), name == "tot-net-out"}
+}
+
+func ofCommand(mask, command, name, pattern string) timedNumber {
+	return timedNumber{mask: mask, subject: command, name: name, pattern: lazyre.New(pattern)}
+}
+
+func ofInfo(mask, name string) timedNumber {
+	return ofCommand(mask, "INFO", name, `\n`+name+`:(\d+)`)
+}
+
+var (
+	clientNumbers = []timedNumber{ofClient("age"), ofClient("idle"), ofClient("tot-net-out")}
+	// timedNumbers is by command. INFO's counters of traffic and its offsets are among its fields.
+	timedNumbers = map[string][]timedNumber{
+		"CLIENT INFO": clientNumbers,
+		"CLIENT LIST": clientNumbers,
+		"INFO": {
+			ofInfo("info-server-time-usec", "server_time_usec"),
+			ofInfo("info-uptime-in-seconds", "uptime_in_seconds"),
+			ofInfo("info-lru-clock", "lru_clock"),
+			ofInfo("info-rdb-last-save-time", "rdb_last_save_time"),
+			ofInfo("info-master-last-io-seconds-ago", "master_last_io_seconds_ago"),
+			ofCommand("info-slave-lag", "INFO", "lag", `,lag=(\d+)`),
+		},
+		"CLUSTER SHARDS": {ofCommand("shards-replication-offset", "CLUSTER SHARDS", "replication-offset", `replication-offset\r\n:(\d+)`)},
+		"ROLE":           {ofCommand("role-offset", "ROLE", "offset", `(?:master|connected)\r\n:(\d+)`)},
+		"TIME":           {ofCommand("time", "TIME", "seconds", `^\*2\r\n\$\d+\r\n(\d+)`)},
+		"LASTSAVE":       {ofCommand("lastsave", "LASTSAVE", "seconds", `^:(\d+)`)},
+		"CLUSTER INFO":   {ofCommand("cluster-stats-messages", "CLUSTER INFO", "messages", `cluster_stats_messages_(?:sent|received):(\d+)`)},
+	}
+)
+
+// in returns all values in a reply, the largest first, because the order of its lines may be masked.
+func (n timedNumber) in(a Answer) (values []int64) {
+	for _, m := range n.pattern.FindAllStringSubmatch(a.Text, -1) {
+		value, _ := strconv.ParseInt(m[1], 10, 64) // too many digits give the largest number
+		values = append(values, value)
+	}
+	slices.SortFunc(values, func(a, b int64) int { return cmp.Compare(b, a) })
+	return values
+}
+
+// compareTimed returns the first difference in each such number of a reply. It leaves a missing one to the comparison of the masked text.
+func (p Pair) compareTimed(want, got Answer) (found []Difference) {
+	if !p.Reference.Times[want.Place].Equal(p.Target.Times[got.Place]) {
+		return nil
+	}
+	for _, n := range timedNumbers[want.Command] {
+		wanted, received := n.in(want), n.in(got)
+		for i := 0; i < len(wanted) && len(wanted) == len(received); i++ {
+			w, g := wanted[i], received[i]
+			if w == g || n.isOutput && !p.outputDiffers(w, g, want.At) {
+				continue
+			}
+			found = append(found, Difference{
+				Kind: Field, Part: n.mask, Symptom: symptom(n.subject, "%s", n.name), About: want.Command + " " + n.name, Want: fmt.Sprint(w), Got: fmt.Sprint(g),
+			})
+			break
+		}
+	}
+	return found
+}
+
+// outputDiffers compares two counts of bytes as INFO's are. Their gap must also be wider than the answers up to a step explain.
+func (p Pair) outputDiffers(want, got int64, step int) bool {
+	if !counts.Differs(counts.Gap{Name: "total_net_output_bytes", Want: want, Got: got}) {
+		return false
+	}
+	longer := map[Place]int64{}
+	for sign, t := range map[int64]*Transcript{-1: p.Reference, 1: p.Target} {
+		for _, a := range t.all {
+			if a.At <= step {
+				longer[a.Place] += sign * int64(len(a.Text))
+			}
+		}
+	}
+	unexplained := max(want-got, got-want)
+	for _, n := range longer {
+		unexplained -= max(n, -n)
+	}
+	return unexplained > 0
+}

@@ -1,0 +1,58 @@
+package judge
+
+import "slices"
+
+// This file is the law of the eight seeds. It rules on an answer in which two builds differ in virtual time, where a run repeats exactly and only
+// another seed shows what is chance. docs/reference/answers.md has its table.
+
+// Seeds is the number of seeds, including the input's own, under which a difference is examined.
+const Seeds = 8
+
+// Likeness says how two runs compare in the part of an answer that is examined.
+type Likeness int
+
+// The likenesses.
+const (
+	NoSymptom    Likeness = iota // the runs agree
+	SameSymptom                  // they differ as the builds do under the input's own seed
+	OtherSymptom                 // they differ in another way
+)
+
+// Seeded is what the seeds after the input's own have shown so far.
+type Seeded struct {
+	// Reference compares the reference under each seed with its earlier runs. Builds compares the target with the reference under the same seed.
+	Reference, Builds []Likeness
+}
+
+// Rule returns the ruling on the seeds so far. Further seeds cannot overturn Noise, and cannot lead back to Confirmed. Unconfirmed and Rare leave the
+// difference to a trial, as a race that has come again or has not.
+//
+// If equal builds draw different random numbers, a value that a fair coin decides is confirmed once in 2^14 tries.
+func (s Seeded) Rule() Ruling {
+	steady := count(s.Reference, NoSymptom) == len(s.Reference)
+	switch agreements := count(s.Builds, NoSymptom); {
+	case slices.Contains(s.Reference, SameSymptom):
+		return Noise
+	case count(s.Builds, SameSymptom) == len(s.Builds):
+		return Confirmed
+	case !steady:
+		return Noise
+	case agreements == 0:
+		return Confirmed
+	case agreements < len(s.Builds):
+		return Unconfirmed
+	}
+	return Rare
+}
+
+// Hits counts the further seeds under which the builds differ.
+func (s Seeded) Hits() int { return len(s.Builds) - count(s.Builds, NoSymptom) }
+
+func count(all []Likeness, l Likeness) (n int) {
+	for _, other := range all {
+		if other == l {
+			n++
+		}
+	}
+	return n
+}
