@@ -14,6 +14,8 @@ type Pair struct {
 	Reference, Target *Transcript
 	// Added has the commands and directives that only the target has, and those of its new fields that the user allows.
 	Added addition.Names
+	// ofTwoSeeds is set if the runs have different seeds, and so never answer at the same instant.
+	ofTwoSeeds bool
 }
 
 // failAlike reports whether both runs have broken the same checks, or none.

@@ -62,7 +62,7 @@ func TestReplies(t *testing.T) {
 		reply := func(text string) *Transcript {
 			return transcript(Answer{Place: Place{Step: 1}, Command: c.command, At: 1, Text: text})
 		}
-		if got := describe(Pair{reply(c.want), reply(c.got), addition.Names{Commands: []string{"GAINED"}, Fields: []string{"allowed"}}}); got != c.result {
+		if got := describe(Pair{Reference: reply(c.want), Target: reply(c.got), Added: addition.Names{Commands: []string{"GAINED"}, Fields: []string{"allowed"}}}); got != c.result {
 			t.Errorf("%s %q: %s, want %s", c.command, c.got, got, c.result)
 		}
 	}
@@ -163,6 +163,24 @@ func TestNumbersThatOnlyRealTimeMoves(t *testing.T) {
 	} {
 		if got := describe(Pair{Reference: run(":96\r\n", client(3, 5), 3), Target: c.target}); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// Another seed always answers at another instant. That must not hide that a number varies on the reference.
+func TestTimedNumberThatVariesOnTheReference(t *testing.T) {
+	run := func(seconds, instant int64) *Transcript {
+		t := transcript(Answer{Place: Place{Step: 1}, Command: "LASTSAVE", At: 1, Text: fmt.Sprintf(":%d\r\n", seconds)})
+		t.Times = map[Place]time.Time{{Step: 1}: time.UnixMilli(instant)}
+		return t
+	}
+	first := Pair{Reference: run(47, 1), Target: run(49, 1)}
+	found, _ := first.Compare()
+	for again, want := range map[int64]judge.Likeness{47: judge.NoSymptom, 48: judge.SameSymptom} {
+		runs := RerunsOf(first)
+		runs.Add(Reference, run(again, 2))
+		if got := runs.Reference(found[0]); got != want {
+			t.Errorf("%d: got %d, want %d", again, got, want)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (r *Reruns) between(want, got *Transcript, place Place) []Difference {
 	key := comparedAt{want, got, place}
 	found, ok := r.compared[key]
 	if !ok {
-		found = Pair{want, got, r.first.Added}.At(place)
+		found = Pair{Reference: want, Target: got, Added: r.first.Added, ofTwoSeeds: got != r.target}.At(place)
 		r.compared[key] = found
 	}
 	return found

@@ -18,12 +18,17 @@ type timedNumber struct {
 	mask, subject, name string
 	// pattern finds it in RESP.
 	pattern *lazyre.Regexp
-	// isOutput is set if it counts the bytes of replies, which include a build's version and its sizes of memory.
-	isOutput bool
+	// tolerates, if not nil, reports whether two values in a reply during a step are close enough.
+	tolerates func(p Pair, want, got int64, step int) bool
 }
 
 func ofClient(name string) timedNumber {
-	return timedNumber{"client-" + name, "a client", name, lazyre.New(` laddr=[^\n]*? ` + name + `=(\d+)`), name == "tot-net-out"}
+	return ofCommand("client-"+name, "a client", name, ` laddr=[^\n]*? `+name+`=(\d+)`)
+}
+
+func (n timedNumber) within(tolerates func(p Pair, want, got int64, step int) bool) timedNumber {
+	n.tolerates = tolerates
+	return n
 }
 
 func ofCommand(mask, command, name, pattern string) timedNumber {
@@ -35,7 +40,7 @@ func ofInfo(mask, name string) timedNumber {
 }
 
 var (
-	clientNumbers = []timedNumber{ofClient("age"), ofClient("idle"), ofClient("tot-net-out")}
+	clientNumbers = []timedNumber{ofClient("age"), ofClient("idle"), ofClient("tot-net-out").within(otherReplies)}
 	// timedNumbers is by command. INFO's counters of traffic and its offsets are among its fields.
 	timedNumbers = map[string][]timedNumber{
 		"CLIENT INFO": clientNumbers,
@@ -52,7 +57,9 @@ var (
 		"ROLE":           {ofCommand("role-offset", "ROLE", "offset", `(?:master|connected)\r\n:(\d+)`)},
 		"TIME":           {ofCommand("time", "TIME", "seconds", `^\*2\r\n\$\d+\r\n(\d+)`)},
 		"LASTSAVE":       {ofCommand("lastsave", "LASTSAVE", "seconds", `^:(\d+)`)},
-		"CLUSTER INFO":   {ofCommand("cluster-stats-messages", "CLUSTER INFO", "messages", `cluster_stats_messages_(?:sent|received):(\d+)`)},
+		"CLUSTER INFO": {
+			ofCommand("cluster-stats-messages", "CLUSTER INFO", "messages", `cluster_stats_messages_(?:sent|received):(\d+)`).within(anEighth),
+		},
 	}
 )
 
@@ -68,14 +75,14 @@ func (n timedNumber) in(a Answer) (values []int64) {
 
 // compareTimed returns the first difference in each such number of a reply. It leaves a missing one to the comparison of the masked text.
 func (p Pair) compareTimed(want, got Answer) (found []Difference) {
-	if !p.Reference.Times[want.Place].Equal(p.Target.Times[got.Place]) {
+	if !p.ofTwoSeeds && !p.Reference.Times[want.Place].Equal(p.Target.Times[got.Place]) {
 		return nil
 	}
 	for _, n := range timedNumbers[want.Command] {
 		wanted, received := n.in(want), n.in(got)
 		for i := 0; i < len(wanted) && len(wanted) == len(received); i++ {
 			w, g := wanted[i], received[i]
-			if w == g || n.isOutput && !p.outputDiffers(w, g, want.At) {
+			if w == g || n.tolerates != nil && n.tolerates(p, w, g, want.At) {
 				continue
 			}
 			found = append(found, Difference{
@@ -87,10 +94,15 @@ func (p Pair) compareTimed(want, got Answer) (found []Difference) {
 	return found
 }
 
-// outputDiffers compares two counts of bytes as INFO's are. Their gap must also be wider than the answers up to a step explain.
-func (p Pair) outputDiffers(want, got int64, step int) bool {
-	if !counts.Differs(counts.Gap{Name: "total_net_output_bytes", Want: want, Got: got}) {
-		return false
+// anEighth is the tolerance for traffic, as among the fields of INFO.
+func anEighth(_ Pair, want, got int64, _ int) bool {
+	return !counts.Differs(counts.Gap{Name: "total_net_output_bytes", Want: want, Got: got})
+}
+
+// otherReplies also tolerates the bytes by which the answers so far differ in length, such as those of a version or a size of memory.
+func otherReplies(p Pair, want, got int64, step int) bool {
+	if anEighth(p, want, got, step) {
+		return true
 	}
 	longer := map[Place]int64{}
 	for sign, t := range map[int64]*Transcript{-1: p.Reference, 1: p.Target} {
@@ -104,5 +116,5 @@ func (p Pair) outputDiffers(want, got int64, step int) bool {
 	for _, n := range longer {
 		unexplained -= max(n, -n)
 	}
-	return unexplained > 0
+	return unexplained <= 0
 }
