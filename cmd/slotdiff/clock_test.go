@@ -56,6 +56,18 @@ func TestCrashInTheProbeOfTheClockDoesNotPass(t *testing.T) {
 	run(swarm+"--oracle none", 1, "1 crash or hang of the target")
 }
 
+// The fault has the file and the text of the assertion that Redis fails on the first trace.
+func TestAssertionWithAnotherStackIsANewBug(t *testing.T) {
+	t.Parallel()
+	dir, run := withRedis(t)
+	writeFaulty(t, dir, "FAULT=assert TRIGGER=LOLWUT")
+	setuptest.Write(t, filepath.Join(dir, "old.trace"), string(setuptest.Read(t, "../../fixtures/traces/client-kill-in-a-transaction.trace")))
+	setuptest.Write(t, filepath.Join(dir, "new.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do LOLWUT\n")
+	const night = "fuzz swarm --oracle none --target cmd:./faulty --clock virtual --execs 1 --bugs bugs --replay "
+	run(night+"old.trace", 1, "1 new, 0 fixed, 0 open")
+	run(night+"new.trace", 1, "1 new, 0 fixed, 1 open")
+}
+
 // The field's timer runs out during forty waits that have nothing to do with it.
 func TestReductionKeepsTheTimeThatATimerNeeds(t *testing.T) {
 	t.Parallel()

@@ -50,7 +50,7 @@ func (ln *lane) corruption(op int) *failure {
 	for i, kind := range []triage.Kind{triage.OracleCorrupt, triage.Invariant} {
 		s := ln.sides[i]
 		if report := crash.Survived(s.node); report != nil {
-			d := difference{text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log(), failed: failures.Logged(report.Key())}
+			d := difference{text: s.name + ": logged " + report.Key(), report: report.Key(), log: s.node.Log(), failed: failures.Logged(report.Identity())}
 			s.stop() // a process reports each place once
 			failed[i] = &failure{kind, d, op}
 		} else if s.broken != nil {

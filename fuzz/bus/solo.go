@@ -419,7 +419,7 @@ func (ln *solo) finish(ctx context.Context, out *outcome, end bool) {
 // logged records a report from a server that has not crashed.
 func (out *outcome) logged(r *crash.Report) {
 	out.report = r.Key()
-	out.kind, out.signature, out.name = triage.Invariant, failures.Logged(out.report), "logged "+out.report
+	out.kind, out.signature, out.name = triage.Invariant, failures.Logged(r.Identity()), "logged "+out.report
 }
 
 // broke notes a broken invariant.

@@ -243,7 +243,7 @@ func (bed *testbed) loggedReports() (found []*difference) {
 		for r := crash.Survived(s.node); r != nil; r = crash.Survived(s.node) {
 			d := &difference{
 				window: -1, fault: faultReport, side: s.index, what: s.name + ": logged " + r.Key(), harmless: true, report: r.Key(), log: s.node.Log(),
-				signature: failure.Logged(r.Key()),
+				signature: failure.Logged(r.Identity()),
 			}
 			if at := slices.IndexFunc(found, func(o *difference) bool { return o.signature == d.signature && o.side != d.side }); at >= 0 {
 				found[at] = d.with(found[at])

@@ -59,6 +59,8 @@ type Bug struct {
 	// Cause is the key of its finding. Signature identifies a crash, a hang or a broken check. [Bug.IsShownBy] compares them.
 	Cause     string
 	Signature failure.Signature
+	// onPage is the signature with the frames on the bug's page, if the record has an assertion without them. A replay then completes the record.
+	onPage failure.Signature
 	// Inherited says whether the reference had it too.
 	Inherited Answer
 	// These are builds, each with its date. First and Last had the bug, but Last is updated only when the record changes anyway. FixedIn is the build

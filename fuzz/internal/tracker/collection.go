@@ -164,7 +164,7 @@ func (c *Collection) Unfixed(kind Kind) []*Bug {
 
 // HasShipped reports whether a collection has seen a reference fail with the stack of a signature, in any campaign.
 func HasShipped(c *Collection, s failure.Signature) bool {
-	return s.HasStack() && c.snapshot(func(e *entry) bool { return e.Inherited == Yes && e.Signature.SamePlace(s) }) != nil
+	return s.HasStack() && c.snapshot(func(e *entry) bool { return e.Inherited == Yes && e.Signature.Matches(s) }) != nil
 }
 
 func (c *Collection) snapshot(chosen func(*entry) bool) (list []*Bug) {

@@ -150,7 +150,7 @@ func (b *Bug) adoptReduced(small *Bug) {
 		title = small.Title
 	}
 	b.Reproducer, b.Cause, b.Row = small.Reproducer, small.Cause, cmp.Or(b.Row, small.Row)
-	b.Title, b.Signature = title, small.Signature
+	b.Title, b.Signature, b.onPage = title, small.Signature, ""
 }
 
 // Resume adds a bug that the campaign had found before it was resumed. If it failed the campaign then, it still does.

@@ -101,7 +101,14 @@ func (b *Bug) readRecord(dir string) error {
 	if err != nil {
 		return err
 	}
-	return b.parseRecord(file, text)
+	err = b.parseRecord(file, text)
+	if s := b.Signature; s.HasStack() && s.Key() == s.Place() {
+		page, _ := readText(filepath.Join(dir, PageFile)) // the user may delete it
+		if framed := s.WithFramesIn(string(page)); framed != s {
+			b.onPage = framed
+		}
+	}
+	return err
 }
 
 // Files returns the page and the script of a bug that has been run.

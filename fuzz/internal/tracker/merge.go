@@ -78,6 +78,9 @@ func (b *Bug) mergeRecord(other *Bug) {
 	case other.Last > b.Last:
 		b.Passes = other.Passes
 	}
+	if bytes.Equal(b.Text, other.Text) {
+		b.identifyBy(other.Signature)
+	}
 	if bytes.Equal(b.Text, other.Text) && other.Runs > b.Runs {
 		b.Hits, b.Runs = other.Hits, other.Runs
 	}
@@ -126,9 +129,13 @@ func joinNotes(a, b string) string {
 func mergeComments(to, from string) error {
 	own, err := readText(filepath.Join(to, RecordFile))
 	other, otherErr := readText(filepath.Join(from, RecordFile))
+	has := map[string]bool{}
+	for line := range bytes.Lines(own) {
+		has[string(bytes.TrimSpace(line))] = true
+	}
 	var missing []byte
 	for line := range bytes.Lines(other) {
-		if line = bytes.TrimSpace(line); bytes.HasPrefix(line, []byte("#")) && !bytes.Contains(own, line) {
+		if line = bytes.TrimSpace(line); bytes.HasPrefix(line, []byte("#")) && !has[string(line)] {
 			missing = fmt.Appendf(missing, "%s\n", line)
 		}
 	}

@@ -75,7 +75,8 @@ func (c *Collection) note(e *entry, r Result) {
 	case r.Shows():
 		c.update(e, func(b *Bug) {
 			b.Page, b.Script = r.Shown.Page, r.Shown.Script
-			b.Cause, b.Signature = cmp.Or(b.Cause, r.Shown.Cause), cmp.Or(b.Signature, r.Shown.Signature)
+			b.Cause = cmp.Or(b.Cause, r.Shown.Cause)
+			b.identifyBy(r.Shown.Signature)
 			b.lowerRate(r)
 			if r.Shown.Inherited == Yes && !b.isRace() { // it has shipped since, or was found without a reference
 				b.Inherited = Yes
@@ -119,7 +120,7 @@ func (c *Collection) closeIfFixed(main *entry) {
 
 // isRaceWithLiveStack reports whether another bug still shows the stack of a race. The race's own passes may then only mean that it has become rarer.
 func (c *Collection) isRaceWithLiveStack(e *entry) bool {
-	showsIt := func(other *entry) bool { return other.present == Yes && other.Signature.SamePlace(e.Signature) }
+	showsIt := func(other *entry) bool { return other.present == Yes && e.HasStackOf(other.Signature) }
 	return e.isRace() && e.Signature.HasStack() && c.first(showsIt) != nil
 }
 

@@ -2,6 +2,7 @@ package tracker
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -18,9 +19,19 @@ func Same(known, found *Bug) bool {
 	case known.Inherited != found.Inherited && known.Inherited != Unknown && found.Inherited != Unknown:
 		return false
 	case known.Signature.HasStack() || found.Signature.HasStack():
-		return known.Signature.SamePlace(found.Signature)
+		return known.HasStackOf(found.Signature)
 	}
 	return known.Kind == found.Kind && known.check() == found.check() && sameInput(known, found)
+}
+
+// HasStackOf reports whether a failure has the stack of a known bug.
+func (b *Bug) HasStackOf(s failure.Signature) bool { return cmp.Or(b.onPage, b.Signature).Matches(s) }
+
+// identifyBy takes the signature of a run of the bug's own reproducer, if its record has none or one without frames.
+func (b *Bug) identifyBy(s failure.Signature) {
+	if b.Signature == "" || s.Refines(b.Signature) {
+		b.Signature, b.onPage = s, ""
+	}
 }
 
 // sameInput compares two reproducers by their triggers. While neither is reduced, only their symptoms can tell them apart.
@@ -73,8 +84,8 @@ func (b *Bug) IsShownBy(got *Bug) bool {
 	switch {
 	case b.Signature == "" && b.Cause != "" && b.Kind != Trace:
 		return b.symptom() == (&Bug{Cause: got.Cause}).symptom()
-	case b.Cause == "" && b.Signature != "":
-		return b.Signature.SamePlace(got.Signature)
+	case b.Cause == "" && b.Signature != "", b.Signature.HasStack():
+		return b.Signature.Matches(got.Signature)
 	case b.symptom() != "":
 		return b.symptom() == got.symptom()
 	}

@@ -54,7 +54,7 @@ func (f *finding) runOptions(end bool) runOptions {
 
 // shownBy returns the index of the finding's cause among causes, or -1.
 func (f *finding) shownBy(causes []named) int {
-	return slices.IndexFunc(causes, func(n named) bool { return n.Same(f.cause.Cause) })
+	return slices.IndexFunc(causes, func(n named) bool { return n.Same(f.cause.Cause) && !n.signature.HasOtherFrames(f.cause.signature) })
 }
 
 // reduce confirms a finding, reduces its case and confirms the result. If the reduced case is not confirmed, the reduction is repeated with

@@ -58,18 +58,18 @@ func (t *Triage) needsTrial(row register.Row) bool {
 	}
 	ca := causeOf(row)
 	return !slices.ContainsFunc(t.Groups(), func(g *Group) bool {
-		indistinguishable := row.Signature.Vague() || strings.Contains(g.Cause, ca.Core)
+		indistinguishable := row.Signature.Vague() || strings.Contains(g.Cause, ca.Core) && !g.Signature.HasOtherFrames(row.Signature)
 		return g.Kind == ca.Kind && g.Outcome() == outcome.Different && indistinguishable
 	})
 }
 
 func causeOf(row register.Row) cause.Cause {
-	c := cause.Cause{Kind: Invariant, Core: row.Signature.Place()}
+	c := cause.Cause{Kind: Invariant, Core: row.Signature.Key()}
 	switch s := row.Signature; {
 	case s == failure.Hang:
 		c.Kind, c.Title = TargetHang, "target: it does not answer"
 	case s.Ended():
-		c.Kind, c.Title = TargetCrash, "target: crash: "+c.Core
+		c.Kind, c.Title = TargetCrash, "target: crash: "+s.Place()
 	case s.Refuses():
 		c.Title = "target: " + c.Core
 		return c

@@ -49,7 +49,7 @@ const (
 	excerptLines  = 30
 )
 
-// Key is the same for all reports of one bug: "heap-use-after-free in freeClusterLink < clusterReadHandler". It is empty if Kind is.
+// Key names a report, and is the same for all reports of one bug: "heap-use-after-free in freeClusterLink < clusterReadHandler". It is empty if Kind is.
 func (r *Report) Key() string {
 	switch {
 	case r.Kind == "":
@@ -62,10 +62,30 @@ func (r *Report) Key() string {
 	return r.Kind
 }
 
+// Identity tells apart the reports of one key. The key of an assertion or of Redis's panic is only its file and its text, which many places in the
+// code share, so two frames follow: "assertion pubsub.c de != NULL (in pubsubUnsubscribeChannel < freeClient)". Any other key has its frames.
+func (r *Report) Identity() string {
+	frames := slices.Compact(slices.DeleteFunc(slices.Clone(r.Frames), redisAsserter.MatchString))
+	if r.Kind == "" || r.depth > 0 || len(frames) == 0 {
+		return r.Key()
+	}
+	return r.Key() + " (in " + strings.Join(frames[:min(keyFrames, len(frames))], " < ") + ")"
+}
+
+var identityFrames = lazyre.New(` \(in \S+( < \S+)?\)$`)
+
+// KeyOf returns the [Report.Key] in a [Report.Identity].
+func KeyOf(identity string) string {
+	if !strings.HasSuffix(identity, ")") {
+		return identity
+	}
+	return identityFrames.ReplaceAllString(identity, "")
+}
+
 // Located reports whether the key says where the bug is. If it does not, different bugs may share it.
 func (r *Report) Located() bool { return r.depth == 0 || len(r.Frames) > 0 || r.Place != "" }
 
-// Excerpt is the report's message and the top of its stacks. Reading it gives the same key.
+// Excerpt is the report's message and the top of its stacks. Reading it gives the same identity.
 func (r *Report) Excerpt() string {
 	return strings.Join(r.excerpt[:min(excerptLines, len(r.excerpt))], "\n")
 }

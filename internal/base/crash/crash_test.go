@@ -73,6 +73,8 @@ var firstKeys = map[string]string{
 	"dotnet-logged":       "",
 	"kvrocks":             "signal 11 in bus::Parser::Entry < bus::Process",
 	"kvrocks-terminate":   "uncaught std::out_of_range in bus::Parser::Entry < bus::Process",
+	"redis-assertion":     "assertion pubsub.c de != NULL",
+	"redis-panic":         "panic debug.c DEBUG PANIC called at Unix time N",
 	"redis-renamed":       "signal 11 in debugCommand < call",
 }
 
@@ -81,6 +83,24 @@ func firstKey(log string) string {
 		return reports[0].Key()
 	}
 	return ""
+}
+
+func TestIdentityHasFrames(t *testing.T) {
+	const unsubscribe = " (in pubsubUnsubscribeChannel < pubsubUnsubscribeAllChannelsInternal)"
+	assertion, innermost := fixture(t, "redis-assertion"), "redis-server(pubsubUnsubscribeChannel+"
+	withoutStack, _, _ := strings.Cut(assertion, "------ STACK TRACE")
+	for name, row := range map[string]struct{ log, frames string }{
+		"an assertion":               {assertion, unsubscribe},
+		"a build without tail calls": {strings.Replace(assertion, innermost, "redis-server(_serverAssertWithInfo+0x1) [0x1]\n"+innermost, 1), unsubscribe},
+		"a report without a stack":   {withoutStack, ""},
+		"a panic":                    {fixture(t, "redis-panic"), " (in debugCommand < call)"},
+		"a key that has its frames":  {fixture(t, "redis-renamed"), ""},
+	} {
+		r := Final(row.log)
+		if got := r.Identity(); got != r.Key()+row.frames || KeyOf(got) != r.Key() || Final(r.Excerpt()).Identity() != got {
+			t.Errorf("%s: the identity is %q, and that of the excerpt %q", name, got, Final(r.Excerpt()).Identity())
+		}
+	}
 }
 
 func TestFixtures(t *testing.T) {

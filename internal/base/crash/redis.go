@@ -25,6 +25,8 @@ var (
 
 	// redisHandlers write the report, so they are on top of the stack.
 	redisHandlers = []string{"sigsegvHandler", "logStackTrace", "_serverAssert", "_serverPanic"}
+	// redisAsserter matches the functions behind the other forms of an assertion, such as _serverAssertWithInfo. Only some builds show them.
+	redisAsserter = lazyre.New(`^_serverAssert`)
 )
 
 // redisMessageLines is how much is shown of the lines before the stack.

@@ -14,7 +14,7 @@ type Watched interface {
 }
 
 // Survived returns a report that a node's server has logged without ending, such as UBSan's or that of a panicked Rust thread.
-// Each process returns each key once. It is nil if there is none, if the server has ended, or if its output cannot be read.
+// Each process returns each identity once. It is nil if there is none, if the server has ended, or if its output cannot be read.
 func Survived(node any) *Report {
 	if w, ok := node.(Watched); ok {
 		return w.NextReport()
@@ -60,7 +60,7 @@ func (w *Watcher) Next() *Report {
 		if complete == 0 {
 			break
 		}
-		reports = slices.DeleteFunc(All(text[:complete]), func(r *Report) bool { return w.seen[r.Key()] })
+		reports = slices.DeleteFunc(All(text[:complete]), func(r *Report) bool { return w.seen[r.Identity()] })
 		now, pending := "", false
 		for _, r := range reports {
 			now += r.Excerpt()
@@ -77,8 +77,8 @@ func (w *Watcher) Next() *Report {
 		}
 	}
 	for _, r := range reports {
-		if key := r.Key(); key != "" && !w.seen[key] && !r.doubtful {
-			w.seen[key] = true
+		if id := r.Identity(); id != "" && !w.seen[id] && !r.doubtful {
+			w.seen[id] = true
 			w.queue = append(w.queue, r)
 		}
 	}

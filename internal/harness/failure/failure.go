@@ -41,7 +41,7 @@ func Of(f *verdict.Fault, log string) Signature {
 	case f.Kind == verdict.FaultCrash:
 		return ended(f.Detail, log)
 	case f.Report != "":
-		return Logged(f.Report)
+		return Logged(identify(f.Report, f.Detail, log))
 	}
 	return Invariant(f.Detail)
 }
@@ -53,7 +53,7 @@ func Exit(err error) Signature {
 	case !ok:
 		return crashed + "the server ended"
 	case exit.Cause != "":
-		return crashed + Signature(exit.Cause)
+		return crashed + Signature(identify(exit.Cause, exit.Log))
 	}
 	return ended(exit.Status, exit.Log)
 }
@@ -61,14 +61,14 @@ func Exit(err error) Signature {
 // Crash returns the signature of a crash, given its [Signature.Place].
 func Crash(place string) Signature { return crashed + Signature(place) }
 
-// Logged returns the signature of a crash report that a server has survived, given the report's key.
-func Logged(key string) Signature { return broken + "logged " + Signature(key) }
+// Logged returns the signature of a crash report that a server has survived, given the report's identity.
+func Logged(identity string) Signature { return broken + "logged " + Signature(identity) }
 
 // Invariant returns the signature of a broken invariant: the first line of its message, without values. If the server did not start
 // again, the reason that it gave counts too.
 func Invariant(message string) Signature {
-	if key := reportKey(message); key != "" {
-		return broken + "it crashes: " + Signature(key)
+	if id := finalIdentity(message); id != "" {
+		return broken + "it crashes: " + Signature(id)
 	}
 	first, rest, _ := strings.Cut(message, "\n")
 	if _, reason, ok := strings.Cut(rest, "Unrecoverable error:"); ok {
@@ -90,8 +90,8 @@ var (
 // ended names a crash by its report, or else by its exit status or signal. Numbers in either are kept: they tell crashes apart.
 // detail is the first line of an exit error and, for a server that crashed as it started, the only log.
 func ended(detail, log string) Signature {
-	if key := cmp.Or(reportKey(log), reportKey(detail)); key != "" {
-		return crashed + Signature(key)
+	if id := cmp.Or(finalIdentity(log), finalIdentity(detail)); id != "" {
+		return crashed + Signature(id)
 	}
 	first, rest, _ := strings.Cut(detail, "\n")
 	how := status.FindStringSubmatch(first)
@@ -105,11 +105,23 @@ func ended(detail, log string) Signature {
 	return crashed + Signature(how[1])
 }
 
-func reportKey(log string) string {
+func finalIdentity(log string) string {
 	if r := crash.Final(log); r != nil {
-		return r.Key()
+		return r.Identity()
 	}
 	return ""
+}
+
+// identify returns the identity of the first report with a key in some logs. It is the key itself if they have no such report.
+func identify(key string, logs ...string) string {
+	for _, log := range logs {
+		for _, r := range crash.All(log) {
+			if r.Key() == key {
+				return r.Identity()
+			}
+		}
+	}
+	return key
 }
 
 // fold hides the values in a line. A quotation is one, because a server complains of whichever broken line comes first.
@@ -135,6 +147,29 @@ func (s Signature) Place() string {
 
 // SamePlace reports whether two failures have the same [Signature.Place].
 func (s Signature) SamePlace(other Signature) bool { return s.Place() == other.Place() }
+
+// Key is the [Signature.Place] as causes and baselines name it, that is, without the frames of an assertion.
+func (s Signature) Key() string { return crash.KeyOf(s.Place()) }
+
+// Matches is [Signature.SamePlace] for a signature from a file. An assertion that was saved or reported without frames matches any stack.
+func (s Signature) Matches(other Signature) bool {
+	return s.SamePlace(other) || s.Refines(other) || other.Refines(s)
+}
+
+// Refines reports whether s is other with the frames that it lacks.
+func (s Signature) Refines(other Signature) bool {
+	return s.Key() == other.Place() && !s.SamePlace(other)
+}
+
+// HasOtherFrames reports whether two assertions have the same text, and so the same cause, but different stacks.
+func (s Signature) HasOtherFrames(other Signature) bool {
+	return s.Key() == other.Key() && !s.Matches(other)
+}
+
+// WithFramesIn returns the signature with the frames that its report has in a text, if it lacks them.
+func (s Signature) WithFramesIn(text string) Signature {
+	return s + Signature(strings.TrimPrefix(identify(s.Place(), text), s.Place()))
+}
 
 // Ended reports whether the server has died of a failure.
 func (s Signature) Ended() bool { return s.is(crashed) }

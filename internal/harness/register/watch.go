@@ -113,7 +113,7 @@ func (n *node) noteExit(err error) {
 func (n *node) noteReports(reports ...*crash.Report) {
 	for _, r := range reports {
 		if r != nil && r.Key() != "" {
-			n.record(failure.Logged(r.Key()), n.Log)
+			n.record(failure.Logged(r.Identity()), n.Log)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func crashed(exit *oracle.ExitError) *record.Violation {
 func (o *operator) checkLog(m *member, n oracle.Node) {
 	if r := crash.Survived(n); r != nil {
 		v := record.Violated(record.Logged, r.Key(), "%s: %s", m.name, r.Excerpt())
-		v.Crash = failure.Logged(r.Key())
+		v.Crash = failure.Logged(r.Identity())
 		o.locked(func() { o.violate(v) })
 	}
 }

@@ -167,7 +167,7 @@ func (c *cluster) crashed() (v *Violation) {
 func (c *cluster) logged() (all []*Violation) {
 	for _, n := range c.nodes {
 		for r := crash.Survived(n.Node); r != nil; r = crash.Survived(n.Node) {
-			v := n.violated(Logged, r.Key(), "%s\n%s", n.role, r.Excerpt())
+			v := n.violated(Logged, r.Identity(), "%s\n%s", n.role, r.Excerpt())
 			v.Located, c.spent = r.Located(), true // a process reports each place once
 			all = append(all, v)
 		}

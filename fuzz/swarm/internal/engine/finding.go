@@ -57,11 +57,11 @@ func causeOf(v *drive.Violation) cause.Cause {
 	c := cause.Cause{Kind: cause.Invariant, Core: "swarm " + string(v.Check) + ": " + v.Cause, Title: v.Cause + ": " + detail}
 	switch v.Check {
 	case drive.Crash:
-		c.Kind, c.Core = cause.TargetCrash, v.Cause
+		c.Kind, c.Core = cause.TargetCrash, v.Signature().Key()
 	case drive.Hang:
 		c.Kind, c.Core = cause.TargetHang, v.Cause
 	case drive.Logged:
-		c.Core = "logged " + v.Cause
+		c.Core = "logged " + v.Signature().Key()
 	}
 	if v.OfReference { // the target's part is only what it has sent to that node
 		const inMixed = "a node of the reference fails in a cluster with the target: "

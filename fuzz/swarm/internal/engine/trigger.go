@@ -107,7 +107,7 @@ func (tr *trigger) own() []string {
 // needs returns the features that a found failure must depend on to be the known bug with this trigger. alike is false for unrelated symptoms.
 func (tr *trigger) needs(known, found failure.Signature) (features []string, alike bool) {
 	switch {
-	case known == found && known.HasStack() && tr.general != nil:
+	case known.Matches(found) && known.HasStack() && tr.general != nil:
 		return tr.general, true
 	case tr.corruptsData(known) && isWrongData(found):
 		return tr.besidesStorage(), true
