@@ -68,6 +68,29 @@ func TestAssertionWithAnotherStackIsANewBug(t *testing.T) {
 	run(night+"new.trace", 1, "1 new, 0 fixed, 1 open")
 }
 
+func TestBisectTakesWhatOnlyTwoBuildsShow(t *testing.T) {
+	t.Parallel()
+	dir, run := withRedis(t)
+	setuptest.WriteProgram(t, filepath.Join(dir, "changed"), "#!/bin/sh\nexec "+filepath.Join(dir, "redis")+` "$@" --hash-max-listpack-entries 0`)
+	setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do HSET h f v\nmaster/c do OBJECT ENCODING h\n")
+	// bisect returns the start of a command that bisects the finding of a target.
+	bisect := func(target string, code int) string {
+		run("fuzz swarm --replay a.trace --execs 1 --new --oracle cmd:./redis --out "+target+".out --target cmd:./"+target, code, "")
+		files, _ := filepath.Glob(filepath.Join(dir, target+".out/latest/findings/*/repro.trace"))
+		if len(files) != 1 {
+			t.Fatalf("want one finding, got %q", files)
+		}
+		setuptest.Write(t, filepath.Join(dir, target+".trace"), string(setuptest.Read(t, files[0])))
+		return "replay --bisect " + target + ".trace "
+	}
+	changed := bisect("changed", 1)
+	run(changed+"--oracle cmd:./redis --target cmd:./changed", 1, "the finding reproduces")
+	run(changed+"--oracle cmd:./redis --target cmd:./redis", 0, "the finding does not reproduce")
+	run(changed+"--oracle cmd:./redis --target cmd:./unloaded", 125, "only the reference can run in virtual time")
+	run(changed+"--target cmd:./changed", 255, "name the good one with --oracle")
+	run(bisect("unloaded", 2)+"--oracle cmd:./redis --target cmd:./unloaded", 1, "the finding reproduces: the target cannot take turns")
+}
+
 // The field's timer runs out during forty waits that have nothing to do with it.
 func TestReductionKeepsTheTimeThatATimerNeeds(t *testing.T) {
 	t.Parallel()

@@ -105,6 +105,8 @@ type replayer struct {
 	results      []*verdict.Result
 	// replayed is the same as confirmation for a trace, a schedule, or the case of a bug.
 	replayed *bugs.Result
+	// bisected is the exit code for a finding that takes two builds, or nil.
+	bisected *int
 }
 
 func (r *replayer) replay(args []string, bisect bool) (err error) {

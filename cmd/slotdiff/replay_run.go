@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -85,6 +86,8 @@ func (r *replayer) forBisect(ctx context.Context, err error) error {
 	switch {
 	case ctx.Err() != nil:
 		code = replay.BisectAbort
+	case r.bisected != nil:
+		code = *r.bisected
 	case r.replayed != nil:
 		code = replay.BisectCode(r.replayed)
 	case r.results == nil && !r.targetUnusable(err): // it would be the same for every commit
@@ -102,14 +105,14 @@ func (r *replayer) forBisect(ctx context.Context, err error) error {
 	return &exitError{code, err}
 }
 
-// targetUnusable reports whether an error says that a target, which was named correctly, does not start or fails the probe.
+// targetUnusable reports whether an error says that a target, which was named correctly, does not start or fails a probe.
 func (r *replayer) targetUnusable(err error) bool {
 	if e, ok := errors.AsType[*sides.FlagError](err); ok {
 		spec, err := oracle.ParseSpec(r.opt.target)
 		return e.Flag == "--target" && err == nil && spec.Kind != oracle.SpecRecorded
 	}
 	_, failsProbe := errors.AsType[gate.ProbeError](err)
-	return failsProbe
+	return failsProbe || errors.Is(err, clock.ErrOnlyTargetIsReal)
 }
 
 // abortBisect makes git bisect stop at an error that came before a replay with --bisect could start, such as a wrong argument.

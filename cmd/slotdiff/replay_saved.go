@@ -5,20 +5,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 )
 
 // replaySaved replays a trace or a schedule. If it was saved for a bug, it first says whether that very bug is still there.
 func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
+	if bisect && s.IsOfPair() {
+		return r.bisectPair(s)
+	}
 	flags := r.cmd.Flags()
 	if s.Bug.Title != "" || bisect || r.opt.times > 1 {
 		s.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
@@ -52,6 +58,21 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 		return exitWith(verdict.ExitDivergence, nil)
 	}
 	return r.despitePass(s.File)
+}
+
+// bisectPair runs a finding once on two builds. It leaves the baseline out, which could accept the finding.
+func (r *replayer) bisectPair(s *replay.Saved) error {
+	isReference := func(f replay.Flag) bool { return f.Name == "oracle" }
+	if !r.cmd.Flags().Changed("oracle") && !slices.ContainsFunc(s.Recorded, isReference) {
+		return fmt.Errorf("replay: %s shows a difference between two builds; name the good one with --oracle", s.File)
+	}
+	s.WithoutBaseline = true
+	return runSavedQuietly(r.cmd, s, false, func(sum *campaign.Summary) error {
+		code, line := s.BisectPair(sum)
+		fmt.Fprintln(r.cmd.OutOrStdout(), safetext.Line(line))
+		r.bisected = &code
+		return nil
+	}, "--new", "--execs=1")
 }
 
 // despitePass returns the error for a replay whose report has passed, although the bug is not known to be gone.

@@ -94,7 +94,7 @@ func Open(ctx context.Context, env campaign.Env, o Options) (_ Engine, err error
 		return nil, err
 	}
 	if why := e.WhyNotCompared(); why != "" && o.File != "" && trace.IsOfChange(o.File) {
-		return nil, errors.Join(fmt.Errorf("%s shows an answer in which two builds differ, but %s", o.File, why), e.Close())
+		return nil, errors.Join(fmt.Errorf("%s shows an answer in which two builds differ, but %s", o.File, why), e.WhyReal, e.Close())
 	}
 	return e, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -40,10 +41,16 @@ func FindingOf(file string) *Finding {
 	return &f
 }
 
+// copyDiffers matches the cause of wrong data in the swarm, and has the aspect that differs. Its case shows that in a step "dataset same".
+var copyDiffers = lazyre.New(`^invariant swarm (?:replicas: .*? master in|restarts: .*? changes) (.*?)(?: after .*)?$`)
+
 // is reports whether a cause is the finding's. A crash must have its stack. Without one, the kind of failure decides.
 func (f *Finding) is(c verdict.Cause) bool {
 	if c.Key == cause.Stable(f.Cause) || c.General == f.Cause {
 		return true
+	}
+	if m := copyDiffers.FindStringSubmatch(f.Cause); m != nil {
+		return c.Kind == string(cause.Invariant) && strings.Contains(c.Title, " differs in "+m[1])
 	}
 	own, got := causekey.Parse(cause.Stable(f.Cause)), causekey.Parse(c.Key)
 	own.After, got.After = "", ""

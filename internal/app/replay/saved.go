@@ -26,6 +26,8 @@ type Saved struct {
 	Fuzzer string
 	// Recorded are the flags that come with the file. The user's override them.
 	Recorded []Flag
+	// WithoutBaseline leaves the user's baselines out.
+	WithoutBaseline bool
 	// First, if not nil, is called once the fuzzer's servers are open. If it returns done, no campaign runs.
 	First func(context.Context, *bugs.Target) (done bool, err error)
 	// Replayed is the result of a replay by First, or nil.

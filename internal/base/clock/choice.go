@@ -45,4 +45,9 @@ const (
 	LeftOut = "virtual time, because "
 	// OnlyTargetIsReal is in that line if the reference could have left it. A report repeats it in its headline.
 	OnlyTargetIsReal = "only the reference can run in virtual time"
+	// CannotTakeTurns precedes the reason in the title of a finding, and in the first line of its trace.
+	CannotTakeTurns = "the target cannot take turns: "
 )
+
+// ErrOnlyTargetIsReal is in the error of a command that needs virtual time, if the target is why there is none.
+var ErrOnlyTargetIsReal = errors.New(OnlyTargetIsReal)

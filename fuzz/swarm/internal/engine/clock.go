@@ -34,19 +34,19 @@ func (e *Engine) chooseClocks(ctx context.Context) (draw.Clocks, error) {
 	target, reference := e.probeClocks(ctx)
 	why := e.whyReal(target, reference)
 	switch {
-	case why == "" && choice == clock.Virtual:
+	case why == nil && choice == clock.Virtual:
 		return draw.OnlyVirtual, nil
-	case why == "":
+	case why == nil:
 		return draw.MostlyVirtual, nil
 	case choice == clock.Virtual:
-		return draw.OnlyReal, cmp.Or(ctx.Err(), errors.New("--clock virtual: "+why))
+		return draw.OnlyReal, cmp.Or(ctx.Err(), fmt.Errorf("--clock virtual: %w", why))
 	}
 	if e.isTargetsFault(ctx, target, reference) {
 		e.noteProbed(triage.Candidate{Subject: &turnless{e, target, time.Now()}})
 	}
 	e.opts.Target.DisableTurns()
 	cmp.Or(e.opts.Reference, e.opts.Target).DisableTurns()
-	e.LeftOut = append(e.LeftOut, clock.LeftOut+why)
+	e.LeftOut, e.WhyReal = append(e.LeftOut, clock.LeftOut+why.Error()), why
 	return draw.OnlyReal, nil
 }
 
@@ -120,17 +120,17 @@ func crashesInProbe(err error) bool {
 	return ok && failed.Breaks(drive.Crash)
 }
 
-// whyReal puts the results of both probes into words. It is empty if they have passed.
-func (e *Engine) whyReal(target, reference error) string {
+// whyReal puts the results of both probes into one error. It is nil if they have passed.
+func (e *Engine) whyReal(target, reference error) error {
 	switch {
 	case target != nil && reference == nil && e.env.OnlyNew:
-		return fmt.Sprintf("%s; the target cannot: %v", clock.OnlyTargetIsReal, target)
+		return fmt.Errorf("%w; the target cannot: %w", clock.ErrOnlyTargetIsReal, target)
 	case target != nil:
-		return fmt.Sprint("the target cannot take turns: ", target)
+		return fmt.Errorf("%s%w", clock.CannotTakeTurns, target)
 	case reference != nil:
-		return fmt.Sprint("the reference cannot take turns: ", reference)
+		return fmt.Errorf("the reference cannot take turns: %w", reference)
 	}
-	return ""
+	return nil
 }
 
 // chooseClockOfSaved is for a saved trace, which keeps its own clock unless the user names another.

@@ -48,6 +48,8 @@ type Engine struct {
 	Replay func(path string) string
 	// LeftOut has a line for each kind of input that the servers do not allow.
 	LeftOut []string
+	// WhyReal is nil unless a probe has ruled virtual time out.
+	WhyReal error
 	// Favored has the commands and directives that the change under test names.
 	Favored []string
 	// Parallel is how many traces of episodes run at once. More episodes wait for their clusters.

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
@@ -41,7 +42,7 @@ type turnless struct {
 
 // Cause has the reason, so that a baseline which accepts one does not accept a crash.
 func (t *turnless) Cause() cause.Cause {
-	const cannot = "the target cannot take turns: "
+	const cannot = clock.CannotTakeTurns
 	why := safetext.Line(t.why.Error())
 	return cause.Cause{Kind: cause.Invariant, Core: "swarm " + string(drive.Turns) + ": " + cannot + safetext.Fold(why), Title: cannot + why}
 }
