@@ -4,7 +4,7 @@ stages: [test, report]
 
 variables:
   TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
-  ORACLE: auto # Redis; a fork names its last release, such as "cmd:./last-release"
+  ORACLE: process # Redis, outside a container for virtual time; a fork names its last release, such as "cmd:./last-release"
   SLOTDIFF_SHIPPED_CRASHES: omit # crashes that ORACLE has too stay out of the uploads; or show
 
 cases:

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
@@ -22,7 +24,7 @@ import (
 var sources embed.FS
 
 // Library returns the path of the library that servers preload. It is compiled at the first use, and kept in the user's cache under the
-// hash of its source.
+// hash of its source and of the machine's C library.
 func Library(ctx context.Context) (string, error) {
 	if runtime.GOOS != "linux" {
 		return "", errNotLinux
@@ -31,11 +33,27 @@ func Library(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	path := filepath.Join(dir, sourceHash()+".so")
-	if _, err := os.Stat(path); err == nil {
-		return path, nil
+	path := filepath.Join(dir, cacheKey(os.DirFS("/"))+".so")
+	if _, err := os.Stat(path); err != nil {
+		if err := compile(ctx, path); err != nil {
+			return "", err
+		}
 	}
-	return path, compile(ctx, path)
+	return path, checkLoadable(path)
+}
+
+// checkLoadable maps the library as the loader does. The loader itself only warns, and runs the server without it.
+func checkLoadable(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	code, err := unix.Mmap(int(f.Fd()), 0, 1, unix.PROT_READ|unix.PROT_EXEC, unix.MAP_PRIVATE)
+	if err != nil {
+		return fmt.Errorf("no code can be loaded from %s, which may be mounted noexec (%w); set XDG_CACHE_HOME to another directory", filepath.Dir(path), err)
+	}
+	return unix.Munmap(code)
 }
 
 var errNotLinux = errors.New("virtual time needs Linux")
@@ -76,10 +94,16 @@ func source(name string) string {
 	return string(text)
 }
 
-func sourceHash() string {
+// cacheKey names the library for a machine's files. Containers may share a cache, and each release of a C library has its own loader.
+func cacheKey(root fs.FS) string {
 	h := sha256.New()
 	for _, name := range sourceFiles("*") {
 		fmt.Fprintf(h, "%s %q\n", name, source(name))
+	}
+	loaders, _ := fs.Glob(root, "lib*/ld-*.so.*") // the pattern is a constant
+	for _, name := range loaders {
+		code, _ := fs.ReadFile(root, name) // one that cannot be read loads nothing
+		h.Write(code)
 	}
 	return fmt.Sprintf("%s-%.12x", runtime.GOARCH, h.Sum(nil))
 }

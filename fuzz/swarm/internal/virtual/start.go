@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/scheduled"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -111,8 +112,18 @@ func Check(ctx context.Context, config Config, d oracle.Driver) error {
 		return err
 	}
 	defer func() { _ = started.Stop() }() // the driver's Close reports what is left
-	if _, err := w.Dial(started.Addr(), func([]byte) {}); err != nil {
+	var info []byte
+	conn, err := w.Dial(started.Addr(), func(p []byte) { info = append(info, p...) })
+	if err != nil {
 		return ErrProxied
+	}
+	conn.Send([]byte("*2\r\n$4\r\nINFO\r\n$6\r\nserver\r\n"))
+	w.Sleep(0)
+	if m := processorClock.FindSubmatch(info); m != nil {
+		return fmt.Errorf("its timers are real, because it reads the processor's own clock (%s)", m[1])
 	}
 	return nil
 }
+
+// processorClock matches the INFO of a server that needs no call to read its monotonic clock. On arm64, no library can keep it from that.
+var processorClock = lazyre.New(`monotonic_clock:([\w -]+) @ [\d.]+ ticks/us`)

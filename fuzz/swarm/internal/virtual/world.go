@@ -1,4 +1,4 @@
-// Package virtual runs a cluster of unchanged servers turn by turn, in virtual time. It knows nothing of what the clients send.
+// Package virtual runs a cluster of unchanged servers turn by turn, in virtual time. Apart from [Check], it knows nothing of what the clients send.
 //
 // Each server preloads the library in the folder preload, which takes over its clock, randomness, sockets, threads and forks.
 //

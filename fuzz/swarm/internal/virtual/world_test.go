@@ -4,12 +4,18 @@ package virtual
 
 import (
 	"context"
+	"debug/elf"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -132,6 +138,68 @@ func TestCheck(t *testing.T) {
 		if err := Check(t.Context(), configOf(t, 1), toy(t, flag)); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", flag, err, want)
 		}
+	}
+}
+
+func TestCheckSaysThatTimersAreReal(t *testing.T) {
+	err := Check(t.Context(), configOf(t, 1), toy(t, "-rdynamic", "-DOWN_CLOCK"))
+	if err == nil || err.Error() != "its timers are real, because it reads the processor's own clock (ARM CNTVCT)" {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestFiguresArePlausible(t *testing.T) {
+	w := must(New(t.Context(), configOf(t, 1)))
+	defer w.Close()
+	reply := send(must(w.Start(toy(t, "-rdynamic"), oracle.NodeSpec{Name: "a"})), "figures")
+	w.Sleep(time.Hour)
+	// The clocks, a hundredth of 100 seconds, its seven tenths in user mode, and 12 MiB from each file.
+	if want := "1800000100 1000100 1 7 12288 12288"; *reply != want {
+		t.Errorf("got %q, want %q", *reply, want)
+	}
+}
+
+// An older C library's headers do not rename strtol and its kin, so they are ruled out by name.
+func TestLibraryImportsNothingNew(t *testing.T) {
+	f := must(elf.Open(must(Library(t.Context()))))
+	defer f.Close()
+	renamed, symbols := regexp.MustCompile(`^(strto[a-z]*l|ato[il]+)$|scanf|isoc23`), must(f.ImportedSymbols())
+	for _, s := range symbols {
+		minor := 0
+		if _, err := fmt.Sscanf(s.Version, "GLIBC_2.%d", &minor); err != nil && s.Version != "" || minor > 34 || renamed.MatchString(s.Name) {
+			t.Errorf("it imports %s@%s", s.Name, s.Version)
+		}
+	}
+	if !slices.ContainsFunc(symbols, func(s elf.ImportedSymbol) bool { return s.Name == "dlsym" && s.Version != "" }) {
+		t.Errorf("the imports were not read: %v", symbols)
+	}
+}
+
+func TestEachCLibraryHasItsOwnKey(t *testing.T) {
+	keyOf := func(loader string) string {
+		return cacheKey(fstest.MapFS{"lib64/ld-linux-x86-64.so.2": {Data: []byte(loader)}})
+	}
+	if old, again, next := keyOf("2.36"), keyOf("2.36"), keyOf("2.39"); old != again || old == next {
+		t.Errorf("got %s, %s and %s", old, again, next)
+	}
+}
+
+func TestNoexecCacheIsNamed(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("XDG_CACHE_HOME", dir)
+	runtime.LockOSThread() // the thread gets its own mounts, and ends with the test
+	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
+		t.Skip("this user cannot mount: ", err)
+	}
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
+		t.Skip("this user cannot mount: ", err)
+	}
+	if err := unix.Mount("tmpfs", dir, "tmpfs", unix.MS_NOEXEC, "mode=700"); err != nil {
+		t.Fatal(err)
+	}
+	_, err := Library(t.Context())
+	if unmounted := unix.Unmount(dir, 0); err == nil || !strings.Contains(err.Error(), "noexec") || unmounted != nil {
+		t.Errorf("got %v, %v", err, unmounted)
 	}
 }
 

@@ -1,4 +1,4 @@
-// This file has the clocks, which all show the same time. It stands still within a turn, or it would depend on how often a build
+// This file has the clocks, which all follow from one time. It stands still within a turn, or it would depend on how often a build
 // reads it.
 #include "preload.h"
 
@@ -33,6 +33,12 @@ micros clock_after(micros duration) {
     return duration < 0 ? NEVER : now + duration;
 }
 
+// clock_deadline takes a point on the wall clock or on the monotonic clock, which are decades apart.
+micros clock_deadline(const struct timespec *until) {
+    micros t = until->tv_sec * SECOND + (until->tv_nsec + 999) / 1000;
+    return t < BOOT / 2 ? BOOT + t : t;
+}
+
 static micros read_clock(void) {
     if (free_reads > 0)
         free_reads--;
@@ -41,12 +47,37 @@ static micros read_clock(void) {
     return now;
 }
 
+// A process has used the processor for its start, and since then for a hundredth of the time. A quarter of that is the kernel's.
+static micros processor_time(micros t) {
+    return 8 * MILLISECOND + (t - started) / 100;
+}
+
+static micros time_on(clockid_t id, micros t) {
+    switch (id) {
+    case CLOCK_REALTIME:
+    case CLOCK_REALTIME_COARSE:
+    case CLOCK_TAI:
+        return t;
+    case CLOCK_MONOTONIC:
+    case CLOCK_MONOTONIC_COARSE:
+    case CLOCK_MONOTONIC_RAW:
+    case CLOCK_BOOTTIME:
+        return t > BOOT ? t - BOOT : 0;
+    default:
+        return processor_time(t);
+    }
+}
+
+static struct timeval as_timeval(micros t) {
+    return (struct timeval){t / SECOND, t % SECOND};
+}
+
 OVERRIDE int clock_gettime(clockid_t id, struct timespec *time) {
     // The allocator reads the coarse clock. It begins before any constructor, and the number of its reads depends on the heap.
     bool is_coarse = id == CLOCK_MONOTONIC_COARSE;
     if (!holds_turn() && (settings.known || !is_coarse))
         return REAL(clock_gettime)(id, time);
-    micros t = is_coarse ? now : read_clock();
+    micros t = time_on(id, is_coarse ? now : read_clock());
     *time = (struct timespec){t / SECOND, t % SECOND * 1000};
     return 0;
 }
@@ -54,8 +85,7 @@ OVERRIDE int clock_gettime(clockid_t id, struct timespec *time) {
 OVERRIDE int gettimeofday(struct timeval *time, void *zone) {
     if (!holds_turn())
         return REAL(gettimeofday)(time, zone);
-    micros t = read_clock();
-    *time = (struct timeval){t / SECOND, t % SECOND};
+    *time = as_timeval(read_clock());
     if (zone)
         memset(zone, 0, sizeof(struct timezone));
     return 0;
@@ -78,7 +108,8 @@ OVERRIDE clock_t clock(void) {
 OVERRIDE int getrusage(__rusage_who_t who, struct rusage *usage) {
     if (!holds_turn())
         return REAL(getrusage)(who, usage);
-    memset(usage, 0, sizeof *usage);
+    micros used = who == RUSAGE_CHILDREN ? process_forks() * MILLISECOND : processor_time(now);
+    *usage = (struct rusage){.ru_utime = as_timeval(used - used / 4), .ru_stime = as_timeval(used / 4), .ru_maxrss = used ? RESIDENT >> 10 : 0};
     return 0;
 }
 

@@ -1,31 +1,54 @@
 // This file replaces the files through which a server would see the real machine.
 #include "preload.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
-// Without the first of these, a server does not read the processor's own clock. The others have its resident memory.
-static const char *const hidden[] = {"/proc/cpuinfo", "/proc/self/stat", "/proc/self/smaps", "/proc/self/smaps_rollup"};
+enum file { REAL_FILE, CPUINFO, STAT, SMAPS };
 
-// real_path returns the path to open, which may be in buffer. It is empty for a hidden file, so that opening it fails.
-static const char *real_path(const char *path, char buffer[PATH_MAX]) {
+// file_at says which file a path names. That of a real file may be rewritten into buffer, because the server's pid is not real.
+static enum file file_at(const char **path, char buffer[PATH_MAX]) {
     static const char proc[] = "/proc/";
-    if (!settings.world[0] || strncmp(path, proc, strlen(proc)) != 0)
-        return path;
-    char *rest;
-    if (strtol(path + strlen(proc), &rest, 10) == getpid()) {
+    if (!settings.world[0] || strncmp(*path, proc, strlen(proc)) != 0)
+        return REAL_FILE;
+    const char *rest = *path + strlen(proc);
+    if (take_number(&rest) == (uint64_t)getpid()) {
         snprintf(buffer, PATH_MAX, "/proc/self%s", rest);
-        path = buffer;
+        *path = buffer;
     }
-    for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++)
-        if (strcmp(path, hidden[i]) == 0)
-            return "";
-    return path;
+    if (strcmp(*path, "/proc/cpuinfo") == 0)
+        return CPUINFO;
+    if (strcmp(*path, "/proc/self/stat") == 0)
+        return STAT;
+    return strcmp(*path, "/proc/self/smaps") == 0 || strcmp(*path, "/proc/self/smaps_rollup") == 0 ? SMAPS : REAL_FILE;
+}
+
+// open_substitute returns a descriptor with the content of a file. Without cpuinfo, a server on x86 does not read the processor's own clock.
+static int open_substitute(enum file file) {
+    if (file == CPUINFO) {
+        errno = ENOENT;
+        return -1;
+    }
+    char text[512];
+    int length;
+    if (file == STAT) // the fields up to rss, which is the 24th, and zeros for the others
+        length = snprintf(text, sizeof text, "%d (server) R 1 1 1 0 -1 0 0 0 0 0 1 1 0 0 20 0 1 0 1 %d %ld%s\n", getpid(), 4 * RESIDENT,
+                          RESIDENT / sysconf(_SC_PAGESIZE), " 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0");
+    else
+        length = snprintf(text, sizeof text, "10000000-%x rw-p 00000000 00:00 0\nRss: %d kB\nPss: %d kB\nPrivate_Dirty: 1024 kB\nAnonHugePages: 0 kB\n",
+                          0x10000000 + RESIDENT, RESIDENT >> 10, RESIDENT >> 10);
+    int fd = memfd_create("proc", MFD_CLOEXEC);
+    if (fd >= 0 && pwrite(fd, text, (size_t)length, 0) != length) {
+        close(fd);
+        return -1;
+    }
+    return fd;
 }
 
 OVERRIDE int open64(const char *path, int flags, ...) {
@@ -37,7 +60,8 @@ OVERRIDE int open64(const char *path, int flags, ...) {
         mode = va_arg(rest, mode_t);
         va_end(rest);
     }
-    return openat64(AT_FDCWD, real_path(path, buffer), flags, mode);
+    enum file file = file_at(&path, buffer);
+    return file == REAL_FILE ? openat64(AT_FDCWD, path, flags, mode) : open_substitute(file);
 }
 
 OVERRIDE int open(const char *path, int flags, ...) __attribute__((alias("open64")));
@@ -52,7 +76,11 @@ OVERRIDE FILE *fopen64(const char *path, const char *mode) {
     char buffer[PATH_MAX];
     if (holds_turn() && strcmp(path, "/dev/urandom") == 0)
         return fopencookie(NULL, mode, (cookie_io_functions_t){.read = read_random});
-    return REAL(fopen64)(real_path(path, buffer), mode);
+    enum file file = file_at(&path, buffer);
+    if (file == REAL_FILE)
+        return REAL(fopen64)(path, mode);
+    int fd = open_substitute(file);
+    return fd < 0 ? NULL : fdopen(fd, mode);
 }
 
 OVERRIDE FILE *fopen(const char *path, const char *mode) {

@@ -7,7 +7,6 @@
 #include <netinet/in.h>
 #include <stddef.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -120,7 +119,8 @@ static int give_address(int result, const struct name *name, struct sockaddr *ou
     struct sockaddr_in in = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     const char *text = name->address.sun_path + 1;
     if (strncmp(text, settings.world, strlen(settings.world)) == 0) {
-        in.sin_port = htons((uint16_t)strtol(text + strlen(settings.world) + 1, NULL, 10));
+        text += strlen(settings.world) + 1;
+        in.sin_port = htons((uint16_t)take_number(&text));
         address = &in;
         size = sizeof in;
     }

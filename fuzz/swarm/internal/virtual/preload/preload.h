@@ -3,6 +3,9 @@
 // Invariant: at most one thread of a cluster holds the turn. It keeps the turn until it would block, so the library needs no locks.
 // Any other caller gets the real functions: a wrapper script, a thread that was started past the library, or a signal handler on a
 // thread that waits.
+//
+// Invariant: it imports nothing that is newer than glibc 2.34, because a server may bring its own. That rules out strtol, sscanf and
+// their kin, for which the headers of glibc 2.38 substitute new symbols.
 #ifndef PRELOAD_H
 #define PRELOAD_H
 
@@ -10,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
+#include <time.h>
 
 // OVERRIDE marks a function that replaces the C library's. All others are hidden from the server.
 #define OVERRIDE __attribute__((visibility("default")))
@@ -28,6 +32,11 @@ typedef int64_t micros;
 #define MILLISECOND ((micros)1000)
 #define SECOND (1000 * MILLISECOND)
 #define NEVER INT64_MAX
+// BOOT is when the monotonic clock was zero: a million seconds before epoch in world.go.
+#define BOOT (1799000000 * SECOND)
+
+// RESIDENT is a server's resident memory in bytes. It is the same in all builds, and too little for MEMORY DOCTOR to remark on.
+enum { RESIDENT = 12 << 20 };
 
 // A waker says what can end a wait before its deadline, so that the scheduler knows when a turn is worth giving.
 enum waker {
@@ -52,6 +61,7 @@ struct settings {
     int number; // counts the starts of servers in the cluster, from 1
 };
 extern struct settings settings;
+uint64_t take_number(const char **text);
 
 // turn.c
 void turn_join(int epoll_fd);
@@ -70,6 +80,7 @@ bool wait_for(struct wait wait);
 void clock_set(micros time, bool running);
 micros clock_now(void);
 micros clock_after(micros duration);
+micros clock_deadline(const struct timespec *until);
 void clock_sleep(micros duration);
 void clock_use_real_sleeps(bool on);
 
@@ -85,5 +96,6 @@ int network_dial(const char *name, int type);
 
 // process.c
 void process_begin(void);
+int process_forks(void);
 
 #endif

@@ -22,6 +22,10 @@ void process_begin(void) {
     own_pid = FIRST_PID * scales[random_hash(0) % (sizeof scales / sizeof *scales)] + settings.number * PIDS_PER_SERVER;
 }
 
+int process_forks(void) {
+    return forks;
+}
+
 static pid_t real_pid(pid_t pid) {
     if (pid < FIRST_PID)
         return pid;

@@ -12,9 +12,17 @@ static bool is_server(void) {
     return dlsym(RTLD_DEFAULT, "aeMain") != NULL;
 }
 
+// take_number returns the number with which a text begins, or zero, and moves past its digits.
+uint64_t take_number(const char **text) {
+    uint64_t number = 0;
+    for (; **text >= '0' && **text <= '9'; ++*text)
+        number = number * 10 + (uint64_t)(**text - '0');
+    return number;
+}
+
 static uint64_t number_in(const char *variable) {
     const char *value = getenv(variable);
-    return value ? strtoull(value, NULL, 10) : 0;
+    return value ? take_number(&value) : 0;
 }
 
 __attribute__((constructor)) static void start(void) {

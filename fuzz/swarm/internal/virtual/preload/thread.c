@@ -209,7 +209,7 @@ OVERRIDE int pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex
 OVERRIDE int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *until) {
     if (!self)
         return REAL(pthread_cond_timedwait)(condition, mutex, until);
-    return await_signal(condition, mutex, until->tv_sec * SECOND + (until->tv_nsec + 999) / 1000);
+    return await_signal(condition, mutex, clock_deadline(until));
 }
 
 static void signal_waiters(const pthread_cond_t *condition, int most) {

@@ -1,4 +1,5 @@
 // This server has the shape that the library looks for. It takes a port, and a request is one word.
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -6,6 +7,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -32,6 +34,39 @@ static void work(void) {
     waitpid(child, NULL, 0);
 }
 
+static long seconds_on(clockid_t id) {
+    struct timespec t;
+    clock_gettime(id, &t);
+    return t.tv_sec;
+}
+
+// figures waits for 100 seconds of the monotonic clock. It then reports both clocks, its processor time twice, and its resident memory twice.
+static void figures(int fd) {
+    pthread_condattr_t attributes;
+    pthread_cond_t never;
+    pthread_condattr_init(&attributes);
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    pthread_cond_init(&never, &attributes);
+    pthread_mutex_lock(&lock);
+    pthread_cond_timedwait(&never, &lock, &(struct timespec){seconds_on(CLOCK_MONOTONIC) + 100, 0});
+    pthread_mutex_unlock(&lock);
+    struct rusage usage;
+    getrusage(RUSAGE_SELF, &usage);
+    char path[64], stat[1024] = {0}, line[256];
+    snprintf(path, sizeof path, "/proc/%d/stat", getpid());
+    const char *field = read(open(path, O_RDONLY), stat, sizeof stat - 1) > 0 ? stat : NULL;
+    for (int i = 1; field && i < 24; i++)
+        field = strchr(field + 1, ' ');
+    long kilobytes = 0;
+    FILE *smaps = fopen("/proc/self/smaps", "r");
+    while (smaps && fgets(line, sizeof line, smaps))
+        kilobytes += strncmp(line, "Rss:", 4) == 0 ? atol(line + 4) : 0;
+    if (smaps)
+        fclose(smaps);
+    dprintf(fd, "%ld %ld %ld %ld %ld %ld", seconds_on(CLOCK_REALTIME), seconds_on(CLOCK_MONOTONIC), seconds_on(CLOCK_PROCESS_CPUTIME_ID),
+            usage.ru_utime.tv_usec / 100000, field ? atol(field) * sysconf(_SC_PAGESIZE) / 1024 : 0, kilobytes);
+}
+
 static void serve(int fd) {
     char request[256] = {0};
     ssize_t length = read(fd, request, sizeof request - 1);
@@ -42,6 +77,12 @@ static void serve(int fd) {
         work();
         getentropy(&random, sizeof random);
         dprintf(fd, "%ld %d %u", (long)time(NULL), getpid(), random);
+    } else if (strstr(request, "figures")) {
+        figures(fd);
+#ifdef OWN_CLOCK
+    } else if (strstr(request, "INFO")) {
+        dprintf(fd, "$52\r\n# Server\r\nmonotonic_clock:ARM CNTVCT @ 24 ticks/us\r\n\r\n");
+#endif
     } else if (strstr(request, "spin")) {
         for (;;) {
         }
