@@ -1,5 +1,5 @@
 // Preloaded into Redis, this gives it a fault that also works in virtual time. It strikes when the server reads the text in $TRIGGER.
-// $FAULT is "assert" or "hang". With $ONLY_VIRTUAL, it never strikes in real time.
+// $FAULT is "assert" or "hang". With $ONLY_VIRTUAL, it never strikes in real time. With $INSTEAD, the server reads that text instead.
 #include <dlfcn.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +16,14 @@ static void strike(void) {
 ssize_t read(int fd, void *buffer, size_t size) {
     ssize_t length = ((__typeof__(&read))dlsym(RTLD_NEXT, "read"))(fd, buffer, size);
     const char *trigger = getenv("TRIGGER");
-    if (length > 0 && memmem(buffer, (size_t)length, trigger, strlen(trigger)))
+    const char *instead = getenv("INSTEAD");
+    char *found = length > 0 ? memmem(buffer, (size_t)length, trigger, strlen(trigger)) : NULL;
+    if (found && !instead)
         strike();
-    return length;
+    if (!found || !instead || (size_t)length + strlen(instead) > size)
+        return length;
+    const char *rest = found + strlen(trigger), *end = (char *)buffer + length;
+    memmove(found + strlen(instead), rest, (size_t)(end - rest));
+    memcpy(found, instead, strlen(instead));
+    return length - (ssize_t)strlen(trigger) + (ssize_t)strlen(instead);
 }

@@ -22,8 +22,23 @@ type meter struct{ lost atomic.Int64 }
 
 type meterKey struct{}
 
+type simulatedKey struct{}
+
+// Simulated returns a context whose time is not the machine's, as in testing/synctest. The machine's load then says nothing about it.
+func Simulated(ctx context.Context) context.Context {
+	return context.WithValue(ctx, simulatedKey{}, true)
+}
+
+// IsSimulated reports whether a context comes from [Simulated].
+func IsSimulated(ctx context.Context) bool { return ctx.Value(simulatedKey{}) != nil }
+
 // Watch returns a context in which a [Deadline] moves with the machine's load, until stop is called.
-func Watch(ctx context.Context) (_ context.Context, stop func()) { return WatchLoad(ctx, machineLoad) }
+func Watch(ctx context.Context) (_ context.Context, stop func()) {
+	if IsSimulated(ctx) {
+		return Unwatched(ctx), func() {}
+	}
+	return WatchLoad(ctx, machineLoad)
+}
 
 // WatchLoad is [Watch] with another source for the number of threads that are ready to run on each processor.
 func WatchLoad(ctx context.Context, load func() float64) (_ context.Context, stop func()) {

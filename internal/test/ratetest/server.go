@@ -46,6 +46,8 @@ type driver struct {
 	network *network
 	build   *Build
 	trigger string
+	// script, if not nil, returns that of a new server.
+	script func() Script
 }
 
 func (*driver) Identity() oracle.Identity {
@@ -61,6 +63,9 @@ func (*driver) Close() error { return nil }
 func (d *driver) Start(_ context.Context, spec oracle.NodeSpec) (oracle.Node, error) {
 	s := &server{driver: d, name: spec.Name, done: make(chan struct{})}
 	s.changed.L = &s.mu
+	if d.script != nil {
+		s.script = d.script()
+	}
 	d.network.add(s)
 	return s, nil
 }
@@ -71,10 +76,12 @@ type server struct {
 	name   string
 	port   uint16
 	done   chan struct{}
+	script Script
 
 	mu      sync.Mutex
 	changed sync.Cond
 	ended   bool
+	hangs   bool
 	crash   error
 }
 
@@ -90,6 +97,19 @@ func (s *server) change() (done func()) {
 const nodeID = "0123456789abcdef0123456789abcdef01234567"
 
 func bulk(text string) string { return string(resp.AppendBulkString(nil, text)) }
+
+// Script returns one server's reply to a command with its arguments, without the last line break. If it is empty, the server gives its usual one.
+type Script func(line string) string
+
+// These are what a script returns for a server that gives no reply. Crash is followed by the name of a function, and Hang silences the server for good.
+const (
+	Silence = "silence"
+	Crash   = "crash "
+	Hang    = "hang"
+)
+
+// Bulk returns a string as a script does.
+func Bulk(text string) string { return strings.TrimSuffix(bulk(text), "\r\n") }
 
 // replies satisfy a set-up and the invariants. Any other command gets +OK.
 var replies = map[string]string{
@@ -112,9 +132,18 @@ func (s *server) answer(command resp.Value) string {
 	if line == s.driver.trigger {
 		s.race()
 	}
-	switch {
-	case s.ended:
+	var scripted string
+	if s.script != nil && !s.hangs {
+		scripted = s.script(line)
+	}
+	if function, crashes := strings.CutPrefix(scripted, Crash); crashes {
+		s.end(&oracle.ExitError{Node: s.name, Status: "signal: aborted", Cause: "assertion in " + function, Crashed: true})
+	}
+	switch s.hangs = s.hangs || scripted == Hang; {
+	case s.ended, s.hangs, scripted == Silence:
 		return ""
+	case scripted != "":
+		return scripted + "\r\n"
 	case line == "CLUSTER NODES":
 		return bulk(fmt.Sprintf("%s :%d@%d myself,master - 0 0 0 connected 0-16383\n", nodeID, s.port, s.BusAddr().Port()))
 	}

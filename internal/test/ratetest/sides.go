@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -24,7 +25,7 @@ type Sides struct{ Reference, Target oracle.Driver }
 func CheckOnServers(t *testing.T, trigger string, blames func(ctx context.Context, t *testing.T, s Sides) bool) {
 	t.Helper()
 	Check(t, serverTrials, func(t *testing.T, reference, target *Build) (blamed bool) {
-		onServers(t, reference, target, trigger, func(ctx context.Context, t *testing.T, s Sides) { blamed = blames(ctx, t, s) })
+		onServers(t, driver{build: reference, trigger: trigger}, driver{build: target, trigger: trigger}, func(ctx context.Context, t *testing.T, s Sides) { blamed = blames(ctx, t, s) })
 		return blamed
 	})
 }
@@ -32,16 +33,22 @@ func CheckOnServers(t *testing.T, trigger string, blames func(ctx context.Contex
 // OnHealthyServers runs a test once, on servers like those of [CheckOnServers] that never crash.
 func OnHealthyServers(t *testing.T, test func(ctx context.Context, t *testing.T, s Sides)) {
 	t.Helper()
-	healthy := &Build{next: func() bool { return false }}
-	onServers(t, healthy, healthy, "", test)
+	OnScriptedServers(t, nil, nil, test)
 }
 
-func onServers(t *testing.T, reference, target *Build, trigger string, test func(ctx context.Context, t *testing.T, s Sides)) {
+// OnScriptedServers is [OnHealthyServers] with a function for each build that returns the script of a new server.
+func OnScriptedServers(t *testing.T, reference, target func() Script, test func(ctx context.Context, t *testing.T, s Sides)) {
+	t.Helper()
+	healthy := &Build{next: func() bool { return false }}
+	onServers(t, driver{build: healthy, script: reference}, driver{build: healthy, script: target}, test)
+}
+
+func onServers(t *testing.T, reference, target driver, test func(ctx context.Context, t *testing.T, s Sides)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		n, r := new(network), register.New()
-		s := Sides{r.Reference.Watch(&driver{n, reference, trigger}), r.Target.Watch(&driver{n, target, trigger})}
-		test(dialer.With(t.Context(), n.dial), t, s)
+		reference.network, target.network = n, n
+		test(dialer.With(slowdown.Simulated(t.Context()), n.dial), t, Sides{r.Reference.Watch(&reference), r.Target.Watch(&target)})
 	})
 }
 

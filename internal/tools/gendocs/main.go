@@ -49,6 +49,7 @@ func main() {
 		"reference/unsafe-packets.md": unsafePackets,
 		"reference/findings.md":       findings,
 		"reference/outcomes.md":       outcomes,
+		"reference/misses.md":         misses,
 		"dev/coverage.md":             coverage,
 		"dev/packages.md":             func(b *bytes.Buffer) error { return packageIndex(b, *source) },
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
@@ -39,10 +41,24 @@ type call struct {
 	key, value string
 	errors     int
 	limit      int64
+	// expiries has the keys' expiry times, and now the server's clock, whose start moves with the seed.
+	expiries map[string]int64
+	now      int64
 }
 
 // patch returns a reply without its last line break. An empty one crashes the server.
 type patch func(call) string
+
+// These are what a patch returns for a server that does not simply reply. crashesIn is followed by the name of a function, and takes by the reply
+// that comes a second later. unasked is followed by a reply whose request is not known, and diverges by one after which a replica differs.
+const (
+	crashesIn  = "crash "
+	hangs      = "hang"
+	losesReply = "lose"
+	takes      = "takes "
+	unasked    = "unasked "
+	diverges   = "diverges "
+)
 
 func bulk(s string) string { return fmt.Sprintf("$%d\r\n%s", len(s), s) }
 
@@ -65,39 +81,78 @@ var stock = map[string]patch{
 	"SET": appending(""), "APPEND": appending(""), "SETNX": appending(""), "INFO": infoWith(""),
 	"GET":    func(c call) string { return bulk(c.data[c.key]) },
 	"STRLEN": func(c call) string { return fmt.Sprint(":", len(c.data[c.key])) },
-	"SPOP":   func(c call) string { return fmt.Sprint(":", c.IntN(2)) },
+	"SETEX": func(c call) string {
+		c.expiries[c.key] = c.now + time.Hour.Milliseconds()
+		return appending("")(c)
+	},
+	"SPOP": func(c call) string { return fmt.Sprint(":", c.IntN(2)) },
 }
 
 func (s *store) Run(_ context.Context, t *trace.Trace, _ drive.Options) (*drive.Result, error) {
 	s.runs.Add(1)
-	res, c := &drive.Result{Trace: t, Replies: len(t.Steps)}, call{Rand: rand.New(rand.NewPCG(t.Seed, s.stream)), data: map[string]string{}}
+	res := &drive.Result{Trace: t, Replies: len(t.Steps)}
+	res.Transcript.Unpaired, res.Transcript.Times = map[string]bool{}, map[answers.Place]time.Time{}
+	c := call{Rand: rand.New(rand.NewPCG(t.Seed, s.stream)), data: map[string]string{}, expiries: map[string]int64{}, now: 1.8e12 + int64(t.Seed*37%100)}
 	for i, step := range t.Steps {
 		args := append(slices.Clip(step.Args), "", "", "")
 		c.limit = max(c.limit, clientLimitOf(step))
-		do := s.patches[args[0]]
+		command := args[0]
+		if s.patches[command+" "+args[1]] != nil {
+			command += " " + args[1]
+		}
+		do := s.patches[command]
 		if do == nil {
-			do = stock[args[0]]
+			do = stock[command]
 		}
 		if res.Transcript.Reached = i; do == nil {
 			continue
 		}
 		c.key, c.value = args[1], args[2]
-		reply := do(c)
-		if reply == "" {
-			res.Violations = []*drive.Violation{crashIn(fmt.Sprint("f", s.stream))}
-			return res, nil
-		} else if reply[0] == '-' {
+		reply := cmp.Or(do(c), fmt.Sprint(crashesIn, "f", s.stream))
+		if reply[0] == '-' {
 			c.errors++
 		}
-		res.Transcript.Add(answers.Answer{Place: answers.Place{Actor: step.Actor(), Step: i + 1}, Command: args[0], At: i + 1, Text: reply + "\r\n"})
+		if !deliver(res, answers.Answer{Place: answers.Place{Actor: step.Actor(), Step: i + 1}, Command: command, At: i + 1}, reply) {
+			return res, nil
+		}
 	}
 	data := dataset.Data{}
 	for key, value := range c.data {
-		data[key] = &dataset.Key{Type: "string", Parts: []dataset.Part{{Aspect: "value", Value: value}}}
+		expiry := dataset.Part{Aspect: "expiry time", Value: fmt.Sprint(cmp.Or(c.expiries[key], -1))}
+		data[key] = &dataset.Key{Type: "string", Parts: []dataset.Part{{Aspect: "value", Value: value}, expiry}}
 	}
 	res.Transcript.Reached, res.Transcript.Data = len(t.Steps)+1, map[string]dataset.Data{"master": data}
 	res.Stepped, res.Complete = true, true
 	return res, nil
+}
+
+// deliver enters what a patch has returned in a result, as package drive would. It returns false if that ends the run.
+func deliver(res *drive.Result, a answers.Answer, reply string) bool {
+	word, rest, _ := strings.Cut(reply, " ")
+	switch word {
+	case strings.TrimSpace(crashesIn):
+		res.Violations = append(res.Violations, crashIn(rest))
+		return false
+	case hangs:
+		res.Violations = append(res.Violations, &drive.Violation{Check: drive.Hang, Cause: "a node is silent", Waited: true})
+		return false
+	case losesReply:
+		if !res.Transcript.Unpaired[a.Actor] {
+			res.Violations = append(res.Violations, &drive.Violation{Check: drive.Replies, Cause: "a request has no reply"})
+		}
+		res.Transcript.Unpaired[a.Actor] = true
+		return true
+	case strings.TrimSpace(takes):
+		res.Transcript.Times[a.Place], reply = time.Unix(1, 0), rest
+	case strings.TrimSpace(unasked):
+		a.Kind, a.Command, reply = answers.Message, "", rest
+	case strings.TrimSpace(diverges):
+		res.Violations, reply = append(res.Violations, differs), rest
+	}
+	if a.Text = reply + "\r\n"; res.Trace.Virtual {
+		res.Transcript.Add(a)
+	}
+	return true
 }
 
 // gateOf returns the engine of a gate on two stores. b may be nil.

@@ -1,0 +1,96 @@
+//go:build linux && slow
+
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/test/excusetest"
+	"github.com/slotdiff/slotdiff/wire/resp"
+)
+
+// excuseScene is a trace on one node, whose last command has the fault.
+type excuseScene struct {
+	commands []string
+	// reworded is an invalid call. A baseline first accepts that its error has the words of the fault.
+	reworded string
+	// trigger replaces the last command as the place of a crash or a hang, which only comes in virtual time.
+	trigger string
+	// line replaces the replay of the trace.
+	line string
+	// exit is the exit code of a run that does not pass, unless that is 1.
+	exit int
+}
+
+var (
+	appendToExpiring = []string{"SET {b}k v EX 3600", "APPEND {b}k w"}
+	excuseScenes     = map[string]excuseScene{
+		"clock":         {commands: appendToExpiring},
+		"random":        {commands: []string{"SADD {b}k a b c d e f g h", "SRANDMEMBER {b}k"}},
+		"after-wording": {commands: []string{"SET {b}k value", "GETRANGE {b}k 0 1"}, reworded: "GETRANGE {b}k x 1"},
+		"reshaped":      {commands: append([]string{"CLUSTER SETSLOT 1 STABLE"}, appendToExpiring...)},
+		"only-virtual":  {commands: []string{"LINDEX {b}k 0"}, trigger: "LINDEX", exit: outcome.ExitInconclusive},
+		"probe":         {commands: []string{"PING"}, trigger: "SRANDMEMBER", line: "fuzz swarm --replay probe.trace --execs 1", exit: outcome.ExitInconclusive},
+		"episodes-left": {commands: appendToExpiring, line: "run cluster/keyslot --swarm-episodes 2 --max-time 39s", exit: outcome.ExitNothing},
+	}
+	// faultScripts run in the place of a command, which is their ARGV.
+	faultScripts = map[excusetest.Fault]string{
+		excusetest.WrongValue: "return redis.call(unpack(ARGV)) + 1",
+		excusetest.Error:      "return redis.error_reply('" + excusetest.ErrorReply + "')",
+		excusetest.LostExpiry: "local n = redis.call(unpack(ARGV)) redis.call('PERSIST', KEYS[1]) return n",
+	}
+)
+
+// variables returns those of testdata/onread.c that give a command a fault.
+func (s excuseScene) variables(command string, fault excusetest.Fault) string {
+	if s.trigger != "" {
+		return "ONLY_VIRTUAL=1 TRIGGER=" + s.trigger + " FAULT=" + map[excusetest.Fault]string{excusetest.Crash: "assert", excusetest.Hang: "hang"}[fault]
+	}
+	words := strings.Fields(command)
+	script := append([]string{"EVAL", faultScripts[fault], "1", words[1]}, words...)
+	return shellquote.Join("TRIGGER="+string(resp.AppendCommandStrings(nil, words...)), "INSTEAD="+string(resp.AppendCommandStrings(nil, script...)))
+}
+
+func TestExcuses(t *testing.T) {
+	t.Parallel()
+	excusetest.Cross(t, excusetest.Redis, excuseScenes, func(t *testing.T, s excuseScene, fault excusetest.Fault) excusetest.Result {
+		dir, mustRun := withRedis(t)
+		const builds = " --new --oracle cmd:./redis --target cmd:./faulty --baseline baseline.txt --out results"
+		replay := func(commands ...string) string {
+			writeFaulty(t, dir, s.variables(commands[len(commands)-1], fault))
+			const step = "\nmaster/c1 do "
+			setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1"+step+strings.Join(commands, step)+"\n")
+			return "fuzz swarm --replay a.trace --execs 1"
+		}
+		setuptest.Write(t, filepath.Join(dir, "baseline.txt"), "")
+		setuptest.Write(t, filepath.Join(dir, "probe.trace"), string(setuptest.Read(t, "../../fuzz/swarm/internal/drive/probe.trace")))
+		if s.reworded != "" {
+			mustRun(replay(s.reworded)+builds+" --update-baseline", outcome.ExitOK, "1 new entry")
+		}
+		cmd := exec.CommandContext(t.Context(), "slotdiff", strings.Fields(cmp.Or(s.line, replay(s.commands...))+builds)...)
+		cmd.Dir = dir
+		out, _ := cmd.CombinedOutput() // the exit code tells
+		r := excusetest.Result{ExitCode: cmd.ProcessState.ExitCode(), Report: string(out)}
+		if want := cmp.Or(s.exit, outcome.ExitDifferent); r.ExitCode != outcome.ExitOK && r.ExitCode != want {
+			t.Errorf("exit code %d, want %d\n%s", r.ExitCode, want, out)
+		}
+		if r.ExitCode == outcome.ExitOK && s.line == "" {
+			var sum campaign.Summary
+			if err := json.Unmarshal(setuptest.Read(t, filepath.Join(dir, "results", "latest", "summary.json")), &sum); err != nil {
+				t.Fatal(err)
+			}
+			r.Counts = sum.Outcomes
+		}
+		return r
+	})
+}

@@ -1,0 +1,218 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/test/excusetest"
+)
+
+type patches = map[string]patch
+
+// scene is a trace with its two builds. The zero value is a gate whose fault is in STRLEN.
+type scene struct {
+	// site is the command that has the fault. It follows a SETEX and the steps before, and precedes those after.
+	site          string
+	before, after []string
+	// number returns the right number in its reply, and reply puts that in a text.
+	number func(call) int64
+	reply  func(int64) string
+	// reference and target have further commands of each build. At the site, the fault takes the place of the target's.
+	reference, target patches
+	// onceIn limits the fault to the first of that many runs. vain is how many episodes come before it, each with a difference that never returns.
+	onceIn, vain int32
+	// needs, if not nil, limits it to the calls for which that is true.
+	needs func(call) bool
+	// accepted is a target whose findings an earlier campaign has written to the baseline, or filed if there are bugs.
+	accepted patches
+	bugs     bool
+	adjust   func(*Engine)
+}
+
+const (
+	limit = "CONFIG SET maxmemory-clients 1000000000"
+	echo  = "ECHO x"
+)
+
+var (
+	oldCrash     = patches{"ECHO": always(crashesIn + "old")}
+	oldCrashHere = patches{"STRLEN": always(crashesIn + "old")}
+	healthyEcho  = patches{"ECHO": always("+x")}
+	changedEcho  = patches{"ECHO": func(c call) string {
+		c.expiries[echo] = 1 // no key has that name, so it does not show
+		return "+y"
+	}}
+	lostEcho = patches{"ECHO": always(losesReply)}
+)
+
+func afterChangedEcho(c call) bool { return c.expiries[echo] != 0 }
+
+// ofChangingType answers an even number as a string.
+func ofChangingType(n int64) string {
+	if n%2 == 0 {
+		return bulk(fmt.Sprint(n))
+	}
+	return fmt.Sprint(":", n)
+}
+
+func random(c call) int64 { return c.Int64N(1 << 30) }
+
+func clientLine(out int64) string {
+	return bulk(fmt.Sprintf("id=3 addr=a:1 laddr=a:2 flags=N cmd=get tot-net-out=%d\n", out))
+}
+
+// rewording answers an invalid call of STRLEN with some words.
+func rewording(words string) patches {
+	return patches{"STRLEN": func(c call) string { return map[bool]string{true: words, false: ":5"}[c.value == "bad"] }}
+}
+
+var scenes = map[string]scene{
+	"plain":       {},
+	"mask":        {site: "MEMORY USAGE"},
+	"timed":       {site: "CLIENT INFO", reply: clientLine},
+	"timed-later": {site: "CLIENT INFO", reply: func(n int64) string { return takes + clientLine(n) }, reference: patches{"CLIENT INFO": always(clientLine(5))}},
+	"unpaired":    {reply: func(n int64) string { return fmt.Sprint(unasked, ":", n) }},
+
+	"after-wording": {
+		before: []string{"STRLEN {b}k bad"}, reference: rewording("-ERR old words"),
+		target: rewording(excusetest.ErrorReply), accepted: rewording(excusetest.ErrorReply),
+	},
+	"accepted-value":  {target: patches{"STRLEN": always(":6")}, accepted: patches{"STRLEN": always(":6")}},
+	"before-accepted": {after: []string{echo}, reference: healthyEcho, target: patches{"ECHO": always(diverges + "+x")}, accepted: patches{"ECHO": always(diverges + "+x")}},
+	"behind-accepted": {before: []string{echo}, reference: healthyEcho, target: changedEcho, accepted: changedEcho, needs: afterChangedEcho},
+	"before-open-bug": {after: []string{echo}, reference: healthyEcho, target: oldCrash, accepted: oldCrash, bugs: true},
+	"at-open-bug":     {target: oldCrashHere, accepted: oldCrashHere, bugs: true},
+	"added": {
+		site: "INFO", reference: patches{"INFO": always(bulk("hits:5\r\n"))}, reply: func(n int64) string { return bulk(fmt.Sprintf("hits:%d\r\ngained:1\r\n", n)) },
+		adjust: func(e *Engine) { e.gains.Fields = []string{"gained"} },
+	},
+
+	"once":              {onceIn: 1000},
+	"race":              {onceIn: 2},
+	"behind-limit":      {before: []string{limit}},
+	"race-behind-limit": {before: []string{limit}, onceIn: 2},
+	"needs-limit":       {before: []string{limit}, needs: func(c call) bool { return c.limit > 0 }, reply: ofChangingType},
+	"after-vain-trials": {vain: 4},
+	"race-after-vain":   {vain: 4, onceIn: 2},
+
+	"random":         {number: random},
+	"clock":          {number: func(c call) int64 { return c.now }},
+	"race-at-random": {number: random, onceIn: 2},
+
+	"before-old-crash":  {after: []string{echo}, reference: oldCrash, target: oldCrash},
+	"at-old-crash":      {reference: oldCrashHere, target: oldCrashHere},
+	"at-old-crash-bugs": {reference: oldCrashHere, target: oldCrashHere, bugs: true},
+	"after-old-crash":   {before: []string{echo}, reference: oldCrash, target: oldCrash},
+	"before-fixed":      {after: []string{echo}, reference: oldCrash, target: healthyEcho},
+	"after-fixed":       {before: []string{echo}, reference: oldCrash, target: healthyEcho},
+	"after-lost-reply":  {before: []string{echo}, reference: lostEcho, target: lostEcho},
+	"waived": {
+		before: []string{echo}, reference: patches{"ECHO": always(diverges + "+x")}, target: patches{"ECHO": always(diverges + "+x")},
+		adjust: func(e *Engine) { e.env.OnlyNew = false },
+	},
+	"sighted":     {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
+	"new-command": {adjust: func(e *Engine) { e.gains.features = []string{"STRLEN"} }},
+}
+
+func TestExcuses(t *testing.T) {
+	t.Parallel()
+	excusetest.Cross(t, excusetest.Swarm, scenes, runScene)
+}
+
+// build returns a store with further commands, and a fault at the site once due says so.
+func (s scene) build(further patches, fault excusetest.Fault, due func(call) bool) *store {
+	all := patches{}
+	maps.Copy(all, further)
+	all[s.site] = func(c call) string {
+		var strikes excusetest.Fault
+		if c.value != "bad" && due(c) {
+			strikes = fault
+		}
+		switch strikes {
+		case excusetest.Error:
+			return excusetest.ErrorReply
+		case excusetest.LostReply:
+			return losesReply
+		case excusetest.Crash:
+			return crashesIn + "new"
+		case excusetest.Hang:
+			return hangs
+		case excusetest.LostExpiry:
+			delete(c.expiries, "{b}k")
+		case "":
+			if own := further[s.site]; own != nil {
+				return own(c)
+			}
+		default:
+		}
+		return s.reply(strikes.Number(s.number(c), c.Int64()))
+	}
+	return &store{patches: all}
+}
+
+func runScene(t *testing.T, s scene, fault excusetest.Fault) excusetest.Result {
+	t.Helper()
+	s.site = cmp.Or(s.site, "STRLEN")
+	if s.number == nil {
+		s.number = func(call) int64 { return 5 }
+	}
+	if s.reply == nil {
+		s.reply = func(n int64) string { return fmt.Sprint(":", n) }
+	}
+	dir := t.TempDir()
+	setuptest.Write(t, filepath.Join(dir, "baseline.txt"), "")
+	if s.accepted != nil {
+		s.campaign(t, dir, s.accepted, "", !s.bugs)
+	}
+	sum := s.campaign(t, dir, s.target, fault, false)
+	var report strings.Builder
+	sum.WriteText(&report)
+	return excusetest.Result{Counts: sum.Outcomes, ExitCode: sum.ExitCode, Report: report.String()}
+}
+
+// campaign runs the trace with the baseline and the bugs in a directory.
+func (s scene) campaign(t *testing.T, dir string, further patches, fault excusetest.Fault, update bool) *campaign.Summary {
+	t.Helper()
+	b := loadBaseline(t, filepath.Join(dir, "baseline.txt"), update)
+	e := gateOf(s.build(s.reference, "", func(call) bool { return false }), nil, b)
+	var runs, flukes atomic.Int32
+	target := s.build(further, fault, func(c call) bool {
+		return e.ran.Load() >= s.vain && (runs.Add(1)-1)%max(1, s.onceIn) == 0 && (s.needs == nil || s.needs(c))
+	})
+	target.patches["GET"] = func(c call) string {
+		if n := e.ran.Load(); n < s.vain && flukes.CompareAndSwap(n, n+1) {
+			return "$-1"
+		}
+		return stock["GET"](c)
+	}
+	e.target, target.stream = target, 1
+	steps := append(append([]string{"SETEX {b}k v", "GET {b}k"}, s.before...), s.site+" {b}k")
+	e.opts.Trace = traceOf(append(steps, s.after...)...).InVirtualTime(1)
+	if s.bugs {
+		var err error
+		if e.env.Bugs, err = tracker.Load(filepath.Join(dir, "bugs")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s.adjust != nil {
+		s.adjust(e)
+	}
+	sum := runCampaign(t, e, false, func(o *campaign.Options) { o.Execs = uint64(s.vain) + 1 })
+	if err := e.env.Bugs.Reported(); err != nil {
+		t.Fatal(err)
+	}
+	if update {
+		if _, err := b.WriteFindings(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return sum
+}

@@ -1,0 +1,216 @@
+package excusetest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/addition"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/ratetest"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// scene is a case with its two builds. The zero value is a run of two builds whose fault is in STRLEN.
+type scene struct {
+	// site is the command that has the fault, and steps are those that come before the case asks for the expiry time.
+	site, steps string
+	name        string
+	header      string
+	// reference and target have further replies of each build. The fault takes the place of the target's.
+	reference, target map[string]string
+	// once limits the fault to the first server that gets the command, oneReply to its first reply, and referenceOnce does so for the reference's
+	// further replies.
+	once, oneReply, referenceOnce bool
+	// varies makes the number at the site random on both builds.
+	varies bool
+	// authority leaves out --new, and recorded also the live reference.
+	authority, recorded bool
+	baseline            string
+	adjust              func(*gate.Suite, *gate.Run, *scenario.Case)
+}
+
+const (
+	strlen      = "a STRLEN k\n----\n:5\n\n"
+	earlier     = "a ECHO x\n----\n+OK\n\n"
+	invalidCall = "a STRLEN k x\n----\n-ERR old words\n\n"
+	// ofSnapshot is a query that only the snapshot sends.
+	ofSnapshot = "INFO clients"
+	current    = "format 8\n"
+)
+
+var (
+	crashes  = map[string]string{"ECHO x": ratetest.Crash + "old"}
+	oldWords = map[string]string{"STRLEN k x": "-ERR old words"}
+	newWords = map[string]string{"STRLEN k x": "-ERR new words"}
+	unknown  = map[string]string{"GAINED k": "-ERR unknown command 'GAINED', with args beginning with: 'k' "}
+)
+
+const gained = "a GAINED k\n----\n:5\n\n"
+
+func allowGained(_ *gate.Suite, r *gate.Run, _ *scenario.Case) {
+	r.Added = addition.Names{Commands: []string{"GAINED"}}
+}
+
+// crashesRedis returns the name of a case in which the recorded release is known to fail.
+func crashesRedis() string {
+	all := bugs.All()
+	return all[slices.IndexFunc(all, func(b *bugs.Bug) bool {
+		return b.Effect != bugs.Wrong && b.Affects(oracle.RecordedRelease()) && strings.HasPrefix(b.Case, "unsafe/")
+	})].Case
+}
+
+var scenes = map[string]scene{
+	"plain":          {},
+	"plain-recorded": {recorded: true},
+	"mask":           {site: "MEMORY USAGE k", steps: "a MEMORY USAGE k\n----\n:<bytes>\n\n"},
+	"wording":        {site: "STRLEN k x", steps: invalidCall, reference: oldWords, target: newWords, baseline: current + "ok | wording | ours"},
+	"after-wording":  {steps: invalidCall + strlen, reference: oldWords, target: newWords, baseline: current + "ok | wording | ours"},
+	"added":          {site: "GAINED k", steps: gained, reference: unknown, adjust: allowGained},
+	"after-added":    {steps: gained + strlen, reference: unknown, adjust: allowGained},
+	"late":           {steps: "wait a within=1s\nSTRLEN k\n----\n:5\n\n", once: true, recorded: true},
+	"settled":        {site: ofSnapshot, once: true, oneReply: true},
+	"fast-clock":     {once: true, recorded: true, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) { s.Pace = 10 }},
+	"retried":        {steps: earlier + strlen, reference: crashes, referenceOnce: true},
+	"varies":         {varies: true},
+	"unstable-case":  {varies: true, authority: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Header.Recorded = "" }},
+
+	"after-old-crash":  {steps: earlier + strlen, reference: crashes, target: crashes},
+	"inherited-unsafe": {steps: earlier + strlen, reference: crashes, target: crashes, authority: true, header: "compare: none\n"},
+	"fixed":            {reference: map[string]string{"STRLEN k": ratetest.Crash + "old"}},
+	"after-fixed":      {steps: earlier + strlen, reference: crashes},
+	"rare":             {once: true},
+
+	"fatal-query": {site: ofSnapshot, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) {
+		s.Probed.Fatal, s.Probed.Missing = client.NoRole, client.NoRole
+	}},
+	"accepted-lack": {header: "needs: data\n", baseline: current + "ok | lacks " + feature.Data.Title() + " | later", adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) {
+		s.Probed.Lacks = feature.Data
+	}},
+	"both-lack": {header: "needs: data\n", adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) {
+		s.Probed.Lacks, s.Probed.Reference.Lacks = feature.Data, feature.Data
+	}},
+	"reference-bug": {name: crashesRedis(), recorded: true},
+	"unrecorded":    {recorded: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Unrecorded = "none" }},
+	"inconsistent":  {recorded: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Unrecorded, c.Inconsistent = "none", true }},
+	"override":      {recorded: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Overrides = map[int]string{2: "varies"} }},
+	"unavailable":   {steps: "pause a\n----\nok\n\nresume a\n----\nok\n\n" + strlen},
+	"skipped":       {baseline: current + "skip | faulty | later"},
+	"too-slow": {header: "deadline: 2m\n", steps: "hold a within=40s\nSTRLEN k\n----\n:5\n\n", authority: true,
+		adjust: func(_ *gate.Suite, r *gate.Run, _ *scenario.Case) { r.SkipSlow = true }},
+	"new-case":          {header: "since: 8\n", baseline: "format 7\n"},
+	"old-baseline":      {site: ofSnapshot, baseline: "ok | wording | ours"},
+	"no-live-reference": {site: ofSnapshot, recorded: true},
+	"other-set-up":      {site: ofSnapshot, authority: true, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) { s.Probed.Lacks = feature.Bus }},
+	"end-entry":         {steps: invalidCall + strlen, reference: oldWords, target: newWords, baseline: current + "end | wording | ours"},
+}
+
+func TestExcuses(t *testing.T) {
+	t.Parallel()
+	Cross(t, Cases, scenes, runCase)
+}
+
+// build returns the scripts of a build's servers, which have one key. fault is at the scene's site.
+func (s scene) build(further map[string]string, furtherOnce bool, fault Fault, seed uint64) func() ratetest.Script {
+	var starts atomic.Uint64
+	var faulty, withFurther atomic.Pointer[rand.Rand] // the first servers to which each has applied
+	return func() ratetest.Script {
+		random, expiry, asked := rand.New(rand.NewPCG(seed, starts.Add(1))), 1800000000, false
+		isFirst := func(first *atomic.Pointer[rand.Rand]) bool {
+			return first.CompareAndSwap(nil, random) || first.Load() == random
+		}
+		return func(line string) string {
+			var strikes Fault
+			if line == s.site {
+				if (!s.once || isFirst(&faulty)) && (!s.oneReply || !asked) {
+					strikes = fault
+				}
+				asked = true
+			}
+			number := int64(5)
+			if s.varies {
+				number = random.Int64N(1 << 30)
+			}
+			switch number = strikes.Number(number, random.Int64()); strikes {
+			case Error:
+				return ErrorReply
+			case LostReply:
+				return ratetest.Silence
+			case Crash:
+				return ratetest.Crash + "new"
+			case Hang:
+				return ratetest.Hang
+			case LostExpiry:
+				expiry = -1
+			}
+			switch hasNumber := strikes == WrongValue || strikes == VaryingValue; {
+			case further[line] != "" && !hasNumber && (!furtherOnce || isFirst(&withFurther)):
+				return further[line]
+			case line == "EXPIRETIME k":
+				return fmt.Sprint(":", expiry)
+			case line == ofSnapshot:
+				return ratetest.Bulk(fmt.Sprintf("blocked_clients:%d\r\n", number-5))
+			case line == s.site || line == "STRLEN k" || line == "GAINED k":
+				return fmt.Sprint(":", number)
+			}
+			return ""
+		}
+	}
+}
+
+// runCase adds a case without a fault, because a run that skips every case does not pass.
+func runCase(t *testing.T, s scene, fault Fault) (r Result) {
+	t.Helper()
+	const node, expiry = "recorded: redis 8.6.3\n\nnode a\n----\nok\n\n", "a EXPIRETIME k\n----\n:1800000000\n"
+	s.site = cmp.Or(s.site, "STRLEN k")
+	c := casetest.Parse(t, cmp.Or(s.name, "faulty")+".case", casetest.RedirectHeader+s.header+node+cmp.Or(s.steps, strlen)+expiry)
+	healthy := casetest.Parse(t, "healthy.case", casetest.RedirectHeader+node+"a PING\n----\n+PONG\n")
+	options := gate.Options{New: !s.authority && !s.recorded, AllowAdditions: true, Retries: gate.DefaultRetries}
+	if s.baseline != "" {
+		options.Baselines = []string{filepath.Join(t.TempDir(), "baseline.txt")}
+		setuptest.Write(t, options.Baselines[0], s.baseline+"\n")
+	}
+	g, err := gate.New(options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reference, target := s.build(s.reference, s.referenceOnce, "", 1), s.build(s.target, false, fault, 2)
+	ratetest.OnScriptedServers(t, reference, target, func(ctx context.Context, _ *testing.T, sides ratetest.Sides) {
+		suite, run := g.On(sides.Target), gate.Run{Seed: 1, Parallel: 1}
+		suite.Pace, suite.Probed = 1, &runner.Probed{Accept: g.Baseline.AcceptCause}
+		if !s.recorded {
+			suite.Oracle, suite.Reference = sides.Reference, sides.Reference.Identity()
+		}
+		if suite.Pair = options.New; suite.Pair {
+			suite.Probed.Reference = new(runner.Probed)
+		}
+		if s.adjust != nil {
+			s.adjust(suite, &run, c)
+		}
+		cases := []*scenario.Case{c, healthy}
+		if s.site == ofSnapshot { // the other case would have the fault too
+			cases = cases[:1]
+		}
+		var report strings.Builder
+		for i := range cases { // a suite that holds back a second case would stop the clock of synctest
+			res := suite.Run(ctx, cases[i:i+1], run).Results[0]
+			r.Merge(res.Counts())
+			fmt.Fprintf(&report, "%s: %s: %s\n", res.Case, res.Verdict, res.Cause)
+		}
+		r.ExitCode, r.Report = r.RunExitCode(options.Policy()), report.String()
+	})
+	return r
+}

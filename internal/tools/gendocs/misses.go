@@ -1,0 +1,60 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/internal/test/excusetest"
+)
+
+func misses(b *bytes.Buffer) error {
+	fmt.Fprintf(b, "# What slotdiff misses\n\nEvery [outcome](outcomes.md) that lets a run pass may hide a fault. A test gives the target each of these "+
+		"faults where such an outcome applies: %s. This page lists those with which the run still exits with 0. "+
+		"Unless a line says otherwise, the run has `--new`.\n", faultNames(excusetest.Faults()))
+	for _, part := range []struct {
+		title, intro string
+		engines      []excusetest.Engine
+	}{
+		{"In a case", "A case sees an expiry time only if one of its steps asks for it.", []excusetest.Engine{excusetest.Cases}},
+		{
+			"In the swarm", "A lost expiry time passes only if no reply shows it. Episodes in real time are checked, but their answers are not compared.",
+			[]excusetest.Engine{excusetest.Swarm, excusetest.Redis},
+		},
+	} {
+		fmt.Fprintf(b, "\n## %s\n\n%s\n\n| a fault in | passes if it is | outcome |\n|---|---|---|\n", part.title, part.intro)
+		for _, row := range excusetest.Rows() {
+			if missed := row.Missed(); len(missed) > 0 && slices.Contains(part.engines, row.Engine) {
+				fmt.Fprintf(b, "| %s | %s | `%s` |\n", row.Where, missedText(missed), row.Excuse)
+			}
+		}
+	}
+	fmt.Fprint(b, "\n## Not tested\n\nThe test has no server for these outcomes. Assume that they hide any fault.\n\n| a fault in | outcome |\n|---|---|\n")
+	for _, row := range excusetest.Rows() {
+		if row.Engine == excusetest.Unplanted {
+			fmt.Fprintf(b, "| %s | `%s` |\n", row.Where, row.Excuse)
+		}
+	}
+	return nil
+}
+
+// missedText names the faults that pass, or the others if those are fewer.
+func missedText(missed []excusetest.Fault) string {
+	found := slices.DeleteFunc(excusetest.Faults(), func(f excusetest.Fault) bool { return slices.Contains(missed, f) })
+	switch {
+	case len(found) == 0:
+		return "anything"
+	case len(found) < len(missed):
+		return "anything but: " + faultNames(found)
+	}
+	return faultNames(missed)
+}
+
+func faultNames(faults []excusetest.Fault) string {
+	var names []string
+	for _, f := range faults {
+		names = append(names, string(f))
+	}
+	return strings.Join(names, ", ")
+}
