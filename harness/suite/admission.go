@@ -5,7 +5,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
-	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
 // Admission decides when a case may begin: when the machine is not too busy, and there are open files and nodes to spare. It is
@@ -23,7 +22,7 @@ func NewAdmission(d Drivers) *Admission {
 
 // Watch measures the load of the machine until ctx ends. It must be running while cases enter.
 func (a *Admission) Watch(ctx context.Context) {
-	if !slowdown.IsSimulated(ctx) {
+	if !resources.IsSimulated(ctx) {
 		a.pressure.watch(ctx)
 	}
 }

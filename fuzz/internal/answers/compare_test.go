@@ -8,7 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -115,19 +115,19 @@ func TestReferenceAgainstItself(t *testing.T) {
 	hits := func(n int) string { return bulk(fmt.Sprintf("hits:%d\r\n", n)) }
 	for _, c := range []struct {
 		command, want, got, again string
-		likeness                  judge.Likeness
+		likeness                  noise.Likeness
 	}{
-		{"INFO", hits(1000), hits(2000), hits(1000), judge.NoSymptom},
-		{"INFO", hits(1000), hits(2000), hits(1010), judge.OtherSymptom},
-		{"INFO", hits(1000), hits(2000), hits(1200), judge.SameSymptom},
-		{"INFO", hits(1000), hits(1040), hits(1001), judge.SameSymptom},
-		{"INFO", hits(1), hits(8), hits(2), judge.SameSymptom},
-		{"PEXPIRETIME", ":1800000000000\r\n", ":-1\r\n", ":1800000000090\r\n", judge.OtherSymptom},
-		{"PEXPIRETIME", ":1800000000000\r\n", ":1800000001000\r\n", ":1800000000090\r\n", judge.OtherSymptom},
-		{"PEXPIRETIME", ":1800000000000\r\n", ":1800000000100\r\n", ":1799999999910\r\n", judge.SameSymptom},
-		{"SRANDMEMBER", bulk("a"), "-ERR no\r\n", bulk("b"), judge.OtherSymptom},
-		{"SRANDMEMBER", bulk("a"), bulk("z"), bulk("b"), judge.SameSymptom},
-		{"SPOP", array(bulk("a")), array(bulk("z")), array(bulk("b"), bulk("c")), judge.SameSymptom},
+		{"INFO", hits(1000), hits(2000), hits(1000), noise.NoSymptom},
+		{"INFO", hits(1000), hits(2000), hits(1010), noise.OtherSymptom},
+		{"INFO", hits(1000), hits(2000), hits(1200), noise.SameSymptom},
+		{"INFO", hits(1000), hits(1040), hits(1001), noise.SameSymptom},
+		{"INFO", hits(1), hits(8), hits(2), noise.SameSymptom},
+		{"PEXPIRETIME", ":1800000000000\r\n", ":-1\r\n", ":1800000000090\r\n", noise.OtherSymptom},
+		{"PEXPIRETIME", ":1800000000000\r\n", ":1800000001000\r\n", ":1800000000090\r\n", noise.OtherSymptom},
+		{"PEXPIRETIME", ":1800000000000\r\n", ":1800000000100\r\n", ":1799999999910\r\n", noise.SameSymptom},
+		{"SRANDMEMBER", bulk("a"), "-ERR no\r\n", bulk("b"), noise.OtherSymptom},
+		{"SRANDMEMBER", bulk("a"), bulk("z"), bulk("b"), noise.SameSymptom},
+		{"SPOP", array(bulk("a")), array(bulk("z")), array(bulk("b"), bulk("c")), noise.SameSymptom},
 	} {
 		reply := func(text string) *Transcript {
 			return transcript(Answer{Place: Place{Step: 1}, Command: c.command, At: 1, Text: text})
@@ -176,7 +176,7 @@ func TestTimedNumberThatVariesOnTheReference(t *testing.T) {
 	}
 	first := Pair{Reference: run(47, 1), Target: run(49, 1)}
 	found, _ := first.Compare()
-	for again, want := range map[int64]judge.Likeness{47: judge.NoSymptom, 48: judge.SameSymptom} {
+	for again, want := range map[int64]noise.Likeness{47: noise.NoSymptom, 48: noise.SameSymptom} {
 		runs := RerunsOf(first)
 		runs.Add(Reference, run(again, 2))
 		if got := runs.Reference(found[0]); got != want {

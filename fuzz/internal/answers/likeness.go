@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 )
 
 // This file reads runs under other seeds for the law in package judge.
@@ -51,30 +51,30 @@ func (r *Reruns) between(want, got *Transcript, place Place) []Difference {
 }
 
 // Builds compares the latest runs of the two builds where the first ones have the difference d.
-func (r *Reruns) Builds(d Difference) judge.Likeness {
+func (r *Reruns) Builds(d Difference) noise.Likeness {
 	found := r.between(r.references[len(r.references)-1], r.target, d.Place)
 	switch {
 	case slices.ContainsFunc(found, func(other Difference) bool { return other.Part == d.Part && d.resembles(other) }):
-		return judge.SameSymptom
+		return noise.SameSymptom
 	case slices.ContainsFunc(found, func(other Difference) bool { return other.Part == d.Part || other.encloses(d) || d.encloses(other) }):
-		return judge.OtherSymptom
+		return noise.OtherSymptom
 	}
-	return judge.NoSymptom
+	return noise.NoSymptom
 }
 
 // Reference compares the reference's latest run with its earlier ones, in both directions.
-func (r *Reruns) Reference(d Difference) judge.Likeness {
+func (r *Reruns) Reference(d Difference) noise.Likeness {
 	earlier, latest := r.references[:len(r.references)-1], r.references[len(r.references)-1]
 	if r.keepsValue(d, latest) {
-		return judge.NoSymptom
+		return noise.NoSymptom
 	}
 	showsIt := func(other Difference) bool { return other.Part == d.Part && d.resembles(other) || other.encloses(d) }
 	for _, run := range earlier {
 		if slices.ContainsFunc(r.between(run, latest, d.Place), showsIt) || slices.ContainsFunc(r.between(latest, run, d.Place), showsIt) {
-			return judge.SameSymptom
+			return noise.SameSymptom
 		}
 	}
-	return judge.OtherSymptom
+	return noise.OtherSymptom
 }
 
 // keepsValue reports whether a run of the reference has the value of its first. That two runs show no difference would not prove it, because one

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -123,7 +124,7 @@ func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Dif
 			}
 			seed++
 			left := j.sample(ctx, in, []answers.Difference{d}, seed, 1, answers.Reference, answers.Target)
-			referenceVaries.Store(len(left) == 0 || left[0].Reference[0] != judge.NoSymptom)
+			referenceVaries.Store(len(left) == 0 || left[0].Reference[0] != noise.NoSymptom)
 			return judge.Sample{Hit: !referenceVaries.Load() && left[0].Hits() > 0}
 		},
 	}, judge.Observation{Place: d.About, Class: judge.Difference, Seen: judge.Sample{Hit: true}}, judge.PolicyFor(true, j.opts.Times))

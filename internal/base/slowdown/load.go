@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
 const (
@@ -22,19 +24,9 @@ type meter struct{ lost atomic.Int64 }
 
 type meterKey struct{}
 
-type simulatedKey struct{}
-
-// Simulated returns a context whose time is not the machine's, as in testing/synctest. The machine's load then says nothing about it.
-func Simulated(ctx context.Context) context.Context {
-	return context.WithValue(ctx, simulatedKey{}, true)
-}
-
-// IsSimulated reports whether a context comes from [Simulated].
-func IsSimulated(ctx context.Context) bool { return ctx.Value(simulatedKey{}) != nil }
-
 // Watch returns a context in which a [Deadline] moves with the machine's load, until stop is called.
 func Watch(ctx context.Context) (_ context.Context, stop func()) {
-	if IsSimulated(ctx) {
+	if resources.IsSimulated(ctx) {
 		return Unwatched(ctx), func() {}
 	}
 	return WatchLoad(ctx, machineLoad)

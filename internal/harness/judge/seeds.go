@@ -1,6 +1,10 @@
 package judge
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
+)
 
 // This file is the law of the eight seeds. It rules on an answer in which two builds differ in virtual time, where a run repeats exactly and only
 // another seed shows what is chance. docs/reference/answers.md has its table.
@@ -8,20 +12,10 @@ import "slices"
 // Seeds is the number of seeds, including the input's own, under which a difference is examined.
 const Seeds = 8
 
-// Likeness says how two runs compare in the part of an answer that is examined.
-type Likeness int
-
-// The likenesses.
-const (
-	NoSymptom    Likeness = iota // the runs agree
-	SameSymptom                  // they differ as the builds do under the input's own seed
-	OtherSymptom                 // they differ in another way
-)
-
 // Seeded is what the seeds after the input's own have shown so far.
 type Seeded struct {
 	// Reference compares the reference under each seed with its earlier runs. Builds compares the target with the reference under the same seed.
-	Reference, Builds []Likeness
+	Reference, Builds []noise.Likeness
 }
 
 // Rule returns the ruling on the seeds so far. Further seeds cannot overturn Noise, and cannot lead back to Confirmed. Unconfirmed and Rare leave the
@@ -29,11 +23,11 @@ type Seeded struct {
 //
 // If equal builds draw different random numbers, a value that a fair coin decides is confirmed once in 2^14 tries.
 func (s Seeded) Rule() Ruling {
-	steady := count(s.Reference, NoSymptom) == len(s.Reference)
-	switch agreements := count(s.Builds, NoSymptom); {
-	case slices.Contains(s.Reference, SameSymptom):
+	steady := count(s.Reference, noise.NoSymptom) == len(s.Reference)
+	switch agreements := count(s.Builds, noise.NoSymptom); {
+	case slices.Contains(s.Reference, noise.SameSymptom):
 		return Noise
-	case count(s.Builds, SameSymptom) == len(s.Builds):
+	case count(s.Builds, noise.SameSymptom) == len(s.Builds):
 		return Confirmed
 	case !steady:
 		return Noise
@@ -46,9 +40,9 @@ func (s Seeded) Rule() Ruling {
 }
 
 // Hits counts the further seeds under which the builds differ.
-func (s Seeded) Hits() int { return len(s.Builds) - count(s.Builds, NoSymptom) }
+func (s Seeded) Hits() int { return len(s.Builds) - count(s.Builds, noise.NoSymptom) }
 
-func count(all []Likeness, l Likeness) (n int) {
+func count(all []noise.Likeness, l noise.Likeness) (n int) {
 	for _, other := range all {
 		if other == l {
 			n++

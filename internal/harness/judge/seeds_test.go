@@ -1,11 +1,15 @@
 package judge
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/internal/harness/noise"
+)
 
 // likenesses reads "=" as runs that agree, "s" as the same symptom and "o" as another.
-func likenesses(text string) (all []Likeness) {
+func likenesses(text string) (all []noise.Likeness) {
 	for _, c := range text {
-		all = append(all, map[rune]Likeness{'=': NoSymptom, 's': SameSymptom, 'o': OtherSymptom}[c])
+		all = append(all, map[rune]noise.Likeness{'=': noise.NoSymptom, 's': noise.SameSymptom, 'o': noise.OtherSymptom}[c])
 	}
 	return all
 }
@@ -35,7 +39,7 @@ func TestLawOfTheSeeds(t *testing.T) {
 func TestFurtherSeedsOnlyWeakenAChange(t *testing.T) {
 	var extend func(s Seeded)
 	extend = func(s Seeded) {
-		for l := NoSymptom; l <= OtherSymptom && len(s.Builds) < 4; l++ {
+		for l := noise.NoSymptom; l <= noise.OtherSymptom && len(s.Builds) < 4; l++ {
 			next := s
 			if len(s.Reference) == len(s.Builds) {
 				next.Reference = append(next.Reference, l)
