@@ -2,6 +2,7 @@ package drive
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
@@ -80,7 +81,7 @@ func (r *run) closesSender(s *trace.Step) bool {
 }
 
 // mayHaveOverflowed reports whether the node's log says that a client's replies were too large, or cannot say so. If the log has no such
-// line in Redis's words, the node's count of these clients decides.
+// line in Redis's words, the node's count of these clients says how many connections are excused.
 func (r *run) mayHaveOverflowed(c *conn) (bool, error) {
 	if slices.Contains(r.directives, "loglevel") || c.node.server.Standard(&r.setup, "loglevel") == "nothing" {
 		return true, nil
@@ -90,6 +91,10 @@ func (r *run) mayHaveOverflowed(c *conn) (bool, error) {
 		return slices.ContainsFunc(logged, func(m []string) bool { return id == "" || m[1] == id }), nil
 	}
 	stats, err := c.node.info("stats")
-	count := stats["client_output_buffer_limit_disconnections"]
-	return count != "" && count != "0", err
+	count, _ := strconv.Atoi(stats["client_output_buffer_limit_disconnections"]) // a missing one excuses nothing
+	if r.overflows == nil {
+		r.overflows = map[*node]int{}
+	}
+	r.overflows[c.node]++
+	return r.overflows[c.node] <= count, err
 }

@@ -198,6 +198,8 @@ type run struct {
 	open bool
 	// moved is set once the hook has been asked for a migration.
 	moved bool
+	// overflows counts the closed connections of each node that only its INFO can excuse.
+	overflows map[*node]int
 	// layout is nil until the checks have found one.
 	layout *layout
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // A step that closes other connections is no cause for this one.
@@ -53,5 +55,25 @@ func TestHangUpWithACause(t *testing.T) {
 				t.Error(res.Violations, res.Facts, err)
 			}
 		})
+	}
+}
+
+// withoutLog is a node that logs nothing in Redis's words.
+type withoutLog struct{ oracle.Node }
+
+func (withoutLog) Log() string { return "" }
+
+// INFO does not say which client has passed the limit, so each one that it counts excuses any one connection, and no more.
+func TestCountedOverflowExcusesOneConnection(t *testing.T) {
+	t.Parallel()
+	s := serverWith(t, instead("STRLEN", []string{"QUIT"}))
+	s.Driver = fuzztest.Wrapping(s.Driver, func(inner oracle.Node) oracle.Node { return withoutLog{inner} })
+	p := poolOf(t, s, nil)
+	overflow := lone + "master/d do SET {b}k @bytes:8000000\nmaster/d queue MULTI\n" + strings.Repeat("master/d queue GET {b}k\n", 10) + "master/d do EXEC\n"
+	for text, want := range map[string]int{overflow: 0, overflow + read: 1} {
+		res, err := p.Run(t.Context(), parse(t, text), drive.Options{Patience: time.Minute})
+		if v := res.Violations; err != nil || len(v) != want || want > 0 && !strings.Contains(v[0].Cause, "without a cause") {
+			t.Errorf("want %d violations: %v, %v", want, v, err)
+		}
 	}
 }
