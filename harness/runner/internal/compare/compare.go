@@ -144,6 +144,7 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 		j.judgeImpossible(step, seen)
 		j.judgeSetup(st, step, seen)
 		j.judgeSilence(st, step)
+		j.judgeDelay(st, step)
 		j.carryOn(st, j.c.Steps[number:], step, seen)
 	}
 	j.res.Steps = append(j.res.Steps, *step)

@@ -92,6 +92,18 @@ func (j *Judge) judgeSilence(st *verb.Reading, step *verdict.Step) {
 	}
 }
 
+// judgeDelay ends a case after a wait or hold with an accepted difference, if a timer of the server is running. Such a step takes another
+// time than the case has planned, and the machine's load would decide whether the next steps come before or after the timer's end.
+func (j *Judge) judgeDelay(st *verb.Reading, step *verdict.Step) {
+	if j.cfg.Plan == nil || j.over || step.Verdict != verdict.Known || step.Faulty() {
+		return
+	}
+	offSchedule := verb.Has[*verb.Wait](st) || waitedInVain(st, step.Target.Lines)
+	if line := j.cfg.Plan.Of(st).Timer; line != 0 && offSchedule {
+		j.end(step, fmt.Sprintf("the step did not take its usual time, and later ones depend on the timer of line %d", line))
+	}
+}
+
 func (j *Judge) notRun(step *verdict.Step, why string) {
 	j.over, j.res.Verdict, j.res.NotRun = true, verdict.Skip, true
 	j.res.Cause = fmt.Sprintf("set-up failed at line %d: %s", step.Line, why)

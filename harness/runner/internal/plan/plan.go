@@ -77,6 +77,8 @@ type Step struct {
 	More bool
 	// Event is what a step of RoleNone means under [WithHook].
 	Event Event
+	// Timer is the line of an earlier command whose timeout, pause or expiry time may still be running, or zero.
+	Timer int
 	// Running is the topology of the nodes that run after an EventReturn or an EventPromotion.
 	Running topology.Topology
 }
@@ -147,6 +149,7 @@ func New(c *verb.Case) *Plan {
 		p.Needs &^= feature.AtomicMigration // its SYNCSLOTS belongs to MIGRATESLOTS
 	}
 	p.markSetup()
+	p.markTimers()
 	p.peers = len(m.peers) > 0
 	if c.Declared.Features.Has(feature.Bus | feature.NodesConf) {
 		m.needsExact("the header asks for it")
