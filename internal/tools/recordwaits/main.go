@@ -1,7 +1,7 @@
 // Command recordwaits measures how long Redis needs in the waits of the built-in cases, and writes the table of package waittimes. Run it
 // at the root of a checkout:
 //
-//	go run ./internal/tools/recordwaits [-times 3]
+//	go run ./internal/tools/recordwaits [-times 4]
 package main
 
 import (
@@ -29,7 +29,7 @@ import (
 const parallel = 16
 
 func main() {
-	times := flag.Int("times", 3, "runs of each case; the longest time of a wait counts")
+	times := flag.Int("times", 4, "runs of each case; the longest time of a wait counts")
 	flag.Parse()
 	if err := record(*times); err != nil {
 		fmt.Fprintln(os.Stderr, "recordwaits:", err)
@@ -89,31 +89,16 @@ func longest(results []*verdict.Result, lines []int) map[int]time.Duration {
 	return out
 }
 
-// timed returns the lines of the steps that wait for something to happen, if the case has one node and no puppet. Between peers, chance
-// decides who is pinged when, and a few runs do not show how long that may take.
+// timed returns the lines of the steps that wait for something to happen.
 func timed(c *scenario.Case) (lines []int) {
 	if c.Header.TargetOnly || c.Header.Reference != "" {
 		return nil
 	}
-	nodes := 0
 	for _, st := range runner.Read(c) {
-		switch op := st.Op.(type) {
-		case *runner.StartPuppet:
-			return nil
-		case *runner.StartNode:
-			nodes++
-		case *runner.Wait:
-			if !op.Always {
-				lines = append(lines, st.Step.Line)
-			}
-		case *runner.Recv:
-			if !slices.Contains(st.Step.Expect, "nothing") {
-				lines = append(lines, st.Step.Line)
-			}
+		limited := slices.ContainsFunc(st.Step.Words, func(w scenario.Word) bool { return strings.HasPrefix(w.String(), "within=") })
+		if limited && !slices.Contains(st.Step.Expect, "nothing") {
+			lines = append(lines, st.Step.Line)
 		}
-	}
-	if nodes != 1 {
-		return nil
 	}
 	return lines
 }

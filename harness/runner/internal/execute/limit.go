@@ -14,6 +14,9 @@ import (
 // minWait is what a server gets for something that Redis does at once. It exceeds the two seconds for which a new Redis master is down.
 const minWait = 3 * time.Second
 
+// peerWait is added in a case with peers. A node pings one of them each second, chosen at random, and the recorded runs may have been lucky.
+const peerWait = 5 * time.Second
+
 // allowance returns how long a server under test gets for something that Redis needs so long for.
 func allowance(redis time.Duration) time.Duration { return minWait + redis*3/2 }
 
@@ -28,6 +31,9 @@ func (l *Lockstep) ration(st *verb.Reading, refused bool) (shortened bool) {
 		s.allowed = 0
 		if known && s.underTest() {
 			s.allowed = allowance(redis)
+			if l.hasPeers && !refused {
+				s.allowed += peerWait
+			}
 		}
 	}
 	return known

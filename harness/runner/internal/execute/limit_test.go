@@ -18,6 +18,7 @@ func TestLimitOfAWait(t *testing.T) {
 		role     verdict.Source
 		redis    map[int]time.Duration
 		refused  bool
+		peers    bool
 		expect   string
 		slowdown int
 		load     float64
@@ -29,6 +30,8 @@ func TestLimitOfAWait(t *testing.T) {
 		"a user's case":           {role: verdict.Target, want: within},
 		"the reference":           {role: verdict.Oracle, redis: atOnce, want: within},
 		"after a refusal":         {role: verdict.Target, redis: later, refused: true, want: 3 * time.Second},
+		"with peers":              {role: verdict.Target, redis: atOnce, peers: true, want: 8 * time.Second},
+		"a refusal with peers":    {role: verdict.Target, redis: later, refused: true, peers: true, want: 3 * time.Second},
 		"a busy machine":          {role: verdict.Target, redis: atOnce, load: 5, want: 15 * time.Second},
 		"a slow server on it":     {role: verdict.Target, redis: atOnce, load: 5, slowdown: 2, want: 30 * time.Second},
 		"silence is not extended": {role: verdict.Target, expect: verb.Nothing, load: 5, slowdown: 2, want: within},
@@ -38,7 +41,7 @@ func TestLimitOfAWait(t *testing.T) {
 			defer stop()
 			s := &side{role: row.role, clock: fastClock{speed: 1}}
 			c := &call{Reading: &verb.Reading{Step: &scenario.Step{Line: line, Expect: []string{row.expect}}}, side: s}
-			(&Lockstep{sides: []*side{s}, redisTimes: row.redis}).ration(c.Reading, row.refused)
+			(&Lockstep{sides: []*side{s}, redisTimes: row.redis, hasPeers: row.peers}).ration(c.Reading, row.refused)
 			begun := time.Now()
 			for end, _ := c.allow(ctx, within); !end.Passed(); {
 				<-time.After(end.Left())

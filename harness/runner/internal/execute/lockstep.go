@@ -104,11 +104,12 @@ type Lockstep struct {
 	refusals refusals
 	// redisTimes has how long Redis has needed in the waits of the case, by line, where that is recorded.
 	redisTimes map[int]time.Duration
+	hasPeers   bool
 }
 
 // New returns sides on which nothing has started. The caller must call [Lockstep.Close].
 func New(c *verb.Case, traits *plan.Traits, cfg Config) *Lockstep {
-	l := &Lockstep{cfg: cfg, redisTimes: waittimes.Of(c.Case)}
+	l := &Lockstep{cfg: cfg, redisTimes: waittimes.Of(c.Case), hasPeers: traits.Members > 1}
 	for _, own := range cfg.Sides {
 		l.sides = append(l.sides, newSide(c, traits, cfg, own))
 	}

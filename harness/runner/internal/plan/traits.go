@@ -13,6 +13,8 @@ import (
 
 // Traits are what a side must know about the later steps of a case before it runs the first.
 type Traits struct {
+	// Members counts the nodes and puppets.
+	Members int
 	// Mixed is set if a node of the target side ever runs the oracle's server.
 	Mixed bool
 	// Relayed holds the nodes that a step cuts, heals or delays, and Replaced those that another server will replace.
@@ -43,7 +45,10 @@ func TraitsOf(c *verb.Case) *Traits {
 	for i, st := range c.Steps {
 		switch op := st.Op.(type) {
 		case *verb.StartNode:
+			t.Members++
 			t.Mixed = t.Mixed || op.FromOracle
+		case *verb.StartPuppet:
+			t.Members++
 		case *verb.Restart:
 			t.Restarts = true
 			if op.Other {
