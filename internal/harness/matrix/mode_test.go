@@ -32,7 +32,7 @@ func TestEveryCommandMeetsEveryMode(t *testing.T) {
 	}
 	unmet = slices.DeleteFunc(unmet, func(cell string) bool {
 		name, _, _ := strings.Cut(cell, "+")
-		return slices.Contains([]string{"BGREWRITEAOF", "CONFIG REWRITE", "PFSELFTEST", "SYNC"}, name)
+		return slices.Contains([]string{"BGREWRITEAOF", "CONFIG REWRITE", "PFSELFTEST", "SYNC"}, name) // client/admin_commands_meet_every_mode
 	})
 	slices.Sort(unmet)
 	if want := []string{"CLUSTER SYNCSLOTS+silent", "QUIT+silent"}; len(names) < 380 || !slices.Equal(slices.Compact(unmet), want) {
