@@ -86,12 +86,14 @@ func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) (err er
 	}
 	defer func() { err = errors.Join(err, f.opened.Close()) }()
 	opts.SetUp, opts.Triage.Oracle, opts.Triage.Bugs = time.Since(began), f.opened.Oracle, f.bugs.ForCampaign()
-	if f.oracle == noOracle {
-		opts.LeftOut = map[string]string{}
-		for _, name := range chosen {
-			if !fuzzers[name]().use.selfChecking {
-				opts.LeftOut[name] = string(errNoReference)
-			}
+	opts.LeftOut = map[string]string{}
+	isShort := opts.Duration > 0 && opts.Duration < shortCampaign && !cmd.Flags().Changed("fuzzers")
+	for _, name := range chosen {
+		switch {
+		case f.oracle == noOracle && !fuzzers[name]().use.selfChecking:
+			opts.LeftOut[name] = string(errNoReference)
+		case isShort && !f.paysInAShortCampaign(name):
+			opts.LeftOut[name] = fmt.Sprintf("it seldom finds a bug in so short a campaign; it needs --max-time %.0fm, or --fuzzers", shortCampaign.Minutes())
 		}
 	}
 	run := func(ctx context.Context, engine string, opts campaign.Options) (*campaign.Summary, error) {
@@ -102,6 +104,15 @@ func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) (err er
 		return f.recordFailure(campaign.Combined, shard, err)
 	}
 	return exitWith(sum.ExitCode, errors.Join(err, f.conclude(sum)))
+}
+
+// shortCampaign is the time from which a campaign runs all fuzzers.
+const shortCampaign = 10 * time.Minute
+
+// paysInAShortCampaign reports whether a fuzzer has found real bugs within minutes. Those of commands and cases were different answers.
+func (f *campaignFlags) paysInAShortCampaign(fuzzer string) bool {
+	findsAnswers := fuzzer == "commands" || fuzzer == "cases"
+	return fuzzer == "swarm" || fuzzer == "bus" || findsAnswers && !f.failuresOnly
 }
 
 // runTurn runs the command of one fuzzer with the flags that slotdiff fuzz was given.

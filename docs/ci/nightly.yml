@@ -1,5 +1,4 @@
-# A GitHub workflow that fuzzes a server every night, with a new seed, and with the corpus and the bugs of the nights before.
-# It fails for a crash, a hang or a broken check that is new or back. Changed answers are the gate's business, and are only listed.
+# A GitHub workflow that fuzzes a server every night. It fails for a crash, a hang or a broken check that is new or back.
 # 1. Create a private repository for the bugs, with a first commit. Its front page will list them, and you edit their records there.
 # 2. Give it a deploy key with write access, and add the private key to this repository as the secret BUGS_KEY.
 # 3. Copy this file to .github/workflows/, and change the marked lines.
@@ -11,11 +10,10 @@ on:
   workflow_dispatch:
 
 env:
-  TARGET: "cmd:./my-server" # the server under test; see slotdiff oracle list for other forms
-  ORACLE: process # Redis, outside a container for virtual time; a fork names its last release, such as "cmd:./last-release"
-  SLOTDIFF_SHIPPED_CRASHES: omit # crashes that ORACLE has too stay out of the uploads; or show
+  TARGET: "cmd:./my-server" # the server under test
   BUGS: my-org/my-server-bugs # the private repository
   DURATION: 2h
+  SLOTDIFF_SHIPPED_CRASHES: omit # the public log only counts the bugs
 concurrency: redis-cluster-fuzzing # each night starts from the last
 
 jobs:
@@ -31,11 +29,6 @@ jobs:
         run: make my-server BUILD_TLS=yes # your own build
       - name: Install slotdiff
         run: go install github.com/slotdiff/slotdiff/cmd/slotdiff@v0.9.0
-      - uses: actions/cache/restore@v4
-        with:
-          path: corpus
-          key: corpus-${{ github.run_id }}
-          restore-keys: corpus-
       - uses: actions/checkout@v5
         id: bugs
         with:
@@ -43,15 +36,12 @@ jobs:
           ssh-key: ${{ secrets.BUGS_KEY }}
           path: bugs
       - name: Fuzz
-        # The id of the run is new each night, and stays the same when a job is run again.
-        run: |
-          if [ -d corpus ]; then set -- --corpus corpus; fi
-          slotdiff fuzz --new --failures-only --oracle "$ORACLE" --target "$TARGET" \
-            --seed "$GITHUB_RUN_ID" --max-time "$DURATION" --bugs bugs --out results "$@"
+        run: slotdiff fuzz --oracle none --target "$TARGET" --bugs bugs --seed "$GITHUB_RUN_ID" --max-time "$DURATION"
       - name: Push the bugs
         if: ${{ always() && steps.bugs.outcome == 'success' }}
         # What people have pushed meanwhile wins. Git's output would name the bugs in this log.
         run: |
+          echo "[The list of bugs](https://github.com/$BUGS) is private." >>"$GITHUB_STEP_SUMMARY"
           cd bugs
           git config user.name slotdiff
           git config user.email slotdiff@localhost
@@ -64,21 +54,3 @@ jobs:
             echo "::error::The bugs could not be merged. They are on the branch night-$night of $BUGS."
             exit 1
           fi
-      - name: Keep what reached something new
-        if: ${{ !cancelled() }}
-        run: |
-          if [ -d results/latest/corpus ]; then
-            slotdiff fuzz corpus merge corpus results/latest/corpus
-            slotdiff fuzz corpus minimize corpus
-          fi
-      - uses: actions/cache/save@v4
-        if: ${{ !cancelled() && hashFiles('corpus/**') != '' }}
-        with:
-          path: corpus
-          key: corpus-${{ github.run_id }}
-      - uses: actions/upload-artifact@v6
-        # A campaign that was killed has no summary, and has not removed what has shipped.
-        if: ${{ !cancelled() && hashFiles('results/latest/summary.json') != '' }}
-        with:
-          name: findings
-          path: results/latest/

@@ -9,7 +9,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Collection has the bugs of a campaign. All its fuzzers share it.
@@ -36,7 +35,7 @@ func (c *Collection) ForCampaign() *tracker.Collection { return c.bugs }
 // KeepUnclear saves the evidence of a campaign's unconfirmed failures. It must precede [campaign.Summary.OmitShipped], which deletes that.
 func (c *Collection) KeepUnclear(sum *campaign.Summary) (err error) {
 	for _, g := range sum.Findings {
-		if g.Outcome() == outcome.Unconfirmed && g.Dir != "" {
+		if g.Outcome().Waits() && g.Dir != "" {
 			err = errors.Join(err, c.bugs.KeepUnclear(filepath.Base(sum.Dir), filepath.Join(sum.Dir, "findings", filepath.Base(g.Dir))))
 		}
 	}

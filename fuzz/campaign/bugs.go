@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
@@ -35,7 +36,7 @@ func (r *runner) connect(t *triage.Options) {
 	}
 }
 
-// review replays the stored bugs, and then reduces their long reproducers. It returns when the search may begin.
+// review tries the unconfirmed failures of earlier campaigns, replays the stored bugs, and then reduces their long reproducers. It returns when the search may begin.
 func (r *runner) review(p phases) {
 	bugs, replayer := r.opts.Triage.Bugs, r.tri.Bench()
 	if _, own := r.eng.(subject.Engine); !bugs.IsStored() || !own && r.opts.Triage.Target == nil {
@@ -46,7 +47,12 @@ func (r *runner) review(p phases) {
 	r.triaging.Go(func() {
 		replaying, cancel := context.WithTimeout(p.search, max(minReview, cmp.Or(r.opts.Duration/reviewShare, never)))
 		defer cancel()
+		var retried sync.WaitGroup
+		retried.Go(func() {
+			triage.RetryUnclear(replaying, r.tri, func(c triage.Candidate, filed func()) { r.resubmit(p, c, filed) })
+		})
 		bugs.Review(replaying, replayer)
+		retried.Wait()
 		close(replayed)
 		reducing, cancel := context.WithTimeout(p.allSearches, cmp.Or(r.opts.Duration/reduceShare, budget))
 		defer cancel()
@@ -60,6 +66,17 @@ func (r *runner) review(p phases) {
 	default: // a replay that takes longer is a race or a fixed bug, which needs dozens of runs
 		closesWithin(replayed, minReview)
 	}
+}
+
+// resubmit queues a failure that an earlier campaign has left unconfirmed.
+func (r *runner) resubmit(p phases, c triage.Candidate, filed func()) {
+	r.source.Submit(p.confirming, p.allSearches, c, func(_ bool, err error) {
+		if err != nil {
+			r.fail(err)
+			return
+		}
+		filed()
+	})
 }
 
 // groupOf returns the finding by which a bug fails the campaign, or nil.

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
@@ -38,15 +40,15 @@ func nightWith(t *testing.T, dir string, reference, target *faketest.Driver, met
 		c := parse(t, strings.Replace(getFoo, "a GET foo\n", "a ECHO x\n----\n\na "+command+" foo\n", 1))
 		found = append(found, triage.Candidate{Case: c, Kind: triage.TargetCrash, Note: "target: gone at " + command})
 	}
-	bugs, err := tracker.Load(dir)
+	bugs, err := bugs.Load(dir, false, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	out := quiet()
 	o := options(t, out)
-	o.Execs, o.Triage = 1, triage.Options{Oracle: reference, Target: target, OnlyNew: true, Bugs: bugs}
+	o.Execs, o.Triage = 1, triage.Options{Oracle: reference, Target: target, OnlyNew: true, Bugs: bugs.ForCampaign()}
 	sum := run(t, found, o)
-	if err := errors.Join(sum.OmitShipped(), bugs.Reported()); err != nil {
+	if err := errors.Join(bugs.KeepUnclear(sum), sum.OmitShipped(), bugs.Reported()); err != nil {
 		t.Fatal(err)
 	}
 	return sum, out.String()
@@ -224,4 +226,46 @@ func TestSearchDoesNotWaitForALongReplay(t *testing.T) {
 			t.Errorf("%d episodes of a second, and %+v", sum.Totals.Episodes, sum.Bugs)
 		}
 	})
+}
+
+func TestWrongAnswerStaysOpenOnceTheReferenceHasIt(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	dir, wrong := t.TempDir(), func() *faketest.Driver { return faketest.New(map[string]string{"GET FOO": "+other\r\n"}) }
+	for i, night := range []struct {
+		reference, target *faketest.Driver
+		met               finding
+		want              string
+	}{
+		{dyingOf(), wrong(), finding{{Case: parse(t, getFoo), Kind: triage.Divergence}}, "1 new, 0 fixed, 0 open"},
+		{wrong(), wrong(), nil, "0 new, 0 fixed, 1 open"},
+		{dyingOf(), dyingOf(), nil, "0 new, 1 fixed, 0 open"},
+		{wrong(), wrong(), nil, "0 new, 1 back, 0 fixed, 0 open"},
+	} {
+		bugs, err := tracker.Load(dir)
+		o := options(t, quiet())
+		o.Execs, o.Triage = 1, triage.Options{Oracle: night.reference, Target: night.target, OnlyNew: true, Bugs: bugs}
+		sum := run(t, night.met, o)
+		if err := errors.Join(err, bugs.Reported()); err != nil || sum.Bugs.Headline() != night.want {
+			t.Fatalf("night %d: %s, want %s; %v", i+1, sum.Bugs.Headline(), night.want, err)
+		}
+	}
+}
+
+func TestUnconfirmedCrashOfACaseIsTriedInTheNextNight(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	dir := t.TempDir()
+	if sum, out := nightWith(t, dir, dyingOf(), dyingOf(), "GET"); sum.Outcomes.Steps[outcome.Unconfirmed] != 1 {
+		t.Fatal(out)
+	}
+	sum, out := nightWith(t, dir, dyingOf(), dyingOf("GET"))
+	page := string(setuptest.Read(t, filepath.Join(sum.Dir, "report.html")))
+	link := regexp.MustCompile(`href="([^"]*README.md)"`).FindStringSubmatch(page)
+	if sum.Bugs.Headline() != "1 new, 0 fixed, 0 open" || sum.ExitCode != 1 || link == nil {
+		t.Fatalf("link %q\n%s", link, out)
+	}
+	if index := string(setuptest.Read(t, filepath.Join(sum.Dir, link[1]))); !strings.Contains(index, "## New (1)") || strings.Contains(index, "Not confirmed") {
+		t.Error(index)
+	}
 }

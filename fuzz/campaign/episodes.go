@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -64,15 +65,18 @@ func (r *runner) runEpisodes(p phases) {
 		}
 		r.begin(i)
 		ep := Episode{Seed: seed, CampaignSeed: r.state.Seed, Index: i, Kept: kept, Report: report}
+		searching, end := effort.Begin(r.effort.Search(ctx))
 		if r.opts.Serial {
-			stats, found, err := collect(ctx, eng, ep)
+			stats, found, err := collect(searching, eng, ep)
+			end()
 			r.finish(ctx, i, stats, found, err, report)
 			continue
 		}
 		ep.notify = r.progress.seen
-		wait := beginEpisode(ctx, eng, ep)
+		wait := beginEpisode(searching, eng, ep)
 		running.Go(func() {
 			stats, err := wait()
+			end()
 			r.finish(ctx, i, stats, nil, err, report)
 		})
 	}
@@ -82,6 +86,8 @@ func (r *runner) runEpisodes(p phases) {
 func (r *runner) episode(ctx context.Context, seed uint64) (stats Stats, found []triage.Candidate, err error) {
 	err = context.Canceled //nolint:wastedassign // a recovered panic returns it
 	defer ownbug.Recover()
+	ctx, end := effort.Begin(r.effort.Search(ctx))
+	defer end()
 	return r.eng.Episode(ctx, seed)
 }
 

@@ -113,6 +113,7 @@ func join(dir string, parts []*part) (s *Summary, err error) {
 	}
 	s.Policy.OnlyNew = !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.OnlyNew })
 	s.Policy.FailFlaky = slices.ContainsFunc(parts, func(p *part) bool { return p.Policy.FailFlaky })
+	s.Policy.KeepsUnclear = !slices.ContainsFunc(parts, func(p *part) bool { return !p.Policy.KeepsUnclear })
 	s.Coverage = joinCoverage(parts, s.Totals.Tokens)
 	if s.Kept, err = joinCorpora(dir, parts); err != nil {
 		return nil, err

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -27,14 +29,15 @@ func (s *Summary) overview() *overview.Campaign {
 	o := &overview.Campaign{Control: s.Control, Incomplete: s.incomplete(), Details: s.details()}
 	o.Counts = fmt.Sprintf("%s of %s: seed %d, shard %s, %d episodes, %d commands, %d packets, %d windows in %s",
 		what, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, t.Windows, s.took().Round(10*time.Millisecond))
+	if t.SearchMS > 0 && s.TookMS > 0 {
+		shards := int64(max(1, s.Merged)) // they run at once
+		o.Counts += fmt.Sprintf(", %d%% of it search", min(100, 100*t.SearchMS/(shards*s.TookMS)))
+	}
+	if s.Bugs != nil && s.Bugs.Index != "" {
+		o.Index, o.IndexLink = s.Bugs.Index, linkFrom(s.Dir, s.Bugs.Index)
+	}
 	if len(s.Withheld) > 0 {
 		o.Withheld = fmt.Sprintf("inputs with %s: %s; %s=show lists them", outcome.MayHaveShipped, s.Withheld.ByWord(), evidence.ShippedVariable)
-		if s.Bugs != nil && s.Bugs.Index != "" {
-			o.Withheld += ", and " + s.Bugs.Index + " names the bugs"
-		}
-		if dir := s.Bugs.UnclearDir(); dir != "" && s.Withheld[outcome.Unconfirmed] > 0 {
-			o.Withheld += "; the unclear ones are in " + dir
-		}
 	} else if s.Merged == 0 && s.Interrupted {
 		o.Resume = s.Dir
 	}
@@ -52,10 +55,21 @@ func (s *Summary) overview() *overview.Campaign {
 	return o
 }
 
+// linkFrom returns the URL of a file for a page in dir.
+func linkFrom(dir, file string) string {
+	if relative, err := filepath.Rel(evidence.Absolute(dir), evidence.Absolute(file)); err == nil {
+		file = relative
+	}
+	return (&url.URL{Path: filepath.ToSlash(file)}).String()
+}
+
 // leftOut returns a line for each thing that the campaign has skipped without failing for it.
 func (s *Summary) leftOut() (lines []string) {
 	if s.Bugs != nil && s.Bugs.Undecided > 0 {
 		lines = append(lines, fmt.Sprintf("bugs that were not replayed to a result: %d; they need more nights, more time or another fuzzer", s.Bugs.Undecided))
+	}
+	if n := s.Outcomes.Steps.Waiting(); n > 0 && s.Bugs.UnclearDir() != "" {
+		lines = append(lines, fmt.Sprintf("failures that were not confirmed: %d; they wait in %s, and the next campaign tries them first", n, s.Bugs.UnclearDir()))
 	}
 	if s.Bugs != nil && s.Bugs.Unreadable > 0 {
 		lines = append(lines, fmt.Sprintf("files of bugs that cannot be read: %d; %s lists them", s.Bugs.Unreadable, s.Bugs.Index))

@@ -52,7 +52,7 @@ func (s *Summary) public() *Summary {
 			Episodes: t.Episodes, Cases: t.Cases, Commands: t.Commands, Packets: t.Packets, Windows: t.Windows, Restarts: t.Restarts,
 			Masked: t.Masked, Abandoned: t.Abandoned, Flaky: t.Flaky, Unconfirmed: t.Unconfirmed, Undecided: t.Undecided,
 			LinkClosed: t.LinkClosed, Stopped: t.Stopped, Facts: t.Facts, Ruled: t.Ruled, Cut: t.Cut, Accepted: t.Accepted, Tokens: t.Tokens,
-			Measures: t.Measures, Held: unnamed(t.Held), Bugs: unnamed(t.Bugs), Remarks: unnamed(t.Remarks),
+			SearchMS: t.SearchMS, Measures: t.Measures, Held: unnamed(t.Held), Bugs: unnamed(t.Bugs), Remarks: unnamed(t.Remarks),
 		},
 	}
 	for _, g := range s.Findings {

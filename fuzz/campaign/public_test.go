@@ -79,7 +79,7 @@ func TestNoOutputHasAFailureOfTheReference(t *testing.T) {
 	}
 }
 
-// A night that is red for an unconfirmed failure keeps its evidence with the private bugs, also through a merge.
+// A night keeps the evidence of an unconfirmed failure with the private bugs, once, and also through a merge.
 func TestWithheldUnclearFailureIsKept(t *testing.T) {
 	t.Setenv(evidence.ShippedVariable, "omit")
 	dir, merged, out := t.TempDir(), t.TempDir(), quiet()
@@ -90,8 +90,12 @@ func TestWithheldUnclearFailureIsKept(t *testing.T) {
 	o := options(t, out)
 	o.Execs, o.Triage = 1, triage.Options{Oracle: dyingOf(), Target: dyingOf(), OnlyNew: true, Bugs: collection.ForCampaign()}
 	sum := run(t, &marking{fake{t: t}, triage.TargetCrash}, o)
-	if err := errors.Join(collection.KeepUnclear(sum), sum.OmitShipped()); err != nil || sum.ExitCode != outcome.ExitInconclusive {
+	again := collection.ForCampaign().KeepUnclear("another shard", sum.Findings[0].Dir)
+	if err := errors.Join(again, collection.KeepUnclear(sum), sum.OmitShipped()); err != nil || sum.ExitCode != outcome.ExitOK {
 		t.Fatalf("exit code %d, %v\n%s", sum.ExitCode, err, out)
+	}
+	if kept, _ := filepath.Glob(filepath.Join(dir, ".unclear", "*", "*")); len(kept) != 1 {
+		t.Errorf("it is kept in %q", kept)
 	}
 	if files := setuptest.FilesWith(t, sum.Dir, marker); files != nil || !strings.Contains(out.String(), filepath.Join(dir, ".unclear")) {
 		t.Errorf("the marker is in %q, or the output does not say where it is:\n%s", files, out)

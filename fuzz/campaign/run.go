@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/corpus"
+	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -43,7 +44,10 @@ type runner struct {
 	// oracleName names the oracle in log.jsonl.
 	oracleName string
 	start      time.Time
-	took       time.Duration // before the last resume
+	// earlier is the time before the last resume. took is the same, less the turns of other engines since then.
+	earlier, took time.Duration
+
+	effort effort.Meter
 
 	saving sync.Mutex // one episode at a time writes the state or the timeline
 
@@ -73,7 +77,7 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 	defer r.complete()
 	plan := r.timetable(ctx)
 	r.source = queueIn(ctx).NewSource(r.tri, r.limits(plan))
-	phases, release := r.follow(r.source.Context(ctx), plan)
+	phases, release := r.follow(r.effort.Reruns(r.source.Context(ctx)), plan)
 	defer release()
 
 	hideProgress := sync.OnceFunc(r.progress.start(r))
@@ -208,7 +212,8 @@ func (r *runner) resume() error {
 		fmt.Fprintf(r.opts.Out, "the built-in cases have changed since this campaign began; episodes from %d on use the new ones\n", s.Next)
 	}
 	s.Corpus, s.Own = r.state.Corpus, r.state.Own
-	r.dir, r.state, r.took = dir, *s, time.Duration(s.TookMS)*time.Millisecond
+	r.dir, r.state, r.earlier = dir, *s, time.Duration(s.TookMS)*time.Millisecond
+	r.took = r.earlier
 	if err := pointLatest(dir); err != nil || len(s.Kept) == 0 {
 		return err
 	}
@@ -264,7 +269,7 @@ func (r *runner) found(g triage.Group, res *verdict.Result) {
 }
 
 func (r *runner) policy() outcome.Policy {
-	return outcome.Policy{OnlyNew: r.opts.Triage.OnlyNew, FailFlaky: r.opts.FailFlaky}
+	return outcome.Policy{OnlyNew: r.opts.Triage.OnlyNew, FailFlaky: r.opts.FailFlaky, KeepsUnclear: r.opts.Triage.Bugs.IsStored()}
 }
 
 // stateEvery is the least time between two writes of the state.
@@ -293,6 +298,10 @@ func (r *runner) saveState(now bool) {
 
 // end writes and prints the summary.
 func (r *runner) end(interrupted bool) (*Summary, error) {
+	r.mu.Lock()
+	own := r.took + r.opts.Now().Sub(r.start) - r.earlier
+	r.state.Totals.SearchMS += int64(r.effort.SearchShare() * float64(own.Milliseconds()))
+	r.mu.Unlock()
 	r.saveState(true)
 	sum := r.summary(interrupted)
 	_, err := sum.write(sum)

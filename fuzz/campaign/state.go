@@ -71,6 +71,8 @@ type Totals struct {
 	Tokens      map[string]uint64  `json:"tokens"`                   // number of episodes by token
 	Measures    map[string]Measure `json:"measures,omitempty"`
 	Remarks     map[string]uint64  `json:"remarks,omitempty"` // episodes with each
+	// SearchMS is the part of the campaign's time that went into episodes, rather than into confirming, reducing and replaying failures.
+	SearchMS int64 `json:"search_ms,omitempty"`
 }
 
 // add adds an episode.
@@ -109,6 +111,7 @@ func (t *Totals) join(o *Totals) {
 	t.LinkClosed += o.LinkClosed
 	t.Stopped += o.Stopped
 	t.Cut += o.Cut
+	t.SearchMS += o.SearchMS
 	t.Facts.Merge(o.Facts)
 	t.Ruled.Merge(o.Ruled)
 	addCounts(&t.Held, o.Held)

@@ -43,6 +43,9 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	m.list(fresh, maxFull)
 	m.bugs("", s.Bugs.Others, false)
+	if s.Campaign != nil && s.Campaign.Index != "" {
+		fmt.Fprintf(m, "\nAll bugs are in [%s](<%s>).\n", code(s.Campaign.Index), s.Campaign.IndexLink)
+	}
 	m.unconfirmed()
 	m.sighted()
 	if lines := additionLines(s, code); lines != nil {

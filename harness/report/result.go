@@ -57,6 +57,9 @@ func resultText(s *evidence.Summary, list []finding, dir string, opts Options) s
 	} else if s.Campaign != nil && s.Campaign.Incomplete == "" && s.ExitCode == outcome.ExitOK {
 		lines = append(lines, nothingFound(s))
 	}
+	if s.Campaign != nil && s.Campaign.Index != "" {
+		lines = append(lines, faint.Render("bugs: "+visible(s.Campaign.Index)))
+	}
 	if dir != "" {
 		lines = append(lines, faint.Render("report: "+path.Join(dir, "report.html")))
 	}
@@ -74,7 +77,7 @@ func clockWarning(s *evidence.Summary) string {
 // nothingFound concludes a campaign that has passed.
 func nothingFound(s *evidence.Summary) string {
 	listed := len(s.Bugs.Others) > 0 || s.Campaign.Withheld != "" || len(asides(s)) > 0
-	if listed || s.Outcomes.Has(outcome.Accepted) {
+	if listed || s.Outcomes.Has(outcome.Accepted) || s.Outcomes.Steps.Waiting() > 0 {
 		return "nothing else was found"
 	}
 	return "nothing was found"

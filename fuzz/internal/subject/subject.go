@@ -104,6 +104,8 @@ type Run struct {
 	Failures []*Failure
 	// Reached is set if the run got to the point where the sought failure occurs, and Complete if it also skipped no part of the input.
 	Reached, Complete bool
+	// Altered is set if the side cannot run the input as it is, and has run the closest one.
+	Altered bool
 }
 
 // Find returns the failure with a signature, or nil.
@@ -173,6 +175,8 @@ type Evidence interface {
 type Hints interface {
 	// Alternatives returns variants of the failure whose inputs are more likely to reproduce it.
 	Alternatives() []*Failure
+	// Plainest returns the failure on an input in which a plain write takes the place of the commands, or nil if it needs those.
+	Plainest(context.Context) *Failure
 	// Suspects returns the features of the requests that were in flight when the failure ended its run.
 	Suspects() []string
 }

@@ -35,6 +35,8 @@ type Collection struct {
 	entries []*entry
 	// joined has a line for each folder that has turned out to be a duplicate, and problems one for each that cannot be read.
 	joined, problems []string
+	// claimedUnclear has the folders that [Collection.ClaimUnclear] has returned.
+	claimedUnclear []string
 	// avoidance is by fuzzer.
 	avoidance map[string]*avoid.List
 	err       error

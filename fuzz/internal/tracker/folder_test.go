@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -150,5 +151,21 @@ func TestAliasCannotBeComputed(t *testing.T) {
 	ours, theirs := stored(t, ""), stored(t, "")
 	if first := public(ours); first != public(ours) || first == public(theirs) {
 		t.Error(first, public(ours), public(theirs))
+	}
+}
+
+func TestIndexSaysHowLongAndWhichBuildFixedIt(t *testing.T) {
+	dir := t.TempDir()
+	campaign(t, dir, "2027-01-01, commit abc, build 1", replayer{}, crashOn("GET"), crashOn("TTL"))
+	campaign(t, dir, "2027-01-04, commit def, build 2", replayer{"TTL"})
+	campaign(t, dir, "2027-01-09, commit 123, build 3", replayer{"TTL"}, crashOn("DEL"))
+	index := filesIn(t, dir)[IndexFile]
+	for _, want := range []string{
+		`latest campaign, on 2027-01-09\.`, `(?s)## New \(1\).*\[DEL\].*\| 0 days \|.*## Open`, `\[TTL\].*\| 8 days \|`,
+		`\| fixed in \|.*\n.*\n\| \[GET\].*\| 2027-01-04, commit def \|`,
+	} {
+		if !regexp.MustCompile(want).MatchString(index) {
+			t.Errorf("no %s in\n%s", want, index)
+		}
 	}
 }

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
@@ -39,18 +41,30 @@ func (c *Collection) writeIndex() {
 	c.err = cmp.Or(c.err, os.MkdirAll(filepath.Dir(file), 0o755), fileutil.Replace(file, text))
 }
 
-// index renders the index. It contains no timestamp, so a campaign without news leaves the file unchanged.
+// index renders the index. It counts days up to the latest campaign, so that another one on that day without news leaves the file unchanged.
 func (c *Collection) index() []byte {
-	text := []byte(indexMark + "# Bugs\n\nThis is the result of the latest campaign. Each bug links to its steps and its reproducer.\n")
+	latest := cmp.Or(c.build, time.Now().UTC().Format(time.DateOnly)) // a merge has no build
+	text := []byte(indexMark + "# Bugs\n\nThis is the result of the latest campaign")
+	if _, err := time.Parse(time.DateOnly, dayOf(latest)); err == nil {
+		text = append(text, ", on "+dayOf(latest)...)
+	}
+	text = append(text, ". Each bug links to its steps and its reproducer.\n"...)
 	listed := c.listed()
 	for _, s := range sections {
 		entries := slices.DeleteFunc(slices.Clone(listed), func(e *entry) bool { return c.section(e) != s.status })
 		if len(entries) > 0 {
-			text = fmt.Appendf(text, "\n## %s (%d)\n\n%s", s.heading, len(entries), table(entries))
+			text = fmt.Appendf(text, "\n## %s (%d)\n\n%s", s.heading, len(entries), table(entries, latest))
+		}
+	}
+	if waiting := c.waiting(); waiting != nil {
+		text = fmt.Appendf(text, "\n## Not confirmed (%d)\n\nThe next campaign tries these first.\n\n", len(waiting))
+		for _, folder := range waiting {
+			run, name := filepath.Base(filepath.Dir(folder)), filepath.Base(folder)
+			text = fmt.Appendf(text, "- %s\n", link(name, path.Join(unclearDir, run, name)))
 		}
 	}
 	if old := c.where(func(e *entry) bool { return e.duplicateOf == nil && e.wasFixedEarlier() }); len(old) > 0 {
-		text = fmt.Appendf(text, "\n<details><summary>Fixed earlier (%d)</summary>\n\n%s\n</details>\n", len(old), table(old))
+		text = fmt.Appendf(text, "\n<details><summary>Fixed earlier (%d)</summary>\n\n%s\n</details>\n", len(old), table(old, latest))
 	}
 	if c.problems != nil {
 		text = append(text, "\n## Files that cannot be read\n\n"...)
@@ -103,16 +117,24 @@ func (b *Bug) rank() int {
 // isCatalogedPacket reports whether a bug is one of the dozens of packets that are known to break Redis, and so most of its forks.
 func (b *Bug) isCatalogedPacket() bool { return b.Kind == Case && b.Row != "" }
 
-func table(entries []*entry) string {
-	rows := []byte("| bug | effect | in the reference | first seen | note |\n|---|---|---|---|---|\n")
+// table lists bugs with one status. today begins with a date.
+func table(entries []*entry, today string) string {
+	heading, last := "open for", func(e *entry) string { return daysBetween(cmp.Or(e.BackIn, e.First), today) }
+	if entries[0].Status == Fixed {
+		heading, last = "fixed in", func(e *entry) string { return cell(withoutBuildID(e.FixedIn)) }
+	}
+	rows := fmt.Appendf(nil, "| bug | effect | first seen | %s | note |\n|---|---|---|---|---|\n", heading)
 	var packets []string
 	for _, e := range entries {
-		if e.isCatalogedPacket() {
+		if e.isCatalogedPacket() && e.Status != Fixed {
 			packets = append(packets, link(e.Row, e.ID))
 			continue
 		}
-		first, _, _ := strings.Cut(e.First, buildWord)
-		rows = fmt.Appendf(rows, "| %s | %s | %s | %s | %s |\n", link(e.Title, e.ID), effects[e.effect()], e.Inherited, cell(first), noteCell(e.Note))
+		effect := effects[e.effect()]
+		if e.Inherited == Yes {
+			effect += ", also in the reference"
+		}
+		rows = fmt.Appendf(rows, "| %s | %s | %s | %s | %s |\n", link(e.Title, e.ID), effect, cell(withoutBuildID(e.First)), last(e), noteCell(e.Note))
 	}
 	if packets != nil {
 		rows = fmt.Appendf(rows, "| <details><summary>Cataloged bus packets (%d)</summary>%s</details> | | | | |\n", len(packets), strings.Join(packets, ", "))
@@ -120,7 +142,30 @@ func table(entries []*entry) string {
 	return string(rows)
 }
 
-func link(text, id string) string { return fmt.Sprintf("[%s](../%s)", cell(text), url.PathEscape(id)) }
+// withoutBuildID shortens a [Sighting].
+func withoutBuildID(sighting string) string {
+	short, _, _ := strings.Cut(sighting, buildWord)
+	return short
+}
+
+// daysBetween is empty unless both texts begin with a date.
+func daysBetween(from, to string) string {
+	first, err := time.Parse(time.DateOnly, dayOf(from))
+	last, lastErr := time.Parse(time.DateOnly, dayOf(to))
+	switch days := max(0, int(last.Sub(first).Hours()/24)); {
+	case err != nil || lastErr != nil:
+		return ""
+	case days == 1:
+		return "1 day"
+	default:
+		return fmt.Sprint(days, " days")
+	}
+}
+
+// link points to a folder below the collection's.
+func link(text, folder string) string {
+	return fmt.Sprintf("[%s](../%s)", cell(text), (&url.URL{Path: folder}).EscapedPath())
+}
 
 var markup = lazyre.New("[\\\\`*_\\[\\]<>|&~$@#]")
 

@@ -124,7 +124,7 @@ func (c *Collection) isRaceWithLiveStack(e *entry) bool {
 	return e.isRace() && e.Signature.HasStack() && c.first(showsIt) != nil
 }
 
-// Reduce shrinks the stored reproducers that are still long, the shortest first, until ctx ends. budget limits each reduction.
+// Reduce shrinks the stored reproducers that are still long, crashes first and then the shortest, until ctx ends. budget limits each reduction.
 func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.Duration) {
 	const atOnce = 2
 	due := c.claim(replayer, func(e *entry) (long bool) {
@@ -133,7 +133,10 @@ func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.
 		e.reducing = e.reducing || long
 		return long
 	})
-	slices.SortStableFunc(due, func(a, b *entry) int { return c.current(a).Steps - c.current(b).Steps })
+	slices.SortStableFunc(due, func(x, y *entry) int {
+		a, b := c.current(x), c.current(y)
+		return cmp.Or(a.effect()-b.effect(), a.Steps-b.Steps)
+	})
 	parallel.Repeat(ctx, len(due), atOnce, func(i int) bool {
 		limited, cancel := context.WithTimeout(ctx, budget)
 		defer cancel()

@@ -51,6 +51,9 @@ func OfText(text []byte) *Bug {
 	return b
 }
 
+// findingFile is the record in the folder of a finding.
+const findingFile = "finding.json"
+
 // readFinding adds the details from dir's finding.json. It ignores a file that cannot be read.
 func (b *Bug) readFinding(dir string) {
 	var f struct {
@@ -58,7 +61,7 @@ func (b *Bug) readFinding(dir string) {
 		Signature failure.Signature `json:"signature"`
 		ID        string            `json:"bug_id"`
 	}
-	if text, err := readText(filepath.Join(dir, "finding.json")); err == nil && json.Unmarshal(text, &f) == nil {
+	if text, err := readText(filepath.Join(dir, findingFile)); err == nil && json.Unmarshal(text, &f) == nil {
 		b.ID, b.Cause, b.Signature = f.ID, strings.Replace(f.Cause, " unconfirmed ", " ", 1), cmp.Or(b.Signature, f.Signature)
 	}
 }

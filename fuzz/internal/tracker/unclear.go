@@ -1,15 +1,23 @@
 package tracker
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
-// unclearDir has the evidence of failures that reruns did not confirm, because a public result deletes it. They are not bugs:
-// nothing replays them, and they excuse nothing.
-const unclearDir = ".unclear"
+// This file keeps the failures that reruns did not confirm. They are no bugs, and excuse nothing. Each waits for the next campaign, which
+// tries it again.
+
+const (
+	// unclearDir has a directory for each campaign, with the folders of such findings.
+	unclearDir = ".unclear"
+	// triedFile, in such a folder, names the build on which it was tried again. It then waits no longer.
+	triedFile = "tried.txt"
+)
 
 // UnclearDir returns where the collection keeps unconfirmed failures. It is empty if n is nil, or does not name its collection.
 func (n *News) UnclearDir() string {
@@ -19,12 +27,62 @@ func (n *News) UnclearDir() string {
 	return filepath.Join(strings.TrimSuffix(n.Index, IndexFile), unclearDir)
 }
 
-// KeepUnclear copies the folder of an unconfirmed finding into a stored collection. run names its campaign.
+// waiting returns the folders of the unconfirmed failures that have not been tried again.
+func (c *Collection) waiting() (folders []string) {
+	root := filepath.Join(c.dir, unclearDir)
+	found, _ := fs.Glob(os.DirFS(root), "*/*/"+findingFile) // the pattern is valid
+	for _, file := range found {
+		if folder := filepath.Join(root, filepath.Dir(file)); !exists(filepath.Join(folder, triedFile)) {
+			folders = append(folders, folder)
+		}
+	}
+	return folders
+}
+
+// KeepUnclear copies the folder of an unconfirmed finding into a stored collection, unless one with its cause is waiting. run names its
+// campaign.
 func (c *Collection) KeepUnclear(run, folder string) error {
-	if !c.IsStored() {
+	name := filepath.Base(folder)
+	if !c.IsStored() || slices.ContainsFunc(c.waiting(), func(other string) bool { return filepath.Base(other) == name }) {
 		return nil
 	}
-	return copyTree(filepath.Join(c.dir, unclearDir, run, filepath.Base(folder)), folder)
+	return copyTree(filepath.Join(c.dir, unclearDir, run, name), folder)
+}
+
+// Unclear is an unconfirmed failure of an earlier campaign.
+type Unclear struct {
+	*Bug
+	folder string
+}
+
+// ClaimUnclear returns the waiting failures that a replayer can run. It returns each only once.
+func (c *Collection) ClaimUnclear(replayer Replayer) (due []Unclear) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, folder := range c.waiting() {
+		file := ReproducerIn(folder)
+		if file == "" || slices.Contains(c.claimedUnclear, folder) {
+			continue
+		}
+		b, err := ReadFile(file)
+		switch {
+		case err != nil:
+			c.problems = append(c.problems, err.Error())
+		case replayer.Takes(b):
+			due = append(due, Unclear{b, folder})
+		default:
+			continue
+		}
+		c.claimedUnclear = append(c.claimedUnclear, folder)
+	}
+	return due
+}
+
+// Tried ends the wait of a failure.
+func (c *Collection) Tried(u Unclear) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.err = cmp.Or(c.err, writeIfMissing(filepath.Join(u.folder, triedFile), []byte(c.build+"\n")))
 }
 
 // copyTree overwrites no file, and does nothing if from does not exist.

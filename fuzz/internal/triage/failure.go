@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -90,6 +91,8 @@ func (j *job) wait() error {
 }
 
 func (j *job) run(ctx context.Context, in subject.Input, r subject.Request) (target, reference subject.Run) {
+	ctx, end := effort.Begin(ctx)
+	defer end()
 	target, reference, err := in.Run(ctx, r)
 	if ctx.Err() == nil {
 		j.fail(err)
@@ -191,6 +194,7 @@ func (j *job) file(ctx context.Context, p proof) *Group {
 	bug, facts := j.asBug(&p), p.forEngine()
 	if tracked {
 		j.rateOverSeeds(ctx, &p, bug)
+		j.generalize(ctx, &p, bug)
 		filed := j.bugs.File(bug)
 		bug.ID, bug.Status, bug.Row = filed.ID, filed.Status, filed.Row
 	}
@@ -290,8 +294,8 @@ func (j *job) asBug(p *proof) *tracker.Bug {
 	if p.excused() || p.listed != nil {
 		b.Status = tracker.Open
 	}
-	if j.format.HasReference {
-		b.Inherited = tracker.AnswerOf(p.trial.Ruling == judge.Inherited)
+	if isOld := p.trial.Ruling == judge.Inherited; j.format.HasReference && (isOld || p.referenceRan) {
+		b.Inherited = tracker.AnswerOf(isOld)
 	}
 	if j.format.Simulated {
 		b.Hits, b.Runs = 1, 1

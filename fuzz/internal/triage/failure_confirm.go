@@ -27,6 +27,8 @@ type proof struct {
 	began  time.Time
 	// asSeen is set if it needed no reruns.
 	asSeen bool
+	// referenceRan is set if the reference has run this very input, up to the point of the failure.
+	referenceRan bool
 	// reduced is set if the input is minimal, and reduction says how it got smaller.
 	reduced   bool
 	reduction string
@@ -114,7 +116,7 @@ func (j *job) confirm(ctx context.Context, f *subject.Failure, reduced bool) pro
 		p.trial = s.try(ctx, o, false)
 	}
 	p.failure, p.trials = cmp.Or(s.last.Load(), f), append(p.trials, p.trial.Saved()...)
-	p.original = p.failure
+	p.original, p.referenceRan = p.failure, s.referenceRan.Load()
 	return p
 }
 
@@ -169,6 +171,8 @@ type sampler struct {
 	seen *subject.Failure
 	// last is the failure in the latest run with the input's own seed that has shown it.
 	last atomic.Pointer[subject.Failure]
+	// referenceRan is [proof].referenceRan.
+	referenceRan atomic.Bool
 }
 
 func (s *sampler) input() judge.Input {
@@ -232,6 +236,9 @@ func (s *sampler) sample(ctx context.Context, r subject.Request) (out judge.Samp
 	}
 	r.Sought = s.seen.Signature
 	accused, other := s.run(ctx, s.seen.Input, r)
+	if other.Reached && !other.Altered {
+		s.referenceRan.Store(true)
+	}
 	for _, f := range accused.Failures {
 		s.stray(ctx, f)
 	}

@@ -41,6 +41,18 @@ func (j *job) rowOf(ctx context.Context, p *proof) string {
 	return ""
 }
 
+// generalize gives a bug that seems new the trigger of the plainest input that fails alike. A complete reduction has tried that already.
+// Without it, a bug that any write shows would be new under each command.
+func (j *job) generalize(ctx context.Context, p *proof, b *tracker.Bug) {
+	hints, ok := p.failure.Evidence.(subject.Hints)
+	if !ok || p.reduced || !p.isSmall() || !j.bugs.IsStored() || j.bugs.Match(b) != nil {
+		return
+	}
+	if plain := hints.Plainest(ctx); plain != nil {
+		b.Trigger = plain.Input.Trigger()
+	}
+}
+
 // listedAs returns the trigger under which the baseline accepts a failure, or nil. An entry without a trigger is a bare symptom. It accepts
 // a saved input only if its reason still quotes that very observation.
 func (j *job) listedAs(ctx context.Context, p *proof) *string {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
@@ -74,7 +75,9 @@ func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
 	for round := 0; round < rounds && !p.reduced && limit.Err() == nil; round++ {
 		facts := p.forEngine()
 		facts.OnlyTarget = j.maySlip(&p)
-		stages, n, err := p.failure.Shrink(limit, facts, func(f *subject.Failure) { j.stray(ctx, f) })
+		shrinking, end := effort.Begin(limit)
+		stages, n, err := p.failure.Shrink(shrinking, facts, func(f *subject.Failure) { j.stray(ctx, f) })
+		end()
 		j.fail(err)
 		tries += n
 		small, ok := j.confirmSmallest(ctx, &p, stages, limit.Err() == nil)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 )
@@ -40,6 +41,8 @@ func (x inputReplayer) show(ctx context.Context, b *tracker.Bug, attempt int) (r
 	if err != nil {
 		return run, nil
 	}
+	ctx, end := effort.Begin(ctx)
+	defer end()
 	run, reference, err := in.Run(ctx, subject.Request{Target: true, Reference: x.mayHaveShipped(b, attempt), Sought: b.Signature, Reseed: attempt})
 	run.Complete = run.Complete && err == nil
 	proof := subject.Proof{Hits: b.Hits, Runs: b.Runs, Attempts: b.Attempts(), Rate: "seen in a replay", Reduced: b.Reduced, Small: b.IsSmall()}

@@ -51,7 +51,14 @@ func readsState(key string) bool {
 }
 
 func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (failures []*tracker.Bug, complete bool) {
-	found, failures, complete := t.show(ctx, b)
+	found, failures, complete := t.show(ctx, b, t.opts.Oracle == nil)
+	if complete && t.opts.Oracle != nil && tracker.IsFiled(b) && b.IsAnswer() { // the sides also agree if the reference has the bug too
+		_, saved, _ := t.show(ctx, b, true)
+		if at := slices.IndexFunc(saved, b.IsShownBy); at >= 0 {
+			saved[at].Inherited = tracker.Yes
+			return saved, false
+		}
+	}
 	at := slices.IndexFunc(failures, b.IsShownBy)
 	asksReference := at >= 0 && t.mayHaveShipped(b, attempt) && CanAsk(t.opts.Oracle, t.opts.Target)
 	if asksReference && t.onReference(ctx, found[at], 0).Failure == failures[at].Signature {
@@ -60,11 +67,11 @@ func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (fa
 	return failures, complete
 }
 
-// show runs the case of a bug, and returns each fault of the target as a finding and as a bug. Without a reference, the answers that
-// were saved with the case count as right.
-func (t caseReplayer) show(ctx context.Context, b *tracker.Bug) (found []*finding, failures []*tracker.Bug, complete bool) {
+// show runs the case of a bug, and returns each fault of the target as a finding and as a bug. With asSaved, the answers that were saved
+// with the case take the place of the reference's.
+func (t caseReplayer) show(ctx context.Context, b *tracker.Bug, asSaved bool) (found []*finding, failures []*tracker.Bug, complete bool) {
 	c, err := caseOf(tracker.Case.File(), b)
-	recorded := err == nil && t.opts.Oracle == nil && !c.Header.TargetOnly
+	recorded := err == nil && asSaved && !c.Header.TargetOnly
 	if err == nil && !recorded {
 		c, err = prepare(Candidate{Case: c}, "")
 	}
@@ -95,7 +102,7 @@ func (t caseReplayer) bugNamedLike(stored *tracker.Bug, f *finding) *tracker.Bug
 }
 
 func (t caseReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
-	found, failures, _ := t.show(ctx, b)
+	found, failures, _ := t.show(ctx, b, t.opts.Oracle == nil)
 	at := slices.IndexFunc(failures, b.IsShownBy)
 	if at < 0 || t.opts.Oracle == nil && !found[at].reduced.Header.TargetOnly { // a smaller case needs its answers
 		return nil

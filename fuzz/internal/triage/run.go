@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -35,6 +36,8 @@ type runOptions struct {
 
 // run runs a case on both sides without its recording, or on the oracle alone.
 func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verdict.Result, []named) {
+	ctx, end := effort.Begin(ctx)
+	defer end()
 	t.mu.Lock()
 	t.runs++
 	t.mu.Unlock()
@@ -52,6 +55,8 @@ func (t *Triage) run(ctx context.Context, c *scenario.Case, h runOptions) (*verd
 		} else if p := t.opts.Probed; p != nil && t.opts.Oracle.Identity().Product == t.opts.Target.Identity().Product {
 			cfg.Probed = &runner.Probed{Server: p.Server}
 		}
+	case h.recorded:
+		cfg.Oracle = nil
 	case h.alone:
 		cfg.Target, cfg.Probed = nil, t.ofBuilds()
 	}

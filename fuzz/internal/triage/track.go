@@ -66,7 +66,8 @@ func (t *Triage) track(g *Group, found *tracker.Bug) []evidence.File {
 		if counts {
 			found.Status = tracker.New
 		}
-		if found.Signature != "" && CanAsk(t.opts.Oracle, t.opts.Target) {
+		asked := CanAsk(t.opts.Oracle, t.opts.Target) && !g.OutOfTime && g.Ruling != outcome.Unasked
+		if found.Signature != "" && (asked || g.Ruling.IsInherited()) {
 			found.Inherited = tracker.AnswerOf(g.Ruling.IsInherited())
 		}
 		filed := t.opts.Bugs.File(t.withTrigger(found))

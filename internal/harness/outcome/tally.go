@@ -120,6 +120,21 @@ type Policy struct {
 	OnlyNew bool `json:"new,omitempty"`
 	// FailFlaky fails what passed only when it was retried.
 	FailFlaky bool `json:"fail_flaky,omitempty"`
+	// KeepsUnclear lets a failure pass that [Outcome.Waits]. It is set for a campaign with a directory of bugs.
+	KeepsUnclear bool `json:"keeps_unclear,omitempty"`
+}
+
+// Waits reports whether an outcome is that of an unconfirmed failure, which a directory of bugs keeps for the next campaign.
+func (o Outcome) Waits() bool { return o == Unconfirmed || o == Rare || o == Sighted }
+
+// Waiting counts the outcomes for which [Outcome.Waits] is true.
+func (t Tally) Waiting() (n int) {
+	for o, count := range t {
+		if o.Waits() {
+			n += count
+		}
+	}
+	return n
 }
 
 // Exit returns the exit code that one outcome asks for.
@@ -127,7 +142,7 @@ func (p Policy) Exit(o Outcome) int {
 	switch r := o.Rule(); {
 	case p.FailFlaky && r.FlakyExit != 0:
 		return r.FlakyExit
-	case p.OnlyNew && r.NotNew:
+	case p.OnlyNew && r.NotNew, p.KeepsUnclear && o.Waits():
 		return ExitOK
 	default:
 		return r.Exit
@@ -137,15 +152,16 @@ func (p Policy) Exit(o Outcome) int {
 // ExitCode returns the exit code of a run or a campaign. A difference outweighs what is inconclusive. A run in which every case was
 // skipped, and a campaign that compared no input, prove nothing.
 func (c Counts) ExitCode(p Policy) int {
+	proves := len(c.Ends) == 0 && c.Steps.Total() > c.Steps.Of(KindNotCompared)
+	for o := range c.Ends {
+		proves = proves || !o.Rule().Skips
+	}
+	p.KeepsUnclear = p.KeepsUnclear && proves // otherwise such a failure is all there is to report
 	asked := map[int]bool{}
 	for _, t := range []Tally{c.Steps, c.Ends, c.Facts} {
 		for o := range t {
 			asked[p.Exit(o)] = true
 		}
-	}
-	proves := len(c.Ends) == 0 && c.Steps.Total() > c.Steps.Of(KindNotCompared)
-	for o := range c.Ends {
-		proves = proves || !o.Rule().Skips
 	}
 	switch {
 	case asked[ExitDifferent]:

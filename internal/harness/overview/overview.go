@@ -15,7 +15,9 @@ type Campaign struct {
 	Resume string
 	// Withheld says how many inputs a public summary leaves out, or is empty.
 	Withheld string
-	Coverage []Coverage
+	// Index is the path of the index of its bugs, and IndexLink its URL relative to the report. Both are empty without a directory of bugs.
+	Index, IndexLink string
+	Coverage         []Coverage
 	// Details are further counts and measurements. They may name a failure that has shipped.
 	Details []string
 }
@@ -37,5 +39,8 @@ func (c *Campaign) Public() *Campaign {
 	if c == nil {
 		return nil
 	}
-	return &Campaign{Counts: c.Counts, Control: c.Control, Fuzzers: c.Fuzzers, Incomplete: c.Incomplete, Withheld: c.Withheld, Coverage: c.Coverage}
+	return &Campaign{
+		Counts: c.Counts, Control: c.Control, Fuzzers: c.Fuzzers, Incomplete: c.Incomplete, Withheld: c.Withheld, Coverage: c.Coverage,
+		Index: c.Index, IndexLink: c.IndexLink,
+	}
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
@@ -216,6 +217,8 @@ func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, err
 	if c == nil {
 		return &Result{Trace: t}, err
 	}
+	_, end := effort.Begin(ctx)
+	defer end()
 	for _, n := range c.nodes {
 		register.Assign(ctx, n.Node)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/virtual"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
@@ -87,6 +88,8 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 		return res, err
 	}
 	defer slots.Release(1)
+	_, end := effort.Begin(ctx)
+	defer end()
 	w, err := virtual.New(ctx, s.virtualConfig(ctx, t.Seed, cmp.Or(o.Patience, Patience)))
 	if err != nil {
 		return res, err

@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -67,6 +68,7 @@ type Engine struct {
 	register          register.Register
 	traits            *traits
 	gains             gains
+	formats           drive.Formats
 	// probed has what the probe of the clock has found, until an episode reports it.
 	probed atomic.Pointer[[]triage.Candidate]
 	// running and ran count episodes, and pending the violations that triage has yet to finish with.
@@ -149,6 +151,10 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (stats campaign.Stats
 	if t == nil {
 		t, plan = e.menu.Trace(seed)
 		t, stats.Held = e.avoid(t, seed)
+		if !e.formats.Allow(t, e.opts.Target) {
+			t.Reference = nil
+			stats.Ruled.Add(outcome.Unavailable, 1)
+		}
 	}
 	fresh := e.opts.Trace != nil || e.findsLeaks && seed%leakCheckEvery == 0
 	o := drive.Options{Fresh: fresh, Queued: !fresh, Transcribe: e.comparesAnswers()}

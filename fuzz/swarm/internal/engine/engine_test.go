@@ -87,7 +87,7 @@ func engineOf(reference, target model, twoBuilds bool) *Engine {
 	e := newEngine(campaign.Env{OnlyNew: twoBuilds, Bugs: new(tracker.Collection)}, Options{Target: s}, &target)
 	e.menu, e.Replay = draw.NewMenu(draw.Offer{Target: s, Shapes: trace.Shapes}), func(path string) string { return path }
 	if reference != nil {
-		e.reference = &reference
+		e.reference, e.opts.Reference = &reference, s
 	}
 	return e
 }

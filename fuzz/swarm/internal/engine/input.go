@@ -114,7 +114,7 @@ func (in input) Fits() bool {
 
 func (in input) Run(ctx context.Context, r subject.Request) (target, reference subject.Run, err error) {
 	e, t := in.engine, in.trace
-	if t.Reference != nil && e.reference == nil {
+	if t.Reference != nil && e.reference == nil || !e.formats.Allow(t, e.opts.Target) {
 		return target, reference, nil
 	}
 	if r.RealTime {
@@ -140,6 +140,7 @@ func (e *Engine) rerun(ctx context.Context, build runner, t *trace.Trace, o driv
 	run := subject.Run{Reached: res.CouldShow(&drive.Violation{Check: o.Only})}
 	// Servers that cannot take turns run a virtual trace in real time, where it may pass although they have its bug.
 	run.Complete = err == nil && e.hasChecked(res, o.Only) && res.Trace.Virtual == t.Virtual
+	run.Altered = build == e.reference && (t.Reference != nil || res.Trace.Virtual != t.Virtual || e.opts.Reference.LeftOut(t) != nil)
 	whole := *res
 	whole.Trace = t // the run may have ended before the last step
 	for _, v := range res.Violations {

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -36,7 +37,12 @@ func nightOf(t *testing.T, dir string, seed uint64, e *Engine, only *trace.Trace
 			o.Execs = 1
 		}
 	})
-	if err := e.env.Bugs.Reported(); err != nil {
+	for _, g := range sum.Findings {
+		if g.Outcome().Waits() {
+			err = errors.Join(err, e.env.Bugs.KeepUnclear(filepath.Base(sum.Dir), g.Dir))
+		}
+	}
+	if err := errors.Join(err, e.env.Bugs.Reported()); err != nil {
 		t.Fatal(err)
 	}
 	return sum

@@ -47,8 +47,14 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 		e.reference, reference.Input = reference, e.inputOf
 		e.gains = gainsOf(opts.Target, opts.Reference)
 		e.gains.Fields = opts.AllowedFields
+		if e.mayMix() {
+			e.formats = drive.ProbeFormats(ctx, opts.Target, opts.Reference)
+		}
 	}
 	if opts.Trace != nil {
+		if !e.formats.Allow(opts.Trace, opts.Target) {
+			return nil, errors.Join(fmt.Errorf("the trace has a line \"reference\", but these builds cannot run %v", e.formats), e.Close())
+		}
 		e.LeftOut = opts.Target.LeftOut(opts.Trace)
 		if err := e.chooseClockOfSaved(ctx); err != nil {
 			return nil, errors.Join(err, e.Close())
@@ -79,9 +85,20 @@ func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
 	if refused != nil {
 		e.LeftOut = append(e.LeftOut, "what a server does not start with: "+strings.Join(refused, ", "))
 	}
+	if mixed := e.formats.String(); mixed != "" {
+		e.LeftOut = append(e.LeftOut, mixed)
+	}
 	e.LeftOut = append(e.LeftOut, e.menu.LeftOut...)
 	e.Favored = e.menu.Favor(env.Change)
 	return e, nil
+}
+
+// mayMix reports whether the engine may run a cluster of both builds.
+func (e *Engine) mayMix() bool {
+	if t := e.opts.Trace; t != nil {
+		return t.Reference != nil
+	}
+	return e.env.OnlyNew
 }
 
 func newEngine(env campaign.Env, opts Options, target runner) *Engine {

@@ -40,6 +40,14 @@ func (f finding) Shrink(ctx context.Context, p subject.Proof, stray func(*subjec
 	return stages, tries, *cmp.Or(s.err.Load(), new(error))
 }
 
+func (f finding) Plainest(ctx context.Context) *subject.Failure {
+	s := &shrinker{Engine: f.engine, stray: func(*subject.Failure) {}} // the register has such a crash
+	if plain := s.withAnyWrite(ctx, f.sighting); plain.Violation != nil {
+		return s.failureOf(plain)
+	}
+	return nil
+}
+
 // onTarget runs a trace, and looks for a violation.
 func (s *shrinker) onTarget(ctx context.Context, t *trace.Trace, o drive.Options, wanted failure.Signature) sighting {
 	res, err := s.run(ctx, s.target, t, o)

@@ -1,0 +1,198 @@
+package engine
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle/faketest"
+)
+
+// unclearNight is a night in which a failure shows once, and in no rerun.
+func unclearNight(t *testing.T, dir string) {
+	t.Helper()
+	sum := night(t, dir, 1, oneIn(1000, failsOn(differs, "LPOS")), traceOf("LPOS k a", "PING"))
+	wantNight(t, sum, "0 new, 0 fixed, 0 open", 0)
+	var text strings.Builder
+	sum.WriteText(&text)
+	isNamed := strings.Contains(text.String(), "failures that were not confirmed: 1") && !strings.Contains(text.String(), "nothing was found")
+	if sum.Outcomes.Steps[outcome.Unconfirmed] != 1 || !isNamed {
+		t.Fatalf("the failure is not counted: %v\n%s", sum.Outcomes, &text)
+	}
+}
+
+func foldersOfUnclear(dir string) int {
+	found, _ := filepath.Glob(filepath.Join(dir, ".unclear", "*", "*", "repro.trace"))
+	return len(found)
+}
+
+func TestUnconfirmedFailureIsTriedInTheNextNight(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	unclearNight(t, dir)
+	if index := setuptest.Read(t, filepath.Join(dir, tracker.IndexFile)); !strings.Contains(string(index), "## Not confirmed (1)") {
+		t.Errorf("the index lacks it:\n%s", index)
+	}
+	wantNight(t, night(t, dir, 2, failsOn(differs, "LPOS"), traceOf("PING")), "1 new, 0 fixed, 0 open", 1)
+	wantNight(t, night(t, dir, 3, failsOn(differs, "LPOS"), traceOf("PING")), "0 new, 0 fixed, 1 open", 0)
+}
+
+// This is what the wait misses: a failure that the next night does not see again is never announced. Its folder stays.
+func TestUnconfirmedFailureWaitsOneNight(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	unclearNight(t, dir)
+	var runs atomic.Int32
+	counting := func(tr *trace.Trace) *drive.Violation {
+		if tr.Steps[0].Is("LPOS") {
+			runs.Add(1)
+		}
+		return nil
+	}
+	wantNight(t, night(t, dir, 2, counting, traceOf("PING")), "0 new, 0 fixed, 0 open", 0)
+	wantNight(t, night(t, dir, 3, failsOn(differs, "LPOS"), traceOf("PING")), "0 new, 0 fixed, 0 open", 0)
+	if runs.Load() != 12 || foldersOfUnclear(dir) != 1 {
+		t.Errorf("%d runs in the second night, and %d folders", runs.Load(), foldersOfUnclear(dir))
+	}
+}
+
+func TestUnconfirmedFailureFailsWithoutADirectoryOrWithFailFlaky(t *testing.T) {
+	t.Parallel()
+	for failFlaky, want := range map[bool]int{false: outcome.ExitInconclusive, true: outcome.ExitDifferent} {
+		e := engineOf(nil, oneIn(1000, failsOn(differs, "LPOS")), false)
+		e.opts.Trace = traceOf("LPOS k a")
+		if failFlaky {
+			e.env.Bugs, _ = tracker.Load(t.TempDir())
+		}
+		if sum := runCampaign(t, e, failFlaky, func(o *campaign.Options) { o.Execs = 1 }); sum.ExitCode != want {
+			t.Errorf("--fail-flaky=%v: exit code %d, want %d", failFlaky, sum.ExitCode, want)
+		}
+	}
+}
+
+func TestOpenBugIsNotNewUnderAnotherWrite(t *testing.T) {
+	t.Parallel()
+	anyOf := func(writes ...string) (target model) {
+		target = sound
+		for _, write := range writes {
+			target = either(target, failsOn(differs, write))
+		}
+		return target
+	}
+	for name, row := range map[string]struct {
+		first, second string
+		target        model
+		want          string
+		exit          int
+	}{
+		"SET first":       {"SET k v", "INCR n", anyOf("SET", "RPUSH", "INCR"), "0 new, 0 fixed, 1 open", 0},
+		"SET last":        {"INCR n", "SET k v", anyOf("SET", "RPUSH", "INCR"), "0 new, 0 fixed, 1 open", 0},
+		"SET in neither":  {"INCR n", "SADD k a", anyOf("SET", "RPUSH", "INCR", "SADD"), "0 new, 0 fixed, 1 open", 0},
+		"two of commands": {"SET k v", "INCR n", anyOf("SET", "INCR"), "1 new, 0 fixed, 1 open", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			wantNight(t, night(t, dir, 1, row.target, traceOf(row.first)), "1 new, 0 fixed, 0 open", 1)
+			wantNight(t, night(t, dir, 2, row.target, traceOf(row.second)), row.want, row.exit)
+		})
+	}
+}
+
+// stopping is a build whose runs end before their first step.
+type stopping struct{ model }
+
+func (stopping) Run(_ context.Context, t *trace.Trace, _ drive.Options) (*drive.Result, error) {
+	return &drive.Result{Trace: t}, nil
+}
+
+func TestPageSpeaksOfTheReferenceOnlyIfItRanTheInput(t *testing.T) {
+	t.Parallel()
+	mixed := traceOf("LPOS k a")
+	mixed.Nodes, mixed.Reference = trace.Shapes[1], []trace.Role{trace.Replica}
+	for name, row := range map[string]struct {
+		reference runner
+		input     *trace.Trace
+		want      bool
+	}{
+		"it passes":            {new(model(sound)), traceOf("LPOS k a"), true},
+		"it never gets there":  {&stopping{}, traceOf("LPOS k a"), false},
+		"the cluster has both": {new(model(sound)), mixed, false},
+	} {
+		dir, e := t.TempDir(), engineOf(sound, failsOn(report, "LPOS"), false)
+		e.reference = row.reference
+		sum := nightOf(t, dir, 1, e, row.input)
+		page, err := os.ReadFile(filepath.Join(sum.Findings[0].Dir, tracker.PageFile))
+		if got := strings.Contains(string(page), "The reference does not have it"); got != row.want || err != nil {
+			t.Errorf("%s: %v\n%s", name, err, page)
+		}
+	}
+}
+
+func TestMixedClustersFollowTheFormats(t *testing.T) {
+	t.Parallel()
+	build := func(own string, loads ...string) *drive.Server {
+		answers := map[string]string{"FUNCTION DUMP": "$3\r\n" + own + "\r\n", "FUNCTION RESTORE OLD": "-ERR no\r\n", "FUNCTION RESTORE NEW": "-ERR no\r\n"}
+		for _, format := range loads {
+			answers["FUNCTION RESTORE "+format] = "+OK\r\n"
+		}
+		return &drive.Server{Driver: faketest.New(answers)}
+	}
+	old, next := build("OLD", "OLD"), build("NEW", "OLD", "NEW")
+	mixed := func(shape int, reference trace.Role, commands ...string) *trace.Trace {
+		tr := traceOf(commands...)
+		tr.Nodes, tr.Reference = trace.Shapes[shape], []trace.Role{reference}
+		return tr
+	}
+	traces := []*trace.Trace{
+		traceOf("SET k v"), mixed(1, trace.Master, "SET k v"), mixed(1, trace.Replica, "SET k v"), mixed(1, trace.Master, "CLUSTER FAILOVER"), mixed(2, trace.Master),
+	}
+	for name, row := range map[string]struct {
+		target, reference *drive.Server
+		want              string
+	}{
+		"one format":          {old, old, "yyyyy"},
+		"an upgrade":          {next, old, "yynnn"},
+		"a downgrade":         {old, next, "ynynn"},
+		"no way":              {build("NEW", "NEW"), old, "ynnnn"},
+		"it restores nothing": {build("NEW"), old, "yyyyy"},
+	} {
+		formats, got := drive.ProbeFormats(t.Context(), row.target, row.reference), ""
+		for _, tr := range traces {
+			got += map[bool]string{true: "y", false: "n"}[formats.Allow(tr, engineOf(nil, sound, false).opts.Target)]
+		}
+		if got != row.want || (formats.String() == "") != (got == "yyyyy") {
+			t.Errorf("%s: %s, want %s; left out: %q", name, got, row.want, formats)
+		}
+	}
+}
+
+// An episode that the formats do not allow runs on the target alone, and is counted.
+func TestNoEpisodeGivesABuildDataThatItRefuses(t *testing.T) {
+	t.Parallel()
+	for formats, want := range map[drive.Formats]int{{}: 1, {ReferenceRefuses: true}: 0} {
+		e := engineOf(sound, func(tr *trace.Trace) *drive.Violation {
+			return map[bool]*drive.Violation{true: differs}[len(tr.Reference) > 0 && tr.Reference[0] != trace.Master]
+		}, true)
+		offer := e.menu.Offer
+		offer.Reference = offer.Target
+		e.menu, e.formats = draw.NewMenu(offer), formats
+		found, counted := 0, 0
+		for seed := uint64(0); seed < 40*40; seed += 40 { // each set-up lasts for 40 seeds
+			stats, candidates, _ := e.Episode(t.Context(), seed) // a model has no errors
+			found, counted = found+len(candidates), counted+stats.Ruled[outcome.Unavailable]
+		}
+		if min(found, 1) != want || min(counted, 1) != 1-want {
+			t.Errorf("%+v: %d failures, and %d episodes that were counted", formats, found, counted)
+		}
+	}
+}
