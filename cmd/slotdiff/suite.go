@@ -246,7 +246,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 			note, unsaved := suite.Baseline.WriteFindings()
 			notes, problems = append(notes, note), errors.Join(problems, unsaved)
 		}
-		if sum.Episodes.Shortfall() != "" { // what did not run does not pass
+		if sum.Episodes.Shortfall() != "" || swarmed.StoppedBy != "" { // what did not run does not pass
 			sum.Interrupted, sum.Stopped = true, cmp.Or(sum.Stopped, swarmed.StoppedBy)
 			sum.Fail(verdict.ExitUsage)
 		}

@@ -23,6 +23,8 @@ const (
 	ampleTime = 4
 	// filesForBoth is the least limit on open files that the cases, which plan with all of them, leave enough of.
 	filesForBoth = 1 << 14
+	// stoppedByMaxTime follows the words "stopped by".
+	stoppedByMaxTime = "--max-time, before the end of the swarm"
 )
 
 // Options describe the run that a phase is part of.
@@ -48,7 +50,7 @@ type Result struct {
 	Pairs   []overview.Coverage
 	// Episodes is nil unless the run has a number of them.
 	Episodes *overview.Episodes
-	// StoppedBy says why episodes are left. It is empty if the cases or a signal have ended the run.
+	// StoppedBy says why episodes are left, or why a search by time has not run. It is empty if the cases or a signal have ended the run.
 	StoppedBy string
 	// Accepts is set if the baseline accepts a finding.
 	Accepts bool
@@ -154,7 +156,7 @@ func (p *Phase) Finish(ctx context.Context, cases gate.Outcome) (Result, error) 
 	if sentence := p.result.Episodes.Shortfall(); sentence != "" && p.goesOnAfter(cases) {
 		p.leaveOut(sentence)
 		if ctx.Err() == nil && p.err == nil {
-			p.result.StoppedBy = "--max-time has left episodes of the swarm"
+			p.result.StoppedBy = stoppedByMaxTime
 		}
 	}
 	return p.result, p.err

@@ -91,6 +91,7 @@ func (p *Phase) search(ctx context.Context, rejoin func()) (err error) {
 		if left < cmp.Or(p.Duration, overhead) {
 			if p.Duration > 0 { // otherwise the count of episodes says so
 				p.leaveOut("fuzz swarm did not run: --max-time leaves it no time.")
+				p.result.StoppedBy = stoppedByMaxTime
 			}
 			return nil
 		}
