@@ -13,6 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // Subject is a candidate that has no input to run again, such as a series of measurements. It is grouped and saved like any other.
@@ -49,6 +51,15 @@ func resultOf(c cause.Cause, input [sha256.Size]byte, began time.Time) *verdict.
 		Scenario: contract.NoScenario, Reason: contract.ReasonGeneral, Mode: mode, Started: began, Duration: time.Since(began),
 		InputDigest: fmt.Sprintf("%x", input), OutputDigest: fmt.Sprintf("%x", sha256.Sum256([]byte(c.Key()))),
 	}
+}
+
+// WithoutTurns returns the [Investigation].Group of a target that has failed each of some probes for virtual time.
+func WithoutTurns(c cause.Cause, probes int) Group {
+	seen := judge.Sample{Hit: true, Target: judge.Shown{Failure: failure.Invariant(c.Core)}}
+	trial := judge.AsSeen(judge.Observation{Place: c.Core, Class: judge.Fatal, Duty: judge.TakeTurns, Seen: seen})
+	g := Group{Confirmed: probes, Times: probes}
+	g.Rule(trial.Outcome())
+	return g
 }
 
 // addSubject investigates a subject.

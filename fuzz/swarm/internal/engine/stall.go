@@ -14,8 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // This file reports a target that fails in virtual time only.
@@ -49,11 +47,8 @@ func (t *turnless) Cause() cause.Cause {
 
 func (t *turnless) Investigate(context.Context, context.Context, int) (*triage.Investigation, error) {
 	c, probe := t.Cause(), drive.ProbeTrace()
-	seen := judge.Sample{Hit: true, Target: judge.Shown{Failure: failure.Invariant(c.Core)}}
-	trial := judge.AsSeen(judge.Observation{Place: c.Core, Class: judge.Fatal, Duty: judge.TakeTurns, Seen: seen})
-	g := triage.Ruled(trial.Tally, judge.Fatal)
-	g.Rule(trial.Outcome())
-	g.Steps, g.Confirmed, g.Times = len(probe.Steps), probeRounds, probeRounds
+	g := triage.WithoutTurns(c, probeRounds)
+	g.Steps = len(probe.Steps)
 	text := slices.Concat([]byte("# "+c.Title+"\n"), probe.Text())
 	files := []evidence.File{{Name: TraceFile, Data: text}}
 	if failed, ok := errors.AsType[drive.ProbeError](t.why); ok {
