@@ -101,6 +101,9 @@ const drift = 1.0 / 8
 // resembles reports whether another difference has the symptom of this one. If only numbers differ, the symptom includes the direction and the scale
 // of their gap: an expiry time that is lost is not one that moves with the server's start. A counter that is off by little has no such scale.
 func (d *Difference) resembles(other Difference) bool {
+	if isError(d.Symptom.Got) && !isError(d.Symptom.Want) && !isError(other.Symptom.Want) { // it may take the place of a value of any type
+		other.Symptom.Want = d.Symptom.Want
+	}
 	if d.Symptom != other.Symptom {
 		return false
 	}

@@ -104,6 +104,7 @@ var scenes = map[string]scene{
 	"race-after-vain":   {vain: 4, onceIn: 2},
 
 	"random":         {number: random},
+	"random-type":    {number: random, reply: ofChangingType},
 	"clock":          {number: func(c call) int64 { return c.now }},
 	"race-at-random": {number: random, onceIn: 2},
 
@@ -183,12 +184,12 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 	t.Helper()
 	b := loadBaseline(t, filepath.Join(dir, "baseline.txt"), update)
 	e := gateOf(s.build(s.reference, "", func(call) bool { return false }), nil, b)
-	var runs, flukes atomic.Int32
+	var runs, episodes atomic.Int32
 	target := s.build(further, fault, func(c call) bool {
-		return e.ran.Load() >= s.vain && (runs.Add(1)-1)%max(1, s.onceIn) == 0 && (s.needs == nil || s.needs(c))
+		return (s.vain == 0 || episodes.Load() > s.vain) && (runs.Add(1)-1)%max(1, s.onceIn) == 0 && (s.needs == nil || s.needs(c))
 	})
 	target.patches["GET"] = func(c call) string {
-		if n := e.ran.Load(); n < s.vain && flukes.CompareAndSwap(n, n+1) {
+		if c.seed == e.opts.Trace.Seed && episodes.Add(1) <= s.vain {
 			return "$-1"
 		}
 		return stock["GET"](c)
