@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 )
 
@@ -24,6 +25,7 @@ const (
 func fuzzSwarmCommand() *fuzzer {
 	var file string
 	var engine swarm.Engine
+	var rules gateFlags
 	return campaignCommand(campaignUse{
 		name:  "swarm",
 		short: "Use many features at once on a real cluster",
@@ -45,6 +47,7 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 		selfChecking: true, comparesNothing: true, favorsChange: true,
 		flags: func(fl *pflag.FlagSet) {
 			fl.StringVar(&file, "replay", "", "run only the trace in this `file`")
+			rules.additionsFlag(fl)
 			fl.Lookup("max-time").Usage = "stop after this time (1m if --execs is not given either)"
 			hide(fl, "corpus", "workers")
 			reduceFor(fl, swarmReduceBudget)
@@ -59,7 +62,15 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 			return nil
 		},
 		engine: func(ctx context.Context, env campaign.Env) (_ campaign.Engine, err error) {
-			if engine, err = swarm.Open(ctx, env, swarm.Options{Describe: vocabulary.ForSwarm, File: file}); err != nil {
+			opts := swarm.Options{Describe: vocabulary.ForSwarm, File: file}
+			rules.New = env.OnlyNew
+			if err := rules.check(); err != nil {
+				return nil, fmt.Errorf("fuzz swarm: %w", err)
+			}
+			if rules.AllowAdditions {
+				ctx, opts.AllowedFields = addition.Allow(ctx), vocabulary.Added(ctx, env.Oracle, env.Target).Fields
+			}
+			if engine, err = swarm.Open(ctx, env, opts); err != nil {
 				return nil, fmt.Errorf("fuzz swarm: %w", err)
 			}
 			return engine, nil

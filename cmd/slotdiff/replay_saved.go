@@ -40,7 +40,8 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	}
 	ofCollection := replay.IsOfBug(s.File) && !flags.Changed("oracle") && !flags.Changed("new")
 	words := fuzzerFlags(r.cmd, s, bisect || ofCollection, func(f *pflag.Flag) bool {
-		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" // a run repeats these in every replay command
+		comparesTraces := s.Fuzzer == "swarm" && !bisect
+		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" && !comparesTraces // a run repeats these in every replay command
 		return !ofCases && f.Name != "bisect"
 	})
 	r.note("running %s", evidence.CommandLine(append([]string{"fuzz", s.Fuzzer}, words...)...))

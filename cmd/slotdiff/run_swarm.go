@@ -30,7 +30,7 @@ func (p *swarmPhase) flag(fl *pflag.FlagSet) {
 func (p *swarmPhase) choose(fl *pflag.FlagSet, o *suiteOptions, allCases bool) error {
 	shard, _ := parseShard(o.shard) // it has been checked
 	byTime, byCount := fl.Changed("swarm-time"), fl.Changed("swarm-episodes")
-	p.Asked = byTime || byCount
+	p.Asked, p.AllCases = byTime || byCount, allCases
 	flag := "--swarm-episodes"
 	if byTime {
 		flag, p.Episodes = "--swarm-time", 0

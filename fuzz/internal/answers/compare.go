@@ -14,6 +14,8 @@ type Pair struct {
 	Reference, Target *Transcript
 	// Added has the commands and directives that only the target has, and those of its new fields that the user allows.
 	Added addition.Names
+	// Request returns the words that a step has sent. It may be nil.
+	Request func(step int) []string
 	// ofTwoSeeds is set if the runs have different seeds, and so never answer at the same instant.
 	ofTwoSeeds bool
 }
@@ -102,8 +104,19 @@ func (p Pair) compareAt(place Place, reached int) (found []Difference, otherwise
 	}
 	for i := range found {
 		found[i].Place = place
+		found[i].NewCommand = p.newCommandOf(&found[i])
 	}
 	return found, otherwise
+}
+
+// newCommandOf returns the command that a difference only shows to be new: the request names it, and the reference has answered with
+// an error or a null.
+func (p Pair) newCommandOf(d *Difference) string {
+	isUnknown := isError(d.Want) || slices.Contains([]string{"$-1", "*-1", "_"}, d.Want)
+	if p.Request == nil || d.Place.Kind != Reply || !isUnknown {
+		return ""
+	}
+	return p.Added.CommandIn(p.Request(d.Place.Step))
 }
 
 func compareCloses(place Place, targetCloses bool) []Difference {

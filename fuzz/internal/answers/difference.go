@@ -22,6 +22,8 @@ type Difference struct {
 	About, Want, Got string
 	// Rough, if not empty, is compared instead of values that are inexact. It gives only the direction, such as "more: true".
 	Rough string
+	// NewCommand, if not empty, is a command of the target that the reference lacks. The difference shows nothing else.
+	NewCommand string
 	// Until is the step that a run must reach to show the difference. It is zero if that takes the complete run.
 	Until int
 }
@@ -38,6 +40,9 @@ func (d *Difference) Values() (want, got string) {
 
 // Title is one line with both values.
 func (d *Difference) Title() string {
+	if d.NewCommand != "" {
+		return d.NewCommand + " is a new command; --allow-additions lets it pass"
+	}
 	want, got := d.Values()
 	return cause.Title(d.About, got, want)
 }
@@ -46,7 +51,7 @@ func isError(line string) bool { return strings.HasPrefix(line, "-") }
 
 // IsSpecific reports whether the symptom alone identifies a change, because it has the name of a field or the text of an error.
 func (d *Difference) IsSpecific() bool {
-	return d.Kind == Field || isError(d.Symptom.Got) || isError(d.Symptom.Want)
+	return d.NewCommand != "" || d.Kind == Field || isError(d.Symptom.Got) || isError(d.Symptom.Want)
 }
 
 // Entries returns the keys with which a baseline accepts the change in any other episode. The keys use wildcards, because an added or removed error
@@ -55,6 +60,8 @@ func (d *Difference) Entries() []string {
 	const anything = "*"
 	key := d.Symptom
 	switch {
+	case d.NewCommand != "":
+		key = symptom(d.NewCommand, "a new command")
 	case isError(key.Got) && isError(key.Want): // the new words must not take the place of any other reply
 		key.Subject = anything
 	case isError(key.Got):

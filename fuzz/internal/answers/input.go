@@ -45,6 +45,8 @@ type Mismatch struct {
 	Input
 	// Given is set if the user has supplied the input, which is then not reduced.
 	Given bool
+	// AllowsAdditions lets the differences with a [Difference].NewCommand pass.
+	AllowsAdditions bool
 	// Replay returns the command that runs a saved input.
 	Replay func(path string) string
 	// Facts gets the outcome of each difference from triage, which then calls Done.

@@ -33,6 +33,9 @@ type changes struct {
 
 // known classifies a difference as accepted or duplicate by its symptom alone. It returns "" for a new symptom.
 func (j *changeJob) known(d answers.Difference) outcome.Outcome {
+	if d.NewCommand != "" && j.AllowsAdditions {
+		return outcome.Added
+	}
 	if b := j.opts.Baseline; b != nil && b.Listed(verdict.Cause{Key: keyOf(d), Exact: cause.Stable(d.Symptom.String())}) != "" {
 		return outcome.Accepted
 	}
@@ -43,7 +46,12 @@ func (j *changeJob) known(d answers.Difference) outcome.Outcome {
 }
 
 // keyOf returns the key under which reports join a difference with those of cases.
-func keyOf(d answers.Difference) string { return cause.Stable(cmp.Or(d.Joined, d.Symptom.String())) }
+func keyOf(d answers.Difference) string {
+	if d.NewCommand != "" {
+		return d.Entries()[0]
+	}
+	return cause.Stable(cmp.Or(d.Joined, d.Symptom.String()))
+}
 
 // classification splits the differences of one pair of runs into known changes and open (unexplained) differences.
 type classification struct {

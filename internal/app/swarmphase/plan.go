@@ -27,6 +27,8 @@ type Plan struct {
 	Shard    campaign.Shard
 	// Asked is set if the user has given either.
 	Asked bool
+	// AllCases is set if the run, with its other shards, has all cases.
+	AllCases bool
 	// Resume is the first episode that an earlier run has left.
 	Resume uint64
 }

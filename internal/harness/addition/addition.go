@@ -62,15 +62,27 @@ func (n Names) asked(v *verdict.Cause, reference *verdict.Answer) string {
 	if !refusal.MatchString(answer) && !reference.NoCommand && !noEntry {
 		return ""
 	}
-	words := word.FindAllString(strings.ToUpper(request+" "+answer), -1)
-	named := func(name string) bool {
-		return !slices.ContainsFunc(strings.Fields(strings.ToUpper(name)), func(w string) bool { return !slices.Contains(words, w) })
+	if name := firstIn(request+" "+answer, n.Commands); name != "" {
+		return join(Command, name)
 	}
-	if at := slices.IndexFunc(n.Commands, named); at >= 0 {
-		return join(Command, n.Commands[at])
+	if name := firstIn(request+" "+answer, n.Directives); name != "" {
+		return join(Directive, name)
 	}
-	if at := slices.IndexFunc(n.Directives, named); at >= 0 {
-		return join(Directive, n.Directives[at])
+	return ""
+}
+
+// CommandIn returns the new command that a request names, as in COMMAND INFO, an ACL rule or a script, or "".
+func (n Names) CommandIn(request []string) string {
+	return firstIn(strings.ReplaceAll(strings.Join(request, " "), " -", " "), n.Commands) // a rule may begin with a minus
+}
+
+// firstIn returns the first name of which a text has all words, or "".
+func firstIn(text string, names []string) string {
+	words := word.FindAllString(strings.ToUpper(text), -1)
+	for _, name := range names {
+		if !slices.ContainsFunc(strings.Fields(strings.ToUpper(name)), func(w string) bool { return !slices.Contains(words, w) }) {
+			return name
+		}
 	}
 	return ""
 }

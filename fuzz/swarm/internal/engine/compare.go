@@ -93,7 +93,7 @@ func (e *Engine) compare(ctx context.Context, target, reference *drive.Result, s
 	if found == nil {
 		return nil, nil
 	}
-	return &answers.Mismatch{Input: c, Given: e.opts.Trace != nil, Replay: e.Replay}, nil
+	return &answers.Mismatch{Input: c, Given: e.opts.Trace != nil, AllowsAdditions: e.gains.allowed, Replay: e.Replay}, nil
 }
 
 func (e *Engine) runBoth(ctx context.Context, t *trace.Trace) (*comparison, error) {
@@ -111,6 +111,8 @@ type gains struct {
 	addition.Names
 	// features also has the new options of old commands.
 	features []string
+	// allowed is set if a reply that only shows a new command passes.
+	allowed bool
 }
 
 func gainsOf(target, reference *drive.Server) (g gains) {

@@ -27,7 +27,14 @@ type comparison struct {
 }
 
 func (c *comparison) Pair() answers.Pair {
-	return answers.Pair{Reference: &c.reference.Transcript, Target: &c.target.Transcript, Added: c.engine.gains.Names}
+	return answers.Pair{Reference: &c.reference.Transcript, Target: &c.target.Transcript, Added: c.engine.gains.Names, Request: c.request}
+}
+
+func (c *comparison) request(step int) []string {
+	if step < 1 || step > len(c.trace.Steps) {
+		return nil
+	}
+	return c.trace.Steps[step-1].Args
 }
 
 func (c *comparison) Steps() int { return len(c.trace.Steps) }
