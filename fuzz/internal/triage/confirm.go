@@ -44,7 +44,7 @@ func (f *finding) confirmed() bool {
 // try submits an observation to the judge, and keeps the samples for the finding's directory.
 func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Observation, p judge.Policy) judge.Trial {
 	in.Parallel, o.Place = cmp.Or(t.opts.Parallel, reduce.DefaultParallel), f.cause.Key()
-	trial := tryUrgently(ctx, in, o, p)
+	trial := t.asFiled(tryUrgently(ctx, in, o, p))
 	f.trials = slices.Concat(f.trials, trial.Saved())
 	return trial
 }

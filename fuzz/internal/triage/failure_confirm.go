@@ -115,6 +115,7 @@ func (j *job) confirm(ctx context.Context, f *subject.Failure, reduced bool) pro
 	default:
 		p.trial = s.try(ctx, o, false)
 	}
+	p.trial = j.asFiled(p.trial)
 	p.failure, p.trials = cmp.Or(s.last.Load(), f), append(p.trials, p.trial.Saved()...)
 	p.original, p.referenceRan = p.failure, s.referenceRan.Load()
 	return p

@@ -42,6 +42,14 @@ func (t *Triage) mayHaveShipped(b *tracker.Bug, attempt int) bool {
 	return t.opts.OnlyNew && ofTargetAlone && attempt == 0
 }
 
+// asFiled returns a trial as the campaign takes it, with or without a stored collection.
+func (t *Triage) asFiled(trial judge.Trial) judge.Trial {
+	if t.bugs.IsStored() {
+		return trial.ForCollection()
+	}
+	return trial
+}
+
 // onlyListed is the reason for which [Options].FailuresOnly accepts a difference.
 const onlyListed = "--failures-only lists changed answers"
 

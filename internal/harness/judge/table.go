@@ -109,6 +109,16 @@ func (t Trial) Unasked() bool {
 	return t.OutOfTime && t.Controls == 0
 }
 
+// ForCollection returns the trial as a directory of bugs takes it. That says itself which bugs are old, so a failure of the target that every
+// rerun has shown is confirmed, even if the reference leaves open who is to blame. Otherwise it would wait night after night.
+func (t Trial) ForCollection() Trial {
+	isSteady := t.Hits > 0 && t.Hits == t.Runs && !t.OutOfTime
+	if t.Ruling == Unconfirmed && isSteady && !t.Table.OfReference && t.Table.Seen.Target.Failure != "" {
+		t.Ruling = Confirmed
+	}
+	return t
+}
+
 // OfOtherSide returns the first failure of the side that is not accused, or "".
 func (t Trial) OfOtherSide() (first failure.Signature) {
 	for _, s := range t.Table.all() {

@@ -115,7 +115,11 @@ var scenes = map[string]scene{
 	"old-baseline":      {site: ofSnapshot, baseline: "ok | wording | ours"},
 	"no-live-reference": {site: ofSnapshot, recorded: true},
 	"other-set-up":      {site: ofSnapshot, authority: true, adjust: func(s *gate.Suite, _ *gate.Run, _ *scenario.Case) { s.Probed.Lacks = feature.Bus }},
-	"end-entry":         {steps: invalidCall + strlen, reference: oldWords, target: newWords, baseline: current + "end | wording | ours"},
+	"running-timer": {
+		steps: "a EXPIRE k 5\n----\n+OK\n\nwait a within=1s\nSTRLEN k x\n----\n-ERR old words\n\n" + strlen, recorded: true,
+		target: newWords, baseline: current + "ok | wording | ours",
+	},
+	"end-entry": {steps: invalidCall + strlen, reference: oldWords, target: newWords, baseline: current + "end | wording | ours"},
 }
 
 func TestExcuses(t *testing.T) {

@@ -53,6 +53,11 @@ var (
 	lostEcho = patches{"ECHO": always(losesReply)}
 )
 
+// allowing gives the target a new command, with --allow-additions.
+func allowing(command string) func(*Engine) {
+	return func(e *Engine) { e.gains.Commands, e.gains.allowed = []string{command}, true }
+}
+
 func afterChangedEcho(c call) bool { return c.expiries[echo] != 0 }
 
 // ofChangingType answers an even number as a string.
@@ -94,6 +99,8 @@ var scenes = map[string]scene{
 		site: "INFO", reference: patches{"INFO": always(bulk("hits:5\r\n"))}, reply: func(n int64) string { return bulk(fmt.Sprintf("hits:%d\r\ngained:1\r\n", n)) },
 		adjust: func(e *Engine) { e.gains.Fields = []string{"gained"} },
 	},
+	"names-added": {reference: patches{"STRLEN": always("-ERR unknown")}, adjust: allowing("K")},
+	"after-added": {before: []string{"ECHO gained"}, reference: patches{"ECHO": always("-ERR unknown")}, target: healthyEcho, adjust: allowing("GAINED")},
 
 	"once":              {onceIn: 1000},
 	"race":              {onceIn: 2},
@@ -120,6 +127,7 @@ var scenes = map[string]scene{
 		adjust: func(e *Engine) { e.env.OnlyNew = false },
 	},
 	"sighted":     {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
+	"waiting":     {onceIn: 1000, bugs: true, adjust: func(e *Engine) { e.reference, e.opts.Reference, e.env.OnlyNew = nil, nil, false }},
 	"new-command": {adjust: func(e *Engine) { e.gains.features = []string{"STRLEN"} }},
 }
 
@@ -216,4 +224,21 @@ func (s scene) campaign(t *testing.T, dir string, further patches, fault excuset
 		}
 	}
 	return sum
+}
+
+func TestNewCommandIsOneEntry(t *testing.T) {
+	t.Parallel()
+	old, next := patches{"COMMAND INFO": always("$-1"), "ACL SETUSER": always("-ERR unknown")}, patches{"COMMAND INFO": always("*0"), "ACL SETUSER": always("+OK")}
+	s := scene{site: "STRLEN", number: func(call) int64 { return 5 }, reply: ofChangingType, reference: old}
+	s.before = []string{"COMMAND INFO gained", "ACL SETUSER u +gained", "ACL SETUSER u -gained"}
+	s.adjust = func(e *Engine) { e.gains.Commands = []string{"GAINED"} }
+	dir := t.TempDir()
+	setuptest.Write(t, filepath.Join(dir, "baseline.txt"), "")
+	if found := s.campaign(t, dir, next, "", false).Findings; len(found) != 1 || !strings.HasPrefix(found[0].Title, "GAINED is a new command") {
+		t.Fatalf("%+v", found)
+	}
+	s.campaign(t, dir, next, "", true)
+	if sum := s.campaign(t, dir, next, "", false); sum.ExitCode != 0 {
+		t.Errorf("its entry does not accept it: %+v", sum.Findings)
+	}
 }
