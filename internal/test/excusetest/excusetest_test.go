@@ -1,18 +1,33 @@
 package excusetest
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
+// mayPass tries every policy, so that a new flag which lets an outcome pass needs a row too.
+func mayPass(o outcome.Outcome) bool {
+	var p outcome.Policy
+	flags := reflect.ValueOf(&p).Elem()
+	for set := range 1 << flags.NumField() {
+		for i := range flags.NumField() {
+			flags.Field(i).SetBool(set>>i&1 == 1)
+		}
+		if p.Exit(o) == outcome.ExitOK {
+			return true
+		}
+	}
+	return false
+}
+
 func TestEveryExcuseHasARow(t *testing.T) {
 	rows, known := Rows(), map[outcome.Outcome]bool{}
 	for _, rule := range outcome.All() {
 		known[rule.Outcome] = true
-		mayPass := outcome.Policy{OnlyNew: true}.Exit(rule.Outcome) == outcome.ExitOK
-		if mayPass && !slices.ContainsFunc(rows, func(r Row) bool { return r.Excuse == rule.Outcome }) {
+		if mayPass(rule.Outcome) && !slices.ContainsFunc(rows, func(r Row) bool { return r.Excuse == rule.Outcome }) {
 			t.Errorf("the outcome %s lets a run pass: add a line to excuses.txt, and a scene that plants each fault where it applies", rule.Outcome)
 		}
 	}
