@@ -128,6 +128,7 @@ var scenes = map[string]scene{
 	},
 	"sighted":     {onceIn: 1000, adjust: func(e *Engine) { e.opts.Trace = e.opts.Trace.InRealTime() }},
 	"waiting":     {onceIn: 1000, bugs: true, adjust: func(e *Engine) { e.reference, e.opts.Reference, e.env.OnlyNew = nil, nil, false }},
+	"unclear":     {onceIn: 1000, bugs: true, adjust: func(e *Engine) { e.env.OnlyNew = false }},
 	"new-command": {adjust: func(e *Engine) { e.gains.features = []string{"STRLEN"} }},
 }
 
