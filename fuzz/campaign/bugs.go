@@ -64,7 +64,7 @@ func (r *runner) review(p phases) {
 	case r.opts.Duration == 0:
 		<-replayed
 	default: // a replay that takes longer is a race or a fixed bug, which needs dozens of runs
-		closesWithin(replayed, minReview)
+		closesWithin(replayed, min(minReview, r.opts.Duration/reviewShare))
 	}
 }
 
