@@ -15,6 +15,7 @@ jobs:
       matrix:
         part:
           - tests
+          - repeats
           - faults
           - tls
           - control
