@@ -109,8 +109,10 @@ var scenes = map[string]scene{
 	"override":      {recorded: true, adjust: func(_ *gate.Suite, _ *gate.Run, c *scenario.Case) { c.Overrides = map[int]string{2: "varies"} }},
 	"unavailable":   {steps: "pause a\n----\nok\n\nresume a\n----\nok\n\n" + strlen},
 	"skipped":       {baseline: current + "skip | faulty | later"},
-	"too-slow": {header: "deadline: 2m\n", steps: "hold a within=40s\nSTRLEN k\n----\n:5\n\n", authority: true,
-		adjust: func(_ *gate.Suite, r *gate.Run, _ *scenario.Case) { r.SkipSlow = true }},
+	"too-slow": {
+		header: "deadline: 2m\n", steps: "hold a within=40s\nSTRLEN k\n----\n:5\n\n", authority: true,
+		adjust: func(_ *gate.Suite, r *gate.Run, _ *scenario.Case) { r.SkipSlow = true },
+	},
 	"new-case":          {header: "since: 8\n", baseline: "format 7\n"},
 	"old-baseline":      {site: ofSnapshot, baseline: "ok | wording | ours"},
 	"no-live-reference": {site: ofSnapshot, recorded: true},
