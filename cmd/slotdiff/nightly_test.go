@@ -61,13 +61,13 @@ func TestNightlyWorkflow(t *testing.T) {
 					git(w, "git clone -q "+remote+" "+path)
 					git(maintainer, "cd bugs && git pull -q && echo '# "+id+"' >>"+secret+"/bug.txt"+push)
 				}
-			case "actions/setup-go":
-			default:
-				t.Fatalf("%s may publish a bug", action)
 			case "":
 				if code, out := w.run(t, "bash", st.Run); code != 0 || strings.Contains(out, secret) {
 					t.Fatalf("%s: exit code %d\n%s", st.Run, code, out)
 				}
+			case "actions/setup-go":
+			default:
+				t.Fatalf("%s may publish a bug", action)
 			}
 		}
 		setuptest.Decode(t, setuptest.Read(t, filepath.Join(w.dir, campaign.DefaultDir, "latest", "summary.json")), &sum)

@@ -55,3 +55,19 @@ func TestEachOutcomeHasAWord(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnInputWaitsForTheNextCampaign(t *testing.T) {
+	compared, unconfirmed := outcome.Tally{outcome.Equal: 1}, outcome.Tally{outcome.Unconfirmed: 1}
+	for what, tc := range map[string]struct {
+		counts outcome.Counts
+		want   int
+	}{
+		"an input":                         {outcome.Counts{Steps: outcome.Tally{outcome.Equal: 1, outcome.Unconfirmed: 1}}, 0},
+		"the only input":                   {outcome.Counts{Steps: unconfirmed}, 2},
+		"differences that nobody examined": {outcome.Counts{Steps: compared, Facts: unconfirmed}, 2},
+	} {
+		if got := tc.counts.ExitCode(outcome.Policy{KeepsUnclear: true}); got != tc.want {
+			t.Errorf("%s: exit code %d, want %d", what, got, tc.want)
+		}
+	}
+}

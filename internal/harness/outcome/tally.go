@@ -156,13 +156,15 @@ func (c Counts) ExitCode(p Policy) int {
 	for o := range c.Ends {
 		proves = proves || !o.Rule().Skips
 	}
-	p.KeepsUnclear = p.KeepsUnclear && proves // otherwise such a failure is all there is to report
 	asked := map[int]bool{}
-	for _, t := range []Tally{c.Steps, c.Ends, c.Facts} {
+	ask := func(t Tally, keepsUnclear bool) {
 		for o := range t {
-			asked[p.Exit(o)] = true
+			asked[Policy{p.OnlyNew, p.FailFlaky, keepsUnclear}.Exit(o)] = true
 		}
 	}
+	ask(c.Steps, p.KeepsUnclear && proves) // otherwise such a failure is all there is to report
+	ask(c.Ends, false)
+	ask(c.Facts, false) // a fact has no input that could wait
 	switch {
 	case asked[ExitDifferent]:
 		return ExitDifferent
