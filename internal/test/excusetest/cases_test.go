@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/ledger"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
@@ -30,16 +31,23 @@ type scene struct {
 	site, steps string
 	name        string
 	header      string
+	// builtIn names a case of the suite that takes the place of steps, because the answers of other releases are needed.
+	builtIn string
 	// reference and target have further replies of each build. The fault takes the place of the target's.
 	reference, target map[string]string
 	// once limits the fault to the first server that gets the command, oneReply to its first reply, and referenceOnce does so for the reference's
 	// further replies.
 	once, oneReply, referenceOnce bool
+	// from, if not empty, is the command until which a server has neither the fault nor further replies.
+	from string
+	// reply, if not nil, puts the number at the site in a text.
+	reply func(int64) string
 	// varies makes the number at the site random on both builds.
 	varies bool
 	// authority leaves out --new, and recorded also the live reference.
 	authority, recorded bool
 	baseline            string
+	mode                string
 	adjust              func(*gate.Suite, *gate.Run, *scenario.Case)
 }
 
@@ -60,6 +68,40 @@ var (
 )
 
 const gained = "a GAINED k\n----\n:5\n\n"
+
+const (
+	// view shows a node's view of the cluster.
+	view     = "CLUSTER COUNTKEYSINSLOT 1"
+	viewStep = "a " + view + "\n----\n:5\n\n"
+	columns  = "a columns A=own\n----\nok\n\n"
+	denyRole = "ACL SETUSER default -role"
+	addUser  = "ACL SETUSER other on"
+	noPerm   = "-NOPERM User default has no permissions to run this command"
+	publish  = "PUBLISH c m"
+	// wrapsIndex shows the bug lset-index-wraps.
+	wrapsIndex = "LSET l 9223372036854775807 y"
+)
+
+var (
+	refusesPing = map[string]string{"PING": noPerm}
+	viewed      = map[string]string{view: ":5"}
+	defended    = map[string]string{view: ":4", ratetest.File + ledger.File: `{"seq":1,"action":"A1","classes":["ResourceClamp"]}` + "\n"}
+)
+
+// accepted returns the step of a command that is answered with +OK.
+func accepted(command string) string { return "a " + command + "\n----\n+OK\n\n" }
+
+func publishCounter(n int64) string {
+	return ratetest.Bulk(fmt.Sprintf("cluster_state:ok\r\ncluster_stats_messages_sent:0\r\ncluster_stats_messages_publish_received:%d\r\n", n))
+}
+
+// roleWith returns a reply to ROLE that is right only for the right number, and otherwise names another role.
+func roleWith(n int64) string {
+	if n != 5 {
+		return fmt.Sprintf("*3\r\n$5\r\nslave\r\n:%d\r\n*0", n)
+	}
+	return "*3\r\n$6\r\nmaster\r\n:0\r\n*0"
+}
 
 func allowGained(_ *gate.Suite, r *gate.Run, _ *scenario.Case) {
 	r.Added = addition.Names{Commands: []string{"GAINED"}}
@@ -122,6 +164,24 @@ var scenes = map[string]scene{
 		target: newWords, baseline: current + "ok | wording | ours",
 	},
 	"end-entry": {steps: invalidCall + strlen, reference: oldWords, target: newWords, baseline: current + "end | wording | ours"},
+
+	"defended":       {site: view, steps: viewStep, reference: viewed, target: defended, mode: runner.Hardened, authority: true},
+	"after-defended": {steps: viewStep + strlen, reference: viewed, target: defended, mode: runner.Hardened, authority: true},
+	"fixed-answer": {
+		builtIn: "repl/element_commands", site: wrapsIndex,
+		reference: map[string]string{wrapsIndex: "+OK"}, target: map[string]string{wrapsIndex: "-ERR index out of range"},
+	},
+	"scratch-keys": {site: ofSnapshot, steps: columns + strlen},
+	"held-row":     {site: "ACL GENPASS", steps: columns + "a row ACL GENPASS\n----\n* (held)\n\n"},
+	"denied": {
+		site: "ROLE", from: denyRole, steps: accepted(denyRole), reference: map[string]string{"ROLE": noPerm}, target: map[string]string{"ROLE": noPerm},
+	},
+	"denied-ping":     {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, reference: refusesPing, target: refusesPing},
+	"target-denies":   {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, target: refusesPing},
+	"denies-recorded": {site: "ROLE", from: addUser, steps: accepted(addUser), reply: roleWith, target: refusesPing, recorded: true},
+	"timed-counter": {
+		site: "CLUSTER INFO", from: publish, reply: publishCounter, steps: accepted("CONFIG SET cluster-link-sendbuf-limit 1048576") + accepted(publish),
+	},
 }
 
 func TestExcuses(t *testing.T) {
@@ -138,7 +198,11 @@ func (s scene) build(further map[string]string, furtherOnce bool, fault Fault, s
 		isFirst := func(first *atomic.Pointer[rand.Rand]) bool {
 			return first.CompareAndSwap(nil, random) || first.Load() == random
 		}
+		begun := s.from == ""
 		return func(line string) string {
+			if begun = begun || line == s.from; !begun {
+				return ""
+			}
 			var strikes Fault
 			if line == s.site {
 				if (!s.once || isFirst(&faulty)) && (!s.oneReply || !asked) {
@@ -169,6 +233,8 @@ func (s scene) build(further map[string]string, furtherOnce bool, fault Fault, s
 				return fmt.Sprint(":", expiry)
 			case line == ofSnapshot:
 				return ratetest.Bulk(fmt.Sprintf("blocked_clients:%d\r\n", number-5))
+			case line == s.site && s.reply != nil:
+				return s.reply(number)
 			case line == s.site || line == "STRLEN k" || line == "GAINED k":
 				return fmt.Sprint(":", number)
 			}
@@ -183,8 +249,11 @@ func runCase(t *testing.T, s scene, fault Fault) (r Result) {
 	const node, expiry = "recorded: redis 8.6.3\n\nnode a\n----\nok\n\n", "a EXPIRETIME k\n----\n:1800000000\n"
 	s.site = cmp.Or(s.site, "STRLEN k")
 	c := casetest.Parse(t, cmp.Or(s.name, "faulty")+".case", casetest.RedirectHeader+s.header+node+cmp.Or(s.steps, strlen)+expiry)
+	if s.builtIn != "" {
+		c = casetest.Parse(t, s.builtIn+".case", string(setuptest.Read(t, filepath.Join("../../../cases", s.builtIn+".case"))))
+	}
 	healthy := casetest.Parse(t, "healthy.case", casetest.RedirectHeader+node+"a PING\n----\n+PONG\n")
-	options := gate.Options{New: !s.authority && !s.recorded, AllowAdditions: true, Retries: gate.DefaultRetries}
+	options := gate.Options{New: !s.authority && !s.recorded, AllowAdditions: true, Retries: gate.DefaultRetries, Mode: s.mode}
 	if s.baseline != "" {
 		options.Baselines = []string{filepath.Join(t.TempDir(), "baseline.txt")}
 		setuptest.Write(t, options.Baselines[0], s.baseline+"\n")

@@ -1,8 +1,8 @@
 // Package excusetest crosses every kind of fault with every outcome that lets a run pass. excuses.txt says which cells must fail, and the manual's
 // list of what slotdiff misses is generated from the others.
 //
-// It leaves the planting to one TestExcuses for each engine: this package's for cases, fuzz/swarm/internal/engine's for the swarm, and
-// cmd/slotdiff's for a sample on real Redis.
+// It leaves the planting to one TestExcuses for each engine: this package's for cases, fuzz/swarm/internal/engine's for the swarm, those of
+// fuzz/cluster and fuzz/commands for these fuzzers, and cmd/slotdiff's for a sample on real Redis.
 package excusetest
 
 import (
@@ -54,10 +54,12 @@ func (f Fault) Number(right, random int64) int64 {
 // Engine says what runs a row.
 type Engine string
 
-// The engines. Unplanted is for an excuse that no test has a server for.
+// The engines. Unplanted is for a place that no test has a server for.
 const (
 	Cases     Engine = "case"
 	Swarm     Engine = "swarm"
+	Cluster   Engine = "cluster"
+	Commands  Engine = "commands"
 	Redis     Engine = "redis"
 	Unplanted Engine = "none"
 )

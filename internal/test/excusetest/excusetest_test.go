@@ -23,6 +23,18 @@ func mayPass(o outcome.Outcome) bool {
 	return false
 }
 
+// canHave reports whether the in-memory servers of a row can have a fault. The record of a schedule has no single replies, and neither a short
+// stream nor the built-in case of fixed-answer sets an expiry time.
+func canHave(r Row, f Fault) bool {
+	switch {
+	case r.Engine == Cluster:
+		return f != LostExpiry && f != LostReply
+	case r.Engine == Commands, r.Engine == Cases && r.Excuse == outcome.FixedAnswer:
+		return f != LostExpiry
+	}
+	return true
+}
+
 func TestEveryExcuseHasARow(t *testing.T) {
 	rows, known := Rows(), map[outcome.Outcome]bool{}
 	for _, rule := range outcome.All() {
@@ -31,20 +43,30 @@ func TestEveryExcuseHasARow(t *testing.T) {
 			t.Errorf("the outcome %s lets a run pass: add a line to excuses.txt, and a scene that plants each fault where it applies", rule.Outcome)
 		}
 	}
-	unplanted := 0
+	unplanted, withoutScene := 0, 0
 	for _, r := range rows {
-		isComplete := len(r.Passes) == 1+len(Faults())
+		hasEngine := slices.Contains([]Engine{Cases, Swarm, Cluster, Commands}, r.Engine)
+		isComplete := !slices.ContainsFunc(append(Faults(), ""), func(f Fault) bool {
+			_, planted := r.Passes[f]
+			return planted != canHave(r, f)
+		})
 		switch {
 		case !known[r.Excuse]:
 			t.Errorf("there is no outcome %s", r.Excuse)
 		case r.Engine == Unplanted && len(r.Passes) == 0:
 			unplanted++
-		case r.Engine == Redis && len(r.Passes) > 0, (r.Engine == Cases || r.Engine == Swarm) && isComplete:
+			if !slices.ContainsFunc(rows, func(other Row) bool { return other.Excuse == r.Excuse && other.Engine != Unplanted }) {
+				withoutScene++
+			}
+		case r.Engine == Redis && len(r.Passes) > 0, hasEngine && isComplete:
 		default:
 			t.Errorf("%s %s: the cells do not suit the engine", r.Engine, r.Scene)
 		}
 	}
-	if most := 13; unplanted > most {
-		t.Errorf("%d excuses have no scene, more than the %d that are older than this test", unplanted, most)
+	if most := 7; unplanted > most {
+		t.Errorf("%d lines have no engine, more than the %d that are older than this test", unplanted, most)
+	}
+	if most := 3; withoutScene > most {
+		t.Errorf("%d excuses have no scene, more than the %d that need a real bus link", withoutScene, most)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"os"
 	"time"
 
@@ -85,5 +86,5 @@ func (c *conn) SetReadDeadline(t time.Time) error {
 
 func (c *conn) SetDeadline(t time.Time) error    { return c.SetReadDeadline(t) }
 func (c *conn) SetWriteDeadline(time.Time) error { return nil }
-func (c *conn) LocalAddr() net.Addr              { return new(net.TCPAddr) }
+func (c *conn) LocalAddr() net.Addr              { return net.TCPAddrFromAddrPort(netip.AddrPortFrom(host, 1)) }
 func (c *conn) RemoteAddr() net.Addr             { return net.TCPAddrFromAddrPort(c.server.Addr()) }

@@ -108,6 +108,9 @@ const (
 	Hang    = "hang"
 )
 
+// File is followed by a name, and asks a script for the text of that file in the server's directory. If the text is empty, there is no such file.
+const File = "file "
+
 // Bulk returns a string as a script does.
 func Bulk(text string) string { return strings.TrimSuffix(bulk(text), "\r\n") }
 
@@ -177,19 +180,29 @@ func (s *server) Err() error {
 	return s.crash
 }
 
+func (s *server) ReadFile(name string) ([]byte, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.script != nil {
+		if text := s.script(File + name); text != "" {
+			return []byte(text), nil
+		}
+	}
+	return nil, fs.ErrNotExist
+}
+
 // host is not that of real servers, so that a dial which bypasses the network reaches none of another test.
 var host = netip.MustParseAddr("127.0.1.1")
 
 func (s *server) Addr() netip.AddrPort    { return netip.AddrPortFrom(host, s.port) }
 func (s *server) BusAddr() netip.AddrPort { return netip.AddrPortFrom(host, s.port+oracle.BusOffset) }
 
-func (s *server) Name() string                  { return s.name }
-func (s *server) Done() <-chan struct{}         { return s.done }
-func (s *server) Kill() error                   { return s.Stop() }
-func (*server) Conf() string                    { return "" }
-func (*server) Log() string                     { return "" }
-func (*server) ReadFile(string) ([]byte, error) { return nil, fs.ErrNotExist }
-func (*server) WriteFile(string, []byte) error  { return errors.ErrUnsupported }
-func (*server) Restart(context.Context) error   { return errors.ErrUnsupported }
-func (*server) Pause() error                    { return errors.ErrUnsupported }
-func (*server) Resume() error                   { return errors.ErrUnsupported }
+func (s *server) Name() string                 { return s.name }
+func (s *server) Done() <-chan struct{}        { return s.done }
+func (s *server) Kill() error                  { return s.Stop() }
+func (*server) Conf() string                   { return "" }
+func (*server) Log() string                    { return "" }
+func (*server) WriteFile(string, []byte) error { return errors.ErrUnsupported }
+func (*server) Restart(context.Context) error  { return errors.ErrUnsupported }
+func (*server) Pause() error                   { return errors.ErrUnsupported }
+func (*server) Resume() error                  { return errors.ErrUnsupported }

@@ -22,15 +22,21 @@ func misses(b *bytes.Buffer) error {
 			"In the swarm", "A lost expiry time passes only if no reply shows it. Episodes in real time are checked, but their answers are not compared.",
 			[]excusetest.Engine{excusetest.Swarm, excusetest.Redis},
 		},
+		{
+			"In `fuzz cluster`", "The test puts each fault in the record of a run. A wrong value is the number of lost writes, and an error is a " +
+				"failed check. Lost replies and expiry times are not tested.",
+			[]excusetest.Engine{excusetest.Cluster},
+		},
+		{"In `fuzz commands`", "Lost expiry times are not tested.", []excusetest.Engine{excusetest.Commands}},
 	} {
 		fmt.Fprintf(b, "\n## %s\n\n%s\n\n| a fault in | passes if it is | outcome |\n|---|---|---|\n", part.title, part.intro)
 		for _, row := range excusetest.Rows() {
-			if missed := row.Missed(); len(missed) > 0 && slices.Contains(part.engines, row.Engine) {
-				fmt.Fprintf(b, "| %s | %s | `%s` |\n", row.Where, missedText(missed), row.Excuse)
+			if len(row.Missed()) > 0 && slices.Contains(part.engines, row.Engine) {
+				fmt.Fprintf(b, "| %s | %s | `%s` |\n", row.Where, missedText(row), row.Excuse)
 			}
 		}
 	}
-	fmt.Fprint(b, "\n## Not tested\n\nThe test has no server for these outcomes. Assume that they hide any fault.\n\n| a fault in | outcome |\n|---|---|\n")
+	fmt.Fprint(b, "\n## Not tested\n\nThe test has no server for these places. Assume that the outcome hides any fault there.\n\n| a fault in | outcome |\n|---|---|\n")
 	for _, row := range excusetest.Rows() {
 		if row.Engine == excusetest.Unplanted {
 			fmt.Fprintf(b, "| %s | `%s` |\n", row.Where, row.Excuse)
@@ -39,9 +45,13 @@ func misses(b *bytes.Buffer) error {
 	return nil
 }
 
-// missedText names the faults that pass, or the others if those are fewer.
-func missedText(missed []excusetest.Fault) string {
-	found := slices.DeleteFunc(excusetest.Faults(), func(f excusetest.Fault) bool { return slices.Contains(missed, f) })
+// missedText names the faults that pass, or those that are found if they are fewer. A fault that is not planted does not count as found.
+func missedText(row excusetest.Row) string {
+	missed := row.Missed()
+	found := slices.DeleteFunc(excusetest.Faults(), func(f excusetest.Fault) bool {
+		passes, planted := row.Passes[f]
+		return passes || !planted
+	})
 	switch {
 	case len(found) == 0:
 		return "anything"

@@ -25,6 +25,8 @@ type scene struct {
 	// number returns the right number in its reply, and reply puts that in a text.
 	number func(call) int64
 	reply  func(int64) string
+	// word, if not nil, returns a word that precedes the number in a string. That takes the place of reply.
+	word func(call) string
 	// reference and target have further commands of each build. At the site, the fault takes the place of the target's.
 	reference, target patches
 	// onceIn limits the fault to the first of that many runs. vain is how many episodes come before it, each with a difference that never returns.
@@ -70,6 +72,9 @@ func ofChangingType(n int64) string {
 
 func random(c call) int64 { return c.Int64N(1 << 30) }
 
+// wordOfSeed is the same on both builds under one seed, and differs between seeds in more than digits.
+func wordOfSeed(c call) string { return string(rune('a' + c.seed%26)) }
+
 func clientLine(out int64) string {
 	return bulk(fmt.Sprintf("id=3 addr=a:1 laddr=a:2 flags=N cmd=get tot-net-out=%d\n", out))
 }
@@ -113,6 +118,7 @@ var scenes = map[string]scene{
 	"random":         {number: random},
 	"random-type":    {number: random, reply: ofChangingType},
 	"clock":          {number: func(c call) int64 { return c.now }},
+	"same-seed":      {word: wordOfSeed},
 	"race-at-random": {number: random, onceIn: 2},
 
 	"before-old-crash":  {after: []string{echo}, reference: oldCrash, target: oldCrash},
@@ -163,7 +169,11 @@ func (s scene) build(further patches, fault excusetest.Fault, due func(call) boo
 			}
 		default:
 		}
-		return s.reply(strikes.Number(s.number(c), c.Int64()))
+		n := strikes.Number(s.number(c), c.Int64())
+		if s.word != nil {
+			return bulk(fmt.Sprint(s.word(c), " ", n))
+		}
+		return s.reply(n)
 	}
 	return &store{patches: all}
 }

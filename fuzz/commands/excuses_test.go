@@ -1,0 +1,96 @@
+package commands
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/internal/test/excusetest"
+	"github.com/slotdiff/slotdiff/internal/test/ratetest"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// scene is a stream of a few windows with one command each. site is the window that has the target's fault, and silent the one that neither
+// build answers. They count from 1, and zero means none.
+type scene struct{ site, silent int }
+
+const (
+	sceneSeed    = 1
+	sceneWindows = 3
+)
+
+var scenes = map[string]scene{
+	"plain":          {site: 3},
+	"before-silence": {site: 1, silent: 2},
+	"at-silence":     {site: 2, silent: 2},
+	"after-silence":  {site: 3, silent: 2},
+}
+
+func TestExcuses(t *testing.T) {
+	t.Parallel()
+	excusetest.Cross(t, excusetest.Commands, scenes, runScene)
+}
+
+// sceneStream returns the command of each window, by its number.
+func sceneStream(t *testing.T) map[int]string {
+	t.Helper()
+	gen, lines := inMemoryEngine(t, ratetest.Sides{}).newEpisode(sceneSeed).gen, map[int]string{}
+	for n := 1; n <= sceneWindows; n++ {
+		w := &cmdgen.Window{}
+		gen.Next(w)
+		lines[n] = strings.Join(cmdgen.Strings(w.Argv(0)), " ")
+	}
+	return lines
+}
+
+// build returns the scripts of a build's servers.
+func (s scene) build(stream map[int]string, fault excusetest.Fault) func() ratetest.Script {
+	var replies atomic.Int64
+	script := func(line string) string {
+		switch isSite := line == stream[s.site]; {
+		case isSite && fault == excusetest.Error:
+			return excusetest.ErrorReply
+		case isSite && fault == excusetest.Crash:
+			return ratetest.Crash + "new"
+		case isSite && fault == excusetest.Hang:
+			return ratetest.Hang
+		case isSite && fault == excusetest.LostReply, line == stream[s.silent] && (!isSite || fault == ""):
+			return ratetest.Silence
+		case isSite:
+			return fmt.Sprint(":", fault.Number(5, replies.Add(1)))
+		}
+		return ""
+	}
+	return func() ratetest.Script { return script }
+}
+
+// ofSceneSeed sends the stream of a scene in every episode.
+type ofSceneSeed struct{ campaign.Engine }
+
+func (e ofSceneSeed) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	return e.Engine.Episode(ctx, sceneSeed)
+}
+
+func runScene(t *testing.T, s scene, fault excusetest.Fault) (r excusetest.Result) {
+	t.Helper()
+	stream := sceneStream(t)
+	ratetest.OnScriptedServers(t, s.build(stream, ""), s.build(stream, fault), func(ctx context.Context, t *testing.T, sides ratetest.Sides) {
+		e := inMemoryEngine(t, sides)
+		e.opts.Commands = sceneWindows
+		opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir(), Serial: true, Target: oracle.Identity{How: oracle.Bundled}}
+		opts.Triage = triage.Options{Oracle: sides.Reference, Target: sides.Target, OnlyNew: true, Parallel: 1}
+		sum, err := campaign.Run(ctx, ofSceneSeed{e}, opts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var report strings.Builder
+		sum.WriteText(&report)
+		r = excusetest.Result{Counts: sum.Outcomes, ExitCode: sum.ExitCode, Report: report.String()}
+	})
+	return r
+}
