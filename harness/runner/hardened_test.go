@@ -38,6 +38,7 @@ func TestHardened(t *testing.T) {
 		{"nothing differs", Hardened, first + second, same, verdict.Pass, ""},
 		{"nothing differs, and a record is missing", Hardened, first, same, verdict.Fail, contract.ReasonNotAllowlisted},
 		{"data", Hardened, first + second, map[string]string{"CLUSTER BUMPEPOCH": "+BUMPED 0\r\n", "GET FOO": "$1\r\nx\r\n"}, verdict.Fail, contract.ReasonNotAllowlisted},
+		{"closed without a reply", Hardened, first + second, map[string]string{"CLUSTER BUMPEPOCH": "close"}, verdict.Fail, contract.ReasonNotAllowlisted},
 		{"strict mode", Strict, first + second, still, verdict.Fail, own},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

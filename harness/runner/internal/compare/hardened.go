@@ -10,9 +10,9 @@ import (
 )
 
 // acceptDefended accepts the differences of a step if a hardened node has a complete ledger that records a defense allowed by the contract.
-// No defense may change the replies to data commands or the redirects.
+// No defense may change the replies to data commands or the redirects, and none explains a missing reply to a client's command.
 func (j *Judge) acceptDefended(step *verdict.Step, causes []verdict.Cause) {
-	if j.cfg.Defense == nil || step.Faulty() || !showsCluster(j.c, step.Line) {
+	if j.cfg.Defense == nil || step.Faulty() || !showsCluster(j.c, step) {
 		return
 	}
 	why := j.cfg.Defense()
@@ -26,22 +26,23 @@ func (j *Judge) acceptDefended(step *verdict.Step, causes []verdict.Cause) {
 	}
 }
 
-// showsCluster reports whether the step on a line shows a node's view of the cluster: a CLUSTER command, a snapshot or a packet.
-func showsCluster(c *verb.Case, line int) bool {
-	at := slices.IndexFunc(c.Steps, func(st *verb.Reading) bool { return st.Step.Line == line })
+// showsCluster reports whether a step shows a node's view of the cluster: the reply to a CLUSTER command, a snapshot or a packet.
+func showsCluster(c *verb.Case, step *verdict.Step) bool {
+	at := slices.IndexFunc(c.Steps, func(st *verb.Reading) bool { return st.Step.Line == step.Line })
 	if at < 0 {
 		return false
 	}
+	replied := step.Target != nil && !noReply(step.Target.Lines)
 	switch op := c.Steps[at].Op.(type) {
 	case *verb.Command:
-		return isSubcommandOf("CLUSTER", op.Words)
+		return replied && isSubcommandOf("CLUSTER", op.Words)
 	case *verb.Send:
-		return isSubcommandOf("CLUSTER", op.Commands[0])
+		return replied && isSubcommandOf("CLUSTER", op.Commands[0])
 	case *verb.Recv:
 		sent := verb.Pending(c.Steps, c.Steps[at].Step)
-		return sent == nil || isSubcommandOf("CLUSTER", sent)
+		return sent == nil || replied && isSubcommandOf("CLUSTER", sent)
 	case *verb.Wait:
-		return op.View != "" || isSubcommandOf("CLUSTER", op.Words)
+		return op.View != "" || replied && isSubcommandOf("CLUSTER", op.Words)
 	case *verb.Snapshot, *verb.FullSnapshot, *verb.RecvPacket, *verb.ClientRecv, *verb.Reply:
 		return true
 	}
