@@ -2,15 +2,17 @@
 // list of what slotdiff misses is generated from the others.
 //
 // It leaves the planting to one TestExcuses for each engine: this package's for cases, fuzz/swarm/internal/engine's for the swarm, those of
-// fuzz/cluster and fuzz/commands for these fuzzers, and cmd/slotdiff's for a sample on real Redis.
+// fuzz/cluster and fuzz/commands for these fuzzers, fuzz/bus's for all that needs a real bus link, and cmd/slotdiff's for a sample on real Redis.
 package excusetest
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -60,6 +62,7 @@ const (
 	Swarm     Engine = "swarm"
 	Cluster   Engine = "cluster"
 	Commands  Engine = "commands"
+	Bus       Engine = "bus"
 	Redis     Engine = "redis"
 	Unplanted Engine = "none"
 )
@@ -131,7 +134,7 @@ func Cross[Scene any](t *testing.T, engine Engine, scenes map[string]Scene, run 
 		delete(unused, row.Scene)
 		t.Run(row.Scene, func(t *testing.T) {
 			t.Parallel()
-			row.check(t, func(f Fault) Result { return run(t, scene, f) })
+			row.check(t, func(t *testing.T, f Fault) Result { return run(t, scene, f) })
 		})
 	}
 	if len(unused) > 0 {
@@ -139,16 +142,29 @@ func Cross[Scene any](t *testing.T, engine Engine, scenes map[string]Scene, run 
 	}
 }
 
-func (row Row) check(t *testing.T, run func(Fault) Result) {
+func (row Row) check(t *testing.T, run func(*testing.T, Fault) Result) {
 	t.Helper()
 	var counts outcome.Counts
-	for _, f := range slices.Sorted(maps.Keys(row.Passes)) {
-		r := run(f)
+	var mu sync.Mutex
+	cell := func(t *testing.T, f Fault) {
+		t.Helper()
+		r := run(t, f)
 		if passes := r.ExitCode == outcome.ExitOK; passes != row.Passes[f] {
 			t.Errorf("fault %q: exit code %d, but in excuses.txt passing is %t\n%+v\n%s", f, r.ExitCode, row.Passes[f], r.Counts, r.Report)
 		}
+		mu.Lock()
+		defer mu.Unlock()
 		counts.Merge(r.Counts)
 	}
+	var cells sync.WaitGroup
+	for _, f := range slices.Sorted(maps.Keys(row.Passes)) {
+		if row.Engine == Bus { // its cells mostly wait in real time, so -parallel should not limit them
+			cells.Go(func() { t.Run(cmp.Or(string(f), "no fault"), func(t *testing.T) { cell(t, f) }) })
+		} else {
+			cell(t, f)
+		}
+	}
+	cells.Wait()
 	if !row.Idle && !counts.Has(row.Excuse) {
 		t.Errorf("no run has the outcome %s: %+v", row.Excuse, counts)
 	}

@@ -23,13 +23,13 @@ func mayPass(o outcome.Outcome) bool {
 	return false
 }
 
-// canHave reports whether the in-memory servers of a row can have a fault. The record of a schedule has no single replies, and neither a short
-// stream nor the built-in case of fixed-answer sets an expiry time.
+// canHave reports whether the servers of a row can have a fault. The record of a schedule has no single replies, and no expiry time
+// is set by a short stream, by the scenes on the bus, or by the built-in case of fixed-answer.
 func canHave(r Row, f Fault) bool {
 	switch {
 	case r.Engine == Cluster:
 		return f != LostExpiry && f != LostReply
-	case r.Engine == Commands, r.Engine == Cases && r.Excuse == outcome.FixedAnswer:
+	case r.Engine == Commands, r.Engine == Bus, r.Engine == Cases && r.Excuse == outcome.FixedAnswer:
 		return f != LostExpiry
 	}
 	return true
@@ -43,9 +43,9 @@ func TestEveryExcuseHasARow(t *testing.T) {
 			t.Errorf("the outcome %s lets a run pass: add a line to excuses.txt, and a scene that plants each fault where it applies", rule.Outcome)
 		}
 	}
-	unplanted, withoutScene := 0, 0
+	unplanted := 0
 	for _, r := range rows {
-		hasEngine := slices.Contains([]Engine{Cases, Swarm, Cluster, Commands}, r.Engine)
+		hasEngine := slices.Contains([]Engine{Cases, Swarm, Cluster, Commands, Bus}, r.Engine)
 		isComplete := !slices.ContainsFunc(append(Faults(), ""), func(f Fault) bool {
 			_, planted := r.Passes[f]
 			return planted != canHave(r, f)
@@ -56,17 +56,14 @@ func TestEveryExcuseHasARow(t *testing.T) {
 		case r.Engine == Unplanted && len(r.Passes) == 0:
 			unplanted++
 			if !slices.ContainsFunc(rows, func(other Row) bool { return other.Excuse == r.Excuse && other.Engine != Unplanted }) {
-				withoutScene++
+				t.Errorf("the outcome %s has no scene: add one that plants each fault where it applies", r.Excuse)
 			}
 		case r.Engine == Redis && len(r.Passes) > 0, hasEngine && isComplete:
 		default:
 			t.Errorf("%s %s: the cells do not suit the engine", r.Engine, r.Scene)
 		}
 	}
-	if most := 7; unplanted > most {
+	if most := 4; unplanted > most {
 		t.Errorf("%d lines have no engine, more than the %d that are older than this test", unplanted, most)
-	}
-	if most := 3; withoutScene > most {
-		t.Errorf("%d excuses have no scene, more than the %d that need a real bus link", withoutScene, most)
 	}
 }

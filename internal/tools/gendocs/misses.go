@@ -28,6 +28,11 @@ func misses(b *bytes.Buffer) error {
 			[]excusetest.Engine{excusetest.Cluster},
 		},
 		{"In `fuzz commands`", "Lost expiry times are not tested.", []excusetest.Engine{excusetest.Commands}},
+		{
+			"On the bus", "On a link, a wrong value is an epoch in a packet, and an error is text in the place of the packet. In a reset, a wrong " +
+				"value is an epoch that is left behind. Lost expiry times are not tested.",
+			[]excusetest.Engine{excusetest.Bus},
+		},
 	} {
 		fmt.Fprintf(b, "\n## %s\n\n%s\n\n| a fault in | passes if it is | outcome |\n|---|---|---|\n", part.title, part.intro)
 		for _, row := range excusetest.Rows() {

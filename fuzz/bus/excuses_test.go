@@ -1,0 +1,173 @@
+//go:build slow
+
+package bus
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/internal/test/casetest"
+	"github.com/slotdiff/slotdiff/internal/test/excusetest"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// scene is a run with the bundled node on both sides, and a fault at one site of the target. It leaves out --new, whose dozens of reruns
+// take minutes in real time.
+type scene struct {
+	site   site
+	excuse outcomes.Outcome
+	// episodes run one after another on the same lane. Without any, the scene runs [answersMeet].
+	episodes []*busgen.Episode
+}
+
+func TestExcuses(t *testing.T) {
+	t.Parallel()
+	node := oracletest.Bundled(t)
+	excusetest.Cross(t, excusetest.Bus, map[string]scene{
+		"unsent": {site: atMeet, excuse: outcomes.NotSent},
+		"closed": {site: atPong, excuse: outcomes.LinkClosed, episodes: []*busgen.Episode{pingAndBadPrefix()}},
+		"reset":  {site: atReset, excuse: outcomes.AfterReset, episodes: []*busgen.Episode{raisesEpoch(), raisesEpoch()}},
+	}, func(t *testing.T, s scene, fault excusetest.Fault) excusetest.Result {
+		t.Helper()
+		return s.run(t, node, fault)
+	})
+}
+
+// pingAndBadPrefix returns an episode that makes the node close a link before its PONG has been compared.
+func pingAndBadPrefix() *busgen.Episode {
+	const impossibleLength = 9
+	e := onePing()
+	bad := binary.BigEndian.AppendUint32([]byte(bus.Signature), impossibleLength)
+	return e.With(append(slices.Clip(e.Ops), busgen.Op{Do: busgen.DoSend, Link: e.Ops[1].Link, Frame: bad}), e.Met)
+}
+
+// raisesEpoch returns an episode after which the node has a current epoch that a reset must clear.
+func raisesEpoch() *busgen.Episode {
+	e := onePing()
+	bus.View(e.Ops[1].Frame).SetCurrentEpoch(5)
+	return e
+}
+
+// run also requires that a fault which passes has struck, and that the scene's excuse was counted in that very run.
+func (s scene) run(t *testing.T, node oracle.Driver, fault excusetest.Fault) (r excusetest.Result) {
+	t.Helper()
+	n, failures := &faultyNetwork{t: t, site: s.site}, register.New()
+	reference, target := failures.Reference.Watch(n.build(node, "")), failures.Target.Watch(n.build(node, fault))
+	ctx := dialer.With(t.Context(), n.dial)
+	if s.episodes == nil {
+		r = runUnsafeCase(ctx, t, target)
+	} else {
+		r = runCampaign(ctx, t, reference, target, s.episodes)
+	}
+	switch {
+	case fault == "":
+	case n.strikes.Load() == 0:
+		t.Errorf("the run did not get to the fault\n%s", r.Report)
+	case r.ExitCode == outcomes.ExitOK && !r.Has(s.excuse):
+		t.Errorf("the run passes without the outcome %s: %+v", s.excuse, r.Counts)
+	}
+	return r
+}
+
+const (
+	startsNode = "\nnode a\n----\nok\n\n"
+	// answersMeet is a case in which the node only has to survive the answer to its MEET.
+	answersMeet = casetest.PacketHeader + "compare: none\n" + startsNode + `puppet p
+----
+ok
+
+a CLUSTER MEET $p.ip $p.port $p.cport
+----
++OK
+
+p reply MEET PONG within=1s link=in
+----
+ok
+`
+)
+
+// runUnsafeCase adds a case without a fault, because a run that skips every case does not pass. It does without a suite, which would stretch the
+// wait for a lost reply tenfold on a busy machine.
+func runUnsafeCase(ctx context.Context, t *testing.T, target oracle.Driver) (r excusetest.Result) {
+	t.Helper()
+	var report strings.Builder
+	for _, c := range []*scenario.Case{
+		casetest.Parse(t, "answers_meet.case", answersMeet),
+		casetest.Parse(t, "healthy.case", casetest.PacketHeader+startsNode+"a PING\n----\n+PONG\n"),
+	} {
+		res := runner.Run(ctx, c, runner.Config{Target: target, Seed: 1, Mode: runner.Strict})
+		r.Merge(res.Counts())
+		fmt.Fprintf(&report, "%s: %s: %s\n", res.Case, res.Verdict, res.Cause)
+	}
+	r.ExitCode, r.Report = r.RunExitCode(outcomes.Policy{}), report.String()
+	return r
+}
+
+// fixedEpisodes is an engine that compares the given episodes in the place of generated ones.
+type fixedEpisodes struct {
+	engine   *Engine
+	episodes []*busgen.Episode
+}
+
+func (e fixedEpisodes) Name() string { return e.engine.Name() }
+
+// Episode stops at the first candidate, because a further hit would only take time.
+func (e fixedEpisodes) Episode(ctx context.Context, _ uint64) (campaign.Stats, []triage.Candidate, error) {
+	var mu sync.Mutex
+	var found []triage.Candidate
+	b := &batch{Episode: campaign.Episode{Report: func(c triage.Candidate) {
+		mu.Lock()
+		defer mu.Unlock()
+		found = append(found, c)
+	}}}
+	var results []result
+	for _, ep := range e.episodes {
+		r := e.engine.compareOn(ctx, e.engine.lanes[0], ep)
+		e.engine.submit(ctx, b, &r, func() {})
+		b.pending.Wait()
+		if results = append(results, r); found != nil {
+			break
+		}
+	}
+	stats, err := sum(ctx, results)
+	return stats, found, err
+}
+
+func runCampaign(ctx context.Context, t *testing.T, reference, target oracle.Driver, episodes []*busgen.Episode) excusetest.Result {
+	t.Helper()
+	e, err := Open(ctx, campaign.Env{Oracle: reference, Target: target}, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	e.lanes[0].skipsWarmUp = true // no episode has slots
+	// A failure goes to triage without a reduction, each step of which would wait for the crash or the hang.
+	e.references, e.reducers.pools = nil, nil
+	opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir()}
+	opts.Triage = triage.Options{Oracle: reference, Target: target, Times: 1, ReduceBudget: time.Nanosecond}
+	summary, err := campaign.Run(ctx, fixedEpisodes{e, episodes}, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var report strings.Builder
+	if err := summary.WriteText(&report); err != nil {
+		t.Fatal(err)
+	}
+	return excusetest.Result{Counts: summary.Outcomes, ExitCode: summary.ExitCode, Report: report.String()}
+}
