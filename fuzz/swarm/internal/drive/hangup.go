@@ -96,5 +96,6 @@ func (r *run) mayHaveOverflowed(c *conn) (bool, error) {
 		r.overflows = map[*node]int{}
 	}
 	r.overflows[c.node]++
+	r.spent = true // the count would excuse a connection of each later episode too
 	return r.overflows[c.node] <= count, err
 }

@@ -70,7 +70,7 @@ func TestCountedOverflowExcusesOneConnection(t *testing.T) {
 	s.Driver = fuzztest.Wrapping(s.Driver, func(inner oracle.Node) oracle.Node { return withoutLog{inner} })
 	p := poolOf(t, s, nil)
 	overflow := lone + "master/d do SET {b}k @bytes:8000000\nmaster/d queue MULTI\n" + strings.Repeat("master/d queue GET {b}k\n", 10) + "master/d do EXEC\n"
-	for text, want := range map[string]int{overflow: 0, overflow + read: 1} {
+	for want, text := range []string{overflow, overflow + read} { // the first must leave no excuse to the second
 		res, err := p.Run(t.Context(), parse(t, text), drive.Options{Patience: time.Minute})
 		if v := res.Violations; err != nil || len(v) != want || want > 0 && !strings.Contains(v[0].Cause, "without a cause") {
 			t.Errorf("want %d violations: %v, %v", want, v, err)
