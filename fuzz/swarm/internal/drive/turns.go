@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
-	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/virtual"
+	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"

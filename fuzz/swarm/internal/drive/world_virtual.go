@@ -11,7 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
-	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/virtual"
+	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
