@@ -5,6 +5,7 @@ package main
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -12,9 +13,9 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/portion"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -24,8 +25,9 @@ type excuseScene struct {
 	commands []string
 	// reworded is an invalid call. A baseline first accepts that its error has the words of the fault.
 	reworded string
-	// trigger replaces the last command as the place of a crash or a hang, which only comes in virtual time.
+	// trigger replaces the last command as the place of a crash or a hang, which only comes in virtual time unless onBus is set.
 	trigger string
+	onBus   bool
 	// line replaces the replay of the trace.
 	line string
 	// exit is the exit code of a run that does not pass, unless that is 1.
@@ -42,6 +44,8 @@ var (
 		"only-virtual":  {commands: []string{"LINDEX {b}k 0"}, trigger: "LINDEX", exit: outcome.ExitInconclusive},
 		"probe":         {commands: []string{"PING"}, trigger: "SRANDMEMBER", line: "fuzz swarm --replay probe.trace --execs 1", exit: outcome.ExitInconclusive},
 		"episodes-left": {commands: appendToExpiring, line: "run cluster/keyslot --swarm-episodes 2 --max-time 39s", exit: outcome.ExitNothing},
+		"no-bus":        {commands: []string{"PING"}, trigger: "GGGGGGGGGGGGGGGG", onBus: true, line: firstPackets + " --without bus"},
+		"unsafe-case":   {commands: []string{"PING"}, trigger: "2e5", onBus: true, line: withOnly("unsafe/lua_pattern_recursion")},
 	}
 	// faultScripts run in the place of a command, which is their ARGV.
 	faultScripts = map[excusetest.Fault]string{
@@ -51,10 +55,26 @@ var (
 	}
 )
 
+// withOnly returns the command of a shard that sends one unsafe case and no packet.
+func withOnly(name string) string {
+	const episodes = 1000
+	cases, _ := unsafeProfile() // without them, the scene has no command
+	for n := range uint64(episodes) {
+		if own := portion.Of(cases, n, episodes); own != nil && own[0].Name() == name {
+			return fmt.Sprintf("run cluster/keyslot --without bus --bus-episodes %d --shard %d/%[1]d", episodes, n+1)
+		}
+	}
+	return "no-such-case"
+}
+
 // variables returns those of testdata/onread.c that give a command a fault.
 func (s excuseScene) variables(command string, fault excusetest.Fault) string {
 	if s.trigger != "" {
-		return "ONLY_VIRTUAL=1 TRIGGER=" + s.trigger + " FAULT=" + map[excusetest.Fault]string{excusetest.Crash: "assert", excusetest.Hang: "hang"}[fault]
+		strike := "TRIGGER=" + s.trigger + " FAULT=" + map[excusetest.Fault]string{excusetest.Crash: "assert", excusetest.Hang: "hang"}[fault]
+		if s.onBus {
+			return strike
+		}
+		return "ONLY_VIRTUAL=1 " + strike
 	}
 	words := strings.Fields(command)
 	script := append([]string{"EVAL", faultScripts[fault], "1", words[1]}, words...)
@@ -84,8 +104,8 @@ func TestExcuses(t *testing.T) {
 		if want := cmp.Or(s.exit, outcome.ExitDifferent); r.ExitCode != outcome.ExitOK && r.ExitCode != want {
 			t.Errorf("exit code %d, want %d\n%s", r.ExitCode, want, out)
 		}
-		if r.ExitCode == outcome.ExitOK && s.line == "" {
-			var sum campaign.Summary
+		if r.ExitCode == outcome.ExitOK && (s.line == "" || s.onBus) {
+			var sum struct{ Outcomes outcome.Counts } // of a campaign or of a run
 			if err := json.Unmarshal(setuptest.Read(t, filepath.Join(dir, "results", "latest", "summary.json")), &sum); err != nil {
 				t.Fatal(err)
 			}

@@ -165,12 +165,12 @@ func TestWhichRunsHaveTheSwarm(t *testing.T) {
 		{"2/4", "--swarm-time 30s", true, true, "0 from 0, 0s"},
 		{"", "--swarm-time 0", true, true, "0 from 0, 0s"},
 	} {
-		var p swarmPhase
+		var p fuzzPhases
 		fl, o := pflag.NewFlagSet("run", pflag.ContinueOnError), suiteOptions{}
 		p.flag(fl)
 		o.gate.New, o.shard = tc.two, tc.shard
 		err := errors.Join(fl.Parse(strings.Fields(tc.flags)), p.choose(fl, &o, tc.allCases))
-		if got := fmt.Sprintf("%d from %d, %v", p.Share(), p.First(), p.Duration); err != nil || got != tc.want {
+		if got := fmt.Sprintf("%d from %d, %v", p.Swarm.Share(), p.Swarm.First(), p.Swarm.Duration); err != nil || got != tc.want {
 			t.Errorf("%+v: %s, %v", tc, got, err)
 		}
 	}

@@ -21,8 +21,8 @@ var flagGroups = []flagGroup{
 	{"Selection", []string{"failed", "command", "list", "shard", "rest-of", "mixes", "resume", "corpus", "execs", "seed"}},
 	{"Verdict", []string{"mode", "retries", "allow-additions", "failures-only", "fail-flaky", "fail-stale", "fail-unreached", "base", "control", "max-reduce-time"}},
 	{"Server", []string{"topology-hook", "without", "tls", "slowdown", "allow-net"}},
-	{"Timing", []string{"parallel", "workers", "clock", "pace", "lag", "swarm-episodes", "swarm-time"}},
-	{"Output", []string{"format", "junit", "out", "prune-baseline", "help"}},
+	{"Timing", []string{"parallel", "workers", "clock", "pace", "lag", "swarm-episodes", "swarm-time", "bus-episodes"}},
+	{"Output", []string{"format", "junit", "out", "coverage", "prune-baseline", "help"}},
 }
 
 // manyFlags is the most flags that a help text lists without groups.

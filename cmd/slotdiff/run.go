@@ -10,7 +10,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/app/swarmphase"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
@@ -21,7 +21,7 @@ func runCommand() *cobra.Command {
 	var mixes, restOf string
 	var profiles, commands []string
 	var notTested untested
-	var phase swarmPhase
+	var phase fuzzPhases
 	var failed failedSelection
 	cmd := &cobra.Command{
 		Use:   "run [PATTERN...]",
@@ -47,10 +47,10 @@ server, and --oracle recorded:any accepts the answers of any real server.
 
 A profile is a group of cases. --profile unsafe sends the packets that break Redis to the target
 alone, which must survive, keep answering and restart. --profile fixes demands that known bugs of
-Redis are fixed. A default run leaves both out. --profile valkey has what only Valkey does; a
-default run includes it if the reference or the target speaks Valkey's dialect of the bus. --profile
-tls is about what TLS changes; --new includes it if both builds have TLS. --tls runs any case over
-TLS.
+Redis are fixed. A default run leaves both out, but with --new it sends the unsafe cases among the
+episodes of fuzz bus. --profile valkey has what only Valkey does; a default run includes it if the
+reference or the target speaks Valkey's dialect of the bus. --profile tls is about what TLS changes;
+--new includes it if both builds have TLS. --tls runs any case over TLS.
 
 --failed repeats the cases that failed when they last ran, with the servers and flags of the last
 run. Patterns narrow them. A run's directory before the patterns selects that run instead, and
@@ -122,7 +122,7 @@ stands for its fixed bugs.
 			if err := phase.choose(cmd.Flags(), &opt, len(args) == 0 && len(profiles) == 0); err != nil {
 				return err
 			}
-			if cases, err = live.notRunIn(restOf, cases, &phase.Plan); err != nil {
+			if cases, err = live.notRunIn(restOf, cases, &phase.Plans); err != nil {
 				return err
 			}
 			if list {
@@ -136,7 +136,7 @@ stands for its fixed bugs.
 			}
 			s := newSession(cmd, opt)
 			s.unnamed, s.incomplete = len(args) == 0, invalid != nil
-			s.everyProfile, s.live, s.swarm = everyProfile, live, phase
+			s.everyProfile, s.live, s.fuzzers = everyProfile, live, phase
 			s.untested, s.regressions, s.failed = notTested, regressions, failed
 			s.untested.names = everyProfile
 			s.partial = failed.wanted || len(commands) > 0
@@ -206,7 +206,7 @@ wait that is too short.
 
 // notRunIn returns the cases that an earlier run, which was stopped, has left, and resumes its episodes. Without a run directory it
 // returns them all.
-func (l *liveSelection) notRunIn(dir string, cases []*scenario.Case, episodes *swarmphase.Plan) ([]*scenario.Case, error) {
+func (l *liveSelection) notRunIn(dir string, cases []*scenario.Case, episodes *fuzzphase.Plans) ([]*scenario.Case, error) {
 	if dir == "" {
 		return cases, nil
 	}
@@ -214,15 +214,13 @@ func (l *liveSelection) notRunIn(dir string, cases []*scenario.Case, episodes *s
 	if err != nil {
 		return nil, fmt.Errorf("--rest-of: %w", err)
 	}
-	if sum.Episodes != nil {
-		episodes.Resume = sum.Episodes.Next
-	}
-	switch onlyEpisodes := len(sum.NotRun) == 0 && sum.Episodes.Shortfall() != ""; {
-	case onlyEpisodes && episodes.Searches():
+	episodes.Resume(sum)
+	switch onlyEpisodes := len(sum.NotRun) == 0 && fuzzphase.HasLeftEpisodes(sum); {
+	case onlyEpisodes && (episodes.Swarm.Searches() || episodes.Bus.Searches()):
 		l.wanted = false
 		return nil, nil
 	case onlyEpisodes:
-		return nil, fmt.Errorf("--rest-of %s: that run has left only episodes of the swarm; repeat its arguments", dir)
+		return nil, fmt.Errorf("--rest-of %s: that run has left only episodes of the fuzzers; repeat its arguments", dir)
 	case len(sum.NotRun) == 0:
 		return nil, fmt.Errorf("--rest-of %s: that run got to all its cases", dir)
 	}

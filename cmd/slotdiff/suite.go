@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/buildid"
 	"github.com/slotdiff/slotdiff/internal/app/doctor"
+	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/checkout"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
@@ -45,7 +46,7 @@ type session struct {
 	incomplete   bool // some selected files were left out because they have errors
 	untested     untested
 	live         liveSelection
-	swarm        swarmPhase
+	fuzzers      fuzzPhases
 	regressions  regressionTests
 	failed       failedSelection
 	// replayed is the result that a replay repeats. It may be nil.
@@ -120,8 +121,8 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, end()) }()
-	if s.swarm.Searches() {
-		s.swarm.change = s.changeSince(ctx, cmp.Or(base, s.untested.base))
+	if s.fuzzers.Swarm.Searches() {
+		s.fuzzers.change = s.changeSince(ctx, cmp.Or(base, s.untested.base))
 	}
 	suite, err := rules.Open(measured, s.sides())
 	if err != nil {
@@ -192,9 +193,9 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	var counters atomic.Int64
 	run.Counting = func(cases int) { counters.Store(int64(cases)) }
 	defer report.Doing(out, func() string { return countersStatus(counters.Load()) })()
-	swarming := s.beginSwarm(ctx, suite, run, out)
+	fuzzing := s.beginFuzzers(ctx, suite, run, out)
 	outcome := suite.Run(ctx, list, run)
-	swarming.AwaitSearch(outcome)
+	fuzzing.AwaitSearch(outcome)
 	hide := report.Doing(out, func() string { return "preparing the report" })
 	var accepting []*verdict.Result
 	if s.command == "run" && (evidence.Pipeline() != "" || s.format == "github") {
@@ -211,8 +212,8 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	hide = report.Doing(out, func() string { return "checking the servers' logs" })
 	unruled, unruledErr := s.unruledParts(ctx, suite, outcome, time.Since(began))
 	hide()
-	swarmed, err := swarming.Finish(ctx, outcome)
-	problems = errors.Join(problems, unruledErr, prefixed("fuzz swarm", err))
+	fuzzed, err := fuzzing.Finish(ctx, outcome)
+	problems = errors.Join(problems, unruledErr, err)
 	saved, err := s.regressions.parts(ctx, suite)
 	problems = errors.Join(problems, err)
 	for _, r := range unpublished {
@@ -221,19 +222,19 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	for _, r := range accepting {
 		markPrivate(suite, r)
 	}
-	for _, p := range slices.Concat(unruled, swarmed.Parts, saved) {
+	for _, p := range slices.Concat(unruled, fuzzed.Parts, saved) {
 		_, err := dir.AddBug(p.Result, p.Files, p.Input, p.Page)
 		writeErr = cmp.Or(writeErr, err)
 	}
 	var notes []string
 	path, sum, err := dir.Finish(func(sum *evidence.Summary) {
 		sum.Shard, sum.Selection, sum.Builds = s.shard, s.divided, builds
-		sum.Pairs, sum.Episodes = swarmed.Pairs, swarmed.Episodes
+		sum.Pairs, sum.Episodes, sum.BusEpisodes = fuzzed.Pairs, fuzzed.SwarmEpisodes, fuzzed.BusEpisodes
 		s.recordProgress(historyFile, sum)
 		for i := range sum.Causes {
 			sum.Causes[i].Steps = crashes[sum.Causes[i].Cause]
 		}
-		if len(list)+len(saved)+len(swarmed.Parts) == 0 && s.shard != "" {
+		if len(list)+len(saved)+len(fuzzed.Parts) == 0 && s.shard != "" {
 			sum.ExitCode = verdict.ExitOK // an empty shard has done its part
 		}
 		sum.Untested, sum.Offer = notTested, rules.Baseline.Offered(sum.With(accepting))
@@ -242,12 +243,12 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		notes, unsaved = suite.Save(sum, fullRun)
 		notes = append(notes, s.skippedFailures...)
 		problems = errors.Join(problems, unsaved)
-		if sum.LeftOut = slices.Concat(sum.LeftOut, s.skippedFailures, swarmed.LeftOut); s.acceptsFindings || swarmed.Accepts {
+		if sum.LeftOut = slices.Concat(sum.LeftOut, s.skippedFailures, fuzzed.LeftOut); s.acceptsFindings || fuzzed.Accepts {
 			note, unsaved := suite.Baseline.WriteFindings()
 			notes, problems = append(notes, note), errors.Join(problems, unsaved)
 		}
-		if sum.Episodes.Shortfall() != "" || swarmed.StoppedBy != "" { // what did not run does not pass
-			sum.Interrupted, sum.Stopped = true, cmp.Or(sum.Stopped, swarmed.StoppedBy)
+		if fuzzphase.HasLeftEpisodes(sum) || fuzzed.StoppedBy != "" { // what did not run does not pass
+			sum.Interrupted, sum.Stopped = true, cmp.Or(sum.Stopped, fuzzed.StoppedBy)
 			sum.Fail(verdict.ExitUsage)
 		}
 		switch {
@@ -298,7 +299,7 @@ func (s *session) begin(ctx context.Context, suite *gate.Suite, list []*scenario
 	if suite.Target.Identity().FindsLeaks {
 		out.Note("the target is a sanitizer build: its servers are ended cleanly, and their leaks count")
 	}
-	if s.allCases {
+	if s.allCases && !s.fuzzers.Bus.Runs(suite) {
 		out.Note(unsafeNote())
 	}
 	for _, line := range doctor.Problems(suite.Probed) {

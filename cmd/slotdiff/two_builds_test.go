@@ -60,7 +60,7 @@ func TestOnlyTheReferenceNarrowsARun(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			target := redisWith(t, fmt.Sprintf(`ulimit -c 0; ! grep -q %s "$1" || %s`, tc.directive, tc.ends), "")
-			if sum, out := runNew(t, t.TempDir(), redisWith(t, "", ""), target, "--shard", tc.shard, "--swarm-time", "0"); sum.ExitCode != 1 || !strings.Contains(out, want) {
+			if sum, out := runNew(t, t.TempDir(), redisWith(t, "", ""), target, "--shard", tc.shard, "--swarm-time", "0", "--bus-episodes", "0"); sum.ExitCode != 1 || !strings.Contains(out, want) {
 				t.Errorf("exit %d with %+v", sum.ExitCode, sum.Causes)
 			}
 		})

@@ -22,6 +22,8 @@
 // then solo episodes, each on a new server that only has to survive (solo.go). Without an oracle the engine does nothing else. Whatever the
 // target lacks is left out (gaps.go).
 //
+// In a gate, the episodes share those known inputs, and also the unsafe commands and busgen's tour (gate.go).
+//
 // Episodes are in the dialect of the bus that the probe found.
 //
 // A case writes each packet separately, so a bug that needs two packets in one read does not reproduce from a case.

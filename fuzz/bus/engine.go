@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
+	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -48,6 +49,8 @@ type Engine struct {
 	notes  []string
 	lost   []campaign.Lack
 	seen   repeats
+	// gate is nil in a campaign of its own.
+	gate *gate
 	// garbage is set if only solo episodes run.
 	garbage bool
 	// parallel is how many servers of the target may run at once for one purpose.
@@ -114,6 +117,9 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 // Begin runs the episodes of a seed, one per lane at a time. wait waits for the reductions of the target's failures.
 func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (campaign.Stats, error)) {
 	b := &batch{Episode: ep}
+	if e.gate != nil {
+		return e.beginInGate(ctx, b)
+	}
 	starts := e.compareStarts(ctx, b)
 	var alone []result
 	var wg sync.WaitGroup
@@ -160,7 +166,7 @@ func forEach[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int))
 
 // compared returns the options of the episodes that run on both sides.
 func (e *Engine) compared(seed uint64) busgen.Options {
-	o := busgen.Options{Detour: e.detour(seed), Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect}
+	o := busgen.Options{Detour: e.detour(seed), Quirks: e.generating(), Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect}
 	if o.Shared = feature.ReferenceDialect(e.env.Oracle.Identity(), e.env.Target.Identity(), o.Dialect) != o.Dialect; o.Shared {
 		o.Dialect = bus.Redis
 	}
@@ -206,18 +212,11 @@ func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first
 	results = make([]result, subEpisodes)
 	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
 		ep := e.compared(b.Seed).Episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
-		if ep.Fault != nil {
-			results[i] = e.followFault(ctx, ep)
-			e.submit(ctx, b, &results[i], ep.Free)
-			return
-		}
-		results[i] = e.compareOn(ctx, ln, ep)
-		e.underway.Add(results[i].Packets)
 		done := ep.Free
-		if i == 0 {
+		if i == 0 && ep.Fault == nil {
 			first, done = ep, func() {}
 		}
-		e.submit(ctx, b, &results[i], done)
+		results[i] = e.runCompared(ctx, b, ln, ep, done)
 	})
 	if _, limited := e.env.Target.(oracle.Limited); limited && len(e.lanes) > 0 {
 		e.lanes[0].sides[1].stop() // the solo episodes and triage need the server
@@ -225,6 +224,18 @@ func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first
 		e.lanes[0].renew()
 	}
 	return results, first
+}
+
+// runCompared runs an episode on a lane, and submits what it finds. done is as in [Engine.submit].
+func (e *Engine) runCompared(ctx context.Context, b *batch, ln *lane, ep *busgen.Episode, done func()) (r result) {
+	if ep.Fault != nil {
+		r = e.followFault(ctx, ep)
+	} else {
+		r = e.compareOn(ctx, ln, ep)
+		e.underway.Add(r.Packets)
+	}
+	e.submit(ctx, b, &r, done)
+	return r
 }
 
 // sendUnsafe sends the target what is unsafe for the oracle: the sweep and the known bugs of Redis once, and the solo episodes of a seed.
@@ -263,8 +274,8 @@ func (e *Engine) runSolos(ctx context.Context, b *batch, first, n int) []result 
 	forEach(ctx, e.solos[:min(len(e.solos), n)], n, func(ln *solo, i int) {
 		seed := campaign.EpisodeSeed(b.Seed, uint64(subEpisodes+first+i))
 		o := busgen.Options{
-			Solo: true, Bytewise: i%2 == 1, Detour: e.detour(seed), Untainted: seed%3 == 0,
-			Quirks: e.quirks, Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect,
+			Solo: true, Bytewise: (first+i)%2 == 1, Detour: e.detour(seed), Untainted: seed%3 == 0,
+			Quirks: e.generating(), Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect,
 		}
 		ep := o.Episode(seed)
 		e.explainFault(ep)
@@ -310,6 +321,9 @@ type result struct {
 	// strays are other crashes of the target that occurred while the candidate was reduced.
 	strays []*outcome
 	err    error
+	// lastOp is the last op that a compared episode has begun, and failed is set if anything has gone wrong in it.
+	lastOp int
+	failed bool
 }
 
 // compareOn runs an episode on a lane. A difference is shrunk there, if it reproduces, and reported in any case. A crash or hang of the target is
@@ -320,6 +334,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 	ln.omit, ln.masked, ln.dropped, ln.facts = e.omitted(), 0, 0, nil
 	f, err := ln.run(ctx, ep, false)
 	r.Packets, r.Windows, r.Masked, r.LinkClosed = ln.sent, ln.waited, ln.masked, ln.dropped
+	r.lastOp, r.failed = ln.lastOp, f != nil || err != nil
 	r.Facts.Merge(ln.facts)
 	if ln.cut != "" {
 		r.Cut = 1
@@ -362,6 +377,9 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 		case f.bothHang && e.env.OnlyNew: // the input or the machine may be to blame
 			r.candidate = report(false)
 			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, &triage.Answer{OnBoth: true}, "hang of both sides"
+			if e.gate != nil {
+				r.candidate.Asked = triage.SeenOnBoth(failures.Hang)
+			}
 		case f.kind.OfOracle() && e.env.OnlyNew:
 			r.candidate = report(false)
 		default:

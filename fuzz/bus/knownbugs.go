@@ -66,7 +66,7 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 	asking, stopAsking := context.WithCancel(campaign.Overtime(ctx)) // the search may end between the two results
 	defer reference.Wait()
 	defer stopAsking()
-	if c.Header.RedisBug.Effect == "hang" && e.env.OnlyNew && e.references != nil {
+	if c.Header.RedisBug.Effect == "hang" && e.env.OnlyNew && e.references != nil && e.gate == nil {
 		reference.Go(func() { asked = e.hangOfReference(asking, c) })
 	}
 	res := runner.Run(ctx, c, cfg)
@@ -102,10 +102,15 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 // hangOfReference returns nil unless the reference hangs on a case. Both builds run it at once, because it takes most of a short turn to see a
 // hang, and no time would be left to ask afterward.
 func (e *Engine) hangOfReference(ctx context.Context, c *scenario.Case) *triage.Answer {
-	cfg := e.aloneConfig()
-	cfg.Target, cfg.Proven = e.env.Oracle, nil
-	if causes := cause.Of(c, runner.Run(ctx, c, cfg)); causes == nil || causes[0].Kind != triage.TargetHang {
+	if causes := e.onReference(ctx, c); causes == nil || causes[0].Kind != triage.TargetHang {
 		return nil
 	}
 	return &triage.Answer{OnBoth: true}
+}
+
+// onReference runs an unsafe case with the reference in the place of the target, and returns how that fails.
+func (e *Engine) onReference(ctx context.Context, c *scenario.Case) []cause.Cause {
+	cfg := e.aloneConfig()
+	cfg.Target, cfg.Proven = e.env.Oracle, nil
+	return cause.Of(c, runner.Run(ctx, c, cfg))
 }

@@ -33,6 +33,7 @@ type lane struct {
 	// sent and waited count the packets and windows of the last run. cut says why it ended early, or is empty.
 	sent, waited uint64
 	cut          string
+	lastOp       int    // that it has begun
 	comparisons  int    // of the answers on a link
 	masked       uint64 // answers that differ and are equal under a mask
 	dropped      uint64 // answers of the oracle that were not compared
@@ -102,7 +103,7 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (failed 
 		return nil, err
 	}
 	ln.runs++
-	ln.sent, ln.waited, ln.comparisons, ln.cut = 0, 0, 0, ""
+	ln.sent, ln.waited, ln.lastOp, ln.comparisons, ln.cut = 0, 0, 0, 0, ""
 	for _, s := range ln.sides {
 		s.within, s.quit = replyTimeout, ctx.Done()
 		copy(s.Mark[:], fmt.Sprintf("%0*x", len(busgen.Mark), firstMark+ln.runs))
@@ -130,6 +131,7 @@ func (ln *lane) run(ctx context.Context, e *busgen.Episode, fresh bool) (failed 
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
+		ln.lastOp = max(ln.lastOp, sc.Steps[i].Op)
 		f, err := ln.perform(ctx, &sc.Steps[i], &dials)
 		if errors.Is(err, errNoDial) || errors.Is(err, errBothSilent) {
 			ln.cut = err.Error() // the oracle has not done what the model expects

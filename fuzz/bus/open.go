@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/portion"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -49,6 +50,15 @@ func (e *Engine) open(ctx context.Context) (err error) {
 		if e.quirks, err = quirks.Load(); err != nil {
 			return err
 		}
+	}
+	if episodes := portion.Episodes(ctx); episodes > 0 {
+		if err := e.openGate(episodes); err != nil {
+			return err
+		}
+	}
+	if e.sendsNoPackets() {
+		e.notes = []string{"it has sent no packets, because a build lacks Redis's bus"}
+		return nil
 	}
 	for _, d := range []oracle.Driver{env.Oracle, env.Target} {
 		if _, limited := d.(oracle.Limited); limited {

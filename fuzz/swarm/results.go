@@ -42,7 +42,7 @@ func Parts(prefix string, sum *campaign.Summary, began time.Time) ([]Part, error
 	checks.Facts.Merge(sum.Totals.Ruled)
 	checks.Facts.Add(outcome.Held, int(sum.Totals.Held[avoid.HeldAs]))
 	if sum.Totals.Episodes == 0 && len(sum.Findings) == 0 {
-		checks.Verdict, checks.Unreached, checks.Cause = verdict.Skip, outcome.Stopped, "no episode was completed; give it longer with --swarm-time"
+		checks.Verdict, checks.Unreached, checks.Cause = verdict.Skip, outcome.Stopped, "no episode was completed; give it more time"
 	}
 	findings, err := Findings(prefix, sum, began)
 	return append([]Part{{Result: checks}}, findings...), err

@@ -7,6 +7,21 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
 
+func TestMergeNeedsTheRestOfBothFuzzers(t *testing.T) {
+	swarm, bus := overview.Episodes{Next: 4, End: 10}, overview.Episodes{Fuzzer: "bus", Next: 1, End: 2}
+	stopped := &Summary{Interrupted: true, ExitCode: verdict.ExitUsage, Episodes: &swarm, BusEpisodes: &bus}
+	stopped.LeftOut = []string{swarm.Shortfall(), bus.Shortfall()}
+	rest := &Summary{Episodes: &overview.Episodes{First: 4, Next: 10, End: 10}}
+	for _, left := range []int{1, 0} {
+		var merged Summary
+		sumUp(&merged, []*shard{{Summary: rest}, {Summary: stopped}})
+		if merged.Interrupted != (left > 0) || len(merged.LeftOut) != left {
+			t.Errorf("exit code %d, left out: %q", merged.ExitCode, merged.LeftOut)
+		}
+		rest.BusEpisodes = &overview.Episodes{Fuzzer: "bus", First: 1, Next: 2, End: 2}
+	}
+}
+
 func TestMergeCompletesARunThatWasInterruptedInItsSwarm(t *testing.T) {
 	stopped := &Summary{Interrupted: true, ExitCode: verdict.ExitUsage, Episodes: &overview.Episodes{Next: 4, End: 10}}
 	stopped.LeftOut = []string{stopped.Episodes.Shortfall()}

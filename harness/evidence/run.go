@@ -328,8 +328,8 @@ func (r *Run) Finish(extra func(*Summary)) (dir string, s *Summary, err error) {
 		extra(s)
 	}
 	if r.omits {
-		// The swarm's results are no selected cases, and the rest of a stopped run has them besides those that were left.
-		selected := slices.DeleteFunc(sortedKeys(r.inputs), func(name string) bool { return strings.HasPrefix(name, "swarm/") })
+		// The fuzzers' results are no selected cases, and the rest of a stopped run has them besides those that were left.
+		selected := slices.DeleteFunc(sortedKeys(r.inputs), isOfFuzzer)
 		s.CaseSet = caseSet(slices.Concat(selected, s.NotRun))
 		r.publish()
 	}

@@ -171,7 +171,8 @@ func (s *Summary) WithoutShipped() *Summary {
 		Shard: s.Shard, Selection: s.Selection, CaseSet: s.CaseSet, Pipeline: s.Pipeline, Live: s.Live, Pace: s.Pace, Witness: s.Witness,
 		Oracle: s.Oracle, Target: s.Target, Builds: s.Builds, Counts: s.Counts, ExitCode: s.ExitCode, Outcomes: s.Outcomes, Policy: s.Policy,
 		NotRunSteps: s.NotRunSteps, BaselineFormat: s.BaselineFormat, Profiles: scores(cases), IdleMasks: s.IdleMasks, Closest: s.Closest,
-		OtherServers: s.OtherServers, Untested: s.Untested, Offer: s.Offer, LeftOut: s.LeftOut, Pairs: s.Pairs, Episodes: s.Episodes,
+		OtherServers: s.OtherServers, Untested: s.Untested, Offer: s.Offer, LeftOut: s.LeftOut, Pairs: s.Pairs,
+		Episodes: s.Episodes, BusEpisodes: s.BusEpisodes,
 		Cases: cases, Hurried: ofOthers(s.Hurried), Changed: ofOthers(s.Changed), Unsteady: ofOthers(s.Unsteady),
 		Bugs: bugpage.List{Headline: s.Bugs.Headline}, Campaign: s.Campaign.Public(),
 	}
@@ -225,7 +226,7 @@ func caseSet(names []string) string {
 // repeats reports whether a run had the same cases as an older one, in the same modes and with the same seed. It then replaces the withheld
 // results too, which have no name to go by.
 func (s *Summary) repeats(older *Summary) bool {
-	if s.Episodes != nil && older.Episodes != nil && s.Episodes.First != older.Episodes.First {
+	if s.beginsElsewhere(older) {
 		return false
 	}
 	return s.CaseSet != "" && s.CaseSet == older.CaseSet && !slices.ContainsFunc(older.Cases, func(o CaseEntry) bool {

@@ -70,8 +70,9 @@ type Summary struct {
 	BaselineFormat int `json:"baseline_format,omitempty"`
 	// LeftOut has a sentence for each reason why the run has checked less than it could.
 	LeftOut []string `json:"left_out,omitempty"`
-	// Episodes is nil for a run without a share of them, and for a merged one.
-	Episodes *overview.Episodes `json:"swarm_episodes,omitempty"`
+	// Episodes are those of the swarm. Like BusEpisodes, it is nil for a run without a share of them, and for a merged one.
+	Episodes    *overview.Episodes `json:"swarm_episodes,omitempty"`
+	BusEpisodes *overview.Episodes `json:"bus_episodes,omitempty"`
 	// Pairs says what the swarm of each shard has met of the pairs of a state and a command or event.
 	Pairs []overview.Coverage `json:"pairs,omitempty"`
 	// Profiles is the score of each profile that has cases in the run.

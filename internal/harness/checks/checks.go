@@ -31,10 +31,12 @@ const (
 	UsedState
 	// SwarmAnswers compares what two builds answer in the episodes of the swarm.
 	SwarmAnswers
+	// Packets is the phase of a complete run of two builds that has the unsafe cases and the packets of fuzz bus.
+	Packets
 )
 
 // OfTwoBuilds are the checks that only two builds get.
-const OfTwoBuilds = Fields | Counts | Inputs | Swarm | UsedState | SwarmAnswers
+const OfTwoBuilds = Fields | Counts | Inputs | Swarm | UsedState | SwarmAnswers | Packets
 
 // added has the checks that came with each format. Files without a format line are of format 1, or older.
 var added = []Set{
@@ -45,7 +47,7 @@ var added = []Set{
 	5: Counts | Leaks | Inputs | Swarm,
 	6: UsedState,
 	7: SwarmAnswers,
-	8: 0, // it has only added cases
+	8: Packets,
 }
 
 // After returns the checks that came after a format.

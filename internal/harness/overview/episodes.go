@@ -1,9 +1,20 @@
 package overview
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
-// Episodes says how far a run has got with its share of the swarm's episodes, which are numbered from zero over all shards.
+// These begin the names of the results that a fuzzer adds to a run. Cases have "bus/" already.
+const (
+	SwarmResults = "swarm/"
+	BusResults   = "packets/"
+)
+
+// Episodes says how far a run has got with its share of a fuzzer's episodes, which are numbered from zero over all shards.
 type Episodes struct {
+	// Fuzzer is empty for the swarm.
+	Fuzzer string `json:"fuzzer,omitempty"`
 	// It was to run those from First up to End, and has finished those before Next.
 	First uint64 `json:"first"`
 	Next  uint64 `json:"next"`
@@ -15,5 +26,6 @@ func (e *Episodes) Shortfall() string {
 	if e == nil || e.Next == e.End {
 		return ""
 	}
-	return fmt.Sprintf("fuzz swarm had time for only %d of its %d episodes; --rest-of runs the others.", e.Next-e.First, e.End-e.First)
+	return fmt.Sprintf("fuzz %s had time for only %d of its %d episodes; --rest-of runs the others.",
+		cmp.Or(e.Fuzzer, "swarm"), e.Next-e.First, e.End-e.First)
 }

@@ -23,7 +23,7 @@ the id in a packet's header, so anyone can impersonate a known node. Those that 
 failover. The bundled node survives all of them, and the last column shows what it does in hardened mode. In strict mode it
 fails closed, except that it accepts an epoch overflow or a cycle of replicas as Redis does; see [modes.md](modes.md).
 
-Each packet has a self-contained case, which is built into slotdiff. A default run leaves them out.
+Each packet has a self-contained case, which is built into slotdiff. Of the default runs, only a [gate of two builds](fuzzing.md#packets-in-the-gate) sends them.
 
 `+"```\nslotdiff run --profile unsafe --target \"cmd:./my-server\"\nslotdiff run unsafe/link_freed_by_gossip --target \"cmd:./my-server\"\n```"+`
 

@@ -9,6 +9,8 @@
 // back, and it records the rules and transitions that were reached. The scheduler turns the ops into a [Script], whose steps say how many
 // answers to wait for, so that nothing has to sleep.
 //
+// The episodes of the tour have no random part: they send each known packet to a node in each role, from each kind of sender (tour.go).
+//
 // Episodes are in one dialect of the bus, or keep to what two share (dialect.go).
 //
 // Ports and the node's ID vary between runs, so episodes consist of canonical frames with fixed placeholders, which [Localize] replaces on

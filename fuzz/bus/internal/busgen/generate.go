@@ -101,26 +101,40 @@ type generator struct {
 	attempt atomic.Pointer[attempt]
 }
 
-func generate(src *source, most int, o Options) *Episode {
+func newGenerator(src *source, o Options) *generator {
 	seeds() // loading them takes longer than the guard allows for one input
-	g := &generator{
+	return &generator{
 		rng: &rng{rnd: rand.New(src), safe: !o.Solo, valkey: o.Dialect == bus.Valkey}, src: src, seen: map[plan]int{}, Options: o,
 		e: &Episode{Solo: o.Solo, Dialect: o.Dialect, Held: map[string]uint64{}, Tokens: map[string]bool{}, mem: &arena{}},
 	}
+}
+
+func generate(src *source, most int, o Options) *Episode {
+	g := newGenerator(src, o)
 	g.e.Met = pick(g.rng, [][]int{{ActorP}, {ActorP, actorR}, {ActorP, ActorQ}, {ActorP, ActorQ, actorR}})
-	met := g.e.Met
-	if fault := guard.Run(func(p *guard.Progress) { g.fill(most, p) }); fault != nil {
-		return g.attempt.Load().episode(met, o.Dialect, fault)
+	return g.guarded(func(p *guard.Progress) { g.fill(most, p) })
+}
+
+// guarded returns the episode that fill generates, or what has led to a fault of the model.
+func (g *generator) guarded(fill func(*guard.Progress)) *Episode {
+	met, dialect := g.e.Met, g.Dialect
+	if fault := guard.Run(fill); fault != nil {
+		return g.attempt.Load().episode(met, dialect, fault)
 	}
 	return g.e
 }
 
-// fill generates the ops.
-func (g *generator) fill(most int, p *guard.Progress) {
+// begin starts the model, and lets each actor describe itself correctly.
+func (g *generator) begin(p *guard.Progress) {
 	g.sched = g.e.scheduler(p)
 	for a := range ActorCount {
 		g.self[a] = Template(a)
 	}
+}
+
+// fill generates the ops.
+func (g *generator) fill(most int, p *guard.Progress) {
+	g.begin(p)
 	g.prelude()
 	packets := minPackets + g.Intn(most-minPackets)
 	g.bursts = []int{4, 64, 128, 256}
@@ -136,6 +150,11 @@ func (g *generator) fill(most int, p *guard.Progress) {
 			g.try(Op{Do: DoLook})
 		}
 	}
+	g.end()
+}
+
+// end completes the episode's script.
+func (g *generator) end() {
 	for !g.fence() {
 	}
 	g.sched.coverage.Into(g.e.Tokens)

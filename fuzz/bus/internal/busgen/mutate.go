@@ -64,10 +64,7 @@ func (g *generator) packet(l Link, pl plan) Op {
 	op := Op{Link: l, plan: pl}
 	p := &g.pkt
 	if pl.seed >= 0 {
-		seeds()[pl.seed].fill(p, a, &g.self[a])
-		if ping, ok := p.Body.(*bus.Ping); ok && (g.Shared || g.Dialect != bus.Redis) {
-			ping.Exts = slices.DeleteFunc(ping.Exts, isValkeyExt) // the seeds are Redis's, with its secret
-		}
+		g.fromSeed(seeds()[pl.seed], a)
 	} else {
 		p.Header = g.self[a]
 		p.Type = pl.typ
@@ -107,6 +104,16 @@ func (g *generator) packet(l Link, pl plan) Op {
 		}
 	}
 	return op
+}
+
+// fromSeed makes a seed the packet under construction, with actor a as its sender.
+func (g *generator) fromSeed(s *seed, a int) *bus.Packet {
+	p := &g.pkt
+	s.fill(p, a, &g.self[a])
+	if ping, ok := p.Body.(*bus.Ping); ok && (g.Shared || g.Dialect != bus.Redis) {
+		ping.Exts = slices.DeleteFunc(ping.Exts, isValkeyExt) // the seeds are Redis's, with its secret
+	}
+	return p
 }
 
 // persist makes a packet's header and extensions the actor's own from now on.

@@ -95,6 +95,11 @@ var seeds = sync.OnceValue(func() (all []*seed) {
 	if err != nil {
 		panic("busgen: " + err.Error())
 	}
+	return append(all, seedsOf(loaded)...)
+})
+
+// seedsOf returns the distinct packets that some cases send.
+func seedsOf(loaded []*scenario.Case) (all []*seed) {
 	// This header differs from the template of actor p in every field that fill inherits.
 	other := bus.Header{CurrentEpoch: 1, ConfigEpoch: 1, Offset: 1, Slots: slots(0, 0), ReplicaOf: NodeID, State: bus.StateFail}
 	other.Reserved[0] = 1
@@ -114,7 +119,7 @@ var seeds = sync.OnceValue(func() (all []*seed) {
 		}
 	}
 	return all
-})
+}
 
 // notOfPacket are the options of send and reply that do not describe the packet.
 var notOfPacket = []string{"link=", "cut=", "times=", "within="}

@@ -1,8 +1,12 @@
-package swarmphase
+package fuzzphase
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -24,13 +28,10 @@ const (
 	ampleTime = 4
 	// filesForBoth is the least limit on open files that the cases, which plan with all of them, leave enough of.
 	filesForBoth = 1 << 14
-	// stoppedByMaxTime follows the words "stopped by".
-	stoppedByMaxTime = "--max-time, before the end of the swarm"
 )
 
 // Options describe the run that a phase is part of.
 type Options struct {
-	Plan
 	Suite *gate.Suite
 	// Cases has the seed, the limits and the new names.
 	Cases gate.Run
@@ -43,22 +44,55 @@ type Options struct {
 	AllowAdditions, MeasuresCoverage, Public bool
 }
 
-// Result is what a phase adds to its run.
+// Result is what the phases add to their run.
 type Result struct {
 	Parts []swarm.Part
 	// LeftOut says why it did not run, or not to its end.
 	LeftOut []string
 	Pairs   []overview.Coverage
-	// Episodes is nil unless the run has a number of them.
-	Episodes *overview.Episodes
+	// SwarmEpisodes and BusEpisodes are nil unless the run has a number of them.
+	SwarmEpisodes, BusEpisodes *overview.Episodes
 	// StoppedBy says why episodes are left, or why a search by time has not run. It is empty if the cases or a signal have ended the run.
 	StoppedBy string
 	// Accepts is set if the baseline accepts a finding.
 	Accepts bool
 }
 
-// Phase is the search of one run.
-type Phase struct {
+// Phases are the searches of one run.
+type Phases struct{ swarm, bus *phase }
+
+// Begin is called before the cases, and starts the searches that can run in parallel with them.
+func Begin(ctx context.Context, plans Plans, o Options) Phases {
+	return Phases{begin(ctx, plans.Swarm, o), begin(ctx, plans.Bus, o)}
+}
+
+// AwaitSearch is called after the cases. It returns once the fuzzers use neither the servers nor the baseline.
+func (p Phases) AwaitSearch(cases gate.Outcome) {
+	for _, own := range []*phase{p.swarm, p.bus} {
+		if own.searched != nil && !own.goesOnAfter(cases) {
+			own.stop()
+		}
+	}
+	for _, own := range []*phase{p.swarm, p.bus} {
+		if own.searched != nil {
+			<-own.searched.Done()
+		}
+	}
+}
+
+// Finish runs what is left of the phases.
+func (p Phases) Finish(ctx context.Context, cases gate.Outcome) (Result, error) {
+	err := errors.Join(p.swarm.finish(ctx, cases), p.bus.finish(ctx, cases))
+	a, b := &p.swarm.result, &p.bus.result
+	return Result{
+		Parts: slices.Concat(a.Parts, b.Parts), LeftOut: slices.Concat(a.LeftOut, b.LeftOut), Pairs: a.Pairs,
+		SwarmEpisodes: p.swarm.episodes, BusEpisodes: p.bus.episodes, StoppedBy: cmp.Or(a.StoppedBy, b.StoppedBy), Accepts: a.Accepts || b.Accepts,
+	}, err
+}
+
+// phase is the search of one fuzzer.
+type phase struct {
+	Plan
 	Options
 	// began is when the cases did.
 	began time.Time
@@ -67,52 +101,51 @@ type Phase struct {
 	// stop gives the search up, and release lets it write its summary.
 	stop, release context.CancelFunc
 	running       sync.WaitGroup
+	episodes      *overview.Episodes
 	result        Result
 	err           error
 }
 
-// Begin is called before the cases, and starts the search if it can run in parallel with them.
-func Begin(ctx context.Context, o Options) *Phase {
-	p := &Phase{Options: o, began: time.Now()}
-	if !p.isWanted() {
-		return p
+func begin(ctx context.Context, plan Plan, o Options) *phase {
+	p := &phase{Plan: plan, Options: o, began: time.Now()}
+	finishedEarlier := p.resume > 0 && p.resume == p.end() // the rest of this run must know that too
+	if p.isWanted() && p.Duration == 0 || finishedEarlier {
+		p.episodes = &overview.Episodes{First: p.First(), Next: p.First(), End: p.end()}
+		if p.check != checks.Swarm {
+			p.episodes.Fuzzer = p.name
+		}
 	}
-	if p.Duration == 0 {
-		p.result.Episodes = &overview.Episodes{First: p.First(), Next: p.First(), End: p.end()}
-	}
-	if !p.followsCases() {
+	if p.isWanted() && !p.followsCases() {
 		p.start(ctx)
 	}
 	return p
 }
 
-func (p *Phase) isWanted() bool {
-	return p.Searches() && (p.Asked || !p.Suite.Baseline.Predates().Has(checks.Swarm))
-}
+func (p *phase) isWanted() bool { return p.Runs(p.Suite) }
 
-// followsCases reports whether the two would compete for a limited time or for open files, or the swarm would count in the coverage of
+// followsCases reports whether the two would compete for a limited time or for open files, or the fuzzer would count in the coverage of
 // the cases, or they change the baseline's mode.
-func (p *Phase) followsCases() bool {
+func (p *phase) followsCases() bool {
 	hurried := p.Cases.MaxTime > 0 && p.Cases.MaxTime < ampleTime*p.searchTime()
 	competes := p.Duration > 0 || hurried || resources.Files() < filesForBoth
 	return competes || p.MeasuresCoverage || len(p.Suite.Modes()) > 1
 }
 
-func (p *Phase) isStopped(cases gate.Outcome) bool {
+func (p *phase) isStopped(cases gate.Outcome) bool {
 	failed := slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict == verdict.Fail })
 	return cases.NotRun != nil || p.Cases.FailFast && failed
 }
 
-// comparesNothing reports whether all cases were skipped. The swarm's checks alone must not turn such a run green.
+// comparesNothing reports whether all cases were skipped. The fuzzers' checks alone must not turn such a run green.
 func comparesNothing(cases gate.Outcome) bool {
 	return len(cases.Results) > 0 && !slices.ContainsFunc(cases.Results, func(r *verdict.Result) bool { return r.Verdict != verdict.Skip })
 }
 
-func (p *Phase) goesOnAfter(cases gate.Outcome) bool {
+func (p *phase) goesOnAfter(cases gate.Outcome) bool {
 	return !p.isStopped(cases) && !comparesNothing(cases)
 }
 
-func (p *Phase) start(ctx context.Context) {
+func (p *phase) start(ctx context.Context) {
 	if p.AllowAdditions || p.AllCases { // the cases have an entry for each new command
 		ctx = addition.Allow(ctx)
 	}
@@ -129,19 +162,7 @@ func (p *Phase) start(ctx context.Context) {
 	})
 }
 
-// AwaitSearch is called after the cases. It returns once the swarm uses neither the servers nor the baseline.
-func (p *Phase) AwaitSearch(cases gate.Outcome) {
-	if p.searched == nil {
-		return
-	}
-	if !p.goesOnAfter(cases) {
-		p.stop()
-	}
-	<-p.searched.Done()
-}
-
-// Finish runs what is left of the phase.
-func (p *Phase) Finish(ctx context.Context, cases gate.Outcome) (Result, error) {
+func (p *phase) finish(ctx context.Context, cases gate.Outcome) error {
 	if p.searched == nil && p.isWanted() && p.goesOnAfter(cases) {
 		p.start(ctx)
 	}
@@ -154,19 +175,27 @@ func (p *Phase) Finish(ctx context.Context, cases gate.Outcome) (Result, error) 
 		p.err = nil
 	}
 	if comparesNothing(cases) {
-		p.result.Episodes = nil
+		p.episodes = nil
 		p.result.Parts = slices.DeleteFunc(p.result.Parts, func(part swarm.Part) bool { return part.Verdict != verdict.Fail })
 	}
-	if sentence := p.result.Episodes.Shortfall(); sentence != "" && p.goesOnAfter(cases) {
+	if sentence := p.episodes.Shortfall(); sentence != "" && p.goesOnAfter(cases) {
 		p.leaveOut(sentence)
 		if ctx.Err() == nil && p.err == nil {
-			p.result.StoppedBy = stoppedByMaxTime
+			p.result.StoppedBy = p.stoppedByMaxTime()
 		}
 	}
-	return p.result, p.err
+	if p.err != nil {
+		return fmt.Errorf("fuzz %s: %w", p.name, p.err)
+	}
+	return nil
 }
 
-func (p *Phase) leaveOut(sentence string) {
+// stoppedByMaxTime follows the words "stopped by".
+func (p *phase) stoppedByMaxTime() string {
+	return "--max-time, before the end of the " + strings.TrimSuffix(p.results, "/")
+}
+
+func (p *phase) leaveOut(sentence string) {
 	p.result.LeftOut = append(p.result.LeftOut, sentence)
 	p.Out.Note(sentence)
 }

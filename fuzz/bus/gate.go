@@ -1,0 +1,181 @@
+package bus
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/base/ownbug"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/portion"
+)
+
+// In a gate, an episode has a fixed amount of work: the packets of its seed, and its portion of the unsafe cases and of the tour.
+
+// generatedInGate is the number of generated episodes that both sides get in each. They have about 5,000 packets.
+const generatedInGate = 8
+
+// gate is what an engine has only in a gate.
+type gate struct {
+	// episodes is their number over all shards.
+	episodes uint64
+	// unsafe has the whole profile, with the cases that send only commands.
+	unsafe []*scenario.Case
+	// holds adds the packets that break other servers than Redis 8.6 to those of the baseline.
+	holds *quirks.List
+}
+
+// openGate leaves the known bugs of all servers out of the generated episodes. The known inputs try them, if perhaps in another shard.
+func (e *Engine) openGate(episodes uint64) error {
+	packets, err := e.quirks.Cases()
+	if err != nil {
+		return err
+	}
+	for _, c := range packets {
+		e.steer.avoid(twin.Judge(c))
+	}
+	commands, err := bugs.CommandCases()
+	if err != nil {
+		return err
+	}
+	e.gate = &gate{episodes: episodes, unsafe: append(packets, commands...)}
+	var others []string
+	for _, bug := range bugs.All() {
+		if bug.Packet != "" && !slices.ContainsFunc(packets, func(c *scenario.Case) bool { return c.Header.RedisBug.Name == bug.Name }) {
+			others = append(others, bug.Packet)
+		}
+	}
+	e.gate.holds, err = e.quirks.With(others)
+	return err
+}
+
+// sendsNoPackets reports whether a gate has only the unsafe cases, because one of its builds lacks the bus.
+func (e *Engine) sendsNoPackets() bool {
+	return e.gate != nil && (e.env.Server.Lacks | e.env.Reference.Lacks).Has(feature.Bus)
+}
+
+// beginInGate is [Engine.Begin]. The unsafe cases outlast it, because it takes many seconds to see a hang.
+func (e *Engine) beginInGate(ctx context.Context, b *batch) (wait func() (campaign.Stats, error)) {
+	// New servers take two seconds each. After one crash they would for the rest of the gate, although the search soon avoids its trigger.
+	e.corrupts.Store(false)
+	var ofCases, alone []result
+	b.pending.Go(func() {
+		defer ownbug.Recover()
+		cases := portion.Of(e.gate.unsafe, b.Index, e.gate.episodes)
+		ofCases = make([]result, len(cases))
+		forEach(ctx, make([]struct{}, e.parallel), len(cases), func(_ struct{}, i int) {
+			ofCases[i] = e.tryUnsafe(ctx, cases[i])
+			e.submit(ctx, b, &ofCases[i], func() {})
+		})
+	})
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		defer ownbug.Recover()
+		alone = e.sendAlone(ctx, b)
+	})
+	compared := e.compareInGate(ctx, b)
+	wg.Wait()
+	return func() (campaign.Stats, error) {
+		b.pending.Wait()
+		st, err := sum(ctx, slices.Concat(ofCases, alone, compared))
+		e.underway.Add(-st.Packets)
+		if len(e.lanes) == 0 {
+			st.Facts.Add(outcomes.Unavailable, generatedInGate)
+		}
+		st.Facts.Add(outcomes.Unmodeled, int(st.Cut))
+		return st, err
+	}
+}
+
+// sendAlone runs a solo episode, after the sweep in the gate's first episode.
+func (e *Engine) sendAlone(ctx context.Context, b *batch) (results []result) {
+	if len(e.solos) == 0 {
+		return nil
+	}
+	if b.Index == 0 {
+		swept, failures := e.sweep(ctx)
+		results = []result{swept, e.reportSweep(ctx, b, failures)}
+	}
+	return append(results, e.runSolos(ctx, b, int(b.Index%2), 1)...)
+}
+
+// compareInGate runs the episode's legs and generated episodes on both sides.
+func (e *Engine) compareInGate(ctx context.Context, b *batch) []result {
+	legs := portion.Of(busgen.Tour(), b.Index, e.gate.episodes)
+	results := make([][]result, generatedInGate+len(legs))
+	forEach(ctx, e.lanes, len(results), func(ln *lane, i int) {
+		if i >= generatedInGate {
+			results[i] = e.travel(ctx, b, ln, legs[i-generatedInGate])
+			return
+		}
+		ep := e.compared(b.Seed).Episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
+		results[i] = []result{e.runCompared(ctx, b, ln, ep, ep.Free)}
+	})
+	return slices.Concat(results...)
+}
+
+// maxSetbacks is how many failures a leg goes on after. A change that most packets show would otherwise cost seconds for each.
+const maxSetbacks = 8
+
+// travel runs a leg. It avoids nothing that the search does, and goes on after a packet that ends an episode, so an old bug hides no other
+// packet.
+func (e *Engine) travel(ctx context.Context, b *batch, ln *lane, leg busgen.Leg) (results []result) {
+	o := e.compared(b.Seed)
+	o.Detour, o.Quirks = busgen.Detour{}, e.quirks
+	for setbacks := 0; leg.Packets() > 0 && ctx.Err() == nil; {
+		ep, rest := o.Travel(leg)
+		r := e.runCompared(ctx, b, ln, ep, ep.Free)
+		leg = rest(r.lastOp)
+		if r.failed {
+			setbacks++
+		}
+		if setbacks > maxSetbacks {
+			r.Facts.Add(outcomes.AfterFailure, leg.Packets())
+			leg = busgen.Leg{}
+		}
+		results = append(results, r)
+	}
+	return results
+}
+
+// generating returns the list whose holds apply to generated episodes.
+func (e *Engine) generating() *quirks.List {
+	if e.gate != nil {
+		return e.gate.holds
+	}
+	return e.quirks
+}
+
+// tryUnsafe runs an unsafe case on the target, and on the reference if the target fails. What both show is not rerun, because a server that hangs may
+// take a processor for ten seconds in each run.
+func (e *Engine) tryUnsafe(ctx context.Context, c *scenario.Case) (r result) {
+	if e.env.Baseline.Skip(c.Name()) != "" {
+		r.Facts.Add(outcomes.Skipped, 1)
+		return r
+	}
+	switch r = e.tryKnownBug(ctx, c, e.aloneConfig()); {
+	case r.Held != nil:
+		r.Facts.Add(outcomes.Held, 1)
+	case r.tokens == nil:
+		r.Facts.Add(outcomes.Unavailable, 1)
+	case r.candidate == nil:
+		r.Facts.Add(outcomes.Equal, 1)
+	default:
+		r.candidate.Note = c.Name()
+		own := cause.Of(c, r.candidate.Result)[0]
+		if theirs := e.onReference(ctx, c); theirs != nil && theirs[0].Key() == own.Key() {
+			r.candidate.Asked = triage.SeenOnBoth(failures.Invariant(own.Core))
+		}
+	}
+	return r
+}

@@ -1,0 +1,145 @@
+package busgen
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// A case sends its packet to a node in one role, and from one sender. The tour sends every known packet, unchanged, in all combinations.
+
+// role is that of the node under test.
+type role int
+
+const (
+	emptyMaster role = iota
+	master
+	masterOfQ
+	replicaOfP
+	roles
+)
+
+// legPackets bounds how much state the packets of one episode leave for each other.
+const legPackets = 96
+
+// Leg is a part of the tour.
+type Leg struct {
+	role role
+	// sender is p, a master; q, a replica; or the stranger.
+	sender  int
+	packets []*seed
+}
+
+// Tour returns all legs, in a fixed order.
+var Tour = sync.OnceValue(func() (legs []Leg) {
+	for packets := range slices.Chunk(knownPackets(), legPackets) {
+		for r := range roles {
+			for _, sender := range []int{ActorP, ActorQ, ActorU} {
+				legs = append(legs, Leg{r, sender, packets})
+			}
+		}
+	}
+	return legs
+})
+
+// knownPackets returns the seeds that parse, and the packets of the unsafe cases, which may be harmless in another combination.
+func knownPackets() []*seed {
+	list, err := quirks.Load()
+	if err != nil {
+		panic("busgen: " + err.Error())
+	}
+	unsafe, err := list.Cases()
+	if err != nil {
+		panic("busgen: " + err.Error())
+	}
+	return slices.DeleteFunc(slices.Concat(seeds(), seedsOf(unsafe)), func(s *seed) bool { return s.packet == nil })
+}
+
+// Packets returns how many the leg has.
+func (l Leg) Packets() int { return len(l.packets) }
+
+// Travel returns the next episode of a leg, which ends early if a packet changes the node's role. As in any compared episode, a packet is held
+// back where it is unsafe. rest returns what is left of the leg if the episode has got as far as an op. That is always less.
+func (o Options) Travel(leg Leg) (e *Episode, rest func(op int) Leg) {
+	g := newGenerator(fromSeed(0), o)
+	g.e.Met = []int{ActorP, ActorQ}
+	var firstOps []int
+	if e = g.guarded(func(p *guard.Progress) { firstOps = g.travel(leg, p) }); e.Fault != nil {
+		return e, func(int) Leg { return Leg{} }
+	}
+	return e, func(op int) Leg {
+		begun, _ := slices.BinarySearch(firstOps, op+1)
+		if op >= len(e.Ops)-1 { // the last packets may have been held back
+			begun = len(firstOps)
+		}
+		return Leg{leg.role, leg.sender, leg.packets[max(1, begun):]}
+	}
+}
+
+// travel generates the ops, and returns the index of the first for each packet that it has taken.
+func (g *generator) travel(leg Leg, p *guard.Progress) (firstOps []int) {
+	g.begin(p)
+	g.assume(leg.role)
+	before := g.ownRole()
+	for _, s := range leg.packets {
+		firstOps = append(firstOps, len(g.e.Ops))
+		if g.sendKnown(Link{leg.sender, Out}, s); g.done || g.ownRole() != before {
+			break
+		}
+	}
+	g.end()
+	return firstOps
+}
+
+// assume gives the node a role. p is a master with slots, and q follows p unless it follows the node.
+func (g *generator) assume(r role) {
+	if r == master || r == masterOfQ {
+		g.addSlots()
+	}
+	p, q := &g.self[ActorP], &g.self[ActorQ]
+	p.Slots, p.ConfigEpoch, p.CurrentEpoch = slots(5000, 5099), 2, 3
+	q.Flags, q.CurrentEpoch = bus.FlagReplica|bus.FlagMyself, p.CurrentEpoch
+	if r == masterOfQ {
+		q.ReplicaOf, q.Slots = NodeID, slots(0, 199)
+	} else {
+		q.ReplicaOf, q.Slots, q.ConfigEpoch = ActorIDs[ActorP], p.Slots, p.ConfigEpoch
+	}
+	for _, a := range g.e.Met {
+		g.try(Op{Do: DoDial, Link: Link{a, Out}})
+		g.try(g.valid(Link{a, Out}, bus.TypePing))
+	}
+	if r == replicaOfP {
+		g.try(Op{Do: DoAdmin, Args: []string{"CLUSTER", "REPLICATE", string(ActorIDs[ActorP][:])}})
+	}
+}
+
+// standing is what makes a node's role.
+type standing struct {
+	isReplica, hasSlots bool
+	master              bus.ID
+}
+
+func (g *generator) ownRole() standing {
+	own, _ := g.sched.n.See(NodeID)
+	return standing{own.Flags&bus.FlagReplica != 0, own.Slots != nil && !own.Slots.Empty(), own.Master}
+}
+
+// sendKnown sends a seed. A node reads no more of a stranger's PING or PONG than its header, so a stranger also sends it as a MEET.
+// Each packet has a new link, on which a stranger is still one, and which is fenced before the next.
+func (g *generator) sendKnown(l Link, s *seed) {
+	types := []bus.Type{s.packet.Type}
+	if l.Actor == ActorU && s.packet.Type.Gossips() {
+		types = slices.Compact(append(types, bus.TypeMeet))
+	}
+	for _, t := range types {
+		g.try(Op{Do: DoDial, Link: l})
+		p := g.fromSeed(s, l.Actor)
+		if p.Type = t; t == bus.TypeMeet && l.Actor == ActorU {
+			p.Port, p.CPort = deadPort, deadPort
+		}
+		g.try(Op{Link: l, Frame: g.frame(p.Seal()), plan: plan{seed: -1, typ: t, field: noFields, disruption: -1}})
+	}
+}

@@ -1,0 +1,151 @@
+package fuzzphase
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/swarm"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
+	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
+)
+
+// This file runs the campaign.
+
+// overhead is the time that its set-up and its last confirmations may take.
+const overhead = 20 * time.Second
+
+// series is the engine of a gate. Its campaign's seeds are the numbers of the episodes.
+type series interface {
+	campaign.Engine
+	campaign.Counting
+	io.Closer
+	// Progress counts the episodes that have run, and the findings in triage.
+	Progress() (ran, pending int)
+	// Rest stops the servers that are idle after the last episode.
+	Rest()
+	// Next returns the number of the first episode that has no verdict.
+	Next() uint64
+}
+
+// reviewer is implemented by a series that needs to see the findings before that, and may amend them.
+type reviewer interface{ review([]*triage.Group) }
+
+// search takes rejoin for the campaign's options.
+func (p *phase) search(ctx context.Context, rejoin func()) (err error) {
+	began, opts, limited := time.Now(), p.Campaign, ctx
+	opts.Seed, opts.Execs, opts.Duration, opts.Patient, opts.Out = p.First(), p.Share(), p.Duration, true, io.Discard
+	opts.KeepSearching = !p.followsCases()
+	if p.Cases.MaxTime > 0 {
+		end := p.began.Add(p.Cases.MaxTime)
+		left := time.Until(end) - overhead
+		if left < cmp.Or(p.Duration, overhead) {
+			if p.Duration > 0 { // otherwise the count of episodes says so
+				p.leaveOut("fuzz " + p.name + " did not run: --max-time leaves it no time.")
+				p.result.StoppedBy = p.stoppedByMaxTime()
+			}
+			return nil
+		}
+		var cancel context.CancelFunc
+		limited, cancel = context.WithDeadline(ctx, end)
+		defer cancel()
+		opts.Duration = cmp.Or(p.Duration, left)
+	}
+	var opened atomic.Pointer[series]
+	hide := report.Doing(p.Out, func() string { return p.status(opened.Load()) })
+	defer hide()
+	engine, err := p.open(ctx, limited, p, &opts)
+	if why, unsuited := errors.AsType[campaign.UnsuitedError](err); unsuited {
+		p.episodes = nil
+		p.leaveOut("fuzz " + p.name + " did not run: " + string(why) + ".")
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, engine.Close()) }()
+	opened.Store(&engine)
+	if opts.Dir, err = os.MkdirTemp("", "slotdiff-"+p.name+"-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(opts.Dir)
+	var took time.Duration
+	opts.Rejoin = func() {
+		took = time.Since(began)
+		hide()
+		engine.Rest()
+		rejoin()
+	}
+	sum, err := campaign.Run(limited, engine, opts)
+	if sum == nil {
+		return err
+	}
+	if r, ok := engine.(reviewer); ok {
+		r.review(sum.Findings)
+	}
+	next := engine.Next()
+	if p.episodes != nil {
+		p.episodes.Next = next
+	}
+	if ctx.Err() != nil {
+		sum.Findings = slices.DeleteFunc(sum.Findings, func(g *triage.Group) bool { return g.OutOfTime }) // the rest of the run repeats them
+		err = errors.Join(err, fmt.Errorf("interrupted after %d episodes", next-p.First()))
+	} else if p.episodes.Shortfall() == "" {
+		p.Out.Note(fmt.Sprintf("fuzz %s ran %d episodes%s and their trials in %v", p.name, sum.Totals.Episodes, withPackets(sum), took.Round(time.Second)))
+	}
+	return errors.Join(err, p.summarize(sum, began))
+}
+
+func withPackets(sum *campaign.Summary) string {
+	if sum.Totals.Packets == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" with %d packets", sum.Totals.Packets)
+}
+
+func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
+	if len(sum.Avoided) > 0 && !p.Public {
+		p.Out.Note("fuzz " + p.name + " has left out " + sum.DescribeAvoided())
+	}
+	if n := sum.Totals.Facts[outcome.Accepted]; n > 0 {
+		p.Out.Note(fmt.Sprintf("changed answers in fuzz %s that the baseline has accepted: %d", p.name, n))
+	}
+	if sum.Unexamined > 0 {
+		p.leaveOut("fuzz " + p.name + " has left out " + sum.DescribeUnexamined() + ".")
+	}
+	for _, c := range sum.Coverage {
+		if c.Class == "pair" && c.Total > 0 {
+			p.result.Pairs = []overview.Coverage{{Kind: c.Class, Met: c.Reached, Total: c.Total}}
+		}
+	}
+	for _, g := range sum.Findings {
+		p.result.Accepts = p.result.Accepts || g.Known != ""
+	}
+	sum.Seed = p.Cases.Seed // that of the command which repeats the run
+	p.result.Parts, err = swarm.Parts(p.prefix(), sum, began)
+	return err
+}
+
+// status is the phase's part of the progress line. engine is nil while the servers are probed.
+func (p *phase) status(engine *series) string {
+	if engine == nil {
+		return p.name + ": probing"
+	}
+	ran, pending := (*engine).Progress()
+	text := fmt.Sprintf("%s: %d/%d", p.name, ran, p.Share())
+	if p.Duration > 0 {
+		text = fmt.Sprintf("%s: %d episodes", p.name, ran)
+	}
+	if pending > 0 {
+		text += fmt.Sprintf(" (%d in reruns)", pending)
+	}
+	return text
+}

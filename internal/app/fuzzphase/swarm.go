@@ -1,0 +1,71 @@
+package fuzzphase
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/swarm"
+	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/overview"
+)
+
+const (
+	// swarmEpisodes is enough to meet, in 98 of 100 runs, a regression that one episode in a hundred shows.
+	swarmEpisodes = 400
+	// tracesPerCPU run in parallel with the cases. More would only need more clusters.
+	tracesPerCPU = 2
+	// loneTracesPerCPU replaces it for a server that runs only as a single node. Such a cluster is cheap, and a young server's old bugs keep
+	// many of its traces waiting for a timeout.
+	loneTracesPerCPU = 6
+)
+
+var swarmFuzzer = fuzzer{name: "swarm", results: overview.SwarmResults, check: checks.Swarm, slowEpisode: 2 * time.Second, open: openSwarm}
+
+func swarmEnv(p *phase) campaign.Env {
+	s := p.Suite
+	env := campaign.Env{
+		Oracle: s.Oracle, Target: s.Target, OnlyNew: true, Unrecorded: true, Baseline: s.Baseline,
+		Server: s.Probed.Server, Reference: s.Probed.Reference.Server, Hook: s.Probed.Hook, Change: p.Change, Bugs: bugs.InMemory(false).ForCampaign(),
+	}
+	switch runsAlone := env.Hook == "" && env.Reference.Lacks&(feature.Admin|feature.Meet) != 0; {
+	case p.followsCases():
+	case runsAlone:
+		env.Parallel = loneTracesPerCPU * resources.CPUs()
+	default:
+		env.Parallel = tracesPerCPU * resources.CPUs()
+	}
+	return env
+}
+
+func openSwarm(ctx, limited context.Context, p *phase, opts *campaign.Options) (series, error) {
+	env, own := swarmEnv(p), swarm.Options{Describe: vocabulary.ForSwarm, Seeded: true}
+	if p.AllowAdditions {
+		own.AllowedFields = p.Cases.Added.Fields
+	}
+	engine, err := swarm.Open(ctx, env, own)
+	if err != nil {
+		return nil, err
+	}
+	leftOut, favored := engine.Scope()
+	for _, line := range leftOut {
+		if strings.HasPrefix(line, clock.LeftOut) {
+			p.leaveOut("fuzz swarm leaves out " + line)
+		} else {
+			p.Out.Note("fuzz swarm leaves out " + line)
+		}
+	}
+	if favored != nil {
+		p.Out.Note(fmt.Sprintf("fuzz swarm favors what the diff names: %.200s", strings.Join(favored, ", ")))
+	}
+	opts.Triage.Bugs = env.Bugs
+	engine.Adjust(opts)
+	return engine.Series(limited, p.Cases.Seed, p.First()), nil
+}
