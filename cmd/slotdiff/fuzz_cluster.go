@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 )
 
@@ -43,7 +45,9 @@ func fuzzClusterCommand() *fuzzer {
 while clients write: kills, pauses, partitions, delays, failovers, slot migrations and membership
 changes. Checks epochs, votes, convergence, replicas, restarts and the clients' history, and
 compares outages with Redis's. A violation that Redis does not show is confirmed, reduced, and saved
-with a replay command and a timeline.
+with a replay command and a timeline. With --oracle none, the checks alone decide.
+
+Servers like Redis run in virtual time, where the faults are denser and a schedule replays exactly.
 
 With --upgrade-from, each episode is a rolling upgrade to the target.`,
 		help: `
@@ -53,11 +57,15 @@ See docs/reference/cluster.md.`,
 		example: `slotdiff fuzz cluster --target "cmd:./my-server" --max-time 10m --seed random
   slotdiff fuzz cluster --target cmd:./v2 --upgrade-from cmd:./v1 --faults none`,
 		flags: c.flags, prepare: c.prepare, release: c.release, engine: c.newEngine,
-		leftOut: func() []string { return c.engine.LeftOut }, adjust: c.adjust,
+		leftOut: func() []string { return c.engine.LeftOut }, adjust: c.adjust, selfChecking: true,
 		unsuited: func(env campaign.Env) error {
+			if env.Oracle == nil {
+				return cluster.Unsuited(env.Target, env.Server, env.Hook)
+			}
 			return cmp.Or(cluster.Unsuited(env.Oracle, feature.Server{}, ""), cluster.Unsuited(env.Target, env.Server, env.Hook))
 		},
 	})
+	clockFlag(c.cmd.Command)
 	return c.cmd
 }
 
@@ -138,8 +146,9 @@ func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campai
 	if c.engine, err = cluster.New(ctx, env, c.opts); err != nil {
 		return nil, fmt.Errorf("fuzz cluster: %w", err)
 	}
-	if len(c.engine.LeftOut) > 0 && fl.Changed("faults") && c.faults != "all" {
-		return nil, fmt.Errorf("fuzz cluster: --faults %s: %s", c.faults, c.engine.LeftOut[0])
+	lost := slices.IndexFunc(c.engine.LeftOut, func(line string) bool { return !strings.HasPrefix(line, clock.LeftOut) })
+	if lost >= 0 && fl.Changed("faults") && c.faults != "all" {
+		return nil, fmt.Errorf("fuzz cluster: --faults %s: %s", c.faults, c.engine.LeftOut[lost])
 	}
 	return c.engine, nil
 }

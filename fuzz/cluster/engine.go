@@ -15,7 +15,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 
@@ -27,13 +26,14 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/timeline"
 	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
+	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/sim"
-	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -48,16 +48,18 @@ type Engine struct {
 	baseline       *baseline.Baseline
 	// avoid is nil without a stored collection, so that a schedule depends only on its seed.
 	avoid *avoid.List
-	// alone is set if there is no oracle.
-	alone bool
+	// alone is set if there is no oracle, and twoBuilds if that is an older build of the target.
+	alone, twoBuilds bool
 	// control is set if the target is the oracle's own server, so that its crashes are the oracle's.
 	control  bool
 	register register.Register
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
-	// LeftOut says which of the requested faults are skipped, and why. lost are the faults that are skipped because of the target.
+	// LeftOut says which of the requested faults are skipped, and why there is no virtual time. lost are the faults that are skipped because of the target.
 	LeftOut []string
 	lost    []campaign.Lack
+	// means is what the schedules may use.
+	means plan.Means
 	// reference detects the known bugs of the oracle, and load is the machine load that its clusters observe.
 	reference bugs.Detectors
 	load      live.Load
@@ -65,99 +67,40 @@ type Engine struct {
 	waivers live.Waivers
 	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
 	Replay func(path string) string
-	// Workers is how many episodes run at once at most, and room limits the number of running nodes.
-	Workers int
-	room    *semaphore.Weighted
+	// Workers is how many episodes run at once at most, and room limits the number of nodes in real time, and processors that of runs in virtual time.
+	Workers          int
+	room, processors *semaphore.Weighted
 	// run is live.Run, except in tests.
 	run func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error)
 }
 
-// New probes the servers. Without an oracle, the engine can only replay and reduce the schedules of bugs.
-func New(ctx context.Context, env campaign.Env, opts Options) (*Engine, error) {
-	if env.Oracle == nil {
-		return newAlone(ctx, env, opts)
-	}
-	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, reference: bugs.Detect(env.Oracle.Identity())}
-	e.register = register.Of(env.Oracle, env.Target)
+// New probes the servers. Without an oracle, the checks alone decide.
+func New(ctx context.Context, env campaign.Env, opts Options) (_ *Engine, err error) {
+	e := &Engine{opts: opts, baseline: env.Baseline, run: live.Run, register: register.Of(env.Oracle, env.Target), alone: env.Oracle == nil}
 	if env.Bugs.IsStored() {
 		e.avoid = env.Bugs.Avoidance(e.Name())
 	}
-	e.makeRoom()
 	e.opts.Plan.Upgrade = opts.Old != nil
-	e.control = opts.Old == nil && !env.OnlyNew && env.Target.Identity().String() == env.Oracle.Identity().String()
-	judge, err := e.probe(ctx, env.Oracle, nil)
+	if e.alone {
+		err = e.probeAlone(ctx, env)
+	} else {
+		err = e.probeBoth(ctx, env)
+	}
+	if err == nil && opts.Old != nil {
+		err = e.probeOld(ctx)
+	}
+	if err == nil {
+		err = e.chooseMeans(ctx, env)
+	}
+	if err == nil && opts.Schedule != nil {
+		e.opts.Schedule = e.onChosenClock(opts.Schedule)
+		err = e.validate(e.opts.Schedule)
+	}
 	if err != nil {
 		return nil, err
 	}
-	e.oracle, e.target = live.Side{Old: judge, New: judge, Reference: true}, live.Side{Old: judge, New: judge}
-	if grantsEarlyVote(ctx, env) {
-		e.waivers.Add(&record.Violation{Check: record.Votes, Cause: check.VotesTooSoon})
-	}
-	e.lost = nil // what the oracle cannot do is not the target's lack
-	if env.Target != env.Oracle {
-		if e.target.New, err = e.probe(ctx, env.Target, &env.Server); err != nil {
-			return nil, err
-		}
-		own, err := feature.Of(ctx, env.Target)
-		if err != nil {
-			return nil, err
-		}
-		e.target.New.Lacks |= own.Lacks & judge.Lacks // env leaves out what both sides lack
-		e.target.Old = e.target.New
-	}
-	if opts.Old != nil {
-		if e.target.Old, err = e.probe(ctx, e.register.Reference.Watch(opts.Old), nil); err != nil {
-			return nil, err
-		}
-		if e.opts.Plan.Faults.Has(plan.AtomicMigrate) && !e.target.Old.MigratesLike(e.target.New) {
-			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults: the old and the new version migrate slots with different protocols", plan.AtomicMigrate))
-			e.opts.Plan.Faults &^= plan.AtomicMigrate
-		}
-	}
-	if s := opts.Schedule; s != nil {
-		if plan.Upgrades(s) && opts.Old == nil {
-			return nil, errors.New("the schedule is a rolling upgrade: name the old version with --upgrade-from")
-		}
-		return e, plan.Validate(s, e.opts.Plan.Faults)
-	}
-	return e, nil
-}
-
-func newAlone(ctx context.Context, env campaign.Env, opts Options) (_ *Engine, err error) {
-	if opts.Schedule == nil || opts.Old != nil || plan.Upgrades(opts.Schedule) {
-		return nil, errors.New("it needs a reference")
-	}
-	e := &Engine{opts: opts, run: live.Run, register: register.Of(nil, env.Target), alone: true}
 	e.makeRoom()
-	if e.target.New, err = e.probe(ctx, env.Target, &env.Server); err != nil {
-		return nil, err
-	}
-	e.target.Old = e.target.New
-	return e, plan.Validate(opts.Schedule, e.opts.Plan.Faults)
-}
-
-// probe finds out what a server supports, and leaves the rest out. found replaces its features, unless it is nil.
-func (e *Engine) probe(ctx context.Context, d oracle.Driver, found *feature.Server) (s *live.Server, err error) {
-	if found == nil {
-		if found, err = feature.Of(ctx, d); err != nil {
-			return nil, fmt.Errorf("probing %s: %w", d.Identity().Short(), err)
-		}
-	}
-	if s, err = live.Probe(ctx, d, *found, feature.HookOf(ctx, d)); err != nil {
-		return nil, err
-	}
-	e.without |= s.Lacks
-	why := s.Unsupported()
-	for _, faults := range slices.Sorted(maps.Keys(why)) {
-		if lost := faults & e.opts.Plan.Faults; lost != 0 {
-			e.LeftOut = append(e.LeftOut, fmt.Sprintf("%s faults for %s: %s", lost, d.Identity().Short(), why[faults]))
-			e.opts.Plan.Faults &^= lost
-			if s.Wants()&lost.Features() == 0 { // otherwise the feature is reported
-				e.lost = append(e.lost, campaign.Lack{Cause: fmt.Sprintf("%s %s faults", verdict.Lacks, lost), Evidence: why[faults]})
-			}
-		}
-	}
-	return s, nil
+	return e, nil
 }
 
 // Lacks implements [campaign.Lacking]. A kind of fault that cannot be injected into the target fails the campaign until it is accepted.
@@ -204,15 +147,15 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	s := e.opts.Schedule
 	var held map[string]uint64
 	if s == nil {
-		s, held = scheduleinput.Avoid(e.avoid, plan.Generate(seed, e.opts.Plan), seed)
+		s, held = scheduleinput.Avoid(e.avoid, plan.Generate(seed, e.opts.Plan, e.means), seed)
 	}
 	sides := []live.Side{e.target}
-	if e.opts.Schedule != nil || plan.NeedsReference(s) { // otherwise the reference runs only in triage, if an invariant fails
+	if e.needsReference(s) {
 		sides = append(sides, e.oracle)
 	}
 	target, reference, err := e.runOn(ctx, s, live.Options{}, sides...)
 	onlyStarved := target.Starved && len(target.Violations) == 0 && err == nil
-	if onlyStarved && e.targetOverloadsMachine(ctx, s) {
+	if onlyStarved && !e.alone && e.targetOverloadsMachine(ctx, s) {
 		target.Starved, target.Violations = false, []*record.Violation{target.Awaited}
 	}
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}
@@ -248,12 +191,25 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 		}
 	}
 	for _, key := range e.waivers.Keys() {
-		stats.Remarks = append(stats.Remarks, "this was not checked, because the reference does it too: "+key)
+		stats.Remarks = append(stats.Remarks, "this was not checked, because "+e.whyWaived()+": "+key)
 	}
 	for _, v := range target.Violations {
 		found = append(found, e.candidateOf(s, v, target, reference, v.Check == record.Crash && e.control))
 	}
 	return stats, found, err
+}
+
+// needsReference reports whether an episode runs on the reference too. Otherwise that runs only in triage, if a check fails. In virtual time the
+// older of two builds always runs, so that it gets as many chances to show a rare bug.
+func (e *Engine) needsReference(s *sim.Schedule) bool {
+	return !e.alone && (e.opts.Schedule != nil || plan.NeedsReference(s) || e.twoBuilds && e.means.Virtual)
+}
+
+func (e *Engine) whyWaived() string {
+	if e.alone {
+		return "the target always does so, as Valkey does by design"
+	}
+	return "the reference does it too"
 }
 
 // targetOverloadsMachine reports whether the target overloads the machine under a schedule: the reference alone gets to the end, and the target
@@ -298,21 +254,32 @@ func (e *Engine) makeRoom() {
 	nodes := cmp.Or(2*most*e.opts.Workers, nodesPerCPU*resources.CPUs())
 	nodes = max(2*most, min(nodes, resources.Files()/resources.SideFiles(most)*most))
 	e.room, e.Workers = semaphore.NewWeighted(int64(nodes)), cmp.Or(e.opts.Workers, nodes/(2*least))
+	e.processors = semaphore.NewWeighted(int64(resources.CPUs()))
+	if e.means.Virtual { // a run never waits there
+		e.Workers = cmp.Or(e.opts.Workers, resources.CPUs())
+	}
 }
 
 // runOn runs a schedule on one side or two, and adds a violation to a run that did much worse than the other. They start together, so that they run
 // under the same machine load. The record of a side that did not run is empty.
 func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) (first, second *record.Run, _ error) {
 	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, &e.waivers
+	opts.TrustsApplied = e.baseline.Predates().Has(checks.Storms)
 	runs, errs := [2]*record.Run{{}, {}}, make([]error, len(sides))
-	if err := e.room.Acquire(ctx, int64(s.Nodes*len(sides))); err != nil {
+	inRealTime := slices.DeleteFunc(slices.Clone(sides), func(side live.Side) bool { return runsVirtually(s, side) })
+	if err := e.room.Acquire(ctx, int64(s.Nodes*len(inRealTime))); err != nil {
 		return runs[0], runs[1], err
 	}
 	var wg sync.WaitGroup
 	for i, side := range sides {
 		wg.Go(func() {
-			defer e.room.Release(int64(s.Nodes))
-			runs[i], errs[i] = e.runSide(ctx, s, side, opts)
+			if !runsVirtually(s, side) {
+				defer e.room.Release(int64(s.Nodes))
+				runs[i], errs[i] = e.runSide(ctx, plan.InRealTime(s), side, opts)
+			} else if errs[i] = e.processors.Acquire(ctx, 1); errs[i] == nil {
+				defer e.processors.Release(1)
+				runs[i], errs[i] = e.runSide(ctx, s, side, opts)
+			}
 		})
 	}
 	wg.Wait()
@@ -321,6 +288,11 @@ func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, 
 		run.Violations = append(slices.DeleteFunc(run.Violations, e.waivers.Has), worse...)
 	}
 	return runs[0], runs[1], errors.Join(errs...)
+}
+
+// runsVirtually reports whether a side runs a schedule in virtual time. One that cannot take turns runs the closest schedule in real time.
+func runsVirtually(s *sim.Schedule, side live.Side) bool {
+	return s.Engine == plan.Virtual && side.TakesTurns()
 }
 
 // runSide runs a schedule on one side, and adds its violations to the register.
@@ -335,7 +307,9 @@ func (e *Engine) runSide(ctx context.Context, s *sim.Schedule, side live.Side, o
 			_, _, _ = e.runOn(ctx, s, opts, side) // the register has its failures
 		},
 	})
-	run, err := e.run(ctx, s, side, opts)
+	working, end := effort.Begin(ctx)
+	run, err := e.run(working, s, side, opts)
+	end()
 	build := e.register.Target
 	if side.Reference {
 		build = e.register.Reference
@@ -365,6 +339,8 @@ func marshal(s *sim.Schedule) []byte { return scheduleinput.Base{Schedule: s}.Te
 // saved returns the text of a schedule's file, which names this engine.
 func saved(s *sim.Schedule) []byte {
 	named := *s
-	named.Engine = sim.Servers
+	if s.Engine != plan.Virtual {
+		named.Engine = sim.Servers
+	}
 	return marshal(&named)
 }

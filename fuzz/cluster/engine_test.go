@@ -162,7 +162,7 @@ func TestOracleOnlyConfirms(t *testing.T) {
 		e := fakeEngine(0)
 		e.opts.Plan = plan.Options{Shards: 3, Replicas: 1, Faults: plan.All}
 		if c.replay {
-			e.opts.Schedule = plan.Generate(churn, e.opts.Plan)
+			e.opts.Schedule = plan.Generate(churn, e.opts.Plan, plan.Means{})
 		}
 		var asked atomic.Bool
 		e.run = func(_ context.Context, _ *sim.Schedule, side live.Side, _ live.Options) (*record.Run, error) {

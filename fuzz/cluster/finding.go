@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/timeline"
 	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
@@ -60,13 +61,22 @@ func (f *finding) cause() cause.Cause {
 // racy are the checks that Redis itself fails now and then, through races in its gossip.
 var racy = []record.Check{record.Forms, record.Converges, record.Operates, record.Restarts, record.Serves, record.Saved, record.Routes}
 
+// isRacy reports whether a failure may be one that the reference has too, and has only missed by chance. A run in virtual time is proof of
+// the target's failure, so there the reference must have shown it.
+func (f *finding) isRacy() bool {
+	if f.input.Virtual() {
+		return f.input.engine.register.Reference.Has(f.violation.Signature())
+	}
+	return slices.Contains(racy, f.violation.Check)
+}
+
 func (f *finding) kind() subject.Kind {
 	switch v := f.violation; {
 	case v.Check == record.Crash || v.Check == record.Logged || v.Check == record.Hang && f.other.Find(v) == nil:
 		return subject.Fatal
 	case isMeasurement(v.Signature()):
 		return subject.Measurement
-	case slices.Contains(racy, v.Check) || f.input.engine.knownBug(v) != "":
+	case f.input.engine.knownBug(v) != "", f.isRacy():
 		return subject.Racy
 	}
 	return subject.Broken
@@ -76,7 +86,7 @@ func (f *finding) kind() subject.Kind {
 func (f *finding) Shrink(ctx context.Context, _ subject.Proof, _ func(*subject.Failure)) (stages []*subject.Failure, tries int, _ error) {
 	stages = []*subject.Failure{f.failure()}
 	tried := map[string]*subject.Failure{}
-	dropEvents(f.input.Schedule, func(try *sim.Schedule) bool {
+	fails := func(try *sim.Schedule) bool {
 		text := string(marshal(try))
 		if _, known := tried[text]; !known && ctx.Err() == nil {
 			tried[text] = f.shownBy(ctx, try)
@@ -85,15 +95,16 @@ func (f *finding) Shrink(ctx context.Context, _ subject.Proof, _ func(*subject.F
 			stages = append(stages[:1], tried[text])
 		}
 		return tried[text] != nil
-	})
+	}
+	dropHabits(dropEvents(f.input.Schedule, fails), fails)
 	return stages, len(tried), nil
 }
 
 // dropEvents shrinks a schedule, continuing from each smaller schedule that fails. Runs take seconds, so it starts with the likeliest gains: all
 // events, and each kind of event that occurs often.
-func dropEvents(small *sim.Schedule, fails func(*sim.Schedule) bool) {
-	if fails(&sim.Schedule{Setup: small.Setup}) {
-		return
+func dropEvents(small *sim.Schedule, fails func(*sim.Schedule) bool) *sim.Schedule {
+	if empty := (&sim.Schedule{Setup: small.Setup}); fails(empty) {
+		return empty
 	}
 	for _, op := range sim.Ops() {
 		rest := slices.DeleteFunc(slices.Clone(small.Events), func(ev sim.Event) bool { return reflect.TypeOf(ev.Op) == reflect.TypeOf(op) })
@@ -110,6 +121,17 @@ func dropEvents(small *sim.Schedule, fails func(*sim.Schedule) bool) {
 		small = try
 		return true
 	})
+	return small
+}
+
+// dropHabits tries a schedule without new addresses, and with an operator who waits.
+func dropHabits(s *sim.Schedule, fails func(*sim.Schedule) bool) {
+	for _, plain := range plan.Plainer(s.Setup) {
+		if try := (&sim.Schedule{Setup: plain, Events: s.Events}); fails(try) {
+			dropHabits(try, fails)
+			return
+		}
+	}
 }
 
 // shownBy runs a schedule once on the side that failed, and returns the violation if it reproduces.
@@ -129,6 +151,9 @@ func (f *finding) Describe(p subject.Proof) subject.Description {
 	head := fmt.Sprintf("# %s\n# reproduced %d of %d\n", f.violation.Key(), p.Hits, p.Runs)
 	if p.Runs == 0 {
 		head = fmt.Sprintf("# %s\n# seen once, and not run again\n", f.violation.Key())
+	}
+	if p.RealTime != "" {
+		head += subject.RealTimeMark + p.RealTime + "\n"
 	}
 	_, detail, _ := strings.Cut(f.violation.Detail, "\n")
 	return scheduleinput.Describe(append([]byte(head), saved(f.input.Schedule)...), f.cause(), detail)

@@ -18,7 +18,12 @@ import (
 
 // Format implements [subject.Engine].
 func (e *Engine) Format() subject.Format {
-	f := scheduleinput.Format(false, func(s *sim.Schedule) subject.Input { return e.inputOf(s) })
+	f := scheduleinput.Format(false, func(s *sim.Schedule) subject.Input {
+		if e.opts.Schedule != nil {
+			s = e.onChosenClock(s)
+		}
+		return e.inputOf(s)
+	})
 	f.Replay, f.Register, f.Avoid = e.Replay, e.register, e.avoid
 	f.HasReference, f.Paired, f.Given = !e.alone, !e.alone, e.opts.Schedule != nil
 	return f
@@ -36,6 +41,9 @@ type input struct {
 func (e *Engine) inputOf(s *sim.Schedule) input {
 	return input{Base: scheduleinput.Base{Schedule: s}, engine: e, drawn: s}
 }
+
+// Virtual implements [subject.Input].
+func (in input) Virtual() bool { return in.Schedule.Engine == plan.Virtual }
 
 func (in input) with(s *sim.Schedule) input {
 	in.Schedule = s
@@ -65,17 +73,23 @@ func NeedsOnlyTarget(text []byte, s failure.Signature) bool {
 
 func (in input) Run(ctx context.Context, r subject.Request) (target, reference subject.Run, err error) {
 	e := in.engine
-	if plan.Upgrades(in.Schedule) && !e.opts.Plan.Upgrade {
+	s, opts := in.Schedule, in.options
+	if plan.Upgrades(s) && !e.opts.Plan.Upgrade || !e.canMove(s) || e.alone && isMeasurement(r.Sought) {
 		return target, reference, nil
+	}
+	if opts.Sought = r.Sought; r.RealTime {
+		s = plan.InRealTime(s)
+	} else if in.Virtual() {
+		s = plan.InVirtualTime(s, r.Reseed)
 	}
 	var ours, theirs *record.Run
 	switch {
-	case r.Target && r.Reference || isMeasurement(r.Sought):
-		ours, theirs, err = e.runOn(ctx, in.Schedule, in.options, e.target, e.oracle)
+	case r.Target && r.Reference && !e.alone || isMeasurement(r.Sought):
+		ours, theirs, err = e.runOn(ctx, s, opts, e.target, e.oracle)
 	case r.Target:
-		ours, theirs, err = e.runOn(ctx, in.Schedule, in.options, e.target)
+		ours, theirs, err = e.runOn(ctx, s, opts, e.target)
 	default:
-		theirs, ours, err = e.runOn(ctx, in.Schedule, in.options, e.oracle)
+		theirs, ours, err = e.runOn(ctx, s, opts, e.oracle)
 	}
 	return in.runOf(ours, theirs, false), in.runOf(theirs, ours, true), err
 }
@@ -84,7 +98,13 @@ func (in input) Run(ctx context.Context, r subject.Request) (target, reference s
 func (in input) runOf(own, other *record.Run, ofOracle bool) subject.Run {
 	// A schedule without an upgrade stays on the old build, if there is one.
 	onTarget := plan.Upgrades(in.Schedule) == in.engine.opts.Plan.Upgrade
-	run := subject.Run{Reached: own.Complete, Complete: own.Complete && !own.Starved && onTarget}
+	side := in.engine.target
+	if ofOracle {
+		side = in.engine.oracle
+	}
+	// A schedule for virtual time may pass in real time although the servers have its bug.
+	altered := in.Virtual() && !side.TakesTurns()
+	run := subject.Run{Reached: own.Complete, Complete: own.Complete && !own.Starved && onTarget && !altered, Altered: altered}
 	for _, v := range own.Violations {
 		run.Failures = append(run.Failures, (&finding{in, v, own, other, ofOracle}).failure())
 	}

@@ -6,12 +6,22 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // spacingCase asks a master for a second vote at once, in its only step that expects nothing.
 const spacingCase = "failover/vote_again_too_soon"
+
+// probeSpacing waives the spacing of votes if the server that sets the policies has none.
+func (e *Engine) probeSpacing(ctx context.Context, env campaign.Env, d oracle.Driver) {
+	if env.Oracle = d; grantsEarlyVote(ctx, env) {
+		e.waivers.Add(&record.Violation{Check: record.Votes, Cause: check.VotesTooSoon})
+	}
+}
 
 // grantsEarlyVote reports whether the reference grants that vote. Real elections are too rarely that close together to reveal this while a violation is
 // being confirmed.

@@ -45,6 +45,9 @@ const (
 	Servers   Engine = "servers"   // real clusters, for fuzz cluster
 )
 
+// inVirtualTime is the engine of fuzz cluster for servers that take turns.
+const inVirtualTime Engine = "virtual"
+
 // DefaultSetup returns a cluster of seven nodes, three of them masters.
 func DefaultSetup(seed uint64) Setup {
 	return Setup{Seed: seed, Nodes: 7, Masters: 3, Timeout: 1000, Barrier: 1}
@@ -52,8 +55,8 @@ func DefaultSetup(seed uint64) Setup {
 
 func (s *Setup) check() error {
 	switch {
-	case s.Engine != "" && s.Engine != Simulator && s.Engine != Servers:
-		return fmt.Errorf("sim: setup: the engine must be %s or %s, got %q", Simulator, Servers, s.Engine)
+	case s.Engine != "" && s.Engine != Simulator && s.Engine != Servers && s.Engine != inVirtualTime:
+		return fmt.Errorf("sim: setup: the engine must be %s, %s or %s, got %q", Simulator, Servers, inVirtualTime, s.Engine)
 	case s.Nodes < 1 || s.Nodes > 60_000:
 		return fmt.Errorf("sim: setup: a cluster must have 1 to 60000 nodes, got %d", s.Nodes)
 	case s.Masters < 1 || s.Masters > s.Nodes || s.Masters > slot.Count:

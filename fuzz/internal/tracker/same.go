@@ -8,20 +8,29 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
 // Same reports whether a failure is a known bug. It runs nothing.
 //
-// A failure with a stack is the bug with that stack. A failure without one is the bug that breaks the same check with the same reduced
-// input. An input on which only the target fails is never the same bug as one on which the reference fails too.
+// A failure with a stack is the bug with that stack, and a broken rule of the protocol the bug that breaks it. Any other is the bug that breaks
+// the same check with the same reduced input. An input on which only the target fails is never the same bug as one on which the reference fails too.
 func Same(known, found *Bug) bool {
 	switch {
 	case known.Inherited != found.Inherited && known.Inherited != Unknown && found.Inherited != Unknown:
 		return false
 	case known.Signature.HasStack() || found.Signature.HasStack():
 		return known.HasStackOf(found.Signature)
+	case known.Kind == Schedule && found.Kind == Schedule && namesRule(known.Signature):
+		return known.Signature == found.Signature
 	}
 	return known.Kind == found.Kind && known.check() == found.check() && sameInput(known, found)
+}
+
+// namesRule reports whether a failure is a broken rule of the cluster protocol, which all kinds of fault can bring to light.
+func namesRule(s failure.Signature) bool {
+	check, _, _ := strings.Cut(string(s), ": ")
+	return record.Check(check).IsRule()
 }
 
 // HasStackOf reports whether a failure has the stack of a known bug.

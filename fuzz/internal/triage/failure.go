@@ -189,11 +189,16 @@ func (j *job) file(ctx context.Context, p proof) *Group {
 	tracked := isSeparable(f) && j.isBug(&p)
 	if tracked {
 		p.row, p.listed = j.rowOf(ctx, &p), j.listedAs(ctx, &p)
+	}
+	rated := tracked || p.counts() && !j.isOpen(&p)
+	if rated {
 		p.realTime = j.rateInRealTime(ctx, &p)
 	}
 	bug, facts := j.asBug(&p), p.forEngine()
-	if tracked {
+	if rated {
 		j.rateOverSeeds(ctx, &p, bug)
+	}
+	if tracked {
 		j.generalize(ctx, &p, bug)
 		filed := j.bugs.File(bug)
 		bug.ID, bug.Status, bug.Row = filed.ID, filed.Status, filed.Row
@@ -217,6 +222,9 @@ func (j *job) file(ctx context.Context, p proof) *Group {
 	}
 	return g
 }
+
+// isOpen reports whether a failure is a stored bug, as its input stands.
+func (j *job) isOpen(p *proof) bool { return j.match(*j.asBug(p)) != nil }
 
 // isBug reports whether the target is known to have a failure, and a collection can recognize it or must report it.
 func (j *job) isBug(p *proof) bool {

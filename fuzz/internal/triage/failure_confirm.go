@@ -110,6 +110,8 @@ func (j *job) confirm(ctx context.Context, f *subject.Failure, reduced bool) pro
 	switch {
 	case p.asSeen:
 		p.trial = judge.AsSeen(o)
+	case f.Input.Virtual() && j.format.Paired && o.Class == judge.Difference: // under one seed, either side may be unlucky in every run
+		p.trial = s.try(ctx, o, true)
 	case f.Input.Virtual() && j.format.HasReference:
 		p.trial, p.trials = s.tryExact(ctx, o)
 	default:

@@ -25,7 +25,7 @@ func (j *job) isWorthReducing(p *proof) bool {
 	case !p.reproduced():
 		return false
 	case !isSeparable(p.failure): // its runs take seconds, and a smaller one would get the same ruling
-		return p.trial.Ruling == judge.Confirmed && (o == "" || o.IsFixed() && !j.opts.OnlyNew)
+		return p.trial.Ruling == judge.Confirmed && (o == "" || o.IsFixed() && !j.opts.OnlyNew) && !j.isOpen(p)
 	case p.excused():
 		return j.hasDoubled() || j.bugs.IsStored()
 	default:

@@ -32,6 +32,7 @@ type Conn struct {
 	world         *World
 	id, fd        int
 	receive       func([]byte)
+	accept        func() // is set for a listener
 	unsent        []byte
 	muted, closed bool
 }
@@ -39,18 +40,24 @@ type Conn struct {
 // Dial connects to a server. Whenever the world runs, receive gets what has arrived, which it must not keep. It gets nil once the server has
 // closed the connection.
 func (w *World) Dial(addr netip.AddrPort, receive func([]byte)) (*Conn, error) {
-	w.clients.dialed++
-	id := w.clients.dialed
+	id := w.clients.dialed + 1
 	source := fmt.Sprintf("%d/%d", firstSourcePort+id%sourcePorts, id)
 	fd, err := connect(w.socketName(source), w.socketName(strconv.Itoa(int(addr.Port()))))
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{world: w, id: id, fd: fd, receive: receive, muted: true}
-	w.clients.open[id] = c
+	return w.adopt(fd, receive), nil
+}
+
+// adopt makes a connection of a socket.
+func (w *World) adopt(fd int, receive func([]byte)) *Conn {
+	w.clients.dialed++
+	c := &Conn{world: w, id: w.clients.dialed, fd: fd, receive: receive, muted: true}
+	w.clients.open[c.id] = c
 	w.activity++
+	w.unread = true
 	c.Mute(false)
-	return c, nil
+	return c
 }
 
 // Send writes bytes. Those that do not fit into the socket follow as the server reads.
@@ -87,7 +94,7 @@ func (c *Conn) Mute(on bool) {
 	if c.closed || c.muted == on {
 		return
 	}
-	c.muted = on
+	c.muted, c.world.unread = on, true
 	if err := c.world.clients.poller.watch(c.fd, c.id, !on); err != nil {
 		c.world.fail(err)
 	}
@@ -114,19 +121,26 @@ func (c *Conn) Close() {
 // serveClients moves all the bytes that can be moved, in the order in which the connections were opened.
 func (w *World) serveClients() {
 	w.clients.sending = slices.DeleteFunc(w.clients.sending, (*Conn).flush)
-	ids, err := w.clients.poller.readable()
-	if err != nil {
-		w.fail(err)
-	}
-	slices.Sort(ids)
-	for _, id := range ids {
-		w.activity++
-		w.clients.open[id].readAll()
+	for w.unread = true; w.unread; { // a connection that is accepted may have bytes already
+		ids, err := w.clients.poller.readable()
+		if err != nil {
+			w.fail(err)
+		}
+		w.unread = len(ids) == len(w.clients.poller.events)
+		slices.Sort(ids)
+		for _, id := range ids {
+			w.activity++
+			if c := w.clients.open[id]; c.accept != nil {
+				c.accept()
+			} else {
+				c.readAll()
+			}
+		}
 	}
 }
 
 func (c *Conn) readAll() {
-	for buffer := c.world.clients.buffer[:]; ; {
+	for buffer := c.world.clients.buffer[:]; !c.closed; {
 		switch n, err := unix.Read(c.fd, buffer); {
 		case n > 0:
 			c.receive(buffer[:n])

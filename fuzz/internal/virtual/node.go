@@ -18,7 +18,16 @@ type Node struct {
 	// Started is the driver's node. Only the methods here may kill, pause or restart it.
 	Started oracle.Node
 
+	// Skew is how far its wall clock is ahead. It may grow at any time.
+	Skew time.Duration
+
 	world *World
+	// number counts the nodes of the world.
+	number int
+	port   *oracle.Port
+	// listeners take the links from other servers. isOff is set while its machine has no power.
+	listeners []*Conn
+	isOff     bool
 	// server is nil while the node is down. ended is closed when the driver knows how it has ended.
 	server            *process
 	ended             <-chan struct{}
@@ -26,14 +35,38 @@ type Node struct {
 }
 
 // Start starts a server, and runs the world until it waits for clients. The driver must have passed [Check].
-func (w *World) Start(d oracle.Driver, spec oracle.NodeSpec) (_ *Node, err error) {
-	n := &Node{world: w}
-	spec.Port = oracle.VirtualPort(uint16(firstPort + w.nodes))
-	w.nodes++
-	if n.Started, err = d.Start(scheduled.With(w.ctx, n.nextStart()), spec); err != nil {
+func (w *World) Start(d oracle.Driver, spec oracle.NodeSpec) (*Node, error) {
+	n := w.NewNode()
+	spec.Port = w.NewPort()
+	if err := n.Launch(d, spec); err != nil {
 		return nil, err
 	}
 	return n, nil
+}
+
+// NewNode returns a node that has not been launched.
+func (w *World) NewNode() *Node {
+	n := &Node{world: w, number: len(w.nodes)}
+	w.nodes = append(w.nodes, n)
+	return n
+}
+
+// NewPort returns a pair of ports that no node has had.
+func (w *World) NewPort() *oracle.Port {
+	w.ports++
+	return oracle.VirtualPort(uint16(firstPort + w.ports - 1))
+}
+
+// Launch is [World.Start] for a node that is not running, at a port of the world that no other node has. The caller stops the earlier
+// [Node].Started.
+func (n *Node) Launch(d oracle.Driver, spec oracle.NodeSpec) error {
+	n.stopListening()
+	n.port = spec.Port
+	started, err := d.Start(scheduled.With(n.world.ctx, n.nextStart()), spec)
+	if err == nil {
+		n.Started = started
+	}
+	return err
 }
 
 // Restart kills the server if it runs, and starts it from its files.
@@ -74,6 +107,9 @@ func (n *Node) noteExit(p *process) {
 		w.admit(n)
 	}
 	n.server, n.paused = nil, false
+	if !n.isOff {
+		n.stopListening()
+	}
 	n.killChildren()
 	select {
 	case <-n.ended:

@@ -16,6 +16,9 @@ const (
 	byAnyone    = 2
 )
 
+// afterSave matches enum save in preload.h.
+const afterSave = 2
+
 // process is a server, or a child that it has forked.
 type process struct {
 	node *Node
@@ -79,13 +82,16 @@ const (
 	reportWakers
 	reportProgressed
 	reportForks
+	reportSave
 	reportFields
 )
 
 // giveTurn returns when the process waits again, or has ended.
 func (w *World) giveTurn(p *process) {
-	var grant [16]byte
+	w.lastTurn, w.unread = p.node, true
+	var grant [24]byte
 	binary.NativeEndian.PutUint64(grant[:], uint64(w.now.UnixMicro()))
+	binary.NativeEndian.PutUint64(grant[16:], uint64(p.node.Skew.Microseconds()))
 	if n := p.node; p == n.server && n.clockRuns {
 		grant[8], n.clockRuns = 1, false
 	}
@@ -97,6 +103,7 @@ func (w *World) giveTurn(p *process) {
 		length, err = retry(func() (int, error) { return unix.Read(p.conn, report[:]) })
 		return !errors.Is(err, unix.EAGAIN)
 	}) {
+		w.stalled = p.node
 		w.fail(ErrStalled)
 		return
 	}
@@ -110,5 +117,9 @@ func (w *World) giveTurn(p *process) {
 	p.deadline, p.wakers, p.seen = time.UnixMicro(field(reportDeadline)), field(reportWakers), w.activity
 	for range field(reportForks) {
 		w.admit(p.node)
+	}
+	if save := field(reportSave); save != 0 {
+		w.serveClients()
+		w.config.Network.Saves(p.node, save == afterSave)
 	}
 }

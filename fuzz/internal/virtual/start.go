@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/scheduled"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -32,12 +33,20 @@ type start struct {
 func (n *Node) nextStart() *start {
 	w := n.world
 	w.starts++
-	w.Sleep(time.Duration(w.random(-int64(w.starts)) % uint64(maxStartTime)).Truncate(time.Microsecond))
-	return &start{node: n, number: w.starts}
+	s := &start{node: n, number: w.starts}
+	w.Sleep(time.Duration(w.random(-int64(s.number)) % uint64(maxStartTime)).Truncate(time.Microsecond))
+	if w.config.Network != nil {
+		n.isOff = false
+		n.listen()
+	}
+	return s
 }
 
 func (s *start) Env(usual []string) []string {
 	w := s.node.world
+	if w.config.Network != nil {
+		usual = append(usual, "SLOTDIFF_VIRTUAL_LINKS=1", fmt.Sprintf("SLOTDIFF_VIRTUAL_SKEW=%020d", s.node.Skew.Microseconds()))
+	}
 	return append(usual,
 		prepend(usual, "LD_PRELOAD", w.config.Library),
 		prepend(usual, "ASAN_OPTIONS", "verify_asan_link_order=0"), // the library passes its calls on to the sanitizer's
@@ -93,6 +102,24 @@ func accepts(ctx context.Context, addr netip.AddrPort) bool {
 
 // ErrProxied says that the server which takes turns is not the program that clients connect to.
 var ErrProxied = errors.New("another program stands between it and its clients")
+
+// Unsuited says why the way in which a server is run rules virtual time out, or returns nil. hook is its topology hook, if it has one.
+func Unsuited(ctx context.Context, d oracle.Driver, hook string) error {
+	switch how := d.Identity().How; {
+	case how == oracle.Bundled:
+		return errors.New("it is a Go program")
+	case how != oracle.Process && how != oracle.Command:
+		return errors.New("slotdiff does not start it as a process")
+	case hook != "":
+		return errors.New("its topology hook needs real ports")
+	case transport.In(ctx) != nil:
+		return errors.New("TLS needs real time")
+	}
+	return nil
+}
+
+// AllocatorThread is the directive for jemalloc's background thread, which bypasses the preload library, and so must be off.
+const AllocatorThread = "jemalloc-bg-thread"
 
 // Check starts a server once, and says why it cannot take turns. It uses a reserved port, because such a server would really open it.
 func Check(ctx context.Context, config Config, d oracle.Driver) error {

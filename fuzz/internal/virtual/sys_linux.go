@@ -30,6 +30,23 @@ func listen(name *unix.SockaddrUnix) (int, error) {
 	return closeOnError(fd, unix.Listen(fd, unix.SOMAXCONN))
 }
 
+func listenStream(name *unix.SockaddrUnix) (int, error) {
+	fd, err := bound(unix.SOCK_STREAM, name)
+	if err != nil {
+		return -1, err
+	}
+	return closeOnError(fd, unix.Listen(fd, unix.SOMAXCONN))
+}
+
+func acceptStream(listener int) (int, unix.Sockaddr, error) {
+	fd, peer, err := unix.Accept4(listener, unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK)
+	if err != nil {
+		return -1, nil, resources.Note(err)
+	}
+	fd, err = closeOnError(fd, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, sendBuffer))
+	return fd, peer, err
+}
+
 // sendBuffer is SEND_BUFFER in preload/network.c.
 const sendBuffer = 212992
 

@@ -15,3 +15,5 @@ func (poller) watch(int, int, bool) error          { return errNotLinux }
 func (poller) readable() ([]int, error)            { return nil, errNotLinux }
 func (*process) accept(int, func(int) bool) error  { return errNotLinux }
 func (*process) kill()                             {}
+func listenStream(*unix.SockaddrUnix) (int, error) { return -1, errNotLinux }
+func acceptStream(int) (int, unix.Sockaddr, error) { return -1, nil, errNotLinux }

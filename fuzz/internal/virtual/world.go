@@ -2,7 +2,7 @@
 //
 // Each server preloads the library in the folder preload, which takes over its clock, randomness, sockets, threads and forks.
 //
-// Invariant: a server runs only inside a method of its [World], and only one runs at a time. The same calls with the same seed therefore
+// Invariant: a server or a task runs only inside a method of its [World], and only one runs at a time. The same calls with the same seed therefore
 // get the same bytes, however busy the machine is.
 package virtual
 
@@ -36,11 +36,14 @@ type Config struct {
 	Seed    uint64
 	// TurnLimit is how much real time a turn may take.
 	TurnLimit time.Duration
-	// ReadTimeout is how much virtual time a read may take on a connection that was dialed through [World.Context].
+	// ReadTimeout is how much virtual time a read may take on a connection that was dialed through [World.Context]. If it is zero, each
+	// connection keeps to the timeout and the context with which it was dialed.
 	ReadTimeout time.Duration
+	// Network is nil if the servers reach each other directly.
+	Network *Network
 }
 
-// World is some servers, their clients and one clock. Only one goroutine may use it.
+// World is some servers, their clients and one clock. Only one goroutine and its tasks may use it.
 type World struct {
 	config Config
 	ctx    context.Context
@@ -57,8 +60,17 @@ type World struct {
 
 	processes []*process
 	clients   clients
-	// nodes and starts count the servers and their starts.
-	nodes, starts int
+	links     links
+	// current is the task that is running, or nil.
+	tasks   []*task
+	current *task
+	nodes   []*Node
+	// lastTurn is the node that had the last turn, and stalled the one that has not ended it, or nil.
+	lastTurn, stalled *Node
+	// unread is set if a socket of the clients or the links may have become readable.
+	unread bool
+	// ports and starts count the pairs of ports in use, and the starts of servers.
+	ports, starts int
 	// polled and ready are reused by each turn.
 	polled []unix.PollFd
 	ready  []*process
@@ -68,7 +80,7 @@ type World struct {
 func New(ctx context.Context, config Config) (*World, error) {
 	w := &World{config: config, name: "slotdiff-" + cryptorand.Text(), now: epoch}
 	w.ctx, w.fail = context.WithCancelCause(dialer.With(clock.With(ctx, w), w.dialStream))
-	w.clients.open = map[int]*Conn{}
+	w.clients.open, w.links.paths = map[int]*Conn{}, map[[2]*Node]Path{}
 	var errs [3]error
 	w.scheduler, errs[0] = listen(w.socketName("scheduler"))
 	w.lifeline, errs[1] = listen(w.socketName("lifeline"))
@@ -87,9 +99,15 @@ func (w *World) socketName(name string) *unix.SockaddrUnix {
 // Context returns a context in which packages clock and dialer use the world. It ends if the world cannot go on, with a cause such as [ErrStalled].
 func (w *World) Context() context.Context { return w.ctx }
 
-// Close closes the connections, and kills the servers that have not been stopped.
+// Stalled returns the node that has not ended its turn, or nil.
+func (w *World) Stalled() *Node { return w.stalled }
+
+// Close ends the tasks, closes the connections, and kills the servers that have not been stopped.
 func (w *World) Close() {
 	w.fail(nil)
+	for len(w.tasks) > 0 {
+		w.runTasks()
+	}
 	for _, c := range w.clients.open {
 		c.Close()
 	}
@@ -110,32 +128,50 @@ func closeAll(fds ...int) {
 // Now implements [clock.Clock].
 func (w *World) Now() time.Time { return w.now }
 
-// Sleep implements [clock.Clock].
+// Sleep lets the servers run for a duration.
 func (w *World) Sleep(d time.Duration) { w.RunUntil(d, func() bool { return false }) }
 
-// RunUntil gives turns until no process is runnable, and then advances the clock to the next timer, until done is true. It returns false if the limit
-// comes first.
+// RunUntil implements [clock.Clock]. It gives turns until no process and no task is runnable, and then advances the clock to the next timer.
 func (w *World) RunUntil(limit time.Duration, done func() bool) bool {
+	if w.current != nil {
+		return w.suspend(limit, done)
+	}
 	end := w.now.Add(limit)
 	for {
 		quiet := w.settle()
+		if w.runTasks() && w.ctx.Err() == nil {
+			continue
+		}
 		if done() {
 			return true
 		}
 		if !w.now.Before(end) || w.ctx.Err() != nil {
 			return false
 		}
-		if !quiet {
-			continue
+		if quiet {
+			w.advance(w.nextTimer(end))
 		}
-		next := end
-		for _, p := range w.processes {
-			if !p.node.paused && p.deadline.Before(next) {
-				next = p.deadline
-			}
-		}
-		w.advance(next)
 	}
+}
+
+// nextTimer returns the first time at which a process, a task or a link has something to do, or end if that is earlier.
+func (w *World) nextTimer(end time.Time) time.Time {
+	next := end
+	note := func(t time.Time) {
+		if !t.IsZero() && t.Before(next) {
+			next = t
+		}
+	}
+	note(w.links.next)
+	for _, t := range w.tasks {
+		note(t.deadline)
+	}
+	for _, p := range w.processes {
+		if !p.node.paused {
+			note(p.deadline)
+		}
+	}
+	return next
 }
 
 // advance never moves the clock back.
@@ -165,7 +201,10 @@ func (w *World) random(key int64) uint64 { return rand.NewPCG(w.config.Seed, uin
 
 // readyProcesses serves the clients, and then returns the processes that may be able to do something.
 func (w *World) readyProcesses() []*process {
-	w.serveClients()
+	if w.unread || len(w.clients.sending) > 0 {
+		w.serveClients()
+	}
+	w.deliver()
 	w.polled, w.ready = w.polled[:0], w.ready[:0]
 	for _, p := range w.processes {
 		w.polled = append(w.polled, unix.PollFd{Fd: int32(p.eventLoop), Events: unix.POLLIN})
@@ -192,6 +231,7 @@ func (w *World) remove(p *process) {
 	p.close()
 	w.processes = slices.DeleteFunc(w.processes, func(other *process) bool { return other == p })
 	w.activity++
+	w.unread = true
 }
 
 // retry repeats a system call that a signal has interrupted.

@@ -50,7 +50,7 @@ func (s *Saved) Prepare(ctx context.Context, eng campaign.Engine, opts *campaign
 	if opts.UntilFinding {
 		opts.Execs = s.Replayed.Episodes(opts.Execs)
 	}
-	lacksReference := opts.Triage.Oracle == nil && s.Fuzzer == "cluster"
+	lacksReference := opts.Triage.Oracle == nil && s.Fuzzer == "cluster" && IsOfBug(s.File)
 	return done || lacksReference, err
 }
 

@@ -6,10 +6,12 @@ package dialer
 
 import (
 	"context"
+	"io"
 	"net"
 	"net/netip"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
@@ -27,10 +29,28 @@ func In(ctx context.Context) Func {
 	return f
 }
 
-// Dial opens a connection.
+// Simulated is a connection that cannot keep deadlines in real time, and that no other goroutine may close.
+type Simulated interface {
+	// Bind makes reads end with ctx, and after the timeout if they have any deadline.
+	Bind(ctx context.Context, timeout time.Duration)
+}
+
+// CloseWith ends the reads of a connection when ctx ends. It must have been dialed with that context. stop is that of [context.AfterFunc].
+func CloseWith(ctx context.Context, c io.Closer) (stop func() bool) {
+	if clock.Of(ctx).IsVirtual() {
+		return func() bool { return ctx.Err() == nil }
+	}
+	return context.AfterFunc(ctx, func() { c.Close() })
+}
+
+// Dial opens a connection. The timeout is also that of each read, if the connection is [Simulated].
 func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.Conn, error) {
 	if f := In(ctx); f != nil {
-		return f(addr)
+		c, err := f(addr)
+		if s, ok := c.(Simulated); ok {
+			s.Bind(ctx, timeout)
+		}
+		return c, err
 	}
 	// On loopback a peer cannot vanish silently, and a keep-alive costs four system calls.
 	d := net.Dialer{Timeout: timeout, KeepAlive: -1}

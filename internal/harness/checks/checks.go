@@ -33,6 +33,8 @@ const (
 	SwarmAnswers
 	// Packets is the phase of a complete run of two builds that has the unsafe cases and the packets of fuzz bus.
 	Packets
+	// Storms are the schedules of fuzz cluster in virtual time and with new addresses, and its check applies.
+	Storms
 )
 
 // OfTwoBuilds are the checks that only two builds get.
@@ -47,7 +49,7 @@ var added = []Set{
 	5: Counts | Leaks | Inputs | Swarm,
 	6: UsedState,
 	7: SwarmAnswers,
-	8: Packets,
+	8: Packets | Storms,
 }
 
 // After returns the checks that came after a format.

@@ -14,7 +14,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
-	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -36,13 +37,21 @@ func (w *Workload) newClient(id int) *client {
 	return &client{w: w, id: id, conns: make([]*redis.Client, len(w.cfg.Nodes)), owners: map[uint16]int{}, asked: id}
 }
 
-func (w *Workload) connect(node int) *redis.Client {
+// connect returns a client whose connections belong to ctx. go-redis dials with a context of its own, on a goroutine that its caller waits for.
+func (w *Workload) connect(ctx context.Context, node int) *redis.Client {
+	patience := replyTimeout
+	if clock.Of(ctx).IsVirtual() { // a timer in real time must not fire there
+		patience = clock.Forever
+	}
 	return redis.NewClient(&redis.Options{
-		Addr: w.cfg.Nodes[node].Addr.String(), Protocol: 2, DisableIdentity: true, MaxRetries: -1, DialerRetries: 1, PoolSize: 4,
-		DialTimeout: replyTimeout, ReadTimeout: replyTimeout, ReadBufferSize: 4 << 10, WriteBufferSize: 1 << 10,
+		Addr: w.addrOf(node).String(), Protocol: 2, DisableIdentity: true, MaxRetries: -1, DialerRetries: 1, PoolSize: 4,
+		DialTimeout: patience, ReadTimeout: replyTimeout, ReadBufferSize: 4 << 10, WriteBufferSize: 1 << 10,
 		PipelinePoolSize: -1, // WAIT must use the connection of the pipelined write before it
-		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
-			c, err := resources.Noted((&net.Dialer{Timeout: replyTimeout}).DialContext(ctx, network, addr))
+		Dialer: func(context.Context, string, string) (net.Conn, error) {
+			c, err := dialer.Dial(ctx, w.addrOf(node), replyTimeout)
+			if err != nil && !isDial(err) {
+				err = &net.OpError{Op: "dial", Net: "tcp", Err: err}
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -51,9 +60,17 @@ func (w *Workload) connect(node int) *redis.Client {
 	})
 }
 
-func (c *client) conn(node int) *redis.Client {
+// forCommand returns the context of a command. In virtual time, go-redis must not give up on a dial, which would go on beside the world.
+func forCommand(ctx context.Context) context.Context {
+	if clock.Of(ctx).IsVirtual() {
+		return context.WithoutCancel(ctx)
+	}
+	return ctx
+}
+
+func (c *client) conn(ctx context.Context, node int) *redis.Client {
 	if c.conns[node] == nil {
-		c.conns[node] = c.w.connect(node)
+		c.conns[node] = c.w.connect(ctx, node)
 	}
 	return c.conns[node]
 }
@@ -75,7 +92,9 @@ func (c *client) close() {
 // nodeAt returns the node that a server means by an address, or -1. Hosts are ignored, because all nodes are on loopback.
 func (c *client) nodeAt(addr string) int {
 	port := addr[strings.LastIndexByte(addr, ':')+1:]
-	return slices.IndexFunc(c.w.cfg.Nodes, func(n Node) bool {
+	c.w.mu.Lock()
+	defer c.w.mu.Unlock()
+	return slices.IndexFunc(c.w.nodes, func(n Node) bool {
 		return port == strconv.Itoa(int(n.Announced.Port())) || port == strconv.Itoa(int(n.Addr.Port()))
 	})
 }
@@ -89,7 +108,7 @@ func (c *client) route(ctx context.Context, s uint16) int {
 	for range c.conns {
 		c.asked = (c.asked + 1) % len(c.conns)
 		var err error
-		ranges, err = c.conn(c.asked).ClusterSlots(ctx).Result() //nolint:staticcheck // young servers lack CLUSTER SHARDS
+		ranges, err = c.conn(ctx, c.asked).ClusterSlots(forCommand(ctx)).Result() //nolint:staticcheck // young servers lack CLUSTER SHARDS
 		if err != nil {
 			c.disconnect(c.asked)
 		}
@@ -147,7 +166,7 @@ func (c *client) send(ctx context.Context, key string, commands ...[]string) (r 
 
 func (c *client) sendTo(ctx context.Context, node int, asking bool, commands [][]string) reply {
 	r := reply{outcome: history.OK, node: node}
-	pipe := c.conn(node).Pipeline()
+	pipe := c.conn(ctx, node).Pipeline()
 	if asking {
 		pipe.Do(ctx, "ASKING")
 	}
@@ -158,7 +177,7 @@ func (c *client) sendTo(ctx context.Context, node int, asking bool, commands [][
 		}
 		r.cmds = append(r.cmds, pipe.Do(ctx, args...))
 	}
-	if _, err := pipe.Exec(ctx); err != nil && !isReply(err) {
+	if _, err := pipe.Exec(forCommand(ctx)); err != nil && !isReply(err) {
 		c.disconnect(node)
 	}
 	for i, cmd := range r.cmds {
@@ -232,7 +251,7 @@ func (c *client) run(ctx context.Context, op history.Op, wait bool) history.Op {
 	c.w.record(op)
 	// An application waits again after a timeout. The replies confirm nothing here, because the pool may have changed the connection.
 	for i := 0; i < waitRetries && wait && op.Outcome == history.OK && !op.Confirmed; i++ {
-		if n, err := c.conn(op.Node).Wait(ctx, c.w.cfg.Replicas, waitMillis*time.Millisecond).Result(); err != nil || int(n) >= c.w.cfg.Replicas {
+		if n, err := c.conn(ctx, op.Node).Wait(forCommand(ctx), c.w.cfg.Replicas, waitMillis*time.Millisecond).Result(); err != nil || int(n) >= c.w.cfg.Replicas {
 			break
 		}
 	}

@@ -3,8 +3,9 @@ package workload
 import (
 	"context"
 	"slices"
-	"sync"
 
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
 )
@@ -12,7 +13,7 @@ import (
 // subscribers are one subscription on each node.
 type subscribers struct {
 	stop context.CancelFunc
-	wg   sync.WaitGroup
+	wg   clock.Group
 	// probes are the messages of TryPublish, and reached the nodes that one of them has arrived at. Workload.mu guards both.
 	probes  []string
 	reached []bool
@@ -22,8 +23,8 @@ func (w *Workload) subscribe(ctx context.Context) {
 	ctx, w.subs.stop = context.WithCancel(ctx)
 	w.subs.reached = make([]bool, len(w.cfg.Nodes))
 	for node := range w.cfg.Nodes {
-		w.subs.wg.Go(func() {
-			for ok := true; ok; ok = Sleep(ctx, 5*pause) {
+		w.subs.wg.Go(ctx, func() {
+			for ok := true; ok; ok = clock.Sleep(ctx, 5*pause) {
 				w.listen(ctx, node)
 			}
 		})
@@ -32,13 +33,13 @@ func (w *Workload) subscribe(ctx context.Context) {
 
 // listen records a node's messages until the connection or ctx ends.
 func (w *Workload) listen(ctx context.Context, node int) {
-	conn := w.connect(node)
+	conn := w.connect(ctx, node)
 	defer conn.Close()
-	sub := conn.Subscribe(ctx, channel)
+	sub := conn.Subscribe(forCommand(ctx), channel)
 	defer sub.Close()
-	defer context.AfterFunc(ctx, func() { sub.Close() })()
+	defer dialer.CloseWith(ctx, sub)()
 	for {
-		m, err := sub.ReceiveMessage(ctx)
+		m, err := sub.ReceiveMessage(forCommand(ctx))
 		if err != nil {
 			return
 		}

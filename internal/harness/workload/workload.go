@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
@@ -66,10 +67,11 @@ type Workload struct {
 	// kinds are the operations that clients draw from, with repetition.
 	kinds []history.Kind
 	stop  context.CancelFunc
-	wg    sync.WaitGroup
+	wg    clock.Group
 	subs  subscribers
 
 	mu      sync.Mutex
+	nodes   []Node // cfg.Nodes, at their present addresses
 	ops     []history.Op
 	values  int
 	running bool
@@ -79,7 +81,7 @@ type Workload struct {
 
 // New returns a workload that has sent nothing yet.
 func New(cfg Config) *Workload {
-	w := &Workload{cfg: cfg, stop: func() {}}
+	w := &Workload{cfg: cfg, stop: func() {}, nodes: slices.Clone(cfg.Nodes)}
 	for _, s := range cfg.Slots {
 		w.tags = append(w.tags, writeledger.Tag(s))
 	}
@@ -93,6 +95,19 @@ func New(cfg Config) *Workload {
 	}
 	slices.Sort(w.kinds)
 	return w
+}
+
+// Move gives a node a new address. Connections that are open stay so.
+func (w *Workload) Move(node int, to Node) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.nodes[node] = to
+}
+
+func (w *Workload) addrOf(node int) netip.AddrPort {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.nodes[node].Addr
 }
 
 // Keys returns the keys that the clients change in this round, without values.
@@ -149,11 +164,11 @@ func (w *Workload) Start(ctx context.Context) {
 	w.stop = stop
 	tick := cmp.Or(w.cfg.Pause, pause) / 2
 	for id := range clients {
-		w.wg.Go(func() {
+		w.wg.Go(ctx, func() {
 			c := w.newClient(id)
 			defer c.close()
 			random := rand.New(rand.NewPCG(w.cfg.Seed, uint64(w.round*clients+id)))
-			for Sleep(running, UntilTick(tick)+tick*time.Duration(random.IntN(3))) {
+			for clock.Sleep(running, clock.Of(ctx).UntilTick(tick)+tick*time.Duration(random.IntN(3))) {
 				op, wait := w.draw(id, random)
 				if id == wanderer {
 					c.owners[slot.Of([]byte(op.Key))] = random.IntN(len(w.cfg.Nodes))
@@ -173,7 +188,7 @@ func (w *Workload) Visit(ctx context.Context, node int) {
 		return
 	}
 	for i, tag := range w.tags {
-		w.wg.Go(func() {
+		w.wg.Go(ctx, func() {
 			c := w.newClient(clients)
 			defer c.close()
 			c.owners[w.cfg.Slots[i]] = node
@@ -276,21 +291,4 @@ func (w *Workload) Ops() []history.Op {
 	defer w.mu.Unlock()
 	slices.SortStableFunc(w.ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) })
 	return slices.Clone(w.ops)
-}
-
-// UntilTick returns the time to the next multiple of a period. Waking the process costs more than a request, so sleepers wake together.
-func UntilTick(period time.Duration) time.Duration {
-	return period - time.Duration(time.Now().UnixNano())%period
-}
-
-// Sleep waits for d. It reports false if ctx ended first.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -13,6 +14,8 @@ import (
 // Bus checks the packets that the relays pass on. Packets of different links arrive in any order, so the checks rely on cause and effect:
 // the relay sees a request before its receiver does, and a vote after it was cast.
 type Bus struct {
+	clock clock.Time
+
 	mu sync.Mutex
 	// timeout is the node timeout, and quorum the least number of masters that can be a majority. Both are zero until they are known.
 	timeout  time.Duration
@@ -21,6 +24,8 @@ type Bus struct {
 	nodes    map[string]*busNode // by name
 	requests []*request
 	voted    map[string]uint64 // the highest epoch of a vote, by the voter's id
+	// displaced has the ids at whose address another id may have answered.
+	displaced map[string]bool
 }
 
 // busNode is what the checks know of one node.
@@ -31,6 +36,10 @@ type busNode struct {
 	view *View
 	// skewed is set once a pause, or a cut or delay of what it sends, has made the relay's times a poor measure of the node's own timing.
 	skewed bool
+	// ahead is how far its clock has jumped.
+	ahead time.Duration
+	// wasReset is set once it has forgotten the other nodes, and so may count fewer masters.
+	wasReset bool
 	// announced is the highest config epoch that it has sent as a master.
 	announced uint64
 	// failed has the ids that it may ever have flagged as failed.
@@ -44,8 +53,8 @@ type busNode struct {
 }
 
 // NewBus returns the checks of a bus that has carried nothing yet.
-func NewBus() *Bus {
-	return &Bus{nodes: map[string]*busNode{}, voted: map[string]uint64{}}
+func NewBus(t clock.Time) *Bus {
+	return &Bus{clock: t, nodes: map[string]*busNode{}, voted: map[string]uint64{}, displaced: map[string]bool{}}
 }
 
 // Configure sets the node timeout, and the number of masters that every node knows of.
@@ -70,7 +79,7 @@ func (b *Bus) Restarted(name, dir string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	n := b.node(name)
-	n.started, n.dir, n.view = time.Now(), dir, nil
+	n.started, n.dir, n.view = b.clock.Now(), dir, nil
 	clear(n.outdated)
 }
 
@@ -79,6 +88,27 @@ func (b *Bus) Skew(name string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.node(name).skewed = true
+}
+
+// Jump records that a node's clock has jumped ahead.
+func (b *Bus) Jump(name string, by time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.node(name).ahead += by
+}
+
+// Reset records that a node with an id has got CLUSTER RESET.
+func (b *Bus) Reset(name, id string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.node(name).wasReset, b.displaced[id] = true, true
+}
+
+// Displaced records that another node may answer at the address of an id.
+func (b *Bus) Displaced(id string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.displaced[id] = true
 }
 
 // Polled records a node's latest view.
@@ -94,7 +124,28 @@ func (b *Bus) Polled(name string, v *View) {
 	}
 }
 
-// Observe checks one packet. punctual says that nothing has lately delayed the two nodes or the links between them.
+// isDecision reports whether a packet is the result of a decision whose grounds can be checked.
+func isDecision(packet bus.View) bool {
+	return packet.Type() == bus.TypeFail || packet.Type() == bus.TypeAuthAck
+}
+
+// Sent checks a packet at the very moment when it is sent, which only virtual time can observe. A decision is checked then, and not when it is
+// delivered: its sender's files and reports are still as they were, and it may never arrive.
+func (b *Bus) Sent(ev relay.TraceEvent, punctual bool) *record.Violation {
+	packet := bus.View(ev.Bytes)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case !packet.Whole():
+	case isDecision(packet):
+		return b.check(ev, punctual)
+	case packet.Type() == bus.TypeAuthRequest:
+		return b.checkRequestSaved(ev)
+	}
+	return nil
+}
+
+// Observe checks a packet that is delivered. punctual says that nothing has lately delayed the two nodes or the links between them.
 func (b *Bus) Observe(ev relay.TraceEvent, punctual bool) *record.Violation {
 	packet := bus.View(ev.Bytes)
 	if ev.Fate == relay.Held || !packet.Whole() { // a held packet is traced again when it is released
@@ -103,6 +154,15 @@ func (b *Bus) Observe(ev relay.TraceEvent, punctual bool) *record.Violation {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.packets++
+	if b.clock.IsVirtual() && isDecision(packet) {
+		return nil
+	}
+	return b.check(ev, punctual)
+}
+
+// check applies the rules for a packet's type. b.mu is held.
+func (b *Bus) check(ev relay.TraceEvent, punctual bool) *record.Violation {
+	packet := bus.View(ev.Bytes)
 	from, to := b.node(ev.From), b.node(ev.To)
 	switch packet.Type() {
 	case bus.TypeMeet:

@@ -31,6 +31,9 @@ func ReportLife(timeout time.Duration) time.Duration { return 2*timeout + 2*time
 
 // checkQuorum checks that the sender of a FAIL had a majority for it (cluster_legacy.c:markNodeAsFailingIfNeeded). b.mu is held.
 func (b *Bus) checkQuorum(ev relay.TraceEvent, suspect bus.ID, punctual bool) *record.Violation {
+	if b.displaced[suspect.String()] || b.node(ev.From).wasReset { // Valkey fails an id at once if another answers at its address
+		return nil
+	}
 	ever, fresh := 0, 0
 	if bus.View(ev.Bytes).Flags().Any(bus.FlagMaster) {
 		ever, fresh = 1, 1

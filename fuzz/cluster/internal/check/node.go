@@ -1,9 +1,11 @@
 package check
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/slot"
@@ -38,6 +40,8 @@ func State(name string, v *View, fullCoverage bool) *record.Violation {
 	var cause string
 	healthy := !minority && !uncovered
 	switch state := v.Info["cluster_state"]; {
+	case slices.ContainsFunc(v.Lines, func(l client.NodeLine) bool { return l.Master != "" && !l.Slots.Empty() }):
+		cause = "a node lists slots for a replica"
 	case state == "ok" && minority:
 		cause = "a node without a majority reports the state ok"
 	case state == "ok" && uncovered:

@@ -36,8 +36,13 @@ func (b *Bus) noteRequest(ev relay.TraceEvent) *record.Violation {
 		forced: p.MFlags.Has(bus.MFlagForceAck), known: to.masters[ev.From] == p.ReplicaOf, stale: to.view.knowsNewerOwner(&p.Header),
 	}
 	b.requests = append(b.requests, r)
-	if r.forced { // Redis sends the request of a manual failover before it saves
-		return nil
+	return b.checkRequestSaved(ev)
+}
+
+// checkRequestSaved leaves out the request of a manual failover, which Redis always sends before it saves. b.mu is held.
+func (b *Bus) checkRequestSaved(ev relay.TraceEvent) *record.Violation {
+	if p, err := guard.Parse(bus.Redis, ev.Bytes); err != nil || p.MFlags.Has(bus.MFlagForceAck) {
+		return nil //nolint:nilerr // its receiver drops it too
 	}
 	return checkSaved(ev.From, b.node(ev.From).dir, ev.Bytes)
 }
@@ -94,7 +99,7 @@ func (b *Bus) checkVote(ev relay.TraceEvent, packet bus.View) *record.Violation 
 		// Both votes were cast between the earlier request and now. Servers count whole milliseconds.
 		first := slices.MinFunc([]time.Time{old.at, vote.at}, time.Time.Compare)
 		sameMaster := old.master == vote.master && old.known && vote.known
-		if sameMaster && first.After(started) && ev.At.Sub(first) < 2*b.timeout*9/10 {
+		if sameMaster && first.After(started) && ev.At.Sub(first)+b.node(ev.From).ahead < 2*b.timeout*9/10 {
 			tooSoon = violated(VotesTooSoon).AsPolicy()
 		}
 	}

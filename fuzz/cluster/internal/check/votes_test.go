@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/slot"
@@ -21,7 +22,7 @@ type ballots struct {
 }
 
 func newBallots() *ballots {
-	b := &ballots{NewBus(), time.Unix(1, 0)}
+	b := &ballots{NewBus(clock.Time{}), time.Unix(1, 0)}
 	b.Configure(time.Second, 3)
 	return b
 }

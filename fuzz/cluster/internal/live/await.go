@@ -25,15 +25,15 @@ func (c *cluster) interval() time.Duration {
 // await polls until try finds nothing, and otherwise returns its last violation. While the reference is slow, a poll counts as one interval however
 // long it takes, so the limit stretches on a busy machine. Beyond maxStretch the run is abandoned without a verdict.
 func (c *cluster) await(ctx context.Context, limit time.Duration, try func() *record.Violation) error {
-	began := time.Now()
+	began := c.clock.Now()
 	var lasted time.Duration // how long a check has kept failing although the nodes agree
 	for spent, last := time.Duration(0), began; ; {
 		v := try()
 		took := c.interval()
 		if !c.machine.busySince(last) {
-			took = max(took, time.Since(last))
+			took = max(took, c.clock.Since(last))
 		}
-		last, spent, lasted = time.Now(), spent+took, lasted+took
+		last, spent, lasted = c.clock.Now(), spent+took, lasted+took
 		grace := c.grace(v)
 		if grace == forever {
 			lasted = 0
@@ -45,7 +45,7 @@ func (c *cluster) await(ctx context.Context, limit time.Duration, try func() *re
 			return nil
 		case spent >= limit || lasted > grace:
 			return v
-		case time.Since(began) > maxStretch*limit:
+		case c.clock.Since(began) > maxStretch*limit:
 			c.locked(func() { c.run.Starved, c.run.Awaited, v.At, v.Steps = true, v, c.now(), c.steps })
 			c.abort()
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/relay"
-	"github.com/slotdiff/slotdiff/internal/harness/workload"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -41,7 +41,7 @@ func TestMachineIsBlamedOnlyIfTheReferenceIsSlow(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, abort := context.WithCancel(t.Context())
 			defer abort()
-			c := &cluster{machine: &Load{}, abort: abort, sleep: workload.Sleep}
+			c := &cluster{machine: &Load{}, abort: abort, sleep: clock.Sleep}
 			err := c.await(ctx, 4*time.Second, func() *record.Violation {
 				time.Sleep(600 * time.Millisecond) // a slow answer
 				c.machine.note(referenceDelay)
@@ -55,7 +55,7 @@ func TestMachineIsBlamedOnlyIfTheReferenceIsSlow(t *testing.T) {
 		c.machine = &Load{}
 		c.machine.note(referenceDelay)
 		c.observer.observe(c.members[0], viewOf(t, "a", strings.Replace(healthy, "b :3@4 master", "b :3@4 master,fail", 1)))
-		if err := c.close(); err != nil || c.run.Fails(record.Converges) == blamed {
+		if err := c.close(t.Context()); err != nil || c.run.Fails(record.Converges) == blamed {
 			t.Errorf("the reference is slow: %t; a false alarm gives %v, %v", blamed, c.run.Violations, err)
 		}
 	}
@@ -115,7 +115,7 @@ d :7@8 slave a 0 0 1 connected
 `
 	fair := func(c *operator) { c.beheaded, c.faults, c.fairSince = c.members[0], 1, time.Now() }
 	cutOff := func(c *operator) {
-		c.setup.Validity, c.settings[plan.PingPeriod], c.net.data = 1, "1", relay.New(relay.Config{})
+		c.setup.Validity, c.settings[plan.PingPeriod], c.net.world = 1, "1", &realWorld{data: relay.New(relay.Config{})}
 		c.net.paths[0][2].cut, c.net.paths[2][0].cut = true, true
 		c.members[2].changed = time.Now().Add(-time.Minute)
 	}
@@ -133,7 +133,7 @@ d :7@8 slave a 0 0 1 connected
 	} {
 		_, c := scripted(t.Context(), t, "", nil)
 		c.members = append(c.members, &member{index: 3, name: "d", id: "d"})
-		c.net, c.faults = newNetwork([]string{"a", "b", "c", "d"}), 1
+		c.net, c.faults = newNetwork(&realWorld{}, clock.Time{}, 4), 1
 		for i, m := range c.members[2:] {
 			v := viewOf(t, m.name, orphans)
 			v.Offset, v.Asked = uint64(100+i), time.Now()
@@ -142,7 +142,7 @@ d :7@8 slave a 0 0 1 connected
 		test.happens(c)
 		c.observer.observe(c.members[2], viewOf(t, "c", strings.NewReplacer(" 0-8191", "", "6 slave a 0 0 1 connected", "6 master - 0 0 3 connected 0-8191").Replace(orphans)))
 		got := c.run.Violations
-		if err := c.close(); err != nil || c.masters[0].name != "c" || (got == nil) != (test.want == "") || got != nil && !strings.Contains(got[0].Cause, test.want) {
+		if err := c.close(t.Context()); err != nil || c.masters[0].name != "c" || (got == nil) != (test.want == "") || got != nil && !strings.Contains(got[0].Cause, test.want) {
 			t.Errorf("%s: got %v, %v", name, got, err)
 		}
 	}
@@ -154,7 +154,7 @@ func TestOnlyAReplicaIsBoundByTheBarrier(t *testing.T) {
 		c.setup.Barrier = 1
 		c.members[2].seen = viewOf(t, "c", strings.Replace(healthy, "slave a", before, 1))
 		c.observer.observe(c.members[2], viewOf(t, "c", strings.Replace(healthy, "slave a", "slave b", 1)))
-		if err := c.close(); err != nil || c.run.Fails(record.Converges) != blamed {
+		if err := c.close(t.Context()); err != nil || c.run.Fails(record.Converges) != blamed {
 			t.Errorf("from %s: %v, %v", before, c.run.Violations, err)
 		}
 	}

@@ -3,6 +3,8 @@
 // The operator, in the files fault_*.go, changes the cluster. The observer, in verify_*.go, watches it and applies the rules of packages check and
 // history; it cannot call the operator. They share the cluster's exposure, which says what is promised after the faults so far.
 //
+// The same code runs in real and in virtual time. It waits only through package clock, and the rest is behind the interface world.
+//
 // Invariant: no check may fail because the machine is busy. Time limits therefore stretch while the reference is slow too, and what is promised to
 // clients follows from the failovers that were observed. Comparing two products is left to package cluster.
 package live
@@ -11,9 +13,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/netip"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -21,6 +21,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/internal/harness/workload"
@@ -28,7 +30,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 	"github.com/slotdiff/slotdiff/oracle"
-	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
 // Side is the servers of one cluster.
@@ -42,10 +43,14 @@ type Side struct {
 // Lacks returns the features that either version lacks.
 func (s Side) Lacks() feature.Set { return s.Old.Lacks | s.New.Lacks }
 
+// TakesTurns reports whether both versions can run in virtual time.
+func (s Side) TakesTurns() bool { return s.New != nil && s.Old.library != "" && s.New.library != "" }
+
 // cluster is what the [operator] and the [observer] share: the nodes, the record, and what has happened to them so far.
 type cluster struct {
 	Side
 	setup   sim.Setup
+	clock   clock.Time
 	began   time.Time
 	members []*member
 	net     *network
@@ -59,11 +64,14 @@ type cluster struct {
 
 	machine *Load
 	waivers *Waivers
-	// sleep is workload.Sleep, except in tests.
+	// sought and trustsApplied are from the [Options].
+	sought        failure.Signature
+	trustsApplied bool
+	// sleep is clock.Sleep, except in tests.
 	sleep func(context.Context, time.Duration) bool
 	// abort ends the run. background waits for monitors and timers.
 	abort      context.CancelFunc
-	background sync.WaitGroup
+	background clock.Group
 
 	mu  sync.Mutex
 	run record.Run
@@ -116,19 +124,24 @@ type operator struct {
 	*cluster
 	observer *observer
 	builder  topology.Builder
+	// virtual is nil in real time.
+	virtual *virtualWorld
 	// migration waits for the migration in progress.
-	migration sync.WaitGroup
+	migration clock.Group
 
 	// cluster.mu guards the rest. ending is set once the schedule has ended, and all nodes are to run.
 	ending  bool
 	retired []string // ids that all nodes are to forget
+	// vacated has the addresses that nodes have left, oldest first. moves counts such changes since the cluster last converged.
+	vacated []*place
+	moves   int
 }
 
 func newOperator(c *cluster) *operator {
 	return &operator{cluster: c, observer: &observer{cluster: c}}
 }
 
-func (c *cluster) now() time.Duration { return time.Since(c.began) }
+func (c *cluster) now() time.Duration { return c.clock.Since(c.began) }
 
 // locked runs f with c.mu held.
 func (c *cluster) locked(f func()) {
@@ -137,15 +150,23 @@ func (c *cluster) locked(f func()) {
 	f()
 }
 
-// violate records a violation, unless v is nil, and ends the run. A policy that the reference breaks is waived instead. c.mu is held.
+// violate records a violation, unless v is nil, and mostly ends the run. A policy that the reference breaks is waived instead. c.mu is held.
 func (c *cluster) violate(v *record.Violation) {
 	if v != nil && v.Policy && c.Reference {
 		c.waivers.Add(v)
 	} else if v != nil && !c.waivers.Has(v) && c.run.Find(v) == nil {
 		v.At, v.Steps = cmp.Or(v.At, c.now()), c.steps
 		c.run.Violations = append(c.run.Violations, v)
-		c.abort()
+		if !c.outlasts(v) {
+			c.abort()
+		}
 	}
+}
+
+// outlasts reports whether the run goes on after a violation. In virtual time it does after a broken rule of the protocol, which the cluster
+// mostly survives, so that a frequent bug hides no other.
+func (c *cluster) outlasts(v *record.Violation) bool {
+	return c.clock.IsVirtual() && v.Check.IsRule() && v.Signature() != c.sought
 }
 
 // fail ends the run because of a violation or of another error.
@@ -162,82 +183,42 @@ func (c *cluster) fail(ctx context.Context, err error) {
 	}
 }
 
-// open reserves the ports and starts the relays.
-func (c *cluster) open() (err error) {
-	var names []string
+// open gives the nodes their first addresses.
+func (c *cluster) open() error {
 	for i := range c.setup.Nodes {
-		names = append(names, "n"+strconv.Itoa(i))
-	}
-	c.net = newNetwork(names)
-	if c.Old.busRelay && c.New.busRelay {
-		cfg := relay.Config{Stream: c.Lacks().Has(feature.Bus), DropUnopened: true, TLS: c.New.tls}
-		if !cfg.Stream {
-			cfg.Trace = func(ev relay.TraceEvent) {
-				if v := c.bus.Observe(ev, c.net.punctual(ev.From, ev.To) && !c.machine.busySince(ev.At)); v != nil {
-					c.locked(func() { c.violate(v) })
-				}
-			}
-		}
-		c.net.bus = relay.New(cfg)
-	}
-	if c.Old.dataRelay && c.New.dataRelay {
-		c.net.data = relay.New(relay.Config{Stream: true, DropUnopened: true, TLS: c.New.tls})
-	}
-	for i, name := range names {
-		m := &member{index: i, name: name, server: c.Old, shard: i % c.setup.Masters, down: true, lane: record.Lane{Name: name}}
+		m := &member{index: i, name: nameOf(i), server: c.Old, shard: i % c.setup.Masters, down: true, lane: record.Lane{Name: nameOf(i)}}
 		m.idle = make(chan connection, 3)
 		c.members = append(c.members, m)
-		if m.port, err = oracle.AcquirePort(); err != nil {
+		at, err := c.net.world.place(i)
+		if err != nil {
 			return err
 		}
-		if m.front, err = oracle.AcquirePort(); err != nil {
-			return err
-		}
-		m.addr = loopback(m.port.Client())
-		if m.announced, err = listen(c.net.data, m, m.front.Client(), m.addr); err != nil {
-			return err
-		}
-		if m.bus, err = listen(c.net.bus, m, m.front.Bus(), loopback(m.port.Bus())); err != nil {
-			return err
-		}
+		m.place.Store(at)
 	}
 	return nil
 }
 
-func loopback(port uint16) netip.AddrPort {
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port)
-}
+func nameOf(node int) string { return sim.Host(node).String() }
 
-// listen returns the address by which peers reach a port of a node: its relay's, if there is one.
-func listen(net *relay.Net, m *member, port uint16, target netip.AddrPort) (netip.AddrPort, error) {
-	if net == nil {
-		return target, nil
+// inspect checks a packet of the bus that is being delivered.
+func (c *cluster) inspect(ev relay.TraceEvent) {
+	if v := c.bus.Observe(ev, c.net.punctual(ev.From, ev.To) && !c.machine.busySince(ev.At)); v != nil {
+		c.locked(func() { c.violate(v) })
 	}
-	front, err := net.Listen(m.name, port)
-	if err != nil {
-		return front, err
-	}
-	net.KnowSource(m.name, sourceOf(m.index))
-	return front, net.Serve(m.name, target)
 }
 
 // spec returns how a server is started as a member.
 func (c *cluster) spec(m *member, s *Server) oracle.NodeSpec {
 	settings, err := plan.Directives(&c.setup)
 	must(err) // the schedule was validated
-	relays := slices.DeleteFunc(s.relayDirectives(m.index, m.front), func(d [2]string) bool {
-		return c.net.bus == nil || d[0] == s.announcePort() && c.net.data == nil
-	})
-	all := slices.Concat(tuning, relays, timingDirectives(c.setup.Timeout, c.setup.Validity, c.setup.Barrier), settings)
-	return oracle.NodeSpec{Name: m.name, Port: m.port, Directives: s.accepted(all)}
+	all := slices.Concat(tuning, c.net.world.directives(m.index, s, m.at()), timingDirectives(c.setup.Timeout, c.setup.Validity, c.setup.Barrier), settings)
+	return oracle.NodeSpec{Name: m.name, Port: m.at().port, Directives: s.accepted(all)}
 }
 
 // identify records the id of a node. c.mu is held.
 func (c *cluster) identify(m *member, id string) {
 	m.id, m.seen = id, nil
-	if c.net.bus != nil && len(id) == len(bus.ID{}) {
-		c.net.bus.Know(m.name, bus.IDFrom(id))
-	}
+	c.net.world.identify(m.index, id)
 }
 
 // byID returns the member that has an id now, or nil. c.mu is held.
@@ -274,7 +255,7 @@ func (c *cluster) show(m *member, change record.Change) {
 			return
 		}
 	}
-	change.At, m.changed = c.now(), time.Now()
+	change.At, m.changed = c.now(), c.clock.Now()
 	m.lane.Changes = append(m.lane.Changes, change)
 }
 

@@ -82,6 +82,14 @@ func (o *operator) dispatch(ctx context.Context, op sim.Op) ([]*member, error) {
 	switch act := op.(type) {
 	case *sim.Kill:
 		return on(host(act.Host), o.kill(host(act.Host)))
+	case *sim.Crash:
+		return on(host(act.Host), o.arm(ctx, host(act.Host), act.Point))
+	case *sim.Skew:
+		o.skew(host(act.Host), act.Jump)
+		return on(host(act.Host), nil)
+	case *sim.HalfOpen:
+		o.halfOpen(host(act.From), host(act.To))
+		return []*member{host(act.From), host(act.To)}, nil
 	case *sim.Behead:
 		return on(o.behead(ctx, uint16(act.Slot)))
 	case *sim.Start:

@@ -25,6 +25,9 @@ func (o *operator) endRound(ctx context.Context, patience time.Duration, last bo
 // can spare one.
 func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 	o.mu.Lock()
+	for _, m := range o.members {
+		m.trap = nil
+	}
 	faults := o.faults
 	replaced, orphaned := faults == 1 && o.beheaded != nil && o.beheaded.down, o.orphanedMaster()
 	stayDown := !o.ending && (replaced || orphaned != nil)
@@ -42,7 +45,7 @@ func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 		}
 	}
 	o.migration.Wait()
-	polls, healed := 0, time.Now()
+	polls, healed := 0, o.clock.Now()
 	var agreed time.Duration
 	err := o.await(ctx, patience+4*o.timeout, func() *record.Violation {
 		polls++
@@ -52,7 +55,7 @@ func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 			v = record.Violated(record.Converges, "no spare replica moves to a master that has lost its own", "%s", orphaned.name)
 		}
 		if v == nil && agreed == 0 {
-			agreed = time.Since(healed)
+			agreed = o.clock.Since(healed)
 		}
 		if v == nil {
 			v = o.observer.checkReplication(ctx, views)
@@ -77,6 +80,7 @@ func (o *operator) converge(ctx context.Context, patience time.Duration) error {
 		o.round.Recovery, o.round.Replaced = max(o.round.Recovery, agreed), replaced && stayDown
 	}
 	o.exposure.converged(o.now())
+	o.moves = 0
 	o.faults, o.beheaded, o.slowed, o.changed, o.stopped = 0, nil, false, false, false
 	for _, m := range o.members {
 		if m.stale, m.invited = m.stale && m.down, false; m.down {
@@ -114,7 +118,7 @@ func (o *operator) restartAll(ctx context.Context) error {
 			saved = saved && err == nil
 		}
 	}
-	err := each(o.members, func(m *member) error {
+	err := each(ctx, o.members, func(m *member) error {
 		defer m.hangUp()
 		if n := o.markDown(m); n != nil {
 			return n.Kill()

@@ -3,16 +3,14 @@ package live
 import (
 	"context"
 	"errors"
-	"net"
 	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
-	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
@@ -60,7 +58,7 @@ func (o *operator) migrate(ctx context.Context, lo, hi uint16, host *member, how
 			}
 		}
 	})
-	o.migration.Go(func() {
+	o.migration.Go(ctx, func() {
 		defer o.load.Focus(lo, hi)()
 		var err error
 		token := "event:migration"
@@ -84,10 +82,13 @@ func (o *operator) migrate(ctx context.Context, lo, hi uint16, host *member, how
 	return nil
 }
 
-// settleChanges waits for the operator's last change to be known everywhere, as an operator does unless the cluster is broken anyway.
+// settleChanges waits for the operator's last change to be known everywhere, as an operator does unless the cluster is broken anyway. One
+// who does not wait is a fault of its own.
 func (o *operator) settleChanges(ctx context.Context) error {
 	var settle bool
-	if o.locked(func() { settle = o.changed && o.faults == 0 }); settle {
+	if o.locked(func() { settle = o.changed && o.faults == 0 }); settle && plan.IsHasty(&o.setup) {
+		o.locked(o.fault)
+	} else if settle {
 		return o.converge(ctx, defaultPatience)
 	}
 	o.migration.Wait()
@@ -120,7 +121,7 @@ func (o *operator) moveByKey(ctx context.Context, lo, hi uint16, from, to *membe
 	for s := lo; s <= hi; s++ {
 		number := strconv.Itoa(int(s))
 		if failFirst {
-			if err := failMigrate(ctx, number, from, to); err != nil {
+			if err := o.failMigrate(ctx, number, from, to); err != nil {
 				return err
 			}
 		}
@@ -151,7 +152,7 @@ func (o *operator) moveByKey(ctx context.Context, lo, hi uint16, from, to *membe
 			if moved = keys.Elems; batches == 100 {
 				return record.Violated(record.Operates, "a migrating slot never becomes empty", "slot %d on %s", s, from.name)
 			}
-			if _, err := from.do(ctx, migrateCommand(to.addr, 3*time.Second, keys.Elems)...); err != nil {
+			if _, err := from.do(ctx, migrateCommand(to.at().addr, 3*time.Second, keys.Elems)...); err != nil {
 				return err
 			}
 			o.sleep(ctx, keyPause)
@@ -177,44 +178,26 @@ func migrateCommand(to netip.AddrPort, timeout time.Duration, keys []resp.Value)
 
 // failMigrate sends the keys of a slot to a node that does not import it yet, to a peer that hangs up, and to one that never answers.
 // The source must keep them, which the checks of the data verify.
-func failMigrate(ctx context.Context, number string, from, to *memberView) error {
+func (o *operator) failMigrate(ctx context.Context, number string, from, to *memberView) error {
 	keys, err := from.do(ctx, "CLUSTER", "GETKEYSINSLOT", number, "1000")
 	if err != nil || len(keys.Elems) == 0 {
 		return err
 	}
-	if _, err := from.ask(ctx, migrateCommand(to.addr, time.Second, keys.Elems)); err != nil {
+	if _, err := from.ask(ctx, migrateCommand(to.at().addr, time.Second, keys.Elems)); err != nil {
 		return err
 	}
 	for _, hangsUp := range []bool{true, false} {
-		peer, err := resources.Noted(new(net.ListenConfig).Listen(ctx, "tcp4", "127.0.0.1:0"))
+		peer, end, err := o.net.world.decoy(ctx, hangsUp)
 		if err != nil {
 			return err
 		}
-		var accepting sync.WaitGroup
-		if hangsUp { // otherwise the kernel takes the connection and the keys
-			accepting.Go(func() { hangUpOnAll(peer) })
-		}
-		_, err = from.ask(ctx, migrateCommand(peer.Addr().(*net.TCPAddr).AddrPort(), 50*time.Millisecond, keys.Elems))
-		peer.Close()
-		accepting.Wait()
+		_, err = from.ask(ctx, migrateCommand(peer, 50*time.Millisecond, keys.Elems))
+		end()
 		if err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// hangUpOnAll closes each connection after its first bytes, until the listener is closed.
-func hangUpOnAll(l net.Listener) {
-	for {
-		conn, err := resources.Noted(l.Accept())
-		if err != nil {
-			return
-		}
-		_ = conn.SetDeadline(time.Now().Add(time.Second)) // here and below, a failure is as good as hanging up
-		_, _ = conn.Read(make([]byte, 1))
-		conn.Close()
-	}
 }
 
 // seize makes a master take slots at a new epoch. Their old owner learns of it over the bus.

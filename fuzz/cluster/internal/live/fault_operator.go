@@ -3,7 +3,6 @@ package live
 import (
 	"context"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
@@ -35,8 +34,8 @@ func (o *operator) behead(ctx context.Context, s uint16) (*member, error) {
 		if undisturbed && all.replicaOf(master) != nil && o.failsOver() {
 			o.beheaded, o.fairSince = master.member, time.Time{}
 			// A candidate keeps to its schedule for two attempts, each of two node timeouts and at least two seconds.
-			if time.Since(o.contested[master.shard]) > 4*o.timeout+4*time.Second {
-				o.fairSince = time.Now()
+			if o.clock.Since(o.contested[master.shard]) > 4*o.timeout+4*time.Second {
+				o.fairSince = o.clock.Now()
 			}
 		}
 	})
@@ -58,7 +57,7 @@ func (o *operator) failover(ctx context.Context, m *member, option ...string) (*
 	}
 	o.locked(func() {
 		o.changed, m.invited = true, len(option) == 0
-		m.asked, o.contested[m.shard] = time.Now(), time.Now()
+		m.asked, o.contested[m.shard] = o.clock.Now(), o.clock.Now()
 		o.unelected = o.unelected || slices.Contains(option, "TAKEOVER")
 		if o.exposure.beginHandoff(o.now()); len(option) > 0 {
 			o.forced = true
@@ -89,11 +88,11 @@ func (o *operator) switchOver(ctx context.Context, find func(views) *memberView)
 		if v, err := o.observer.poll(ctx, master.member); err == nil && v.Self.Master != "" {
 			return nil
 		}
-		if time.Since(asked) > 6*time.Second {
+		if o.clock.Since(asked) > 6*time.Second {
 			if o.locked(func() { spaced = spaced && !o.disturbed }); spaced && !asked.IsZero() {
 				o.fail(ctx, record.Violated(record.Operates, "a manual failover times out in a healthy cluster", "from %s to %s", master.name, replica.name))
 			}
-			asked = time.Now()
+			asked = o.clock.Now()
 			if v, err := o.observer.poll(ctx, replica.member); err == nil && v.Self.Master != "" {
 				_, _ = o.failover(ctx, replica.member) // a refusal shows in the roles
 			}
@@ -124,7 +123,7 @@ func (o *operator) replace(ctx context.Context, m *member, s *Server) error {
 			return err
 		}
 	}
-	if err := o.resume(m); err != nil {
+	if err := o.resume(ctx, m); err != nil {
 		return err
 	}
 	if err := o.shutDown(ctx, m); err != nil {
@@ -161,6 +160,7 @@ func (o *operator) reset(ctx context.Context, m *member, hard, forget bool) erro
 		return skipIf(err)
 	}
 	o.changed, o.exposure.reshuffled, m.stale, m.outside = true, true, true, refused == nil
+	o.bus.Reset(m.name, id)
 	if m.seen = nil; v.Self.ID != id {
 		o.retired = append(o.retired, id)
 		o.identify(m, v.Self.ID)
@@ -179,12 +179,12 @@ func (o *operator) join(ctx context.Context, all views) {
 		o.locked(func() { retired, outside = o.retired, v.outside })
 		for _, id := range retired {
 			if v.Line(id) != nil {
-				_, _ = v.do(ctx, "CLUSTER", "FORGET", id) // here and below, the views say whether it has helped
+				_, _ = v.do(ctx, "CLUSTER", "FORGET", id) // the views say whether it has helped
 			}
 		}
 		for _, other := range all {
 			if outside && v.Line(other.Self.ID) == nil {
-				_, _ = v.do(ctx, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(int(other.announced.Port())), strconv.Itoa(int(other.bus.Port())))
+				v.meet(ctx, other.member)
 			}
 		}
 	}

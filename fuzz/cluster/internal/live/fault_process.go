@@ -10,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/puppet"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -22,7 +23,7 @@ import (
 func (o *operator) launch(ctx context.Context, m *member, s *Server, inherit string) error {
 	spec := o.spec(m, s)
 	spec.Inherit = inherit
-	n, err := s.Driver.Start(ctx, spec)
+	n, err := o.net.world.start(ctx, m.index, s, spec)
 	if err != nil {
 		return startFailure(inherit != "", err)
 	}
@@ -56,9 +57,14 @@ func crashed(exit *oracle.ExitError) *record.Violation {
 	return v
 }
 
-// checkLog looks for a report that a node has survived, such as UBSan's.
+// checkLog looks for a command that a node has not applied, and for a report that it has survived, such as UBSan's.
 func (o *operator) checkLog(m *member, n oracle.Node) {
-	if r := crash.Survived(n); r != nil {
+	if !o.trustsApplied {
+		for _, v := range check.Applied(m.name, n.Log()) {
+			o.locked(func() { o.violate(v) })
+		}
+	}
+	if r := crash.Survived(driverNode(n)); r != nil {
 		v := record.Violated(record.Logged, r.Key(), "%s: %s", m.name, r.Excerpt())
 		v.Crash = failure.Logged(r.Identity())
 		o.locked(func() { o.violate(v) })
@@ -73,24 +79,24 @@ func (o *operator) started(ctx context.Context, m *member, n oracle.Node) error 
 		life, m.down, m.paused = m.life, false, false
 	})
 	dir := ""
-	if housed, ok := n.(oracle.Housed); ok && !o.Lacks().Has(feature.NodesConf) {
+	if housed, ok := driverNode(n).(oracle.Housed); ok && !o.Lacks().Has(feature.NodesConf) {
 		dir = housed.Dir()
 	}
 	o.bus.Restarted(m.name, dir)
 	o.locked(func() { m.dir = dir })
+	o.checkLog(m, n)
 	done := n.Done()
-	o.background.Go(func() {
-		select {
-		case <-ctx.Done():
-		case <-done:
-			exit, _ := errors.AsType[*oracle.ExitError](n.Err())
-			o.locked(func() {
-				if exit != nil && (exit.Crashed || m.life == life) {
-					o.show(m, record.Change{State: record.Down})
-					o.violate(crashed(exit))
-				}
-			})
+	o.background.Go(ctx, func() {
+		if !clock.Await(ctx, done) {
+			return
 		}
+		exit, _ := errors.AsType[*oracle.ExitError](n.Err())
+		o.locked(func() {
+			if exit != nil && (exit.Crashed || m.life == life) {
+				o.show(m, record.Change{State: record.Down})
+				o.violate(crashed(exit))
+			}
+		})
 	})
 	if o.awaitsHook() {
 		o.name(ctx, m)
@@ -140,7 +146,7 @@ func (o *operator) markDown(m *member) oracle.Node {
 		return nil
 	}
 	m.life++
-	m.down, m.paused, o.stopped = true, false, true
+	m.down, m.paused, m.trap, o.stopped = true, false, nil, true
 	o.bus.Restarted(m.name, "")
 	o.show(m, record.Change{State: record.Down})
 	o.endIsolation(m)
@@ -153,17 +159,17 @@ func (o *operator) kill(m *member) error {
 	if n == nil {
 		return skip("it is down")
 	}
-	return o.killUnsaved(m, n)
+	return o.killUnsaved(m, n.Kill)
 }
 
 // killUnsaved kills a node that has been marked as down. That is a fault, and may lose its data.
-func (o *operator) killUnsaved(m *member, n oracle.Node) error {
+func (o *operator) killUnsaved(m *member, kill func() error) error {
 	o.locked(func() {
 		o.fault()
 		m.stale = m.stale || !o.durable || m.copied
 	})
 	defer m.hangUp()
-	return n.Kill()
+	return kill()
 }
 
 // shutDown ends a node so that it keeps its data. If it refuses, it is killed.
@@ -179,7 +185,7 @@ func (o *operator) shutDown(ctx context.Context, m *member) error {
 	defer m.hangUp()
 	_, err := m.do(ctx, "SHUTDOWN", "SAVE")
 	if _, refused := errors.AsType[*refusal](err); refused {
-		return o.killUnsaved(m, n)
+		return o.killUnsaved(m, n.Kill)
 	}
 	return o.await(ctx, hangLimit, func() *record.Violation {
 		select {
@@ -205,7 +211,7 @@ func (o *operator) checkIdle(ctx context.Context, m *member) *record.Violation {
 // start restarts a node that is down, as the given server, or as the same one if that is nil.
 func (o *operator) start(ctx context.Context, m *member, s *Server) error {
 	o.mu.Lock()
-	n, down, same := m.node, m.down, s == nil || s == m.server
+	n, down, old := m.node, m.down, m.server
 	lostSlotData := down && m.stale && m.seen != nil && !m.seen.Self.Slots.Empty()
 	// A master that comes back without its data, before it is replaced, empties its replicas.
 	if down && m.stale && o.masters[m.shard] == m {
@@ -217,14 +223,18 @@ func (o *operator) start(ctx context.Context, m *member, s *Server) error {
 	if !down {
 		return skip("it is running")
 	}
+	moved, err := o.relocate(m)
+	if err != nil {
+		return err
+	}
 	defer o.load.Visit(ctx, m.index)
-	if same {
+	if s = cmp.Or(s, old); s == old && !moved {
 		if err := n.Restart(ctx); err != nil {
 			return startFailure(true, err)
 		}
 		return o.started(ctx, m, n)
 	}
-	housed, ok := n.(oracle.Housed)
+	housed, ok := driverNode(n).(oracle.Housed)
 	if !ok || housed.Dir() == "" {
 		return fmt.Errorf("cannot access the files of %s: slotdiff does not know this server's directory", m.name)
 	}
@@ -233,8 +243,8 @@ func (o *operator) start(ctx context.Context, m *member, s *Server) error {
 
 // startAll starts the nodes that are down and resumes those that are paused.
 func (o *operator) startAll(ctx context.Context) error {
-	return each(o.members, func(m *member) error {
-		if err := o.resume(m); err != nil {
+	return each(ctx, o.members, func(m *member) error {
+		if err := o.resume(ctx, m); err != nil {
 			return err
 		}
 		return ignoreSkip(o.start(ctx, m, nil))
@@ -255,20 +265,20 @@ func (o *operator) pause(ctx context.Context, m *member, d time.Duration) error 
 	if idle {
 		return skip("it is not running")
 	}
-	m.signals.Lock()
+	m.signals.Lock(ctx)
 	defer m.signals.Unlock()
 	o.after(ctx, d, func() {
 		var same bool
 		if o.locked(func() { same = m.life == life }); same {
-			_ = o.resume(m) // it fails only if the node has ended, which is reported
+			_ = o.resume(ctx, m) // it fails only if the node has ended, which is reported
 		}
 	})
 	_ = n.Pause() // like resume, it fails only if the node has exited
 	return nil
 }
 
-func (o *operator) resume(m *member) error {
-	m.signals.Lock()
+func (o *operator) resume(ctx context.Context, m *member) error {
+	m.signals.Lock(ctx)
 	defer m.signals.Unlock()
 	o.mu.Lock()
 	n, paused := m.node, m.paused
@@ -282,7 +292,7 @@ func (o *operator) resume(m *member) error {
 
 // after calls f in the background once d has passed, unless the run ends first.
 func (o *operator) after(ctx context.Context, d time.Duration, f func()) {
-	o.background.Go(func() {
+	o.background.Go(ctx, func() {
 		if o.sleep(ctx, d) {
 			f()
 		}

@@ -9,13 +9,14 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 )
 
-// repair does what Redis leaves to the operator: it adds the nodes that were reset, and ends interrupted migrations. The slot map is
+// repair does what Redis leaves to the operator: it adds the nodes that were reset or have moved, and ends interrupted migrations. The slot map is
 // touched only when the nodes have had some time to agree by themselves.
 func (o *operator) repair(ctx context.Context, all views, overdue bool) {
 	o.join(ctx, all)
 	if !overdue {
 		return
 	}
+	o.reintroduce(ctx, all)
 	if o.Old.Hook != "" && len(all) == len(o.members) && slices.ContainsFunc(all, func(v memberView) bool { return len(v.Lines) < len(all) }) {
 		_ = o.build(ctx) // the views say whether it has helped
 	}

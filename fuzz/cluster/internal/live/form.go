@@ -11,12 +11,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // form starts the nodes and makes a cluster of them.
 func (o *operator) form(ctx context.Context) error {
-	if err := each(o.members, func(m *member) error { return o.launch(ctx, m, o.Old, "") }); err != nil {
+	if err := each(ctx, o.members, func(m *member) error { return o.launch(ctx, m, o.Old, "") }); err != nil {
 		return err
 	}
 	o.timeout = 15 * time.Second // Redis's default, for a server that does not say
@@ -51,10 +50,10 @@ func (o *operator) build(ctx context.Context) error {
 	var t topology.Topology
 	o.mu.Lock()
 	for i, m := range o.members {
-		n := topology.Node{Name: m.name, ID: m.id, Addr: m.announced, Bus: m.bus}
+		n := topology.Node{Name: m.name, ID: m.id, Addr: m.at().announced, Bus: m.at().bus}
 		if i < o.setup.Masters {
 			n.Slots.AddRange(plan.Share(&o.setup, i))
-			if o.setup.Seed%4 != 0 { // otherwise all start at zero, and must resolve the collisions
+			if plan.StartsWithEpochs(&o.setup) {
 				n.Epoch = uint64(i + 1)
 			}
 		} else {
@@ -73,12 +72,12 @@ func (o *operator) build(ctx context.Context) error {
 }
 
 // close ends all that the run has started, and completes the lanes with the nodes' logs.
-func (o *operator) close() error {
+func (o *operator) close(ctx context.Context) error {
 	o.abort()
 	o.migration.Wait()
 	o.observer.dismissWaiters()
 	o.background.Wait()
-	err := each(o.members, func(m *member) error {
+	err := each(ctx, o.members, func(m *member) error {
 		if m.hangUp(); m.node == nil {
 			return nil
 		}
@@ -86,13 +85,8 @@ func (o *operator) close() error {
 		m.lane.Log += m.node.Log()
 		return m.node.Stop()
 	})
-	o.net.close()
+	o.net.world.close()
 	for _, m := range o.members {
-		for _, p := range []*oracle.Port{m.port, m.front} {
-			if p != nil {
-				p.Release()
-			}
-		}
 		o.run.Lanes = append(o.run.Lanes, m.lane)
 	}
 	if err != nil {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/netip"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -20,13 +22,10 @@ import (
 type member struct {
 	index int
 	name  string
-	// port is where it listens, and front where its relays do.
-	port, front *oracle.Port
-	// addr is the client port. announced and bus are the addresses that its peers use.
-	addr, announced, bus netip.AddrPort
-	idle                 chan connection
+	place atomic.Pointer[place]
+	idle  chan connection
 	// signals orders pausing and resuming, and polling the polls.
-	signals, polling sync.Mutex
+	signals, polling clock.Mutex
 
 	// cluster.mu guards the rest.
 	server *Server
@@ -56,10 +55,16 @@ type member struct {
 	orphanedAt uint64
 	// seen is the last poll of this identity. It may be of an earlier life.
 	seen *check.View
+	// trap is the point at which its power is to fail, or nil. skew is how far its clock is ahead.
+	trap *sim.CrashPoint
+	skew time.Duration
 	// changed is when it last changed its state or its master.
 	changed time.Time
 	lane    record.Lane
 }
+
+// at returns the node's present addresses.
+func (m *member) at() *place { return m.place.Load() }
 
 // connection keeps the socket, which another goroutine may close.
 type connection struct {
@@ -76,12 +81,12 @@ func (m *member) ask(ctx context.Context, commands ...[]string) (replies []resp.
 	select {
 	case conn = <-m.idle:
 	default:
-		if conn.socket, err = client.Open(ctx, m.addr, replyTimeout); err != nil {
+		if conn.socket, err = client.Open(ctx, m.at().addr, replyTimeout); err != nil {
 			return nil, err
 		}
 		conn.Conn = client.New(conn.socket, replyTimeout)
 	}
-	stop := context.AfterFunc(ctx, func() { conn.socket.Close() })
+	stop := dialer.CloseWith(ctx, conn.socket)
 	replies, err = conn.Pipeline(commands...)
 	if stop() && err == nil {
 		select {
@@ -130,7 +135,7 @@ func (m *member) hangUp() {
 
 // look returns what the node says of the cluster. With offset, it also asks how far the node has replicated.
 func (m *member) look(ctx context.Context, offset bool) (*check.View, error) {
-	asked := time.Now()
+	asked := clock.Now(ctx)
 	replies, err := m.ask(ctx, state.TopologyQueries(offset)...)
 	if err != nil {
 		return nil, err

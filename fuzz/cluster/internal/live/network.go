@@ -1,17 +1,12 @@
 package live
 
 import (
-	"errors"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 )
-
-// sourceOf returns the loopback address that a node dials from, by which the relays know it.
-func sourceOf(node int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 1, byte(1 + node)}) }
 
 // path is the state of the link from one node to another.
 type path struct {
@@ -22,11 +17,11 @@ type path struct {
 // pathTimes says when a path was last cut, mended or reset, and when all traffic that it held back will have been delivered.
 type pathTimes struct{ cutSince, clearAt time.Time }
 
-// network routes the nodes' links through relays: bus packets through one net, replication and atomic migration through another. Either may be nil.
-// Clients connect to the nodes directly.
+// network keeps the state of the links between the nodes, which its world carries.
 type network struct {
-	bus, data *relay.Net
-	names     []string
+	world world
+	clock clock.Time
+	names []string
 
 	mu    sync.Mutex
 	paths [][]path // by sender and receiver
@@ -34,11 +29,12 @@ type network struct {
 	lags  []int // how many lags hold back what each node receives through data
 }
 
-func newNetwork(names []string) *network {
-	n := &network{names: names, lags: make([]int, len(names))}
-	for range names {
-		n.paths = append(n.paths, make([]path, len(names)))
-		n.times = append(n.times, make([]pathTimes, len(names)))
+func newNetwork(w world, t clock.Time, nodes int) *network {
+	n := &network{world: w, clock: t, lags: make([]int, nodes)}
+	for i := range nodes {
+		n.names = append(n.names, nameOf(i))
+		n.paths = append(n.paths, make([]path, nodes))
+		n.times = append(n.times, make([]pathTimes, nodes))
 	}
 	return n
 }
@@ -54,10 +50,10 @@ func (n *network) change(selects func(from, to int) bool, edit func(*path)) {
 				before := *p
 				edit(p)
 				if before != (path{}) {
-					t.clearAt = later(t.clearAt, time.Now().Add(before.delay+time.Second))
+					t.clearAt = later(t.clearAt, n.clock.Now().Add(before.delay+time.Second))
 				}
 				if p.cut != before.cut {
-					t.cutSince = time.Now()
+					t.cutSince = n.clock.Now()
 				}
 				n.apply(from, to)
 			}
@@ -65,18 +61,21 @@ func (n *network) change(selects func(from, to int) bool, edit func(*path)) {
 	}
 }
 
-// apply gives the relays the state of a path. n.mu is held.
+// apply gives the world the state of a path. n.mu is held.
 func (n *network) apply(from, to int) {
 	p := n.paths[from][to]
-	for net, cut := range map[*relay.Net]bool{n.bus: p.cut || p.busCut, n.data: p.cut || n.lags[to] > 0} {
-		if net == nil {
-			continue
+	n.world.setPath(from, to, p.cut || p.busCut, p.cut || n.lags[to] > 0, p.delay)
+}
+
+// reapply keeps the faults of a node that has a new address.
+func (n *network) reapply(node int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for other := range n.paths {
+		if other != node {
+			n.apply(node, other)
+			n.apply(other, node)
 		}
-		how := relay.None
-		if cut {
-			how = relay.Silence
-		}
-		must(errors.Join(net.Cut(n.names[from], n.names[to], how), net.Delay(n.names[from], n.names[to], p.delay)))
 	}
 }
 
@@ -92,13 +91,9 @@ func (n *network) lag(node, delta int) {
 func (n *network) sever(a, b int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, net := range []*relay.Net{n.bus, n.data} {
-		if net != nil {
-			must(net.Cut(n.names[a], n.names[b], relay.Reset))
-		}
-	}
+	n.world.sever(a, b)
 	n.apply(a, b)
-	n.times[a][b].cutSince = time.Now() // the reset reaches both nodes
+	n.times[a][b].cutSince = n.clock.Now() // the reset reaches both nodes
 }
 
 func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
@@ -109,7 +104,7 @@ func (n *network) stall(node int, d time.Duration) {
 	defer n.mu.Unlock()
 	for to := range n.times[node] {
 		t := &n.times[node][to]
-		t.clearAt = later(t.clearAt, time.Now().Add(d+aftermath))
+		t.clearAt = later(t.clearAt, n.clock.Now().Add(d+aftermath))
 	}
 }
 
@@ -119,25 +114,17 @@ func (n *network) punctual(from, to string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return a >= 0 && b >= 0 && n.paths[a][b] == path{} && n.paths[b][a] == path{} &&
-		time.Now().After(later(n.times[a][b].clearAt, n.times[b][a].clearAt))
+		n.clock.Now().After(later(n.times[a][b].clearAt, n.times[b][a].clearAt))
 }
 
 // silentSince returns since when no byte of replication has passed between two nodes. ok is false unless both directions are cut.
 func (n *network) silentSince(a, b int) (since time.Time, ok bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.data == nil || !n.paths[a][b].cut || !n.paths[b][a].cut {
+	if !n.world.carriesData() || !n.paths[a][b].cut || !n.paths[b][a].cut {
 		return since, false
 	}
 	return later(n.times[a][b].cutSince, n.times[b][a].cutSince), true
-}
-
-func (n *network) close() {
-	for _, net := range []*relay.Net{n.bus, n.data} {
-		if net != nil {
-			_ = net.Close() // a listener that fails to close has nothing to lose
-		}
-	}
 }
 
 // must is for errors that only a wrong name can cause.

@@ -10,6 +10,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
@@ -28,32 +30,50 @@ type Options struct {
 	Without feature.Set
 	// NoRestart skips the last check, which restarts all nodes.
 	NoRestart bool
+	// TrustsApplied leaves out the check that nodes apply all commands from their masters and their files.
+	TrustsApplied bool
+	// Sought is a failure that ends the run even if others of its kind do not. It may be empty.
+	Sought failure.Signature
 	// Load and Waivers are shared by the runs of a campaign. They may be nil.
 	Load    *Load
 	Waivers *Waivers
 }
 
-// Run runs a schedule that [plan.Validate] accepts.
+// Run runs a schedule that [plan.Validate] accepts. If it is for virtual time, [Server.EnableTurns] must have succeeded for the side.
 // The error is ctx's or the harness's own; what the servers do wrong is in the record, which is never nil.
 func Run(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
+	if s.Engine == plan.Virtual {
+		run, err := runVirtual(ctx, s, side, opts)
+		if errors.Is(err, ErrSetup) {
+			return runVirtual(ctx, s, side, opts)
+		}
+		return run, err
+	}
 	began := time.Now()
-	run, err := runOnce(ctx, s, side, opts)
+	run, err := runOnce(ctx, s, side, opts, nil)
 	failedToForm := run.Fails(record.Forms) && err == nil
 	// On a busy machine, a start or a handshake can time out.
 	if errors.Is(err, ErrSetup) || failedToForm && (side.Reference || opts.Load.busySince(began)) {
-		run, err = runOnce(ctx, s, side, opts)
+		run, err = runOnce(ctx, s, side, opts, nil)
 	}
 	return run, err
 }
 
-func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
+// runOnce runs in real time if w is nil. Otherwise the context must be that of w.
+func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options, w *virtualWorld) (*record.Run, error) {
 	ctx, abort := context.WithCancel(outer)
 	defer abort()
 	o := newOperator(&cluster{
-		Side: side, setup: s.Setup, began: time.Now(), bus: check.NewBus(), abort: abort, sleep: workload.Sleep, machine: opts.Load,
+		Side: side, setup: s.Setup, clock: clock.Of(ctx), began: clock.Now(ctx), bus: check.NewBus(clock.Of(ctx)), abort: abort, sleep: clock.Sleep, machine: opts.Load,
 		waivers: opts.Waivers, everMasters: map[*member]bool{}, contested: map[int]time.Time{}, tokens: map[string]bool{},
-		exposure: newExposure(s.Masters),
+		exposure: newExposure(s.Masters), sought: opts.Sought, trustsApplied: opts.TrustsApplied,
 	})
+	if w == nil {
+		o.net = newNetwork(newRealWorld(o.cluster), o.clock, s.Nodes)
+	} else {
+		o.net, o.virtual, w.cluster = newNetwork(w, o.clock, s.Nodes), w, o.cluster
+		w.reached = func(m *member, point sim.CrashPoint) { o.spring(ctx, m, point) }
+	}
 	if o.run.Server = side.New.Driver.Identity().Short(); side.Old != side.New {
 		o.run.Server = side.Old.Driver.Identity().Short() + " to " + o.run.Server
 	}
@@ -71,7 +91,7 @@ func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options) (*
 	o.fail(ctx, err)
 	o.run.Took = o.now()
 	o.heal()
-	err = o.close()
+	err = o.close(ctx)
 	o.run.Packets, o.run.Tokens = o.bus.Inspected(), slices.Sorted(maps.Keys(o.tokens))
 	return &o.run, errors.Join(outer.Err(), o.err, err)
 }
@@ -79,7 +99,7 @@ func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options) (*
 // exercise runs the events under the workload, then the final checks.
 func (o *operator) exercise(ctx context.Context, events []sim.Event, opts Options) error {
 	for _, m := range o.members {
-		o.background.Go(func() { o.observer.monitor(ctx, m) })
+		o.background.Go(ctx, func() { o.observer.monitor(ctx, m) })
 	}
 	o.load = o.newWorkload(opts.Without)
 	if err := o.converge(ctx, defaultPatience); err != nil {
@@ -109,7 +129,7 @@ func (o *operator) newWorkload(without feature.Set) *workload.Workload {
 		cfg.Pause = 120 * time.Millisecond
 	}
 	for _, m := range o.members {
-		cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.addr, Announced: m.announced})
+		cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.at().addr, Announced: m.at().announced})
 	}
 	return workload.New(cfg)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
@@ -44,7 +45,8 @@ func scripted(ctx context.Context, t *testing.T, node string, answers map[string
 	server := &Server{}
 	c := newOperator(&cluster{
 		load: workload.New(workload.Config{}),
-		Side: Side{Old: server, New: server}, setup: sim.Setup{Nodes: 3, Masters: 2}, began: time.Now(), bus: check.NewBus(), net: newNetwork(nil),
+		Side: Side{Old: server, New: server}, setup: sim.Setup{Nodes: 3, Masters: 2}, began: time.Now(),
+		bus: check.NewBus(clock.Time{}), net: newNetwork(&realWorld{}, clock.Time{}, 0),
 		abort: abort, sleep: func(ctx context.Context, _ time.Duration) bool { return ctx.Err() == nil }, timeout: calmTimeout,
 		tokens: map[string]bool{}, exposure: newExposure(2),
 		contested: map[int]time.Time{}, settings: map[string]string{}, everMasters: map[*member]bool{},
@@ -69,7 +71,8 @@ func scripted(ctx context.Context, t *testing.T, node string, answers map[string
 		if log := answers["log"]; name == node && log != "" {
 			n = watched{n, crash.All(log)[0]}
 		}
-		m := &member{index: i, name: name, id: name, node: n, addr: n.Addr(), announced: n.Addr(), idle: make(chan connection, 1)}
+		m := &member{index: i, name: name, id: name, node: n, idle: make(chan connection, 1)}
+		m.place.Store(&place{addr: n.Addr(), announced: n.Addr()})
 		m.shard, m.server = i%2, &Server{Driver: d}
 		c.members = append(c.members, m)
 	}
@@ -94,17 +97,17 @@ func migrateEndlessly(ctx context.Context, c *operator) error {
 	a, b := c.members[0], c.members[1]
 	const exists = "EXISTS {3560}0 {3560}ABSENT"
 	maps.Copy(script(a), map[string]string{
-		"CLUSTER SETSLOT 0 MIGRATING B": "+OK\r\n", "GET {3560}ABSENT": fmt.Sprintf("-ASK 0 %s\r\n", b.addr), exists: "-TRYAGAIN\r\n",
+		"CLUSTER SETSLOT 0 MIGRATING B": "+OK\r\n", "GET {3560}ABSENT": fmt.Sprintf("-ASK 0 %s\r\n", b.at().addr), exists: "-TRYAGAIN\r\n",
 	})
 	maps.Copy(script(b), map[string]string{
-		"CLUSTER SETSLOT 0 IMPORTING A": "+OK\r\n", "GET {3560}ABSENT": fmt.Sprintf("-MOVED 0 %s\r\n", a.addr), exists: "-TRYAGAIN\r\n",
+		"CLUSTER SETSLOT 0 IMPORTING A": "+OK\r\n", "GET {3560}ABSENT": fmt.Sprintf("-MOVED 0 %s\r\n", a.at().addr), exists: "-TRYAGAIN\r\n",
 	})
 	keys := 0
 	refill := func() {
 		key := fmt.Sprint("{3560}", keys)
 		keys++
 		script(a)["CLUSTER GETKEYSINSLOT 0 3"] = "*1\r\n" + bulk(key)
-		script(a)[strings.Join(migrateCommand(b.addr, 3*time.Second, []resp.Value{{Str: []byte(key)}}), " ")] = "+OK\r\n"
+		script(a)[strings.Join(migrateCommand(b.at().addr, 3*time.Second, []resp.Value{{Str: []byte(key)}}), " ")] = "+OK\r\n"
 	}
 	refill()
 	atEachPause(c, refill)
@@ -125,7 +128,7 @@ func serve(allRun bool) func(context.Context, *operator) error {
 	return func(ctx context.Context, c *operator) error {
 		cfg := workload.Config{Slots: []uint16{0}, Now: c.now}
 		for _, m := range c.members {
-			cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.addr, Announced: m.announced})
+			cfg.Nodes = append(cfg.Nodes, workload.Node{Addr: m.at().addr, Announced: m.at().announced})
 		}
 		c.load = workload.New(cfg)
 		defer c.load.Close()
@@ -275,14 +278,14 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 	}
 	if longtest.Enabled() { // an attempt to fail over has six seconds of real time
 		tests = append(tests, row{"operates: a manual failover times out", func(ctx context.Context, c *operator) error {
-			c.sleep = workload.Sleep
+			c.sleep = clock.Sleep
 			return switchOver(ctx, c)
 		}, "c", acceptsFailover})
 	}
 	for _, test := range tests {
 		ctx, c := scripted(t.Context(), t, test.node, test.answers)
 		c.fail(ctx, test.run(ctx, c))
-		if err := errors.Join(c.close(), c.err); err != nil {
+		if err := errors.Join(c.close(t.Context()), c.err); err != nil {
 			t.Errorf("%s: %v", test.want, err)
 		}
 		if got := c.run.Violations; (got == nil) != (test.want == "") || got != nil && !strings.HasPrefix(got[0].Key(), test.want) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/client"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -35,6 +36,8 @@ type Server struct {
 	busRelay, dataRelay bool
 	// exportsSlots is set if it has Valkey's atomic migration, CLUSTER MIGRATESLOTS, in place of Redis's.
 	exportsSlots bool
+	// library is what it preloads in virtual time. It is empty until [Server.EnableTurns] has succeeded.
+	library string
 }
 
 // tuning makes a cluster react quickly.
@@ -114,7 +117,7 @@ func Apart(found feature.Server, hook string) error {
 // tryEach finds the directives that keep the server from starting.
 func (s *Server) tryEach(ctx context.Context, directives [][2]string) {
 	var mu sync.Mutex
-	_ = each(directives, func(d [2]string) error {
+	_ = each(ctx, directives, func(d [2]string) error {
 		err := register.TryStart(ctx, s.Driver, oracle.NodeSpec{Name: "probe", Directives: [][2]string{d}})
 		mu.Lock()
 		defer mu.Unlock()
@@ -208,15 +211,21 @@ func (s *Server) Unsupported() map[plan.Faults]string {
 	return why
 }
 
+// CanMove reports whether its nodes can be given other addresses, and be introduced again.
+func (s *Server) CanMove() bool {
+	return s.Hook == "" && s.Lacks&(feature.Admin|feature.Bus|feature.NodesConf) == 0 && s.Driver.Capabilities().Has(oracle.CapFiles) &&
+		s.Driver.Identity().How != oracle.Container
+}
+
 // MigratesLike reports whether nodes of the two servers can migrate slots to each other atomically, provided that each can at all.
 func (s *Server) MigratesLike(other *Server) bool { return s.exportsSlots == other.exportsSlots }
 
 // each calls f for all items at once, and joins the errors.
-func each[T any](items []T, f func(T) error) error {
+func each[T any](ctx context.Context, items []T, f func(T) error) error {
 	errs := make([]error, len(items))
-	var wg sync.WaitGroup
+	var wg clock.Group
 	for i, item := range items {
-		wg.Go(func() { errs[i] = f(item) })
+		wg.Go(ctx, func() { errs[i] = f(item) })
 	}
 	wg.Wait()
 	return errors.Join(errs...)

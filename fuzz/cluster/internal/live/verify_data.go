@@ -66,10 +66,10 @@ func (ob *observer) compareSizes(ctx context.Context, all views) *record.Violati
 func read(ctx context.Context, v memberView, slots *slot.Set, keys writeledger.Ledger) (check.Dataset, error) {
 	commands := [][]string{{"READONLY"}}
 	var names []string
-	for key, entry := range keys {
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		if slots.Has(slot.Of([]byte(key))) {
 			names = append(names, key)
-			commands = append(commands, entry.Kind.Read(key), []string{"TTL", key})
+			commands = append(commands, keys[key].Kind.Read(key), []string{"TTL", key})
 		}
 	}
 	replies, err := v.ask(ctx, append(commands, []string{"READWRITE"})...)

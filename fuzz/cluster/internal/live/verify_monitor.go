@@ -9,7 +9,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
-	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 )
 
@@ -24,23 +23,27 @@ const (
 	stallLimit = 2 * time.Second
 )
 
+// stopsAnswering is the cause of a hang, on either clock.
+const stopsAnswering = "a node stops answering"
+
 // monitor polls a node until the run ends.
 func (ob *observer) monitor(ctx context.Context, m *member) {
 	var silence time.Duration
 	misplaced, wrongState := 0, 0
 	for polls := 1; ; polls++ {
-		due := time.Now().Add(workload.UntilTick(ob.interval()))
-		if !ob.sleep(ctx, time.Until(due)) {
+		pause := ob.clock.UntilTick(ob.interval())
+		due := ob.clock.Now().Add(pause)
+		if !ob.sleep(ctx, pause) {
 			return
 		}
-		ob.machine.note(time.Since(due))
+		ob.machine.note(ob.clock.Since(due))
 		v, err := ob.poll(ctx, m)
-		late := time.Since(due)
+		late := ob.clock.Since(due)
 		if ob.Reference && (err == nil || client.IsTimeout(err)) {
 			ob.machine.note(late)
 		}
 		if late > stalledPoll {
-			ob.locked(func() { m.stalled = time.Now() })
+			ob.locked(func() { m.stalled = ob.clock.Now() })
 		}
 		if wrong := ob.checkState(m, v); wrong == nil {
 			wrongState = 0
@@ -64,7 +67,7 @@ func (ob *observer) monitor(ctx context.Context, m *member) {
 			silence += ob.interval()
 		}
 		if silence > hangLimit {
-			ob.fail(ctx, record.Violated(record.Hang, "a node stops answering", "%s: %v", m.name, err))
+			ob.fail(ctx, record.Violated(record.Hang, stopsAnswering, "%s: %v", m.name, err))
 		}
 	}
 }
@@ -80,7 +83,7 @@ func (ob *observer) checkState(m *member, v *check.View) *record.Violation {
 
 // poll returns a node's view, after checking it and drawing conclusions from it.
 func (ob *observer) poll(ctx context.Context, m *member) (*check.View, error) {
-	m.polling.Lock() // so that views are observed in the order in which they were taken
+	m.polling.Lock(ctx) // so that views are observed in the order in which they were taken
 	defer m.polling.Unlock()
 	ob.mu.Lock()
 	life, id, idle, orphaned := m.life, m.id, m.down || m.paused, m.seen.Orphaned()
@@ -102,7 +105,7 @@ func (ob *observer) poll(ctx context.Context, m *member) (*check.View, error) {
 	if v.Self.ID == m.id {
 		if !ob.Lacks().Has(feature.Bus) {
 			ob.violate(check.Epochs(m.name, m.seen, v, voted))
-			ob.violate(check.Rejoin(m.name, m.seen, v, time.Now(), ob.timeout))
+			ob.violate(check.Rejoin(m.name, m.seen, v, ob.clock.Now().Add(m.skew), ob.timeout))
 		}
 		ob.observe(m, v)
 	}
@@ -119,10 +122,10 @@ func (ob *observer) observe(m *member, v *check.View) {
 		if failed == nil || !line.Has("fail") {
 			continue
 		}
-		ob.contested[failed.shard] = time.Now()
+		ob.contested[failed.shard] = ob.clock.Now()
 		if ob.faults == 0 {
 			undisturbed := !ob.stopped && !ob.slowed && !ob.changed
-			if undisturbed && !ob.machine.busySince(time.Now()) {
+			if undisturbed && !ob.machine.busySince(ob.clock.Now()) {
 				ob.violate(record.Violated(record.Converges, "a node is flagged as failed without a fault", "%s by %s", failed.name, m.name))
 			}
 			ob.fault()

@@ -22,7 +22,7 @@ func (ob *observer) promote(shard int, m *member, epoch uint64) {
 	if m.invited {
 		ob.round.Manual++
 	}
-	ob.masters[shard].replaced = time.Now()
+	ob.masters[shard].replaced = ob.clock.Now()
 	ob.masters[shard], ob.everMasters[m], m.invited = m, true, false
 	if coordinated {
 		ob.tokens["event:manual-failover"] = true
@@ -40,7 +40,7 @@ const askedFor = 15 * time.Second
 // checkPromotion collects what is certain about a replica that has just become a master by itself. ob.mu is held.
 func (ob *observer) checkPromotion(m *member) *record.Violation {
 	last := m.asReplica
-	if last == nil || time.Since(m.asked) < askedFor || ob.unelected {
+	if last == nil || ob.clock.Since(m.asked) < askedFor || ob.unelected {
 		return nil
 	}
 	p := check.Promotion{Name: m.name, Barred: ob.settings[plan.NoFailover] == "yes", Offset: last.Offset, Rivals: map[string]uint64{}}

@@ -54,7 +54,7 @@ func (ob *observer) beginRound(ctx context.Context) {
 	all, _ := ob.pollAll(ctx) // the nodes that answer will do
 	ob.parkWaiters(ctx, all)
 	ob.locked(func() {
-		ob.round, ob.roundBegan, ob.epoch = record.Round{}, time.Now(), all.currentEpoch()
+		ob.round, ob.roundBegan, ob.epoch = record.Round{}, ob.clock.Now(), all.currentEpoch()
 		for _, m := range ob.masters {
 			ob.round.Course += m.name + " "
 		}

@@ -19,7 +19,7 @@ import (
 )
 
 // ports returns the ports by which redirects may name a node.
-func (m *member) ports() []uint16 { return []uint16{m.announced.Port(), m.addr.Port()} }
+func (m *member) ports() []uint16 { return []uint16{m.at().announced.Port(), m.at().addr.Port()} }
 
 // safeSlots returns the clients' slots, without those that may have stranded keys.
 func (ob *observer) safeSlots() []uint16 {
@@ -110,7 +110,7 @@ func (ob *observer) parkWaiters(ctx context.Context, all views) {
 // park sends a waiter's command. A node that does not take it has no waiter; the monitor reports one that does not answer.
 func (ob *observer) park(ctx context.Context, w *waiter, command ...string) {
 	var err error
-	if w.socket, err = client.Open(ctx, w.node.addr, replyTimeout); err != nil {
+	if w.socket, err = client.Open(ctx, w.node.at().addr, replyTimeout); err != nil {
 		return
 	}
 	conn := client.New(w.socket, replyTimeout)
@@ -125,7 +125,7 @@ func (ob *observer) park(ctx context.Context, w *waiter, command ...string) {
 		return
 	}
 	ob.waiters = append(ob.waiters, w)
-	ob.background.Go(func() {
+	ob.background.Go(ctx, func() {
 		_, _ = w.socket.Read(make([]byte, 1)) // whatever ends the wait
 		w.woken.Store(true)
 	})

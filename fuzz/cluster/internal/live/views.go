@@ -25,7 +25,7 @@ func (vs views) byID(id string) *memberView {
 // pollAll returns the views of the running nodes that answer.
 func (ob *observer) pollAll(ctx context.Context) (all views, err error) {
 	all = make(views, len(ob.members))
-	err = each(ob.running(), func(m *member) error {
+	err = each(ctx, ob.running(), func(m *member) error {
 		v, err := ob.poll(ctx, m)
 		all[m.index] = memberView{m, v}
 		return err

@@ -19,6 +19,12 @@ type Options struct {
 	Upgrade, Rollback bool
 }
 
+// Means is what the servers allow besides their kinds of fault.
+type Means struct {
+	// Virtual is set if they run in virtual time, and Addresses if their nodes can move.
+	Virtual, Addresses bool
+}
+
 // Sizes returns the number of nodes in the smallest and in the largest cluster that a schedule can have.
 func (o Options) Sizes() (least, most int) {
 	if o.Replicas < 0 {
@@ -60,7 +66,7 @@ type choice struct {
 }
 
 // Generate returns the schedule of a seed. The same arguments give the same schedule.
-func Generate(seed uint64, opts Options) *sim.Schedule {
+func Generate(seed uint64, opts Options, means Means) *sim.Schedule {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0x636c7573746572)), Options: opts}
 	if g.drawn = g.Replicas < 0; g.drawn {
 		g.Replicas = 1 + g.IntN(maxDrawnReplicas)
@@ -78,10 +84,19 @@ func Generate(seed uint64, opts Options) *sim.Schedule {
 		g.Faults &^= Failover | Lag
 	}
 	themes := g.themes()
-	if g.Upgrade {
+	if means.Virtual {
+		g.Engine = Virtual
+	}
+	switch {
+	case g.Upgrade:
 		g.upgrade()
-	} else if !g.pick(themes[seed%Themes]) && !g.pick(slices.Concat(themes[:]...)) {
+	case means.Virtual && g.Faults != 0 && seed%stormPeriod != 0:
+		g.storm()
+	case !g.pick(themes[seed%Themes]) && !g.pick(slices.Concat(themes[:]...)):
 		g.add(1000, &sim.Wait{})
+	}
+	if means.Addresses && g.Faults.Has(Kill) {
+		g.drawAddresses()
 	}
 	var config []string
 	for _, name := range slices.Sorted(maps.Keys(g.settings)) {

@@ -88,11 +88,11 @@ func (f Faults) Features() (needs feature.Set) {
 // Needs returns the kinds of fault that a server must support for an op.
 func Needs(op sim.Op) (f Faults, ok bool) {
 	switch op.(type) {
-	case *sim.Kill, *sim.Behead, *sim.Start:
+	case *sim.Kill, *sim.Behead, *sim.Start, *sim.Crash:
 		return Kill, true
-	case *sim.Pause:
+	case *sim.Pause, *sim.Skew:
 		return Pause, true
-	case *sim.Cut, *sim.CutBus, *sim.Split, *sim.Sever, *sim.Mend:
+	case *sim.Cut, *sim.CutBus, *sim.Split, *sim.Sever, *sim.Mend, *sim.HalfOpen:
 		return Partition, true
 	case *sim.Delay:
 		return Delay, true
@@ -143,14 +143,16 @@ var Settings = []Setting{
 	{NoFailover, []string{"yes"}},
 }
 
-// Directives returns the settings of a schedule.
+// Directives returns the settings of a schedule's servers.
 func Directives(s *sim.Setup) (list [][2]string, err error) {
 	for _, pair := range strings.FieldsFunc(s.Config, func(r rune) bool { return r == ',' }) {
 		name, value, _ := strings.Cut(pair, ":")
-		if !slices.ContainsFunc(Settings, func(s Setting) bool { return s.Name == name && slices.Contains(s.Values, value) }) {
-			return nil, fmt.Errorf("config: %q is not among the settings that a schedule can vary: %v", pair, Settings)
+		allows := func(s Setting) bool { return s.Name == name && slices.Contains(s.Values, value) }
+		if slices.ContainsFunc(Settings, allows) {
+			list = append(list, [2]string{name, value})
+		} else if !slices.ContainsFunc(habits, allows) {
+			return nil, fmt.Errorf("config: %q is not among the settings that a schedule can vary: %v", pair, slices.Concat(Settings, habits))
 		}
-		list = append(list, [2]string{name, value})
 	}
 	return list, nil
 }
@@ -168,6 +170,9 @@ func Validate(s *sim.Schedule, supported Faults) error {
 	if _, err := Directives(&s.Setup); err != nil {
 		return err
 	}
+	if Addresses(&s.Setup) == ReusedAddresses && s.Engine != Virtual {
+		return fmt.Errorf("config: %s:%s needs engine=%s", addresses, ReusedAddresses, Virtual)
+	}
 	for _, ev := range s.Events {
 		if err := validateOp(&s.Setup, ev.Op, supported); err != nil {
 			return fmt.Errorf("%s: %w", sim.FormatOp(ev.Op), err)
@@ -180,6 +185,12 @@ func validateOp(s *sim.Setup, op sim.Op, supported Faults) error {
 	need, ok := Needs(op)
 	if !ok {
 		return errors.New("only the simulator has this op; use slotdiff fuzz schedule --replay")
+	}
+	if s.Engine != Virtual && closestInRealTime(op) != op {
+		return fmt.Errorf("this op needs engine=%s, or the simulator: slotdiff fuzz schedule --replay", Virtual)
+	}
+	if skew, ok := op.(*sim.Skew); ok && skew.Rate != normalRate {
+		return fmt.Errorf("only the simulator can change the rate of a clock; want rate=%d", normalRate)
 	}
 	if !supported.Has(need) {
 		return fmt.Errorf("this op needs the fault %q, which these servers do not support or --faults leaves out", need)
@@ -233,7 +244,7 @@ func HotSlots(s *sim.Setup) (slots []uint16) {
 
 // NeedsReference reports whether a schedule has outages whose duration and losses are worth comparing, or meets known bugs of the reference.
 func NeedsReference(s *sim.Schedule) bool {
-	return !Light(&s.Setup) && (s.Timeout != CalmTimeout || Upgrades(s) || Validate(s, All&^(Kill|Membership)) != nil)
+	return !Light(&s.Setup) && !IsHasty(&s.Setup) && (s.Timeout != CalmTimeout || Upgrades(s) || Validate(s, All&^(Kill|Membership)) != nil)
 }
 
 // Upgrades reports whether a schedule needs an old version to start from.

@@ -11,7 +11,7 @@
 // A server that reads the clock more than FREE_READS times in one turn is waiting for it. Each further read takes READ_MICROS.
 enum { FREE_READS = 100000, READ_MICROS = 100 };
 
-static micros now, started;
+static micros now, started, skew;
 static int free_reads;
 static bool real_sleeps;
 
@@ -22,6 +22,11 @@ void clock_set(micros time, bool running) {
     if (time > now)
         now = time;
     free_reads = running ? 0 : FREE_READS;
+}
+
+// clock_skew sets the wall clock ahead of the world's.
+void clock_skew(micros ahead) {
+    skew = ahead;
 }
 
 micros clock_now(void) {
@@ -36,7 +41,7 @@ micros clock_after(micros duration) {
 // clock_deadline takes a point on the wall clock or on the monotonic clock, which are decades apart.
 micros clock_deadline(const struct timespec *until) {
     micros t = until->tv_sec * SECOND + (until->tv_nsec + 999) / 1000;
-    return t < BOOT / 2 ? BOOT + t : t;
+    return t < BOOT / 2 ? BOOT + t : t - skew;
 }
 
 static micros read_clock(void) {
@@ -57,7 +62,7 @@ static micros time_on(clockid_t id, micros t) {
     case CLOCK_REALTIME:
     case CLOCK_REALTIME_COARSE:
     case CLOCK_TAI:
-        return t;
+        return t + skew;
     case CLOCK_MONOTONIC:
     case CLOCK_MONOTONIC_COARSE:
     case CLOCK_MONOTONIC_RAW:
@@ -85,7 +90,7 @@ OVERRIDE int clock_gettime(clockid_t id, struct timespec *time) {
 OVERRIDE int gettimeofday(struct timeval *time, void *zone) {
     if (!holds_turn())
         return REAL(gettimeofday)(time, zone);
-    *time = as_timeval(read_clock());
+    *time = as_timeval(read_clock() + skew);
     if (zone)
         memset(zone, 0, sizeof(struct timezone));
     return 0;
@@ -94,7 +99,7 @@ OVERRIDE int gettimeofday(struct timeval *time, void *zone) {
 OVERRIDE time_t time(time_t *result) {
     if (!holds_turn())
         return REAL(time)(result);
-    time_t seconds = read_clock() / SECOND;
+    time_t seconds = (read_clock() + skew) / SECOND;
     if (result)
         *result = seconds;
     return seconds;

@@ -66,6 +66,16 @@ OVERRIDE int open64(const char *path, int flags, ...) {
 
 OVERRIDE int open(const char *path, int flags, ...) __attribute__((alias("open64")));
 
+// A server saves its view of the cluster by renaming a temporary file.
+OVERRIDE int rename(const char *from, const char *to) {
+    if (!settings.links || !holds_turn() || strcmp(basename(to), "nodes.conf") != 0)
+        return REAL(rename)(from, to);
+    turn_stop(BEFORE_SAVE);
+    int result = REAL(rename)(from, to);
+    turn_stop(AFTER_SAVE);
+    return result;
+}
+
 static ssize_t read_random(void *cookie, char *buffer, size_t length) {
     (void)cookie;
     random_fill(buffer, length);

@@ -21,6 +21,9 @@ enum {
     PORTS_PER_SERVER = 1000,
 };
 
+// VIA precedes the port at which the scheduler takes the links to a server, if it owns them.
+#define VIA "via/"
+
 struct name {
     struct sockaddr_un address;
     socklen_t length;
@@ -34,11 +37,11 @@ static struct name name_of(const char *text) {
 }
 
 // listener_at keeps all hosts but 127.0.0.1 apart from the nodes.
-static struct name listener_at(const struct sockaddr *address) {
+static struct name listener_at(const char *prefix, const struct sockaddr *address) {
     const struct sockaddr_in *in = (const struct sockaddr_in *)address;
     in_addr_t host = address->sa_family == AF_INET ? ntohl(in->sin_addr.s_addr) : INADDR_NONE;
     char text[32];
-    snprintf(text, sizeof text, "%d%s", ntohs(in->sin_port), host == INADDR_LOOPBACK || host == INADDR_ANY ? "" : "/elsewhere");
+    snprintf(text, sizeof text, "%s%d%s", prefix, ntohs(in->sin_port), host == INADDR_LOOPBACK || host == INADDR_ANY ? "" : "/elsewhere");
     return name_of(text);
 }
 
@@ -83,7 +86,7 @@ OVERRIDE int bind(int fd, __CONST_SOCKADDR_ARG address, socklen_t length) {
         return REAL(bind)(fd, address, length);
     if (address.__sockaddr_in__->sin_port == 0) // connect chooses the port
         return 0;
-    struct name own = listener_at(address.__sockaddr__);
+    struct name own = listener_at("", address.__sockaddr__);
     return REAL(bind)(fd, &own.address, own.length);
 }
 
@@ -92,7 +95,7 @@ OVERRIDE int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t length) {
     if (!is_replaced(address.__sockaddr__->sa_family))
         return REAL(connect)(fd, address, length);
     struct name own = next_source();
-    struct name peer = listener_at(address.__sockaddr__);
+    struct name peer = listener_at(settings.links ? VIA : "", address.__sockaddr__);
     REAL(bind)(fd, &own.address, own.length);
     int result = REAL(connect)(fd, &peer.address, peer.length);
     if (!(fcntl(fd, F_GETFL) & O_NONBLOCK))
@@ -120,6 +123,8 @@ static int give_address(int result, const struct name *name, struct sockaddr *ou
     const char *text = name->address.sun_path + 1;
     if (strncmp(text, settings.world, strlen(settings.world)) == 0) {
         text += strlen(settings.world) + 1;
+        if (strncmp(text, VIA, strlen(VIA)) == 0)
+            text += strlen(VIA);
         in.sin_port = htons((uint16_t)take_number(&text));
         address = &in;
         size = sizeof in;

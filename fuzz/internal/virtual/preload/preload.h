@@ -59,6 +59,7 @@ struct settings {
     char world[64]; // the prefix of the cluster's socket names; empty in a program that is not the server
     uint64_t seed;
     int number; // counts the starts of servers in the cluster, from 1
+    bool links; // is set if the scheduler owns the links between servers
 };
 extern struct settings settings;
 uint64_t take_number(const char **text);
@@ -69,6 +70,8 @@ bool turn_watches(int epoll_fd);
 void turn_note_progress(void);
 void turn_end(int wakers, micros deadline);
 pid_t turn_fork(void);
+enum save { BEFORE_SAVE = 1, AFTER_SAVE = 2 };
+void turn_stop(enum save save);
 
 // thread.c
 bool holds_turn(void);
@@ -78,6 +81,7 @@ bool wait_for(struct wait wait);
 
 // clock.c
 void clock_set(micros time, bool running);
+void clock_skew(micros ahead);
 micros clock_now(void);
 micros clock_after(micros duration);
 micros clock_deadline(const struct timespec *until);

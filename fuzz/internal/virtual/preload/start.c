@@ -33,6 +33,8 @@ __attribute__((constructor)) static void start(void) {
     snprintf(settings.world, sizeof settings.world, "%s", world);
     settings.seed = number_in("SLOTDIFF_VIRTUAL_SEED");
     settings.number = (int)number_in("SLOTDIFF_VIRTUAL_NUMBER");
+    settings.links = number_in("SLOTDIFF_VIRTUAL_LINKS") != 0;
+    clock_skew((micros)number_in("SLOTDIFF_VIRTUAL_SKEW"));
     clock_set((micros)number_in("SLOTDIFF_VIRTUAL_TIME"), false);
     process_begin();
     threads_begin();

@@ -12,11 +12,12 @@
 struct grant {
     micros now;
     int64_t clock_runs;
+    micros skew;
 };
 
 struct report {
     micros now, deadline;
-    int64_t wakers, progressed, forks;
+    int64_t wakers, progressed, forks, save;
 };
 
 static int scheduler = -1, lifeline = -1, watched_epoll = -1;
@@ -61,6 +62,7 @@ static void await_grant(void) {
     require(length == sizeof grant);
     report = (struct report){0};
     clock_set(grant.now, grant.clock_runs);
+    clock_skew(grant.skew);
 }
 
 // A server joins when it makes its event loop, so "redis-server --version" never does.
@@ -93,6 +95,14 @@ void turn_end(int wakers, micros deadline) {
     report.wakers = wakers;
     require(send(scheduler, &report, sizeof report, MSG_NOSIGNAL) == sizeof report);
     await_grant();
+}
+
+// turn_stop ends the turn in the middle of a save, so that the scheduler can see what was sent before it, or kill the server there.
+void turn_stop(enum save save) {
+    int error = errno;
+    report.save = save;
+    turn_end(BY_THREAD, clock_now());
+    errno = error;
 }
 
 // turn_fork returns in the child when that gets its first turn. The parent connects for it, so children join in a fixed order.

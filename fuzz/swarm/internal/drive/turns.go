@@ -11,19 +11,14 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
-	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // This file finds out which servers and which traces can run in virtual time.
 
-// allocatorThread is the directive for jemalloc's background thread, which bypasses the preload library.
-const allocatorThread = "jemalloc-bg-thread"
-
 // StartsThreads reports whether a directive's value gives a server threads that cannot take turns. I/O threads spin while they wait.
 func StartsThreads(name, value string) bool {
-	return strings.EqualFold(name, "io-threads") && value != "1" || strings.EqualFold(name, allocatorThread) && value != "no"
+	return strings.EqualFold(name, "io-threads") && value != "1" || strings.EqualFold(name, virtual.AllocatorThread) && value != "no"
 }
 
 // NeedsRealTime reports whether a trace has TLS, threads that cannot take turns, background load or earlier episodes.
@@ -42,30 +37,15 @@ func NeedsRealTime(t *trace.Trace) bool {
 // TakesTurns reports whether [Server.EnableTurns] has succeeded.
 func (s *Server) TakesTurns() bool { return s.library != "" }
 
-// whyRealTime says why the way in which a server is run rules virtual time out, or returns nil.
-func (s *Server) whyRealTime(ctx context.Context) error {
-	switch how := s.Driver.Identity().How; {
-	case how == oracle.Bundled:
-		return errors.New("it is a Go program")
-	case how != oracle.Process && how != oracle.Command:
-		return errors.New("slotdiff does not start it as a process")
-	case s.Hook != "":
-		return errors.New("its topology hook needs real ports")
-	case transport.In(ctx) != nil:
-		return errors.New("TLS needs real time")
-	}
-	return nil
-}
-
 // ShouldTakeTurns reports whether a server has Redis's event loop and is run in a way that allows virtual time. err is that of its probe.
 func (s *Server) ShouldTakeTurns(ctx context.Context, err error) bool {
-	return (s.hasEventLoop || s.TakesTurns()) && s.whyRealTime(ctx) == nil && !errors.Is(err, virtual.ErrProxied)
+	return (s.hasEventLoop || s.TakesTurns()) && virtual.Unsuited(ctx, s.Driver, s.Hook) == nil && !errors.Is(err, virtual.ErrProxied)
 }
 
 // EnableTurns lets the server run traces in virtual time, or says why it cannot. Otherwise all of them run in real time. Other probes have started
 // the server without the preload library, so a failure to start with it is not entered in the register.
 func (s *Server) EnableTurns(ctx context.Context) (err error) {
-	if err := s.whyRealTime(ctx); err != nil {
+	if err := virtual.Unsuited(ctx, s.Driver, s.Hook); err != nil {
 		return err
 	}
 	config := s.virtualConfig(ctx, 0, Patience)

@@ -22,7 +22,7 @@ import (
 type virtualWorld struct{ *virtual.World }
 
 func (w virtualWorld) start(n *node, spec oracle.NodeSpec) error {
-	spec.Directives = slices.Concat(spec.Directives, n.server.listed([][2]string{{allocatorThread, "no"}}))
+	spec.Directives = slices.Concat(spec.Directives, n.server.listed([][2]string{{virtual.AllocatorThread, "no"}}))
 	started, err := w.Start(n.server.Driver, spec)
 	if err == nil {
 		n.Node, n.control = started.Started, started

@@ -27,6 +27,7 @@ const (
 	Placement    Check = "placement"
 	ReplicasSame Check = "replicas-equal"
 	Restarts     Check = "restarts"
+	Applies      Check = "applies"
 	Serves       Check = "serves"
 	Integrity    Check = "integrity"
 	Linearizable Check = "linearizable"
@@ -38,6 +39,11 @@ const (
 	RecoveryTime Check = "recovery-time"
 	LostWrites   Check = "lost-writes"
 )
+
+// IsRule reports whether a check is of single decisions in the protocol. The cause of a violation then names the faulty rule, as a stack does.
+func (c Check) IsRule() bool {
+	return slices.Contains([]Check{Votes, Saved, Detects, Elects, ClusterState, Applies}, c)
+}
 
 // Violation is a failed check.
 type Violation struct {
@@ -182,6 +188,8 @@ type Run struct {
 	Tokens []string
 	// History has one line for each operation.
 	History []byte
+	// Traffic is a hash of the bus packets and their times. It is zero in real time.
+	Traffic uint64
 }
 
 // Find returns the first violation that is the same as want, or nil.

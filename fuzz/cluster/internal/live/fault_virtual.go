@@ -1,0 +1,73 @@
+package live
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// This file has the faults that need virtual time. A schedule has them only if it runs there.
+
+// arm makes the power of a node fail when it next reaches a point. That ends with the round.
+func (o *operator) arm(ctx context.Context, m *member, point sim.CrashPoint) error {
+	var down bool
+	o.locked(func() {
+		if down = m.down; !down {
+			m.trap = &point
+			o.fault()
+		}
+	})
+	if down {
+		return skip("it is down")
+	}
+	if point == sim.Now {
+		o.spring(ctx, m, point)
+	}
+	return nil
+}
+
+// spring stops a node if it has reached the point of its trap. It is called between two turns, so a task of the same instant does the rest.
+func (o *operator) spring(ctx context.Context, m *member, point sim.CrashPoint) {
+	var trapped bool
+	o.locked(func() {
+		if trapped = m.trap != nil && *m.trap == point; trapped {
+			m.trap = nil
+			o.tokens["event:crash-"+point.String()] = true
+		}
+	})
+	if !trapped {
+		return
+	}
+	control := o.virtual.nodes[m.index]
+	_ = control.Pause() // it fails only if the node has ended, which is reported
+	o.background.Go(ctx, func() {
+		if o.markDown(m) != nil {
+			o.fail(ctx, o.killUnsaved(m, control.PowerOff))
+		}
+	})
+}
+
+// isOfElection reports whether a packet is a vote or a request for one, which a node must remember.
+func isOfElection(packet bus.View) bool {
+	return packet.Whole() && (packet.Type() == bus.TypeAuthAck || packet.Type() == bus.TypeAuthRequest)
+}
+
+// skew sets a node's wall clock ahead for the rest of the run.
+func (o *operator) skew(m *member, jump sim.Millis) {
+	o.locked(func() {
+		o.fault() // its timeouts end early
+		m.skew += millis(jump)
+	})
+	o.bus.Jump(m.name, millis(jump))
+	o.virtual.nodes[m.index].Skew += millis(jump)
+}
+
+// halfOpen makes one node lose its connections with another, which keeps them.
+func (o *operator) halfOpen(from, to *member) {
+	o.locked(o.fault) // the other may wait on a dead link for a node timeout
+	o.bus.Skew(from.name)
+	o.bus.Skew(to.name)
+	o.net.stall(to.index, o.timeout)
+	o.virtual.Sever(o.virtual.nodes[from.index], o.virtual.nodes[to.index], true)
+}

@@ -1,0 +1,44 @@
+package live
+
+import (
+	"context"
+	"net/netip"
+	"time"
+
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// world is all that differs between the two clocks: where nodes listen, how they start, and what carries their links. Nodes are known by their
+// index. world_real.go and world_virtual.go implement it.
+type world interface {
+	// place returns an address that no node has had.
+	place(node int) (*place, error)
+	// start starts a server as a node that is not running.
+	start(ctx context.Context, node int, s *Server, spec oracle.NodeSpec) (oracle.Node, error)
+	// directives returns what a server needs for its links to pass through the world.
+	directives(node int, s *Server, at *place) [][2]string
+	// identify says which id a node has.
+	identify(node int, id string)
+	// carriesData reports whether faults reach replication links, and not just the bus.
+	carriesData() bool
+	// setPath changes one direction. Cuts hold bytes back, and lose none.
+	setPath(from, to int, cutBus, cutData bool, delay time.Duration)
+	// sever resets the connections between two nodes.
+	sever(a, b int)
+	// decoy returns a peer that takes connections and never answers. With hangsUp, it closes each after its first bytes.
+	decoy(ctx context.Context, hangsUp bool) (_ netip.AddrPort, end func(), _ error)
+	// close is called once all nodes have stopped.
+	close()
+}
+
+// place is the addresses of a node.
+type place struct {
+	// port is where it listens, and front where its relays do, if it has any.
+	port, front *oracle.Port
+	// addr is the client port. announced and bus are the addresses that its peers use.
+	addr, announced, bus netip.AddrPort
+}
+
+func loopback(port uint16) netip.AddrPort {
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port)
+}

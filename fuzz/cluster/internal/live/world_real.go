@@ -1,0 +1,180 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/oracle"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// realWorld routes the nodes' links through relays: bus packets through one net, replication and atomic migration through another. Either may be
+// nil. Clients connect to the nodes directly.
+type realWorld struct {
+	bus, data *relay.Net
+
+	mu sync.Mutex
+	// relays has the names of each node's relays, of which the last is at its present address.
+	relays map[int][]string
+	// ports stay reserved after their node has left them, because its peers still dial them.
+	ports []*oracle.Port
+}
+
+func newRealWorld(c *cluster) *realWorld {
+	w := &realWorld{relays: map[int][]string{}}
+	if c.Old.busRelay && c.New.busRelay {
+		cfg := relay.Config{Stream: c.Lacks().Has(feature.Bus), DropUnopened: true, TLS: c.New.tls}
+		if !cfg.Stream {
+			cfg.Trace = func(ev relay.TraceEvent) {
+				ev.From, ev.To = nodeOfRelay(ev.From), nodeOfRelay(ev.To)
+				c.inspect(ev)
+			}
+		}
+		w.bus = relay.New(cfg)
+	}
+	if c.Old.dataRelay && c.New.dataRelay {
+		w.data = relay.New(relay.Config{Stream: true, DropUnopened: true, TLS: c.New.tls})
+	}
+	return w
+}
+
+// sourceOf returns the loopback address that a node dials from, by which the relays know it.
+func sourceOf(node int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 1, byte(1 + node)}) }
+
+// nodeOfRelay returns the name of the node that a relay belongs to.
+func nodeOfRelay(name string) string {
+	node, _, _ := strings.Cut(name, "/")
+	return node
+}
+
+func (w *realWorld) place(node int) (p *place, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	p = new(place)
+	for _, port := range []**oracle.Port{&p.port, &p.front} {
+		if *port, err = oracle.AcquirePort(); err != nil {
+			return nil, err
+		}
+		w.ports = append(w.ports, *port)
+	}
+	name := fmt.Sprintf("%s/%d", nameOf(node), len(w.relays[node]))
+	p.addr = loopback(p.port.Client())
+	if p.announced, err = listen(w.data, name, node, p.front.Client(), p.addr); err != nil {
+		return nil, err
+	}
+	if p.bus, err = listen(w.bus, name, node, p.front.Bus(), loopback(p.port.Bus())); err != nil {
+		return nil, err
+	}
+	w.relays[node] = append(w.relays[node], name)
+	return p, nil
+}
+
+// listen returns the address by which peers reach a port of a node: its relay's, if there is one.
+func listen(net *relay.Net, name string, node int, port uint16, target netip.AddrPort) (netip.AddrPort, error) {
+	if net == nil {
+		return target, nil
+	}
+	front, err := net.Listen(name, port)
+	if err != nil {
+		return front, err
+	}
+	net.KnowSource(name, sourceOf(node))
+	return front, net.Serve(name, target)
+}
+
+func (*realWorld) start(ctx context.Context, _ int, s *Server, spec oracle.NodeSpec) (oracle.Node, error) {
+	return s.Driver.Start(ctx, spec)
+}
+
+func (w *realWorld) directives(node int, s *Server, at *place) [][2]string {
+	return slices.DeleteFunc(s.relayDirectives(node, at.front), func(d [2]string) bool {
+		return w.bus == nil || d[0] == s.announcePort() && w.data == nil
+	})
+}
+
+func (w *realWorld) identify(node int, id string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if names := w.relays[node]; w.bus != nil && len(id) == len(bus.ID{}) {
+		w.bus.Know(names[len(names)-1], bus.IDFrom(id))
+	}
+}
+
+func (w *realWorld) carriesData() bool { return w.data != nil }
+
+// eachRelay calls f for each net, with every relay of one node and every relay of another.
+func (w *realWorld) eachRelay(a, b int, f func(net *relay.Net, a, b string) error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, net := range slices.DeleteFunc([]*relay.Net{w.bus, w.data}, func(net *relay.Net) bool { return net == nil }) {
+		for _, ofA := range w.relays[a] {
+			for _, ofB := range w.relays[b] {
+				must(f(net, ofA, ofB))
+			}
+		}
+	}
+}
+
+func (w *realWorld) setPath(from, to int, cutBus, cutData bool, delay time.Duration) {
+	w.eachRelay(from, to, func(net *relay.Net, from, to string) error {
+		how := relay.None
+		if net == w.bus && cutBus || net == w.data && cutData {
+			how = relay.Silence
+		}
+		return errors.Join(net.Cut(from, to, how), net.Delay(from, to, delay))
+	})
+}
+
+// sever leaves the path refusing connections until it is set again.
+func (w *realWorld) sever(a, b int) {
+	w.eachRelay(a, b, func(net *relay.Net, a, b string) error { return net.Cut(a, b, relay.Reset) })
+}
+
+func (*realWorld) decoy(ctx context.Context, hangsUp bool) (netip.AddrPort, func(), error) {
+	peer, err := resources.Noted(new(net.ListenConfig).Listen(ctx, "tcp4", "127.0.0.1:0"))
+	if err != nil {
+		return netip.AddrPort{}, nil, err
+	}
+	var accepting sync.WaitGroup
+	if hangsUp { // otherwise the kernel takes the connection and its bytes
+		accepting.Go(func() { hangUpOnAll(peer) })
+	}
+	return peer.Addr().(*net.TCPAddr).AddrPort(), func() {
+		peer.Close()
+		accepting.Wait()
+	}, nil
+}
+
+// hangUpOnAll closes each connection after its first bytes, until the listener is closed.
+func hangUpOnAll(l net.Listener) {
+	for {
+		conn, err := resources.Noted(l.Accept())
+		if err != nil {
+			return
+		}
+		_ = conn.SetDeadline(time.Now().Add(time.Second)) // here and below, a failure is as good as hanging up
+		_, _ = conn.Read(make([]byte, 1))
+		conn.Close()
+	}
+}
+
+func (w *realWorld) close() {
+	for _, net := range []*relay.Net{w.bus, w.data} {
+		if net != nil {
+			_ = net.Close() // a listener that fails to close has nothing to lose
+		}
+	}
+	for _, p := range w.ports {
+		p.Release()
+	}
+}

@@ -1,0 +1,119 @@
+package live
+
+import (
+	"context"
+	"encoding/binary"
+	"hash"
+	"hash/fnv"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
+	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// virtualWorld runs the nodes turn by turn, and carries their links itself. Only it has the faults in fault_virtual.go.
+type virtualWorld struct {
+	*virtual.World
+	cluster *cluster
+	nodes   []*virtual.Node
+	// reached is called when a node is at a point where its power may fail.
+	reached func(*member, sim.CrashPoint)
+	// traffic sums up all packets of the bus with their times.
+	traffic hash.Hash64
+}
+
+// newVirtualWorld returns a world whose cluster has yet to be set.
+func newVirtualWorld(ctx context.Context, config virtual.Config, nodes int) (w *virtualWorld, err error) {
+	w = &virtualWorld{traffic: fnv.New64a()}
+	config.Network = &virtual.Network{Sent: w.sent, Delivered: w.delivered, Saves: w.saves}
+	if w.World, err = virtual.New(ctx, config); err != nil {
+		return nil, err
+	}
+	for range nodes {
+		w.nodes = append(w.nodes, w.NewNode())
+	}
+	return w, nil
+}
+
+func (w *virtualWorld) memberOf(n *virtual.Node) *member {
+	return w.cluster.members[slices.Index(w.nodes, n)]
+}
+
+func (w *virtualWorld) eventOf(p virtual.Packet) relay.TraceEvent {
+	return relay.TraceEvent{At: w.Now(), From: w.memberOf(p.From).name, To: w.memberOf(p.To).name, Bytes: p.Bytes}
+}
+
+func (w *virtualWorld) sent(p virtual.Packet) {
+	w.traffic.Write(binary.BigEndian.AppendUint64(nil, uint64(w.Now().UnixMicro())))
+	w.traffic.Write(p.Bytes)
+	c, ev := w.cluster, w.eventOf(p)
+	if v := c.bus.Sent(ev, c.net.punctual(ev.From, ev.To)); v != nil {
+		c.locked(func() { c.violate(v) })
+	}
+	if isOfElection(p.Bytes) {
+		w.reached(w.memberOf(p.From), sim.AfterSends)
+	}
+}
+
+func (w *virtualWorld) delivered(p virtual.Packet) { w.cluster.inspect(w.eventOf(p)) }
+
+func (w *virtualWorld) saves(n *virtual.Node, done bool) {
+	point := sim.BeforePersist
+	if done {
+		point = sim.AfterPersist
+	}
+	w.reached(w.memberOf(n), point)
+}
+
+func (w *virtualWorld) place(int) (*place, error) {
+	port := w.NewPort()
+	return &place{port: port, addr: loopback(port.Client()), announced: loopback(port.Client()), bus: loopback(port.Bus())}, nil
+}
+
+// virtualNode is the driver's node under the control of the world.
+type virtualNode struct {
+	oracle.Node
+	control *virtual.Node
+}
+
+func (n virtualNode) Kill() error                       { return n.control.Kill() }
+func (n virtualNode) Restart(ctx context.Context) error { return n.control.Restart(ctx) }
+func (n virtualNode) Pause() error                      { return n.control.Pause() }
+func (n virtualNode) Resume() error                     { return n.control.Resume() }
+
+// driverNode returns the node that has the files and the log of n.
+func driverNode(n oracle.Node) oracle.Node {
+	if v, ok := n.(virtualNode); ok {
+		return v.Node
+	}
+	return n
+}
+
+func (w *virtualWorld) start(_ context.Context, node int, s *Server, spec oracle.NodeSpec) (oracle.Node, error) {
+	n := w.nodes[node]
+	if err := n.Launch(s.Driver, spec); err != nil {
+		return nil, err
+	}
+	return virtualNode{n.Started, n}, nil
+}
+
+func (*virtualWorld) directives(int, *Server, *place) [][2]string {
+	return [][2]string{{virtual.AllocatorThread, "no"}}
+}
+
+func (*virtualWorld) identify(int, string) {}
+func (*virtualWorld) carriesData() bool    { return true }
+func (w *virtualWorld) sever(a, b int)     { w.Sever(w.nodes[a], w.nodes[b], false) }
+func (*virtualWorld) close()               {}
+
+func (w *virtualWorld) setPath(from, to int, cutBus, cutData bool, delay time.Duration) {
+	w.SetPath(w.nodes[from], w.nodes[to], virtual.Path{CutBus: cutBus, CutData: cutData, Delay: delay})
+}
+
+func (w *virtualWorld) decoy(_ context.Context, hangsUp bool) (netip.AddrPort, func(), error) {
+	return w.Decoy(hangsUp), func() {}, nil
+}

@@ -1,0 +1,239 @@
+package virtual
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// This file carries the connections between two servers in a world with a [Network]. A server that dials port P reaches the scheduler at "via/P",
+// which dials P for it. Links behave as TCP does: they delay, stall and break, but never lose, repeat or reorder their own bytes.
+
+const (
+	// A healthy path takes one or two latencies.
+	latency = 200 * time.Microsecond
+	// After a cut, each link resumes within the time of a retransmission.
+	retransmission = 200 * time.Millisecond
+	// keepAlive is when a silent server learns that its peer has lost a connection. It is far below Redis's default, which no run would outlast.
+	keepAlive = 5 * time.Second
+)
+
+// link is one connection. Side 0 has dialed, and queues[side] has what that side has sent.
+type link struct {
+	id, port int
+	// source is the port that it comes from.
+	source  string
+	isBus   bool
+	nodes   [2]*Node
+	ends    [2]*Conn // ends[1] is nil until the connection has reached its listener
+	queues  [2][]segment
+	partial [2][]byte // the beginning of a packet
+}
+
+type segment struct {
+	due   time.Time
+	kind  segmentKind
+	bytes []byte
+}
+
+type segmentKind int
+
+const (
+	opening segmentKind = iota
+	data
+	closing
+)
+
+// links are the connections between a world's servers.
+type links struct {
+	// all has those that are not over, and busy those with a segment under way. Both are ordered by id.
+	all, busy []*link
+	paths     map[[2]*Node]Path
+	// next is when the next segment is due. It is zero if none is.
+	next time.Time
+}
+
+// listenAt returns a listener for what servers send to a port. accept gets each connection with the name of its other end.
+func (w *World) listenAt(port int, accept func(fd int, peer string)) *Conn {
+	listener, err := listenStream(w.socketName("via/" + strconv.Itoa(port)))
+	if err != nil {
+		w.fail(err)
+		return &Conn{closed: true}
+	}
+	c := w.adopt(listener, nil)
+	c.accept = func() {
+		for {
+			fd, peer, err := acceptStream(listener)
+			if err != nil {
+				if !errors.Is(err, unix.EAGAIN) {
+					w.fail(err)
+				}
+				return
+			}
+			accept(fd, peer.(*unix.SockaddrUnix).Name)
+		}
+	}
+	return c
+}
+
+// listen lets other servers dial the node. Without these listeners, they are refused at once.
+func (n *Node) listen() {
+	n.stopListening()
+	w := n.world
+	for i, port := range []int{int(n.port.Client()), int(n.port.Bus())} {
+		n.listeners = append(n.listeners, w.listenAt(port, func(fd int, peer string) {
+			// Connections are accepted after each turn, so this one is from the last. next_source in network.c has the form of its name.
+			l := &link{port: port, source: strings.Split(peer, "/")[1], isBus: i == 1, nodes: [2]*Node{w.lastTurn, n}}
+			l.ends[0] = w.adopt(fd, func(p []byte) { w.receive(l, 0, p) })
+			l.id = l.ends[0].id
+			w.links.all = append(slices.DeleteFunc(w.links.all, (*link).isOver), l)
+			w.enqueue(l, 0, opening, nil)
+		}))
+	}
+}
+
+func (n *Node) stopListening() {
+	for _, c := range n.listeners {
+		c.Close()
+	}
+	n.listeners = nil
+}
+
+func (l *link) isIdle() bool { return len(l.queues[0])+len(l.queues[1]) == 0 }
+
+func (l *link) isOver() bool {
+	return l.ends[0].closed && (l.ends[1] == nil || l.ends[1].closed) && l.isIdle()
+}
+
+// receive takes what one side has written, or nil when it has closed its end.
+func (w *World) receive(l *link, side int, p []byte) {
+	switch {
+	case p == nil && l.ends[1] == nil && w.isHeld(l, 0): // the handshake would never have ended
+		l.queues[0] = nil
+	case p == nil:
+		w.enqueue(l, side, closing, nil)
+	case !l.isBus:
+		w.enqueue(l, side, data, slices.Clone(p))
+	default:
+		rest := slices.Concat(l.partial[side], p)
+		for len(rest) > 0 {
+			packet, after, err := bus.CutAnyFrame(rest)
+			if err != nil { // the receiver decides what to make of it
+				packet, after = rest, nil
+			} else if packet == nil {
+				break
+			}
+			w.enqueue(l, side, data, packet)
+			rest = after
+		}
+		l.partial[side] = rest
+	}
+}
+
+func (w *World) enqueue(l *link, side int, kind segmentKind, bytes []byte) {
+	from, to := l.nodes[side], l.nodes[1-side]
+	delay := w.links.paths[[2]*Node{from, to}].Delay + latency + w.upTo(2*latency, l, side)
+	w.enqueueAt(w.now.Add(delay), l, side, kind, bytes)
+	if kind == data && l.isBus {
+		w.config.Network.Sent(Packet{from, to, bytes})
+	}
+}
+
+func (w *World) enqueueAt(due time.Time, l *link, side int, kind segmentKind, bytes []byte) {
+	l.queues[side] = append(l.queues[side], segment{due, kind, bytes})
+	if i, found := slices.BinarySearchFunc(w.links.busy, l.id, func(l *link, id int) int { return cmp.Compare(l.id, id) }); !found {
+		w.links.busy = slices.Insert(w.links.busy, i, l)
+	}
+}
+
+// upTo draws a delay from the link's ends and the time alone, so that other traffic does not change it. It is a multiple of latency, so that
+// packets arrive together and their receivers need fewer turns.
+func (w *World) upTo(limit time.Duration, l *link, side int) time.Duration {
+	const timeBits = 44 // hours of nanoseconds
+	ends := int64(l.nodes[side].number<<10 | l.nodes[1-side].number<<2 | side<<1)
+	if l.isBus {
+		ends++
+	}
+	return time.Duration(w.random(w.now.UnixNano()^ends<<timeBits) % uint64(limit)).Truncate(latency)
+}
+
+// isHeld reports whether what a side has sent has to wait. A handshake needs both directions.
+func (w *World) isHeld(l *link, side int) bool {
+	isCut := func(from, to *Node) bool { return to.isOff || w.links.paths[[2]*Node{from, to}].cuts(l) }
+	from, to := l.nodes[side], l.nodes[1-side]
+	return isCut(from, to) || l.ends[1] == nil && isCut(to, from)
+}
+
+// deliver passes on what is due, and notes when the next segment is.
+func (w *World) deliver() {
+	w.links.next = time.Time{}
+	for _, l := range w.links.busy { // an arrival adds segments only to its own link
+		for side := range l.queues {
+			for len(l.queues[side]) > 0 && !l.queues[side][0].due.After(w.now) && !w.isHeld(l, side) {
+				s := l.queues[side][0]
+				l.queues[side] = l.queues[side][1:]
+				w.arrive(l, side, s)
+			}
+		}
+		for side, q := range l.queues {
+			isNext := len(q) > 0 && (w.links.next.IsZero() || q[0].due.Before(w.links.next))
+			if isNext && !w.isHeld(l, side) {
+				w.links.next = q[0].due
+			}
+		}
+	}
+	w.links.busy = slices.DeleteFunc(w.links.busy, (*link).isIdle)
+}
+
+func (w *World) arrive(l *link, side int, s segment) {
+	switch end, receiver := l.ends[1-side], l.nodes[1-side]; {
+	case s.kind == opening:
+		fd, err := connect(w.socketName(fmt.Sprintf("%s/link/%d", l.source, l.id)), w.socketName(strconv.Itoa(l.port)))
+		if err != nil {
+			l.reset()
+			return
+		}
+		l.nodes[1] = w.nodeAt(l.port) // the address may have changed hands on the way
+		l.ends[1] = w.adopt(fd, func(p []byte) { w.receive(l, 1, p) })
+	case s.kind == closing:
+		end.Close()
+	case !end.closed:
+		if l.isBus {
+			w.config.Network.Delivered(Packet{l.nodes[side], receiver, s.bytes})
+		}
+		end.Send(s.bytes)
+	default: // its host answers with a reset, which need not wait for a keep-alive
+		l.queues[1-side] = slices.DeleteFunc(l.queues[1-side], func(s segment) bool { return s.kind == closing })
+		l.queues[side] = nil
+		w.enqueue(l, 1-side, closing, nil)
+	}
+}
+
+// reset closes both ends, and drops what is under way.
+func (l *link) reset() {
+	for side, end := range l.ends {
+		l.queues[side] = nil
+		if end != nil {
+			end.Close()
+		}
+	}
+}
+
+// lose closes one end without notifying the other. What it has sent still arrives.
+func (w *World) lose(l *link, side int) {
+	switch {
+	case l.ends[1] == nil && side == 0: // nobody else knows of it
+		l.reset()
+	case l.ends[1] != nil && !l.ends[side].closed:
+		l.ends[side].Close()
+		w.enqueueAt(w.now.Add(keepAlive), l, side, closing, nil)
+	}
+}

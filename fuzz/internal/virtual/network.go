@@ -1,0 +1,90 @@
+package virtual
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// This file has the faults of a world that owns its servers' links. link.go carries their bytes.
+
+// Network makes a world own the links between its servers. Its functions are called between turns, and must not run the world.
+type Network struct {
+	// Sent and Delivered get each packet of the bus.
+	Sent, Delivered func(Packet)
+	// Saves is called before a server replaces its nodes.conf, and again after that. All that it has sent by then has been passed to Sent.
+	Saves func(n *Node, done bool)
+}
+
+// Packet is a message of the bus.
+type Packet struct {
+	From, To *Node
+	Bytes    []byte
+}
+
+// Path is the state of one direction between two servers. A cut holds bytes back, and loses none.
+type Path struct {
+	CutBus, CutData bool
+	Delay           time.Duration
+}
+
+func (p Path) cuts(l *link) bool { return l.isBus && p.CutBus || !l.isBus && p.CutData }
+
+// SetPath changes one direction. The links that it releases resume one by one, so an old link can deliver after a new one.
+func (w *World) SetPath(from, to *Node, p Path) {
+	old := w.links.paths[[2]*Node{from, to}]
+	w.links.paths[[2]*Node{from, to}] = p
+	for _, l := range w.links.busy {
+		for side, q := range l.queues {
+			if len(q) > 0 && l.nodes[side] == from && l.nodes[1-side] == to && old.cuts(l) && !p.cuts(l) {
+				q[0].due = w.now.Add(w.upTo(retransmission, l, side))
+			}
+		}
+	}
+}
+
+// Sever resets the connections between two nodes. With silently, only a loses them, and b learns of that when it next writes.
+func (w *World) Sever(a, b *Node, silently bool) {
+	for _, l := range w.links.all {
+		switch side := slices.Index(l.nodes[:], a); {
+		case side < 0 || l.nodes[1-side] != b:
+		case silently:
+			w.lose(l, side)
+		default:
+			l.reset()
+		}
+	}
+}
+
+// PowerOff is a [Node.Kill] of which no peer is notified. What the node has sent still arrives, and its files keep all that was written.
+func (n *Node) PowerOff() error {
+	n.isOff = true
+	for _, l := range n.world.links.all {
+		if side := slices.Index(l.nodes[:], n); side >= 0 {
+			n.world.lose(l, side)
+		}
+	}
+	return n.Kill()
+}
+
+// nodeAt returns the node whose server listens at a port. There must be one.
+func (w *World) nodeAt(port int) *Node {
+	return w.nodes[slices.IndexFunc(w.nodes, func(n *Node) bool {
+		return n.server != nil && (int(n.port.Client()) == port || int(n.port.Bus()) == port)
+	})]
+}
+
+// Decoy returns the address of a peer that takes connections from servers and never answers. With hangsUp, it closes each after its first bytes.
+// It lasts as long as the world.
+func (w *World) Decoy(hangsUp bool) netip.AddrPort {
+	port := w.NewPort().Client()
+	w.listenAt(int(port), func(fd int, _ string) {
+		var c *Conn
+		c = w.adopt(fd, func([]byte) {
+			if hangsUp {
+				c.Close()
+			}
+		})
+	})
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port)
+}
