@@ -54,7 +54,7 @@ func (n *Node) markFailing(p *peer) {
 	if n.myself.isMaster() {
 		failures++
 	}
-	if failures < n.quorum() {
+	if failures < max(n.quorum(), n.mastersAtStart()/2+1) {
 		return
 	}
 	n.logf(LevelNotice, "Marking node %s as failing (quorum reached).", p.name())
@@ -63,6 +63,20 @@ func (n *Node) markFailing(p *peer) {
 	n.fail.About = p.id
 	n.broadcast(bus.TypeFail, n.build(bus.TypeFail, &n.fail))
 	n.later(todoUpdateState | todoSave)
+}
+
+// mastersAtStart counts the masters with slots while updateState has not, which is during a master's first seconds. Redis takes one report for a
+// majority then. Later it returns zero.
+func (n *Node) mastersAtStart() (masters int) {
+	if n.size > 0 {
+		return 0
+	}
+	for _, p := range n.peers {
+		if p.isMaster() && p.numSlots > 0 {
+			masters++
+		}
+	}
+	return masters
 }
 
 // clearFailure clears FAIL on a node that is reachable again, if that is due. Mirrors clearNodeFailureIfNeeded.

@@ -86,7 +86,7 @@ func (n *Node) handleGossipEntry(l *link, sender, p *peer, g *bus.Gossip) {
 	n.closeLink(p.out)
 	p.ip, p.cport = g.IP.String(), int(g.CPort)
 	p.port, p.tlsPort = n.clientPorts(g.Port, g.PPort)
-	n.setFlags(p, 0, bus.FlagNoAddr)
+	n.readdressed(p)
 }
 
 // hasAddress reports whether a node is known at the address that gossip gives it.

@@ -145,11 +145,8 @@ func (n *Node) updateAddress(p *peer, l *link, pkt *bus.Packet) bool {
 	}
 	p.ip, p.port, p.tlsPort, p.cport = ip, port, tlsPort, int(pkt.CPort)
 	n.closeLink(p.out)
-	n.setFlags(p, 0, bus.FlagNoAddr)
 	n.logf(LevelNotice, "Address updated for node %s, now %s:%d", p.name(), p.ip, p.clientPort(n.set.TLSCluster))
-	if n.myself.isReplica() && n.myself.master == p {
-		n.follow(p)
-	}
+	n.readdressed(p)
 	return true
 }
 

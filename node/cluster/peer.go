@@ -42,6 +42,8 @@ type peer struct {
 	hostname string
 	nodename string
 	shardID  bus.ID
+
+	borrowed borrowed
 }
 
 // failReport is a master's report that a node is failing.

@@ -163,6 +163,7 @@ func (n *Node) handlePacket(l *link, pkt *bus.Packet) {
 func (n *Node) learnEpochs(sender *peer, pkt *bus.Packet) {
 	n.currentEpoch = max(n.currentEpoch, pkt.CurrentEpoch)
 	if pkt.ConfigEpoch > sender.configEpoch {
+		sender.noteBorrowed(pkt)
 		sender.configEpoch = pkt.ConfigEpoch
 		n.later(todoSave | todoSync)
 	}

@@ -1,0 +1,40 @@
+package cluster
+
+import (
+	"testing"
+
+	"github.com/slotdiff/slotdiff/slot"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+func TestNodeThatHasMovedGetsItsOwnEpochBack(t *testing.T) {
+	for cport, want := range map[uint16]uint64{17051: 2, 17050: 7} { // at its old address it is as in Redis
+		s := newStage(t)
+		p := s.know('b')
+		p.configEpoch = 2
+		s.recv(s.reach(p), packet('c', func(pkt *bus.Packet, _ *bus.Ping) { pkt.Type, pkt.ConfigEpoch = bus.TypePong, 7 }))
+		s.recv(s.accept(), packet('b', func(pkt *bus.Packet, _ *bus.Ping) { pkt.CPort, pkt.ConfigEpoch = cport, 2 }))
+		if p.configEpoch != want || p.flags.Any(bus.FlagNoAddr) {
+			t.Errorf("at port %d it has the epoch %d and the flags %s, want %d", cport, p.configEpoch, p.flags, want)
+		}
+	}
+}
+
+func TestMasterNeedsAMajorityRightAfterItsStart(t *testing.T) {
+	s := newStage(t)
+	var masters []*peer
+	for i, c := range []byte("bcde") {
+		p := s.know(c)
+		p.slots, p.numSlots = new(slot.Set), 1
+		p.slots.Add(uint16(i))
+		masters = append(masters, p)
+	}
+	suspect := masters[0]
+	s.n.setFlags(suspect, bus.FlagPFail, 0)
+	for i, reporter := range masters[1:3] {
+		s.n.addFailReport(suspect, reporter)
+		if s.n.markFailing(suspect); s.n.size != 0 || suspect.failed() != (i == 1) {
+			t.Errorf("with %d of 4 masters counted, %d reports and its own: failed is %t", s.n.size, i+1, suspect.failed())
+		}
+	}
+}
