@@ -31,7 +31,7 @@ func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 		e.means.Virtual = true
 	case choice == clock.Virtual:
 		return cmp.Or(ctx.Err(), fmt.Errorf("--clock virtual: %w", why))
-	case given != nil && e.target.TakesTurns(): // the default reference, in a container, must not keep a replay from showing its bug
+	case given != nil && e.target.Virtual: // the default reference, in a container, must not keep a replay from showing its bug
 		e.means.Virtual = true
 	default:
 		e.LeftOut = append(e.LeftOut, clock.LeftOut+why.Error())
@@ -58,6 +58,7 @@ func (e *Engine) enableTurns(ctx context.Context, exactly bool) error {
 		}
 		switch {
 		case err == nil:
+			e.target.Virtual = e.target.Virtual || s == e.target.Old // it comes after the new version
 		case s == e.target.New:
 			return fmt.Errorf("%s%w", clock.CannotTakeTurns, err)
 		case s == e.target.Old:
@@ -66,6 +67,7 @@ func (e *Engine) enableTurns(ctx context.Context, exactly bool) error {
 			return fmt.Errorf("the reference cannot take turns: %w", err)
 		}
 	}
+	e.oracle.Virtual = true
 	return nil
 }
 

@@ -292,7 +292,7 @@ func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, 
 
 // runsVirtually reports whether a side runs a schedule in virtual time. One that cannot take turns runs the closest schedule in real time.
 func runsVirtually(s *sim.Schedule, side live.Side) bool {
-	return s.Engine == plan.Virtual && side.TakesTurns()
+	return s.Engine == plan.Virtual && side.Virtual
 }
 
 // runSide runs a schedule on one side, and adds its violations to the register.

@@ -103,7 +103,7 @@ func (in input) runOf(own, other *record.Run, ofOracle bool) subject.Run {
 		side = in.engine.oracle
 	}
 	// A schedule for virtual time may pass in real time although the servers have its bug.
-	altered := in.Virtual() && !side.TakesTurns()
+	altered := in.Virtual() && !side.Virtual
 	run := subject.Run{Reached: own.Complete, Complete: own.Complete && !own.Starved && onTarget && !altered, Altered: altered}
 	for _, v := range own.Violations {
 		run.Failures = append(run.Failures, (&finding{in, v, own, other, ofOracle}).failure())

@@ -107,7 +107,7 @@ func TestScheduleErrors(t *testing.T) {
 		"":                             "empty",
 		"+0 heal":                      "line 1",
 		"cluster nodes=3 masters=4":    "must have 1 to 3 masters, got 4",
-		"cluster engine=diesel":        `must be simulator or servers, got "diesel"`,
+		"cluster engine=diesel":        `must be simulator, servers or virtual, got "diesel"`,
 		"cluster sed=3":                `no field "sed"`,
 		head + "heal":                  "line 2",
 		head + "+-1 heal":              "is not a delay",

@@ -1,11 +1,9 @@
 package check
 
 import (
-	"slices"
 	"strconv"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/slot"
@@ -40,8 +38,6 @@ func State(name string, v *View, fullCoverage bool) *record.Violation {
 	var cause string
 	healthy := !minority && !uncovered
 	switch state := v.Info["cluster_state"]; {
-	case slices.ContainsFunc(v.Lines, func(l client.NodeLine) bool { return l.Master != "" && !l.Slots.Empty() }):
-		cause = "a node lists slots for a replica"
 	case state == "ok" && minority:
 		cause = "a node without a majority reports the state ok"
 	case state == "ok" && uncovered:
@@ -58,13 +54,12 @@ func State(name string, v *View, fullCoverage bool) *record.Violation {
 func (v *View) census() (served slot.Set, reachable, masters int) {
 	for i := range v.Lines {
 		line := &v.Lines[i]
-		if line.Master != "" || line.Slots.Empty() {
-			continue
-		}
-		masters++
-		if !line.Has("fail") {
+		if !line.Has("fail") { // after a stale packet, Redis may list slots for a replica
 			served = served.Union(&line.Slots)
-			if !line.Has("fail?") {
+		}
+		if line.Master == "" && !line.Slots.Empty() {
+			masters++
+			if !line.Has("fail", "fail?") {
 				reachable++
 			}
 		}

@@ -142,3 +142,29 @@ func TestReplacedMasterGivesUp(t *testing.T) {
 		wantCause(t, b.sendPacket(0, "a", "b", ping, punctual), want)
 	}
 }
+
+// fail sends a FAIL about a node, for which nobody has sent a report.
+func (b *ballots) fail(from, suspect string) *record.Violation {
+	p := &bus.Packet{Header: bus.Header{Type: bus.TypeFail, Sender: bus.IDFrom(idOf(from)), Flags: bus.FlagMaster}, Body: &bus.Fail{About: bus.IDFrom(idOf(suspect))}}
+	return b.Sent(relay.TraceEvent{At: b.now, From: from, To: "c", Bytes: p.Seal().Append(nil)}, true)
+}
+
+// The majority for a FAIL is not checked for a node whose address another may have, nor for a sender that was reset. It is for all others.
+func TestFailWithoutAMajority(t *testing.T) {
+	b := newBallots()
+	b.Displaced(idOf("e"))
+	b.Reset("b", idOf("b"))
+	wantCause(t, b.fail("a", "e"), "")
+	wantCause(t, b.fail("a", "b"), "")
+	wantCause(t, b.fail("b", "f"), "")
+	wantCause(t, b.fail("a", "f"), "without a majority")
+}
+
+func TestVotesAreSpacedByTheVotersClock(t *testing.T) {
+	for jump, want := range map[time.Duration]string{time.Second: VotesTooSoon, 2 * time.Second: ""} {
+		b := newBallots()
+		wantCause(t, b.vote("a", "c", 7), "")
+		b.Jump("a", jump)
+		wantCause(t, b.vote("a", "d", 8), want)
+	}
+}

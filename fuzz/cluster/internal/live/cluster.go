@@ -38,13 +38,12 @@ type Side struct {
 	Old, New *Server
 	// Reference is set for the oracle's side, whose delays show the load of the machine.
 	Reference bool
+	// Virtual is set if both versions can run in virtual time.
+	Virtual bool
 }
 
 // Lacks returns the features that either version lacks.
 func (s Side) Lacks() feature.Set { return s.Old.Lacks | s.New.Lacks }
-
-// TakesTurns reports whether both versions can run in virtual time.
-func (s Side) TakesTurns() bool { return s.New != nil && s.Old.library != "" && s.New.library != "" }
 
 // cluster is what the [operator] and the [observer] share: the nodes, the record, and what has happened to them so far.
 type cluster struct {

@@ -38,7 +38,7 @@ func (s *Server) EnableTurns(ctx context.Context) (err error) {
 	return nil
 }
 
-// Repeats forms a small cluster twice in virtual time, and undoes [Server.EnableTurns] unless both runs are the same. A crash is no reason to leave virtual
+// Repeats forms a small cluster twice in virtual time, and returns an error unless both runs are the same. A crash is no reason to leave virtual
 // time, where the episodes will report it.
 func (s *Server) Repeats(ctx context.Context) error {
 	unwatched := *s
@@ -49,10 +49,7 @@ func (s *Server) Repeats(ctx context.Context) error {
 		runs[i], err = runVirtual(ctx, probe, Side{Old: &unwatched, New: &unwatched}, Options{NoRestart: true})
 		return err
 	})
-	if err = cmp.Or(err, differences(runs[0], runs[1])); err != nil {
-		s.library = ""
-	}
-	return err
+	return cmp.Or(err, differences(runs[0], runs[1]))
 }
 
 // differences says why the two runs of a probe rule virtual time out, or returns nil.
