@@ -21,8 +21,11 @@ func (e *Engine) chooseMeans(ctx context.Context, env campaign.Env) error {
 	choice, given := clock.Chosen(ctx), e.opts.Schedule
 	isOld := env.Baseline.Predates().Has(checks.Storms)
 	e.means.Addresses = !isOld && !slices.ContainsFunc(e.servers(), func(s *live.Server) bool { return !s.CanMove() })
-	wanted := given == nil && !isOld || given != nil && given.Engine == plan.Virtual
-	if choice == clock.Real || choice == "" && !wanted {
+	switch {
+	case choice == clock.Real, choice == "" && given != nil && given.Engine != plan.Virtual:
+		return nil
+	case choice == "" && given == nil && isOld:
+		e.LeftOut = append(e.LeftOut, clock.LeftOut+"the baseline predates it, as it does new addresses and the check \"applies\"")
 		return nil
 	}
 	why := e.enableTurns(ctx, given == nil && choice == "")

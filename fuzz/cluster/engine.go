@@ -55,7 +55,8 @@ type Engine struct {
 	register register.Register
 	// without are the features that some server lacks, so that all clients do the same.
 	without feature.Set
-	// LeftOut says which of the requested faults are skipped, and why there is no virtual time. lost are the faults that are skipped because of the target.
+	// LeftOut says which of the requested faults are skipped, and why there is no virtual time. lost are the faults that are skipped
+	// because of the target.
 	LeftOut []string
 	lost    []campaign.Lack
 	// means is what the schedules may use.
@@ -67,8 +68,9 @@ type Engine struct {
 	waivers live.Waivers
 	// Replay returns the command that runs the schedule in a file. It must be set if findings are saved.
 	Replay func(path string) string
-	// Workers is how many episodes run at once at most, and room limits the number of nodes in real time, and processors that of runs in virtual time.
-	Workers          int
+	// Workers is how many episodes run at once at most.
+	Workers int
+	// room limits the nodes that run in real time, and processors the runs in virtual time.
 	room, processors *semaphore.Weighted
 	// run is live.Run, except in tests.
 	run func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error)
@@ -263,7 +265,7 @@ func (e *Engine) makeRoom() {
 // runOn runs a schedule on one side or two, and adds a violation to a run that did much worse than the other. They start together, so that they run
 // under the same machine load. The record of a side that did not run is empty.
 func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) (first, second *record.Run, _ error) {
-	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, &e.waivers
+	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, e.waiversFor(opts.Sought)
 	opts.TrustsApplied = e.baseline.Predates().Has(checks.Storms)
 	runs, errs := [2]*record.Run{{}, {}}, make([]error, len(sides))
 	inRealTime := slices.DeleteFunc(slices.Clone(sides), func(side live.Side) bool { return runsVirtually(s, side) })
@@ -285,7 +287,7 @@ func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, 
 	wg.Wait()
 	for i, run := range runs {
 		worse, _ := check.Compare(run, runs[1-i])
-		run.Violations = append(slices.DeleteFunc(run.Violations, e.waivers.Has), worse...)
+		run.Violations = append(slices.DeleteFunc(run.Violations, opts.Waivers.Has), worse...)
 	}
 	return runs[0], runs[1], errors.Join(errs...)
 }

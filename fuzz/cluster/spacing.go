@@ -7,8 +7,10 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -19,8 +21,19 @@ const spacingCase = "failover/vote_again_too_soon"
 // probeSpacing waives the spacing of votes if the server that sets the policies has none.
 func (e *Engine) probeSpacing(ctx context.Context, env campaign.Env, d oracle.Driver) {
 	if env.Oracle = d; grantsEarlyVote(ctx, env) {
-		e.waivers.Add(&record.Violation{Check: record.Votes, Cause: check.VotesTooSoon})
+		e.waivers.Add(votesTooSoon)
 	}
+}
+
+var votesTooSoon = &record.Violation{Check: record.Votes, Cause: check.VotesTooSoon}
+
+// waiversFor returns the waivers for a run that seeks a failure. A target that has set its own policies cannot waive a bug that was found against a
+// reference.
+func (e *Engine) waiversFor(sought failure.Signature) *live.Waivers {
+	if e.alone && sought == votesTooSoon.Signature() {
+		return nil
+	}
+	return &e.waivers
 }
 
 // grantsEarlyVote reports whether the reference grants that vote. Real elections are too rarely that close together to reveal this while a violation is

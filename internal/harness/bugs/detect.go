@@ -62,6 +62,9 @@ var detectors = map[string]detector{
 
 	// A check of a running cluster names these itself.
 	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
+	FailsANodeAlone: {}, EpochOfAnotherNode: {}, ReplicaKeepsOldAddress: {},
+
+	"reset-is-replayed": {shows: lazyre.New(`^a node fails on cluster\|reset from its append-only file`)},
 }
 
 // SortStaleErrno names the bug for which streams of commands reset errno before each SORT.
@@ -77,6 +80,9 @@ const (
 	LateHandoffKeepsKeys     = "late-handoff-keeps-keys"
 	ResetKeepsAppendOnlyFile = "reset-keeps-append-only-file"
 	VoteBeforeSave           = "vote-before-save"
+	FailsANodeAlone          = "fails-a-node-alone"
+	EpochOfAnotherNode       = "epoch-of-another-node"
+	ReplicaKeepsOldAddress   = "replica-keeps-old-address"
 )
 
 // Detectors are the predicates of the bugs that one server has. Each method returns the name of a bug, or "".

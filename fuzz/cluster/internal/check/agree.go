@@ -15,6 +15,9 @@ type Node struct {
 	*View
 }
 
+// EpochsDiffer is the cause of a violation in which two views have other config epochs for one master.
+const EpochsDiffer = "nodes disagree on a config epoch"
+
 func byID(all []Node, id string) *Node {
 	if i := slices.IndexFunc(all, func(v Node) bool { return v.Self.ID == id }); i >= 0 {
 		return &all[i]
@@ -78,7 +81,7 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 			case line.Master == "" && line.Slots != other.Self.Slots:
 				return fails("nodes disagree on the owner of a slot", "%s says that %s has %s, not %s", v.Name, other.Name, line.Slots, other.Self.Slots)
 			case epochs && !line.Slots.Empty() && line.Epoch != other.Self.Epoch:
-				return fails("nodes disagree on a config epoch", "%s says that %s is at %d, not %d", v.Name, other.Name, line.Epoch, other.Self.Epoch)
+				return fails(EpochsDiffer, "%s says that %s is at %d, not %d", v.Name, other.Name, line.Epoch, other.Self.Epoch)
 			case failing(line):
 				return fails("a running node stays flagged as failing", "%s flags %s as %s", v.Name, other.Name, strings.Join(line.Flags, ","))
 			}

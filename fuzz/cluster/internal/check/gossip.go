@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/relay"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -47,9 +48,16 @@ func (b *Bus) checkQuorum(ev relay.TraceEvent, suspect bus.ID, punctual bool) *r
 	if fresh >= b.quorum {
 		return nil
 	}
-	return record.Violated(record.Detects, "a node is declared failed without a majority of current reports",
+	v := record.Violated(record.Detects, "a node is declared failed without a majority of current reports",
 		"%s sends FAIL about %.8s with %d of %d reports; %d more have expired", ev.From, suspect.String(), fresh, b.quorum, ever-fresh).AsPolicy()
+	if ev.At.Sub(b.node(ev.From).started) < writableDelay {
+		return v.Like(bugs.FailsANodeAlone)
+	}
+	return v
 }
+
+// writableDelay is how long a master waits after its start before it counts the others, and a period of its timer.
+const writableDelay = 2100 * time.Millisecond
 
 // series counts the packets since a point in time.
 type series struct {

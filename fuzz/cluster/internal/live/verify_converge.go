@@ -2,9 +2,12 @@ package live
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
+	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
@@ -20,7 +23,11 @@ func (ob *observer) checkViews(ctx context.Context) (views, *record.Violation) {
 	for _, v := range all {
 		nodes = append(nodes, check.Node{Name: v.name, View: v.View})
 	}
-	return all, check.Agree(nodes, len(ob.members), !ob.Lacks().Has(feature.Bus))
+	v := check.Agree(nodes, len(ob.members), !ob.Lacks().Has(feature.Bus))
+	if v != nil && v.Cause == check.EpochsDiffer && plan.Addresses(&ob.setup) == plan.ReusedAddresses {
+		v.Like(bugs.EpochOfAnotherNode)
+	}
+	return all, v
 }
 
 // checkReplication checks that each replica has reached the offset that its master had a moment ago.
@@ -32,8 +39,8 @@ func (ob *observer) checkReplication(ctx context.Context, all views) *record.Vio
 		}
 		ahead, _ := master.do(ctx, "INFO", "replication") // a server that does not say is not waited for
 		behind, _ := v.do(ctx, "INFO", "replication")
-		if state.ParseInfo(behind)["master_link_status"] == "down" {
-			return record.Violated(record.Converges, "a replica does not connect to its master", "%s to %s", v.name, master.name)
+		if info := state.ParseInfo(behind); info["master_link_status"] == "down" {
+			return ob.unconnected(v.member, master.member, info["master_port"])
 		}
 		want, _ := strconv.ParseInt(state.ParseInfo(ahead)["master_repl_offset"], 10, 64)
 		if got, err := strconv.ParseInt(state.ParseInfo(behind)["slave_repl_offset"], 10, 64); err == nil && got < want-offsetSlack {
@@ -41,6 +48,15 @@ func (ob *observer) checkReplication(ctx context.Context, all views) *record.Vio
 		}
 	}
 	return nil
+}
+
+// unconnected returns the violation of a replica whose link to its master is down. port is the one that it dials.
+func (ob *observer) unconnected(replica, master *member, port string) *record.Violation {
+	if plan.Addresses(&ob.setup) != "" && port != "" && !slices.Contains(master.ports(), portOf(port)) {
+		return record.Violated(record.Converges, "a replica dials an address that its master has left", "%s dials port %s for %s", replica.name, port, master.name).
+			Like(bugs.ReplicaKeepsOldAddress)
+	}
+	return record.Violated(record.Converges, "a replica does not connect to its master", "%s to %s", replica.name, master.name)
 }
 
 // offsetSlack is how many bytes a replica may be behind: one small write that is still in the relay.
