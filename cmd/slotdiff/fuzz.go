@@ -38,7 +38,7 @@ generated input. A finding is a difference or a crash, saved with the input that
 
 See docs/reference/fuzzing.md.`,
 		Example: `slotdiff fuzz --target "cmd:./my-server" --max-time 30m --seed random
-slotdiff fuzz --oracle none --target "cmd:./my-server" --seed random`,
+  slotdiff fuzz --oracle none --target "cmd:./my-server" --seed random`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if otherFlag(cmd) == "" {

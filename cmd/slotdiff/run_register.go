@@ -41,7 +41,7 @@ func (s *session) noteAccepted(findings []*triage.Group) {
 	s.acceptsFindings = s.acceptsFindings || slices.ContainsFunc(findings, func(g *triage.Group) bool { return g.Known != "" })
 }
 
-// unruledParts has the failures judged that the register has and no case stands for, such as a crash in a probe. A run that was stopped
+// unruledParts judges the crashes outside any case, such as in a probe. A run that was stopped
 // has them from the cases that it has cut off, and cannot pass in any case.
 func (s *session) unruledParts(ctx context.Context, suite *gate.Suite, cases gate.Outcome, took time.Duration) ([]swarm.Part, error) {
 	for _, r := range cases.Results {
