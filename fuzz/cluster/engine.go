@@ -266,6 +266,7 @@ func (e *Engine) makeRoom() {
 // under the same machine load. The record of a side that did not run is empty.
 func (e *Engine) runOn(ctx context.Context, s *sim.Schedule, opts live.Options, sides ...live.Side) (first, second *record.Run, _ error) {
 	opts.Without, opts.Load, opts.Waivers = e.without, &e.load, e.waiversFor(opts.Sought)
+	opts.GoesOn = opts.GoesOn || s.Engine == plan.Virtual
 	opts.TrustsApplied = e.baseline.Predates().Has(checks.Storms)
 	runs, errs := [2]*record.Run{{}, {}}, make([]error, len(sides))
 	inRealTime := slices.DeleteFunc(slices.Clone(sides), func(side live.Side) bool { return runsVirtually(s, side) })
@@ -303,7 +304,7 @@ func (e *Engine) runSide(ctx context.Context, s *sim.Schedule, side live.Side, o
 		Name: e.inputOf(s).Name(), File: func() (string, []byte) { return scheduleFile, saved(s) },
 		Repeat: func(ctx context.Context, d oracle.Driver) {
 			side := e.target
-			if d == e.oracle.New.Driver {
+			if !e.alone && d == e.oracle.New.Driver {
 				side = e.oracle
 			}
 			_, _, _ = e.runOn(ctx, s, opts, side) // the register has its failures

@@ -77,7 +77,8 @@ func (in input) Run(ctx context.Context, r subject.Request) (target, reference s
 	if plan.Upgrades(s) && !e.opts.Plan.Upgrade || !e.canMove(s) || e.alone && isMeasurement(r.Sought) {
 		return target, reference, nil
 	}
-	if opts.Sought = r.Sought; r.RealTime {
+	opts.Sought, opts.GoesOn = r.Sought, in.Virtual()
+	if r.RealTime {
 		s = plan.InRealTime(s)
 	} else if in.Virtual() {
 		s = plan.InVirtualTime(s, r.Reseed)

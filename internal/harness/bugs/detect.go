@@ -64,7 +64,9 @@ var detectors = map[string]detector{
 	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
 	FailsANodeAlone: {}, EpochOfAnotherNode: {}, ReplicaKeepsOldAddress: {},
 
-	"reset-is-replayed": {shows: lazyre.New(`^a node fails on cluster\|reset from its append-only file`)},
+	"reset-is-replayed":       {shows: lazyre.New(`^a node fails on cluster\|reset from its append-only file`)},
+	"slot-import-is-replayed": {shows: lazyre.New(`^a node fails on cluster\|syncslots from its append-only file`)},
+	"replica-refuses-setslot": {shows: lazyre.New(`^a node fails on cluster\|setslot from its master`)},
 }
 
 // SortStaleErrno names the bug for which streams of commands reset errno before each SORT.

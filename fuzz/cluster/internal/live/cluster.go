@@ -22,7 +22,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/internal/harness/workload"
@@ -63,9 +62,7 @@ type cluster struct {
 
 	machine *Load
 	waivers *Waivers
-	// sought and trustsApplied are from the [Options].
-	sought        failure.Signature
-	trustsApplied bool
+	options Options
 	// sleep is clock.Sleep, except in tests.
 	sleep func(context.Context, time.Duration) bool
 	// abort ends the run. background waits for monitors and timers.
@@ -162,10 +159,10 @@ func (c *cluster) violate(v *record.Violation) {
 	}
 }
 
-// outlasts reports whether the run goes on after a violation. In virtual time it does after a broken rule of the protocol, which the cluster
-// mostly survives, so that a frequent bug hides no other.
+// outlasts reports whether the run goes on after a violation. It may after a broken rule of the protocol, which the cluster mostly
+// survives, so that a frequent bug hides no other.
 func (c *cluster) outlasts(v *record.Violation) bool {
-	return c.clock.IsVirtual() && v.Check.IsRule() && v.Signature() != c.sought
+	return c.options.GoesOn && v.Check.IsRule() && v.Signature() != c.options.Sought
 }
 
 // fail ends the run because of a violation or of another error.
@@ -188,11 +185,12 @@ func (c *cluster) open() error {
 		m := &member{index: i, name: nameOf(i), server: c.Old, shard: i % c.setup.Masters, down: true, lane: record.Lane{Name: nameOf(i)}}
 		m.idle = make(chan connection, 3)
 		c.members = append(c.members, m)
-		at, err := c.net.world.place(i)
+		at, err := c.net.world.place()
 		if err != nil {
 			return err
 		}
 		m.place.Store(at)
+		c.net.world.occupy(i, at)
 	}
 	return nil
 }

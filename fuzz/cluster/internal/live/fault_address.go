@@ -24,13 +24,14 @@ func (o *operator) relocate(m *member) (moved bool, err error) {
 	var next *place
 	if how == plan.ReusedAddresses && len(o.vacated) > 0 {
 		next, o.vacated = o.vacated[0], o.vacated[1:]
-	} else if next, err = o.net.world.place(m.index); err != nil {
+	} else if next, err = o.net.world.place(); err != nil {
 		return false, err
 	}
 	m.place.Store(next)
 	o.vacated = append(o.vacated, left)
 	o.moves++
 	o.tokens["event:new-address"] = true
+	o.net.world.occupy(m.index, next)
 	o.net.world.identify(m.index, m.id)
 	o.net.reapply(m.index)
 	o.load.Move(m.index, workload.Node{Addr: next.addr, Announced: next.announced})

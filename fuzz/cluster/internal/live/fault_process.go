@@ -59,7 +59,7 @@ func crashed(exit *oracle.ExitError) *record.Violation {
 
 // checkLog looks for a command that a node has not applied, and for a report that it has survived, such as UBSan's.
 func (o *operator) checkLog(m *member, n oracle.Node) {
-	if !o.trustsApplied {
+	if !o.options.TrustsApplied {
 		for _, v := range check.Applied(m.name, n.Log()) {
 			o.locked(func() { o.violate(v) })
 		}

@@ -32,7 +32,8 @@ type Options struct {
 	NoRestart bool
 	// TrustsApplied leaves out the check that nodes apply all commands from their masters and their files.
 	TrustsApplied bool
-	// Sought is a failure that ends the run even if others of its kind do not. It may be empty.
+	// GoesOn lets a run go on after a broken rule of the protocol, unless that is the Sought failure.
+	GoesOn bool
 	Sought failure.Signature
 	// Load and Waivers are shared by the runs of a campaign. They may be nil.
 	Load    *Load
@@ -66,7 +67,7 @@ func runOnce(outer context.Context, s *sim.Schedule, side Side, opts Options, w 
 	o := newOperator(&cluster{
 		Side: side, setup: s.Setup, clock: clock.Of(ctx), began: clock.Now(ctx), bus: check.NewBus(clock.Of(ctx)), abort: abort, sleep: clock.Sleep, machine: opts.Load,
 		waivers: opts.Waivers, everMasters: map[*member]bool{}, contested: map[int]time.Time{}, tokens: map[string]bool{},
-		exposure: newExposure(s.Masters), sought: opts.Sought, trustsApplied: opts.TrustsApplied,
+		exposure: newExposure(s.Masters), options: opts,
 	})
 	if w == nil {
 		o.net = newNetwork(newRealWorld(o.cluster), o.clock, s.Nodes)

@@ -47,7 +47,7 @@ func scheduleOf(t *testing.T, text string) *sim.Schedule {
 
 func runOn(t *testing.T, side Side, s *sim.Schedule) *record.Run {
 	t.Helper()
-	run, err := Run(t.Context(), s, side, Options{})
+	run, err := Run(t.Context(), s, side, Options{GoesOn: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,9 @@ import (
 // index. world_real.go and world_virtual.go implement it.
 type world interface {
 	// place returns an address that no node has had.
-	place(node int) (*place, error)
+	place() (*place, error)
+	// occupy gives an address to a node that is not running.
+	occupy(node int, at *place)
 	// start starts a server as a node that is not running.
 	start(ctx context.Context, node int, s *Server, spec oracle.NodeSpec) (oracle.Node, error)
 	// directives returns what a server needs for its links to pass through the world.
@@ -37,6 +39,8 @@ type place struct {
 	port, front *oracle.Port
 	// addr is the client port. announced and bus are the addresses that its peers use.
 	addr, announced, bus netip.AddrPort
+	// relay names its relays.
+	relay string
 }
 
 func loopback(port uint16) netip.AddrPort {

@@ -3,11 +3,9 @@ package live
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -36,7 +34,7 @@ func newRealWorld(c *cluster) *realWorld {
 		cfg := relay.Config{Stream: c.Lacks().Has(feature.Bus), DropUnopened: true, TLS: c.New.tls}
 		if !cfg.Stream {
 			cfg.Trace = func(ev relay.TraceEvent) {
-				ev.From, ev.To = nodeOfRelay(ev.From), nodeOfRelay(ev.To)
+				ev.From, ev.To = w.nodeAt(ev.From), w.nodeAt(ev.To)
 				c.inspect(ev)
 			}
 		}
@@ -51,13 +49,19 @@ func newRealWorld(c *cluster) *realWorld {
 // sourceOf returns the loopback address that a node dials from, by which the relays know it.
 func sourceOf(node int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 1, byte(1 + node)}) }
 
-// nodeOfRelay returns the name of the node that a relay belongs to.
-func nodeOfRelay(name string) string {
-	node, _, _ := strings.Cut(name, "/")
-	return node
+// nodeAt returns the name of the node that a relay belongs to, or "".
+func (w *realWorld) nodeAt(relay string) string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for node, names := range w.relays {
+		if slices.Contains(names, relay) {
+			return nameOf(node)
+		}
+	}
+	return ""
 }
 
-func (w *realWorld) place(node int) (p *place, err error) {
+func (w *realWorld) place() (p *place, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	p = new(place)
@@ -67,20 +71,17 @@ func (w *realWorld) place(node int) (p *place, err error) {
 		}
 		w.ports = append(w.ports, *port)
 	}
-	name := fmt.Sprintf("%s/%d", nameOf(node), len(w.relays[node]))
 	p.addr = loopback(p.port.Client())
-	if p.announced, err = listen(w.data, name, node, p.front.Client(), p.addr); err != nil {
+	p.relay = p.addr.String()
+	if p.announced, err = listen(w.data, p.relay, p.front.Client(), p.addr); err != nil {
 		return nil, err
 	}
-	if p.bus, err = listen(w.bus, name, node, p.front.Bus(), loopback(p.port.Bus())); err != nil {
-		return nil, err
-	}
-	w.relays[node] = append(w.relays[node], name)
-	return p, nil
+	p.bus, err = listen(w.bus, p.relay, p.front.Bus(), loopback(p.port.Bus()))
+	return p, err
 }
 
 // listen returns the address by which peers reach a port of a node: its relay's, if there is one.
-func listen(net *relay.Net, name string, node int, port uint16, target netip.AddrPort) (netip.AddrPort, error) {
+func listen(net *relay.Net, name string, port uint16, target netip.AddrPort) (netip.AddrPort, error) {
 	if net == nil {
 		return target, nil
 	}
@@ -88,8 +89,23 @@ func listen(net *relay.Net, name string, node int, port uint16, target netip.Add
 	if err != nil {
 		return front, err
 	}
-	net.KnowSource(name, sourceOf(node))
 	return front, net.Serve(name, target)
+}
+
+func (w *realWorld) occupy(node int, at *place) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for other, names := range w.relays {
+		w.relays[other] = slices.DeleteFunc(names, func(name string) bool { return name == at.relay })
+	}
+	w.relays[node] = append(w.relays[node], at.relay)
+	for _, net := range w.nets() {
+		net.KnowSource(at.relay, sourceOf(node))
+	}
+}
+
+func (w *realWorld) nets() []*relay.Net {
+	return slices.DeleteFunc([]*relay.Net{w.bus, w.data}, func(net *relay.Net) bool { return net == nil })
 }
 
 func (*realWorld) start(ctx context.Context, _ int, s *Server, spec oracle.NodeSpec) (oracle.Node, error) {
@@ -116,7 +132,7 @@ func (w *realWorld) carriesData() bool { return w.data != nil }
 func (w *realWorld) eachRelay(a, b int, f func(net *relay.Net, a, b string) error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, net := range slices.DeleteFunc([]*relay.Net{w.bus, w.data}, func(net *relay.Net) bool { return net == nil }) {
+	for _, net := range w.nets() {
 		for _, ofA := range w.relays[a] {
 			for _, ofB := range w.relays[b] {
 				must(f(net, ofA, ofB))
@@ -169,10 +185,8 @@ func hangUpOnAll(l net.Listener) {
 }
 
 func (w *realWorld) close() {
-	for _, net := range []*relay.Net{w.bus, w.data} {
-		if net != nil {
-			_ = net.Close() // a listener that fails to close has nothing to lose
-		}
+	for _, net := range w.nets() {
+		_ = net.Close() // a listener that fails to close has nothing to lose
 	}
 	for _, p := range w.ports {
 		p.Release()

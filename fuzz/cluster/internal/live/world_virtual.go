@@ -69,7 +69,7 @@ func (w *virtualWorld) saves(n *virtual.Node, done bool) {
 	w.reached(w.memberOf(n), point)
 }
 
-func (w *virtualWorld) place(int) (*place, error) {
+func (w *virtualWorld) place() (*place, error) {
 	port := w.NewPort()
 	return &place{port: port, addr: loopback(port.Client()), announced: loopback(port.Client()), bus: loopback(port.Bus())}, nil
 }
@@ -105,6 +105,7 @@ func (*virtualWorld) directives(int, *Server, *place) [][2]string {
 	return [][2]string{{virtual.AllocatorThread, "no"}}
 }
 
+func (*virtualWorld) occupy(int, *place)   {}
 func (*virtualWorld) identify(int, string) {}
 func (*virtualWorld) carriesData() bool    { return true }
 func (w *virtualWorld) sever(a, b int)     { w.Sever(w.nodes[a], w.nodes[b], false) }

@@ -51,11 +51,7 @@ func Plainer(s sim.Setup) (list []sim.Setup) {
 // drawAddresses lets the nodes move in one schedule of four. All of them do so at once in the restart that ends a run.
 func (g *generator) drawAddresses() {
 	const oneIn = 4
-	if g.IntN(oneIn) > 0 {
-		return
-	}
-	g.settings[addresses] = NewAddresses
-	if g.Engine == Virtual && g.IntN(2) == 0 {
-		g.settings[addresses] = ReusedAddresses
+	if g.IntN(oneIn) == 0 {
+		g.settings[addresses] = oneOf(g, NewAddresses, ReusedAddresses)
 	}
 }

@@ -170,9 +170,6 @@ func Validate(s *sim.Schedule, supported Faults) error {
 	if _, err := Directives(&s.Setup); err != nil {
 		return err
 	}
-	if Addresses(&s.Setup) == ReusedAddresses && s.Engine != Virtual {
-		return fmt.Errorf("config: %s:%s needs engine=%s", addresses, ReusedAddresses, Virtual)
-	}
 	for _, ev := range s.Events {
 		if err := validateOp(&s.Setup, ev.Op, supported); err != nil {
 			return fmt.Errorf("%s: %w", sim.FormatOp(ev.Op), err)

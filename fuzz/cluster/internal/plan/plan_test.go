@@ -85,7 +85,7 @@ func TestValidateRefuses(t *testing.T) {
 		"cluster nodes=6 masters=3 config=cluster-announce-ip:127.0.0.9",
 		"cluster nodes=6 masters=3\n+0 skew host=n0 rate=900",
 		"cluster nodes=6 masters=3\n+0 half-open from=n0 to=n1",
-		"cluster nodes=6 masters=3 config=addresses:reused",
+		"cluster nodes=6 masters=3 config=addresses:old",
 		"cluster engine=virtual nodes=6 masters=3\n+0 skew host=n0 rate=900",
 		"cluster nodes=6 masters=3\n+0 move lo=5460 hi=5460 to=n1",
 		"cluster nodes=6 masters=3\n+0 kill host=n0",

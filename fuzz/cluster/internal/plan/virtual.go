@@ -1,10 +1,6 @@
 package plan
 
-import (
-	"strings"
-
-	"github.com/slotdiff/slotdiff/harness/sim"
-)
+import "github.com/slotdiff/slotdiff/harness/sim"
 
 // This file moves a schedule between the two clocks.
 
@@ -33,7 +29,7 @@ func InRealTime(s *sim.Schedule) *sim.Schedule {
 		return s
 	}
 	out := &sim.Schedule{Setup: s.Setup}
-	out.Engine, out.Config = sim.Servers, strings.Replace(s.Config, addresses+":"+ReusedAddresses, addresses+":"+NewAddresses, 1)
+	out.Engine = sim.Servers
 	for _, ev := range s.Events {
 		out.Events = append(out.Events, sim.Event{After: ev.After, Op: closestInRealTime(ev.Op)})
 	}
