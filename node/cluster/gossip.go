@@ -74,7 +74,7 @@ func (n *Node) handleGossipEntry(l *link, sender, p *peer, g *bus.Gossip) {
 			p.pongReceived = pong
 		}
 	}
-	if !p.flags.Any(flagsFailing) || g.Flags.Any(bus.FlagNoAddr) {
+	if !n.needsAddress(p) || g.Flags.Any(bus.FlagNoAddr) {
 		return
 	}
 	if n.hasAddress(p, g) || !n.gossipAddressSafe(g) {
@@ -87,6 +87,7 @@ func (n *Node) handleGossipEntry(l *link, sender, p *peer, g *bus.Gossip) {
 	p.ip, p.cport = g.IP.String(), int(g.CPort)
 	p.port, p.tlsPort = n.clientPorts(g.Port, g.PPort)
 	n.readdressed(p)
+	n.masterHasMoved = n.masterHasMoved || n.myself.master == p
 }
 
 // hasAddress reports whether a node is known at the address that gossip gives it.

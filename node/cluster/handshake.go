@@ -147,6 +147,9 @@ func (n *Node) updateAddress(p *peer, l *link, pkt *bus.Packet) bool {
 	n.closeLink(p.out)
 	n.logf(LevelNotice, "Address updated for node %s, now %s:%d", p.name(), p.ip, p.clientPort(n.set.TLSCluster))
 	n.readdressed(p)
+	if n.myself.isReplica() && n.myself.master == p {
+		n.follow(p)
+	}
 	return true
 }
 

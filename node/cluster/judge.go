@@ -234,7 +234,7 @@ func (n *Node) foreseeGossip(l *link, speaker *peer, t bus.Type, body *bus.Ping,
 				found.add(UnsafeMyselfGossiped)
 			}
 		case p.out == l && t == bus.TypePong && !(p.failed() && n.recovery(p) == ""): // the PONG will have cleared its failure by then
-		case !g.Flags.Any(flagsFailing) && p.flags.Any(flagsFailing) && !n.hasAddress(p, g):
+		case !g.Flags.Any(flagsFailing) && n.needsAddress(p) && !n.hasAddress(p, g):
 			if !ipSafe(&g.IP, bus.IPLen) {
 				found.add(UnsafeAddress)
 			} else if p.out == l {

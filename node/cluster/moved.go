@@ -2,12 +2,11 @@ package cluster
 
 import "github.com/slotdiff/slotdiff/wire/bus"
 
-// This file mends what Redis gets wrong when a node moves, and another takes its address.
-//
-// Redis reads the config epoch of a packet before it notices that another node has sent it. The node that it had dialed then keeps that epoch for
-// good, and the cluster never agrees again. This core reads the epoch too, so that the two cannot be told apart until the node has really moved.
+// This file mends what Redis gets wrong for good when nodes move. The core first does as Redis does, so that the two cannot be told apart
+// until a node has really moved.
 
-// borrowed is a config epoch that a node has got from the packet of another.
+// borrowed is a config epoch that a node has got from the packet of another. Redis reads the epoch before it notices the wrong id, and never
+// takes it back.
 type borrowed struct {
 	// epoch is zero if there is none. own is the node's epoch before it.
 	epoch, own uint64
@@ -32,7 +31,17 @@ func (n *Node) readdressed(p *peer) {
 	}
 	p.borrowed = borrowed{}
 	n.setFlags(p, 0, bus.FlagNoAddr)
-	if n.myself.isReplica() && n.myself.master == p { // after gossip, Redis goes on dialing the old address
+}
+
+// needsAddress reports whether gossip may give a node another address. Redis waits until the node fails, which one without an address never does.
+func (n *Node) needsAddress(p *peer) bool {
+	isLost := p.flags.Any(bus.FlagNoAddr) && n.now-max(p.dataReceived, p.created) > n.set.NodeTimeout
+	return isLost || p.flags.Any(flagsFailing)
+}
+
+// catchUpWith is called when a node has answered. If that is the master, at an address from gossip, Redis goes on dialing the old one.
+func (n *Node) catchUpWith(p *peer) {
+	if n.masterHasMoved && n.follows && n.myself.master == p {
 		n.follow(p)
 	}
 }

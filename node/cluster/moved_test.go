@@ -38,3 +38,19 @@ func TestMasterNeedsAMajorityRightAfterItsStart(t *testing.T) {
 		}
 	}
 }
+
+func TestGossipGivesALostNodeItsAddress(t *testing.T) {
+	s := newStage(t)
+	p := s.know('b')
+	s.know('d')
+	s.recv(s.reach(p), packet('c', func(pkt *bus.Packet, _ *bus.Ping) { pkt.Type = bus.TypePong }))
+	for _, want := range []int{0, 17051} { // at first it is as in Redis
+		s.recv(s.accept(), packet('d', func(_ *bus.Packet, body *bus.Ping) {
+			body.Gossip = []bus.Gossip{{ID: p.id, IP: bus.IPFrom("10.0.0.51"), Port: 7051, CPort: 17051, Flags: flagMaster}}
+		}))
+		if p.cport != want {
+			t.Errorf("its bus port is %d, want %d", p.cport, want)
+		}
+		p.dataReceived, p.created = s.n.now-s.n.set.NodeTimeout-1, 0
+	}
+}

@@ -50,6 +50,8 @@ type Node struct {
 	manual  manualFailover
 	vote    election
 	follows bool // a Follow effect is in force
+	// masterHasMoved is set while replication dials an address that gossip has replaced.
+	masterHasMoved bool
 
 	report Report
 	stats  Stats

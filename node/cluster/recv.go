@@ -223,6 +223,7 @@ func (n *Node) handlePing(l *link, sender *peer, pkt *bus.Packet, body *bus.Ping
 func (n *Node) handlePong(p *peer) {
 	p.pongReceived = n.now
 	n.setPingSent(p, 0)
+	n.catchUpWith(p)
 	if p.timedOut() {
 		n.setFlags(p, 0, bus.FlagPFail)
 		n.later(todoSave | todoUpdateState)

@@ -30,7 +30,7 @@ func (n *Node) becomeReplicaOf(p *peer) {
 
 // follow makes the data plane replicate p (replicationSetMaster).
 func (n *Node) follow(p *peer) {
-	n.follows = true
+	n.follows, n.masterHasMoved = true, false
 	n.ready.Data = append(n.ready.Data, Follow{Host: p.ip, Port: p.clientPort(n.set.TLSReplication)})
 }
 

@@ -62,7 +62,7 @@ var detectors = map[string]detector{
 
 	// A check of a running cluster names these itself.
 	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
-	FailsANodeAlone: {}, EpochOfAnotherNode: {}, ReplicaKeepsOldAddress: {},
+	FailsANodeAlone: {}, EpochOfAnotherNode: {}, ReplicaKeepsOldAddress: {}, LostAddressStaysLost: {},
 
 	"reset-is-replayed":       {shows: lazyre.New(`^a node fails on cluster\|reset from its append-only file`)},
 	"slot-import-is-replayed": {shows: lazyre.New(`^a node fails on cluster\|syncslots from its append-only file`)},
@@ -85,6 +85,7 @@ const (
 	FailsANodeAlone          = "fails-a-node-alone"
 	EpochOfAnotherNode       = "epoch-of-another-node"
 	ReplicaKeepsOldAddress   = "replica-keeps-old-address"
+	LostAddressStaysLost     = "lost-address-stays-lost"
 )
 
 // Detectors are the predicates of the bugs that one server has. Each method returns the name of a bug, or "".

@@ -83,7 +83,11 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 			case epochs && !line.Slots.Empty() && line.Epoch != other.Self.Epoch:
 				return fails(EpochsDiffer, "%s says that %s is at %d, not %d", v.Name, other.Name, line.Epoch, other.Self.Epoch)
 			case failing(line):
-				return fails("a running node stays flagged as failing", "%s flags %s as %s", v.Name, other.Name, strings.Join(line.Flags, ","))
+				wrong := fails("a running node stays flagged as failing", "%s flags %s as %s", v.Name, other.Name, strings.Join(line.Flags, ","))
+				if !line.Has("fail", "fail?") {
+					wrong.Like(bugs.LostAddressStaysLost)
+				}
+				return wrong
 			}
 		}
 		if mine, first := v.Info["cluster_current_epoch"], all[0].Info["cluster_current_epoch"]; epochs && mine != first {
