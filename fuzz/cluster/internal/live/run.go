@@ -45,7 +45,8 @@ type Options struct {
 func Run(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
 	if s.Engine == plan.Virtual {
 		run, err := runVirtual(ctx, s, side, opts)
-		if errors.Is(err, ErrSetup) {
+		// Only the limits of a start and of a turn are in real time. A server that hangs does so again.
+		if hang := run.Find(&record.Violation{Check: record.Hang, Cause: stopsAnswering}); errors.Is(err, ErrSetup) || hang != nil && opts.Sought == "" {
 			return runVirtual(ctx, s, side, opts)
 		}
 		return run, err
