@@ -33,6 +33,9 @@ func (e *Engine) candidateOf(s *sim.Schedule, v *record.Violation, failed, other
 	in := e.inputOf(s).leadingTo(v, failed)
 	f := (&finding{in, v, failed, other, ofOracle}).failure()
 	f.OtherSide = in.runOf(other, failed, !ofOracle)
+	if same := other.Find(v); e.twoBuilds && in.Virtual() && !ofOracle && same != nil && same.Steps == v.Steps {
+		f.Shared = f.Signature
+	}
 	return triage.Candidate{Failure: f}
 }
 

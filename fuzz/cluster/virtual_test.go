@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/sync/semaphore"
@@ -59,7 +60,7 @@ func TestOneRunInVirtualTimeIsTheProof(t *testing.T) {
 	}
 }
 
-// Two builds do not run alike under one seed. So a failure that the older has had too must come under other seeds before it is called new.
+// Two builds may not run alike under one seed. So a failure that the older has had too must come under other seeds before it is called new.
 func TestFailureThatTheReferenceHasShownNeedsOtherSeeds(t *testing.T) {
 	op, _ := opsOfSeedOne()
 	for _, shown := range []bool{false, true} {
@@ -70,6 +71,19 @@ func TestFailureThatTheReferenceHasShownNeedsOtherSeeds(t *testing.T) {
 		if g := investigateWith(t, e, true); (g.Verdict() == verdict.Fail) == shown {
 			t.Errorf("the reference has shown it: %t; %s, %+v", shown, g.Outcome(), g)
 		}
+	}
+}
+
+func TestFailureOfBothBuildsNeedsNoRerun(t *testing.T) {
+	e := narrow(record.Saved, "")
+	var runs atomic.Int32
+	e.alone, e.twoBuilds = false, true
+	e.run = func(context.Context, *sim.Schedule, live.Side, live.Options) (*record.Run, error) {
+		runs.Add(1)
+		return &record.Run{Complete: true, Violations: []*record.Violation{record.Violated(record.Saved, "broken", "")}}, nil
+	}
+	if g := investigateWith(t, e, true); g.Verdict() != verdict.Known || runs.Load() != 2 {
+		t.Errorf("%d runs: %s, %+v", runs.Load(), g.Outcome(), g)
 	}
 }
 

@@ -113,6 +113,8 @@ func (l *link) isOver() bool {
 	return l.ends[0].closed && (l.ends[1] == nil || l.ends[1].closed) && l.isIdle()
 }
 
+func (w *World) hasPackets(l *link) bool { return l.isBus && !w.config.Network.OwnBus }
+
 // receive takes what one side has written, or nil when it has closed its end.
 func (w *World) receive(l *link, side int, p []byte) {
 	switch {
@@ -120,7 +122,7 @@ func (w *World) receive(l *link, side int, p []byte) {
 		l.queues[0] = nil
 	case p == nil:
 		w.enqueue(l, side, closing, nil)
-	case !l.isBus:
+	case !w.hasPackets(l):
 		w.enqueue(l, side, data, slices.Clone(p))
 	default:
 		rest := slices.Concat(l.partial[side], p)
@@ -142,7 +144,7 @@ func (w *World) enqueue(l *link, side int, kind segmentKind, bytes []byte) {
 	from, to := l.nodes[side], l.nodes[1-side]
 	delay := w.links.paths[[2]*Node{from, to}].Delay + latency + w.upTo(2*latency, l, side)
 	w.enqueueAt(w.now.Add(delay), l, side, kind, bytes)
-	if kind == data && l.isBus {
+	if kind == data && w.hasPackets(l) {
 		w.config.Network.Sent(Packet{from, to, bytes})
 	}
 }
@@ -206,7 +208,7 @@ func (w *World) arrive(l *link, side int, s segment) {
 	case s.kind == closing:
 		end.Close()
 	case !end.closed:
-		if l.isBus {
+		if w.hasPackets(l) {
 			w.config.Network.Delivered(Packet{l.nodes[side], receiver, s.bytes})
 		}
 		end.Send(s.bytes)

@@ -10,7 +10,9 @@ import (
 
 // Network makes a world own the links between its servers. Its functions are called between turns, and must not run the world.
 type Network struct {
-	// Sent and Delivered get each packet of the bus.
+	// OwnBus is set if the servers' bus is not Redis's. Its bytes are then passed on as they come.
+	OwnBus bool
+	// Sent and Delivered get each packet of Redis's bus.
 	Sent, Delivered func(Packet)
 	// Saves is called before a server replaces its nodes.conf, and again after that. All that it has sent by then has been passed to Sent.
 	Saves func(n *Node, done bool)

@@ -67,7 +67,7 @@ func differences(first, second *record.Run) error {
 
 func runVirtual(ctx context.Context, s *sim.Schedule, side Side, opts Options) (*record.Run, error) {
 	config := virtual.Config{Library: side.New.library, Seed: s.Seed, TurnLimit: slowdown.Limit(ctx, turnLimit)}
-	w, err := newVirtualWorld(ctx, config, s.Nodes)
+	w, err := newVirtualWorld(ctx, config, side, s.Nodes)
 	if err != nil {
 		return new(record.Run), err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/virtual"
 	"github.com/slotdiff/slotdiff/harness/relay"
 	"github.com/slotdiff/slotdiff/harness/sim"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -27,9 +28,9 @@ type virtualWorld struct {
 }
 
 // newVirtualWorld returns a world whose cluster has yet to be set.
-func newVirtualWorld(ctx context.Context, config virtual.Config, nodes int) (w *virtualWorld, err error) {
+func newVirtualWorld(ctx context.Context, config virtual.Config, side Side, nodes int) (w *virtualWorld, err error) {
 	w = &virtualWorld{traffic: fnv.New64a()}
-	config.Network = &virtual.Network{Sent: w.sent, Delivered: w.delivered, Saves: w.saves}
+	config.Network = &virtual.Network{OwnBus: side.Lacks().Has(feature.Bus), Sent: w.sent, Delivered: w.delivered, Saves: w.saves}
 	if w.World, err = virtual.New(ctx, config); err != nil {
 		return nil, err
 	}
