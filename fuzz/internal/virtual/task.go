@@ -39,7 +39,7 @@ func (w *World) suspend(limit time.Duration, done func() bool) bool {
 func (w *World) runTasks() (ran bool) {
 	defer func() { w.current = nil }() // also after a panic, so that Close can end the other tasks
 	over := w.ctx.Err() != nil
-	for i := 0; i < len(w.tasks); i++ { // a task may start more
+	for i := 0; i < len(w.tasks); i++ { //nolint:intrange // a task may start more
 		if t := w.tasks[i]; over || !t.deadline.After(w.now) || t.done() {
 			w.current, ran = t, true
 			t.resume()

@@ -85,7 +85,7 @@ func Agree(all []Node, members int, epochs bool) *record.Violation {
 			case failing(line):
 				wrong := fails("a running node stays flagged as failing", "%s flags %s as %s", v.Name, other.Name, strings.Join(line.Flags, ","))
 				if !line.Has("fail", "fail?") {
-					wrong.Like(bugs.LostAddressStaysLost)
+					return wrong.Like(bugs.LostAddressStaysLost)
 				}
 				return wrong
 			}

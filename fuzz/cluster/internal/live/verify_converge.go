@@ -25,7 +25,7 @@ func (ob *observer) checkViews(ctx context.Context) (views, *record.Violation) {
 	}
 	v := check.Agree(nodes, len(ob.members), !ob.Lacks().Has(feature.Bus))
 	if v != nil && v.Cause == check.EpochsDiffer && plan.Addresses(&ob.setup) == plan.ReusedAddresses {
-		v.Like(bugs.EpochOfAnotherNode)
+		return all, v.Like(bugs.EpochOfAnotherNode)
 	}
 	return all, v
 }

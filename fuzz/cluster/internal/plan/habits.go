@@ -12,8 +12,10 @@ import (
 const (
 	// addresses says which address a node gets at each restart. Without it, the node keeps its own.
 	addresses = "addresses"
-	// NewAddresses are those that no node has had. ReusedAddresses are those that other nodes have left, as long as there are any.
-	NewAddresses, ReusedAddresses = "new", "reused"
+	// NewAddresses are those that no node has had.
+	NewAddresses = "new"
+	// ReusedAddresses are those that other nodes have left, as long as there are any.
+	ReusedAddresses = "reused"
 	// An operator who is hasty does not wait for the last change to be known everywhere.
 	operator, hasty = "operator", "hasty"
 )
