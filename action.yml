@@ -9,7 +9,7 @@ inputs:
     description: The server to compare with, such as cmd:base/src/valkey-server, valkey@9.1 or recorded:any.
     required: true
   changed-since:
-    description: A git revision. The summary lists the lines changed since then that did not run. The target must be built with coverage.
+    description: A git revision. The summary lists the lines changed since then that did not run. The target needs a line table or coverage.
   base:
     description: The git revision of the reference, unless it was built in a checkout of its own. The swarm favors what has changed since.
   baseline:

@@ -26,16 +26,32 @@ func (s *session) baseCommit(ctx context.Context) (*linecov.Base, error) {
 	return commit, prefixed("--base "+s.base, err)
 }
 
-// changeSince returns the diff from a commit to the work tree of the target, or else to the current one. It is empty if base is nil.
+// workTree returns that of the target, or else the current directory.
+func (s *session) workTree(ctx context.Context) string {
+	if own := checkoutOf(ctx, s.target); own != nil {
+		return own.Root
+	}
+	return "."
+}
+
+// probedBase returns the base of the target's work tree, if the run is to give its changed lines probes without --changed-since.
+func (s *session) probedBase(ctx context.Context, base *linecov.Base) *linecov.Base {
+	if base == nil || s.command != "run" || !s.gate.New && s.base == "" {
+		return nil
+	}
+	own, err := base.In(ctx, s.workTree(ctx))
+	if err != nil || own.IsUnchanged(ctx) { // without a work tree, no line has changed
+		return nil
+	}
+	return own
+}
+
+// changeSince returns the diff from a commit to the target's work tree. It is empty if base is nil.
 func (s *session) changeSince(ctx context.Context, base *linecov.Base) string {
 	if base == nil {
 		return ""
 	}
-	dir := "."
-	if own := checkoutOf(ctx, s.target); own != nil {
-		dir = own.Root
-	}
-	diff, err := base.Diff(ctx, dir)
+	diff, err := base.Diff(ctx, s.workTree(ctx))
 	if err != nil {
 		s.warn("fuzz swarm cannot favor what has changed since the base commit: " + safetext.Line(err.Error()))
 	}

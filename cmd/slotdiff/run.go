@@ -56,8 +56,9 @@ reference or the target speaks Valkey's dialect of the bus. --profile tls is abo
 run. Patterns narrow them. A run's directory before the patterns selects that run instead, and
 starts the commands that it has recorded.
 
---changed-since REVISION lists the changed lines that no case ran. Build the target with
-gcov, LLVM's coverage or go build -cover, and run slotdiff in its repository.
+With --base, or a reference in a checkout of its own, the run lists the changed lines that nothing
+ran. That takes a target with a line table, as from cc -g. --changed-since REVISION does the same,
+also for builds with gcov, LLVM's coverage or go build -cover. Run slotdiff in the repository.
 
 A trace, a schedule or the folder of a bug runs as a regression test. A collection of fuzz --bugs
 stands for its fixed bugs.

@@ -116,7 +116,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 		return err
 	}
 	s.spend(ctx, rules, base)
-	measured, end, err := s.untested.begin(ctx)
+	measured, end, err := s.untested.begin(ctx, s.probedBase(ctx, base))
 	if err != nil {
 		return err
 	}
@@ -216,6 +216,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	problems = errors.Join(problems, unruledErr, err)
 	saved, err := s.regressions.parts(ctx, suite)
 	problems = errors.Join(problems, err)
+	notTested = s.untested.withProbed(notTested)
 	for _, r := range unpublished {
 		publish(r)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,12 +37,13 @@ type untested struct {
 	failUnreached bool
 
 	base  *linecov.Base   // nil without --changed-since
-	store *counters.Store // nil without coverage
+	store *counters.Store // nil without coverage, and once the target has turned out to have no counters
+	lines changedLines
 }
 
 func (u *untested) flags(f *pflag.FlagSet) {
 	f.BoolVar(&u.coverage, "coverage", false, "write the coverage of an instrumented target to "+evidence.LcovFile+" in the run directory")
-	f.StringVar(&u.since, "changed-since", "", "list the lines changed since this git `revision` that did not run; implies --coverage")
+	f.StringVar(&u.since, "changed-since", "", "list the lines changed since this git `revision` that did not run; implies --coverage for an instrumented target")
 	f.BoolVar(&u.failUnreached, "fail-unreached", false, "fail if the target has a new command or directive that the run did not test")
 }
 
@@ -52,12 +54,13 @@ func (u *untested) flag() string {
 	return "--coverage"
 }
 
-// begin returns the context in which to open the target, and a function to call once that is closed.
-func (u *untested) begin(ctx context.Context) (_ context.Context, end func() error, err error) {
-	if !u.coverage && u.since == "" {
+// begin returns the context in which to open the target, and a function to call once that is closed. base is that of a gate, or nil.
+func (u *untested) begin(ctx context.Context, base *linecov.Base) (_ context.Context, end func() error, err error) {
+	asked := u.coverage || u.since != ""
+	if !asked && base == nil {
 		return ctx, func() error { return nil }, nil
 	}
-	if runtime.GOOS != "linux" {
+	if asked && runtime.GOOS != "linux" {
 		return nil, nil, fmt.Errorf("%s needs Linux", u.flag())
 	}
 	if u.since != "" {
@@ -68,6 +71,12 @@ func (u *untested) begin(ctx context.Context) (_ context.Context, end func() err
 	dir, _, err := rundir.OpenOnDisk()
 	if err != nil {
 		return nil, nil, err
+	}
+	if !u.coverage {
+		ctx = u.lines.begin(ctx, cmp.Or(u.base, base), dir)
+	}
+	if !asked {
+		return ctx, dir.Close, nil
 	}
 	path, err := dir.Node("counters")
 	if err != nil {
@@ -80,12 +89,30 @@ func (u *untested) begin(ctx context.Context) (_ context.Context, end func() err
 // check fails before the first case if the target cannot be measured. Opening the target has run some servers.
 func (u *untested) check(ctx context.Context, target oracle.Driver) error {
 	if u.store == nil {
+		u.lines.arm(ctx)
 		return nil
 	}
 	if servers, _, _ := u.store.Servers(); servers == 0 {
 		return fmt.Errorf("%s needs a target that slotdiff starts as a process, such as cmd:./my-server", u.flag())
 	}
-	return prefixed(u.flag()+": "+target.Identity().Short(), linecov.Check(ctx, u.store))
+	err := linecov.Check(ctx, u.store)
+	if !errors.Is(err, counters.ErrNone) || u.coverage {
+		u.lines.drop()
+	} else if u.lines.arm(ctx); u.lines.whyNot == nil {
+		u.store, err = nil, nil
+	} else {
+		err = fmt.Errorf("%w. Nor can it get probes: %w", err, u.lines.whyNot)
+	}
+	return prefixed(u.flag()+": "+target.Identity().Short(), err)
+}
+
+// withProbed adds what the probes have seen to found, which may be nil. It is called after the last server has run.
+func (u *untested) withProbed(found *evidence.Untested) *evidence.Untested {
+	if coverage := u.lines.coverage(); coverage != nil {
+		found = cmp.Or(found, &evidence.Untested{})
+		found.Coverage = coverage
+	}
+	return found
 }
 
 // find is called after the cases. It returns nil if there is nothing to look for, or if the run was interrupted.

@@ -21,6 +21,8 @@ type Untested struct {
 
 // Coverage describes a measurement of the target's code.
 type Coverage struct {
+	// Probes is set for an ordinary build, of which only the changed lines are measured. There is no [LcovFile] then, and nothing is lost.
+	Probes bool `json:"probes,omitempty"`
 	// Servers is how many of the target's servers ran. What Lost of them ran is not counted.
 	Servers int `json:"servers"`
 	Lost    int `json:"lost"`
@@ -108,8 +110,8 @@ func (r *Run) mergeUntested(shards []*shard) (merged *Untested) {
 		}
 		data, err := os.ReadFile(filepath.Join(sh.dir, LcovFile))
 		lcov = append(lcov, data...)
-		merged.Coverage = cmp.Or(merged.Coverage, &Coverage{})
-		if !merged.Coverage.add(u.Coverage) || err != nil {
+		merged.Coverage = cmp.Or(merged.Coverage, &Coverage{Probes: u.Coverage.Probes})
+		if !merged.Coverage.add(u.Coverage) || err != nil && !u.Coverage.Probes {
 			missing = append(missing, name)
 		}
 	}

@@ -49,6 +49,7 @@ func annotations(s *evidence.Summary, repoFile func(string) string) []string {
 	for _, f := range accepted(s) {
 		out = append(out, f.annotation(repoFile))
 	}
+	out = append(out, gapAnnotations(s)...)
 	if len(out) <= maxAnnotations {
 		return out
 	}

@@ -58,10 +58,15 @@ func coverageDoubts(s *evidence.Summary) (parts []untestedPart) {
 
 func coverageParts(s *evidence.Summary) []untestedPart {
 	c, parts, never := s.Untested.Coverage, coverageDoubts(s), "may not have run"
+	if c.Probes && c.Changes == nil {
+		return []untestedPart{{Text: "It is not known which changed lines ran, because they got no probes: " + visible(c.Error) + ".", Urgent: true}}
+	}
 	for i := range parts {
 		parts[i].Urgent = true
 	}
-	if parts == nil {
+	if parts == nil && c.Probes {
+		never = "never ran"
+	} else if parts == nil {
 		parts, never = []untestedPart{{Text: fmt.Sprintf("%s has the coverage of all %s.", evidence.LcovFile, plural(c.Servers, "server"))}}, "never ran"
 		if c.Crashed > 0 {
 			kept := plural(c.Servers-c.Crashed, "server")
@@ -78,24 +83,49 @@ func coverageParts(s *evidence.Summary) []untestedPart {
 		missed += len(g.Lines)
 		gaps.Items = append(gaps.Items, strings.TrimSpace(g.File+":"+g.Ranges()+" "+g.Function))
 	}
-	switch lines := plural(changes.Lines, "line"); {
+	switch ran := fmt.Sprintf("%d of %s ran (base %.12s)", changes.Lines-missed, plural(changes.Lines, "changed line"), changes.Since); {
+	case changes.Lines == 0 && c.Probes:
+		gaps.Text = fmt.Sprintf("No line that has code changed since %.12s.", changes.Since)
 	case changes.Lines == 0:
 		gaps.Text = fmt.Sprintf("No line that has a counter changed since %.12s.", changes.Since)
 	case missed == 0:
-		gaps.Text = fmt.Sprintf("Of %s changed since %.12s, all ran.", lines, changes.Since)
+		gaps.Text = ran + "."
 	default:
-		gaps.Text = fmt.Sprintf("Of %s changed since %.12s, %d %s:", lines, changes.Since, missed, never)
+		gaps.Text = fmt.Sprintf("%s; %d %s:", ran, missed, never)
 	}
 	var uncounted []string
 	for _, g := range changes.Uncounted {
 		uncounted = append(uncounted, g.File+":"+g.Ranges())
 	}
+	unmeasured, noCode := "Changed, but without counters in the server:", "Changed, but on lines without a counter:"
+	if c.Probes {
+		places := 0
+		for _, g := range changes.Uncounted {
+			places += len(g.Lines)
+		}
+		unmeasured, noCode = "Changed, but without code in the server's program:", plural(places, "change")+" without code, such as a table or a macro:"
+	}
 	return slices.Concat(parts, []untestedPart{gaps}, slices.DeleteFunc([]untestedPart{
 		{Text: "Newer than the server, so the lines may be wrong:", Items: changes.Stale},
-		{Text: "Changed, but without counters in the server:", Items: changes.Unmeasured},
-		{Text: "Changed, but on lines without a counter:", Items: uncounted},
+		{Text: unmeasured, Items: changes.Unmeasured},
+		{Text: noCode, Items: uncounted},
 		{Text: "Changed submodules whose earlier commit is not fetched:", Items: changes.Uncompared},
 	}, func(p untestedPart) bool { return len(p.Items) == 0 }))
+}
+
+// gapAnnotations returns a workflow command for each function with changed lines that never ran. A part of a run has none, because the
+// rest may run them.
+func gapAnnotations(s *evidence.Summary) (out []string) {
+	if s.Untested == nil || s.Untested.Coverage == nil || s.Untested.Coverage.Changes == nil || coverageDoubts(s) != nil {
+		return nil
+	}
+	for _, g := range s.Untested.Coverage.Changes.Gaps {
+		if len(g.Lines) > 0 {
+			out = append(out, annotation("notice", visible(strings.TrimSpace(g.File+":"+g.Ranges()+" "+g.Function)), "file="+property(g.File),
+				fmt.Sprintf("line=%d,endLine=%d", g.Lines[0], g.Lines[len(g.Lines)-1]), "title="+plural(len(g.Lines), "changed line")+" never ran"))
+		}
+	}
+	return out
 }
 
 // nameParts splits the names by what has and uses them. minorAlone is for the one list that there is without a live reference.

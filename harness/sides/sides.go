@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/base/counters"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/choose"
@@ -63,7 +64,8 @@ func (e *FlagError) Unwrap() error { return e.Err }
 
 // Open opens both sides, whose failures a register records. In a control run they share one driver, which starts separate nodes for each.
 func Open(ctx context.Context, o Options) (*Sides, error) {
-	chosen, err := OpenSpec(counters.With(ctx, nil), "--oracle", o.Oracle, o.Progress) // only the target's coverage is measured
+	unmeasured := probes.With(counters.With(ctx, nil), nil) // only the target's coverage counts
+	chosen, err := OpenSpec(unmeasured, "--oracle", o.Oracle, o.Progress)
 	if err != nil {
 		return nil, err
 	}

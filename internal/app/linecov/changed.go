@@ -16,6 +16,8 @@ import (
 // Base is a commit that a work tree is compared with.
 type Base struct {
 	Root, Commit string
+	// env lets git find the commit, if that is in another clone.
+	env []string
 }
 
 // Root returns the top of the git work tree that dir is in.
@@ -34,7 +36,13 @@ func Resolve(ctx context.Context, dir, revision string) (*Base, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s has no such revision; a shallow clone must fetch it first", root)
 	}
-	return &Base{root, strings.TrimSpace(string(out))}, nil
+	return &Base{Root: root, Commit: strings.TrimSpace(string(out))}, nil
+}
+
+// IsUnchanged reports whether the work tree is known to be that of the commit.
+func (b *Base) IsUnchanged(ctx context.Context) bool {
+	changes, err := b.changedFiles(ctx)
+	return err == nil && len(changes) == 0
 }
 
 // comparison is the state of [Base.Changes].
@@ -73,7 +81,7 @@ func (c *comparison) add(ctx context.Context, b *Base, dir string, changes []cha
 		name := path.Join(dir, ch.name)
 		file, f := filepath.Join(c.root, name), c.files[name]
 		if ch.submodule {
-			sub := &Base{file, ch.commit}
+			sub := &Base{Root: file, Commit: ch.commit}
 			_, absent := os.Stat(filepath.Join(file, ".git")) // git would answer for the outer repository
 			if inner, err := sub.changedFiles(ctx); absent != nil || err != nil {
 				c.Uncompared = append(c.Uncompared, name)
@@ -96,7 +104,7 @@ func (c *comparison) add(ctx context.Context, b *Base, dir string, changes []cha
 			addLines(&c.Changes, name, f, f.Numbers())
 			continue
 		}
-		diff, err := output(ctx, b.Root, "git", "--literal-pathspecs", "diff", "--unified=0", "--inter-hunk-context=0", "--text", "--no-color",
+		diff, err := outputWith(ctx, b.env, b.Root, "git", "--literal-pathspecs", "diff", "--unified=0", "--inter-hunk-context=0", "--text", "--no-color",
 			"--no-ext-diff", "--no-textconv", "--find-renames", b.Commit, "--", ch.old, ch.name)
 		if err != nil {
 			return err
@@ -126,7 +134,7 @@ func addLines(c *evidence.Changes, name string, f *File, numbers []int) {
 
 // names runs a command of git that lists files.
 func (b *Base) names(ctx context.Context, args ...string) ([]string, error) {
-	out, err := output(ctx, b.Root, "git", args...)
+	out, err := outputWith(ctx, b.env, b.Root, "git", args...)
 	return strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 }), err
 }
 

@@ -66,18 +66,26 @@ func (b *Base) BelongsTo(ctx context.Context, dir string) bool {
 	return strings.Contains(string(head), "\nparent "+b.Commit+"\n") || ours != "" && ours == origin(b.Root)
 }
 
-// Diff returns the changes from the commit to the tracked files of the work tree that dir is in. That may be a shallow clone which lacks
-// the commit.
-func (b *Base) Diff(ctx context.Context, dir string) (string, error) {
+// In returns the commit as the base of the work tree that dir is in. That may be a shallow clone which lacks the commit.
+func (b *Base) In(ctx context.Context, dir string) (*Base, error) {
 	out, err := output(ctx, b.Root, "git", "rev-parse", "--git-path", "objects")
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	objects := strings.TrimSuffix(string(out), "\n")
 	if !filepath.IsAbs(objects) {
 		objects = filepath.Join(b.Root, objects)
 	}
-	env := []string{"GIT_ALTERNATE_OBJECT_DIRECTORIES=" + strconv.Quote(objects)}
-	out, err = outputWith(ctx, env, dir, "git", "diff", "--no-color", "--no-ext-diff", "--no-textconv", "--find-renames", b.Commit, "--")
+	root, err := Root(ctx, dir)
+	return &Base{root, b.Commit, []string{"GIT_ALTERNATE_OBJECT_DIRECTORIES=" + strconv.Quote(objects)}}, err
+}
+
+// Diff returns the changes from the commit to the tracked files of the work tree that dir is in.
+func (b *Base) Diff(ctx context.Context, dir string) (string, error) {
+	own, err := b.In(ctx, dir)
+	if err != nil {
+		return "", err
+	}
+	out, err := outputWith(ctx, own.env, dir, "git", "diff", "--no-color", "--no-ext-diff", "--no-textconv", "--find-renames", b.Commit, "--")
 	return string(out), err
 }

@@ -1,0 +1,132 @@
+package linecov
+
+import (
+	"debug/dwarf"
+	"debug/elf"
+	"errors"
+	"io"
+	"path/filepath"
+)
+
+// lineTable is what the debug information of an ordinary build says about its lines. Nothing in its profile has run.
+type lineTable struct {
+	Profile
+	// addresses has the beginnings of a line's statements, in each place where its code was inlined.
+	addresses map[*Line][]uint64
+}
+
+// readLineTable returns an empty table for a program that has none. Go's runtime would not survive a probe, so its programs count as such.
+func readLineTable(program string) (*lineTable, error) {
+	t := &lineTable{Profile{}, map[*Line][]uint64{}}
+	f, err := elf.Open(program)
+	if err != nil {
+		return t, err
+	}
+	defer f.Close()
+	if f.Section(".debug_line") == nil || f.Section(".go.buildinfo") != nil {
+		return t, nil
+	}
+	data, err := f.DWARF()
+	if err != nil {
+		return t, err
+	}
+	var files []*dwarf.LineFile // of the current unit
+	for entries := data.Reader(); ; {
+		e, err := entries.Next()
+		if e == nil {
+			return t, err
+		}
+		switch e.Tag {
+		case dwarf.TagCompileUnit, dwarf.TagPartialUnit:
+			if files, err = t.addUnit(data, e); err != nil {
+				return t, err
+			}
+		case dwarf.TagSubprogram:
+			t.addDefinition(data, e, files)
+			entries.SkipChildren()
+		}
+	}
+}
+
+// addUnit adds the lines of a compilation unit, and returns its files.
+func (t *lineTable) addUnit(data *dwarf.Data, unit *dwarf.Entry) ([]*dwarf.LineFile, error) {
+	rows, err := data.LineReader(unit)
+	if rows == nil {
+		return nil, err
+	}
+	dir, _ := unit.Val(dwarf.AttrCompDir).(string)
+	for _, f := range rows.Files() {
+		if f != nil && !filepath.IsAbs(f.Name) && filepath.IsAbs(dir) { // DWARF 5 leaves a relative directory to the reader
+			f.Name = filepath.Join(dir, f.Name)
+		}
+	}
+	var sequence []dwarf.LineEntry
+	for {
+		var row dwarf.LineEntry
+		switch err := rows.Next(&row); {
+		case errors.Is(err, io.EOF):
+			return rows.Files(), nil
+		case err != nil:
+			return nil, err
+		case row.EndSequence:
+			t.addSequence(sequence, row.Address)
+			sequence = sequence[:0]
+		default:
+			sequence = append(sequence, row)
+		}
+	}
+}
+
+// addSequence adds the rows of contiguous code. The linker moves the code that it discards to address zero, from where its rows may point into
+// the middle of other instructions.
+func (t *lineTable) addSequence(rows []dwarf.LineEntry, end uint64) {
+	if len(rows) == 0 || rows[0].Address == 0 || rows[0].Address > end {
+		return
+	}
+	for _, row := range rows {
+		if row.IsStmt && row.Line > 0 && row.File != nil && row.Address < end {
+			line := t.file(row.File.Name).addLine(row.Line, "", 0)
+			t.addresses[line] = append(t.addresses[line], row.Address)
+		}
+	}
+}
+
+// addDefinition notes where a function begins. A method has its name, and often its file, in the entry that declares it.
+func (t *lineTable) addDefinition(data *dwarf.Data, e *dwarf.Entry, files []*dwarf.LineFile) {
+	line, located := e.Val(dwarf.AttrDeclLine).(int64)
+	if !located || e.Val(dwarf.AttrDeclaration) != nil {
+		return
+	}
+	name, _ := e.Val(dwarf.AttrName).(string)
+	file, hasFile := e.Val(dwarf.AttrDeclFile).(int64)
+	if at, isMethod := e.Val(dwarf.AttrSpecification).(dwarf.Offset); isMethod {
+		entries := data.Reader()
+		entries.Seek(at)
+		if declared, _ := entries.Next(); declared != nil { // the function stays nameless otherwise
+			name, _ = declared.Val(dwarf.AttrName).(string)
+			if !hasFile {
+				file, hasFile = declared.Val(dwarf.AttrDeclFile).(int64)
+			}
+		}
+	}
+	if name != "" && hasFile && file >= 0 && file < int64(len(files)) && files[file] != nil {
+		t.file(files[file].Name).addFunction(name, int(line), 0)
+	}
+}
+
+// nameFunctions gives each line of a file the last function that begins before it, or on it.
+func (f *File) nameFunctions() {
+	begins := map[int]string{}
+	for name, fn := range f.Functions {
+		begins[fn.Line] = max(begins[fn.Line], name)
+	}
+	function, n := "", 0
+	for _, number := range f.Numbers() {
+		for ; n <= number; n++ {
+			if name := begins[n]; name != "" {
+				function = name
+			}
+		}
+		f.Lines[number].Function = function
+	}
+}

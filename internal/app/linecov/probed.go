@@ -1,0 +1,142 @@
+package linecov
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
+)
+
+// This file measures the changed lines of an ordinary build.
+
+// Probed are the changed lines that have probes.
+type Probed struct {
+	set *probes.Set
+	// changes has all of them as gaps.
+	changes   evidence.Changes
+	addresses map[place][]uint64
+}
+
+// place is a line of a file, whose path is relative to the top of the repository.
+type place struct {
+	file string
+	line int
+}
+
+// Probe arms a set with the lines that differ from the commit. Some servers must have started with that set, so that it knows their programs.
+func (b *Base) Probe(ctx context.Context, set *probes.Set) (*Probed, error) {
+	program, table, err := b.ownProgram(ctx, set.Programs())
+	if err != nil {
+		return nil, err
+	}
+	info, err := os.Stat(program)
+	if err != nil {
+		return nil, err
+	}
+	changes, err := b.Changes(ctx, table.Profile, info.ModTime())
+	if err != nil {
+		return nil, err
+	}
+	p := &Probed{set, *changes, map[place][]uint64{}}
+	var all []uint64
+	for _, gap := range changes.Gaps {
+		for _, n := range gap.Lines {
+			own := table.addresses[table.Profile[filepath.Join(b.Root, gap.File)].Lines[n]]
+			p.addresses[place{gap.File, n}], all = own, append(all, own...)
+		}
+	}
+	return p, set.Arm(program, all)
+}
+
+// ownProgram returns the program with the most source files in the work tree, and its table of those files.
+func (b *Base) ownProgram(ctx context.Context, programs []string) (best string, table *lineTable, _ error) {
+	if programs == nil {
+		return "", nil, errors.New("the target is no dynamically linked program that slotdiff starts on this machine")
+	}
+	sources, err := b.names(ctx, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+	if err != nil {
+		return "", nil, err
+	}
+	var unreadable error
+	table = &lineTable{}
+	for _, program := range programs {
+		own, err := readLineTable(program)
+		if err != nil {
+			unreadable = fmt.Errorf("%s: %w", program, err)
+		} else if own.keep(b.Root, sources); len(own.Profile) > len(table.Profile) {
+			best, table = program, own
+		}
+	}
+	switch {
+	case best != "":
+		return best, table, nil
+	case unreadable != nil:
+		return "", nil, unreadable
+	}
+	return "", nil, errors.New("the target has no line table for this work tree; build C, C++ or Rust with -g1 or more, and do not strip it")
+}
+
+// keep leaves only the files of a work tree, under their paths in it. A program that was built in another directory has other paths, so such a
+// file is taken for the source whose name is the longest end of its path.
+func (t *lineTable) keep(root string, sources []string) {
+	slices.Sort(sources)
+	kept := Profile{}
+	for path, f := range t.Profile {
+		name, below := relative(root, path)
+		for rest := filepath.ToSlash(path); !below && rest != "" && !strings.HasPrefix(path, systemHeaders); {
+			if _, listed := slices.BinarySearch(sources, rest); listed {
+				name, below = relative(root, filepath.Join(root, rest))
+			}
+			_, rest, _ = strings.Cut(rest, "/")
+		}
+		if below && len(f.Lines) > 0 {
+			t.join(kept.file(filepath.Join(root, name)), f)
+		}
+	}
+	for _, f := range kept {
+		f.nameFunctions()
+	}
+	t.Profile = kept
+}
+
+// systemHeaders are not the work tree's, whatever their names.
+const systemHeaders = "/usr/include/"
+
+// join adds a file to another, because units may reach it by different paths.
+func (t *lineTable) join(to, from *File) {
+	for name, fn := range from.Functions {
+		to.addFunction(name, fn.Line, 0)
+	}
+	for n, line := range from.Lines {
+		own := to.addLine(n, "", 0)
+		t.addresses[own] = append(t.addresses[own], t.addresses[line]...)
+	}
+}
+
+// Coverage says which of the lines have not run so far.
+func (p *Probed) Coverage() *evidence.Coverage {
+	hit, servers, err := p.set.Hits()
+	if err == nil && servers == 0 {
+		err = errors.New("no server has taken them, perhaps because the system forbids writing to a program's code")
+	}
+	if err != nil {
+		return &evidence.Coverage{Probes: true, Error: err.Error()}
+	}
+	changes := p.changes
+	changes.Gaps = nil
+	for _, gap := range p.changes.Gaps {
+		gap.Lines = slices.DeleteFunc(slices.Clone(gap.Lines), func(n int) bool {
+			return slices.ContainsFunc(p.addresses[place{gap.File, n}], func(address uint64) bool { return hit[address] })
+		})
+		if len(gap.Lines) > 0 {
+			changes.Gaps = append(changes.Gaps, gap)
+		}
+	}
+	return &evidence.Coverage{Probes: true, Servers: servers, Changes: &changes}
+}

@@ -1,0 +1,123 @@
+//go:build linux && amd64
+
+package linecov
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+)
+
+// The commit lacks the lines that end with "new", and has the one that begins with "//old". The program does what would kill a process with
+// breakpoints: it blocks all signals, takes SIGTRAP for itself, and runs a probed line in many threads at once.
+var probedSources = map[string]string{
+	"main.c": `#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include <sys/wait.h>
+#define THREADS 8 // new
+int helper(int);
+static volatile int trapped, sum;
+static void on_trap(int signal) { trapped = signal; }
+static void *work(void *unused) {
+    sum = helper(sum); // new
+    return unused;
+}
+int main(int argc, char **argv) {
+    signal(SIGTRAP, on_trap);
+    raise(SIGTRAP);
+    sigset_t all;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, NULL);
+    pthread_t threads[8];
+    for (int i = 0; i < 8; i++) pthread_create(&threads[i], NULL, work, NULL);
+    for (int i = 0; i < 8; i++) pthread_join(threads[i], NULL);
+    if (fork() == 0) {
+        dprintf(1, "child\n"); // new
+        abort();
+    }
+    wait(NULL);
+    if (argc > 1) {
+//old        puts("deleted");
+        dprintf(1, "%s\n", argv[1]);
+    }
+    return trapped != SIGTRAP;
+}
+`,
+	"lib/helper.c": `#include <stdio.h>
+int helper(int n) {
+    if (n < 0) // new
+        dprintf(1, "negative %d\n", n); // new
+    return n;
+}
+`,
+}
+
+func TestProbes(t *testing.T) {
+	t.Parallel()
+	root, _ := filepath.EvalSymlinks(t.TempDir())
+	run := func(env []string, line string) {
+		t.Helper()
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", "ulimit -c 0; "+line)
+		cmd.Dir, cmd.Env = root, env
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", line, err, out)
+		}
+	}
+	for _, tool := range []string{"cc", "git"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Skip(err)
+		}
+	}
+	run(nil, "git init -q && mkdir lib")
+	for name, text := range probedSources {
+		old := slices.DeleteFunc(strings.SplitAfter(text, "\n"), func(line string) bool { return strings.HasSuffix(line, "// new\n") })
+		setuptest.Write(t, filepath.Join(root, name), strings.ReplaceAll(strings.Join(old, ""), "//old", ""))
+	}
+	run(nil, "git add . && git -c user.name=t -c user.email=t@localhost commit -qm base")
+	for name, text := range probedSources {
+		setuptest.Write(t, filepath.Join(root, name), strings.Replace(text, "//old        puts(\"deleted\");\n", "", 1))
+	}
+	base, err := Resolve(t.Context(), root, "HEAD")
+	if err != nil {
+		t.Fatal(err)
+	}
+	negative := evidence.Gap{File: "lib/helper.c", Function: "helper", Lines: []int{4}}
+	for _, flags := range []string{"-O0 -g1 -no-pie", "-O3 -g -flto", "-O1 -gdwarf-4 -ffile-prefix-map=" + root + "=/elsewhere"} {
+		set, err := probes.New(t.Context(), t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		run(nil, "cc -pthread -o program main.c lib/helper.c "+flags)
+		env := set.Env(os.Environ())
+		run(env, "./program")
+		probed, err := base.Probe(t.Context(), set)
+		if err != nil {
+			t.Fatalf("%s: %v", flags, err)
+		}
+		for _, step := range []struct {
+			line string
+			gaps []evidence.Gap
+		}{
+			{"./program", []evidence.Gap{negative, {File: "main.c", Function: "main", Lines: []int{30}}}},
+			{"./program word", []evidence.Gap{negative}},
+		} {
+			run(env, step.line)
+			want := &evidence.Changes{Since: base.Commit, Lines: 5, Gaps: step.gaps, Uncounted: []evidence.Gap{{File: "main.c", Lines: []int{7}}}}
+			if diff := cmp.Diff(want, probed.Coverage().Changes); diff != "" {
+				t.Errorf("%s, after %s: %s", flags, step.line, diff)
+			}
+		}
+	}
+}

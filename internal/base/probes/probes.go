@@ -1,0 +1,107 @@
+// Package probes finds out which addresses an ordinary build of a server executes. A preloaded library gives each a breakpoint that removes
+// itself. Choosing the addresses is left to internal/app/linecov.
+//
+// The first servers only show which programs they consist of. Those that start after [Set.Arm] have the probes.
+package probes
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+)
+
+//go:embed preload/probe.c
+var source string
+
+// Set has the probes of one build. It is safe for concurrent use.
+type Set struct {
+	dir string
+	off atomic.Bool
+}
+
+// New compiles the library into dir, which must be private, empty and an absolute path.
+func New(ctx context.Context, dir string) (*Set, error) {
+	switch {
+	case runtime.GOOS != "linux" || runtime.GOARCH != "amd64":
+		return nil, errors.New("they need Linux on x86-64")
+	case strings.ContainsAny(dir, " :"):
+		return nil, fmt.Errorf("the loader cannot preload from %q, which has a blank or a colon", dir)
+	}
+	cc, err := exec.LookPath("cc")
+	if err != nil {
+		return nil, errors.New("there is no C compiler (cc) on the PATH")
+	}
+	s := &Set{dir: dir}
+	cmd := exec.CommandContext(ctx, cc, "-std=gnu11", "-D_GNU_SOURCE", "-U_FORTIFY_SOURCE", "-O1", "-fPIC", "-fvisibility=hidden", "-shared",
+		"-o", s.library(), "-x", "c", "-", "-ldl")
+	cmd.Stdin = strings.NewReader(source)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("cc cannot compile their library: %w: %.200s", err, strings.Join(strings.Fields(string(out)), " "))
+	}
+	return s, nil
+}
+
+func (s *Set) library() string { return filepath.Join(s.dir, "probe.so") }
+
+type contextKey struct{}
+
+// With returns a context in which drivers give their servers the probes of s. If s is nil, they give them none.
+func With(ctx context.Context, s *Set) context.Context {
+	return context.WithValue(ctx, contextKey{}, s)
+}
+
+// In returns the set of a context, or nil.
+func In(ctx context.Context) *Set {
+	s, _ := ctx.Value(contextKey{}).(*Set)
+	return s
+}
+
+// Env returns the environment of a server, given its usual one. s may be nil.
+func (s *Set) Env(usual []string) []string {
+	if s == nil || s.off.Load() {
+		return usual
+	}
+	// A sanitizer's runtime insists on being the first library, unless it is told otherwise.
+	return append(usual, extend(usual, "LD_PRELOAD", s.library()), extend(usual, "ASAN_OPTIONS", "verify_asan_link_order=0"), "SLOTDIFF_PROBES="+s.dir)
+}
+
+// extend returns the environment entry for name, with last added to its colon-separated list.
+func extend(env []string, name, last string) string {
+	for _, entry := range slices.Backward(env) {
+		if strings.HasPrefix(entry, name+"=") {
+			return entry + ":" + last
+		}
+	}
+	return name + "=" + last
+}
+
+// Off keeps the library out of the servers that start from now on.
+func (s *Set) Off() { s.off.Store(true) }
+
+// code matches a line of /proc/self/maps that has a file's code.
+var code = lazyre.New(`(?m)^\S+ r.xp \S+ \S+ \d+ +(/.*)$`)
+
+// Programs returns the executables and libraries that the servers so far have started with, those of their wrappers too.
+func (s *Set) Programs() (paths []string) {
+	entries, _ := os.ReadDir(s.dir) // what cannot be read names no program
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name(), "maps-") {
+			continue
+		}
+		text, _ := os.ReadFile(filepath.Join(s.dir, e.Name()))
+		for _, m := range code.FindAllStringSubmatch(string(text), -1) {
+			paths = append(paths, m[1])
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(paths)))
+}
