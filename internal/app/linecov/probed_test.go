@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
@@ -65,6 +66,7 @@ int helper(int n) {
 }
 
 func TestProbes(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	root, _ := filepath.EvalSymlinks(t.TempDir())
 	run := func(env []string, line string) {
