@@ -67,12 +67,10 @@ func (x inputReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug 
 	return nil
 }
 
-// shrink confirms its result even after limit has ended.
+// shrink confirms its result even after limit has ended. It does not slow the search down, because the bug has been reported.
 func (x inputReplayer) shrink(limit context.Context, f *subject.Failure) *tracker.Bug {
 	ctx, cancel := until(context.WithoutCancel(limit), x.running)
 	defer cancel()
-	x.failures.reductions.Add(1)
-	defer x.failures.reductions.Add(-1)
 	j := x.newJob(limit, x.format, Candidate{})
 	p := j.reduceFailure(ctx, limit, j.confirm(ctx, f, false))
 	if p.reduction == "" {

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 )
 
 func sourceOf(q *Queue, workers int) *Source {
@@ -74,6 +77,40 @@ func TestWhatHoldsEpisodesBack(t *testing.T) {
 			synctest.Wait()
 			if waits := len(admitted) == 0; waits != tc.waits {
 				t.Errorf("%s: the search waits: %v", what, waits)
+			}
+		})
+	}
+}
+
+// Failures with one symptom are reduced one after the other, which may take minutes and little of the machine.
+func TestSearchGoesOnBesideAShortLine(t *testing.T) {
+	const workers = 3
+	night, err := tracker.Load(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	deadline := time.Now()
+	for name, row := range map[string]struct {
+		inLine int
+		until  time.Time
+		opts   Options
+		waits  bool
+	}{
+		"a short line":          {inLine: workers},
+		"a long line":           {inLine: workers + 1, waits: true},
+		"a deadline":            {inLine: 1, until: deadline, waits: true},
+		"a night":               {inLine: workers, until: deadline, opts: Options{Bugs: night}},
+		"a night of two builds": {inLine: 1, until: deadline, opts: Options{Bugs: night, OnlyNew: true}, waits: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := NewQueue().NewSource(New(row.opts), Limits{Workers: workers, Episodes: 1, ReduceUntil: row.until})
+			block(task{source: s, key: "symptom"})()
+			s.Drain()
+			for range 1 + row.inLine {
+				defer block(task{source: s, key: "symptom"})()
+			}
+			if got := s.hasBacklog(); got != row.waits {
+				t.Errorf("%s: the search waits: %v", name, got)
 			}
 		})
 	}

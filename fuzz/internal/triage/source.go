@@ -3,7 +3,6 @@ package triage
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
@@ -120,14 +119,34 @@ func (s *Source) await(ctx context.Context, ready func() bool) {
 	s.queue.updateWhen(func() bool { return ready() || ctx.Err() != nil }, func() {})
 }
 
-// hasBacklog reports whether waiting tasks will cost time. Tasks queued behind the first task with their key will probably only be counted.
+// hasBacklog reports whether triage has fallen behind: a task finds no worker, or too many wait for their key.
+// Tasks behind the first with their key will probably only be counted.
 func (s *Source) hasBacklog() bool {
-	return slices.ContainsFunc(s.queue.waitingOf(s), func(t *task) bool {
-		return !t.onEngine && (!t.waitsForItsKey() || s.finished[t.key])
-	})
+	inLine := 0
+	for _, t := range s.queue.waitingOf(s) {
+		switch {
+		case t.onEngine:
+		case !t.waitsForItsKey():
+			return true
+		case s.finished[t.key]:
+			inLine++
+		}
+	}
+	return inLine > s.longestLine()
 }
 
-// maxEpisodes is lower during a reduction. That is a long chain of runs, each of which would otherwise wait behind dozens of episodes.
+// longestLine is how many tasks may wait for their key while the search goes on. They run one at a time, so to wait for them leaves the machine idle.
+// None may if a deadline could leave them unconfirmed, unless they can then wait for the next night.
+func (s *Source) longestLine() int {
+	waitsForNextNight := s.triage.bugs.IsStored() && !s.triage.opts.OnlyNew
+	if s.limits.ReduceUntil.IsZero() || waitsForNextNight {
+		return s.limits.Workers
+	}
+	return 0
+}
+
+// maxEpisodes is lower during the reduction of a failure that has yet to be filed. That is a long chain of runs, each of which would otherwise
+// wait behind dozens of episodes.
 func (s *Source) maxEpisodes() int {
 	const slowdown = 6
 	if s.triage.failures.reductions.Load() > 0 {
