@@ -129,7 +129,7 @@ func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.
 	const atOnce = 2
 	due := c.claim(replayer, func(e *entry) (long bool) {
 		storedAndFailing := e.wasStored() && e.present == Yes
-		long = storedAndFailing && !e.reducing && !e.damaged && e.mayShrink()
+		long = storedAndFailing && !e.reducing && !e.damaged && e.mayShrink() && !c.hasSmallerStandIn(e)
 		e.reducing = e.reducing || long
 		return long
 	})
@@ -149,6 +149,14 @@ func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.
 
 // mayShrink is also true for a long reproducer whose reduction has ended, because how far a race can be reduced depends on luck.
 func (r *Reproducer) mayShrink() bool { return !r.Reduced || r.Steps > subject.FewSteps && r.isRace() }
+
+// hasSmallerStandIn reports whether a long reproducer belongs to a bug that a short one shows too. Once that passes, the long one is reduced.
+func (c *Collection) hasSmallerStandIn(e *entry) bool {
+	isShort := func(other *entry) bool {
+		return other.present == Yes && other.hasInput() && other.Steps <= subject.FewSteps
+	}
+	return !isShort(e) && slices.ContainsFunc(c.family(e), isShort)
+}
 
 func (c *Collection) shrunk(e *entry, small *Bug) {
 	c.mu.Lock()

@@ -1,7 +1,10 @@
 package tracker
 
 import (
+	"context"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 )
@@ -25,4 +28,33 @@ func TestRaceStaysOpenWhileItsStackShows(t *testing.T) {
 			t.Errorf("%+v: %s", tc, passing.Status)
 		}
 	}
+}
+
+func TestLongReproducerWaitsWhileAShortOneShowsItsBug(t *testing.T) {
+	dir := t.TempDir()
+	long, short := crashOn(append(slices.Repeat([]string{"PING"}, 20), "GET")...), crashOn("STRLEN")
+	short.Signature = long.Signature
+	campaign(t, dir, "1", replayer{}, long, short)
+	for _, night := range []struct {
+		target replayer
+		steps  int
+	}{{replayer{"GET", "STRLEN"}, long.Steps}, {replayer{"GET"}, 1}} {
+		c := load(t, dir, "2")
+		c.Review(t.Context(), oneStack{night.target})
+		c.Reduce(t.Context(), night.target, time.Hour)
+		if got := c.entries[0].Steps; got != night.steps {
+			t.Errorf("the target fails on %v: %d steps, want %d", night.target, got, night.steps)
+		}
+	}
+}
+
+// oneStack has all its crashes in the function of GET.
+type oneStack struct{ replayer }
+
+func (x oneStack) Show(ctx context.Context, b *Bug, attempt int) ([]*Bug, bool) {
+	failures, complete := x.replayer.Show(ctx, b, attempt)
+	for _, f := range failures {
+		f.Signature = crashOn("GET").Signature
+	}
+	return failures, complete
 }
