@@ -82,3 +82,18 @@ func TestTableMatchesAnAssertionWithFrames(t *testing.T) {
 		t.Errorf("%q must match its own assertion, and no other", row.Signature)
 	}
 }
+
+func TestPanicIsOneBugUnderEitherNameOfTheServer(t *testing.T) {
+	const known = "panic db.c Valkey built-in command declared keys (in getKeys < call)"
+	for found, want := range map[string]bool{
+		"panic db.c Redis built-in command declared keys (in getKeys < call)":   true,
+		"panic db.c Redis built-in command declared keys (in getFlags < call)":  false,
+		"panic db.c Redis built-in command declared flags (in getKeys < call)":  false,
+		"panic db.c Modules built-in command declared keys (in getKeys < call)": false,
+	} {
+		a, b := assertionIn(known), assertionIn(found)
+		if Same(a, b) != want || Same(b, a) != want || a.IsShownBy(b) != want {
+			t.Errorf("%s: want %v", found, want)
+		}
+	}
+}

@@ -152,8 +152,20 @@ func (s Signature) SamePlace(other Signature) bool { return s.Place() == other.P
 func (s Signature) Key() string { return crash.KeyOf(s.Place()) }
 
 // Matches is [Signature.SamePlace] for a signature from a file. An assertion that was saved or reported without frames matches any stack.
+// A panic matches itself under either name of the server.
 func (s Signature) Matches(other Signature) bool {
+	s, other = s.underOneName(), other.underOneName()
 	return s.SamePlace(other) || s.Refines(other) || other.Refines(s)
+}
+
+// forkName matches the name that Valkey replaces by "Redis" in its messages while extended-redis-compatibility is on.
+var forkName = lazyre.New(`\bValkey\b`)
+
+func (s Signature) underOneName() Signature {
+	if !strings.HasPrefix(s.Place(), "panic ") {
+		return s
+	}
+	return Signature(forkName.ReplaceAllString(string(s), "Redis"))
 }
 
 // Refines reports whether s is other with the frames that it lacks.
