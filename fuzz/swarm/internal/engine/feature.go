@@ -45,13 +45,7 @@ const largeValue = 1000
 var classes = []class{
 	{"", func([]string, *cmdgen.Command) []string { return []string{"PING"} }},
 	{"a large value", func(args []string, _ *cmdgen.Command) []string {
-		size := 0
-		for _, arg := range args {
-			if p, operand := trace.Cut(arg); p == trace.Bytes {
-				n, _ := strconv.Atoi(operand) // the parser has checked it
-				size += n
-			}
-		}
+		size := sizeOf(args)
 		return commandIf(size >= largeValue, "ECHO", trace.Bytes.Of(size))
 	}},
 	{"too few arguments", func(args []string, c *cmdgen.Command) []string {
@@ -66,6 +60,24 @@ var classes = []class{
 	{"", func(args []string, c *cmdgen.Command) []string {
 		return commandIf(c != nil && c.Write && firstKey(args) != "", "SET", firstKey(args), "v")
 	}},
+}
+
+// sizeOf returns the bytes of a request's generated values. Its other arguments count too if they add up to a large value.
+func sizeOf(args []string) int {
+	const framing = len("$10\r\n\r\n")
+	generated, literal := 0, 0
+	for _, arg := range args {
+		if p, operand := trace.Cut(arg); p == trace.Bytes {
+			n, _ := strconv.Atoi(operand) // the parser has checked it
+			generated += n
+		} else {
+			literal += len(arg) + framing
+		}
+	}
+	if literal < largeValue {
+		return generated
+	}
+	return generated + literal
 }
 
 func commandIf(ok bool, args ...string) []string {

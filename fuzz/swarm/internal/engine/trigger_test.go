@@ -53,3 +53,20 @@ func TestEntryWithANeedlessNumberStillAccepts(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestOfManyArgumentsIsALargeValue(t *testing.T) {
+	t.Parallel()
+	input := traceOf("DEL" + strings.Repeat(" {b}key", 600))
+	onAnyLargeRequest := func(tr *trace.Trace) *drive.Violation {
+		if slices.ContainsFunc(tr.Steps, func(s trace.Step) bool { return sizeOf(s.Args) > 5000 }) {
+			return differs
+		}
+		return nil
+	}
+	for want, target := range map[string]model{"a large value": onAnyLargeRequest, "DEL": failsOn(differs, "DEL")} {
+		reduced := triageOf(engineOf(nil, target, false)).Bench().Shrink(t.Context(), tracker.OfText(input.Text()))
+		if !slices.Equal(reduced.Trigger, []string{want}) {
+			t.Errorf("the trigger is %q, want %q", reduced.Trigger, want)
+		}
+	}
+}
