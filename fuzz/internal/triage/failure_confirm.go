@@ -190,6 +190,9 @@ func (s *sampler) input() judge.Input {
 func (s *sampler) try(ctx context.Context, o judge.Observation, reseed bool) judge.Trial {
 	in, policy := s.input(), judge.PolicyFor(s.opts.OnlyNew, s.opts.Times)
 	policy.Sights = policy.TwoBuilds && !s.format.Paired
+	if s.isProvedByOneHit() {
+		policy.Round = 1
+	}
 	both := policy.TwoBuilds || s.format.Paired
 	var seeds atomic.Int32
 	in.Rerun = func(ctx context.Context) judge.Sample {
@@ -206,6 +209,12 @@ func (s *sampler) try(ctx context.Context, o judge.Observation, reseed bool) jud
 		return judge.Try(ctx, in, o, policy)
 	}
 	return tryUrgently(ctx, in, o, policy)
+}
+
+// isProvedByOneHit reports whether further reruns of a long input would only repeat the first. Its reduction gets a trial of its own.
+func (s *sampler) isProvedByOneHit() bool {
+	in := s.seen.Input
+	return in.Virtual() && in.Steps() > subject.FewSteps && !s.format.HasReference && !s.format.Given && classOf(s.seen) != judge.Difference
 }
 
 func (s *sampler) control(ctx context.Context, n int, _ bool) judge.Sample {

@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // The page keeps the rate when a later night writes it again.
@@ -25,6 +27,21 @@ func TestPageHasTheRateInRealTime(t *testing.T) {
 			if bugs := nightOf(t, dir, seed, e, nil).Bugs.Bugs; len(bugs) != 1 || bugs[0].RealTime != want {
 				t.Fatalf("night %d: want one bug with %q, got %+v", seed, want, bugs)
 			}
+		}
+	}
+}
+
+func TestOneHitConfirmsALongTraceInVirtualTime(t *testing.T) {
+	t.Parallel()
+	for want, input := range map[int]*trace.Trace{
+		1: inVirtualTime(padded("LPOS k a")), triage.DefaultTimes: padded("LPOS k a"),
+	} {
+		e := engineOf(nil, failsOn(differs, "LPOS"), false)
+		tri := triageOf(e)
+		tri.StopReducing()
+		g, err := tri.Add(t.Context(), triage.Candidate{Failure: e.failureOf(sighting{resultWith(input, true, differs), differs})})
+		if err != nil || g.Outcome() != outcome.Different || g.Times != want {
+			t.Errorf("want %d reruns, got %+v, %v", want, g, err)
 		}
 	}
 }
