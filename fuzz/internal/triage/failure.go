@@ -56,6 +56,8 @@ type job struct {
 	// screened are the known bugs that the failure has been compared with, and likely is set if it depends on the trigger of one.
 	screened []*tracker.Bug
 	likely   bool
+	// announced is set if that bug is older than the campaign.
+	announced bool
 	// others waits for the jobs of stray crashes, and err is the first error of any.
 	others *sync.WaitGroup
 	err    *atomic.Pointer[error]

@@ -3,6 +3,7 @@ package triage
 import (
 	"bytes"
 	"context"
+	"hash/crc32"
 	"slices"
 	"sync"
 
@@ -80,7 +81,7 @@ func (j *job) screen(ctx context.Context, f *subject.Failure) *subject.Failure {
 		if inherited || hasStack {
 			return nil
 		}
-		j.likely = true
+		j.likely, j.announced = true, j.bugs.IsStored() && b.Status == tracker.Open
 		return j.sampled(f)
 	}
 	return f
@@ -94,10 +95,19 @@ func (j *job) isOnlyListed(f *subject.Failure) bool {
 // sampled returns f for a sample of the failures that depend on a known trigger, and otherwise nil. The sample is reduced anyway, because a second
 // bug may need that trigger for its set-up.
 func (j *job) sampled(f *subject.Failure) *subject.Failure {
-	if j.hasDoubled() && j.search.Err() == nil {
+	if j.hasDoubled() && j.search.Err() == nil && (!j.announced || j.drawsSample(f)) {
 		return f
 	}
 	return nil
+}
+
+// certainSample is the hit of an announced bug from which every sample is taken.
+const certainSample = 32
+
+// drawsSample thins the early samples of a bug that an earlier campaign has announced. The count of its hits begins anew each night, so short nights
+// would otherwise reduce one hit in four for as long as it is open. By chance they reduce about one in twenty, also of a bug that is seldom hit.
+func (j *job) drawsSample(f *subject.Failure) bool {
+	return int(crc32.ChecksumIEEE([]byte(f.Input.Name()))%certainSample) < j.nth
 }
 
 // resembles reports whether a failure has a symptom like that of a known bug, and the features that the bug needs.

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
@@ -193,6 +195,34 @@ func TestNoEpisodeGivesABuildDataThatItRefuses(t *testing.T) {
 		}
 		if min(found, 1) != want || min(counted, 1) != 1-want {
 			t.Errorf("%+v: %d failures, and %d episodes that were counted", formats, found, counted)
+		}
+	}
+}
+
+// This is what the thinner samples cost: a second bug behind the trigger of an open one may take some short nights to be announced.
+func TestSecondBugBehindAnAnnouncedTriggerIsSampledByChance(t *testing.T) {
+	t.Parallel()
+	const nights = 64
+	target := either(failsOn(differs, "LPUSH", "LPOS"), failsOn(differs, "LPOS", "LREM"))
+	for _, row := range []struct{ hits, least, most int }{{4, 1, nights / 4}, {32, nights, nights}} {
+		found := 0
+		for n := range nights {
+			dir, e := t.TempDir(), engineOf(nil, target, false)
+			open := tracker.OfText(traceOf("LPUSH k a", "LPOS k a").Text())
+			open.Status, open.Signature, open.Title = tracker.Open, differs.Signature(), "open"
+			e.env.Bugs, _ = tracker.Load(dir)
+			e.env.Bugs.File(open)
+			tri := triageOf(e)
+			for hit := range row.hits {
+				tr := traceOf("LPOS k a", fmt.Sprint("LREM k 0 ", n, "-", hit))
+				if _, err := tri.Add(t.Context(), triage.Candidate{Failure: e.failureOf(sighting{resultWith(tr, true, differs), differs})}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			found += len(tracker.Folders(dir)) - 1
+		}
+		if found < row.least || found > row.most {
+			t.Errorf("%d of %d nights with %d hits find it", found, nights, row.hits)
 		}
 	}
 }
