@@ -45,6 +45,13 @@ func Begin(ctx context.Context) (_ context.Context, end func()) {
 	}
 }
 
+// Defer says that the work of ctx is only what begins in it. If nothing does, as in an episode that is cut off while it waits, none is counted.
+func Defer(ctx context.Context) {
+	if outer, ok := ctx.Value(spanKey{}).(span); ok {
+		outer.nested.Store(true)
+	}
+}
+
 // SearchShare returns the share of search in the work so far, from 0 to 1.
 func (m *Meter) SearchShare() float64 {
 	search := m.search.Load()

@@ -19,6 +19,10 @@ func TestOnlyInnermostWorkCounts(t *testing.T) {
 		<-time.After(time.Hour)
 		work(episode, 3*time.Second)
 		end()
+		cutOff, end := Begin(m.Search(t.Context()))
+		Defer(cutOff)
+		<-time.After(time.Hour)
+		end()
 		work(m.Reruns(t.Context()), time.Second)
 		work(t.Context(), time.Hour)
 		if got := m.SearchShare(); got != 0.75 {

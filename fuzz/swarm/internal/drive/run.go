@@ -208,6 +208,7 @@ type run struct {
 // Run runs a trace. A trace that cannot run in virtual time gets a cluster of the pool, and the result's trace says so. The error is ctx's error or a
 // failure of the harness.
 func (p *Pool) Run(ctx context.Context, t *trace.Trace, o Options) (*Result, error) {
+	effort.Defer(ctx)
 	takesTurns := p.Server.TakesTurns() && (t.Reference == nil || p.reference.TakesTurns())
 	if t.Virtual && takesTurns && !NeedsRealTime(t) {
 		return p.runVirtual(ctx, t, o)
