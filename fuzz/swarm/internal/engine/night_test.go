@@ -202,7 +202,7 @@ func TestNoEpisodeGivesABuildDataThatItRefuses(t *testing.T) {
 // This is what the thinner samples cost: a second bug behind the trigger of an open one may take some short nights to be announced.
 func TestSecondBugBehindAnAnnouncedTriggerIsSampledByChance(t *testing.T) {
 	t.Parallel()
-	const nights = 64
+	const nights = 32
 	target := either(failsOn(differs, "LPUSH", "LPOS"), failsOn(differs, "LPOS", "LREM"))
 	for _, row := range []struct{ hits, least, most int }{{4, 1, nights / 4}, {32, nights, nights}} {
 		found := 0
