@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
@@ -40,9 +41,13 @@ type changeJob struct {
 	// last is the group that was filed last, and err the first error of the harness.
 	last *Group
 	err  error
+	// errMu guards err during the concurrent runs of a trial.
+	errMu sync.Mutex
 }
 
 func (j *changeJob) fail(ctx context.Context, err error) {
+	j.errMu.Lock()
+	defer j.errMu.Unlock()
 	if ctx.Err() == nil {
 		j.err = cmp.Or(j.err, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
+	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -113,19 +114,23 @@ func (j *changeJob) confirm(ctx context.Context, in answers.Input, found []answe
 	return all, others
 }
 
-// tryRace returns nil unless the judge confirms a difference, and the reference keeps its value throughout.
+// tryRace returns nil unless the judge confirms a difference, and the reference keeps its value throughout. Later mismatches wait for the
+// trial, and their episodes with them, so it takes all processors. A round has the same seeds in whichever order it runs.
 func (j *changeJob) tryRace(ctx context.Context, in answers.Input, d answers.Difference, seed int) []confirmed {
 	var referenceVaries atomic.Bool
+	var runs atomic.Int32
 	trial := judge.Try(ctx, judge.Input{
-		Parallel: 1, Settled: referenceVaries.Load,
+		Parallel: resources.CPUs(), Settled: referenceVaries.Load,
 		Rerun: func(ctx context.Context) judge.Sample {
 			if referenceVaries.Load() {
 				return judge.Sample{}
 			}
-			seed++
-			left := j.sample(ctx, in, []answers.Difference{d}, seed, 1, answers.Reference, answers.Target)
-			referenceVaries.Store(len(left) == 0 || left[0].Reference[0] != noise.NoSymptom)
-			return judge.Sample{Hit: !referenceVaries.Load() && left[0].Hits() > 0}
+			left := j.sample(ctx, in, []answers.Difference{d}, seed+int(runs.Add(1)), 1, answers.Reference, answers.Target)
+			if len(left) == 0 || left[0].Reference[0] != noise.NoSymptom {
+				referenceVaries.Store(true)
+				return judge.Sample{}
+			}
+			return judge.Sample{Hit: left[0].Hits() > 0}
 		},
 	}, judge.Observation{Place: d.About, Class: judge.Difference, Seen: judge.Sample{Hit: true}}, judge.PolicyFor(true, j.opts.Times))
 	if trial.Ruling != judge.Confirmed || referenceVaries.Load() {
