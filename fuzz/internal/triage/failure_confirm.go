@@ -81,12 +81,27 @@ func (j *job) prove(ctx context.Context, f *subject.Failure) proof {
 	p := j.confirm(ctx, f, false)
 	if hints, ok := f.Evidence.(subject.Hints); ok && !p.reproduced() && !p.asSeen {
 		for _, other := range hints.Alternatives() {
-			if !p.reproduced() && !p.trial.OutOfTime {
+			if !p.reproduced() && !p.trial.OutOfTime && j.deservesTrial(ctx, &p, other) {
 				p = p.then(j.confirm(ctx, other, false))
 			}
 		}
 	}
 	return p
+}
+
+// reopeningRuns is how often the target runs an alternative to an input whose failure has been ruled inherited. An alternative exists to make a
+// failure steady, and these runs show one of every other run with a chance of 98 %.
+const reopeningRuns = 6
+
+// deservesTrial reports whether an alternative input gets a trial after that of p. Between two builds that takes dozens of runs of each, so a
+// failure that the reference has had too is reopened only if the alternative shows it.
+func (j *job) deservesTrial(ctx context.Context, p *proof, other *subject.Failure) bool {
+	if !j.opts.OnlyNew || !p.excused() || !j.format.Register.Reference.Has(other.Signature) {
+		return true
+	}
+	s := &sampler{job: j, seen: other}
+	runs := judge.Repeat(ctx, reopeningRuns, reopeningRuns, func(int) bool { return s.sample(ctx, subject.Request{Target: true}).Hit })
+	return slices.Contains(runs, true) || ctx.Err() != nil
 }
 
 // needsReruns reports whether reruns could change the outcome of a failure.

@@ -15,7 +15,7 @@ import (
 )
 
 // isWorthReducing is true for a failure that may count. One that cannot is reduced only for a stored collection, or if it is
-// frequent.
+// frequent and the search can avoid its trigger.
 func (j *job) isWorthReducing(p *proof) bool {
 	switch o := p.outcome(); {
 	case j.format.Given, j.isOnlyListed(p.failure):
@@ -27,7 +27,7 @@ func (j *job) isWorthReducing(p *proof) bool {
 	case !isSeparable(p.failure): // its runs take seconds, and a smaller one would get the same ruling
 		return p.trial.Ruling == judge.Confirmed && (o == "" || o.IsFixed() && !j.opts.OnlyNew) && !j.isOpen(p)
 	case p.excused():
-		return j.hasDoubled() || j.bugs.IsStored()
+		return j.hasDoubled() && j.format.Avoid != nil || j.bugs.IsStored()
 	default:
 		return o != outcome.Sighted
 	}

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
@@ -69,6 +71,8 @@ type Engine struct {
 	traits            *traits
 	gains             gains
 	formats           drive.Formats
+	// servers limits the servers of reruns if SharesMachine is set.
+	servers *semaphore.Weighted
 	// probed has what the probe of the clock has found, until an episode reports it.
 	probed atomic.Pointer[[]triage.Candidate]
 	// running and ran count episodes, and pending the violations that triage has yet to finish with.
@@ -91,7 +95,7 @@ func (e *Engine) Adjust(opts *campaign.Options, flags ...string) {
 	if e.opts.Trace != nil {
 		opts.Execs, opts.Concurrency, opts.UntilFinding = cmp.Or(opts.Execs, replays), replaysAtOnce, true
 	}
-	e.SharesMachine = opts.KeepSearching
+	e.SharesMachine, e.servers = opts.KeepSearching, semaphore.NewWeighted(int64(serversPerTrace*e.Parallel))
 	e.Replay = func(path string) string { return evidence.CommandLine(append([]string{"replay", path}, flags...)...) }
 }
 

@@ -123,6 +123,11 @@ func (in input) Run(ctx context.Context, r subject.Request) (target, reference s
 		t = t.InVirtualTime(t.Seed + uint64(r.Reseed))
 	}
 	o := drive.Options{Fresh: !r.Quick || needsFresh(t, r.Sought), Only: checkOf(r.Sought)}
+	release, err := e.admit(ctx, t, r)
+	if err != nil {
+		return target, reference, err
+	}
+	defer release()
 	var both sync.WaitGroup
 	var referenceErr error
 	if r.Reference {
@@ -133,6 +138,26 @@ func (in input) Run(ctx context.Context, r subject.Request) (target, reference s
 	}
 	both.Wait()
 	return target, reference, errors.Join(err, referenceErr)
+}
+
+// serversPerTrace is how many servers the reruns of a gate may have at once, for each trace that its search may run.
+const serversPerTrace = 6
+
+// admit waits until a gate has room for the new servers of a rerun. Dozens of them would only slow each other down, and the search and the cases
+// too. A server with threads counts twice, because they spin while they wait. Virtual time has its own limit.
+func (e *Engine) admit(ctx context.Context, t *trace.Trace, r subject.Request) (release func(), _ error) {
+	if !e.SharesMachine || t.Virtual || r.Quick {
+		return func() {}, nil
+	}
+	weight := len(t.Nodes)
+	if r.Target && r.Reference {
+		weight *= 2
+	}
+	if slices.ContainsFunc(t.Start, func(d [2]string) bool { return drive.StartsThreads(d[0], d[1]) }) {
+		weight *= 2
+	}
+	n := int64(min(weight, serversPerTrace*e.Parallel))
+	return func() { e.servers.Release(n) }, e.servers.Acquire(ctx, n)
 }
 
 func (e *Engine) rerun(ctx context.Context, build runner, t *trace.Trace, o drive.Options) (subject.Run, error) {
