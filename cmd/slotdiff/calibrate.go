@@ -15,7 +15,7 @@ import (
 	registry "github.com/slotdiff/slotdiff/harness/calibrate"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/calibrate"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 )
 
@@ -123,7 +123,7 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 			return listFaults(c.stdout, faults)
 		}
 	}
-	if !c.relay && !checkout.Here() {
+	if !c.relay && !fileutil.InCheckout() {
 		return errors.New("no checkout of slotdiff here; run it in the directory that contains go.mod, because it builds the node from source")
 	}
 	if c.Cases, err = unmixedCases(c.cases); err != nil {

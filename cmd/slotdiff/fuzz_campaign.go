@@ -21,7 +21,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/app/fuzzing"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -166,7 +166,7 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 		return shard, errors.New("--control must find nothing; remove --baseline, --update-baseline and --without")
 	case f.learn && f.gate.Update:
 		return shard, errors.New("--learn and --update-baseline both write the new differences: choose one")
-	case f.learn && !checkout.Here():
+	case f.learn && !fileutil.InCheckout():
 		return shard, errors.New("--learn writes to fixtures/versions; run it from the root of a checkout, or use --update-baseline")
 	}
 	for flag, s := range map[string]string{"--oracle": f.oracle, "--target": f.target} {

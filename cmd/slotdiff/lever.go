@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/pack"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/lever"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/basis"
 	"github.com/slotdiff/slotdiff/node/server"
 )
@@ -32,7 +32,7 @@ Exits with 1 if any result differs, or if the node's default is wrong: the cache
 does not pay off, or off although it would.`,
 		Example: "slotdiff lever 'redirect/*'",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if out == pack.Dir && !checkout.Here() {
+			if out == pack.Dir && !fileutil.InCheckout() {
 				return errors.New("lever: no checkout of slotdiff here; run it in the directory that contains go.mod, or name a directory with --out")
 			}
 			cases, err := unmixedCases(args)
@@ -42,7 +42,7 @@ does not pay off, or off although it would.`,
 			w := cmd.OutOrStdout()
 			r := &lever.Results{On: server.Remember}
 			root := ""
-			if checkout.Here() {
+			if fileutil.InCheckout() {
 				root = "."
 			}
 			if r.Basis, err = basis.Of(root, cases); err != nil {

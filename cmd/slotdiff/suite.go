@@ -22,11 +22,10 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/app/buildid"
 	"github.com/slotdiff/slotdiff/internal/app/doctor"
 	"github.com/slotdiff/slotdiff/internal/app/fuzzphase"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
@@ -359,10 +358,10 @@ func (s *session) warn(text string) {
 func (s *session) evidenceOptions(ctx context.Context, opened *sides.Sides) evidence.Options {
 	target := opened.Target.Identity()
 	if target.How == oracle.Command && target.Digest == "" {
-		target.Digest = buildid.OfCommand(target.Argv)
+		target.Digest = gate.DigestOfCommand(target.Argv)
 	}
 	opt := evidence.Options{
-		Dir: s.out, Command: s.command, Args: slices.Concat(os.Args[1:], s.failed.adopted), Seed: s.seed, BuiltIn: !checkout.Here(), Recorded: opened.Recorded(),
+		Dir: s.out, Command: s.command, Args: slices.Concat(os.Args[1:], s.failed.adopted), Seed: s.seed, BuiltIn: !fileutil.InCheckout(), Recorded: opened.Recorded(),
 		Target: &target, TargetFlags: append(s.gate.featureWords(), transport.Flags(ctx)...),
 		AllowNet: loopback.In(ctx).Nets(), Baseline: s.gate.Baselines, Policy: s.gate.Policy(),
 		Render: report.HTML, Markdown: report.Markdown, Table: report.Compatibility,

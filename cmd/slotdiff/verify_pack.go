@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/pack"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/packreplay"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 func verifyPackCommand() *cobra.Command {
@@ -28,7 +28,7 @@ and scenario ran in both modes. Needs a checkout and the go command, but not Red
 		Example: "slotdiff verify-pack --run-replays=false",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if !checkout.Here() {
+			if !fileutil.InCheckout() {
 				return errors.New("verify-pack: no checkout of slotdiff here; run it in the directory that contains go.mod")
 			}
 			problems, err := pack.Check(".")

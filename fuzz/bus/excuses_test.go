@@ -17,7 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
@@ -69,7 +69,7 @@ func (s scene) run(t *testing.T, node oracle.Driver, fault excusetest.Fault) (r 
 	t.Helper()
 	n, failures := &faultyNetwork{t: t, site: s.site}, register.New()
 	reference, target := failures.Reference.Watch(n.build(node, "")), failures.Target.Watch(n.build(node, fault))
-	ctx := dialer.With(t.Context(), n.dial)
+	ctx := transport.WithDialer(t.Context(), n.dial)
 	if s.episodes == nil {
 		r = runUnsafeCase(ctx, t, target)
 	} else {

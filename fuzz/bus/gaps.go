@@ -10,7 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
@@ -28,7 +27,7 @@ type gaps struct {
 	uncounted bool
 	// tls and dial are the transport of the campaign.
 	tls  *transport.TLS
-	dial dialer.Func
+	dial transport.Dialer
 }
 
 // surveyed are sample commands that the feature probe does not test one by one. A node may refuse them, but not as unknown.

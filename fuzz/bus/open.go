@@ -10,7 +10,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -79,7 +78,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	e.gaps.tls, e.gaps.dial = transport.In(ctx), dialer.In(ctx)
+	e.gaps.tls, e.gaps.dial = transport.In(ctx), transport.DialerIn(ctx)
 	if why := e.gaps.incomparable(); compares && why != "" {
 		compares, e.notes = false, []string{"nothing is compared, and the target only has to survive: " + why}
 	}

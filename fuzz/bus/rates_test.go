@@ -10,7 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
@@ -26,7 +26,7 @@ func TestErrorRatesOfPackets(t *testing.T) {
 	packet := steps[slices.IndexFunc(steps, func(st busgen.Step) bool { return bus.Check(st.Frame).Rule == bus.RulePublishLengthWraps })]
 	input := soloInput{steps: []busgen.Step{{Do: busgen.DoSend, Link: onePing().Ops[1].Link, Frame: packet.Frame}}}
 	ratetest.CheckOnServers(t, "", func(ctx context.Context, t *testing.T, s ratetest.Sides) bool {
-		e := &Engine{env: campaign.Env{Oracle: s.Reference, Target: s.Target, OnlyNew: true}, quirks: list, gaps: gaps{dial: dialer.In(ctx)}}
+		e := &Engine{env: campaign.Env{Oracle: s.Reference, Target: s.Target, OnlyNew: true}, quirks: list, gaps: gaps{dial: transport.DialerIn(ctx)}}
 		pool := func(d oracle.Driver) chan *solo {
 			lanes := make(chan *solo, 1)
 			lanes <- unopenedSolo(d, &e.gaps, nil)

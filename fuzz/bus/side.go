@@ -12,7 +12,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
@@ -128,7 +127,7 @@ func (s *side) background() context.Context {
 	if s.gaps == nil {
 		return context.Background()
 	}
-	return transport.With(dialer.With(context.Background(), s.gaps.dial), s.gaps.tls)
+	return transport.With(transport.WithDialer(context.Background(), s.gaps.dial), s.gaps.tls)
 }
 
 // connect opens the connection for commands.
@@ -383,7 +382,7 @@ func (s *side) awaitDial(a, n int, within time.Duration) error {
 
 func (s *side) dial(l busgen.Link) error {
 	s.closeLink(l)
-	nc, err := dialer.Dial(s.background(), s.node.BusAddr(), replyTimeout)
+	nc, err := transport.Dial(s.background(), s.node.BusAddr(), replyTimeout)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseinput"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -240,7 +240,7 @@ func (e *Engine) detour(seed uint64) busgen.Detour {
 	}
 	d.Refuses = func(args []string, frame []byte) bool {
 		if len(frame) > 0 {
-			return slices.Contains(avoided, caseinput.Packet(frame))
+			return slices.Contains(avoided, subject.PacketName(frame))
 		}
 		return slices.Contains(avoided, strings.Join(args[:min(2, len(args))], " "))
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
@@ -70,9 +70,9 @@ func (c *contest) form(asReplica bool) {
 				address, role = "127.0.0.1:0@0", "myself,"+role
 			}
 			conf = append(conf, fmt.Sprintf("$%s.id %s %s 0 0 %d connected%s", name, address, role, i+1, own))
-			m := c.introduce(name, caseedit.Step("set %s currentEpoch=3", fields).Words)
+			m := c.introduce(name, caserun.Step("set %s currentEpoch=3", fields).Words)
 			if m.puppet, m.silent = name != c.subject, true; m.puppet {
-				c.add(caseedit.Step("puppet %s %s currentEpoch=3", name, withLowestID(fields)))
+				c.add(caserun.Step("puppet %s %s currentEpoch=3", name, withLowestID(fields)))
 			}
 		}
 	}
@@ -80,11 +80,11 @@ func (c *contest) form(asReplica bool) {
 	if asReplica { // the master's failure must not change the cluster state: a vote request in the same tick would still show the old state
 		directives += " cluster-require-full-coverage=no"
 	}
-	node := caseedit.Step("node a %s", directives)
+	node := caserun.Step("node a %s", directives)
 	node.Input = strings.Split(withLowestID(strings.Join(conf, "\n"))+"\nvars currentEpoch 3 lastVoteEpoch 0", "\n")
-	c.add(node, caseedit.AwaitLong("a", "CLUSTER INFO | cluster_size", "cluster_size:3"))
+	c.add(node, caserun.AwaitLong("a", "CLUSTER INFO | cluster_size", "cluster_size:3"))
 	// Without the fence, the first event could overtake this PONG, which would then undo it.
-	c.add(caseedit.Step("r reply PING PONG within=%s link=in", caseedit.MaxLongWait), caseedit.Step("r fence a link=in within=%s", caseedit.MaxLongWait))
+	c.add(caserun.Step("r reply PING PONG within=%s link=in", caserun.MaxLongWait), caserun.Step("r fence a link=in within=%s", caserun.MaxLongWait))
 	c.sent = slices.DeleteFunc(c.sent, func(p sentPacket) bool { return !p.from.puppet })
 }
 
@@ -105,14 +105,14 @@ func (c *contest) event(do func() time.Duration) {
 	}
 	if c.paused > 0 {
 		if c.paused += wait; c.paused > manualTime/2 { // the next event must not race with the manual failover's timeout
-			c.add(caseedit.Idle("a", (manualTime - c.paused + wait).String()))
+			c.add(caserun.Idle("a", (manualTime - c.paused + wait).String()))
 			c.paused = 0
 		}
 	}
 	if c.failed || c.paused > 0 {
-		c.add(caseedit.Step("r recv AUTH_REQUEST within=%s link=in show=header", wait))
+		c.add(caserun.Step("r recv AUTH_REQUEST within=%s link=in show=header", wait))
 	} else {
-		c.add(caseedit.Idle("a", wait.String()))
+		c.add(caserun.Idle("a", wait.String()))
 	}
 	c.add(runner.FullSnapshotStep())
 }
@@ -152,7 +152,7 @@ func slowly(event func() bool) func() time.Duration {
 
 func (c *contest) operate(command string) func() time.Duration {
 	return func() time.Duration {
-		c.add(caseedit.Step("a %s", command))
+		c.add(caserun.Step("a %s", command))
 		if strings.Contains(command, "FAILOVER") {
 			c.paused += time.Millisecond
 		}

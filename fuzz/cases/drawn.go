@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
@@ -26,10 +26,10 @@ func (e *Engine) drawnHistory(r *rand.Rand, held *campaign.Stats) []scenario.Ste
 	t, sup := newTransfer(r), *e.Support
 	sup.Reference = e.run.Reference
 	t.form()
-	t.add(caseedit.Step("c/read READONLY"))
+	t.add(caserun.Step("c/read READONLY"))
 	for _, d := range cmdgen.DrawConfig(r.Uint64(), sup.Directives) {
 		for _, node := range []string{"a", "b", "c"} {
-			t.add(caseedit.Step("%s CONFIG SET %s %q", node, d[0], d[1]))
+			t.add(caserun.Step("%s CONFIG SET %s %q", node, d[0], d[1]))
 		}
 	}
 	var keys []string
@@ -41,12 +41,12 @@ func (e *Engine) drawnHistory(r *rand.Rand, held *campaign.Stats) []scenario.Ste
 		keys = append(keys, h.Keys...)
 		for range drawnRounds {
 			t.round(h, e.run.Reference)
-			t.add(caseedit.Step("a %s", describe(h.Keys)), caseedit.Step("a WAIT 1 0"), caseedit.Step("c/read %s", describe(h.Keys)))
+			t.add(caserun.Step("a %s", describe(h.Keys)), caserun.Step("a WAIT 1 0"), caserun.Step("c/read %s", describe(h.Keys)))
 		}
 		held.Add(&campaign.Stats{Held: h.Held()})
 	}
 	oneOf(r, t.transfers(e.env.Server.Lacks)...)()
-	t.add(caseedit.Step("%s %s", t.owner, describe(keys)))
+	t.add(caserun.Step("%s %s", t.owner, describe(keys)))
 	return t.steps
 }
 
@@ -70,15 +70,15 @@ func (t *transfer) round(h *cmdgen.History, reference bugs.Detectors) {
 		}
 	}
 	if len(commands) > 1 && t.IntN(4) > 0 {
-		t.add(caseedit.Step("a window"))
+		t.add(caserun.Step("a window"))
 	}
 	t.send(commands)
 	if len(waiting) > 0 {
-		t.add(caseedit.Step("a/read %s", describe(h.Keys)))
+		t.add(caserun.Step("a/read %s", describe(h.Keys)))
 		t.send(q.After)
 	}
 	for _, client := range waiting {
-		t.add(caseedit.Step("%s recv within=%s", client, caseedit.MaxLongWait))
+		t.add(caserun.Step("%s recv within=%s", client, caserun.MaxLongWait))
 	}
 }
 
@@ -94,7 +94,7 @@ func (t *transfer) enqueue(q cmdgen.Queue) (waiting []string) {
 		return nil
 	}
 	blocked := func() scenario.Step {
-		return caseedit.AwaitLong("a", "INFO clients | blocked_clients", fmt.Sprint("blocked_clients:", len(waiting)))
+		return caserun.AwaitLong("a", "INFO clients | blocked_clients", fmt.Sprint("blocked_clients:", len(waiting)))
 	}
 	t.send(q.Before)
 	for i, argv := range q.Waiters {
@@ -102,7 +102,7 @@ func (t *transfer) enqueue(q cmdgen.Queue) (waiting []string) {
 		t.add(scenario.Step{Actor: waiting[i], Words: scenario.Words(append([]string{"send"}, argv...)...)}, blocked())
 	}
 	if i := t.IntN(2 * len(waiting)); i < len(waiting) {
-		t.add(caseedit.Step("%s close", waiting[i]))
+		t.add(caserun.Step("%s close", waiting[i]))
 		waiting = append(waiting[:i], waiting[i+1:]...)
 		t.add(blocked())
 	}

@@ -16,7 +16,6 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -151,7 +150,7 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*caser
 	left, tries := e.batch, triesPerMutant*e.batch
 	for left > alone && tries > 0 {
 		first := pick(e.tails, func(s *seed) bool { return s.key != "" })
-		ch := &caserun.Chain{Setup: first.setup, Flush: !first.writes, Early: !strings.Contains(first.key, caseedit.StateOK)}
+		ch := &caserun.Chain{Setup: first.setup, Flush: !first.writes, Early: !strings.Contains(first.key, caserun.StateOK)}
 		same := append(slices.Clip(e.bySetup[first.key]), first)
 		for s, failed := first, 0; len(ch.Mutants) < chainLength && left > alone && failed < triesPerMutant; s = same[r.IntN(len(same))] {
 			if c := e.mutate(r, s, s.setup, (*mutation).apply); c != nil {
@@ -179,7 +178,7 @@ func (e *Engine) chains(episodeSeed uint64, kept []*scenario.Case) (out []*caser
 
 // mutate returns a mutant that the target can run, or nil. If keep is not zero, the first keep steps are unchanged and the rest stay [plain].
 func (e *Engine) mutate(r *rand.Rand, s *seed, keep int, change func(*mutation)) *scenario.Case {
-	m := mutation{Rand: r, pool: e.pool, c: caseedit.Stripped(s.Case), keep: keep}
+	m := mutation{Rand: r, pool: e.pool, c: caserun.Stripped(s.Case), keep: keep}
 	if e.env.Server.Lacks.Has(feature.Admin) { // the runner reads the topology from the answers to the commands that it leaves out
 		for i, st := range s.StepList()[:keep] {
 			m.steps()[i].Expect = st.Expect
@@ -193,7 +192,7 @@ func (e *Engine) mutate(r *rand.Rand, s *seed, keep int, change func(*mutation))
 		return nil
 	}
 	if keep == 0 { // otherwise the packets are those of the recorded case
-		return e.run.WithSnapshot(cmp.Or(caseedit.Fenced(c), c))
+		return e.run.WithSnapshot(cmp.Or(caserun.Fenced(c), c))
 	}
 	return c
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
@@ -56,20 +56,20 @@ const maxEvents = 5
 
 // continueHistory cuts the case off at some step, and appends events.
 func (m *mutation) continueHistory() {
-	if steps, first := m.steps(), caseedit.AfterActors(m.steps()); m.IntN(2) == 0 {
+	if steps, first := m.steps(), caserun.AfterActors(m.steps()); m.IntN(2) == 0 {
 		end := first + m.IntN(len(steps)-first+1)
 		for end > first && len(steps[end-1].Words) > 0 && steps[end-1].Words[0].String() == "set" {
 			end-- // a timer would decide whether the puppet announces the change
 		}
 		m.c.Sections[0].Steps = steps[:end]
 	}
-	h := &history{mutation: m, nodes: caseedit.ActorsOf(m.c, "node")}
+	h := &history{mutation: m, nodes: caserun.ActorsOf(m.c, "node")}
 	h.subject = h.nodes[m.IntN(len(h.nodes))]
 	for _, st := range runner.Read(m.c) {
 		h.read(st)
 	}
 	if h.meeting {
-		h.add(caseedit.Idle(h.subject, settleTime))
+		h.add(caserun.Idle(h.subject, settleTime))
 	}
 	events := []func() bool{
 		h.promote, h.promote, h.follow, h.follow, h.fail, h.fail, h.repeat, h.repeat, h.deliverLate, h.deliverLate, h.move, h.reconfigure,
@@ -109,7 +109,7 @@ func (h *history) read(st *runner.Reading) {
 		h.meeting = false
 	case *runner.StartNode:
 		m := &member{name: op.Name, fields: map[string]string{}}
-		if l, ok := caseedit.OwnLine(op); ok {
+		if l, ok := caserun.OwnLine(op); ok {
 			m.fields["slots"], m.fields["configEpoch"] = l.Slots.String(), strconv.FormatUint(l.Epoch, 10)
 			if h.epoch = max(h.epoch, l.Epoch); l.Master != "" {
 				m.fields["role"], m.fields["replicaof"] = "replica", l.Master
@@ -182,12 +182,12 @@ func (h *history) sendTo(node string, from *member, words string, input []string
 		link += "_" + node
 	}
 	if !slices.Contains(from.dialed, node) {
-		h.add(caseedit.Step("%s dial %s link=%s", from.name, node, link))
+		h.add(caserun.Step("%s dial %s link=%s", from.name, node, link))
 		from.dialed = append(from.dialed, node)
 	}
-	packet := caseedit.Step("%s send %s link=%s", from.name, words, link)
+	packet := caserun.Step("%s send %s link=%s", from.name, words, link)
 	packet.Input = input
-	h.add(packet, caseedit.Step("%s fence %s link=%s within=2s", from.name, node, link))
+	h.add(packet, caserun.Step("%s fence %s link=%s within=2s", from.name, node, link))
 }
 
 // broadcast delivers a packet to the subject and then to the other real nodes. Otherwise their timers would decide in which order they
@@ -203,7 +203,7 @@ func (h *history) broadcast(from *member, kind string) {
 
 // announce changes the fields of a puppet, and notifies the real nodes.
 func (h *history) announce(m *member, fields string) {
-	set := caseedit.Step("%s set %s", m.name, fields)
+	set := caserun.Step("%s set %s", m.name, fields)
 	h.note(m.fields, set.Words[1:])
 	h.silence(m)
 	h.add(set)
@@ -218,9 +218,9 @@ func (h *history) silence(m *member) {
 		return
 	}
 	m.silent = true
-	h.add(caseedit.Step("%s set auto=off", m.name))
+	h.add(caserun.Step("%s set auto=off", m.name))
 	if m.joined && len(h.nodes) == 1 { // a PONG may be in flight
-		h.add(caseedit.Step("%s fence %s link=in within=2s", m.name, h.subject))
+		h.add(caserun.Step("%s fence %s link=in within=2s", m.name, h.subject))
 	}
 	for _, replica := range h.members {
 		if replica.puppet && h.masterOf(replica) == m {
@@ -238,15 +238,15 @@ func following(master *member) string {
 // join adds a puppet that every real node meets.
 func (h *history) join(fields string) *member {
 	name := "joined" + strconv.Itoa(len(h.members))
-	start := caseedit.Step("puppet %s auto=pong %s", name, fields)
+	start := caserun.Step("puppet %s auto=pong %s", name, fields)
 	h.add(start)
 	for _, node := range h.nodes {
-		h.add(caseedit.Step("%s CLUSTER MEET $%s.ip $%[2]s.port $%[2]s.cport", node, name), caseedit.Await(node, "CLUSTER COUNT-FAILURE-REPORTS $"+name+".id", ":0"))
+		h.add(caserun.Step("%s CLUSTER MEET $%s.ip $%[2]s.port $%[2]s.cport", node, name), caserun.Await(node, "CLUSTER COUNT-FAILURE-REPORTS $"+name+".id", ":0"))
 	}
 	m := h.introduce(name, start.Words[1:])
 	m.joined = true
 	if len(h.nodes) > 1 { // a node that has learned of the puppet by gossip may still be in a handshake
-		h.add(caseedit.Idle(h.subject, settleTime))
+		h.add(caserun.Idle(h.subject, settleTime))
 	}
 	h.silence(m)
 	h.broadcast(m, "PING")
@@ -324,7 +324,7 @@ func (h *history) fail() bool {
 	h.silence(failed)
 	h.send(reporter, "FAIL about="+failed.id(), nil)
 	if h.masterOf(h.named(h.subject)) == failed {
-		h.add(caseedit.Idle(h.subject, "1500ms"))
+		h.add(caserun.Idle(h.subject, "1500ms"))
 	}
 	return true
 }
@@ -396,7 +396,7 @@ func (h *history) move() bool {
 	}
 	old := h.masterOf(subject)
 	if old != nil && old.puppet && h.IntN(3) == 0 {
-		h.add(caseedit.Step("%s CLUSTER FAILOVER TAKEOVER", h.subject))
+		h.add(caserun.Step("%s CLUSTER FAILOVER TAKEOVER", h.subject))
 		subject.fields["role"], subject.fields["slots"] = "master", old.fields["slots"]
 		return true
 	}
@@ -404,7 +404,7 @@ func (h *history) move() bool {
 	if master == nil {
 		master = h.join("role=master " + h.nextEpoch())
 	}
-	h.add(caseedit.Step("%s CLUSTER REPLICATE %s", h.subject, master.id()))
+	h.add(caserun.Step("%s CLUSTER REPLICATE %s", h.subject, master.id()))
 	subject.fields["replicaof"], h.last = master.id(), master
 	return true
 }

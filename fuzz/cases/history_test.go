@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
@@ -34,14 +34,14 @@ gossip $p.id addr=$p.addr@$p.cport flags=master,pfail
 `
 
 func TestMutantWaitsLessThanTheHarness(t *testing.T) {
-	m := mutation{c: caseedit.Stripped(casetest.Parse(t, "x.case", "node a\n----\n\na WAIT 1 5000\n----\n\na WAIT 1 100\n----\n"))}
+	m := mutation{c: caserun.Stripped(casetest.Parse(t, "x.case", "node a\n----\n\na WAIT 1 5000\n----\n\na WAIT 1 100\n----\n"))}
 	if steps := m.finish().StepList(); steps[1].Text() != "a WAIT 1 3000" || steps[2].Text() != "a WAIT 1 100" {
 		t.Errorf("%s; %s", steps[1].Text(), steps[2].Text())
 	}
 }
 
 func TestReplicasOfAMutantSyncAtOnce(t *testing.T) {
-	m := mutation{c: caseedit.Stripped(casetest.Parse(t, "x.case", "node a\n----\n\nnode b repl-diskless-sync-delay=9\n----\n"))}
+	m := mutation{c: caserun.Stripped(casetest.Parse(t, "x.case", "node a\n----\n\nnode b repl-diskless-sync-delay=9\n----\n"))}
 	if steps := m.finish().StepList(); steps[0].Text() != "node a repl-diskless-sync-delay=0" || steps[1].Text() != "node b repl-diskless-sync-delay=9" {
 		t.Errorf("%s; %s", steps[0].Text(), steps[1].Text())
 	}
@@ -52,7 +52,7 @@ func TestHistoryKeepsAChangeWithItsPacket(t *testing.T) {
 	t.Parallel()
 	const change = "q set configEpoch=9\n----\n\nq send PING offset=7\n----\n"
 	for seed := range uint64(50) {
-		m := mutation{Rand: rand.New(rand.NewPCG(seed, 0)), c: caseedit.Stripped(casetest.Parse(t, "x.case", suspicion+"\n"+change))}
+		m := mutation{Rand: rand.New(rand.NewPCG(seed, 0)), c: caserun.Stripped(casetest.Parse(t, "x.case", suspicion+"\n"+change))}
 		m.continueHistory()
 		for i, st := range m.steps() {
 			if st.Text() == "q set configEpoch=9" && m.steps()[i+1].Text() != "q send PING offset=7" {
@@ -66,7 +66,7 @@ func TestHistoriesTakeTheSecondStep(t *testing.T) {
 	t.Parallel()
 	var all []string
 	for seed := range uint64(300) {
-		m := mutation{Rand: rand.New(rand.NewPCG(seed, 0)), c: caseedit.Stripped(casetest.Parse(t, "x.case", suspicion))}
+		m := mutation{Rand: rand.New(rand.NewPCG(seed, 0)), c: caserun.Stripped(casetest.Parse(t, "x.case", suspicion))}
 		m.continueHistory()
 		c, err := runner.Validate(m.c)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -139,14 +139,14 @@ func (m *mutation) insert(st scenario.Step, ok bool) {
 		return
 	}
 	steps := m.steps()
-	first := max(m.keep, caseedit.AfterActors(steps))
+	first := max(m.keep, caserun.AfterActors(steps))
 	at := first + m.IntN(len(steps)-first+1)
 	m.c.Sections[0].Steps = slices.Insert(steps, at, st)
 }
 
 // command takes a command from any case, for a node of this one.
 func (m *mutation) command() (scenario.Step, bool) {
-	nodes, commands := caseedit.ActorsOf(m.c, "node"), m.pool.commands
+	nodes, commands := caserun.ActorsOf(m.c, "node"), m.pool.commands
 	if m.keep > 0 {
 		commands = m.pool.plain
 	}
@@ -164,7 +164,7 @@ func (m *mutation) command() (scenario.Step, bool) {
 
 // packet takes a packet from any case, for a puppet of this one.
 func (m *mutation) packet() (scenario.Step, bool) {
-	puppets := caseedit.ActorsOf(m.c, "puppet")
+	puppets := caserun.ActorsOf(m.c, "puppet")
 	if len(m.pool.packets) == 0 || len(puppets) == 0 {
 		return scenario.Step{}, false
 	}
@@ -280,8 +280,8 @@ func (m *mutation) changePacket(st *scenario.Step) {
 func capAcknowledgment(c *scenario.Case, st *scenario.Step) {
 	if what := runner.Describe(c, st); what == "WAIT" || what == "WAITAOF" {
 		last := &st.Words[len(st.Words)-1]
-		if ms, err := strconv.ParseInt(last.String(), 10, 32); err == nil && ms > caseedit.MaxWait.Milliseconds() {
-			*last = scenario.Lit(strconv.FormatInt(caseedit.MaxWait.Milliseconds(), 10))
+		if ms, err := strconv.ParseInt(last.String(), 10, 32); err == nil && ms > caserun.MaxWait.Milliseconds() {
+			*last = scenario.Lit(strconv.FormatInt(caserun.MaxWait.Milliseconds(), 10))
 		}
 	}
 }
@@ -301,7 +301,7 @@ func (m *mutation) syncAtOnce(st *scenario.Step) {
 	const delay = "repl-diskless-sync-delay"
 	_, has := st.Option(delay)
 	usesDefaultDelay := st.Actor == "node" && !has
-	if usesDefaultDelay && m.keep == 0 && len(caseedit.ActorsOf(m.c, "node")) > 1 {
+	if usesDefaultDelay && m.keep == 0 && len(caserun.ActorsOf(m.c, "node")) > 1 {
 		st.Words = append(st.Words, scenario.Lit(delay+"=0"))
 	}
 }
@@ -315,13 +315,13 @@ func hasNUL(w scenario.Word) bool {
 // excluded command.
 func (m *mutation) finish() *scenario.Case {
 	m.c.Header.Source = "slotdiff fuzz cases"
-	m.c.Header.Deadline = min(m.c.Deadline(), caseedit.MaxDeadline)
+	m.c.Header.Deadline = min(m.c.Deadline(), caserun.MaxDeadline)
 	for i := range m.steps() {
 		st := &m.steps()[i]
 		if excluded(m.c, st) {
 			return nil
 		}
-		caseedit.CapWaits(st, caseedit.MaxWait)
+		caserun.CapWaits(st, caserun.MaxWait)
 		capAcknowledgment(m.c, st)
 		m.orderID(st)
 		m.syncAtOnce(st)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/fuzz/varies"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -75,7 +75,7 @@ func newSeed(c *scenario.Case) *seed {
 	key.WriteString(c.Header.Omit)
 	for _, st := range steps[:s.setup] {
 		key.WriteString("\n" + st.Step.Text() + "\n" + strings.Join(st.Step.Expect, "\n"))
-		if op, ok := st.Op.(*runner.Command); ok && caseedit.HasFlag(op.Words, "write") {
+		if op, ok := st.Op.(*runner.Command); ok && caserun.HasFlag(op.Words, "write") {
 			s.writes = true
 		}
 	}
@@ -86,7 +86,7 @@ func newSeed(c *scenario.Case) *seed {
 // plain reports whether a step is a command that is answered at once and changes nothing but data and its own connection.
 func plain(st *runner.Reading) bool {
 	op, ok := st.Op.(*runner.Command)
-	if !ok || len(op.Words) == 0 || caseedit.HasFlag(op.Words, "admin", "blocking") {
+	if !ok || len(op.Words) == 0 || caserun.HasFlag(op.Words, "admin", "blocking") {
 		return false
 	}
 	name := strings.ToUpper(op.Words[0].String())

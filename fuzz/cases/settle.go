@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
@@ -54,7 +54,7 @@ func (m *mutation) settle(recorded map[[2]string]bool) {
 		if !busy || recorded[[2]string{first.Text(), next.Text()}] || nextWaits {
 			continue
 		}
-		steps = slices.Insert(steps, i, caseedit.Idle(node, settleTime))
+		steps = slices.Insert(steps, i, caserun.Idle(node, settleTime))
 	}
 	m.c.Sections[0].Steps = steps
 }

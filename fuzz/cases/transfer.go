@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -82,12 +82,12 @@ func (t *transfer) command() string {
 func (t *transfer) write(targets ...string) {
 	switch command := t.command(); t.IntN(4) {
 	case 0:
-		t.add(caseedit.Pipeline(t.owner, "MULTI", command, t.command(), t.command(), "EXEC")...)
+		t.add(caserun.Pipeline(t.owner, "MULTI", command, t.command(), t.command(), "EXEC")...)
 	case 1:
-		t.add(caseedit.Step(`%s EVAL "redis.set_repl(redis.REPL_%s) return redis.pcall(unpack(ARGV))" 1 %s %s`,
+		t.add(caserun.Step(`%s EVAL "redis.set_repl(redis.REPL_%s) return redis.pcall(unpack(ARGV))" 1 %s %s`,
 			t.owner, oneOf(t.Rand, targets...), transferTag, command))
 	default:
-		t.add(caseedit.Step("%s %s", t.owner, command))
+		t.add(caserun.Step("%s %s", t.owner, command))
 	}
 }
 
@@ -95,22 +95,22 @@ func (t *transfer) write(targets ...string) {
 func (t *transfer) grow() {
 	lines := slices.DeleteFunc(slices.Clone(t.writes), func(line string) bool { return line[0] != '+' })
 	size := oneOf(t.Rand, 64, 128, 512, 600) + t.IntN(3) - 1
-	t.add(caseedit.Step("%s EVAL %q 1 %s %d %s", t.owner, repeatScript, transferTag, size, t.fill(oneOf(t.Rand, lines...), "@i")))
+	t.add(caserun.Step("%s EVAL %q 1 %s %d %s", t.owner, repeatScript, transferTag, size, t.fill(oneOf(t.Rand, lines...), "@i")))
 }
 
 // streamHistory compares a node's replication stream. A dump.rdb fixes the replication id and offset, so that a client can PSYNC from there.
 func streamHistory(r *rand.Rand) []scenario.Step {
 	t, id := newTransfer(r), strings.Repeat("9", 40)
-	node := caseedit.Step("node a save= repl-ping-replica-period=3600 repl-timeout=7200")
+	node := caserun.Step("node a save= repl-ping-replica-period=3600 repl-timeout=7200")
 	node.Input = []string{
 		id + " 127.0.0.1:0@0 myself,master - 0 0 1 connected 0-16383", "vars currentEpoch 1 lastVoteEpoch 0", "file dump.rdb quoted",
 		`"REDIS0009\xfa\x0erepl-stream-db\x010\xfa\x07repl-id(` + id + `\xfa\x0brepl-offset\x041000\xff\x00\x00\x00\x00\x00\x00\x00\x00"`,
 	}
-	t.add(node, caseedit.AwaitLong("a", "CLUSTER INFO | cluster_state", caseedit.StateOK), caseedit.Step("a/stream PSYNC %s 1001", id))
+	t.add(node, caserun.AwaitLong("a", "CLUSTER INFO | cluster_state", caserun.StateOK), caserun.Step("a/stream PSYNC %s 1001", id))
 	for range streamWrites {
 		t.write("ALL", "NONE", "AOF", "REPLICA")
 	}
-	t.add(caseedit.Idle("a", tickTime.String()), caseedit.Step("a CLIENT KILL TYPE replica"), caseedit.Step("a/stream recv count=%d within=%s", 10*streamWrites, caseedit.MaxWait))
+	t.add(caserun.Idle("a", tickTime.String()), caserun.Step("a CLIENT KILL TYPE replica"), caserun.Step("a/stream recv count=%d within=%s", 10*streamWrites, caserun.MaxWait))
 	return t.steps
 }
 
@@ -145,16 +145,16 @@ func (t *transfer) form() {
 	directives := "cluster-node-timeout=30000 repl-diskless-sync-delay=0 repl-diskless-sync=" + oneOf(t.Rand, "yes", "no") +
 		" repl-diskless-load=" + oneOf(t.Rand, "disabled", "swapdb") + " repl-backlog-size=" + oneOf(t.Rand, "16kb", "1mb")
 	for i, node := range []string{"a", "b", "c"} {
-		t.add(caseedit.Step("node %s %s", node, directives), caseedit.Step("%s CLUSTER SET-CONFIG-EPOCH %d", node, i+1))
+		t.add(caserun.Step("node %s %s", node, directives), caserun.Step("%s CLUSTER SET-CONFIG-EPOCH %d", node, i+1))
 	}
-	t.add(caseedit.Step("a CLUSTER ADDSLOTSRANGE 1 16383"), caseedit.Step("b CLUSTER ADDSLOTS 0"))
+	t.add(caserun.Step("a CLUSTER ADDSLOTSRANGE 1 16383"), caserun.Step("b CLUSTER ADDSLOTS 0"))
 	for _, pair := range []string{"ab", "bc", "ca"} {
-		t.add(caseedit.Step("%c CLUSTER MEET $%c.ip $%[2]c.port $%[2]c.cport", pair[0], pair[1]))
+		t.add(caserun.Step("%c CLUSTER MEET $%c.ip $%[2]c.port $%[2]c.cport", pair[0], pair[1]))
 	}
 	for _, node := range []string{"a", "b", "c"} {
-		t.add(caseedit.AwaitLong(node, "CLUSTER INFO | cluster_state", caseedit.StateOK), caseedit.AwaitLong(node, "CLUSTER COUNT-FAILURE-REPORTS $c.id", ":0"))
+		t.add(caserun.AwaitLong(node, "CLUSTER INFO | cluster_state", caserun.StateOK), caserun.AwaitLong(node, "CLUSTER COUNT-FAILURE-REPORTS $c.id", ":0"))
 	}
-	t.add(caseedit.Step("c CLUSTER REPLICATE $a.id"), caseedit.AwaitLong("c", "INFO replication | master_link_status", "master_link_status:up"))
+	t.add(caserun.Step("c CLUSTER REPLICATE $a.id"), caserun.AwaitLong("c", "INFO replication | master_link_status", "master_link_status:up"))
 }
 
 func (t *transfer) writeSome() {
@@ -167,9 +167,9 @@ func (t *transfer) writeSome() {
 // interrupt writes while the replica is paused or disconnected.
 func (t *transfer) interrupt() {
 	around := oneOf(t.Rand, [2]string{"%s CLIENT PAUSE 60000 WRITE", "%s CLIENT UNPAUSE"}, [2]string{"%s CLIENT KILL TYPE master", "%s ECHO done"})
-	t.add(caseedit.Step(around[0], t.replica))
+	t.add(caserun.Step(around[0], t.replica))
 	t.writeSome()
-	t.add(caseedit.Step(around[1], t.replica))
+	t.add(caserun.Step(around[1], t.replica))
 }
 
 // failOver swaps the roles in the first shard. A third election would have to wait for the node timeout.
@@ -177,7 +177,7 @@ func (t *transfer) failOver() {
 	if t.failovers++; t.failovers > 2 {
 		return
 	}
-	t.add(caseedit.Step("%s CLUSTER FAILOVER", t.replica), caseedit.AwaitLong(t.master, "INFO replication | master_link_status", "master_link_status:up"))
+	t.add(caserun.Step("%s CLUSTER FAILOVER", t.replica), caserun.AwaitLong(t.master, "INFO replication | master_link_status", "master_link_status:up"))
 	if t.master, t.replica = t.replica, t.master; t.owner != "b" {
 		t.movedTo(t.master)
 	}
@@ -192,12 +192,12 @@ func (t *transfer) destination() string {
 }
 
 func (t *transfer) handOver() {
-	t.add(caseedit.Step("%s handover %s slot=%d", t.owner, t.destination(), transferSlot))
+	t.add(caserun.Step("%s handover %s slot=%d", t.owner, t.destination(), transferSlot))
 	t.movedTo(t.destination())
 }
 
 func (t *transfer) migrate() {
-	t.add(caseedit.Step("%s CLUSTER MIGRATION IMPORT %d %[2]d", t.destination(), transferSlot), caseedit.AwaitLong(t.owner, "DBSIZE", ":0"))
+	t.add(caserun.Step("%s CLUSTER MIGRATION IMPORT %d %[2]d", t.destination(), transferSlot), caserun.AwaitLong(t.owner, "DBSIZE", ":0"))
 	t.movedTo(t.destination())
 }
 
@@ -206,7 +206,7 @@ func (t *transfer) movedTo(owner string) {
 	t.owner = owner
 	for _, node := range []string{"a", "b", "c"} {
 		if node != owner {
-			t.add(caseedit.AwaitLong(node, "EXISTS "+transferTag, fmt.Sprintf("-MOVED %d $%s.addr", transferSlot, owner)))
+			t.add(caserun.AwaitLong(node, "EXISTS "+transferTag, fmt.Sprintf("-MOVED %d $%s.addr", transferSlot, owner)))
 		}
 	}
 }
@@ -222,12 +222,12 @@ func (t *transfer) readBack() {
 		keys = append(keys, fmt.Sprintf("%s%c0", transferTag, kind), fmt.Sprintf("%s%c1", transferTag, kind))
 	}
 	read := describe(keys)
-	t.add(caseedit.Step("%s %s", t.owner, read), caseedit.AwaitLong(t.replica, "INFO replication | master_link_status", "master_link_status:up"))
+	t.add(caserun.Step("%s %s", t.owner, read), caserun.AwaitLong(t.replica, "INFO replication | master_link_status", "master_link_status:up"))
 	if t.owner == "b" {
-		t.add(caseedit.AwaitLong(t.replica, "DBSIZE", ":0"))
+		t.add(caserun.AwaitLong(t.replica, "DBSIZE", ":0"))
 		return
 	}
 	reader := t.replica + "/read"
-	t.add(caseedit.Step("%s SET %smark w%d", t.owner, transferTag, t.count), caseedit.Step("%s READONLY", reader),
-		caseedit.AwaitLong(reader, "GET "+transferTag+"mark", fmt.Sprintf(`"w%d"`, t.count)), caseedit.Step("%s %s", reader, read))
+	t.add(caserun.Step("%s SET %smark w%d", t.owner, transferTag, t.count), caserun.Step("%s READONLY", reader),
+		caserun.AwaitLong(reader, "GET "+transferTag+"mark", fmt.Sprintf(`"w%d"`, t.count)), caserun.Step("%s %s", reader, read))
 }

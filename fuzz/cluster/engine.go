@@ -1,7 +1,7 @@
 // Package cluster is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and, unless invariants
 // decide, on one of the oracle. Every violation is reported, and triage decides whether it counts.
 //
-// The packages below it draw the schedules (plan), run them (live), hold the rules (check) and plot runs (timeline). The clients and the check of
+// The packages below it draw the schedules (plan), run them (live) and hold the rules (check). The clients and the check of
 // their history are in internal/harness/workload.
 //
 // Invariant: two runs that are compared start together, so that they run under the same load.
@@ -24,7 +24,6 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/live"
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/timeline"
 	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
 	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
@@ -162,7 +161,7 @@ func (e *Engine) Episode(ctx context.Context, seed uint64) (campaign.Stats, []tr
 	}
 	stats := campaign.Stats{Packets: target.Packets, Digest: sha256.Sum256(marshal(s)), Measures: measures(target, reference), Held: held}
 	if err == nil {
-		stats.Tokens, stats.Timeline = target.Tokens, timeline.Page("Episode", marshal(s), target, reference)
+		stats.Tokens, stats.Timeline = target.Tokens, timelinePage("Episode", marshal(s), target, reference)
 	}
 	if target.Complete || len(target.Violations) > 0 {
 		stats.Commands = target.Operations

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
-	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/timeline"
 	"github.com/slotdiff/slotdiff/fuzz/internal/scheduleinput"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
@@ -170,7 +169,7 @@ func (f *finding) Files(_ context.Context, p subject.Proof) []evidence.File {
 	files := []evidence.File{
 		{Name: scheduleFile, Data: f.Describe(p).Text},
 		{Name: "original.schedule", Data: saved(f.input.drawn)},
-		{Name: "timeline.html", Data: timeline.Page(f.violation.Key(), f.input.Text(), target, reference)},
+		{Name: "timeline.html", Data: timelinePage(f.violation.Key(), f.input.Text(), target, reference)},
 		{Name: "history.txt", Data: f.failed.History},
 	}
 	for _, lane := range f.failed.Lanes {

@@ -16,8 +16,8 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/internal/test/ratetest"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -82,8 +82,8 @@ func TestHangAtTheDeadline(t *testing.T) {
 	// The time counts from the first read that hangs, however long the episode takes to get there.
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	ctx = dialer.With(ctx, func(addr netip.AddrPort) (net.Conn, error) {
-		c, err := dialer.Dial(t.Context(), addr, replyTimeout)
+	ctx = transport.WithDialer(ctx, func(addr netip.AddrPort) (net.Conn, error) {
+		c, err := transport.Dial(t.Context(), addr, replyTimeout)
 		if err != nil || addr != paused.Addr() {
 			return c, err
 		}
@@ -249,9 +249,9 @@ func TestLostReplyAtTheDeadline(t *testing.T) {
 	unanswered := firstWindowInMemory(t, seed).Bytes(0)
 	for _, both := range []bool{false, true} {
 		ratetest.OnHealthyServers(t, func(ctx context.Context, t *testing.T, s ratetest.Sides) {
-			e, dial := inMemoryEngine(t, s), dialer.In(ctx)
+			e, dial := inMemoryEngine(t, s), transport.DialerIn(ctx)
 			e.opts.Lockstep = true
-			ctx = dialer.With(ctx, func(addr netip.AddrPort) (net.Conn, error) {
+			ctx = transport.WithDialer(ctx, func(addr netip.AddrPort) (net.Conn, error) {
 				c, err := dial(addr)
 				return losingConn{c, func(b []byte) bool {
 					return bytes.Equal(b, unanswered) && (both || addr == e.bed.sides[targetSide].node.Addr())

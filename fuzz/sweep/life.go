@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
@@ -35,7 +35,7 @@ func isAbout(st *scenario.Step, pattern *lazyre.Regexp) bool {
 	return slices.ContainsFunc(slices.Concat(st.Input, st.Expect), pattern.MatchString)
 }
 
-// shortTimeout matches a node timeout below [caseedit.MaxLongWait].
+// shortTimeout matches a node timeout below [caserun.MaxLongWait].
 var shortTimeout = lazyre.New(`cluster-node-timeout[ =]\d{1,4}\b`)
 
 // awaitsTimeout reports whether a condition that [variant.forget] would remove may depend on the node timeout. The node's state is then still
@@ -57,7 +57,7 @@ func (v *variant) addLibrary() bool {
 	}
 	for i, st := range slices.Backward(runner.Read(v.c)) {
 		if op, starts := st.Op.(*runner.StartNode); starts {
-			v.insert(i+1, caseedit.Step("%s/sweep FUNCTION LOAD %q", op.Name, library))
+			v.insert(i+1, caserun.Step("%s/sweep FUNCTION LOAD %q", op.Name, library))
 			if i < v.served {
 				v.served++
 			}
@@ -127,7 +127,7 @@ func (v *variant) addTypes() bool {
 		writes = append(writes, fmt.Sprintf(t[0], key), fmt.Sprintf("PEXPIREAT %s 999999999999%d", key, i))
 		v.reads = append(v.reads, fmt.Sprintf(t[1], key), "PEXPIRETIME "+key)
 	}
-	v.whenServed(caseedit.Pipeline(v.node+"/sweep", writes...)...)
+	v.whenServed(caserun.Pipeline(v.node+"/sweep", writes...)...)
 	v.awaitSync()
 	return true
 }
@@ -154,9 +154,9 @@ func (v *variant) addSmallBuffers() bool {
 		return false
 	}
 	v.c.Header.SmallBuffers = true
-	v.whenServed(caseedit.Step("%s/sweep EVAL %q 0", v.node, burst))
+	v.whenServed(caserun.Step("%s/sweep EVAL %q 0", v.node, burst))
 	for _, p := range peers {
-		v.whenServed(caseedit.Step("%s recv PUBLISH within=%s link=in %q", p, caseedit.MaxLongWait, `with=message="last"`))
+		v.whenServed(caserun.Step("%s recv PUBLISH within=%s link=in %q", p, caserun.MaxLongWait, `with=message="last"`))
 	}
 	return true
 }
@@ -166,15 +166,15 @@ var showsOwnRole = lazyre.New(`myself|cluster_(slots_|size|my_epoch)`)
 // followPeer makes the node a replica of a puppet, so that the case's steps on that puppet affect the node's master.
 func (v *variant) followPeer() bool {
 	at := v.served
-	if _, hasConf := caseedit.OwnLine(v.start); at == 0 && hasConf {
-		at = caseedit.AfterActors(v.steps())
+	if _, hasConf := caserun.OwnLine(v.start); at == 0 && hasConf {
+		at = caserun.AfterActors(v.steps())
 	}
 	masters := v.puppets(at, "role=master")
 	if masters == nil || v.mentions(0, scriptsTransfer) || v.awaitsTimeout(at, showsOwnRole) {
 		return false
 	}
 	v.forget(at, showsOwnRole)
-	v.insert(at, caseedit.Pipeline(v.node+"/sweep", "CONFIG SET cluster-require-full-coverage no cluster-replica-no-failover yes", "CLUSTER FLUSHSLOTS",
+	v.insert(at, caserun.Pipeline(v.node+"/sweep", "CONFIG SET cluster-require-full-coverage no cluster-replica-no-failover yes", "CLUSTER FLUSHSLOTS",
 		"CLUSTER REPLICATE $"+masters[v.IntN(len(masters))]+".id")...)
 	v.follows = true
 	return true
@@ -216,7 +216,7 @@ func (v *variant) addComparedReplica() bool {
 		}
 	}
 	// If two masters had the same epoch, their random ids would decide which of them takes a new epoch.
-	if reads == nil || !v.startReplica(caseedit.Step("%s CLUSTER SET-CONFIG-EPOCH 1000", extraReplica)) {
+	if reads == nil || !v.startReplica(caserun.Step("%s CLUSTER SET-CONFIG-EPOCH 1000", extraReplica)) {
 		return false
 	}
 	v.repeated = reads
@@ -238,7 +238,7 @@ func (v *variant) awaitSync() {
 	if v.synced || !v.mayBeSyncing() {
 		return
 	}
-	own, _ := caseedit.OwnLine(v.start)
+	own, _ := caserun.OwnLine(v.start)
 	follows := regexp.MustCompile(`(myself,slave\S*|CLUSTER REPLICATE) (\$` + v.node + `\.id|` + regexp.QuoteMeta(own.ID) + `)(\s|$)`)
 	replicas := 0
 	for i, st := range v.steps() {
@@ -247,7 +247,7 @@ func (v *variant) awaitSync() {
 		}
 		if replicas > 0 && i >= v.served && endsSync.MatchString(st.Text()) {
 			v.configure("repl-diskless-sync-delay=0")
-			v.insert(i, caseedit.AwaitLong(v.node+"/sweep", fmt.Sprintf("WAIT %d 100", replicas), fmt.Sprintf(":%d", replicas)))
+			v.insert(i, caserun.AwaitLong(v.node+"/sweep", fmt.Sprintf("WAIT %d 100", replicas), fmt.Sprintf(":%d", replicas)))
 			v.synced = true
 			return
 		}
@@ -258,17 +258,17 @@ func (v *variant) awaitSync() {
 func (v *variant) readBack() (steps []scenario.Step) {
 	if v.repeated != nil {
 		mark := "{" + v.keys[0] + "}mark"
-		arrived := caseedit.AwaitLong(extraReplica+"/read", "GET "+mark, `"1"`)
-		steps = append(steps, caseedit.Step("%s/last SET %s 1", v.node, mark), caseedit.Step("%s/read READONLY", extraReplica), arrived)
+		arrived := caserun.AwaitLong(extraReplica+"/read", "GET "+mark, `"1"`)
+		steps = append(steps, caserun.Step("%s/last SET %s 1", v.node, mark), caserun.Step("%s/read READONLY", extraReplica), arrived)
 		steps = append(steps, v.repeated...)
 	}
 	settled := v.repeated != nil || !v.mayBeSyncing()
 	for _, node := range v.running() {
 		if v.reads != nil && settled {
-			steps = append(steps, caseedit.Pipeline(node+"/life", append([]string{"READONLY"}, v.reads...)...)...)
+			steps = append(steps, caserun.Pipeline(node+"/life", append([]string{"READONLY"}, v.reads...)...)...)
 		}
 		if v.follows && node == v.node {
-			steps = append(steps, caseedit.Step("%s/life INFO replication | role master_host master_port", node))
+			steps = append(steps, caserun.Step("%s/life INFO replication | role master_host master_port", node))
 		}
 	}
 	return steps

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -84,7 +84,7 @@ type variant struct {
 }
 
 func newVariant(r *rand.Rand, c *scenario.Case) *variant {
-	v := &variant{Rand: r, c: caseedit.Stripped(c)}
+	v := &variant{Rand: r, c: caserun.Stripped(c)}
 	for i, st := range c.StepList() {
 		if slices.ContainsFunc(st.Expect, mask.HasPlaceholder) { // the placeholder masks the answer
 			v.steps()[i].Expect = st.Expect
@@ -97,7 +97,7 @@ func newVariant(r *rand.Rand, c *scenario.Case) *variant {
 				v.node, v.start = op.Name, op
 			}
 		case *runner.Wait, *runner.Agree:
-			if v.served == 0 && slices.Contains(st.Step.Expect, caseedit.StateOK) {
+			if v.served == 0 && slices.Contains(st.Step.Expect, caserun.StateOK) {
 				v.served = i + 1
 			}
 		}
@@ -163,7 +163,7 @@ const maxKeys = 6
 func (v *variant) drawKeys() (keys []string) {
 	first := 0
 	if v.start != nil {
-		own, _ := caseedit.OwnLine(v.start)
+		own, _ := caserun.OwnLine(v.start)
 		for first < slot.Count-1 && own.Slots.Len() > 0 && !own.Slots.Has(uint16(first)) {
 			first++
 		}
@@ -185,17 +185,17 @@ func (v *variant) serve() bool {
 	if v.served > 0 || v.follows {
 		return !v.follows
 	}
-	own, _ := caseedit.OwnLine(v.start)
+	own, _ := caserun.OwnLine(v.start)
 	hurried := slices.ContainsFunc(v.start.Directives, func(d runner.Directive) bool {
 		ms, _ := strconv.Atoi(d.Value.String())
-		return d.Key == "cluster-node-timeout" && ms < int(caseedit.MaxLongWait.Milliseconds())
+		return d.Key == "cluster-node-timeout" && ms < int(caserun.MaxLongWait.Milliseconds())
 	})
 	if own.Slots.Len() == 0 || hurried {
 		return false
 	}
 	v.configure("cluster-require-full-coverage=no")
 	v.served = 1 + slices.IndexFunc(v.steps(), func(st scenario.Step) bool { return st.Actor == "node" })
-	v.insert(v.served, caseedit.Await(v.node, "CLUSTER INFO | cluster_state", caseedit.StateOK))
+	v.insert(v.served, caserun.Await(v.node, "CLUSTER INFO | cluster_state", caserun.StateOK))
 	v.served++
 	return true
 }
@@ -214,10 +214,10 @@ func (v *variant) addKeys() bool {
 		return false
 	}
 	for _, key := range v.keys {
-		v.whenServed(caseedit.Step("%s/sweep SET %s v", v.node, key), caseedit.Step("%s/sweep HSET {%s}h f v", v.node, key))
+		v.whenServed(caserun.Step("%s/sweep SET %s v", v.node, key), caserun.Step("%s/sweep HSET {%s}h f v", v.node, key))
 	}
 	if v.IntN(4) == 0 {
-		v.whenServed(caseedit.Step("%s/sweep SETRANGE {%s}large %d x", v.node, v.keys[0], largeValue), caseedit.Step("%s/sweep GET {%s}large", v.node, v.keys[0]))
+		v.whenServed(caserun.Step("%s/sweep SETRANGE {%s}large %d x", v.node, v.keys[0], largeValue), caserun.Step("%s/sweep GET {%s}large", v.node, v.keys[0]))
 	}
 	v.awaitSync()
 	v.wrote = true
@@ -228,9 +228,9 @@ func (v *variant) addSubscribers() bool {
 	if !v.serve() {
 		return false
 	}
-	v.whenServed(caseedit.Step("%s/patterns PSUBSCRIBE *", v.node))
+	v.whenServed(caserun.Step("%s/patterns PSUBSCRIBE *", v.node))
 	for i, key := range v.keys {
-		v.whenServed(caseedit.Step("%s/shard%d SSUBSCRIBE %s", v.node, i, key))
+		v.whenServed(caserun.Step("%s/shard%d SSUBSCRIBE %s", v.node, i, key))
 	}
 	return true
 }
@@ -240,9 +240,9 @@ func (v *variant) addBlockedClient() bool {
 		return false
 	}
 	for i, key := range v.keys {
-		v.whenServed(caseedit.Step("%s/blocked%d send BLPOP {%s}list 0", v.node, i, key))
+		v.whenServed(caserun.Step("%s/blocked%d send BLPOP {%s}list 0", v.node, i, key))
 	}
-	v.whenServed(caseedit.Idle(v.node, "100ms"))
+	v.whenServed(caserun.Idle(v.node, "100ms"))
 	return true
 }
 
@@ -250,7 +250,7 @@ func (v *variant) addBlockedClient() bool {
 func (v *variant) addPause() bool {
 	steps := runner.Read(v.c)
 	var events []int
-	for i := max(v.served, caseedit.AfterActors(v.steps())); i < len(steps); i++ {
+	for i := max(v.served, caserun.AfterActors(v.steps())); i < len(steps); i++ {
 		if _, sends := steps[i].Op.(*runner.SendPacket); sends || strings.HasPrefix(runner.Describe(v.c, steps[i].Step), "CLUSTER ") {
 			events = append(events, i)
 		}
@@ -259,15 +259,15 @@ func (v *variant) addPause() bool {
 		return false
 	}
 	from := events[v.IntN(len(events))]
-	for from > max(v.served, caseedit.AfterActors(v.steps())) && v.goesOnInPause(steps[from-1]) && v.IntN(8) > 0 {
+	for from > max(v.served, caserun.AfterActors(v.steps())) && v.goesOnInPause(steps[from-1]) && v.IntN(8) > 0 {
 		from--
 	}
 	to := from
 	for to < len(steps) && v.goesOnInPause(steps[to]) {
 		to++
 	}
-	v.insert(to, caseedit.Step("%s/pause CLIENT UNPAUSE", v.node))
-	v.insert(from, caseedit.Step("%s/pause CLIENT PAUSE %d WRITE", v.node, caseedit.MaxDeadline.Milliseconds()))
+	v.insert(to, caserun.Step("%s/pause CLIENT UNPAUSE", v.node))
+	v.insert(from, caserun.Step("%s/pause CLIENT PAUSE %d WRITE", v.node, caserun.MaxDeadline.Milliseconds()))
 	v.paused = true
 	return true
 }
@@ -283,11 +283,11 @@ func (v *variant) addReplica() bool { return v.startReplica() }
 
 // startReplica starts a real replica of the node. The steps in first run before the replica joins the cluster.
 func (v *variant) startReplica(first ...scenario.Step) bool {
-	if own, _ := caseedit.OwnLine(v.start); own.Master != "" || v.replica || !v.serve() {
+	if own, _ := caserun.OwnLine(v.start); own.Master != "" || v.replica || !v.serve() {
 		return false
 	}
 	v.configure("repl-diskless-sync-delay=0")
-	replica := caseedit.Step("node %s", extraReplica)
+	replica := caserun.Step("node %s", extraReplica)
 	for _, directive := range v.directives {
 		if key, _, _ := strings.Cut(directive, "="); !strings.Contains(replica.Text(), key+"=") {
 			replica.Words = append(replica.Words, scenario.Lit(strings.ReplaceAll(directive, nodeName, extraReplica)))
@@ -295,9 +295,9 @@ func (v *variant) startReplica(first ...scenario.Step) bool {
 	}
 	v.whenServed(replica)
 	v.whenServed(first...)
-	v.whenServed(caseedit.Step("%s CLUSTER MEET $%s.ip $%[2]s.port $%[2]s.cport", extraReplica, v.node),
-		caseedit.AwaitLong(extraReplica, "CLUSTER REPLICATE $"+v.node+".id", "+OK"),
-		caseedit.AwaitLong(extraReplica, "INFO replication | master_link_status", "master_link_status:up"))
+	v.whenServed(caserun.Step("%s CLUSTER MEET $%s.ip $%[2]s.port $%[2]s.cport", extraReplica, v.node),
+		caserun.AwaitLong(extraReplica, "CLUSTER REPLICATE $"+v.node+".id", "+OK"),
+		caserun.AwaitLong(extraReplica, "INFO replication | master_link_status", "master_link_status:up"))
 	v.replica = true
 	return true
 }
@@ -315,19 +315,19 @@ func (v *variant) finish(of *scenario.Case, names []string) {
 	end := func(steps ...scenario.Step) { v.insert(len(v.steps()), steps...) }
 	end(v.readBack()...)
 	if v.replica && v.c.Header.TargetOnly && v.IntN(2) == 0 {
-		end(caseedit.Step("%s CLUSTER FAILOVER TAKEOVER", extraReplica), caseedit.Await(extraReplica, "CLUSTER INFO | cluster_state", caseedit.StateOK))
+		end(caserun.Step("%s CLUSTER FAILOVER TAKEOVER", extraReplica), caserun.Await(extraReplica, "CLUSTER INFO | cluster_state", caserun.StateOK))
 	}
 	if v.wrote && !v.c.Header.TargetOnly {
 		end(runner.FullSnapshotStep())
 	}
 	for _, node := range v.running() {
 		if v.wrote || v.c.Header.TargetOnly {
-			end(caseedit.Step("%s/last SET %s last", node, v.keys[0]), caseedit.Step("%s/last GET %s", node, v.keys[len(v.keys)-1]))
+			end(caserun.Step("%s/last SET %s last", node, v.keys[0]), caserun.Step("%s/last GET %s", node, v.keys[len(v.keys)-1]))
 		}
 	}
 	if v.shutsDown {
 		for _, node := range v.running() {
-			end(caseedit.Step("%s/last SHUTDOWN NOSAVE NOW", node), caseedit.Step("%s exits within=%s", node, caseedit.MaxWait))
+			end(caserun.Step("%s/last SHUTDOWN NOSAVE NOW", node), caserun.Step("%s exits within=%s", node, caserun.MaxWait))
 		}
 	}
 	for i := range v.steps() {
@@ -335,13 +335,13 @@ func (v *variant) finish(of *scenario.Case, names []string) {
 			st.Words = append(st.Words, v.users...)
 		}
 	}
-	v.c.Header.Deadline = v.c.Deadline() + caseedit.MaxDeadline
+	v.c.Header.Deadline = v.c.Deadline() + caserun.MaxDeadline
 	v.c.Comments = []string{of.Name() + " with " + strings.Join(names, ", ") + "."}
 }
 
 func (v *variant) limitWaits() {
 	for i := range v.steps() {
-		caseedit.CapWaits(&v.steps()[i], caseedit.MaxLongWait)
+		caserun.CapWaits(&v.steps()[i], caserun.MaxLongWait)
 	}
 }
 

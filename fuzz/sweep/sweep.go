@@ -16,7 +16,6 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -76,7 +75,7 @@ func New(ctx context.Context, env campaign.Env) (e *Engine, refused []string, er
 func sweepable(c *scenario.Case) bool {
 	hasSpecialMode := c.Header.TargetOnly || c.Header.OwnAnswers || c.Header.ProbeAtEnd
 	isVariantAlready := strings.HasPrefix(c.Name(), "life/")
-	if hasSpecialMode || suite.Waits(c) > caseedit.MaxLongWait || isVariantAlready {
+	if hasSpecialMode || suite.Waits(c) > caserun.MaxLongWait || isVariantAlready {
 		return false
 	}
 	for _, st := range runner.Read(c) {
@@ -96,7 +95,7 @@ func (e *Engine) startsWith(ctx context.Context, set setting) bool {
 		return true
 	}
 	c := &scenario.Case{Path: "setting" + scenario.Ext, Loose: true, Sections: []scenario.Section{{}}}
-	c.Sections[0].Steps = []scenario.Step{caseedit.Step("node a %s", strings.ReplaceAll(set.directives, nodeName, "a"))}
+	c.Sections[0].Steps = []scenario.Step{caserun.Step("node a %s", strings.ReplaceAll(set.directives, nodeName, "a"))}
 	res := runner.Run(ctx, c, runner.Config{Oracle: e.env.Oracle, Target: e.env.Target, Mode: runner.Strict, Explore: true, SkipEnd: true})
 	ok := []string{"ok"}
 	if len(res.Steps) == 0 || !slices.Equal(res.Steps[0].Oracle.Given(), ok) {
@@ -150,7 +149,7 @@ func (e *Engine) vary(r *rand.Rand, c *scenario.Case) *scenario.Case {
 	case err != nil || !e.run.Runs(out):
 		return nil
 	case v.paused:
-		out = cmp.Or(caseedit.Fenced(out), out)
+		out = cmp.Or(caserun.Fenced(out), out)
 	}
 	return e.run.WithSnapshot(out)
 }

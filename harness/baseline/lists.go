@@ -7,7 +7,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/known"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 )
 
 // Dir is the directory of the built-in lists in a checkout.
@@ -21,7 +21,7 @@ func Brought() ([]*known.Differences, error) { return BuiltIn() }
 // BuiltIn returns the built-in lists. In a checkout it reads them from disk, so that an edit needs no new build.
 func BuiltIn() ([]*known.Differences, error) {
 	dir, prefix := os.DirFS(path.Dir(Dir)), Dir+"/"
-	if !checkout.Here() {
+	if !fileutil.InCheckout() {
 		dir, prefix = fixtures.Versions, ""
 	}
 	names, err := fs.Glob(dir, "versions/*.txt")

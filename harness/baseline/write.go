@@ -12,7 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/known"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -300,7 +300,7 @@ func (b *Baseline) faulty(sum *evidence.Summary) (out []known.Difference) {
 // placeOf names a line of a case, by its file where the user has one.
 func placeOf(name string, line int) string {
 	file, _ := scenario.SplitMix(name)
-	c := evidence.CaseEntry{Case: name, BuiltIn: !checkout.Here() && !scenario.IsFile(file)}
+	c := evidence.CaseEntry{Case: name, BuiltIn: !fileutil.InCheckout() && !scenario.IsFile(file)}
 	return c.Place(line, "")
 }
 

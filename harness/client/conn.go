@@ -20,7 +20,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/tcpreset"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -97,7 +96,7 @@ func Open(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.
 	if !loopback.In(ctx).Host([]byte(addr.Addr().String())) {
 		return nil, fmt.Errorf("dial: %s is not on loopback or in an allowed network", addr)
 	}
-	nc, err := dialer.Dial(ctx, addr, timeout)
+	nc, err := transport.Dial(ctx, addr, timeout)
 	if err != nil {
 		return nil, fmt.Errorf("dial: %w", err)
 	}

@@ -3,16 +3,16 @@ package runner
 import (
 	"strings"
 
+	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/traffic"
 )
 
 // keepAcceptedLoss makes a lost write the target's answer, and no broken invariant, if a baseline lists it in that form. Released versions
 // wrote such entries.
 func (r *run) keepAcceptedLoss(st *Reading, step *verdict.Step) {
 	if r.cfg.Listed == nil || !verb.Has[*verb.Traffic](st) || step.Target == nil || step.Target.Fault == nil ||
-		!strings.HasSuffix(step.Target.Fault.Detail, traffic.ErrLost.Error()) {
+		!strings.HasSuffix(step.Target.Fault.Detail, execute.ErrLostWrite.Error()) {
 		return
 	}
 	listed, answer := *step, *step.Target

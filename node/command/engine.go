@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/internal/pubsub"
 	"github.com/slotdiff/slotdiff/node/internal/replication"
 	"github.com/slotdiff/slotdiff/node/internal/scripting"
-	"github.com/slotdiff/slotdiff/node/internal/settings"
 	"github.com/slotdiff/slotdiff/node/internal/stats"
 	"github.com/slotdiff/slotdiff/node/internal/tracking"
 	"github.com/slotdiff/slotdiff/node/repl"
@@ -60,7 +59,7 @@ type Engine struct {
 	// env is shared with every part. The three pointers after it are shorthands for its fields.
 	env      env.Env
 	clock    *clock.Clock
-	settings *settings.Settings
+	settings *env.Settings
 	clients  *client.Registry
 	host     capabilities
 	// handlers is indexed by command ID. It is nil for a command that the node does not execute.
@@ -102,7 +101,7 @@ func New(o Options) *Engine {
 	e.env = env.Env{Cluster: o.Cluster, DB: o.DB, Config: o.Config, Rand: o.Rand, Standalone: o.Standalone, Log: o.Host.Log}
 	e.clock, e.settings, e.clients = &e.env.Clock, &e.env.Settings, &e.env.Clients
 	*e.clients = client.NewRegistry(e.clock)
-	o.Config.Watch(func() { *e.settings = settings.Parse(o.Config) })
+	o.Config.Watch(func() { *e.settings = env.ParseSettings(o.Config) })
 	userFile, hasData := e.resolveHost(o.Host)
 
 	shared, server, backlog := &e.env, services{e}, repl.NewBacklog(e.Facts.RunID)

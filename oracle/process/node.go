@@ -9,8 +9,8 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/crash"
-	"github.com/slotdiff/slotdiff/internal/base/scheduled"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -182,7 +182,7 @@ func (n *node) launch(ctx context.Context) error {
 	}
 	cmd.Env = n.d.probes.Env(cmd.Env)
 	inc := n.newIncarnation(cmd)
-	if inc.scheduler = scheduled.In(ctx); inc.scheduler != nil {
+	if inc.scheduler = clock.SchedulerIn(ctx); inc.scheduler != nil {
 		cmd.Env = inc.scheduler.Env(cmd.Env)
 	}
 	r, w, err := os.Pipe()

@@ -1,7 +1,8 @@
-// Package caserun runs the episodes of the fuzzers whose inputs are cases: fuzz cases and fuzz sweep. The fuzzers generate the cases. This
-// package holds back unsafe cases, runs the rest through package runner, and measures their coverage.
+// Package caserun serves the fuzzers that derive new cases from recorded ones: fuzz cases and fuzz sweep. The fuzzers choose the edits. This
+// package makes them (edit*.go), holds back unsafe cases, runs the rest through package runner, and measures their coverage.
 //
-// Invariant: a derived case is compared with the live reference, never with the recording of the case that it came from.
+// Invariant: a derived case is compared with the live reference, never with the recording of the case that it came from. An edit starts no
+// server and draws no random number, so the case depends only on its fuzzer's seed.
 package caserun
 
 import (
@@ -9,7 +10,6 @@ import (
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -100,7 +100,7 @@ func (e *Engine) WithSnapshot(c *scenario.Case) *scenario.Case {
 	longer := c.Clone()
 	last := &longer.Sections[len(longer.Sections)-1]
 	last.Steps = append(last.Steps, runner.FullSnapshotStep())
-	longer.Header.Deadline = c.Deadline() + caseedit.MaxWait
+	longer.Header.Deadline = c.Deadline() + MaxWait
 	if valid, err := runner.Validate(longer); err == nil && e.Runs(valid) {
 		return valid
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -47,10 +46,10 @@ func (ch *Chain) join() (*joined, error) {
 		return j, nil
 	}
 	c := ch.Mutants[0].Clone()
-	c.Header.Deadline = caseedit.MaxDeadline
+	c.Header.Deadline = MaxDeadline
 	if first := &c.Sections[0]; ch.Early {
 		node, _ := first.Steps[ch.Setup].Conn()
-		first.Steps = slices.Insert(first.Steps, ch.Setup, caseedit.Idle(node, startUp))
+		first.Steps = slices.Insert(first.Steps, ch.Setup, Idle(node, startUp))
 	}
 	for n, m := range ch.Mutants[1:] {
 		sec := scenario.Section{Title: fmt.Sprintf("mutant %d", n+2)}

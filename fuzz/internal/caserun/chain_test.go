@@ -3,14 +3,13 @@ package caserun
 import (
 	"testing"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
 // A chain whose set-up does not wait for the node would see its start-up delay end.
 func TestChainOutlastsTheStartUp(t *testing.T) {
 	t.Parallel()
-	c := &scenario.Case{Path: "x.case", Loose: true, Sections: []scenario.Section{{Steps: []scenario.Step{caseedit.Step("node a"), caseedit.Step("a GET k")}}}}
+	c := &scenario.Case{Path: "x.case", Loose: true, Sections: []scenario.Section{{Steps: []scenario.Step{Step("node a"), Step("a GET k")}}}}
 	for _, early := range []bool{true, false} {
 		j, err := (&Chain{Mutants: []*scenario.Case{c, c}, Setup: 1, Early: early}).join()
 		if err != nil || (j.StepList()[1].Actor == "hold") != early {

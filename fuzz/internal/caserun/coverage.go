@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseedit"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -69,7 +68,7 @@ func addCommand(tokens map[string]bool, st *runner.Reading, answer []string) {
 	if !ok || len(answer) == 0 {
 		return
 	}
-	name, _ := caseedit.Lookup(op.Words)
+	name, _ := Lookup(op.Words)
 	class := token(cause.AnswerClass(answer))
 	tokens["answer:"+class] = true
 	if name != "" {

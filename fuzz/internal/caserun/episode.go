@@ -12,7 +12,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseinput"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/loopback"
@@ -104,7 +104,7 @@ func (e *Engine) held(ctx context.Context, c *scenario.Case) string {
 // heldForOpenBug is like held for a mutant with the trigger of an open bug.
 func (e *Engine) heldForOpenBug(c *scenario.Case, seed uint64) string {
 	avoided := e.env.Bugs.Avoided(e.name, seed)
-	if len(avoided) > 0 && slices.ContainsFunc(caseinput.Names(c), func(name string) bool { return slices.Contains(avoided, name) }) {
+	if len(avoided) > 0 && slices.ContainsFunc(subject.StepNames(c), func(name string) bool { return slices.Contains(avoided, name) }) {
 		return avoid.HeldAs
 	}
 	return ""

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/slotdiff/slotdiff/fuzz/internal/luagen"
 )
 
 // transaction adds MULTI, some commands, and usually an end. One that is left open ends with this window or a later one of its connection.
@@ -110,7 +108,7 @@ func (g *Generator) script(w *Window) {
 		argv = append(argv, pick(g.r, g.vals[useWord]))
 	}
 	if name == "EVAL" && g.lua.IntN(4) == 0 {
-		argv[1] = luagen.Program(g.lua)
+		argv[1] = luaProgram(g.lua)
 	}
 	w.Add(id, argv...)
 }

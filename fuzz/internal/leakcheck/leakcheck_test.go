@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -86,7 +86,7 @@ func TestInterrupt(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	dials := 0
-	ctx = dialer.With(ctx, func(netip.AddrPort) (net.Conn, error) {
+	ctx = transport.WithDialer(ctx, func(netip.AddrPort) (net.Conn, error) {
 		dials++
 		return nil, context.Canceled
 	})

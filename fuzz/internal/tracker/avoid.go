@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/avoid"
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseinput"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 )
 
 // Avoidance returns the list that steers a fuzzer in all its turns. It is nil if c is.
@@ -32,5 +32,5 @@ func (c *Collection) Avoided(fuzzer string, seed uint64) (inputs []string) {
 			inputs = append(inputs, b.Trigger[len(b.Trigger)-1])
 		}
 	}
-	return c.Avoidance(fuzzer).DrawAll(seed, caseinput.Avoidable(inputs))
+	return c.Avoidance(fuzzer).DrawAll(seed, subject.Avoidable(inputs))
 }

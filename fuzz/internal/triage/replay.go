@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/caseinput"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/loopback"
@@ -27,7 +27,7 @@ func (caseReplayer) Read(ctx context.Context, file string, b *tracker.Bug) (*tra
 	}
 	read := *b
 	if read.Trigger == nil {
-		read.Trigger = caseinput.Trigger(c, 0, readsState(b.Cause))
+		read.Trigger = subject.CaseTrigger(c, 0, readsState(b.Cause))
 	}
 	return &read, runner.StaysLocal(c, loopback.In(ctx))
 }
@@ -125,7 +125,7 @@ func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	b.Seed, b.Hits, b.Runs = f.candidate.runSeed(), f.tally.Hits, f.tally.Runs
 	cataloged := f.candidate.Small && f.candidate.Result != nil && b.Row != ""
 	b.Reduced = cataloged || f.report.Tries > 0 && !f.report.OutOfTime
-	b.Trigger = caseinput.Trigger(f.reduced, f.cause.step, readsState(b.Cause))
+	b.Trigger = subject.CaseTrigger(f.reduced, f.cause.step, readsState(b.Cause))
 	b.Page = t.withArguments(pageOf(f))
 	b.Title = tracker.Title(slices.DeleteFunc(slices.Clone(b.Trigger), func(name string) bool { return strings.HasPrefix(f.cause.Core, name) }), f.cause.Core)
 	return b

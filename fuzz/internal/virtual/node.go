@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/scheduled"
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -62,7 +62,7 @@ func (w *World) NewPort() *oracle.Port {
 func (n *Node) Launch(d oracle.Driver, spec oracle.NodeSpec) error {
 	n.stopListening()
 	n.port = spec.Port
-	started, err := d.Start(scheduled.With(n.world.ctx, n.nextStart()), spec)
+	started, err := d.Start(clock.WithScheduler(n.world.ctx, n.nextStart()), spec)
 	if err == nil {
 		n.Started = started
 	}
@@ -74,7 +74,7 @@ func (n *Node) Restart(ctx context.Context) error {
 	if err := n.Kill(); err != nil {
 		return err
 	}
-	return n.Started.Restart(scheduled.With(ctx, n.nextStart()))
+	return n.Started.Restart(clock.WithScheduler(ctx, n.nextStart()))
 }
 
 // Kill ends the server and its children as SIGKILL does.

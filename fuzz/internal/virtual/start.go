@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/base/clock"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
-	"github.com/slotdiff/slotdiff/internal/base/scheduled"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -22,7 +22,7 @@ const (
 	readyWithin = 20 * time.Second
 )
 
-// start is one start of a server. It is a [scheduled.Scheduler].
+// start is one start of a server. It is a [clock.Scheduler].
 type start struct {
 	node   *Node
 	number int
@@ -130,7 +130,7 @@ func Check(ctx context.Context, config Config, d oracle.Driver) error {
 	defer w.Close()
 	s := (&Node{world: w}).nextStart()
 	s.hasRealPort = true
-	started, err := d.Start(scheduled.With(ctx, s), oracle.NodeSpec{Name: "probe"})
+	started, err := d.Start(clock.WithScheduler(ctx, s), oracle.NodeSpec{Name: "probe"})
 	if exit, exited := errors.AsType[*oracle.ExitError](err); exited {
 		return fmt.Errorf("it ends with %s when the library is preloaded", exit.Status)
 	} else if failed, ok := errors.AsType[*oracle.StartError](err); ok {

@@ -32,7 +32,7 @@ func (w *World) dialStream(addr netip.AddrPort) (_ net.Conn, err error) {
 	return s, nil
 }
 
-// Bind implements [dialer.Simulated].
+// Bind implements [transport.Simulated].
 func (s *stream) Bind(ctx context.Context, timeout time.Duration) {
 	if s.conn.world.config.ReadTimeout == 0 {
 		s.ctx, s.timeout = ctx, timeout

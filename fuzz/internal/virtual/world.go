@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 )
 
 // epoch is the time at which every world begins.
@@ -79,7 +79,7 @@ type World struct {
 // New returns a world without servers.
 func New(ctx context.Context, config Config) (*World, error) {
 	w := &World{config: config, name: "slotdiff-" + cryptorand.Text(), now: epoch}
-	w.ctx, w.fail = context.WithCancelCause(dialer.With(clock.With(ctx, w), w.dialStream))
+	w.ctx, w.fail = context.WithCancelCause(transport.WithDialer(clock.With(ctx, w), w.dialStream))
 	w.clients.open, w.links.paths = map[int]*Conn{}, map[[2]*Node]Path{}
 	var errs [3]error
 	w.scheduler, errs[0] = listen(w.socketName("scheduler"))

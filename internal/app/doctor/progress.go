@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/awaited"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
 // heartbeat is the longest time for which a [Progress] is silent.
@@ -17,7 +17,7 @@ const heartbeat = 5 * time.Second
 type Progress struct {
 	say   func(line string)
 	began time.Time
-	waits awaited.List
+	waits slowdown.Waits
 
 	mu      sync.Mutex
 	timer   *time.Timer
@@ -36,7 +36,9 @@ func NewProgress(say func(line string)) *Progress {
 }
 
 // Watching returns a context whose waits are named in the lines.
-func (p *Progress) Watching(ctx context.Context) context.Context { return awaited.With(ctx, &p.waits) }
+func (p *Progress) Watching(ctx context.Context) context.Context {
+	return slowdown.WithWaits(ctx, &p.waits)
+}
 
 // Stage begins a stage.
 func (p *Progress) Stage(text string) {

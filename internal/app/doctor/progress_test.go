@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/slotdiff/slotdiff/internal/base/awaited"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
 func TestProgressRepeatsALongStage(t *testing.T) {
@@ -24,7 +24,7 @@ func TestProgressRepeatsALongStage(t *testing.T) {
 		p.step()
 		want("trying: 1 done (10s)")
 		ctx := p.Watching(t.Context())
-		first, second := awaited.Begin(ctx, "the step wait a\nCLUSTER INFO"), awaited.Begin(ctx, "a reply")
+		first, second := slowdown.BeginWait(ctx, "the step wait a\nCLUSTER INFO"), slowdown.BeginWait(ctx, "a reply")
 		want("trying: 1 done, waiting for the step wait a: CLUSTER INFO (15s)")
 		first()
 		want("trying: 1 done, waiting for a reply (20s)")

@@ -10,9 +10,9 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/loopback"
-	"github.com/slotdiff/slotdiff/internal/app/buildid"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 )
 
@@ -70,7 +70,7 @@ func (s *Setup) complete(ctx context.Context, opts *campaign.Options) {
 		t.Flags = append(t.Flags, "--new")
 	}
 	if env.Oracle != nil {
-		t.Memory.Build, t.Memory.Inherited = buildid.Of(env.Oracle.Identity()), s.inherited
+		t.Memory.Build, t.Memory.Inherited = gate.BuildOf(env.Oracle.Identity()), s.inherited
 	}
 	if s.isLimited() {
 		opts.Serial, t.Parallel = true, 1

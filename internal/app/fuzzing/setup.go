@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/app/buildid"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
@@ -56,7 +55,7 @@ func InProcess(ctx context.Context, o gate.Options) (*Setup, error) {
 
 // OnServers returns the setup for open sides. corpusDir and parallel are the user's flags, and may be zero.
 func OnServers(suite *gate.Suite, corpusDir string, parallel int) (_ *Setup, err error) {
-	s := &Setup{Env: EnvOf(suite), Target: buildid.WithDigest(suite.Target.Identity()), Baseline: suite.Baseline}
+	s := &Setup{Env: EnvOf(suite), Target: gate.WithDigest(suite.Target.Identity()), Baseline: suite.Baseline}
 	if s.isLimited() && parallel > 1 {
 		return nil, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")
 	}

@@ -1,4 +1,5 @@
-// Package fileutil hashes files, makes cache directories, and replaces files and links atomically. It does not sync.
+// Package fileutil hashes files, makes cache directories, recognizes a checkout of slotdiff, and replaces files and links atomically.
+// It does not sync.
 package fileutil
 
 import (

@@ -1,7 +1,8 @@
 // Package transport says how slotdiff's connections to servers are carried: over plain TCP, or over TLS with certificates of a throwaway
 // CA. One value, carried in a context, is shared by the drivers, the client, puppets and relays.
 //
-// It wraps connections that others have opened, so what they read, write and trace is the plain text.
+// [Dial] opens a connection, and leaves the check of the address to its caller. TLS wraps a connection that is already open, so what the caller
+// reads, writes and traces is the plain text.
 package transport
 
 import (

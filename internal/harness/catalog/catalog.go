@@ -13,7 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
@@ -25,7 +25,7 @@ const fixturesDir = "fixtures"
 
 // FS returns the cases of the checkout, so that an edit needs no new build, or else the built-in ones.
 func FS() fs.FS {
-	if checkout.Here() {
+	if fileutil.InCheckout() {
 		return os.DirFS(Dir)
 	}
 	return cases.FS
@@ -63,7 +63,7 @@ func TLS() ([]*scenario.Case, error) { return optIn(profile.TLS, fixtures.TLS) }
 
 // optIn returns the cases of a profile that has a folder of its own: from the checkout if there is one, and otherwise from fsys.
 func optIn(name string, fsys fs.FS) ([]*scenario.Case, error) {
-	if checkout.Here() {
+	if fileutil.InCheckout() {
 		fsys = os.DirFS(fixturesDir)
 	}
 	paths, err := fs.Glob(fsys, name+"/*"+scenario.Ext)
@@ -121,7 +121,7 @@ func Select(patterns []string, mixes scenario.Mixes, extra ...*scenario.Case) (l
 // withUserPath makes the path in an error about a case relative to the working directory.
 func withUserPath(c *scenario.Case, err error) error {
 	text, path := err.Error(), filepath.ToSlash(File(c))
-	if c.Loose || !checkout.Here() || strings.HasPrefix(text, path) {
+	if c.Loose || !fileutil.InCheckout() || strings.HasPrefix(text, path) {
 		return err
 	}
 	return errors.New(strings.ReplaceAll(text, c.Path+":", path+":"))
@@ -196,7 +196,7 @@ func LoadFile(file string) *scenario.Case {
 	if err != nil {
 		c = &scenario.Case{Path: filepath.ToSlash(file), Err: err}
 	}
-	if rel, err := filepath.Rel(Dir, file); err == nil && filepath.IsLocal(rel) && checkout.Here() {
+	if rel, err := filepath.Rel(Dir, file); err == nil && filepath.IsLocal(rel) && fileutil.InCheckout() {
 		c.Path = filepath.ToSlash(rel)
 	} else {
 		c.Loose = true

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/awaited"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -118,7 +117,7 @@ func (p *prober) askMeet(ctx context.Context, second oracle.Node) bool {
 		_, found := p.lineOf(ctx, n, fmt.Sprint(":", other.Addr().Port()))
 		return found
 	}
-	defer awaited.Begin(ctx, "two nodes to list each other after CLUSTER MEET")()
+	defer slowdown.BeginWait(ctx, "two nodes to list each other after CLUSTER MEET")()
 	limit := slowdown.Limit(ctx, meetTimeout)
 	for end := time.Now().Add(limit); time.Now().Before(end); {
 		if client.Ended(p.node) != nil || client.Ended(second) != nil {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/base/awaited"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/slot"
@@ -69,7 +68,7 @@ func (p *prober) serveKeys(ctx context.Context, s *Server) {
 			break
 		}
 	}
-	defer awaited.Begin(ctx, "a node to serve the slots that it was given")()
+	defer slowdown.BeginWait(ctx, "a node to serve the slots that it was given")()
 	tick := time.Tick(50 * time.Millisecond)
 	for end := time.Now().Add(slowdown.Limit(ctx, meetTimeout)); time.Now().Before(end) && ctx.Err() == nil; <-tick {
 		if reply, _ := p.try(ctx, "GET", key); !reply.IsError() || !routed.Match(reply.Str) {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/puppet"
-	"github.com/slotdiff/slotdiff/internal/base/awaited"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -358,7 +357,7 @@ func (p *prober) tryOn(ctx context.Context, n oracle.Node, args ...string) (repl
 		p.turn <- struct{}{}
 		defer func() { <-p.turn }()
 	}
-	defer awaited.Begin(ctx, "the reply to "+strings.Join(args[:min(2, len(args))], " "))()
+	defer slowdown.BeginWait(ctx, "the reply to "+strings.Join(args[:min(2, len(args))], " "))()
 	c, err := client.Dial(ctx, n.Addr(), slowdown.Limit(ctx, probeTimeout))
 	if err == nil {
 		defer c.Close()
@@ -430,7 +429,7 @@ func (p *prober) askBus(ctx context.Context) {
 		return
 	}
 	defer c.Close()
-	defer awaited.Begin(ctx, "a packet from the bus port")()
+	defer slowdown.BeginWait(ctx, "a packet from the bus port")()
 	signature := make([]byte, len(bus.Signature))
 	if err = c.SetDeadline(time.Now().Add(slowdown.Limit(ctx, probeTimeout))); err == nil {
 		if _, err = c.Write(packets); err == nil {

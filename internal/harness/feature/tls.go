@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/internal/base/awaited"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
@@ -29,7 +28,7 @@ func ProbeTLS(ctx context.Context, d oracle.Driver) (evidence string) {
 	ctx = register.Probing(ctx, "a start with TLS", func(ctx context.Context, d oracle.Driver) { ProbeTLS(ctx, d) })
 	ctx, cancel := context.WithTimeout(transport.With(ctx, transport.Trusted()), slowdown.Limit(ctx, 2*probeTimeout))
 	defer cancel()
-	defer awaited.Begin(ctx, "a node with tls-port to answer PING over TLS")()
+	defer slowdown.BeginWait(ctx, "a node with tls-port to answer PING over TLS")()
 	n, err := d.Start(ctx, oracle.NodeSpec{Name: "probe"})
 	if err == nil {
 		_ = n.Stop() // the driver's Close reports what is left

@@ -15,7 +15,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
 	"github.com/slotdiff/slotdiff/slot"
 )
@@ -48,7 +48,7 @@ func (w *Workload) connect(ctx context.Context, node int) *redis.Client {
 		DialTimeout: patience, ReadTimeout: replyTimeout, ReadBufferSize: 4 << 10, WriteBufferSize: 1 << 10,
 		PipelinePoolSize: -1, // WAIT must use the connection of the pipelined write before it
 		Dialer: func(context.Context, string, string) (net.Conn, error) {
-			c, err := dialer.Dial(ctx, w.addrOf(node), replyTimeout)
+			c, err := transport.Dial(ctx, w.addrOf(node), replyTimeout)
 			if err != nil && !isDial(err) {
 				err = &net.OpError{Op: "dial", Net: "tcp", Err: err}
 			}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
 )
@@ -37,7 +37,7 @@ func (w *Workload) listen(ctx context.Context, node int) {
 	defer conn.Close()
 	sub := conn.Subscribe(forCommand(ctx), channel)
 	defer sub.Close()
-	defer dialer.CloseWith(ctx, sub)()
+	defer transport.CloseWith(ctx, sub)()
 	for {
 		m, err := sub.ReceiveMessage(forCommand(ctx))
 		if err != nil {

@@ -18,7 +18,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -83,7 +82,7 @@ type Workload struct {
 func New(cfg Config) *Workload {
 	w := &Workload{cfg: cfg, stop: func() {}, nodes: slices.Clone(cfg.Nodes)}
 	for _, s := range cfg.Slots {
-		w.tags = append(w.tags, writeledger.Tag(s))
+		w.tags = append(w.tags, Tag(s))
 	}
 	w.kinds = []history.Kind{history.Incr, history.Incr, history.Get, history.Push, history.Push, history.Push, history.Range}
 	for kind, needs := range map[history.Kind]feature.Set{
@@ -111,12 +110,12 @@ func (w *Workload) addrOf(node int) netip.AddrPort {
 }
 
 // Keys returns the keys that the clients change in this round, without values.
-func (w *Workload) Keys() writeledger.Ledger {
-	keys := writeledger.Ledger{}
+func (w *Workload) Keys() Ledger {
+	keys := Ledger{}
 	for _, tag := range w.tags {
-		keys[w.key(tag, "counter")] = writeledger.Entry{Kind: writeledger.String}
-		keys[w.key(tag, "list")] = writeledger.Entry{Kind: writeledger.List}
-		keys[w.key(tag, "queue")] = writeledger.Entry{Kind: writeledger.List}
+		keys[w.key(tag, "counter")] = Entry{Kind: String}
+		keys[w.key(tag, "list")] = Entry{Kind: List}
+		keys[w.key(tag, "queue")] = Entry{Kind: List}
 	}
 	return keys
 }
@@ -128,12 +127,12 @@ const TTL = 24 * time.Hour
 
 // Preload writes keys of every type that are never changed again, and returns those that the server took. expiring says for some of them
 // whether it also took an expiry.
-func (w *Workload) Preload(ctx context.Context) (keys writeledger.Ledger, expiring map[string]bool) {
+func (w *Workload) Preload(ctx context.Context) (keys Ledger, expiring map[string]bool) {
 	c := w.newClient(0)
 	defer c.close()
-	keys, expiring = writeledger.Ledger{}, map[string]bool{}
+	keys, expiring = Ledger{}, map[string]bool{}
 	for i, tag := range w.tags {
-		for kind := range writeledger.Kinds {
+		for kind := range Kinds {
 			key := fmt.Sprintf("%sstatic%d", tag, kind)
 			for n := range 3 {
 				if value := strconv.Itoa(n); c.send(ctx, key, kind.Add(key, value)).outcome == history.OK {

@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
@@ -72,8 +71,8 @@ type killPair struct {
 	t        *testing.T
 	nodes    [2]*server
 	gateways [2]*gateway
-	owner    int                // of slots 0 to 99
-	static   writeledger.Ledger // keys that no client changes
+	owner    int             // of slots 0 to 99
+	static   workload.Ledger // keys that no client changes
 	rand     *rand.Rand
 	load     workload.Config
 }

@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
+	"github.com/slotdiff/slotdiff/internal/harness/workload"
 )
 
 // tags are hash tags of slots 0 and up.
 var tags = func() (list [100]string) {
 	for s := range list {
-		list[s] = writeledger.Tag(uint16(s))
+		list[s] = workload.Tag(uint16(s))
 	}
 	return list
 }()
@@ -26,14 +26,14 @@ type writer struct {
 	name string
 	rand *rand.Rand
 	to   *router
-	want writeledger.Ledger
+	want workload.Ledger
 	done int
 }
 
 // write changes a key and records the reply.
 func (w *writer) write() error {
 	n := w.rand.IntN(40)
-	kind := writeledger.Kind(n) % writeledger.Kinds
+	kind := workload.Kind(n) % workload.Kinds
 	key := fmt.Sprintf("%s%s:%d", tags[w.rand.IntN(len(tags))], w.name, n)
 	value := fmt.Sprint(w.done)
 	words := kind.Add(key, value)
@@ -62,7 +62,7 @@ type load struct {
 func startLoad(t testing.TB, first *server, writers int) *load {
 	l := &load{}
 	for i := range writers {
-		w := &writer{name: fmt.Sprint("w", i), rand: rand.New(rand.NewPCG(1, uint64(i))), to: newRouter(first), want: writeledger.Ledger{}}
+		w := &writer{name: fmt.Sprint("w", i), rand: rand.New(rand.NewPCG(1, uint64(i))), to: newRouter(first), want: workload.Ledger{}}
 		l.writers = append(l.writers, w)
 		l.wg.Go(func() {
 			for !l.stop.Load() {
@@ -101,7 +101,7 @@ func (l *load) check(t testing.TB, s *server) {
 }
 
 // has compares the keys of a ledger with those of the server.
-func (s *server) has(keys writeledger.Ledger) {
+func (s *server) has(keys workload.Ledger) {
 	s.t.Helper()
 	for key, want := range keys {
 		if got := want.Kind.Values(s.ask(want.Kind.Read(key)...)); !slices.Equal(got, want.Values) {

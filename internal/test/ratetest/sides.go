@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 
 	"github.com/slotdiff/slotdiff/fuzz/triage"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -48,7 +48,7 @@ func onServers(t *testing.T, reference, target driver, test func(ctx context.Con
 	synctest.Test(t, func(t *testing.T) {
 		n, r := new(network), register.New()
 		reference.network, target.network = n, n
-		test(dialer.With(resources.Simulated(t.Context()), n.dial), t, Sides{r.Reference.Watch(&reference), r.Target.Watch(&target)})
+		test(transport.WithDialer(resources.Simulated(t.Context()), n.dial), t, Sides{r.Reference.Watch(&reference), r.Target.Watch(&target)})
 	})
 }
 

@@ -19,7 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/witness"
 	"github.com/slotdiff/slotdiff/internal/app/recording"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 )
 
@@ -37,7 +37,7 @@ func main() {
 }
 
 func record(job recording.Job, times int, only string, patterns []string) error {
-	if !checkout.Here() {
+	if !fileutil.InCheckout() {
 		return errors.New("run it at the root of a checkout")
 	}
 	cases, invalid, err := catalog.Select(patterns, scenario.MixesListed)

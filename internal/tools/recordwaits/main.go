@@ -19,7 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/sides"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/checkout"
+	"github.com/slotdiff/slotdiff/internal/base/fileutil"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/waittimes"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -38,7 +38,7 @@ func main() {
 }
 
 func record(times int) (err error) {
-	if !checkout.Here() {
+	if !fileutil.InCheckout() {
 		return errors.New("run it at the root of a checkout")
 	}
 	cases, invalid, err := catalog.Select(nil, scenario.MixesListed)

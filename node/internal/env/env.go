@@ -9,7 +9,6 @@ import (
 	"github.com/slotdiff/slotdiff/node/command/config"
 	"github.com/slotdiff/slotdiff/node/internal/client"
 	"github.com/slotdiff/slotdiff/node/internal/clock"
-	"github.com/slotdiff/slotdiff/node/internal/settings"
 	"github.com/slotdiff/slotdiff/node/store"
 )
 
@@ -17,7 +16,7 @@ import (
 type Env struct {
 	Clock clock.Clock
 	// Settings are rebuilt whenever a directive of Config is set.
-	Settings settings.Settings
+	Settings Settings
 	Config   *config.Config
 	Clients  client.Registry
 	// DB is replaced by a full resync, so the pointer must not be kept between commands.

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/internal/base/awaited"
+	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
 // ErrEnded is returned by Await if the server ended before it was ready.
@@ -39,7 +39,7 @@ type Wait struct {
 func (w Wait) Await(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer awaited.Begin(ctx, "a new node to answer PING")()
+	defer slowdown.BeginWait(ctx, "a new node to answer PING")()
 	var reason atomic.Pointer[error]
 	reason.Store(&ErrNotListening)
 	result := make(chan error, 1)

@@ -27,7 +27,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -107,7 +106,7 @@ type observer struct {
 	*cluster
 	// keys are the keys that clients have written, and kept their contents at the end of the last round. waiters are the blocked and subscribed
 	// clients of the current round.
-	keys    writeledger.Ledger
+	keys    workload.Ledger
 	kept    check.Dataset
 	waiters []*waiter
 	// The round in progress began at roundBegan, with the current epoch at epoch. cluster.mu guards both.

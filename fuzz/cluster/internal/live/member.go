@@ -11,7 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/sim"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
-	"github.com/slotdiff/slotdiff/internal/base/dialer"
+	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -86,7 +86,7 @@ func (m *member) ask(ctx context.Context, commands ...[]string) (replies []resp.
 		}
 		conn.Conn = client.New(conn.socket, replyTimeout)
 	}
-	stop := dialer.CloseWith(ctx, conn.socket)
+	stop := transport.CloseWith(ctx, conn.socket)
 	replies, err = conn.Pipeline(commands...)
 	if stop() && err == nil {
 		select {

@@ -21,7 +21,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
 	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
 	"github.com/slotdiff/slotdiff/wire/resp"
@@ -149,7 +148,7 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 	monitor := func(ctx context.Context, c *operator) error { c.observer.monitor(ctx, c.members[0]); return nil }
 	converge := func(ctx context.Context, c *operator) error { return c.converge(ctx, time.Second) }
 	read := func(ctx context.Context, c *operator) error {
-		_, err := c.observer.readData(ctx, writeledger.Ledger{"{3560}k": {Kind: writeledger.String}})
+		_, err := c.observer.readData(ctx, workload.Ledger{"{3560}k": {Kind: workload.String}})
 		return err
 	}
 	migrate := func(ctx context.Context, c *operator) error {
@@ -266,7 +265,7 @@ func TestChecksFailOnBrokenServers(t *testing.T) {
 		{"", withViews((*observer).checkReports), "", nil},
 		{"detects: ", withViews((*observer).checkReports), "a", map[string]string{"CLUSTER COUNT-FAILURE-REPORTS B": ":1\r\n"}},
 		{"routes: CLUSTER SLOTS", withViews((*observer).checkRoutes), "a", map[string]string{"CLUSTER SLOTS": "*0\r\n"}},
-		{"routes: a node serves", withViews((*observer).checkRoutes), "a", map[string]string{"GET " + writeledger.Tag(8192) + "ABSENT": "$-1\r\n"}},
+		{"routes: a node serves", withViews((*observer).checkRoutes), "a", map[string]string{"GET " + workload.Tag(8192) + "ABSENT": "$-1\r\n"}},
 		{"routes: a node serves", openSlot, "a", map[string]string{"GET {3560}ABSENT": "$-1\r\n"}},
 		{"routes: a blocked client", wait, "a", map[string]string{"BLPOP {3560}WAITED0 0": "hang"}},
 		{"state: ", state, "a", nodes("@2 ", "@2 myself,", "@4 master", "@4 master,fail")},

@@ -8,13 +8,13 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/check"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
 // readData waits until every replica has the data of its master, and returns it. The clients must have stopped.
-func (ob *observer) readData(ctx context.Context, keys writeledger.Ledger) (data check.Dataset, err error) {
+func (ob *observer) readData(ctx context.Context, keys workload.Ledger) (data check.Dataset, err error) {
 	err = ob.await(ctx, defaultPatience+4*ob.timeout, func() *record.Violation {
 		all, v := ob.checkViews(ctx)
 		if v != nil {
@@ -63,7 +63,7 @@ func (ob *observer) compareSizes(ctx context.Context, all views) *record.Violati
 }
 
 // read returns a node's copy of the keys in some slots. It is empty for a replica that has no READONLY.
-func read(ctx context.Context, v memberView, slots *slot.Set, keys writeledger.Ledger) (check.Dataset, error) {
+func read(ctx context.Context, v memberView, slots *slot.Set, keys workload.Ledger) (check.Dataset, error) {
 	commands := [][]string{{"READONLY"}}
 	var names []string
 	for _, key := range slices.Sorted(maps.Keys(keys)) {

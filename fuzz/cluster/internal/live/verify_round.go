@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/history"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -187,11 +186,11 @@ func (ob *observer) expireKeys(ctx context.Context, all views) {
 	const life = 10 * time.Millisecond
 	slots := ob.safeSlots()
 	for _, s := range slots { // here and below, a server that refuses has nothing to delete
-		_, _ = all.claimant(s).do(ctx, "SET", writeledger.Tag(s)+"brief", "x", "PX", strconv.FormatInt(life.Milliseconds(), 10))
+		_, _ = all.claimant(s).do(ctx, "SET", workload.Tag(s)+"brief", "x", "PX", strconv.FormatInt(life.Milliseconds(), 10))
 	}
 	ob.sleep(ctx, 2*life)
 	for _, s := range slots {
-		_, _ = all.claimant(s).do(ctx, "GET", writeledger.Tag(s)+"brief")
+		_, _ = all.claimant(s).do(ctx, "GET", workload.Tag(s)+"brief")
 	}
 }
 

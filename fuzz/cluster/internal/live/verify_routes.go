@@ -13,8 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/cluster/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/workload"
 	"github.com/slotdiff/slotdiff/internal/harness/workload/record"
-	"github.com/slotdiff/slotdiff/internal/harness/workload/writeledger"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -31,7 +31,7 @@ func (ob *observer) checkRoutes(ctx context.Context, all views) *record.Violatio
 	for _, v := range all {
 		slotMap, _ := v.do(ctx, "CLUSTER", "SLOTS") // a server without it is not checked
 		for _, s := range ob.safeSlots() {
-			owner, key := all.claimant(s), writeledger.Tag(s)+"absent"
+			owner, key := all.claimant(s), workload.Tag(s)+"absent"
 			if wrong := check.SlotMap(v.name, slotMap, s, owner.ports()); wrong != nil {
 				return wrong
 			}
@@ -55,7 +55,7 @@ func (ob *observer) checkRoutes(ctx context.Context, all views) *record.Violatio
 
 // checkOpenSlot checks how the two sides of a migration route commands, before any key has moved. present is a key on the source.
 func checkOpenSlot(ctx context.Context, s uint16, present string, from, to *memberView) error {
-	absent := writeledger.Tag(s) + "absent"
+	absent := workload.Tag(s) + "absent"
 	get, both := []string{"GET", absent}, []string{"EXISTS", present, absent}
 	source, err := from.ask(ctx, get, both)
 	if err != nil {
@@ -91,7 +91,7 @@ type waiter struct {
 // parkWaiters parks a blocked client on the owner of each slot, and a subscriber on each node of its shard.
 func (ob *observer) parkWaiters(ctx context.Context, all views) {
 	for _, s := range ob.safeSlots() {
-		key := fmt.Sprintf("%swaited%d", writeledger.Tag(s), ob.steps)
+		key := fmt.Sprintf("%swaited%d", workload.Tag(s), ob.steps)
 		for _, v := range all {
 			master := all.masterOf(v.member)
 			if master == nil || !master.Self.Slots.Has(s) {

@@ -16,7 +16,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/base/awaited"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
@@ -150,7 +149,7 @@ func (l *Lockstep) Allow(alternatives [][]string) { l.last().alternatives = alte
 // Step runs one step on all sides concurrently and returns their answers. Only server starts are sequential; see turn.
 func (l *Lockstep) Step(ctx context.Context, phase string, st *verb.Reading) (*verdict.Step, Remarks) {
 	step := &verdict.Step{Line: st.Step.Line, Phase: phase, Text: st.Step.Text(), Want: st.Step.Expect}
-	defer awaited.Begin(ctx, "the step "+step.Text)()
+	defer slowdown.BeginWait(ctx, "the step "+step.Text)()
 	var remarks Remarks
 	var wg sync.WaitGroup
 	var before chan struct{}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
-	"github.com/slotdiff/slotdiff/internal/harness/traffic"
 )
 
 func (c *call) traffic(ctx context.Context, op *verb.Traffic) (Output, error) {
@@ -19,7 +18,7 @@ func (c *call) traffic(ctx context.Context, op *verb.Traffic) (Output, error) {
 	if op.Key == "" {
 		err := n.stopTraffic()
 		n.stopTraffic = nil
-		if errors.Is(err, traffic.ErrLost) {
+		if errors.Is(err, ErrLostWrite) {
 			return ok, cmp.Or[error](n.explain(ctx, nil), n.broken("%v", err))
 		}
 		if err != nil && ctx.Err() == nil {
@@ -37,6 +36,6 @@ func (c *call) traffic(ctx context.Context, op *verb.Traffic) (Output, error) {
 		}
 		return nil, nil
 	}
-	n.stopTraffic = (&traffic.Client{Key: op.Key, First: n.listening().Addr(), Dial: dial}).Start(ctx)
+	n.stopTraffic = (&TrafficClient{Key: op.Key, First: n.listening().Addr(), Dial: dial}).Start(ctx)
 	return ok, nil
 }

@@ -4,8 +4,6 @@ import (
 	"math"
 	"strconv"
 	"strings"
-
-	"github.com/slotdiff/slotdiff/node/script/internal/libm"
 )
 
 // FormatNumber is tostring of a number: printf's "%.14g".
@@ -191,7 +189,7 @@ func compute(op opcode, a, b float64) float64 {
 	case opMod:
 		return a - float64(math.Floor(a/b)*b) // the conversion forbids a fused multiply-add
 	case opPow:
-		return libm.Pow(a, b)
+		return Pow(a, b)
 	}
 	return -a
 }

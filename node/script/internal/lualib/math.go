@@ -3,7 +3,6 @@ package lualib
 import (
 	"math"
 
-	"github.com/slotdiff/slotdiff/node/script/internal/libm"
 	"github.com/slotdiff/slotdiff/node/script/internal/lua"
 )
 
@@ -37,7 +36,7 @@ func dyadic(f func(x, y float64) float64) lua.Native {
 		case math.IsNaN(y):
 			result = y
 		case math.IsNaN(result):
-			result = libm.Invalid
+			result = lua.Invalid
 		}
 		return th.ReturnNumber(result)
 	}
@@ -45,7 +44,7 @@ func dyadic(f func(x, y float64) float64) lua.Native {
 
 func mathLibrary(state func() *uint64) *lua.Table {
 	const degree = math.Pi / 180
-	nan, invalid, fmod := math.NaN(), libm.Invalid, lua.NewNative(dyadic(math.Mod))
+	nan, invalid, fmod := math.NaN(), lua.Invalid, lua.NewNative(dyadic(math.Mod))
 	return Add(library(
 		Func("abs", func(th *lua.Thread) int { return th.ReturnNumber(math.Abs(th.Num(1))) }),
 		Func("acos", unary(math.Acos, nan)),
@@ -56,17 +55,17 @@ func mathLibrary(state func() *uint64) *lua.Table {
 		Func("cosh", unary(math.Cosh, invalid)),
 		Func("cos", unary(math.Cos, invalid)),
 		Func("deg", unary(func(x float64) float64 { return x / degree }, invalid)),
-		Func("exp", unary(libm.Exp, invalid)),
+		Func("exp", unary(lua.Exp, invalid)),
 		Func("floor", func(th *lua.Thread) int { return th.ReturnNumber(math.Floor(th.Num(1))) }),
 		Entry{"fmod", fmod},
 		Func("frexp", frexp),
 		Func("ldexp", func(th *lua.Thread) int { e := th.Int(2); return th.ReturnNumber(math.Ldexp(th.Num(1), e)) }),
-		Func("log10", unary(libm.Log10, nan)),
-		Func("log", unary(libm.Log, invalid)),
+		Func("log10", unary(lua.Log10, nan)),
+		Func("log", unary(lua.Log, invalid)),
 		Func("max", func(th *lua.Thread) int { return extreme(th, 1) }),
 		Func("min", func(th *lua.Thread) int { return extreme(th, -1) }),
 		Func("modf", modf),
-		Func("pow", func(th *lua.Thread) int { return th.ReturnNumber(libm.Pow(twoNumbers(th))) }),
+		Func("pow", func(th *lua.Thread) int { return th.ReturnNumber(lua.Pow(twoNumbers(th))) }),
 		Func("rad", unary(func(x float64) float64 { return x * degree }, invalid)),
 		Func("random", func(th *lua.Thread) int { return random(th, state()) }),
 		Func("randomseed", func(th *lua.Thread) int { *state() = uint64(uint32(th.Int(1)))<<16 | seedLow; return 0 }),

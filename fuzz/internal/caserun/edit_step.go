@@ -1,4 +1,4 @@
-package caseedit
+package caserun
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ func Step(format string, args ...any) scenario.Step {
 	actor, rest, _ := strings.Cut(fmt.Sprintf(format, args...), " ")
 	words, _, err := scenario.ParseWords(rest)
 	if err != nil {
-		panic(fmt.Sprintf("caseedit: step %q: %v", rest, err))
+		panic(fmt.Sprintf("caserun: step %q: %v", rest, err))
 	}
 	return scenario.Step{Actor: actor, Words: words}
 }

@@ -1,7 +1,4 @@
-// Package caseinput names the commands and packets that a case sends. The trigger of a bug in a case consists of such names.
-//
-// Invariant: names are derived from the case alone; nothing is run.
-package caseinput
+package subject
 
 import (
 	"slices"
@@ -14,44 +11,46 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 )
 
+// This file names the commands and packets that a case sends, without running it. The trigger of a bug in a case consists of such names.
+
 // packetPrefix keeps the packet PING apart from the command.
 const packetPrefix = "packet "
 
-// Packet returns the name of a packet.
-func Packet(frame []byte) string { return packetPrefix + cause.PacketName(frame) }
+// PacketName returns the name of a packet.
+func PacketName(frame []byte) string { return packetPrefix + cause.PacketName(frame) }
 
-// Names returns the command or packet name of each step. The name is empty for a step that only waits, reads or starts something.
-func Names(c *scenario.Case) []string {
+// StepNames returns the command or packet name of each step. The name is empty for a step that only waits, reads or starts something.
+func StepNames(c *scenario.Case) []string {
 	packets := map[*scenario.Step]string{}
 	for _, p := range runner.Packets(c) {
-		packets[p.Step] = Packet(p.Frame)
+		packets[p.Step] = PacketName(p.Frame)
 	}
 	var names []string
 	for _, st := range c.Steps() {
 		name := packets[st]
 		if name == "" && !runner.HasCondition(st) {
-			name = command.FindString(strings.TrimPrefix(runner.Describe(c, st), "send "))
+			name = commandName.FindString(strings.TrimPrefix(runner.Describe(c, st), "send "))
 		}
 		names = append(names, name)
 	}
 	return names
 }
 
-var command = lazyre.New(`^[A-Z].*`)
+var commandName = lazyre.New(`^[A-Z].*`)
 
 // setsUp matches the inputs without which a fuzzer cannot build a cluster or fill it.
 var setsUp = lazyre.New(`^(` + packetPrefix + `(PING|PONG|MEET|MFSTART)|SET|CLUSTER (MEET|ADDSLOTS|ADDSLOTSRANGE))$`)
 
 var reveals = lazyre.New(`^(PING|CLUSTER (SAVECONFIG|NODES))$`)
 
-// Trigger returns the last input of a case at or before line; zero means the end. If state is set, it includes the previous input too, because a
+// CaseTrigger returns the last input of a case at or before line; zero means the end. If state is set, it includes the previous input too, because a
 // wrong value comes from the command that wrote it. It does the same if the last command only reveals corrupt state.
-func Trigger(c *scenario.Case, line int, state bool) (trigger []string) {
+func CaseTrigger(c *scenario.Case, line int, state bool) (trigger []string) {
 	steps, most := c.StepList(), 1
 	if state {
 		most = 2
 	}
-	for i, name := range slices.Backward(Names(c)) {
+	for i, name := range slices.Backward(StepNames(c)) {
 		closing := name == packetPrefix+causekey.ClosingPacket && c.Header.Source == causekey.BusEpisode
 		if later := line > 0 && steps[i].Line > line; later || closing || name == "" {
 			continue

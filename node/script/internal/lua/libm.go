@@ -1,10 +1,11 @@
-// Package libm has the functions for which Go's package math and the C library of Redis give visibly different results.
+package lua
+
+import "math"
+
+// This file has the functions for which Go's package math and the C library of Redis give visibly different results.
 //
 // Go's Pow can be several units in the last place off, and its Log10(1000) is below 3. The functions here compute with about 100 bits and
 // round once, so they agree with glibc except where glibc itself does not round correctly.
-package libm
-
-import "math"
 
 // Invalid is the NaN that an invalid operation gives on x86-64. It prints as "-nan".
 var Invalid = math.Float64frombits(0xfff8 << 48)

@@ -1,5 +1,4 @@
-// Package buildid identifies the build of a server, so that results of two builds are never taken for those of one.
-package buildid
+package gate
 
 import (
 	"crypto/sha256"
@@ -13,17 +12,19 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
+// This file identifies the build of a server, so that results of two builds are never taken for those of one.
+
 // WithDigest adds the digest of its program to the identity of a cmd: server.
 func WithDigest(id oracle.Identity) oracle.Identity {
 	if id.How == oracle.Command && id.Digest == "" {
-		id.Digest = OfCommand(id.Argv)
+		id.Digest = DigestOfCommand(id.Argv)
 	}
 	return id
 }
 
-// OfCommand identifies the build of a cmd: target, so that merge does not mix two. It covers the program and, for an interpreter,
+// DigestOfCommand identifies the build of a cmd: target, so that merge does not mix two. It covers the program and, for an interpreter,
 // the script that is its first argument. It is empty if neither can be read.
-func OfCommand(argv []string) string {
+func DigestOfCommand(argv []string) string {
 	h, read := sha256.New(), false
 	for i, name := range argv[:min(2, len(argv))] {
 		if path, err := exec.LookPath(name); i == 0 && err == nil {
@@ -43,9 +44,9 @@ func OfCommand(argv []string) string {
 	return fmt.Sprintf("sha256:%x", h.Sum(nil))
 }
 
-// Of identifies a server's program and its arguments. It is empty unless both the server and a file say which build it is: the file may
+// BuildOf identifies a server's program and its arguments. It is empty unless both the server and a file say which build it is: the file may
 // be a script that starts any, and a server may report any id.
-func Of(id oracle.Identity) string {
+func BuildOf(id oracle.Identity) string {
 	id = WithDigest(id)
 	if id.BuildID == "" || id.Digest == "" {
 		return ""

@@ -1,4 +1,4 @@
-package luagen
+package cmdgen
 
 import (
 	"bytes"
@@ -21,7 +21,7 @@ var (
 	firstSeed = flag.Uint64("first-seed", 0, "the seed of the first program")
 )
 
-func programOf(seed uint64) []byte { return Program(rand.New(rand.NewPCG(seed, 0))) }
+func programOf(seed uint64) []byte { return luaProgram(rand.New(rand.NewPCG(seed, 0))) }
 
 func TestSameSeedSameProgram(t *testing.T) {
 	if !bytes.Equal(programOf(1), programOf(1)) || bytes.Equal(programOf(1), programOf(2)) {

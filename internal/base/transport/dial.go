@@ -1,8 +1,4 @@
-// Package dialer opens connections to servers, over TCP unless the context has another way. A simulation uses that to do without sockets,
-// which cost system calls and hold up the clock of testing/synctest.
-//
-// It leaves TLS to package transport, and the check of the address to its caller.
-package dialer
+package transport
 
 import (
 	"context"
@@ -15,17 +11,20 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 )
 
-// Func connects to a server without waiting. The nil value stands for TCP.
-type Func func(netip.AddrPort) (net.Conn, error)
+// Dialer connects to a server without waiting. The nil value stands for TCP. A simulation uses a Dialer to do without sockets,
+// which cost system calls and hold up the clock of testing/synctest.
+type Dialer func(netip.AddrPort) (net.Conn, error)
 
-type key struct{}
+type dialerKey struct{}
 
-// With returns a context in which [Dial] uses f.
-func With(ctx context.Context, f Func) context.Context { return context.WithValue(ctx, key{}, f) }
+// WithDialer returns a context in which [Dial] uses f.
+func WithDialer(ctx context.Context, f Dialer) context.Context {
+	return context.WithValue(ctx, dialerKey{}, f)
+}
 
-// In returns what [With] has set, or nil.
-func In(ctx context.Context) Func {
-	f, _ := ctx.Value(key{}).(Func)
+// DialerIn returns what [WithDialer] has set, or nil.
+func DialerIn(ctx context.Context) Dialer {
+	f, _ := ctx.Value(dialerKey{}).(Dialer)
 	return f
 }
 
@@ -45,7 +44,7 @@ func CloseWith(ctx context.Context, c io.Closer) (stop func() bool) {
 
 // Dial opens a connection. The timeout is also that of each read, if the connection is [Simulated].
 func Dial(ctx context.Context, addr netip.AddrPort, timeout time.Duration) (net.Conn, error) {
-	if f := In(ctx); f != nil {
+	if f := DialerIn(ctx); f != nil {
 		c, err := f(addr)
 		if s, ok := c.(Simulated); ok {
 			s.Bind(ctx, timeout)

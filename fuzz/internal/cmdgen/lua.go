@@ -1,8 +1,4 @@
-// Package luagen generates Lua programs for EVAL from the grammar in grammar.txt.
-//
-// Invariant: a program ends quickly, uses no keys, and gives the same reply on every run in Redis. The reply is a trace of the values and errors
-// that it has seen. The package does not run programs.
-package luagen
+package cmdgen
 
 import (
 	"bytes"
@@ -16,51 +12,54 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
-//go:embed grammar.txt
-var grammarText string
+// This file generates Lua programs for EVAL from the grammar in lua_grammar.txt. A program ends quickly, uses no keys, and gives the same reply
+// on every run in Redis. The reply is a trace of the values and errors that it has seen.
 
-// context is a set of things that are allowed at a place in a program.
-type context uint8
+//go:embed lua_grammar.txt
+var luaGrammarText string
+
+// luaContext is a set of things that are allowed at a place in a program.
+type luaContext uint8
 
 const (
-	inVararg context = 1 << iota
+	inVararg luaContext = 1 << iota
 	inLoop
 )
 
-// rule is a symbol with its alternatives. Each appears as often as its weight says.
-type rule struct {
+// luaRule is a symbol with its alternatives. Each appears as often as its weight says.
+type luaRule struct {
 	name   string
-	all    []*alternative
-	simple []*alternative // those that end the recursion soon
+	all    []*luaAlternative
+	simple []*luaAlternative // those that end the recursion soon
 }
 
-type alternative struct {
-	needs context
-	parts []part
+type luaAlternative struct {
+	needs luaContext
+	parts []luaPart
 }
 
-// part is literal text, followed by a symbol unless it is the last.
-type part struct {
+// luaPart is literal text, followed by a symbol unless it is the last.
+type luaPart struct {
 	text string
-	rule *rule
+	rule *luaRule
 }
 
 var (
-	symbol  = lazyre.New(`\$([A-Z]+)`)
-	options = lazyre.New(`^(\d*)([!vl]*): `)
+	luaSymbol = lazyre.New(`\$([A-Z]+)`)
+	options   = lazyre.New(`^(\d*)([!vl]*): `)
 )
 
-// grammar returns the start symbol. An error in the embedded file is a bug.
-var grammar = sync.OnceValue(func() *rule {
-	rules := map[string]*rule{"NOTHING": {all: []*alternative{{}}}}
-	named := func(name string) *rule {
+// luaGrammar returns the start symbol. An error in the embedded file is a bug.
+var luaGrammar = sync.OnceValue(func() *luaRule {
+	rules := map[string]*luaRule{"NOTHING": {all: []*luaAlternative{{}}}}
+	named := func(name string) *luaRule {
 		if rules[name] == nil {
-			rules[name] = &rule{name: name}
+			rules[name] = &luaRule{name: name}
 		}
 		return rules[name]
 	}
-	var current *rule
-	for line := range strings.Lines(grammarText) {
+	var current *luaRule
+	for line := range strings.Lines(luaGrammarText) {
 		text := strings.TrimSpace(line)
 		switch {
 		case text == "" || line[0] == '#':
@@ -76,7 +75,7 @@ var grammar = sync.OnceValue(func() *rule {
 	}
 	for name, r := range rules {
 		if len(r.all) == 0 {
-			panic("luagen: grammar.txt does not define " + name)
+			panic("cmdgen: lua_grammar.txt does not define " + name)
 		}
 		if len(r.simple) == 0 {
 			r.simple = r.all
@@ -85,7 +84,7 @@ var grammar = sync.OnceValue(func() *rule {
 	return rules["PROGRAM"]
 })
 
-func (r *rule) add(text string, named func(string) *rule) {
+func (r *luaRule) add(text string, named func(string) *luaRule) {
 	weight, flags := 1, ""
 	if m := options.FindStringSubmatch(text); m != nil {
 		if n, err := strconv.Atoi(m[1]); err == nil {
@@ -93,7 +92,7 @@ func (r *rule) add(text string, named func(string) *rule) {
 		}
 		flags, text = m[2], text[len(m[0]):]
 	}
-	a := &alternative{}
+	a := &luaAlternative{}
 	if strings.Contains(flags, "v") {
 		a.needs |= inVararg
 	}
@@ -101,11 +100,11 @@ func (r *rule) add(text string, named func(string) *rule) {
 		a.needs |= inLoop
 	}
 	from := 0
-	for _, at := range symbol.FindAllStringSubmatchIndex(text, -1) {
-		a.parts = append(a.parts, part{text[from:at[0]], named(text[at[2]:at[3]])})
+	for _, at := range luaSymbol.FindAllStringSubmatchIndex(text, -1) {
+		a.parts = append(a.parts, luaPart{text[from:at[0]], named(text[at[2]:at[3]])})
 		from = at[1]
 	}
-	a.parts = append(a.parts, part{text: text[from:]})
+	a.parts = append(a.parts, luaPart{text: text[from:]})
 	for range weight {
 		if r.all = append(r.all, a); strings.Contains(flags, "!") {
 			r.simple = append(r.simple, a)
@@ -115,19 +114,19 @@ func (r *rule) add(text string, named func(string) *rule) {
 
 // Beyond either bound, only simple alternatives are chosen.
 const (
-	maxDepth = 13
-	maxBytes = 2500
+	maxLuaDepth = 13
+	maxLuaBytes = 2500
 )
 
-type generator struct {
+type luaGenerator struct {
 	rand *rand.Rand
 	out  []byte
 }
 
-// Program returns a program that depends only on what r yields.
-func Program(r *rand.Rand) []byte {
-	g := generator{rand: r, out: make([]byte, 0, 2*maxBytes)}
-	g.expand(grammar(), inVararg, 0)
+// luaProgram returns a program that depends only on what r yields.
+func luaProgram(r *rand.Rand) []byte {
+	g := luaGenerator{rand: r, out: make([]byte, 0, 2*maxLuaBytes)}
+	g.expand(luaGrammar(), inVararg, 0)
 	if r.IntN(3) == 0 { // line breaks test the positions in errors
 		for i, c := range g.out {
 			if c == ' ' && r.IntN(3) == 0 {
@@ -138,7 +137,7 @@ func Program(r *rand.Rand) []byte {
 	return g.out
 }
 
-func (g *generator) expand(r *rule, in context, depth int) {
+func (g *luaGenerator) expand(r *luaRule, in luaContext, depth int) {
 	start := len(g.out)
 	switch r.name {
 	case "BODY":
@@ -149,7 +148,7 @@ func (g *generator) expand(r *rule, in context, depth int) {
 		in |= inLoop
 	}
 	choices := r.all
-	if depth+g.rand.IntN(maxDepth/2) > maxDepth || start > maxBytes {
+	if depth+g.rand.IntN(maxLuaDepth/2) > maxLuaDepth || start > maxLuaBytes {
 		choices = r.simple
 	}
 	a := choices[g.rand.IntN(len(choices))]
@@ -167,7 +166,7 @@ func (g *generator) expand(r *rule, in context, depth int) {
 }
 
 // damage deletes, inserts or replaces bytes at up to two places, or cuts the text short.
-func (g *generator) damage(text []byte) []byte {
+func (g *luaGenerator) damage(text []byte) []byte {
 	const noise = "\x00\n\r\t \"'\\[]{}()=.,;:-+#<>~e0x9u_\x7f\xc3\xff"
 	for range g.rand.IntN(3) {
 		at := g.rand.IntN(len(text) + 1)

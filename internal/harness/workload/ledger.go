@@ -1,7 +1,4 @@
-// Package writeledger keeps track of what clients have added to keys, so that a server's data can be compared with it afterwards.
-//
-// It builds commands and reads replies, and leaves connections to its callers.
-package writeledger
+package workload
 
 import (
 	"cmp"
@@ -13,6 +10,9 @@ import (
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
+
+// This file keeps track of what clients have added to keys, so that a server's data can be compared with it afterwards. It builds commands and
+// reads replies, and leaves connections to its callers.
 
 // Kind is the data type of a key.
 type Kind uint8

@@ -1,7 +1,4 @@
-// Package caseedit builds and edits the steps of cases, for the fuzzers that derive new cases from recorded ones.
-//
-// Invariant: no function starts a server or draws a random number, so a derived case depends only on its fuzzer's seed.
-package caseedit
+package caserun
 
 import (
 	"slices"

@@ -1,7 +1,4 @@
-// Package traffic is a cluster client that works in the background while a case changes the cluster.
-//
-// What it sees depends on timing, so it shows no replies. It checks what must hold at every moment, and reports the first thing that does not.
-package traffic
+package execute
 
 import (
 	"cmp"
@@ -18,8 +15,11 @@ import (
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
-// Client increments a counter again and again. It never learns where the key is, so each write asks the same node first.
-type Client struct {
+// This file has a cluster client that works in the background while a case changes the cluster. What it sees depends on timing, so it shows no
+// replies. It checks what must hold at every moment, and reports the first thing that does not.
+
+// TrafficClient increments a counter again and again. It never learns where the key is, so each write asks the same node first.
+type TrafficClient struct {
 	Key   string
 	First netip.AddrPort
 	// Dial connects to a node of the case. It returns nil and no error for any other address.
@@ -29,18 +29,18 @@ type Client struct {
 	writes int64
 }
 
-// ErrLost ends the error for a write that was acknowledged and is gone.
-var ErrLost = errors.New("was lost")
+// ErrLostWrite ends the error for a write that was acknowledged and is gone.
+var ErrLostWrite = errors.New("was lost")
 
 const (
-	pause = 2 * time.Millisecond
+	trafficPause = 2 * time.Millisecond
 	// patience is how long the cluster may put off one write.
-	patience = 15 * time.Second
+	trafficPatience = 15 * time.Second
 )
 
 // Start makes the first write, and goes on until stop is called. stop makes the last one, sets the counter back to zero, and returns
 // what went wrong. The key must be zero or missing.
-func (c *Client) Start(ctx context.Context) (stop func() error) {
+func (c *TrafficClient) Start(ctx context.Context) (stop func() error) {
 	c.conns = map[netip.AddrPort]*client.Conn{}
 	err := c.round(ctx)
 	stopped, done := make(chan struct{}), make(chan struct{})
@@ -50,7 +50,7 @@ func (c *Client) Start(ctx context.Context) (stop func() error) {
 			select {
 			case <-stopped:
 				last = true
-			case <-time.After(pause):
+			case <-time.After(trafficPause):
 			}
 		}
 	}()
@@ -66,23 +66,23 @@ func (c *Client) Start(ctx context.Context) (stop func() error) {
 }
 
 // round reads the slot map, as a client does after a redirect, and then writes.
-func (c *Client) round(ctx context.Context) error {
+func (c *TrafficClient) round(ctx context.Context) error {
 	replies, err := c.ask(ctx, c.First, []string{"CLUSTER", "SLOTS"}, []string{"PING"})
 	switch {
 	case err != nil:
 		return err
 	case replies[0].IsError():
 		return fmt.Errorf("CLUSTER SLOTS is refused: -%s", replies[0].Str)
-	case code(replies[1]) == "LOADING":
+	case errorCode(replies[1]) == "LOADING":
 		return c.checkHealth(ctx)
 	}
 	return c.increment(ctx)
 }
 
 // checkHealth fails if the first node calls itself online while it loads its data.
-func (c *Client) checkHealth(ctx context.Context) error {
+func (c *TrafficClient) checkHealth(ctx context.Context) error {
 	replies, err := c.ask(ctx, c.First, []string{"CLUSTER", "SHARDS"}, []string{"PING"})
-	if err != nil || code(replies[1]) != "LOADING" {
+	if err != nil || errorCode(replies[1]) != "LOADING" {
 		return err
 	}
 	for _, shard := range replies[0].Elems {
@@ -96,7 +96,7 @@ func (c *Client) checkHealth(ctx context.Context) error {
 }
 
 // increment makes one write, and checks its result.
-func (c *Client) increment(ctx context.Context) error {
+func (c *TrafficClient) increment(ctx context.Context) error {
 	reply, err := c.write(ctx, "INCR", c.Key)
 	c.writes++
 	switch {
@@ -105,21 +105,21 @@ func (c *Client) increment(ctx context.Context) error {
 	case reply.Int > c.writes:
 		return fmt.Errorf("a write to %s was applied more than once", c.Key)
 	case reply.Int < c.writes:
-		return fmt.Errorf("an acknowledged write to %s %w", c.Key, ErrLost)
+		return fmt.Errorf("an acknowledged write to %s %w", c.Key, ErrLostWrite)
 	}
 	return nil
 }
 
 // write returns the reply of the node to which the cluster sends a command.
-func (c *Client) write(ctx context.Context, command ...string) (resp.Value, error) {
+func (c *TrafficClient) write(ctx context.Context, command ...string) (resp.Value, error) {
 	at, commands := c.First, [][]string{command}
-	for end := time.Now().Add(slowdown.Limit(ctx, patience)); ; {
+	for end := time.Now().Add(slowdown.Limit(ctx, trafficPatience)); ; {
 		replies, err := c.ask(ctx, at, commands...)
 		if err != nil {
 			return resp.Value{}, err
 		}
 		reply := replies[len(replies)-1]
-		switch kind := code(reply); {
+		switch kind := errorCode(reply); {
 		case !reply.IsError():
 			return reply, nil
 		case time.Now().After(end) || !slices.Contains([]string{"MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING"}, kind):
@@ -135,13 +135,13 @@ func (c *Client) write(ctx context.Context, command ...string) (resp.Value, erro
 			}
 		default:
 			at, commands = c.First, [][]string{command}
-			time.Sleep(pause)
+			time.Sleep(trafficPause)
 		}
 	}
 }
 
-// code returns that of an error, or "".
-func code(v resp.Value) string {
+// errorCode returns that of an error, or "".
+func errorCode(v resp.Value) string {
 	if !v.IsError() {
 		return ""
 	}
@@ -151,7 +151,7 @@ func code(v resp.Value) string {
 
 // ask sends commands to a node. Its errors become the answer of a step, which is compared and may be in a baseline. They therefore leave out
 // the network's own error, which has a random local port, and says "reset" or "EOF" as chance has it.
-func (c *Client) ask(ctx context.Context, at netip.AddrPort, commands ...[]string) (replies []resp.Value, err error) {
+func (c *TrafficClient) ask(ctx context.Context, at netip.AddrPort, commands ...[]string) (replies []resp.Value, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package traffic_test
+package execute_test
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/harness/client"
-	"github.com/slotdiff/slotdiff/internal/harness/traffic"
+	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/wire/resp"
 )
 
@@ -67,7 +67,7 @@ func (c *cluster) reply(at netip.AddrPort, words []string) string {
 	return "+OK"
 }
 
-func TestClient(t *testing.T) {
+func TestTrafficClient(t *testing.T) {
 	loading := []string{"-LOADING", "-LOADING"}
 	for _, tc := range []struct {
 		odd           map[string][]string
@@ -85,7 +85,7 @@ func TestClient(t *testing.T) {
 		{odd: map[string][]string{"PING": loading, "CLUSTER SHARDS": {online}}, want: "online while it loads"},
 	} {
 		c, name := &cluster{odd: tc.odd}, fmt.Sprint(tc.odd)
-		err := (&traffic.Client{Key: "k", First: source, Dial: c.dial}).Start(t.Context())()
+		err := (&execute.TrafficClient{Key: "k", First: source, Dial: c.dial}).Start(t.Context())()
 		if (err == nil) != (tc.want == "") || !strings.Contains(fmt.Sprint(err), tc.want) {
 			t.Errorf("%s: got %v, want %q", name, err, tc.want)
 		}

@@ -1,4 +1,4 @@
-package caseedit
+package caserun
 
 import (
 	"slices"

@@ -1,5 +1,4 @@
-// Package settings holds the directives that commands read, as typed values. The text of a directive is parsed once, when it is set.
-package settings
+package env
 
 import (
 	"cmp"
@@ -14,7 +13,8 @@ import (
 	"github.com/slotdiff/slotdiff/node/stream"
 )
 
-// Settings are the current values. A field with a tag has the value and the unit of that directive in redis.conf.
+// Settings are the directives that commands read, as typed values. The text of a directive is parsed once, when it is set.
+// A field with a tag has the value and the unit of that directive in redis.conf.
 type Settings struct {
 	ACLFile                         string `conf:"aclfile"`
 	ACLLogMaxLen                    int64  `conf:"acllog-max-len"`
@@ -114,8 +114,8 @@ type SavePoint struct{ Seconds, Changes int64 }
 // SlotStats are the metrics that cluster-slot-stats-enabled turns on.
 type SlotStats struct{ CPU, Net, Memory bool }
 
-// Parse returns the current values of a configuration. They were checked when they were set, so it cannot fail.
-func Parse(c *config.Config) (s Settings) {
+// ParseSettings returns the current values of a configuration. They were checked when they were set, so it cannot fail.
+func ParseSettings(c *config.Config) (s Settings) {
 	for field, value := range reflect.ValueOf(&s).Elem().Fields() {
 		switch name := field.Tag.Get("conf"); {
 		case name == "":
