@@ -1,6 +1,4 @@
-// Package cases holds the scenario files of the suite, as data.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package cases (not meant for import) holds the scenario files of the suite, as data.
 package cases
 
 import "embed"

@@ -1,13 +1,11 @@
-// Package oracle defines a server under slotdiff, however it is run. A [Driver] starts [Node] instances of one product and version, an
-// [Identity] names exactly what was started, [Capabilities] lists the supported operations, and a [Spec] is a parsed --oracle or --target
-// value. The port allocator keeps concurrent runs apart.
+// Package oracle (not meant for import) defines a server under slotdiff, however it is run. A [Driver] starts [Node] instances of one product
+// and version, an [Identity] names exactly what was started, [Capabilities] lists the supported operations, and a [Spec] is a parsed --oracle
+// or --target value. The port allocator keeps concurrent runs apart.
 //
 // The same interfaces serve the oracle (real Redis) and the target (any server). The drivers are in the subpackages process, container,
 // external and bundled; choose opens the one that a Spec selects.
 //
 // This package starts nothing and links no client, engine or driver, so that harness/runner depends on nothing heavier.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package oracle
 
 import (

@@ -1,8 +1,6 @@
-// Package bugs lets commands read and replay the folders of --bugs. Package fuzz/internal/tracker has their rules.
+// Package bugs (not meant for import) lets commands read and replay the folders of --bugs. Package fuzz/internal/tracker has their rules.
 //
 // Invariant: replay, --bisect, reduce and run all ask [Target.Replay] whether a bug is there, so they agree with a campaign.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package bugs
 
 import (

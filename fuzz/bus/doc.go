@@ -1,5 +1,5 @@
-// Package bus fuzzes the cluster bus. It generates episodes of packets from seeds, sends the same bytes to Redis and to the target, and
-// reports each difference as a case.
+// Package bus (not meant for import) fuzzes the cluster bus. It generates episodes of packets from seeds, sends the same bytes to Redis and to
+// the target, and reports each difference as a case.
 //
 // Package busgen generates the episodes, and its model predicts how many answers to wait for. If both sides deviate from the model in the same
 // way, the episode ends and the summary counts it as cut. Package buscase writes the cases. Invariant: a difference is always between the two
@@ -27,6 +27,4 @@
 // Episodes are in the dialect of the bus that the probe found.
 //
 // A case writes each packet separately, so a bug that needs two packets in one read does not reproduce from a case.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package bus

@@ -1,8 +1,7 @@
-// Package calls lets generators of cases enumerate the calls of a server's commands. Package fuzz/internal/cmdgen does the work.
+// Package calls (not meant for import) lets generators of cases enumerate the calls of a server's commands. Package fuzz/internal/cmdgen does
+// the work.
 //
 // Invariant: no result depends on the order in which a live server lists its commands, which is that of a hash table.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package calls
 
 import (

@@ -1,12 +1,11 @@
-// Package campaign runs an engine for a given time or number of episodes. It collects statistics and coverage, passes candidates to package
-// triage, shows progress, saves a state from which it can resume, and writes a summary. It knows nothing about what an engine sends.
+// Package campaign (not meant for import) runs an engine for a given time or number of episodes. It collects statistics and coverage, passes
+// candidates to package triage, shows progress, saves a state from which it can resume, and writes a summary. It knows nothing about what an
+// engine sends.
 //
 // The seed of an episode depends only on the campaign's seed and the episode's index. So shards split one sequence, and a resumed campaign
 // continues it.
 //
 // Invariant: the saved state counts an episode only when it and all earlier ones are complete, and their candidates are filed.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package campaign
 
 import (

@@ -1,9 +1,7 @@
-// Package cases is the engine of `slotdiff fuzz cases`. It mutates and splices the steps of recorded cases, and continues their histories,
-// because those cases reach states that a generator rarely does. Package caserun runs the mutants.
+// Package cases (not meant for import) is the engine of `slotdiff fuzz cases`. It mutates and splices the steps of recorded cases, and
+// continues their histories, because those cases reach states that a generator rarely does. Package caserun runs the mutants.
 //
 // Invariant: every mutant is a valid case that the target can run, and equal seeds and corpora give equal mutants.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package cases
 
 import (

@@ -1,6 +1,4 @@
-// Package cause is the former home of package harness/cause, for programs that import it from here.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package cause (not meant for import) is the former home of package harness/cause, for programs that import it from here.
 //
 // Deprecated: import github.com/slotdiff/slotdiff/harness/cause.
 package cause

@@ -1,12 +1,10 @@
-// Package cluster is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the target and, unless invariants
-// decide, on one of the oracle. Every violation is reported, and triage decides whether it counts.
+// Package cluster (not meant for import) is the engine of `slotdiff fuzz cluster`. An episode runs one fault schedule on a cluster of the
+// target and, unless invariants decide, on one of the oracle. Every violation is reported, and triage decides whether it counts.
 //
 // The packages below it draw the schedules (plan), run them (live) and hold the rules (check). The clients and the check of
 // their history are in internal/harness/workload.
 //
 // Invariant: two runs that are compared start together, so that they run under the same load.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package cluster
 
 import (

@@ -1,5 +1,5 @@
-// Package commands fuzzes what clients see. It generates streams of commands, sends each to two cluster nodes with the same topology, and
-// compares the replies and the resulting state.
+// Package commands (not meant for import) fuzzes what clients see. It generates streams of commands, sends each to two cluster nodes with the
+// same topology, and compares the replies and the resulting state.
 //
 // An episode is one stream of commands, generated from one seed and sent to both sides. A campaign runs many episodes.
 //
@@ -18,6 +18,4 @@
 // Invariant: what an episode sends never depends on earlier episodes.
 //
 // Confirming, grouping and saving findings is left to package triage, which receives complete cases.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package commands

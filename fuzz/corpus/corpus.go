@@ -1,9 +1,7 @@
-// Package corpus stores cases that reached new coverage, one file each with its tokens, and merges and minimizes such directories. It neither runs
-// cases nor interprets tokens.
+// Package corpus (not meant for import) stores cases that reached new coverage, one file each with its tokens, and merges and minimizes such
+// directories. It neither runs cases nor interprets tokens.
 //
 // Invariant: [New] names an entry after its steps, so writing or merging the same steps twice leaves one file.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package corpus
 
 import (

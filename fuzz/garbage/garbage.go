@@ -1,9 +1,7 @@
-// Package garbage opens the engine of `slotdiff fuzz garbage`, which sends mutated packets to the target alone. These are the solo episodes
-// of package bus, which has the generator and the checks.
+// Package garbage (not meant for import) opens the engine of `slotdiff fuzz garbage`, which sends mutated packets to the target alone. These
+// are the solo episodes of package bus, which has the generator and the checks.
 //
 // Invariant: no answer is compared. A reference gets only the inputs on which the target has failed.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package garbage
 
 import (

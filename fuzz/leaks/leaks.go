@@ -1,8 +1,7 @@
-// Package leaks is the engine of `slotdiff fuzz leaks`, which tests the bundled node inside this process. Package leakcheck sends the packets.
+// Package leaks (not meant for import) is the engine of `slotdiff fuzz leaks`, which tests the bundled node inside this process. Package
+// leakcheck sends the packets.
 //
 // Invariant: no baseline accepts a leak.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package leaks
 
 import (

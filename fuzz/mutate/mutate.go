@@ -1,6 +1,4 @@
-// Package mutate is the former home of package fuzz/cases, for programs that import it from here.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package mutate (not meant for import) is the former home of package fuzz/cases, for programs that import it from here.
 //
 // Deprecated: import github.com/slotdiff/slotdiff/fuzz/cases.
 package mutate

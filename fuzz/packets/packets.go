@@ -1,6 +1,4 @@
-// Package packets is the former home of package fuzz/bus, for programs that import it from here.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package packets (not meant for import) is the former home of package fuzz/bus, for programs that import it from here.
 //
 // Deprecated: import github.com/slotdiff/slotdiff/fuzz/bus.
 package packets

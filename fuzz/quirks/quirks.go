@@ -1,10 +1,8 @@
-// Package quirks describes the packets in fixtures/bugs.yaml that crash, hang or corrupt Redis 8.6.3. Each has terms on the decoded packet, its
-// sender and the receiver's state. The terms identify which known bug a finding is, and which packets a baseline holds back. Package twin decides
-// what is unsafe for Redis in general.
+// Package quirks (not meant for import) describes the packets in fixtures/bugs.yaml that crash, hang or corrupt Redis 8.6.3. Each has terms on
+// the decoded packet, its sender and the receiver's state. The terms identify which known bug a finding is, and which packets a baseline holds
+// back. Package twin decides what is unsafe for Redis in general.
 //
 // Invariant: matching changes neither the list nor the packet.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package quirks
 
 import (

@@ -1,10 +1,8 @@
-// Package reduce minimizes a case while it still shows the same failure. It drops actors, steps, words, packet fields, gossip entries and
-// extensions (ddmin of Zeller and Hildebrandt), shortens slot ranges, numbers, values and bytes, and gives keys short names. The caller decides
-// whether a case still fails.
+// Package reduce (not meant for import) minimizes a case while it still shows the same failure. It drops actors, steps, words, packet fields,
+// gossip entries and extensions (ddmin of Zeller and Hildebrandt), shortens slot ranges, numbers, values and bytes, and gives keys short
+// names. The caller decides whether a case still fails.
 //
 // Invariant: the result is the original case, or a valid variant for which [Shows] has returned true.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package reduce
 
 import (

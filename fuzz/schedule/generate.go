@@ -1,9 +1,7 @@
-// Package schedule is the engine of `slotdiff fuzz schedule`. It generates fault schedules from seeds, and reduces and saves those that violate an
-// invariant. Running and judging a schedule is left to harness/sim.
+// Package schedule (not meant for import) is the engine of `slotdiff fuzz schedule`. It generates fault schedules from seeds, and reduces and
+// saves those that violate an invariant. Running and judging a schedule is left to harness/sim.
 //
 // Invariant: a generated schedule depends only on its seed and the number of nodes.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package schedule
 
 import (

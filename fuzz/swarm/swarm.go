@@ -1,12 +1,10 @@
-// Package swarm opens the engine of `slotdiff fuzz swarm`, and turns its findings into the results of a run. An episode runs one trace on a cluster
-// of the target, which is checked against itself. With two builds, their answers are compared too.
+// Package swarm (not meant for import) opens the engine of `slotdiff fuzz swarm`, and turns its findings into the results of a run. An episode
+// runs one trace on a cluster of the target, which is checked against itself. With two builds, their answers are compared too.
 //
 // The packages below it draw traces (draw), run them (drive, virtual), read what they have reached (reach), reduce them (engine) and present them
 // (show).
 //
 // Invariant: the engine only reports failures and differences; triage decides whether they count.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package swarm
 
 import (

@@ -1,6 +1,4 @@
-// Package triage has the names by which code outside fuzz reaches package fuzz/internal/triage.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package triage (not meant for import) has the names by which code outside fuzz reaches package fuzz/internal/triage.
 package triage
 
 import (

@@ -1,9 +1,7 @@
-// Package varies lists the replies of Redis that differ from run to run, and the commands that stop a server or take over a connection, each with
-// its reason. All engines that send commands share it. Fields that a mask hides are in package harness/mask.
+// Package varies (not meant for import) lists the replies of Redis that differ from run to run, and the commands that stop a server or take
+// over a connection, each with its reason. All engines that send commands share it. Fields that a mask hides are in package harness/mask.
 //
 // Invariant: commands.txt lists a command at most once, and always with a reason.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package varies
 
 import (

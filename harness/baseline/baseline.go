@@ -1,7 +1,5 @@
-// Package baseline applies the built-in lists and the user's baselines to a run, and adds new differences to the user's file. The file
-// format is in package known.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package baseline (not meant for import) applies the built-in lists and the user's baselines to a run, and adds new differences to the user's
+// file. The file format is in package known.
 package baseline
 
 import (

@@ -1,10 +1,8 @@
-// Package calibrate holds the faults that measure what the cases catch, and builds the bundled node with them. A fault is a small,
-// realistic bug, written as a patch of the node's source.
+// Package calibrate (not meant for import) holds the faults that measure what the cases catch, and builds the bundled node with them. A fault
+// is a small, realistic bug, written as a patch of the node's source.
 //
 // The faults are based on the contract and on bugs of other servers, not on the cases: that would prove nothing. This package runs no
 // case; internal/app/calibrate does.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package calibrate
 
 import (

@@ -1,9 +1,8 @@
-// Package capture reads packet captures, and writes the traffic of a run as a pcapng file for Wireshark, tcpdump and slotdiff decode.
+// Package capture (not meant for import) reads packet captures, and writes the traffic of a run as a pcapng file for Wireshark, tcpdump and
+// slotdiff decode.
 //
 // A written file is a reconstruction. The bytes and their order in each direction are real, but the TCP and IP headers are synthetic. The
 // package opens no socket and sniffs no network.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package capture
 
 import (

@@ -1,10 +1,8 @@
-// Package cause names what a result shows, with a key that is the same for every occurrence of one bug: the command or verb, the class of
-// both answers, the packet and its rule, the invariant, or the crashed function and its assertion. Numbers, keys and names are removed.
-// internal/harness/causekey has the grammar of keys.
+// Package cause (not meant for import) names what a result shows, with a key that is the same for every occurrence of one bug: the command or
+// verb, the class of both answers, the packet and its rule, the invariant, or the crashed function and its assertion. Numbers, keys and names
+// are removed. internal/harness/causekey has the grammar of keys.
 //
 // It decides no verdict: that is the runner's job.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package cause
 
 import (

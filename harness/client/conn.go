@@ -1,9 +1,7 @@
-// Package client is the harness's client for servers under test. It sends commands and returns replies unchanged, because bytes are what is
-// compared. It also checks a server's health and the invariants of a cluster node.
+// Package client (not meant for import) is the harness's client for servers under test. It sends commands and returns replies unchanged,
+// because bytes are what is compared. It also checks a server's health and the invariants of a cluster node.
 //
 // It does not judge replies, and dials only the addresses that the context allows.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package client
 
 import (

@@ -1,10 +1,8 @@
-// Package contract holds the specification FR-P2C-007 as data: its anchors A01-A30, its rows B01-B12 with their test ids and reason codes,
-// the scenarios that this project adds for anchors that no row covers, and the coverage of all of these by cases. The specification calls
-// itself a "packet", which has nothing to do with bus packets.
+// Package contract (not meant for import) holds the specification FR-P2C-007 as data: its anchors A01-A30, its rows B01-B12 with their test
+// ids and reason codes, the scenarios that this project adds for anchors that no row covers, and the coverage of all of these by cases. The
+// specification calls itself a "packet", which has nothing to do with bus packets.
 //
 // The package does no I/O and runs nothing.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package contract
 
 import (

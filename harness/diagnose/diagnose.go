@@ -1,9 +1,7 @@
-// Package diagnose compares the failures of a run with those that known faults cause.
+// Package diagnose (not meant for import) compares the failures of a run with those that known faults cause.
 //
 // It is a fault dictionary: calibrate injects each fault, and fixtures/symptoms.jsonl records which cases fail and how. A match only
 // orders and explains failures. It never changes a verdict.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package diagnose
 
 import (

@@ -1,8 +1,6 @@
-// Package diff compares two canonical texts and formats their differences.
+// Package diff (not meant for import) compares two canonical texts and formats their differences.
 //
 // It compares lines exactly. Anything that may vary must already be masked, and neither side is assumed to be right.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package diff
 
 import (

@@ -1,12 +1,10 @@
-// Package evidence writes the run directory: the JSONL log, the summary, the JUnit file, provenance (env.json, manifest.json, repro.lock)
-// and, for each case that did not pass, the case, the diff, the transcripts, the traffic and every node's files.
+// Package evidence (not meant for import) writes the run directory: the JSONL log, the summary, the JUnit file, provenance (env.json,
+// manifest.json, repro.lock) and, for each case that did not pass, the case, the diff, the transcripts, the traffic and every node's files.
 //
 // A run directory appears atomically: it is written under a temporary name and renamed last. If that fails, the partial directory keeps its
 // temporary name, and the error says so.
 //
 // The package makes no judgments: it takes verdicts and writes files.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package evidence
 
 import (

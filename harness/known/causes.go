@@ -1,9 +1,7 @@
-// Package known reads and matches lists of accepted differences: a user's baselines, and the built-in lists for versions of Redis and
-// Valkey. All have one format, in which an entry is the key of a cause (package cause).
+// Package known (not meant for import) reads and matches lists of accepted differences: a user's baselines, and the built-in lists for
+// versions of Redis and Valkey. All have one format, in which an entry is the key of a cause (package cause).
 //
 // No entry accepts a crash or a hang of the server under test.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package known
 
 import (

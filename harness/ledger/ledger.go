@@ -1,9 +1,7 @@
-// Package ledger reads the records of a node in hardened mode: a line of JSON for each decision about an input that breaks Redis. The node
-// writes the file to its directory, and also logs each decision's number.
+// Package ledger (not meant for import) reads the records of a node in hardened mode: a line of JSON for each decision about an input that
+// breaks Redis. The node writes the file to its directory, and also logs each decision's number.
 //
 // The runner decides which differences a record justifies.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package ledger
 
 import (

@@ -1,9 +1,7 @@
-// Package liar injects faults into a server's traffic, so it needs none of the server's source code. It wraps the harness's connections,
-// those of clients and of puppets. Traffic between nodes does not pass through it.
+// Package liar (not meant for import) injects faults into a server's traffic, so it needs none of the server's source code. It wraps the
+// harness's connections, those of clients and of puppets. Traffic between nodes does not pass through it.
 //
 // It rewrites complete replies and packets. It never adds, drops or reorders one.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package liar
 
 import (

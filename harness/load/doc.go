@@ -1,7 +1,5 @@
-// Package load is a load generator that measures a server's throughput and latency. One thread serves all connections, which leaves most of
-// a small machine to the server.
+// Package load (not meant for import) is a load generator that measures a server's throughput and latency. One thread serves all connections,
+// which leaves most of a small machine to the server.
 //
 // It checks only the first byte of replies; it is not a correctness test.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package load

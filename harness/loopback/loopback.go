@@ -1,13 +1,11 @@
-// Package loopback keeps the servers under test from connecting to other machines. A Redis Cluster node dials every address that a command,
-// a configuration, a file or a packet names. So every input is first parsed here as the server would parse it, and rejected if it names an
-// address outside 127.0.0.0/8 and ::1.
+// Package loopback (not meant for import) keeps the servers under test from connecting to other machines. A Redis Cluster node dials every
+// address that a command, a configuration, a file or a packet names. So every input is first parsed here as the server would parse it, and
+// rejected if it names an address outside 127.0.0.0/8 and ::1.
 //
 // A server resolves host names, which also sends traffic off the machine, so localhost is the only name allowed. Other networks must be
 // allowed by prefix in the context of a run; see [Allow] and [Isolated].
 //
 // The guard cannot detect two things: a script that builds a command at run time, and a command that the server's configuration renames.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package loopback
 
 import (

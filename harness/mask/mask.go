@@ -1,11 +1,9 @@
-// Package mask hides what differs between two runs or two builds of a server, so that
+// Package mask (not meant for import) hides what differs between two runs or two builds of a server, so that
 // everything else can be compared exactly.
 //
 // A mask normalizes one nondeterministic field in one kind of answer, and has a name and a reason. Masks work on canonical text: the lines
 // of a view, a packet or a reply, with node ids and ports already folded to names. They never change deterministic values: epochs, flags,
 // slots, states and error texts.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package mask
 
 import (

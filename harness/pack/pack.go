@@ -1,10 +1,8 @@
-// Package pack builds and verifies the provenance pack of contract FR-P2C-007: what an outsider needs to reproduce its evidence and to
-// check that it is complete.
+// Package pack (not meant for import) builds and verifies the provenance pack of contract FR-P2C-007: what an outsider needs to reproduce its
+// evidence and to check that it is complete.
 //
 // The pack depends only on the files of a checkout, so it is the same on every machine. Its machine details come from the committed profile
 // of slotdiff lever.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package pack
 
 import (

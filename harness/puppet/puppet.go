@@ -1,11 +1,9 @@
-// Package puppet is a scripted peer on the Redis Cluster bus. A puppet listens on its own bus port, dials nodes, sends any bytes, valid or
-// not, and queues what it receives.
+// Package puppet (not meant for import) is a scripted peer on the Redis Cluster bus. A puppet listens on its own bus port, dials nodes, sends
+// any bytes, valid or not, and queues what it receives.
 //
 // It keeps no cluster state, detects no failures and never acts on its own, except that with auto=pong it answers PING and MEET. It dials
 // only loopback addresses, and sends no packet that would make a node dial others. It takes the wire format from wire/bus and must never
 // import node/, because the tester must not depend on the code under test.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package puppet
 
 import (

@@ -1,13 +1,11 @@
-// Package relay sits in front of the bus ports of real nodes. Each node announces its relay's port as its bus port, so every link to the
-// node passes through here, and each direction between two nodes can be cut, delayed and healed.
+// Package relay (not meant for import) sits in front of the bus ports of real nodes. Each node announces its relay's port as its bus port, so
+// every link to the node passes through here, and each direction between two nodes can be cut, delayed and healed.
 //
 // It forwards complete frames, and reads only their length and their sender, which identifies the pair of nodes. It never changes, creates
 // or reorders a packet, uses only loopback, and must never import node/, because the tester must not depend on the code under test.
 //
 // With [Config].Stream the relays carry any protocol, such as replication, and know a
 // dialer by its source address.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package relay
 
 import (

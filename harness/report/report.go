@@ -1,9 +1,7 @@
-// Package report presents runs to people and to CI: lines and live progress on a terminal, JSON, GitHub annotations, and a self-contained
-// HTML file.
+// Package report (not meant for import) presents runs to people and to CI: lines and live progress on a terminal, JSON, GitHub annotations,
+// and a self-contained HTML file.
 //
 // It only formats the results in package evidence. It starts no process, and reads no file except the summary of a finished run.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package report
 
 import (

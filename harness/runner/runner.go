@@ -1,14 +1,12 @@
-// Package runner runs a case on the reference and the target in lockstep. Both sides execute each step at the same time, their answers are
-// folded, masked and compared, and the next step starts when both are done. To fold is to replace ids, addresses and ports with symbolic
-// names such as $a.id.
+// Package runner (not meant for import) runs a case on the reference and the target in lockstep. Both sides execute each step at the same
+// time, their answers are folded, masked and compared, and the next step starts when both are done. To fold is to replace ids, addresses and
+// ports with symbolic names such as $a.id.
 //
 // This package decides whether and how often a case runs, and leads it through the packages below internal: verb parses it, plan derives
 // what it needs, build gives a target its topology, execute runs the steps, and compare judges the answers.
 //
 // It uses servers only through the interfaces of package oracle, and peers only through package puppet. It has no notion of a right answer
 // other than the oracle's, live or recorded.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package runner
 
 import (

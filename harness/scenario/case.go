@@ -1,9 +1,7 @@
-// Package scenario parses, formats and edits .case files.
+// Package scenario (not meant for import) parses, formats and edits .case files.
 //
 // It checks what it can without running anything: the grammar, the header keys, the ids of contract FR-P2C-007, and that every actor is
 // declared. It does not interpret verbs or expand references.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package scenario
 
 import (

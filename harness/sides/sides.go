@@ -1,6 +1,4 @@
-// Package sides opens the reference and the target that the flags of a run name.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package sides (not meant for import) opens the reference and the target that the flags of a run name.
 package sides
 
 import (

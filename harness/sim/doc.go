@@ -1,5 +1,5 @@
-// Package sim runs entire clusters of the bundled node's core on a virtual clock and an in-memory network, and checks the protocol's
-// invariants after every step.
+// Package sim (not meant for import) runs entire clusters of the bundled node's core on a virtual clock and an in-memory network, and checks
+// the protocol's invariants after every step.
 //
 // A [Schedule] determines a run: the setup of the cluster, a seed, and the faults. The seed is the only source of randomness, there are no
 // goroutines, and no map is iterated where the order could matter. So the same schedule gives the same run, byte for byte, and a violated
@@ -10,6 +10,4 @@
 //
 // The checks never read the core's tables. They use only what is visible from outside: frames, files, and the views that operators get. The
 // data plane consists of replication offsets, and of the keys in slots that migrate atomically.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package sim

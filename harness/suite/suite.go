@@ -1,7 +1,5 @@
-// Package suite schedules many cases: their order, how many servers run and start at once, retries, and stopping early. Running a single
-// case is left to its caller.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package suite (not meant for import) schedules many cases: their order, how many servers run and start at once, retries, and stopping early.
+// Running a single case is left to its caller.
 package suite
 
 import (

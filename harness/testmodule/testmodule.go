@@ -1,7 +1,5 @@
-// Package testmodule builds slotdiff.so, a module for real Redis that does what clients cannot: it replicates a command without running it.
-// Cases load it with loadmodule=./slotdiff.so. It needs a C compiler; the bundled node has the module's command built in.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package testmodule (not meant for import) builds slotdiff.so, a module for real Redis that does what clients cannot: it replicates a command
+// without running it. Cases load it with loadmodule=./slotdiff.so. It needs a C compiler; the bundled node has the module's command built in.
 package testmodule
 
 import (

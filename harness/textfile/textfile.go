@@ -1,9 +1,7 @@
-// Package textfile reads text as editors and tools save it: with a byte-order mark, in UTF-16, or with Windows or classic Mac line endings.
-// All text that a user supplies is read through it.
+// Package textfile (not meant for import) reads text as editors and tools save it: with a byte-order mark, in UTF-16, or with Windows or
+// classic Mac line endings. All text that a user supplies is read through it.
 //
 // It does not guess code pages. Invalid UTF-8 is passed through, so that the parser can report its position.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package textfile
 
 import (

@@ -1,7 +1,5 @@
-// Package verdict defines the six verdicts, their exit codes, and the result record that the runner produces and that evidence and report
-// consume. It is data only.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package verdict (not meant for import) defines the six verdicts, their exit codes, and the result record that the runner produces and that
+// evidence and report consume. It is data only.
 package verdict
 
 import "github.com/slotdiff/slotdiff/internal/harness/outcome"

@@ -1,13 +1,11 @@
-// Package witness stores the answers of a server other than the one that the cases were recorded from. With such a set of answers, that
-// server can be the reference without running.
+// Package witness (not meant for import) stores the answers of a server other than the one that the cases were recorded from. With such a set
+// of answers, that server can be the reference without running.
 //
 // A set is a directory with one file for each directory of cases. It has only the answers that differ from the recorded ones, and a digest
 // of each case, so that a case that has changed counts as not recorded. The package runs no case.
 //
 // A case with "conf: native" has two set-ups, with that key and without, and a set may have the answers of either or both. The case runs
 // with a set-up whose answers there are.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package witness
 
 import (

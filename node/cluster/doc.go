@@ -1,4 +1,4 @@
-// Package cluster is the core of a Redis Cluster node: who is in the cluster, who owns which
+// Package cluster (not meant for import) is the core of a Redis Cluster node: who is in the cluster, who owns which
 // slot, who is failing, whether the cluster is up, and where a command must go.
 //
 // It is a deterministic state machine. Every input is an [Event], passed to [Node.Step] with the time. Every output is in [Ready], which
@@ -20,6 +20,4 @@
 //
 // The core holds no keys: facts about the keyspace come in with requests and [Report], and effects on it go out as [DataOp]. It has no
 // sockets: links are numbers, and frames are bytes.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package cluster

@@ -1,6 +1,5 @@
-// Package geo implements the geohashes that Redis stores as sorted set scores, and distances that agree with Redis to the last digit shown.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package geo (not meant for import) implements the geohashes that Redis stores as sorted set scores, and distances that agree with Redis to
+// the last digit shown.
 package geo
 
 import "math"

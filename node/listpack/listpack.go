@@ -1,9 +1,7 @@
-// Package listpack reads and writes listpacks, the byte strings in which Redis stores small collections and stream entries. Mirrors
-// listpack.c.
+// Package listpack (not meant for import) reads and writes listpacks, the byte strings in which Redis stores small collections and stream
+// entries. Mirrors listpack.c.
 //
 // It does not interpret the elements.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package listpack
 
 import (

@@ -1,4 +1,4 @@
-// Package policy decides how a node handles input that crashes or corrupts Redis.
+// Package policy (not meant for import) decides how a node handles input that crashes or corrupts Redis.
 //
 // In strict mode the node behaves as Redis does where Redis survives, and fails closed where it would not. In hardened mode the policy
 // applies Bayes' rule to the [Evidence] in an input to estimate its [State], and takes the [Action] with the least expected loss. Priors,
@@ -10,6 +10,4 @@
 //
 // Every decision of hardened mode is a [Record]. The package has no files and no clock: the caller stores the records and supplies the
 // time.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package policy

@@ -1,7 +1,6 @@
-// Package repl implements replication as state machines: bytes and the time go in, bytes and effects come out. [Backlog] holds a server's
-// replication ID, offset and backlog. [Replica] is a replica's side of the link to its master, from the handshake to the command stream.
+// Package repl (not meant for import) implements replication as state machines: bytes and the time go in, bytes and effects come out.
+// [Backlog] holds a server's replication ID, offset and backlog. [Replica] is a replica's side of the link to its master, from the handshake
+// to the command stream.
 //
 // The package has no sockets, files, clock or goroutines, and does not interpret commands. It follows replication.c of Redis 8.6.3.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package repl

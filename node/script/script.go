@@ -1,12 +1,10 @@
-// Package script runs the scripts of EVAL and FCALL: Lua 5.1 in a sandbox with the table "redis", and the conversions between Lua values
-// and RESP.
+// Package script (not meant for import) runs the scripts of EVAL and FCALL: Lua 5.1 in a sandbox with the table "redis", and the conversions
+// between Lua values and RESP.
 //
 // A script has no files, sockets or clock: it acts only through its Host. The language is in internal/lua, and its libraries are in
 // internal/lualib.
 //
 // The package knows nothing of commands, keys, users, clusters or the script cache.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package script
 
 import "github.com/slotdiff/slotdiff/node/script/internal/lualib"

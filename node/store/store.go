@@ -1,10 +1,8 @@
-// Package store is the keyspace of a cluster node: database 0, its values, their
+// Package store (not meant for import) is the keyspace of a cluster node: database 0, its values, their
 // expiry and an index of keys by slot. Time is an argument everywhere, in
 // milliseconds of Unix time.
 //
 // It is not safe for concurrent use, and knows nothing of replies or redirection.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package store
 
 import (

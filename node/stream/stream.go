@@ -1,9 +1,7 @@
-// Package stream implements the stream type: entries, consumer groups and idempotent producers. Entries are stored as in Redis, in nodes
-// that are listpacks, because clients can see node boundaries: trimming with ~ removes only entire nodes.
+// Package stream (not meant for import) implements the stream type: entries, consumer groups and idempotent producers. Entries are stored as
+// in Redis, in nodes that are listpacks, because clients can see node boundaries: trimming with ~ removes only entire nodes.
 //
 // It knows nothing of commands, keys or clients. Time is an argument, in ms of Unix time.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package stream
 
 import (

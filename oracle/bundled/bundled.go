@@ -1,9 +1,8 @@
-// Package bundled runs slotdiff's own node through the process driver. Inside a checkout it builds cmd/slotnode; elsewhere it re-executes
-// the running program as a node. slotnode is preferred because it starts faster: slotdiff links much that a node never uses.
+// Package bundled (not meant for import) runs slotdiff's own node through the process driver. Inside a checkout it builds cmd/slotnode;
+// elsewhere it re-executes the running program as a node. slotnode is preferred because it starts faster: slotdiff links much that a node
+// never uses.
 //
 // The package does not import the node. A program that can act as one declares that by calling Main.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package bundled
 
 import (

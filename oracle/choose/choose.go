@@ -1,9 +1,7 @@
-// Package choose opens the driver that an --oracle or --target value selects, and explains what was chosen and why the alternatives were
-// not.
+// Package choose (not meant for import) opens the driver that an --oracle or --target value selects, and explains what was chosen and why the
+// alternatives were not.
 //
 // Only "auto" and PRODUCT@VERSION fall back to another kind of server.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package choose
 
 import (

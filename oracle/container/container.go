@@ -1,5 +1,5 @@
-// Package container runs servers in containers of a local engine, through testcontainers-go. A container uses host networking and loopback
-// addresses, runs as the current user, carries slotdiff's labels, and has a host directory as its working directory.
+// Package container (not meant for import) runs servers in containers of a local engine, through testcontainers-go. A container uses host
+// networking and loopback addresses, runs as the current user, carries slotdiff's labels, and has a host directory as its working directory.
 //
 // A run starts more than a thousand nodes, and a container costs ten times as much as the Redis in it. Nodes with oracle.NodeSpec.Shared
 // therefore run in one container; see guest.go. Processes are reused as well. A stopped node is reset, so that it has no peers, and keeps
@@ -11,8 +11,6 @@
 //
 // The package rejects engines on other machines or in other network namespaces. It uses no reaper: a run removes its own containers, and
 // finds those of killed runs by their labels.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package container
 
 import (

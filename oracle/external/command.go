@@ -1,10 +1,8 @@
-// Package external runs any other server: a user's command line, or servers that are already running and are reached by address. A [Pool]
-// resets and reuses the servers of another driver in the same way.
+// Package external (not meant for import) runs any other server: a user's command line, or servers that are already running and are reached by
+// address. A [Pool] resets and reuses the servers of another driver in the same way.
 //
 // It rejects addresses that are not on loopback, and servers that hold keys when a run begins, because slotdiff empties the servers it
 // tests. For a server reached by address it claims only the capabilities that work, so cases that need more are skipped.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package external
 
 import (

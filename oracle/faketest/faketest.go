@@ -1,9 +1,7 @@
-// Package faketest starts scripted servers. Each implements enough of a node to satisfy the invariants of package runner, and a test can
-// override replies to break them one at a time.
+// Package faketest (not meant for import) starts scripted servers. Each implements enough of a node to satisfy the invariants of package
+// runner, and a test can override replies to break them one at a time.
 //
 // The servers do not form a cluster: they have no bus, a driver has one node, and that node owns every slot.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package faketest
 
 import (

@@ -1,6 +1,4 @@
-// Package probe identifies a running server, using go-redis. It sends no command that changes the server.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package probe (not meant for import) identifies a running server, using go-redis. It sends no command that changes the server.
 package probe
 
 import (

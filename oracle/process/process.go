@@ -1,13 +1,11 @@
-// Package process runs servers as child processes. Each has its own directory, listens on loopback, and ends with slotdiff, however
-// slotdiff ends.
+// Package process (not meant for import) runs servers as child processes. Each has its own directory, listens on loopback, and ends with
+// slotdiff, however slotdiff ends.
 //
 // If the program can run many servers at once ([Hosting]), nodes that do not need their own process share a few.
 //
 // The kernel kills a child when slotdiff dies; if that fails, the next run finds its record and kills it. The package never signals a
 // process that it did not start. Redis is up when its log says so and the server on the port reports the child's pid. A user's command
 // (oracle.Command) is up when it answers PING.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package process
 
 import (

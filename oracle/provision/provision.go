@@ -1,11 +1,9 @@
-// Package provision finds the executable of a server: on PATH, or in Debian's packages. It unpacks those into the user's cache directory
-// without root, and runs them through their own dynamic loader, so that the host's libraries do not matter. If the packages are
-// unavailable, it builds Redis's release archive.
+// Package provision (not meant for import) finds the executable of a server: on PATH, or in Debian's packages. It unpacks those into the
+// user's cache directory without root, and runs them through their own dynamic loader, so that the host's libraries do not matter. If the
+// packages are unavailable, it builds Redis's release archive.
 //
 // It never changes the host's package state: apt gets its own lists, caches and configuration. It runs a server only to ask for its
 // version.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package provision
 
 import (

@@ -1,10 +1,9 @@
-// Package rundir gives a driver a temporary directory that is cleaned up even after a crash. A run holds a lock on its directory, and the
-// kernel drops the lock however the run ends. The next run removes unlocked directories and kills the servers recorded in them.
+// Package rundir (not meant for import) gives a driver a temporary directory that is cleaned up even after a crash. A run holds a lock on its
+// directory, and the kernel drops the lock however the run ends. The next run removes unlocked directories and kills the servers recorded in
+// them.
 //
 // A process is signaled only if its pid, start time and command line match the record, or if it belongs to the family of a user's command
 // that ran there.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package rundir
 
 import (

@@ -1,6 +1,5 @@
-// Package planted selects among the faults in a build. The node imports it only after harness/calibrate has patched its source.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package planted (not meant for import) selects among the faults in a build. The node imports it only after harness/calibrate has patched its
+// source.
 package planted
 
 import (

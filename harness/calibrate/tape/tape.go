@@ -1,9 +1,7 @@
-// Package tape records the inputs of a node's core, and replays them on a core with a fault. A case cannot catch a fault that changes none
-// of its tapes' effects, and a replay takes a thousandth of the time of the case.
+// Package tape (not meant for import) records the inputs of a node's core, and replays them on a core with a fault. A case cannot catch a
+// fault that changes none of its tapes' effects, and a replay takes a thousandth of the time of the case.
 //
 // The node links it only after harness/calibrate has patched its source.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package tape
 
 import (

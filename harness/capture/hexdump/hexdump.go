@@ -1,9 +1,7 @@
-// Package hexdump decodes bytes that people paste as text: the dumps of xxd, hexdump, od, tcpdump and Wireshark, plain hex with or without
-// separators, and arrays and strings from source code.
+// Package hexdump (not meant for import) decodes bytes that people paste as text: the dumps of xxd, hexdump, od, tcpdump and Wireshark, plain
+// hex with or without separators, and arrays and strings from source code.
 //
 // It never drops input silently: unreadable text is an error with a line number, and offsets are checked against the bytes before them.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
 package hexdump
 
 import (

@@ -10,8 +10,9 @@ import (
 // supported lists the packages that users are meant to import.
 var supported = []string{"harness/conformance", "node/embedded", "slot", "wire/bus", "wire/resp"}
 
-// implementationNote ends the comment of a package that is importable only because a release had it.
-const implementationNote = "This package is an implementation detail of slotdiff and is not meant for import."
+// implementationNote follows the name in the comment of a package that is importable only because a release had it. It is part of the first
+// sentence, because lists of packages show no more than that.
+const implementationNote = "(not meant for import)"
 
 // Every exported name of an importable package is a promise, so the set of those packages does not grow by accident.
 func TestPublicPackages(t *testing.T) {
@@ -23,15 +24,16 @@ func TestPublicPackages(t *testing.T) {
 		}
 	}
 	for dir, comment := range comments {
-		switch noted := strings.Contains(comment, implementationNote); {
+		opening := "Package " + path.Base(dir) + " " + implementationNote + " "
+		switch {
 		case slices.Contains(supported, dir):
-			if noted || !strings.Contains(read(t, "README.md"), "`"+dir+"`") {
-				t.Errorf("%s is supported: the README must name it, and its comment must not call it an implementation detail", dir)
+			if strings.Contains(comment, implementationNote) || !strings.Contains(read(t, "README.md"), "`"+dir+"`") {
+				t.Errorf("%s is supported: the README must name it, and its comment must not advise against importing it", dir)
 			}
 		case !slices.Contains(released, dir):
 			t.Errorf("%s is a new importable package: move it under an internal directory", dir)
-		case !noted:
-			t.Errorf("%s: the package comment must end with %q", dir, implementationNote)
+		case !strings.HasPrefix(comment, opening):
+			t.Errorf("%s: the package comment must begin with %q", dir, opening)
 		}
 	}
 	for _, dir := range slices.Concat(supported, released) {

@@ -1,6 +1,4 @@
-// Package acl implements ACL users, their rules and the permission checks. It knows no connections and does no I/O.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package acl (not meant for import) implements ACL users, their rules and the permission checks. It knows no connections and does no I/O.
 package acl
 
 import (

@@ -1,7 +1,5 @@
-// Package glob implements Redis's pattern matching (util.c:stringmatchlen). Unlike in path/filepath, "*" matches any byte, "[^" negates,
-// and an unclosed class still matches.
-//
-// This package is an implementation detail of slotdiff and is not meant for import.
+// Package glob (not meant for import) implements Redis's pattern matching (util.c:stringmatchlen). Unlike in path/filepath, "*" matches any
+// byte, "[^" negates, and an unclosed class still matches.
 package glob
 
 // Match reports whether s matches the pattern; fold ignores ASCII case. As in Redis, backtracking is pruned to bound the running time.
