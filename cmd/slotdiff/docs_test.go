@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
@@ -72,7 +74,14 @@ func shows(want, got []string) bool {
 // provisioning matches the lines that only the first use of a server on a machine prints.
 var provisioning = regexp.MustCompile(`(?m)^(reading the package lists|downloading|waiting for another) .*\n`)
 
-// Every command that a page shows with its output prints that output. Those of a guide build on each other, in an empty folder.
+// statedExit matches the line in which a command states its exit code.
+var statedExit = regexp.MustCompile(`(?m)^result: .*\(exit code (\d)\)$`)
+
+// verdictsPage has the worked examples from which a user predicts a result.
+const verdictsPage = checkoutDir + "/docs/reference/verdicts.md"
+
+// Every command that a page shows with its output prints that output, and exits with the code that it shows. Those of a guide or of the
+// verdicts build on each other, in an empty folder.
 func TestExamplesOfPages(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
@@ -84,13 +93,13 @@ func TestExamplesOfPages(t *testing.T) {
 		}
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
-			isGuide, tmp := filepath.Base(filepath.Dir(page)) == "guides", t.TempDir()+"/"
+			inEmptyFolder, tmp := filepath.Base(filepath.Dir(page)) == "guides" || page == verdictsPage, t.TempDir()+"/"
 			for _, ex := range examples {
 				if strings.Contains(ex.cmd, " process") {
 					oracletest.Redis(t) // or the test is skipped
 				}
 				line, dir := ex.cmd, checkoutDir
-				if isGuide {
+				if inEmptyFolder {
 					dir = tmp
 				} else if strings.HasPrefix(line, "slotdiff run ") { // or it would write into the checkout
 					line += " --out " + shellquote.Join(tmp+evidence.DefaultDir)
@@ -104,6 +113,10 @@ func TestExamplesOfPages(t *testing.T) {
 				if !shows(want, got) {
 					t.Errorf("%s:%d: the output is\n%s", page, ex.line, out)
 				}
+				code := strconv.Itoa(cmd.ProcessState.ExitCode())
+				if m := statedExit.FindStringSubmatch(strings.Join(ex.output, "\n")); m != nil && m[1] != code {
+					t.Errorf("%s:%d: the exit code is %s, want %s", page, ex.line, code, m[1])
+				}
 			}
 		})
 	}
@@ -112,12 +125,27 @@ func TestExamplesOfPages(t *testing.T) {
 	}
 }
 
+// The worked examples show every exit code. TestExamplesOfPages runs them.
+func TestVerdictsShowEveryExitCode(t *testing.T) {
+	shown := map[string]bool{}
+	for _, ex := range examplesOf(string(setuptest.Read(t, verdictsPage))) {
+		if m := statedExit.FindStringSubmatch(strings.Join(ex.output, "\n")); m != nil {
+			shown[m[1]] = true
+		}
+	}
+	for code := range outcome.ExitMeanings {
+		if !shown[strconv.Itoa(code)] {
+			t.Errorf("no example exits with %d", code)
+		}
+	}
+}
+
 // The tutorial's report gives the result that the page shows.
 func TestTutorialReport(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
 	oracletest.Binary(t) // or the test is skipped
-	blocks := fencedCode.FindAllStringSubmatch(string(setuptest.Read(t, checkoutDir+"/docs/reference/tutorial.md")), 3)
+	blocks := fencedCode.FindAllStringSubmatch(string(setuptest.Read(t, checkoutDir+"/docs/reference/cases.md")), 3)
 	report, result := blocks[0][1], blocks[2][1]
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", "slotdiff import report.md -o sort.case; slotdiff record sort.case --oracle process --times 2")
 	cmd.Dir = t.TempDir()

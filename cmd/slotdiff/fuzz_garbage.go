@@ -63,7 +63,7 @@ func fuzzLeaksCommand() *fuzzer {
 		long: `Sends mutated cluster-bus packets to the bundled node's core, in process. The node must not
 panic, send an invalid packet, or use more memory, goroutines or files at the end than after
 the first tenth of the run.`,
-		help:      "\n\nSee docs/dev/simulation.md.",
+		help:      "\n\nSee docs/dev/testing.md.",
 		example:   "slotdiff fuzz leaks --socket --execs 1000000",
 		inProcess: func() bool { return true },
 		flags: func(f *pflag.FlagSet) {

@@ -34,13 +34,13 @@ one cluster and one fault schedule; their seeds count up from --seed.
 A schedule that violates an invariant is reduced and saved to a file, which
 slotdiff replay runs again. The exit code is then 1, unless --baseline accepts
 the violation. No baseline accepts a panic.`,
-		help:      "\n\n--shard, --resume and the exit codes work as for the other fuzzers.\nSee docs/dev/simulation.md.",
+		help:      "\n\n--shard, --resume and the exit codes work as for the other fuzzers.\nSee docs/dev/testing.md.",
 		example:   "slotdiff fuzz schedule --seed 1 --max-time 60s --nodes 7",
 		inProcess: func() bool { return true },
 		flags: func(fl *pflag.FlagSet) {
 			fl.IntVar(&f.Nodes, "nodes", schedule.DefaultNodes, "nodes per cluster")
 			fl.StringVar(&f.replay, "replay", "", "run only the schedule in this `file`")
-			fl.StringVar(&f.fault, "fault", "", "inject the fault with this `name` into the simulated node; see docs/dev/simulation.md")
+			fl.StringVar(&f.fault, "fault", "", "inject the fault with this `name` into the simulated node; see docs/generated/simulator-faults.md")
 			alias(fl, "plant", "fault")
 			fl.StringVar(&f.trace, "trace", "", "with --replay: write every step to this `file`")
 		},
@@ -65,7 +65,7 @@ func (f *scheduleFuzz) open() (err error) {
 	f.Options.Plant = sim.Fault(f.fault)
 	switch {
 	case f.fault != "" && !slices.ContainsFunc(sim.Faults(), func(p sim.FaultInfo) bool { return p.Name == f.Options.Plant }):
-		return fmt.Errorf("--fault %s: no such fault; docs/dev/simulation.md lists them", f.fault)
+		return fmt.Errorf("--fault %s: no such fault; docs/generated/simulator-faults.md lists them", f.fault)
 	case f.Nodes < 2 || f.Nodes > 1000:
 		return fmt.Errorf("--nodes %d: want 2 to 1000", f.Nodes)
 	case f.replay == "":

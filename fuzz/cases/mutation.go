@@ -340,7 +340,7 @@ func (m *mutation) finish() *scenario.Case {
 }
 
 // excluded reports whether a step may not appear in a mutant: package varies excludes its command, or the name contains a NUL, which Redis
-// looks up nondeterministically (docs/reference/findings.md).
+// looks up nondeterministically (docs/generated/findings.md).
 func excluded(c *scenario.Case, st *scenario.Step) bool {
 	what := runner.Describe(c, st)
 	if what == "" || what[0] < 'A' || what[0] > 'Z' {

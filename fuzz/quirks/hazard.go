@@ -15,7 +15,7 @@ const (
 	NoAddress = twin.NoAddress
 )
 
-// ReplicatesWithSlots names a command that crashes Redis: CLUSTER REPLICATE on a replica that owns slots; see docs/reference/findings.md.
+// ReplicatesWithSlots names a command that crashes Redis: CLUSTER REPLICATE on a replica that owns slots; see docs/generated/findings.md.
 const ReplicatesWithSlots = "own-master"
 
 // HazardOf names the first input of a case that must not be sent, or returns "".

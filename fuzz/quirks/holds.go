@@ -29,7 +29,7 @@ func holdBugs(names string) (holds []*Quirk, err error) {
 	for _, name := range wanted {
 		i := slices.Index(all, name)
 		if i < 0 {
-			return nil, fmt.Errorf("unknown bug %q (%s)", name, cmp.Or(suggest.DidYouMean(name, all), "see docs/reference/unsafe-packets.md"))
+			return nil, fmt.Errorf("unknown bug %q (%s)", name, cmp.Or(suggest.DidYouMean(name, all), "see docs/generated/unsafe-packets.md"))
 		}
 		holds = append(holds, &Quirk{Name: bugTerm + name, When: bugTerm + name, terms: known.quirks[i].terms, bug: name})
 	}

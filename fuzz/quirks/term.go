@@ -143,7 +143,7 @@ func parseTerm(text string) (term, error) {
 			return word(key, value)
 		}
 	}
-	return nil, fmt.Errorf("not a term; docs/reference/terms.md describes the syntax")
+	return nil, fmt.Errorf("not a term; docs/generated/terms.md describes the syntax")
 }
 
 func number(get func(*bus.Header) uint64, op, value string) (term, error) {
@@ -225,7 +225,7 @@ func word(key, value string) (term, error) {
 			return s.header.ReplicaOf, !s.header.ReplicaOf.IsZero()
 		})
 	}
-	return nil, fmt.Errorf("unknown key; docs/reference/terms.md lists the keys")
+	return nil, fmt.Errorf("unknown key; docs/generated/terms.md lists the keys")
 }
 
 // readAll are the rules whose packets Redis processes anyway: it does not check them, or the zeros behind the packet pass the check.

@@ -15,24 +15,19 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 )
 
-var update = flag.Bool("update", false, "write the table of injected faults into docs/dev/simulation.md")
+var update = flag.Bool("update", false, "write the table of injected faults into docs/generated/simulator-faults.md")
 
-// The table is between these lines of the page.
-const (
-	tableBegin = "<!-- injected faults: go test ./fuzz/schedule -run FaultsAreDetected -update -->\n"
-	tableEnd   = "<!-- end of injected faults -->\n"
-)
+// tableHead begins the table, which ends the page.
+const tableHead = "| fault | what goes wrong | detected by | seeds |\n|---|---|---|---|\n"
 
-// Each injected fault is detected within a few seeds, by an invariant that is listed for it, and docs/dev/simulation.md says so.
+// Each injected fault is detected within a few seeds, by an invariant that is listed for it, and docs/generated/simulator-faults.md says so.
 func TestFaultsAreDetected(t *testing.T) {
 	const most = 60
 	var rows strings.Builder
-	rows.WriteString("| fault | what goes wrong | detected by | seeds |\n|---|---|---|---|\n")
-	page := filepath.Join("..", "..", "docs", "dev", "simulation.md")
+	page := filepath.Join("..", "..", "docs", "generated", "simulator-faults.md")
 	text := setuptest.Read(t, page)
-	head, rest, begun := strings.Cut(string(text), tableBegin)
-	table, tail, ended := strings.Cut(rest, tableEnd)
-	if !begun || !ended {
+	head, table, found := strings.Cut(string(text), tableHead)
+	if !found {
 		t.Fatalf("%s has no table of injected faults", page)
 	}
 	if len(sim.Faults()) < 25 {
@@ -56,7 +51,7 @@ func TestFaultsAreDetected(t *testing.T) {
 		t.Logf("%s: seed %d: %v", p.Name, seed, b)
 	}
 	if *update && !t.Failed() {
-		setuptest.Write(t, page, head+tableBegin+rows.String()+tableEnd+tail)
+		setuptest.Write(t, page, head+tableHead+rows.String())
 	}
 }
 

@@ -60,7 +60,7 @@ func (e *Difference) checkBugs() error {
 		for _, b := range bugs.All() {
 			names = append(names, b.Name)
 		}
-		hint := cmp.Or(suggest.DidYouMean(word, names), "see docs/reference/findings.md")
+		hint := cmp.Or(suggest.DidYouMean(word, names), "see docs/generated/findings.md")
 		return fmt.Errorf("%q is not all, a known bug or a release that has one (%s)", word, hint)
 	}
 	return nil

@@ -3,7 +3,7 @@ package runner
 // In a mixed cluster, some nodes of the target side run the oracle's server. The oracle side of the same case is all Redis, so any effect
 // of the mix shows up as a difference.
 
-// MixedDoc is the section on mixed clusters in docs/reference/verbs.md.
+// MixedDoc is the section on mixed clusters in docs/generated/verbs.md.
 const MixedDoc = "With `node NAME make=oracle`, that node runs the reference's server on the target side too, so both implementations are " +
 	"members of one cluster. On the reference's side, and in a recording, all nodes are Redis. Both sides must give the same answers.\n\n" +
 	"Most cases omit `make=` and list mixes in the header instead:\n\n" +

@@ -32,7 +32,7 @@ var edges = []int64{
 // durations are invalid, end at once, or last longer than any episode.
 var durations = Texts("10000000", "200000000", strconv.Itoa(shortestTTL), "0", "-1", "9223372036854775807", "x", "-9223372036854775808")
 
-// hashes are all well-formed. Redis 8.6 replies twice to SET with GET and a malformed one (docs/reference/findings.md), which would end a stream.
+// hashes are all well-formed. Redis 8.6 replies twice to SET with GET and a malformed one (docs/generated/findings.md), which would end a stream.
 var hashes = Texts("0123456789abcdef", "b6acb9d84a38ff74", "FFFFFFFFFFFFFFFF")
 
 // newValues draws the values of a seed.

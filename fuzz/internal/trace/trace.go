@@ -93,7 +93,7 @@ func (s *Setup) IsPlain() bool { return !s.TLS && s.Reference == nil }
 // AppendOnly reports whether the nodes start with an append-only file.
 func (s *Setup) AppendOnly() bool { return slices.Contains(s.Start, [2]string{"appendonly", "yes"}) }
 
-// Verb says what a step does. docs/reference/traces.md describes each.
+// Verb says what a step does. docs/reference/swarm.md describes each.
 type Verb string
 
 // These are the verbs of a connection.

@@ -1,5 +1,5 @@
 // Package compat lists the values that the bundled node reports as Redis would although they are not true of a Go process, and holds their
-// constants. The list in docs/reference/node.md is generated from it. Every other value that the node reports is measured or counted.
+// constants. The list in docs/generated/imitations.md is generated from it. Every other value that the node reports is measured or counted.
 package compat
 
 // The identity that clients see.

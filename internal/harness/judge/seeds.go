@@ -7,7 +7,7 @@ import (
 )
 
 // This file is the law of the eight seeds. It rules on an answer in which two builds differ in virtual time, where a run repeats exactly and only
-// another seed shows what is chance. docs/reference/answers.md has its table.
+// another seed shows what is chance. docs/reference/swarm.md has its table.
 
 // Seeds is the number of seeds, including the input's own, under which a difference is examined.
 const Seeds = 8

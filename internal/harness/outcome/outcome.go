@@ -129,7 +129,7 @@ var rules = []Rule{
 	},
 	{
 		Outcome: Defended, Word: WordAccepted, Kind: KindExcused,
-		Meaning: "The ledger of a node in hardened mode gives a reason that the contract allows.",
+		Meaning: "The ledger of a node in hardened mode shows an allowed defense.",
 	},
 	{
 		Outcome: Late, Word: WordUnclear, Kind: KindExcused, FlakyExit: ExitDifferent,

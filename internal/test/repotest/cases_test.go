@@ -52,7 +52,7 @@ func TestCases(t *testing.T) {
 				t.Errorf("%s: no comment: a case states its one point before its header", c.Path)
 			}
 			if c.Header.Scenario == "" || len(c.Header.Anchors) == 0 || c.Header.Class == "" || c.Header.Source == "" {
-				t.Errorf("%s: a case of the suite needs scenario, anchors, class and source in its header (docs/reference/tutorial.md)", c.Path)
+				t.Errorf("%s: a case of the suite needs scenario, anchors, class and source in its header (docs/reference/cases.md)", c.Path)
 			}
 			if err := runner.Check(c); err != nil {
 				t.Error(err)
@@ -116,7 +116,7 @@ func TestCaseNamesDifferInMoreThanCase(t *testing.T) {
 
 // Every mask says what it hides and why, has an example, and is on the page of masks.
 func TestMasksAreDocumented(t *testing.T) {
-	page := read(t, "docs/reference/masks.md")
+	page := read(t, "docs/generated/masks.md")
 	seen := map[string]bool{}
 	for _, m := range mask.All() {
 		if m.Name == "" || m.Field == "" || m.Reason == "" || len(m.Kinds) == 0 || m.Before == "" || m.After == "" {
@@ -127,7 +127,7 @@ func TestMasksAreDocumented(t *testing.T) {
 		}
 		seen[m.Name] = true
 		if !strings.Contains(page, m.Name) {
-			t.Errorf("docs/reference/masks.md lacks mask %q: run go generate ./...", m.Name)
+			t.Errorf("docs/generated/masks.md lacks mask %q: run go generate ./...", m.Name)
 		}
 	}
 	if len(seen) == 0 {
@@ -137,13 +137,13 @@ func TestMasksAreDocumented(t *testing.T) {
 
 // Every verb of a case is on the page of verbs.
 func TestVerbsAreDocumented(t *testing.T) {
-	page := read(t, "docs/reference/verbs.md")
+	page := read(t, "docs/generated/verbs.md")
 	for _, v := range runner.Verbs() {
 		if v.Usage == "" || v.Doc == "" {
 			t.Errorf("verb %q has no usage or documentation", v.Name)
 		}
 		if !strings.Contains(page, v.Name) {
-			t.Errorf("docs/reference/verbs.md lacks verb %q: run go generate ./...", v.Name)
+			t.Errorf("docs/generated/verbs.md lacks verb %q: run go generate ./...", v.Name)
 		}
 	}
 }

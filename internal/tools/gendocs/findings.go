@@ -27,7 +27,7 @@ func findings(b *bytes.Buffer) error {
 	}
 	fmt.Fprintf(b, `# Bugs of the reference servers
 
-These are the rows of [%[1]s](../../%[1]s). [references.md](references.md#bugs-of-the-references) says what runs do about them, and
+These are the rows of [%[1]s](../../%[1]s). [baseline.md](../reference/baseline.md#bugs-of-the-reference) says what runs do about them, and
 [SECURITY.md](../../SECURITY.md) how to report a new one.
 
 `+"`slotdiff run --profile fixes`"+` shows which of those with a case in `+"`fixes/`"+` your server has inherited. The *upstream* column

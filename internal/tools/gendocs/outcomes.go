@@ -9,7 +9,7 @@ import (
 )
 
 func outcomes(b *bytes.Buffer) error {
-	fmt.Fprint(b, "# Outcomes\n\nThe terminal, summary.md and report.html describe a result with seven words. A [bug](bugs.md) is also new or open.\n\n"+
+	fmt.Fprint(b, "# Outcomes\n\nThe terminal, summary.md and report.html describe a result with seven words. A [bug](../reference/fuzzing.md#follow-bugs) is also new or open.\n\n"+
 		"| word | meaning |\n|---|---|\n")
 	for _, w := range outcome.Words() {
 		fmt.Fprintf(b, "| [%s](#%s) | %s |\n", w, strings.ReplaceAll(string(w), " ", "-"), w.Meaning())
@@ -39,6 +39,6 @@ const forScripts = "\n## Counts for scripts\n\n" +
 	"A line such as `9 pass, 1 known in 3s` and the table of profiles count cases by the verdicts of summary.json: `pass`, `fail`, " +
 	"`known` (it differs, but passes), `skip`, `unknown` and `oracle-fault` (the reference has failed). " +
 	"A `flaky` case has passed only when it was retried.\n\n" +
-	"Each step, final state, fact of a snapshot and input of a fuzzer has one of the outcomes below. " +
+	"Each step, final state, [fact of a snapshot](../reference/runs.md#snapshots) and input of a fuzzer has one of the outcomes below. " +
 	"The lines `steps:`, `final states:`, `facts:` and `inputs:` count them by kind; `-v` and summary.json name them. " +
-	"The last three columns give the exit code that an outcome asks for; see [Verdicts](verdicts.md).\n"
+	"The last three columns give the exit code that an outcome asks for; see [Verdicts](../reference/verdicts.md).\n"

@@ -14,7 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 )
 
-// server is a server that docs/reference/servers.md covers.
+// server is a server that docs/generated/servers.md covers.
 type server struct {
 	name     string // its file name in fixtures/servers
 	spec     string // the value of --target

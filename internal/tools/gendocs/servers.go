@@ -29,7 +29,7 @@ func serversPage(b *bytes.Buffer) error {
 		all = append(all, o)
 	}
 	fmt.Fprintf(b, "# Servers against the contract\n\nEach server is compared with the recorded answers of Redis %s, under its built-in "+
-		"[baseline](baseline.md). Mixed clusters need a live Redis, and are skipped. `go run ./internal/tools/gendocs -run` repeats the runs, "+
+		"[baseline](../reference/baseline.md). Mixed clusters need a live Redis, and are skipped. `go run ./internal/tools/gendocs -run` repeats the runs, "+
 		"writes this page, and leaves a report with every difference in `%s`.\n", oracle.RecordedVersion, runsDir)
 	profileTable(b, all)
 	baselineTable(b, all)
@@ -40,7 +40,7 @@ func serversPage(b *bytes.Buffer) error {
 // profileTable writes the score of each server in each profile.
 func profileTable(b *bytes.Buffer, all []*serverRun) {
 	b.WriteString("\n## Profiles\n\nA *known* case shows only differences that the baseline accepts. A case is *not run* if it needs a feature " +
-		"that the server lacks, or if its set-up fails; see [porting](porting.md). It is *skipped* for a reason that is not the server's.\n\n" +
+		"that the server lacks, or if its set-up fails; see [porting](../reference/porting.md). It is *skipped* for a reason that is not the server's.\n\n" +
 		"| server | profile | passed | known | failed | not run | skipped |\n|---|---|--:|--:|--:|--:|--:|\n")
 	for _, o := range all {
 		name := o.Server

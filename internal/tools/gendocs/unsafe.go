@@ -21,14 +21,14 @@ func unsafePackets(b *bytes.Buffer) error {
 %d cluster-bus packets crash, hang or corrupt Redis 8.6.3. Sending them takes only a connection to the bus port: a node trusts
 the id in a packet's header, so anyone can impersonate a known node. Those that involve a replica also need a command or a
 failover. The bundled node survives all of them, and the last column shows what it does in hardened mode. In strict mode it
-fails closed, except that it accepts an epoch overflow or a cycle of replicas as Redis does; see [modes.md](modes.md).
+fails closed, except that it accepts an epoch overflow or a cycle of replicas as Redis does; see [node.md](../reference/node.md#hardened-mode).
 
-Each packet has a self-contained case, which is built into slotdiff. Of the default runs, only a [gate of two builds](fuzzing.md#packets-in-the-gate) sends them.
+Each packet has a self-contained case, which is built into slotdiff. Of the default runs, only a [gate of two builds](../reference/runs.md#between-two-builds) sends them.
 
 `+"```\nslotdiff run --profile unsafe --target \"cmd:./my-server\"\nslotdiff run unsafe/link_freed_by_gossip --target \"cmd:./my-server\"\n```"+`
 
 They run on the target alone, which must survive, keep answering and restart from its own state. `+"`fuzz bus` and `fuzz garbage`"+` begin
-with them too; [fuzzing.md](fuzzing.md#fuzz-a-bus-parser) also shows how to put a known bug aside. Redis itself passes
+with them too; a hold line of the [baseline](../reference/baseline.md#format) puts a known bug aside. Redis itself passes
 `+"`last_epoch` and `roleless_replica`"+`, whose damage these checks do not see. Run as a file, such as
 `+"`slotdiff run fixtures/findings/last_epoch.case`"+`, a case goes to both sides and shows the fault of the reference or the difference.
 

@@ -9,7 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 )
 
-// This file has the rule for how long a step waits; docs/reference/porting.md states it for users.
+// This file has the rule for how long a step waits; docs/reference/runs.md states it for users.
 
 // minWait is what a server gets for something that Redis does at once. It exceeds the two seconds for which a new Redis master is down.
 const minWait = 3 * time.Second

@@ -13,7 +13,7 @@ func (*Handover) isOp() {}
 var verbHandover = &Verb{
 	Name: "handover", Where: OnNode, Usage: "NODE handover NODE slot=N", fixed: -1,
 	Doc: "Migrates a slot with its keys to another node, with SETSLOT and MIGRATE as redis-cli does. A server that gets its topology from " +
-		"a [hook](porting.md#the-topology-hook) uses its own migration instead.",
+		"a [hook](../reference/porting.md#the-topology-hook) uses its own migration instead.",
 	read: func(r *reader) Op {
 		r.options("slot")
 		text, _ := r.text("slot")

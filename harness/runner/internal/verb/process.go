@@ -49,7 +49,7 @@ var verbRestart = &Verb{
 		"connections. The target's node starts after the reference's. With `make=other` the other server of a mixed cluster takes its " +
 		"place, with the same ports, directives and nodes.conf; on the reference's side that is real Redis again. With `keep=files` " +
 		"it gets every file and the rewritten configuration, and a refusal to start is the answer. With `hook=no` " +
-		"a [topology hook](porting.md#the-topology-hook) is not called afterwards.",
+		"a [topology hook](../reference/porting.md#the-topology-hook) is not called afterwards.",
 	read: func(r *reader) Op {
 		r.options(scenario.MakeKey, "hook", "keep")
 		text, other := r.text(scenario.MakeKey)

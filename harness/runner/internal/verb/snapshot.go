@@ -31,7 +31,7 @@ var verbSnapshot = &Verb{
 		"- `members`: what all members must converge on: each node's id, address, flags, master, config epoch rank and slots\n" +
 		"- `shardids`: which nodes share a shard, according to nodes.conf\n\n" +
 		"For the last two, `agree` also requires the underlying values to match.\n\n" +
-		"Without arguments it takes a [snapshot](snapshots.md) of every running node.",
+		"Without arguments it takes a [snapshot](../reference/runs.md#snapshots) of every running node.",
 	read: func(r *reader) Op {
 		if len(r.words) == 0 {
 			return &FullSnapshot{}

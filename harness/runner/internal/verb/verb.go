@@ -17,7 +17,7 @@ const (
 	OnClient Where = "client"    // a connection to the client port of a puppet: "p/x recv within=1s"
 )
 
-// Verb is one thing a step can do. docs/reference/verbs.md is generated from the registry.
+// Verb is one thing a step can do. docs/generated/verbs.md is generated from the registry.
 type Verb struct {
 	Name  string
 	Where Where

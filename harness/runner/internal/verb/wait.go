@@ -91,7 +91,7 @@ var verbWait = &Verb{
 	Name: "wait", Where: OnLine,
 	Usage: "wait NODE[/CONN] within=D\nCOMMAND [| FIELD ...]   or   snapshot VIEW",
 	Doc: "Polls with the query on its input line until the answer matches the expected block, for at most D on an idle machine " +
-		"([how long a step waits](porting.md#how-long-a-step-waits)). A failure shows the last answer. " +
+		"([how long a step waits](../reference/runs.md#how-long-a-step-waits)). A failure shows the last answer. " +
 		"When recording a step without an expected block, it takes the answer once that has been stable for a second.",
 	read:  func(r *reader) Op { return r.waitArgs("within") },
 	lines: true, fixed: -1,
