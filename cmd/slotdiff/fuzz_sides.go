@@ -51,7 +51,7 @@ func (f *campaignFlags) open(cmd *cobra.Command, needsReference bool) (err error
 		header = f.opened.Details()
 	}
 	if f.opened.Oracle == nil && f.opened.Fallback(f.oracle) == "" {
-		header = "target " + f.opened.Target.Identity().String()
+		header = "target " + strings.Replace(f.opened.Target.Identity().String(), ", command, command ", ", command ", 1)
 	}
 	fmt.Fprintln(s.stdout, safetext.Lines(header))
 	return nil

@@ -27,8 +27,8 @@ func (s *Summary) overview() *overview.Campaign {
 		what = "fuzzing"
 	}
 	o := &overview.Campaign{Control: s.Control, Incomplete: s.incomplete(), Details: s.details()}
-	o.Counts = fmt.Sprintf("%s of %s: seed %d, shard %s, %d episodes, %d commands, %d packets, %d windows in %s",
-		what, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, t.Windows, s.took().Round(10*time.Millisecond))
+	o.Counts = fmt.Sprintf("%s of %s: seed %d, shard %s, %d episodes, %d commands, %d packets in %s",
+		what, s.Target, s.Seed, s.Shard, t.Episodes, t.Commands, t.Packets, s.took().Round(10*time.Millisecond))
 	if t.SearchMS > 0 && s.TookMS > 0 {
 		shards := int64(max(1, s.Merged)) // they run at once
 		o.Counts += fmt.Sprintf(", %d%% of it search", min(100, 100*t.SearchMS/(shards*s.TookMS)))

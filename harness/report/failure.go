@@ -58,7 +58,7 @@ func (f *finding) stepped() string {
 	}
 	text += optional("effect", f.effect()) + optional("why", visible(f.why())) + optional("reason", c.Reason)
 	if step != nil {
-		text += difference(c, step) + opinions(step)
+		text += difference(c, step) + optional("legend", cellLegend(step)) + opinions(step)
 	}
 	if len(f.hits) > 0 {
 		text += optional("data", visible(f.hits[0].Data))
@@ -98,7 +98,17 @@ func packetBefore(c *evidence.CaseEntry, step *evidence.StepEntry) string {
 var (
 	sendsPacket = lazyre.New(`^\w+ (send|reply) [A-Z0-9]`)
 	sendsInput  = lazyre.New(`^\S+ (send |reply |[A-Z])`)
+	sendsRow    = lazyre.New(`^(\[[^]]*\] )*\S+ row `)
 )
+
+// cellLegend explains the labels in the answer to a row of the matrix. It is empty for any other step, and for a row that has no such answer.
+func cellLegend(step *evidence.StepEntry) string {
+	if !sendsRow.MatchString(step.Text) || faulty(step) {
+		return ""
+	}
+	return "This step sends many calls, and each answer follows the calls that got it: " +
+		"A1,4 means calls 1 and 4 in the case's situation A, and * means all others."
+}
 
 // rates says how often each of two builds has shown the finding, in the case that has confirmed it. It is empty in other runs.
 func (f *finding) rates() string {

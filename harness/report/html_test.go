@@ -14,9 +14,26 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/oracle"
 )
 
 func pageOf(s *evidence.Summary) string { return string(must(HTML(s))) }
+
+// A page explains or leaves out what only slotdiff's authors would understand.
+func TestPageHasNoInternalNames(t *testing.T) {
+	s := sample()
+	s.Target = &oracle.Identity{Product: "redis", Version: "8.6.3", How: oracle.Command, Source: "command ./server"}
+	s.Outcomes.Steps.Add(outcome.Equal, 1)
+	s.Outcomes.Facts.Add(outcome.Equal, 3)
+	s.Cases[1].Phases[1].Bad[0].Text = "a row GET"
+	page := pageOf(s)
+	contains(t, page, "redis 8.6.3, command ./server", "values in cluster states", "topic: redirect replies", "A1,4 means calls 1 and 4")
+	shown := regexp.MustCompile(`(?s)<style>.*?</style>|<script>.*?</script>|<[^>]*>`).ReplaceAllString(page, " ")
+	if name := regexp.MustCompile(`\b([BE]0\d+|FR-P2C|contract|facts|command, command)\b`).FindString(shown); name != "" {
+		t.Errorf("the page shows %q", name)
+	}
+}
 
 // contains checks that a text has all these parts.
 func contains(t *testing.T, text string, parts ...string) {

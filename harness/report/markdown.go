@@ -53,7 +53,7 @@ func Markdown(s *evidence.Summary) ([]byte, error) {
 	}
 	m.offer()
 	m.overview()
-	fmt.Fprintf(m, "\n<details><summary>Details</summary>\n\n%s\n\n%s\n%s", prose(s.Meaning), amount(s)+", in "+took(s.DurationMS), scoreMarkdown(s))
+	fmt.Fprintf(m, "\n<details><summary>Details</summary>\n\n%s\n\n%s\n%s", prose(commandOnce(s.Meaning)), amount(s)+", in "+took(s.DurationMS), scoreMarkdown(s))
 	for _, f := range fuzzers(s) {
 		fmt.Fprintf(m, "\n- %s: %s\n", code("fuzz "+f.Name), prose(f.Value))
 	}
@@ -148,7 +148,7 @@ func (m *markdown) compared() string {
 		return prose(tested(m.Summary)) + "."
 	}
 	if m.Target == nil || steps == nil { // a stored run without counts
-		return prose(m.Meaning)
+		return prose(commandOnce(m.Meaning))
 	}
 	target, against := sides(m.Summary)
 	text := fmt.Sprintf("%s against %s", code(target), code(against))
@@ -193,7 +193,7 @@ func (m *markdown) excused() string {
 
 // notation explains the transcripts to a reader who has never seen a case.
 const notation = "The target is the server under test, and the reference (or oracle) is the server that it is compared with. A case is a " +
-	"test script. Its final state is that of the cluster after the last step, and a fact is one value in that state, such as an epoch. " +
+	"test script. Its final state is that of the cluster after the last step, which is compared value by value. " +
 	"An inherited fault is a bug that both servers have, and a fixed fault is one that only the reference has.\n\n" +
 	"In the steps, `a`, `b` and `c` are nodes, `a/x` is another connection to `a`, and `p`, `q` and `r` are scripted peers on the " +
 	"cluster bus. Answers are in RESP: `:1` is an integer, `$-1` is nil, `*3` begins an array, and `-` an error. `$p.id` stands for the id of `p`, " +

@@ -12,8 +12,14 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
+// The facts of snapshots have one name in the line that scripts read, and another for people.
+const (
+	factsForScripts = "facts"
+	factsForPeople  = "values in cluster states"
+)
+
 // counted says what became of the steps, the final states and their facts. A stored summary may lack these counts.
-func counted(s *evidence.Summary, format func(outcome.Tally) string) (out []fact) {
+func counted(s *evidence.Summary, factsName string, format func(outcome.Tally) string) (out []fact) {
 	if s.Outcomes.Steps == nil {
 		return nil
 	}
@@ -24,7 +30,7 @@ func counted(s *evidence.Summary, format func(outcome.Tally) string) (out []fact
 	for _, part := range []struct {
 		name  string
 		tally outcome.Tally
-	}{{unit, s.Outcomes.Steps}, {"final states", s.Outcomes.Ends}, {"facts", s.Outcomes.Facts}} {
+	}{{unit, s.Outcomes.Steps}, {"final states", s.Outcomes.Ends}, {factsName, s.Outcomes.Facts}} {
 		if len(part.tally) > 0 {
 			out = append(out, fact{part.name, format(part.tally)})
 		}
@@ -141,7 +147,7 @@ func countsText(s *evidence.Summary, opts Options) string {
 		format = outcome.Tally.String
 	}
 	var b strings.Builder
-	for _, f := range counted(s, format) {
+	for _, f := range counted(s, factsForScripts, format) {
 		b.WriteString(faint.Render(f.Name+": "+f.Value) + "\n")
 	}
 	return b.String()
@@ -164,7 +170,7 @@ func whyNotCompared(s *evidence.Summary) map[string]int {
 func outcomesMarkdown(s *evidence.Summary) string {
 	var b strings.Builder
 	gap := "\n"
-	for _, f := range counted(s, inWords) {
+	for _, f := range counted(s, factsForPeople, inWords) {
 		fmt.Fprintf(&b, "%s- %s: %s\n", gap, f.Name, prose(f.Value))
 		gap = ""
 	}

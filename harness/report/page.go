@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -34,7 +33,7 @@ type pageData struct {
 	Accepted        []causeView
 	Flaky           []flakyView
 	Areas           []areaView
-	Rows            []tally // the contract's rows
+	Topics          []tally
 }
 
 // flakyView is a case that failed and then passed its retries.
@@ -47,10 +46,10 @@ type fact struct{ Name, Value string }
 
 // tally counts cases by word.
 type tally struct {
-	Name, Title string
-	Anchor      anchor
-	Counts      outcome.ByWord
-	Total       int
+	Name   string
+	Anchor anchor
+	Counts outcome.ByWord
+	Total  int
 }
 
 func (t *tally) count(w outcome.Word) {
@@ -65,15 +64,6 @@ func (t *tally) count(w outcome.Word) {
 type areaView struct {
 	tally
 	Cases []*caseView
-	rows  []string // the contract's rows, or the scenarios that have no row
-}
-
-// Contract names the rows of an area that has one or two.
-func (a areaView) Contract() string {
-	if len(a.rows) > 2 {
-		return fmt.Sprintf("%d rows", len(a.rows))
-	}
-	return strings.Join(a.rows, " ")
 }
 
 // Open reports whether a case of the area starts expanded.
@@ -101,7 +91,7 @@ func newPage(s *evidence.Summary) *pageData {
 	for i := range s.Cases {
 		cases[i] = newCase(&s.Cases[i], ids, who)
 	}
-	p.Areas, p.Rows = areas(s, cases, ids), contractRows(s)
+	p.Areas, p.Topics = areas(s, cases, ids), topics(s)
 	for _, c := range causes(s, cases, ids) {
 		switch {
 		case c.Cases != nil && !slices.ContainsFunc(c.Cases, func(c *caseView) bool { return !hasPage(c.CaseEntry) }):
@@ -149,12 +139,8 @@ func areas(s *evidence.Summary, cases []*caseView, ids anchors) []areaView {
 		a := &out[i]
 		a.count(c.Word)
 		a.Cases = append(a.Cases, c)
-		if row := cmp.Or(c.Contract, contract.Short(c.Scenario)); !slices.Contains(a.rows, row) {
-			a.rows = append(a.rows, row)
-		}
 	}
 	for _, a := range out {
-		slices.Sort(a.rows)
 		slices.SortStableFunc(a.Cases, func(a, b *caseView) int { return cmp.Compare(rank(a.Verdict), rank(b.Verdict)) })
 	}
 	return out
@@ -169,11 +155,11 @@ func rank(v verdict.Verdict) int {
 	return len(order) - 1
 }
 
-// contractRows counts by the rows of the contract, and by the scenarios that no row owns.
-func contractRows(s *evidence.Summary) []tally {
+// topics counts the cases by the titles of their scenarios.
+func topics(s *evidence.Summary) []tally {
 	var out []tally
 	for _, sc := range contract.Scenarios() {
-		t := tally{Name: cmp.Or(sc.Row, sc.ID), Title: sc.Title}
+		t := tally{Name: sc.Title}
 		for i := range s.Cases {
 			if contract.Short(s.Cases[i].Scenario) == sc.ID {
 				t.count(wordOf(&s.Cases[i]))

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
@@ -19,6 +20,7 @@ type caseView struct {
 	Anchor   anchor
 	Name     string // without the area
 	Took     string
+	Topic    string // the title of its scenario, if it has one
 	Why      string // the cause, if no diff shows it
 	Shows    []*causeView
 	Sequence sequence
@@ -32,6 +34,7 @@ type stepView struct {
 	Line    int
 	Place   string
 	Text    string
+	Legend  string // how to read the answers, if they are not plain replies
 	Delta   delta
 	// References is what each real server answers, under --oracle recorded:any.
 	References []fact
@@ -43,6 +46,9 @@ func newCase(c *evidence.CaseEntry, ids anchors, who map[string]string) *caseVie
 		parts = append(parts, c.Mode)
 	}
 	v := &caseView{CaseEntry: c, Word: wordOf(c), Anchor: ids.add(parts...), Name: c.Case, Took: took(c.DurationMS)}
+	if sc, ok := contract.ScenarioByID(c.Scenario); ok {
+		v.Topic = sc.Title
+	}
 	if _, step := c.FirstBad(); step == nil || c.Verdict == verdict.Known {
 		v.Why = safetext.Escape(c.Cause)
 	}
@@ -55,7 +61,7 @@ func newCase(c *evidence.CaseEntry, ids anchors, who map[string]string) *caseVie
 			b := &ph.Bad[j]
 			d := newDelta(b, who)
 			d.WantName = profile.WantLabel(c.Profile, d.WantName)
-			v.Steps = append(v.Steps, stepView{b.Verdict, b.Line, c.Place(b.Line, ph.Title), safetext.Escape(b.Text), d, references(b)})
+			v.Steps = append(v.Steps, stepView{b.Verdict, b.Line, c.Place(b.Line, ph.Title), safetext.Escape(b.Text), cellLegend(b), d, references(b)})
 		}
 	}
 	v.Sequence = newSequence(c)
@@ -86,7 +92,7 @@ func took(ms int64) string { return duration(time.Duration(ms) * time.Millisecon
 // Search returns the text that the search field matches against.
 func (c *caseView) Search() string {
 	return strings.ToLower(strings.Join([]string{
-		c.Case, c.Scenario, c.Contract, c.Mode, string(c.Word), c.Reason, c.About,
+		c.Case, c.Scenario, c.Contract, c.Mode, string(c.Word), c.Reason, c.About, c.Topic,
 		strings.Join(c.Causes, " "),
 	}, " "))
 }

@@ -61,7 +61,7 @@ func (p *pageData) Unfinished() string {
 
 // facts are the details of the run: when it ran, how, and against what.
 func facts(s *evidence.Summary) []fact {
-	out := slices.Concat([]fact{{"compares", s.Meaning}}, counted(s, inWords), []fact{{"run", s.RunID}, {"started", s.StartedUTC}})
+	out := slices.Concat([]fact{{"compares", s.Meaning}}, counted(s, factsForPeople, inWords), []fact{{"run", s.RunID}, {"started", s.StartedUTC}})
 	if s.Target != nil {
 		out = append(out, fact{"target", s.Target.String()})
 	}
@@ -80,5 +80,13 @@ func facts(s *evidence.Summary) []fact {
 		out = append(out, fact{"not run", strings.Join(s.NotRun, " ")})
 	}
 	out = slices.DeleteFunc(out, func(f fact) bool { return f.Value == "" })
-	return append(out, fact{"contract", s.PacketID + ", suite " + s.SuiteID}, fact{"exit code", fmt.Sprint(s.ExitCode)})
+	for i := range out {
+		out[i].Value = commandOnce(out[i].Value)
+	}
+	return append(out, fact{"exit code", fmt.Sprint(s.ExitCode)})
+}
+
+// commandOnce drops the repeated word from the identities of cmd: servers in a text. Stored campaigns are matched by the long form.
+func commandOnce(text string) string {
+	return strings.ReplaceAll(text, ", command, command ", ", command ")
 }

@@ -197,7 +197,7 @@ func factMeaning(kind string) string {
 	if ok {
 		return source
 	}
-	return "the fact " + code(kind)
+	return "the value " + code(kind) + " in a node's state"
 }
 
 // spoken names the first line of an answer.

@@ -163,6 +163,7 @@ func (s *Sides) Fallback(wanted string) string {
 // Details says how the servers were chosen and what exactly they are.
 func (s *Sides) Details() string {
 	text := fmt.Sprintf("oracle %s\ntarget %s", strings.Join(s.Why, "\n       "), s.Target.Identity())
+	text = strings.ReplaceAll(text, ", command, command ", ", command ") // the source of a cmd: server repeats how it is run
 	if s.Pace > 1 {
 		text += fmt.Sprintf("\nclock  of the target up to %d times as fast as real time while a step waits", s.Pace)
 	}
