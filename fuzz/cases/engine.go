@@ -1,6 +1,13 @@
 // Package cases (not meant for import) is the engine of `slotdiff fuzz cases`. It mutates and splices the steps of recorded cases, and
 // continues their histories, because those cases reach states that a generator rarely does. Package caserun runs the mutants.
 //
+// Many bugs show only the second time that something happens, so a mutant may go on with up to five events, such as a failover or a
+// repeated packet, each followed by a snapshot. Longer campaigns also run long histories of failovers, replication and migrations
+// (long.go).
+//
+// Mutants avoid races: a fence follows each packet, and a wait each MEET, failover, import or restart. Those that could crash the
+// reference, or whose result a timer decides, are held back.
+//
 // Invariant: every mutant is a valid case that the target can run, and equal seeds and corpora give equal mutants.
 package cases
 

@@ -4,6 +4,13 @@
 // The packages below it draw the schedules (plan), run them (live) and hold the rules (check). The clients and the check of
 // their history are in internal/harness/workload.
 //
+// A schedule consists of rounds, each with new keys, so that a write lost in one round cannot be put down to a failover in the next. In
+// virtual time, four schedules in five are storms of ten to thirty faults and commands in a few seconds. A broken rule of the protocol does
+// not end such a run, so that a frequent bug hides no other.
+//
+// In real time, a schedule does not fix the timing. So a violation that comes only now and then is also excused if the reference has shown
+// it under another schedule of the campaign.
+//
 // Invariant: two runs that are compared start together, so that they run under the same load.
 package cluster
 

@@ -5,6 +5,13 @@
 // temporary name, and the error says so.
 //
 // The package makes no judgments: it takes verdicts and writes files.
+//
+// In CI, the public result is built from lists of allowed fields (shipped.go), so a new field of a summary stays private until it is added
+// there. A withheld case keeps only its counts, under a random name.
+//
+// Between two releases, differences are joined into one entry only if they agree, for example one command with the same two classes of
+// answer, or errors with the same edit (changes.go). The rules see only requests and answers, so a patch with unlike effects has several
+// entries.
 package evidence
 
 import (

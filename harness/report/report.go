@@ -2,6 +2,13 @@
 // and a self-contained HTML file.
 //
 // It only formats the results in package evidence. It starts no process, and reads no file except the summary of a finished run.
+//
+// Causes are joined into entries, which are the same in the terminal, the reports and the baseline. An entry stands for one piece of work,
+// such as "a value, not -MOVED: DUMP, XREAD". Runs and campaigns are written alike: package campaign hands over each finding as a case.
+// People read the seven words of package outcome, but the lines with counts keep their own words, because scripts read them.
+//
+// summary.md begins with what fails the run, the worst first. What is fixed, inherited, accepted or not compared is folded. If the text
+// would not fit into a comment on GitHub, the last entries get only their headings; report.html has all of them in full.
 package report
 
 import (

@@ -15,4 +15,7 @@
 //
 // The package does not interpret packets: a node decides who the sender is, whether to accept its claims, and what to answer. It opens no
 // connections and keeps no state between packets.
+//
+// Valkey sends PUBLISH, PUBLISHSHARD and MODULE with a light header of 16 bytes to peers that take it, and has three more node flags. Its
+// extension 4 is an address for clients, not Redis's internal secret, and it adds the extensions 5 to 8.
 package bus

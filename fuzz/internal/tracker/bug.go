@@ -2,6 +2,10 @@
 // one, and a [Collection] keeps a folder for each. How a reproducer is run is left to each fuzzer's [Replayer], and who is to blame to
 // package judge.
 //
+// A folder has the record bug.txt, the reproducer, its page and its script. variants holds other ways to the bug, and earlier the files
+// from before a reduction. A record begins with its format, "bug 2" or "bug 1", and has one field on each line; lines that begin with # are
+// comments.
+//
 // Invariant: a collection only grows. No reproducer is deleted or replaced by that of another failure, nothing that a person has written is
 // lost, and a bug that has not changed leaves its files as they are.
 package tracker

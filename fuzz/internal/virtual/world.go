@@ -2,6 +2,13 @@
 //
 // Each server preloads the library in the folder preload, which takes over its clock, randomness, sockets, threads and forks.
 //
+// A process keeps its turn until all its threads would block, and then reports its next deadline. Turns go only to servers that have an
+// event or a timer, and when none has, the clock advances. It stands still within a turn, or it would depend on how often a build reads it;
+// only a busy script sees it move.
+//
+// The network consists of Unix sockets that appear as ports of 127.0.0.1. The seed also decides when each server starts, the order of the
+// turns and the layout of each heap.
+//
 // Invariant: a server or a task runs only inside a method of its [World], and only one runs at a time. The same calls with the same seed therefore
 // get the same bytes, however busy the machine is.
 package virtual

@@ -3,6 +3,15 @@
 //
 // Package session reads the input, except for a capture (capture.go). The builder infers the cluster that the session needs and writes the
 // steps, with names in place of ids and addresses. Nothing is started here: Redis's answers are recorded later.
+//
+// For each role and slot, the earliest evidence counts, and a listing beats a reply. A served key or a MOVED shows an owner, ASK or
+// TRYAGAIN a moving slot, and the input's own MEET, ADDSLOTS and REPLICATE what must not exist at the start. If later evidence differs and
+// the text in between speaks of a failover, a stopped node or a migration, the case gets those steps. Otherwise a note says what
+// contradicts.
+//
+// A label such as "Client 2:" or a prompt such as "client2>" selects a connection, and a blocking command becomes the steps send and recv.
+// Left out are the commands that clients send by themselves, scripts that name another host, MODULE LOAD, CONFIG SET of paths and ports,
+// and AUTH unless the input sets a password.
 package importer
 
 import (

@@ -1,5 +1,9 @@
 // Package vocabulary asks servers for their commands and directives, and finds those that are new against the reference or that no case
 // uses. It adds those of the live servers to the matrix, and makes the sheets for two builds. It runs no case.
+//
+// The templates of those sheets are in sheets.txt and effects.txt. They need no recording, so they can send what only a new server has, and
+// both builds contribute alike. A server that lists a command without its subcommands or documentation gets those of Redis 8.6. CONFIG GET
+// * leaves out hidden directives, so both builds are also asked for every hyphenated name among the strings of their programs.
 package vocabulary
 
 import (

@@ -2,6 +2,10 @@
 //
 // It lists no fields: the words of a name say whether it is a count, a measurement or a label. Package runner says when to read, and package
 // judge decides what is noise.
+//
+// Two numbers agree if they are equal, or have grown equally from those of an idle node. Timers and the polls of a wait move some counter
+// in most cases, so a suspect is tried only at the end of the run: in the simplest case that shows it, and in the one with the widest gap.
+// Every third rerun lags, so that what depends on speed varies on the reference too. Equal builds fail at most one trial in 48,620.
 package counts
 
 import (

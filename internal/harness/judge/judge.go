@@ -9,6 +9,19 @@
 // failed or differed, and a control is a run of the other side alone. An authority is a reference that is right by definition, unlike the first of
 // two builds.
 //
+// docs/dev/judge.md gives the thresholds of both policies.
+//
+// Between two builds, every input of a failure gets at least three reruns, so that an old crash does not excuse a higher rate. Only if
+// those decide nothing do the other inputs with that signature count. The failure is then new if all their reruns together pass the test,
+// and inherited if 24 reruns do not show it again and the reference has had it elsewhere. A new race with the signature of an old crash is
+// therefore missed as often as it stays away for 24 reruns.
+//
+// A fuzzer's input may corrupt memory, after which a server fails in changing places. So an irregular crash or hang is also inherited if
+// the same input makes the reference crash, hang or send a malformed reply.
+//
+// A missed time limit is late, and passes, if it never repeats and the reference was slow too. Against a recording it only has to pass
+// every retry, unless a reply never came.
+//
 // Invariant: a ruling depends only on its table and its policy, and a run that was cut short counts for neither side.
 package judge
 

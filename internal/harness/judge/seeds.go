@@ -7,7 +7,11 @@ import (
 )
 
 // This file is the law of the eight seeds. It rules on an answer in which two builds differ in virtual time, where a run repeats exactly and only
-// another seed shows what is chance. docs/reference/swarm.md has its table.
+// another seed shows what is chance.
+//
+// If the reference keeps its value from seed to seed, the answer has changed if the target never has that value, and is a race if it sometimes
+// has. If the reference varies, the answer has changed only if the target always differs with a symptom that the reference never shows against
+// itself. A symptom is the way in which two answers differ, such as an error in the place of a string.
 
 // Seeds is the number of seeds, including the input's own, under which a difference is examined.
 const Seeds = 8

@@ -4,6 +4,9 @@
 // Crashes and reports are recorded by the driver that starts the servers (watch.go), so no caller can overlook one. Engines add what only
 // they can see. The package decides nothing: package judge reads the counts, and enters its rulings (trials.go).
 //
+// A failure in a probe needs a ruling on that probe. Any other is covered by a ruling on its signature, because a reduction meets one
+// failure on hundreds of inputs. In a mixed cluster, a row belongs to the build that failed.
+//
 // Invariant: rows are only added, and [Register.Unruled] returns each crash, hang or report of the target until a ruling covers it.
 package register
 

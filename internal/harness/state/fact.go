@@ -2,6 +2,10 @@
 //
 // A case reads a [Side], and leaves it to package runner when to look and to apply the masks. A fuzzer with servers of its own reads a
 // [Lone] node, which also gives the sources of the facts word for word, as views. `fuzz cluster` polls the [Topology] of its nodes.
+//
+// The facts come from CLUSTER NODES, SHARDS, SLOTS, LINKS, INFO, SLOT-STATS and COUNT-FAILURE-REPORTS, from INFO and DBSIZE, and from
+// nodes.conf. Ids and offsets differ between any two runs, so their facts only say whether they have changed, or equal the master's. No
+// fact is compared while the reference copies data between its nodes.
 package state
 
 import (

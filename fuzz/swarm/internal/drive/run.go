@@ -3,6 +3,9 @@
 // A run has four phases: the steps (steps.go), the end of every connection (drain.go), the checks of the quiet cluster (verify.go), and in real time
 // a reset, after which the cluster serves the next trace (pool.go). In virtual time each run has new servers (world.go).
 //
+// No check needs Redis's sentences: errors are told apart by their codes, and the end of a connection's replies is found by counting them.
+// Before the first episode, each shape of cluster and each operation runs once without load, and what the server refuses is left out.
+//
 // Invariant: the guarantees that a cluster must keep are derived from the trace, not from the generator that drew it (promise.go). Who is to blame
 // for a violation is left to triage.
 package drive

@@ -1,5 +1,9 @@
 // Package engine runs the episodes of the swarm, and gives triage the means to look into what they find.
 //
+// A reduction first follows the evidence: the failing step, its client and its keys. It then removes events, nodes, kinds of command,
+// single steps and options. Each command that is left becomes the plainest of its class, such as BLPOP for any that blocks, so that one bug
+// ends in one trace.
+//
 // Invariant: it only runs, shrinks and describes traces. Triage decides how often, and who is to blame. input.go, finding.go and shrink.go handle
 // failed checks, and comparison.go handles changed answers.
 package engine

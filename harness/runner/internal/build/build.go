@@ -3,6 +3,10 @@
 //
 // Package plan chooses the method and says which topology each step declares, and package topology builds one on running nodes. This
 // package decides what happens at each step, through an [execute.Stage].
+//
+// With real nodes, three things are not compared, because they follow from the way the cluster was built: epochs, the state of links, and
+// whether a node prints its own IP address. A hook also replaces CLUSTER FAILOVER, by a topology in which the replica and its master have
+// swapped roles.
 package build
 
 import (
