@@ -16,6 +16,7 @@ jobs:
         part:
           - tests
           - repeats
+          - race
           - faults
           - tls
           - control
