@@ -41,9 +41,9 @@ func (s *session) noteAccepted(findings []*triage.Group) {
 	s.acceptsFindings = s.acceptsFindings || slices.ContainsFunc(findings, func(g *triage.Group) bool { return g.Known != "" })
 }
 
-// unruledParts judges the crashes outside any case, such as in a probe. A run that was stopped
-// has them from the cases that it has cut off, and cannot pass in any case.
-func (s *session) unruledParts(ctx context.Context, suite *gate.Suite, cases gate.Outcome, took time.Duration) ([]swarm.Part, error) {
+// judgeStrayFailures judges crashes outside any case, such as in a probe. It judges none after a run was stopped: such a run cannot pass, and its
+// crashes come from the cases that were cut off.
+func (s *session) judgeStrayFailures(ctx context.Context, suite *gate.Suite, cases gate.Outcome, took time.Duration) ([]swarm.Part, error) {
 	for _, r := range cases.Results {
 		for _, c := range r.Causes {
 			if r.Verdict == verdict.Fail && c.Kind == causekey.TargetCrash && c.Outcome == "" {
@@ -70,26 +70,13 @@ func (s *session) unruledParts(ctx context.Context, suite *gate.Suite, cases gat
 	findings := judged.Groups()
 	s.noteAccepted(findings)
 	parts, err := swarm.Findings(unruledPrefix, &campaign.Summary{Seed: s.seed, Findings: findings, Policy: s.gate.Policy()}, began)
-	for i := range parts {
-		p := &parts[i]
-		if markPrivate(suite, p.Result); p.Verdict == verdict.Known {
-			continue
-		}
-		if why := s.whySkipped(suite, p); why != "" {
-			p.Verdict, p.Cause, p.Reason, p.Steps, p.Causes = verdict.Skip, why, "", nil, nil
+	for _, p := range parts {
+		markPrivate(suite, p.Result)
+		if why := suite.SkipStrayFailure(p.Result, p.Input == ""); why != "" {
 			s.skippedFailures = []string{"The target has failed outside the cases, which does not count: " + why + "."}
 		}
 	}
 	return parts, err
-}
-
-// whySkipped is empty unless the user has left out the input of such a failure. A young server may be known to crash on features that
-// its gate does without, and the probe tries them all.
-func (s *session) whySkipped(suite *gate.Suite, p *swarm.Part) string {
-	if narrowed := len(s.gate.Baselines) > 0 || s.gate.Without != 0; narrowed && !s.gate.New && p.Input == "" {
-		return "a probe ignores --baseline and --without"
-	}
-	return suite.Baseline.Skip(p.Case)
 }
 
 // markPrivate notes which failures of a result may not be published. Without a live reference, a log loses its failures only if the user

@@ -209,7 +209,7 @@ func (s *session) run(ctx context.Context, list []*scenario.Case) (err error) {
 	notTested, problems := s.untested.find(ctx, suite, list, outcome.Results, dir)
 	hide()
 	hide = report.Doing(out, func() string { return "checking the servers' logs" })
-	unruled, unruledErr := s.unruledParts(ctx, suite, outcome, time.Since(began))
+	unruled, unruledErr := s.judgeStrayFailures(ctx, suite, outcome, time.Since(began))
 	hide()
 	fuzzed, err := fuzzing.Finish(ctx, outcome)
 	problems = errors.Join(problems, unruledErr, err)

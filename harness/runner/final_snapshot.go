@@ -79,7 +79,7 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 			return
 		}
 		if r.cfg.Oracle == r.cfg.Reused { // an earlier case may have left that state, so [runReusing] starts over
-			r.res.Verdict, r.res.End = verdict.Unknown, outcome.Harness
+			judge.Discard(r.res)
 			return
 		}
 		// Only a live Redis can judge the state, so any other target must equal even a substitute. The bundled node imitates 8.6.3.
@@ -87,7 +87,7 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 			r.cfg.Proven.noteDifferences(all)
 			r.res.End = outcome.NoLiveReference
 			r.res.Facts.Add(r.res.End, len(all))
-			r.res.Changed = "not judged, because it has no recording: " + compare.Explain(narrow(step, all...))
+			r.res.Changed = "not judged, because it has no recording: " + compare.Explain(judge.Narrow(step, all...))
 			return
 		}
 		if step, tally = r.confirmSnapshot(ctx, step, all); step == nil {
@@ -114,27 +114,25 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []state.Difference) (_ *verdict.Step, tally judge.Tally) {
 	open := slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool {
 		kind := slices.DeleteFunc(slices.Clone(all), func(e state.Difference) bool { return e.Want.Kind != d.Want.Kind })
-		return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, narrow(step, kind...))
+		return r.cfg.Listed != nil && r.cfg.Listed(r.c.Case, r.res, judge.Narrow(step, kind...))
 	})
 	var noise []state.Difference
-	if len(open) > 0 && !r.cfg.Proven.differsEverywhere(narrow(step, open...)) {
+	if len(open) > 0 && !r.cfg.Proven.differsEverywhere(judge.Narrow(step, open...)) {
 		trial := r.snapshotTrial()
 		if tally, noise = trial.Facts(ctx, r.res, step, open); r.adoptFailure(trial) {
 			r.res.End = ""
 			return nil, tally
 		}
-		if (tally.Ruling == judge.Unconfirmed || tally.Ruling == judge.Rare) && !tally.OutOfTime {
-			first, step := *r.res, narrow(step, without(open, noise)...)
-			first.Verdict, first.Cause, first.Steps = verdict.Fail, compare.Explain(step), append(slices.Clip(first.Steps), *step)
-			r.res.Again, r.res.End = tally.Retries(&first), tally.Doubt()
-			r.res.Facts.Add(r.res.End, len(all))
+		if tally.IsFlaky() {
+			step := judge.Narrow(step, without(open, noise)...)
+			tally.MarkFlakyEnd(r.res, step, compare.Explain(step), len(all))
 			return nil, tally
 		}
 	}
 	all = without(all, noise)
 	r.res.Facts.Add(outcome.Varies, len(noise))
 	r.cfg.Proven.noteDifferences(all)
-	if step = narrow(step, all...); noise != nil {
+	if step = judge.Narrow(step, all...); noise != nil {
 		step.Target.Masks = append(step.Target.Masks, mask.SnapshotVaries)
 	}
 	return step, tally
@@ -142,14 +140,6 @@ func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []sta
 
 func without(all, some []state.Difference) []state.Difference {
 	return slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool { return slices.Contains(some, d) })
-}
-
-// narrow returns a copy of a snapshot that has failed for only some of its differences.
-func narrow(step *verdict.Step, differences ...state.Difference) *verdict.Step {
-	out, reference, target := *step, *step.Oracle, *step.Target
-	reference.Lines, target.Lines = state.Select(step.Want, differences), state.Select(target.Lines, differences)
-	out.Verdict, out.Want, out.Oracle, out.Target = verdict.Fail, reference.Lines, &reference, &target
-	return &out
 }
 
 // differingKinds counts, for each kind of fact, the cases whose final snapshot differs in it.

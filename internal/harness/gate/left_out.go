@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 )
 
 // TestsTLS reports whether a run of all cases gains those about TLS. The reference decides, and the summary says if it lacks TLS.
@@ -30,6 +31,24 @@ func (s *Suite) TestsTLS(ctx context.Context) bool {
 		s.Probed.Without(feature.TLS, target)
 	}
 	return s.noTLS == ""
+}
+
+// SkipStrayFailure skips a failure outside any case if the user has left out its input, and returns the reason or "". inProbe is set if a probe
+// has caused it. A young server may be known to crash on features that its gate does without, and the probe tries them all.
+func (s *Suite) SkipStrayFailure(res *verdict.Result, inProbe bool) (why string) {
+	if res.Verdict == verdict.Known {
+		return ""
+	}
+	if narrowed := len(s.opts.Baselines) > 0 || s.opts.Without != 0; narrowed && !s.opts.New && inProbe {
+		why = "a probe ignores --baseline and --without"
+	} else {
+		why = s.Baseline.Skip(res.Case)
+	}
+	if why != "" {
+		judge.Skip(res, why)
+		res.Steps = nil
+	}
+	return why
 }
 
 // leftOut has a sentence for each reason why the run has checked less than it could.

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -94,7 +95,8 @@ func (s *Suite) nameKnownFault(r *verdict.Result) {
 		return
 	}
 	r.Steps = slices.DeleteFunc(r.Steps, func(st verdict.Step) bool { return st.Outcome == ruling })
-	r.Verdict, r.Cause, r.Reason, r.Causes, r.Unreached = verdict.Skip, s.failsHere(b), "", nil, outcome.ReferenceBug
+	judge.Skip(r, s.failsHere(b))
+	r.Unreached = outcome.ReferenceBug
 }
 
 // bugsSkippedFor names the bug of the reference for each case that was skipped for one.

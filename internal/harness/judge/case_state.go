@@ -31,6 +31,26 @@ func (c *Case) Facts(ctx context.Context, res *verdict.Result, step *verdict.Ste
 	return worst, varying
 }
 
+// Narrow returns a copy of a snapshot that has failed for only some of its differences.
+func Narrow(step *verdict.Step, differences ...state.Difference) *verdict.Step {
+	out, reference, target := *step, *step.Oracle, *step.Target
+	reference.Lines, target.Lines = state.Select(step.Want, differences), state.Select(target.Lines, differences)
+	out.Verdict, out.Want, out.Oracle, out.Target = verdict.Fail, reference.Lines, &reference, &target
+	return &out
+}
+
+// IsFlaky reports whether a complete trial has neither confirmed nor explained its observation.
+func (t Tally) IsFlaky() bool { return (t.Ruling == Unconfirmed || t.Ruling == Rare) && !t.OutOfTime }
+
+// MarkFlakyEnd notes in res that its final snapshot differs only now and then. step is that snapshot, cause explains it, and facts counts its
+// differences.
+func (t Tally) MarkFlakyEnd(res *verdict.Result, step *verdict.Step, cause string, facts int) {
+	first := *res
+	first.Verdict, first.Cause, first.Steps = verdict.Fail, cause, append(slices.Clip(first.Steps), *step)
+	res.Again, res.End = t.Retries(&first), t.Doubt()
+	res.Facts.Add(res.End, facts)
+}
+
 // OtherFailure returns a rerun in which only the target has failed, at a step that has no such failure in res, and that step. It is nil if
 // there is none.
 func (c *Case) OtherFailure(res *verdict.Result) (*verdict.Result, *verdict.Step) {

@@ -47,6 +47,25 @@ func TestOnlyTheJudgeRules(t *testing.T) {
 	}
 }
 
+// A command prints verdicts, and the final snapshot asks for one. Neither assigns a verdict itself.
+func TestVerdictsAreLeftToTheJudge(t *testing.T) {
+	for _, f := range goFiles(t) {
+		if f.isTest() || !f.in("cmd") && f.path != "harness/runner/final_snapshot.go" {
+			continue
+		}
+		for n := range ast.Preorder(f.ast) {
+			if assign, ok := n.(*ast.AssignStmt); ok && slices.ContainsFunc(assign.Lhs, isVerdictField) {
+				t.Errorf("%s: only the judge sets a verdict", f.at(n))
+			}
+		}
+	}
+}
+
+func isVerdictField(e ast.Expr) bool {
+	field, ok := e.(*ast.SelectorExpr)
+	return ok && field.Sel.Name == "Verdict"
+}
+
 // ruling says in which way a node of the syntax tree rules, or returns "".
 func ruling(p *typed.Package, n ast.Node, stack []ast.Node) string {
 	var written []ast.Expr
