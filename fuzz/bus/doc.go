@@ -14,7 +14,7 @@
 // A lane is a pair of nodes, one for each side, that runs episodes one at a time. A difference is reproduced and shrunk on the same lane. Package
 // triage then confirms, reduces and groups it.
 //
-// A crash or hang of the target is tried on the reference (reference.go). If it is new, it is shrunk on servers of its own while the fuzzing
+// Triage tries a crash or hang of the target on the reference (stream.go). If it is new, it is shrunk on servers of its own while the fuzzing
 // goes on (report.go). Later episodes leave its trigger out (steer.go), so once the target has failed, what a seed sends also depends on
 // timing.
 //

@@ -3,15 +3,18 @@ package bus
 import (
 	"cmp"
 	"context"
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
+	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -96,11 +99,16 @@ func (e *Engine) announce(b *batch, out *outcome) {
 
 // examine has triage confirm and reduce a failure, learns its trigger and returns it as a case. When ctx ends, it returns what it has.
 func (e *Engine) examine(ctx context.Context, b *batch, out *outcome) *triage.Candidate {
-	f, r := e.streamOf(b, out), &reduction{engine: e, original: out}
+	r := &reduction{engine: e, original: out}
 	defer r.release()
-	f.Shrink = func() func(context.Context) bool { return r.run(ctx) }
+	stream := triage.Stream{Input: soloStream{e, out}, Place: out.name, TwoBuilds: e.env.OnlyNew}
 	var reduced bool
-	out.asked, reduced = f.Examine(campaign.Overtime(ctx), register.Of(e.env.Oracle, e.env.Target), e.env.OnlyNew)
+	out.asked, reduced = stream.ExamineFailure(campaign.Overtime(ctx), register.Of(e.env.Oracle, e.env.Target), triage.StreamFailure{
+		Kind: out.kind, Signature: out.signature, Compared: out.compared != nil, OnBoth: out.onBoth,
+		Repeated: e.steer.repeated(e.gaps.Dialect, out) != nil, HasReference: e.references != nil,
+		Shrink:   func() (subject.Repeatable, failures.Signature) { return r.run(ctx) },
+		Announce: func() { e.announce(b, out) },
+	})
 	switch {
 	case out.asked.IsInherited():
 		return e.inheritedCandidate(ctx, out)
@@ -118,6 +126,32 @@ func (e *Engine) examine(ctx context.Context, b *batch, out *outcome) *triage.Ca
 	return c
 }
 
+// inheritedCandidate returns a failure that the reference has too, unreduced. Later episodes leave its trigger out. If the trigger is not
+// the last step, it is located on the reference, where other failures along the way need not be reported.
+func (e *Engine) inheritedCandidate(ctx context.Context, out *outcome) *triage.Candidate {
+	if out.compared != nil && out.signature.OfMemory() { // the oracle may have failed only in the replay
+		e.corrupts.Store(true)
+	}
+	cannotReplay := e.references == nil || ctx.Err() != nil
+	switch {
+	case out.lastHazards() != nil || cannotReplay || !e.steer.worthLocating(out):
+		e.steer.avoidInherited(e.gaps.Dialect, out, out)
+	case e.locating.TryLock(): // one at a time, so that the search neither delays the replays nor hogs the processors
+		ln := <-e.references
+		ln.silent = out.unanswered
+		e.steer.avoidInherited(e.gaps.Dialect, out, ln.shrink(ctx, out, true))
+		e.references <- ln
+		e.locating.Unlock()
+	}
+	c := out.compared
+	if c == nil {
+		c = e.candidateOf(ctx, out, out.seed)
+	}
+	c.Asked = out.asked
+	c.Key, _, _ = strings.Cut(out.name, ` "`)
+	return c
+}
+
 // reduction shrinks one failure. It keeps its lane until release, so that the next failure finds the trigger learned.
 type reduction struct {
 	engine          *Engine
@@ -128,20 +162,20 @@ type reduction struct {
 }
 
 // run implements [triage.StreamFailure].Shrink.
-func (r *reduction) run(ctx context.Context) func(context.Context) bool {
+func (r *reduction) run(ctx context.Context) (subject.Repeatable, failures.Signature) {
 	e, out := r.engine, r.original
 	if pool := e.reducers.pools[out.kind]; pool != nil && e.steer.repeated(e.gaps.Dialect, out) == nil {
 		r.lane = <-pool
 	}
 	r.earlier = e.steer.repeated(e.gaps.Dialect, out) // it may have been learned during the wait
 	if r.earlier != nil || r.lane == nil {
-		return nil
+		return nil, ""
 	}
 	r.lane.silent = out.unanswered
 	if r.small = r.lane.shrink(ctx, out, false); r.small == out {
-		return nil
+		return nil, ""
 	}
-	return func(ctx context.Context) bool { return onLane(ctx, e.references, r.small) == r.small.signature }
+	return soloStream{e, r.small}, r.small.signature
 }
 
 func (r *reduction) release() {

@@ -281,14 +281,14 @@ func printable(cause string) string {
 // queueShrunk shrinks a stream on the live nodes and queues it. A case with thousands of steps would take minutes to run.
 func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) error {
 	e.opts.Progress(fmt.Sprintf("seed %d: %s: shrinking %d commands", seed, printable(d.note()), len(ops)))
-	s := e.shrink(ctx, t, ops, d)
+	s, answer := e.examine(ctx, t, ops, d)
 	// Redis reads ahead, so where a batch ends can undo the generator's reset of errno. The replay has shown that the sides agree otherwise.
 	if bug := e.bed.support.Reference.Shown(d.answers[oracleSide]); bug != "" && s.agreed && !strings.HasPrefix(d.answers[targetSide], "-") {
 		e.bugHits[bug]++
 	} else {
 		e.queue(s.topo, s.ops, cmp.Or(s.last, d), seed, s.minimal)
-		if s.varies || s.onBoth {
-			e.queued[len(e.queued)-1].Asked = &triage.Answer{Varies: s.varies, OnBoth: s.onBoth}
+		if answer != nil {
+			e.queued[len(e.queued)-1].Asked = answer
 			delete(e.notes, d.cause()) // so that the next hit is replayed too
 		}
 	}

@@ -6,10 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/shrink"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/slot"
 )
 
@@ -42,76 +40,33 @@ type shrinker struct {
 	last *difference
 	// agreed is set if the stream was replayed and did not show the difference.
 	agreed bool
-	// varies is set if the reference has been seen to give both answers.
-	varies bool
-	// onBoth is set if the target's crash has not reproduced, and the same stream has crashed the reference.
-	onBoth bool
 	// minimal is set if the shrinker finished within its budget.
 	minimal bool
 	err     error
 }
 
+// reproduces replays the stream, and reports whether it shows the difference again.
+func (s *shrinker) reproduces() bool {
+	// One try at a hang takes most of the budget. A case that sends one command at a time finds it at once.
+	if s.want.fault != faultHang && (s.findCrash() || s.try(s.topo, s.ops)) {
+		return true
+	}
+	s.agreed = s.want.fault == faultDiffers && s.err == nil && s.ctx.Err() == nil && time.Now().Before(s.deadline)
+	return false
+}
+
 // shrink drops commands for as long as the stream shows the same difference: first those unrelated to the last command's slots, then
 // shorter and shorter runs (ddmin). Then it tries a simpler topology, and drops settings, arguments and pipelines.
-func (e *Engine) shrink(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) *shrinker {
-	s := &shrinker{e: e, ctx: ctx, deadline: campaign.ShrinkUntil(ctx, e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
-	if d.fault == faultReport {
-		e.bed.sides[d.side].stop() // a process reports once
-	}
-	reference := e.bed.sides[oracleSide]
-	missedReplies := reference.missedReplies
-	reference.crashed = false
-	if s.varies = s.stallVaries(); s.varies {
-		s.ops = tail(ops, d)
-		return s
-	}
-	s.ops = ops
-	// One try at a hang takes most of the budget. A case that sends one command at a time finds it at once.
-	if d.fault == faultHang || !s.findCrash() && !s.try(t, ops) {
-		s.agreed = d.fault == faultDiffers && s.err == nil && ctx.Err() == nil && time.Now().Before(s.deadline)
-		s.varies = d.fault == faultDiffers && s.referenceVaries(ops, missedReplies)
-		s.onBoth = d.fault == faultCrash && d.side == targetSide && reference.crashed && e.opts.Oracle != e.opts.Target
-		s.ops = tail(ops, d)
-		return s
-	}
+func (s *shrinker) shrink() {
 	s.ends()
 	s.runs()
-	if e.bed.layout == cmdgen.LayoutPuppets {
-		s.try(cmdgen.OwnsAll().WithConfig(t.Config), s.ops)
+	if s.e.bed.layout == cmdgen.LayoutPuppets {
+		s.try(cmdgen.OwnsAll().WithConfig(s.topo.Config), s.ops)
 	}
 	s.settings()
 	s.arguments()
 	s.try(s.topo, oneAtATime(s.ops))
 	s.minimal = time.Now().Before(s.deadline)
-	return s
-}
-
-// stallVaries reports whether the target has stalled behind a blocking command, and the reference does so too in a replay.
-func (s *shrinker) stallVaries() bool {
-	return s.want.behindBlock && s.want.answers[targetSide] == "nothing" && s.referenceIsSilentToo(s.ops, true)
-}
-
-// referenceIsSilentToo replays a stream in which the target left a command unanswered, and reports whether the reference does too. The result
-// decides a verdict, so the deadline for shrinking does not apply.
-func (s *shrinker) referenceIsSilentToo(ops []cmdgen.Op, quick bool) bool {
-	reference := s.e.bed.sides[oracleSide]
-	return triage.StreamStall{Quick: quick, Replay: func() (_, _ bool, _ error) {
-		before := reference.missedReplies
-		stalls := s.replay(s.topo, ops)
-		return stalls, reference.missedReplies > before, s.err
-	}}.IsShared(s.ctx)
-}
-
-// referenceVaries is called after a replay that has not shown the difference. It reports whether the difference is a missing reply, and the
-// reference leaves the same stream unanswered only now and then. missedReplies is the reference's count of missing replies before the replay.
-func (s *shrinker) referenceVaries(ops []cmdgen.Op, missedReplies int) bool {
-	switch s.want.answers {
-	case [2]string{oracleSide: "nothing", targetSide: anyReply}:
-		return s.agreed // the reference has answered, or the target has stalled too
-	case [2]string{oracleSide: anyReply, targetSide: "nothing"}:
-		return s.e.bed.sides[oracleSide].missedReplies > missedReplies || s.referenceIsSilentToo(ops, false)
-	}
-	return false
 }
 
 // try is replay while there is time to shrink.

@@ -1,5 +1,8 @@
-// Package subject is the contract between triage and an engine whose inputs are not cases, such as traces and fault schedules. The engine
-// runs, shrinks and describes an input. Triage decides how often, who is to blame, and which bug it is.
+// Package subject is the contract between triage and the inputs of the fuzzers. An engine runs, shrinks and describes an input. Triage decides
+// how often, who is to blame, and which bug it is.
+//
+// Triage confirms every input as a [Repeatable]: a case, a stream of commands or packets, a trace or a schedule. The last two are saved in
+// their own formats, for which they implement the rest of [Input]. A stream is saved as a case.
 //
 // Invariant: an input never changes, and an engine never decides whether a failure counts.
 package subject
@@ -56,8 +59,15 @@ type Format struct {
 	Waits bool
 }
 
-// Input is a trace or a schedule. It is immutable, and safe for concurrent use.
+// Repeatable is an input that triage can run again.
+type Repeatable interface {
+	// Run runs the input on the requested sides. An error means that the harness failed.
+	Run(context.Context, Request) (target, reference Run, _ error)
+}
+
+// Input is a trace or a schedule. It is immutable and safe for concurrent use, and runs its sides concurrently.
 type Input interface {
+	Repeatable
 	// Name identifies it in the register, and Text is its file without comments.
 	Name() string
 	Text() []byte
@@ -68,8 +78,6 @@ type Input interface {
 	Avoidable(failure.Signature) []string
 	// Virtual reports whether the input runs in virtual time: a run then repeats exactly, and another seed exercises different races.
 	Virtual() bool
-	// Run runs the input on the requested sides concurrently. An error means that the harness failed.
-	Run(context.Context, Request) (target, reference Run, _ error)
 }
 
 // Separable is an input with so many features that unrelated bugs share their symptoms. Triage tells them apart by leaving features out.
@@ -93,8 +101,11 @@ type Request struct {
 	Sought failure.Signature
 	// Quick allows servers that have run other inputs.
 	Quick bool
-	// Reseed is added to the seed of an input in virtual time.
+	// Reseed asks for a variant of the run. An input in virtual time adds it to its seed, and a case chooses its pauses by it.
 	Reseed int
+	// Unstable is set if the accused side has changed its answer. A run of the other side may then disturb the timing, to see whether that
+	// explains it.
+	Unstable bool
 	// RealTime runs a virtual-time input in real time instead.
 	RealTime bool
 }
@@ -106,6 +117,23 @@ type Run struct {
 	Reached, Complete bool
 	// Altered is set if the side cannot run the input as it is, and has run the closest one.
 	Altered bool
+	// Answer is the side's answer at the place of the sought difference. It is nil if the run did not get there.
+	Answer []string
+	// Hit is set in the target's run if the input's own comparison finds what is sought. Without it, only the failures' signatures count.
+	Hit bool
+	// Shifted is set if the side was delayed or set up in another way. Its answer then excuses only the very same answer.
+	Shifted bool
+}
+
+// NoReply is the failure of a server that is alive and leaves a command unanswered.
+const NoReply failure.Signature = "no reply"
+
+// Failed returns a run that has one failure, of which only the signature is known. An empty signature gives a run without a failure.
+func Failed(s failure.Signature) Run {
+	if s == "" {
+		return Run{}
+	}
+	return Run{Failures: []*Failure{{Signature: s}}}
 }
 
 // Find returns the failure with a signature, or nil.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
@@ -22,13 +23,18 @@ func CanAsk(reference, target oracle.Driver) bool {
 	return reference != nil && reference != target && !limited
 }
 
-// failureAmong returns the failure of one side among the causes of a run.
-func failureAmong(causes []named, ofOracle bool) judge.Shown {
+// failureAmong returns the run of one side, given the causes of a run of a case. Its step is a line of the case.
+func failureAmong(causes []named, ofOracle bool) subject.Run {
 	at := slices.IndexFunc(causes, func(n named) bool { return n.fault != nil && n.Kind.OfOracle() == ofOracle })
 	if at < 0 {
-		return judge.Shown{}
+		return subject.Run{}
 	}
-	return judge.Shown{Failure: causes[at].signature, Step: causes[at].step}
+	return causes[at].run()
+}
+
+// run returns a run that has only this failure.
+func (n named) run() subject.Run {
+	return subject.Run{Failures: []*subject.Failure{{Signature: n.signature, Step: n.step}}}
 }
 
 // asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked. An engine does not repeat a hang,
@@ -45,7 +51,7 @@ const crashTime = 250 * time.Millisecond
 // onReference runs the case of a finding on the reference alone, for the nth time. Every second run waits for a late crash, or for a
 // last packet that the checks have overtaken. The others are exactly what the target got, because even one more connection changes
 // what a freed block of memory holds.
-func (t *Triage) onReference(ctx context.Context, f *finding, n int) judge.Shown {
+func (t *Triage) onReference(ctx context.Context, f *finding, n int) subject.Run {
 	c, opts := f.reduced, f.runOptions(true)
 	opts.alone, opts.asTarget = true, n%2 == 0 && c.Header.TargetOnly
 	if n%2 == 1 {
@@ -57,14 +63,16 @@ func (t *Triage) onReference(ctx context.Context, f *finding, n int) judge.Shown
 
 // withStepNumber converts a failure's line in a run of c to a step number of input, whose steps are a prefix of c's. A later failure is attributed to
 // input's last step.
-func withStepNumber(c, input *scenario.Case, s judge.Shown) judge.Shown {
-	at := slices.IndexFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == s.Step })
-	if last := len(input.StepList()); s.Failure != "" {
-		if s.Step = min(at+1, last); at < 0 {
-			s.Step = last
-		}
+func withStepNumber(c, input *scenario.Case, r subject.Run) subject.Run {
+	s := shownIn(r)
+	if s.Failure == "" {
+		return r
 	}
-	return s
+	step := len(input.StepList())
+	if at := slices.IndexFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == s.Step }); at >= 0 {
+		step = min(at+1, step)
+	}
+	return subject.Run{Failures: []*subject.Failure{{Signature: s.Failure, Step: step}}}
 }
 
 // askTarget rules on a failure of the reference. The target runs the complete case alone, so that an old failure hides no new one. If it
@@ -87,23 +95,22 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 	}
 	var mu sync.Mutex
 	var own *finding
-	in := judge.Input{Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
+	onTarget := func(ctx context.Context, _ subject.Request) (target, reference subject.Run) {
 		res, causes := t.run(ctx, alone, runOptions{seed: f.candidate.runSeed(), end: true})
 		survived := causes == nil || causes[0].fault == nil
 		if survived || causes[0].fault.Timing && !reached(f.result, deciding(res)) {
-			return judge.Sample{}
+			return target, reference
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		if own == nil || causes[0].signature == f.cause.signature {
 			own = &finding{cause: causes[0], candidate: f.candidate, original: alone, result: res}
 		}
-		return judge.Sample{Target: withStepNumber(alone, alone, failureAmong(causes, false))}
-	}}
-	trial := t.try(ctx, f, in, judge.Observation{Class: judge.Fatal, OfReference: true, Reduced: t.opts.OnlyNew, Seen: judge.Sample{
-		Reference: withStepNumber(f.original, alone, judge.Shown{Failure: f.cause.signature, Step: f.cause.step}),
-		Target:    withStepNumber(f.original, alone, failureAmong(f.runCauses, false)),
-	}}, judge.Retrying(0))
+		return withStepNumber(alone, alone, failureAmong(causes, false)), reference
+	}
+	seen := sampleOf(withStepNumber(f.original, alone, failureAmong(f.runCauses, false)), withStepNumber(f.original, alone, f.cause.run()))
+	in := reruns{input: runFunc(onTarget), controls: true, ofReference: true}.forJudge()
+	trial := t.try(ctx, f, in, judge.Observation{Class: judge.Fatal, OfReference: true, Reduced: t.opts.OnlyNew, Seen: seen}, judge.Retrying(0))
 	switch f.ruled = trial.Outcome(); {
 	case trial.Shared > 0 && trial.Controls == 0: // the target's cause in that run is filed too
 		f.survival = f.runCauses[len(f.runCauses)-1].Key()

@@ -100,7 +100,10 @@ func (j *job) deservesTrial(ctx context.Context, p *proof, other *subject.Failur
 		return true
 	}
 	s := &sampler{job: j, seen: other}
-	runs := judge.Repeat(ctx, reopeningRuns, reopeningRuns, func(int) bool { return s.sample(ctx, subject.Request{Target: true}).Hit })
+	runs := judge.Repeat(ctx, reopeningRuns, reopeningRuns, func(int) bool {
+		accused, _ := s.sample(ctx, subject.Request{Target: true})
+		return accused.Hit
+	})
 	return slices.Contains(runs, true) || ctx.Err() != nil
 }
 
@@ -142,7 +145,9 @@ func (j *job) observationOf(f *subject.Failure, reduced bool) judge.Observation 
 	o := judge.Observation{Place: f.Cause.Core, Class: classOf(f), Duty: j.dutyOf(f), Racy: j.format.Paired}
 	o.Seen = judge.Sample{Hit: true, Target: judge.Shown{Failure: f.Signature, Step: f.Step}}
 	if j.format.HasReference {
-		o.Seen.Reference = counterpart(f, subject.Run{}, f.OtherSide)
+		other := counterpart(f, subject.Run{}, f.OtherSide)
+		o.Seen.Reference = shownIn(other)
+		o.Seen.Reference.Unfinished = !other.Reached
 	}
 	if j.format.Paired {
 		o.Reduced = j.opts.OnlyNew // the step of a failure is known
@@ -193,8 +198,11 @@ type sampler struct {
 	referenceRan atomic.Bool
 }
 
-func (s *sampler) input() judge.Input {
-	in := judge.Input{Parallel: cmp.Or(s.format.Reruns, s.opts.Times), Slow: s.format.Waits}
+// forJudge completes the plan of a trial.
+func (s *sampler) forJudge(r reruns) judge.Input {
+	r.input, r.mayEndEarly = runFunc(s.sample), true
+	in := r.forJudge()
+	in.Parallel, in.Slow = cmp.Or(s.format.Reruns, s.opts.Times), s.format.Waits
 	if !s.seen.Cause.Kind.OfOracle() {
 		in.Register, in.Name = s.format.Register, s.seen.Input.Name()
 	}
@@ -203,23 +211,13 @@ func (s *sampler) input() judge.Input {
 
 // try compares rates. With reseed, each rerun has another seed.
 func (s *sampler) try(ctx context.Context, o judge.Observation, reseed bool) judge.Trial {
-	in, policy := s.input(), judge.PolicyFor(s.opts.OnlyNew, s.opts.Times)
+	policy := judge.PolicyFor(s.opts.OnlyNew, s.opts.Times)
 	policy.Sights = policy.TwoBuilds && !s.format.Paired
 	if s.isProvedByOneHit() {
 		policy.Round = 1
 	}
 	both := policy.TwoBuilds || s.format.Paired
-	var seeds atomic.Int32
-	in.Rerun = func(ctx context.Context) judge.Sample {
-		r := subject.Request{Target: true, Reference: both}
-		if reseed {
-			r.Reseed = int(seeds.Add(1))
-		}
-		return s.sample(ctx, r)
-	}
-	if !both && s.format.HasReference {
-		in.Control = s.control
-	}
+	in := s.forJudge(reruns{together: both, controls: !both && s.format.HasReference, reseeds: reseed})
 	if isProbablyOld(s.seen) { // a server with many bugs always has such a trial, so the search cannot wait for them
 		return judge.Try(ctx, in, o, policy)
 	}
@@ -232,16 +230,10 @@ func (s *sampler) isProvedByOneHit() bool {
 	return in.Virtual() && in.Steps() > subject.FewSteps && !s.format.HasReference && !s.format.Given && classOf(s.seen) != judge.Difference
 }
 
-func (s *sampler) control(ctx context.Context, n int, _ bool) judge.Sample {
-	return s.sample(ctx, subject.Request{Reference: true, Reseed: n})
-}
-
 // tryExact is for an input that repeats exactly, and so needs no rates. Under the same seed, the other build may miss a race that both have, so the
 // reference gets other seeds too. Only if that leaves a doubt are the rates of two builds compared.
 func (s *sampler) tryExact(ctx context.Context, o judge.Observation) (_ judge.Trial, earlier outcome.Trials) {
-	in := s.input()
-	in.Control = s.control
-	in.Rerun = func(ctx context.Context) judge.Sample { return s.sample(ctx, subject.Request{Target: true}) }
+	in := s.forJudge(reruns{controls: true})
 	policy := judge.PolicyFor(false, s.opts.Times)
 	policy.Thorough = true
 	t := judge.Try(ctx, in, o, policy)
@@ -256,35 +248,34 @@ func (s *sampler) tryExact(ctx context.Context, o judge.Observation) (_ judge.Tr
 	return s.try(ctx, o, t.Shared > 0), t.Saved()
 }
 
-func (s *sampler) sample(ctx context.Context, r subject.Request) (out judge.Sample) {
+// sample runs the input, and keeps of each side's run only what bears on the failure.
+func (s *sampler) sample(ctx context.Context, r subject.Request) (accused, other subject.Run) {
 	defer s.acquireRerun(ctx)()
 	if ctx.Err() != nil {
-		return out // the judge leaves out a run during which ctx has ended
+		return accused, other // the judge leaves out a run during which ctx has ended
 	}
 	r.Sought = s.seen.Signature
-	accused, other := s.run(ctx, s.seen.Input, r)
-	if other.Reached && !other.Altered {
+	ours, theirs := s.run(ctx, s.seen.Input, r)
+	if theirs.Reached && !theirs.Altered {
 		s.referenceRan.Store(true)
 	}
-	for _, f := range accused.Failures {
+	for _, f := range ours.Failures {
 		s.stray(ctx, f)
 	}
 	if s.seen.Cause.Kind.OfOracle() {
-		accused, other = other, accused
+		ours, theirs = theirs, ours
 	}
 	if r.Reference {
-		out.Reference = counterpart(s.seen, accused, other)
+		other = counterpart(s.seen, ours, theirs)
 	}
-	again := accused.Find(s.seen.Signature)
+	again := ours.Find(s.seen.Signature)
 	if again == nil {
-		out.Target.Unfinished = r.Target && !accused.Reached
-		return out
+		return subject.Run{Reached: ours.Reached}, other
 	}
 	if r.Reseed == 0 {
 		s.last.Store(again)
 	}
-	out.Hit, out.Target = true, judge.Shown{Failure: s.seen.Signature, Step: s.seen.Step}
-	return out
+	return subject.Run{Hit: true, Reached: true, Failures: []*subject.Failure{s.seen}}, other
 }
 
 // acquireRerun waits until another rerun may begin, or ctx has ended.
@@ -305,8 +296,8 @@ func (j *job) acquireRerun(ctx context.Context) (release func()) {
 	}
 }
 
-// counterpart returns the other side's result that corresponds to the failure f.
-func counterpart(f *subject.Failure, accused, other subject.Run) judge.Shown {
+// counterpart returns the other side's run with only the failure that corresponds to f, if it has one.
+func counterpart(f *subject.Failure, accused, other subject.Run) subject.Run {
 	alike := func(r subject.Run) (signatures []failure.Signature) {
 		for _, got := range r.Failures {
 			if got.Signature == f.Signature || got.Kind.IsFatal() && f.Kind.IsFatal() {
@@ -317,16 +308,15 @@ func counterpart(f *subject.Failure, accused, other subject.Run) judge.Shown {
 	}
 	// A report that the accused side logs too is another failure. A crash ends the run, so it may have taken the place of this one.
 	besides := slices.DeleteFunc(alike(accused), failure.Signature.Ended)
-	shown := judge.Shown{Failure: judge.Counterpart(f.Signature, besides, alike(other))}
-	if shown.Failure == f.Signature {
-		shown.Step = f.Step
-		return shown
+	signature := judge.Counterpart(f.Signature, besides, alike(other))
+	if signature == f.Signature {
+		return subject.Run{Reached: true, Failures: []*subject.Failure{f}}
 	}
-	if renamed := other.Find(shown.Failure); renamed != nil {
-		shown.Step = renamed.Step
+	out := subject.Run{Reached: other.Reached}
+	if renamed := other.Find(signature); renamed != nil {
+		out.Failures = []*subject.Failure{renamed}
 	}
-	shown.Unfinished = !other.Reached
-	return shown
+	return out
 }
 
 // rateOverSeeds measures the failure rate of a stored virtual-time bug under other seeds. On the next build, its own seed is like any other.

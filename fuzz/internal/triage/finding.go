@@ -126,7 +126,7 @@ func (t *Triage) minimize(ctx context.Context, f *finding, end bool) bool {
 		// The reduction may have slipped from a new crash to an old one in the same function.
 		small.onReference = ""
 		if t.asksReference(&small) {
-			small.onReference = t.onReference(ctx, &small, 0).Failure
+			small.onReference = shownIn(t.onReference(ctx, &small, 0)).Failure
 		}
 		if small.onReference == "" || small.onReference != small.cause.signature {
 			*f = small

@@ -61,7 +61,7 @@ func (t caseReplayer) Show(ctx context.Context, b *tracker.Bug, attempt int) (fa
 	}
 	at := slices.IndexFunc(failures, b.IsShownBy)
 	asksReference := at >= 0 && t.mayHaveShipped(b, attempt) && CanAsk(t.opts.Oracle, t.opts.Target)
-	if asksReference && t.onReference(ctx, found[at], 0).Failure == failures[at].Signature {
+	if asksReference && shownIn(t.onReference(ctx, found[at], 0)).Failure == failures[at].Signature {
 		failures[at].Inherited = tracker.Yes
 	}
 	return failures, complete

@@ -3,6 +3,7 @@ package triage
 import (
 	"context"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -37,38 +38,43 @@ func SeenOnBoth(s failure.Signature) *Answer {
 // Unchecked counts the checks that an engine has left out, because it has seen the reference violate their policy.
 func Unchecked(n int) outcome.Tally { return judge.Unchecked(n) }
 
-// tryStream runs a trial as a task of the queue. Trials with the same key, unless it is empty, run one at a time.
-func tryStream(ctx context.Context, key string, in judge.Input, o judge.Observation, p judge.Policy) (trial judge.Trial) {
+// Stream is a stream of packets or commands that has shown something.
+type Stream struct {
+	Input subject.Repeatable
+	// Place names the failure, or the answer that differs.
+	Place string
+	// TwoBuilds is [Options].OnlyNew.
+	TwoBuilds bool
+}
+
+// try runs a trial as a task of the queue. Trials with the same key, unless it is empty, run one at a time.
+func (s Stream) try(ctx context.Context, key string, in judge.Input, o judge.Observation, p judge.Policy) (trial judge.Trial) {
+	o.Place = s.Place
 	sourceIn(ctx).runOnEngine(key, func() { trial = tryUrgently(ctx, in, o, p) })
 	return trial
 }
 
-// StreamRun sends a stream to a new server, and returns how that fails.
-type StreamRun func(context.Context) failure.Signature
-
 // StreamFailure is a failure of the target on a stream of packets.
 type StreamFailure struct {
 	Kind      Kind
-	Place     string
 	Signature failure.Signature
 	// Compared is set if the reference has got the stream too, and OnBoth if it has failed in the same way.
 	Compared, OnBoth bool
 	// Repeated is set if the stream has the trigger of an earlier failure with the signature.
 	Repeated bool
-	// OnReference is nil if the reference cannot be asked.
-	OnTarget, OnReference StreamRun
-	// Shrink reduces the stream, and returns a function that tests whether the reference fails the same way on the result. The function is nil if
-	// nothing was reduced.
-	Shrink func() (isShared func(context.Context) bool)
+	// HasReference is set if the stream can run on the reference.
+	HasReference bool
+	// Shrink returns a smaller stream with the signature of its failure. The stream is nil if nothing was reduced.
+	Shrink func() (subject.Repeatable, failure.Signature)
 	// Announce shows the failure to the user.
 	Announce func()
 }
 
-// Examine confirms the failure, and has it shrunk unless it is inherited. reduced says whether the shrunk stream replaces the original.
+// ExamineFailure confirms a failure, and has it shrunk unless it is inherited. reduced says whether the shrunk stream replaces the original.
 // The answer is nil if the reference has yet to be asked, which then happens with the candidate's case.
-func (f StreamFailure) Examine(ctx context.Context, r register.Register, twoBuilds bool) (answer *Answer, reduced bool) {
+func (s Stream) ExamineFailure(ctx context.Context, r register.Register, f StreamFailure) (answer *Answer, reduced bool) {
 	if f.needsTrial() {
-		answer = f.try(ctx, r, twoBuilds)
+		answer = s.tryFailure(ctx, r, f)
 	}
 	if answer.IsInherited() {
 		return answer, false
@@ -79,32 +85,24 @@ func (f StreamFailure) Examine(ctx context.Context, r register.Register, twoBuil
 	if answer == nil || answer.Reference == "" { // otherwise the reduced case may yet turn out to be inherited
 		f.Announce()
 	}
-	isShared := f.Shrink()
-	if isShared == nil {
-		return answer, false
+	small, signature := f.Shrink()
+	if small == nil || answer == nil {
+		return answer, small != nil
 	}
-	slippedToOldBug := answer != nil && isShared(ctx)
+	slippedToOldBug := reruns{input: small}.sample(ctx, subject.Request{Reference: true}).Reference.Failure == signature
 	return answer, !slippedToOldBug
 }
 
 func (f StreamFailure) needsTrial() bool {
 	showsWithoutQueries := !f.Compared || f.Kind == TargetCrash
-	return f.OnReference != nil && (f.OnBoth || showsWithoutQueries && !f.Repeated)
+	return f.HasReference && (f.OnBoth || showsWithoutQueries && !f.Repeated)
 }
 
-// try sends the stream to both sides. It returns nil if the trial is inconclusive.
-func (f StreamFailure) try(ctx context.Context, r register.Register, twoBuilds bool) *Answer {
-	in := judge.Input{Register: r, Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
-		return judge.Sample{Reference: judge.Shown{Failure: f.OnReference(ctx)}}
-	}}
-	in.Rerun = func(ctx context.Context) (s judge.Sample) {
-		if twoBuilds {
-			s = in.Control(ctx, 0, false)
-		}
-		s.Target.Failure = f.OnTarget(ctx)
-		return s
-	}
-	policy := judge.PolicyFor(twoBuilds, DefaultTimes)
+// tryFailure sends the stream to both sides. It returns nil if the trial is inconclusive.
+func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFailure) *Answer {
+	in := reruns{input: s.Input, together: s.TwoBuilds, controls: true}.forJudge()
+	in.Register = r
+	policy := judge.PolicyFor(s.TwoBuilds, DefaultTimes)
 	if f.Kind == TargetHang { // each rerun would take seconds
 		policy = judge.Retrying(0)
 	}
@@ -117,7 +115,7 @@ func (f StreamFailure) try(ctx context.Context, r register.Register, twoBuilds b
 		in.Parallel = DefaultTimes
 		key = "stream " + f.Signature.Place() // trials that share their servers would all end late
 	}
-	trial := tryStream(ctx, key, in, judge.Observation{Place: f.Place, Class: judge.Fatal, Duty: judge.Survive, Seen: seen, Fuzzed: true}, policy)
+	trial := s.try(ctx, key, in, judge.Observation{Class: judge.Fatal, Duty: judge.Survive, Seen: seen, Fuzzed: true}, policy)
 	if trial.Outcome() == outcome.Unasked || trial.Ruling == judge.Unconfirmed {
 		return nil
 	}
@@ -127,70 +125,69 @@ func (f StreamFailure) try(ctx context.Context, r register.Register, twoBuilds b
 	return &Answer{Tally: trial.Tally, Reference: trial.OfOtherSide(), Trials: trial.Saved()}
 }
 
-// Answers holds both sides' answers at one point of a stream. Either is nil if its run did not get there.
-type Answers struct {
-	Reference, Target []string
-	Differ            bool
-}
-
-func (a Answers) sample() judge.Sample {
-	return judge.Sample{Hit: a.Differ, Reference: judge.Shown{Answer: a.Reference}, Target: judge.Shown{Answer: a.Target}}
-}
-
-// StreamDifference is a different answer to a stream of packets.
-type StreamDifference struct {
-	Place string
-	Seen  Answers
-	// Rerun sends the stream to both sides. Parallel is how many calls may go on at once.
-	Rerun    func(context.Context) Answers
-	Parallel int
-}
-
-// Ask returns nil unless the reference gives the target's answer too.
-func (d StreamDifference) Ask(ctx context.Context, twoBuilds bool) *Answer {
-	in := judge.Input{
-		Parallel: d.Parallel,
-		Rerun:    func(ctx context.Context) judge.Sample { return d.Rerun(ctx).sample() },
-		Control: func(ctx context.Context, _ int, _ bool) judge.Sample {
-			return Answers{Reference: d.Rerun(ctx).Reference}.sample()
-		},
-	}
-	o := judge.Observation{Place: d.Place, Class: judge.Difference, Seen: d.Seen.sample(), Exact: true}
-	if trial := tryStream(ctx, "", in, o, judge.PolicyFor(twoBuilds, DefaultTimes)); trial.Ruling == judge.Noise {
+// ExamineDifference returns nil unless the reference gives the target's answer too. parallel is how many runs may go on at once.
+func (s Stream) ExamineDifference(ctx context.Context, target, reference []string, parallel int) *Answer {
+	in := reruns{input: s.Input, together: true, controls: true}.forJudge()
+	in.Parallel = parallel
+	seen := sampleOf(subject.Run{Answer: target, Hit: true}, subject.Run{Answer: reference})
+	o := judge.Observation{Class: judge.Difference, Seen: seen, Exact: true}
+	if trial := s.try(ctx, "", in, o, judge.PolicyFor(s.TwoBuilds, DefaultTimes)); trial.Ruling == judge.Noise {
 		return &Answer{Varies: true, Trials: trial.Saved()}
 	}
 	return nil
 }
 
-// StreamStall is a missing reply from the target in a stream of commands.
-type StreamStall struct {
-	// Quick is set if the stall shows within a second. Replays then continue until it is unlikely that only the target stalled by chance.
-	Quick bool
-	// Replay sends the stream to both sides, and says which have stalled. After an error, it is neither counted nor called again.
-	Replay func() (target, reference bool, err error)
+// StreamReplies is a difference or a failure in the replies to a stream of commands.
+type StreamReplies struct {
+	// TargetSilent and ReferenceSilent are set if that side has left a command unanswered, and the other has replied to it.
+	TargetSilent, ReferenceSilent bool
+	// QuickStall is set if the target has left a command unanswered in a way that shows within a second.
+	QuickStall bool
+	// TargetCrashed is set if the target has crashed, and the reference is another server.
+	TargetCrashed bool
+	// Shrink replays the stream, and reduces it if that is a hit. The target's run is complete if the replay got to its end in time. The
+	// reference's has its failure in any replay so far.
+	Shrink func() (target, reference subject.Run)
 }
 
-// IsShared reports whether the reference stalls too. Its budget counts replays, so that a busy machine gets the same answer.
-func (s StreamStall) IsShared(ctx context.Context) bool {
+// ExamineReplies has a stream of commands shrunk, unless the reference stalls on it too. It returns nil unless the replays show that the
+// reference varies, or crashes as the target did.
+func (s Stream) ExamineReplies(ctx context.Context, r StreamReplies) *Answer {
+	if r.QuickStall && s.referenceStalls(ctx, true) {
+		return &Answer{Varies: true}
+	}
+	target, reference := r.Shrink()
+	referenceFailed := len(reference.Failures) > 0
+	switch {
+	case target.Hit:
+	case r.ReferenceSilent && target.Complete: // the reference has answered, or the target has stalled too
+		return &Answer{Varies: true}
+	case r.TargetSilent && (referenceFailed || s.referenceStalls(ctx, false)):
+		return &Answer{Varies: true}
+	case r.TargetCrashed && referenceFailed:
+		return &Answer{OnBoth: true}
+	}
+	return nil
+}
+
+// referenceStalls reports whether the reference leaves a command of the stream unanswered, as the target did. Its budget counts replays, so that a
+// busy machine gets the same answer. If they are quick, they continue until it is unlikely that only the target stalled by chance.
+func (s Stream) referenceStalls(ctx context.Context, quick bool) bool {
 	const quickReplays, slowReplays = 32, 8
 	policy := judge.Retrying(slowReplays)
-	if s.Quick {
+	if quick {
 		policy = judge.PolicyFor(true, 1)
 		policy.Limit = quickReplays
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	silent := judge.Shown{Failure: "no reply"}
-	in := judge.Input{Rerun: func(context.Context) (run judge.Sample) {
-		target, reference, err := s.Replay()
+	replay := func(ctx context.Context, r subject.Request) (target, reference subject.Run) {
+		target, reference, err := s.Input.Run(ctx, r)
 		if err != nil {
 			stop() // the judge leaves this run out
 		}
-		if reference {
-			run.Reference = silent
-		}
-		run.Hit = target
-		return run
-	}}
-	return tryStream(ctx, "", in, judge.Observation{Class: judge.Broken, Seen: judge.Sample{Target: silent}}, policy).Ruling == judge.Inherited
+		return target, reference
+	}
+	o := judge.Observation{Class: judge.Broken, Seen: judge.Sample{Target: judge.Shown{Failure: subject.NoReply}}}
+	return s.try(ctx, "", reruns{input: runFunc(replay), together: true}.forJudge(), o, policy).Ruling == judge.Inherited
 }

@@ -1,5 +1,6 @@
 // Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces its input, matches it
 // with the known bugs, and saves it with a replay command. The input is a case (finding.go), or a trace or a schedule (failure.go).
+// Whatever it is, the judge gets its runs in one way (rerun.go).
 //
 // An engine reports whatever looks wrong, whether or not it reproduces, unless a mask or the baseline excuses it. Candidates of one kind whose notes
 // are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should say what was sent and
@@ -417,15 +418,17 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 			continue
 		}
 		var mu sync.Mutex
-		in := judge.Input{Settled: func() bool { return causes != nil }, Rerun: func(ctx context.Context) judge.Sample {
+		rerun := func(ctx context.Context, _ subject.Request) (target, reference subject.Run) {
 			run, shown := t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone})
 			mu.Lock()
 			defer mu.Unlock()
 			if causes == nil {
 				res, causes = run, shown
 			}
-			return judge.Sample{Hit: shown != nil}
-		}}
+			return subject.Run{Hit: shown != nil}, reference
+		}
+		in := reruns{input: runFunc(rerun), together: true}.forJudge()
+		in.Settled = func() bool { return causes != nil }
 		sought := finding{cause: named{Cause: cause.Cause{Kind: c.Kind, Core: c.Note}}}
 		if missed = t.try(ctx, &sought, in, judge.Observation{Class: judge.Difference}, policy); causes != nil {
 			return res, causes, alone, judge.Trial{}

@@ -1,0 +1,112 @@
+package bus
+
+import (
+	"context"
+	"maps"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+)
+
+// This file makes streams of packets repeatable for triage, which decides how often they run and on which side.
+
+// referenceLanes is how many servers of the reference may run to replay the target's failures.
+const referenceLanes = 4
+
+// soloStream is the steps of a failure as a [subject.Repeatable]. They end where it occurred, because a new crash may look like an old one that
+// needs more steps.
+type soloStream struct {
+	engine *Engine
+	out    *outcome
+}
+
+// Run sends the steps to a new server of each requested side, the reference first.
+func (s soloStream) Run(ctx context.Context, r subject.Request) (target, reference subject.Run, _ error) {
+	if r.Reference {
+		reference = s.runOn(ctx, s.engine.references)
+	}
+	if r.Target {
+		target = s.runOn(ctx, s.engine.reducers.pools[s.out.kind])
+	}
+	return target, reference, nil
+}
+
+func (s soloStream) runOn(ctx context.Context, pool chan *solo) subject.Run {
+	select {
+	case ln := <-pool:
+		defer func() { pool <- ln }()
+		ln.silent = s.out.unanswered
+		got, _ := ln.run(ctx, s.out.soloInput) // a server that could not be run has not failed
+		return subject.Failed(got.signature)
+	case <-ctx.Done():
+		return subject.Run{}
+	}
+}
+
+// firstMark is the first ID suffix that replaces [busgen.Mark] in a run. It looks like neither a decimal number nor the rest of an actor's ID.
+const firstMark = 0xd00000
+
+// unmark restores the canonical IDs in what the last run has shown, so that it can be compared with another run. f may be nil.
+func (ln *lane) unmark(f *failure) {
+	canonical := func(text string) string { return strings.ReplaceAll(text, string(ln.sides[0].Mark[:]), busgen.Mark) }
+	if f != nil {
+		f.place, f.whole = canonical(f.place), [2]string{canonical(f.whole[0]), canonical(f.whole[1])}
+	}
+	for place, answer := range maps.Clone(ln.oracleAnswers) {
+		delete(ln.oracleAnswers, place)
+		ln.oracleAnswers[canonical(place)] = canonical(answer)
+	}
+}
+
+// varies returns nil unless the oracle gives the target's answer too, in the place of a difference. It reruns the episode on the lane, because a
+// case sends its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a
+// round get lanes of their own.
+func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBuilds bool) *triage.Answer {
+	if f.place == "" {
+		return nil
+	}
+	lanes := make(chan *lane, triage.DefaultTimes)
+	lanes <- ln
+	defer func() { ln.oracleAnswers = nil }()
+	for ln.corrupts.Load() && len(lanes) < cap(lanes) {
+		other, err := ln.sibling()
+		if err != nil {
+			break // fewer lanes only take longer
+		}
+		defer other.close()
+		lanes <- other
+	}
+	stream := triage.Stream{Input: comparedStream{lanes, e, f}, Place: f.place, TwoBuilds: twoBuilds}
+	return stream.ExamineDifference(ctx, f.whole[1:], f.whole[:1], len(lanes))
+}
+
+// comparedStream is an episode with a difference as a [subject.Repeatable]. Each run takes one of the lanes.
+type comparedStream struct {
+	lanes   chan *lane
+	episode *busgen.Episode
+	sought  *failure
+}
+
+// Run returns the answers in the place of the difference. A lane always runs both sides, even if only the reference is requested.
+func (s comparedStream) Run(ctx context.Context, r subject.Request) (target, reference subject.Run, _ error) {
+	ln, f := <-s.lanes, s.sought
+	defer func() { s.lanes <- ln }()
+	ln.oracleAnswers = map[string]string{}
+	got, err := ln.run(ctx, s.episode, false)
+	differs := got != nil && got.place == f.place
+	// All comparisons of a view share one place, so a view counts only if the rerun got as far as the original run.
+	gotAsFar := f.view == "" || got == nil && ln.cut == "" || differs
+	if answer, ok := ln.oracleAnswers[f.place]; ok && err == nil && gotAsFar {
+		reference.Answer = []string{answer}
+	}
+	switch {
+	case !r.Target:
+	case differs:
+		target = subject.Run{Hit: true, Answer: got.whole[1:]}
+	default:
+		target.Answer = reference.Answer
+	}
+	return target, reference, err
+}

@@ -1,0 +1,69 @@
+package commands
+
+import (
+	"context"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+)
+
+// stream is the commands that have shown a difference, as a [subject.Repeatable].
+type stream struct {
+	shrinker *shrinker
+	ops      []cmdgen.Op
+}
+
+// Run replays the commands on both live nodes, which are bound to the context of the episode. The result decides a verdict, so the deadline
+// for shrinking does not apply.
+func (st stream) Run(context.Context, subject.Request) (target, reference subject.Run, _ error) {
+	s := st.shrinker
+	missed := s.e.bed.sides[oracleSide].missedReplies
+	target.Hit = s.replay(s.topo, st.ops)
+	return target, st.referenceSince(missed), s.err
+}
+
+// referenceSince returns the reference's failure of the sought kind: a crash, or else a reply that it has missed since it had missed that many.
+func (st stream) referenceSince(missed int) subject.Run {
+	switch reference, sought := st.shrinker.e.bed.sides[oracleSide], st.shrinker.want.fault; {
+	case sought == faultCrash && reference.crashed:
+		return subject.Run{Failures: []*subject.Failure{{Kind: subject.Fatal}}}
+	case sought == faultDiffers && reference.missedReplies > missed:
+		return subject.Failed(subject.NoReply)
+	}
+	return subject.Run{}
+}
+
+// examine has triage look at a stream, and shrinks it when triage says so. If the stream is not shrunk, the shrinker keeps its end.
+func (e *Engine) examine(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) (*shrinker, *triage.Answer) {
+	s := &shrinker{e: e, ctx: ctx, deadline: campaign.ShrinkUntil(ctx, e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
+	if d.fault == faultReport {
+		e.bed.sides[d.side].stop() // a process reports once
+	}
+	st, reference := stream{s, ops}, e.bed.sides[oracleSide]
+	missed, reproduced := reference.missedReplies, false
+	reference.crashed = false
+	answer := triage.Stream{Input: st}.ExamineReplies(ctx, triage.StreamReplies{
+		TargetSilent:    d.onlySilent(targetSide),
+		ReferenceSilent: d.onlySilent(oracleSide),
+		QuickStall:      d.behindBlock && d.answers[targetSide] == "nothing",
+		TargetCrashed:   d.fault == faultCrash && d.side == targetSide && e.opts.Oracle != e.opts.Target,
+		Shrink: func() (_, _ subject.Run) {
+			s.ops = ops
+			if reproduced = s.reproduces(); reproduced {
+				s.shrink()
+			}
+			return subject.Run{Hit: reproduced, Complete: s.agreed}, st.referenceSince(missed)
+		},
+	})
+	if !reproduced {
+		s.ops = tail(ops, d)
+	}
+	return s, answer
+}
+
+// onlySilent reports whether one side has left a command unanswered, and the other has replied to it.
+func (d *difference) onlySilent(side int) bool {
+	return d.fault == faultDiffers && d.answers[side] == "nothing" && d.answers[1-side] == anyReply
+}

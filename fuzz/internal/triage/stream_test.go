@@ -1,0 +1,50 @@
+package triage_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+)
+
+// stalling is a stream that the target never answers, and the reference only if answers is set.
+type stalling struct{ answers bool }
+
+func (s stalling) Run(context.Context, subject.Request) (target, reference subject.Run, _ error) {
+	if !s.answers {
+		reference = subject.Failed(subject.NoReply)
+	}
+	return subject.Run{Hit: true}, reference, nil
+}
+
+func TestExamineReplies(t *testing.T) {
+	for name, tc := range map[string]struct {
+		seen triage.StreamReplies
+		// replay is the target's run in the shrinker, and failed is set if the reference has failed there.
+		replay                 subject.Run
+		failed, answers        bool
+		varies, onBoth, shrunk bool
+	}{
+		"both stall quickly":       {seen: triage.StreamReplies{QuickStall: true}, varies: true},
+		"only the target stalls":   {seen: triage.StreamReplies{QuickStall: true, TargetSilent: true}, answers: true, shrunk: true},
+		"both stall in the reruns": {seen: triage.StreamReplies{TargetSilent: true}, varies: true, shrunk: true},
+		"the stall reproduces":     {seen: triage.StreamReplies{TargetSilent: true}, replay: subject.Run{Hit: true}, shrunk: true},
+		"the reference answers":    {seen: triage.StreamReplies{ReferenceSilent: true}, replay: subject.Run{Complete: true}, varies: true, shrunk: true},
+		"the replay is cut short":  {seen: triage.StreamReplies{ReferenceSilent: true}, shrunk: true},
+		"the reference crashes":    {seen: triage.StreamReplies{TargetCrashed: true}, failed: true, onBoth: true, shrunk: true},
+		"the reference survives":   {seen: triage.StreamReplies{TargetCrashed: true}, shrunk: true},
+	} {
+		shrunk := false
+		tc.seen.Shrink = func() (_, reference subject.Run) {
+			if shrunk = true; tc.failed {
+				reference = subject.Failed("exit")
+			}
+			return tc.replay, reference
+		}
+		got := triage.Stream{Input: stalling{tc.answers}}.ExamineReplies(t.Context(), tc.seen)
+		if (got != nil && got.Varies) != tc.varies || (got != nil && got.OnBoth) != tc.onBoth || shrunk != tc.shrunk {
+			t.Errorf("%s: the answer is %+v, and shrunk is %t", name, got, shrunk)
+		}
+	}
+}
