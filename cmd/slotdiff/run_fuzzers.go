@@ -56,7 +56,7 @@ func (p *fuzzPhases) choose(fl *pflag.FlagSet, o *suiteOptions, allCases bool) e
 
 func (s *session) beginFuzzers(ctx context.Context, suite *gate.Suite, cases gate.Run, out report.Printer) fuzzphase.Phases {
 	return fuzzphase.Begin(ctx, s.fuzzers.Plans, fuzzphase.Options{
-		Change: s.fuzzers.change, Suite: suite, Cases: cases, Out: out,
+		Change: s.fuzzers.change, Probes: s.untested.lines.set, Suite: suite, Cases: cases, Out: out,
 		Campaign:       campaign.Options{FailFlaky: s.gate.FailFlaky, Triage: s.triageOf(suite)},
 		AllowAdditions: s.gate.AllowAdditions, MeasuresCoverage: s.untested.store != nil, Public: evidence.HidesShipped(s.format == "github"),
 	})

@@ -180,7 +180,7 @@ func (n *node) launch(ctx context.Context) error {
 	if n.d.asksForLeaks {
 		cmd.Env = append(cmd.Env, crash.AnnounceLeakCheck(cmd.Env))
 	}
-	cmd.Env = n.d.probes.Env(cmd.Env)
+	cmd.Env = n.d.probes.Env(ctx, cmd.Env)
 	inc := n.newIncarnation(cmd)
 	if inc.scheduler = clock.SchedulerIn(ctx); inc.scheduler != nil {
 		cmd.Env = inc.scheduler.Env(cmd.Env)

@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/addition"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
@@ -40,6 +41,8 @@ type Options struct {
 	Campaign campaign.Options
 	// Change is [campaign.Env].Change.
 	Change string
+	// Probes is nil unless the changed lines of the target have some.
+	Probes *probes.Set
 	// MeasuresCoverage is set if that of the cases is measured, and Public if the output must not name old bugs.
 	AllowAdditions, MeasuresCoverage, Public bool
 }

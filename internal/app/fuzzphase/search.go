@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/report"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/overview"
 )
@@ -117,6 +118,9 @@ func (p *phase) summarize(sum *campaign.Summary, began time.Time) (err error) {
 	}
 	if n := sum.Totals.Facts[outcome.Accepted]; n > 0 {
 		p.Out.Note(fmt.Sprintf("changed answers in fuzz %s that the baseline has accepted: %d", p.name, n))
+	}
+	if n := sum.Totals.Remarks[probes.Aimed]; n > 0 {
+		p.Out.Note(fmt.Sprintf("fuzz %s aimed %d episodes at changed lines that seldom ran", p.name, n))
 	}
 	if sum.Unexamined > 0 {
 		p.leaveOut("fuzz " + p.name + " has left out " + sum.DescribeUnexamined() + ".")

@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm"
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/resources"
 	"github.com/slotdiff/slotdiff/internal/harness/checks"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
@@ -67,5 +68,5 @@ func openSwarm(ctx, limited context.Context, p *phase, opts *campaign.Options) (
 	}
 	opts.Triage.Bugs = env.Bugs
 	engine.Adjust(opts)
-	return engine.Series(limited, p.Cases.Seed, p.First()), nil
+	return engine.Series(probes.With(limited, p.Probes), p.Cases.Seed, p.First()), nil
 }

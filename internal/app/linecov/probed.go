@@ -44,14 +44,30 @@ func (b *Base) Probe(ctx context.Context, set *probes.Set) (*Probed, error) {
 		return nil, err
 	}
 	p := &Probed{set, *changes, map[place][]uint64{}}
-	var all []uint64
+	var lines []probes.Line
 	for _, gap := range changes.Gaps {
+		f := table.Profile[filepath.Join(b.Root, gap.File)]
+		var function probes.Line
 		for _, n := range gap.Lines {
-			own := table.addresses[table.Profile[filepath.Join(b.Root, gap.File)].Lines[n]]
-			p.addresses[place{gap.File, n}], all = own, append(all, own...)
+			own := table.addresses[f.Lines[n]]
+			p.addresses[place{gap.File, n}] = own
+			function.LeadsTo = append(function.LeadsTo, len(lines))
+			lines = append(lines, probes.Line{Addresses: own})
+		}
+		function.Addresses = table.addresses[f.firstLineOf(gap.Function)]
+		lines = append(lines, function)
+	}
+	return p, set.Arm(program, lines)
+}
+
+// firstLineOf returns the first line with code in a function, or nil.
+func (f *File) firstLineOf(function string) *Line {
+	for _, n := range f.Numbers() {
+		if f.Lines[n].Function == function {
+			return f.Lines[n]
 		}
 	}
-	return p, set.Arm(program, all)
+	return nil
 }
 
 // ownProgram returns the program with the most source files in the work tree, and its table of those files.

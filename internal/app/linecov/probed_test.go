@@ -3,6 +3,7 @@
 package linecov
 
 import (
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -102,24 +103,37 @@ func TestProbes(t *testing.T) {
 			t.Fatal(err)
 		}
 		run(nil, "cc -pthread -o program main.c lib/helper.c "+flags)
-		env := set.Env(os.Environ())
+		env := set.Env(t.Context(), os.Environ())
 		run(env, "./program")
 		probed, err := base.Probe(t.Context(), set)
 		if err != nil {
 			t.Fatalf("%s: %v", flags, err)
 		}
-		for _, step := range []struct {
-			line string
-			gaps []evidence.Gap
-		}{
-			{"./program", []evidence.Gap{negative, {File: "main.c", Function: "main", Lines: []int{30}}}},
-			{"./program word", []evidence.Gap{negative}},
-		} {
-			run(env, step.line)
-			want := &evidence.Changes{Since: base.Commit, Lines: 5, Gaps: step.gaps, Uncounted: []evidence.Gap{{File: "main.c", Lines: []int{7}}}}
+		expect := func(gaps ...evidence.Gap) {
+			t.Helper()
+			want := &evidence.Changes{Since: base.Commit, Lines: 5, Gaps: gaps, Uncounted: []evidence.Gap{{File: "main.c", Lines: []int{7}}}}
 			if diff := cmp.Diff(want, probed.Coverage().Changes); diff != "" {
-				t.Errorf("%s, after %s: %s", flags, step.line, diff)
+				t.Errorf("%s: %s", flags, diff)
 			}
 		}
+		run(env, "./program")
+		expect(negative, evidence.Gap{File: "main.c", Function: "main", Lines: []int{30}})
+
+		// The changed lines of each function come before its first line: helper has 0 to 2, work 3 and 4, and main 5 to 7. 7 is not watched.
+		if lines := set.Lines(); len(lines) != 8 || !slices.Equal(lines[2].LeadsTo, []int{0, 1}) {
+			t.Fatalf("%s: lines %v", flags, lines)
+		}
+		ctx, watch, err := set.Watch(t.Context(), []int{0, 1, 2, 3, 4, 5, 6})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, line := range []string{"./program", "./program word"} {
+			watch.At(i + 1)
+			run(set.Env(ctx, os.Environ()), line)
+		}
+		if ran, err := watch.End(); err != nil || !maps.Equal(ran, map[int]int{0: 1, 2: 1, 3: 1, 4: 1, 5: 1, 6: 2}) {
+			t.Errorf("%s: the steps of the lines are %v, %v", flags, ran, err)
+		}
+		expect(negative)
 	}
 }

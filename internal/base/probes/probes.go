@@ -15,6 +15,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
@@ -27,6 +28,25 @@ var source string
 type Set struct {
 	dir string
 	off atomic.Bool
+	// head and lines do not change after [Set.Arm]. original has the first byte at each of their addresses that is code.
+	head     head
+	lines    []Line
+	original map[uint64]uint8
+	// watches numbers the tables of [Set.Watch].
+	watches atomic.Uint32
+
+	mu sync.Mutex
+	// watched has the hits of the watches that have ended, and watchedServers counts their servers.
+	watched        map[uint64]bool
+	watchedServers int
+}
+
+// Line is a line of source code.
+type Line struct {
+	// Addresses are the beginnings of instructions. One that is outside the program's code is never hit.
+	Addresses []uint64
+	// LeadsTo is nil for a changed line. For the first line of a function, it has the indexes of the function's changed lines.
+	LeadsTo []int
 }
 
 // New compiles the library into dir, which must be private, empty and an absolute path.
@@ -41,7 +61,7 @@ func New(ctx context.Context, dir string) (*Set, error) {
 	if err != nil {
 		return nil, errors.New("there is no C compiler (cc) on the PATH")
 	}
-	s := &Set{dir: dir}
+	s := &Set{dir: dir, watched: map[uint64]bool{}}
 	cmd := exec.CommandContext(ctx, cc, "-std=gnu11", "-D_GNU_SOURCE", "-U_FORTIFY_SOURCE", "-O1", "-fPIC", "-fvisibility=hidden", "-shared",
 		"-o", s.library(), "-x", "c", "-", "-ldl")
 	cmd.Stdin = strings.NewReader(source)
@@ -66,13 +86,17 @@ func In(ctx context.Context) *Set {
 	return s
 }
 
-// Env returns the environment of a server, given its usual one. s may be nil.
-func (s *Set) Env(usual []string) []string {
+// Env returns the environment of a server, given its usual one. If ctx has a [Watch], the server reports to that. s may be nil.
+func (s *Set) Env(ctx context.Context, usual []string) []string {
 	if s == nil || s.off.Load() {
 		return usual
 	}
+	table := s.table(0)
+	if w := WatchIn(ctx); w != nil {
+		table = w.file.Name()
+	}
 	// A sanitizer's runtime insists on being the first library, unless it is told otherwise.
-	return append(usual, extend(usual, "LD_PRELOAD", s.library()), extend(usual, "ASAN_OPTIONS", "verify_asan_link_order=0"), "SLOTDIFF_PROBES="+s.dir)
+	return append(usual, extend(usual, "LD_PRELOAD", s.library()), extend(usual, "ASAN_OPTIONS", "verify_asan_link_order=0"), "SLOTDIFF_PROBES="+table)
 }
 
 // extend returns the environment entry for name, with last added to its colon-separated list.
@@ -95,7 +119,7 @@ var code = lazyre.New(`(?m)^\S+ r.xp \S+ \S+ \d+ +(/.*)$`)
 func (s *Set) Programs() (paths []string) {
 	entries, _ := os.ReadDir(s.dir) // what cannot be read names no program
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), "maps-") {
+		if !strings.Contains(e.Name(), ".maps-") {
 			continue
 		}
 		text, _ := os.ReadFile(filepath.Join(s.dir, e.Name()))

@@ -1,37 +1,41 @@
 package probes
 
 import (
-	"bytes"
 	"debug/elf"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 )
 
-// The table is a file that every server maps. Its hits can be read at any time, also between two steps of a running server.
+// A table is a file that servers map. Its hits can be read at any time, also between two steps of a running server.
 
 // head and probe have the layout that preload/probe.c reads.
 type (
 	head struct {
-		Probes, Headers, Armed, _ uint32
-		Header                    [32]elf.Prog64
+		Probes, Headers, Armed, Step uint32
+		Header                       [32]elf.Prog64
 	}
 	probe struct {
 		Address       uint64
 		Original, Hit uint8
-		_             [6]uint8
+		_             [2]uint8
+		Step          uint32
 	}
 )
 
 const breakpoint = 0xcc
 
-func (s *Set) table() string { return filepath.Join(s.dir, "table") }
+// table returns the file of a watch, or with zero that of all other servers. All names have one length, because the size of the environment
+// moves a server's stack.
+func (s *Set) table(number uint32) string {
+	return filepath.Join(s.dir, fmt.Sprintf("table-%08x", number))
+}
 
-// Arm gives later servers a probe at each address of a program's file. Each must be the beginning of an instruction. One that is outside
-// the program's code is never hit.
-func (s *Set) Arm(program string, addresses []uint64) error {
+// Arm gives later servers probes on some lines of a program.
+func (s *Set) Arm(program string, lines []Line) error {
 	f, err := elf.Open(program)
 	if err != nil {
 		return err
@@ -46,19 +50,42 @@ func (s *Set) Arm(program string, addresses []uint64) error {
 			Type: uint32(p.Type), Flags: uint32(p.Flags), Off: p.Off, Vaddr: p.Vaddr, Paddr: p.Paddr, Filesz: p.Filesz, Memsz: p.Memsz, Align: p.Align,
 		}
 	}
+	h.Headers = uint32(len(f.Progs))
+	s.head, s.lines, s.original = h, lines, map[uint64]uint8{}
+	for _, line := range lines {
+		for _, address := range line.Addresses {
+			if original, isCode := byteAt(f, address); isCode && original != breakpoint { // the program's own would trap forever
+				s.original[address] = original
+			}
+		}
+	}
+	if err := os.WriteFile(s.table(0)+".new", s.encode(slices.Collect(maps.Keys(s.original))), 0o600); err != nil {
+		return err
+	}
+	return os.Rename(s.table(0)+".new", s.table(0))
+}
+
+// Lines returns what [Set.Arm] was given. It is nil if servers get no probes. s may be nil.
+func (s *Set) Lines() []Line {
+	if s == nil || s.off.Load() {
+		return nil
+	}
+	return s.lines
+}
+
+// encode returns a table without hits.
+func (s *Set) encode(addresses []uint64) []byte {
 	var list []probe
 	for _, address := range slices.Compact(slices.Sorted(slices.Values(addresses))) {
-		if original, isCode := byteAt(f, address); isCode && original != breakpoint { // the program's own would trap forever
+		if original, isCode := s.original[address]; isCode {
 			list = append(list, probe{Address: address, Original: original})
 		}
 	}
-	h.Probes, h.Headers = uint32(len(list)), uint32(len(f.Progs))
+	h := s.head
+	h.Probes = uint32(len(list))
 	data, _ := binary.Append(nil, binary.LittleEndian, h) // both have a fixed size
 	data, _ = binary.Append(data, binary.LittleEndian, list)
-	if err := os.WriteFile(s.table()+".new", data, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(s.table()+".new", s.table())
+	return data
 }
 
 func byteAt(f *elf.File, address uint64) (_ byte, isCode bool) {
@@ -74,20 +101,37 @@ func byteAt(f *elf.File, address uint64) (_ byte, isCode bool) {
 
 // Hits returns the addresses that have been executed, and how many servers have had the probes.
 func (s *Set) Hits() (hit map[uint64]bool, servers int, _ error) {
-	data, err := os.ReadFile(s.table())
+	steps, servers, err := readTable(s.table(0))
+	if err != nil {
+		return nil, 0, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	hit = maps.Clone(s.watched)
+	for address := range steps {
+		hit[address] = true
+	}
+	return hit, servers + s.watchedServers, nil
+}
+
+// readTable returns the step at which each address was first hit, and how many servers have had the table.
+func readTable(path string) (steps map[uint64]int, servers int, _ error) {
+	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil, 0, err
 	}
 	var h head
-	r := bytes.NewReader(data)
-	if err := binary.Read(r, binary.LittleEndian, &h); err != nil {
-		return nil, 0, fmt.Errorf("%s: %w", s.table(), err)
+	size, err := binary.Decode(data, binary.LittleEndian, &h)
+	if err != nil {
+		return nil, 0, fmt.Errorf("%s: %w", path, err)
 	}
-	hit = map[uint64]bool{}
-	for p := (probe{}); binary.Read(r, binary.LittleEndian, &p) == nil; {
+	list := make([]probe, (len(data)-size)/binary.Size(probe{}))
+	_, _ = binary.Decode(data[size:], binary.LittleEndian, list) // there is data for all of them
+	steps = map[uint64]int{}
+	for _, p := range list {
 		if p.Hit != 0 {
-			hit[p.Address] = true
+			steps[p.Address] = int(p.Step)
 		}
 	}
-	return hit, int(h.Armed), nil
+	return steps, int(h.Armed), nil
 }

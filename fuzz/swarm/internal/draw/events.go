@@ -101,6 +101,7 @@ func (e *episode) drawEvents() {
 	if len(named) > 0 && e.Chance(favoredChance) {
 		e.chosenEvents = append(e.chosenEvents, pick(e, named...))
 	}
+	e.keepEvents()
 	if at := slices.IndexFunc(e.chosenEvents, func(v *event) bool { return v.moves }); at >= 0 && !e.FailsOver() && e.Chance(keepsWritesChance) {
 		e.keepWritesThrough(e.chosenEvents[at])
 	}
@@ -135,7 +136,9 @@ func (e *episode) happen(v *event) {
 	}
 	e.count()
 	e.plan.Events, e.underway = append(e.plan.Events, o.Event), append(e.underway, o)
+	o.First = len(e.Steps)
 	v.add(e)
+	o.End = len(e.Steps)
 	e.underway = e.underway[:len(e.underway)-1]
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -123,6 +124,9 @@ type Result struct {
 	Transcript answers.Transcript
 	// Stalled is the run in virtual time that has failed the check [Turns], if this one has repeated it in real time and did not hang.
 	Stalled *Result
+	// Ran has the watched lines that the run has executed, each with the number of the step in which it first did. Zero stands for the time
+	// before the first step, and a number after the last for the checks.
+	Ran map[int]int
 }
 
 // Find returns the violation with a signature, or nil.
@@ -179,6 +183,9 @@ type Options struct {
 	// Transcribe asks for [Result].Transcript. Until, unless it is zero, then ends the run after that step.
 	Transcribe bool
 	Until      int
+	// Watched asks for [Result].Ran in virtual time. It has indexes of the lines of Probes.
+	Watched []int
+	Probes  *probes.Set
 }
 
 // run is an episode in progress.

@@ -78,7 +78,7 @@ func stall(detail string) *Violation {
 	return &Violation{Check: Turns, Cause: "a node stalls in virtual time", Detail: detail, Waited: true}
 }
 
-func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Options) (*Result, error) {
+func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Options) (_ *Result, failed error) {
 	res := &Result{Trace: t.With(nil), Spent: true}
 	slots := rerunSlots
 	if o.Queued {
@@ -90,6 +90,17 @@ func runInWorld(ctx context.Context, s, reference *Server, t *trace.Trace, o Opt
 	defer slots.Release(1)
 	_, end := effort.Begin(ctx)
 	defer end()
+	if o.Watched != nil {
+		watched, watch, err := o.Probes.Watch(ctx, o.Watched)
+		if err != nil {
+			return res, err
+		}
+		ctx = watched
+		defer func() {
+			res.Ran, err = watch.End()
+			failed = errors.Join(failed, err)
+		}()
+	}
 	w, err := virtual.New(ctx, s.virtualConfig(ctx, t.Seed, cmp.Or(o.Patience, Patience)))
 	if err != nil {
 		return res, err

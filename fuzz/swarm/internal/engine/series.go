@@ -9,16 +9,19 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
 )
 
 // Series is the engine of a gate. Its campaign's seeds are the numbers of the episodes.
 //
-// Invariant: an episode follows from the gate's seed and its own number, whichever shard runs it, and mismatches reach triage in that order.
+// Invariant: an episode follows from the gate's seed and its own number, and mismatches reach triage in that order. If the target has probes, it
+// also depends on the earlier episodes of its series.
 type Series struct {
 	*Engine
 	// gate ends when the gate is stopped. Triage then cuts its work short, and the affected episodes do not count as finished.
 	gate        context.Context
 	seed, first uint64
+	guide       *guide
 
 	mu       sync.Mutex
 	episodes map[uint64]*progress
@@ -32,9 +35,11 @@ type progress struct {
 	open atomic.Int32
 }
 
-// Series returns the episodes of a seed starting with episode number first.
+// Series returns the episodes of a seed starting with episode number first. If gate has the target's probes, their hits aim the episodes.
 func (e *Engine) Series(gate context.Context, seed, first uint64) *Series {
 	s := &Series{Engine: e, gate: gate, seed: seed, first: first, episodes: map[uint64]*progress{}}
+	set := probes.In(gate)
+	s.guide = newGuide(set, set.Lines(), first, s.seedOf)
 	close(s.progressOf(first - 1).examined)
 	return s
 }
@@ -74,10 +79,16 @@ func (s *Series) Episode(ctx context.Context, n uint64) (campaign.Stats, []triag
 		<-earlier.examined
 		close(own.examined)
 	})
-	if !s.menu.Clocks.IsVirtual(s.seedOf(n)) { // it takes seconds, and has no mismatch
+	var a aim
+	ran := func(h *hits) { s.guide.learn(n, h) }
+	if s.menu.Clocks.IsVirtual(s.seedOf(n)) {
+		a = s.guide.await(ctx, n)
+	} else { // it takes seconds, has no mismatch, and would run other lines the next time
 		go passOn()
+		ran(nil)
+		ran = func(*hits) {}
 	}
-	stats, found, err := s.Engine.Episode(ctx, s.seedOf(n))
+	stats, found, err := s.aimedEpisode(ctx, s.seedOf(n), a, ran)
 	finish := func() {
 		if s.gate.Err() == nil && err == nil {
 			own.open.Add(-1)

@@ -1,5 +1,5 @@
 // Preloaded into an unchanged server, this notes which addresses of a table it executes. Each gets a breakpoint that removes itself.
-// $SLOTDIFF_PROBES is a directory. While that has no table, a process only leaves the list of its mappings there.
+// $SLOTDIFF_PROBES is the table's file. While that is missing, a process only leaves the list of its mappings next to it.
 // Nothing here allocates memory, keeps a file open or reads a clock, so the server's answers stay the same.
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -27,11 +27,12 @@ enum { BREAKPOINT = 0xcc, PAGE = 4096, MAX_HEADERS = 32 };
 // table.go writes this layout. All processes share the file, so a hit outlasts a crash, and a later server is spared that probe.
 struct probe {
     uint64_t address; // in the program's file, ascending
-    uint8_t original, hit; // padded to 8 bytes
+    uint8_t original, hit; // padded to 4 bytes
+    uint32_t step; // the table's step at the first hit
 };
 
 static struct table {
-    uint32_t probe_count, header_count, armed; // the compiler pads these to 16 bytes
+    uint32_t probe_count, header_count, armed, step;
     Elf64_Phdr headers[MAX_HEADERS]; // identify the program
     struct probe probes[];
 } *table; // is null unless this process has probes
@@ -65,6 +66,8 @@ static void on_trap(int number, siginfo_t *info, void *context) {
     greg_t *next = &((ucontext_t *)context)->uc_mcontext.gregs[REG_RIP];
     struct probe *probe = info->si_code == SI_KERNEL ? probe_at((uintptr_t)*next - 1 - bias) : NULL;
     if (probe) {
+        if (!probe->hit)
+            probe->step = table->step;
         probe->hit = 1;
         *(volatile uint8_t *)--*next = probe->original;
     } else if (servers_action.sa_handler == SIG_DFL) {
@@ -156,9 +159,9 @@ static int arm_if_it_is(struct dl_phdr_info *object, size_t size, void *argument
     return 1;
 }
 
-static void leave_mappings(const char *directory) {
+static void leave_mappings(const char *path) {
     char buffer[PAGE];
-    snprintf(buffer, sizeof buffer, "%s/maps-%ld", directory, kernel(SYS_getpid, 0, 0, 0, 0, 0));
+    snprintf(buffer, sizeof buffer, "%s.maps-%ld", path, kernel(SYS_getpid, 0, 0, 0, 0, 0));
     long to = kernel(SYS_open, (long)buffer, O_WRONLY | O_CREAT | O_APPEND, 0600, 0, 0); // a wrapper may have had the same id
     long from = kernel(SYS_open, (long)"/proc/self/maps", O_RDONLY, 0, 0, 0);
     for (long size; (size = kernel(SYS_read, from, (long)buffer, sizeof buffer, 0, 0)) > 0;)
@@ -169,14 +172,12 @@ static void leave_mappings(const char *directory) {
 
 __attribute__((constructor)) static void start(void) {
     real_sigaction = REAL(sigaction), real_sigprocmask = REAL(sigprocmask), real_pthread_sigmask = REAL(pthread_sigmask);
-    const char *directory = getenv("SLOTDIFF_PROBES");
-    if (!directory)
+    const char *path = getenv("SLOTDIFF_PROBES");
+    if (!path)
         return;
-    char path[PAGE];
-    snprintf(path, sizeof path, "%s/table", directory);
     long file = kernel(SYS_open, (long)path, O_RDWR, 0, 0, 0);
     if (file < 0) {
-        leave_mappings(directory);
+        leave_mappings(path);
         return;
     }
     // A kernel's addresses for mappings are positive.

@@ -1,0 +1,176 @@
+package engine
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
+	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
+	"github.com/slotdiff/slotdiff/internal/base/probes"
+)
+
+const (
+	// lag is how many episodes come between one and the first that may learn from it. So many can run at once, on any machine.
+	lag = 16
+	// One episode in unaimedOneIn follows no clue.
+	unaimedOneIn = 4
+	// cluesPerLine keeps a few ways to a line, so that one poor clue does not end the search there.
+	cluesPerLine = 4
+	// guideStream separates the guide's random numbers from those of the trace.
+	guideStream = 0x6775696465
+)
+
+// guide aims the episodes of a gate at the changed lines that few of them have run.
+//
+// Invariant: the aim of episode n follows from the virtual-time episodes up to n-lag, in whichever order they have ended.
+type guide struct {
+	probes *probes.Set
+	seedOf func(n uint64) uint64
+
+	mu    sync.Mutex
+	lines []line
+	// watched counts the episodes that have been learned from. next is the first that has not been, and ended has later ones.
+	watched int
+	next    uint64
+	ended   map[uint64]*hits
+	aims    map[uint64]chan aim
+}
+
+// line is what a guide knows of a line that has probes.
+type line struct {
+	probes.Line
+	// runs counts the episodes that have run it, and clues has those of the latest.
+	runs  int
+	clues []*draw.Clue
+	// isCommon is set if all of the first episodes have run it. It is then no longer watched.
+	isCommon bool
+}
+
+// aim is what a guide wants of one episode. The zero value wants nothing.
+type aim struct {
+	clue    *draw.Clue
+	probes  *probes.Set
+	watched []int
+}
+
+// hits has the lines that an episode has run, as in [drive.Result].Ran.
+type hits struct {
+	trace *trace.Trace
+	plan  *reach.Plan
+	ran   map[int]int
+}
+
+func newGuide(set *probes.Set, lines []probes.Line, first uint64, seedOf func(uint64) uint64) *guide {
+	g := &guide{probes: set, seedOf: seedOf, next: first, ended: map[uint64]*hits{}, aims: map[uint64]chan aim{}}
+	for _, l := range lines {
+		g.lines = append(g.lines, line{Line: l})
+	}
+	for n := first; n < first+lag; n++ {
+		g.slot(n) <- g.choose(n)
+	}
+	return g
+}
+
+// slot requires g.mu.
+func (g *guide) slot(n uint64) chan aim {
+	if g.aims[n] == nil {
+		g.aims[n] = make(chan aim, 1)
+	}
+	return g.aims[n]
+}
+
+// await returns the aim of an episode, or nothing if ctx ends first.
+func (g *guide) await(ctx context.Context, n uint64) (a aim) {
+	if g.lines == nil {
+		return a
+	}
+	g.mu.Lock()
+	slot := g.slot(n)
+	g.mu.Unlock()
+	select {
+	case a = <-slot:
+	case <-ctx.Done():
+	}
+	return a
+}
+
+// learn must be called once for each episode. h is nil if it was not watched.
+func (g *guide) learn(n uint64, h *hits) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.ended[n] = h
+	for h, hasEnded := g.ended[g.next]; hasEnded; h, hasEnded = g.ended[g.next] {
+		if h != nil {
+			g.add(h)
+		}
+		delete(g.ended, g.next)
+		delete(g.aims, g.next)
+		g.slot(g.next + lag) <- g.choose(g.next + lag)
+		g.next++
+	}
+}
+
+func (g *guide) add(h *hits) {
+	g.watched++
+	clues := map[int]*draw.Clue{}
+	for i, step := range h.ran {
+		if clues[step] == nil {
+			clues[step] = new(draw.ClueAt(h.trace, h.plan, step))
+		}
+		l := &g.lines[i]
+		l.runs++
+		l.clues = append(l.clues[max(0, len(l.clues)+1-cluesPerLine):], clues[step])
+		l.isCommon = l.isCommon || l.runs == g.watched && l.runs >= lag
+	}
+}
+
+// isGoal reports whether a line is worth aiming at. The first line of a function is, while a changed line of that has not run.
+func (g *guide) isGoal(l *line) bool {
+	if l.runs == 0 || l.runs == g.watched || l.isCommon {
+		return false
+	}
+	for _, i := range l.LeadsTo {
+		if g.lines[i].runs == 0 {
+			return true
+		}
+	}
+	return l.LeadsTo == nil
+}
+
+// choose draws a goal, with the odds of 1/runs. Lines that have run together count as one, or a long function would take all episodes.
+func (g *guide) choose(n uint64) aim {
+	type group struct {
+		runs   int
+		latest *draw.Clue
+	}
+	a, seed := aim{probes: g.probes}, g.seedOf(n)
+	r := rand.New(rand.NewPCG(seed, guideStream))
+	seen, total := map[group]bool{}, 0.0
+	for i := range g.lines {
+		l := &g.lines[i]
+		if !l.isCommon {
+			a.watched = append(a.watched, i)
+		}
+		if seed%unaimedOneIn == 0 || !g.isGoal(l) {
+			continue
+		}
+		if own := (group{l.runs, l.clues[len(l.clues)-1]}); !seen[own] {
+			seen[own] = true
+			odds := 1 / float64(l.runs)
+			if total += odds; r.Float64()*total < odds {
+				a.clue = narrower(l.clues[r.IntN(len(l.clues))], l.clues[r.IntN(len(l.clues))])
+			}
+		}
+	}
+	return a
+}
+
+// narrower returns the clue with fewer commands, because the others of a pipeline are noise.
+func narrower(a, b *draw.Clue) *draw.Clue {
+	if b.Calls() < a.Calls() {
+		return b
+	}
+	return a
+}
