@@ -118,6 +118,9 @@ func (c *Conn) Close() {
 	c.world.activity++
 }
 
+// readableAtOnce is the most connections that the poller reports in one call.
+const readableAtOnce = 256
+
 // serveClients moves all the bytes that can be moved, in the order in which the connections were opened.
 func (w *World) serveClients() {
 	w.clients.sending = slices.DeleteFunc(w.clients.sending, (*Conn).flush)
@@ -126,7 +129,7 @@ func (w *World) serveClients() {
 		if err != nil {
 			w.fail(err)
 		}
-		w.unread = len(ids) == len(w.clients.poller.events)
+		w.unread = len(ids) == readableAtOnce
 		slices.Sort(ids)
 		for _, id := range ids {
 			w.activity++

@@ -116,9 +116,8 @@ type poller struct {
 }
 
 func newPoller() (poller, error) {
-	const atOnce = 256
 	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
-	return poller{fd, make([]unix.EpollEvent, atOnce)}, resources.Note(err)
+	return poller{fd, make([]unix.EpollEvent, readableAtOnce)}, resources.Note(err)
 }
 
 // watch starts or stops watching a socket, which [poller.readable] reports by its id.
