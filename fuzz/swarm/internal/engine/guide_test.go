@@ -96,7 +96,9 @@ type probedModel struct {
 
 func (m *probedModel) Run(ctx context.Context, t *trace.Trace, o drive.Options) (*drive.Result, error) {
 	res, err := m.model.Run(ctx, t, o)
-	at := slices.IndexFunc(t.Steps, func(s trace.Step) bool { return s.Verb == trace.Do && s.Is("XTRIM") && slices.Contains(s.Args, "MINID") })
+	at := slices.IndexFunc(t.Steps, func(s trace.Step) bool {
+		return s.Verb == trace.Do && s.Is("XTRIM") && slices.Contains(s.Args, "MINID")
+	})
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if o.Watched != nil {
