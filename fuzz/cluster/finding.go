@@ -32,7 +32,10 @@ func (e *Engine) candidateOf(s *sim.Schedule, v *record.Violation, failed, other
 	in := e.inputOf(s).leadingTo(v, failed)
 	f := (&finding{in, v, failed, other, ofOracle}).failure()
 	f.OtherSide = in.runOf(other, failed, !ofOracle)
-	if same := other.Find(v); e.twoBuilds && in.Virtual() && !ofOracle && same != nil && same.Steps == v.Steps {
+	// Only virtual time repeats exactly, so only there does the same violation at the same step show that the reference has the bug too.
+	same := other.Find(v)
+	bothFailAlike := in.Virtual() && same != nil && same.Steps == v.Steps
+	if e.twoBuilds && !ofOracle && bothFailAlike {
 		f.Shared = f.Signature
 	}
 	return triage.Candidate{Failure: f}

@@ -109,7 +109,8 @@ func (t *lineTable) addDefinition(data *dwarf.Data, e *dwarf.Entry, files []*dwa
 			}
 		}
 	}
-	if name != "" && hasFile && file >= 0 && file < int64(len(files)) && files[file] != nil {
+	fileIsListed := hasFile && file >= 0 && file < int64(len(files)) && files[file] != nil // the index comes from the program's bytes
+	if name != "" && fileIsListed {
 		t.file(files[file].Name).addFunction(name, int(line), 0)
 	}
 }
