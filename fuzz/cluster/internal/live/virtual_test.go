@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -88,6 +89,29 @@ func TestVirtualRunRepeats(t *testing.T) {
 		t.Error("another seed gives the same packets")
 	}
 }
+
+// With a slow snapshot, the stream that follows it has the writes that the clients have made in the meantime.
+func TestAtomicMigrationStreamsWrites(t *testing.T) {
+	t.Parallel()
+	redis := serverOf(t, oracletest.Redis(t), true)
+	s := plan.Generate(0, plan.Options{Shards: 3, Replicas: 0, Faults: plan.AtomicMigrate}, plan.Means{Virtual: true})
+	var logs string
+	for _, lane := range runOn(t, Side{Old: redis, New: redis}, s).Lanes {
+		logs += lane.Log
+	}
+	const oneWrite = 100 // bytes, with the SELECT before it
+	streams := streamedBytes.FindAllStringSubmatch(logs, -1)
+	for _, stream := range streams {
+		if size, _ := strconv.Atoi(stream[1]); size < oneWrite {
+			t.Errorf("a migration has streamed only %d bytes", size)
+		}
+	}
+	if len(streams) < 2 {
+		t.Errorf("want a series of migrations:\n%s", logs)
+	}
+}
+
+var streamedBytes = regexp.MustCompile(`accumulated buffer for the import task \((\d+) bytes\)`)
 
 func TestUpgradeInVirtualTime(t *testing.T) {
 	t.Parallel()

@@ -75,10 +75,8 @@ func Generate(seed uint64, opts Options, means Means) *sim.Schedule {
 		Seed: seed, Nodes: g.Shards * (1 + g.Replicas), Masters: g.Shards, Timeout: shortTimeout, Validity: 10 * g.IntN(2), Barrier: 1, Meet: true,
 	}
 	g.settings = map[string]string{}
-	for _, s := range Settings {
-		if s.Name != NoFailover {
-			g.settings[s.Name] = s.Values[g.IntN(len(s.Values))]
-		}
+	for _, s := range drawnSettings {
+		g.settings[s.Name] = s.Values[g.IntN(len(s.Values))]
 	}
 	if g.Replicas == 0 {
 		g.Faults &^= Failover | Lag

@@ -73,8 +73,10 @@ func (g *generator) migrate(atomic bool) {
 	}
 }
 
-// rebalance is a series of atomic migrations, because each takes only a moment.
+// rebalance is a series of atomic migrations, because each takes only a moment. Their snapshots are slow, or the stream that follows each
+// would seldom carry a write.
 func (g *generator) rebalance() {
+	g.settings[keySaveDelay] = slowSnapshot
 	g.migrate(true)
 	for range MinShards {
 		g.converge(0)

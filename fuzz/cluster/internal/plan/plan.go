@@ -130,17 +130,26 @@ const (
 	FullCoverage = "cluster-require-full-coverage"
 	PingPeriod   = "repl-ping-replica-period"
 	NoFailover   = "cluster-replica-no-failover"
+	keySaveDelay = "rdb-key-save-delay"
 )
 
 // Settings are all directives that a schedule may set. None of them names an address or a file.
-var Settings = []Setting{
+var Settings = slices.Concat(drawnSettings, []Setting{
+	{NoFailover, []string{"yes"}},
+	{keySaveDelay, []string{slowSnapshot}},
+})
+
+// slowSnapshot is the pause after each key, in microseconds. The snapshot of a slot then lasts for a few of the clients' writes.
+const slowSnapshot = "5000"
+
+// drawnSettings get a random value in every schedule.
+var drawnSettings = []Setting{
 	{"appendonly", []string{"yes", "no"}},
 	{FullCoverage, []string{"no", "yes"}},
 	{"repl-diskless-sync", []string{"no", "yes"}},
 	{"repl-diskless-load", []string{"swapdb", "disabled"}},
 	{"repl-backlog-size", []string{"16384", "1048576"}},
 	{PingPeriod, []string{"1", "10"}},
-	{NoFailover, []string{"yes"}},
 }
 
 // Directives returns the settings of a schedule's servers.
