@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -82,19 +83,20 @@ func (r *Result) AsTest(name string, accepted *baseline.Baseline, began time.Tim
 		failed := cmp.Or(r.seen.Shown, r.seen.Other)
 		page, res.Private = failed.Described(), []int{step.Line} // any stored bug may have shipped
 		res.Causes, res.Cause, res.Reason = []verdict.Cause{causeOf(b, failed, accepted)}, failed.Title, contract.ReasonGeneral
-		step.Verdict, step.Outcome, step.Target.Fault = verdict.Fail, outcome.Different, faultOf(failed)
+		step.Outcome, step.Target.Fault = outcome.Different, faultOf(failed)
 		if res.Causes[0].Known != "" {
-			step.Verdict, step.Outcome = verdict.Known, outcome.Accepted
+			step.Outcome = outcome.Accepted
 		}
 	case r.seen.Runs > 0: // a race may be too rare for any test to rule it out
-		step.Verdict, step.Outcome, res.End = verdict.Pass, outcome.Equal, outcome.Equal
+		step.Outcome, res.End = outcome.Equal, outcome.Equal
 		if r.seen.Present == tracker.Unknown {
 			res.Facts.Add(outcome.Undecided, 1)
 		}
 	default:
-		step.Verdict, step.Outcome, res.Cause = verdict.Unknown, outcome.Unconfirmed, r.Sentence()
+		step.Outcome, res.Cause = outcome.Unconfirmed, r.Sentence()
 	}
-	res.Verdict, res.Steps = step.Verdict, []verdict.Step{step}
+	res.Steps = []verdict.Step{step}
+	judge.Conclude(res, outcome.Policy{})
 	return res, page
 }
 

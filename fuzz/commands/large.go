@@ -49,25 +49,26 @@ func (e *Engine) largeEpisode(ctx context.Context, seed uint64) (campaign.Stats,
 	if ctx.Err() != nil {
 		return stats, ctx.Err()
 	}
+	endedEarly, why := res.Verdict == verdict.Unknown || res.Verdict == verdict.Skip, res.Cause
 	for _, step := range res.Steps {
 		if step.Verdict == verdict.Pass && unanswered(step.Oracle) { // neither side replied, so nothing was compared
-			res.Verdict, res.Cause = verdict.Unknown, "no readable reply to "+oneLine(step.Text)
+			endedEarly, why = true, "no readable reply to "+oneLine(step.Text)
 			break
 		}
 		if !strings.HasSuffix(step.Text, recvReply) {
 			stats.Commands++
 		}
 	}
-	if res.Verdict == verdict.Unknown || res.Verdict == verdict.Skip {
-		e.opts.Progress(c.Comments[0] + " It ended early: " + printable(oneLine(res.Cause)))
+	if endedEarly {
+		e.opts.Progress(c.Comments[0] + " It ended early: " + printable(oneLine(why)))
 		stats.Cut++
 		return stats, nil
 	}
 	slices.Sort(tokens)
 	stats.Tokens = slices.Compact(tokens)
 	if causes := cause.Of(c, res); causes != nil {
-		why := causes[0]
-		e.queued = append(e.queued, triage.Candidate{Case: c, Kind: why.Kind, Note: "large " + why.Core, Key: why.Key(), Small: true, Result: res})
+		first := causes[0]
+		e.queued = append(e.queued, triage.Candidate{Case: c, Kind: first.Kind, Note: "large " + first.Core, Key: first.Key(), Small: true, Result: res})
 	}
 	return stats, nil
 }

@@ -37,13 +37,14 @@ type Part struct {
 // Parts converts a campaign to run results whose names begin with prefix. Its checks count as facts.
 func Parts(prefix string, sum *campaign.Summary, began time.Time) ([]Part, error) {
 	checks := resultOf(prefix+"episodes", sum, began)
-	checks.Verdict, checks.End, checks.Duration = verdict.Pass, outcome.Equal, time.Since(began)
+	checks.End, checks.Duration = outcome.Equal, time.Since(began)
 	checks.Facts.Merge(sum.Totals.Facts)
 	checks.Facts.Merge(sum.Totals.Ruled)
 	checks.Facts.Add(outcome.Held, int(sum.Totals.Held[avoid.HeldAs]))
 	if sum.Totals.Episodes == 0 && len(sum.Findings) == 0 {
-		checks.Verdict, checks.Unreached, checks.Cause = verdict.Skip, outcome.Stopped, "no episode was completed; give it more time"
+		checks.Unreached, checks.Cause = outcome.Stopped, "no episode was completed; give it more time"
 	}
+	triage.Conclude(checks, sum.Policy)
 	findings, err := Findings(prefix, sum, began)
 	return append([]Part{{Result: checks}}, findings...), err
 }
@@ -84,10 +85,9 @@ func resultOf(name string, sum *campaign.Summary, began time.Time) *verdict.Resu
 // describe gives the result one step, which has the trace and its violation.
 func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 	o := g.Outcome()
-	p.Verdict = cmp.Or(map[int]verdict.Verdict{outcome.ExitOK: verdict.Known, outcome.ExitDifferent: verdict.Fail}[policy.Exit(o)], verdict.Unknown)
 	kind := cmp.Or(map[cause.Kind]verdict.FaultKind{cause.TargetCrash: verdict.FaultCrash, cause.TargetHang: verdict.FaultHang}[g.Kind], verdict.FaultInvariant)
 	step := verdict.Step{
-		Line: 1, Text: "the input of the harness itself", Verdict: p.Verdict, Outcome: o,
+		Line: 1, Text: "the input of the harness itself", Outcome: o,
 		Oracle: new(verdict.Answer), Target: &verdict.Answer{Fault: &verdict.Fault{Kind: kind, Node: "cluster", Detail: g.Title}},
 	}
 	if g.Kind == cause.Divergence && g.Page.Expected != "" {
@@ -112,4 +112,5 @@ func (p *Part) describe(g *triage.Group, policy outcome.Policy) {
 		p.Private = []int{step.Line}
 	}
 	p.Steps, p.Causes, p.Planned, p.Cause, p.Reason = []verdict.Step{step}, []verdict.Cause{c}, 1, g.Title, contract.ReasonGeneral
+	triage.Conclude(p.Result, policy)
 }

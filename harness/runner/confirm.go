@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
@@ -35,13 +34,14 @@ func (cfg Config) equip(trial *judge.Case, c *scenario.Case, starts suite.Gate) 
 	if cfg.OnlyNew {
 		trial.Parallel = cfg.copies(c)
 		trial.Pair = &judge.Pair{
-			Settle:  compare.Settle,
 			Without: func(steps []*verdict.Step) *judge.Case { return cfg.without(c, steps) },
-			Hide:    func(res *verdict.Result, line int, mask noise.Mask) { cfg.hide(c, res, line, mask) },
 			Learn:   func(line int, answers [][]string) noise.Mask { return matrix.Learn(c, line, answers) },
 			Omit: func(ctx context.Context, lines []int, before bool) *verdict.Result {
 				return cfg.omit(ctx, c, lines, before)
 			},
+		}
+		if cfg.Causes != nil {
+			trial.Pair.Causes = func(res *verdict.Result, step *verdict.Step) []verdict.Cause { return cfg.Causes(c, res, step) }
 		}
 		if matrix.IsSheet(c) {
 			trial.Pair.Cells = matrix.SheetOf(c).Split

@@ -3,24 +3,18 @@ package runner
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/contract"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
-	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 // counting compares the counters of two builds over a whole suite. It holds back the results in which one is to be tried.
@@ -194,7 +188,7 @@ func (k *counting) prepare(h *heldCase, suspects []counts.Suspect) {
 
 // isListed reports whether the baseline accepts a suspect, which then needs no proof.
 func (k *counting) isListed(h *heldCase, s counts.Suspect) bool {
-	return k.cfg.Listed != nil && k.cfg.Listed(h.Case, s.In, countStep(s.Gap))
+	return k.cfg.Listed != nil && k.cfg.Listed(h.Case, s.In, judge.CountStep(s.Gap))
 }
 
 // conclude tries the suspects once all cases have ended, and reports the remaining results.
@@ -297,46 +291,21 @@ func (r *run) readsCounts(ctx context.Context) bool {
 	return p.Counts != nil
 }
 
-// countStep returns the step that shows gaps, as facts.
-func countStep(gaps ...counts.Gap) *verdict.Step {
-	step := &verdict.Step{Phase: "counters at the end", Text: causekey.Counter, Verdict: verdict.Fail, Target: new(verdict.Answer)}
-	for _, g := range gaps {
-		f := state.Fact{Node: g.Node, Kind: counts.Family(g.Name)}
-		if f.Kind != g.Name {
-			f.About = g.Name
-		}
-		step.Want, step.Target.Lines = append(step.Want, fmt.Sprint(f.String(), g.Want)), append(step.Target.Lines, fmt.Sprint(f.String(), g.Got))
-	}
-	step.Oracle = &verdict.Answer{Lines: step.Want}
-	return step
-}
-
 // report adds the confirmed counters to their results. One that differs in fewer cases says more, so it may explain the others.
 func (k *counting) report() {
-	gaps, verdicts := map[*verdict.Result][]counts.Gap{}, map[*verdict.Result]verdict.Verdict{}
+	gaps, causes := map[*verdict.Result][]counts.Gap{}, map[*verdict.Result][]verdict.Cause{}
 	for _, s := range slices.SortedFunc(maps.Values(k.confirmed), func(a, b changedCount) int {
 		return cmp.Or(cmp.Compare(k.survey.Reach(a.Gap), k.survey.Reach(b.Gap)), cmp.Compare(a.Name, b.Name))
 	}) {
-		res, own := s.In, verdict.Fail
+		res, v := s.In, verdict.Cause{}
 		if k.cfg.Causes != nil {
-			v := k.cfg.Causes(k.held[res].Case, res, countStep(s.Gap))[0]
+			v = k.cfg.Causes(k.held[res].Case, res, judge.CountStep(s.Gap))[0]
 			v.Rates, v.EffectOf = s.rates, k.survey.Explain(s.Gap, v.Key)
 			res.Causes = append(res.Causes, v)
-			if v.Known != "" {
-				own = verdict.Known
-			}
 		}
-		res.Facts.Add(outcome.Transient, -1)
-		res.Facts.Add(own.Outcome(), 1)
-		gaps[res] = append(gaps[res], s.Gap)
-		if verdicts[res] != verdict.Fail {
-			verdicts[res] = own
-		}
+		gaps[res], causes[res] = append(gaps[res], s.Gap), append(causes[res], v)
 	}
-	for res, own := range gaps {
-		step := countStep(own...)
-		step.Verdict = verdicts[res]
-		res.Steps, res.Reason = append(res.Steps, *step), cmp.Or(res.Reason, contract.ReasonGeneral)
-		compare.Settle(res)
+	for res := range gaps {
+		judge.UpholdCounts(res, gaps[res], causes[res])
 	}
 }

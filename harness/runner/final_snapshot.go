@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/harness/mask"
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
@@ -87,7 +86,7 @@ func (r *run) judgeSnapshot(ctx context.Context, step *verdict.Step) {
 			r.cfg.Proven.noteDifferences(all)
 			r.res.End = outcome.NoLiveReference
 			r.res.Facts.Add(r.res.End, len(all))
-			r.res.Changed = "not judged, because it has no recording: " + compare.Explain(judge.Narrow(step, all...))
+			r.res.Changed = "not judged, because it has no recording: " + judge.Explain(judge.Narrow(step, all...))
 			return
 		}
 		if step, tally = r.confirmSnapshot(ctx, step, all); step == nil {
@@ -124,8 +123,7 @@ func (r *run) confirmSnapshot(ctx context.Context, step *verdict.Step, all []sta
 			return nil, tally
 		}
 		if tally.IsFlaky() {
-			step := judge.Narrow(step, without(open, noise)...)
-			tally.MarkFlakyEnd(r.res, step, compare.Explain(step), len(all))
+			tally.MarkFlakyEnd(r.res, judge.Narrow(step, without(open, noise)...), len(all))
 			return nil, tally
 		}
 	}

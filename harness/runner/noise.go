@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/slowdown"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
@@ -18,37 +16,6 @@ func (r *run) maskBuilds(step *verdict.Step) {
 	if r.cfg.OnlyNew && step.Oracle != nil && step.Target != nil {
 		noise.MaskBuilds(step.Oracle, step.Target, r.cfg.Oracle.Identity().Version, r.cfg.Target.Identity().Version)
 	}
-}
-
-// hide is [judge.Pair].Hide. It names the step's differences again.
-func (cfg Config) hide(c *scenario.Case, res *verdict.Result, line int, mask noise.Mask) {
-	at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Line == line })
-	if at < 0 || res.Steps[at].Faulty() || res.Steps[at].Verdict != verdict.Fail && res.Steps[at].Verdict != verdict.Known {
-		return
-	}
-	st := &res.Steps[at]
-	for _, a := range []*verdict.Answer{st.Oracle, st.Target} {
-		a.Lines, a.Masks = mask(a.Lines), append(a.Masks, noise.Name)
-	}
-	before := *res
-	before.Steps, before.Causes = res.Steps[:at], nil
-	var own, later []verdict.Cause
-	for _, v := range res.Causes {
-		if v.Line == 0 || v.Line > line {
-			later = append(later, v)
-		} else if v.Line < line {
-			before.Causes = append(before.Causes, v)
-		}
-	}
-	if st.Want, st.Verdict = st.Oracle.Lines, verdict.Fail; slices.Equal(st.Want, st.Target.Lines) {
-		st.Verdict = verdict.Pass
-	} else if cfg.Causes != nil {
-		own = cfg.Causes(c, &before, st)
-	}
-	if res.Causes = slices.Concat(before.Causes, own, later); compare.Accepted(own) {
-		st.Verdict = verdict.Known
-	}
-	compare.Settle(res)
 }
 
 // judgeFiltered compares what the steps have filtered out of their replies. The case has ended by then, so a new field keeps no wait from

@@ -3,7 +3,6 @@ package runner
 import (
 	"context"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -11,6 +10,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/noise"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
@@ -99,7 +99,7 @@ func (r *run) lacking(ctx context.Context) *verdict.Result {
 	if r.missing == 0 {
 		why, causes = dialectClash, []verdict.Cause{p.accept(r.c.Case, verdict.Cause{Key: dialectClash, Kind: verdict.Lacks, Title: clash})}
 	}
-	if p.TryAnyway && !compare.Accepted(causes) && (feature.Commands | feature.Meet).Has(r.missing) {
+	if p.TryAnyway && !judge.Accepted(causes) && (feature.Commands | feature.Meet).Has(r.missing) {
 		cfg := r.cfg
 		cfg.despiteMissing = true
 		if res := runOnce(ctx, r.prepared, cfg); !res.FailsAsNotRun() && (res.Verdict != verdict.Fail || res.TargetFailed()) {

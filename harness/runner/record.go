@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -53,7 +53,7 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 		case reached && HasCondition(st.Step):
 			return nil, res, fmt.Errorf("%s:%d: %s does not meet the condition of this %s step, so nothing was recorded: its answer %s; "+
 				"correct the expected block, or delete it to record the answer",
-				path, st.Step.Line, strings.ToUpper(id.Product[:1])+id.Product[1:], st.Step.Actor, compare.FirstDifference(st.Step.Expect, answer))
+				path, st.Step.Line, strings.ToUpper(id.Product[:1])+id.Product[1:], st.Step.Actor, judge.FirstDifference(st.Step.Expect, answer))
 		}
 	}
 	out, err := scenario.Rewrite(path, src, answers)
@@ -176,5 +176,5 @@ func EndOf(c *scenario.Case, r *verdict.Result) panel.End {
 func RecordedFault(f *verdict.Fault) string {
 	detail, _, _ := strings.Cut(f.Detail, "\n")
 	detail, _, _ = strings.Cut(detail, ": open /")
-	return f.Subject() + ": " + compare.Short(detail)
+	return f.Subject() + ": " + judge.Short(detail)
 }

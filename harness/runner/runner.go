@@ -29,6 +29,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
@@ -124,7 +125,7 @@ func newRun(p prepared, cfg Config) *run {
 	foreign := !cfg.Explore && cfg.Target != nil && isForeign(c, cfg.Oracle) || cfg.OnlyNew && cfg.Oracle != nil
 	r := &run{prepared: p, cfg: cfg, foreign: foreign, builders: map[verdict.Source]*build.Builder{}, res: &verdict.Result{
 		Case: c.Name(), Scenario: cmp.Or(c.Header.Scenario, contract.NoScenario), Contract: c.Header.Contract,
-		Mode: cfg.Mode, Seed: cfg.Seed, Verdict: verdict.Pass, Started: time.Now(), CaseText: scenario.Format(c),
+		Mode: cfg.Mode, Seed: cfg.Seed, Started: time.Now(), CaseText: scenario.Format(c),
 		Sides: map[verdict.Source]*verdict.Side{}, Planned: len(p.c.Steps),
 	}}
 	r.res.InputDigest = r.inputDigest()
@@ -260,7 +261,7 @@ func (r *run) close(ctx context.Context, healthy bool) {
 }
 
 func (r *run) skip(why string, reason outcome.Outcome) *verdict.Result {
-	r.res.Verdict, r.res.Cause, r.res.Unreached = verdict.Skip, why, reason
+	judge.Skip(r.res, why, reason)
 	return r.finish()
 }
 
@@ -272,10 +273,8 @@ func (r *run) finish() *verdict.Result {
 	r.judge.Finish()
 	r.addGrids()
 	r.score()
-	if res.Verdict == verdict.Fail && r.cfg.Known != nil && r.cfg.Target != nil {
-		if why, ok := r.cfg.Known(r.c.Case, r.cfg.Target.Identity(), r.cfg.Mode); ok {
-			res.Verdict, res.Cause = verdict.Known, why
-		}
+	if r.cfg.Known != nil && r.cfg.Target != nil {
+		judge.AcceptKnown(res, func() (string, bool) { return r.cfg.Known(r.c.Case, r.cfg.Target.Identity(), r.cfg.Mode) })
 	}
 	return res
 }

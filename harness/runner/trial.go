@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -59,5 +59,5 @@ func (s SetUp) Try(ctx context.Context, cfg Config) (why string) {
 	if _, why, _ := strings.Cut(res.Cause, ": "); strings.HasPrefix(last.Text, "node ") { // it has the server's last words
 		return why
 	}
-	return strings.ReplaceAll(last.Text, "\n", " ") + " " + compare.FirstDifference(last.Want, last.Target.Lines)
+	return strings.ReplaceAll(last.Text, "\n", " ") + " " + judge.FirstDifference(last.Want, last.Target.Lines)
 }

@@ -5,14 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/compare"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/plan"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
-	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // maxRepeats is how often a case is repeated without one more step. A sheet has no limit, because it goes on where it has ended.
@@ -56,10 +54,8 @@ func (cfg Config) without(c *scenario.Case, steps []*verdict.Step) *judge.Case {
 // first, what has differed so far is unconfirmed.
 func Decide(ctx context.Context, c *scenario.Case, cfg Config, confirmed func(key string) bool) *verdict.Result {
 	first := Run(ctx, c, cfg)
-	if ctx.Err() != nil { // a step that was cut short may look like anything
-		first.Steps = first.Steps[:max(0, len(first.Steps)-1)]
-		first.NotRun, first.Unreached, first.Verdict = false, outcome.Stopped, verdict.Pass
-		compare.Settle(first)
+	if ctx.Err() != nil {
+		judge.CutShort(first)
 	}
 	trial := cfg.repetition(c)
 	trial.Retries, trial.Confirmed = sampleRuns, confirmed

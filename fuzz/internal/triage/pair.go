@@ -14,6 +14,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -113,21 +114,13 @@ func (p *Pair) seeded(seed uint64) runner.Config {
 
 // narrow returns a result that ends with one of its steps and shows nothing else, and the cause of that step.
 func (p *Pair) narrow(c *scenario.Case, res *verdict.Result, at int) (*verdict.Result, named) {
-	out := *res
-	out.Steps, out.Singles, out.Verdict = slices.Clone(res.Steps[:at+1]), nil, verdict.Fail
-	for i := range at {
-		out.Steps[i].Verdict = verdict.Pass
+	out := judge.Isolate(res, at)
+	if causes := name(p.baseline, c, out); causes != nil {
+		return out, causes[len(causes)-1]
 	}
 	st := &out.Steps[at]
-	out.Causes = slices.DeleteFunc(slices.Clone(res.Causes), func(v verdict.Cause) bool { return v.Line != st.Line })
-	if st.Verdict == verdict.Unknown && !slices.Equal(st.Oracle.Given(), st.Target.Given()) { // it was not confirmed
-		st.Verdict = verdict.Fail
-	}
-	if causes := name(p.baseline, c, &out); causes != nil {
-		return &out, causes[len(causes)-1]
-	}
 	text, _, _ := strings.Cut(st.Text, "\n")
-	return &out, named{Cause: cause.Cause{Kind: Divergence, Core: "at " + cause.Fold(text), Title: string(res.OutcomeOf(st)) + " at " + text}}
+	return out, named{Cause: cause.Cause{Kind: Divergence, Core: "at " + cause.Fold(text), Title: string(res.OutcomeOf(st)) + " at " + text}}
 }
 
 // addJudged files a candidate of a [Pair]. A confirmed difference is reduced, and the reduced case is kept if the judge confirms it too.

@@ -147,9 +147,8 @@ func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 	c := f.candidate
 	if f.result == nil {
 		h := f.original.Header
-		f.result = &verdict.Result{
-			Scenario: h.Scenario, Contract: h.Contract, Mode: mode, Seed: c.Seed, Verdict: verdict.Unknown, Started: time.Now(),
-		}
+		f.result = &verdict.Result{Scenario: h.Scenario, Contract: h.Contract, Mode: mode, Seed: c.Seed, Started: time.Now()}
+		judge.Conclude(f.result, outcome.Policy{})
 	}
 	note, _, _ := strings.Cut(c.Note, "\n")
 	core := strings.TrimPrefix(cmp.Or(c.Key, cause.Fold(note)), string(c.Kind)+" ")

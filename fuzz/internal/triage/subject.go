@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // Subject is a candidate that has no input to run again, such as a series of measurements. It is grouped and saved like any other.
@@ -52,6 +53,9 @@ func resultOf(c cause.Cause, input [sha256.Size]byte, began time.Time) *verdict.
 		InputDigest: fmt.Sprintf("%x", input), OutputDigest: fmt.Sprintf("%x", sha256.Sum256([]byte(c.Key()))),
 	}
 }
+
+// Conclude is [judge.Conclude] for the packages of the engines, which may not import the judge.
+func Conclude(res *verdict.Result, p outcome.Policy) { judge.Conclude(res, p) }
 
 // WithoutTurns returns the [Investigation].Group of a target that has failed each of some probes for virtual time.
 func WithoutTurns(c cause.Cause, probes int) Group {

@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 )
 
@@ -33,7 +34,7 @@ func (s *Suite) runAll(ctx context.Context, cases []*scenario.Case, cfg runner.C
 	left := slices.Clone(stopped)
 	ev.Doubted, ev.Finished = nil, func(c *scenario.Case, whole *verdict.Result) {
 		at := slices.Index(cases, c)
-		results[at], left = withLater(results[at], whole), slices.DeleteFunc(left, func(o *scenario.Case) bool { return o == c })
+		results[at], left = judge.WithLater(results[at], whole), slices.DeleteFunc(left, func(o *scenario.Case) bool { return o == c })
 		finished(c, results[at])
 	}
 	if !lacks && ctx.Err() == nil {
@@ -63,30 +64,4 @@ func acceptAll(name namer) namer {
 		}
 		return causes
 	}
-}
-
-// withLater returns a failed result with the steps and causes of a run that went on. It leaves out the steps that could not run or that
-// the judge has excused. It returns first if whole does not show all that first does.
-func withLater(first, whole *verdict.Result) *verdict.Result {
-	out := *first
-	out.Steps, out.Causes, out.Sides = nil, nil, whole.Sides
-	for _, step := range whole.Steps {
-		own := slices.DeleteFunc(slices.Clone(whole.Causes), func(v verdict.Cause) bool { return v.Line != step.Line || step.Verdict == verdict.Pass })
-		if step.Verdict != verdict.Pass && (len(own) == 0 || step.Outcome != "" || step.Verdict == verdict.OracleFault) {
-			continue
-		}
-		for _, v := range own {
-			if v.New {
-				v.Known, v.New, v.Varies, step.Verdict = "", false, false, verdict.Fail
-			}
-			out.Causes = append(out.Causes, v)
-		}
-		out.Steps = append(out.Steps, step)
-	}
-	for _, v := range first.Causes {
-		if !slices.ContainsFunc(out.Causes, func(o verdict.Cause) bool { return o.Key == v.Key && o.Line == v.Line && o.Known == v.Known }) {
-			return first
-		}
-	}
-	return &out
 }

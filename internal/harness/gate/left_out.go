@@ -45,7 +45,7 @@ func (s *Suite) SkipStrayFailure(res *verdict.Result, inProbe bool) (why string)
 		why = s.Baseline.Skip(res.Case)
 	}
 	if why != "" {
-		judge.Skip(res, why)
+		judge.Dismiss(res, why)
 		res.Steps = nil
 	}
 	return why

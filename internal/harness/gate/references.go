@@ -95,7 +95,7 @@ func (s *Suite) nameKnownFault(r *verdict.Result) {
 		return
 	}
 	r.Steps = slices.DeleteFunc(r.Steps, func(st verdict.Step) bool { return st.Outcome == ruling })
-	judge.Skip(r, s.failsHere(b))
+	judge.Dismiss(r, s.failsHere(b))
 	r.Unreached = outcome.ReferenceBug
 }
 

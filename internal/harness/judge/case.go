@@ -52,14 +52,13 @@ type Pair struct {
 	// Cells splits an answer to the step on a line into its cells. It is nil unless the case is a sheet (a table of independent calls), and
 	// returns nil unless the step is a row.
 	Cells func(line int, answer []string) [][]string
-	// Learn returns the mask for the reference's answers to the step on a line, and Hide applies it to that step of a result.
+	// Learn returns the mask for the reference's answers to the step on a line.
 	Learn func(line int, answers [][]string) noise.Mask
-	Hide  func(res *verdict.Result, line int, mask noise.Mask)
+	// Causes names the differences of a step that follows those of a result. It may be nil.
+	Causes func(before *verdict.Result, step *verdict.Step) []verdict.Cause
 	// Omit runs the case once without the steps on some lines, or without the input before the first of them if before is set. It returns nil if
 	// there is nothing to leave out.
 	Omit func(ctx context.Context, lines []int, before bool) *verdict.Result
-	// Settle derives the verdict of a result from its steps.
-	Settle func(*verdict.Result)
 }
 
 // NotPassed reports whether a result needs a ruling.

@@ -35,7 +35,7 @@ func (c *Case) withoutAdded(ctx context.Context, first *verdict.Result) *verdict
 	}
 	slices.SortStableFunc(res.Steps, func(a, b verdict.Step) int { return StepOf(&a) - StepOf(&b) })
 	res.Causes, res.Reason = append(causes, res.Causes...), cmp.Or(res.Reason, first.Reason)
-	c.Pair.Settle(res)
+	Settle(res)
 	return res
 }
 

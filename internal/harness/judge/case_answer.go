@@ -173,8 +173,39 @@ func (c *Case) hideNoise(line int) {
 	}
 	c.masks[line] = c.Pair.Learn(line, answers)
 	for _, r := range c.reruns.results {
-		c.Pair.Hide(r, line, c.masks[line])
+		c.Pair.hide(r, line, c.masks[line])
 	}
+}
+
+// hide applies a mask to the step on a line of a result, and names the step's differences again.
+func (p *Pair) hide(res *verdict.Result, line int, mask noise.Mask) {
+	at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Line == line })
+	if at < 0 || res.Steps[at].Faulty() || res.Steps[at].Verdict != verdict.Fail && res.Steps[at].Verdict != verdict.Known {
+		return
+	}
+	st := &res.Steps[at]
+	for _, a := range []*verdict.Answer{st.Oracle, st.Target} {
+		a.Lines, a.Masks = mask(a.Lines), append(a.Masks, noise.Name)
+	}
+	before := *res
+	before.Steps, before.Causes = res.Steps[:at], nil
+	var own, later []verdict.Cause
+	for _, v := range res.Causes {
+		if v.Line == 0 || v.Line > line {
+			later = append(later, v)
+		} else if v.Line < line {
+			before.Causes = append(before.Causes, v)
+		}
+	}
+	if st.Want, st.Verdict = st.Oracle.Lines, verdict.Fail; slices.Equal(st.Want, st.Target.Lines) {
+		st.Verdict = verdict.Pass
+	} else if p.Causes != nil {
+		own = p.Causes(&before, st)
+	}
+	if res.Causes = slices.Concat(before.Causes, own, later); Accepted(own) {
+		st.Verdict = verdict.Known
+	}
+	Settle(res)
 }
 
 // mustBeStable reports whether noise in a step is for the user to fix: it is in a case of their own, and no second build learns a mask.

@@ -26,7 +26,7 @@ func (c *Case) decideRest(ctx context.Context, res *verdict.Result) *verdict.Res
 		c = c.copySettingsTo(next)
 		if cases, last = append(cases, c), c.decide(ctx, c.Rerun(ctx)); ctx.Err() == nil {
 			res = join(res, last)
-			c.Pair.Settle(res)
+			Settle(res)
 		}
 	}
 	left := blockingSteps(res)

@@ -39,14 +39,6 @@ func (c *Case) excuse(excused []observation) *verdict.Result {
 	return c.reviseVerdicts(res)
 }
 
-// Discard makes a result inconclusive, because the harness itself may have caused the difference in its final state.
-func Discard(res *verdict.Result) { res.Verdict, res.End = verdict.Unknown, outcome.Harness }
-
-// Skip turns a result into a skip for a reason, and drops its causes.
-func Skip(res *verdict.Result, why string) {
-	res.Verdict, res.Cause, res.Reason, res.Causes = verdict.Skip, why, "", nil
-}
-
 // Retries returns the counts of a trial for a result. first is nil unless the case is flaky.
 func (t Tally) Retries(first *verdict.Result) *verdict.Retries {
 	return &verdict.Retries{Plays: t.Runs, Came: t.Hits, Rates: t.Rates, First: first}
@@ -124,7 +116,7 @@ func (c *Case) reviseVerdicts(res *verdict.Result) *verdict.Result {
 		}
 	}
 	if c.Pair != nil {
-		c.Pair.Settle(res)
+		Settle(res)
 	}
 	return res
 }

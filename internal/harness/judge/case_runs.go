@@ -95,7 +95,7 @@ func (c *Case) keep(t Trial) Tally {
 func (c *Case) rerun(ctx context.Context) *verdict.Result {
 	res := c.Rerun(ctx)
 	for line, mask := range c.masks {
-		c.Pair.Hide(res, line, mask)
+		c.Pair.hide(res, line, mask)
 	}
 	return res
 }

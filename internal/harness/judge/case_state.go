@@ -42,11 +42,10 @@ func Narrow(step *verdict.Step, differences ...state.Difference) *verdict.Step {
 // IsFlaky reports whether a complete trial has neither confirmed nor explained its observation.
 func (t Tally) IsFlaky() bool { return (t.Ruling == Unconfirmed || t.Ruling == Rare) && !t.OutOfTime }
 
-// MarkFlakyEnd notes in res that its final snapshot differs only now and then. step is that snapshot, cause explains it, and facts counts its
-// differences.
-func (t Tally) MarkFlakyEnd(res *verdict.Result, step *verdict.Step, cause string, facts int) {
+// MarkFlakyEnd notes in res that its final snapshot differs only now and then. step is that snapshot, and facts counts its differences.
+func (t Tally) MarkFlakyEnd(res *verdict.Result, step *verdict.Step, facts int) {
 	first := *res
-	first.Verdict, first.Cause, first.Steps = verdict.Fail, cause, append(slices.Clip(first.Steps), *step)
+	first.Verdict, first.Cause, first.Steps = verdict.Fail, Explain(step), append(slices.Clip(first.Steps), *step)
 	res.Again, res.End = t.Retries(&first), t.Doubt()
 	res.Facts.Add(res.End, facts)
 }

@@ -45,7 +45,6 @@ func TestLostWriteOfTwoBuilds(t *testing.T) {
 			}
 			c := judge.Case{Retries: 3, Parallel: 1, Rerun: run, Pair: &judge.Pair{
 				Without: func([]*verdict.Step) *judge.Case { return nil },
-				Settle:  func(*verdict.Result) {},
 			}}
 			res := c.Decide(t.Context(), run(t.Context()))
 			rates := fmt.Sprintf("in %d of %d runs of the target, and %d of %[2]d of the reference", tc.rates[0], tc.rates[2], tc.rates[1])

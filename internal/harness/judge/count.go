@@ -1,13 +1,18 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
 
+	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/causekey"
 	"github.com/slotdiff/slotdiff/internal/harness/counts"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/state"
 )
 
 const (
@@ -78,4 +83,37 @@ func (c *Case) Count(ctx context.Context, builds counts.Builds, s counts.Suspect
 		s.In.Trials = append(s.In.Trials, t.Saved()...)
 	}
 	return t.Tally
+}
+
+// CountStep returns the step that shows gaps, as facts.
+func CountStep(gaps ...counts.Gap) *verdict.Step {
+	step := &verdict.Step{Phase: "counters at the end", Text: causekey.Counter, Verdict: verdict.Fail, Target: new(verdict.Answer)}
+	for _, g := range gaps {
+		f := state.Fact{Node: g.Node, Kind: counts.Family(g.Name)}
+		if f.Kind != g.Name {
+			f.About = g.Name
+		}
+		step.Want, step.Target.Lines = append(step.Want, fmt.Sprint(f.String(), g.Want)), append(step.Target.Lines, fmt.Sprint(f.String(), g.Got))
+	}
+	step.Oracle = &verdict.Answer{Lines: step.Want}
+	return step
+}
+
+// UpholdCounts adds the confirmed counters of a case to its result, as one step. It fails unless the baseline accepts every one. causes has
+// the cause of each gap, which is zero if differences are not named.
+func UpholdCounts(res *verdict.Result, gaps []counts.Gap, causes []verdict.Cause) {
+	for _, v := range causes {
+		o := outcome.Different
+		if v.Known != "" {
+			o = outcome.Accepted
+		}
+		res.Facts.Add(outcome.Transient, -1)
+		res.Facts.Add(o, 1)
+	}
+	step := CountStep(gaps...)
+	if Accepted(causes) {
+		step.Verdict = verdict.Known
+	}
+	res.Steps, res.Reason = append(res.Steps, *step), cmp.Or(res.Reason, contract.ReasonGeneral)
+	Settle(res)
 }

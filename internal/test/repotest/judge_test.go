@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"go/types"
 	"slices"
+	"strings"
 	"testing"
 
 	typed "golang.org/x/tools/go/packages"
@@ -16,9 +17,23 @@ const (
 	judgePath    = module + "/internal/harness/judge"
 	outcomePath  = module + "/internal/harness/outcome"
 	registerPath = module + "/internal/harness/register"
+	verdictPath  = module + "/harness/verdict"
+	comparePath  = module + "/harness/runner/internal/compare"
 )
 
-// Other code may compare a ruling with an excuse, and pass on what the judge has returned. It may not name one as a value, or fill in a tally.
+const setsVerdict = "sets a verdict"
+
+// decidesNothing has the functions that write a verdict into a copy or a made-up step, which never becomes the result of a case.
+var decidesNothing = map[string]string{
+	"harness/runner.keepAcceptedLoss": "it makes up a failed step to look it up in the baseline",
+	"fuzz/commands.judge":             "it makes up a failed step to look it up in the baseline",
+	"fuzz/campaign.found":             "it labels a finding's line in the log",
+	"harness/evidence.add":            "it labels a case's line in the log",
+	"harness/evidence.publish":        "it copies the verdict of a withheld case into the log",
+}
+
+// Other code may compare a ruling with an excuse, and pass on what the judge has returned. It may not name one as a value, fill in a tally,
+// or set the verdict of a step or a result. Package compare gives a single run its first verdicts, on which the judge then rules.
 func TestOnlyTheJudgeRules(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
@@ -27,7 +42,7 @@ func TestOnlyTheJudgeRules(t *testing.T) {
 	if err != nil || typed.PrintErrors(all) > 0 {
 		t.Fatal("the packages do not load: ", err)
 	}
-	inJudge := map[string]bool{}
+	inJudge, exempted := map[string]bool{}, map[string]bool{}
 	for _, p := range all {
 		for _, file := range p.Syntax {
 			ast.PreorderStack(file, nil, func(n ast.Node, stack []ast.Node) bool {
@@ -35,6 +50,9 @@ func TestOnlyTheJudgeRules(t *testing.T) {
 				case what == "":
 				case p.PkgPath == judgePath || p.PkgPath == registerPath:
 					inJudge[what] = true
+				case what == setsVerdict && p.PkgPath == comparePath:
+				case what == setsVerdict && decidesNothing[functionOf(p, stack)] != "":
+					exempted[functionOf(p, stack)] = true
 				default:
 					t.Errorf("%s: only the judge %s", p.Fset.Position(n.Pos()), what)
 				}
@@ -42,28 +60,24 @@ func TestOnlyTheJudgeRules(t *testing.T) {
 			})
 		}
 	}
-	if len(inJudge) != 3 {
+	if len(inJudge) != 4 {
 		t.Errorf("the test is blind: in the judge itself it finds only %v", inJudge)
 	}
-}
-
-// A command prints verdicts, and the final snapshot asks for one. Neither assigns a verdict itself.
-func TestVerdictsAreLeftToTheJudge(t *testing.T) {
-	for _, f := range goFiles(t) {
-		if f.isTest() || !f.in("cmd") && f.path != "harness/runner/final_snapshot.go" {
-			continue
-		}
-		for n := range ast.Preorder(f.ast) {
-			if assign, ok := n.(*ast.AssignStmt); ok && slices.ContainsFunc(assign.Lhs, isVerdictField) {
-				t.Errorf("%s: only the judge sets a verdict", f.at(n))
-			}
+	for name := range decidesNothing {
+		if !exempted[name] {
+			t.Errorf("%s sets no verdict; remove it from decidesNothing", name)
 		}
 	}
 }
 
-func isVerdictField(e ast.Expr) bool {
-	field, ok := e.(*ast.SelectorExpr)
-	return ok && field.Sel.Name == "Verdict"
+// functionOf names the function that encloses a node, with its package and without its receiver.
+func functionOf(p *typed.Package, stack []ast.Node) string {
+	for _, n := range stack {
+		if fn, ok := n.(*ast.FuncDecl); ok {
+			return strings.TrimPrefix(p.PkgPath, module+"/") + "." + fn.Name.Name
+		}
+	}
+	return ""
 }
 
 // ruling says in which way a node of the syntax tree rules, or returns "".
@@ -78,6 +92,10 @@ func ruling(p *typed.Package, n ast.Node, stack []ast.Node) string {
 		if name := p.TypesInfo.TypeOf(n).String(); n.Elts != nil && (name == judgePath+".Tally" || name == judgePath+".Trial") {
 			return "makes a tally"
 		}
+	case *ast.KeyValueExpr:
+		if key, ok := n.Key.(*ast.Ident); ok && isVerdict(p, p.TypesInfo.Uses[key]) {
+			return setsVerdict
+		}
 	case *ast.AssignStmt:
 		written = n.Lhs
 	case *ast.IncDecStmt:
@@ -88,11 +106,23 @@ func ruling(p *typed.Package, n ast.Node, stack []ast.Node) string {
 		}
 	}
 	for _, e := range written {
-		if field, ok := e.(*ast.SelectorExpr); ok && isOfTally(p.TypesInfo.Uses[field.Sel]) {
+		switch field, ok := e.(*ast.SelectorExpr); {
+		case ok && isOfTally(p.TypesInfo.Uses[field.Sel]):
 			return "writes to a tally"
+		case ok && isVerdict(p, p.TypesInfo.Uses[field.Sel]):
+			return setsVerdict
 		}
 	}
 	return ""
+}
+
+// isVerdict reports whether an object is the verdict of a step or a result. A command only prints verdicts, so there those of reports count too.
+func isVerdict(p *typed.Package, o types.Object) bool {
+	field, ok := o.(*types.Var)
+	if !ok || !field.IsField() || field.Name() != "Verdict" {
+		return false
+	}
+	return field.Pkg().Path() == verdictPath || strings.HasPrefix(p.PkgPath, module+"/cmd/")
 }
 
 func isExcuse(o types.Object) bool {

@@ -1,8 +1,8 @@
 // Package compare judges the answers to each step of a case: the target's against the reference's, the expected block and the recordings of
 // other servers. A [Judge] keeps the verdict of the case, and says whether it can go on.
 //
-// It runs nothing, and sees only answers. Its caller names the causes of a difference, and internal/harness/judge decides whether one that may
-// be noise counts.
+// It runs nothing, and sees only the answers of one run. Its caller names the causes of a difference, and internal/harness/judge decides whether
+// one that may be noise counts, and makes every later change to a verdict.
 package compare
 
 import (
@@ -11,6 +11,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/topology"
@@ -76,8 +77,9 @@ type Judge struct {
 	unsent         int                    // the line of the first packet that a target-only case could not send, or 0
 }
 
-// New returns a judge that writes steps, causes and the verdict into res, whose verdict must be pass.
+// New returns a judge that writes steps, causes and the verdict into res. The case passes until a step does not.
 func New(c *verb.Case, res *verdict.Result, cfg Config) *Judge {
+	res.Verdict = verdict.Pass
 	j := &Judge{cfg: cfg, c: c, res: res}
 	if matrix.IsSheet(c.Case) {
 		j.sheet = matrix.SheetOf(c.Case)
@@ -154,7 +156,7 @@ func (j *Judge) Step(number int, step *verdict.Step, seen Observed) (judged bool
 // Finish names the faults, whose causes need the servers' logs, and sets the reason code.
 func (j *Judge) Finish() {
 	if j.cfg.Pair {
-		Settle(j.res)
+		judge.Settle(j.res)
 	}
 	j.nameFaults()
 	j.finishSurvival()

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -33,7 +34,7 @@ func (j *Judge) Check(step *verdict.Step) {
 	if before == verdict.Pass || step.Verdict != verdict.Unknown && step.Verdict != verdict.Known ||
 		before == verdict.Known && step.Verdict == verdict.Unknown {
 		j.res.Verdict = step.Verdict
-		j.res.Cause = Explain(step)
+		j.res.Cause = judge.Explain(step)
 		if step.Verdict == verdict.Skip {
 			j.res.Unreached = j.lacks(step)
 		}
@@ -59,7 +60,7 @@ func (j *Judge) accept(step *verdict.Step) {
 		return
 	}
 	causes := j.cfg.Causes(j.c.Case, j.res, step)
-	if Accepted(causes) && step.Faulty() && !j.recordings.failsToo() { // an accepted invariant violation must not hide a different answer
+	if judge.Accepted(causes) && step.Faulty() && !j.recordings.failsToo() { // an accepted invariant violation must not hide a different answer
 		answers := *step
 		target := *step.Target
 		target.Fault, answers.Target = nil, &target
@@ -69,7 +70,7 @@ func (j *Judge) accept(step *verdict.Step) {
 	}
 	j.acceptDefended(step, causes)
 	j.res.Causes = append(j.res.Causes, causes...)
-	if !Accepted(causes) {
+	if !judge.Accepted(causes) {
 		return
 	}
 	step.Verdict, j.over = verdict.Known, false
@@ -84,11 +85,6 @@ func (j *Judge) end(step *verdict.Step, why string) {
 	if step.Line > 0 && j.res.Verdict != verdict.Fail { // line 0 is the final check, after the last step
 		j.res.EndedEarly = fmt.Sprintf("line %d: %s", step.Line, why)
 	}
-}
-
-// Accepted reports whether there are causes and each is known.
-func Accepted(causes []verdict.Cause) bool {
-	return len(causes) > 0 && !slices.ContainsFunc(causes, func(c verdict.Cause) bool { return c.Known == "" })
 }
 
 // derailed explains why a step is meaningless after an accepted difference, or returns "" if it is not. The target may lack a node or a
@@ -145,7 +141,7 @@ func judgeStep(step *verdict.Step) verdict.Verdict {
 		return verdict.OracleFault
 	case t != nil && t.Fault != nil && t.Fault.Kind != verdict.FaultHarness:
 		return verdict.Fail
-	case lacking(step) != "" && !matchesRecording(step):
+	case judge.Lacking(step) != "" && !matchesRecording(step):
 		return verdict.Skip
 	case t != nil && t.Fault != nil:
 		return verdict.Unknown
@@ -158,16 +154,6 @@ func judgeStep(step *verdict.Step) verdict.Verdict {
 	default:
 		return verdict.Pass
 	}
-}
-
-// lacking returns what the first side that cannot run the step lacks, or "".
-func lacking(step *verdict.Step) string {
-	for _, a := range []*verdict.Answer{step.Oracle, step.Target} {
-		if a != nil && a.Lacks != "" {
-			return a.Lacks
-		}
-	}
-	return ""
 }
 
 // lacks returns the outcome of a step that a side cannot run.

@@ -101,26 +101,3 @@ func (j *Judge) setAside(o, t *verdict.Answer, same bool) {
 		}
 	}
 }
-
-// Settle gives a result of two builds the verdict of its worst step. A case that is not run keeps its own.
-func Settle(res *verdict.Result) {
-	if res.FailsAsNotRun() {
-		return
-	}
-	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown, verdict.Known} {
-		at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Verdict == v })
-		switch {
-		case at < 0:
-			continue
-		case v != verdict.Known:
-			standing := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Verdict == v && st.Outcome == "" })
-			res.Verdict, res.Cause = v, Explain(&res.Steps[max(at, standing)])
-		case !res.NotRun && len(res.Causes) > 0:
-			res.Verdict, res.Cause = v, res.Causes[0].Known
-		}
-		return
-	}
-	if res.Verdict != verdict.Skip {
-		res.Verdict, res.Cause, res.Reason = verdict.Pass, "", ""
-	}
-}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -62,9 +63,9 @@ func departure(op *verb.Reading, step *verdict.Step) string {
 	switch o := step.Oracle; {
 	case op.Step.Expect == nil || op.Step.Added || verb.Has[*verb.FullSnapshot](op):
 	case o.Fault != nil:
-		return Explain(step)
+		return judge.Explain(step)
 	case !slices.Equal(o.Lines, step.Want):
-		return fmt.Sprintf("line %d: the oracle %s", step.Line, FirstDifference(step.Want, o.Lines))
+		return fmt.Sprintf("line %d: the oracle %s", step.Line, judge.FirstDifference(step.Want, o.Lines))
 	}
 	return ""
 }

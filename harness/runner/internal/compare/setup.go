@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/causekey"
+	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -61,7 +62,7 @@ func (j *Judge) judgeSetup(st *verb.Reading, step *verdict.Step, seen Observed) 
 		return
 	}
 	j.res.EndedEarly = ""
-	why := st.Name() + " " + FirstDifference(step.Want, t.Lines)
+	why := st.Name() + " " + judge.FirstDifference(step.Want, t.Lines)
 	if last := seen.LastLogLine; last != "" && verb.Is(step.Want, verb.OK) { // if neither side starts, the difference is in their reasons
 		why += ": " + last
 		for i := range j.res.Causes {

@@ -1,4 +1,4 @@
-package compare
+package judge
 
 import (
 	"fmt"
@@ -19,7 +19,7 @@ func Explain(step *verdict.Step) string {
 	}
 	where := strings.Join(place, ", ")
 	if step.Verdict == verdict.Skip {
-		return "needs " + lacking(step)
+		return "needs " + Lacking(step)
 	}
 	for _, w := range []struct {
 		who string
@@ -61,4 +61,14 @@ func FirstDifference(want, got []string) string {
 		}
 	}
 	return "agrees"
+}
+
+// Lacking returns what the first side that cannot run the step lacks, or "".
+func Lacking(step *verdict.Step) string {
+	for _, a := range []*verdict.Answer{step.Oracle, step.Target} {
+		if a != nil && a.Lacks != "" {
+			return a.Lacks
+		}
+	}
+	return ""
 }

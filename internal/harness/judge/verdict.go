@@ -1,0 +1,137 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// This file sets the verdicts that need no trial.
+
+// Settle gives a result of two builds the verdict of its worst step. A case that is not run keeps its own.
+func Settle(res *verdict.Result) {
+	if res.FailsAsNotRun() {
+		return
+	}
+	for _, v := range []verdict.Verdict{verdict.Fail, verdict.OracleFault, verdict.Unknown, verdict.Known} {
+		at := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Verdict == v })
+		switch {
+		case at < 0:
+			continue
+		case v != verdict.Known:
+			standing := slices.IndexFunc(res.Steps, func(st verdict.Step) bool { return st.Verdict == v && st.Outcome == "" })
+			res.Verdict, res.Cause = v, Explain(&res.Steps[max(at, standing)])
+		case !res.NotRun && len(res.Causes) > 0:
+			res.Verdict, res.Cause = v, res.Causes[0].Known
+		}
+		return
+	}
+	if res.Verdict != verdict.Skip {
+		res.Verdict, res.Cause, res.Reason = verdict.Pass, "", ""
+	}
+}
+
+// Accepted reports whether there are causes and each is known.
+func Accepted(causes []verdict.Cause) bool {
+	return len(causes) > 0 && !slices.ContainsFunc(causes, func(c verdict.Cause) bool { return c.Known == "" })
+}
+
+// Conclude sets the verdict of a result that no case has produced, such as a finding. It has at most one step, whose outcome decides. Without a
+// step, it passes only if its end was compared.
+func Conclude(res *verdict.Result, p outcome.Policy) {
+	switch {
+	case len(res.Steps) > 0:
+		res.Verdict = verdictOf(res.Steps[0].Outcome, p)
+		res.Steps[0].Verdict = res.Verdict
+	case res.Unreached != "":
+		res.Verdict = verdict.Skip
+	case res.End == outcome.Equal:
+		res.Verdict = verdict.Pass
+	default:
+		res.Verdict = verdict.Unknown
+	}
+}
+
+func verdictOf(o outcome.Outcome, p outcome.Policy) verdict.Verdict {
+	switch {
+	case o == outcome.Equal:
+		return verdict.Pass
+	case p.Exit(o) == outcome.ExitOK:
+		return verdict.Known
+	case p.Exit(o) == outcome.ExitDifferent:
+		return verdict.Fail
+	}
+	return verdict.Unknown
+}
+
+// Skip rules on a case that is not run. Its causes say what the target lacks.
+func Skip(res *verdict.Result, why string, reason outcome.Outcome) {
+	res.Verdict, res.Cause, res.Unreached = verdict.Skip, why, reason
+}
+
+// Dismiss turns a failure that should not have been run into a skip, and drops its causes.
+func Dismiss(res *verdict.Result, why string) {
+	res.Verdict, res.Cause, res.Reason, res.Causes = verdict.Skip, why, "", nil
+}
+
+// AcceptKnown lets a failed case pass as known if the lookup has a reason for it.
+func AcceptKnown(res *verdict.Result, lookup func() (why string, ok bool)) {
+	if res.Verdict != verdict.Fail {
+		return
+	}
+	if why, ok := lookup(); ok {
+		res.Verdict, res.Cause = verdict.Known, why
+	}
+}
+
+// Discard makes a result inconclusive, because the harness itself may have caused the difference in its final state.
+func Discard(res *verdict.Result) { res.Verdict, res.End = verdict.Unknown, outcome.Harness }
+
+// CutShort rules on a run of two builds that was stopped. It drops the last step, which may look like anything.
+func CutShort(res *verdict.Result) {
+	res.Steps = res.Steps[:max(0, len(res.Steps)-1)]
+	res.NotRun, res.Unreached, res.Verdict = false, outcome.Stopped, verdict.Pass
+	Settle(res)
+}
+
+// Isolate returns a copy of a result that ends with the step at an index, and fails for that step alone.
+func Isolate(res *verdict.Result, at int) *verdict.Result {
+	out := *res
+	out.Steps, out.Singles, out.Verdict = slices.Clone(res.Steps[:at+1]), nil, verdict.Fail
+	for i := range at {
+		out.Steps[i].Verdict = verdict.Pass
+	}
+	st := &out.Steps[at]
+	out.Causes = slices.DeleteFunc(slices.Clone(res.Causes), func(v verdict.Cause) bool { return v.Line != st.Line })
+	if st.Verdict == verdict.Unknown && !slices.Equal(st.Oracle.Given(), st.Target.Given()) { // it was not confirmed
+		st.Verdict = verdict.Fail
+	}
+	return &out
+}
+
+// WithLater returns a failed result with the steps and causes of a run that went on. It leaves out the steps that could not run or that
+// the judge has excused. It returns first if whole does not show all that first does.
+func WithLater(first, whole *verdict.Result) *verdict.Result {
+	out := *first
+	out.Steps, out.Causes, out.Sides = nil, nil, whole.Sides
+	for _, step := range whole.Steps {
+		own := slices.DeleteFunc(slices.Clone(whole.Causes), func(v verdict.Cause) bool { return v.Line != step.Line || step.Verdict == verdict.Pass })
+		if step.Verdict != verdict.Pass && (len(own) == 0 || step.Outcome != "" || step.Verdict == verdict.OracleFault) {
+			continue
+		}
+		for _, v := range own {
+			if v.New {
+				v.Known, v.New, v.Varies, step.Verdict = "", false, false, verdict.Fail
+			}
+			out.Causes = append(out.Causes, v)
+		}
+		out.Steps = append(out.Steps, step)
+	}
+	for _, v := range first.Causes {
+		if !slices.ContainsFunc(out.Causes, func(o verdict.Cause) bool { return o.Key == v.Key && o.Line == v.Line && o.Known == v.Known }) {
+			return first
+		}
+	}
+	return &out
+}
