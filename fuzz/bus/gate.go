@@ -14,7 +14,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/portion"
@@ -156,8 +155,7 @@ func (e *Engine) generating() *quirks.List {
 	return e.quirks
 }
 
-// tryUnsafe runs an unsafe case on the target, and on the reference if the target fails. What both show is not rerun, because a server that hangs may
-// take a processor for ten seconds in each run.
+// tryUnsafe runs an unsafe case on the target, and has triage examine a failure.
 func (e *Engine) tryUnsafe(ctx context.Context, c *scenario.Case) (r result) {
 	if e.env.Baseline.Skip(c.Name()) != "" {
 		r.Facts.Add(outcomes.Skipped, 1)
@@ -172,10 +170,7 @@ func (e *Engine) tryUnsafe(ctx context.Context, c *scenario.Case) (r result) {
 		r.Facts.Add(outcomes.Equal, 1)
 	default:
 		r.candidate.Note = c.Name()
-		own := cause.Of(c, r.candidate.Result)[0]
-		if theirs := e.onReference(ctx, c); theirs != nil && theirs[0].Key() == own.Key() {
-			r.candidate.Asked = triage.SeenOnBoth(failures.Invariant(own.Core))
-		}
+		r.candidate.Asked = triage.Stream{Input: unsafeCase{e, c}}.ExamineKnownBug(ctx, cause.Of(c, r.candidate.Result)[0])
 	}
 	return r
 }

@@ -102,15 +102,8 @@ func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.C
 // hangOfReference returns nil unless the reference hangs on a case. Both builds run it at once, because it takes most of a short turn to see a
 // hang, and no time would be left to ask afterward.
 func (e *Engine) hangOfReference(ctx context.Context, c *scenario.Case) *triage.Answer {
-	if causes := e.onReference(ctx, c); causes == nil || causes[0].Kind != triage.TargetHang {
+	if run := (unsafeCase{e, c}).onReference(ctx); run.Failures == nil || run.Failures[0].Cause.Kind != triage.TargetHang {
 		return nil
 	}
 	return &triage.Answer{OnBoth: true}
-}
-
-// onReference runs an unsafe case with the reference in the place of the target, and returns how that fails.
-func (e *Engine) onReference(ctx context.Context, c *scenario.Case) []cause.Cause {
-	cfg := e.aloneConfig()
-	cfg.Target, cfg.Proven = e.env.Oracle, nil
-	return cause.Of(c, runner.Run(ctx, c, cfg))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
@@ -123,6 +124,16 @@ func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFai
 		judge.Enter(r, f.Signature, trial.Outcome())
 	}
 	return &Answer{Tally: trial.Tally, Reference: trial.OfOtherSide(), Trials: trial.Saved()}
+}
+
+// ExamineKnownBug returns nil unless the reference fails on the input of a known bug with the target's cause. It gets one run, and what both
+// show is not rerun, because a server that hangs may take a processor for ten seconds in each run.
+func (s Stream) ExamineKnownBug(ctx context.Context, own cause.Cause) *Answer {
+	_, reference, _ := s.Input.Run(ctx, subject.Request{Reference: true}) // a server that could not be run has not failed
+	if reference.Failures == nil || reference.Failures[0].Cause.Key() != own.Key() {
+		return nil
+	}
+	return SeenOnBoth(failure.Invariant(own.Core))
 }
 
 // ExamineDifference returns nil unless the reference gives the target's answer too. parallel is how many runs may go on at once.
