@@ -127,11 +127,10 @@ func (c *Collection) isRaceWithLiveStack(e *entry) bool {
 // Reduce shrinks the stored reproducers that are still long, crashes first and then the shortest, until ctx ends. budget limits each reduction.
 func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.Duration) {
 	const atOnce = 2
-	due := c.claim(replayer, func(e *entry) (long bool) {
-		storedAndFailing := e.wasStored() && e.present == Yes
-		long = storedAndFailing && !e.reducing && !e.damaged && e.mayShrink() && !c.hasSmallerStandIn(e)
-		e.reducing = e.reducing || long
-		return long
+	due := c.claim(replayer, func(e *entry) bool {
+		take := !e.reducing && c.isWorthReducing(e)
+		e.reducing = e.reducing || take
+		return take
 	})
 	slices.SortStableFunc(due, func(x, y *entry) int {
 		a, b := c.current(x), c.current(y)
@@ -145,6 +144,13 @@ func (c *Collection) Reduce(ctx context.Context, replayer Replayer, budget time.
 		}
 		return true
 	})
+}
+
+// isWorthReducing reports whether a reduction could give a bug a better reproducer. It needs an intact one that still fails, and one that this
+// campaign has found has just had its reduction.
+func (c *Collection) isWorthReducing(e *entry) bool {
+	storedAndFailing := e.wasStored() && !e.damaged && e.present == Yes
+	return storedAndFailing && e.mayShrink() && !c.hasSmallerStandIn(e)
 }
 
 // mayShrink is also true for a long reproducer whose reduction has ended, because how far a race can be reduced depends on luck.
