@@ -186,9 +186,9 @@ func (j *changeJob) fileChange(c *change, origin answers.Difference, originalSte
 	named := cause.Cause{Kind: Divergence, Core: strings.TrimPrefix(keyOf(origin), string(Divergence)+" "), Title: safetext.Ellipsis(strings.Join(titles, "; "), mostTitle)}
 	page.Title = named.Title
 	g.Page = *page
-	filed, err := j.saveSubject(j.origin, named, &Investigation{
-		Group: g, Result: resultOf(named, sha256.Sum256(files[0].Data), began), Files: files, Replay: j.Replay, isChange: true,
-	})
+	// The baseline has seen the change already, and no collection can replay it without the other build.
+	found := &Investigation{Group: g, Result: resultOf(named, sha256.Sum256(files[0].Data), began), Files: files, Replay: j.Replay}
+	filed, err := j.publishOrShorten(found.Group.identify(named, j.origin, found.Result), found)
 	j.last, j.err = filed, cmp.Or(j.err, err)
 	for _, key := range keys {
 		j.changes.filed[key] = filed

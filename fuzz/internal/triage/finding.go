@@ -7,7 +7,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
-	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
@@ -44,8 +43,6 @@ type finding struct {
 	alwaysReduce bool
 	// open is the bug that it belongs to, if that was known before its trial.
 	open *tracker.Bug
-	// files are the page and the script of its bug.
-	files []evidence.File
 }
 
 func (f *finding) runOptions(end bool) runOptions {

@@ -81,23 +81,6 @@ func deciding(res *verdict.Result) *verdict.Step {
 // afterWord separates the core of a key from its trigger.
 const afterWord = " after "
 
-// accepted returns the reason why the baseline accepts every part, or "".
-func (n *named) accepted(b *baseline.Baseline) (reason string) {
-	for _, p := range slices.Backward(n.parts) {
-		if reason = b.AcceptFinding(p); reason == "" {
-			break
-		}
-	}
-	return reason
-}
-
-// addTo adds every part to a baseline that is being updated.
-func (n *named) addTo(b *baseline.Baseline) {
-	for _, p := range n.parts {
-		b.AddFinding(p)
-	}
-}
-
 // Judge returns the key of the first cause that a result shows, and whether the baseline accepts all that it shows. The key is empty if the
 // result shows nothing. b may be nil.
 func Judge(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (key string, accepted bool) {
@@ -105,24 +88,7 @@ func Judge(b *baseline.Baseline, c *scenario.Case, res *verdict.Result) (key str
 	if causes == nil {
 		return "", false
 	}
-	return causes[0].Key(), len(causes) == 1 && causes[0].accepted(b) != ""
-}
-
-// rejudge applies the current baseline to a group that has no case at hand: one from before a resume, or that of a subject.
-func (t *Triage) rejudge(g *Group) {
-	b := t.opts.Baseline
-	neverAccepted := g.Kind != Divergence && g.Kind != Invariant
-	if b == nil || g.Bug != "" || neverAccepted {
-		return
-	}
-	v := verdict.Cause{Key: cause.Stable(strings.Replace(g.Cause, unconfirmedWord, "", 1)), General: g.General, Title: g.Title}
-	if t.learns(g) {
-		b.AddFinding(v)
-	}
-	g.Known = b.AcceptFinding(v)
-	if g.Known == "" && t.onlyLists(g.Kind) {
-		g.Known = onlyListed
-	}
+	return causes[0].Key(), len(causes) == 1 && reasonToAccept(b, causes[0].parts) != ""
 }
 
 // Masked reports whether the answers that ended a run of a case are equal under the masks for fuzzing.

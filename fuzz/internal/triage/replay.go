@@ -118,7 +118,7 @@ func (t caseReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
 func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	c, err := record(f.reduced, f.result, t.opts.Oracle)
 	if err != nil {
-		c = f.reduced // publish reports it
+		c = f.reduced // filesOf reports it
 	}
 	b := tracker.OfText(scenario.Format(c))
 	b.Cause, b.Signature, b.Row = f.cause.Key(), f.cause.signature, f.candidate.Inherited()

@@ -2,7 +2,6 @@ package triage
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,120 +10,54 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
-	"github.com/slotdiff/slotdiff/internal/harness/failure"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
-	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// save adds a finding that was tried to the group of its cause, which it creates if necessary.
-func (t *Triage) save(f *finding) (*Group, error) {
-	if t.opts.OnlyNew && f.ruled.IsInherited() && f.cause.signature.Crashed() { // it is saved once, whatever has led to it
-		f.cause.Trigger = ""
-	}
-	full, bug := t.describe(f), t.bugOf(f)
-	if f.open != nil {
-		bug.ID, bug.Status = f.open.ID, f.open.Status
-	}
-	f.files = t.track(&full, bug)
-	g, old := t.reserve(full)
-	if old {
-		return g, nil
-	}
-	return g, t.publish(g, full, f)
+// This file is the one way in which a finding becomes a group with a folder, whatever its input: identify, apply the baseline, track and publish.
+
+// identify gives a group the name of its cause, which it returns, and the origin of its first hit.
+func (g *Group) identify(c cause.Cause, origin Candidate, res *verdict.Result) cause.Cause {
+	c = g.named(c)
+	g.Kind, g.Cause, g.Title, g.Digest, g.Seed, g.Episode = c.Kind, c.Key(), c.Title, res.OutputDigest, origin.Seed, origin.Episode
+	return c
 }
 
-// describe returns the group of a finding, without its count and its files.
-func (t *Triage) describe(f *finding) Group {
-	if t.provenByEngine(f) {
-		f.tally = f.candidate.Asked.Tally
+// applyBaseline says why a group is accepted, if it is. A baseline that is being updated first gets the parts of its cause.
+func (t *Triage) applyBaseline(g *Group, parts []verdict.Cause) {
+	if g.Learnable() && !(t.opts.OnlyNew && g.Ruling.IsInherited()) {
+		for _, p := range parts {
+			t.opts.Baseline.AddFinding(p)
+		}
 	}
-	g := Ruled(f.tally, f.class())
-	if g.Rule(f.ruled); !f.cause.Kind.OfOracle() || f.ruled.IsInherited() {
-		g.Signature = f.cause.signature
-	}
-	g.Rates = cmp.Or(f.rates, g.Rates, cmp.Or(f.candidate.Asked, new(Answer)).Rates)
-	unprovenCrash := f.class() == judge.Fatal && (f.tally.Hits == 0 || f.tally.OutOfTime)
-	needsProof := !f.once && !f.cause.Kind.OfOracle()
-	if f.ambiguous || unprovenCrash && needsProof {
-		t.withoutReplay(&g, f.tally.OutOfTime || f.ambiguous)
-	}
-	repeatedByEngine := f.candidate.Late || f.candidate.Small || f.candidate.Stable
-	if t.opts.OnlyNew && f.cause.fault == nil && !repeatedByEngine {
-		g.Doubt(f.tally)
-	}
-	switch asked := f.candidate.Asked; {
-	case f.cause.Kind.OfOracle():
-		g.Survival = f.survival
-	case asked != nil && f.ruled == "" && f.survival == "":
-		g.Reference = asked.Reference.String()
-	default:
-		g.Reference = f.survival
-	}
-	g.Kind, g.Cause, g.Title, g.Digest = f.cause.Kind, g.named(f.cause.Cause).Key(), f.cause.Title, f.result.OutputDigest
-	g.Note, g.Seed, g.Episode = f.candidate.Note, f.candidate.Seed, f.candidate.Episode
-	g.Pipeline = f.candidate.Pipeline
-	g.Inherited, g.Remembered = f.candidate.Inherited(), f.remembered
-	if f.report.Tries > 0 {
-		g.Reduction = f.report.String()
-	}
-	if general := f.cause.general; general.Kind != "" && general.Key() != f.cause.Key() {
-		g.General = general.Key()
-	}
-	if t.learns(&g) {
-		f.cause.addTo(t.opts.Baseline)
-	}
-	g.Known = f.cause.accepted(t.opts.Baseline)
-	if g.Known == "" && t.onlyLists(g.Kind) {
+	if g.Known = reasonToAccept(t.opts.Baseline, parts); g.Known == "" && t.onlyLists(g.Kind) {
 		g.Known = onlyListed
 	}
-	if g.Known == "" && t.opts.Known != nil {
-		g.Known, _ = t.opts.Known(f.cause.general, t.opts.Target.Identity())
-	}
-	failsInControl := t.opts.Oracle == t.opts.Target && f.cause.fault != nil
-	if g.Known == "" && (g.Kind.OfOracle() || failsInControl) {
-		id := t.opts.Oracle.Identity()
-		g.Bug = bugs.Detect(id).Shown(g.Cause)
-		c := f.reduced
-		if answered, err := record(c, f.result, t.opts.Oracle); err == nil { // the answers show which commands were refused
-			c = answered
-		}
-		if q := t.opts.Quirks.MatchCase(id.Version, c); q != nil {
-			g.Bug = q.Name
+}
+
+// reasonToAccept is empty unless the baseline accepts every part of a cause.
+func reasonToAccept(b *baseline.Baseline, parts []verdict.Cause) (reason string) {
+	for _, p := range slices.Backward(parts) {
+		if reason = b.AcceptFinding(p); reason == "" {
+			break
 		}
 	}
-	t.excuseBug(&g)
-	return g
+	return reason
 }
 
-// provenByEngine reports whether the engine's trial of two builds has confirmed a failure that the few runs of its case have missed.
-func (t *Triage) provenByEngine(f *finding) bool {
-	asked := f.candidate.Asked
-	if asked == nil || !t.opts.OnlyNew || t.asksReference(f) {
-		return false
+// rejudge applies the current baseline to a group that has no case at hand: one from before a resume, or that of a subject.
+func (t *Triage) rejudge(g *Group) {
+	neverAccepted := g.Kind != Divergence && g.Kind != Invariant
+	if t.opts.Baseline == nil || g.Bug != "" || neverAccepted {
+		return
 	}
-	return f.cause.Kind == f.candidate.Kind && asked.Ruling == judge.Confirmed && f.tally.Hits == 0
-}
-
-// withoutReplay marks a failure of one of two builds as unconfirmed, because it did not reproduce or its trial was cut
-// short. Nothing then says that the reference lacks it: a corrupt heap has another signature each time.
-func (t *Triage) withoutReplay(g *Group, outOfTime bool) {
-	if t.opts.OnlyNew && !g.Ruling.IsInherited() {
-		g.Confirmed, g.OutOfTime = 0, outOfTime
-	}
-}
-
-// learns reports whether a baseline that is being updated gets an entry for a group.
-func (t *Triage) learns(g *Group) bool {
-	return g.Learnable() && !(t.opts.OnlyNew && g.Ruling.IsInherited())
+	key := cause.Stable(strings.Replace(g.Cause, unconfirmedWord, "", 1))
+	t.applyBaseline(g, []verdict.Cause{{Key: key, General: g.General, Title: g.Title}})
 }
 
 // excuseBug marks a group as known if it matches a bug of the reference. For a build that was not recorded, the target must have been asked.
@@ -137,81 +70,24 @@ func (t *Triage) excuseBug(g *Group) {
 // knownBug begins the reason of a group that a bug of the reference excuses.
 const knownBug = "a known bug of the reference: "
 
-var faultKinds = map[Kind]verdict.FaultKind{
-	OracleCrash: verdict.FaultCrash, OracleHang: verdict.FaultHang, OracleCorrupt: verdict.FaultInvariant,
-	TargetCrash: verdict.FaultCrash, TargetHang: verdict.FaultHang, Invariant: verdict.FaultInvariant,
-}
-
-// saveOnce files a failure or difference that an engine saw but no run of its case reproduced.
-func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
-	c := f.candidate
-	if f.result == nil {
-		h := f.original.Header
-		f.result = &verdict.Result{Scenario: h.Scenario, Contract: h.Contract, Mode: mode, Seed: c.Seed, Started: time.Now()}
-		judge.Conclude(f.result, outcome.Policy{})
+// publish counts a hit of a group. A group that is not old gets a folder, which is named after a cause, and becomes visible. files returns what
+// goes into that folder, and sets the group's Path and Replay.
+func (t *Triage) publish(full Group, c cause.Cause, res *verdict.Result, files func(*Group) ([]evidence.File, error)) (g *Group, old bool, _ error) {
+	if g, old = t.reserve(full); old {
+		return g, true, nil
 	}
-	note, _, _ := strings.Cut(c.Note, "\n")
-	core := strings.TrimPrefix(cmp.Or(c.Key, cause.Fold(note)), string(c.Kind)+" ")
-	if t.opts.Oracle == t.opts.Target { // in a control run, every failure is the oracle's
-		c.Kind = cmp.Or(map[Kind]Kind{TargetCrash: OracleCrash, TargetHang: OracleHang}[c.Kind], c.Kind)
-	}
-	f.cause.Cause = cause.Cause{Kind: c.Kind, Core: core, Title: note}
-	if c.Kind == TargetCrash || c.Kind == OracleCrash {
-		f.cause.Core = cmp.Or(cause.Crash(c.Log), f.cause.Core)
-	}
-	if c.Report != "" {
-		f.cause.Core = logged + c.Report
-		f.cause.parts = t.partsOf(f.cause.Cause)
-	}
-	if c.Kind != Divergence {
-		_, detail, _ := strings.Cut(note, " ") // a note begins with the side
-		f.cause.fault = &verdict.Fault{Kind: faultKinds[c.Kind], Detail: detail, Timing: c.Late, Report: c.Report}
-		f.cause.signature = failure.Of(f.cause.fault, c.Log)
-	}
-	switch failed, ok := cause.HarnessFailed(f.result); {
-	case f.tally.OutOfTime || c.settled() || c.onBoth():
-	case ok:
-		f.cause.Title += " (the case cannot be run: " + failed + ")"
-	case f.result.Verdict == verdict.Skip:
-		f.cause.Title += " (the case cannot be run: " + f.result.Cause + ")"
-	default:
-		f.cause.Title += notReproduced
-	}
-	if err := t.askOnce(ctx, f); err != nil {
-		return nil, err
-	}
-	if t.provenByEngine(f) {
-		f.cause.Title = strings.TrimSuffix(f.cause.Title, notReproduced)
-	}
-	return t.save(f)
-}
-
-const notReproduced = " (it did not reproduce)"
-
-// partsOf returns a cause as the baseline lists it, or nil if there is no baseline.
-func (t *Triage) partsOf(c cause.Cause) []verdict.Cause {
-	if t.opts.Baseline == nil {
-		return nil
-	}
-	return []verdict.Cause{{Key: cause.Stable(c.Key()), Kind: string(c.Kind), Title: c.Title}}
-}
-
-// publish writes the directory of a reserved group and then makes the group visible.
-func (t *Triage) publish(g *Group, full Group, f *finding) error {
-	small, err := record(f.reduced, f.result, t.opts.Oracle)
-	if err != nil {
-		return err
-	}
-	full.Steps += len(small.StepList())
-	small.Comments = comments(&full, f)
-	full.Count = t.copy(g).Count
 	if t.opts.Dir != "" {
-		if err := t.write(&full, f, small); err != nil {
-			return err
+		full.Dir, full.Count = filepath.Join(t.opts.Dir, full.folder(c)), t.copy(g).Count
+		content, err := files(&full)
+		if err == nil {
+			err = t.writeFolder(&full, content)
+		}
+		if err != nil {
+			return nil, false, err
 		}
 	}
-	t.announce(g, full, f.result)
-	return nil
+	t.announce(g, full, res)
+	return g, false, nil
 }
 
 // announce makes a reserved group visible.
@@ -228,41 +104,6 @@ func (t *Triage) announce(g *Group, full Group, res *verdict.Result) {
 	if t.opts.OnGroup != nil {
 		t.opts.OnGroup(full, res)
 	}
-}
-
-// comments returns the header comment of a finding's case, so that the case can join the suite unchanged.
-func comments(g *Group, f *finding) []string {
-	out := []string{g.Cause + "."}
-	if g.Confirmed == 0 {
-		out[0] = "Not confirmed: " + f.candidate.Note
-	}
-	return append(out, "", fmt.Sprintf("Found by slotdiff fuzz, seed %d, episode %d; reproduced %d of %d times.", g.Seed, g.Episode,
-		g.Confirmed, g.Times))
-}
-
-// write creates a finding's directory atomically.
-func (t *Triage) write(g *Group, f *finding, small *scenario.Case) error {
-	g.Dir = filepath.Join(t.opts.Dir, g.folder(g.named(f.cause.Cause)))
-	g.Path = filepath.Join(g.Dir, "repro"+scenario.Ext)
-	g.Replay = t.replay(g, f)
-
-	small.Path, small.Loose = filepath.ToSlash(g.Path), true
-	res := *f.result
-	res.Case, res.CaseText = small.Path, scenario.Format(small)
-	res.Trials = slices.Concat(cmp.Or(f.candidate.Asked, new(Answer)).Trials, res.Trials, f.trials)
-	entry := evidence.Entry(&res, g.Replay, nil)
-	g.ReferenceFailed = g.ReferenceFailed || entry.ReferenceFailures != nil
-	files, err := evidence.CaseFiles(&res, &entry)
-	if err != nil {
-		return fmt.Errorf("triage: %s: %w", g.Dir, err)
-	}
-	files = append(files, evidence.File{Name: "original" + scenario.Ext, Data: scenario.Format(f.original)})
-	for name, text := range map[string]string{"seen.txt": f.candidate.Transcript, "seen.log": f.candidate.Log} {
-		if text != "" {
-			files = append(files, evidence.File{Name: name, Data: []byte(text)})
-		}
-	}
-	return t.writeFolder(g, append(files, f.files...))
 }
 
 // writeFolder writes the files of a group and its finding.json, all or none.
@@ -315,15 +156,6 @@ func (t *Triage) Flush() error {
 		t.saved[g] = now
 	}
 	return nil
-}
-
-// replay returns the command that replays a group's case.
-func (t *Triage) replay(g *Group, f *finding) string {
-	r := t.replayOf(g.Path, f.candidate.runSeed())
-	if f.reduced.Header.TargetOnly && t.opts.Command == "" && !t.opts.OnlyNew { // the replay needs no Redis
-		r.Oracle = string(oracle.SpecRecorded)
-	}
-	return evidence.ReplayCommand(r)
 }
 
 func (t *Triage) replayOf(path string, seed uint64) evidence.Replay {

@@ -28,8 +28,6 @@ type Subject interface {
 
 // Investigation is the result of [Subject.Investigate].
 type Investigation struct {
-	// isChange is set for a changed answer. The baseline has seen it already, and no collection can replay it without the other build.
-	isChange bool
 	// Group is what [Ruled] returns, with Steps, Reduction, Bug and what [Group.Rule] sets.
 	Group Group
 	// Result is for the log.
@@ -80,34 +78,29 @@ func (t *Triage) addSubject(ctx context.Context, c Candidate) (*Group, error) {
 
 // saveSubject adds an investigation to the group of its cause, which it creates if necessary.
 func (t *Triage) saveSubject(c Candidate, ca cause.Cause, found *Investigation) (*Group, error) {
-	full := found.Group
-	full.Kind = ca.Kind
-	ca = full.named(ca)
-	full.Cause, full.Title, full.Digest, full.Seed, full.Episode = ca.Key(), ca.Title, found.Result.OutputDigest, c.Seed, c.Episode
-	if !found.isChange {
-		t.excuseBug(&full)
-		t.rejudge(&full)
-		if found.Bug == nil {
-			found.Bug = t.plainBug(ca, found)
-		}
-		found.Files = append(found.Files, t.track(&full, found.Bug)...)
+	g := &found.Group
+	ca = g.identify(ca, c, found.Result)
+	t.excuseBug(g)
+	t.rejudge(g)
+	if found.Bug == nil {
+		found.Bug = t.plainBug(ca, found)
 	}
-	found.Group = full
-	g, old := t.reserve(full)
+	found.Files = append(found.Files, t.track(g, found.Bug)...)
+	return t.publishOrShorten(ca, found)
+}
+
+// publishOrShorten publishes an investigation whose group is complete. If the group is old, it may get the new files.
+func (t *Triage) publishOrShorten(ca cause.Cause, found *Investigation) (*Group, error) {
+	found.Result.Seed = found.Group.Seed
+	g, old, err := t.publish(found.Group, ca, found.Result, func(g *Group) ([]evidence.File, error) {
+		g.Path = filepath.Join(g.Dir, found.Files[0].Name)
+		g.Replay = found.Replay(evidence.Absolute(g.Path))
+		return found.Files, nil
+	})
 	if old {
-		return g, t.shorten(g, found)
+		err = t.shorten(g, found)
 	}
-	if t.opts.Dir != "" {
-		full.Dir = filepath.Join(t.opts.Dir, full.folder(ca))
-		full.Path = filepath.Join(full.Dir, found.Files[0].Name)
-		full.Replay, full.Count = found.Replay(evidence.Absolute(full.Path)), 1
-		if err := t.writeFolder(&full, found.Files); err != nil {
-			return nil, err
-		}
-	}
-	found.Result.Seed = c.Seed
-	t.announce(g, full, found.Result)
-	return g, nil
+	return g, err
 }
 
 // shorten gives a group the files of a later investigation whose input has at most half as many steps, and fails as reliably.

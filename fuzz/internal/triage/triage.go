@@ -389,7 +389,7 @@ func (t *Triage) standsFor(n named, c Candidate) bool {
 	case engineSawFailure:
 		return false
 	}
-	return n.accepted(t.opts.Baseline) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
+	return reasonToAccept(t.opts.Baseline, n.parts) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
 }
 
 // reproduce runs a case until it fails: at most Times times, or as often as two builds need to call a difference rare. A suspected failure of
@@ -450,7 +450,7 @@ func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
 	} else if f.candidate.Asked.IsInherited() || f.remembered {
 		f.ruled = f.asSeenOnBoth()
 	}
-	accepted := f.cause.Trigger == "" && f.cause.accepted(t.opts.Baseline) != "" // reduction could change only the trigger
+	accepted := f.cause.Trigger == "" && reasonToAccept(t.opts.Baseline, f.cause.parts) != "" // reduction could change only the trigger
 	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew
 	cannotFail := accepted || excused || t.onlyLists(f.cause.Kind)
 	if cannotFail || t.isOpenBug(f) {
