@@ -23,18 +23,25 @@ func CanAsk(reference, target oracle.Driver) bool {
 	return reference != nil && reference != target && !limited
 }
 
-// failureAmong returns the run of one side, given the causes of a run of a case. Its step is a line of the case.
-func failureAmong(causes []named, ofOracle bool) subject.Run {
-	at := slices.IndexFunc(causes, func(n named) bool { return n.fault != nil && n.Kind.OfOracle() == ofOracle })
-	if at < 0 {
-		return subject.Run{}
+// failureAmong returns the failure of one side among the causes of a run. It is zero if there is none.
+func failureAmong(causes []named, ofOracle bool) named {
+	if at := slices.IndexFunc(causes, func(n named) bool { return n.fault != nil && n.Kind.OfOracle() == ofOracle }); at >= 0 {
+		return causes[at]
 	}
-	return causes[at].run()
+	return named{}
 }
 
-// run returns a run that has only this failure.
-func (n named) run() subject.Run {
-	return subject.Run{Failures: []*subject.Failure{{Signature: n.signature, Step: n.step}}}
+// asRun returns a failure in a run of c as a run of input, whose steps are a prefix of c's. It numbers the steps, and attributes a later failure
+// to the last.
+func (n named) asRun(c, input *scenario.Case) subject.Run {
+	if n.signature == "" {
+		return subject.Run{}
+	}
+	step := len(input.StepList())
+	if at := slices.IndexFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == n.step }); at >= 0 {
+		step = min(at+1, step)
+	}
+	return subject.Run{Failures: []*subject.Failure{{Signature: n.signature, Step: step}}}
 }
 
 // asksReference reports whether a finding is a failure of the target about which the reference has yet to be asked. An engine does not repeat a hang,
@@ -58,21 +65,7 @@ func (t *Triage) onReference(ctx context.Context, f *finding, n int) subject.Run
 		c = withPauseAt(c, len(c.StepList()), crashTime)
 	}
 	_, causes := t.run(ctx, c, opts)
-	return withStepNumber(c, f.reduced, failureAmong(causes, !opts.asTarget))
-}
-
-// withStepNumber converts a failure's line in a run of c to a step number of input, whose steps are a prefix of c's. A later failure is attributed to
-// input's last step.
-func withStepNumber(c, input *scenario.Case, r subject.Run) subject.Run {
-	s := shownIn(r)
-	if s.Failure == "" {
-		return r
-	}
-	step := len(input.StepList())
-	if at := slices.IndexFunc(c.StepList(), func(st *scenario.Step) bool { return st.Line == s.Step }); at >= 0 {
-		step = min(at+1, step)
-	}
-	return subject.Run{Failures: []*subject.Failure{{Signature: s.Failure, Step: step}}}
+	return failureAmong(causes, !opts.asTarget).asRun(c, f.reduced)
 }
 
 // askTarget rules on a failure of the reference. The target runs the complete case alone, so that an old failure hides no new one. If it
@@ -82,9 +75,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		return nil
 	}
 	if f.cause.Kind == OracleCorrupt && len(f.runCauses) == 1 && f.result.TargetFailed() { // package cause names it once for both sides
-		both := judge.Shown{Failure: f.cause.signature}
-		f.ruled = judge.AsSeen(judge.Observation{OfReference: true, Seen: judge.Sample{Reference: both, Target: both}}).Outcome()
-		f.survival = "shows the same"
+		f.ruled, f.survival = ofReference(f.cause.signature, f.cause.signature), "shows the same"
 		return nil
 	}
 	alone := f.original.Clone()
@@ -106,9 +97,9 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		if own == nil || causes[0].signature == f.cause.signature {
 			own = &finding{cause: causes[0], candidate: f.candidate, original: alone, result: res}
 		}
-		return withStepNumber(alone, alone, failureAmong(causes, false)), reference
+		return failureAmong(causes, false).asRun(alone, alone), reference
 	}
-	seen := sampleOf(withStepNumber(f.original, alone, failureAmong(f.runCauses, false)), withStepNumber(f.original, alone, f.cause.run()))
+	seen := sampleOf(failureAmong(f.runCauses, false).asRun(f.original, alone), f.cause.asRun(f.original, alone))
 	in := reruns{input: runFunc(onTarget), controls: true, ofReference: true}.forJudge()
 	trial := t.try(ctx, f, in, judge.Observation{Class: judge.Fatal, OfReference: true, Reduced: t.opts.OnlyNew, Seen: seen}, judge.Retrying(0))
 	switch f.ruled = trial.Outcome(); {
@@ -139,7 +130,7 @@ func reached(res *verdict.Result, step *verdict.Step) bool {
 func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	switch {
 	case f.candidate.onBoth() || f.candidate.Asked.IsInherited():
-		f.ruled = f.asSeenOnBoth()
+		f.ruled = f.cause.asSeenOnBoth()
 	case f.candidate.settled():
 		f.ruled = outcome.Varies
 	case f.cause.Kind.OfOracle():
@@ -152,10 +143,9 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	return nil
 }
 
-// asSeenOnBoth returns the outcome of a failure that the reference is known to have on the same input, and that gets no further runs.
-func (f *finding) asSeenOnBoth() outcome.Outcome {
-	both := judge.Shown{Failure: cmp.Or(f.cause.signature, failure.Invariant(f.cause.Core))}
-	return judge.AsSeen(judge.Observation{Duty: judge.Survive, Seen: judge.Sample{Reference: both, Target: both}}).Outcome()
+// asSeenOnBoth returns the outcome of a failure that the reference is known to have on the same input.
+func (n named) asSeenOnBoth() outcome.Outcome {
+	return seenOnBoth(cmp.Or(n.signature, failure.Invariant(n.Core))).Outcome()
 }
 
 // withPauseAt returns a case that pauses before the step at index at.

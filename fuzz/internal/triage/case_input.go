@@ -46,7 +46,7 @@ func newCaseInput(t *Triage, f *finding, end, asks bool) *caseInput {
 			in.fact = all[at : at+1]
 		}
 	}
-	in.noteReference(failureAmong(f.runCauses, true))
+	in.noteReference(f.runCauses)
 	return in
 }
 
@@ -73,9 +73,9 @@ func (in *caseInput) rerun(ctx context.Context) (target, reference subject.Run) 
 	res, causes := t.run(ctx, f.reduced, f.runOptions(in.end))
 	target, reference = in.answers(res)
 	if in.asks {
-		target = withStepNumber(f.reduced, f.reduced, failureAmong(causes, false))
-		reference = withStepNumber(f.reduced, f.reduced, failureAmong(causes, true))
-		in.noteReference(reference)
+		target = failureAmong(causes, false).asRun(f.reduced, f.reduced)
+		reference = failureAmong(causes, true).asRun(f.reduced, f.reduced)
+		in.noteReference(causes)
 	}
 	if in.asks && t.opts.OnlyNew && in.needsSoloRun(target, reference) {
 		reference = t.onReference(ctx, f, int(in.soloRuns.Add(1))-1)
@@ -89,8 +89,8 @@ func (in *caseInput) rerun(ctx context.Context) (target, reference subject.Run) 
 }
 
 // noteReference records the reference's part in a run of both sides.
-func (in *caseInput) noteReference(reference subject.Run) {
-	if shownIn(reference).Failure == in.finding.cause.signature {
+func (in *caseInput) noteReference(causes []named) {
+	if failureAmong(causes, true).signature == in.finding.cause.signature {
 		in.failsTogether.Store(true)
 	}
 }

@@ -75,7 +75,7 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 // failureOf describes a failure of the target for the judge.
 func (t *Triage) failureOf(f *finding) judge.Observation {
 	own := f.cause.signature
-	seen := sampleOf(withStepNumber(f.reduced, f.reduced, f.cause.run()), withStepNumber(f.reduced, f.reduced, failureAmong(f.runCauses, true)))
+	seen := sampleOf(f.cause.asRun(f.reduced, f.reduced), failureAmong(f.runCauses, true).asRun(f.reduced, f.reduced))
 	seen.Hit = true
 	if f.candidate.onBoth() {
 		seen.Reference = seen.Target

@@ -51,14 +51,14 @@ func (p *proof) then(later proof) proof {
 
 // outcome is empty for a failure of the target that nothing excuses.
 func (p *proof) outcome() outcome.Outcome {
-	if !p.failure.Cause.Kind.OfOracle() {
+	switch f := p.failure; {
+	case !f.Cause.Kind.OfOracle():
 		return p.trial.Outcome()
+	case f.Control || p.trial.Shared > 0:
+		return ofReference(f.Signature, f.Signature)
+	default:
+		return ofReference(f.Signature, "")
 	}
-	seen := judge.Sample{Reference: judge.Shown{Failure: p.failure.Signature}}
-	if p.failure.Control || p.trial.Shared > 0 {
-		seen.Target = seen.Reference
-	}
-	return judge.AsSeen(judge.Observation{Class: judge.Fatal, OfReference: true, Seen: seen}).Outcome()
 }
 
 // excused reports whether the reference has the failure too, and that lets it pass.

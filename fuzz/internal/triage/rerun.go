@@ -5,7 +5,9 @@ import (
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // This file turns the runs of an input into the judge's samples. Cases, streams, traces and schedules are all confirmed through it.
@@ -61,6 +63,17 @@ func shownIn(r subject.Run) judge.Shown {
 		s.Failure, s.Step = r.Failures[0].Signature, r.Failures[0].Step
 	}
 	return s
+}
+
+// seenOnBoth rules, without a rerun, on a failure of the target that the reference has had on the same input.
+func seenOnBoth(s failure.Signature) judge.Trial {
+	return judge.AsSeen(judge.Observation{Duty: judge.Survive, Seen: sampleOf(subject.Failed(s), subject.Failed(s))})
+}
+
+// ofReference rules, without a rerun, on a failure of the reference. target is empty if the target has survived the input.
+func ofReference(reference, target failure.Signature) outcome.Outcome {
+	seen := sampleOf(subject.Failed(target), subject.Failed(reference))
+	return judge.AsSeen(judge.Observation{Class: judge.Fatal, OfReference: true, Seen: seen}).Outcome()
 }
 
 // runFunc is a function that is a [subject.Repeatable].

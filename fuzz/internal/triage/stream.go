@@ -31,10 +31,7 @@ type Answer struct {
 func (a *Answer) IsInherited() bool { return a != nil && a.Ruling == judge.Inherited }
 
 // SeenOnBoth returns the judge's answer for a failure that both builds have had on one input, and that is to get no rerun.
-func SeenOnBoth(s failure.Signature) *Answer {
-	both := judge.Shown{Failure: s}
-	return &Answer{Tally: judge.AsSeen(judge.Observation{Duty: judge.Survive, Seen: judge.Sample{Reference: both, Target: both}}).Tally}
-}
+func SeenOnBoth(s failure.Signature) *Answer { return &Answer{Tally: seenOnBoth(s).Tally} }
 
 // Unchecked counts the checks that an engine has left out, because it has seen the reference violate their policy.
 func Unchecked(n int) outcome.Tally { return judge.Unchecked(n) }

@@ -448,7 +448,7 @@ func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
 			return nil, err
 		}
 	} else if f.candidate.Asked.IsInherited() || f.remembered {
-		f.ruled = f.asSeenOnBoth()
+		f.ruled = f.cause.asSeenOnBoth()
 	}
 	accepted := f.cause.Trigger == "" && reasonToAccept(t.opts.Baseline, f.cause.parts) != "" // reduction could change only the trigger
 	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew
