@@ -1,6 +1,6 @@
 // Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces its input, matches it
-// with the known bugs, and saves it with a replay command. The input is a case (finding.go), or a trace or a schedule (failure.go).
-// Whatever it is, the judge gets its runs in one way (rerun.go).
+// with the known bugs, and saves it with a replay command. The input is a case (case.go), or a trace or a schedule (failure.go).
+// Whatever it is, the judge gets its runs in one way (rerun.go), and it is filed in one way (save.go).
 //
 // An engine reports whatever looks wrong, whether or not it reproduces, unless a mask or the baseline excuses it. Candidates of one kind whose notes
 // are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should say what was sent and
@@ -16,8 +16,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -31,7 +29,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
-	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/oracle"
 )
@@ -341,123 +338,4 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 	g := t.describe(&f)
 	g.Cause, g.Count, g.Reduction = f.cause.Key(), 1, f.report.String()
 	return &g, small, nil
-}
-
-// add runs a candidate, files its causes, and returns the group of the first.
-func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error) {
-	original, err := prepare(c, fmt.Sprintf("slotdiff fuzz, seed %d, episode %d", c.Seed, c.Episode))
-	if err != nil {
-		return nil, err
-	}
-	needsNoRun := c.settled() || c.onBoth() && !t.opts.OnlyNew
-	if needsNoRun && c.Result == nil { // unless two builds are compared, one hit on the reference excuses the target
-		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original})
-	}
-	res, causes, alone, missed := t.reproduce(ctx, original, c)
-	if c.onBoth() { // the question is only whether the target has it more often
-		causes = slices.DeleteFunc(causes, func(n named) bool { return n.Kind != c.Kind })
-	}
-	if !slices.ContainsFunc(causes, func(n named) bool { return t.standsFor(n, c) }) {
-		once := finding{candidate: c, original: original, reduced: original, result: res, tally: missed.Until(ctx), trials: missed.Saved()}
-		if first, err = t.saveOnce(ctx, &once); err != nil {
-			return nil, err
-		}
-	}
-	for _, ca := range causes {
-		f := &finding{cause: ca, candidate: c, original: original, result: res, alone: alone, runCauses: causes}
-		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode}, func() (*Group, error) { return t.file(ctx, f) })
-		if err != nil {
-			return nil, err
-		}
-		first = cmp.Or(first, g)
-	}
-	if c.Stable && t.copy(first).ruling() == judge.Noise {
-		return t.saveOnce(ctx, &finding{candidate: c, original: original, reduced: original, result: res})
-	}
-	return first, nil
-}
-
-// standsFor reports whether a cause that a candidate's case shows may take the place of what the engine saw. A difference does not stand for a crash
-// or a missing reply, and a difference that the baseline accepts does not stand for any other difference.
-func (t *Triage) standsFor(n named, c Candidate) bool {
-	engineSawFailure := c.Kind == TargetCrash || c.Kind == TargetHang || c.Report != "" || c.Late
-	switch {
-	case c.Asked != nil && n.Kind != c.Kind: // that may be inherited
-		return false
-	case c.Result != nil || n.fault != nil:
-		return true
-	case engineSawFailure:
-		return false
-	}
-	return reasonToAccept(t.opts.Baseline, n.parts) == "" || slices.ContainsFunc(n.parts, func(p verdict.Cause) bool { return strings.HasPrefix(p.Key, c.Key) })
-}
-
-// reproduce runs a case until it fails: at most Times times, or as often as two builds need to call a difference rare. A suspected failure of
-// the oracle is tried on the oracle alone first, because an earlier difference would end a run of both sides. If no run fails, missed is
-// their trial. res is nil if ctx ended first.
-func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candidate) (
-	res *verdict.Result, causes []named, alone bool, missed judge.Trial,
-) {
-	if c.Result != nil {
-		res = renumbered(c.Result, c.Case, original)
-		if causes = name(t.opts.Baseline, original, res); causes != nil {
-			return res, causes, false, missed
-		}
-	}
-	ofOracle, policy := c.Kind.OfOracle(), judge.Retrying(t.opts.Times)
-	switch {
-	case t.opts.OnlyNew && ofOracle: // one run may name it, and only the target's answer counts
-		policy = judge.Retrying(1)
-	case t.opts.OnlyNew && c.Kind == Divergence:
-		policy = judge.PolicyFor(true, 1)
-	}
-	for _, alone := range []bool{true, false} {
-		onlyOracleMatters := ofOracle && (c.Undefined || t.opts.OnlyNew)
-		skipsMode := alone && !ofOracle || !alone && onlyOracleMatters
-		if skipsMode {
-			continue
-		}
-		var mu sync.Mutex
-		rerun := func(ctx context.Context, _ subject.Request) (target, reference subject.Run) {
-			run, shown := t.run(ctx, original, runOptions{seed: c.runSeed(), end: true, alone: alone})
-			mu.Lock()
-			defer mu.Unlock()
-			if causes == nil {
-				res, causes = run, shown
-			}
-			return subject.Run{Hit: shown != nil}, reference
-		}
-		in := reruns{input: runFunc(rerun), together: true}.forJudge()
-		in.Settled = func() bool { return causes != nil }
-		sought := finding{cause: named{Cause: cause.Cause{Kind: c.Kind, Core: c.Note}}}
-		if missed = t.try(ctx, &sought, in, judge.Observation{Class: judge.Difference}, policy); causes != nil {
-			return res, causes, alone, judge.Trial{}
-		}
-		if missed.OutOfTime {
-			return nil, nil, false, missed
-		}
-	}
-	return res, nil, false, missed
-}
-
-// file rules on a finding, reduces it if it may count, and returns its group.
-func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
-	f.remembered = t.recalls(t.digestOf(f), f.candidate.Seed)
-	if f.cause.Kind.OfOracle() {
-		if err := t.askTarget(ctx, f); err != nil {
-			return nil, err
-		}
-	} else if f.candidate.Asked.IsInherited() || f.remembered {
-		f.ruled = f.cause.asSeenOnBoth()
-	}
-	accepted := f.cause.Trigger == "" && reasonToAccept(t.opts.Baseline, f.cause.parts) != "" // reduction could change only the trigger
-	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew
-	cannotFail := accepted || excused || t.onlyLists(f.cause.Kind)
-	if cannotFail || t.isOpenBug(f) {
-		f.reduced, _ = cut(f.original, f.result)
-		f.once = true
-	} else {
-		t.reduce(ctx, f)
-	}
-	return t.save(f)
 }
