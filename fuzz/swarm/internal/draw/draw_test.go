@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
 	"github.com/slotdiff/slotdiff/harness/loopback"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -124,7 +125,7 @@ func TestOneNodeWithFewFeatures(t *testing.T) {
 	young := redis("shutdown")
 	young.Lacks = feature.All &^ feature.Data
 	m := NewMenu(Offer{Target: young, Shapes: trace.Shapes[:1]})
-	reached(m, 100, func(tr *trace.Trace) {
+	reached(m, fuzztest.Scale(30, 100), func(tr *trace.Trace) {
 		if _, err := trace.Parse("f", string(tr.Text())); err != nil {
 			t.Fatal(err)
 		}

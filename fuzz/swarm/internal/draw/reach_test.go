@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/trace"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/reach"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 )
 
 // answered returns a run in which each command gets the reply of a function.
@@ -25,7 +26,7 @@ func answered(t *trace.Trace, reply func(*trace.Step) string) *drive.Result {
 func TestNothingCountsWithoutAnEffect(t *testing.T) {
 	for reply, forbidden := range map[string]string{"+OK\r\n": "event:", "-ERR no\r\n": ""} {
 		m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes})
-		for seed := range uint64(200) {
+		for seed := range fuzztest.Scale(50, 200) {
 			tr, plan := m.Trace(seed)
 			for _, token := range m.Learn(reach.Read(plan, answered(tr, func(*trace.Step) string { return reply }), m.Target.Catalog)) {
 				if strings.HasPrefix(token, forbidden) {
@@ -65,7 +66,7 @@ func TestTracesAreDrawnTowardUnmetPairs(t *testing.T) {
 func TestMostFailoversAndMigrationsCheckForLostWrites(t *testing.T) {
 	m := NewMenu(Offer{Target: redis(), Shapes: trace.Shapes})
 	all, checked := 0, 0
-	for seed := range uint64(400) {
+	for seed := range fuzztest.Scale(150, 400) {
 		tr, plan := m.Trace(seed)
 		if !slices.ContainsFunc(plan.Events, func(v *reach.Event) bool { return containsAny(v.Name, []string{"failover", "migration"}) }) {
 			continue
