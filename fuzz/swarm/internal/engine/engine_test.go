@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -111,6 +112,9 @@ func runCampaign(t *testing.T, e *Engine, failFlaky bool, changes ...func(*campa
 	return sum
 }
 
+// fewEpisodes shortens a campaign whose trigger is in many traces.
+func fewEpisodes(o *campaign.Options) { o.Execs = fuzztest.Scale(30, 100) }
+
 func TestWhoIsBlamed(t *testing.T) {
 	on := func(v *drive.Violation) model { return failsOn(v, "ZADD", "ZREM") }
 	for name, row := range map[string]struct {
@@ -134,7 +138,7 @@ func TestWhoIsBlamed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			sum := runCampaign(t, engineOf(row.reference, row.target, row.twoBuilds), row.failFlaky)
+			sum := runCampaign(t, engineOf(row.reference, row.target, row.twoBuilds), row.failFlaky, fewEpisodes)
 			if sum.ExitCode != row.exit || sum.Outcomes.Steps[row.want] == 0 || sum.Findings[0].Replay == "" {
 				t.Errorf("want %s and exit code %d, got %d: %v", row.want, row.exit, sum.ExitCode, sum.Outcomes.Steps)
 			}
@@ -145,7 +149,7 @@ func TestWhoIsBlamed(t *testing.T) {
 func TestAFindingIsReducedAndThenLeftOut(t *testing.T) {
 	t.Parallel()
 	bug := failsOn(report, "ZADD", "ZREM")
-	sum := runCampaign(t, engineOf(nil, bug, false), false)
+	sum := runCampaign(t, engineOf(nil, bug, false), false, fewEpisodes)
 	if len(sum.Findings) != 1 || sum.Findings[0].Count != 1 || sum.Totals.Held[heldAs] == 0 {
 		t.Fatalf("%+v, held %v", sum.Findings, sum.Totals.Held)
 	}
@@ -153,7 +157,7 @@ func TestAFindingIsReducedAndThenLeftOut(t *testing.T) {
 	if err != nil || len(small.Steps) != 2 || len(small.Nodes) != 1 || bug(small) == nil {
 		t.Fatalf("%+v, %v", small, err)
 	}
-	resumed := runCampaign(t, engineOf(nil, bug, false), false, func(o *campaign.Options) { o.Resume, o.Execs = sum.Dir, 200 })
+	resumed := runCampaign(t, engineOf(nil, bug, false), false, func(o *campaign.Options) { o.Resume, o.Execs = sum.Dir, 2*sum.Totals.Episodes })
 	if len(resumed.Findings) != 1 || resumed.Findings[0].Count != 1 || resumed.ExitCode != 1 {
 		t.Error("a resumed campaign has reported the bug again")
 	}
@@ -161,7 +165,7 @@ func TestAFindingIsReducedAndThenLeftOut(t *testing.T) {
 
 func TestMildTriggersStayInSomeTraces(t *testing.T) {
 	t.Parallel()
-	sum := runCampaign(t, engineOf(nil, failsOn(differs, "ZADD"), false), false)
+	sum := runCampaign(t, engineOf(nil, failsOn(differs, "ZADD"), false), false, fewEpisodes)
 	if got := sum.Outcomes.Steps; got[outcome.Duplicate] == 0 || got[outcome.Held] == 0 || !strings.HasSuffix(sum.Findings[0].Cause, "after ZADD") {
 		t.Errorf("%v, %s", got, sum.Findings[0].Cause)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 )
 
 // night runs a campaign with the collection in a directory. Unless only is nil, that trace is its one episode.
@@ -33,7 +34,7 @@ func nightOf(t *testing.T, dir string, seed uint64, e *Engine, only *trace.Trace
 	}
 	e.opts.Trace = only
 	sum := runCampaign(t, e, false, func(o *campaign.Options) {
-		if o.Seed, o.Execs = seed, 40; only != nil {
+		if o.Seed, o.Execs = seed, fuzztest.Scale(20, 40); only != nil {
 			o.Execs = 1
 		}
 	})

@@ -50,7 +50,7 @@ func TestWhoseStallCounts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			sum := runCampaign(t, stallingEngine(row.reference, row.target, row.twoBuilds), false)
+			sum := runCampaign(t, stallingEngine(row.reference, row.target, row.twoBuilds), false, fewEpisodes)
 			if sum.ExitCode != row.exit || sum.Outcomes.Has(outcome.VirtualOnly) != (row.exit == 2) {
 				t.Errorf("want exit code %d, got %d: %v", row.exit, sum.ExitCode, sum.Outcomes.Steps)
 			}
@@ -65,7 +65,7 @@ func TestStallIsSavedAndAcceptedByItsTrigger(t *testing.T) {
 	exitOn := func(command string, update bool) int {
 		e := stallingEngine(sound, failsOn(stalls, command), true)
 		e.env.Baseline = loadBaseline(t, file, update)
-		sum := runCampaign(t, e, false)
+		sum := runCampaign(t, e, false, fewEpisodes)
 		saved, err := trace.Read(sum.Findings[0].Path)
 		if err != nil || !saved.Virtual || len(saved.Steps) != 1 || !saved.Steps[0].Is(command) {
 			t.Fatalf("want a trace with %s alone, got %+v, %v", command, saved, err)

@@ -102,7 +102,7 @@ func TestFindingKeepsTheHistoryThatItNeeds(t *testing.T) {
 		}
 		return res
 	}}
-	sum := runCampaign(t, e, false)
+	sum := runCampaign(t, e, false, fewEpisodes)
 	saved, err := trace.Read(sum.Findings[0].Path)
 	if err != nil || sum.ExitCode != outcome.ExitDifferent || len(saved.Steps) != 2 || saved.Steps[0].Verb != trace.Reset {
 		t.Errorf("exit code %d with %+v, %v", sum.ExitCode, saved, err)
