@@ -210,7 +210,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 		setup, err = fuzzing.InProcess(ctx, f.gate.Options)
 	} else {
 		ctx = f.opened.Context(ctx)
-		setup, err = fuzzing.OnServers(f.opened, f.corpus, f.parallel)
+		setup, err = f.onServers(use)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("fuzz %s: %w", use.name, err)
@@ -224,6 +224,15 @@ func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.
 		err = errors.Join(err, f.conclude(sum))
 	}
 	return sum, err
+}
+
+// onServers returns the setup for the open sides. A user's corpus is read for any engine, because it also remembers inherited failures.
+func (f *campaignFlags) onServers(use campaignUse) (*fuzzing.Setup, error) {
+	setup, err := fuzzing.OnServers(f.opened, f.parallel)
+	if err != nil || use.needsNoSeeds && f.corpus == "" {
+		return setup, err
+	}
+	return setup, setup.LoadSeeds(f.corpus)
 }
 
 func (f *campaignFlags) needsReference(use campaignUse) bool {

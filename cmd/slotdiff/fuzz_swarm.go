@@ -44,7 +44,7 @@ See docs/reference/swarm.md.`,
 		example: `slotdiff fuzz swarm --oracle none --target cmd:./my-server --seed random
 slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 		parallel:     "episodes to run at once (default: by the processors)",
-		selfChecking: true, comparesNothing: true, favorsChange: true,
+		selfChecking: true, comparesNothing: true, favorsChange: true, needsNoSeeds: true,
 		flags: func(fl *pflag.FlagSet) {
 			fl.StringVar(&file, "replay", "", "run only the trace in this `file`")
 			rules.additionsFlag(fl)

@@ -34,6 +34,8 @@ type campaignUse struct {
 	inProcess func() bool
 	// favorsChange is set for an engine that reads the Change of its Env.
 	favorsChange bool
+	// needsNoSeeds is set for an engine that neither reads the Corpus of its Env nor saves its digest.
+	needsNoSeeds bool
 	// help, if not empty, replaces campaignHelp.
 	help string
 	// adjust, if not nil, is called after engine and may change the campaign's options.

@@ -53,8 +53,8 @@ func InProcess(ctx context.Context, o gate.Options) (*Setup, error) {
 	return &Setup{Env: campaign.Env{Baseline: rules.Baseline}, Target: target, Baseline: rules.Baseline}, nil
 }
 
-// OnServers returns the setup for open sides. corpusDir and parallel are the user's flags, and may be zero.
-func OnServers(suite *gate.Suite, corpusDir string, parallel int) (_ *Setup, err error) {
+// OnServers returns the setup for open sides, without seed cases. parallel is the user's flag, and may be zero.
+func OnServers(suite *gate.Suite, parallel int) (_ *Setup, err error) {
 	s := &Setup{Env: EnvOf(suite), Target: gate.WithDigest(suite.Target.Identity()), Baseline: suite.Baseline}
 	if s.isLimited() && parallel > 1 {
 		return nil, errors.New("--parallel does not work with an addr: server, because slotdiff cannot start more of it")
@@ -64,7 +64,7 @@ func OnServers(suite *gate.Suite, corpusDir string, parallel int) (_ *Setup, err
 	if s.Env.Quirks, err = quirks.Load(); err != nil {
 		return nil, err
 	}
-	return s, s.loadSeeds(corpusDir)
+	return s, nil
 }
 
 // EnvOf describes the sides to an engine.
@@ -90,7 +90,8 @@ func (s *Setup) isLimited() bool {
 	return reference || target
 }
 
-func (s *Setup) loadSeeds(corpusDir string) error {
+// LoadSeeds reads the cases of the suite, and those in the user's corpusDir unless that is empty.
+func (s *Setup) LoadSeeds(corpusDir string) error {
 	cases, err := builtInSeeds(s.Env.Oracle)
 	if err != nil {
 		return err
