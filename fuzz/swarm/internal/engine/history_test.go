@@ -20,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 )
 
 // sharedCommands are so few that one bug's trigger is often another's set-up.
@@ -47,9 +48,9 @@ type history struct {
 
 func TestSomeHistories(t *testing.T) { checkHistories(t, 0, 30) }
 
-func TestRestOfAThousandHistories(t *testing.T) {
+func TestMoreHistories(t *testing.T) {
 	longtest.Slow(t)
-	checkHistories(t, 30, 1000)
+	checkHistories(t, 30, fuzztest.Scale(130, 1000))
 }
 
 func checkHistories(t *testing.T, from, to uint64) {
