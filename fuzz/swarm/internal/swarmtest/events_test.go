@@ -5,6 +5,7 @@ package swarmtest
 import (
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -61,27 +62,51 @@ func testEvents(t *testing.T, clocks draw.Clocks) {
 				t.Fatal(menu.LeftOut)
 			}
 			events := slices.DeleteFunc(menu.Tokens(), func(token string) bool { return !strings.HasPrefix(token, "event:") })
-			seeds := map[string][]uint64{}
-			for seed := range uint64(2000) {
-				if _, plan := menu.Trace(seed); plan.Events != nil {
-					token := reach.EventToken(plan.Events[0].Name)
-					seeds[token] = append(seeds[token], seed)
-				}
-			}
+			seeds := &seedsByEvent{menu: menu, found: map[string][]uint64{}}
 			judge.Repeat(t.Context(), len(events), atOnce, func(i int) bool {
-				own := seeds[events[i]]
-				for _, seed := range own[:min(attempts, len(own))] {
+				var tried []uint64
+				for n := range attempts {
+					seed, ok := seeds.get(events[i], n)
+					if !ok {
+						break
+					}
+					tried = append(tried, seed)
 					tr, plan := menu.Trace(seed)
 					res, err := p.Run(t.Context(), tr.Without(func(s trace.Step) bool { return s.Verb == trace.Check }), drive.Options{})
 					if err == nil && slices.Contains(reach.NewLedger(nil).Add(reach.Read(plan, res, s.Catalog)), events[i]) {
 						return true
 					}
 				}
-				t.Errorf("%s has no effect with the first of the seeds %v", events[i], own)
+				t.Errorf("%s has no effect with the seeds %v", events[i], tried)
 				return false
 			})
 		})
 	}
+}
+
+// seedsByEvent finds the seeds whose traces begin with an event. It draws no more traces than it must.
+type seedsByEvent struct {
+	menu  *draw.Menu
+	mu    sync.Mutex
+	next  uint64
+	found map[string][]uint64
+}
+
+// get returns seed number n of an event's token, counted from 0. ok is false if the event is too rare to have it.
+func (s *seedsByEvent) get(event string, n int) (seed uint64, ok bool) {
+	const mostDraws = 2000
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for ; len(s.found[event]) <= n; s.next++ {
+		if s.next == mostDraws {
+			return 0, false
+		}
+		if _, plan := s.menu.Trace(s.next); plan.Events != nil {
+			token := reach.EventToken(plan.Events[0].Name)
+			s.found[token] = append(s.found[token], s.next)
+		}
+	}
+	return s.found[event][n], true
 }
 
 func TestUsedStateHasEveryEncoding(t *testing.T) {
