@@ -17,12 +17,13 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
 var (
-	traceCount = flag.Int("traces", 16, "how many traces TestDrawnTracesRepeat runs twice on each server")
+	traceCount = flag.Int("traces", int(fuzztest.Scale(4, 16)), "how many traces TestDrawnTracesRepeat runs twice on each server")
 	firstSeed  = flag.Uint64("first-seed", 1, "the seed of the first of them")
 )
 

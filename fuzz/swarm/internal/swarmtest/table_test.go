@@ -13,10 +13,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/app/vocabulary"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
+	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-var seedCount = flag.Uint64("seeds", 2, "under how many seeds each trace of the table runs in virtual time")
+var seedCount = flag.Uint64("seeds", fuzztest.Scale(1, 2), "under how many seeds each trace of the table runs in virtual time")
 
 // Each trace of the table of bugs fails as it says, on the first release that its row lists, and on both clocks. In real time they
 // mostly wait, so several run at once.
