@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/answers"
@@ -60,36 +61,60 @@ func lastNeededStep(suspects []suspect) (step int) {
 	return step
 }
 
-// rerun runs one side under a seed, and adds what that shows to each suspect.
-func (j *changeJob) rerun(ctx context.Context, in answers.Input, runs *answers.Reruns, side answers.Side, seed int, suspects []suspect) {
-	run, err := in.Rerun(ctx, side, seed, lastNeededStep(suspects))
-	j.fail(ctx, err)
-	runs.Add(side, run)
+// seededRun is the run of one side under a seed.
+type seededRun struct {
+	side       answers.Side
+	seed       int
+	transcript *answers.Transcript
+}
+
+// addTo adds what the run shows to each suspect, and returns those that are not noise.
+func (r seededRun) addTo(runs *answers.Reruns, suspects []suspect) []suspect {
+	runs.Add(r.side, r.transcript)
 	for i := range suspects {
-		if s := &suspects[i]; side == answers.Reference {
+		if s := &suspects[i]; r.side == answers.Reference {
 			s.Reference = append(s.Reference, runs.Reference(s.Difference))
 		} else {
 			s.Builds = append(s.Builds, runs.Builds(s.Difference))
 		}
 	}
+	return slices.DeleteFunc(suspects, func(s suspect) bool { return s.Rule() == judge.Noise })
 }
 
 // sample reruns an input under n seeds from first on, and returns the differences that are not noise. The reruns stop once none is left.
+//
+// Later mismatches wait for it, so the runs of a round go on at once. Each round has twice the seeds of the one before, on any machine.
 func (j *changeJob) sample(ctx context.Context, in answers.Input, found []answers.Difference, first, n int, sides ...answers.Side) (left []suspect) {
 	for _, d := range found {
 		left = append(left, suspect{Difference: d})
 	}
 	runs := answers.RerunsOf(in.Pair())
-	for seed := first; seed < first+n; seed++ {
-		for _, side := range sides {
-			if len(left) == 0 {
-				return nil
+	for done := 0; done < n && len(left) > 0; done = 2*done + 1 {
+		var round []seededRun
+		for seed := done; seed < min(2*done+1, n); seed++ {
+			for _, side := range sides {
+				round = append(round, seededRun{side: side, seed: first + seed})
 			}
-			j.rerun(ctx, in, runs, side, seed, left)
-			left = slices.DeleteFunc(left, func(s suspect) bool { return s.Rule() == judge.Noise })
+		}
+		j.runAtOnce(ctx, in, round, lastNeededStep(left))
+		for _, r := range round {
+			left = r.addTo(runs, left)
 		}
 	}
 	return left
+}
+
+// runAtOnce fills in the transcripts of a round.
+func (j *changeJob) runAtOnce(ctx context.Context, in answers.Input, round []seededRun, until int) {
+	var all sync.WaitGroup
+	for i, r := range round {
+		all.Go(func() {
+			transcript, err := in.Rerun(ctx, r.side, r.seed, until)
+			j.fail(ctx, err)
+			round[i].transcript = transcript
+		})
+	}
+	all.Wait()
 }
 
 // confirm returns the differences that count, in their order, and counts the others. If none shows under every seed, the most frequent race gets a
