@@ -16,7 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file tests what a gate spends on failures in real time.
+// This file tests what a gate spends on reruns.
 
 func TestGateReducesOnlyWhatItCanAvoid(t *testing.T) {
 	t.Parallel()
@@ -117,4 +117,35 @@ func TestRerunsOfAGateHaveFewServers(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestChangeIsRerunOnBothBuildsAtOnce(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var reruns atomic.Int32
+		goOn := make(chan struct{})
+		answering := func(reply string) *store {
+			return &store{patches: map[string]patch{"GET": func(c call) string {
+				if c.seed != 1 {
+					reruns.Add(1)
+					<-goOn
+				}
+				return reply
+			}}}
+		}
+		e := gateOf(answering(":1"), answering(":2"), nil)
+		c, _ := e.runBoth(t.Context(), traceOf("GET {b}k").InVirtualTime(1)) // a store has no errors
+		m, _ := e.compare(t.Context(), c.target, c.reference, new(campaign.Stats))
+		m.Done = func() {}
+		go func() {
+			synctest.Wait()
+			if got := reruns.Load(); got != 2 {
+				t.Errorf("%d reruns at once, want one of each build", got)
+			}
+			close(goOn)
+		}()
+		if g, err := triage.New(triage.Options{OnlyNew: true}).Add(t.Context(), triage.Candidate{Mismatch: m}); err != nil || g == nil {
+			t.Errorf("the change is not filed: %v", err)
+		}
+	})
 }
