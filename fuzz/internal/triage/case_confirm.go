@@ -105,10 +105,19 @@ func (f *finding) noteReference(trial judge.Trial) {
 // slowOnBothSides reports whether one side has hung at a step or answered it late, and the other has not answered it promptly either. Only
 // then may the machine be to blame.
 func slowOnBothSides(step *verdict.Step) bool {
-	slow := func(a *verdict.Answer) bool {
-		return a != nil && (a.Fault == nil && a.Duration >= client.Pulse || a.Fault != nil && a.Fault.Kind == verdict.FaultHang)
+	return step.Faulty() && isSlow(step.Oracle) && isSlow(step.Target)
+}
+
+// isSlow reports whether an answer is a hang, or has taken longer than a healthy server may need for PING. Any other fault, such as a crash, is
+// not explained by a busy machine. a may be nil.
+func isSlow(a *verdict.Answer) bool {
+	switch {
+	case a == nil:
+		return false
+	case a.Fault != nil:
+		return a.Fault.Kind == verdict.FaultHang
 	}
-	return step.Faulty() && slow(step.Oracle) && slow(step.Target)
+	return a.Duration >= client.Pulse
 }
 
 // CanAsk reports whether a reference can be given an input that has broken the target. It cannot if it is the target, or a server that
