@@ -17,7 +17,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
-	failures "github.com/slotdiff/slotdiff/internal/harness/failure"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/state"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -376,10 +375,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 			r.candidate.Asked, r.candidate.Key = &triage.Answer{OnBoth: true}, f.inheritedKey()
 		case f.bothHang && e.env.OnlyNew: // the input or the machine may be to blame
 			r.candidate = report(false)
-			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, &triage.Answer{OnBoth: true}, "hang of both sides"
-			if e.gate != nil {
-				r.candidate.Asked = triage.SeenOnBoth(failures.Hang)
-			}
+			r.candidate.Kind, r.candidate.Asked, r.candidate.Key = triage.TargetHang, triage.HangOfBoth(e.gate != nil), "hang of both sides"
 		case f.kind.OfOracle() && e.env.OnlyNew:
 			r.candidate = report(false)
 		default:

@@ -281,10 +281,9 @@ func printable(cause string) string {
 // queueShrunk shrinks a stream on the live nodes and queues it. A case with thousands of steps would take minutes to run.
 func (e *Engine) queueShrunk(ctx context.Context, seed uint64, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) error {
 	e.opts.Progress(fmt.Sprintf("seed %d: %s: shrinking %d commands", seed, printable(d.note()), len(ops)))
-	s, answer := e.examine(ctx, t, ops, d)
-	// Redis reads ahead, so where a batch ends can undo the generator's reset of errno. The replay has shown that the sides agree otherwise.
-	if bug := e.bed.support.Reference.Shown(d.answers[oracleSide]); bug != "" && s.agreed && !strings.HasPrefix(d.answers[targetSide], "-") {
-		e.bugHits[bug]++
+	s, answer, knownBug := e.examine(ctx, t, ops, d)
+	if knownBug {
+		e.bugHits[e.referenceBug(d)]++
 	} else {
 		e.queue(s.topo, s.ops, cmp.Or(s.last, d), seed, s.minimal)
 		if answer != nil {

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/cmdgen"
@@ -36,7 +37,7 @@ func (st stream) referenceSince(missed int) subject.Run {
 }
 
 // examine has triage look at a stream, and shrinks it when triage says so. If the stream is not shrunk, the shrinker keeps its end.
-func (e *Engine) examine(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) (*shrinker, *triage.Answer) {
+func (e *Engine) examine(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.Op, d *difference) (_ *shrinker, _ *triage.Answer, knownBug bool) {
 	s := &shrinker{e: e, ctx: ctx, deadline: campaign.ShrinkUntil(ctx, e.opts.ShrinkBudget), want: d, topo: t, ops: ops}
 	if d.fault == faultReport {
 		e.bed.sides[d.side].stop() // a process reports once
@@ -44,11 +45,12 @@ func (e *Engine) examine(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.O
 	st, reference := stream{s, ops}, e.bed.sides[oracleSide]
 	missed, reproduced := reference.missedReplies, false
 	reference.crashed = false
-	answer := triage.Stream{Input: st}.ExamineReplies(ctx, triage.StreamReplies{
+	answer, knownBug := triage.Stream{Input: st}.ExamineReplies(ctx, triage.StreamReplies{
 		TargetSilent:    d.onlySilent(targetSide),
 		ReferenceSilent: d.onlySilent(oracleSide),
 		QuickStall:      d.behindBlock && d.answers[targetSide] == "nothing",
 		TargetCrashed:   d.fault == faultCrash && d.side == targetSide && e.opts.Oracle != e.opts.Target,
+		ReferenceBug:    e.referenceBug(d) != "" && !strings.HasPrefix(d.answers[targetSide], "-"),
 		Shrink: func() (_, _ subject.Run) {
 			s.ops = ops
 			if reproduced = s.reproduces(); reproduced {
@@ -60,7 +62,12 @@ func (e *Engine) examine(ctx context.Context, t *cmdgen.Topology, ops []cmdgen.O
 	if !reproduced {
 		s.ops = tail(ops, d)
 	}
-	return s, answer
+	return s, answer, knownBug
+}
+
+// referenceBug names the known bug that the reference's answer shows, if it shows one.
+func (e *Engine) referenceBug(d *difference) string {
+	return e.bed.support.Reference.Shown(d.answers[oracleSide])
 }
 
 // onlySilent reports whether one side has left a command unanswered, and the other has replied to it.

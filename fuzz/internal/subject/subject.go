@@ -1,8 +1,8 @@
 // Package subject is the contract between triage and the inputs of the fuzzers. An engine runs, shrinks and describes an input. Triage decides
 // how often, who is to blame, and which bug it is.
 //
-// Triage confirms every input as a [Repeatable]: a case, a stream of commands or packets, a trace or a schedule. The last two are saved in
-// their own formats, for which they implement the rest of [Input]. A stream is saved as a case.
+// Cases, traces and schedules are an [Input]. A stream of commands or packets has no format of its own: triage first reruns it on the engine's
+// servers, as a [Repeatable], and it then goes on as a case.
 //
 // Invariant: an input never changes, and an engine never decides whether a failure counts.
 package subject
@@ -57,6 +57,8 @@ type Format struct {
 	Reruns int
 	// Waits is set if runs mostly leave the CPU idle, so that many concurrent reruns save time.
 	Waits bool
+	// ShrinksStrictly is set if its reductions obey [Proof].Strict.
+	ShrinksStrictly bool
 }
 
 // Repeatable is an input that triage can run again.
@@ -65,7 +67,7 @@ type Repeatable interface {
 	Run(context.Context, Request) (target, reference Run, _ error)
 }
 
-// Input is a trace or a schedule. It is immutable and safe for concurrent use, and runs its sides concurrently.
+// Input is a case, a trace or a schedule. It is safe for concurrent use, and runs its sides concurrently.
 type Input interface {
 	Repeatable
 	// Name identifies it in the register, and Text is its file without comments.
@@ -121,6 +123,8 @@ type Run struct {
 	Answer []string
 	// Hit is set in the target's run if the input's own comparison finds what is sought. Without it, only the failures' signatures count.
 	Hit bool
+	// Sought is such a hit of a case, with the evidence of this run.
+	Sought *Failure
 	// Shifted is set if the side was delayed or set up in another way. Its answer then excuses only the very same answer.
 	Shifted bool
 }
@@ -195,7 +199,7 @@ type Evidence interface {
 	Shrink(ctx context.Context, p Proof, stray func(*Failure)) (stages []*Failure, tries int, _ error)
 	// Describe describes the failure without running anything.
 	Describe(Proof) Description
-	// Files returns the folder of a finding. The first file is the one to replay.
+	// Files returns the folder of a finding. The first file is the one to replay, except for a case: that names its folder, so triage adds it.
 	Files(context.Context, Proof) []evidence.File
 }
 
@@ -213,6 +217,8 @@ type Hints interface {
 type Proof struct {
 	// OnlyTarget asks a reduction to keep an input on which the reference does not have the failure.
 	OnlyTarget bool
+	// Strict asks it to keep only an input that fails in each of several runs.
+	Strict bool
 	// The failure occurred in Hits out of Runs runs, and Rate says so in words. Attempts is how many runs are worth making to reproduce it.
 	Hits, Runs, Attempts int
 	Rate                 string

@@ -19,8 +19,8 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file triages a case. Unlike a trace, it may differ as well as fail, and only a run says which causes it has. Each is named (case_name.go),
-// confirmed (case_confirm.go), reduced and saved (case_save.go).
+// This file begins the triage of a case. Only a run says which causes it has. Each is named (case_name.go) and becomes the failure of an input
+// (case_input.go), which is confirmed (case_confirm.go), reduced (case_reduce.go) and saved (case_save.go).
 
 // finding is one cause of a case that is being triaged.
 type finding struct {
@@ -34,6 +34,8 @@ type finding struct {
 	rates     string // of the last trial of two builds
 	trials    outcome.Trials
 	alone     bool // the cause was seen on the oracle alone
+	// end is [runOptions].end in its latest trial.
+	end bool
 	// runCauses are all causes of the run that first showed this one.
 	runCauses []named
 	// ruled is [Group.Ruling], and survival says how the other side handled the case.
@@ -84,7 +86,7 @@ func (t *Triage) add(ctx context.Context, c Candidate) (first *Group, err error)
 	}
 	for _, ca := range causes {
 		f := &finding{cause: ca, candidate: c, original: original, result: res, alone: alone, runCauses: causes}
-		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode}, func() (*Group, error) { return t.file(ctx, f) })
+		g, err := t.tryOrCount("key "+ca.Key(), Candidate{Episode: c.Episode}, func() (*Group, error) { return t.addFinding(ctx, f) })
 		if err != nil {
 			return nil, err
 		}
@@ -159,137 +161,55 @@ func (t *Triage) reproduce(ctx context.Context, original *scenario.Case, c Candi
 	return res, nil, false, missed
 }
 
-// file rules on a finding, reduces it if it may count, and returns its group.
-func (t *Triage) file(ctx context.Context, f *finding) (*Group, error) {
-	f.remembered = t.recalls(t.digestOf(f), f.candidate.Seed)
-	if f.cause.Kind.OfOracle() {
-		if err := t.askTarget(ctx, f); err != nil {
-			return nil, err
-		}
-	} else if f.candidate.Asked.IsInherited() || f.remembered {
-		f.ruled = f.cause.asSeenOnBoth()
-	}
-	accepted := f.cause.Trigger == "" && reasonToAccept(t.opts.Baseline, f.cause.parts) != "" // reduction could change only the trigger
-	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && t.opts.OnlyNew
-	cannotFail := accepted || excused || t.onlyLists(f.cause.Kind)
-	if cannotFail || t.isOpenBug(f) {
-		f.reduced, _ = cut(f.original, f.result)
-		f.once = true
-	} else {
-		t.reduce(ctx, f)
-	}
-	return t.save(f)
+// addFinding returns the group of a finding.
+func (t *Triage) addFinding(ctx context.Context, f *finding) (*Group, error) {
+	j := t.newJob(ctx, subject.Format{}, f.candidate)
+	g := j.triage(ctx, caseInput{t, f}.failure())
+	return g, j.wait()
 }
 
-// reduce confirms a finding, reduces its case and confirms the result. If the reduced case is not confirmed, the reduction is repeated with
-// a stricter test. If that fails too, or ctx ends, the unreduced case is kept.
-func (t *Triage) reduce(ctx context.Context, f *finding) {
-	var end bool
-	f.reduced, end = cut(f.original, f.result)
-	complete := end
-	end = end || t.asksReference(f) // without the final checks, a crash at the last step is noticed only now and then
-	*f = t.confirm(ctx, *f, end, true)
+// caseRules are the [rules] for cases, and for streams once they have been written as cases.
+type caseRules struct{ *job }
+
+func (j caseRules) proofOf(f *finding) proof {
+	failure := caseInput{j.Triage, f}.failure()
+	return proof{failure: failure, original: failure, asSeen: f.once}
+}
+
+func (j caseRules) prove(ctx context.Context, seen *subject.Failure) proof {
+	f := findingOf(seen)
+	f.once = !f.alwaysReduce && j.isSettled(ctx, f)
+	var complete bool
+	f.reduced, complete = cut(f.original, f.result)
+	if f.once {
+		return j.proofOf(f)
+	}
+	end := complete || j.asksReference(f) // without the final checks, a crash at the last step is noticed only now and then
+	*f = j.confirmCase(ctx, *f, end, true)
 	mayFailLater := f.cause.Kind != Divergence && !complete
 	// A server may fail a while after its input.
 	if neither := f.tally.Hits+f.tally.Shared == 0; neither && mayFailLater && ctx.Err() == nil {
-		f.reduced, end = f.original, true
-		*f = t.confirm(ctx, *f, end, true)
+		f.reduced = f.original
+		*f = j.confirmCase(ctx, *f, true, true)
 	}
-	if c := f.candidate; c.Small && c.Result != nil {
-		if c.Asked != nil {
-			f.onReference = cmp.Or(f.onReference, c.Asked.Reference)
-		}
-		t.compareByInput(ctx, f, true)
-		return
-	}
-	if !f.confirmed() {
-		return
-	}
-	minimal := t.minimize(ctx, f, end)
-	t.compareByInput(ctx, f, minimal)
+	return j.proofOf(f)
 }
 
-// minimize replaces a confirmed finding with its reduced form, if that is confirmed too. It reports whether the reduction was complete.
-func (t *Triage) minimize(ctx context.Context, f *finding, end bool) bool {
-	first, took := *f, waitsOf(f.result)
-	shows := func(ctx context.Context, c *scenario.Case) bool {
-		_, causes := t.run(ctx, took.limit(c), first.runOptions(end))
-		return first.shownBy(causes) >= 0
+// isSettled notes what the other side does with a finding, and reports whether that finding cannot fail the campaign.
+func (j caseRules) isSettled(ctx context.Context, f *finding) bool {
+	f.remembered = j.recalls(j.digestOf(f), f.candidate.Seed)
+	if f.cause.Kind.OfOracle() {
+		j.fail(j.askTarget(ctx, f))
+	} else if f.candidate.Asked.IsInherited() || f.remembered {
+		f.ruled = f.cause.asSeenOnBoth()
 	}
-	always := func(ctx context.Context, c *scenario.Case) bool {
-		for range t.opts.Times {
-			if !shows(ctx, c) {
-				return false
-			}
-		}
-		return true
-	}
-	opts := t.reduceOptions()
-	if f.candidate.Small {
-		opts.Budget = min(SmallBudget, opts.Budget)
-	}
-	reducing, stop := until(ctx, t.reducing)
-	defer stop()
-	from := first.reduced
-	if part, err := f.part(); err == nil && part != nil && shows(reducing, part) {
-		from = part
-	}
-	for _, test := range []reduce.Shows{shows, always} {
-		if reducing.Err() != nil {
-			break
-		}
-		small := first
-		small.reduced, small.report = reduce.Case(reducing, from, opts, test)
-		if res, causes := t.run(ctx, small.reduced, first.runOptions(end)); first.cause.Kind == Divergence && first.shownBy(causes) >= 0 {
-			small.reduced, _ = cut(small.reduced, res) // the budget may have left steps after the difference
-		}
-		t.together(ctx, &small, end)
-		if small = t.confirm(ctx, small, end, false); !small.confirmed() || small.tally.OutOfTime {
-			continue
-		}
-		// The reduction may have slipped from a new crash to an old one in the same function.
-		small.onReference = ""
-		if t.asksReference(&small) {
-			small.onReference = shownIn(t.onReference(ctx, &small, 0)).Failure
-		}
-		if small.onReference == "" || small.onReference != small.cause.signature {
-			*f = small
-		}
-		return !small.report.OutOfTime
-	}
-	return false
+	accepted := f.cause.Trigger == "" && reasonToAccept(j.opts.Baseline, f.cause.parts) != "" // reduction could change only the trigger
+	excused := f.ruled.IsInherited() || f.ruled.IsFixed() && j.opts.OnlyNew
+	return accepted || excused || j.onlyLists(f.cause.Kind) || j.isOpenBug(f)
 }
 
-// compareByInput is for an input on which two builds fail under different names. A function may have been renamed, and the layout of each
-// build decides how corrupt memory shows. Unless the input is minimal, another part of it could be what breaks the reference.
-func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
-	ours, theirs := f.cause.signature, f.onReference
-	notTargetsOwn := ours == "" || f.cause.Kind.OfOracle() || f.ruled.IsInherited()
-	switch {
-	case !t.opts.OnlyNew || notTargetsOwn || ours == theirs:
-	case !theirs.MayCause(ours) && !(theirs.Crashed() && ours.Crashed()):
-	case minimal:
-		f.minimal, f.runCauses, f.candidate.Asked = true, nil, nil
-		*f = t.confirm(ctx, *f, true, true)
-	default:
-		f.ambiguous = true
-	}
-}
-
-// part returns the prepared [Candidate.Part], or nil.
-func (f *finding) part() (*scenario.Case, error) {
-	c := f.candidate
-	if c.Part == nil {
-		return nil, nil
-	}
-	c.Case = c.Part
-	return prepare(c, f.original.Header.Source)
-}
-
-// together switches a finding from the oracle alone to both sides, as a replay would run the case, if the cause shows there too.
-func (t *Triage) together(ctx context.Context, f *finding, end bool) {
-	if f.alone && ctx.Err() == nil {
-		_, causes := t.run(ctx, f.reduced, runOptions{seed: f.candidate.runSeed(), end: end})
-		f.alone = f.shownBy(causes) < 0
-	}
+func (j caseRules) file(ctx context.Context, p proof) *Group {
+	g, err := j.save(ctx, findingOf(p.failure))
+	j.fail(err)
+	return g
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
@@ -48,17 +49,19 @@ func (t *Triage) try(ctx context.Context, f *finding, in judge.Input, o judge.Ob
 	return trial
 }
 
-// confirm lets the judge try a finding's case. It returns the finding with the tally, and with the result of a run that reproduced it.
+// confirmCase lets the judge try a finding's case. It returns the finding with the tally, and with the result of a run that reproduced it.
 // A difference must be in the last step. seen says that f.result is of this very case. Otherwise the question is only whether the case
 // reproduces what has been ruled on already.
-func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding {
-	c := newCaseInput(t, &f, end, seen && t.asksReference(&f))
+func (t *Triage) confirmCase(ctx context.Context, f finding, end, seen bool) finding {
+	f.end = end
+	c := &caseSampler{caseInput: caseInput{t, &f}, asks: seen && t.asksReference(&f)}
+	c.failsTogether.Store(failureAmong(f.runCauses, true).signature == f.cause.signature)
 	comparesRates := c.asks || seen && f.cause.fault == nil
-	in := reruns{input: c, together: true, controls: c.asks || c.compares()}.forJudge()
+	in := reruns{input: runFunc(c.sample), together: true, controls: c.asks || c.compares()}.forJudge()
 	o := judge.Observation{Class: f.class(), Exact: mask.Slack(runner.Describe(f.reduced, lastStep(f.reduced))) > 0}
 	switch {
 	case c.asks:
-		o, in.Register, in.Name = t.failureOf(&f), t.register, digestOfSteps(f.reduced, f.candidate.runSeed(), end)
+		o, in.Register, in.Name = t.failureOf(&f), t.register, c.Name()
 	case seen:
 		o.Seen = sampleOf(c.answers(f.result))
 		o.Seen.Hit = true
@@ -76,6 +79,44 @@ func (t *Triage) confirm(ctx context.Context, f finding, end, seen bool) finding
 		out.ruled = outcome.Busy
 	}
 	return out
+}
+
+// caseSampler makes the runs of one trial.
+type caseSampler struct {
+	caseInput
+	// asks is set if the question is whether the reference has the target's failure. A sample then has failures instead of answers.
+	asks bool
+	// failsTogether is set once the reference has had the failure in a run of both sides, and soloRuns counts its extra runs until then.
+	failsTogether atomic.Bool
+	soloRuns      atomic.Int32
+	// lastHit is the finding in the latest run that has reproduced it.
+	lastHit atomic.Pointer[finding]
+}
+
+func (s *caseSampler) sample(ctx context.Context, r subject.Request) (target, reference subject.Run) {
+	target, reference, _ = s.Run(ctx, r) // a case returns no error
+	if target.Hit {
+		s.lastHit.Store(findingOf(target.Sought))
+	}
+	if !s.asks {
+		target.Failures, reference.Failures = nil, nil
+		return target, reference
+	}
+	target.Answer, reference.Answer = nil, nil
+	if r.Target && shownIn(reference).Failure == s.finding.cause.signature {
+		s.failsTogether.Store(true)
+	}
+	if r.Target && s.triage.opts.OnlyNew && s.needsSoloRun(target, reference) {
+		reference = s.triage.onReference(ctx, s.finding, int(s.soloRuns.Add(1))-1)
+	}
+	return target, reference
+}
+
+// needsSoloRun reports whether a rerun of two builds also runs on the reference alone. The reference may have been stopped with the target, before
+// its own failure could show. Once its failure has appeared in a run of both, a second chance in each rerun would only inflate its rate.
+func (s *caseSampler) needsSoloRun(target, reference subject.Run) bool {
+	stoppedEarly := shownIn(target).Failure != "" && !s.failsTogether.Load()
+	return shownIn(reference).Failure == "" && (s.finding.reduced.Header.TargetOnly || stoppedEarly)
 }
 
 // failureOf describes a failure of the target for the judge.
@@ -220,7 +261,7 @@ func (t *Triage) askTarget(ctx context.Context, f *finding) error {
 		if own.cause.signature == f.cause.signature {
 			own.candidate.Asked = &Answer{Tally: trial.Tally}
 		}
-		_, err = t.file(ctx, own)
+		_, err = t.addFinding(ctx, own)
 	}
 	return err
 }
@@ -240,9 +281,9 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 	case f.cause.Kind.OfOracle():
 		return t.askTarget(ctx, f)
 	case t.asksReference(f):
-		*f = t.confirm(ctx, *f, true, true)
+		*f = t.confirmCase(ctx, *f, true, true)
 	case !t.opts.OnlyNew && t.register.Target.Has(f.cause.signature): // so far it has only had the reruns that a difference gets
-		*f = t.confirm(ctx, *f, true, false)
+		*f = t.confirmCase(ctx, *f, true, false)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package triage
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
@@ -107,26 +106,19 @@ func (t caseReplayer) Shrink(ctx context.Context, b *tracker.Bug) *tracker.Bug {
 	if at < 0 || t.opts.Oracle == nil && !found[at].reduced.Header.TargetOnly { // a smaller case needs its answers
 		return nil
 	}
-	t.reduce(ctx, found[at])
-	if found[at].report.Tries == 0 {
+	small := t.reduce(ctx, found[at])
+	if small.report.Tries == 0 {
 		return nil
 	}
-	return t.bugOf(found[at])
+	return t.bugOf(small)
 }
 
-// bugOf converts a finding to a bug that a collection can file.
+// bugOf converts a finding to a bug that a collection can file. Even a long case has a trigger, because it ends at the failing step.
 func (t *Triage) bugOf(f *finding) *tracker.Bug {
-	c, err := record(f.reduced, f.result, t.opts.Oracle)
-	if err != nil {
-		c = f.reduced // filesOf reports it
-	}
-	b := tracker.OfText(scenario.Format(c))
-	b.Cause, b.Signature, b.Row = f.cause.Key(), f.cause.signature, f.candidate.Inherited()
-	b.Seed, b.Hits, b.Runs = f.candidate.runSeed(), f.tally.Hits, f.tally.Runs
-	cataloged := f.candidate.Small && f.candidate.Result != nil && b.Row != ""
-	b.Reduced = cataloged || f.report.Tries > 0 && !f.report.OutOfTime
-	b.Trigger = subject.CaseTrigger(f.reduced, f.cause.step, readsState(b.Cause))
-	b.Page = t.withArguments(pageOf(f))
-	b.Title = tracker.Title(slices.DeleteFunc(slices.Clone(b.Trigger), func(name string) bool { return strings.HasPrefix(f.cause.Core, name) }), f.cause.Core)
+	in, c := caseInput{t, f}, f.candidate
+	cataloged := c.Small && c.Result != nil && c.Inherited() != ""
+	reduced := cataloged || f.report.Tries > 0 && !f.report.OutOfTime
+	b := t.bugOfFailure(in.failure(), subject.Proof{Hits: f.tally.Hits, Runs: f.tally.Runs, Reduced: reduced})
+	b.Seed, b.Row, b.Trigger = c.runSeed(), c.Inherited(), in.Trigger()
 	return b
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -21,7 +22,7 @@ import (
 )
 
 // save adds a finding that was tried to the group of its cause, which it creates if necessary.
-func (t *Triage) save(f *finding) (*Group, error) {
+func (t *Triage) save(ctx context.Context, f *finding) (*Group, error) {
 	if t.opts.OnlyNew && f.ruled.IsInherited() && f.cause.signature.Crashed() { // it is saved once, whatever has led to it
 		f.cause.Trigger = ""
 	}
@@ -33,7 +34,7 @@ func (t *Triage) save(f *finding) (*Group, error) {
 	full.Steps = len(f.reduced.StepList())
 	g, _, err := t.publish(full, full.named(f.cause.Cause), f.result, func(g *Group) ([]evidence.File, error) {
 		files, err := t.filesOf(g, f)
-		return append(files, bugFiles...), err
+		return slices.Concat(files, caseInput{t, f}.Files(ctx, subject.Proof{}), bugFiles), err
 	})
 	return g, err
 }
@@ -157,7 +158,7 @@ func (t *Triage) saveOnce(ctx context.Context, f *finding) (*Group, error) {
 	if t.provenByEngine(f) {
 		f.cause.Title = strings.TrimSuffix(f.cause.Title, notReproduced)
 	}
-	return t.save(f)
+	return t.save(ctx, f)
 }
 
 const notReproduced = " (it did not reproduce)"
@@ -197,12 +198,6 @@ func (t *Triage) filesOf(g *Group, f *finding) ([]evidence.File, error) {
 	files, err := evidence.CaseFiles(&res, &entry)
 	if err != nil {
 		return nil, fmt.Errorf("triage: %s: %w", g.Dir, err)
-	}
-	files = append(files, evidence.File{Name: "original" + scenario.Ext, Data: scenario.Format(f.original)})
-	for name, text := range map[string]string{"seen.txt": f.candidate.Transcript, "seen.log": f.candidate.Log} {
-		if text != "" {
-			files = append(files, evidence.File{Name: name, Data: []byte(text)})
-		}
 	}
 	return files, nil
 }

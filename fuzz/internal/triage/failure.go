@@ -1,17 +1,14 @@
 package triage
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"math/bits"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/harness/cause"
@@ -20,8 +17,11 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
-// This file triages the failure of a trace or a schedule. Hits of known bugs are set aside (failure_known.go). Any other is confirmed
-// (failure_confirm.go), reduced (failure_reduce.go), matched and filed.
+// This file matches and files the failure of a trace or a schedule. Before that, hits of known bugs are set aside (failure_known.go), and any other is
+// confirmed (failure_confirm.go) and reduced (failure_reduce.go).
+
+// traceRules are the [rules] for traces and schedules.
+type traceRules struct{ *job }
 
 // failures is what a Triage keeps from one such failure to the next.
 type failures struct {
@@ -43,30 +43,6 @@ type reported struct {
 	text  []byte
 }
 
-// job is the work on one reported failure, and on the crashes that come up on the way.
-type job struct {
-	*Triage
-	format subject.Format
-	// origin has the seed and the episode.
-	origin Candidate
-	// search ends with the campaign's search. Confirming goes on for longer.
-	search context.Context
-	// nth counts the failures with this signature so far. It is zero for a stored reproducer.
-	nth int
-	// screened are the known bugs that the failure has been compared with, and likely is set if it depends on the trigger of one.
-	screened []*tracker.Bug
-	likely   bool
-	// announced is set if that bug is older than the campaign.
-	announced bool
-	// others waits for the jobs of stray crashes, and err is the first error of any.
-	others *sync.WaitGroup
-	err    *atomic.Pointer[error]
-}
-
-func (t *Triage) newJob(search context.Context, format subject.Format, origin Candidate) *job {
-	return &job{Triage: t, format: format, origin: origin, search: search, others: new(sync.WaitGroup), err: new(atomic.Pointer[error])}
-}
-
 // sighted returns the job for a failure that has just come up.
 func (j *job) sighted(f *subject.Failure) *job {
 	next := j.newJob(j.search, j.format, j.origin)
@@ -79,27 +55,6 @@ func (j *job) sighted(f *subject.Failure) *job {
 
 func (t *Triage) jobFor(search context.Context, c Candidate) *job {
 	return t.newJob(search, c.Failure.Engine.Format(), c).sighted(c.Failure)
-}
-
-func (j *job) fail(err error) {
-	if err != nil {
-		j.err.CompareAndSwap(nil, &err)
-	}
-}
-
-func (j *job) wait() error {
-	j.others.Wait()
-	return *cmp.Or(j.err.Load(), new(error))
-}
-
-func (j *job) run(ctx context.Context, in subject.Input, r subject.Request) (target, reference subject.Run) {
-	ctx, end := effort.Begin(ctx)
-	defer end()
-	target, reference, err := in.Run(ctx, r)
-	if ctx.Err() == nil {
-		j.fail(err)
-	}
-	return target, reference
 }
 
 // stray gives a crash that is new to the campaign a job of its own. Crashes that it skips are left to [Triage.Close].
@@ -127,51 +82,6 @@ func (t *Triage) addFailure(ctx context.Context, c Candidate) (*Group, error) {
 	return g, j.wait()
 }
 
-// alwaysExamined is how many failures with one signature are looked into in full. Two bugs may look alike until they are reduced, so
-// later ones are too, whenever their number has doubled.
-const alwaysExamined = 3
-
-func (j *job) hasDoubled() bool { return j.nth > alwaysExamined && bits.OnesCount(uint(j.nth)) == 1 }
-
-func (j *job) isDue() bool {
-	sampled := j.nth <= alwaysExamined || j.hasDoubled() || j.bugs.IsStored()
-	return !j.format.Given && j.search.Err() == nil && sampled
-}
-
-// triage returns the group of a failure, or nil if it is a hit of a known bug.
-func (j *job) triage(ctx context.Context, f *subject.Failure) *Group {
-	if f = j.screen(ctx, f); f == nil { // the failure before it in the queue may have become a known bug
-		return nil
-	}
-	entry, _ := j.failures.reported.Load(f.Signature)
-	earlier, _ := entry.(*reported)
-	if f.Shared != "" { // the same symptom may be new on another input
-		earlier = nil
-	}
-	if earlier != nil && !j.isDue() {
-		return j.countAs(earlier)
-	}
-	var continued []byte
-	if earlier != nil && earlier.isBetterStart(f) {
-		f, continued = earlier.failure, earlier.text
-	}
-	p := j.prove(ctx, f)
-	if hints, ok := f.Evidence.(subject.Hints); ok && p.excused() {
-		for _, feature := range hints.Suspects() {
-			j.format.Avoid.Hit(feature)
-		}
-	}
-	p = j.reduceIfWorthIt(ctx, p)
-	switch {
-	case j.likely && !p.reduced:
-		return nil
-	case earlier != nil && !p.isSmall() && !p.excused():
-		return j.countAs(earlier)
-	}
-	p.reducedFrom = continued
-	return j.file(ctx, p)
-}
-
 // isBetterStart reports whether resuming r's unfinished reduction is better than reducing the new failure f.
 func (r *reported) isBetterStart(f *subject.Failure) bool {
 	return !r.reduced && r.trial.Hits == r.trial.Runs && r.failure.Input.Steps() < f.Input.Steps()
@@ -186,7 +96,7 @@ func (j *job) countAs(r *reported) *Group {
 
 // file saves a failure that has had its trial. The bug of a separable input is filed even without a stored collection, because its
 // symptom does not identify it.
-func (j *job) file(ctx context.Context, p proof) *Group {
+func (j traceRules) file(ctx context.Context, p proof) *Group {
 	f := p.failure
 	tracked := isSeparable(f) && j.isBug(&p)
 	if tracked {

@@ -77,7 +77,7 @@ func (p *proof) counts() bool {
 func (p *proof) isSmall() bool { return p.reduced || p.failure.Input.Steps() <= subject.FewSteps }
 
 // prove has the judge try a failure. If it does not reproduce, the engine's alternative inputs are tried.
-func (j *job) prove(ctx context.Context, f *subject.Failure) proof {
+func (j traceRules) prove(ctx context.Context, f *subject.Failure) proof {
 	p := j.confirm(ctx, f, false)
 	if hints, ok := f.Evidence.(subject.Hints); ok && !p.reproduced() && !p.asSeen {
 		for _, other := range hints.Alternatives() {

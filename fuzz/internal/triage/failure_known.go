@@ -174,9 +174,9 @@ func (j *job) tryRow(ctx context.Context, row *tracker.Bug, in subject.Separable
 	if rest, _ := own.dependsOn(ctx, f, in.Avoidable(f.Signature), 1); rest == f {
 		p.row, p.ofTable, p.reduced = row.Row, true, true
 	} else { // the server fails on any input, or on a command that only creates the data
-		p = own.reduceIfWorthIt(ctx, p)
+		p = own.rules.reduceIfWorthIt(ctx, p)
 	}
-	own.file(ctx, p)
+	own.rules.file(ctx, p)
 }
 
 // showRow returns the target's failure on a trace of the table, or nil. The table only names bugs, so a crash may have any stack.

@@ -3,11 +3,8 @@ package triage
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"slices"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/internal/effort"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/reduce"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
@@ -35,7 +32,7 @@ func (j *job) isWorthReducing(p *proof) bool {
 
 // reduceIfWorthIt reduces a failure within its time budget. The search is paused for a possible regression between two builds. Any other separable
 // input is reduced during the search, and not after it.
-func (j *job) reduceIfWorthIt(ctx context.Context, p proof) proof {
+func (j traceRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
 	if !j.isWorthReducing(&p) {
 		return p
 	}
@@ -68,54 +65,10 @@ func (j *job) reduceWithin(ctx, limit context.Context, budget time.Duration, p p
 	return j.reduceFailure(ctx, limit, p)
 }
 
-// reduceFailure returns the proof of the smallest input that gets the same ruling. It shrinks until limit ends, and confirms until ctx does.
-func (j *job) reduceFailure(ctx, limit context.Context, p proof) proof {
-	const rounds = 2 // a second round runs if only an earlier stage was confirmed, or the first has slipped to an old bug
-	tries := 0
-	for round := 0; round < rounds && !p.reduced && limit.Err() == nil; round++ {
-		facts := p.forEngine()
-		facts.OnlyTarget = j.maySlip(&p)
-		shrinking, end := effort.Begin(limit)
-		stages, n, err := p.failure.Shrink(shrinking, facts, func(f *subject.Failure) { j.stray(ctx, f) })
-		end()
-		j.fail(err)
-		tries += n
-		small, ok := j.confirmSmallest(ctx, &p, stages, limit.Err() == nil)
-		if hasSlipped := j.maySlip(&p) && !facts.OnlyTarget; !ok && hasSlipped {
-			continue
-		}
-		if !ok {
-			break
-		}
-		small.original = p.original
-		small.reduction = fmt.Sprintf("from %d steps to %d in %d runs", p.original.Input.Steps(), small.failure.Input.Steps(), tries)
-		p = p.then(small)
-	}
-	return p
-}
-
-// maySlip reports whether only the target fails on an input, although the reference has shown the same symptom on another. A reduction on the
-// target alone would then tend toward that old bug, and lose the steps that show what is new.
-func (j *job) maySlip(p *proof) bool {
-	onlyTargetFails := p.trial.Ruling == judge.Confirmed && p.trial.OfOtherSide() == ""
-	return onlyTargetFails && isSeparable(p.failure) && j.format.Register.Reference.Has(p.failure.Signature)
-}
-
-// confirmSmallest confirms the last stage of a reduction. It falls back to earlier stages, because a reduction may have followed a rare run, or one
-// that only looked stuck.
-func (j *job) confirmSmallest(ctx context.Context, old *proof, stages []*subject.Failure, complete bool) (_ proof, ok bool) {
-	last := len(stages) - 1
-	for _, at := range slices.Compact([]int{last, len(stages) * 2 / 3, len(stages) / 3}) {
-		reduced := complete && at == last
-		if last < 0 || at == 0 && !reduced {
-			break
-		}
-		p := j.confirm(ctx, stages[at], reduced || stages[at].Input.Steps() <= subject.FewSteps)
-		if p.reduced = reduced; p.asSeen && old.asSeen || p.replaces(old) {
-			return p, true
-		}
-	}
-	return proof{}, false
+func (j traceRules) confirmSmaller(ctx context.Context, old *proof, small *subject.Failure, reduced bool) (_ proof, ok bool) {
+	p := j.confirm(ctx, small, reduced || small.Input.Steps() <= subject.FewSteps)
+	p.reduced = reduced
+	return p, p.asSeen && old.asSeen || p.replaces(old)
 }
 
 // replaces reports whether the proof of a smaller input may take the place of another. A reduction can slip from a new bug to an old one

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -123,47 +123,50 @@ func (p *Pair) narrow(c *scenario.Case, res *verdict.Result, at int) (*verdict.R
 	return out, named{Cause: cause.Cause{Kind: Divergence, Core: "at " + cause.Fold(text), Title: string(res.OutcomeOf(st)) + " at " + text}}
 }
 
-// addJudged files a candidate of a [Pair]. A confirmed difference is reduced, and the reduced case is kept if the judge confirms it too.
-func (t *Triage) addJudged(ctx context.Context, c Candidate) (*Group, error) {
-	j := c.judged
-	f := &finding{cause: j.cause, candidate: c, original: c.Case, result: c.Result, once: j.outcome == outcome.Different || !fails(j.outcome)}
-	f.reduced, _ = cut(c.Case, c.Result)
-	for _, v := range c.Result.Causes {
-		f.rates = cmp.Or(f.rates, v.Rates)
-	}
-	if j.outcome != outcome.Different || t.onlyLists(f.cause.Kind) {
-		f.tally = f.tally.Until(ctx)
-		if f.once {
-			f.ruled = j.outcome
-		}
-		return t.save(f)
-	}
-	cfg, took := j.seeded(c.runSeed()), waitsOf(c.Result)
-	shown := func(c *scenario.Case, res *verdict.Result) *verdict.Result {
-		for i := range res.Steps {
-			if res.OutcomeOf(&res.Steps[i]) == outcome.Different {
-				if own, n := j.narrow(c, res, i); n.Same(f.cause.Cause) {
-					return own
-				}
+// shownIn narrows the result of a case to the step that has the judged difference. It returns nil if none has.
+func (j *judged) shownIn(c *scenario.Case, res *verdict.Result) *verdict.Result {
+	for i := range res.Steps {
+		if res.OutcomeOf(&res.Steps[i]) == outcome.Different {
+			if own, n := j.narrow(c, res, i); n.Same(j.cause.Cause) {
+				return own
 			}
 		}
-		return nil
 	}
-	shows := func(ctx context.Context, c *scenario.Case) bool {
-		c = took.limit(c)
-		return shown(c, runner.Run(ctx, c, cfg)) != nil && ctx.Err() == nil
+	return nil
+}
+
+// sheetRules are the [rules] for the candidates of a [Pair], which have had their trial.
+type sheetRules struct{ caseRules }
+
+func (j sheetRules) differs() bool {
+	return j.origin.judged.outcome == outcome.Different && !j.onlyLists(j.origin.judged.cause.Kind)
+}
+
+func (j sheetRules) prove(ctx context.Context, seen *subject.Failure) proof {
+	f, ruled := findingOf(seen), j.origin.judged.outcome
+	f.once = ruled == outcome.Different || !fails(ruled)
+	f.reduced, _ = cut(f.original, f.result)
+	for _, v := range f.result.Causes {
+		f.rates = cmp.Or(f.rates, v.Rates)
 	}
-	reducing, stop := until(ctx, t.reducing)
-	defer stop()
-	from := f.reduced
-	if c.Part != nil && shows(reducing, c.Part) {
-		from = c.Part
-	}
-	if reducing.Err() == nil || from == c.Part {
-		small, report := reduce.Case(reducing, from, t.reduceOptions(), shows)
-		if res := shown(small, runner.Decide(ctx, small, cfg, nil)); res != nil && ctx.Err() == nil {
-			f.reduced, f.result, f.report = small, res, report
+	if !j.differs() {
+		f.tally = f.tally.Until(ctx)
+		if f.once {
+			f.ruled = ruled
 		}
 	}
-	return t.save(f)
+	return j.proofOf(f)
+}
+
+func (j sheetRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
+	if !j.differs() {
+		return p
+	}
+	return j.reduceCase(ctx, p)
+}
+
+func (j sheetRules) confirmSmaller(ctx context.Context, _ *proof, smaller *subject.Failure, _ bool) (_ proof, ok bool) {
+	small, sheet := findingOf(smaller), j.origin.judged
+	small.result = sheet.shownIn(small.reduced, runner.Decide(ctx, small.reduced, sheet.seeded(j.origin.runSeed()), nil))
+	return j.proofOf(small), small.result != nil && ctx.Err() == nil
 }

@@ -30,8 +30,13 @@ type Answer struct {
 // IsInherited reports whether the judge has ruled the failure inherited. a may be nil.
 func (a *Answer) IsInherited() bool { return a != nil && a.Ruling == judge.Inherited }
 
-// SeenOnBoth returns the judge's answer for a failure that both builds have had on one input, and that is to get no rerun.
-func SeenOnBoth(s failure.Signature) *Answer { return &Answer{Tally: seenOnBoth(s).Tally} }
+// HangOfBoth is the answer for a stream on which both builds have hung. A campaign compares their rates on its case. A gate spends no reruns on it.
+func HangOfBoth(inGate bool) *Answer {
+	if inGate {
+		return &Answer{Tally: seenOnBoth(failure.Hang).Tally}
+	}
+	return &Answer{OnBoth: true}
+}
 
 // Unchecked counts the checks that an engine has left out, because it has seen the reference violate their policy.
 func Unchecked(n int) outcome.Tally { return judge.Unchecked(n) }
@@ -130,7 +135,7 @@ func (s Stream) ExamineKnownBug(ctx context.Context, own cause.Cause) *Answer {
 	if reference.Failures == nil || reference.Failures[0].Cause.Key() != own.Key() {
 		return nil
 	}
-	return SeenOnBoth(failure.Invariant(own.Core))
+	return &Answer{Tally: seenOnBoth(failure.Invariant(own.Core)).Tally}
 }
 
 // ExamineDifference returns nil unless the reference gives the target's answer too. parallel is how many runs may go on at once.
@@ -153,29 +158,33 @@ type StreamReplies struct {
 	QuickStall bool
 	// TargetCrashed is set if the target has crashed, and the reference is another server.
 	TargetCrashed bool
+	// ReferenceBug is set if the reference's answer is that of a known bug, and the target has given no error.
+	ReferenceBug bool
 	// Shrink replays the stream, and reduces it if that is a hit. The target's run is complete if the replay got to its end in time. The
 	// reference's has its failure in any replay so far.
 	Shrink func() (target, reference subject.Run)
 }
 
 // ExamineReplies has a stream of commands shrunk, unless the reference stalls on it too. It returns nil unless the replays show that the
-// reference varies, or crashes as the target did.
-func (s Stream) ExamineReplies(ctx context.Context, r StreamReplies) *Answer {
+// reference varies, or crashes as the target did. knownBug says that the stream is only to be counted as a hit of the reference's bug.
+func (s Stream) ExamineReplies(ctx context.Context, r StreamReplies) (_ *Answer, knownBug bool) {
 	if r.QuickStall && s.referenceStalls(ctx, true) {
-		return &Answer{Varies: true}
+		return &Answer{Varies: true}, false
 	}
 	target, reference := r.Shrink()
 	referenceFailed := len(reference.Failures) > 0
 	switch {
 	case target.Hit:
+	case r.ReferenceBug && target.Complete: // Redis reads ahead, so where a batch ends can undo the generator's reset of errno
+		return nil, true
 	case r.ReferenceSilent && target.Complete: // the reference has answered, or the target has stalled too
-		return &Answer{Varies: true}
+		return &Answer{Varies: true}, false
 	case r.TargetSilent && (referenceFailed || s.referenceStalls(ctx, false)):
-		return &Answer{Varies: true}
+		return &Answer{Varies: true}, false
 	case r.TargetCrashed && referenceFailed:
-		return &Answer{OnBoth: true}
+		return &Answer{OnBoth: true}, false
 	}
-	return nil
+	return nil, false
 }
 
 // referenceStalls reports whether the reference leaves a command of the stream unanswered, as the target did. Its budget counts replays, so that a

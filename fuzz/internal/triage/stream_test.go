@@ -46,6 +46,7 @@ func TestExamineReplies(t *testing.T) {
 		replay                 subject.Run
 		failed, answers        bool
 		varies, onBoth, shrunk bool
+		knownBug               bool
 	}{
 		"both stall quickly":       {seen: triage.StreamReplies{QuickStall: true}, varies: true},
 		"only the target stalls":   {seen: triage.StreamReplies{QuickStall: true, TargetSilent: true}, answers: true, shrunk: true},
@@ -54,6 +55,9 @@ func TestExamineReplies(t *testing.T) {
 		"the reference answers":    {seen: triage.StreamReplies{ReferenceSilent: true}, replay: subject.Run{Complete: true}, varies: true, shrunk: true},
 		"the replay is cut short":  {seen: triage.StreamReplies{ReferenceSilent: true}, shrunk: true},
 		"the reference crashes":    {seen: triage.StreamReplies{TargetCrashed: true}, failed: true, onBoth: true, shrunk: true},
+		"the known bug goes away":  {seen: triage.StreamReplies{ReferenceBug: true}, replay: subject.Run{Complete: true}, knownBug: true, shrunk: true},
+		"the known bug stays":      {seen: triage.StreamReplies{ReferenceBug: true}, replay: subject.Run{Hit: true}, shrunk: true},
+		"its replay is cut short":  {seen: triage.StreamReplies{ReferenceBug: true}, shrunk: true},
 		"the reference survives":   {seen: triage.StreamReplies{TargetCrashed: true}, shrunk: true},
 	} {
 		shrunk := false
@@ -63,7 +67,10 @@ func TestExamineReplies(t *testing.T) {
 			}
 			return tc.replay, reference
 		}
-		got := triage.Stream{Input: stalling{tc.answers}}.ExamineReplies(t.Context(), tc.seen)
+		got, knownBug := triage.Stream{Input: stalling{tc.answers}}.ExamineReplies(t.Context(), tc.seen)
+		if knownBug != tc.knownBug {
+			t.Errorf("%s: it counts as a known bug: %t", name, knownBug)
+		}
 		if (got != nil && got.Varies) != tc.varies || (got != nil && got.OnBoth) != tc.onBoth || shrunk != tc.shrunk {
 			t.Errorf("%s: the answer is %+v, and shrunk is %t", name, got, shrunk)
 		}

@@ -1,6 +1,7 @@
 // Package triage turns what engines have seen into findings. It has package judge confirm a candidate on fresh servers, reduces its input, matches it
 // with the known bugs, and saves it with a replay command. The input is a case (case.go), or a trace or a schedule (failure.go).
-// Whatever it is, the judge gets its runs in one way (rerun.go), and it is filed in one way (save.go).
+// All take one path (job.go), give the judge its runs in one way (rerun.go), and are filed in one way (save.go). Only the answers that two builds
+// give to a trace are triaged apart (change.go), because one episode may have many changes.
 //
 // An engine reports whatever looks wrong, whether or not it reproduces, unless a mask or the baseline excuses it. Candidates of one kind whose notes
 // are equal after [cause.Fold] count as hits of one bug: the first is run, and later ones less and less often. So a note should say what was sent and
@@ -294,7 +295,7 @@ func (t *Triage) Add(ctx context.Context, c Candidate) (g *Group, err error) {
 		case c.Subject != nil:
 			return t.addSubject(ctx, c)
 		case c.judged != nil:
-			return t.addJudged(ctx, c)
+			return t.addFinding(ctx, &finding{cause: c.judged.cause, candidate: c, original: c.Case, result: c.Result})
 		}
 		return t.add(ctx, c)
 	}
@@ -326,8 +327,7 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 		}
 		return nil, nil, fmt.Errorf("reduce: %s shows no fault: %s", c.Case.Path, why)
 	}
-	f := finding{cause: causes[0], candidate: c, original: original, result: res, alone: alone, alwaysReduce: true}
-	t.reduce(ctx, &f)
+	f := t.reduce(ctx, &finding{cause: causes[0], candidate: c, original: original, result: res, alone: alone, alwaysReduce: true})
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
@@ -335,7 +335,7 @@ func (t *Triage) Reduce(ctx context.Context, c Candidate) (*Group, *scenario.Cas
 	if err != nil {
 		return nil, nil, err
 	}
-	g := t.describe(&f)
+	g := t.describe(f)
 	g.Cause, g.Count, g.Reduction = f.cause.Key(), 1, f.report.String()
 	return &g, small, nil
 }

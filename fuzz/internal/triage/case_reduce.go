@@ -1,0 +1,135 @@
+package triage
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
+	"github.com/slotdiff/slotdiff/fuzz/reduce"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+)
+
+// reduce confirms and reduces a finding that is not to be filed.
+func (t *Triage) reduce(ctx context.Context, f *finding) *finding {
+	r := t.newJob(ctx, subject.Format{}, f.candidate).rules
+	return findingOf(r.reduceIfWorthIt(ctx, r.prove(ctx, caseInput{t, f}.failure())).failure)
+}
+
+func (j caseRules) reduceIfWorthIt(ctx context.Context, p proof) proof {
+	switch f, c := findingOf(p.failure), j.origin; {
+	case p.asSeen:
+		return p
+	case c.Small && c.Result != nil:
+		p.reduced = true
+		if c.Asked != nil {
+			f.onReference = cmp.Or(f.onReference, c.Asked.Reference)
+		}
+	case f.confirmed():
+		p = j.reduceCase(ctx, p)
+	default:
+		return p
+	}
+	j.compareByInput(ctx, findingOf(p.failure), p.reduced)
+	return p
+}
+
+// reduceCase leaves the budget to [caseInput.Shrink], so that each round has its own.
+func (j caseRules) reduceCase(ctx context.Context, p proof) proof {
+	limit, release := until(ctx, j.reducing)
+	defer release()
+	return j.reduceFailure(ctx, limit, p)
+}
+
+// Shrink implements [subject.Evidence]. Until its trial, the smaller case has the result of the larger one. Other crashes are left to the register.
+func (in caseInput) Shrink(ctx context.Context, p subject.Proof, _ func(*subject.Failure)) (stages []*subject.Failure, tries int, _ error) {
+	t, small := in.triage, *in.finding
+	took, runs, opts := waitsOf(small.result), 1, t.reduceOptions()
+	if p.Strict {
+		runs = t.opts.Times
+	}
+	if small.candidate.Small {
+		opts.Budget = min(SmallBudget, opts.Budget)
+	}
+	shows := func(ctx context.Context, c *scenario.Case) bool {
+		for range runs {
+			if !in.isShownBy(ctx, took.limit(c)) {
+				return false
+			}
+		}
+		return true
+	}
+	if part, err := small.part(); err == nil && part != nil && shows(ctx, part) {
+		small.reduced = part
+	}
+	small.reduced, small.report = reduce.Case(ctx, small.reduced, opts, shows)
+	return []*subject.Failure{in.failure(), caseInput{t, &small}.failure()}, small.report.Tries, nil
+}
+
+// isShownBy reports whether one run of another case has the finding's cause.
+func (in caseInput) isShownBy(ctx context.Context, c *scenario.Case) bool {
+	f := in.finding
+	if sheet := f.candidate.judged; sheet != nil {
+		return sheet.shownIn(c, runner.Run(ctx, c, sheet.seeded(f.candidate.runSeed()))) != nil && ctx.Err() == nil
+	}
+	_, causes := in.triage.run(ctx, c, f.runOptions(f.end))
+	return f.shownBy(causes) >= 0
+}
+
+func (j caseRules) confirmSmaller(ctx context.Context, old *proof, smaller *subject.Failure, _ bool) (_ proof, ok bool) {
+	small := *findingOf(smaller)
+	if small.cause.Kind == Divergence {
+		if res, causes := j.Triage.run(ctx, small.reduced, small.runOptions(small.end)); small.shownBy(causes) >= 0 {
+			small.reduced, _ = cut(small.reduced, res) // the budget may have left steps after the difference
+		}
+	}
+	j.together(ctx, &small, small.end)
+	if small = j.confirmCase(ctx, small, small.end, false); !small.confirmed() || small.tally.OutOfTime {
+		return proof{}, false
+	}
+	small.onReference = ""
+	if j.asksReference(&small) {
+		small.onReference = shownIn(j.onReference(ctx, &small, 0)).Failure
+	}
+	p := j.proofOf(&small)
+	// The reduction may have slipped from a new crash to an old one in the same function.
+	if small.onReference != "" && small.onReference == small.cause.signature {
+		p = *old
+	}
+	p.reduced = !small.report.OutOfTime
+	return p, true
+}
+
+// compareByInput is for an input on which two builds fail under different names. A function may have been renamed, and the layout of each
+// build decides how corrupt memory shows. Unless the input is minimal, another part of it could be what breaks the reference.
+func (t *Triage) compareByInput(ctx context.Context, f *finding, minimal bool) {
+	ours, theirs := f.cause.signature, f.onReference
+	notTargetsOwn := ours == "" || f.cause.Kind.OfOracle() || f.ruled.IsInherited()
+	switch {
+	case !t.opts.OnlyNew || notTargetsOwn || ours == theirs:
+	case !theirs.MayCause(ours) && !(theirs.Crashed() && ours.Crashed()):
+	case minimal:
+		f.minimal, f.runCauses, f.candidate.Asked = true, nil, nil
+		*f = t.confirmCase(ctx, *f, true, true)
+	default:
+		f.ambiguous = true
+	}
+}
+
+// part returns the prepared [Candidate.Part], or nil.
+func (f *finding) part() (*scenario.Case, error) {
+	c := f.candidate
+	if c.Part == nil || c.judged != nil { // the part of a sheet is complete
+		return c.Part, nil
+	}
+	c.Case = c.Part
+	return prepare(c, f.original.Header.Source)
+}
+
+// together switches a finding from the oracle alone to both sides, as a replay would run the case, if the cause shows there too.
+func (t *Triage) together(ctx context.Context, f *finding, end bool) {
+	if f.alone && ctx.Err() == nil {
+		_, causes := t.run(ctx, f.reduced, runOptions{seed: f.candidate.runSeed(), end: end})
+		f.alone = f.shownBy(causes) < 0
+	}
+}
