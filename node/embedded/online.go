@@ -1,11 +1,15 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
+
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 )
 
 // awaitOnline waits until every node reports the cluster as up and all nodes as online.
@@ -45,23 +49,54 @@ func (c *Cluster) awaitOnline(ctx context.Context) (err error) {
 	}
 }
 
-// checkOnline returns the first reason why the cluster is not ready, or nil.
+// checkOnline returns the first reason why the cluster is not ready, or nil. The roles come first, because a node that is about to become a
+// replica has no link to its master that could be down.
 func (c *Cluster) checkOnline() error {
-	for _, check := range []struct{ command, unwanted string }{
-		{"CLUSTER INFO", "cluster_state:fail"},
-		{"INFO replication", "master_link_status:down"},
-		{"CLUSTER SHARDS", "health fail"},
-		{"CLUSTER SHARDS", "health loading"},
+	for _, check := range []struct {
+		command string
+		problem func(reply string) string
+	}{
+		{"CLUSTER SHARDS", roles{}.add},
+		{"CLUSTER INFO", finding("cluster_state:fail")},
+		{"INFO replication", finding("master_link_status:down")},
+		{"CLUSTER SHARDS", finding("health fail")},
+		{"CLUSTER SHARDS", finding("health loading")},
 	} {
 		for _, n := range c.nodes {
 			reply, err := n.ask(strings.Fields(check.command)...)
 			if err != nil {
 				return fmt.Errorf("%s on node %s: %w", check.command, n.addr(), err)
 			}
-			if strings.Contains(reply, check.unwanted) {
-				return fmt.Errorf("%s on node %s shows %q", check.command, n.addr(), check.unwanted)
+			if problem := check.problem(reply); problem != "" {
+				return fmt.Errorf("%s on node %s shows %s", check.command, n.addr(), problem)
 			}
 		}
 	}
 	return nil
+}
+
+// finding returns a function that quotes a text if a reply has it.
+func finding(unwanted string) func(reply string) string {
+	return func(reply string) string {
+		if strings.Contains(reply, unwanted) {
+			return strconv.Quote(unwanted)
+		}
+		return ""
+	}
+}
+
+// roles has the role of each node by its id. A node that still takes a new replica for a master calls it online, but leaves it out of CLUSTER SLOTS.
+type roles map[string]string
+
+var listedRole = lazyre.New(`\bid ([0-9a-f]{40}) .*? role (master|replica)`)
+
+// add takes one node's CLUSTER SHARDS, and says how it contradicts an earlier node's, if it does.
+func (r roles) add(shards string) string {
+	for _, m := range listedRole.FindAllStringSubmatch(shards, -1) {
+		id, role := m[1], m[2]
+		if r[id] = cmp.Or(r[id], role); r[id] != role {
+			return fmt.Sprintf("%s as a %s, and another node shows it as a %s", id, role, r[id])
+		}
+	}
+	return ""
 }
