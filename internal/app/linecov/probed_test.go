@@ -117,6 +117,7 @@ func TestProbes(t *testing.T) {
 			}
 		}
 		run(env, "./program")
+		run(set.Inert().Env(t.Context(), os.Environ()), "./program word") // the reference's lines do not count
 		expect(negative, evidence.Gap{File: "main.c", Function: "main", Lines: []int{30}})
 
 		// The changed lines of each function come before its first line: helper has 0 to 2, work 3 and 4, and main 5 to 7. 7 is not watched.

@@ -27,7 +27,9 @@ var source string
 // Set has the probes of one build. It is safe for concurrent use.
 type Set struct {
 	dir string
-	off atomic.Bool
+	// off is shared with the result of [Set.Inert], which has inert set.
+	off   *atomic.Bool
+	inert bool
 	// head and lines do not change after [Set.Arm]. original has the first byte at each of their addresses that is code.
 	head     head
 	lines    []Line
@@ -61,14 +63,26 @@ func New(ctx context.Context, dir string) (*Set, error) {
 	if err != nil {
 		return nil, errors.New("there is no C compiler (cc) on the PATH")
 	}
-	s := &Set{dir: dir, watched: map[uint64]bool{}}
+	s := &Set{dir: dir, off: new(atomic.Bool), watched: map[uint64]bool{}}
 	cmd := exec.CommandContext(ctx, cc, "-std=gnu11", "-D_GNU_SOURCE", "-U_FORTIFY_SOURCE", "-O1", "-fPIC", "-fvisibility=hidden", "-shared",
 		"-o", s.library(), "-x", "c", "-", "-ldl")
 	cmd.Stdin = strings.NewReader(source)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("cc cannot compile their library: %w: %.200s", err, strings.Join(strings.Fields(string(out)), " "))
 	}
+	if err := os.WriteFile(s.table(emptyTable), nil, 0o600); err != nil {
+		return nil, err
+	}
 	return s, nil
+}
+
+// Inert returns a set for the reference, which gets the library and no probe. A server copies its environment to its heap, so two builds
+// report the same use of memory only if their environments have the same size. s may be nil.
+func (s *Set) Inert() *Set {
+	if s == nil {
+		return nil
+	}
+	return &Set{dir: s.dir, off: s.off, inert: true}
 }
 
 func (s *Set) library() string { return filepath.Join(s.dir, "probe.so") }
@@ -92,7 +106,9 @@ func (s *Set) Env(ctx context.Context, usual []string) []string {
 		return usual
 	}
 	table := s.table(0)
-	if w := WatchIn(ctx); w != nil {
+	if s.inert {
+		table = s.table(emptyTable)
+	} else if w := WatchIn(ctx); w != nil {
 		table = w.file.Name()
 	}
 	// A sanitizer's runtime insists on being the first library, unless it is told otherwise.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,6 +28,9 @@ type (
 )
 
 const breakpoint = 0xcc
+
+// emptyTable is the number of an empty file, with which the library does nothing.
+const emptyTable = math.MaxUint32
 
 // table returns the file of a watch, or with zero that of all other servers. All names have one length, because the size of the environment
 // moves a server's stack.
