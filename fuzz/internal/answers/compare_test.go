@@ -55,7 +55,9 @@ func TestReplies(t *testing.T) {
 		{"INFO", bulk("total_net_output_bytes:1000\r\n"), bulk("total_net_output_bytes:2000\r\n"), "counter: total_net_output_bytes"},
 		{"CLIENT INFO", bulk(fmt.Sprintf(client, 1, 1)), bulk(fmt.Sprintf(client, 2, 2)), "CLIENT INFO: in text multi"},
 		{"ACL LOG", array(bulk(fmt.Sprintf(client, 1, 1))), array(bulk(fmt.Sprintf(client, 2, 1))), "mask"},
-		{"MEMORY STATS", array(bulk("keys.count"), ":1\r\n"), array(bulk("keys.count"), ":2\r\n"), "mask"}, // that rule misses a count
+		{"MEMORY STATS", array(bulk("keys.count"), ":1\r\n"), array(bulk("keys.count"), ":2\r\n"), "mask"},             // that rule misses a count
+		{"MEMORY STATS", array(bulk("fragmentation"), bulk("1.5")), array(bulk("fragmentation"), bulk("9.5")), "mask"}, // and a wrong ratio
+		{"MEMORY STATS", array(bulk("peak"), ":1\r\n", bulk("fragmentation"), bulk("1.5")), array(bulk("peak"), ":1\r\n"), "MEMORY STATS: lacks fields fragmentation"},
 		{"HELLO", array(bulk("proto"), ":2\r\n"), array(bulk("proto"), ":2\r\n", bulk("zone"), bulk("a")), "HELLO: extra fields zone"},
 		{"COMMAND LIST", array(bulk("get")), array(bulk("get"), bulk("gained")), "reference-lacks"},
 	} {
