@@ -24,7 +24,9 @@ import (
 	"github.com/slotdiff/slotdiff/internal/test/flawed"
 )
 
-var population = flag.String("population", "1-2", "the `FIRST-LAST` seeds of TestPopulation")
+const usualSeeds = "1-2"
+
+var population = flag.String("population", usualSeeds, "the `FIRST-LAST` seeds of TestPopulation")
 
 // buildMock returns a function that names a flawed server for a flag.
 func buildMock(t *testing.T) func(flawed.Server) string {
@@ -66,6 +68,8 @@ func TestPopulation(t *testing.T) {
 			own, args := server, []string{"fuzz", "--new", "--seed", fmt.Sprint(seed), "--fuzzers=swarm,commands,bus,cases", "--max-time=6m", "--execs=1", "--parallel=1"}
 			if own.Managed = seed%4 == 2; own.Managed {
 				own.OwnBus, args = true, append(args, "--topology-hook", hook)
+			} else if *population == usualSeeds { // one campaign takes as long as all other laws
+				longtest.Skip(t)
 			}
 			code, out := plainWorkspace(t).tool(t, append(args, "--oracle", spec(own), "--target", spec(own))...)
 			if wantNoBlame(t, code, out); code == outcome.ExitNothing {
@@ -214,6 +218,10 @@ func TestYoungShapes(t *testing.T) {
 		fatal := flawed.Server{Crashes: query}
 		t.Run("a crash on "+query, young{fatal, 0, spec(fatal), spec(flawed.Server{Crashes: query, Regressed: true})}.isRedUntilUpdated)
 	}
+	fuzzers := "commands,cases" // the first needs COMMAND
+	if longtest.Enabled() {
+		fuzzers = "swarm,commands,bus,cases"
+	}
 	for name, tc := range map[string]struct {
 		reference flawed.Server
 		leftOut   bool
@@ -222,7 +230,7 @@ func TestYoungShapes(t *testing.T) {
 		"a fuzzer that only the target hinders": {},
 	} {
 		t.Run(name, func(t *testing.T) {
-			code, out := plainWorkspace(t).tool(t, "fuzz", "--fuzzers=swarm,commands,bus,cases", "--new", "--execs=1", "--fail-fast", "--max-reduce-time=1s",
+			code, out := plainWorkspace(t).tool(t, "fuzz", "--fuzzers", fuzzers, "--new", "--execs=1", "--fail-fast", "--max-reduce-time=1s",
 				"--oracle", spec(tc.reference), "--target", spec(flawed.Server{Malformed: "COMMAND"}))
 			if (code == verdict.ExitOK) != tc.leftOut || strings.Contains(out, "commands  left out") != tc.leftOut {
 				t.Errorf("exit code %d\n%s", code, out)

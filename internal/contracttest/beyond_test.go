@@ -3,11 +3,13 @@ package contracttest
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/suite"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
@@ -15,13 +17,16 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// The node has no unit tests for what a case records, so the cases outside the contract's rows run here too.
+// The node has no unit tests for what a case records, so the cases outside the contract's rows run here too. The main job of .ci/run compares
+// them as well, except for those with long waits, so only the long tests have them all.
 func TestCasesBeyondTheContract(t *testing.T) {
+	const longWait = 10 * time.Second // less than any that the main job leaves out
 	longtest.Slow(t)
 	t.Parallel()
 	list := slices.DeleteFunc(scenario.MixesListed.Of(casetest.Load(t, cases.FS)), func(c *scenario.Case) bool {
 		ofRow := func(r contract.Row) bool { return r.Scenario == contract.Short(c.Header.Scenario) }
-		return c.Mix != nil || slices.ContainsFunc(contract.Rows(), ofRow)
+		leftToMainJob := !longtest.Enabled() && suite.Waits(c) < longWait
+		return c.Mix != nil || leftToMainJob || slices.ContainsFunc(contract.Rows(), ofRow)
 	})
 	rules, err := gate.New(gate.Options{Mode: string(strict), Retries: gate.DefaultRetries})
 	if err != nil {
