@@ -384,7 +384,8 @@ func (p *Puppet) Gone(name string) bool {
 	return err != nil || !l.open
 }
 
-// CloseLink closes a link. Its queued frames can still be received, followed by a Closed event. The name is as for [Puppet.SendPieces].
+// CloseLink closes a link, whose name is then free for [Puppet.Dial]. Its queued frames can still be received, followed by a Closed event.
+// The name is as for [Puppet.SendPieces].
 func (p *Puppet) CloseLink(name string) error { return p.closeLink(name, false) }
 
 // ResetLink is CloseLink with a TCP reset.
@@ -401,6 +402,8 @@ func (p *Puppet) closeLink(name string, reset bool) error {
 		tcpreset.Arm(l.conn)
 	}
 	l.close()
+	// Only the link's reader marks it as closed. A Dial that came before that would find the name taken.
+	p.await(context.Background(), func() bool { return l.open })
 	return nil
 }
 
