@@ -113,12 +113,13 @@ func fileURL(dir string) string {
 // test has filled, before any proxy is asked.
 func goEnv(t *testing.T, bin string, proxies ...string) []string {
 	t.Helper()
-	known := strings.Split(strings.TrimSpace(run(t, root, nil, "go", "env", "GOMODCACHE", "GOPROXY")), "\n")
-	proxies = append(proxies, fileURL(filepath.Join(known[0], "cache", "download")), known[1])
+	known := strings.Split(run(t, root, nil, "go", "env", "GOFLAGS", "GOMODCACHE", "GOPROXY"), "\n")
+	flags, cache, proxy := known[0], known[1], known[2]
+	proxies = append(proxies, fileURL(filepath.Join(cache, "cache", "download")), proxy)
 	return []string{
 		"GOBIN=" + bin, "GOMODCACHE=" + t.TempDir(), "GOPROXY=" + strings.Join(proxies, ","), "GOSUMDB=off",
-		"GOFLAGS=-modcacherw -trimpath", // -trimpath: else every folder has builds of its own in the cache
-		"GOWORK=off", "CGO_ENABLED=0",   // as in a release
+		"GOFLAGS=" + flags + " -modcacherw -trimpath", // without -trimpath, every folder has builds of its own in the cache
+		"GOWORK=off", "CGO_ENABLED=0", // as in a release
 	}
 }
 
@@ -134,8 +135,9 @@ func TestInstallFromProxy(t *testing.T) {
 	} {
 		write(t, filepath.Join(versions, name), text, 0o644)
 	}
-	// Another module cache means that everything is compiled again, which is much quicker without optimization.
-	run(t, empty, goEnv(t, bin, fileURL(proxy)), "go", "install", "-gcflags=all=-N -l -dwarf=false", installed.Path+"/cmd/slotdiff@"+installed.Version)
+	// The module has a version here, so its packages are compiled again, which is much quicker without optimization.
+	unoptimized := "-gcflags=" + installed.Path + "/...=-N -l -dwarf=false"
+	run(t, empty, goEnv(t, bin, fileURL(proxy)), "go", "install", unoptimized, installed.Path+"/cmd/slotdiff@"+installed.Version)
 
 	slotdiff := filepath.Join(bin, "slotdiff")
 	want := "slotdiff " + installed.Version + " " + runtime.Version() + " " + runtime.GOOS + "/" + runtime.GOARCH + "\n"
