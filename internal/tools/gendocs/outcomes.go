@@ -19,7 +19,7 @@ func outcomes(b *bytes.Buffer) error {
 		fmt.Fprintf(b, "| %d | %s |\n", code, meaning)
 	}
 	fmt.Fprint(b, "\nThey are the same for `run`, `replay`, `control`, `merge` and the fuzzers. If several apply, 1 wins over 2 and 2 over 3. "+
-		"A missing or failed shard gives 3, and with `--fail-stale` a stale entry of a baseline gives 1. "+
+		"A shard that is missing or did not finish gives 3, and with `--fail-stale` a stale entry of a baseline gives 1. "+
 		"If slotdiff itself runs out of files or memory, or panics, it always exits with 3.\n")
 	fmt.Fprint(b, forScripts)
 	for _, w := range outcome.Words() {
