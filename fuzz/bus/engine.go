@@ -343,26 +343,9 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 		return r
 	}
 	if f != nil {
-		report := func(shrink bool) *triage.Candidate {
-			small, last := upTo(ep, f), f
-			if shrink {
-				small, last, r.strays = ln.shrink(ctx, small, f)
-			}
-			c := caseOf(small, last, ln.hidden, ln.gaps)
-			c.Header.Omit = ln.omit.String()
-			if last != f { // the failure has reproduced
-				e.leaveOut(last.persistent)
-			}
-			var asked *triage.Answer
-			lasting := last != f && !last.persistent.IsZero()
-			if shrink && !lasting {
-				asked = ln.varies(campaign.Overtime(ctx), small, last, e.env.OnlyNew)
-			}
-			return &triage.Candidate{
-				Case: c, Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report, Asked: asked,
-				Late: last.overdue, Stable: shrink && !lasting && asked == nil && last.answers != nil,
-				Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
-			}
+		report := func(shrink bool) (c *triage.Candidate) {
+			c, r.strays = e.comparedCandidate(ctx, ln, ep, f, shrink)
+			return c
 		}
 		out := f.outcome(ep)
 		onBoth := f.onBoth() && e.env.Oracle != e.env.Target

@@ -359,7 +359,8 @@ func TestVariesOnNewServers(t *testing.T) {
 				t.Fatalf("%+v, %v", f, err)
 			}
 			asking.Store(true)
-			if got := ln.varies(t.Context(), onePing(), f, false) != nil; got != want || asked.Load() < 3 {
+			answer, _ := ln.varies(t.Context(), onePing(), f, false)
+			if got := answer != nil; got != want || asked.Load() < 3 {
 				t.Errorf("varies is %t after %d starts of the reference", got, asked.Load())
 			}
 		})

@@ -3,6 +3,7 @@ package bus
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -93,4 +94,31 @@ func (ln *lane) shrink(ctx context.Context, e *busgen.Episode, f *failure) (_ *b
 
 func without(actors []int, a int) []int {
 	return slices.DeleteFunc(slices.Clone(actors), func(x int) bool { return x == a })
+}
+
+// comparedCandidate writes the failure of a compared episode as a case. If reduces is set, it first shrinks the episode, and asks whether the
+// reference varies there. strays are as in [result].
+func (e *Engine) comparedCandidate(ctx context.Context, ln *lane, ep *busgen.Episode, f *failure, reduces bool) (c *triage.Candidate, strays []*outcome) {
+	small, last := upTo(ep, f), f
+	if reduces {
+		small, last, strays = ln.shrink(ctx, small, f)
+	}
+	c = &triage.Candidate{
+		Case: caseOf(small, last, ln.hidden, ln.gaps), Kind: last.kind, Note: last.text + " (" + last.signature() + ")", Log: f.log, Report: f.report,
+		Late: last.overdue, Transcript: fmt.Sprintf("seed %d, op %d: %s\n", ep.Seed, f.op, f.text),
+	}
+	c.Case.Header.Omit = ln.omit.String()
+	reproduced := last != f
+	if reproduced {
+		e.leaveOut(last.persistent)
+	}
+	if lasting := reproduced && !last.persistent.IsZero(); lasting || !reduces {
+		return c, strays
+	}
+	asked, vanished := ln.varies(campaign.Overtime(ctx), small, last, e.env.OnlyNew)
+	c.Asked, c.Stable = asked, asked == nil && last.answers != nil
+	if vanished && !reproduced {
+		triage.SeenOnce(c)
+	}
+	return c, strays
 }

@@ -95,10 +95,10 @@ func (ln *lane) unmark(f *failure) {
 
 // varies returns nil unless the oracle gives the target's answer too, in the place of a difference. It reruns the episode on the lane, because a
 // case sends its packets at another pace and may not have the race. If every run gets new servers, each of which waits two seconds, the runs of a
-// round get lanes of their own.
-func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBuilds bool) *triage.Answer {
+// round get lanes of their own. vanished is as in [triage.Stream.ExamineDifference].
+func (ln *lane) varies(ctx context.Context, e *busgen.Episode, f *failure, twoBuilds bool) (_ *triage.Answer, vanished bool) {
 	if f.place == "" {
-		return nil
+		return nil, false
 	}
 	lanes := make(chan *lane, triage.DefaultTimes)
 	lanes <- ln

@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -69,6 +70,28 @@ func TestOpenFindingIsNoCrashOfTheTarget(t *testing.T) {
 		if !strings.HasPrefix(string(text), "## slotdiff run: 1 unclear case,") || strings.Contains(string(text), "### Inherited") {
 			t.Errorf("%s:\n%s", setting, text)
 		}
+	}
+}
+
+func TestUnconfirmedDifferenceShowsTheTargetsAnswer(t *testing.T) {
+	g := &triage.Group{Kind: cause.Divergence, Cause: "divergence unconfirmed PONG", Dir: t.TempDir()}
+	g.Page.Expected, g.Page.Actual = "flags=master", "flags=replica"
+	policy := outcome.Policy{OnlyNew: true}
+	parts, err := Findings("packets/", &campaign.Summary{Findings: []*triage.Group{g}, Policy: policy}, time.Now())
+	if err != nil || parts[0].Verdict != verdict.Unknown {
+		t.Fatalf("%+v, %v", parts, err)
+	}
+	run, err := evidence.Create(evidence.Options{Dir: t.TempDir(), Command: "run", Policy: policy})
+	if err != nil {
+		t.Fatal(err)
+	}
+	entry, err := run.AddFinding(parts[0].Result, nil, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantName, gotName, want, got := entry.Phases[0].Bad[0].Sides()
+	if shown := fmt.Sprintln(wantName, want, gotName, got); shown != "oracle [flags=master] target [flags=replica]\n" {
+		t.Error(shown)
 	}
 }
 

@@ -297,11 +297,18 @@ func (s *StepEntry) Sides() (wantName, gotName string, want, got []string) {
 	if s.Oracle == nil && s.Target != nil {
 		return "recorded", "target", s.Want, s.Target.text()
 	}
-	harnessFailedOnTarget := s.Oracle != nil && s.Oracle.Fault == "" && s.Target != nil && s.Target.Fault != ""
-	if (s.Verdict == verdict.Unknown || s.Verdict == verdict.OracleFault || s.Target == nil) && !harnessFailedOnTarget {
+	if (s.Verdict == verdict.Unknown || s.Verdict == verdict.OracleFault || s.Target == nil) && !s.isAboutTarget() {
 		return "recorded", "oracle", s.Want, s.Oracle.text()
 	}
 	return "oracle", "target", s.Oracle.text(), s.Target.text()
+}
+
+// isAboutTarget reports whether only the target has a fault, or only the target departs from the recording.
+func (s *StepEntry) isAboutTarget() bool {
+	if s.Oracle == nil || s.Oracle.Fault != "" || s.Target == nil {
+		return false
+	}
+	return s.Target.Fault != "" || slices.Equal(s.Oracle.Lines, s.Want) && !slices.Equal(s.Target.Lines, s.Want)
 }
 
 // text returns the lines of an answer, followed by its fault.

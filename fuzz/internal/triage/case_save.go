@@ -54,7 +54,7 @@ func (t *Triage) describe(f *finding) Group {
 	if f.ambiguous || unprovenCrash && needsProof {
 		t.withoutReplay(&g, f.tally.OutOfTime || f.ambiguous)
 	}
-	repeatedByEngine := f.candidate.Late || f.candidate.Small || f.candidate.Stable
+	repeatedByEngine := f.candidate.Late || f.candidate.Small || f.candidate.Stable && !f.candidate.seenOnce
 	if t.opts.OnlyNew && f.cause.fault == nil && !repeatedByEngine {
 		g.Doubt(f.tally)
 	}

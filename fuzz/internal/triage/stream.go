@@ -138,17 +138,22 @@ func (s Stream) ExamineKnownBug(ctx context.Context, own cause.Cause) *Answer {
 	return &Answer{Tally: seenOnBoth(failure.Invariant(own.Core)).Tally}
 }
 
-// ExamineDifference returns nil unless the reference gives the target's answer too. parallel is how many runs may go on at once.
-func (s Stream) ExamineDifference(ctx context.Context, target, reference []string, parallel int) *Answer {
+// ExamineDifference returns nil unless the reference gives the target's answer too. vanished is set if the trial was complete, and no rerun has
+// shown the difference. parallel is how many runs may go on at once.
+func (s Stream) ExamineDifference(ctx context.Context, target, reference []string, parallel int) (_ *Answer, vanished bool) {
 	in := reruns{input: s.Input, together: true, controls: true}.forJudge()
 	in.Parallel = parallel
 	seen := sampleOf(subject.Run{Answer: target, Hit: true}, subject.Run{Answer: reference})
 	o := judge.Observation{Class: judge.Difference, Seen: seen, Exact: true}
-	if trial := s.try(ctx, "", in, o, judge.PolicyFor(s.TwoBuilds, DefaultTimes)); trial.Ruling == judge.Noise {
-		return &Answer{Varies: true, Trials: trial.Saved()}
+	trial := s.try(ctx, "", in, o, judge.PolicyFor(s.TwoBuilds, DefaultTimes))
+	if trial.Ruling == judge.Noise {
+		return &Answer{Varies: true, Trials: trial.Saved()}, false
 	}
-	return nil
+	return nil, trial.IsFlaky() && trial.Hits == 0
 }
+
+// SeenOnce notes that no rerun of a stream has shown the difference of its candidate. If its case does not either, the difference is rare.
+func SeenOnce(c *Candidate) { c.seenOnce = true }
 
 // StreamReplies is a difference or a failure in the replies to a stream of commands.
 type StreamReplies struct {

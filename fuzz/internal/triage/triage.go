@@ -95,6 +95,8 @@ type Candidate struct {
 	job *job
 	// judged is set by a [Pair].
 	judged *judged
+	// seenOnce is set by [SeenOnce].
+	seenOnce bool
 }
 
 // SmallBudget bounds the reduction of a case that is small.
