@@ -138,8 +138,8 @@ func (s Stream) ExamineKnownBug(ctx context.Context, own cause.Cause) *Answer {
 	return &Answer{Tally: seenOnBoth(failure.Invariant(own.Core)).Tally}
 }
 
-// ExamineDifference returns nil unless the reference gives the target's answer too. vanished is set if the trial was complete, and no rerun has
-// shown the difference. parallel is how many runs may go on at once.
+// ExamineDifference returns nil unless the reference gives the target's answer too. vanished is set if a complete trial has ruled the difference
+// rare, and no rerun has shown it. parallel is how many runs may go on at once.
 func (s Stream) ExamineDifference(ctx context.Context, target, reference []string, parallel int) (_ *Answer, vanished bool) {
 	in := reruns{input: s.Input, together: true, controls: true}.forJudge()
 	in.Parallel = parallel
@@ -149,7 +149,7 @@ func (s Stream) ExamineDifference(ctx context.Context, target, reference []strin
 	if trial.Ruling == judge.Noise {
 		return &Answer{Varies: true, Trials: trial.Saved()}, false
 	}
-	return nil, trial.IsFlaky() && trial.Hits == 0
+	return nil, trial.Ruling == judge.Rare && !trial.OutOfTime && trial.Hits == 0
 }
 
 // SeenOnce notes that no rerun of a stream has shown the difference of its candidate. If its case does not either, the difference is rare.
