@@ -26,6 +26,9 @@ type member struct {
 	idle  chan connection
 	// signals orders pausing and resuming, and polling the polls.
 	signals, polling clock.Mutex
+	// timeouts counts the polls that have timed out since the monitor last looked. Those of other checks count too, because the monitor waits
+	// for them.
+	timeouts atomic.Int32
 
 	// cluster.mu guards the rest.
 	server *Server

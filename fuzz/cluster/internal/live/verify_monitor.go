@@ -58,11 +58,11 @@ func (ob *observer) monitor(ctx context.Context, m *member) {
 				ob.fail(ctx, wrong)
 			}
 		}
-		switch {
+		switch timeouts := m.timeouts.Swap(0); {
 		case err == nil || isSkip(err):
 			silence = 0
 		case client.IsTimeout(err):
-			silence += replyTimeout
+			silence += time.Duration(timeouts) * replyTimeout
 		default:
 			silence += ob.interval()
 		}
@@ -93,6 +93,9 @@ func (ob *observer) poll(ctx context.Context, m *member) (*check.View, error) {
 	}
 	voted := ob.bus.LastVote(id)
 	v, err := m.look(ctx, orphaned)
+	if client.IsTimeout(err) {
+		m.timeouts.Add(1)
+	}
 	ob.mu.Lock()
 	defer ob.mu.Unlock()
 	if m.life != life || m.paused {
