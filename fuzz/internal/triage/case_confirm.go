@@ -282,10 +282,16 @@ func (t *Triage) askOnce(ctx context.Context, f *finding) error {
 		return t.askTarget(ctx, f)
 	case t.asksReference(f):
 		*f = t.confirmCase(ctx, *f, true, true)
-	case !t.opts.OnlyNew && t.register.Target.Has(f.cause.signature): // so far it has only had the reruns that a difference gets
+	case !t.opts.OnlyNew && t.hasOccurred(f): // so far it has only had the reruns that a difference gets
 		*f = t.confirmCase(ctx, *f, true, false)
 	}
 	return nil
+}
+
+// hasOccurred reports whether the target is known to have had a failure. The register lacks the hangs that only an engine has seen, because
+// no driver can notice them.
+func (t *Triage) hasOccurred(f *finding) bool {
+	return t.register.Target.Has(f.cause.signature) || f.cause.Kind == TargetHang && !f.candidate.Late
 }
 
 // asSeenOnBoth returns the outcome of a failure that the reference is known to have on the same input.

@@ -121,6 +121,21 @@ func TestMachineIsBlamedOnlyIfTheOracleWasSlow(t *testing.T) {
 	}
 }
 
+// A hang that an engine has seen once counts with or without a reference. An overdue reply must reproduce.
+func TestHangCountsOnce(t *testing.T) {
+	t.Parallel()
+	for what, reference := range map[string]oracle.Driver{"with a reference": faketest.New(nil), "alone": nil} {
+		for late, want := range map[bool]verdict.Verdict{false: verdict.Fail, true: verdict.Unknown} {
+			tri := newTriage(t, nil, nil, func(o *triage.Options) { o.Oracle = reference })
+			c := triage.Candidate{Case: steps("node a", "a PING"), Kind: triage.TargetHang, Note: "target: no answer to PING", Late: late}
+			c.Case.Header.TargetOnly = true
+			if g := add(t, tri, c); g.Verdict() != want {
+				t.Errorf("%s, late is %t: %+v", what, late, g)
+			}
+		}
+	}
+}
+
 // An accepted difference early in a case does not excuse what the engine saw after it.
 func TestExcuseCoversOneAnswer(t *testing.T) {
 	t.Parallel()
