@@ -2,6 +2,8 @@ package triage_test
 
 import (
 	"context"
+	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
@@ -73,6 +75,54 @@ func TestExamineReplies(t *testing.T) {
 		}
 		if (got != nil && got.Varies) != tc.varies || (got != nil && got.OnBoth) != tc.onBoth || shrunk != tc.shrunk {
 			t.Errorf("%s: the answer is %+v, and shrunk is %t", name, got, shrunk)
+		}
+	}
+}
+
+// rerunsOf is a stream whose reruns give the answers of a function. It gets the number of the rerun, from 1.
+type rerunsOf struct {
+	answers func(n int) (target, reference []string)
+	runs    atomic.Int32
+}
+
+func (r *rerunsOf) Run(context.Context, subject.Request) (target, reference subject.Run, _ error) {
+	target.Answer, reference.Answer = r.answers(int(r.runs.Add(1)))
+	target.Hit = !slices.Equal(target.Answer, reference.Answer)
+	return target, reference, nil
+}
+
+// A difference that has vanished may pass. So the reruns must have got to its place, and none may have shown it.
+func TestDifferenceVanishesOnlyIfCompleteRerunsAgree(t *testing.T) {
+	right, wrong := []string{"right"}, []string{"wrong"}
+	for name, tc := range map[string]struct {
+		// second is the target's answer in the second rerun, and stopAt the rerun in which the time runs out.
+		second             []string
+		stopAt             int
+		endEarly, oneBuild bool
+		vanished           bool
+	}{
+		"all reruns agree":         {second: right, vanished: true},
+		"one rerun shows it":       {second: wrong},
+		"all reruns end early":     {endEarly: true},
+		"the time runs out":        {second: right, stopAt: 10},
+		"the reference is trusted": {second: right, oneBuild: true},
+	} {
+		ctx, stop := context.WithCancel(t.Context())
+		input := &rerunsOf{answers: func(n int) (target, reference []string) {
+			switch {
+			case tc.endEarly:
+				return nil, nil
+			case n == 2:
+				return tc.second, right
+			case n == tc.stopAt:
+				stop()
+			}
+			return right, right
+		}}
+		answer, vanished := triage.Stream{Input: input, TwoBuilds: !tc.oneBuild}.ExamineDifference(ctx, wrong, right, 1)
+		stop()
+		if answer != nil || vanished != tc.vanished {
+			t.Errorf("%s: after %d reruns, the answer is %+v, and vanished is %t", name, input.runs.Load(), answer, vanished)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/contract"
@@ -18,6 +19,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -397,5 +399,30 @@ func TestResultOfTheEngine(t *testing.T) {
 	g := add(t, tri, triage.Candidate{Case: c, Result: res, Small: true})
 	if g.Cause != "divergence GET: -MOVED, not nil" || !g.Reproducible() || g.Steps != 3 || tri.Runs() != triage.DefaultTimes {
 		t.Errorf("%+v after %d runs", g, tri.Runs())
+	}
+}
+
+// A trusted reference needs no rerun to blame the target for a crash, so the bug is filed at once. Between two builds it waits for the next campaign.
+func TestCrashWithoutTimeForRerunsInACollection(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	for onlyNew, want := range map[bool]struct{ exit, filed int }{false: {outcome.ExitDifferent, 1}, true: {outcome.ExitOK, 0}} {
+		bugs, err := tracker.Load(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		var tri *triage.Triage
+		target := fuzztest.BeforeStart(faketest.New(map[string]string{"GET FOO": "die"}), func(ctx context.Context, n int) {
+			if n == 2 {
+				tri.Stop()
+				<-ctx.Done()
+			}
+		})
+		tri = newTriage(t, nil, nil, func(o *triage.Options) { o.Target, o.Parallel, o.OnlyNew, o.Bugs = target, 1, onlyNew, bugs })
+		g := add(t, tri, triage.Candidate{Case: steps("node a", "a GET foo"), Kind: triage.TargetCrash, Note: "GET"})
+		exit := outcome.Policy{OnlyNew: onlyNew, KeepsUnclear: true}.Exit(g.Outcome())
+		if news := bugs.News(); exit != want.exit || !strings.HasPrefix(news.Headline(), fmt.Sprint(want.filed, " new")) {
+			t.Errorf("only new is %t: exit code %d, %s: %+v", onlyNew, exit, news.Headline(), g)
+		}
 	}
 }
