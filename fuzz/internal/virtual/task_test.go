@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/slotdiff/slotdiff/internal/base/clock"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 )
 
 func TestTasksTakeTurns(t *testing.T) {
+	longtest.Slow(t)
 	w, err := New(t.Context(), Config{})
 	if err != nil {
 		t.Fatal(err)
@@ -42,6 +44,7 @@ func TestTasksTakeTurns(t *testing.T) {
 }
 
 func TestCloseEndsTasksThatWaitForOthers(t *testing.T) {
+	longtest.Slow(t)
 	w, err := New(t.Context(), Config{})
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/draw"
 	"github.com/slotdiff/slotdiff/fuzz/swarm/internal/drive"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle/faketest"
@@ -141,6 +142,7 @@ func TestPageSpeaksOfTheReferenceOnlyIfItRanTheInput(t *testing.T) {
 }
 
 func TestMixedClustersFollowTheFormats(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	build := func(own string, loads ...string) *drive.Server {
 		answers := map[string]string{"FUNCTION DUMP": "$3\r\n" + own + "\r\n", "FUNCTION RESTORE OLD": "-ERR no\r\n", "FUNCTION RESTORE NEW": "-ERR no\r\n"}
