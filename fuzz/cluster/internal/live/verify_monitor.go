@@ -93,13 +93,13 @@ func (ob *observer) poll(ctx context.Context, m *member) (*check.View, error) {
 	}
 	voted := ob.bus.LastVote(id)
 	v, err := m.look(ctx, orphaned)
-	if client.IsTimeout(err) {
-		m.timeouts.Add(1)
-	}
 	ob.mu.Lock()
 	defer ob.mu.Unlock()
 	if m.life != life || m.paused {
 		return nil, skip(m.name + " is not running")
+	}
+	if client.IsTimeout(err) {
+		m.timeouts.Add(1)
 	}
 	if err != nil {
 		return nil, err
