@@ -12,6 +12,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/harness/catalog"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
 
@@ -26,7 +27,11 @@ func unsafeProfile() ([]*scenario.Case, error) {
 		return nil, err
 	}
 	commands, err := bugs.CommandCases()
-	return append(packets, commands...), err
+	if err != nil {
+		return nil, err
+	}
+	sheets, err := packetmatrix.Unsafe()
+	return slices.Concat(packets, commands, sheets), err
 }
 
 // optInCases returns the cases of the profiles that a default run leaves out, if a pattern names them.

@@ -26,10 +26,10 @@ const failedBefore = "failed-before"
 func Judge(c *scenario.Case) (name string) {
 	for _, fullWaits := range []bool{false, true} {
 		steps := runner.Read(c)
-		s := newSimulation(steps, fullWaits)
+		s := newSimulation(c, steps, fullWaits)
 		s.onUnsafe = func(what string) { name, s.done = cmp.Or(name, what), true }
 		s.run(steps)
-		if s.explainFault(c) {
+		if s.explainFault() {
 			return cmp.Or(name, failedBefore)
 		}
 		if name != "" {
@@ -44,14 +44,14 @@ func Frames(c *scenario.Case) iter.Seq[*Frame] {
 	return func(yield func(*Frame) bool) {
 		for _, fullWaits := range []bool{false, true} {
 			steps, more := runner.Read(c), true
-			s := newSimulation(steps, fullWaits)
+			s := newSimulation(c, steps, fullWaits)
 			s.onUnsafe = func(string) {}
 			s.onFrame = func(f *Frame) bool {
 				more = yield(f)
 				return more
 			}
 			s.run(steps)
-			if s.explainFault(c) || !more {
+			if s.explainFault() || !more {
 				return
 			}
 		}
@@ -59,9 +59,9 @@ func Frames(c *scenario.Case) iter.Seq[*Frame] {
 }
 
 // explainFault gives a fault of the core the case that leads to it, and reports whether there was one.
-func (s *simulation) explainFault(c *scenario.Case) bool {
+func (s *simulation) explainFault() bool {
 	if s.fault != nil {
-		s.fault.AttachCase(func() []byte { return scenario.Format(c) })
+		s.fault.AttachCase(func() []byte { return scenario.Format(s.source) })
 	}
 	return s.fault != nil
 }

@@ -41,6 +41,7 @@ func (n *node) step(s *simulation, ev cluster.Event) {
 	for n.core != nil && n.core.HasReady() {
 		rd := n.core.Ready()
 		for i := range rd.Marks {
+			n.marks = append(n.marks, rd.Marks[i].Name())
 			s.onUnsafe(rd.Marks[i].Name())
 		}
 		if rd.Persist != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 	"github.com/slotdiff/slotdiff/node/cluster"
 	"github.com/slotdiff/slotdiff/node/nodesconf"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -27,6 +28,7 @@ var localhost = netip.MustParseAddr("127.0.0.1")
 
 // simulation is the state of one run of a case.
 type simulation struct {
+	source    *scenario.Case
 	now       cluster.Time
 	fullWaits bool // waits take all their time
 	actors    map[string]*actor
@@ -62,6 +64,9 @@ type node struct {
 	links      map[cluster.LinkID]*link
 	accepted   uint64
 	subscribed bool
+	// injections counts its steps "inject", and marks names the unsafe inputs that it has met since the last one began.
+	injections int
+	marks      []string
 }
 
 // link is a connection. One end is always a node's; the other is a puppet's or another node's.
@@ -76,8 +81,8 @@ type link struct {
 	received []bus.Type // packets that the puppet has not consumed yet
 }
 
-func newSimulation(steps []*runner.Reading, fullWaits bool) *simulation {
-	s := &simulation{now: start, fullWaits: fullWaits, actors: map[string]*actor{}}
+func newSimulation(c *scenario.Case, steps []*runner.Reading, fullWaits bool) *simulation {
+	s := &simulation{source: c, now: start, fullWaits: fullWaits, actors: map[string]*actor{}}
 	port := uint16(16384)
 	for _, st := range steps {
 		var name string
@@ -189,6 +194,10 @@ func (s *simulation) perform(st *runner.Reading) {
 	case *runner.Restart:
 		s.kill(s.actors[op.Node])
 		s.restart(s.actors[op.Node])
+	default:
+		if packetmatrix.IsStep(st.Step) {
+			s.inject(a, st.Step)
+		}
 	}
 }
 

@@ -68,7 +68,7 @@ const (
 	// StrictFormat is the first in which a fact, a directive or a reply that only the target lacks is a difference.
 	StrictFormat = 3
 	// LatestFormat is that of this release.
-	LatestFormat = 8
+	LatestFormat = 9
 )
 
 const formatWord = "format"

@@ -124,7 +124,7 @@ func Puppets(c *scenario.Case) map[string]bool { return verb.Puppets(c) }
 // "snapshot nodes", "recv PONG", "recv of GET".
 func Describe(c *scenario.Case, st *scenario.Step) string { return verb.Describe(c, st) }
 
-// Packets returns, in order, every packet that the puppets of a case send with send or reply. Packets that cannot be built are omitted.
+// Packets returns, in order, every packet that the puppets of a case send with send, reply or inject. Packets that cannot be built are omitted.
 func Packets(c *scenario.Case) []Sent { return verb.Packets(c) }
 
 // NeedsTLS reports whether a case is written for TLS.

@@ -66,8 +66,11 @@ func (n *Node) extName(sender *peer, body *bus.Ping, i int, known string, safe f
 
 // hostnameSafe reports whether a host name can be saved in nodes.conf. Redis does not check, but it must not end a field or a line.
 func hostnameSafe(name []byte) bool {
-	return !slices.ContainsFunc(name, func(c byte) bool { return c <= ' ' || c == 0x7f || c == ',' || c == '"' || c == '\'' })
+	return !slices.ContainsFunc(name, endsField)
 }
+
+// endsField reports whether a byte of a name or an address is a control character, or ends its field in nodes.conf.
+func endsField(c byte) bool { return c <= ' ' || c == 0x7f || c == ',' || c == '"' || c == '\'' }
 
 // nodenameSafe reports whether a node name can be saved in nodes.conf. Mirrors cluster.c:isValidAuxChar.
 func nodenameSafe(name []byte) bool { return nodesconf.BadValueByte(name) < 0 }

@@ -163,11 +163,5 @@ func addressSafe(ip string) bool {
 	return true
 }
 
-func addressByte(c byte) bool { return addressBytes[c] }
-
-var addressBytes = func() (ok [256]bool) {
-	for _, c := range "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.:-_%" {
-		ok[c] = true
-	}
-	return ok
-}()
+// addressByte reports whether a byte ends neither a field nor a line of nodes.conf. An @ would end the address for a client.
+func addressByte(c byte) bool { return !endsField(c) && c != '@' }

@@ -106,7 +106,7 @@ func (n *Node) Foresee(id LinkID, frame []byte) UnsafeSet {
 	}
 	v := bus.CheckFiltered(frame, n.set.DropPacketFilter)
 	if v.Action != bus.Accept && !answeredRegardless(v.Rule) {
-		if v.Rule.Unsafe() {
+		if n.readsBeyond(l, frame, v.Rule) {
 			return 1 << UnsafeFrame
 		}
 		return 0

@@ -63,6 +63,14 @@ func answeredRegardless(r bus.Rule) bool {
 	return r == bus.RuleExtWithoutFlag || r == bus.RuleExtTextUnterminated || r == bus.RuleExtShort
 }
 
+// readsBeyond reports whether Redis reads beyond a frame that breaks rule r. It uses a length that wraps only if it knows the sender.
+func (n *Node) readsBeyond(l *link, frame []byte, r bus.Rule) bool {
+	if r == bus.RulePublishLengthWraps || r == bus.RuleModuleLengthWraps {
+		return n.senderOf(l, &bus.Packet{Header: bus.Header{Sender: frameSender(frame)}}) != nil
+	}
+	return r.Unsafe()
+}
+
 func frameType(frame []byte) bus.Type { return bus.Type(frame[12])<<8 | bus.Type(frame[13]) }
 
 func frameSender(frame []byte) bus.ID { return bus.ID(frame[40:]) }
@@ -71,7 +79,7 @@ func frameSender(frame []byte) bus.ID { return bus.ID(frame[40:]) }
 func (n *Node) ignore(l *link, frame []byte, r bus.Rule) {
 	switch {
 	case r == bus.RuleVersion: // Redis logs nothing
-	case r.Unsafe():
+	case n.readsBeyond(l, frame, r):
 		n.frame.rule = r
 		if n.unsafe(UnsafeFrame, "%s packet of length %d from %s", frameType(frame), len(frame), l.remote) == Defend && frameType(frame).Gossips() {
 			n.processHeader(l, frame)

@@ -22,6 +22,7 @@ import (
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 	"github.com/slotdiff/slotdiff/internal/harness/matrix"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/bundled"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -118,7 +119,7 @@ func (s *Setup) LoadSeeds(corpusDir string) error {
 // builtInSeeds returns the cases of the suite for a reference, which may be nil.
 func builtInSeeds(reference oracle.Driver) ([]*scenario.Case, error) {
 	cases, err := scenario.Load(catalog.FS())
-	cases = slices.DeleteFunc(cases, matrix.IsSheet) // they are enumerated, and far too long to vary
+	cases = slices.DeleteFunc(slices.DeleteFunc(cases, matrix.IsSheet), packetmatrix.IsSheet) // they are enumerated, and far too long to vary
 	if err != nil || reference == nil || feature.DialectOf(reference.Identity()) != bus.Valkey {
 		return cases, err
 	}

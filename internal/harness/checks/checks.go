@@ -35,6 +35,8 @@ const (
 	Packets
 	// Storms are the schedules of fuzz cluster in virtual time and with new addresses, and its check applies.
 	Storms
+	// PacketMatrix is the packet matrix in fuzz bus. In a run, its sheets have the header "since".
+	PacketMatrix
 )
 
 // OfTwoBuilds are the checks that only two builds get.
@@ -50,6 +52,7 @@ var added = []Set{
 	6: UsedState,
 	7: SwarmAnswers,
 	8: Packets | Storms,
+	9: PacketMatrix,
 }
 
 // After returns the checks that came after a format.

@@ -22,7 +22,7 @@ const (
 	Panic Kind = iota
 	// Loop is a call that does not return.
 	Loop
-	// Wrong is a result of the codec that contradicts another.
+	// Wrong is a result of the codec that contradicts another, or a judgment of a packet that contradicts the recording of Redis.
 	Wrong
 )
 
@@ -48,7 +48,7 @@ func (f *Fault) Title() string { return "code that slotdiff shares with the bund
 // Finding is the first fault with its key.
 type Finding struct {
 	*Fault
-	// Case leads the bundled node to a stateful fault. It may be nil.
+	// Case leads to a fault that the input alone does not show. It may be nil.
 	Case  []byte
 	taken bool
 }
@@ -59,14 +59,30 @@ var found struct {
 }
 
 // record keeps a fault, unless one with its key is known.
-func record(f *Fault) *Fault {
+func record(f *Fault) *Fault { return recordWithCase(f, nil) }
+
+func recordWithCase(f *Fault, text []byte) *Fault {
 	found.Lock()
 	defer found.Unlock()
 	if !slices.ContainsFunc(found.list, func(old *Finding) bool { return old.Key == f.Key }) {
 		f.Input = bytes.Clone(f.Input)
-		found.list = append(found.list, &Finding{Fault: f})
+		found.list = append(found.list, &Finding{Fault: f, Case: text})
+		select {
+		case recorded <- struct{}{}:
+		default:
+		}
 	}
 	return f
+}
+
+var recorded = make(chan struct{}, 1)
+
+// Recorded returns a channel that receives a value after a new fault. Several faults may share one value.
+func Recorded() <-chan struct{} { return recorded }
+
+// Misjudged records that shared code calls a packet safe for Redis that is recorded as unsafe, or the reverse. text is the packet's case.
+func Misjudged(key, how string, packet, text []byte) {
+	recordWithCase(&Fault{Key: key, Kind: Wrong, Report: key + ": " + how + "\n", Input: packet}, text)
 }
 
 // AttachCase gives the finding of a stateful fault its case. text is called only if the finding needs one.

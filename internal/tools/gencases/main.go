@@ -1,7 +1,7 @@
 // Command gencases generates cases/keys/table_*.case from the captured command table. For each command with keys, a case checks what
 // COMMAND GETKEYS returns and where the command is routed. For each command without keys, it checks that there are none.
 //
-// It also generates the sheets in cases/matrix, the calls of their rows, and the variants in cases/life.
+// It also generates the sheets in cases/matrix, the calls of their rows, the variants in cases/life, and the sheets of the packet matrix.
 //
 // It writes only the inputs. Answers come from real Redis (slotdiff record), and are kept for steps that did not change. It reads the table
 // but does not implement key extraction, which is what the cases test.
@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/slotdiff/slotdiff/fixtures/commands"
 	"github.com/slotdiff/slotdiff/fuzz/calls"
@@ -64,7 +65,11 @@ func generate(root string, table []commands.Info, docs []commands.Doc) ([]file, 
 	for _, fam := range families(table, docs) {
 		cases = append(cases, fam.build())
 	}
-	for _, c := range append(cases, sheets(calls.RecordedRows())...) {
+	packets, err := packetSheets(root)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range slices.Concat(cases, sheets(calls.RecordedRows()), packets) {
 		old, err := os.ReadFile(filepath.Join(root, "cases", filepath.FromSlash(c.Path)))
 		switch {
 		case err == nil:

@@ -109,6 +109,8 @@ func (c *call) dispatch(ctx context.Context) (Output, error) {
 		return c.fenceLink(ctx, op)
 	case *verb.CloseLink:
 		return c.closeLink(ctx, op)
+	case *verb.Inject:
+		return c.inject(ctx, op)
 	case *verb.Listen:
 		return c.listen()
 	case *verb.Accept:

@@ -131,5 +131,6 @@ func (a *actor) close() {
 	for _, cn := range a.conns {
 		cn.Close()
 	}
+	a.closeHeartbeats()
 	_ = a.Puppet.Close() // the case is over, so an error no longer matters
 }

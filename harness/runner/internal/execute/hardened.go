@@ -10,14 +10,16 @@ import (
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
-// inMode returns a node's directives for the driver that starts it. Only the target is hardened, because Redis rejects the directive.
+// inMode returns a node's directives for the driver that starts it. A run or a step may ask for hardened mode. Redis rejects the directive,
+// so a reference gets it only if it is another build of the bundled node.
 func (s *side) inMode(directives [][2]string, d oracle.Driver) [][2]string {
-	if !s.hardened {
+	rejectsMode := s.role == verdict.Oracle && !IsBundled(d.Identity())
+	if !s.hardened && !rejectsMode {
 		return directives
 	}
 	mode := [2]string{"mode", "hardened"}
 	directives = slices.DeleteFunc(slices.Clone(directives), func(x [2]string) bool { return x == mode })
-	if d == s.driver {
+	if s.hardened && d == s.driver {
 		directives = append(directives, mode)
 	}
 	return directives

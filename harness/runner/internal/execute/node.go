@@ -39,6 +39,8 @@ type node struct {
 	lastSent map[string]string    // by connection, the name of the last command that the verb send has sent
 	unread   map[*client.Conn]int // how many replies to the last window are still to be read
 
+	injections int // how many steps "inject" it has had
+
 	stopTraffic func() error // nil unless a client of the verb traffic runs
 
 	origin state.Origin // what it showed when it started, if the side takes a full snapshot

@@ -29,6 +29,8 @@ type actor struct {
 	// uncounted is the number of packets of the fence's type sent on each link since its last fence.
 	uncounted map[string]int
 	conns     map[string]*client.Conn // the accepted client connections, by name
+	// heartbeats has the links on which the verb inject sends PINGs in the puppet's name.
+	heartbeats map[*node]net.Conn
 }
 
 func (c *call) startPuppet(ctx context.Context, op *verb.StartPuppet) (Output, error) {
@@ -56,7 +58,7 @@ func (c *call) startPuppet(ctx context.Context, op *verb.StartPuppet) (Output, e
 	if err != nil {
 		return Output{}, err
 	}
-	s.puppets[op.Name] = &actor{Puppet: p, uncounted: map[string]int{}, conns: map[string]*client.Conn{}}
+	s.puppets[op.Name] = &actor{Puppet: p, uncounted: map[string]int{}, conns: map[string]*client.Conn{}, heartbeats: map[*node]net.Conn{}}
 	s.names.Set(op.Name, names.Identity{ID: p.ID().String(), Addr: p.Addr(), Bus: p.BusAddr()})
 	return ok, nil
 }

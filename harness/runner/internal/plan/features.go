@@ -8,6 +8,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -26,6 +27,11 @@ func stepFeatures(st *verb.Reading) (needs, asWritten feature.Set) {
 		return nodeFeatures(op)
 	case *verb.StartPuppet:
 		return 0, feature.Bus
+	case *verb.Inject:
+		if op.Show == packetmatrix.Conf {
+			return feature.Bus | feature.NodesConf, 0
+		}
+		return feature.Bus, 0
 	case *verb.Handover:
 		return 0, feature.Admin
 	case *verb.Traffic, *verb.Dataset:

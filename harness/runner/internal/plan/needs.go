@@ -6,6 +6,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -47,6 +48,10 @@ func stepCapabilities(st *verb.Reading) (needs oracle.Capabilities) {
 	case *verb.Command:
 		if st.Conn == "" && sends(st, "DEBUG") {
 			needs = oracle.CapDebug
+		}
+	case *verb.Inject:
+		if needs = oracle.CapFresh; op.Show == packetmatrix.Conf { // a reset keeps the secret and the forgotten nodes
+			needs |= oracle.CapFiles
 		}
 	case *verb.Partition:
 		needs = oracle.CapConf

@@ -36,6 +36,8 @@ func outlivesReset(st *verb.Reading) bool {
 		}
 	case *verb.Columns, *verb.Preload: // they load scripts, and set directives or users
 		return true
+	case *verb.Inject: // it leaves a secret and forgotten nodes
+		return true
 	case *verb.StartPuppet:
 		if hasExtensions(op.Fields, nil) {
 			return true

@@ -1,6 +1,9 @@
 package verb
 
-import "github.com/slotdiff/slotdiff/harness/scenario"
+import (
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
+)
 
 // Puppets returns the names of the puppets that a case starts.
 func Puppets(c *scenario.Case) map[string]bool {
@@ -73,7 +76,7 @@ type Sent struct {
 	Frame []byte
 }
 
-// Packets returns, in order, every packet that the puppets of a case send with send or reply. Packets that cannot be built are omitted.
+// Packets returns, in order, every packet that the puppets of a case send with send, reply or inject. Packets that cannot be built are omitted.
 func Packets(c *scenario.Case) []Sent {
 	var out []Sent
 	steps := Read(c)
@@ -89,6 +92,8 @@ func Packets(c *scenario.Case) []Sent {
 			p = &op.Packet
 		case *Reply:
 			p = &op.Packet
+		case *Inject:
+			out = append(out, Sent{st.Step, st.Actor, op.Frame(packetmatrix.Scene{})})
 		}
 		if p == nil {
 			continue

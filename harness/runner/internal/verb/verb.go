@@ -34,7 +34,7 @@ func Verbs() []*Verb {
 	return []*Verb{
 		verbNode, verbCommand, verbSend, verbRecv, verbWindow, verbConnect, verbCloseConn, verbDisk, verbExits, verbHandover,
 		verbTraffic, verbDataset, verbPreload, verbColumns, verbRow,
-		verbPuppet, verbSet, verbDial, verbPuppetSend, verbPuppetRecv, verbReply, verbFence, verbClose,
+		verbPuppet, verbSet, verbDial, verbPuppetSend, verbPuppetRecv, verbReply, verbFence, verbClose, verbInject,
 		verbListen, verbAccept, verbClientRecv, verbClientSend, verbClientAnswer, verbClientClose,
 		verbWait, verbHold, verbAgree, verbSnapshot,
 		verbKill, verbRestart, verbPause, verbResume,

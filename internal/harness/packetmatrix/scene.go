@@ -1,0 +1,111 @@
+package packetmatrix
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Scene is what surrounds the packet of one step.
+type Scene struct {
+	// Peer is the id of a master that the receiver knows, and PeerPort and PeerBusPort are its ports.
+	Peer                  string
+	PeerPort, PeerBusPort uint16
+	// Number counts the steps of a case, from 1. It gives each step new ids, because a node refuses an id that it has forgotten for a minute.
+	Number int
+	// NoSecret leaves Redis's internal secret out of the packet. To a node of another dialect, that extension means something else.
+	NoSecret bool
+}
+
+// The nodes of a scene have ports on which nothing listens, so the receiver gets no packet that the step has not sent.
+const (
+	deadPort    = 1
+	deadBusPort = 2
+)
+
+// senderEpoch is the config epoch in a packet's header. The receiver knows the sender with epoch 0, so the change shows that it has accepted
+// the packet, whatever its type.
+const senderEpoch = 2
+
+// peerEpoch is the config epoch of the peer, as the set-up of a sheet has it.
+const peerEpoch = 1
+
+// The placeholders that a step may use for ids.
+const (
+	// sender and other are masters that the peer has introduced.
+	sender = "{sender}"
+	other  = "{other}"
+	// stranger is unknown to the receiver.
+	stranger = "{stranger}"
+	shard    = "{shard}"
+	secret   = "{secret}"
+)
+
+var placeholders = []string{sender, other, stranger, shard, secret}
+
+// value returns the 40 bytes of a placeholder.
+func (s Scene) value(placeholder string) string {
+	if placeholder == secret { // the smallest secret wins, so each must be below a random one and the earlier ones
+		return fmt.Sprintf("+%039d", 999_999-s.Number)
+	}
+	// The leading zeros keep an id below the receiver's, which decides who leaves a collision of epochs.
+	kind := map[string]string{sender: "a", other: "b", stranger: "c", shard: "d"}[placeholder]
+	return fmt.Sprintf("%033d%s%06d", 0, kind, s.Number)
+}
+
+// expand replaces the placeholders in a text.
+func (s Scene) expand(text string) string {
+	for _, p := range placeholders {
+		if strings.Contains(text, p) {
+			text = strings.ReplaceAll(text, p, s.value(p))
+		}
+	}
+	return text
+}
+
+// fold is the reverse of [Scene.expand].
+func (s Scene) fold(text string) string {
+	for _, p := range placeholders {
+		text = strings.ReplaceAll(text, s.value(p), p)
+	}
+	return text
+}
+
+// header returns a packet without a body, from a master.
+func header(typ uint64, id string, epoch uint64, port, busPort uint16) []byte {
+	b := make([]byte, HeaderLen)
+	putText(b, "sig", "RCmb")
+	putNumber(b, "totlen", HeaderLen)
+	putNumber(b, "ver", 1)
+	putNumber(b, "type", typ)
+	putText(b, "sender", id)
+	putNumber(b, "configEpoch", epoch)
+	putNumber(b, "port", uint64(port))
+	putNumber(b, "cport", uint64(busPort))
+	putNumber(b, "flags", flagMaster|flagMyself)
+	putNumber(b, "mflags", flagExtData)
+	return b
+}
+
+// withGossip appends an entry about a master to a packet, and counts it.
+func withGossip(packet []byte, id string) []byte {
+	entry := make([]byte, GossipLen)
+	putText(entry, "gossip.id", id)
+	putText(entry, "gossip.ip", "127.0.0.1")
+	putNumber(entry, "gossip.port", deadPort)
+	putNumber(entry, "gossip.cport", deadBusPort)
+	putNumber(entry, "gossip.flags", flagMaster)
+	putNumber(packet, "count", readNumber(packet, "count")+1)
+	return append(packet, entry...)
+}
+
+// Heartbeat returns a PING of the peer that changes nothing.
+func (s Scene) Heartbeat() []byte {
+	return header(typePing, s.Peer, peerEpoch, s.PeerPort, s.PeerBusPort)
+}
+
+// Introduction returns the PING with which the peer makes {sender} and {other} known.
+func (s Scene) Introduction() []byte {
+	b := withGossip(withGossip(s.Heartbeat(), s.value(sender)), s.value(other))
+	putNumber(b, "totlen", uint64(len(b)))
+	return b
+}

@@ -1,0 +1,141 @@
+package packetmatrix
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"sync"
+
+	"github.com/slotdiff/slotdiff/cases"
+	"github.com/slotdiff/slotdiff/fixtures"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/profile"
+)
+
+// Verb is the word of a step that sends a packet of the matrix.
+const Verb = "inject"
+
+// The folders of the sheets in a checkout.
+const (
+	// SafeDir has the packets that Redis survives, with its answers.
+	SafeDir = "cases/" + area
+	// UnsafeDir has the other packets. The expected block of each says what Redis does.
+	UnsafeDir = "fixtures/findings/" + area
+	area      = "packets"
+)
+
+// What Redis does with an unsafe packet, as its sheet records it. A further line may name the row in the table of bugs.
+const (
+	Fails       = "crashes or hangs"
+	ReadsBeyond = "reads beyond the packet"
+	Corrupts    = "corrupts its state"
+)
+
+// IsStep reports whether a step sends a packet of the matrix.
+func IsStep(st *scenario.Step) bool {
+	return len(st.Words) > 2 && len(st.Words[0].Parts) == 1 && st.Words[0].Parts[0].Lit == Verb
+}
+
+// IsSheet reports whether a case has such a step.
+func IsSheet(c *scenario.Case) bool { return slices.ContainsFunc(c.StepList(), IsStep) }
+
+// Of returns the name of the node that gets the packet of a step, and the packet. The words are those after the verb.
+func Of(words []scenario.Word) (node string, _ *Packet, _ error) {
+	plain := make([]string, len(words))
+	for i, w := range words {
+		var literal bool
+		if plain[i], literal = w.Literal(); !literal {
+			return "", nil, fmt.Errorf("word %q: a packet has no references; use %s, %s or %s for an id", w, sender, other, stranger)
+		}
+	}
+	if len(plain) == 0 {
+		return "", nil, fmt.Errorf("want a node and a packet type, as in: %s a PING", Verb)
+	}
+	p, err := Parse(plain[1:])
+	return plain[0], p, err
+}
+
+// Safe returns the built-in sheets whose packets Redis survives.
+func Safe() ([]*scenario.Case, error) { return load(cases.FS, area, area+"/") }
+
+// Unsafe returns the other built-in sheets, which belong to the unsafe profile.
+func Unsafe() ([]*scenario.Case, error) {
+	return load(fixtures.Findings, "findings/"+area, profile.Unsafe+"/"+area+"_")
+}
+
+// Recorded returns what Redis does with the packet of a step. harm is empty if the packet is safe, and listed is false if the step is not
+// in the matrix.
+func Recorded(st *scenario.Step) (harm []string, listed bool) {
+	harm, listed = recorded()[st.Text()]
+	return harm, listed
+}
+
+var recorded = sync.OnceValue(func() map[string][]string {
+	safe, safeErr := Safe()
+	unsafe, unsafeErr := Unsafe()
+	if err := errors.Join(safeErr, unsafeErr); err != nil {
+		panic("packetmatrix: " + err.Error()) // they are embedded
+	}
+	harms := map[string][]string{}
+	for _, sheet := range slices.Concat(safe, unsafe) {
+		for _, st := range Packets(sheet) {
+			if harms[st.Text()] = nil; sheet.Header.TargetOnly {
+				harms[st.Text()] = st.Expect
+			}
+		}
+	}
+	return harms
+})
+
+// load returns the cases in a folder, each with a prefix before the name of its file.
+func load(fsys fs.FS, dir, prefix string) ([]*scenario.Case, error) {
+	files, err := fs.Glob(fsys, dir+"/*"+scenario.Ext)
+	if err != nil {
+		return nil, err
+	}
+	sheets := make([]*scenario.Case, len(files))
+	for i, file := range files {
+		text, err := fs.ReadFile(fsys, file)
+		if err != nil {
+			return nil, err
+		}
+		if sheets[i], err = scenario.Parse(prefix+path.Base(file), text); err != nil {
+			return nil, err
+		}
+	}
+	return sheets, nil
+}
+
+// Packets returns the steps of a sheet that send a packet.
+func Packets(sheet *scenario.Case) []*scenario.Step {
+	return slices.DeleteFunc(sheet.StepList(), func(st *scenario.Step) bool { return !IsStep(st) })
+}
+
+// Only returns a sheet with its set-up and some of its packets. The steps keep their lines.
+func Only(sheet *scenario.Case, packets ...*scenario.Step) *scenario.Case {
+	out := *sheet
+	out.Sections = nil
+	for _, section := range sheet.Sections {
+		kept := scenario.Section{Title: section.Title}
+		for i := range section.Steps {
+			if st := &section.Steps[i]; !IsStep(st) || slices.Contains(packets, st) {
+				kept.Steps = append(kept.Steps, st.Clone())
+			}
+		}
+		if kept.Steps != nil {
+			out.Sections = append(out.Sections, kept)
+		}
+	}
+	return &out
+}
+
+// Single returns one packet of a sheet as a case that can be saved and replayed.
+func Single(sheet *scenario.Case, packet *scenario.Step) *scenario.Case {
+	out := Only(sheet, packet)
+	out.Path = fmt.Sprintf("packet_%d%s", packet.Line, scenario.Ext)
+	out.Comments = []string{fmt.Sprintf("The packet on line %d of %s.", packet.Line, sheet.Name())}
+	out.Header.Since, out.Header.Deadline = 0, 0
+	return out
+}
