@@ -166,6 +166,7 @@ func forEach[L any](ctx context.Context, lanes []L, n int, do func(ln L, i int))
 // compared returns the options of the episodes that run on both sides.
 func (e *Engine) compared(seed uint64) busgen.Options {
 	o := busgen.Options{Detour: e.detour(seed), Quirks: e.generating(), Gaps: e.gaps.forEpisodes(), Dialect: e.gaps.Dialect}
+	o.Reference = e.env.Oracle.Identity()
 	if o.Shared = feature.ReferenceDialect(e.env.Oracle.Identity(), e.env.Target.Identity(), o.Dialect) != o.Dialect; o.Shared {
 		o.Dialect = bus.Redis
 	}

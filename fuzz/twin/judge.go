@@ -21,9 +21,10 @@ const (
 // failedBefore names a case on which the core panics or loops. Package guard has that finding, and what Redis would do is unknown.
 const failedBefore = "failed-before"
 
-// Judge names the first input of a case that Redis does not survive or that makes a node show an invalid address. It returns "" if there is
-// none.
+// Judge names the first input of a case that Redis does not survive or that makes a node show an invalid address. If there is none, it names
+// a bug of Redis that the bundled node avoids in the case when a node moves, or else returns "".
 func Judge(c *scenario.Case) (name string) {
+	departure := ""
 	for _, fullWaits := range []bool{false, true} {
 		steps := runner.Read(c)
 		s := newSimulation(steps, fullWaits)
@@ -35,8 +36,9 @@ func Judge(c *scenario.Case) (name string) {
 		if name != "" {
 			return name
 		}
+		departure = cmp.Or(departure, s.departure)
 	}
-	return ""
+	return departure
 }
 
 // Frames yields the packets that the nodes of a case receive, in order. A frame is valid until the next one.

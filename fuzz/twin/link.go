@@ -31,7 +31,11 @@ func (n *node) step(s *simulation, ev cluster.Event) {
 	}
 	var err error
 	packet, _ := ev.(cluster.Recv)
-	if s.fault = guard.Parsing.Do(packet.Frame, func() { err = n.core.Step(s.now, ev) }); s.fault != nil {
+	s.fault = guard.Parsing.Do(packet.Frame, func() {
+		n.moves.Before(n.core, s.now, ev)
+		err = n.core.Step(s.now, ev)
+	})
+	if s.fault != nil {
 		s.done = true
 		return
 	}
@@ -43,6 +47,7 @@ func (n *node) step(s *simulation, ev cluster.Event) {
 		for i := range rd.Marks {
 			s.onUnsafe(rd.Marks[i].Name())
 		}
+		s.departure = cmp.Or(s.departure, n.moves.After(n.core, s.now, n.set.NodeTimeout, rd.Data))
 		if rd.Persist != nil {
 			n.saved = append(n.saved[:0:0], rd.Persist...)
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/moves"
 	"github.com/slotdiff/slotdiff/harness/puppet"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -36,7 +37,9 @@ type simulation struct {
 	onFrame func(*Frame) bool
 	// onUnsafe is called with the name of an input that Redis does not survive.
 	onUnsafe func(name string)
-	done     bool
+	// departure is the first bug of Redis that a core has avoided when a node moved.
+	departure string
+	done      bool
 	// fault is set once a core has panicked or looped. That ends the run.
 	fault *guard.Fault
 }
@@ -57,6 +60,7 @@ func (a *actor) isRunningNode() bool { return a != nil && a.node != nil && a.nod
 type node struct {
 	*actor
 	core       *cluster.Node
+	moves      *moves.Watch // of core
 	set        cluster.Settings
 	saved      []byte
 	links      map[cluster.LinkID]*link
@@ -350,7 +354,7 @@ func (s *simulation) restart(a *actor) {
 		n.core = nil
 		return
 	}
-	n.links = map[cluster.LinkID]*link{}
+	n.links, n.moves = map[cluster.LinkID]*link{}, moves.Start(n.core, s.now)
 	a.id = n.core.ID().String()
 	n.step(s, cluster.Tick{})
 }

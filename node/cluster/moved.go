@@ -15,9 +15,10 @@ type borrowed struct {
 	cport int
 }
 
-// noteBorrowed is called before a packet raises the config epoch of a node.
-func (p *peer) noteBorrowed(pkt *bus.Packet) {
-	if pkt.Sender != p.id {
+// noteBorrowed is called before a packet on a link raises the config epoch of a node. Only a PING, PONG or MEET on a dialed link shows
+// that another node has taken the address.
+func (p *peer) noteBorrowed(l *link, pkt *bus.Packet) {
+	if pkt.Sender != p.id && !l.inbound() && pkt.Type.Gossips() {
 		p.borrowed = borrowed{epoch: pkt.ConfigEpoch, own: p.configEpoch, ip: p.ip, cport: p.cport}
 	}
 }

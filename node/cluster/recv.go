@@ -118,7 +118,7 @@ func (n *Node) handlePacket(l *link, pkt *bus.Packet) {
 		}
 		sender.dataReceived = n.now
 		if !sender.inHandshake() {
-			n.learnEpochs(sender, pkt)
+			n.learnEpochs(l, sender, pkt)
 		} else if pkt.Type != bus.TypeAuthRequest {
 			// Redis reads the epochs of a sender only once its handshake is over: until then it claims slots with epoch 0.
 			pkt.CurrentEpoch, pkt.ConfigEpoch = 0, 0
@@ -160,10 +160,10 @@ func (n *Node) handlePacket(l *link, pkt *bus.Packet) {
 }
 
 // learnEpochs records the epochs and the offset that every packet from a known node carries.
-func (n *Node) learnEpochs(sender *peer, pkt *bus.Packet) {
+func (n *Node) learnEpochs(l *link, sender *peer, pkt *bus.Packet) {
 	n.currentEpoch = max(n.currentEpoch, pkt.CurrentEpoch)
 	if pkt.ConfigEpoch > sender.configEpoch {
-		sender.noteBorrowed(pkt)
+		sender.noteBorrowed(l, pkt)
 		sender.configEpoch = pkt.ConfigEpoch
 		n.later(todoSave | todoSync)
 	}

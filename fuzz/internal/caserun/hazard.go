@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/moves"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/mask"
 	"github.com/slotdiff/slotdiff/harness/runner"
@@ -31,7 +32,10 @@ func Hazard(c *scenario.Case, reference bugs.Detectors) string {
 	if name := reference.Case(c); name != "" {
 		return name
 	}
-	return twin.Judge(c)
+	if name := twin.Judge(c); !moves.IsBug(name) || reference.HoldsSimulated(name) {
+		return name
+	}
+	return ""
 }
 
 // endlessSample holds back a request for ten million random members or more, with repetition. Any server would use up its memory.

@@ -21,6 +21,8 @@ type detector struct {
 	cell func(command, situation string) bool
 	// unreplicated reports whether a command can have an effect that replicas miss. It matters only where a replica is read.
 	unreplicated func(argv [][]byte) bool
+	// simulated is set if the predicate needs the state of a node, so that a simulation of the input names the bug.
+	simulated bool
 	// shows matches the reference's wrong reply, or the key of its crash.
 	shows *lazyre.Regexp
 }
@@ -62,7 +64,9 @@ var detectors = map[string]detector{
 
 	// A check of a running cluster names these itself.
 	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
-	FailsANodeAlone: {}, EpochOfAnotherNode: {}, ReplicaKeepsOldAddress: {}, LostAddressStaysLost: {},
+	FailsANodeAlone: {},
+	// So it does with these, whose inputs fuzz/internal/moves recognizes.
+	EpochOfAnotherNode: {simulated: true}, ReplicaKeepsOldAddress: {simulated: true}, LostAddressStaysLost: {simulated: true},
 
 	"reset-is-replayed":       {shows: lazyre.New(`^a node fails on cluster\|reset from its append-only file`)},
 	"slot-import-is-replayed": {shows: lazyre.New(`^a node fails on cluster\|syncslots from its append-only file`)},
@@ -112,7 +116,7 @@ func (ds Detectors) Naming() Detectors {
 	out := slices.Clone(ds)
 	for i := range out {
 		if out[i].name != SortStaleErrno {
-			out[i].command, out[i].steps, out[i].unreplicated = nil, nil, nil
+			out[i].command, out[i].steps, out[i].unreplicated, out[i].simulated = nil, nil, nil, false
 		}
 	}
 	return out
@@ -130,6 +134,11 @@ func (ds Detectors) first(matches func(d *namedDetector) bool) string {
 // Has reports whether the server has the bug with a name.
 func (ds Detectors) Has(name string) bool {
 	return ds.first(func(d *namedDetector) bool { return d.name == name }) != ""
+}
+
+// HoldsSimulated reports whether an input is held back if its simulation meets the bug with a name.
+func (ds Detectors) HoldsSimulated(name string) bool {
+	return ds.first(func(d *namedDetector) bool { return d.name == name && d.simulated }) != ""
 }
 
 // Command returns the bug that a command can trigger.

@@ -7,7 +7,8 @@
 //
 // The bundled node's core runs in process as a model during generation. It identifies inputs that are undefined in Redis, which are held
 // back, and it records the rules and transitions that were reached. The scheduler turns the ops into a [Script], whose steps say how many
-// answers to wait for, so that nothing has to sleep.
+// answers to wait for, so that nothing has to sleep. An input at which the core deliberately departs from the reference is held back too;
+// package moves recognizes those.
 //
 // The episodes of the tour have no random part: they send each known packet to a node in each role, from each kind of sender (tour.go).
 //

@@ -1,7 +1,10 @@
 package busgen
 
 import (
+	"github.com/slotdiff/slotdiff/fuzz/internal/moves"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -19,6 +22,8 @@ type Options struct {
 	// Dialect is the bus dialect that the nodes speak. Shared is set if the target and the oracle speak different dialects.
 	Dialect bus.Dialect
 	Shared  bool
+	// Reference is the server whose bugs a compared episode avoids where the model lacks them. The zero value means the recorded release.
+	Reference oracle.Identity
 }
 
 // Gaps are the parts of an episode that the target lacks. The zero value is a server that has everything.
@@ -56,5 +61,8 @@ func (o Options) Shortest(seed uint64) *Episode { return generate(fromSeed(seed)
 
 // bans reports whether no input of the episode may break a rule.
 func (o *Options) bans(rule string) bool {
+	if moves.IsBug(rule) {
+		return !o.Solo && (o.Reference.Product == "" || bugs.Named(rule).Affects(o.Reference))
+	}
 	return !o.Solo || rule == foreignAddress || o.Detour.Rules[rule] || o.Untainted && o.Detour.Tainting[rule]
 }

@@ -47,6 +47,7 @@ func (t *model) clone() *model {
 	k.rand = new(rand.PCG)
 	*k.rand = *t.rand
 	k.n = t.n.Clone(k.rand)
+	k.moves = t.moves.Clone()
 	k.coverage = Coverage{}
 	k.dials = maps.Clone(t.dials)
 	k.sent = slices.Clone(t.sent)

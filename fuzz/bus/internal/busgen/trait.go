@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/moves"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/slot"
 	"github.com/slotdiff/slotdiff/wire/bus"
@@ -156,8 +157,8 @@ func (c *scheduler) circumstances(op *Op) string {
 // hazards returns the rules of an effect that say something about the target, and not only that two sides cannot be compared.
 func (e *effect) hazards(circumstances string) (list []Hazard) {
 	for _, rule := range e.unsafe {
-		onlyTiming := rule == oneRead || rule == cutShort || rule == byClock
-		if h := (Hazard{rule, circumstances}); !onlyTiming && !slices.Contains(list, h) {
+		onlyIncomparable := rule == oneRead || rule == cutShort || rule == byClock || moves.IsBug(rule)
+		if h := (Hazard{rule, circumstances}); !onlyIncomparable && !slices.Contains(list, h) {
 			list = append(list, h)
 		}
 	}

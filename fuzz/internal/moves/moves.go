@@ -1,0 +1,147 @@
+// Package moves recognizes the inputs at which the bundled node's core recovers from a node's move, and Redis does not. The table of bugs
+// has a row for each of them. From such an input on the core no longer predicts a server with that bug, so fuzzers hold the input back.
+//
+// Invariant: a [Watch] follows the conditions of each row itself, and does not ask the core whether it has recovered. A core that departs
+// from Redis under other conditions is therefore still compared.
+package moves
+
+import (
+	"slices"
+
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/node/cluster"
+	"github.com/slotdiff/slotdiff/wire/bus"
+)
+
+// IsBug reports whether name is that of a bug which a [Watch] reports.
+func IsBug(name string) bool {
+	return name == bugs.EpochOfAnotherNode || name == bugs.LostAddressStaysLost || name == bugs.ReplicaKeepsOldAddress
+}
+
+// Watch observes one core from its start.
+type Watch struct {
+	lost []lostNode
+	// follows is the address that replication dials. It is zero on a master.
+	follows cluster.Follow
+	// from is the sender of the current packet, by its header. It is zero if the event is no PING, PONG or MEET.
+	from bus.ID
+	// masterAnswers is set if that packet is the master's PONG, and replication dials another address than the master's.
+	masterAnswers bool
+}
+
+// lostNode is a node without an address.
+type lostNode struct {
+	id    bus.ID
+	since cluster.Time
+	// ip and cport are the address at which another node has answered.
+	ip    string
+	cport int
+	// borrowed is the config epoch that the answer has given the node. It is zero if the node does not have that epoch.
+	borrowed uint64
+}
+
+// Start returns the watch of a new core.
+func Start(core *cluster.Node, now cluster.Time) *Watch {
+	w := &Watch{}
+	for p := range core.Sights() {
+		if p.Flags.Has(bus.FlagNoAddr) {
+			w.lost = append(w.lost, lostNode{id: p.ID, since: now})
+		}
+	}
+	return w
+}
+
+// Clone returns the watch for a clone of the core.
+func (w *Watch) Clone() *Watch {
+	c := *w
+	c.lost = slices.Clone(w.lost)
+	return &c
+}
+
+// Before must be called before the core processes an event.
+func (w *Watch) Before(core *cluster.Node, now cluster.Time, ev cluster.Event) {
+	w.from, w.masterAnswers = bus.ID{}, false
+	for i, l := range w.lost {
+		if p, _ := core.See(l.id); p.ConfigEpoch != l.borrowed {
+			w.lost[i].borrowed = 0
+		}
+	}
+	recv, _ := ev.(cluster.Recv)
+	packet := bus.View(recv.Frame)
+	if !packet.Whole() || !packet.Type().Gossips() {
+		return
+	}
+	w.from = packet.Sender()
+	dialed, ok := dialedOn(core, recv.Link)
+	if !ok {
+		return
+	}
+	if dialed.ID != w.from {
+		old := viewOf(core, dialed.ID)
+		lost := lostNode{id: dialed.ID, since: now, ip: old.IP, cport: old.CPort}
+		if packet.ConfigEpoch() > dialed.ConfigEpoch {
+			lost.borrowed = packet.ConfigEpoch()
+		}
+		w.lost = append(w.lost, lost)
+		return
+	}
+	if myself, _ := core.See(core.ID()); packet.Type() == bus.TypePong && myself.Master == dialed.ID {
+		host, port := core.ClientAddr(dialed.ID)
+		w.masterAnswers = w.follows != cluster.Follow{} && w.follows != cluster.Follow{Host: host, Port: port}
+	}
+}
+
+// After must be called with the effects of that event. It returns the bug that the event meets, or "".
+func (w *Watch) After(core *cluster.Node, now, nodeTimeout cluster.Time, effects []cluster.DataOp) (bug string) {
+	for _, op := range effects {
+		switch op := op.(type) {
+		case cluster.Follow:
+			w.follows = op
+			if w.masterAnswers {
+				bug = bugs.ReplicaKeepsOldAddress
+			}
+		case cluster.Unfollow:
+			w.follows = cluster.Follow{}
+		}
+	}
+	w.lost = slices.DeleteFunc(w.lost, func(l lostNode) bool {
+		p, known := core.See(l.id)
+		if !known || p.Flags.Has(bus.FlagNoAddr) {
+			return !known
+		}
+		byGossip := w.from != l.id && !p.Flags.Any(bus.FlagPFail|bus.FlagFail) // Redis does that for a failing node too
+		switch {
+		case byGossip && now-l.since > nodeTimeout:
+			bug = bugs.LostAddressStaysLost
+		case p.ConfigEpoch < l.borrowed && l.isElsewhere(core):
+			bug = bugs.EpochOfAnotherNode
+		}
+		return true
+	})
+	return bug
+}
+
+// isElsewhere reports whether the core now knows the node at another address than the one that it has lost.
+func (l *lostNode) isElsewhere(core *cluster.Node) bool {
+	p := viewOf(core, l.id)
+	return p.IP != l.ip || p.CPort != l.cport
+}
+
+// dialedOn returns the node that the core has dialed on a link, unless that node is still in handshake.
+func dialedOn(core *cluster.Node, link cluster.LinkID) (cluster.Sight, bool) {
+	if link.Inbound() {
+		return cluster.Sight{}, false
+	}
+	for p := range core.Sights() {
+		if p.Out == link {
+			return p, !p.Flags.Has(bus.FlagHandshake)
+		}
+	}
+	return cluster.Sight{}, false
+}
+
+// viewOf returns the view of a known node. It copies the views of all nodes, so it is for rare events.
+func viewOf(core *cluster.Node, id bus.ID) *cluster.NodeView {
+	nodes := core.View().Nodes
+	return &nodes[slices.IndexFunc(nodes, func(p cluster.NodeView) bool { return p.ID == id })]
+}
