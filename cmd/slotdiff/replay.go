@@ -40,6 +40,7 @@ The arguments are one of:
 
   CASE          its name, or a .case file
   DIR           the folder of a bug or a finding, or a run with one failure
+  DIR           a campaign: its findings, the worst first, until one fails
   DIR NAME      a run or campaign, and a case or finding in it
   log.jsonl:N   line N of a run's log
   [DIR] LINE    a line of log.jsonl, or - for standard input
@@ -69,16 +70,7 @@ for run, except with --bisect:
 			names, _ := completeCases(cmd, args, prefix)
 			return names, cobra.ShellCompDirectiveDefault
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return replayEach(args, func(args []string) error {
-				r := replayer{cmd: cmd, opt: &opt, inputs: map[string]replay.Input{}}
-				err := r.replay(args, bisect)
-				if bisect && !wasRerun(err) {
-					return r.forBisect(cmd.Context(), err)
-				}
-				return err
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return replayEach(cmd, &opt, args, bisect) },
 	}
 	cmd.Flags().BoolVar(&bisect, "bisect", false, "exit as git bisect run expects: 0 good, 1 bad, 125 could not test")
 	opt.flags(cmd.Flags())

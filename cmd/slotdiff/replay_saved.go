@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,29 +94,6 @@ func (r *replayer) ask(ctx context.Context, target *bugs.Target, b *bugs.Bug) st
 	}
 	r.replayed = target.Replay(ctx, b, times)
 	return r.replayed.Line()
-}
-
-// replayEach replays every reproducer of a bug's folder until one fails. Any other arguments are replayed as they are.
-func replayEach(args []string, one func(args []string) error) (first error) {
-	if len(args) > 1 || !bugs.IsFolder(args[0]) {
-		return one(args)
-	}
-	files := bugs.Reproducers(args[0])
-	if files == nil {
-		return one(args)
-	}
-	for _, file := range files {
-		err := one([]string{file})
-		exit, judged := errors.AsType[*exitError](err)
-		switch {
-		case err == nil || judged && exit.code == verdict.ExitOK:
-		case judged && (exit.code == replay.BisectSkip || exit.code == outcome.ExitInconclusive): // another may yet show the bug
-			first = cmp.Or(first, err)
-		default:
-			return err
-		}
-	}
-	return first
 }
 
 // demandTarget returns an error if the bug of another server would be tested on the bundled node. A record has no command to take

@@ -36,8 +36,8 @@ func fuzzerFlags(from *cobra.Command, s *replay.Saved, alone bool, passes func(*
 			add(f.Name, f.Value)
 		}
 	}
-	given.Visit(func(f *pflag.Flag) {
-		if !passes(f) || s.Fuzzer == "schedule" && !slices.Contains([]string{"baseline", "out", "format", "verbose"}, f.Name) {
+	given.VisitAll(func(f *pflag.Flag) { // Visit would include the flags that replayOne has reset
+		if !f.Changed || !passes(f) || s.Fuzzer == "schedule" && !slices.Contains([]string{"baseline", "out", "format", "verbose"}, f.Name) {
 			return
 		}
 		values := []string{f.Value.String()}

@@ -37,6 +37,9 @@ const (
 // ErrNoEvidence is returned for a directory without a run or a finding in it.
 var ErrNoEvidence = errors.New("no " + logFile + ", " + findingFile + " or " + reproFile + " is in or below this directory")
 
+// errNoCommand is the error for a finding without an input, such as a crash between two episodes. It does not keep the others from being replayed.
+var errNoCommand = errors.New("the record cannot be replayed: it has no replay_cmd")
+
 // Record is what a line of log.jsonl or a finding.json says about one case.
 type Record struct {
 	// Name is the case's name in a run, or the name of a finding's folder.
@@ -63,7 +66,7 @@ func parseRecord(text []byte, dir string) (Record, error) {
 		return Record{}, fmt.Errorf("not a line of %s or a %s: %w", logFile, findingFile, err)
 	}
 	if line.ReplayCmd == "" {
-		return Record{}, errors.New("the record cannot be replayed: it has no replay_cmd")
+		return Record{}, errNoCommand
 	}
 	r := Record{Name: line.Case, Command: line.ReplayCmd, failed: line.Outcome != verdict.Pass && line.Outcome != verdict.Skip}
 	if line.Path != "" {
@@ -121,6 +124,9 @@ func readRecords(file string, only int) (records []Record, err error) {
 			continue
 		}
 		r, err := parseRecord(line, dir)
+		if errors.Is(err, errNoCommand) && only == 0 {
+			continue
+		}
 		if err != nil && len(records) > 0 && !bytes.HasSuffix(line, []byte("\n")) {
 			break // the run was killed as it wrote its last line
 		}
@@ -201,7 +207,7 @@ func recordsOf(source string) ([]Record, error) {
 	var all []Record
 	for _, file := range files {
 		records, err := readRecords(file, 0)
-		if err != nil {
+		if err != nil && (len(files) == 1 || !errors.Is(err, errNoCommand)) {
 			return nil, err
 		}
 		for _, r := range records {

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
+	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
+)
+
+// This file replays the folders that stand for several inputs: a bug with its variants, and a campaign with its findings.
+
+// replayEach replays the inputs of such a folder until one fails. Any other arguments are replayed as they are.
+func replayEach(cmd *cobra.Command, opt *suiteOptions, args []string, bisect bool) (first error) {
+	inputs := inputsOf(cmd, args, bisect)
+	if inputs == nil {
+		return replayOne(cmd, opt, args, bisect)
+	}
+	for _, input := range inputs {
+		err := replayOne(cmd, opt, []string{input}, bisect)
+		exit, judged := errors.AsType[*exitError](err)
+		switch {
+		case err == nil || judged && exit.code == verdict.ExitOK:
+		case judged && (exit.code == replay.BisectSkip || exit.code == outcome.ExitInconclusive): // another may yet fail
+			first = cmp.Or(first, err)
+		default:
+			return err
+		}
+	}
+	return first
+}
+
+// inputsOf returns nil unless the arguments name such a folder. A bisection follows one failure, so the user must choose among findings.
+func inputsOf(cmd *cobra.Command, args []string, bisect bool) []string {
+	switch {
+	case len(args) > 1:
+		return nil
+	case bugs.IsFolder(args[0]):
+		return bugs.Reproducers(args[0])
+	case bisect:
+		return nil
+	}
+	findings := replay.Findings(args[0])
+	if len(findings) > 1 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "replaying %d findings of %s, the worst first, until one fails\n", len(findings), safetext.Line(args[0]))
+	}
+	return findings
+}
+
+// replayOne replays one input, and then forgets the flags that it has adopted, because the next input has its own.
+func replayOne(cmd *cobra.Command, opt *suiteOptions, args []string, bisect bool) error {
+	ctx, given, changed := cmd.Context(), *opt, map[string]bool{}
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { changed[f.Name] = f.Changed })
+	defer func() {
+		*opt = given
+		cmd.SetContext(ctx)
+		cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Changed = changed[f.Name] })
+	}()
+	r := replayer{cmd: cmd, opt: opt, inputs: map[string]replay.Input{}}
+	err := r.replay(args, bisect)
+	if bisect && !wasRerun(err) {
+		return r.forBisect(cmd.Context(), err)
+	}
+	return err
+}
