@@ -35,7 +35,8 @@ const (
 
 // Engine implements [campaign.Engine] for fuzz bus and fuzz garbage.
 type Engine struct {
-	// GeneratedOnly leaves out the sweep and the known bugs of Redis, to measure what generation finds. It must be set before the first episode.
+	// GeneratedOnly leaves out the matrix, the sweep and the known bugs of Redis, to measure what generation finds. It must be set before the
+	// first episode.
 	GeneratedOnly bool
 
 	env    campaign.Env
@@ -63,8 +64,8 @@ type Engine struct {
 	steer    steering
 	// restarted is shared by the cases that run on the target alone.
 	restarted runner.Proven
-	// swept is set once the sweep and the known bugs of Redis have been tried.
-	swept bool
+	// hasBegun is set by the first episode, which sends the fixed inputs: the matrix, the sweep and the known bugs of Redis.
+	hasBegun bool
 	// startsCompared is set once the first starts of the target have been compared.
 	startsCompared bool
 	// underway counts the packets of the running campaign episodes.
@@ -119,12 +120,17 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	if e.gate != nil {
 		return e.beginInGate(ctx, b)
 	}
+	sendsFixed := !e.hasBegun && !e.GeneratedOnly
+	e.hasBegun = true
+	var matrix, alone []result
+	if sendsFixed {
+		matrix = e.sendSafeMatrix(ctx, b)
+	}
 	starts := e.compareStarts(ctx, b)
-	var alone []result
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer ownbug.Recover()
-		alone = e.sendUnsafe(ctx, b)
+		alone = e.sendUnsafe(ctx, b, sendsFixed)
 	})
 	if e.parallel == 1 {
 		wg.Wait()
@@ -132,7 +138,7 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	results, first := e.compare(ctx, b)
 	b.compared.Store(true)
 	wg.Wait()
-	st, err := sum(ctx, slices.Concat(alone, results, starts))
+	st, err := sum(ctx, slices.Concat(matrix, alone, results, starts))
 	if first != nil {
 		omit := e.omitted()
 		st.Case = func() *scenario.Case {
@@ -211,6 +217,7 @@ func (e *Engine) compareStarts(ctx context.Context, b *batch) (results []result)
 func (e *Engine) compare(ctx context.Context, b *batch) (results []result, first *busgen.Episode) {
 	results = make([]result, subEpisodes)
 	forEach(ctx, e.lanes, subEpisodes, func(ln *lane, i int) {
+		triage.AwaitVerdicts(ctx)
 		ep := e.compared(b.Seed).Episode(campaign.EpisodeSeed(b.Seed, uint64(i)))
 		done := ep.Free
 		if i == 0 && ep.Fault == nil {
@@ -238,17 +245,17 @@ func (e *Engine) runCompared(ctx context.Context, b *batch, ln *lane, ep *busgen
 	return r
 }
 
-// sendUnsafe sends the target what is unsafe for the oracle: the sweep and the known bugs of Redis once, and the solo episodes of a seed.
+// sendUnsafe sends the target what is unsafe for the oracle: the fixed inputs if it is asked to, and the solo episodes of a seed.
 // Every second solo episode mutates bytes instead of fields. Once a solo episode has broken the target, they go on until the comparisons
 // are done.
-func (e *Engine) sendUnsafe(ctx context.Context, b *batch) (results []result) {
+func (e *Engine) sendUnsafe(ctx context.Context, b *batch, sendsFixed bool) (results []result) {
 	if len(e.solos) == 0 {
 		return nil
 	}
-	if !e.swept && !e.GeneratedOnly {
-		e.swept = true
+	if sendsFixed {
 		swept, failures := e.sweep(ctx)
-		results = append(e.tryKnownBugs(ctx, b), swept, e.reportSweep(ctx, b, failures))
+		known, failed := e.tryKnownBugs(ctx, b)
+		results = slices.Concat(known, []result{swept, e.reportSweep(ctx, b, failures)}, e.sendUnsafeMatrix(ctx, b, failed))
 		if slices.ContainsFunc(results, func(r result) bool { return r.candidate != nil }) {
 			return results // these candidates are confirmed before the solo episodes take the processors
 		}
@@ -272,6 +279,7 @@ func (e *Engine) sendUnsafe(ctx context.Context, b *batch) (results []result) {
 func (e *Engine) runSolos(ctx context.Context, b *batch, first, n int) []result {
 	results := make([]result, n)
 	forEach(ctx, e.solos[:min(len(e.solos), n)], n, func(ln *solo, i int) {
+		triage.AwaitVerdicts(ctx)
 		seed := campaign.EpisodeSeed(b.Seed, uint64(subEpisodes+first+i))
 		o := busgen.Options{
 			Solo: true, Bytewise: (first+i)%2 == 1, Detour: e.detour(seed), Untainted: seed%3 == 0,
@@ -344,6 +352,7 @@ func (e *Engine) compareOn(ctx context.Context, ln *lane, ep *busgen.Episode) (r
 		return r
 	}
 	if f != nil {
+		defer triage.Examining(ctx)()
 		report := func(shrink bool) (c *triage.Candidate) {
 			c, r.strays = e.comparedCandidate(ctx, ln, ep, f, shrink)
 			return c

@@ -7,10 +7,8 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
-	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
@@ -96,14 +94,15 @@ func (e *Engine) beginInGate(ctx context.Context, b *batch) (wait func() (campai
 	}
 }
 
-// sendAlone runs a solo episode, after the sweep in the gate's first episode.
+// sendAlone runs a solo episode. In the gate's first episode, the sweep and the unsafe part of the matrix come before it; the safe part is
+// among the gate's cases.
 func (e *Engine) sendAlone(ctx context.Context, b *batch) (results []result) {
 	if len(e.solos) == 0 {
 		return nil
 	}
 	if b.Index == 0 {
 		swept, failures := e.sweep(ctx)
-		results = []result{swept, e.reportSweep(ctx, b, failures)}
+		results = append(e.sendUnsafeMatrix(ctx, b, nil), swept, e.reportSweep(ctx, b, failures))
 	}
 	return append(results, e.runSolos(ctx, b, int(b.Index%2), 1)...)
 }
@@ -161,7 +160,7 @@ func (e *Engine) tryUnsafe(ctx context.Context, c *scenario.Case) (r result) {
 		r.Facts.Add(outcomes.Skipped, 1)
 		return r
 	}
-	switch r = e.tryKnownBug(ctx, c, e.aloneConfig()); {
+	switch r = e.tryKnownBug(ctx, c); {
 	case r.Held != nil:
 		r.Facts.Add(outcomes.Held, 1)
 	case r.tokens == nil:
@@ -170,7 +169,6 @@ func (e *Engine) tryUnsafe(ctx context.Context, c *scenario.Case) (r result) {
 		r.Facts.Add(outcomes.Equal, 1)
 	default:
 		r.candidate.Note = c.Name()
-		r.candidate.Asked = triage.Stream{Input: unsafeCase{e, c}}.ExamineKnownBug(ctx, cause.Of(c, r.candidate.Result)[0])
 	}
 	return r
 }

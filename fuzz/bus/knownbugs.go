@@ -19,11 +19,12 @@ import (
 )
 
 // tryKnownBugs runs the unsafe profile on the target, so that finding the known bugs of Redis does not depend on luck. Solo episodes then
-// skip the rules of the cases that fail or are held back, or they would keep ending at the same bug.
-func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result) {
+// skip the rules of the cases that fail or are held back, or they would keep ending at the same bug. failed names the bugs that
+// the target has.
+func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result, failed []string) {
 	cases, err := e.quirks.Cases()
 	if err != nil {
-		return []result{{err: err}}
+		return []result{{err: err}}, nil
 	}
 	// Hangs take longest to see, so they start first.
 	slices.SortStableFunc(cases, func(a, b *scenario.Case) int { return cmp.Compare(urgency(a), urgency(b)) })
@@ -31,12 +32,17 @@ func (e *Engine) tryKnownBugs(ctx context.Context, b *batch) (results []result) 
 	forEach(ctx, make([]struct{}, e.parallel), len(cases), func(_ struct{}, i int) {
 		triage.AwaitResume(ctx) // a fork of Redis fails dozens of these cases, faster than a short campaign can triage them
 		r := &results[i]
-		if *r = e.tryKnownBug(ctx, cases[i], e.aloneConfig()); r.candidate != nil || r.Held != nil {
+		if *r = e.tryKnownBug(ctx, cases[i]); r.candidate != nil || r.Held != nil {
 			e.steer.avoid(twin.Judge(cases[i]))
 		}
 		e.submit(ctx, b, r, func() {})
 	})
-	return results
+	for i, r := range results {
+		if r.candidate != nil {
+			failed = append(failed, cases[i].Header.RedisBug.Name)
+		}
+	}
+	return results, failed
 }
 
 func urgency(c *scenario.Case) int {
@@ -57,53 +63,67 @@ func attempts(c *scenario.Case) int {
 	return 2
 }
 
-func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case, cfg runner.Config) (r result) {
+// tryKnownBug runs the case of a known bug on the target. Of two builds, both run it at once, because a short campaign has no time to ask
+// the reference afterward.
+func (e *Engine) tryKnownBug(ctx context.Context, c *scenario.Case) (r result) {
 	if hold := e.quirks.HeldBy(c); hold != "" {
 		return result{Stats: campaign.Stats{Held: map[string]uint64{"quirk:" + hold: 1}}}
 	}
 	var reference sync.WaitGroup
-	var asked *triage.Answer
+	var ofReference []cause.Cause
 	asking, stopAsking := context.WithCancel(campaign.Overtime(ctx)) // the search may end between the two results
 	defer reference.Wait()
 	defer stopAsking()
-	if c.Header.RedisBug.Effect == "hang" && e.env.OnlyNew && e.references != nil && e.gate == nil {
-		reference.Go(func() { asked = e.hangOfReference(asking, c) })
+	if e.asksReference() {
+		cfg := e.aloneConfig()
+		cfg.Target, cfg.Proven = e.env.Oracle, nil
+		reference.Go(func() { ofReference = cause.Of(c, runUntilFailure(asking, c, cfg)) })
+		if c.Header.RedisBug.Effect != "hang" { // the driver notes a crash even in a run that is cut off, and it would stay unclear
+			ctx = asking
+		}
 	}
-	res := runner.Run(ctx, c, cfg)
-	for left := attempts(c) - 1; left > 0 && res.Verdict == verdict.Pass; left-- {
-		res = runner.Run(ctx, c, cfg)
-	}
+	res := runUntilFailure(ctx, c, e.aloneConfig())
 	causes := cause.Of(c, res)
 	if ctx.Err() != nil || res.Verdict != verdict.Pass && causes == nil {
 		return r
 	}
-	r.tokens = map[string]bool{}
-	var reached busgen.Coverage
-	for _, p := range runner.Packets(c) {
-		if slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == p.Step.Line }) {
-			reached.Frame(e.gaps.Dialect, p.Frame)
-			r.Packets++
-		}
-	}
-	reached.Into(r.tokens)
+	r.tokens, r.Packets = e.reachedBy(c, res)
 	e.underway.Add(r.Packets)
-	if causes != nil {
-		r.candidate = &triage.Candidate{
-			Case: c, Kind: causes[0].Kind, Note: "known bug " + c.Header.RedisBug.Name, Small: true, Result: res,
-		}
-		if causes[0].Kind == triage.TargetHang {
-			reference.Wait()
-			r.candidate.Asked = asked
-		}
+	if causes == nil {
+		return r
+	}
+	r.candidate = &triage.Candidate{Case: c, Kind: causes[0].Kind, Note: "known bug " + c.Header.RedisBug.Name, Small: true, Result: res}
+	reference.Wait()
+	if ofReference != nil && ofReference[0].Key() == causes[0].Key() {
+		r.candidate.Asked = triage.SeenOnBoth(causes[0])
 	}
 	return r
 }
 
-// hangOfReference returns nil unless the reference hangs on a case. Both builds run it at once, because it takes most of a short turn to see a
-// hang, and no time would be left to ask afterward.
-func (e *Engine) hangOfReference(ctx context.Context, c *scenario.Case) *triage.Answer {
-	if run := (unsafeCase{e, c}).onReference(ctx); run.Failures == nil || run.Failures[0].Cause.Kind != triage.TargetHang {
-		return nil
+// asksReference reports whether the reference is another build that gets the unsafe inputs too.
+func (e *Engine) asksReference() bool {
+	return e.env.OnlyNew && (e.gate != nil || triage.CanAsk(e.env.Oracle, e.env.Target))
+}
+
+// runUntilFailure gives the case of a known bug its [attempts], and returns the last.
+func runUntilFailure(ctx context.Context, c *scenario.Case, cfg runner.Config) *verdict.Result {
+	res := runner.Run(ctx, c, cfg)
+	for left := attempts(c) - 1; left > 0 && res.Verdict == verdict.Pass; left-- {
+		res = runner.Run(ctx, c, cfg)
 	}
-	return &triage.Answer{OnBoth: true}
+	return res
+}
+
+// reachedBy returns the coverage and the number of the packets that a run of a case has sent.
+func (e *Engine) reachedBy(c *scenario.Case, res *verdict.Result) (tokens map[string]bool, packets uint64) {
+	var reached busgen.Coverage
+	for _, p := range runner.Packets(c) {
+		if slices.ContainsFunc(res.Steps, func(st verdict.Step) bool { return st.Line == p.Step.Line }) {
+			reached.Frame(e.gaps.Dialect, p.Frame)
+			packets++
+		}
+	}
+	tokens = map[string]bool{}
+	reached.Into(tokens)
+	return tokens, packets
 }

@@ -3,6 +3,7 @@
 package bus
 
 import (
+	"context"
 	"slices"
 	"testing"
 
@@ -10,27 +11,48 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
+	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-// A known hang comes with the reference's result, because a short turn has no time for a second run.
-func TestKnownHangIsTriedOnBothBuilds(t *testing.T) {
+func knownBug(t *testing.T, name string) *scenario.Case {
+	t.Helper()
 	cases, err := fuzztest.Quirks(t).Cases()
 	if err != nil {
 		t.Fatal(err)
 	}
-	hang := cases[slices.IndexFunc(cases, func(c *scenario.Case) bool { return c.Header.RedisBug.Name == "own-master" })]
-	env := campaign.Env{Oracle: oracletest.Redis(t), Target: fuzztest.Configured(oracletest.Redis(t)), OnlyNew: true, Quirks: fuzztest.Quirks(t)}
-	e := openEngine(t, env, 1)
-	c := e.tryKnownBug(t.Context(), hang, e.aloneConfig()).candidate
-	if c == nil || c.Asked == nil {
-		t.Fatalf("the candidate is %+v", c)
+	return cases[slices.IndexFunc(cases, func(c *scenario.Case) bool { return c.Header.RedisBug.Name == name })]
+}
+
+func twoBuilds(t *testing.T, reference, target oracle.Driver) *Engine {
+	t.Helper()
+	return openEngine(t, campaign.Env{Oracle: reference, Target: fuzztest.Configured(target), OnlyNew: true, Quirks: fuzztest.Quirks(t)}, 2)
+}
+
+// A known bug comes with the reference's result, because a short campaign has no time for a second run.
+func TestKnownBugIsInheritedOnlyIfBothBuildsShowIt(t *testing.T) {
+	t.Parallel()
+	redis, node := oracletest.Redis(t), oracletest.Bundled(t)
+	for name, kind := range map[string]triage.Kind{"own-master": triage.TargetHang, "wide-extension": triage.TargetCrash, "hostname-control": triage.Invariant} {
+		for build, reference := range map[string]oracle.Driver{"with the bug": redis, "without it": node} {
+			t.Run(name+" and a reference "+build, func(t *testing.T) {
+				t.Parallel()
+				c := twoBuilds(t, reference, redis).tryKnownBug(t.Context(), knownBug(t, name)).candidate
+				if want := reference == redis; c == nil || c.Kind != kind || c.Asked.IsInherited() != want {
+					t.Errorf("want a %s that is inherited: %t, got %+v", kind, want, c)
+				}
+			})
+		}
 	}
-	if c.Kind != triage.TargetHang || !c.Asked.OnBoth {
-		t.Errorf("%s, with %+v", c.Kind, c.Asked)
-	}
-	e.env.Oracle = oracletest.Bundled(t)
-	if asked := e.hangOfReference(t.Context(), hang); asked != nil {
-		t.Errorf("a reference without the bug gives %+v", asked)
+}
+
+func TestKnownCrashGetsItsVerdictAfterTheSearchHasEnded(t *testing.T) {
+	t.Parallel()
+	search, end := context.WithCancel(campaign.WithOvertime(t.Context()))
+	redis := oracletest.Redis(t)
+	e := twoBuilds(t, redis, redis)
+	e.env.Target = fuzztest.BeforeStart(e.env.Target, func(context.Context, int) { end() })
+	if c := e.tryKnownBug(search, knownBug(t, "wide-extension")).candidate; c == nil || !c.Asked.IsInherited() {
+		t.Errorf("want an inherited crash, got %+v", c)
 	}
 }

@@ -77,8 +77,10 @@ func (e *Engine) submit(ctx context.Context, b *batch, r *result, done func()) {
 		done()
 		return
 	}
+	examined := triage.Examining(ctx)
 	b.pending.Go(func() {
 		defer ownbug.Recover()
+		defer examined()
 		defer done()
 		for ; len(todo) > 0; todo = todo[1:] {
 			b.Report(*e.examine(ctx, b, todo[0]))

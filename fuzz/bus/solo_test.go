@@ -193,7 +193,11 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 	for _, c := range found {
 		ca := cause.Of(c.Case, c.Result)[0]
 		name := c.Case.Header.RedisBug.Name
-		if causes[ca.Key()] = name; slices.Contains(held, name) || !strings.HasSuffix(ca.Title, "Redis 8.6.3 has the same bug: "+name) {
+		remark := "Redis 8.6.3 has the same bug: "
+		if c.Case.Header.RedisBug.Effect == "crash" {
+			remark = "Redis 8.6.3 crashes on this input too: "
+		}
+		if causes[ca.Key()] = name; slices.Contains(held, name) || !strings.HasSuffix(ca.Title, remark+name) {
 			t.Errorf("%s: %s", name, ca.Title)
 		}
 	}
@@ -220,7 +224,7 @@ func TestKnownBugsGoToTheTarget(t *testing.T) {
 	}
 }
 
-// A campaign whose target crashes on an unsafe packet exits with 1 and says that Redis has the same bug.
+// A campaign whose target crashes on an unsafe packet exits with 1 and says that Redis crashes on it too.
 func TestUnsafePacketFailsTheCampaign(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
@@ -230,7 +234,7 @@ func TestUnsafePacketFailsTheCampaign(t *testing.T) {
 	var out strings.Builder
 	opts := campaign.Options{Execs: 1, Dir: t.TempDir(), Out: &out, Triage: triage.Options{Target: env.Target, Times: 1}}
 	sum, err := campaign.Run(t.Context(), e, opts)
-	if err != nil || sum.ExitCode != 1 || !strings.Contains(out.String(), "Redis 8.6.3 has the same bug: module-type-255") {
+	if err != nil || sum.ExitCode != 1 || !strings.Contains(out.String(), "Redis 8.6.3 crashes on this input too: module-type-255") {
 		t.Errorf("%v\n%s", err, &out)
 	}
 }
@@ -239,7 +243,7 @@ func TestControlSendsNothingUnsafe(t *testing.T) {
 	longtest.Slow(t)
 	d := minimal{}
 	e := openEngine(t, campaign.Env{Oracle: d, Target: d}, 1)
-	if results := e.sendUnsafe(t.Context(), &batch{}); results != nil {
+	if results := e.sendUnsafe(t.Context(), &batch{}, true); results != nil {
 		t.Errorf("%d solo episodes", len(results))
 	}
 }

@@ -8,12 +8,9 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/cause"
-	"github.com/slotdiff/slotdiff/harness/runner"
-	"github.com/slotdiff/slotdiff/harness/scenario"
 )
 
-// This file makes streams of packets and unsafe cases repeatable for triage, which decides how often they run and on which side.
+// This file makes streams of packets repeatable for triage, which decides how often they run and on which side.
 
 // referenceLanes is how many servers of the reference may run to replay the target's failures.
 const referenceLanes = 4
@@ -46,36 +43,6 @@ func (s soloStream) runOn(ctx context.Context, pool chan *solo) subject.Run {
 	case <-ctx.Done():
 		return subject.Run{}
 	}
-}
-
-// unsafeCase is the case of a known bug as a [subject.Repeatable]. Each side runs it alone, in the place of the target.
-type unsafeCase struct {
-	engine *Engine
-	c      *scenario.Case
-}
-
-// Run returns failures of which only the cause is known.
-func (u unsafeCase) Run(ctx context.Context, r subject.Request) (target, reference subject.Run, _ error) {
-	if r.Reference {
-		reference = u.onReference(ctx)
-	}
-	if r.Target {
-		target = u.runWith(ctx, u.engine.aloneConfig())
-	}
-	return target, reference, nil
-}
-
-func (u unsafeCase) onReference(ctx context.Context) subject.Run {
-	cfg := u.engine.aloneConfig()
-	cfg.Target, cfg.Proven = u.engine.env.Oracle, nil
-	return u.runWith(ctx, cfg)
-}
-
-func (u unsafeCase) runWith(ctx context.Context, cfg runner.Config) (run subject.Run) {
-	for _, c := range cause.Of(u.c, runner.Run(ctx, u.c, cfg)) {
-		run.Failures = append(run.Failures, &subject.Failure{Cause: c})
-	}
-	return run
 }
 
 // firstMark is the first ID suffix that replaces [busgen.Mark] in a run. It looks like neither a decimal number nor the rest of an actor's ID.

@@ -16,6 +16,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/ownbug"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -34,6 +35,7 @@ const corpusLag = 16
 
 // runEpisodes runs episodes until the search ends or enough have run. Their candidates may still be pending when it returns.
 func (r *runner) runEpisodes(p phases) {
+	defer r.watchCodec()()
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, shard, first := p.search, r.state.Shard, r.state.Next
@@ -79,6 +81,24 @@ func (r *runner) runEpisodes(p phases) {
 			end()
 			r.finish(ctx, i, stats, nil, err, report)
 		})
+	}
+}
+
+// watchCodec files each fault of the codec as soon as it occurs, until stop is called.
+func (r *runner) watchCodec() (stop func()) {
+	faults, stopWatching := guard.Watch()
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer ownbug.Recover()
+		for open := true; open; _, open = <-faults { // the first round files those of the set-up
+			if err := triage.FileCodecFaults(r.tri); err != nil {
+				r.fail(err)
+			}
+		}
+	})
+	return func() {
+		stopWatching()
+		watcher.Wait()
 	}
 }
 
@@ -195,9 +215,6 @@ func (r *runner) finish(ctx context.Context, i uint64, stats Stats, found []tria
 	slices.SortStableFunc(found, func(a, b triage.Candidate) int { return cmp.Compare(a.Severity(), b.Severity()) })
 	for _, c := range found {
 		report(c)
-	}
-	if err := triage.FileCodecFaults(r.tri); err != nil {
-		r.fail(err)
 	}
 	r.mu.Lock()
 	ep.left--

@@ -13,6 +13,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 )
 
 // progress shows a campaign while it runs: in place on a terminal, else line by line, or as JSON lines.
@@ -243,11 +244,17 @@ func (p *progress) found(g *triage.Group) {
 	switch {
 	case p.brief && p.terminal: // the status line counts the finding
 	case g.Verdict() != verdict.Fail || g.Ruling.IsInherited():
-	case g.Inherited != "":
+	case isDocumented(g):
 		p.line("found a documented bug:", g.Cause)
 	default:
 		p.line("found", g.Cause)
 	}
+}
+
+// isDocumented reports whether a finding is a bug in the table. A crash must also be where the table says.
+func isDocumented(g *triage.Group) bool {
+	row := bugs.Named(g.Inherited)
+	return row != nil && (g.Kind != triage.TargetCrash || row.NamesCrash(g.Signature.Key()))
 }
 
 // seen prints a failure that is not a finding yet.

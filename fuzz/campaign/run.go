@@ -96,7 +96,9 @@ func Run(ctx context.Context, eng Engine, opts Options) (*Summary, error) {
 
 func (r *runner) limits(plan timetable) triage.Limits {
 	o := &r.opts
-	l := triage.Limits{Workers: o.Workers, Episodes: max(1, o.Concurrency), Serial: o.Serial, KeepSearching: o.KeepSearching}
+	l := triage.Limits{
+		Workers: o.Workers, Episodes: max(1, o.Concurrency), Serial: o.Serial, KeepSearching: o.KeepSearching, UntilFinding: o.UntilFinding,
+	}
 	if o.Duration > 0 {
 		l.ReduceUntil = plan.start.Add(plan.reducing)
 	}

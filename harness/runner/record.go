@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/runner/internal/execute"
 	"github.com/slotdiff/slotdiff/harness/runner/internal/verb"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/judge"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/internal/harness/panel"
@@ -67,7 +67,7 @@ func Record(ctx context.Context, path string, src []byte, redis oracle.Driver, s
 // CheckRecordable returns an error unless the expected blocks of a case may come from a server.
 func CheckRecordable(c *scenario.Case, id oracle.Identity) error {
 	switch ref := c.Header.Reference; {
-	case id.How == oracle.Recorded || execute.IsBundled(id):
+	case id.How == oracle.Recorded || feature.IsBundled(id):
 		return fmt.Errorf("cases are recorded from real servers, not from %s", id)
 	case ref != "" && !HasBehaviorOf(c, id):
 		return fmt.Errorf("its header names the reference %s, not %s; choose that server with --oracle", ref, id)
@@ -107,7 +107,7 @@ func RecordAnswers(ctx context.Context, cases []*scenario.Case, server oracle.Dr
 func RecordUpTo(ctx context.Context, cases []*scenario.Case, cfg Config, parallel int,
 	done func(i int, answers map[int][]string, end panel.End),
 ) error {
-	if id := cfg.Oracle.Identity(); id.How == oracle.Recorded || execute.IsBundled(id) {
+	if id := cfg.Oracle.Identity(); id.How == oracle.Recorded || feature.IsBundled(id) {
 		return fmt.Errorf("cannot record answers from %s; use a live server other than the bundled node", id)
 	}
 	cfg.Target, cfg.Mode, cfg.Again = cfg.Oracle, Strict, nil

@@ -43,7 +43,25 @@ func AwaitResume(ctx context.Context) {
 	s.await(ctx, func() bool { return !s.isPaused() })
 }
 
-func (s *Source) isPaused() bool { return s.pauses.active > 0 && !s.limits.KeepSearching }
+func (s *Source) isPaused() bool {
+	return s.pauses.active > 0 && !s.limits.KeepSearching || s.awaitsVerdict()
+}
+
+// Examining says that an engine has seen something, and is working on it before it submits a candidate. done ends that.
+func Examining(ctx context.Context) (done func()) {
+	s := sourceIn(ctx)
+	s.queue.update(func() { s.examining++ })
+	return func() { s.queue.update(func() { s.examining-- }) }
+}
+
+// AwaitVerdicts waits if the first finding ends the campaign of ctx, and something that may be one has no verdict yet. It is for an episode
+// of many parts, which calls it before each.
+func AwaitVerdicts(ctx context.Context) {
+	s := sourceIn(ctx)
+	s.await(ctx, func() bool { return !s.awaitsVerdict() })
+}
+
+func (s *Source) awaitsVerdict() bool { return s.limits.UntilFinding && s.pending+s.examining > 0 }
 
 // Paused returns for how long the search has been paused in all, and the longest pause that has ended.
 func (s *Source) Paused() (total, longest time.Duration) {

@@ -21,6 +21,8 @@ type Source struct {
 	running  map[string]int
 	finished map[string]bool
 	pauses   pauseLog
+	// examining counts the calls of [Examining] that have not ended.
+	examining int
 }
 
 // Limits say how much a [Source] may do at once.
@@ -31,6 +33,8 @@ type Limits struct {
 	Serial bool
 	// KeepSearching admits episodes in spite of [PauseSearch].
 	KeepSearching bool
+	// UntilFinding holds the search back while anything that it has seen awaits a verdict, because the first finding ends the campaign.
+	UntilFinding bool
 	// ReduceUntil is when the last reduction must end. It may be zero.
 	ReduceUntil time.Time
 }

@@ -128,13 +128,9 @@ func (s Stream) tryFailure(ctx context.Context, r register.Register, f StreamFai
 	return &Answer{Tally: trial.Tally, Reference: trial.OfOtherSide(), Trials: trial.Saved()}
 }
 
-// ExamineKnownBug returns nil unless the reference fails on the input of a known bug with the target's cause. It gets one run, and what both
-// show is not rerun, because a server that hangs may take a processor for ten seconds in each run.
-func (s Stream) ExamineKnownBug(ctx context.Context, own cause.Cause) *Answer {
-	_, reference, _ := s.Input.Run(ctx, subject.Request{Reference: true}) // a server that could not be run has not failed
-	if reference.Failures == nil || reference.Failures[0].Cause.Key() != own.Key() {
-		return nil
-	}
+// SeenOnBoth is the answer for a fixed input on which both builds have just failed with one cause. It is not rerun: a fork of Redis has dozens
+// of these, and a server that hangs may take a processor for ten seconds in each run.
+func SeenOnBoth(own cause.Cause) *Answer {
 	return &Answer{Tally: seenOnBoth(failure.Invariant(own.Core)).Tally}
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/subject"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
-	"github.com/slotdiff/slotdiff/harness/cause"
 )
 
 // stalling is a stream that the target never answers, and the reference only if answers is set.
@@ -19,26 +18,6 @@ func (s stalling) Run(context.Context, subject.Request) (target, reference subje
 		reference = subject.Failed(subject.NoReply)
 	}
 	return subject.Run{Hit: true}, reference, nil
-}
-
-// failing is an input on which the reference fails with a cause, unless that is zero.
-type failing cause.Cause
-
-func (f failing) Run(context.Context, subject.Request) (target, reference subject.Run, _ error) {
-	if f.Kind != "" {
-		reference.Failures = []*subject.Failure{{Cause: cause.Cause(f)}}
-	}
-	return target, reference, nil
-}
-
-func TestKnownBugIsInheritedOnlyWithTheSameCause(t *testing.T) {
-	own := cause.Cause{Kind: triage.TargetCrash, Core: "in f"}
-	for _, theirs := range []cause.Cause{own, {Kind: triage.TargetCrash, Core: "in g"}, {}} {
-		got := triage.Stream{Input: failing(theirs)}.ExamineKnownBug(t.Context(), own)
-		if same := theirs.Key() == own.Key(); got.IsInherited() != same || (got != nil) != same {
-			t.Errorf("the reference has %q, and the answer is %+v", theirs.Key(), got)
-		}
-	}
 }
 
 func TestExamineReplies(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -85,6 +86,7 @@ func (f *Finding) Confirm(ctx context.Context, s *gate.Suite, c *scenario.Case, 
 			return causes
 		},
 	}
+	twin.Judge(c) // a fault of the model shows only if it runs the case
 	out := Confirmation{Finding: f, Reached: true}
 	for range max(1, times) {
 		res := runner.Run(ctx, s.Lay([]*scenario.Case{c})[0], cfg)

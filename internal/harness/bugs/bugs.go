@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/fixtures"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -89,6 +90,20 @@ func (b *Bug) ReleaseOf(id oracle.Identity) Release {
 
 // Affects reports whether a server has the bug.
 func (b *Bug) Affects(id oracle.Identity) bool { return b.ReleaseOf(id) != "" }
+
+// crashPlace matches the innermost function or the assertion in the key of a crash.
+var crashPlace = lazyre.New(`(?:^signal \d+ in (\w+)|^assertion \S+ (.+))`)
+
+// NamesCrash reports whether the row describes a crash with this key: its text names the innermost function, or the assertion. The row's
+// input is not enough, because a server may crash on that for a reason of its own.
+func (b *Bug) NamesCrash(key string) bool {
+	m := crashPlace.FindStringSubmatch(key)
+	if m == nil {
+		return false
+	}
+	words := strings.FieldsFunc(b.What, func(r rune) bool { return strings.ContainsRune(" .,()`", r) })
+	return slices.Contains(words, m[1]) || m[2] != "" && strings.Contains(b.What, m[2])
+}
 
 // FixedIn reports whether a server is known not to have the bug.
 func (b *Bug) FixedIn(id oracle.Identity) bool {

@@ -36,3 +36,22 @@ func TestParseErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestRowNamesOnlyItsOwnCrash(t *testing.T) {
+	for _, tc := range []struct {
+		row, key string
+		want     bool
+	}{
+		{"wide-extension", "signal 11 in clusterProcessPacket < clusterReadHandler", true},
+		{"slots-of-a-replica", "assertion cluster_legacy.c myself->numslots == 0", true},
+		{"wide-extension", "signal 11 in clusterProcess < clusterReadHandler", false},
+		{"wide-extension", "signal 11 in myParser < clusterProcessPacket", false},
+		{"wide-extension", "panic runtime error: index out of range [N] with length N in bus.checkPing", false},
+		{"wide-extension", "server ended: exit status N", false},
+		{"slots-of-a-replica", "assertion cluster_legacy.c node != NULL", false},
+	} {
+		if got := bugs.Named(tc.row).NamesCrash(tc.key); got != tc.want {
+			t.Errorf("%s names the crash %q: want %t, got %t", tc.row, tc.key, tc.want, got)
+		}
+	}
+}

@@ -45,3 +45,9 @@ func IsMigrateSlots(first, second string) bool {
 	}
 	return false
 }
+
+// IsBundled reports whether a server is the bundled node, however it was started. INFO identifies it.
+func IsBundled(id oracle.Identity) bool {
+	const name = "slotnode"
+	return id.How == oracle.Bundled || id.Product == name || id.BuildID == name
+}

@@ -55,7 +55,8 @@ type Finding struct {
 
 var found struct {
 	sync.Mutex
-	list []*Finding
+	list      []*Finding
+	listeners []chan struct{}
 }
 
 // record keeps a fault, unless one with its key is known.
@@ -67,18 +68,29 @@ func recordWithCase(f *Fault, text []byte) *Fault {
 	if !slices.ContainsFunc(found.list, func(old *Finding) bool { return old.Key == f.Key }) {
 		f.Input = bytes.Clone(f.Input)
 		found.list = append(found.list, &Finding{Fault: f, Case: text})
-		select {
-		case recorded <- struct{}{}:
-		default:
+		for _, c := range found.listeners {
+			select {
+			case c <- struct{}{}:
+			default: // an earlier value is still to be read
+			}
 		}
 	}
 	return f
 }
 
-var recorded = make(chan struct{}, 1)
-
-// Recorded returns a channel that receives a value after a new fault. Several faults may share one value.
-func Recorded() <-chan struct{} { return recorded }
+// Watch returns a channel that receives a value after each new fault, until stop closes it. Several faults may share one value.
+func Watch() (faults <-chan struct{}, stop func()) {
+	c := make(chan struct{}, 1)
+	found.Lock()
+	defer found.Unlock()
+	found.listeners = append(found.listeners, c)
+	return c, func() {
+		found.Lock()
+		defer found.Unlock()
+		found.listeners = slices.DeleteFunc(found.listeners, func(other chan struct{}) bool { return other == c })
+		close(c)
+	}
+}
 
 // Misjudged records that shared code calls a packet safe for Redis that is recorded as unsafe, or the reverse. text is the packet's case.
 func Misjudged(key, how string, packet, text []byte) {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/slotdiff/slotdiff/cases"
@@ -32,6 +33,19 @@ const (
 	ReadsBeyond = "reads beyond the packet"
 	Corrupts    = "corrupts its state"
 )
+
+// BugWord begins that line.
+const BugWord = "bug "
+
+// BugOf returns the row in the table of bugs that is recorded for an unsafe packet, or "".
+func BugOf(packet *scenario.Step) string {
+	for _, line := range packet.Expect {
+		if name, found := strings.CutPrefix(line, BugWord); found {
+			return name
+		}
+	}
+	return ""
+}
 
 // IsStep reports whether a step sends a packet of the matrix.
 func IsStep(st *scenario.Step) bool {

@@ -79,6 +79,10 @@ var importRules = []importRule{
 		Reason: "the tester must not lean on the tested: a wrong belief of the node would be shared by its test",
 	},
 	{
+		From: []string{"internal/harness/packetmatrix"}, Never: []string{"node", "wire/bus"},
+		Reason: "the tested must not build or choose its own tests",
+	},
+	{
 		From: []string{"harness/runner"},
 		Never: []string{
 			"node", "oracle/process", "oracle/container", "oracle/provision", "oracle/bundled", "oracle/external", "oracle/choose",

@@ -105,7 +105,7 @@ func recordFamily(ctx context.Context, redis [2]oracle.Driver, file string) erro
 			st.Expect = []string{packetmatrix.ReadsBeyond, "by its source; neither zeros nor junk show it"}
 		}
 		if q := table.MatchCase(oracle.RecordedVersion, singles[i]); q != nil {
-			st.Expect = append(st.Expect, "bug "+q.Name)
+			st.Expect = append(st.Expect, packetmatrix.BugWord+q.Name)
 		}
 		if st.Expect != nil {
 			unsafe = append(unsafe, st)

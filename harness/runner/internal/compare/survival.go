@@ -67,6 +67,8 @@ func RedisBugRemark(c *scenario.Case, step *verdict.Step, f *verdict.Fault) stri
 	switch {
 	case bug.Name == "" || f.Kind == verdict.FaultHarness:
 		return ""
+	case bug.Effect == "crash" && f.Kind == verdict.FaultCrash: // the place of the crash may be new
+		return fmt.Sprintf("Redis %s crashes on this input too: %s", bug.Version, bug.Name)
 	case bug.Effect == string(f.Kind), bug.Effect == "corrupt" && (f.Kind == verdict.FaultInvariant || atRestart):
 		return fmt.Sprintf("Redis %s has the same bug: %s", bug.Version, bug.Name)
 	}

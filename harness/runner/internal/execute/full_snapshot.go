@@ -46,7 +46,7 @@ func (c *call) fullSnapshot(ctx context.Context) (Output, error) {
 
 // mayHaveShardsBug reports whether a server is not known to be free of the bug. A fork may have it without being in the table.
 func mayHaveShardsBug(id oracle.Identity) bool {
-	return !IsBundled(id) && !bugs.Named(bugs.ShardsWithoutShardIDs).FixedIn(id)
+	return !feature.IsBundled(id) && !bugs.Named(bugs.ShardsWithoutShardIDs).FixedIn(id)
 }
 
 // nodesConf returns the reader of a node's nodes.conf, if the case decides when it is saved. Among real nodes, their timers do.

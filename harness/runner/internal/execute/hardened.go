@@ -7,13 +7,14 @@ import (
 
 	"github.com/slotdiff/slotdiff/harness/ledger"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
 // inMode returns a node's directives for the driver that starts it. A run or a step may ask for hardened mode. Redis rejects the directive,
 // so a reference gets it only if it is another build of the bundled node.
 func (s *side) inMode(directives [][2]string, d oracle.Driver) [][2]string {
-	rejectsMode := s.role == verdict.Oracle && !IsBundled(d.Identity())
+	rejectsMode := s.role == verdict.Oracle && !feature.IsBundled(d.Identity())
 	if !s.hardened && !rejectsMode {
 		return directives
 	}

@@ -370,12 +370,6 @@ func causedByServer(err error) bool {
 		func(e error) bool { return errors.Is(err, e) })
 }
 
-// IsBundled reports whether a server is the bundled node, however it was started. INFO identifies it.
-func IsBundled(id oracle.Identity) bool {
-	const name = "slotnode"
-	return id.How == oracle.Bundled || id.Product == name || id.BuildID == name
-}
-
 // setAnswer stores the side's answer in a step. The sides may call it concurrently.
 func (s *side) setAnswer(step *verdict.Step, a *verdict.Answer) {
 	if s.role == verdict.Oracle {

@@ -1,0 +1,164 @@
+package bus
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/twin"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/checks"
+	"github.com/slotdiff/slotdiff/internal/harness/feature"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
+)
+
+// This file decides which packets of the matrix go to which side. The recording says which are unsafe, never the model. Fuzz garbage
+// sends none, because the matrix needs a handshake and CLUSTER NODES.
+
+// sendSafeMatrix compares the packets that Redis survives.
+func (e *Engine) sendSafeMatrix(ctx context.Context, b *batch) []result {
+	if e.garbage {
+		return nil
+	}
+	sheets, err := packetmatrix.Safe()
+	if err != nil {
+		return []result{{err: err}}
+	}
+	var jobs []sheetJob
+	for _, sheet := range sheets {
+		jobs = append(jobs, sheetJob{sheet: sheet, packets: packetmatrix.Packets(sheet), check: sameAnswers})
+	}
+	if why := e.cannotCompareMatrix(); why != "" {
+		return []result{leftOut(why, jobs...)}
+	}
+	holdModelToRecording(sheets)
+	return e.runSheets(ctx, b, jobs)
+}
+
+// cannotCompareMatrix returns why the answers of the matrix would show nothing new, or "".
+func (e *Engine) cannotCompareMatrix() outcomes.Outcome {
+	lacksViews := e.gaps.uncounted && !e.env.OnlyNew // the link of every packet would seem to be lost
+	switch {
+	case e.env.Baseline.Predates().Has(checks.PacketMatrix):
+		return outcomes.OldBaseline
+	case len(e.lanes) == 0 || lacksViews:
+		return outcomes.Unavailable
+	}
+	return ""
+}
+
+// holdModelToRecording runs sheets on the model. Package twin makes a finding of each packet that the model judges otherwise than the recording.
+func holdModelToRecording(sheets []*scenario.Case) {
+	for _, sheet := range sheets {
+		for range twin.Frames(sheet) { // only the faults matter
+		}
+	}
+}
+
+// sendUnsafeMatrix sends the packets that are unsafe for Redis. The target must survive them, and of two builds it must answer as the other
+// does. failed names the known bugs that the target has shown already.
+func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string) []result {
+	if e.garbage {
+		return nil
+	}
+	sheets, err := packetmatrix.Unsafe()
+	if err != nil {
+		return []result{{err: err}}
+	}
+	var defined, undefined []sheetJob
+	for _, sheet := range sheets {
+		packets := packetmatrix.Packets(sheet)
+		defined = append(defined, sheetJob{sheet: sheet, packets: slices.DeleteFunc(slices.Clone(packets), isUndefined)})
+		undefined = append(undefined, sheetJob{sheet: sheet, packets: slices.DeleteFunc(packets, isDefined)})
+	}
+	if e.env.Baseline.Predates().Has(checks.PacketMatrix) {
+		return []result{leftOut(outcomes.OldBaseline, slices.Concat(defined, undefined)...)}
+	}
+	holdModelToRecording(sheets)
+	if !e.env.OnlyNew || e.cannotCompareMatrix() != "" || !e.asksReference() {
+		jobs, repeats := withoutBugs(slices.Concat(defined, undefined), failed)
+		return append(e.runSheets(ctx, b, jobs), leftOut(outcomes.Held, repeats...))
+	}
+	results := e.runSheets(ctx, b, withCheck(defined, sameAnswers))
+	check, survives := e.checkForUndefined(ctx, undefined)
+	if !survives {
+		return append(results, leftOut(outcomes.ReferenceStops, undefined...))
+	}
+	return append(results, e.runSheets(ctx, b, withCheck(undefined, check))...)
+}
+
+// isDefined reports whether the bytes of an unsafe packet decide what Redis does with it. For the others, it reads memory beyond them.
+func isDefined(packet *scenario.Step) bool {
+	return slices.Contains(packet.Expect, packetmatrix.Corrupts)
+}
+
+func isUndefined(packet *scenario.Step) bool { return !isDefined(packet) }
+
+// checkForUndefined tries the reference against itself on the packets beyond which Redis reads. If it does that too, its answers depend on
+// stale memory, and may be equal by chance. So one difference keeps all these answers from being compared.
+func (e *Engine) checkForUndefined(ctx context.Context, jobs []sheetJob) (check sheetCheck, survives bool) {
+	cfg := e.sheetConfig(nil, bothSurvive)
+	cfg.Target = cfg.Oracle
+	check = sameAnswers
+	for _, job := range withCheck(jobs, bothSurvive) {
+		for _, step := range runner.Run(ctx, job.cut(job.packets), cfg).Steps {
+			if step.Faulty() {
+				return check, false
+			} else if step.Verdict != verdict.Pass {
+				check = bothSurvive
+			}
+		}
+	}
+	return check, true
+}
+
+// withoutBugs takes the packets of some known bugs out of jobs, and returns them as jobs of their own.
+func withoutBugs(jobs []sheetJob, names []string) (rest, taken []sheetJob) {
+	for _, job := range jobs {
+		kept, known := sheetJob{sheet: job.sheet, check: job.check}, sheetJob{sheet: job.sheet}
+		for _, packet := range job.packets {
+			if slices.Contains(names, packetmatrix.BugOf(packet)) {
+				known.packets = append(known.packets, packet)
+			} else {
+				kept.packets = append(kept.packets, packet)
+			}
+		}
+		rest, taken = append(rest, kept), append(taken, known)
+	}
+	return rest, taken
+}
+
+func withCheck(jobs []sheetJob, check sheetCheck) (out []sheetJob) {
+	for _, job := range jobs {
+		if job.check = check; len(job.packets) > 0 {
+			out = append(out, job)
+		}
+	}
+	return out
+}
+
+// leftOut counts the packets of jobs that do not run.
+func leftOut(why outcomes.Outcome, jobs ...sheetJob) (r result) {
+	for _, job := range jobs {
+		r.Ruled.Add(why, len(job.packets))
+	}
+	return r
+}
+
+// runSheets runs jobs in strict mode, and then in hardened mode if the target has that.
+func (e *Engine) runSheets(ctx context.Context, b *batch, jobs []sheetJob) []result {
+	if feature.IsBundled(e.env.Target.Identity()) {
+		for _, job := range slices.Clone(jobs) {
+			job.hardened = true
+			jobs = append(jobs, job)
+		}
+	}
+	results := make([]result, len(jobs))
+	for i := range jobs { // in case the campaign ends first
+		results[i] = leftOut(outcomes.Stopped, jobs[i])
+	}
+	forEach(ctx, make([]struct{}, e.parallel), len(jobs), func(_ struct{}, i int) { results[i] = e.runSheet(ctx, b, jobs[i]) })
+	return results
+}

@@ -1,0 +1,186 @@
+package bus
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
+	"github.com/slotdiff/slotdiff/harness/cause"
+	"github.com/slotdiff/slotdiff/harness/runner"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/harness/verdict"
+	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
+)
+
+// This file runs the packets of one sheet of the matrix, and reports what they show.
+
+// sheetCheck is what the packets of a job demand.
+type sheetCheck int
+
+const (
+	// targetSurvives sends them to the target alone.
+	targetSurvives sheetCheck = iota
+	// bothSurvive sends them to both sides, and counts a different answer as not compared.
+	bothSurvive
+	sameAnswers
+)
+
+// sheetJob is some packets of a sheet, in one mode.
+type sheetJob struct {
+	sheet    *scenario.Case
+	packets  []*scenario.Step
+	check    sheetCheck
+	hardened bool
+}
+
+// cut returns the case that sends some of a job's packets.
+func (job sheetJob) cut(packets []*scenario.Step) *scenario.Case {
+	c := packetmatrix.Only(job.sheet, packets...)
+	c.Header.Since = 0
+	c.Header.TargetOnly, c.Header.ProbeAtEnd = job.check == targetSurvives, job.check != targetSurvives
+	if job.hardened { // the directive keeps the mode in the case of a finding
+		c.StepList()[0].SetOption("mode", runner.Hardened)
+	}
+	return c
+}
+
+// sheetConfig returns how the runner is to run a check. The answers in a sheet stand in for the release that they were recorded from.
+// sheet may be nil, which asks for the live reference.
+func (e *Engine) sheetConfig(sheet *scenario.Case, check sheetCheck) runner.Config {
+	cfg := e.aloneConfig()
+	if check == targetSurvives {
+		return cfg
+	}
+	isRecorded := sheet != nil && !e.env.OnlyNew && !e.env.Unrecorded && sheet.Header.Recorded == e.env.Oracle.Identity().Short()
+	if !isRecorded {
+		cfg.Oracle, cfg.Explore = e.env.Oracle, true
+	}
+	cfg.Causes = func(c *scenario.Case, res *verdict.Result, step *verdict.Step) []verdict.Cause {
+		parts := cause.Parts(c, res, step)
+		for i, p := range parts {
+			switch {
+			case triage.Kind(p.Kind) != triage.Divergence:
+			case check == bothSurvive:
+				parts[i].Known = "the reference's answer depends on stale memory"
+			case e.env.Baseline != nil:
+				parts[i].Known = e.env.Baseline.AcceptFinding(p)
+			}
+		}
+		return parts
+	}
+	return cfg
+}
+
+// runSheet runs a job. After a packet that ends the case, it goes on with new servers, so that an old bug hides no other packet.
+func (e *Engine) runSheet(ctx context.Context, b *batch, job sheetJob) (r result) {
+	rest := e.withoutHeld(job, &r)
+	for setbacks := 0; len(rest) > 0 && setbacks <= maxSetbacks; setbacks++ {
+		triage.AwaitResume(ctx)
+		c := job.cut(rest)
+		res := runner.Run(ctx, c, e.sheetConfig(job.sheet, job.check))
+		passed := e.countSheet(job, rest, res, &r)
+		rest = rest[len(passed):]
+		causes := cause.Of(c, res)
+		switch {
+		case ctx.Err() != nil:
+			r.Ruled.Add(outcomes.Stopped, len(rest))
+			return r
+		case causes == nil:
+			r.Ruled.Add(whyUnreached(res), len(rest))
+			return r
+		}
+		last := res.Steps[len(res.Steps)-1].Line
+		failed := rest[:min(1, len(rest))]
+		if len(failed) > 0 && failed[0].Line != last { // the set-up has failed, and would again
+			b.Report(e.sheetCandidate(job, nil, nil, res, causes))
+			break
+		}
+		b.Report(e.sheetCandidate(job, equalOnes(passed, res), failed, res, causes))
+		r.Packets += uint64(len(failed))
+		e.underway.Add(uint64(len(failed)))
+		rest = rest[len(failed):]
+	}
+	r.Ruled.Add(outcomes.AfterFailure, len(rest))
+	return r
+}
+
+// equalOnes returns the packets without an accepted difference, at which a rerun by triage would end.
+func equalOnes(packets []*scenario.Step, res *verdict.Result) []*scenario.Step {
+	return slices.DeleteFunc(slices.Clone(packets), func(packet *scenario.Step) bool {
+		return slices.ContainsFunc(res.Causes, func(c verdict.Cause) bool { return c.Line == packet.Line })
+	})
+}
+
+// whyUnreached returns the outcome of the packets that a case without a finding has not sent.
+func whyUnreached(res *verdict.Result) outcomes.Outcome {
+	if _, failed := cause.HarnessFailed(res); failed {
+		return outcomes.Harness
+	}
+	return outcomes.Unavailable
+}
+
+// withoutHeld returns the packets of a job that no baseline holds back, and counts the others.
+func (e *Engine) withoutHeld(job sheetJob, r *result) []*scenario.Step {
+	if !e.quirks.Holds() {
+		return job.packets
+	}
+	r.Held = map[string]uint64{}
+	return slices.DeleteFunc(slices.Clone(job.packets), func(packet *scenario.Step) bool {
+		hold := e.quirks.HeldBy(packetmatrix.Only(job.sheet, packet))
+		if hold != "" {
+			r.Held["quirk:"+hold]++
+		}
+		return hold != ""
+	})
+}
+
+// countSheet counts the packets that a run has got past, and returns them.
+func (e *Engine) countSheet(job sheetJob, packets []*scenario.Step, res *verdict.Result, r *result) (passed []*scenario.Step) {
+	for i := range res.Steps {
+		step := &res.Steps[i]
+		if len(passed) == len(packets) || packets[len(passed)].Line != step.Line {
+			continue
+		}
+		switch {
+		case step.Verdict != verdict.Pass && step.Verdict != verdict.Known:
+			return passed
+		case job.check == bothSurvive:
+			r.Ruled.Add(outcomes.Unstable, 1)
+		default:
+			r.Packets++
+			e.underway.Add(1)
+			r.countAccepted(res, step)
+		}
+		passed = packets[:len(passed)+1]
+	}
+	return passed
+}
+
+// countAccepted counts the difference in a step, if it has one that the baseline accepts.
+func (r *result) countAccepted(res *verdict.Result, step *verdict.Step) {
+	if at := slices.IndexFunc(res.Causes, func(c verdict.Cause) bool { return c.Line == step.Line }); at >= 0 {
+		if r.Accepted == nil {
+			r.Accepted = map[string]uint64{}
+		}
+		r.Accepted[res.Causes[at].Key]++
+	}
+}
+
+// sheetCandidate returns the finding in a run of a job. failed has the packet that ended the run, and is empty if the checks before or after
+// the packets did. The earlier packets are part of the case, but the reduction first tries it without them.
+func (e *Engine) sheetCandidate(job sheetJob, earlier, failed []*scenario.Step, res *verdict.Result, causes []cause.Cause) triage.Candidate {
+	own := causes[len(causes)-1] // if both sides have failed, that is the target's
+	key := own.Key()
+	if at := slices.IndexFunc(res.Causes, func(c verdict.Cause) bool { return c.Known == "" }); at >= 0 && own.Kind == triage.Divergence {
+		key = res.Causes[at].Key // it names the field
+	}
+	c := triage.Candidate{Case: job.cut(slices.Concat(earlier, failed)), Kind: own.Kind, Note: key, Key: key}
+	if len(failed) > 0 {
+		c.Part = job.cut(failed)
+	}
+	if e.env.OnlyNew && len(causes) == 2 && causes[0].Core == own.Core {
+		c.Asked = triage.SeenOnBoth(own)
+	}
+	return c
+}
