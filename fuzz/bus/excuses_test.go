@@ -34,15 +34,19 @@ type scene struct {
 	excuse outcomes.Outcome
 	// episodes run one after another on the same lane. Without any, the scene runs [answersMeet].
 	episodes []*busgen.Episode
+	// unreached is set if the excuse keeps the run from the site.
+	unreached bool
 }
 
 func TestExcuses(t *testing.T) {
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	excusetest.Cross(t, excusetest.Bus, map[string]scene{
-		"unsent": {site: atMeet, excuse: outcomes.NotSent},
-		"closed": {site: atPong, excuse: outcomes.LinkClosed, episodes: []*busgen.Episode{pingAndBadPrefix()}},
-		"reset":  {site: atReset, excuse: outcomes.AfterReset, episodes: []*busgen.Episode{raisesEpoch(), raisesEpoch()}},
+		"unsent":   {site: atMeet, excuse: outcomes.NotSent},
+		"closed":   {site: atPong, excuse: outcomes.LinkClosed, episodes: []*busgen.Episode{pingAndBadPrefix()}},
+		"reset":    {site: atReset, excuse: outcomes.AfterReset, episodes: []*busgen.Episode{raisesEpoch(), raisesEpoch()}},
+		"moved":    {site: atPong, excuse: outcomes.HeldBack, episodes: []*busgen.Episode{turnsUp(true)}, unreached: true},
+		"returned": {site: atPong, excuse: outcomes.HeldBack, episodes: []*busgen.Episode{turnsUp(false)}},
 	}, func(t *testing.T, s scene, fault excusetest.Fault) excusetest.Result {
 		t.Helper()
 		return s.run(t, node, fault)
@@ -64,7 +68,22 @@ func raisesEpoch() *busgen.Episode {
 	return e
 }
 
-// run also requires that a fault which passes has struck, and that the scene's excuse was counted in that very run.
+// turnsUp returns an episode in which q answers at the address of p, with a higher config epoch. Then p sends a PING from its old address, or
+// from another.
+func turnsUp(elsewhere bool) *busgen.Episode {
+	const closedPort = 2
+	e := onePing()
+	if ping := bus.View(e.Ops[1].Frame); elsewhere {
+		ping.SetPort(closedPort)
+		ping.SetCPort(closedPort)
+	}
+	h := busgen.Template(busgen.ActorQ)
+	h.Type, h.ConfigEpoch = bus.TypePong, 7
+	wrongPong := busgen.Op{Link: busgen.Link{Actor: busgen.ActorP, Which: busgen.In}, Frame: (&bus.Packet{Header: h}).Seal().Append(nil)}
+	return busgen.Options{}.Compose(e.Met, append([]busgen.Op{wrongPong}, e.Ops...))
+}
+
+// run also requires that a fault at a site within reach has struck, and that the scene's excuse was counted in that very run.
 func (s scene) run(t *testing.T, node oracle.Driver, fault excusetest.Fault) (r excusetest.Result) {
 	t.Helper()
 	n, failures := &faultyNetwork{t: t, site: s.site}, register.New()
@@ -77,8 +96,8 @@ func (s scene) run(t *testing.T, node oracle.Driver, fault excusetest.Fault) (r 
 	}
 	switch {
 	case fault == "":
-	case n.strikes.Load() == 0:
-		t.Errorf("the run did not get to the fault\n%s", r.Report)
+	case (n.strikes.Load() == 0) != s.unreached:
+		t.Errorf("the fault has struck %d times\n%s", n.strikes.Load(), r.Report)
 	case r.ExitCode == outcomes.ExitOK && !r.Has(s.excuse):
 		t.Errorf("the run passes without the outcome %s: %+v", s.excuse, r.Counts)
 	}

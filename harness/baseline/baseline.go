@@ -14,7 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/cause"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/known"
@@ -32,7 +31,8 @@ type Baseline struct {
 	lists   []*known.Differences
 	own     []*known.Differences // the user's files
 	builtIn []*known.Differences // for other servers, whether in use or not
-	ofNode  *known.Differences   // for the bundled node
+	ofNode  *known.Differences   // what the bundled node lacks
+	ofBugs  *known.Differences   // where the bundled node lacks a bug of Redis; nil unless that is the target
 	file    string               // receives new entries; empty unless the run updates a baseline
 	once    string               // see [Baseline.MadeAgainst]
 	noBase  bool                 // the run has no commit to spend entries by
@@ -51,12 +51,6 @@ type Baseline struct {
 	offered []known.Difference // the changes of the swarm that no update has taken
 	saved   int                // how many of them are in the file
 }
-
-// bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.
-const bundledProduct = "slotnode"
-
-// divergencesFile lists the accepted differences of the bundled node. It is always in use.
-const divergencesFile = "fixtures/divergences.txt"
 
 // Load reads the files and built-in lists that --baseline names. With update, [Baseline.Write] adds to the last file.
 func Load(names []string, update bool) (*Baseline, error) {
@@ -102,14 +96,8 @@ func Load(names []string, update bool) (*Baseline, error) {
 	if !update {
 		b.file = ""
 	}
-	b.ofNode, err = known.Read(divergencesFile, fixtures.Divergences)
-	if err != nil {
+	if b.ofNode, err = lacksOfNode(); err != nil {
 		return nil, err
-	}
-	for i := range b.ofNode.Entries {
-		if e := &b.ofNode.Entries[i]; e.Product == "" {
-			e.Product = bundledProduct
-		}
 	}
 	b.lists = append(b.lists, b.ofNode)
 	return b, nil
@@ -118,6 +106,10 @@ func Load(names []string, update bool) (*Baseline, error) {
 // Bind applies the lists to the server under test. It must be called before any method of the embedded set.
 func (b *Baseline) Bind(id oracle.Identity, mode string) {
 	b.target = id
+	if id.Product == bundledProduct && b.ofBugs == nil {
+		b.ofBugs = differencesOfNode(b.reference)
+		b.lists = append(b.lists, b.ofBugs)
+	}
 	b.Set = known.NewSet(b.lists, id.Product, id.Version, mode, time.Now())
 	if b.file != "" {
 		b.Pin()
@@ -300,13 +292,4 @@ func (b *Baseline) StaleCount(fullRun bool) (n int) {
 		n += len(b.Stale(d, fullRun))
 	}
 	return n
-}
-
-// StaleOfNode describes the stale entries in the list for the bundled node. The list is about the recorded release, so a run against any
-// other reference, which may have the same fixes as the node, shows none.
-func (b *Baseline) StaleOfNode(fullRun bool) []string {
-	if b.onlyNew || b.reference.Product != "" && !b.reference.SameRelease(oracle.RecordedRelease()) {
-		return nil
-	}
-	return b.Stale(b.ofNode, fullRun)
 }

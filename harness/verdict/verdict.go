@@ -11,7 +11,7 @@ type Verdict string
 const (
 	// Pass means that the target, the oracle and the recording agree after masking.
 	Pass Verdict = "pass"
-	// Known means that a baseline or fixtures/divergences.txt accepts every difference.
+	// Known means that a baseline or a built-in list accepts every difference.
 	Known Verdict = "known"
 	// Skip means that a need of the case is not met. Result.Cause names it.
 	Skip Verdict = "skip"

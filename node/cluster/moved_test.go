@@ -54,3 +54,16 @@ func TestGossipGivesALostNodeItsAddress(t *testing.T) {
 		p.dataReceived, p.created = s.n.now-s.n.set.NodeTimeout-1, 0
 	}
 }
+
+// Only a PING, PONG or MEET on a dialed link shows that another node has taken an address.
+func TestOtherPacketsWithAWrongIDLeaveTheirEpoch(t *testing.T) {
+	s := newStage(t)
+	p := s.know('b')
+	in := s.accept()
+	s.recv(in, packet('b', func(pkt *bus.Packet, _ *bus.Ping) { pkt.ConfigEpoch = 2 }))
+	s.recv(in, packet('c', func(pkt *bus.Packet, _ *bus.Ping) { pkt.Type, pkt.ConfigEpoch = bus.TypePong, 7 }))
+	s.recv(in, packet('b', func(pkt *bus.Packet, _ *bus.Ping) { pkt.CPort, pkt.ConfigEpoch = 17051, 2 }))
+	if p.configEpoch != 7 || p.cport != 17051 {
+		t.Errorf("at port %d it has the epoch %d, want 7 as in Redis", p.cport, p.configEpoch)
+	}
+}

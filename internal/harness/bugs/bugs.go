@@ -42,6 +42,8 @@ type Bug struct {
 	Shows    map[string][]int
 	OldConf  bool `yaml:"old-conf"`
 	Node     string
+	Differs  []string
+	Also     []string
 
 	Line int `yaml:"-"` // in the file
 }
@@ -93,6 +95,11 @@ func (b *Bug) Affects(id oracle.Identity) bool { return b.ReleaseOf(id) != "" }
 // FixedIn reports whether a server is known not to have the bug.
 func (b *Bug) FixedIn(id oracle.Identity) bool {
 	return slices.ContainsFunc(b.Fixed, func(r Release) bool { return r.covers(id) })
+}
+
+// NodeDiffers reports whether the bundled node deliberately departs from the recorded release of Redis, which has the bug.
+func (b *Bug) NodeDiffers() bool {
+	return b.Node != "" && !strings.HasPrefix(b.Node, "does the same") && b.Affects(oracle.RecordedRelease())
 }
 
 // All returns the table, in the order of the file. The caller must not change it.

@@ -24,10 +24,12 @@ func TestAffects(t *testing.T) {
 func TestParseErrors(t *testing.T) {
 	const row = "- name: x\n  effect: crash\n  input: i\n  what: w\n  in: [redis-8.6.3]\n"
 	for text, want := range map[string]string{
-		row + row:                                "f:6: duplicate name x",
-		row + "  color: x\n":                     "line 6: field color not found",
-		row + "-\n":                              "f:6: the row is empty",
-		strings.Replace(row, "crash", "slow", 1): `f:1: x: effect "slow"`,
+		row + row:                                       "f:6: duplicate name x",
+		row + "  color: x\n":                            "line 6: field color not found",
+		row + "  differs: [c]\n":                        "f:1: x: differs needs a case",
+		row + "  also: [case=fuzz]\n":                   "f:1: x: also needs differs",
+		row + "-\n":                                     "f:6: the row is empty",
+		strings.Replace(row, "crash", "slow", 1):        `f:1: x: effect "slow"`,
 		strings.Replace(row, "redis-8.6.3", "8.6.3", 1): `f:1: x: release "8.6.3"`,
 		strings.Replace(row, "  what: w\n", "", 1):      "f:1: x: input, what and in are required",
 	} {

@@ -29,32 +29,39 @@ type detector struct {
 
 // detectors has the predicates by the names of their rows.
 var detectors = map[string]detector{
-	"replicate-with-slots":            {shows: lazyre.New(`numslots.*clusterSetMaster`)},
-	"hsetex-field-twice":              {command: setsFieldTwice, shows: lazyre.New(`expireMeta\.trash`)},
-	"auth-behind-unwritten-reply":     {steps: queues(`AUTH|HELLO .* AUTH`, ``)},
-	"set-get-hash-ill-formed":         {command: getsWithMalformedDigest},
-	"msetex-in-a-script":              {command: func(argv [][]byte) bool { return is(argv[0], "EVAL") && index(argv, "MSETEX") > 0 }},
-	"msetex-is-not-routed":            {cell: func(command, _ string) bool { return command == "MSETEX" }},
-	"script-keeps-cross-slot-mark":    {cell: func(_, situation string) bool { return strings.HasPrefix(situation, "two-slots+script") }},
-	"subcommand-by-full-name":         {command: func(argv [][]byte) bool { return bytes.ContainsRune(argv[0], '|') }},
-	"pfmerge-without-sources":         {command: func(argv [][]byte) bool { return len(argv) == 2 && is(argv[0], "PFMERGE") }},
-	"store-twice":                     {command: storesTwice},
-	SortStaleErrno:                    {steps: sortsAfterRangeError, shows: lazyre.New(`^-ERR One or more scores can't be converted`)},
-	"syncslots-retry-without-node-id": {steps: retriesSync},
-	"client-kill-in-a-transaction":    {steps: queues(`CLIENT KILL|ACL (DELUSER|SETUSER)`, `SSUBSCRIBE`)},
-	"randomkey-in-a-transaction":      {steps: queues(`RANDOMKEY`, `PX|PEXPIRE|PSETEX`)},
-	"watch-of-another-slot":           {steps: queues(`FLUSH(ALL|DB)`, `WATCH|XREADGROUP`)},
-	"reply-on-main-channel":           {steps: repliesOnMainChannel},
-	"full-socket-closes-link":         {steps: publishesBurst},
-	"reply-in-stream":                 {steps: repliesInStream},
-	"votes-are-used-again":            {steps: standsAgain},
-	"slot-lost-during-a-pause":        {shows: lazyre.New(`isPausedActions`)},
-	"continue-without-history":        {shows: lazyre.New(`signal 11 in .*replicaProcessPsyncReply`)},
-	"setslot-in-a-transaction":        {shows: lazyre.New(`assertion multi\.c .*flag\.blocked`)},
-	"import-into-a-slot-with-keys":    {shows: lazyre.New(`assertion kvstore\.c .*hashtableSize\(ht\)`)},
-	"roleless-node-claims-slots":      {shows: lazyre.New(`assertion .*nodeIsPrimary\(sender\)`)},
-	ShardsWithoutShardIDs:             {shows: lazyre.New(`assertion .*slot_info_pairs_count`)},
-	"spublish-without-shard-ids":      {shows: lazyre.New(`assertion cluster_legacy\.c nodes(_for_slot)? != NULL`)},
+	"replicate-with-slots":             {shows: lazyre.New(`numslots.*clusterSetMaster`)},
+	"hsetex-field-twice":               {command: setsFieldTwice, shows: lazyre.New(`expireMeta\.trash`)},
+	"auth-behind-unwritten-reply":      {steps: queues(`AUTH|HELLO .* AUTH`, ``)},
+	"set-get-hash-ill-formed":          {command: getsWithMalformedDigest},
+	"msetex-in-a-script":               {command: func(argv [][]byte) bool { return is(argv[0], "EVAL") && index(argv, "MSETEX") > 0 }},
+	"msetex-is-not-routed":             {cell: func(command, _ string) bool { return command == "MSETEX" }},
+	"script-keeps-cross-slot-mark":     {cell: func(_, situation string) bool { return strings.HasPrefix(situation, "two-slots+script") }},
+	"subcommand-by-full-name":          {command: func(argv [][]byte) bool { return bytes.ContainsRune(argv[0], '|') }},
+	"pfmerge-without-sources":          {command: func(argv [][]byte) bool { return len(argv) == 2 && is(argv[0], "PFMERGE") }},
+	"store-twice":                      {command: storesTwice},
+	SortStaleErrno:                     {steps: sortsAfterRangeError, shows: lazyre.New(`^-ERR One or more scores can't be converted`)},
+	"syncslots-retry-without-node-id":  {steps: retriesSync},
+	"client-kill-in-a-transaction":     {steps: queues(`CLIENT KILL|ACL (DELUSER|SETUSER)`, `SSUBSCRIBE`)},
+	"randomkey-in-a-transaction":       {steps: queues(`RANDOMKEY`, `PX|PEXPIRE|PSETEX`)},
+	"watch-of-another-slot":            {steps: queues(`FLUSH(ALL|DB)`, `WATCH|XREADGROUP`)},
+	"reply-on-main-channel":            {steps: repliesOnMainChannel},
+	"full-socket-closes-link":          {steps: publishesBurst},
+	"reply-in-stream":                  {steps: repliesInStream},
+	"votes-are-used-again":             {steps: standsAgain},
+	"overlapping-prefixes-reply-twice": {command: laterPrefixesOverlap},
+	"bus-port-follows-client-port":     {steps: movesClientPortAlone},
+	"import-without-replicas":          {steps: inOrder(`min-(replicas|slaves)-to-write[ =][1-9]`, `MIGRATION IMPORT`)},
+	"failover-during-a-script":         {steps: failsOverDuringScript},
+	"sort-is-refused-at-load":          {steps: inOrder(logs, `SORT .*\b(GET|BY)\b.* STORE`, `ACL SETUSER default`, `DEBUG LOADAOF`)},
+	"reload-hides-an-expiry":           {steps: inOrder(logs, `SET-ACTIVE-EXPIRE 0`, `DEBUG RELOAD`, loadsLog)},
+	ResetKeepsAppendOnlyFile:           {steps: inOrder(logs, `CLUSTER REPLICATE`, `CLUSTER RESET`, loadsLog)},
+	"slot-lost-during-a-pause":         {shows: lazyre.New(`isPausedActions`)},
+	"continue-without-history":         {shows: lazyre.New(`signal 11 in .*replicaProcessPsyncReply`)},
+	"setslot-in-a-transaction":         {shows: lazyre.New(`assertion multi\.c .*flag\.blocked`)},
+	"import-into-a-slot-with-keys":     {shows: lazyre.New(`assertion kvstore\.c .*hashtableSize\(ht\)`)},
+	"roleless-node-claims-slots":       {shows: lazyre.New(`assertion .*nodeIsPrimary\(sender\)`)},
+	ShardsWithoutShardIDs:              {shows: lazyre.New(`assertion .*slot_info_pairs_count`)},
+	"spublish-without-shard-ids":       {shows: lazyre.New(`assertion cluster_legacy\.c nodes(_for_slot)? != NULL`)},
 
 	EmptyConsumerIsNotReplicated:        {unreplicated: func(argv [][]byte) bool { return is(argv[0], "XREADGROUP", "XCLAIM", "XAUTOCLAIM") }},
 	"redelivery-is-not-replicated":      {unreplicated: readsPending},
@@ -63,8 +70,7 @@ var detectors = map[string]detector{
 	"failed-bitfield-is-not-replicated": {unreplicated: func(argv [][]byte) bool { return is(argv[0], "BITFIELD") && index(argv, "FAIL") > 0 }},
 
 	// A check of a running cluster names these itself.
-	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, ResetKeepsAppendOnlyFile: {}, VoteBeforeSave: {},
-	FailsANodeAlone: {},
+	ConfigEpochDecreases: {}, ReplicaOfAReplica: {}, LateHandoffKeepsKeys: {}, VoteBeforeSave: {}, FailsANodeAlone: {},
 	// So it does with these, whose inputs fuzz/internal/moves recognizes.
 	EpochOfAnotherNode: {simulated: true}, ReplicaKeepsOldAddress: {simulated: true}, LostAddressStaysLost: {simulated: true},
 
@@ -314,4 +320,57 @@ func storesTwice(argv [][]byte) bool {
 		return len(slices.DeleteFunc(slices.Clone(argv), func(arg []byte) bool { return !is(arg, word) })) > 1
 	}
 	return is(argv[0], "SORT", "GEORADIUS", "GEORADIUSBYMEMBER") && (twice("STORE") || twice("STOREDIST"))
+}
+
+// laterPrefixesOverlap reports whether CLIENT TRACKING has two prefixes that overlap, neither of which is its first.
+func laterPrefixesOverlap(argv [][]byte) bool {
+	if len(argv) < 2 || !is(argv[0], "CLIENT") || !is(argv[1], "TRACKING") {
+		return false
+	}
+	var prefixes [][]byte
+	for i := 2; i+1 < len(argv); i++ {
+		if is(argv[i], "PREFIX") {
+			i++
+			prefixes = append(prefixes, argv[i])
+		}
+	}
+	for i := 1; i < len(prefixes); i++ {
+		overlaps := func(p []byte) bool { return bytes.HasPrefix(p, prefixes[i]) || bytes.HasPrefix(prefixes[i], p) }
+		if slices.ContainsFunc(prefixes[i+1:], overlaps) {
+			return true
+		}
+	}
+	return false
+}
+
+// These match the steps that turn the append-only file on, and those that load it.
+const (
+	logs     = `appendonly[ =]yes`
+	loadsLog = `DEBUG LOADAOF|^restart`
+)
+
+// inOrder returns a predicate for a case that has a step for each pattern, in that order.
+func inOrder(patterns ...string) func([]*scenario.Step) bool {
+	var wanted []*lazyre.Regexp
+	for _, p := range patterns {
+		wanted = append(wanted, lazyre.New(`(?i)`+p))
+	}
+	return func(steps []*scenario.Step) bool {
+		found := 0
+		for _, st := range steps {
+			if found < len(wanted) && wanted[found].MatchString(st.Text()) {
+				found++
+			}
+		}
+		return found == len(wanted)
+	}
+}
+
+var (
+	setsClientPort = inOrder(`CONFIG SET\b.* port `)
+	fixesBusPort   = inOrder(`\bcluster-(announce-bus-)?port[ =]`)
+)
+
+func movesClientPortAlone(steps []*scenario.Step) bool {
+	return setsClientPort(steps) && !fixesBusPort(steps)
 }

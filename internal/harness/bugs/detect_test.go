@@ -35,15 +35,20 @@ func TestEveryDetectorHasItsRow(t *testing.T) {
 func TestCase(t *testing.T) {
 	const main, snapshot, stream = "a/m SYNC => " + MainChannel, "a/r RDBCHANNEL => " + RDBChannel, "p/r answer " + RDBChannel
 	for want, cases := range map[string][]string{
-		"set-get-hash-ill-formed":     {"a SET k w IFDEQ x GET", "a send set k w get ifdne 0123456789abcdef0"},
-		"pfmerge-without-sources":     {"a PFMERGE k"},
-		"hsetex-field-twice":          {"a HSETEX k PX 100000000 FIELDS 2 f 1 f 2", "a HSETEX k FIELDS 2 f 1 f 2 EX 9"},
-		"subcommand-by-full-name":     {`a "cluster|keyslot" MAX k`},
-		"auth-behind-unwritten-reply": {"a MULTI; a AUTH x y; a EXEC"},
-		SortStaleErrno:                {"a RPUSH l 1e400; a SORT l", "a XRANGE x 99999999999999999999 +; a SORT_RO l"},
-		"reply-on-main-channel":       {main + "; a/m PING", "a/m CLUSTER SYNCSLOTS SYNC x 0 1; a/m PING"},
-		"reply-in-stream":             {stream + "; p/r answer +OK", stream + `; p/r answer "-ERR no"`},
+		"set-get-hash-ill-formed":          {"a SET k w IFDEQ x GET", "a send set k w get ifdne 0123456789abcdef0"},
+		"pfmerge-without-sources":          {"a PFMERGE k"},
+		"hsetex-field-twice":               {"a HSETEX k PX 100000000 FIELDS 2 f 1 f 2", "a HSETEX k FIELDS 2 f 1 f 2 EX 9"},
+		"subcommand-by-full-name":          {`a "cluster|keyslot" MAX k`},
+		"auth-behind-unwritten-reply":      {"a MULTI; a AUTH x y; a EXEC"},
+		SortStaleErrno:                     {"a RPUSH l 1e400; a SORT l", "a XRANGE x 99999999999999999999 +; a SORT_RO l"},
+		"reply-on-main-channel":            {main + "; a/m PING", "a/m CLUSTER SYNCSLOTS SYNC x 0 1; a/m PING"},
+		"reply-in-stream":                  {stream + "; p/r answer +OK", stream + `; p/r answer "-ERR no"`},
+		"overlapping-prefixes-reply-twice": {"a CLIENT TRACKING ON BCAST PREFIX x PREFIX ab PREFIX a"},
 		"": {
+			"a CLIENT TRACKING ON BCAST PREFIX a PREFIX ab PREFIX x", "a CLIENT TRACKING ON BCAST PREFIX x PREFIX a PREFIX b",
+			"node a cluster-port=7000; a CONFIG SET port 7001", "a CONFIG SET tls-port 7001", "a DEBUG RELOAD; a DEBUG LOADAOF",
+			"a/s send EVAL x 0; a/s recv; b CLUSTER FAILOVER", "a/s send EVAL x 0; b CLUSTER FAILOVER FORCE",
+			"b CONFIG SET min-replicas-to-write 0; b CLUSTER MIGRATION IMPORT 0 1",
 			"a SET k w IFDEQ x", "a SET k w IFDEQ 0123456789abcdef GET", "a PFMERGE k l", "a HSETEX k FIELDS 2 f 1 f 2",
 			"a HSETEX k PX 100000000 FIELDS 2 f 1 g 1", "a MULTI; a EXEC; a AUTH x y", "a MULTI; a/b AUTH x y", "a RPUSH l 1e30; a SORT l",
 			"a SORT l; a RPUSH l 1e400", `a RPUSH l 1e400; a EVAL "table.sort(ARGV)" 0`,

@@ -8,16 +8,37 @@ import (
 )
 
 // standsAgain reports whether a node gets the votes of two puppets, may be replaced by a puppet, and then has a reason for another election.
+// That puppet may have been marked as failed before it takes over.
 func standsAgain(steps []*scenario.Step) bool {
 	voters := map[string]bool{}
 	var reasons []string
-	for _, st := range steps {
+	for i, st := range steps {
 		switch words := wordsOf(st); {
 		case strings.HasPrefix(words, "send AUTH_ACK"):
 			voters[st.Actor] = true
 		case len(voters) > 1 && strings.HasPrefix(words, "set role=master"):
-			reasons = append(reasons, "CLUSTER FAILOVER", "send FAIL about=$"+st.Actor+".id")
+			fails := "send FAIL about=$" + st.Actor + ".id"
+			if slices.ContainsFunc(steps[:i], func(earlier *scenario.Step) bool { return strings.HasPrefix(wordsOf(earlier), fails) }) {
+				return true
+			}
+			reasons = append(reasons, "CLUSTER FAILOVER", fails)
 		case slices.ContainsFunc(reasons, func(reason string) bool { return strings.HasPrefix(words, reason) }):
+			return true
+		}
+	}
+	return false
+}
+
+// failsOverDuringScript reports whether a manual failover, which waits for the master's offset, begins while a script has not been answered.
+func failsOverDuringScript(steps []*scenario.Step) bool {
+	running := map[string]bool{}
+	for _, st := range steps {
+		switch words := strings.ToUpper(wordsOf(st)); {
+		case strings.HasPrefix(words, "SEND EVAL"), strings.HasPrefix(words, "SEND FCALL"):
+			running[st.Actor] = true
+		case strings.HasPrefix(words, "RECV"):
+			delete(running, st.Actor)
+		case words == "CLUSTER FAILOVER" && len(running) > 0:
 			return true
 		}
 	}

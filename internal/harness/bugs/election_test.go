@@ -11,6 +11,8 @@ func TestOnlyASecondCandidacyIsHeldBack(t *testing.T) {
 	const won, replaced = "q send AUTH_ACK;r send AUTH_ACK;", "s set role=master;"
 	for steps, want := range map[string]bool{
 		won + replaced + "r send FAIL about=$s.id;":  true,
+		won + "r send FAIL about=$s.id;" + replaced:  true,
+		won + "r send FAIL about=$q.id;" + replaced:  false,
 		won + replaced + "a CLUSTER FAILOVER FORCE;": true,
 		won + replaced + "r send FAIL about=$q.id;":  false,
 		won + "a CLUSTER FAILOVER;":                  false,

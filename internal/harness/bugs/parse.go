@@ -56,6 +56,10 @@ func (b *Bug) check(earlier []*Bug) error {
 		return fmt.Errorf("%s: effect %q: want crash, hang, corrupt or wrong", b.Name, b.Effect)
 	case b.Input == "" || b.What == "" || len(b.In) == 0:
 		return fmt.Errorf("%s: input, what and in are required", b.Name)
+	case len(b.Differs) > 0 && (b.Case == "" || !b.NodeDiffers()):
+		return fmt.Errorf("%s: differs needs a case, and a node that does not do the same", b.Name)
+	case len(b.Also) > 0 && len(b.Differs) == 0:
+		return fmt.Errorf("%s: also needs differs", b.Name)
 	}
 	for _, r := range slices.Concat(b.In, b.Fixed) {
 		if !validRelease.MatchString(string(r)) {

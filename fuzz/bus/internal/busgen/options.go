@@ -4,6 +4,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/internal/moves"
 	"github.com/slotdiff/slotdiff/fuzz/quirks"
 	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -58,6 +59,19 @@ func (o Options) Episode(seed uint64) *Episode {
 
 // Shortest makes an episode of the minimum length.
 func (o Options) Shortest(seed uint64) *Episode { return generate(fromSeed(seed), minPackets+1, o) }
+
+// Compose makes an episode of given ops. As in a generated episode, an op may be held back.
+func (o Options) Compose(met []int, ops []Op) *Episode {
+	g := newGenerator(fromRecipe(nil), o) // an empty recipe keeps the ops that are only sent now and then
+	g.e.Met = met
+	return g.guarded(func(p *guard.Progress) {
+		g.begin(p)
+		for _, op := range ops {
+			g.try(op)
+		}
+		g.end()
+	})
+}
 
 // bans reports whether no input of the episode may break a rule.
 func (o *Options) bans(rule string) bool {

@@ -1,0 +1,80 @@
+package baseline
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fixtures"
+	"github.com/slotdiff/slotdiff/harness/known"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// This file has the lists that accept the bundled node's deliberate differences. They apply whatever --baseline says.
+
+// bundledProduct repeats bundled.Product, because the fuzzers use this package and must not link a driver.
+const bundledProduct = "slotnode"
+
+// lacksOfNode returns the list of what the bundled node lacks.
+func lacksOfNode() (*known.Differences, error) {
+	list, err := known.Read("fixtures/divergences.txt", fixtures.Divergences)
+	if err != nil {
+		return nil, err
+	}
+	for i := range list.Entries {
+		if e := &list.Entries[i]; e.Product == "" {
+			e.Product = bundledProduct
+		}
+	}
+	return list, nil
+}
+
+// differencesOfNode returns the list that the table of bugs declares, without the bugs that the reference is known not to have.
+func differencesOfNode(reference oracle.Identity) *known.Differences {
+	list := &known.Differences{File: bugs.File}
+	if reference.Product == bundledProduct {
+		return list
+	}
+	for _, bug := range bugs.All() {
+		if len(bug.Differs) == 0 || bug.FixedIn(reference) {
+			continue
+		}
+		row, err := known.Read(bugs.File, entriesOf(bug))
+		if err != nil {
+			panic(fmt.Errorf("bug %s: %w", bug.Name, err)) // the table is embedded, and a test reads it
+		}
+		for _, e := range row.Entries {
+			e.Line, e.Product = bug.Line, bundledProduct
+			list.Entries = append(list.Entries, e)
+		}
+	}
+	return list
+}
+
+// entriesOf returns a row's differences in the format of a baseline.
+func entriesOf(bug *bugs.Bug) (text []byte) {
+	for _, cause := range bug.Differs {
+		for _, place := range slices.Concat([]string{"case=" + bug.CaseFile()}, bug.Also) {
+			listing := ""
+			if strings.HasPrefix(place, "in ") {
+				place, listing = "cases=below", place
+			}
+			text = fmt.Appendf(text, "ok %s | %s | %s: the node %s\n%s\n", place, cause, bug.Name, bug.Node, listing)
+		}
+	}
+	return text
+}
+
+// StaleOfNode describes the stale entries in the lists for the bundled node. The lists are about the recorded release, so a run against any
+// other reference, which may have the same fixes as the node, shows none.
+func (b *Baseline) StaleOfNode(fullRun bool) []string {
+	if b.onlyNew || b.reference.Product != "" && !b.reference.SameRelease(oracle.RecordedRelease()) {
+		return nil
+	}
+	stale := b.Stale(b.ofNode, fullRun)
+	if b.ofBugs != nil {
+		stale = append(stale, b.Stale(b.ofBugs, fullRun)...)
+	}
+	return stale
+}
