@@ -45,6 +45,7 @@ func (n *node) step(s *simulation, ev cluster.Event) {
 	for n.core != nil && n.core.HasReady() {
 		rd := n.core.Ready()
 		for i := range rd.Marks {
+			n.marks = append(n.marks, rd.Marks[i].Name())
 			s.onUnsafe(rd.Marks[i].Name())
 		}
 		s.departure = cmp.Or(s.departure, n.moves.After(n.core, s.now, n.set.NodeTimeout, rd.Data))
