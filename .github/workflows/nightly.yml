@@ -18,6 +18,10 @@ jobs:
           - repeats
           - race
           - faults
+          - fuzz node
+          - fuzz redis@8.6
+          - fuzz valkey@9.1
+          - fuzz young
           - tls
           - control
           - mutants

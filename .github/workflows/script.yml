@@ -37,7 +37,7 @@ jobs:
         run: sudo --preserve-env env "PATH=$PATH" bash -c "$COMMAND"
       - name: Pack the evidence
         if: ${{ failure() }}
-        run: if [ -d artifacts/runs ]; then sudo tar -czf runs.tar.gz artifacts/runs; fi
+        run: sudo tar -czf runs.tar.gz --ignore-failed-read artifacts/runs artifacts/fuzz
       - uses: actions/upload-artifact@v6
         if: ${{ failure() }}
         with:

@@ -41,7 +41,7 @@ func TestRowAcceptsOnlyItsCauseInItsPlaces(t *testing.T) {
 		}
 		b.Against(oracle.ParseShort(tc.reference))
 		b.BindForFuzzing(oracle.ParseShort(tc.target))
-		reason, _ := b.AcceptHit(known.Hit{Cause: tc.cause, Case: known.Fuzzing, Input: []string{tc.input}})
+		reason, _ := b.AcceptHit(known.Hit{Cause: tc.cause, Case: known.Fuzzing, Input: tc.input})
 		if strings.Contains(reason, "failed-bitfield-is-not-replicated") != tc.accepted {
 			t.Errorf("%+v: the reason is %q", tc, reason)
 		}
