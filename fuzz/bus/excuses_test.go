@@ -45,8 +45,8 @@ func TestExcuses(t *testing.T) {
 		"unsent":   {site: atMeet, excuse: outcomes.NotSent},
 		"closed":   {site: atPong, excuse: outcomes.LinkClosed, episodes: []*busgen.Episode{pingAndBadPrefix()}},
 		"reset":    {site: atReset, excuse: outcomes.AfterReset, episodes: []*busgen.Episode{raisesEpoch(), raisesEpoch()}},
-		"moved":    {site: atPong, excuse: outcomes.HeldBack, episodes: []*busgen.Episode{turnsUp(true)}, unreached: true},
-		"returned": {site: atPong, excuse: outcomes.HeldBack, episodes: []*busgen.Episode{turnsUp(false)}},
+		"moved":    {site: atPong, excuse: outcomes.Held, episodes: []*busgen.Episode{turnsUp(busgen.Options{}, true)}, unreached: true},
+		"returned": {site: atPong, excuse: outcomes.Held, episodes: []*busgen.Episode{turnsUp(busgen.Options{}, false)}},
 	}, func(t *testing.T, s scene, fault excusetest.Fault) excusetest.Result {
 		t.Helper()
 		return s.run(t, node, fault)
@@ -66,21 +66,6 @@ func raisesEpoch() *busgen.Episode {
 	e := onePing()
 	bus.View(e.Ops[1].Frame).SetCurrentEpoch(5)
 	return e
-}
-
-// turnsUp returns an episode in which q answers at the address of p, with a higher config epoch. Then p sends a PING from its old address, or
-// from another.
-func turnsUp(elsewhere bool) *busgen.Episode {
-	const closedPort = 2
-	e := onePing()
-	if ping := bus.View(e.Ops[1].Frame); elsewhere {
-		ping.SetPort(closedPort)
-		ping.SetCPort(closedPort)
-	}
-	h := busgen.Template(busgen.ActorQ)
-	h.Type, h.ConfigEpoch = bus.TypePong, 7
-	wrongPong := busgen.Op{Link: busgen.Link{Actor: busgen.ActorP, Which: busgen.In}, Frame: (&bus.Packet{Header: h}).Seal().Append(nil)}
-	return busgen.Options{}.Compose(e.Met, append([]busgen.Op{wrongPong}, e.Ops...))
 }
 
 // run also requires that a fault at a site within reach has struck, and that the scene's excuse was counted in that very run.

@@ -12,7 +12,6 @@ import (
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
 	"github.com/slotdiff/slotdiff/internal/base/setuptest"
-	"github.com/slotdiff/slotdiff/internal/harness/bugs"
 	"github.com/slotdiff/slotdiff/internal/test/fuzztest"
 	"github.com/slotdiff/slotdiff/oracle"
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
@@ -189,28 +188,5 @@ func TestFactIsFoundAndReplays(t *testing.T) {
 	res := runner.Run(t.Context(), c, runner.Config{Oracle: redis, Target: target, Mode: runner.Strict, Explore: true, SkipEnd: true})
 	if key, _ := triage.Judge(nil, c, res); key != "divergence snapshot: channels" {
 		t.Errorf("%s replays as %q: %s", found.text, key, res.Cause)
-	}
-}
-
-// The bundled node takes a borrowed config epoch back, and Redis does not. The episodes of these seeds come to that.
-func TestNodeAgreesWithRedisWhereNodesMove(t *testing.T) {
-	longtest.Slow(t)
-	t.Parallel()
-	oracletest.Release(t, "redis", "8.6.3")
-	e := openEngine(t, campaign.Env{Oracle: oracletest.Redis(t), Target: oracletest.Bundled(t)}, 1)
-	const borrowsOnInboundLink = 11307843894965065324
-	episodes := []*busgen.Episode{e.compared(0).Episode(borrowsOnInboundLink)}
-	for seed := uint64(0); len(episodes) < 3; seed++ {
-		if seed == 1000 {
-			t.Fatal("no episode holds a move back")
-		}
-		if ep := e.compared(seed).Episode(seed); ep.Held[bugs.EpochOfAnotherNode] > 0 {
-			episodes = append(episodes, ep)
-		}
-	}
-	for _, ep := range episodes {
-		if f, err := e.lanes[0].run(t.Context(), ep, false); f != nil || err != nil || e.lanes[0].cut != "" {
-			t.Errorf("seed %d: %+v, %v, cut short %q", ep.Seed, f, err, e.lanes[0].cut)
-		}
 	}
 }

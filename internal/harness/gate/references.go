@@ -63,7 +63,8 @@ func (s *Suite) beyondReference(c *scenario.Case) (why string, reason outcome.Ou
 // knownFault returns the bug for which releases like the reference are known to fail in a case, or nil.
 func (s *Suite) knownFault(c *scenario.Case) *bugs.Bug {
 	for _, b := range bugs.Met(c) {
-		if b.Affects(s.reference()) && b.Effect != bugs.Wrong && s.Any == nil {
+		fails := b.Effect != bugs.Wrong && b.Differs == nil // otherwise the case records the bug's answers
+		if fails && b.Affects(s.reference()) && s.Any == nil {
 			return b
 		}
 	}

@@ -76,7 +76,7 @@ func checkDifference(t *testing.T, b *bugs.Bug, r *verdict.Result) {
 	}
 	passes := r.Verdict == verdict.Pass || r.Verdict == verdict.Known
 	if !passes || len(causes) != len(r.Causes) || !slices.Equal(causes, b.Differs) {
-		t.Errorf("%s: %s, %+v; want only the causes %q, in the last step", r.Case, r.Verdict, r.Causes, b.Differs)
+		t.Errorf("%s: %s (%s), %+v; want only the causes %q, in the last step", r.Case, r.Verdict, r.Cause, r.Causes, b.Differs)
 		return
 	}
 	if below(b.Case, "fixtures/unreplicated") { // such a case ends with the same read on a master and on its replica
