@@ -116,10 +116,6 @@ func (w *witness) role(a *session.Action, h *host) claim {
 	return claim{}
 }
 
-func connectionWasLost(a *session.Action) bool {
-	return len(a.Reply) > 0 && session.LostConnection.MatchString(a.Reply[0])
-}
-
 // clusterError matches the errors that only a node in cluster mode gives.
 var clusterError = lazyre.New(`^(ERR )?(MOVED|ASK|CROSSSLOT|CLUSTERDOWN|TRYAGAIN)\b|in cluster mode`)
 
@@ -140,7 +136,7 @@ func detectStandalone(s *session.Session) {
 			servedBy[keySlot] = session.ParseAddress(a.Addr)
 		}
 		if first == nil && (disabled || a.DB != 0 || strings.HasPrefix(failure, "READONLY") || a.Succeeded() && (!oneSlot && len(a.Keys()) > 1 ||
-			oneSlot && served && addr.Port != session.ParseAddress(a.Addr).Port && s.Hinted[session.HintFailOver]+s.Hinted[session.HintMove] == "" ||
+			oneSlot && served && addr.IsOtherThan(session.ParseAddress(a.Addr)) && s.Hinted[session.HintFailOver]+s.Hinted[session.HintMove] == "" ||
 			a.Is("SELECT") && a.Arg(1) != "0" || a.Is("REPLICAOF", "SLAVEOF", "FAILOVER", "SWAPDB", "MOVE") || showsChain(a))) {
 			first = a
 		}

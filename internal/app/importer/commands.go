@@ -88,13 +88,16 @@ func (b *builder) connection(a *session.Action, h *host) *connection {
 // perform writes the steps of an action.
 func (b *builder) perform(a *session.Action) {
 	h := b.at(a.Addr)
-	switch {
-	case a.Event != nil:
+	if a.Event != nil {
 		b.happen(a)
 		return
+	}
+	wasRunning := b.wasRunning(a, h)
+	h.last = a
+	switch {
 	case b.leftOut(a):
 		return
-	case connectionWasLost(a) && strings.HasPrefix(a.Reply[0], "Could not") && !a.StopsNode():
+	case couldNotConnect(a) && !a.StopsNode() && !wasRunning:
 		b.Note(a.Where, "skipped: redis-cli could not connect")
 		if !h.down && b.Hints&session.HintStop != 0 {
 			b.stop(h)
@@ -114,6 +117,9 @@ func (b *builder) perform(a *session.Action) {
 		b.stop(h)
 		b.commands++
 		return
+	}
+	if couldNotConnect(a) {
+		b.Note(a.Where, "redis-cli could not connect after this command, which is kept because it may have killed the server")
 	}
 	b.sleep(a, h)
 	s, hasKeys := a.Slot()
@@ -376,17 +382,20 @@ func (b *builder) words(a *session.Action, h *host) (words []scenario.Word, ok b
 			words = append(words, b.fold(arg))
 		}
 	}
-	if !session.KnownCommand(a.Args[0]) {
-		words[0] = scenario.Lit(a.Arg(0)) // verbs are in lower case
-	}
-	var guard loopback.Guard
-	if at := a.HostArgument(); at > 0 && a.Dialed() != "" {
+	at := a.HostArgument()
+	if a.Dialed() != "" {
 		to := b.at(a.Dialed())
 		words[at], words[at+1] = to.ref("ip"), to.ref("port")
 		if a.Is("CLUSTER MEET") {
 			words = slices.Concat(words[:4], []scenario.Word{to.ref("cport")}, words[min(5, len(words)):])
 		}
-	} else if at > 0 && !guard.Host([]byte(a.Args[at])) {
+	}
+	named := slices.Clone(words)
+	if !session.KnownCommand(a.Args[0]) {
+		words[0] = scenario.Lit(a.Arg(0)) // verbs are in lower case
+	}
+	var guard loopback.Guard
+	if at > 0 && a.Dialed() == "" && !guard.Host([]byte(a.Args[at])) {
 		words[at] = h.ref("ip")
 		if _, err := netip.ParseAddr(a.Args[at]); err != nil {
 			words[at] = scenario.Lit("localhost")
@@ -403,6 +412,7 @@ func (b *builder) words(a *session.Action, h *host) (words []scenario.Word, ok b
 			words[i+1] = h.ref("freeport")
 		}
 	}
+	b.noteRewrites(a, named, words)
 	words = b.withoutPassword(a, words)
 	args := make([]string, len(words))
 	for i, w := range words {

@@ -23,6 +23,7 @@ type host struct {
 	listed, aliased bool
 	failsLater      bool            // a listing shows it as failed
 	stopped         *session.Action // the first that stops it, or nil
+	last            *session.Action // the latest command for it so far, or nil
 
 	slots                slot.Set
 	master               *host // nil for a master

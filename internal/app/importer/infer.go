@@ -193,6 +193,11 @@ func (in *inference) inferRoles() {
 			in.adoptReplicas(e)
 		}
 	}
+	for _, addr := range in.Replicas { // a caption counts only where nothing else does
+		if h := in.at(addr); !h.listed {
+			in.makeReplica(h, nil)
+		}
+	}
 }
 
 // stopsBefore reports whether the session stops a host before the evidence with an index.

@@ -26,6 +26,11 @@ func ParseAddress(text string) Address {
 
 func (a Address) String() string { return strings.TrimSuffix(a.IP+":"+a.Port, ":") }
 
+// IsOtherThan reports whether two addresses are certainly of different nodes: their ports differ, or both are names without a port.
+func (a Address) IsOtherThan(other Address) bool {
+	return a.Port != other.Port || a.Port == "" && a.IP != other.IP
+}
+
 // MayBe reports whether two addresses can be of one machine: one is loopback or a host name.
 func (a Address) MayBe(other Address) bool {
 	vague := func(a Address) bool {

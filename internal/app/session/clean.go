@@ -2,6 +2,7 @@ package session
 
 import (
 	"html"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -21,6 +22,8 @@ type line struct {
 	quoted bool
 	// quotation is set if a quoted line starts like a command, but is prose. See [markQuotations].
 	quotation bool
+	// respelled is set if characters within the line were replaced, and trimmed if some were removed from its ends.
+	respelled, trimmed bool
 }
 
 func (l line) where() string { return "line " + strconv.Itoa(l.number) }
@@ -35,16 +38,20 @@ var (
 
 // cleanLines undoes what terminals, browsers and Markdown add to pasted text.
 func cleanLines(text string) []line {
-	if escapedTag.MatchString(text) {
-		text = html.UnescapeString(text)
-	}
+	isHTML := escapedTag.MatchString(text)
 	var lines []line
 	blocks, inBlock := 0, false
 	for i, raw := range strings.Split(text, "\n") {
 		if strings.Contains(raw, "\x1b") {
 			raw = ansi.Strip(raw)
 		}
-		l := line{number: i + 1, text: strings.Trim(plainPunctuation(raw), " \t\r")}
+		raw = strings.TrimSuffix(raw, "\r")
+		plain := raw
+		if isHTML {
+			plain, raw = html.UnescapeString(raw), strings.Replace(raw, "&gt; ", "> ", 1) // the first is the prompt
+		}
+		plain = plainPunctuation(plain)
+		l := line{number: i + 1, text: strings.Trim(plain, " \t\r"), respelled: plain != raw}
 		if marks := quoteMarks.FindString(l.text); marks != "" {
 			l.text, l.quoted = l.text[len(marks):], true
 		}
@@ -66,9 +73,23 @@ func cleanLines(text string) []line {
 				l.text = strings.TrimLeft(l.text, "`") // inline code over several lines
 			}
 		}
+		l.trimmed = l.text != plain
 		lines = append(lines, l)
 	}
 	return lines
+}
+
+// noteCleaning adds a note if cleaning may have changed an argument. text is what was typed on the lines from the current one to end, and respelled
+// says that the caller has replaced characters too.
+func (r *textReader) noteCleaning(text string, end int, respelled bool) {
+	lines := r.lines[r.at : end+1]
+	if respelled || slices.ContainsFunc(lines, func(l line) bool { return l.respelled }) {
+		r.Note(r.where(), "typographic quotes, dashes and spaces, or HTML entities, became plain characters")
+	}
+	spansLines := func(quoted string) bool { return strings.Contains(quoted[1:], "\n") }
+	if slices.ContainsFunc(lines[1:], func(l line) bool { return l.trimmed }) && slices.ContainsFunc(quotedArgument.FindAllString(text, -1), spansLines) {
+		r.Note(r.where(), "an argument spans several lines, and has lost the spaces and marks at their ends")
+	}
 }
 
 // endOfBlock is the text of a line that opens or closes a code block.

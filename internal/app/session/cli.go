@@ -88,6 +88,14 @@ func (in invocation) addr() string {
 	return net.JoinHostPort(cmp.Or(in.host, LoopbackIP), cmp.Or(in.port, "6379"))
 }
 
+// nodeOfCLI returns the node that redis-cli connects to. Without a host or a port, that is the node of the caption, if there is one.
+func (r *textReader) nodeOfCLI(in invocation) string {
+	if in.host == "" && in.port == "" {
+		return cmp.Or(r.nodeOf(""), in.addr())
+	}
+	return r.nodeOf(in.addr())
+}
+
 // commandsOf returns how many commands a run adds to a session, at least.
 func commandsOf(run shell.Run) int {
 	if m := program.FindStringSubmatch(run.Program); m == nil || m[1] != "cli" {
@@ -121,8 +129,9 @@ func (r *textReader) startCLI(run shell.Run) {
 	case in.readsLast:
 		in.args = append(in.args, run.Stdin.Text)
 	}
-	a := Action{Addr: in.addr(), Conn: r.newID(), Follows: in.follows, DB: in.db, filtered: run.Filtered || in.reformats}
+	a := Action{Addr: r.nodeOfCLI(in), Conn: r.newID(), Follows: in.follows, DB: in.db, filtered: run.Filtered || in.reformats}
 	isPrompt := len(in.args) == 0 && !run.Stdin.Redirected
+	r.followed = r.followed || !isPrompt // a prompt may yet show the address behind the caption
 	if t := r.current; isPrompt {
 		if r.named {
 			t.open = nil

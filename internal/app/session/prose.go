@@ -50,6 +50,9 @@ func (r *textReader) prose(l line, plain, follows bool) {
 	if isLabel {
 		r.resume()
 	}
+	if r.readCaption(l, isLabel) {
+		isLabel = isLabel || r.caption.isLabel
+	}
 	if !isLabel && certainReply.MatchString(l.text) {
 		r.Note(r.where(), "this answer follows no command, so record cannot check it")
 		return
@@ -87,6 +90,7 @@ func (r *textReader) inlineCommands(text string) (taken []string) {
 		if c, _ := (&Action{Args: args}).Command(); c != nil && (len(args) > 1 || alone && looksLikeCommand(m[1])) {
 			r.Note(r.where(), "a command was taken from within a sentence")
 			r.closeOutput()
+			r.noteCleaning(m[1], r.at, false)
 			r.send(args, promptInfo{})
 			taken = append(taken, m[1])
 		}
@@ -200,6 +204,7 @@ func (r *textReader) instruction(text string) error {
 	if err != nil {
 		return err
 	}
+	r.changesRoles = r.changesRoles || e.Kind == EventFailOver
 	r.Add(&Action{Where: r.where(), Addr: addr, Event: e})
 	return nil
 }

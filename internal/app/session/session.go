@@ -31,6 +31,10 @@ type Session struct {
 	Mentions []Mention
 	// AboutReplica is set if the prose speaks of a replica, and AboutCluster if a program was started for a cluster.
 	AboutReplica, AboutCluster bool
+	// AboutCrash is set if the text speaks of a crash, and ShowsCrash if it has a server's report of one.
+	AboutCrash, ShowsCrash bool
+	// Replicas has the addresses of the nodes that a caption or a prompt calls a replica.
+	Replicas []string
 	// Standalone is set if the nodes are not in cluster mode.
 	Standalone bool
 }

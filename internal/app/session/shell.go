@@ -81,7 +81,7 @@ func (r *textReader) shellLine() (bool, error) {
 	if !ok {
 		return r.otherShellLine(first), nil
 	}
-	end, hasPrompt := r.at, text != first
+	end, typed, hasPrompt := r.at, text, text != first
 	r.shell.Room = math.MaxInt
 	if r.Limit > 0 {
 		r.shell.Room = r.Limit - len(r.Actions)
@@ -102,6 +102,12 @@ func (r *textReader) shellLine() (bool, error) {
 	machine := ""
 	if m := shellPrompt.FindStringSubmatch(first); m != nil {
 		machine = m[1]
+	}
+	if c := parseCaption(strings.TrimSuffix(first, typed)); machine == "" && c != nil && c.isLabel { // a prompt such as "replica$"
+		r.setCaption(c)
+	}
+	if slices.ContainsFunc(runs, func(run shell.Run) bool { return commandsOf(run) > 0 }) {
+		r.noteCleaning(text, end, typographicDash.Replace(text) != text)
 	}
 	for _, run := range runs {
 		run.Machine = cmp.Or(run.Machine, machine)

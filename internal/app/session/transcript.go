@@ -24,6 +24,9 @@ var (
 		`^(?:(?:redis|valkey) )?(not connected|[\w.:/*<>\[\]%-]*?[\w>\]])(?:\[(\d+)\])?((?:\([\w ]+\))*) ?>(?:\s*(.*))$`)
 	hostAndPort = lazyre.New(`^\S*:\d{1,5}$|^/\S+\.sock(et)?$`)
 	redirection = lazyre.New(`^-> Redirected to slot \[(\d+)\] located at (\S+)`)
+	// crashReport matches the log of a server that has crashed, and aboutCrash the words of a person for that.
+	crashReport = lazyre.New(`BUG REPORT START|crashed by signal|ASSERTION FAILED|Guru Meditation|ERROR: \w+Sanitizer|Segmentation fault`)
+	aboutCrash  = lazyre.New(`(?i)crash|segfault|panic|\bdie[sd]\b`)
 	// remark matches what people write after a command, where it cannot be an argument.
 	remark = lazyre.New(`\s+(<-+|<=+|←)\s.*$|\s+(#|//)\s+[^\s"'][^"']*$|\s\s+(#|//|--\s)[^"']+$`)
 )
@@ -38,6 +41,7 @@ type textReader struct {
 	at        int
 
 	terminals
+	naming
 	output  output // of the line that was typed last
 	shell   shell.Shell
 	listing ListingReader
@@ -60,9 +64,11 @@ func (s *Session) ReadText(data []byte) error {
 	if strings.ContainsRune(text, 0) {
 		return fmt.Errorf("byte %d is zero: this is neither text, an append-only file nor a capture", strings.IndexByte(text, 0))
 	}
-	r := &textReader{Session: s, lines: cleanLines(text), terminals: newTerminals()}
+	r := &textReader{Session: s, lines: cleanLines(text), terminals: newTerminals(), naming: newNaming()}
 	r.shell = shell.Shell{Substitute: r.substitute, Commands: commandsOf, Note: func(text string) { r.Note(r.where(), "%s", text) }}
 	markQuotations(r.lines)
+	r.ShowsCrash = crashReport.MatchString(text)
+	r.AboutCrash = r.ShowsCrash || aboutCrash.MatchString(text)
 	r.showsMulti = strings.Contains(text, "(TX)")
 	r.blocks, r.firstAddr = findBlocks(r.lines), sync.OnceValue(func() string { return firstAddress(r.lines) })
 	typed := slices.ContainsFunc(r.lines, isTyped)
@@ -84,6 +90,8 @@ func (s *Session) ReadText(data []byte) error {
 	}
 	r.closeOutput()
 	r.endScript()
+	r.resolveNames()
+	r.noteUnclearCaptions()
 	r.separateMachines()
 	r.mergeRepeats()
 	return nil
@@ -231,7 +239,10 @@ func (r *textReader) typed(p promptInfo, text string) error {
 		r.switchTo(p.terminal)
 	}
 	t := r.current
-	t.addr, t.bare = cmp.Or(p.addr, t.addr), false
+	if p.addr != "" {
+		t.addr = r.nodeOf(p.addr)
+	}
+	t.bare = false
 	t.follows = false // at a prompt, redis-cli prints the redirects that it follows
 	return r.command(strings.TrimSuffix(text, "```"), p)
 }
@@ -245,6 +256,9 @@ func (r *textReader) command(text string, p promptInfo) error {
 	if m := remark.FindStringIndex(text); m != nil && !strings.HasPrefix(strings.ToUpper(text), "SORT") {
 		if _, ok := splitArgs(text[:m[0]]); ok {
 			r.Note(r.where(), "the end of the line was taken for a remark, not for arguments")
+			if parseCaption(text[m[0]:]) != nil && p.addr == "" && (r.caption == nil || r.followed) {
+				r.setCaption(&caption{})
+			}
 			text = text[:m[0]]
 		}
 	}
@@ -267,6 +281,7 @@ func (r *textReader) command(text string, p promptInfo) error {
 		return fmt.Errorf("unbalanced quotes in %.60q; close the quote, and put a space after it", r.lines[r.at].text)
 	}
 	if len(args) > 0 {
+		r.noteCleaning(text, end, false)
 		r.send(args, p)
 	}
 	r.at = end
@@ -292,6 +307,9 @@ func (r *textReader) send(args []string, p promptInfo) {
 		r.Note(r.where(), "the report leaves out commands here")
 		return
 	}
+	if !r.followed { // a redirect or another terminal may since have led elsewhere
+		t.addr, r.followed = cmp.Or(r.nodeOf(""), t.addr), true
+	}
 	c := r.clientAt(p, args)
 	r.output.raw = t.raw
 	c.last = r.repeat(Action{Addr: t.addr, Conn: c.id, Args: args, Follows: t.follows, DB: p.db, ShowsDB: p.addr != ""}, times, t.machine)
@@ -303,6 +321,7 @@ const maxRepeats = 100
 // repeat adds a command that was typed on the current line, and returns its last repetition.
 func (r *textReader) repeat(a Action, times int, machine string) (last *Action) {
 	a.Where, a.Blocked, a.Typed = r.where(), true, true
+	r.changesRoles = r.changesRoles || a.Is("CLUSTER FAILOVER", "FAILOVER")
 	if !KnownCommand(a.Args[0]) {
 		r.Note(a.Where, "Redis has no command %.40q; the case will record its error", a.Args[0])
 	}
