@@ -32,7 +32,8 @@ func importCommand() *cobra.Command {
   a capture      anything that decode reads; the peers of one node are scripted
 
 The case starts the cluster that the input implies. Ids and addresses become names, so it never
-connects to the hosts of the report. What was left out or guessed is listed on standard error.
+connects to the hosts of the report. A command goes to the node at its prompt or in its caption.
+What was left out, changed or guessed is listed on standard error.
 Read the case, then let slotdiff record fill in Redis's answers and compare them with the report's.
 
 --topology gives the cluster instead: '7000=0-8191 7001=8192-16383 7003=replica:7000', a file
