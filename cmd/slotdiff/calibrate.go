@@ -114,6 +114,9 @@ func (c *calibration) run(ctx context.Context, patterns []string) error {
 	if err != nil {
 		return err
 	}
+	if !c.relay && c.target != "" && c.target != defaultTarget {
+		return errors.New("--target is only for calibrate relay; the other faults are injected into the bundled node")
+	}
 	var faults []registry.Fault
 	if !c.mutate {
 		if faults, err = c.selectFaults(patterns); err != nil {

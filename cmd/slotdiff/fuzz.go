@@ -62,9 +62,9 @@ See docs/reference/fuzzing.md.`,
 }
 
 func (f *campaignFlags) runInTurns(cmd *cobra.Command, engines []string) (err error) {
-	shard, err := f.check()
+	shard, err := f.check(cmd)
 	if err == nil {
-		err = f.loadBugs(cmd.Context())
+		err = f.loadBugs(cmd)
 	}
 	if err != nil {
 		return fmt.Errorf("fuzz: %w", err)

@@ -9,10 +9,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/harness/client"
 	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/app/replay"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/base/safetext"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
@@ -21,7 +24,7 @@ import (
 )
 
 // loadBugs reads the collection of --bugs, unless an earlier turn has. Without the flag, a campaign has one in memory.
-func (f *campaignFlags) loadBugs(ctx context.Context) (err error) {
+func (f *campaignFlags) loadBugs(cmd *cobra.Command) (err error) {
 	switch {
 	case f.bugs != nil:
 		return nil
@@ -31,21 +34,31 @@ func (f *campaignFlags) loadBugs(ctx context.Context) (err error) {
 	case f.control:
 		return errors.New("--control must find nothing; remove --bugs")
 	}
-	replay := func(file string) string {
-		words := slices.Concat([]string{"replay", filepath.Dir(file)}, f.gate.featureWords(), transport.Flags(ctx))
-		reference, target := f.namedServers()
-		if reference != "" && filepath.Ext(file) != string(bugs.Trace) {
-			words = append(words, "--oracle", reference)
-		}
-		if target != "" {
-			words = append(words, "--target", target)
-		}
-		return evidence.CommandLine(words...)
-	}
-	if f.bugs, err = bugs.Load(f.bugsDir, f.failuresOnly, replay); err != nil {
+	if f.bugs, err = bugs.Load(f.bugsDir, f.failuresOnly, func(file string) string { return f.replayOfBug(cmd, file) }); err != nil {
 		return fmt.Errorf("--bugs: %w", err)
 	}
 	return writable("--bugs", f.bugsDir, true)
+}
+
+// replayOfBug returns the command that replays a bug of the collection. It names only the servers that the bug needs, because the collection
+// may have bugs of other fuzzers.
+func (f *campaignFlags) replayOfBug(cmd *cobra.Command, file string) string {
+	words := []string{"replay", filepath.Dir(file)}
+	s, _ := replay.FindSaved([]string{file}, true, cmd.Flags) // a case gives nil, and replay reports a file that cannot be read
+	if s != nil && s.Fuzzer == "schedule" {
+		return evidence.CommandLine(words...)
+	}
+	words = slices.Concat(words, f.gate.featureWords(), transport.Flags(cmd.Context()))
+	if namesReference(f.oracle) && (s == nil || !s.NeedsOnlyTarget()) {
+		words = append(words, "--oracle", f.oracle)
+	}
+	if old := cmd.Flags().Lookup("upgrade-from"); old != nil && old.Changed && s != nil && s.Fuzzer == "cluster" {
+		words = append(words, "--upgrade-from", old.Value.String())
+	}
+	if f.target != defaultTarget {
+		words = append(words, "--target", f.target)
+	}
+	return evidence.CommandLine(words...)
 }
 
 // conclude ends a campaign whose summary has been printed. Nobody may read that of an interrupted one, so its bugs stay new.

@@ -138,7 +138,7 @@ func (f *campaignFlags) serverFlags(fl *pflag.FlagSet, use campaignUse) {
 	fl.IntVar(&f.workers, "workers", 6, "findings to confirm and reduce in parallel") // they mostly wait
 }
 
-func (f *campaignFlags) check() (campaign.Shard, error) {
+func (f *campaignFlags) check(cmd *cobra.Command) (campaign.Shard, error) {
 	shard, err := campaign.ParseShard(f.shard)
 	if err != nil {
 		return shard, fmt.Errorf("--shard: %w", err)
@@ -152,7 +152,7 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 		return shard, fmt.Errorf("--parallel %d: want at least 1, or 0 to choose automatically", f.parallel)
 	case f.duration < 0 || f.reduceBudget <= 0:
 		return shard, errors.New("--max-time and --max-reduce-time: want a positive time")
-	case f.control && f.target != defaultTarget:
+	case f.control && cmd.Flags().Changed("target"):
 		return shard, errors.New("--control uses the reference as the target; remove --target")
 	case f.oracle == noOracle && (f.control || f.gate.New):
 		return shard, errors.New("--new and --control need a reference; remove --oracle none")
@@ -183,9 +183,9 @@ func (f *campaignFlags) check() (campaign.Shard, error) {
 // run runs a campaign. The summary is nil if it could not start.
 func (f *campaignFlags) run(cmd *cobra.Command, use campaignUse) (sum *campaign.Summary, err error) {
 	ctx, began := cmd.Context(), time.Now()
-	shard, err := f.check()
+	shard, err := f.check(cmd)
 	if err == nil {
-		err = f.loadBugs(ctx)
+		err = f.loadBugs(cmd)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("fuzz %s: %w", use.name, err)

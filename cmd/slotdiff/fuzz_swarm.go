@@ -80,7 +80,11 @@ slotdiff fuzz swarm --new --oracle cmd:./old-server --target cmd:./my-server`,
 			return leftOut
 		},
 		adjust: func(_ campaign.Env, opts *campaign.Options) {
-			engine.Adjust(opts, serverWords(opts)...)
+			words := serverWords(opts)
+			if rules.AllowAdditions {
+				words = append(words, "--allow-additions")
+			}
+			engine.Adjust(opts, words...)
 			if opts.Execs == 0 {
 				opts.Duration = cmp.Or(opts.Duration, swarmDuration)
 			}

@@ -33,8 +33,8 @@ func reduceCommand() *cobra.Command {
 as it still fails in the same way. Removes unneeded steps, arguments, packets and fields, and
 shortens slot ranges, numbers and names. The reduced case expects the reference's answers.
 
-It also takes a trace, a schedule, and the folder of a bug or a finding. A trace is
-reduced on the target alone.`,
+It also takes a trace, a schedule, and the folder of a bug or a finding. A trace
+needs no reference.`,
 		Example:           "slotdiff reduce original.case --output small.case",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeCases,
@@ -103,6 +103,11 @@ func (s *session) reduce(ctx context.Context, c *scenario.Case, budget time.Dura
 
 // reduceSaved reduces a trace or a schedule, for the bug that it was saved for.
 func (s *session) reduceSaved(from *cobra.Command, in *replay.Saved, budget time.Duration, output string) error {
+	if in.Fuzzer == "schedule" {
+		if err := refuseServers(from.Flags(), in.File); err != nil {
+			return fmt.Errorf("reduce: %w", err)
+		}
+	}
 	ext := string(in.Bug.Kind)
 	output = cmp.Or(output, strings.TrimSuffix(in.File, ext)+".reduced"+ext)
 	in.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
@@ -116,5 +121,5 @@ func (s *session) reduceSaved(from *cobra.Command, in *replay.Saved, budget time
 		fmt.Fprintf(safetext.Writer{W: s.stdout}, "%s\nreplay: %s\n", report, replayOf(ctx, output, &s.suiteOptions))
 		return true, nil
 	}
-	return prefixed("reduce: "+in.File, runSavedQuietly(from, in, true, nil, "--max-reduce-time", budget.String()))
+	return prefixed("reduce: "+in.File, runSavedQuietly(from, in, !namesReference(s.oracle), nil, "--max-reduce-time", budget.String()))
 }

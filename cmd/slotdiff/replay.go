@@ -75,6 +75,7 @@ for run, except with --bisect:
 	cmd.Flags().BoolVar(&bisect, "bisect", false, "exit as git bisect run expects: 0 good, 1 bad, 125 could not test")
 	opt.flags(cmd.Flags())
 	cmd.Flags().StringVar(&opt.target, "target", defaultTarget, "the server under test")
+	cmd.Flags().String("upgrade-from", "", "the old `server`, for a schedule with a rolling upgrade")
 	opt.gate.newFlag(cmd.Flags())
 	opt.gate.additionsFlag(cmd.Flags())
 	opt.gate.baselineFlag(cmd.Flags())
@@ -112,6 +113,8 @@ func (r *replayer) replay(args []string, bisect bool) (err error) {
 	}
 	if s, err := replay.FindSaved(args, r.cmd.Flags().Changed("target"), replayFlags); err != nil {
 		return err
+	} else if r.cmd.Flags().Changed("upgrade-from") && (s == nil || s.Fuzzer != "cluster") {
+		return errors.New("replay: --upgrade-from is only for a schedule of fuzz cluster; remove it")
 	} else if s != nil {
 		return r.replaySaved(s, bisect)
 	}

@@ -26,7 +26,7 @@ func (r *replayer) run(ctx context.Context, cases []*scenario.Case) error {
 	if r.control {
 		s.command, s.control, s.target = "control", true, ""
 	}
-	s.live, s.replayed = r.live, r.earlier
+	s.live, s.replayed, s.adoptedOracle = r.live, r.earlier, slices.Contains(r.servers, "--oracle")
 	var file string
 	if len(cases) > 0 {
 		file = filepath.FromSlash(cases[0].Path)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
@@ -25,6 +26,11 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 		return r.bisectPair(s)
 	}
 	flags := r.cmd.Flags()
+	if s.Fuzzer == "schedule" {
+		if err := refuseServers(flags, s.File); err != nil {
+			return fmt.Errorf("replay: %w", err)
+		}
+	}
 	if s.Bug.Title != "" || bisect || r.opt.times > 1 {
 		s.First = func(ctx context.Context, target *bugs.Target) (done bool, _ error) {
 			answer := r.ask(ctx, target, s.Bug)
@@ -38,7 +44,7 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 		}
 	}
 	ofCollection := replay.IsOfBug(s.File) && !flags.Changed("oracle") && !flags.Changed("new")
-	words := fuzzerFlags(r.cmd, s, bisect || ofCollection, func(f *pflag.Flag) bool {
+	words := fuzzerFlags(r.cmd, s, bisect && !namesReference(r.opt.oracle) || ofCollection, func(f *pflag.Flag) bool {
 		comparesTraces := s.Fuzzer == "swarm" && !bisect
 		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" && !comparesTraces // a run repeats these in every replay command
 		return !ofCases && f.Name != "bisect"
@@ -52,12 +58,26 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	err = exitOf(sum, err)
 	hasFindings := sum != nil && len(sum.Findings)+len(sum.Withheld) > 0
 	switch {
-	case err != nil || bisect || hasFindings:
+	case bisect:
+		return err
+	case r.replayed.Shows() && sum != nil && overrules(sum):
+		return &exitError{verdict.ExitDivergence, errors.Join(errors.New("the finding reproduces, so the exit code is 1, whatever the report says of it"), errors.Unwrap(err))}
+	case err != nil || hasFindings:
 		return err
 	case sum == nil && r.replayed.Shows():
 		return exitWith(verdict.ExitDivergence, nil)
 	}
 	return r.despitePass(s.File)
+}
+
+// overrules reports whether a finding that has reproduced must fail a campaign that did not fail by itself. The reference may have the bug too,
+// or the bug may be too rare to be confirmed. Only the user can excuse it, with --new or a baseline.
+func overrules(sum *campaign.Summary) bool {
+	isExcused := func(g *triage.Group) bool {
+		return g.Outcome() == outcome.Accepted || sum.Policy.OnlyNew && g.Outcome().IsInherited()
+	}
+	hasResult := sum.ExitCode == verdict.ExitOK || sum.ExitCode == outcome.ExitInconclusive
+	return hasResult && !(sum.Policy.OnlyNew && len(sum.Withheld) > 0) && !slices.ContainsFunc(sum.Findings, isExcused)
 }
 
 // bisectPair runs a finding once on two builds. It leaves the baseline out, which could accept the finding.

@@ -59,6 +59,10 @@ func (r *regressionTests) take(args []string, o *suiteOptions) (patterns []strin
 			}
 		}
 	}
+	needsServers := func(s *replay.Saved) bool { return s.Fuzzer != "schedule" }
+	if patterns == nil && r.list != nil && !slices.ContainsFunc(r.list, needsServers) {
+		return nil, refuseServers(r.from.Flags(), r.list[0].File)
+	}
 	return patterns, nil
 }
 

@@ -59,6 +59,8 @@ type session struct {
 	// before runs once the sides are open, and after once the cases have run. Both return notes, and either may be nil.
 	before func(context.Context, *gate.Suite) string
 	after  func([]*verdict.Result) []string
+	// adoptedOracle is set if the reference comes from the record of an earlier run, and not from the user.
+	adoptedOracle bool
 }
 
 func newSession(cmd *cobra.Command, o suiteOptions) *session {
@@ -82,9 +84,10 @@ func (s *session) openLive(ctx context.Context) (*sides.Sides, error) {
 	return opened, err
 }
 
-// needsReference reports whether a live reference would add anything to a run. The saved inputs of bugs open their own servers.
+// needsReference reports whether a live reference would add anything to a run, or the user has named one. The saved inputs of bugs open their
+// own servers.
 func (s *session) needsReference(list []*scenario.Case) bool {
-	if s.control || s.gate.New {
+	if s.control || s.gate.New || namesReference(s.oracle) && !s.adoptedOracle {
 		return true
 	}
 	onlySaved := len(list) == 0 && s.regressions.needNoReference()

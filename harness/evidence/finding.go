@@ -16,11 +16,15 @@ func (r *Run) AddFinding(res *verdict.Result, files map[string][]byte, input str
 // AddBug is [Run.AddFinding] with the page that reports show for it, which may be nil.
 func (r *Run) AddBug(res *verdict.Result, files map[string][]byte, input string, page *bugpage.Page) (CaseEntry, error) {
 	folder := CaseFolder(res.Case, res.Mode)
-	entry := Entry(res, r.Replay(filepath.Join(r.opts.Dir, r.id, folder, input), res.Mode, res.Seed), nil)
+	file := filepath.Join(r.opts.Dir, r.id, folder, input)
+	entry := Entry(res, r.Replay(file, res.Mode, res.Seed), nil)
 	entry.Bug = page
 	entry.BuiltIn = true // no file in cases/ has its name
-	if input == "" {
+	switch {
+	case input == "":
 		entry.ReplayCmd = CommandLine(r.opts.Args...)
+	case bugpage.IsSimulated(files[input]): // replay would refuse the run's servers
+		entry.ReplayCmd = CommandLine("replay", file)
 	}
 	return r.add(res, entry, func(*verdict.Result, *CaseEntry) []string {
 		refs := []string{}

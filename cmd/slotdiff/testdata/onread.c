@@ -1,12 +1,16 @@
 // Preloaded into Redis, this gives it a fault that also works in virtual time. It strikes when the server reads the text in $TRIGGER.
 // $FAULT is "assert" or "hang". With $ONLY_VIRTUAL, it never strikes in real time. With $INSTEAD, the server reads that text instead.
+// With $ONCE, it strikes only if it can create the directory of that name.
 #include <dlfcn.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static void strike(void) {
     if (getenv("ONLY_VIRTUAL") && !getenv("SLOTDIFF_VIRTUAL_WORLD"))
+        return;
+    if (getenv("ONCE") && mkdir(getenv("ONCE"), 0700) != 0)
         return;
     while (strcmp(getenv("FAULT"), "hang") == 0)
         pause();

@@ -114,9 +114,6 @@ func (b *Bug) readRecord(dir string) error {
 // Files returns the page and the script of a bug that has been run.
 func (b *Bug) Files() []evidence.File {
 	page := b.Described()
-	if b.hasInput() {
-		page.Replay = "slotdiff replay " + b.Kind.File() + " --target cmd:./my-server"
-	}
 	files := []evidence.File{{Name: PageFile, Data: report.BugMarkdown(page)}}
 	if b.Script != nil {
 		files = append(files, evidence.File{Name: ScriptFile, Data: b.Script})

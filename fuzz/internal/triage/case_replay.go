@@ -120,5 +120,6 @@ func (t *Triage) bugOf(f *finding) *tracker.Bug {
 	reduced := cataloged || f.report.Tries > 0 && !f.report.OutOfTime
 	b := t.bugOfFailure(in.failure(), subject.Proof{Hits: f.tally.Hits, Runs: f.tally.Runs, Reduced: reduced})
 	b.Seed, b.Row, b.Trigger = c.runSeed(), c.Inherited(), in.Trigger()
+	t.addCommand(b) // now with the seed
 	return b
 }

@@ -227,7 +227,8 @@ func (t *Triage) bugOfFailure(f *subject.Failure, p subject.Proof) *tracker.Bug 
 	d := f.Describe(p)
 	b := tracker.OfText(d.Text)
 	b.Cause, b.Signature, b.Steps, b.Virtual = f.Cause.Key(), f.Signature, f.Input.Steps(), f.Input.Virtual()
-	b.Hits, b.Runs, b.Reduced, b.Page, b.Script = p.Hits, p.Runs, p.Reduced, t.withArguments(d.Page), d.Script
+	b.Hits, b.Runs, b.Reduced, b.Page, b.Script = p.Hits, p.Runs, p.Reduced, d.Page, d.Script
+	t.addCommand(b)
 	if b.IsSmall() {
 		b.Trigger = f.Input.Trigger()
 	}

@@ -70,14 +70,6 @@ func packetTrigger(step string, frame []byte) string {
 	return "(" + packettext.Explain(frame) + ")\n" + step
 }
 
-// withArguments adds the target's arguments to a page, which may be nil. Its replay command needs them to start the server.
-func (t *Triage) withArguments(p *bugpage.Page) *bugpage.Page {
-	if p != nil && t.opts.Target != nil {
-		p.Arguments = bugpage.JoinArguments(bugpage.ArgumentsOf(t.opts.Target.Identity()))
-	}
-	return p
-}
-
 // shortDiff returns the first lines in which the answers to a step differ, with a little context.
 func shortDiff(st *verdict.Step) string {
 	const most = 20
@@ -113,7 +105,8 @@ func (t *Triage) plainBug(ca cause.Cause, found *Investigation) *tracker.Bug {
 	}
 	b.Cause, b.Signature, b.Title = ca.Key(), found.Group.Signature, tracker.Title(nil, ca.Title)
 	b.Hits, b.Runs = found.Group.Confirmed, found.Group.Times
-	b.Page = t.withArguments(&bugpage.Page{Steps: string(b.Text), Expected: mustSurvive, Actual: ca.Title})
+	b.Page = &bugpage.Page{Steps: string(b.Text), Expected: mustSurvive, Actual: ca.Title}
+	t.addCommand(b)
 	for _, file := range found.Files {
 		if strings.HasSuffix(file.Name, ".log") {
 			b.Page.Stack = cmp.Or(b.Page.Stack, stackIn(string(file.Data)))

@@ -44,6 +44,7 @@ func (t *Triage) fileFaults(wanted func(*guard.Fault) bool) error {
 		bug := tracker.OfText(text)
 		bug.Cause, bug.Title, bug.Hits, bug.Runs, bug.Reduced = ca.Key(), tracker.Title(nil, ca.Title), 1, 1, f.Case == nil
 		bug.Page = &bugpage.Page{Expected: "The code returns, and its results agree.", Actual: ca.Title, Stack: cmp.Or(stackIn(f.Report), f.Report)}
+		bug.Page.Replay = bugpage.Command(tracker.Case.File(), "--oracle", "recorded")
 		if len(f.Input) > 0 {
 			files = append(files, evidence.File{Name: "packet.bin", Data: f.Input})
 			bug.Page.Trigger = packetTrigger("send "+packettext.Absolute(f.Input), f.Input)

@@ -93,16 +93,26 @@ func (p *Page) Parts() (parts []Part) {
 	return parts
 }
 
-// anyBuild is the target in a replay command that leaves the program to the reader.
-const anyBuild = "cmd:./my-server"
+// AnyBuild is the target in a replay command that leaves the program to the reader.
+const AnyBuild = "cmd:./my-server"
+
+var simulated = lazyre.New(`(?m)^cluster .*\bengine=simulator\b`)
+
+// IsSimulated reports whether a reproducer is a schedule for the simulator, whose replay command can name no server.
+func IsSimulated(text []byte) bool { return simulated.Match(text) }
+
+// Command returns the command that replays a file in the folder of its page. The flags may end with [AnyBuild].
+func Command(file string, flags ...string) string {
+	return shellquote.Join(append([]string{"slotdiff", "replay", file}, flags...)...)
+}
 
 // replay returns the replay command. The reader's build needs the same arguments as the one that was tested.
 func (p *Page) replay() string {
-	command, isOpen := strings.CutSuffix(p.Replay, anyBuild)
+	command, isOpen := strings.CutSuffix(p.Replay, AnyBuild)
 	if !isOpen {
 		return p.Replay
 	}
-	return command + shellquote.Join(strings.TrimSpace(anyBuild+" "+p.Arguments))
+	return command + shellquote.Join(strings.TrimSpace(AnyBuild+" "+p.Arguments))
 }
 
 // JoinArguments quotes words as --target reads them.

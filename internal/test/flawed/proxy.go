@@ -100,7 +100,7 @@ func (p *Proxy) answer(words []string) string {
 	case p.SharedMulti && is("MULTI", "EXEC", "DISCARD"):
 		p.inMulti.Store(is("MULTI"))
 		return "+OK"
-	case p.Regressed && is("ECHO"):
+	case p.Regressed && is("ECHO") && strikes():
 		return "+regressed"
 	case p.WrongRole && is("ROLE"):
 		return "*1\r\n$8\r\nsentinel"
@@ -113,6 +113,12 @@ func (p *Proxy) answer(words []string) string {
 		}
 	}
 	return ""
+}
+
+// strikes reports whether a regression shows now. With $ONCE, it shows only if the directory of that name can be created.
+func strikes() bool {
+	once := os.Getenv("ONCE")
+	return once == "" || os.Mkdir(once, 0o700) == nil
 }
 
 // Inspect crashes if that is what the first packet of a read from the bus does to the server.

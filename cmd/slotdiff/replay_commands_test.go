@@ -1,0 +1,188 @@
+//go:build linux && slow
+
+package main
+
+import (
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kballard/go-shellquote"
+
+	"github.com/slotdiff/slotdiff/fuzz/bugs"
+	"github.com/slotdiff/slotdiff/harness/evidence"
+	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/base/setuptest"
+	"github.com/slotdiff/slotdiff/oracle/oracletest"
+)
+
+const movesASlot = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=1000\n+10 move lo=5 hi=5 to=n1\n"
+
+// printed is a replay command, and the directory in which its reader runs it.
+type printed struct{ source, dir, command string }
+
+// replayLine captures a replay command in the terminal or on a page.
+var replayLine = regexp.MustCompile(`(?m)^(?:.*\breplay(?: the first)?:? +)?(slotdiff (?:replay|fuzz cluster --replay) .*)$`)
+
+// ofCollection matches the command for a bug of --bugs in a summary.
+var ofCollection = regexp.MustCompile(`slotdiff replay [^ "]*\bbugs/[^"]*`)
+
+// printedCommands returns the first replay command of each source, if it is not that of another: the output of a command, and the kinds of
+// file below its directory. sources lists all that have one.
+func printedCommands(t *testing.T, dir, output string) (all []printed, sources string) {
+	t.Helper()
+	found := map[string]bool{}
+	add := func(source, dir, command string) {
+		if !found[source] && !slices.ContainsFunc(all, func(p printed) bool { return p.dir == dir && p.command == command }) {
+			all = append(all, printed{source, dir, command})
+		}
+		found[source] = true
+	}
+	for _, m := range replayLine.FindAllStringSubmatch(output, -1) {
+		add("terminal", dir, m[1])
+	}
+	err := filepath.WalkDir(dir, func(file string, _ fs.DirEntry, err error) error {
+		switch filepath.Base(file) {
+		case "log.jsonl":
+			for text := range strings.Lines(string(setuptest.Read(t, file))) {
+				var line evidence.Line
+				setuptest.Decode(t, []byte(text), &line)
+				add("log", dir, line.ReplayCmd)
+			}
+		case "README.md":
+			for _, m := range replayLine.FindAllStringSubmatch(string(setuptest.Read(t, file)), -1) {
+				source := "page"
+				if bugs.IsFolder(filepath.Dir(file)) {
+					source = "bug"
+				}
+				add(source, filepath.Dir(file), m[1])
+			}
+		case "summary.json":
+			for _, command := range ofCollection.FindAllString(string(setuptest.Read(t, file)), -1) {
+				add("collection", dir, command)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all, strings.Join(slices.Sorted(maps.Keys(found)), " ")
+}
+
+// builds has the lines of the shell that start a server with a fault, and without it.
+type builds struct{ faulty, mended string }
+
+// write writes ./my-server, which is the build that $BUILD names. Any other build does not start.
+func (b builds) write(t *testing.T, dir string) {
+	t.Helper()
+	script := "#!/bin/sh\ncase $BUILD in\nfaulty) " + b.faulty + ` "$@";;` + "\nmended) " + b.mended + ` "$@";;` + "\n*) exit 1;;\nesac\n"
+	setuptest.WriteProgram(t, filepath.Join(dir, "my-server"), script)
+}
+
+// Every printed replay command exits with 1 on the faulty target, with 0 on the mended one, and with 3 if the target does not start.
+func TestReplayCommandsTellTheTruth(t *testing.T) {
+	t.Parallel()
+	oracletest.Release(t, "redis", "8.6.3")
+	bin := t.TempDir()
+	writeFaulty(t, bin, "FAULT=assert")
+	flawedNode := "exec " + setuptest.Build(t, bin, "../../internal/test/mock") + " flawed "
+	node, redis, asserts := flawedNode+"''", "exec "+shellquote.Join(oracletest.Binary(t).Argv...), "exec "+filepath.Join(bin, "faulty")
+	var (
+		wrongAnswer   = builds{flawedNode + `'"Regressed":true'`, node}
+		crash         = builds{flawedNode + `'"Crashes":"ZADD"'`, node}
+		changedAnswer = builds{`set -- "$@" --hash-max-listpack-entries 0; ` + redis, redis}
+		inTrace       = builds{"export TRIGGER=ENCODING; " + asserts, redis}
+		inSchedule    = builds{"export TRIGGER=IMPORTING; " + asserts, redis}
+	)
+	inputs := map[string]string{
+		"a.case":     "node a\n----\nok\n\na ECHO x\n----\n\"x\"\n",
+		"a.trace":    "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do HSET {b}h f v\nmaster/c do OBJECT ENCODING {b}h\n",
+		"a.schedule": movesASlot,
+	}
+	const (
+		commands = "fuzz commands --batch 20 --execs 1 --seed 7 --fail-fast --oracle cmd:./last-release "
+		swarm    = "fuzz swarm --replay a.trace --execs 1 "
+		cluster  = "fuzz cluster --replay a.schedule --execs 1 "
+	)
+	for name, kind := range map[string]struct {
+		builds
+		find string
+		// With once, the fault strikes a single time while it is sought, so that no rerun confirms the finding.
+		once    bool
+		exit    int
+		sources string
+	}{
+		"failed case":          {wrongAnswer, "run a.case --oracle recorded --retries 0", false, 1, "log terminal"},
+		"wrong answer":         {wrongAnswer, commands + "--only ECHO --bugs bugs", false, 1, "bug collection log page terminal"},
+		"crash in a case":      {crash, commands + "--only ZADD", false, 1, "log page terminal"},
+		"unconfirmed case":     {wrongAnswer, commands + "--only ECHO", true, 2, "log page terminal"},
+		"trace":                {inTrace, swarm + "--oracle none --bugs bugs", false, 1, "bug collection log page terminal"},
+		"changed answer":       {changedAnswer, swarm + "--new --oracle cmd:./last-release", false, 1, "log terminal"},
+		"unconfirmed trace":    {inTrace, swarm + "--new --oracle cmd:./last-release", true, 0, "log page terminal"},
+		"schedule":             {inSchedule, cluster + "--oracle none --bugs bugs", false, 1, "bug collection log page terminal"},
+		"unconfirmed schedule": {inSchedule, cluster + "--oracle none", true, 1, "log page terminal"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := plainWorkspace(t, "BUILD=faulty")
+			if kind.once {
+				w.env = append(w.env, "ONCE="+filepath.Join(w.dir, "struck"))
+			}
+			kind.write(t, w.dir)
+			w.write(t, "last-release", "#!/bin/sh\n"+kind.mended+` "$@"`)
+			for file, text := range inputs {
+				w.write(t, file, text)
+			}
+			code, out := w.run(t, "sh", "slotdiff "+kind.find+" --target cmd:./my-server")
+			all, sources := printedCommands(t, w.dir, out)
+			if code != kind.exit || sources != kind.sources {
+				t.Errorf("exit code %d and commands from %q, want %d and %q\n%s", code, sources, kind.exit, kind.sources, out)
+			}
+			for _, p := range all {
+				kind.write(t, p.dir)
+				for build, want := range map[string]int{"faulty": 1, "mended": 0, "broken": 3} {
+					reader := &workspace{dir: p.dir, env: append(os.Environ(), "BUILD="+build)}
+					command := p.command
+					if build == "mended" {
+						command = shortened(command)
+					}
+					if code, out := reader.run(t, "sh", command); code != want {
+						t.Errorf("%s: %s\non the %s target: exit code %d, want %d\n%s", p.source, command, build, code, want, out)
+					}
+				}
+			}
+		})
+	}
+}
+
+// shortened returns a command that runs a trace or a schedule once, unless the long tests are enabled. To rule a bug out takes 32 runs or more.
+func shortened(command string) string {
+	switch {
+	case longtest.Enabled() || strings.Contains(command, ".case"):
+		return command
+	case strings.HasPrefix(command, "slotdiff fuzz"):
+		return command + " --execs 1"
+	}
+	return command + " --times 1"
+}
+
+// The pages of earlier releases name no reference. One that has the bug too excuses it only with --new.
+func TestReplayFailsIfTheReferenceHasTheBugToo(t *testing.T) {
+	t.Parallel()
+	dir, run := withRedis(t)
+	writeFaulty(t, dir, "FAULT=assert TRIGGER=IMPORTING")
+	setuptest.Write(t, filepath.Join(dir, "repro.schedule"), "# crash: assertion pubsub.c de != NULL\n# reproduced 3 of 3\n"+movesASlot)
+	setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do GET {b}IMPORTING\n")
+	run("reduce a.trace -o repro.trace --target cmd:./faulty --oracle cmd:./faulty", 0, "pubsub.c")
+	const servers = " --times 1 --target cmd:./faulty --oracle cmd:./faulty"
+	run("replay repro.schedule"+servers, 1, "the finding reproduces")
+	run("replay repro.trace"+servers, 1, "the finding reproduces")
+	run("replay repro.trace --new"+servers, 0, "inherited")
+	run("replay repro.trace --bisect"+servers, 1, "the finding reproduces")
+}

@@ -1,0 +1,53 @@
+package triage
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/internal/base/lazyre"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/oracle"
+)
+
+// This file writes the replay command of a bug's page. The page may be pasted into an issue, so its command leaves the programs to the reader.
+
+var (
+	// mixesServers matches the line of a case or a trace that puts nodes of the reference into the cluster.
+	mixesServers = lazyre.New(`(?m)^(mixes:|\s*reference\s)`)
+	// upgrades matches the event of a schedule that needs the old version.
+	upgrades = lazyre.New(`(?m)^\+\d+ (up|down)grade\b`)
+)
+
+// addCommand gives the page of a bug its replay command, and the target's arguments, which that command needs to start the server.
+func (t *Triage) addCommand(b *tracker.Bug) {
+	if b.Page == nil || b.Kind == "" {
+		return
+	}
+	if t.opts.Target != nil {
+		b.Page.Arguments = bugpage.JoinArguments(bugpage.ArgumentsOf(t.opts.Target.Identity()))
+	}
+	if bugpage.IsSimulated(b.Text) {
+		b.Page.Replay = bugpage.Command(b.Kind.File())
+		return
+	}
+	// Without --new, the bug counts whatever the reference does.
+	flags := slices.DeleteFunc(slices.Clone(t.opts.Flags), func(word string) bool { return word == "--new" })
+	switch {
+	case mixesServers.Match(b.Text):
+		if t.opts.OracleFlag != "" {
+			flags = append(flags, "--oracle", t.opts.OracleFlag)
+		}
+	case b.Kind == tracker.Case: // it has the answers of the campaign's reference, which need not be the default
+		flags = append(flags, "--oracle", string(oracle.SpecRecorded))
+	case t.opts.Oracle == nil:
+		flags = append(flags, "--oracle", string(oracle.SpecNone))
+	}
+	if b.Kind == tracker.Case && b.Seed != 1 {
+		flags = append(flags, "--seed", fmt.Sprint(b.Seed))
+	}
+	if b.Kind == tracker.Schedule && upgrades.Match(b.Text) {
+		flags = append(flags, "--upgrade-from", "cmd:./old-server")
+	}
+	b.Page.Replay = bugpage.Command(b.Kind.File(), append(flags, "--target", bugpage.AnyBuild)...)
+}
