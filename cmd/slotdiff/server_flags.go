@@ -18,7 +18,7 @@ func namesReference(value string) bool {
 
 // refuseServers returns an error if the user has named a server for a file that runs in the simulator.
 func refuseServers(flags *pflag.FlagSet, file string) error {
-	name := ""
+	var name string
 	switch {
 	case flags.Lookup("target").Value.String() != defaultTarget:
 		name = "--target"
