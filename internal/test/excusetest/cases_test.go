@@ -57,7 +57,7 @@ const (
 	invalidCall = "a STRLEN k x\n----\n-ERR old words\n\n"
 	// ofSnapshot is a query that only the snapshot sends.
 	ofSnapshot = "INFO clients"
-	current    = "format 8\n"
+	current    = "format 9\n"
 )
 
 var (
