@@ -18,8 +18,11 @@
 // goes on (report.go). Later episodes leave its trigger out (steer.go), so once the target has failed, what a seed sends also depends on
 // timing.
 //
+// The packet matrix comes before the generated episodes (matrix.go). It depends on neither the codec nor the model, and its sheets run as
+// cases (sheet.go).
+//
 // Inputs that are unsafe for Redis go to the target alone: one packet per reject rule (sweep.go), the known bugs of Redis (knownbugs.go),
-// then solo episodes, each on a new server that only has to survive (solo.go). Without an oracle the engine does nothing else. Whatever the
+// the unsafe part of the matrix, then solo episodes, each on a new server that only has to survive (solo.go). Without an oracle the engine does nothing else. Whatever the
 // target lacks is left out (gaps.go).
 //
 // In a gate, the episodes share those known inputs, and also the unsafe commands and busgen's tour (gate.go).

@@ -123,9 +123,6 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	sendsFixed := !e.hasBegun && !e.GeneratedOnly
 	e.hasBegun = true
 	var matrix, alone []result
-	if sendsFixed {
-		matrix = e.sendSafeMatrix(ctx, b)
-	}
 	starts := e.compareStarts(ctx, b)
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -134,6 +131,9 @@ func (e *Engine) Begin(ctx context.Context, ep campaign.Episode) (wait func() (c
 	})
 	if e.parallel == 1 {
 		wg.Wait()
+	}
+	if sendsFixed {
+		matrix = e.sendSafeMatrix(ctx, b)
 	}
 	results, first := e.compare(ctx, b)
 	b.compared.Store(true)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/fuzz/twin"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -33,7 +34,7 @@ func (e *Engine) sendSafeMatrix(ctx context.Context, b *batch) []result {
 	if why := e.cannotCompareMatrix(); why != "" {
 		return []result{leftOut(why, jobs...)}
 	}
-	holdModelToRecording(sheets)
+	defer holdModelToRecording(ctx, sheets)
 	return e.runSheets(ctx, b, jobs)
 }
 
@@ -50,9 +51,14 @@ func (e *Engine) cannotCompareMatrix() outcomes.Outcome {
 }
 
 // holdModelToRecording runs sheets on the model. Package twin makes a finding of each packet that the model judges otherwise than the recording.
-func holdModelToRecording(sheets []*scenario.Case) {
+// It comes after the servers, because a node with that fault shows it more plainly.
+func holdModelToRecording(ctx context.Context, sheets []*scenario.Case) {
+	triage.AwaitVerdicts(ctx)
 	for _, sheet := range sheets {
 		for range twin.Frames(sheet) { // only the faults matter
+			if ctx.Err() != nil {
+				return
+			}
 		}
 	}
 }
@@ -76,7 +82,7 @@ func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string
 	if e.env.Baseline.Predates().Has(checks.PacketMatrix) {
 		return []result{leftOut(outcomes.OldBaseline, slices.Concat(defined, undefined)...)}
 	}
-	holdModelToRecording(sheets)
+	defer holdModelToRecording(ctx, sheets)
 	if !e.env.OnlyNew || e.cannotCompareMatrix() != "" || !e.asksReference() {
 		jobs, repeats := withoutBugs(slices.Concat(defined, undefined), failed)
 		return append(e.runSheets(ctx, b, jobs), leftOut(outcomes.Held, repeats...))

@@ -9,6 +9,7 @@ import (
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
 	"github.com/slotdiff/slotdiff/fuzz/internal/triage"
 	"github.com/slotdiff/slotdiff/internal/harness/guard"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 const partsInBatch = 32
@@ -38,7 +39,7 @@ func (e *batchEngine) Begin(ctx context.Context, ep campaign.Episode) func() (ca
 			break
 		}
 	}
-	return func() (campaign.Stats, error) { return campaign.Stats{Packets: uint64(e.parts)}, ctx.Err() }
+	return func() (campaign.Stats, error) { return campaign.Stats{Packets: uint64(e.parts - 1)}, ctx.Err() }
 }
 
 func TestFailFastStopsWithinABatch(t *testing.T) {
@@ -80,7 +81,7 @@ func TestFailFastStopsAtAFaultOfSharedCode(t *testing.T) {
 		<-ctx.Done() // the episode would never end by itself
 	}, parts: 1}, options(t, quiet())
 	o.Execs, o.UntilFinding = 1, true
-	if sum := run(t, e, o); sum.ExitCode != 1 || len(sum.Findings) != 1 {
-		t.Errorf("want exit code 1 for one finding, got %d for %d", sum.ExitCode, len(sum.Findings))
+	if sum := run(t, e, o); sum.ExitCode != 1 || len(sum.Findings) != 1 || sum.Outcomes.Steps[outcome.Unfinished] > 0 {
+		t.Errorf("want a complete campaign with exit code 1 for one finding, got %d for %v", sum.ExitCode, sum.Outcomes.Steps)
 	}
 }

@@ -176,7 +176,7 @@ func (s *Summary) incomplete() string {
 		return "missing shards: " + strings.Join(s.Missing, ", ")
 	case t.Unconfirmed > 0:
 		return fmt.Sprintf("%d differences were seen and not confirmed; run longer, or use --resume", t.Unconfirmed)
-	case nothing != "":
+	case nothing != "" && !slices.ContainsFunc(s.Findings, isDifferent): // with --fail-fast, a finding may come before the first comparison
 		return "nothing was compared: " + nothing
 	}
 	for _, share := range s.Shares {
@@ -186,6 +186,8 @@ func (s *Summary) incomplete() string {
 	}
 	return ""
 }
+
+func isDifferent(g *triage.Group) bool { return g.Outcome() == outcome.Different }
 
 // RecordFailure leaves a summary below root for a shard that could not start, which [Merge] reports.
 func RecordFailure(root, engine string, shard Shard, failure error) error {
