@@ -156,7 +156,9 @@ func (c *clusterFuzz) newEngine(ctx context.Context, env campaign.Env) (_ campai
 func (c *clusterFuzz) adjust(env campaign.Env, opts *campaign.Options) {
 	opts.Corpus, opts.Own = c.engine.Digest(), ""
 	opts.Concurrency, opts.Workers = c.engine.Workers, c.engine.Workers
-	opts.Lacks = env.Lacking(feature.Transactions | feature.Scripts | feature.PubSub | c.engine.Needs(c.opts.Plan.Faults))
+	if c.replay == "" { // a missing feature would fail the replay of a mended bug, and a schedule that needs one is refused
+		opts.Lacks = env.Lacking(feature.Transactions | feature.Scripts | feature.PubSub | c.engine.Needs(c.opts.Plan.Faults))
+	}
 	switch {
 	case opts.Duration > 0 || opts.Execs > 0:
 	case c.replay != "":

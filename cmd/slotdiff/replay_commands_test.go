@@ -126,7 +126,7 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 		"changed answer":       {changedAnswer, swarm + "--new --oracle cmd:./last-release", false, 1, "log terminal"},
 		"unconfirmed trace":    {inTrace, swarm + "--new --oracle cmd:./last-release", true, 0, "log page terminal"},
 		"schedule":             {inSchedule, cluster + "--oracle none --bugs bugs", false, 1, "bug collection log page terminal"},
-		"unconfirmed schedule": {inSchedule, cluster + "--oracle none", true, 1, "log page terminal"},
+		"unconfirmed schedule": {inSchedule, cluster + "--oracle none --without pubsub", true, 1, "log page terminal"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -110,7 +110,11 @@ func New(ctx context.Context, env campaign.Env, opts Options) (_ *Engine, err er
 }
 
 // Lacks implements [campaign.Lacking]. A kind of fault that cannot be injected into the target fails the campaign until it is accepted.
+// A given schedule needs only its own faults, and New has checked those.
 func (e *Engine) Lacks() []campaign.Lack {
+	if e.opts.Schedule != nil {
+		return nil
+	}
 	return campaign.AcceptLacks(e.baseline, e.Name(), e.lost)
 }
 
