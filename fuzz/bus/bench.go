@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/slotdiff/slotdiff/fuzz/bus/internal/busgen"
@@ -103,7 +104,11 @@ func (b *benchRound) bare(ctx context.Context) (float64, error) {
 		}
 		return nil
 	})
-	return float64(b.packets) / time.Since(start).Seconds(), err
+	took := time.Since(start)
+	for _, ep := range slices.Concat(all...) {
+		ep.Free() // the next round reuses the memory, as a campaign does
+	}
+	return float64(b.packets) / took.Seconds(), err
 }
 
 // onLanes calls f for all lanes concurrently.

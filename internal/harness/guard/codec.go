@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -69,36 +70,48 @@ var calls struct {
 
 // Do is [Run] for a short call that gives one input to a layer. call must not use this package.
 func (l Layer) Do(input []byte, call func()) *Fault {
-	calls.Lock()
-	defer calls.Unlock()
-	if loop := calls.looped[l]; loop != nil && calls.screen.loops(l, input) {
-		return loop
-	}
-	f := Run(func(p *Progress) {
-		p.Next(input)
+	return tryLayers(input, l, l, func(Layer) *Fault {
 		call()
+		return nil
 	})
-	if f != nil && f.Kind == Loop && !f.Stateful {
-		calls.looped[l] = f
-	}
-	return f
 }
 
 // Try gives an input to the functions that frame, check and decode it, and returns their fault, or nil.
 func Try(d bus.Dialect, input []byte) *Fault {
-	if f := Framing.try(input, func() *Fault { return split(d, input) }); f != nil {
-		return f
-	}
-	return Parsing.try(input, func() *Fault { return parse(d, input) })
+	return tryLayers(input, Framing, Parsing, func(l Layer) *Fault {
+		if l == Framing {
+			return split(d, input)
+		}
+		return parse(d, input)
+	})
 }
 
-// try is [Layer.Do] for a call that may find a broken law.
-func (l Layer) try(input []byte, call func() *Fault) *Fault {
-	var broken *Fault
-	if f := l.Do(input, func() { broken = call() }); f != nil {
-		return f
+// tryLayers is [Layer.Do] for each layer from first to last, with a call that may find a broken law. It stops at the first fault. The calls
+// share one [Run], whose goroutine costs more than they do.
+func tryLayers(input []byte, first, last Layer, call func(Layer) *Fault) *Fault {
+	calls.Lock()
+	defer calls.Unlock()
+	for l := first; l <= last; l++ {
+		if loop := calls.looped[l]; loop != nil && calls.screen.loops(l, input) {
+			return loop
+		}
 	}
-	return broken
+	var running atomic.Uint32 // the layer
+	var broken *Fault
+	f := Run(func(p *Progress) {
+		p.Next(input)
+		for l := first; l <= last && broken == nil; l++ {
+			running.Store(uint32(l))
+			broken = call(l)
+		}
+	})
+	if f == nil {
+		return broken
+	}
+	if f.Kind == Loop && !f.Stateful {
+		calls.looped[running.Load()] = f
+	}
+	return f
 }
 
 // Check is [bus.Dialect.Check]. After a fault, the frame is ignored and no rule is named.
@@ -143,7 +156,7 @@ func FrameLen(frameLen func([]byte) (int, error), b []byte) (int, error) {
 func CutFrame(cut func([]byte) (frame, rest []byte, err error), b []byte) (_, _ []byte, _ error) {
 	var frame, rest []byte
 	var err error
-	f := Framing.try(b, func() *Fault {
+	f := tryLayers(b, Framing, Framing, func(Layer) *Fault {
 		frame, rest, err = cut(b)
 		return wrongCut(b, frame, rest)
 	})

@@ -3,6 +3,7 @@ package guard
 import (
 	"bytes"
 	"fmt"
+	"sync"
 
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
@@ -23,6 +24,9 @@ func wrong(input []byte, law, how string) *Fault {
 	return record(&Fault{Key: law, Kind: Wrong, Report: law + ": " + how + "\n", Input: input})
 }
 
+// encodings has the buffers in which packets are encoded again. Every generated packet is, so new memory would slow the fuzzers down.
+var encodings = sync.Pool{New: func() any { return new([]byte) }}
+
 // brokenLaw returns the promise that the codec breaks on an input, and how. Both are empty if it keeps them. p and err are from Parse.
 func brokenLaw(input []byte, v bus.Verdict, p *bus.Packet, err error) (law, how string) {
 	if err != nil {
@@ -31,7 +35,10 @@ func brokenLaw(input []byte, v bus.Verdict, p *bus.Packet, err error) (law, how 
 		}
 		return "", ""
 	}
-	again := p.Append(nil)
+	buf := encodings.Get().(*[]byte)
+	defer encodings.Put(buf)
+	again := p.Append((*buf)[:0])
+	*buf = again
 	if bytes.Equal(again, input) {
 		return "", ""
 	}
