@@ -74,7 +74,7 @@ func New(env campaign.Env, batch int) (*Engine, error) {
 	e := newEngine(env)
 	e.batch, e.bySetup = cmp.Or(batch, DefaultBatch), map[string][]*seed{}
 	e.run.Draw = func(ep campaign.Episode) []*caserun.Chain {
-		return append(e.longHistories(ep.Seed), e.chains(ep.Seed, ep.Kept)...)
+		return append(e.longHistories(ep.Seed), holdUnreplicated(e.chains(ep.Seed, ep.Kept), e.run.Reference)...)
 	}
 	var donors []*scenario.Case
 	for _, c := range env.Corpus {

@@ -161,17 +161,21 @@ func (ds Detectors) Cell(command, situation string) string {
 func (ds Detectors) Case(c *scenario.Case) string {
 	steps := c.StepList()
 	for _, st := range steps {
-		var argv [][]byte
-		for _, w := range st.Words {
-			if text, _ := w.Literal(); len(argv) > 0 || text != "send" {
-				argv = append(argv, []byte(text))
-			}
-		}
-		if name := ds.Command(argv); name != "" {
+		if name := ds.Command(Argv(st)); name != "" {
 			return name
 		}
 	}
 	return ds.first(func(d *namedDetector) bool { return d.steps != nil && d.steps(steps) })
+}
+
+// Argv returns the words of a step as the predicates of commands take them.
+func Argv(st *scenario.Step) (argv [][]byte) {
+	for _, w := range st.Words {
+		if text, _ := w.Literal(); len(argv) > 0 || text != "send" {
+			argv = append(argv, []byte(text))
+		}
+	}
+	return argv
 }
 
 // Shown returns the bug that a reply or the key of a crash shows.

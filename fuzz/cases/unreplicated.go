@@ -1,0 +1,47 @@
+package cases
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slotdiff/slotdiff/fuzz/campaign"
+	"github.com/slotdiff/slotdiff/fuzz/internal/caserun"
+	"github.com/slotdiff/slotdiff/harness/scenario"
+	"github.com/slotdiff/slotdiff/internal/harness/bugs"
+)
+
+// holdUnreplicated removes and counts the mutants in which the reference's replica may miss a write that a correct target's gets.
+func holdUnreplicated(chains []*caserun.Chain, reference bugs.Detectors) []*caserun.Chain {
+	for _, ch := range chains {
+		ch.Mutants = slices.DeleteFunc(ch.Mutants, func(c *scenario.Case) bool {
+			bug := missedByReplica(c, reference)
+			if bug != "" {
+				ch.Held.Add(&campaign.Stats{Held: map[string]uint64{bug: 1}})
+			}
+			return bug != ""
+		})
+	}
+	return chains
+}
+
+// missedByReplica returns the bug by which a replica of a case may miss a write, or "". It ignores the bug of empty consumers, whose predicate
+// matches every read by a consumer; the row of that bug accepts the difference instead.
+func missedByReplica(c *scenario.Case, reference bugs.Detectors) string {
+	steps := c.StepList()
+	if len(caserun.ActorsOf(c, "node")) < 2 || !slices.ContainsFunc(steps, makesReplica) {
+		return ""
+	}
+	for _, st := range steps {
+		for _, bug := range reference.Unreplicated(bugs.Argv(st)) {
+			if bug != bugs.EmptyConsumerIsNotReplicated {
+				return bug
+			}
+		}
+	}
+	return ""
+}
+
+func makesReplica(st *scenario.Step) bool {
+	startsAsReplica := func(confLine string) bool { return strings.Contains(confLine, "myself,slave") }
+	return strings.Contains(strings.ToUpper(st.Text()), "CLUSTER REPLICATE") || slices.ContainsFunc(st.Input, startsAsReplica)
+}
