@@ -2,11 +2,13 @@ package twin
 
 import (
 	"os"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/slotdiff/slotdiff/cases"
 	"github.com/slotdiff/slotdiff/internal/base/longtest"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 )
 
@@ -26,7 +28,7 @@ func TestFindings(t *testing.T) {
 // Only the cases about inputs that break Redis are held back.
 func TestSuite(t *testing.T) {
 	longtest.Slow(t)
-	all := casetest.Load(t, cases.FS)
+	all := slices.DeleteFunc(casetest.Load(t, cases.FS), packetmatrix.IsSheet) // inject_test.go judges each of their packets
 	began := time.Now()
 	for _, c := range all {
 		// Redis 8.6 refuses a host name as the announced IP, but Valkey takes it, so the judge holds that case back too.

@@ -94,7 +94,7 @@ func Watch() (faults <-chan struct{}, stop func()) {
 
 // Misjudged records that shared code calls a packet safe for Redis that is recorded as unsafe, or the reverse. text is the packet's case.
 func Misjudged(key, how string, packet, text []byte) {
-	recordWithCase(&Fault{Key: key, Kind: Wrong, Report: key + ": " + how + "\n", Input: packet}, text)
+	_ = recordWithCase(&Fault{Key: key, Kind: Wrong, Report: key + ": " + how + "\n", Input: packet}, text) // it returns its argument
 }
 
 // AttachCase gives the finding of a stateful fault its case. text is called only if the finding needs one.

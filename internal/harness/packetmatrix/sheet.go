@@ -1,6 +1,7 @@
 package packetmatrix
 
 import (
+	"embed"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,7 +11,6 @@ import (
 	"sync"
 
 	"github.com/slotdiff/slotdiff/cases"
-	"github.com/slotdiff/slotdiff/fixtures"
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/harness/profile"
 )
@@ -23,7 +23,7 @@ const (
 	// SafeDir has the packets that Redis survives, with its answers.
 	SafeDir = "cases/" + area
 	// UnsafeDir has the other packets. The expected block of each says what Redis does.
-	UnsafeDir = "fixtures/findings/" + area
+	UnsafeDir = "internal/harness/packetmatrix/unsafe"
 	area      = "packets"
 )
 
@@ -74,9 +74,12 @@ func Of(words []scenario.Word) (node string, _ *Packet, _ error) {
 // Safe returns the built-in sheets whose packets Redis survives.
 func Safe() ([]*scenario.Case, error) { return load(cases.FS, area, area+"/") }
 
+//go:embed unsafe
+var unsafeSheets embed.FS
+
 // Unsafe returns the other built-in sheets, which belong to the unsafe profile.
 func Unsafe() ([]*scenario.Case, error) {
-	return load(fixtures.Findings, "findings/"+area, profile.Unsafe+"/"+area+"_")
+	return load(unsafeSheets, "unsafe", profile.Unsafe+"/"+area+"_")
 }
 
 // Recorded returns what Redis does with the packet of a step. harm is empty if the packet is safe, and listed is false if the step is not

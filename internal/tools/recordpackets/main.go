@@ -1,5 +1,5 @@
-// Command recordpackets records which packets of the matrix are unsafe for Redis 8.6, into fixtures/findings/packets. Run it at the root of a
-// checkout, and then let gencases sort the packets into their sheets:
+// Command recordpackets records which packets of the matrix are unsafe for Redis 8.6, into internal/harness/packetmatrix/unsafe. Run it at the
+// root of a checkout, and then let gencases sort the packets into their sheets:
 //
 //	go run ./internal/tools/recordpackets [FAMILY...]
 //
