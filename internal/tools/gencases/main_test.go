@@ -34,7 +34,10 @@ func TestCasesAreCurrent(t *testing.T) {
 		}
 	}
 	var have []string
-	for _, pattern := range []string{"cases/keys/table_*" + scenario.Ext, "cases/life/*", "cases/matrix/*", "fixtures/valkey/life_*"} {
+	for _, pattern := range []string{
+		"cases/keys/table_*" + scenario.Ext, "cases/life/*", "cases/matrix/*", "cases/packets/*",
+		"fixtures/valkey/life_*", "internal/harness/packetmatrix/unsafe/*",
+	} {
 		found, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil {
 			t.Fatal(err)
