@@ -181,8 +181,21 @@ func TestReplayFailsIfTheReferenceHasTheBugToo(t *testing.T) {
 	setuptest.Write(t, filepath.Join(dir, "a.trace"), "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do GET {b}IMPORTING\n")
 	run("reduce a.trace -o repro.trace --target cmd:./faulty --oracle cmd:./faulty", 0, "pubsub.c")
 	const servers = " --times 1 --target cmd:./faulty --oracle cmd:./faulty"
-	run("replay repro.schedule"+servers, 1, "the finding reproduces")
-	run("replay repro.trace"+servers, 1, "the finding reproduces")
+	const failed = "result: failed (exit code 1)"
+	run("replay repro.schedule"+servers, 1, failed)
+	run("replay repro.trace"+servers, 1, failed)
 	run("replay repro.trace --new"+servers, 0, "inherited")
 	run("replay repro.trace --bisect"+servers, 1, "the finding reproduces")
+}
+
+// A bug that has reproduced fails the report, even if none of the report's own runs shows it.
+func TestReplayReportsABugThatStrikesOnce(t *testing.T) {
+	t.Parallel()
+	dir, run := withRedis(t)
+	writeFaulty(t, dir, "FAULT=assert TRIGGER=IMPORTING")
+	setuptest.Write(t, filepath.Join(dir, "repro.schedule"), "# crash: assertion pubsub.c de != NULL\n# reproduced 3 of 3\n"+movesASlot)
+	run("replay repro.schedule --times 1 --target cmd:./faulty --oracle none", 1, "result: failed (exit code 1)", "ONCE="+filepath.Join(dir, "struck"))
+	if page := setuptest.Read(t, filepath.Join(dir, "artifacts/fuzz/latest/summary.md")); !strings.Contains(string(page), "de != NULL") {
+		t.Errorf("the report does not name the bug:\n%s", page)
+	}
 }

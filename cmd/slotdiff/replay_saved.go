@@ -11,7 +11,6 @@ import (
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
 	"github.com/slotdiff/slotdiff/fuzz/campaign"
-	"github.com/slotdiff/slotdiff/fuzz/triage"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/app/replay"
@@ -58,26 +57,12 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 	err = exitOf(sum, err)
 	hasFindings := sum != nil && len(sum.Findings)+len(sum.Withheld) > 0
 	switch {
-	case bisect:
-		return err
-	case r.replayed.Shows() && sum != nil && overrules(sum):
-		return &exitError{verdict.ExitDivergence, errors.Join(errors.New("the finding reproduces, so the exit code is 1, whatever the report says of it"), errors.Unwrap(err))}
-	case err != nil || hasFindings:
+	case err != nil || bisect || hasFindings:
 		return err
 	case sum == nil && r.replayed.Shows():
 		return exitWith(verdict.ExitDivergence, nil)
 	}
 	return r.despitePass(s.File)
-}
-
-// overrules reports whether a finding that has reproduced must fail a campaign that did not fail by itself. The reference may have the bug too,
-// or the bug may be too rare to be confirmed. Only the user can excuse it, with --new or a baseline.
-func overrules(sum *campaign.Summary) bool {
-	isExcused := func(g *triage.Group) bool {
-		return g.Outcome() == outcome.Accepted || sum.Policy.OnlyNew && g.Outcome().IsInherited()
-	}
-	hasResult := sum.ExitCode == verdict.ExitOK || sum.ExitCode == outcome.ExitInconclusive
-	return hasResult && !(sum.Policy.OnlyNew && len(sum.Withheld) > 0) && !slices.ContainsFunc(sum.Findings, isExcused)
 }
 
 // bisectPair runs a finding once on two builds. It leaves the baseline out, which could accept the finding.

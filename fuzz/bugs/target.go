@@ -15,10 +15,14 @@ import (
 )
 
 // Target runs reproducers on the server under test.
-type Target struct{ replayer tracker.Replayer }
+type Target struct {
+	replayer tracker.Replayer
+	// bugs is the collection of the campaign that follows a replay. It may be nil.
+	bugs *tracker.Collection
+}
 
 // TargetForCases returns a target that runs cases on the servers of opts.
-func TargetForCases(opts triage.Options) *Target { return &Target{triage.New(opts).Bench()} }
+func TargetForCases(opts triage.Options) *Target { return &Target{replayer: triage.New(opts).Bench()} }
 
 // TargetOf returns a target that runs the traces or schedules of an engine until ctx ends. It is nil for an engine that reports cases.
 func TargetOf(ctx context.Context, eng campaign.Engine, opts triage.Options) *Target {
@@ -27,7 +31,7 @@ func TargetOf(ctx context.Context, eng campaign.Engine, opts triage.Options) *Ta
 	}
 	t := triage.New(opts)
 	context.AfterFunc(ctx, t.Stop)
-	return &Target{t.Bench()}
+	return &Target{t.Bench(), opts.Bugs}
 }
 
 // Validate returns an error if a reproducer cannot be parsed.
@@ -38,10 +42,17 @@ func (t *Target) Validate(ctx context.Context, b *Bug) error {
 	return nil
 }
 
-// Replay finds out whether the target has a bug. It makes as many runs as that takes if times is zero.
+// Replay finds out whether the target has a bug. It makes as many runs as that takes if times is zero. A bug that shows
+// also fails a later campaign with the options that were given to [TargetOf].
 func (t *Target) Replay(ctx context.Context, b *Bug, times int) *Result {
 	b.record.Seed = b.Seed
-	return &Result{b, tracker.Replay(ctx, t.replayer, b.record, tracker.Effort{Times: times})}
+	seen := tracker.Replay(ctx, t.replayer, b.record, tracker.Effort{Times: times})
+	if seen.Shows() {
+		shown := *seen.Shown
+		shown.Hits, shown.Runs = seen.Hits, seen.Runs
+		t.bugs.NoteReproduced(&shown)
+	}
+	return &Result{b, seen}
 }
 
 // Reduce writes a smaller trace or schedule with the same failure to output, and its script next to that. It returns a report of a few lines.

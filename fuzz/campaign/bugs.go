@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
 // This file has what a campaign does with its collection of bugs.
@@ -79,6 +80,24 @@ func (r *runner) resubmit(p phases, c triage.Candidate, filed func()) {
 	})
 }
 
+// reproduced returns the page of the bug that the target has shown just before the campaign replayed its input, unless a finding already fails
+// the campaign. The episodes need not report that bug, because the reference may have it too, or it may be too rare to confirm. Only the user can
+// excuse it, with --new or a baseline.
+func (r *runner) reproduced(findings []*triage.Group) *bugpage.Page {
+	b, policy := r.opts.Triage.Bugs.Reproduced(), r.policy()
+	decides := func(g *triage.Group) bool {
+		o := g.Outcome()
+		isAccepted := o == outcome.Accepted && (g.Signature == b.Signature || g.Signature.Matches(b.Signature))
+		return policy.Exit(o) == outcome.ExitDifferent || isAccepted || policy.OnlyNew && o.IsInherited()
+	}
+	if b == nil || slices.ContainsFunc(findings, decides) {
+		return nil
+	}
+	p := b.Described()
+	p.ID, p.Status = "replayed", string(tracker.New)
+	return p
+}
+
 // groupOf returns the finding by which a bug fails the campaign, or nil.
 func (s *Summary) groupOf(id string) *triage.Group {
 	if at := slices.IndexFunc(s.Findings, func(g *triage.Group) bool { return g.BugID == id }); at >= 0 {
@@ -87,15 +106,19 @@ func (s *Summary) groupOf(id string) *triage.Group {
 	return nil
 }
 
-// listedBugs returns the bugs of the collection that are not withheld.
-func (s *Summary) listedBugs() []*bugpage.Page {
-	if s.Bugs == nil {
-		return nil
+// listedBugs returns the bug that a replay has reproduced, and the bugs of the collection that are not withheld.
+func (s *Summary) listedBugs() (pages []*bugpage.Page) {
+	if s.reproduced != nil {
+		pages = append(pages, s.reproduced)
 	}
-	return slices.DeleteFunc(slices.Clone(s.Bugs.Bugs), func(p *bugpage.Page) bool { return tracker.IsWithheld(p.ID) })
+	if s.Bugs != nil {
+		pages = append(pages, s.Bugs.Bugs...)
+	}
+	return slices.DeleteFunc(pages, func(p *bugpage.Page) bool { return tracker.IsWithheld(p.ID) })
 }
 
-// replayedFailures returns the bugs that fail the campaign without a finding: they have regressed, or a killed campaign has left them unreported.
+// replayedFailures returns the bugs that fail the campaign without a finding: they have regressed, a replay has reproduced them, or a killed
+// campaign has left them unreported.
 func (s *Summary) replayedFailures() []*bugpage.Page {
 	return slices.DeleteFunc(s.listedBugs(), func(p *bugpage.Page) bool { return !tracker.Status(p.Status).Fails() || s.groupOf(p.ID) != nil })
 }
@@ -111,13 +134,12 @@ func (s *Summary) showsBugs() bool {
 	})
 }
 
-// addBugs adds the collection's bugs to run, which presents the campaign as a run of cases.
+// addBugs adds the listed bugs to run, which presents the campaign as a run of cases.
 func (s *Summary) addBugs(run *evidence.Summary) {
-	if s.Bugs == nil {
-		return
+	if s.Bugs != nil {
+		run.Bugs.Headline = s.Bugs.Headline()
+		run.Bugs.Others = slices.DeleteFunc(s.listedBugs(), func(p *bugpage.Page) bool { return tracker.Status(p.Status).Fails() })
 	}
-	run.Bugs.Headline = s.Bugs.Headline()
-	run.Bugs.Others = slices.DeleteFunc(s.listedBugs(), func(p *bugpage.Page) bool { return tracker.Status(p.Status).Fails() })
 	for _, p := range s.replayedFailures() {
 		c := evidence.CaseEntry{
 			Case: "bugs/" + p.ID, Scenario: contract.SuiteE2E, Mode: "strict", Seed: s.Seed, Verdict: verdict.Fail, Cause: p.Title, Bug: p,

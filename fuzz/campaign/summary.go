@@ -18,6 +18,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/contract"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 )
 
@@ -72,6 +73,9 @@ type Summary struct {
 	Outcomes outcome.Counts `json:"outcomes"`
 	Policy   outcome.Policy `json:"policy"`
 	ExitCode int            `json:"exit_code"`
+
+	// reproduced is the result of [runner.reproduced].
+	reproduced *bugpage.Page
 }
 
 // Partial is the work of episodes that the end of the campaign cut off.
@@ -124,6 +128,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 	if !r.opts.NoSummary {
 		s.Bugs = r.opts.Triage.Bugs.News()
 	}
+	s.reproduced = r.reproduced(s.Findings)
 	s.Outcomes, s.Policy = s.count(), r.policy()
 	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
 	return s

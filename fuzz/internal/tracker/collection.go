@@ -39,7 +39,29 @@ type Collection struct {
 	claimedUnclear []string
 	// avoidance is by fuzzer.
 	avoidance map[string]*avoid.List
-	err       error
+	// reproduced is the result of [Collection.Reproduced].
+	reproduced *Bug
+	err        error
+}
+
+// NoteReproduced records that the target has just shown a bug in the input that the campaign is about to replay. c may be nil.
+func (c *Collection) NoteReproduced(b *Bug) {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.reproduced = b
+}
+
+// Reproduced returns the bug of [Collection.NoteReproduced], or nil. c may be nil.
+func (c *Collection) Reproduced() *Bug {
+	if c == nil {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.reproduced
 }
 
 // entry is one record with what this campaign has learned about it. A bug consists of a main entry, which has its status, and any
