@@ -43,7 +43,7 @@ func (f *campaignFlags) loadBugs(cmd *cobra.Command) (err error) {
 // replayOfBug returns the command that replays a bug of the collection. It names only the servers that the bug needs, because the collection
 // may have bugs of other fuzzers.
 func (f *campaignFlags) replayOfBug(cmd *cobra.Command, file string) string {
-	words := []string{"replay", filepath.Dir(file)}
+	words := append([]string{"replay", filepath.Dir(file)}, f.gate.baselineWords()...)
 	s, _ := replay.FindSaved([]string{file}, true, cmd.Flags) // a case gives nil, and replay reports a file that cannot be read
 	if s != nil && s.Fuzzer == "schedule" {
 		return evidence.CommandLine(words...)

@@ -300,7 +300,7 @@ func (f *campaignFlags) options(s *session, shard campaign.Shard) campaign.Optio
 	opts := campaign.Options{
 		Seed: f.seed, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding, FailFlaky: f.gate.FailFlaky,
 		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json", NoSummary: f.inTurn,
-		Shard: shard, Triage: triage.Options{ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords()},
+		Shard: shard, Triage: triage.Options{ReduceBudget: f.reduceBudget, Flags: append(f.gate.baselineWords(), f.gate.featureWords()...)},
 		Command: strings.TrimPrefix(evidence.CommandLine(os.Args[min(1, len(os.Args)):]...), evidence.Program()+" "),
 	}
 	opts.Commit, opts.Triage.FailuresOnly = f.commit, f.failuresOnly

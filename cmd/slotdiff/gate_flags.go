@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/internal/harness/feature"
 	"github.com/slotdiff/slotdiff/internal/harness/gate"
 )
@@ -87,6 +88,23 @@ func (g *gateFlags) featureWords() (words []string) {
 		words = append(words, "--slowdown", strconv.Itoa(g.Slowdown))
 	}
 	return words
+}
+
+// baselineWords returns the baselines as flags of a replay command. It leaves out a file that --update-baseline has yet to create, and may
+// never write.
+func (g *gateFlags) baselineWords() (words []string) {
+	for _, name := range g.Baselines {
+		if !g.Update || checkBaseline(name) == nil {
+			words = append(words, "--baseline", name)
+		}
+	}
+	return words
+}
+
+// checkBaseline returns an error unless a name is that of a built-in list or of a valid file.
+func checkBaseline(name string) error {
+	_, err := baseline.Load([]string{name}, false)
+	return err
 }
 
 func (g *gateFlags) check() error {

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slotdiff/slotdiff/fuzz/bugs"
-	"github.com/slotdiff/slotdiff/harness/baseline"
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/runner"
 	"github.com/slotdiff/slotdiff/harness/scenario"
@@ -297,8 +296,7 @@ func (r *replayer) adopt(record replay.Record) error {
 			}
 			r.servers = append(r.servers, "--"+f.Name)
 		case "baseline":
-			if _, err := baseline.Load([]string{f.Value}, false); err != nil {
-				r.note("the run's baseline is left out, so a difference that it accepts may come first: %v", err)
+			if !r.canAdoptBaseline(f.Value) {
 				continue
 			}
 		default: // --allow-net too is only for the user to give
@@ -316,6 +314,15 @@ func (r *replayer) adopt(record replay.Record) error {
 		r.note("as recorded: %s", strings.TrimPrefix(evidence.CommandLine(words...), evidence.Program()+" replay "))
 	}
 	return nil
+}
+
+// canAdoptBaseline reports whether a recorded baseline can be read here, and notifies the user if it cannot.
+func (r *replayer) canAdoptBaseline(name string) bool {
+	err := checkBaseline(name)
+	if err != nil {
+		r.note("the run's baseline is left out, so a difference that it accepts may come first: %v", err)
+	}
+	return err == nil
 }
 
 // explain adds to an error that came before any verdict that the servers were not the user's choice.

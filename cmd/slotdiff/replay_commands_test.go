@@ -23,6 +23,11 @@ import (
 
 const movesASlot = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=1000\n+10 move lo=5 hi=5 to=n1\n"
 
+const readsEncoding = "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do HSET {b}h f v\nmaster/c do OBJECT ENCODING {b}h\n"
+
+// changesEncoding begins a line of the shell that starts Redis with another answer to OBJECT ENCODING.
+const changesEncoding = `set -- "$@" --hash-max-listpack-entries 0; `
+
 // printed is a replay command, and the directory in which its reader runs it.
 type printed struct{ source, dir, command string }
 
@@ -96,13 +101,13 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 	var (
 		wrongAnswer   = builds{flawedNode + `'"Regressed":true'`, node}
 		crash         = builds{flawedNode + `'"Crashes":"ZADD"'`, node}
-		changedAnswer = builds{`set -- "$@" --hash-max-listpack-entries 0; ` + redis, redis}
+		changedAnswer = builds{changesEncoding + redis, redis}
 		inTrace       = builds{"export TRIGGER=ENCODING; " + asserts, redis}
 		inSchedule    = builds{"export TRIGGER=IMPORTING; " + asserts, redis}
 	)
 	inputs := map[string]string{
 		"a.case":     "node a\n----\nok\n\na ECHO x\n----\n\"x\"\n",
-		"a.trace":    "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do HSET {b}h f v\nmaster/c do OBJECT ENCODING {b}h\n",
+		"a.trace":    readsEncoding,
 		"a.schedule": movesASlot,
 	}
 	const (
@@ -144,21 +149,66 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 			if code != kind.exit || sources != kind.sources {
 				t.Errorf("exit code %d and commands from %q, want %d and %q\n%s", code, sources, kind.exit, kind.sources, out)
 			}
-			for _, p := range all {
-				kind.write(t, p.dir)
-				for build, want := range map[string]int{"faulty": 1, "mended": 0, "broken": 3} {
-					reader := &workspace{dir: p.dir, env: append(os.Environ(), "BUILD="+build)}
-					command := p.command
-					if build == "mended" {
-						command = shortened(command)
-					}
-					if code, out := reader.run(t, "sh", command); code != want {
-						t.Errorf("%s: %s\non the %s target: exit code %d, want %d\n%s", p.source, command, build, code, want, out)
-					}
-				}
-			}
+			kind.replay(t, all)
 		})
 	}
+}
+
+// replay runs each command on the faulty build, on the mended one, and on one that does not start.
+func (b builds) replay(t *testing.T, all []printed) {
+	t.Helper()
+	for _, p := range all {
+		b.write(t, p.dir)
+		for build, want := range map[string]int{"faulty": 1, "mended": 0, "broken": 3} {
+			reader := &workspace{dir: p.dir, env: append(os.Environ(), "BUILD="+build)}
+			command := p.command
+			if build == "mended" {
+				command = shortened(command)
+			}
+			if code, out := reader.run(t, "sh", command); code != want {
+				t.Errorf("%s: %s\non the %s target: exit code %d, want %d\n%s", p.source, command, build, code, want, out)
+			}
+		}
+	}
+}
+
+// The input of a finding may also show a difference that the campaign's baseline accepts. The mended target still has that one.
+func TestReplayCommandsRepeatTheBaseline(t *testing.T) {
+	t.Parallel()
+	oracletest.Release(t, "redis", "8.6.3")
+	w := plainWorkspace(t, "BUILD=faulty")
+	writeFaulty(t, w.dir, "FAULT=assert TRIGGER=IMPORTING")
+	redis := "exec " + shellquote.Join(oracletest.Binary(t).Argv...)
+	target := builds{changesEncoding + "exec " + filepath.Join(w.dir, "faulty"), changesEncoding + redis}
+	target.write(t, w.dir)
+	w.write(t, "last-release", "#!/bin/sh\n"+redis+` "$@"`)
+	w.write(t, "a.trace", readsEncoding+"master/c do GET {b}IMPORTING\n")
+	const find = "slotdiff fuzz swarm --replay a.trace --execs 1 --new --oracle cmd:./last-release --target cmd:./my-server --baseline accepted.txt"
+	if code, out := w.run(t, "sh", "BUILD=mended "+find+" --update-baseline --out first"); code != 0 {
+		t.Fatalf("exit code %d while the baseline is written\n%s", code, out)
+	}
+	proposed := setuptest.Read(t, filepath.Join(w.dir, "accepted.txt"))
+	w.write(t, "accepted.txt", regexp.MustCompile(`(?m)^new\b`).ReplaceAllString(string(proposed), "ok"))
+	if code, out := w.run(t, "sh", "rm -r first; BUILD=mended "+find+" --out second && rm -r second"); code != 0 {
+		t.Fatalf("exit code %d, want the baseline to accept the changed answer\n%s\n%s", code, out, proposed)
+	}
+	code, out := w.run(t, "sh", find+" --bugs bugs")
+	all, sources := printedCommands(t, w.dir, out)
+	if want := "bug collection log page terminal"; code != 1 || sources != want {
+		t.Fatalf("exit code %d and commands from %q, want 1 and %q\n%s", code, sources, want, out)
+	}
+	// The campaign's folder supplies the recorded flags. It comes first, because the command of a page leaves another campaign inside it.
+	target.replay(t, slices.Insert(all, 0, printed{"folder", w.dir, "slotdiff replay " + campaignIn(t, w.dir)}))
+}
+
+// campaignIn returns the directory of the latest campaign, which keeps its name when a replay moves the link.
+func campaignIn(t *testing.T, dir string) string {
+	t.Helper()
+	campaign, err := filepath.EvalSymlinks(filepath.Join(dir, "artifacts/fuzz/latest"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return campaign
 }
 
 // shortened returns a command that runs a trace or a schedule once, unless the long tests are enabled. To rule a bug out takes 32 runs or more.

@@ -48,6 +48,11 @@ func (r *replayer) replaySaved(s *replay.Saved, bisect bool) error {
 		ofCases := f.Name == "mode" && f.Value.String() == "strict" || f.Name == "allow-additions" && !comparesTraces // a run repeats these in every replay command
 		return !ofCases && f.Name != "bisect"
 	})
+	for _, f := range s.Recorded {
+		if f.Name == "baseline" && !flags.Changed(f.Name) && r.canAdoptBaseline(f.Value) {
+			words = append(words, "--baseline="+f.Value)
+		}
+	}
 	r.note("running %s", evidence.CommandLine(append([]string{"fuzz", s.Fuzzer}, words...)...))
 	f, err := fuzzerOf(r.cmd, s, words)
 	if err != nil {

@@ -124,7 +124,7 @@ func (j traceRules) file(ctx context.Context, p proof) *Group {
 		files = append(files, evidence.File{Name: outcome.TrialsFile, Data: samples})
 	}
 	g, err := j.saveSubject(j.origin, p.cause(), &Investigation{
-		Group: j.groupOf(&p), Result: resultOf(p.cause(), sha256.Sum256(f.Input.Text()), p.began), Files: files, Replay: j.format.Replay, Bug: bug,
+		Group: j.groupOf(&p), Result: resultOf(p.cause(), sha256.Sum256(f.Input.Text()), p.began), Files: files, Replay: j.replayCommand, Bug: bug,
 	})
 	j.fail(err)
 	if tracked && facts.Counts && err == nil {
@@ -133,6 +133,16 @@ func (j traceRules) file(ctx context.Context, p proof) *Group {
 		j.failures.reported.Store(p.original.Signature, r)
 	}
 	return g
+}
+
+// replayCommand returns the command that replays a file. The simulator knows no flags, so its command gets the baselines here.
+func (j *job) replayCommand(path string) string {
+	line := j.format.Replay(path)
+	if j.format.Simulated {
+		baselines, _ := splitBaselines(j.opts.Flags)
+		line += evidence.Flags(baselines, nil)
+	}
+	return line
 }
 
 // isOpen reports whether a failure is a stored bug, as its input stands.

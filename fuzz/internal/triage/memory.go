@@ -27,7 +27,8 @@ func (t *Triage) digestOf(f *finding) string {
 		return ""
 	}
 	c, _ := cut(f.original, f.result)
-	return digestOfSteps(c, t.opts.Memory.Build, t.opts.Flags, f.cause.signature, f.candidate.runSeed(), c.Header.Login, c.Header.TargetOnly)
+	_, flags := splitBaselines(t.opts.Flags) // a baseline does not change how the reference fails
+	return digestOfSteps(c, t.opts.Memory.Build, flags, f.cause.signature, f.candidate.runSeed(), c.Header.Login, c.Header.TargetOnly)
 }
 
 // digestOfSteps hashes the steps of a case together with the given circumstances.

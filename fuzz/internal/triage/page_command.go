@@ -2,9 +2,11 @@ package triage
 
 import (
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/slotdiff/slotdiff/fuzz/internal/tracker"
+	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/internal/base/lazyre"
 	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 	"github.com/slotdiff/slotdiff/oracle"
@@ -27,12 +29,20 @@ func (t *Triage) addCommand(b *tracker.Bug) {
 	if t.opts.Target != nil {
 		b.Page.Arguments = bugpage.JoinArguments(bugpage.ArgumentsOf(t.opts.Target.Identity()))
 	}
+	baselines, others := splitBaselines(t.opts.Flags)
+	var flags []string
+	for _, name := range baselines {
+		if _, err := os.Stat(name); err == nil { // it is no built-in list, and the command runs in the bug's folder
+			name = evidence.Absolute(name)
+		}
+		flags = append(flags, baselineFlag, name)
+	}
 	if bugpage.IsSimulated(b.Text) {
-		b.Page.Replay = bugpage.Command(b.Kind.File())
+		b.Page.Replay = bugpage.Command(b.Kind.File(), flags...)
 		return
 	}
 	// Without --new, the bug counts whatever the reference does.
-	flags := slices.DeleteFunc(slices.Clone(t.opts.Flags), func(word string) bool { return word == "--new" })
+	flags = append(flags, slices.DeleteFunc(others, func(word string) bool { return word == "--new" })...)
 	switch {
 	case mixesServers.Match(b.Text):
 		if t.opts.OracleFlag != "" {
@@ -50,4 +60,19 @@ func (t *Triage) addCommand(b *tracker.Bug) {
 		flags = append(flags, "--upgrade-from", "cmd:./old-server")
 	}
 	b.Page.Replay = bugpage.Command(b.Kind.File(), append(flags, "--target", bugpage.AnyBuild)...)
+}
+
+const baselineFlag = "--baseline"
+
+// splitBaselines separates the baselines that the words of a replay command name from its other words.
+func splitBaselines(words []string) (baselines, others []string) {
+	for i := 0; i < len(words); i++ {
+		if words[i] == baselineFlag && i+1 < len(words) {
+			i++
+			baselines = append(baselines, words[i])
+		} else {
+			others = append(others, words[i])
+		}
+	}
+	return baselines, others
 }
