@@ -318,7 +318,8 @@ func replayOf(ctx context.Context, file string, o *suiteOptions) string {
 	if o.gate.New {
 		words = append(words, "--new")
 	}
-	r := evidence.Replay{Case: filepath.ToSlash(file), Mode: "strict", Seed: o.seed, Flags: evidence.Flags(words, loopback.In(ctx).Nets())}
+	quoted := strings.TrimPrefix(evidence.CommandLine(words...), evidence.Program())
+	r := evidence.Replay{Case: filepath.ToSlash(file), Mode: "strict", Seed: o.seed, Flags: evidence.Flags(nil, loopback.In(ctx).Nets()) + quoted}
 	r.Oracle, r.Target = o.namedServers()
 	return evidence.ReplayCommand(r)
 }

@@ -21,9 +21,12 @@ import (
 	"github.com/slotdiff/slotdiff/oracle/oracletest"
 )
 
-const movesASlot = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=1000\n+10 move lo=5 hi=5 to=n1\n"
-
-const readsEncoding = "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do HSET {b}h f v\nmaster/c do OBJECT ENCODING {b}h\n"
+// These are a case, a trace and a schedule.
+const (
+	echoes        = "node a\n----\nok\n\na ECHO x\n----\n\"x\"\n"
+	readsEncoding = "swarm 1\nnodes master\nclock virtual seed 1\nmaster/c do HSET {b}h f v\nmaster/c do OBJECT ENCODING {b}h\n"
+	movesASlot    = "cluster engine=virtual seed=1 nodes=3 masters=3 timeout=1000\n+10 move lo=5 hi=5 to=n1\n"
+)
 
 // changesEncoding begins a line of the shell that starts Redis with another answer to OBJECT ENCODING.
 const changesEncoding = `set -- "$@" --hash-max-listpack-entries 0; `
@@ -101,17 +104,20 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 	var (
 		wrongAnswer   = builds{flawedNode + `'"Regressed":true'`, node}
 		crash         = builds{flawedNode + `'"Crashes":"ZADD"'`, node}
+		inPacket      = builds{flawedNode + `'"Crashes":"packet UPDATE"'`, node}
+		inMutant      = builds{flawedNode + `'"Crashes":"SET"'`, node}
 		changedAnswer = builds{changesEncoding + redis, redis}
 		inTrace       = builds{"export TRIGGER=ENCODING; " + asserts, redis}
 		inSchedule    = builds{"export TRIGGER=IMPORTING; " + asserts, redis}
 	)
 	inputs := map[string]string{
-		"a.case":     "node a\n----\nok\n\na ECHO x\n----\n\"x\"\n",
+		"a.case":     echoes,
 		"a.trace":    readsEncoding,
 		"a.schedule": movesASlot,
 	}
 	const (
 		commands = "fuzz commands --batch 20 --execs 1 --seed 7 --fail-fast --oracle cmd:./last-release "
+		briefly  = " --seed 1 --fail-fast --max-time 2m --max-reduce-time 1s --oracle cmd:./last-release"
 		swarm    = "fuzz swarm --replay a.trace --execs 1 "
 		cluster  = "fuzz cluster --replay a.schedule --execs 1 "
 	)
@@ -127,6 +133,8 @@ func TestReplayCommandsTellTheTruth(t *testing.T) {
 		"wrong answer":         {wrongAnswer, commands + "--only ECHO --bugs bugs", false, 1, "bug collection log page terminal"},
 		"crash in a case":      {crash, commands + "--only ZADD", false, 1, "log page terminal"},
 		"unconfirmed case":     {wrongAnswer, commands + "--only ECHO", true, 2, "log page terminal"},
+		"packet":               {inPacket, "fuzz bus --parallel 2 --bugs bugs" + briefly, false, 1, "bug collection log page terminal"},
+		"mutated case":         {inMutant, "fuzz cases --batch 6" + briefly, false, 1, "log page terminal"},
 		"trace":                {inTrace, swarm + "--oracle none --bugs bugs", false, 1, "bug collection log page terminal"},
 		"changed answer":       {changedAnswer, swarm + "--new --oracle cmd:./last-release", false, 1, "log terminal"},
 		"unconfirmed trace":    {inTrace, swarm + "--new --oracle cmd:./last-release", true, 0, "log page terminal"},
@@ -248,4 +256,21 @@ func TestReplayReportsABugThatStrikesOnce(t *testing.T) {
 	if page := setuptest.Read(t, filepath.Join(dir, "artifacts/fuzz/latest/summary.md")); !strings.Contains(string(page), "de != NULL") {
 		t.Errorf("the report does not name the bug:\n%s", page)
 	}
+}
+
+// The command that reduce prints has the flags that it was given.
+func TestReplayCommandOfAReducedCase(t *testing.T) {
+	t.Parallel()
+	flawedNode := "exec " + setuptest.Build(t, t.TempDir(), "../../internal/test/mock") + " flawed "
+	target := builds{flawedNode + `'"Regressed":true'`, flawedNode + "''"}
+	w := plainWorkspace(t, "BUILD=faulty")
+	target.write(t, w.dir)
+	w.write(t, "last-release", "#!/bin/sh\n"+target.mended+` "$@"`)
+	w.write(t, "a.case", echoes)
+	code, out := w.run(t, "sh", "slotdiff reduce a.case --new --slowdown 2 --oracle cmd:./last-release --target cmd:./my-server")
+	all, sources := printedCommands(t, w.dir, out)
+	if code != 0 || sources != "terminal" {
+		t.Fatalf("exit code %d and commands from %q, want 0 and the terminal\n%s", code, sources, out)
+	}
+	target.replay(t, all)
 }
