@@ -300,7 +300,7 @@ func (f *campaignFlags) options(s *session, shard campaign.Shard) campaign.Optio
 	opts := campaign.Options{
 		Seed: f.seed, Duration: f.duration, Execs: f.execs, UntilFinding: f.untilFinding, FailFlaky: f.gate.FailFlaky,
 		Dir: f.out, Resume: f.resume, Workers: f.workers, Out: s.stdout, JSON: f.format == "json", NoSummary: f.inTurn,
-		Shard: shard, Triage: triage.Options{ReduceBudget: f.reduceBudget, Flags: f.gate.featureWords()},
+		Shard: shard, Triage: triage.Options{ReduceBudget: f.reduceBudget, Flags: append(f.gate.baselineWords(), f.gate.featureWords()...)},
 		Command: strings.TrimPrefix(evidence.CommandLine(os.Args[min(1, len(os.Args)):]...), evidence.Program()+" "),
 	}
 	opts.Commit, opts.Triage.FailuresOnly = f.commit, f.failuresOnly
@@ -318,7 +318,8 @@ func replayOf(ctx context.Context, file string, o *suiteOptions) string {
 	if o.gate.New {
 		words = append(words, "--new")
 	}
-	r := evidence.Replay{Case: filepath.ToSlash(file), Mode: "strict", Seed: o.seed, Flags: evidence.Flags(words, loopback.In(ctx).Nets())}
+	quoted := strings.TrimPrefix(evidence.CommandLine(words...), evidence.Program())
+	r := evidence.Replay{Case: filepath.ToSlash(file), Mode: "strict", Seed: o.seed, Flags: evidence.Flags(nil, loopback.In(ctx).Nets()) + quoted}
 	r.Oracle, r.Target = o.namedServers()
 	return evidence.ReplayCommand(r)
 }
