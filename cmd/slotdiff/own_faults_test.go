@@ -22,6 +22,8 @@ var injected = []struct{ file, function, code string }{
 	{"wire/bus/check.go", "func checkPublish(", `for fault == "codec-loop" && len(body) < publishHeaderLen {}`},
 	{"wire/bus/fail.go", "func (f *Fail) decode(", `if fault == "parse-panic" && len(b) < failLen { _ = ID(b) }`},
 	{"wire/bus/update.go", "func (u *Update) decode(", `if fault == "drops-valid" { return trailing(0, 0) }`},
+	{"wire/bus/ping.go", "func (p *Ping) append(", `if fault == "drops-gossip" { short := *p; short.Gossip = nil; p = &short }`},
+	{"wire/bus/ping.go", "func (p *Ping) append(", `if fault == "encode-panic" && len(p.Gossip) > 0 { _ = p.Gossip[len(p.Gossip)] }`},
 	{"node/cluster/failure.go", "func (n *Node) handleFail(", `if fault == "core-panic" { _ = sender.flags }`},
 	{"fuzz/bus/solo_finding.go", "func (ln *solo) episode(", `if fault == "own" { panic("in an episode") }`},
 	{"fuzz/bus/solo.go", "func (ln *solo) begin(", `if fault == "stray" { go panic("in a goroutine"); select {} }`},
@@ -113,11 +115,13 @@ func TestFaultsInThisProcess(t *testing.T) {
 	}
 	// Each campaign finishes its episode, and its finding fails again only while the fault is there.
 	for fault, want := range map[string]struct{ name, function, packet string }{
-		"codec-panic": {"panic", "wire/bus.checkModule(", "(MODULE of "},
-		"codec-loop":  {"endless-loop", "wire/bus.checkPublish(", "(PUBLISH"},
-		"parse-panic": {"panic", "wire/bus.(*Fail).decode(", "(FAIL of "},                    // the node never decodes such a packet
-		"drops-valid": {"does-not-parse", "does not parse: body at offset 0", "(UPDATE of "}, // the model would hold such packets back
-		"core-panic":  {"panic", "node/cluster.(*Node).handleFail(", "(FAIL of "},
+		"codec-panic":  {"panic", "wire/bus.checkModule(", "(MODULE of "},
+		"codec-loop":   {"endless-loop", "wire/bus.checkPublish(", "(PUBLISH"},
+		"parse-panic":  {"panic", "wire/bus.(*Fail).decode(", "(FAIL of "},                    // the node never decodes such a packet
+		"drops-valid":  {"does-not-parse", "does not parse: body at offset 0", "(UPDATE of "}, // the model would hold such packets back
+		"drops-gossip": {"change-a-packet", "Parse and Append change a packet", "(PING of "},
+		"encode-panic": {"panic", "wire/bus.(*Ping).append(", "(PING of "},
+		"core-panic":   {"panic", "node/cluster.(*Node).handleFail(", "(FAIL of "},
 	} {
 		run(fault, func(f faulty) {
 			f.exits(1, campaign, want.function, "  after   "+want.packet, " 1 episodes")

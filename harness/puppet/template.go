@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slotdiff/slotdiff/internal/harness/guard"
 	"github.com/slotdiff/slotdiff/wire/bus"
 )
 
@@ -139,7 +140,7 @@ func (t *Template) Build(words, lines []string) ([]byte, error) {
 	if t.noSecret {
 		lines = slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return strings.HasPrefix(strings.TrimSpace(l), "ext secret ") })
 	}
-	return bus.Build(t.Header, words, lines)
+	return guard.Build(t.Header, words, lines)
 }
 
 func (t *Template) set(word string) error {

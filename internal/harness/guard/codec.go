@@ -133,6 +133,16 @@ func Parse(d bus.Dialect, frame []byte) (*bus.Packet, error) {
 	return p, err
 }
 
+// Build is [bus.Build]. Its error may be a [*Fault], which the caller must report or count: there are no bytes that a finding could replay.
+func Build(header bus.Header, words, lines []string) ([]byte, error) {
+	var frame []byte
+	var err error
+	if f := supervise(func(*Progress) { frame, err = bus.Build(header, words, lines) }); f != nil {
+		return nil, f
+	}
+	return frame, err
+}
+
 // FrameText is [bus.Dialect.FrameText]. After a fault, it shows the bytes.
 func FrameText(d bus.Dialect, frame []byte) string {
 	var text string

@@ -4,7 +4,7 @@
 // The harness calls the codec's parsers through this package. A call that fails returns as if its input were invalid, and the fault waits here
 // until triage takes it. A panic in any other code is a bug of the tester, and is passed on to the caller.
 //
-// Invariant: a fault is never dropped. What triage has not taken when a command ends, the command reports itself.
+// Invariant: a fault on an input is never dropped. What triage has not taken when a command ends, the command reports itself.
 package guard
 
 import (
@@ -36,7 +36,7 @@ type Fault struct {
 	Report string
 	// Input has the bytes that the code was given. It is empty if the core has failed on a command or a tick.
 	Input []byte
-	// Stateful is set for a fault of the node's core, which may also need the inputs before the last one.
+	// Stateful is set for a fault of the node's core, or of the codec when the core calls it. It may also need the inputs before the last one.
 	Stateful bool
 }
 

@@ -21,6 +21,14 @@ func (p *Progress) Next(input []byte) { p.input.Store(&input) }
 // Run calls work, and returns the fault of shared code that has ended it, or nil. After a loop, work keeps running, because Go cannot end a
 // goroutine. So after any fault, the caller must not use what work writes to.
 func Run(work func(*Progress)) *Fault {
+	if f := supervise(work); f != nil {
+		return record(f)
+	}
+	return nil
+}
+
+// supervise is [Run], but it does not record the fault.
+func supervise(work func(*Progress)) *Fault {
 	var p Progress
 	p.Next(nil)
 	ended := make(chan *ownbug.Panic, 1)
@@ -63,19 +71,18 @@ func Run(work func(*Progress)) *Fault {
 // endlessLoop is the message of a loop's report.
 const endlessLoop = "endless loop"
 
-// blame records the fault that a stack shows. It panics if the innermost function of this module is not shared with the node.
+// blame returns the fault that a stack shows. It panics if the innermost function of this module is not shared with the node.
 func blame(p *ownbug.Panic, heading string, input []byte) *Fault {
 	text := fmt.Sprintf("%s: %v\n\n%s", heading, p.Value, p.Stack)
 	report := crash.Final(text)
-	function := innermost(p.Stack)
-	if report == nil || !isShared(function) {
+	if report == nil || !isShared(innermost(p.Stack)) {
 		panic(p)
 	}
-	f := &Fault{Key: report.Key(), Report: text, Input: input, Stateful: strings.HasPrefix(function, "node/")}
+	f := &Fault{Key: report.Key(), Report: text, Input: input, Stateful: strings.Contains(p.Stack, "\n"+module+"node/")}
 	if p.Value == endlessLoop {
 		f.Kind, f.Key = Loop, strings.TrimPrefix(f.Key, "panic ")
 	}
-	return record(f)
+	return f
 }
 
 // module is the path of this module with a slash, also in a fork that has renamed it.

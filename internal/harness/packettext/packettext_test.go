@@ -49,7 +49,7 @@ func TestDamagedPackets(t *testing.T) {
 func TestSpellingIsExact(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, d := range bus.Dialects() {
-		frames := vectors.OnePerRule(d)
+		frames, _ := vectors.OnePerRule(d)
 		for range 2000 {
 			frame := bytes.Clone(frames[random.IntN(len(frames))])
 			for range random.IntN(4) {

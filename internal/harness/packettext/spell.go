@@ -34,14 +34,15 @@ func spell(d bus.Dialect, template *bus.Header, frame []byte) (words, lines []st
 	}
 	switch {
 	case p != nil:
-		words, lines = spellPacket(d, tmpl, p, template == nil)
+		words, lines = spellPacket(d, tmpl, p, base, template == nil)
 	case isLight && template != nil:
 		words = []string{"PING", "header=light"}
 	default:
 		return inHex(frame), nil
 	}
-	built, err := bus.Build(tmpl, words, lines)
-	if err != nil { // the codec does not read its own text
+	var built []byte
+	fault := guard.Parsing.Do(frame, func() { built, err = bus.Build(tmpl, words, lines) })
+	if fault != nil || err != nil { // the codec does not read its own text
 		return inHex(frame), nil
 	}
 	return append(words, patches(built, frame)...), lines
@@ -53,14 +54,14 @@ func inHex(frame []byte) []string {
 }
 
 // spellPacket returns the text form of a packet, without the fields that the template has too unless all is set. Patches must add
-// what needs quotes.
-func spellPacket(d bus.Dialect, tmpl bus.Header, p *bus.Packet, all bool) (words, lines []string) {
+// what needs quotes. frame has the bytes that p comes from.
+func spellPacket(d bus.Dialect, tmpl bus.Header, p *bus.Packet, frame []byte, all bool) (words, lines []string) {
 	keepPlain(p.Sender[:], tmpl.Sender[:])
 	keepPlain(p.ReplicaOf[:], tmpl.ReplicaOf[:])
 	keepPlain(p.IP[:], tmpl.IP[:])
 	own := &bus.Packet{Header: tmpl, Body: p.Body}
 	own.Type, own.TotLen, own.Count, own.Extensions = p.Type, p.TotLen, p.Count, p.Extensions
-	mine, usual := textOf(d, p), textOf(d, own)
+	mine, usual := textOf(d, p, frame), textOf(d, own, frame)
 	words = []string{strings.Fields(mine[0])[0]}
 	known, _ := split(usual)
 	head, body := split(mine)
@@ -91,9 +92,9 @@ func keepPlain(field, other []byte) {
 	}
 }
 
-func textOf(d bus.Dialect, p *bus.Packet) []string {
+func textOf(d bus.Dialect, p *bus.Packet, frame []byte) []string {
 	var text []byte
-	if guard.Parsing.Do(p.Append(nil), func() { text = d.AppendText(nil, p) }) != nil {
+	if guard.Parsing.Do(frame, func() { text = d.AppendText(nil, p) }) != nil {
 		return []string{p.Type.String()}
 	}
 	return strings.Split(strings.TrimRight(string(text), "\n"), "\n")

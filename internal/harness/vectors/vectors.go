@@ -4,6 +4,7 @@ package vectors
 
 import (
 	_ "embed"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -50,8 +51,17 @@ var (
 	otherID    = strings.Repeat("3", bus.IDLen)
 )
 
-// load builds the packets of a dialect's table. It panics on a bad line, which a test would have found.
-func load(d bus.Dialect) (all []seed) {
+// load returns all packets of a dialect's table. It panics on a bad line, which a test would have found.
+func load(d bus.Dialect) []seed {
+	all, failed := build(d)
+	if failed != nil {
+		panic(errors.Join(failed...))
+	}
+	return all
+}
+
+// build returns the packets of a dialect's table, and an error for each one that the codec fails to encode.
+func build(d bus.Dialect) (all []seed, failed []error) {
 	table, prefix := redisTable, ""
 	if d == bus.Valkey {
 		table, prefix = valkeyTable, "valkey-"
@@ -74,14 +84,15 @@ func load(d bus.Dialect) (all []seed) {
 		}
 		columns := strings.Split(line, " | ")
 		parts := strings.Split(columns[2], " + ")
-		data, err := bus.Build(header, strings.Fields(parts[0]), parts[1:])
+		data, err := guard.Build(header, strings.Fields(parts[0]), parts[1:])
 		if err != nil {
-			panic(fmt.Sprintf("vectors: %s%s: %v", prefix, columns[0], err))
+			failed = append(failed, fmt.Errorf("vectors: %s%s: %w", prefix, columns[0], err))
+			continue
 		}
 		reaction, reply, _ := strings.Cut(columns[1], " ")
 		all = append(all, seed{name: prefix + class + "-" + columns[0], dialect: d, class: class, reaction: reaction, reply: reply, data: data})
 	}
-	return all
+	return all, failed
 }
 
 // verdict returns what a safe receiver does with the bytes, and the rule that says so.
@@ -93,13 +104,15 @@ func (s seed) verdict() (action string, rule bus.Rule) {
 	return v.Action.String(), v.Rule
 }
 
-// OnePerRule returns the first complete packet of a dialect's table for each rule that bytes on a socket can reach.
-func OnePerRule(d bus.Dialect) (frames [][]byte) {
+// OnePerRule returns the first complete packet of a dialect's table for each rule that bytes on a socket can reach. The codec is under
+// test, so missing counts the packets that it fails to encode.
+func OnePerRule(d bus.Dialect) (frames [][]byte, missing int) {
+	all, failed := build(d)
 	seen := map[bus.Rule]bool{}
-	for _, s := range load(d) {
+	for _, s := range all {
 		if action, rule := s.verdict(); action != wait && !seen[rule] {
 			seen[rule], frames = true, append(frames, s.data)
 		}
 	}
-	return frames
+	return frames, len(failed)
 }

@@ -41,7 +41,11 @@ func FromRecipe(recipe []byte) *Episode {
 func Sweep(d bus.Dialect, known *quirks.List) (steps []Step, held map[string]uint64) {
 	held = map[string]uint64{}
 	l := Link{ActorU, Out}
-	for _, frame := range vectors.OnePerRule(d) {
+	frames, missing := vectors.OnePerRule(d)
+	if missing > 0 {
+		held[FailedBefore] = uint64(missing)
+	}
+	for _, frame := range frames {
 		var hold string
 		fault := (&Episode{Dialect: d}).onModel(func(c *scheduler) {
 			c.dial(l)

@@ -112,8 +112,8 @@ func seedsOf(loaded []*scenario.Case) (all []*seed) {
 				continue
 			}
 			known[key] = true
-			frame, err := bus.Build(Template(ActorP), words, lines)
-			if otherFrame, otherErr := bus.Build(other, words, lines); err == nil && otherErr == nil {
+			frame, err := guard.Build(Template(ActorP), words, lines)
+			if otherFrame, otherErr := guard.Build(other, words, lines); err == nil && otherErr == nil {
 				all = append(all, newSeed(c.Name(), frame, otherFrame))
 			}
 		}
