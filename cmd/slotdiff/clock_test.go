@@ -98,7 +98,7 @@ func TestReductionKeepsTheTimeThatATimerNeeds(t *testing.T) {
 	const head = "swarm 1\nnodes master\nstart appendonly yes\nclock virtual seed 7\n\n" +
 		"master/c1 do HSET {b}h f v\nmaster/c1 do HPEXPIRE {b}h 1000 FIELDS 1 f\nmaster/c1 do HPERSIST {b}h FIELDS 1 f\n"
 	setuptest.Write(t, filepath.Join(dir, "a.trace"), head+strings.Repeat("master/c2 await 50 never INCR {b}n\n", 40)+"check restart\n")
-	run("reduce a.trace --target redis@8.6", 0, "from 44 steps to 5")
+	run("reduce a.trace --target redis@8.6 --max-time 20m", 0, "from 44 steps to 5")
 	if got := string(setuptest.Read(t, filepath.Join(dir, "a.reduced.trace"))); !strings.HasSuffix(got, head+"sleep 1500\ncheck restart\n") {
 		t.Error(got)
 	}

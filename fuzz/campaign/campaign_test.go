@@ -289,7 +289,7 @@ func TestEnds(t *testing.T) {
 		{"a finding", &fake{finds: func(n int) bool { return n == 0 }}, nil, 6, 1},
 		{
 			"until a finding", &fake{finds: func(n int) bool { return n == 0 }, wait: true},
-			func(o *campaign.Options) { o.UntilFinding = true }, 2, 1,
+			func(o *campaign.Options) { o.UntilFinding = true }, 1, 1, // no episode begins while the finding awaits its verdict
 		},
 		{"time", &fake{wait: true}, func(o *campaign.Options) { o.Duration = 50 * time.Millisecond }, 2, 0},
 		{"a known one", &fake{finds: always}, func(o *campaign.Options) {

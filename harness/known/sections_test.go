@@ -184,7 +184,7 @@ func TestServerThatWasCalledRedis(t *testing.T) {
 
 func TestBrokenFormat(t *testing.T) {
 	for text, want := range map[string]string{
-		"format 9\n":                     "b.txt:1: the file has format 9",
+		"format 99\n":                    "b.txt:1: the file has format 99",
 		"format two\n":                   "b.txt:1: want format 2",
 		"cases 12\n  in a/b\n":           "b.txt:1: want cases ID",
 		"cases abcdef\n\ncases abcdef\n": "b.txt:3: cases abcdef is already on line 1",

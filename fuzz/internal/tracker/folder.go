@@ -15,6 +15,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/evidence"
 	"github.com/slotdiff/slotdiff/harness/report"
 	"github.com/slotdiff/slotdiff/internal/base/fileutil"
+	"github.com/slotdiff/slotdiff/internal/harness/bugpage"
 )
 
 // These files are in a bug's folder, besides its reproducer. A finding's folder has the last two as well.
@@ -114,6 +115,9 @@ func (b *Bug) readRecord(dir string) error {
 // Files returns the page and the script of a bug that has been run.
 func (b *Bug) Files() []evidence.File {
 	page := b.Described()
+	if page.Replay == "" && b.hasInput() { // only triage knows which flags the bug needs
+		page.Replay = bugpage.Command(b.Kind.File(), "--target", bugpage.AnyBuild)
+	}
 	files := []evidence.File{{Name: PageFile, Data: report.BugMarkdown(page)}}
 	if b.Script != nil {
 		files = append(files, evidence.File{Name: ScriptFile, Data: b.Script})

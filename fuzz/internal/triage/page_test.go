@@ -26,7 +26,7 @@ func TestPageOfACaseHasTheServersArguments(t *testing.T) {
 	if len(failures) != 1 {
 		t.Fatalf("%d failures, want 1", len(failures))
 	}
-	if page := string(failures[0].Files()[0].Data); !strings.Contains(page, "repro.case --target 'cmd:./my-server --port {port}'") {
+	if page := string(failures[0].Files()[0].Data); !strings.Contains(page, "repro.case --oracle recorded --target 'cmd:./my-server --port {port}'") {
 		t.Errorf("the page lacks the arguments:\n%s", page)
 	}
 }
