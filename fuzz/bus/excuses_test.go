@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/slotdiff/slotdiff/harness/scenario"
 	"github.com/slotdiff/slotdiff/internal/base/transport"
 	outcomes "github.com/slotdiff/slotdiff/internal/harness/outcome"
+	"github.com/slotdiff/slotdiff/internal/harness/packetmatrix"
 	"github.com/slotdiff/slotdiff/internal/harness/register"
 	"github.com/slotdiff/slotdiff/internal/test/casetest"
 	"github.com/slotdiff/slotdiff/internal/test/excusetest"
@@ -34,6 +36,8 @@ type scene struct {
 	excuse outcomes.Outcome
 	// episodes run one after another on the same lane. Without any, the scene runs [answersMeet].
 	episodes []*busgen.Episode
+	// ofReference is a fault that the reference has at the site too.
+	ofReference excusetest.Fault
 	// unreached is set if the excuse keeps the run from the site.
 	unreached bool
 }
@@ -42,11 +46,15 @@ func TestExcuses(t *testing.T) {
 	t.Parallel()
 	node := oracletest.Bundled(t)
 	excusetest.Cross(t, excusetest.Bus, map[string]scene{
-		"unsent":   {site: atMeet, excuse: outcomes.NotSent},
-		"closed":   {site: atPong, excuse: outcomes.LinkClosed, episodes: []*busgen.Episode{pingAndBadPrefix()}},
-		"reset":    {site: atReset, excuse: outcomes.AfterReset, episodes: []*busgen.Episode{raisesEpoch(), raisesEpoch()}},
-		"moved":    {site: atPong, excuse: outcomes.Held, episodes: []*busgen.Episode{turnsUp(busgen.Options{}, true)}, unreached: true},
-		"returned": {site: atPong, excuse: outcomes.Held, episodes: []*busgen.Episode{turnsUp(busgen.Options{}, false)}},
+		"unsent":       {site: atMeet, excuse: outcomes.NotSent},
+		"closed":       {site: atPong, excuse: outcomes.LinkClosed, episodes: []*busgen.Episode{pingAndBadPrefix()}},
+		"reset":        {site: atReset, excuse: outcomes.AfterReset, episodes: []*busgen.Episode{raisesEpoch(), raisesEpoch()}},
+		"moved":        {site: atPong, excuse: outcomes.Held, episodes: []*busgen.Episode{turnsUp(busgen.Options{}, true)}, unreached: true},
+		"returned":     {site: atPong, excuse: outcomes.Held, episodes: []*busgen.Episode{turnsUp(busgen.Options{}, false)}},
+		"stale-memory": {site: atUndefined, excuse: outcomes.Unstable, episodes: []*busgen.Episode{onePing()}, ofReference: excusetest.VaryingValue},
+		"fatal-packet": {
+			site: atUndefined, excuse: outcomes.ReferenceStops, episodes: []*busgen.Episode{onePing()}, ofReference: excusetest.Crash, unreached: true,
+		},
 	}, func(t *testing.T, s scene, fault excusetest.Fault) excusetest.Result {
 		t.Helper()
 		return s.run(t, node, fault)
@@ -72,17 +80,19 @@ func raisesEpoch() *busgen.Episode {
 func (s scene) run(t *testing.T, node oracle.Driver, fault excusetest.Fault) (r excusetest.Result) {
 	t.Helper()
 	n, failures := &faultyNetwork{t: t, site: s.site}, register.New()
-	reference, target := failures.Reference.Watch(n.build(node, "")), failures.Target.Watch(n.build(node, fault))
+	var strikes atomic.Int64
+	reference := failures.Reference.Watch(n.build(node, s.ofReference, new(atomic.Int64)))
+	target := failures.Target.Watch(n.build(node, fault, &strikes))
 	ctx := transport.WithDialer(t.Context(), n.dial)
 	if s.episodes == nil {
 		r = runUnsafeCase(ctx, t, target)
 	} else {
-		r = runCampaign(ctx, t, reference, target, s.episodes)
+		r = s.runCampaign(ctx, t, reference, target)
 	}
 	switch {
 	case fault == "":
-	case (n.strikes.Load() == 0) != s.unreached:
-		t.Errorf("the fault has struck %d times\n%s", n.strikes.Load(), r.Report)
+	case (strikes.Load() == 0) != s.unreached:
+		t.Errorf("the fault has struck %d times\n%s", strikes.Load(), r.Report)
 	case r.ExitCode == outcomes.ExitOK && !r.Has(s.excuse):
 		t.Errorf("the run passes without the outcome %s: %+v", s.excuse, r.Counts)
 	}
@@ -127,6 +137,19 @@ func runUnsafeCase(ctx context.Context, t *testing.T, target oracle.Driver) (r e
 type fixedEpisodes struct {
 	engine   *Engine
 	episodes []*busgen.Episode
+	// undefined has packets of the matrix, which follow the episodes as they do with --new.
+	undefined []sheetJob
+}
+
+// missingExtensionJob returns the first packet of the matrix that announces an extension and has none.
+func missingExtensionJob(t *testing.T) sheetJob {
+	t.Helper()
+	sheets, err := packetmatrix.Unsafe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	sheet := sheets[slices.IndexFunc(sheets, func(c *scenario.Case) bool { return strings.HasSuffix(c.Name(), "counts") })]
+	return sheetJob{sheet: sheet, packets: packetmatrix.Packets(sheet)[:1]}
 }
 
 func (e fixedEpisodes) Name() string { return e.engine.Name() }
@@ -149,11 +172,11 @@ func (e fixedEpisodes) Episode(ctx context.Context, _ uint64) (campaign.Stats, [
 			break
 		}
 	}
-	stats, err := sum(ctx, results)
+	stats, err := sum(ctx, append(results, e.engine.compareUndefined(ctx, b, e.undefined)...))
 	return stats, found, err
 }
 
-func runCampaign(ctx context.Context, t *testing.T, reference, target oracle.Driver, episodes []*busgen.Episode) excusetest.Result {
+func (s scene) runCampaign(ctx context.Context, t *testing.T, reference, target oracle.Driver) excusetest.Result {
 	t.Helper()
 	e, err := Open(ctx, campaign.Env{Oracle: reference, Target: target}, 1)
 	if err != nil {
@@ -165,7 +188,11 @@ func runCampaign(ctx context.Context, t *testing.T, reference, target oracle.Dri
 	e.references, e.reducers.pools = nil, nil
 	opts := campaign.Options{Seed: 1, Execs: 1, Dir: t.TempDir()}
 	opts.Triage = triage.Options{Oracle: reference, Target: target, Times: 1, ReduceBudget: time.Nanosecond}
-	summary, err := campaign.Run(ctx, fixedEpisodes{e, episodes}, opts)
+	fixed := fixedEpisodes{engine: e, episodes: s.episodes}
+	if s.site == atUndefined {
+		fixed.undefined = []sheetJob{missingExtensionJob(t)}
+	}
+	summary, err := campaign.Run(ctx, fixed, opts)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,34 +31,36 @@ import (
 type site int
 
 const (
-	atMeet  site = iota // CLUSTER MEET, which then sends no packet
-	atPong              // the answer to a PING that opens a link
-	atReset             // CLUSTER RESET HARD on a connection that has sent CLUSTER MEET
+	atMeet      site = iota // CLUSTER MEET, which then sends no packet
+	atPong                  // the answer to a PING that opens a link
+	atReset                 // CLUSTER RESET HARD on a connection that has sent CLUSTER MEET
+	atUndefined             // a packet that lacks the extension which it announces
 )
 
 // faultyNetwork injects faults into the loopback connections to real nodes. It works through the dialer, so that a node keeps the ports that it
 // announces. Puppets do not use the dialer, so a fault on the bus does not reproduce in the case of a finding, and one hit must fail the run.
 type faultyNetwork struct {
-	t       *testing.T
-	site    site
-	nodes   sync.Map // *faultyNode by client address and by bus address
-	strikes atomic.Int64
+	t     *testing.T
+	site  site
+	nodes sync.Map // *faultyNode by client address and by bus address
 }
 
 type faultyNode struct {
 	oracle.Node
 	network *faultyNetwork
 	fault   excusetest.Fault
+	// strikes counts the hits of the fault in all nodes of a build.
+	strikes *atomic.Int64
 	// relay is the address of [faultyNode.relayLink], if the site is on the bus.
 	relay  netip.AddrPort
 	frozen atomic.Bool
 }
 
-// build returns d with a fault in each of its nodes.
-func (n *faultyNetwork) build(d oracle.Driver, fault excusetest.Fault) oracle.Driver {
+// build returns d with a fault in each of its nodes, whose hits it counts in strikes.
+func (n *faultyNetwork) build(d oracle.Driver, fault excusetest.Fault, strikes *atomic.Int64) oracle.Driver {
 	return fuzztest.StartWith(d, func(ctx context.Context, spec oracle.NodeSpec, _ int) (oracle.Node, error) {
 		spec.Shared = spec.Shared && fault != excusetest.Crash && fault != excusetest.Hang // these need a process of their own
-		f := &faultyNode{network: n, fault: fault}
+		f := &faultyNode{network: n, fault: fault, strikes: strikes}
 		if n.site == atPong {
 			f.relay = setuptest.Serve(n.t, f.relayLink)
 		}
@@ -93,13 +95,15 @@ func (n *faultyNetwork) dial(addr netip.AddrPort) (net.Conn, error) {
 		return nil, err
 	case running && addr == node.Addr():
 		return &faultyClient{TCPConn: c, node: node}, nil
+	case running && n.site == atUndefined:
+		return slippingLink{c, node.misread}, nil
 	}
 	return c, nil
 }
 
 // strike counts a hit of the fault, carries out a crash or a hang, and returns the number that the node has in the place of zero.
 func (n *faultyNode) strike() int64 {
-	hits := n.network.strikes.Add(1)
+	hits := n.strikes.Add(1)
 	switch n.fault {
 	case excusetest.Crash:
 		_, _ = fragile{n.Node}.ReadFile("nodes.conf") // this returns once the node has crashed
@@ -157,6 +161,22 @@ func (n *faultyNode) answer(pong []byte) []byte {
 	case excusetest.WrongValue, excusetest.VaryingValue:
 		bus.View(pong).SetCurrentEpoch(uint64(number))
 		return pong
+	case excusetest.Error:
+		return []byte(excusetest.ErrorReply + "\r\n")
+	default:
+		return nil
+	}
+}
+
+// misread returns what the node gets in the place of some bytes on a link.
+func (n *faultyNode) misread(b []byte) []byte {
+	if frame, _, _ := bus.CutFrame(b); n.fault == "" || frame == nil || bus.Check(frame).Rule != bus.RuleExtOutOfBounds {
+		return b
+	}
+	switch number := n.strike(); n.fault {
+	case excusetest.WrongValue, excusetest.VaryingValue:
+		bus.View(b).SetCurrentEpoch(uint64(number))
+		return acceptsMissingExtension(n, oracle.NodeSpec{}, b)
 	case excusetest.Error:
 		return []byte(excusetest.ErrorReply + "\r\n")
 	default:

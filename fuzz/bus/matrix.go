@@ -87,12 +87,16 @@ func (e *Engine) sendUnsafeMatrix(ctx context.Context, b *batch, failed []string
 		jobs, repeats := withoutBugs(slices.Concat(defined, undefined), failed)
 		return append(e.runSheets(ctx, b, jobs), leftOut(outcomes.Held, repeats...))
 	}
-	results := e.runSheets(ctx, b, withCheck(defined, sameAnswers))
-	check, survives := e.checkForUndefined(ctx, undefined)
+	return append(e.runSheets(ctx, b, withCheck(defined, sameAnswers)), e.compareUndefined(ctx, b, undefined)...)
+}
+
+// compareUndefined sends two builds the packets beyond which Redis reads, and demands as much as the reference allows.
+func (e *Engine) compareUndefined(ctx context.Context, b *batch, jobs []sheetJob) []result {
+	check, survives := e.checkForUndefined(ctx, jobs)
 	if !survives {
-		return append(results, leftOut(outcomes.ReferenceStops, undefined...))
+		return []result{leftOut(outcomes.ReferenceStops, jobs...)}
 	}
-	return append(results, e.runSheets(ctx, b, withCheck(undefined, check))...)
+	return e.runSheets(ctx, b, withCheck(jobs, check))
 }
 
 // isDefined reports whether the bytes of an unsafe packet decide what Redis does with it. For the others, it reads memory beyond them.
