@@ -179,3 +179,20 @@ func TestUndefinedPacketsAreComparedUnlessTheReferenceVaries(t *testing.T) {
 		})
 	}
 }
+
+// A short campaign has no time for a rerun, so what corrupts both builds must be inherited as it is reported.
+func TestPacketThatCorruptsBothBuildsIsInherited(t *testing.T) {
+	t.Parallel()
+	sheets, err := packetmatrix.Unsafe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	job := sheetJob{sheet: sheets[slices.IndexFunc(sheets, func(c *scenario.Case) bool { return strings.HasSuffix(c.Name(), "gossip") })], check: sameAnswers}
+	job.packets = slices.DeleteFunc(packetmatrix.Packets(job.sheet), func(p *scenario.Step) bool { return packetmatrix.BugOf(p) != "gossip-myself" })[:1]
+	redis := oracletest.Redis(t)
+	e := twoBuilds(t, redis, redis)
+	_, found := sent(t, new(slippingNetwork), func(ctx context.Context, b *batch) []result { return e.runSheets(ctx, b, []sheetJob{job}) })
+	if len(found) != 1 || found[0].Kind != triage.Invariant || !found[0].Asked.IsInherited() {
+		t.Errorf("want one inherited corruption, got %+v", found)
+	}
+}

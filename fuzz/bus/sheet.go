@@ -170,7 +170,14 @@ func (r *result) countAccepted(res *verdict.Result, step *verdict.Step) {
 // sheetCandidate returns the finding in a run of a job. failed has the packet that ended the run, and is empty if the checks before or after
 // the packets did. The earlier packets are part of the case, but the reduction first tries it without them.
 func (e *Engine) sheetCandidate(job sheetJob, earlier, failed []*scenario.Step, res *verdict.Result, causes []cause.Cause) triage.Candidate {
-	own := causes[len(causes)-1] // if both sides have failed, that is the target's
+	own := causes[len(causes)-1] // if both sides have failed in different ways, that is the target's
+	isInherited := e.env.OnlyNew && failAlike(res, causes)
+	if isInherited { // the reference has shown enough, so the finding is about the target alone
+		job.check = targetSurvives
+		if own.Kind == triage.OracleCorrupt {
+			own.Kind = triage.Invariant
+		}
+	}
 	key := own.Key()
 	if at := slices.IndexFunc(res.Causes, func(c verdict.Cause) bool { return c.Known == "" }); at >= 0 && own.Kind == triage.Divergence {
 		key = res.Causes[at].Key // it names the field
@@ -179,8 +186,16 @@ func (e *Engine) sheetCandidate(job sheetJob, earlier, failed []*scenario.Step, 
 	if len(failed) > 0 {
 		c.Part = job.cut(failed)
 	}
-	if e.env.OnlyNew && len(causes) == 2 && causes[0].Core == own.Core {
+	if isInherited {
 		c.Asked = triage.SeenOnBoth(own)
 	}
 	return c
+}
+
+// failAlike reports whether both sides have failed with one cause. Package cause names a corruption of both only once.
+func failAlike(res *verdict.Result, causes []cause.Cause) bool {
+	if len(causes) == 2 {
+		return causes[0].Core == causes[1].Core
+	}
+	return causes[0].Kind == triage.OracleCorrupt && res.TargetFailed()
 }

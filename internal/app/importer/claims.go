@@ -135,9 +135,10 @@ func detectStandalone(s *session.Session) {
 		if oneSlot && a.Succeeded() && !served {
 			servedBy[keySlot] = session.ParseAddress(a.Addr)
 		}
+		mayHaveMoved := s.Hinted[session.HintFailOver]+s.Hinted[session.HintMove] != ""
+		hasTwoOwners := oneSlot && served && addr.IsOtherThan(session.ParseAddress(a.Addr)) && !mayHaveMoved
 		if first == nil && (disabled || a.DB != 0 || strings.HasPrefix(failure, "READONLY") || a.Succeeded() && (!oneSlot && len(a.Keys()) > 1 ||
-			oneSlot && served && addr.IsOtherThan(session.ParseAddress(a.Addr)) && s.Hinted[session.HintFailOver]+s.Hinted[session.HintMove] == "" ||
-			a.Is("SELECT") && a.Arg(1) != "0" || a.Is("REPLICAOF", "SLAVEOF", "FAILOVER", "SWAPDB", "MOVE") || showsChain(a))) {
+			hasTwoOwners || a.Is("SELECT") && a.Arg(1) != "0" || a.Is("REPLICAOF", "SLAVEOF", "FAILOVER", "SWAPDB", "MOVE") || showsChain(a))) {
 			first = a
 		}
 	}
