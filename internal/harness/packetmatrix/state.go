@@ -276,7 +276,7 @@ func ReadPong(link io.Reader) ([]byte, error) {
 		if length < HeaderLen || length > maxSize {
 			return nil, fmt.Errorf("%w: it announces %d bytes", ErrMalformed, length)
 		}
-		packet = append(packet, make([]byte, length-HeaderLen)...)
+		packet = slices.Grow(packet, length-HeaderLen)[:length]
 		if _, err := io.ReadFull(link, packet[HeaderLen:]); err != nil {
 			return nil, err
 		}
