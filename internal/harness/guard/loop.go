@@ -55,7 +55,7 @@ const maxAbandoned = 16
 // stackSamples is how often the stack of a loop is read. The frames that all samples share end in the function that has the loop.
 const stackSamples = 12
 
-// sampleLoop returns the id and the stack of the goroutine that [Run] has started for the caller. The id is empty if that goroutine has ended
+// sampleLoop returns the id and the stack of the goroutine that [supervise] has started for the caller. The id is empty if that goroutine has ended
 // or is only waiting.
 func sampleLoop() (id, stack string) {
 	abandoned.Lock()
@@ -90,11 +90,11 @@ func abandon(id, stack string) {
 	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1) // or every other goroutine would queue behind the loop
 }
 
-// runningChild returns the id and the frames, outermost first, of the goroutine that the caller has started in [Run]. A frame has two lines.
+// runningChild returns the id and the frames, outermost first, of the goroutine that the caller has started in [supervise]. A frame has two lines.
 // The id is empty unless that goroutine is running. abandoned is locked.
 func runningChild() (id string, frames []string) {
 	stacks := strings.Split(allStacks(), "\n\n")
-	createdBy := fmt.Sprintf("\ncreated by %sinternal/harness/guard.Run in goroutine %s\n", module, strings.Fields(stacks[0])[1])
+	createdBy := fmt.Sprintf("\ncreated by %sinternal/harness/guard.supervise in goroutine %s\n", module, strings.Fields(stacks[0])[1])
 	for _, stack := range stacks[1:] {
 		calls, _, isChild := strings.Cut(stack, createdBy)
 		lines := strings.Split(calls, "\n")
