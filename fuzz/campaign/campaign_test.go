@@ -274,7 +274,7 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
-// Every way in which a campaign ends has its exit code.
+// Every way in which a campaign ends has its exit code. [TestEndsWithItsTime] has the end by time.
 func TestEnds(t *testing.T) {
 	longtest.Slow(t)
 	t.Parallel()
@@ -291,7 +291,6 @@ func TestEnds(t *testing.T) {
 			"until a finding", &fake{finds: func(n int) bool { return n == 0 }, wait: true},
 			func(o *campaign.Options) { o.UntilFinding = true }, 1, 1, // no episode begins while the finding awaits its verdict
 		},
-		{"time", &fake{wait: true}, func(o *campaign.Options) { o.Duration = 50 * time.Millisecond }, 2, 0},
 		{"a known one", &fake{finds: always}, func(o *campaign.Options) {
 			o.Triage.Known = func(cause.Cause, oracle.Identity) (string, bool) { return "by design", true }
 		}, 6, 0},
@@ -314,6 +313,18 @@ func TestEnds(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A campaign whose time runs out in its second episode passes. The clock is virtual, so the first episode always fits.
+func TestEndsWithItsTime(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		engine, o := &fake{t: t, wait: true}, options(t, quiet())
+		o.Duration = 50 * time.Millisecond
+		if sum := run(t, engine, o); sum.ExitCode != 0 || len(engine.seeds) != 2 {
+			t.Errorf("exit code %d after %d episodes, want 0 after 2: %+v", sum.ExitCode, len(engine.seeds), sum.Findings)
+		}
+	})
 }
 
 // An engine error ends the campaign and names the episode. Earlier results are kept.
