@@ -66,7 +66,7 @@ func MergeWith(dirs []string, root string, now time.Time, policy outcome.Policy)
 	s.Merged, s.Missing = len(parts), evidence.MissingShards(names)
 	s.Outcomes.Steps.Add(outcome.Unfinished, len(s.Missing))
 	s.Policy.OnlyNew = s.Policy.OnlyNew || policy.OnlyNew
-	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
+	s.ExitCode = outcome.ExitCode(s.ending())
 	if evidence.OmitsShipped() && len(s.public().Findings) < len(s.Findings) { // a shard's corpus may hold the inputs of the withheld findings
 		s.Kept, err = 0, os.RemoveAll(filepath.Join(dir, "corpus"))
 	}

@@ -79,3 +79,8 @@ func verdictOf(g *triage.Group, p outcome.Policy) verdict.Verdict {
 	}
 	return g.Verdict()
 }
+
+// ending is what the exit code follows from. An incomplete campaign has an outcome that says so.
+func (s *Summary) ending() outcome.Ending {
+	return outcome.Ending{Inputs: &s.Outcomes, Policy: s.Policy}
+}

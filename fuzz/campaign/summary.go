@@ -130,7 +130,7 @@ func (r *runner) summary(interrupted bool) *Summary {
 	}
 	s.reproduced = r.reproduced(s.Findings)
 	s.Outcomes, s.Policy = s.count(), r.policy()
-	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
+	s.ExitCode = outcome.ExitCode(s.ending())
 	return s
 }
 
@@ -206,7 +206,7 @@ func RecordFailure(root, engine string, shard Shard, failure error) error {
 	}
 	_, s.Unsuited = errors.AsType[UnsuitedError](failure)
 	s.Outcomes = s.count()
-	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
+	s.ExitCode = outcome.ExitCode(s.ending())
 	return errors.Join(os.WriteFile(filepath.Join(dir, "log.jsonl"), nil, 0o644), writeJSON(filepath.Join(dir, "summary.json"), s))
 }
 

@@ -270,7 +270,7 @@ func combine(ctx context.Context, dir string, all []*participant, shared triage.
 	}
 	s.Bugs = shared.Bugs.News()
 	s.Outcomes = s.count()
-	s.ExitCode = s.Outcomes.ExitCode(s.Policy)
+	s.ExitCode = outcome.ExitCode(s.ending())
 	_, err = s.write(summariesOf(parts)...)
 	return s, err
 }

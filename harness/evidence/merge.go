@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slotdiff/slotdiff/harness/verdict"
+	"github.com/slotdiff/slotdiff/internal/harness/outcome"
 	"github.com/slotdiff/slotdiff/oracle"
 )
 
@@ -303,7 +303,7 @@ func sumUp(s *Summary, shards []*shard) {
 	var stopped, parts []string
 	stoppedSteps := 0
 	var causes []CauseEntry
-	codes := []int{s.ExitCode}
+	codes := []int{s.ExitCode} // so far it follows from the outcomes alone
 	for n, sh := range shards {
 		s.StartedUTC = min(s.StartedUTC, sh.StartedUTC)
 		s.DurationMS = max(s.DurationMS, sh.DurationMS) // shards run in parallel
@@ -340,7 +340,7 @@ func sumUp(s *Summary, shards []*shard) {
 		stopped = append(stopped, "missing shards: "+strings.Join(missing, ", "))
 	}
 	if s.Interrupted {
-		codes = append(codes, verdict.ExitUsage)
+		codes = append(codes, outcome.ExitCode(outcome.Ending{Incomplete: true})) // for the shards that are missing or were stopped
 	}
 	slices.Sort(s.NotRun)
 	s.NotRun = slices.Compact(s.NotRun)
@@ -348,7 +348,7 @@ func sumUp(s *Summary, shards []*shard) {
 	slices.Sort(stopped)
 	s.Stopped = strings.Join(slices.DeleteFunc(slices.Compact(stopped), func(why string) bool { return why == "" }), ", ")
 	s.Causes = Suspect(s.Cases).Rank(causes)
-	s.ExitCode = WorstCode(codes)
+	s.ExitCode = outcome.ExitCode(outcome.Ending{Earlier: codes})
 }
 
 // add copies the entries of from that are about the shard's selected cases.
@@ -405,11 +405,4 @@ func MissingShards(finished []string) (missing []string) {
 }
 
 // WorstCode combines the exit codes of shards: a divergence wins over unknown, and unknown over an error.
-func WorstCode(codes []int) int {
-	for _, code := range []int{verdict.ExitDivergence, verdict.ExitUnknown, verdict.ExitUsage} {
-		if slices.Contains(codes, code) {
-			return code
-		}
-	}
-	return verdict.ExitOK
-}
+func WorstCode(codes []int) int { return outcome.ExitCode(outcome.Ending{Earlier: codes}) }

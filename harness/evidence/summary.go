@@ -447,11 +447,12 @@ func (s *Summary) count() {
 	for i := range s.Cases {
 		s.Counts[s.Cases[i].Verdict]++
 	}
-	s.Outcomes = s.outcomes()
-	s.ExitCode, s.Profiles = s.Outcomes.RunExitCode(s.Policy), scores(s.Cases)
+	s.Outcomes, s.Profiles = s.outcomes(), scores(s.Cases)
+	s.ExitCode = outcome.ExitCode(outcome.Ending{Cases: &s.Outcomes, Policy: s.Policy})
 }
 
-// Fail gives a run that has passed another exit code, for a reason other than its outcomes.
+// Fail gives a run that has passed another exit code, for a reason other than its outcomes. It is for other programs: slotdiff itself does
+// not call it.
 func (s *Summary) Fail(code int) {
 	if s.ExitCode == verdict.ExitOK {
 		s.ExitCode = code

@@ -24,12 +24,3 @@ func (c Counts) Doubt(p Policy) string {
 	}
 	return ""
 }
-
-// RunExitCode is [Counts.ExitCode] for all the cases of a run.
-func (c Counts) RunExitCode(p Policy) int {
-	code := c.ExitCode(p)
-	if code != ExitDifferent && c.Doubt(p) != "" {
-		return ExitInconclusive
-	}
-	return code
-}

@@ -1,4 +1,4 @@
-// Package outcome says what became of each planned comparison, and derives the exit code of a run or a campaign from that alone.
+// Package outcome says what became of each planned comparison, and derives the exit code of a run, a campaign or a merge: see [ExitCode].
 //
 // It decides nothing about a single comparison: the runner, the fuzzers and package judge do.
 package outcome

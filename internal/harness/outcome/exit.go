@@ -1,0 +1,153 @@
+package outcome
+
+import "slices"
+
+// The exit codes of a run, a campaign or a merge.
+const (
+	ExitOK           = 0
+	ExitDifferent    = 1
+	ExitInconclusive = 2
+	ExitNothing      = 3 // nothing was compared
+)
+
+// ExitMeanings says what each exit code means, for the help and the manual.
+var ExitMeanings = [...]string{
+	ExitOK:           "something was compared, and nothing differs but what is accepted",
+	ExitDifferent:    "the target differs, crashes, hangs or lacks a feature",
+	ExitInconclusive: "inconclusive: a fault of the target could be neither confirmed nor excused, or the reference differs from its own recording, crashes or hangs",
+	ExitNothing:      "usage or internal error, an incomplete run, or nothing was compared",
+}
+
+// Ending is everything that an exit code depends on. The zero value passes.
+type Ending struct {
+	// Cases has the outcomes of all cases of a run or a merge, and Inputs those of a campaign. Either is nil if it does not apply.
+	// The table in outcome.go says which code each outcome asks for, and Policy has the flags that change that.
+	Cases, Inputs *Counts
+	Policy        Policy
+	// EmptyShard is set if a shard has got no case and no episode. It has done its part, although it has compared nothing.
+	EmptyShard bool
+	// Earlier has the codes that were given before: to the shards of a merge, or in the summary that a command has already written.
+	Earlier []int
+
+	// StaleBaseline is set if --fail-stale has found an unused or expired entry.
+	StaleBaseline bool
+	// Unreached is set if --fail-unreached has found a new command or directive that no case has tested.
+	Unreached bool
+	// FailedCheck is set if a command's own check has failed. For example, replay has seen the bug before its report passed.
+	FailedCheck bool
+	// UndecidedCheck is set if such a check has had no result. For example, the target lacks a command that the bug needs.
+	UndecidedCheck bool
+	// Incomplete is set if cases or episodes were left unfinished, a case file was invalid, or there was any other error, such as a
+	// report that could not be written.
+	Incomplete bool
+
+	// Shortage is set if slotdiff has run out of files, memory or the like, which may have caused any difference.
+	Shortage bool
+	// SharedCodeFailed is set if code that slotdiff shares with the bundled node has panicked or looped, and no run directory reports it.
+	SharedCodeFailed bool
+}
+
+// ExitCode returns the exit code of a run, a campaign or a merge. No other code decides one.
+func ExitCode(e Ending) int {
+	switch compared := e.ofComparisons(); {
+	case e.SharedCodeFailed:
+		return ExitDifferent
+	case e.Shortage:
+		return ExitNothing
+	case compared != ExitOK:
+		return compared
+	case e.StaleBaseline, e.Unreached, e.FailedCheck:
+		return ExitDifferent
+	case e.UndecidedCheck:
+		return ExitInconclusive
+	case e.Incomplete:
+		return ExitNothing
+	}
+	return ExitOK
+}
+
+// ofComparisons returns the worst code that the outcomes and the earlier codes ask for.
+func (e Ending) ofComparisons() int {
+	codes := slices.Clone(e.Earlier)
+	if e.Cases != nil && !e.EmptyShard {
+		codes = append(codes, e.Cases.RunExitCode(e.Policy))
+	}
+	if e.Inputs != nil {
+		codes = append(codes, e.Inputs.ExitCode(e.Policy))
+	}
+	return worst(codes)
+}
+
+// worst ranks 1 over 2, 2 over 3, and 3 over 0.
+func worst(codes []int) int {
+	for _, code := range []int{ExitDifferent, ExitInconclusive, ExitNothing} {
+		if slices.Contains(codes, code) {
+			return code
+		}
+	}
+	return ExitOK
+}
+
+// RunExitCode returns the code that the outcomes of all cases of a run ask for. Too many excuses make the run inconclusive, even though
+// each would pass; [Counts.Doubt] has the limits.
+func (c Counts) RunExitCode(p Policy) int {
+	code := c.ExitCode(p)
+	if code != ExitDifferent && c.Doubt(p) != "" {
+		return ExitInconclusive
+	}
+	return code
+}
+
+// ExitCode returns the worst code that any of the outcomes asks for. A run in which every case was skipped, and a campaign that compared
+// no input, prove nothing, and ask for [ExitNothing].
+func (c Counts) ExitCode(p Policy) int {
+	proves := len(c.Ends) == 0 && c.Steps.Total() > c.Steps.Of(KindNotCompared)
+	for o := range c.Ends {
+		proves = proves || !o.Rule().Skips
+	}
+	var asked []int
+	if !proves {
+		asked = append(asked, ExitNothing)
+	}
+	ask := func(t Tally, keepsUnclear bool) {
+		for o := range t {
+			asked = append(asked, Policy{p.OnlyNew, p.FailFlaky, keepsUnclear}.Exit(o))
+		}
+	}
+	ask(c.Steps, p.KeepsUnclear && proves) // otherwise such a failure is all there is to report
+	ask(c.Ends, false)
+	ask(c.Facts, false) // a fact has no input that could wait
+	return worst(asked)
+}
+
+// Policy holds the user's choices that bear on the exit code.
+type Policy struct {
+	// OnlyNew lets inherited and fixed faults pass.
+	OnlyNew bool `json:"new,omitempty"`
+	// FailFlaky fails what passed only when it was retried.
+	FailFlaky bool `json:"fail_flaky,omitempty"`
+	// KeepsUnclear lets a failure pass that [Outcome.Waits]. It is set for a campaign with a directory of bugs.
+	KeepsUnclear bool `json:"keeps_unclear,omitempty"`
+}
+
+// Exit returns the exit code that one outcome asks for.
+func (p Policy) Exit(o Outcome) int {
+	switch r := o.Rule(); {
+	case p.FailFlaky && r.FlakyExit != 0:
+		return r.FlakyExit
+	case p.OnlyNew && r.NotNew, p.KeepsUnclear && o.Waits():
+		return ExitOK
+	default:
+		return r.Exit
+	}
+}
+
+// Advice says that --new would turn a red run green. It is empty if it would not.
+func (c Counts) Advice(p Policy) string {
+	onlyNew := p
+	onlyNew.OnlyNew = true
+	if c.ExitCode(p) == ExitOK || c.ExitCode(onlyNew) != ExitOK {
+		return ""
+	}
+	return "nothing is new in the target: with --new, the exit code is 0"
+}
